@@ -1,13 +1,15 @@
 /** Tables that list everything there is: the documents and the code must name the same. */
+
 import { readdirSync, readFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { LIMITS } from '@baton/shared/base/limits'
 import { genesisAuditSchema } from '@baton/shared/formats/genesis/audit'
 import { clusterPolicySchema } from '@baton/shared/formats/genesis/cluster'
 import { SETTINGS } from '@baton/shared/formats/genesis/setting-names'
+import type { NodeAlertCode } from '@baton/shared/insight/alerts'
 import { describe, expect, test } from 'vitest'
 import { ROUTES } from '../../node-runtime/src/api/route-table.ts'
-import { healthOf, type ReasonCode } from '../../node-runtime/src/daemon/status/health.ts'
+import { healthOf } from '../../node-runtime/src/daemon/status/health.ts'
 import { EXIT_STATUS, EXIT_USAGE, FINAL_STATUSES } from '../../node-runtime/src/platform/program/exit-status.ts'
 import { KNOWN_KEYS } from '../../node-runtime/src/setup/config/schema.ts'
 import { codeSpansOf, firstColumnOf, page, sectionOf } from './markdown.ts'
@@ -64,7 +66,7 @@ describe('docs/configuration.md', () => {
 
 describe('the alerts of docs/operating.md', () => {
   const text = sectionOf(page('docs/operating.md').text, 'Alerts')
-  const ofNodes = wordsOfType(source('node-runtime/src/daemon/status/health.ts'), 'ReasonCode')
+  const ofNodes = wordsOfType(source('node-runtime/src/daemon/status/health.ts'), 'NodeAlertCode')
   const ofControlPlane = wordsOfType(source('shared/src/core/mastership/registry/alerts.ts'), 'AuthorityAlert')
   /** The codes from these words to the end of their sentence. */
   const listedAfter = (words: string) =>
@@ -77,7 +79,7 @@ describe('the alerts of docs/operating.md', () => {
   })
 
   test('are named as warnings if /health answers 200 with them', () => {
-    const warnings = ofNodes.filter((code) => healthOf([{ code: code as ReasonCode, why: '' }]).healthy)
+    const warnings = ofNodes.filter((code) => healthOf([{ code: code as NodeAlertCode, why: '' }]).healthy)
     expect(listedAfter('still answers 200:')).toEqual(warnings.sort())
   })
 

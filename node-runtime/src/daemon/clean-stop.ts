@@ -1,19 +1,12 @@
-import type { Instant } from '@baton/shared/base/ids'
-import type { NodeInput } from '@baton/shared/core/node/io'
-import { isLeading, type NodeState } from '@baton/shared/core/node/state'
-
-export interface CleanStopPorts {
-  readonly state: () => NodeState
-  readonly enqueue: (input: NodeInput) => void
-  readonly now: () => Instant
-}
+import { isLeading } from '@baton/shared/core/node/state'
+import type { Node } from './node.ts'
 
 /** How long a clean stop waits for a successor. */
 const SUCCESSOR_MS = 3_000
 const LOOK_MS = 10
 
 /** Clean stop: the standby becomes master while this node still answers for the old token. EL8 does not delay this switch. */
-export async function cleanStop({ state, enqueue, now }: CleanStopPorts): Promise<void> {
+export async function cleanStop({ state, enqueue, clock: { now } }: Node): Promise<void> {
   enqueue({ kind: 'resign', to: null, leaving: true })
   const until = now() + SUCCESSOR_MS
   while (now() < until) {

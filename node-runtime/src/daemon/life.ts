@@ -1,20 +1,39 @@
-/** A node from one start to its end: the order in which its parts start and stop. */
+/** A node from one start to its end: its features, and the order in which they start and stop. That order is a matter of safety. */
+
 import { randomBytes } from 'node:crypto'
+import { assert } from '@baton/shared/base/assert'
 import type { ErrorCode } from '@baton/shared/base/errors'
 import type { Log } from '@baton/shared/base/log'
-import { isLeading } from '@baton/shared/core/node/state'
+import { isLeading, tipHeight } from '@baton/shared/core/node/state'
 import { stopStep } from '../platform/program/end-process.ts'
 import { toCoded } from '../platform/program/explain-error.ts'
 import type { NodeConfig } from '../setup/config/types.ts'
-import { buildParts, type Parts } from './build-parts.ts'
+import { openApi } from './chain/api-thread/open-api.ts'
+import { openSnapshots } from './chain/snapshots/snapshots.ts'
+import { acceptTransactions } from './chain/transactions/transactions.ts'
 import { cleanStop } from './clean-stop.ts'
+import { openEngine } from './engines/engine.ts'
+import { DiskRoomWatch } from './host/disk-room.ts'
 import { failStop } from './host/fail-stop.ts'
+import { endBeforeUnknownRules } from './host/known-rules.ts'
+import { openLinks } from './links/links.ts'
+import type { TlsLinks } from './links/peer-links.ts'
 import { checkPeerAddress } from './links/transport/listen-for-peers.ts'
-import { type Base, type Kept, openBase } from './parts/base.ts'
+import type { AuthorityBridge } from './mastership/authority/authority-bridge.ts'
+import { goHome } from './mastership/home/going-home.ts'
+import { openMastership } from './mastership/mastership.ts'
+import { Membership } from './membership/membership.ts'
+import { TwinWatch } from './membership/twins/twin-watch.ts'
+import type { CarriedOver } from './node.ts'
+import { createNode } from './node.ts'
+import { Outbox } from './outbox.ts'
+import { logEvents } from './status/event-log.ts'
+import { measureHeartbeatGaps } from './status/heartbeat-gaps.ts'
+import { watchOwnerKey } from './status/members.ts'
+import { measureMachine } from './status/node-metrics.ts'
+import { openStatus } from './status/status.ts'
 
-const PART_STOP_MS = 5_000
-/** A process of the engine gets 10 s after SIGTERM, and as long after SIGKILL. */
-const ENGINE_STOP_MS = 22_000
+const STEP_STOP_MS = 5_000
 
 export interface Life {
   revoked(): string | null
@@ -25,101 +44,137 @@ export interface Life {
   readAgain(): void
 }
 
-export interface LifePorts {
+export interface LifeOwner {
   /** Starts this node again, with the state that it has taken from a peer. */
   readonly restart: () => void
   /** Called when the node has stopped after an error that it cannot survive. */
   readonly finish: () => void
 }
 
-export async function startLife(
-  config: NodeConfig,
-  log: Log,
-  kept: Kept,
-  { restart, finish }: LifePorts,
-): Promise<Life> {
-  const base = await openBase(config, log, kept)
+export async function startLife(config: NodeConfig, log: Log, carried: CarriedOver, owner: LifeOwner): Promise<Life> {
   let stopping: Promise<void> | null = null
-  const stopOnce = (parts: Parts, why?: ErrorCode): Promise<void> => {
-    stopping ??= stop(base, parts, why)
+  const stopOnce = (why?: ErrorCode): Promise<void> => {
+    stopping ??= stop(parts, why)
     return stopping
   }
-  const parts = await buildParts(base, restart, (built, error) => {
+  const parts: Parts = await build(config, log, carried, owner.restart, (error) => {
     process.exitCode = failStop(log, error)
     // Nothing may be sent after this. The links close at once, so that the standby takes over.
-    void stopOnce(built, toCoded(error).code).then(finish)
+    void stopOnce(toCoded(error).code).then(owner.finish)
   })
   try {
-    await start(base, parts)
+    await start(parts)
   } catch (error) {
-    await stopOnce(parts)
+    await stopOnce()
     throw error
   }
-  const { driver } = parts.machine
+  const { node } = parts
   return {
-    revoked: () => parts.status.alerts.reasons().find(({ code }) => code === 'revoked')?.why ?? null,
+    revoked: () => node.alerts.reasons().find(({ code }) => code === 'revoked')?.why ?? null,
     async stopCleanly() {
-      if (stopping === null && isLeading(driver.state)) {
-        await cleanStop({ state: () => driver.state, enqueue: (input) => driver.enqueue(input), now: base.clock.now })
-      }
-      await driver.committed
-      await stopOnce(parts)
+      if (stopping === null && isLeading(node.state())) await cleanStop(node)
+      await node.driver.committed
+      await stopOnce()
     },
-    stop: () => stopOnce(parts),
+    stop: () => stopOnce(),
     readAgain: () => parts.api.readAgain(),
   }
 }
 
-async function start({ config, log, chain, files }: Base, parts: Parts): Promise<void> {
-  const { identity, control, peers, machine, engine, status, api, home, snapshots } = parts
+type Parts = Awaited<ReturnType<typeof build>>
+
+/**
+ * Each feature registers its jobs, alerts, messages and status with the node, and gets the earlier features that it calls. Nothing is awaited after the
+ * first feature, so all exist before any of them runs.
+ */
+async function build(
+  config: NodeConfig,
+  log: Log,
+  carried: CarriedOver,
+  restart: () => void,
+  fail: (error: unknown) => void,
+) {
+  const { node, driver, stalls } = await createNode(config, log, carried, {
+    links: (): TlsLinks => links.transport,
+    send: (to, message): boolean => links.wire.send(to, message),
+    outbox: (): Outbox => outbox,
+    fail,
+  })
+  const fetchesBlocks = (): boolean => !snapshots.isTaking()
+  measureMachine(node)
+  measureHeartbeatGaps(node)
+  logEvents(node, fetchesBlocks)
+  const membership = await Membership.open(node, (): AuthorityBridge => mastership.bridge)
+  const twins = new TwinWatch(node, membership)
+  const disk = new DiskRoomWatch(node)
+  const transactions = acceptTransactions(node)
+  const links = openLinks(node, membership, twins, transactions)
+  const engine = openEngine(node)
+  const mastership = openMastership(node, membership, twins, engine)
+  const snapshots = openSnapshots(node, restart)
+  const status = openStatus(node, { membership, links, engine, mastership, repair: snapshots.repair })
+  const api = openApi(node, {
+    status: status.service,
+    transactions: transactions.service,
+    disk,
+    repair: snapshots.repair,
+  })
+  goHome(node, mastership.arbiter)
+  watchOwnerKey(node)
+  endBeforeUnknownRules(node)
+  const outbox = new Outbox(node, { transactions, links, mastership }, fetchesBlocks)
+  assert(node.unhandled().length === 0, `no feature handles the messages ${node.unhandled().join(', ')}`)
+  return { node, driver, stalls, membership, twins, transactions, links, engine, mastership, snapshots, status, api }
+}
+
+async function start({ node, stalls, membership, twins, links, engine, mastership, snapshots, status, api }: Parts) {
+  const { config, log, files } = node
+  const height = tipHeight(node.state())
   const { port } = await api.listen()
   // Checked first: a taken port is the first thing to fix, whichever process has it.
   await checkPeerAddress(config.listen.peer)
-  machine.driver.enqueue({ kind: 'start', nonceSeed: randomBytes(16).toString('base64url') })
-  control.control.start()
+  node.enqueue({ kind: 'start', nonceSeed: randomBytes(16).toString('base64url') })
+  mastership.control.start()
   // ID9: another process may run with the key of this node, so the node dials no peer before it is admitted.
-  await identity.twins.admitted()
-  await peers.links.start()
-  identity.start()
-  machine.start()
+  await twins.admitted()
+  await links.transport.start()
+  membership.start()
+  stalls.start()
   engine.start()
-  status.start()
-  home.start()
   snapshots.start()
-  parts.availability.start()
-  const { height } = chain.tip
+  status.availability.start()
+  node.jobs.start()
   const addresses = {
     api: `${config.listen.api.host}:${port}`,
-    peer: `${config.listen.peer.host}:${peers.links.port()}`,
+    peer: `${config.listen.peer.host}:${links.transport.port()}`,
   }
   const sentence = `node ${config.node} of ${config.cluster} runs at height ${height}`
   log.info({ event: 'started', ...addresses, height, openFiles: files.limit }, sentence)
 }
 
 /** The machine stops first, so that nothing more is signed. The database closes last. */
-async function stop({ config, log, store }: Base, parts: Parts, why?: ErrorCode): Promise<void> {
-  const { identity, transactions, control, peers, machine, engine, status, api, home, snapshots } = parts
-  home.stop()
+async function stop(parts: Parts, why?: ErrorCode): Promise<void> {
+  const { node, driver, stalls, membership, twins, transactions, links, engine, mastership, snapshots, status, api } =
+    parts
+  const { log } = node
+  node.jobs.stop()
   const copiesClosed = snapshots.stop()
-  machine.stop()
+  driver.stop()
+  stalls.stop()
   transactions.stop()
-  identity.stop()
+  membership.stop()
+  twins.stop()
   await Promise.all([
-    stopStep('the engine', engineStopMs(config), log, () => engine.stop()),
-    stopStep('the links', PART_STOP_MS, log, () => peers.stop(why)),
-    stopStep('the arbiter', PART_STOP_MS, log, () => control.stop()),
-    stopStep('the alerts', PART_STOP_MS, log, () => status.stop()),
-    stopStep('the record of availability', PART_STOP_MS, log, () => parts.availability.stop()),
-    stopStep('the API', PART_STOP_MS, log, () => api.stop()),
-    stopStep('the copies of the state', PART_STOP_MS, log, () => copiesClosed),
+    stopStep('the engine', engine.stopMs, log, () => engine.stop()),
+    stopStep('the links', STEP_STOP_MS, log, () => links.stop(why)),
+    stopStep('the arbiter', STEP_STOP_MS, log, () => mastership.stop()),
+    stopStep('the alerts', STEP_STOP_MS, log, () => status.stop()),
+    stopStep('the record of availability', STEP_STOP_MS, log, () => status.availability.stop()),
+    stopStep('the API', STEP_STOP_MS, log, () => api.stop()),
+    stopStep('the copies of the state', STEP_STOP_MS, log, () => copiesClosed),
   ])
-  transactions.slices.stop()
+  node.slices.stop()
   // A database that is closed during a sync leaves its journal behind.
-  await machine.driver.committed
-  store.close()
-}
-
-/** A `demote` may be running already, another one follows it, and each may run its command twice. */
-function engineStopMs({ engine }: NodeConfig): number {
-  return ENGINE_STOP_MS + (engine?.kind === 'exec' ? 4 * engine.commandMs : 0)
+  await driver.committed
+  node.store.close()
 }

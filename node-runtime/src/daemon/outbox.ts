@@ -1,79 +1,58 @@
 /** Carries out the outputs of the node's machine. The driver calls it in the order of base/step.ts. */
 
 import type { Signer } from '@baton/shared/base/crypto/signing'
-import type { Credential, Instant, NetworkId, Token, UnixMs } from '@baton/shared/base/ids'
+import type { Credential, Token } from '@baton/shared/base/ids'
 import { NO_FACTS } from '@baton/shared/core/node/facts'
 import type { NodeSend, UnsignedAct, VerifiedGrant } from '@baton/shared/core/node/io'
 import { proposedBytes } from '@baton/shared/core/node/peers/traffic'
-import type { NodeState } from '@baton/shared/core/node/state'
 import { proposalSignBytes, voteSignBytes } from '@baton/shared/formats/votes/codec'
 import { signStatement } from '@baton/shared/trust/statements'
-import type { PeerLinks } from '@baton/shared/wire/peer-links'
-import type { Metrics } from '../platform/metrics/metrics.ts'
-import type { BlockFiller } from './chain/transactions/block-filler.ts'
-import type { CertifyingBlock } from './chain/transactions/certifying-block.ts'
-import type { Gossip } from './chain/transactions/gossip.ts'
-import type { Mempool } from './chain/transactions/mempool.ts'
-import type { Submissions } from './chain/transactions/submissions.ts'
-import type { BlockVerifier } from './chain/verification/block-verifier.ts'
-import type { Credentials } from './chain/verification/credentials.ts'
+import type { Transactions } from './chain/transactions/transactions.ts'
+import { nodeSigner } from './chain/verifier/signer.ts'
 import type { Driver } from './driver.ts'
-import type { PeerInbox } from './links/peer-inbox.ts'
-import type { PeerWire } from './links/peer-wire.ts'
-import type { Arbiter } from './mastership/authority/arbiter.ts'
-import type { ResultReporter } from './mastership/authority/result-reporter.ts'
-import type { EnginePart } from './parts/engine.ts'
+import type { Links } from './links/links.ts'
+import type { MastershipFeature } from './mastership/mastership.ts'
+import type { Node } from './node.ts'
 import { waitOf } from './status/wait.ts'
 
-export interface OutboxPorts {
-  readonly state: () => NodeState
-  readonly now: () => Instant
-  readonly network: NetworkId
-  readonly privateKey: Parameters<typeof signStatement>[2]
-  readonly links: PeerLinks
-  readonly wire: PeerWire
-  readonly arbiter: Arbiter
-  readonly signer: Signer
-  readonly blocks: BlockVerifier
-  readonly credentials: Credentials
-  readonly mempool: Mempool
-  readonly filler: BlockFiller
-  readonly certifying: CertifyingBlock
-  readonly gossip: Gossip
-  readonly submissions: Submissions
-  readonly inbox: PeerInbox
-  /** The date of a block that this node proposes. */
-  readonly blockTime: () => UnixMs
-  readonly metrics: Pick<Metrics, 'add'>
-  readonly results: ResultReporter
-  readonly engine: () => Pick<EnginePart, 'take'> | null
-  /** False while the node takes the state of the chain instead (LE20). */
-  readonly fetchesBlocks: () => boolean
+interface Features {
+  readonly transactions: Transactions
+  readonly links: Links
+  readonly mastership: MastershipFeature
 }
 
 export class Outbox {
-  readonly #ports: OutboxPorts
+  readonly #node: Node
+  readonly #features: Features
+  readonly #fetchesBlocks: () => boolean
+  readonly #signer: Signer
 
-  constructor(ports: OutboxPorts) {
-    this.#ports = ports
+  /** @param fetchesBlocks false while the node takes the state of the chain instead (LE20) */
+  constructor(node: Node, features: Features, fetchesBlocks: () => boolean) {
+    this.#node = node
+    this.#features = features
+    this.#fetchesBlocks = fetchesBlocks
+    this.#signer = nodeSigner(node.identity.keys)
   }
 
   perform(send: NodeSend, driver: Driver): void {
-    const { arbiter, mempool, filler, gossip, submissions, inbox, results, blockTime, links, state, network, engine } =
-      this.#ports
+    const { state, config, clock } = this.#node
+    const { mempool, filler, gossip, submissions, certifying } = this.#features.transactions
+    const { transport: links, wire, inbox } = this.#features.links
+    const { arbiter, clocks } = this.#features.mastership
     switch (send.kind) {
       case 'self':
         driver.enqueue(send.input)
         return
       case 'peer':
-        if (send.message.t === 'getBlocks' && !this.#ports.fetchesBlocks()) return
-        this.#ports.wire.send(send.to, send.message)
+        if (send.message.t === 'getBlocks' && !this.#fetchesBlocks()) return
+        wire.send(send.to, send.message)
         return
       case 'probe':
         void links.probe(send.peer).then((result) => driver.enqueue({ kind: 'probed', peer: send.peer, result }))
         return
       case 'report':
-        arbiter.report({ ...send.message, waits: waitOf(state(), this.#ports.now()) ?? undefined })
+        arbiter.report({ ...send.message, waits: waitOf(state(), clock.now()) ?? undefined })
         return
       case 'answerChallenge':
         arbiter.answerChallenge(send.challenge)
@@ -87,7 +66,7 @@ export class Outbox {
       case 'reshape': {
         const { cluster, node } = state().config.election
         const { token, syncSet, version } = send
-        void arbiter.reshape({ network, cluster, ...token, version, node, syncSet })
+        void arbiter.reshape({ network: config.genesis.network, cluster, ...token, version, node, syncSet })
         return
       }
       case 'recovered':
@@ -114,7 +93,7 @@ export class Outbox {
               height,
               proposedBytes(state(), (node) => links.windowBytes(node)),
             ),
-            time: blockTime(),
+            time: clocks.blockTime(),
           }),
         )
         return
@@ -127,7 +106,7 @@ export class Outbox {
         return
       case 'heightStarted':
         if (mempool.size > 0) driver.enqueue({ kind: 'work' })
-        this.#ports.certifying.heightStarted()
+        certifying.heightStarted()
         gossip.flush()
         return
       case 'executed': {
@@ -138,18 +117,15 @@ export class Outbox {
         inbox.heightExecuted()
         return
       }
-      case 'result':
-        results.take(send.entry, send.missed)
-        return
       case 'heldHeight':
         submissions.held(send.height)
         return
+      case 'result':
       case 'signature':
       case 'notSigned':
-        engine()?.take(send)
+        // Features listen for these.
         return
       case 'mastership':
-        engine()?.take(send)
         if (!send.master) mempool.clear()
         submissions.mastershipChanged()
         return
@@ -158,14 +134,16 @@ export class Outbox {
 
   #count(receipts: Extract<NodeSend, { kind: 'executed' }>['receipts']): void {
     const failed = receipts.filter(({ ok }) => !ok).length
-    const { metrics } = this.#ports
+    const { metrics } = this.#node
     metrics.add('baton_transactions_total', receipts.length - failed, { result: 'ok' })
     metrics.add('baton_transactions_total', failed, { result: 'failed' })
   }
 
   /** GU2: the log entry of this act is held. The signature is made in the iteration in which the act is released. */
   #sign(token: Token, act: UnsignedAct, driver: Driver): void {
-    const { signer, network, blocks } = this.#ports
+    const signer = this.#signer
+    const { network } = this.#node.config.genesis
+    const { blocks } = this.#features.links
     if (act.kind === 'vote') {
       const vote = { ...act.vote, signature: signer.sign(voteSignBytes(network, act.vote)) }
       if (vote.type === 'precommit') blocks.signed(vote, signer.publicKey)
@@ -180,7 +158,7 @@ export class Outbox {
     { resignation }: Extract<NodeSend, { kind: 'signResignation' }>,
     driver: Driver,
   ): Promise<void> {
-    const signed = await signStatement('resignation', resignation, this.#ports.privateKey)
+    const signed = await signStatement('resignation', resignation, this.#node.identity.keys.privateKey)
     const { generation, epoch } = resignation
     driver.enqueue({ kind: 'resignationSigned', token: { generation, epoch }, resignation: signed })
   }
@@ -189,7 +167,8 @@ export class Outbox {
     { block, certificate }: Extract<NodeSend, { kind: 'verifyCertificate' }>,
     driver: Driver,
   ): Promise<void> {
-    const { blocks, state } = this.#ports
+    const { state } = this.#node
+    const { blocks } = this.#features.links
     const { height } = block.header
     const facts = await blocks.decided(block, certificate, state().chain.nextTokens)
     driver.enqueue(
@@ -206,7 +185,7 @@ export class Outbox {
     const grants: VerifiedGrant[] = []
     const wrong: Credential[] = []
     for (const credential of credentials) {
-      const verified = await this.#ports.credentials.verify(credential)
+      const verified = await this.#node.credentials.verify(credential)
       if (verified.ok) grants.push(verified.value)
       else wrong.push(credential)
     }

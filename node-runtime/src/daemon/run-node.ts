@@ -1,9 +1,10 @@
 /** Runs one node until it is stopped. After it has taken the state of a peer, the node starts again in the same process. */
+
 import type { Log } from '@baton/shared/base/log'
 import type { NodeConfig } from '../setup/config/types.ts'
 import { failStop } from './host/fail-stop.ts'
 import { startLife } from './life.ts'
-import type { Kept } from './parts/base.ts'
+import type { CarriedOver } from './node.ts'
 import { adoptStateFile } from './store/state-file.ts'
 
 export interface RunningNode {
@@ -20,14 +21,14 @@ export interface RunningNode {
 /** @throws BatonError PORT_TAKEN, IDENTITY_INVALID, DATA_FOLDER_IN_USE, STORAGE_DAMAGED, CONFIG_INVALID … */
 export async function runNode(config: NodeConfig, log: Log): Promise<RunningNode> {
   const { promise: ended, resolve: finish } = Promise.withResolvers<void>()
-  const kept: Kept = {}
+  const carried: CarriedOver = {}
   let isStopping = false
   const restart = async (): Promise<void> => {
     try {
       await life.stop()
       if (isStopping) return
       adoptStateFile(config.dataFolder)
-      life = await startLife(config, log, kept, { restart: again, finish })
+      life = await startLife(config, log, carried, { restart: again, finish })
     } catch (error) {
       process.exitCode = failStop(log, error)
       finish()
@@ -37,7 +38,7 @@ export async function runNode(config: NodeConfig, log: Log): Promise<RunningNode
   const again = () => {
     restarting = restart()
   }
-  let life = await startLife(config, log, kept, { restart: again, finish })
+  let life = await startLife(config, log, carried, { restart: again, finish })
   return {
     ended,
     revoked: () => life.revoked(),

@@ -1,7 +1,9 @@
 /** Calls functions on another thread. Arguments and results are copied, except that an argument which is an `ArrayBuffer` moves there. */
+
 import { inspect } from 'node:util'
 import type { MessagePort } from 'node:worker_threads'
 import { BatonError } from '@baton/shared/base/errors'
+import { Pending } from './pending.ts'
 
 type Functions<Of> = { readonly [Name in keyof Of]: (...values: never[]) => Promise<unknown> }
 type Port = Pick<MessagePort, 'postMessage'> & {
@@ -16,7 +18,7 @@ type Reply =
 
 /** Answers calls of `own`, and returns the functions of the other side. A call to a thread that has ended never returns. */
 export function connectThreads<Other extends Functions<Other>>(port: Port, own: object): Other {
-  const waiting = new Map<number, PromiseWithResolvers<unknown>>()
+  const pending = new Pending<Reply>()
   let lastId = 0
   const reply = (...message: Reply) => port.postMessage(message)
 
@@ -29,23 +31,18 @@ export function connectThreads<Other extends Functions<Other>>(port: Port, own: 
     }
   }
 
-  function settle([kind, id, value]: Reply): void {
-    const { resolve, reject } = waiting.get(id)!
-    waiting.delete(id)
-    if (kind === 'result') resolve(value)
-    else reject(kind === 'refusal' ? new BatonError(value.error, value.message, value) : value)
-  }
-
-  function call(name: string, ...values: readonly unknown[]): Promise<unknown> {
+  async function call(name: string, ...values: readonly unknown[]): Promise<unknown> {
     const id = ++lastId
     const moved = values.filter((value) => value instanceof ArrayBuffer)
     port.postMessage(['call', id, name, values] satisfies Call, moved)
-    const answered = Promise.withResolvers()
-    waiting.set(id, answered)
-    return answered.promise
+    const [kind, , value] = await pending.wait(id, null, null)
+    if (kind === 'result') return value
+    throw kind === 'refusal' ? new BatonError(value.error, value.message, value) : value
   }
 
-  port.on('message', (message: Call | Reply) => (message[0] === 'call' ? void answer(message) : settle(message)))
+  port.on('message', (message: Call | Reply) =>
+    message[0] === 'call' ? void answer(message) : pending.settle(message[1], message),
+  )
   return new Proxy({} as Other, { get: (_, name: string) => call.bind(null, name) })
 }
 

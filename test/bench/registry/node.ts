@@ -10,7 +10,8 @@ import type { GenesisCluster } from '@baton/shared/formats/genesis/genesis'
 import type { RegistryView } from '@baton/shared/formats/registry-view'
 import { signStatement } from '@baton/shared/trust/statements'
 import type { ControlLink, ControlReply } from '@baton/shared/wire/control-link'
-import { masterPoll } from '../../../node-runtime/src/daemon/mastership/authority/master-poll.ts'
+import { createHooks } from '../../../node-runtime/src/daemon/hooks.ts'
+import { pollMasters } from '../../../node-runtime/src/daemon/mastership/authority/master-poll.ts'
 import { controlLink } from '../../../node-runtime/src/daemon/mastership/control-link/control-link.ts'
 import { systemClock } from '../../../node-runtime/src/platform/clock.ts'
 import { waitFor } from '../../../node-runtime/src/trial/local-network/wait.ts'
@@ -32,7 +33,7 @@ export class RegistryNode {
   /** All other clusters of the network. */
   readonly #others: readonly ClusterId[]
   readonly #link: ControlLink
-  readonly #poll: ReturnType<typeof masterPoll>
+  readonly #poll = createHooks(systemClock, console.error)
   readonly #timers = new Map<string, NodeJS.Timeout>()
   #report = 0
   #reportedHeight = 0
@@ -76,7 +77,8 @@ export class RegistryNode {
         onRefused: (code, why) => console.error(`${node} was refused: ${code} ${why}`),
       },
     })
-    this.#poll = masterPoll(this.#link)
+    pollMasters(this.#poll, this.#link)
+    this.#poll.jobs.start()
   }
 
   /** Resolves when the node has a session and knows a master. It reports from then on. */
@@ -99,7 +101,7 @@ export class RegistryNode {
   }
 
   async stop(): Promise<void> {
-    this.#poll.stop()
+    this.#poll.jobs.stop()
     for (const timer of this.#timers.values()) clearTimeout(timer)
     await this.#link.stop()
   }

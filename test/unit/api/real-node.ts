@@ -14,15 +14,19 @@ import { afterAll, expect } from 'vitest'
 import type { OperatorService } from '../../../node-runtime/src/api/operator-service.ts'
 import { chainService } from '../../../node-runtime/src/daemon/chain/api-thread/chain-service.ts'
 import { TransactionIndex } from '../../../node-runtime/src/daemon/chain/api-thread/transaction-index.ts'
+import { BlockRepair } from '../../../node-runtime/src/daemon/chain/snapshots/block-repair.ts'
+import { StateQuestions } from '../../../node-runtime/src/daemon/chain/snapshots/state-questions.ts'
 import { Mempool } from '../../../node-runtime/src/daemon/chain/transactions/mempool.ts'
 import { Submissions } from '../../../node-runtime/src/daemon/chain/transactions/submissions.ts'
 import { transactionService } from '../../../node-runtime/src/daemon/chain/transactions/transaction-service.ts'
 import { ed25519Verifier } from '../../../node-runtime/src/daemon/chain/verifier/verifier.ts'
+import { Greetings } from '../../../node-runtime/src/daemon/links/greetings.ts'
 import { ArbiterOperators } from '../../../node-runtime/src/daemon/mastership/arbiter/arbiter-operators.ts'
 import { AvailabilityRecorder } from '../../../node-runtime/src/daemon/status/availability/recorder.ts'
 import { nodeService } from '../../../node-runtime/src/daemon/status/node-service.ts'
 import { systemClock } from '../../../node-runtime/src/platform/clock.ts'
 import { OWNER_C1, PAYLOADS } from '../../support/samples/fixed-network.ts'
+import { testNode } from '../../support/test-node.ts'
 import { settledWorld } from '../../support/world/settled.ts'
 import { storedBlocksOf, UNWATCHED } from '../daemon/stored-blocks.ts'
 import { startApi } from './start-api.ts'
@@ -95,62 +99,53 @@ export async function realNode() {
   })
 
   const chain = { progress: () => ({ lastBlockMsAgo: null, stands: null }), isInTouch: () => true }
-  const availability = new AvailabilityRecorder({
-    dataFolder: folder,
-    genesis: host.state.chain.genesis,
-    state: shared.state,
-    chain: () => chain,
-    send: () => false,
-    wallNow: Date.now,
-    log: { warn: (fields) => reported.push(fields) },
-    noteObstacle: () => {},
-  })
-  availability.tick()
-
-  const ofMainThread = nodeService({
+  const trust = new NoticeBook(world.genesis).trust
+  const node = testNode({
     ...shared,
     config: {
       node: host.node,
       cluster: host.cluster,
       site: 'x',
+      dataFolder: folder,
       // The simulator needs no key of the authority.
       genesis: { ...world.genesis, authorityKeys: [OWNER_C1.publicKey] },
       advertise: { api: 'h:1' },
       links: { dialOnly: false, relays: [] },
       timing: {},
-    } as never,
+    },
+    genesisState: host.state.chain,
     store: host.store,
-    commitExecuted: () => {},
-    links: { open: () => [], isHeard: () => false, protocolOf: () => null } as never,
-    relayReport: () => ({ dialOnly: false, relays: [], relayed: [] }),
-    now: () => world.now,
-    authorityConnected: () => true,
-    arbiterNode: { up: true, operators },
-    metrics: async () => '',
-    engine: { report: () => undefined, reports: () => [], voting: () => undefined },
-    reasons: () => [],
-    work: { stuck: () => [] },
-    repair: { damaged: [], failed: () => {} },
-    split: () => undefined,
-    roundTrips: () => ({ sites: [], controlPlaneMs: null }),
-    version: '',
-    peers: () => new Map(),
-    greetings: { apiAddresses: new Map(), sites: new Map(), ended: new Map(), programsOf: () => ({}) },
-    progress: chain.progress,
-    availability,
-    notices: { aboutKeys: () => [], all: () => [], trust: new NoticeBook(world.genesis).trust },
+    driver: { commitExecuted() {} },
+    links: () => ({ open: () => [], isHeard: () => false, protocolOf: () => null }),
+    send: () => false,
+    clock: { now: () => world.now },
+    log: { warn: (fields: unknown) => reported.push(fields) },
+    notices: { aboutKeys: () => [], all: () => [], trust },
+  })
+  node.status('chain', chain.progress)
+  node.status('split', () => undefined)
+  node.status('voting', () => undefined)
+  node.status('authority', () => ({ connected: true, heardMsAgo: null }))
+  node.status('arbiter', () => ({ kind: 'majority', inReach: true }))
+  node.status('peers', () => ({ connected: 0, configured: 0, programs: {}, unreached: [] }))
+  node.status('links', () => ({ dialOnly: false, relays: [], relayed: [] }))
+  node.status('roundTrips', () => ({ sites: [], controlPlaneMs: null }))
+  node.status('mempool', () => mempool.size)
+  const availability = new AvailabilityRecorder(node, chain)
+  availability.tick()
+
+  const ofMainThread = nodeService(node, {
     // `daemon/policies.test.ts` has the notices that are stored.
-    takeNotice: async () => false,
+    membership: { book: { peers: () => new Map() }, takeNotice: async () => false },
+    greetings: new Greetings(node),
+    engine: { reports: () => [] },
+    operators,
+    availability,
+    repair: new BlockRepair(node, new StateQuestions(node)),
   })
   const service = {
     ...ofMainThread,
-    ...transactionService({
-      ...shared,
-      submissions,
-      metrics: { add() {}, observe() {} },
-      now: () => world.now,
-      waited() {},
-    }),
+    ...transactionService(node, submissions, mempool),
     ...chainService(host.store, storedBlocksOf(host.store), () => host.state.chain.members, index),
   }
 

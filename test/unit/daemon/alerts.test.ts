@@ -1,11 +1,11 @@
-import type { Instant, UnixMs } from '@baton/shared/base/ids'
-import type { Log } from '@baton/shared/base/log'
 import type { NodeEvent } from '@baton/shared/core/node/io'
 import type { AlertMessage } from '@baton/shared/formats/alert'
 import { describe, expect, test } from 'vitest'
-import { Alerts } from '../../../node-runtime/src/daemon/status/alerts.ts'
+import type { Node } from '../../../node-runtime/src/daemon/node.ts'
+import { type Alerts, alertByEvents } from '../../../node-runtime/src/daemon/status/alerts.ts'
 import { healthOf, type Reason } from '../../../node-runtime/src/daemon/status/health.ts'
 import { createMetrics } from '../../../node-runtime/src/platform/metrics/metrics.ts'
+import { testNode } from '../../support/test-node.ts'
 import { settledWorld } from '../../support/world/settled.ts'
 
 const QUARANTINED: Reason = { code: 'quarantined', why: 'barred from election by order o-1' }
@@ -19,22 +19,22 @@ class Stage {
   readonly posted: AlertMessage[] = []
   readonly logged: string[] = []
   readonly metrics = createMetrics('test')
+  readonly node: Node
   readonly alerts: Alerts
 
   constructor() {
     const say = (fields: object) => void this.logged.push(String((fields as { event: string }).event))
-    this.alerts = new Alerts({
-      network: 'net',
-      cluster: 'c1',
-      node: 'c1-n1',
-      reasons: () => this.reasons,
+    this.node = testNode({
+      config: { genesis: { network: 'net' }, cluster: 'c1', node: 'c1-n1' },
       state: () => this.state,
-      now: () => this.now as Instant,
-      wallNow: () => this.now as UnixMs,
+      clock: { now: () => this.now, wallNow: () => this.now },
       metrics: this.metrics,
-      log: { error: say, info: say } as unknown as Log,
-      post: (message) => this.posted.push(message),
+      log: { error: say, info: say },
     })
+    this.alerts = this.node.alerts
+    this.alerts.watchAll(() => this.reasons)
+    alertByEvents(this.node)
+    this.node.on('alert', (message) => this.posted.push(message))
   }
 
   look(ms: number): void {
@@ -67,7 +67,11 @@ describe('an alert', () => {
 
   test('[RC3] is raised at once for a fallback, says what to check, and leaves the master to its load balancer', async () => {
     const stage = new Stage()
-    stage.alerts.observe({ kind: 'recovery-fallback', token: { generation: 0, epoch: 2 }, missing: ['c1-n2'] } as never)
+    stage.node.emit('event', {
+      kind: 'recovery-fallback',
+      token: { generation: 0, epoch: 2 },
+      missing: ['c1-n2'],
+    } as never)
     const why = expect.stringMatching(/log of c1-n2\. Check whether a disk/)
     expect(stage.posted).toMatchObject([{ code: 'recovery-fallback', raised: true, why }])
     stage.look(60_000)
@@ -118,8 +122,8 @@ describe('an alert', () => {
   ])('[HI6, RC4] %s is raised at once by %j, and lasts exactly as long as its cause', (code, event, cause) => {
     const stage = new Stage()
     stage.state = { ...WELL, ...cause } as typeof WELL
-    stage.alerts.observe(event as NodeEvent)
-    stage.alerts.observe(event as NodeEvent)
+    stage.node.emit('event', event as NodeEvent)
+    stage.node.emit('event', event as NodeEvent)
     expect(stage.posted).toMatchObject([{ code, raised: true }])
     stage.look(700_000)
     expect(stage.alerts.reasons()).toMatchObject([{ code }])
@@ -133,8 +137,13 @@ describe('an alert', () => {
     const stage = new Stage()
     stage.state = { ...WELL, results: { ...results, differing: { at: height, told: height } } }
     const [own, master] = ['a'.repeat(64), 'b'.repeat(64)] as never[]
-    stage.alerts.observe({ kind: 'differs-from-master', height: 7 as never, own: own!, master: master! })
-    stage.alerts.observe({ kind: 'differs-from-certificate', height: 8 as never, fault: 'result' as never, why: 'x' })
+    stage.node.emit('event', { kind: 'differs-from-master', height: 7 as never, own: own!, master: master! })
+    stage.node.emit('event', {
+      kind: 'differs-from-certificate',
+      height: 8 as never,
+      fault: 'result' as never,
+      why: 'x',
+    })
     expect(stage.alerts.reasons()).toMatchObject([
       { code: 'differs-from-master', why: expect.stringContaining('another result at height 7') },
       { code: 'differs-from-network', why: expect.stringContaining('baton rebuild') },
@@ -143,7 +152,7 @@ describe('an alert', () => {
 
   test('[HI6] about an occurrence ends after ten minutes', () => {
     const stage = new Stage()
-    stage.alerts.tell({ code: 'signed-twice', why: 'a block proves it' })
+    stage.alerts.raise({ code: 'signed-twice', why: 'a block proves it' })
     stage.now += 599_000
     stage.alerts.look()
     expect(stage.posted).toHaveLength(1)
@@ -151,4 +160,21 @@ describe('an alert', () => {
     stage.alerts.look()
     expect(stage.posted.map(({ raised }) => raised)).toEqual([true, false])
   })
+})
+
+test('problems are named in the order of the table, whichever feature has registered first', () => {
+  const { node } = new Stage()
+  node.alert('disk-fills', () => 'the disk')
+  node.alert('clock-off', () => null)
+  node.alert('no-standby', () => 'alone')
+  expect(node.alerts.reasons()).toEqual([
+    { code: 'no-standby', why: 'alone' },
+    { code: 'disk-fills', why: 'the disk' },
+  ])
+})
+
+test('[MB43] a node of a former member names only that, and the problems of its engine', () => {
+  const { node } = new Stage()
+  for (const code of ['disk-fills', 'former-member', 'engine-behind'] as const) node.alert(code, () => 'x')
+  expect(node.alerts.reasons().map(({ code }) => code)).toEqual(['engine-behind', 'former-member'])
 })

@@ -1,17 +1,16 @@
 import { truncateSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
-import type { Instant } from '@baton/shared/base/ids'
 import { LIMITS } from '@baton/shared/base/limits'
 import type { NodeState } from '@baton/shared/core/node/state'
 import { expect, test } from 'vitest'
-import { BackgroundWork } from '../../../node-runtime/src/daemon/status/background-work.ts'
 import { catchUpObstacle, checkpointObstacle } from '../../../node-runtime/src/daemon/status/obstacles.ts'
 import { JOURNAL_BYTES_MAX } from '../../../node-runtime/src/daemon/store/checkpoints.ts'
+import { testNode } from '../../support/test-node.ts'
 import { temporaryFolder } from '../adapters/sqlite/temporary-folder.ts'
 
 test('[HI1] work is stuck when it has failed for a while without going on, whatever the reasons, and no longer once it goes on', () => {
   let now = 0
-  const work = new BackgroundWork(() => now as Instant)
+  const { work, alerts } = testNode({ clock: { now: () => now } })
   work.note('history', 'one reason')
   work.note('index', 'a moment')
   now += LIMITS.stuckAfterMs - 1
@@ -21,6 +20,7 @@ test('[HI1] work is stuck when it has failed for a while without going on, whate
   expect(work.stuck()).toEqual([])
   now += 1
   expect(work.stuck()).toEqual([{ work: 'history', forMs: now, why: expect.stringMatching(/: another reason$/) }])
+  expect(alerts.reasons()).toEqual([{ code: 'history-stuck', why: work.stuck()[0]!.why }])
   work.note('history', null)
   expect(work.stuck()).toEqual([])
 })

@@ -9,6 +9,7 @@ import { peekStatement, signStatement } from '@baton/shared/trust/statements'
 import { expect, onTestFinished, test, vi } from 'vitest'
 import { CertificateWatch } from '../../../node-runtime/src/daemon/membership/certificate-watch.ts'
 import { AUTHORITY, C1, GENESIS, NODE, OWNER_C1, PAYLOADS } from '../../support/samples/fixed-network.ts'
+import { startJobs, testNode } from '../../support/test-node.ts'
 
 const DAY = 24 * 3_600_000
 const YEAR = 365 * DAY
@@ -95,9 +96,11 @@ test('[HI1] a failed renewal says why, and is tried again long before the next c
       isUp ? countersign(renewal) : Promise.reject(new BatonError('UNREACHABLE', 'nobody there')),
   })
   vi.useFakeTimers({ toFake: ['setTimeout', 'clearTimeout'] })
-  onTestFinished(() => void [watch.stop(), vi.useRealTimers()])
+  onTestFinished(() => void vi.useRealTimers())
   clock.now = at(YEAR - DAY)
-  watch.start()
+  const node = testNode()
+  watch.register(node)
+  startJobs(node)
   await vi.waitUntil(() => noted.includes('nobody there'), { timeout: 20_000 })
   isUp = true
   vi.advanceTimersByTime(60_000)

@@ -1,6 +1,7 @@
-import type { Instant, UnixMs } from '@baton/shared/base/ids'
+import type { UnixMs } from '@baton/shared/base/ids'
 import { expect, test } from 'vitest'
 import { ClockWatch } from '../../../node-runtime/src/daemon/host/clock-watch.ts'
+import { testNode } from '../../support/test-node.ts'
 
 const MINUTE = 60_000
 
@@ -8,10 +9,7 @@ const MINUTE = 60_000
 function watched() {
   const host = { passed: 0, ahead: 0 }
   const trueTime = () => (1_800_000_000_000 + host.passed) as UnixMs
-  const watch = new ClockWatch({
-    now: () => host.passed as Instant,
-    wallNow: () => (trueTime() + host.ahead) as UnixMs,
-  })
+  const watch = new ClockWatch(testNode({ clock: { now: () => host.passed, wallNow: () => trueTime() + host.ahead } }))
   return { host, trueTime, watch }
 }
 

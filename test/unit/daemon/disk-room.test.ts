@@ -1,6 +1,7 @@
 import { rmSync } from 'node:fs'
-import { expect, onTestFinished, test } from 'vitest'
+import { expect, test } from 'vitest'
 import { DiskRoomWatch, roomAlert } from '../../../node-runtime/src/daemon/host/disk-room.ts'
+import { startJobs, testNode } from '../../support/test-node.ts'
 import { temporaryFolder } from '../adapters/sqlite/temporary-folder.ts'
 
 const GB = 1e9
@@ -18,12 +19,14 @@ test.each([
 
 test('the free space is that of the disk with the data folder, and unknown when the folder does not exist', async () => {
   const folder = temporaryFolder()
-  const watch = new DiskRoomWatch(folder, 10)
-  onTestFinished(() => watch.stop())
+  const node = testNode({ config: { dataFolder: folder } })
+  const watch = new DiskRoomWatch(node, 10)
+  const alert = () => node.alerts.reasons()[0]?.why ?? null
+  startJobs(node)
   await expect.poll(() => watch.room?.size).toBeGreaterThan(0)
   expect(watch.room!.free).toBeLessThanOrEqual(watch.room!.size)
-  expect(watch.alert()).toBe(roomAlert(folder, watch.room!))
+  expect(alert()).toBe(roomAlert(folder, watch.room!))
   rmSync(folder, { recursive: true })
   await expect.poll(() => watch.room).toBeNull()
-  expect(watch.alert()).toBeNull()
+  expect(alert()).toBeNull()
 })

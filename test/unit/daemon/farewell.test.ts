@@ -2,6 +2,7 @@ import type { NodeId } from '@baton/shared/base/ids'
 import { expect, test } from 'vitest'
 import { Greetings } from '../../../node-runtime/src/daemon/links/greetings.ts'
 import { HASH_A } from '../../support/samples/fixed-network.ts'
+import { testNode } from '../../support/test-node.ts'
 import { untilTrue } from '../../support/until-true.ts'
 import { introduce, startNode } from '../adapters/peer-links/mesh.ts'
 
@@ -16,10 +17,11 @@ test('a node that ends by itself tells the others why, when it closes its links'
 
 test('the last error of a node is known until it greets again, and only if this program knows its code', () => {
   const node = 'c1-a' as NodeId
-  const greetings = new Greetings({ genesis: HASH_A, refusals: { refused: () => {} } })
-  for (const said of ['STORAGE_FULL', '', 'toString', 'OF_A_NEWER_VERSION']) greetings.onFarewell(node, said)
+  const host = testNode({ genesisState: { members: { genesis: HASH_A } } })
+  const greetings = new Greetings(host)
+  for (const said of ['STORAGE_FULL', '', 'toString', 'OF_A_NEWER_VERSION']) host.emit('linkClosed', node, said)
   expect([...greetings.ended]).toEqual([[node, 'STORAGE_FULL']])
-  greetings.onHello(node, {
+  host.emit('heard', node, {
     t: 'hello',
     genesis: HASH_A,
     protocol: { min: 1, max: 1 },

@@ -7,9 +7,10 @@ import type { Vote } from '@baton/shared/formats/votes/messages'
 import { verifyStatement } from '@baton/shared/trust/statements'
 import type { ControlNotice } from '@baton/shared/wire/control-link'
 import { readEquivocation } from '@baton/shared/wire/findings'
-import { afterEach, expect, test, vi } from 'vitest'
-import { findingsReporter } from '../../../node-runtime/src/daemon/mastership/authority/findings-reporter.ts'
+import { expect, test, vi } from 'vitest'
+import { reportFindings } from '../../../node-runtime/src/daemon/mastership/authority/findings-reporter.ts'
 import { C1, C1A, C2, C2A, HASH_A, NETWORK, NODE, OPAQUE_JWS } from '../../support/samples/fixed-network.ts'
+import { startJobs, testNode } from '../../support/test-node.ts'
 
 const TOKEN = { generation: 0, epoch: 3 } as const
 const OTHER = { generation: 0, epoch: 2 } as unknown as Token
@@ -19,11 +20,6 @@ const MASTER = {
   node: C2A,
   credential: { grant: OPAQUE_JWS, certificate: OPAQUE_JWS },
 } as unknown as Mastership
-
-const reporters: { stop(): void }[] = []
-afterEach(() => {
-  for (const reporter of reporters.splice(0)) reporter.stop()
-})
 
 function reporting(options: { leads?: boolean; connected?: boolean } = {}) {
   const { leads = true, connected = true } = options
@@ -36,14 +32,10 @@ function reporting(options: { leads?: boolean; connected?: boolean } = {}) {
     peers: { masterships: new Map([[C2, MASTER]]), superseded: [] },
     chain: { tokens: { masterships: new Map() } },
   } as unknown as NodeState
-  const reporter = findingsReporter({
-    state: () => state,
-    everyMs: 2,
-    control,
-    privateKey: NODE.privateKey,
-  })
-  reporters.push(reporter)
-  return { reporter, sent, control }
+  const node = testNode({ state: () => state, identity: { keys: NODE } })
+  reportFindings(node, control, 2)
+  startJobs(node)
+  return { node, sent, control }
 }
 
 function vote(height: number, block: Vote['block']): Vote {
@@ -82,8 +74,8 @@ async function statements(sent: readonly ControlNotice[]): Promise<Findings[]> {
 const pause = () => new Promise((resolve) => setTimeout(resolve, 20))
 
 test('[NW4] the findings of a master are collected, signed and sent, with the credentials of the masters concerned', async () => {
-  const { reporter, sent } = reporting()
-  for (const event of [equivocation(5), invalid(6), equivocation(7)]) reporter.observe(event)
+  const { node, sent } = reporting()
+  for (const event of [equivocation(5), invalid(6), equivocation(7)]) node.emit('event', event)
   await vi.waitFor(() => expect(sent).toHaveLength(1), { timeout: 10_000 })
   const [said] = await statements(sent)
   expect(said).toMatchObject({ cluster: C1, node: C1A, ...TOKEN, credentials: [MASTER.credential] })
@@ -93,8 +85,8 @@ test('[NW4] the findings of a master are collected, signed and sent, with the cr
 })
 
 test('[NW4] findings that do not fit into one statement go into the next, and a flood is dropped', async () => {
-  const { reporter, sent } = reporting()
-  for (let height = 1; height <= LIMITS.findingsWaiting + 50; height++) reporter.observe(equivocation(height))
+  const { node, sent } = reporting()
+  for (let height = 1; height <= LIMITS.findingsWaiting + 50; height++) node.emit('event', equivocation(height))
   const statementsNeeded = LIMITS.findingsWaiting / LIMITS.evidencePerStatement
   await vi.waitFor(() => expect(sent).toHaveLength(statementsNeeded), { timeout: 10_000 })
   await pause()
@@ -105,15 +97,15 @@ test('[NW4] findings that do not fit into one statement go into the next, and a 
 test('[NW4] nothing is reported by a node that is not master, or about an event without a culprit', async () => {
   const follower = reporting({ leads: false })
   const harmless = reporting()
-  follower.reporter.observe(equivocation(5))
-  harmless.reporter.observe(invalid(5, 'result'))
+  follower.node.emit('event', equivocation(5))
+  harmless.node.emit('event', invalid(5, 'result'))
   await pause()
   for (const { sent } of [follower, harmless]) expect(sent).toEqual([])
 })
 
 test('[NW4] findings made while the authority is unreachable are sent when it is back', async () => {
-  const { reporter, sent, control } = reporting({ connected: false })
-  reporter.observe(equivocation(5))
+  const { node, sent, control } = reporting({ connected: false })
+  node.emit('event', equivocation(5))
   await pause()
   expect(sent).toEqual([])
   control.connected = true

@@ -41,7 +41,7 @@ async function brought(credentials: readonly Credential[]) {
     enqueue: (input) => heard.push(input),
     hash: sha256,
     credentials: new Credentials(GENESIS),
-    onHello: () => {},
+    emit: () => {},
     refused: (_, code) => refused.push(code),
   } as Partial<PeerInboxPorts> as PeerInboxPorts)
   const told = { genesis: 'aa'.repeat(32) as never, protocol: PEER_PROTOCOL, apiAddress: '', program: '' }
@@ -98,6 +98,7 @@ test('[NW1] messages behind a grant wait until the machine has it, so that the f
       return stepped.promise
     },
     credentials: new Credentials(GENESIS),
+    emit: () => {},
   } as Partial<PeerInboxPorts> as PeerInboxPorts)
   inbox.receive(C1A, encodePeer({ t: 'inform', credentials: [await credential()] }), PEER_PROTOCOL.max)
   inbox.receive(C1A, encodePeer({ t: 'wantHeight', height: 1, round: 0, has: [], relay: false }), PEER_PROTOCOL.max)

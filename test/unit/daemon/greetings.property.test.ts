@@ -11,14 +11,17 @@ import { C1C } from '../../support/samples/arbiter-nodes.ts'
 import { C1B, C2A, HASH_A, HASH_B } from '../../support/samples/fixed-network.ts'
 import { mutations } from '../../support/spoiling/mutations.ts'
 import { spoiltFrame } from '../../support/spoiling/spoilt-frame.ts'
+import { testNode } from '../../support/test-node.ts'
 
 const NODES = [C1B, C1C, C2A] as const
 const ADDRESS = '192.0.2.1:7201'
 
 function opened() {
   const refused: LoggedRefusal[] = []
-  const greetings = new Greetings({ genesis: HASH_A, refusals: { refused: (refusal) => void refused.push(refusal) } })
-  return { greetings, refused }
+  const refusals = { refused: (refusal: LoggedRefusal) => void refused.push(refusal) }
+  const node = testNode({ genesisState: { members: { genesis: HASH_A } }, refusals })
+  const greet = (from: NodeId, message: Hello) => node.emit('heard', from, message)
+  return { greetings: new Greetings(node), greet, refused }
 }
 
 const hello = (program: string, genesis: Hash = HASH_A): Hello => ({
@@ -31,25 +34,25 @@ const hello = (program: string, genesis: Hash = HASH_A): Hello => ({
 })
 
 test('[PV2] counts the nodes per program version from their last greeting, and those without one as unknown', () => {
-  const { greetings } = opened()
-  greetings.onHello(C1B, hello('0.1.0'))
-  greetings.onHello(C1C, hello('0.1.0'))
-  greetings.onHello(C1C, hello('0.2.0'))
-  greetings.onHello(C2A, hello(''))
+  const { greetings, greet } = opened()
+  greet(C1B, hello('0.1.0'))
+  greet(C1C, hello('0.1.0'))
+  greet(C1C, hello('0.2.0'))
+  greet(C2A, hello(''))
   expect(greetings.programsOf([...NODES, 'c2-z' as NodeId])).toEqual({ '0.1.0': 1, '0.2.0': 1, unknown: 2 })
   expect(greetings.programsOf([])).toEqual({})
 })
 
 test('[RG11] reports a node with a different genesis document, and its cluster', () => {
-  const { greetings, refused } = opened()
-  greetings.onHello(C1B, hello('0.1.0'))
+  const { greet, refused } = opened()
+  greet(C1B, hello('0.1.0'))
   expect(refused).toEqual([])
-  greetings.onHello(C1C, hello('0.1.0', HASH_B))
+  greet(C1C, hello('0.1.0', HASH_B))
   expect(refused).toMatchObject([{ event: 'other-genesis', source: C1C, why: expect.stringContaining(HASH_B) }])
 })
 
 test('[API3] a corrupted greeting changes only what is known of its sender, and only names and numbers are published', () => {
-  const { greetings, refused } = opened()
+  const { greetings, greet, refused } = opened()
   const last = new Map<NodeId, Hello>()
   const story = fc.record({
     from: fc.constantFrom(...NODES),
@@ -59,7 +62,7 @@ test('[API3] a corrupted greeting changes only what is known of its sender, and 
   const property = fc.property(story, mutations, ({ from, way, program }, changes) => {
     const decoded = decodePeer(spoiltFrame(hello(program), way, changes))
     if (!decoded.ok || decoded.message.t !== 'hello') return
-    greetings.onHello(from, decoded.message)
+    greet(from, decoded.message)
     last.set(from, decoded.message)
     const addresses = [...last].map(([node, { apiAddress }]) => [node, apiAddress] as const)
     expect(greetings.apiAddresses).toEqual(new Map(addresses))

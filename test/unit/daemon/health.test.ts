@@ -41,14 +41,13 @@ test('[MJ1] the effect of a lost control plane depends on the kind of arbiter', 
 })
 
 test('a disk that fills up and a wrong clock are only warnings: a load balancer keeps sending requests', () => {
-  const said = reasonsOf({ ...WELL, diskAlert: 'the disk', clockAlert: 'the clock' })
   const warnings = [
     { code: 'disk-fills', why: 'the disk' },
     { code: 'clock-off', why: 'the clock' },
   ] as const
-  expect(healthOf(said)).toEqual({ healthy: true, reasons: [], warnings })
+  expect(healthOf(warnings)).toEqual({ healthy: true, reasons: [], warnings })
   const stalled = { code: 'stalled', why: 'x' } as const
-  expect(healthOf([...said, stalled])).toEqual({ healthy: false, reasons: [stalled], warnings })
+  expect(healthOf([...warnings, stalled])).toEqual({ healthy: false, reasons: [stalled], warnings })
 })
 
 test('[ID8] a revoked node says that it is revoked, not that the control plane is away', () => {

@@ -1,9 +1,9 @@
-import type { Instant, NodeId } from '@baton/shared/base/ids'
+import type { NodeId } from '@baton/shared/base/ids'
 import type { Log } from '@baton/shared/base/log'
 import type { RefusedLink } from '@baton/shared/wire/peer-links'
 import { expect, test } from 'vitest'
-import { type LinkHandlerPorts, linkHandler } from '../../../node-runtime/src/daemon/link-handler.ts'
-import { RefusalLog } from '../../../node-runtime/src/daemon/links/refusal-log.ts'
+import { linkHandler } from '../../../node-runtime/src/daemon/links/link-handler.ts'
+import { testNode } from '../../support/test-node.ts'
 
 const INBOUND: RefusedLink = {
   reason: 'no-certificate',
@@ -18,10 +18,8 @@ test('[RG11] refused links are reported once per reason and side, whatever their
   const lines: Record<string, unknown>[] = []
   const log = { warn: (fields: Record<string, unknown>) => void lines.push(fields) } as unknown as Log
   let counted = 0
-  const handler = linkHandler({
-    metrics: { add: () => (counted += 1) },
-    refusals: new RefusalLog({ log, now: () => 0 as Instant }),
-  } as unknown as LinkHandlerPorts)
+  const host = testNode({ metrics: { add: () => (counted += 1) }, log, clock: { now: () => 0 } })
+  const handler = linkHandler(host, {} as never)
   for (let port = 1; port <= 10_000; port += 1) {
     const node = port % 2 === 0 ? (`c1-x${port}` as NodeId) : null
     handler.onRefused({ ...INBOUND, address: `192.0.2.7:${port}`, node })

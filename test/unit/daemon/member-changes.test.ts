@@ -51,7 +51,7 @@ describe('between peers', () => {
     const changes: PeerChanges = new PeerChanges({
       notices,
       links: () => ({ open: () => [link] }),
-      wire: () => ({ send: (_to, message) => outbox.push(message) > 0 }),
+      send: (_to, message) => outbox.push(message) > 0,
       take: async (taken) => void ((await notices.take(taken)).changes > 0 && changes.announce()),
       credentials: () => [],
     })

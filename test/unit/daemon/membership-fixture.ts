@@ -15,10 +15,11 @@ import { signStatement } from '@baton/shared/trust/statements'
 import type { LinkedPeer } from '@baton/shared/wire/peer-links'
 import { onTestFinished } from 'vitest'
 import type { LoggedRefusal } from '../../../node-runtime/src/daemon/links/refusal-log.ts'
-import { Membership, type MembershipPorts } from '../../../node-runtime/src/daemon/membership/membership.ts'
+import { Membership } from '../../../node-runtime/src/daemon/membership/membership.ts'
 import { consensusDefaults } from '../../../node-runtime/src/setup/config/consensus-defaults.ts'
 import { NodeNotices } from '../../../node-runtime/src/setup/identity/node-notices.ts'
 import { C1, C1B, DELEGATE, GENESIS, NODE, OWNER_C1, PAYLOADS } from '../../support/samples/fixed-network.ts'
+import { testNode } from '../../support/test-node.ts'
 
 export const NOW = PAYLOADS.certificate.issuedAt
 
@@ -81,7 +82,7 @@ export async function opened() {
     links: { relays: [] },
     authorityUrl: 'http://127.0.0.1:1',
   }
-  const ports = {
+  const node = testNode({
     config,
     identity: { keys: NODE, certificateJws: own.jws },
     notices,
@@ -92,22 +93,18 @@ export async function opened() {
       election: { view: { orders } },
     }),
     enqueue: (input: NodeInput) => void fed.push(input),
-    authority: () => ({ tellNotices: (fresh: readonly Jws[]) => void told.push(fresh), learnAgain: () => {} }),
     links: () => links,
-    wire: () => wire,
-    wallNow: () => NOW,
-    now: () => 0,
-    noteMembers: () => {},
-    noteRenewal: () => {},
-    verify: (jws: string) => verifyCertificate(GENESIS, jws),
-    log: { warn() {}, info() {}, error() {} },
+    send: wire.send,
+    clock: { wallNow: () => NOW, now: () => 0 },
+    credentials: { certificate: (jws: string) => verifyCertificate(GENESIS, jws) },
     refusals: { refused: (refusal: LoggedRefusal) => void refused.push(refusal) },
-  } as unknown as MembershipPorts
+  })
   const ordered = (...nodes: NodeId[]) => {
     orders = nodes.map((node) => ({ node }))
   }
-  const membership = await Membership.open(ports)
-  return { membership, notices, dataFolder, masterships, open, terminated, sent, fed, told, refused, ordered }
+  const authority = { tellNotices: (fresh: readonly Jws[]) => void told.push(fresh), learnAgain() {}, leave() {} }
+  const membership = await Membership.open(node, () => authority)
+  return { node, membership, notices, dataFolder, masterships, open, terminated, sent, fed, told, refused, ordered }
 }
 
 export const revocationOf = (node: NodeId, key: PublicKey) =>

@@ -16,6 +16,7 @@ import {
 } from '../../support/samples/fixed-network.ts'
 import { FIFTH } from '../../support/samples/four-members.ts'
 import { changed } from '../../support/samples/member-lists.ts'
+import { startJobs } from '../../support/test-node.ts'
 import { certificateOf, memberOf, NOW, opened, revocationOf, underToken } from './membership-fixture.ts'
 
 test('[ID3] a backdated certificate from a join token cannot replace a known node', async () => {
@@ -112,11 +113,12 @@ test('[ID8] the machine is told which nodes of its cluster are revoked, includin
 })
 
 test('[ID8, RG9] a notice from a peer is sent to the authority, repeatedly while the master is revoked and no switch is ordered', async () => {
-  vi.useFakeTimers({ toFake: ['setInterval', 'clearInterval'] })
+  vi.useFakeTimers({ toFake: ['setTimeout', 'clearTimeout', 'performance'] })
   onTestFinished(() => void vi.useRealTimers())
-  const { membership, masterships, told, ordered } = await opened()
+  const { node, membership, masterships, told, ordered } = await opened()
   const { jws } = await certificateOf({ node: C1B, key: OUTSIDER.publicKey })
   const revocation = await revocationOf(C1B, OUTSIDER.publicKey)
+  startJobs(node)
   membership.start()
   onTestFinished(() => membership.stop())
   await membership.onRoster(C2A, { t: 'roster', nodes: [], notices: [revocation] })

@@ -102,16 +102,9 @@ async function received(host: Host, from: NodeId, frame: Uint8Array) {
     }),
     credentials,
     // The handlers of these messages are tested in `peer-handlers.property.test.ts` and `arbiter/member-frames.property.test.ts`.
-    onTransactions: pass,
-    onSubmit: pass,
-    onRelay: pass,
-    onState: () => {},
-    onEngine: () => undefined,
-    onArbiter: () => void pass(),
-    onHello: pass,
-    onRoster: async () => pass(),
+    deliver: () => void pass(),
+    emit: (_name, ...values) => void ((values[1] as PeerMessage).t === 'hello' && pass()),
     wallNow: () => host.clock.wall() as UnixMs,
-    onVote: () => {},
     refused: (_, code) => refused.push(code),
   })
   inbox.receive(from, frame, PEER_PROTOCOL.max)

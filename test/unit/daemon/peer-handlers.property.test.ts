@@ -63,13 +63,14 @@ const BOUND_MS = 20_000
 type FrameWay = Parameters<typeof spoiltFrame>[1]
 const frameWay = fc.constantFrom<FrameWay>('leaves', 'leaves', 'tree', 'bytes')
 
-type Handlers = { readonly [Name in 'onTransactions' | 'onSubmit' | 'onRelay' | 'onRoster']: PeerInboxPorts[Name] }
 type Message<T extends PeerMessage['t']> = Extract<PeerMessage, { readonly t: T }>
+
+type Handler<T extends PeerMessage['t']> = (from: NodeId, message: Message<T>) => unknown
 
 /** The message in this frame, after it was handled. Null when it was refused or is not one of these types, in which case no handler gets it. */
 async function received<T extends PeerMessage['t']>(
   types: readonly T[],
-  handlers: Partial<Handlers>,
+  handle: Handler<T>,
   from: NodeId,
   frame: Uint8Array,
 ): Promise<Message<T> | null> {
@@ -77,15 +78,13 @@ async function received<T extends PeerMessage['t']>(
   if (decoded.ok && !types.includes(decoded.message.t as T)) return null
   const refused: ErrorCode[] = []
   const done: unknown[] = []
-  const awaited = Object.entries(handlers).map(([name, take]) => {
-    const handle = (...given: unknown[]) => {
-      const taken = (take as (...given: unknown[]) => unknown)(...given)
-      done.push(taken)
-      return taken
-    }
-    return [name, handle]
-  })
-  const ports = { ...Object.fromEntries(awaited), refused: (_: NodeId, code: ErrorCode) => refused.push(code) }
+  const ports = {
+    deliver(sender: NodeId, message: Message<T>) {
+      done.push(handle(sender, message))
+      return done.at(-1)
+    },
+    refused: (_: NodeId, code: ErrorCode) => refused.push(code),
+  }
   new PeerInbox(ports as unknown as PeerInboxPorts).receive(from, frame, PEER_PROTOCOL.max)
   await Promise.all(done)
   await new Promise((resolve) => setImmediate(resolve))
@@ -137,8 +136,8 @@ test('[ID4, ID8] roster: a notice needs its owner’s signature, and an address 
     { node: C2A, cluster: C2, certificate: { ...certificate, cluster: C2, node: C2A }, protocol: 5 },
   )
   const notices = await soundNotices()
-  const onRoster: Handlers['onRoster'] = (from, message) => membership.onRoster(from, message)
-  const hear = (from: NodeId, frame: Uint8Array) => received(['roster'], { onRoster }, from, frame)
+  const onRoster: Handler<'roster'> = (from, message) => membership.onRoster(from, message)
+  const hear = (from: NodeId, frame: Uint8Array) => received(['roster'], onRoster, from, frame)
   const ofC1 = [{ node: C1C, address: 'c1-c:1' }]
   const ofC2 = [{ node: C2A, address: 'c2-a:1' }]
   await hear(C1B, encodePeer({ t: 'roster', nodes: ofC1, notices: [] }))
@@ -211,10 +210,10 @@ test('[RG12, ID8] relayClaim: every request is answered, and only the sender’s
     isRevoked: ({ node }) => node === C1C,
     carry: async (_, __, { statement, certificate }) => answers[brought.push([statement, certificate]) % 2]!,
   })
-  const onRelay: Handlers['onRelay'] = (from, message) => carrier.onRequest(from, message as Message<'relayClaim'>)
+  const onRelay: Handler<'relayClaim'> = (from, message) => carrier.onRequest(from, message)
   const sound: Message<'relayClaim'> = { t: 'relayClaim', request: 7, claim: CLAIM, certificate: CERTIFICATE }
   const property = fc.asyncProperty(fc.constantFrom(C1B, C1C), frameWay, mutations, async (from, way, changes) => {
-    const message = await received(['relayClaim'], { onRelay }, from, spoiltFrame(sound, way, changes))
+    const message = await received(['relayClaim'], onRelay, from, spoiltFrame(sound, way, changes))
     const [[to, answer] = [null, null], ...more] = sent.splice(0)
     const asked = brought.splice(0)
     if (message === null) {
@@ -244,7 +243,7 @@ test('[RG12] relayReply: an unsigned answer counts only from a peer of the clust
     linked: () => [C1B, C1C, C2A].map((node) => ({ node, cluster: node === C2A ? C2 : C1, protocol: 7 })),
     send: (to, message) => sent.push([to, message]) > 0,
   })
-  const onRelay: Handlers['onRelay'] = (from, message) => relay.onReply(from, message as Message<'relayReply'>)
+  const onRelay: Handler<'relayReply'> = (from, message) => relay.onReply(from, message)
   const LAST = { t: 'reply', ok: false, code: 'STALE_VERSION', why: 'it has moved', retryAfterMs: null, state: null }
   const story = fc.record({
     from: fc.constantFrom(C1B, C1C, C2A),
@@ -260,12 +259,12 @@ test('[RG12] relayReply: an unsigned answer counts only from a peer of the clust
     const reply = way === 'reply' ? mutateJson(spoken, inside, changes) : JSON.stringify(spoken)
     const sound: Message<'relayReply'> = { t: 'relayReply', request, reply }
     const frame = way === 'reply' ? encodePeer(sound) : spoiltFrame(sound, way, changes)
-    const message = await received(['relayReply'], { onRelay }, from, frame)
+    const message = await received(['relayReply'], onRelay, from, frame)
     // Whatever that caused, the others answer too.
     for (const node of [C1C, C1B]) {
       await received(
         ['relayReply'],
-        { onRelay },
+        onRelay,
         node,
         encodePeer({ ...sound, reply: JSON.stringify({ ...LAST, request }) }),
       )
@@ -307,8 +306,8 @@ const abroad = await signPut({ network: NETWORK, pair: OUTSIDER }, { key: 'a', v
 
 test('[GU4, API3] transactions: a transaction without its sender’s signature for this network does not enter the mempool', async () => {
   const { submissions, mempool } = submissionsOf(master)
-  const onTransactions: Handlers['onTransactions'] = (_, all) => submissions.receive(all) as unknown as undefined
-  const hear = (frame: Uint8Array) => received(['transactions'], { onTransactions }, C2A, frame)
+  const onTransactions: Handler<'transactions'> = (_, { transactions }) => submissions.receive(transactions)
+  const hear = (frame: Uint8Array) => received(['transactions'], onTransactions, C2A, frame)
   const waiting = () => [...mempool.transactions()].map((each) => each.id)
   const sound: Message<'transactions'> = {
     t: 'transactions',
@@ -332,9 +331,9 @@ test('[API3] submit: every sender gets one answer, with a receipt or a code, unl
     const property = fc.asyncProperty(fc.nat(2), frameWay, mutations, async (which, way, changes) => {
       // Created for each run: a transaction that waits for its block gets its answer at the timeout, possibly during a later run.
       const { submissions, mempool, sent } = submissionsOf(host)
-      const onSubmit: Handlers['onSubmit'] = (from, message) => submissions.onPeer(from, message)
+      const onSubmit: Handler<'submit'> = (from, message) => submissions.onPeer(from, message)
       const frame = spoiltFrame({ t: 'submit', request: 6, transaction: samples[which]! }, way, changes)
-      const message = await received(['submit'], { onSubmit }, C1B, frame)
+      const message = await received(['submit'], onSubmit, C1B, frame)
       if (message !== null)
         await untilTrue('the message to be handled', () => sent.length > 0 || mempool.size > 0, BOUND_MS)
       const answers = [...sent]
@@ -366,7 +365,7 @@ function idOf(transaction: Uint8Array): Hash | null {
 
 test('[API3, GU2] submitResult: only the master that was asked can answer a client, and only with a receipt of its transaction', async () => {
   const { submissions, sent } = submissionsOf(standby)
-  const onSubmit: Handlers['onSubmit'] = (from, message) => submissions.onPeer(from, message)
+  const onSubmit: Handler<'submitResult'> = (from, message) => submissions.onPeer(from, message)
   const { receipt } = master.store.transaction(id)!
   const asked = () => (sent.splice(0).at(-1)![1] as Message<'submit'>).request
   const story = fc.record({
@@ -386,12 +385,12 @@ test('[API3, GU2] submitResult: only the master that was asked can answer a clie
     await untilTrue('the message to be handled', () => sent.length > 0, BOUND_MS)
     const request = asked()
     const frame = spoiltFrame({ t: 'submitResult', request, outcome }, way, changes)
-    const message = await received(['submitResult'], { onSubmit }, from, frame)
+    const message = await received(['submitResult'], onSubmit, from, frame)
     // Whatever that caused, the node asks again after a switch and gets an answer.
     submissions.mastershipChanged()
     if (sent.length > 0) {
       const sound = { t: 'submitResult', request: asked(), outcome: { ok: true, receipt } } as const
-      await received(['submitResult'], { onSubmit }, master.node, encodePeer(sound))
+      await received(['submitResult'], onSubmit, master.node, encodePeer(sound))
     }
     const result = await settled
     if (!(result instanceof BatonError)) expect(result).toMatchObject({ id })

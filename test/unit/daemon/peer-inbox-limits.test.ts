@@ -12,7 +12,13 @@ const [LOUD, QUIET] = ['c2-n1', 'c3-n1'] as [NodeId, NodeId]
 
 function inboxWith(ports: object) {
   const refused: string[] = []
-  const all = { hash: sha256, refused: (from: string, code: string) => refused.push(`${from} ${code}`), ...ports }
+  const all = {
+    hash: sha256,
+    emit() {},
+    deliver() {},
+    refused: (from: string, code: string) => refused.push(`${from} ${code}`),
+    ...ports,
+  }
   const inbox = new PeerInbox(all as unknown as PeerInboxPorts)
   const send = (from: NodeId, message: PeerMessage) => inbox.receive(from, encodePeer(message), PEER_PROTOCOL.max)
   return { inbox, refused, send }

@@ -1,8 +1,8 @@
-import type { Instant } from '@baton/shared/base/ids'
 import { LIMITS } from '@baton/shared/base/limits'
 import type { Log } from '@baton/shared/base/log'
 import { expect, test } from 'vitest'
-import { type LoggedRefusal, RefusalLog } from '../../../node-runtime/src/daemon/links/refusal-log.ts'
+import type { LoggedRefusal } from '../../../node-runtime/src/daemon/links/refusal-log.ts'
+import { testNode } from '../../support/test-node.ts'
 
 const OVERSIZED = { event: 'request-refused', kind: 'oversized', code: 'BODY_TOO_LARGE', why: 'it is large' } as const
 
@@ -10,7 +10,7 @@ function opened() {
   const lines: Record<string, unknown>[] = []
   const clock = { now: 0 }
   const log = { warn: (fields: Record<string, unknown>) => void lines.push(fields) } as unknown as Log
-  const refusals = new RefusalLog({ log, now: () => clock.now as Instant })
+  const { refusals } = testNode({ log, clock: { now: () => clock.now } })
   const from = (source: string, change: Partial<LoggedRefusal> = {}) =>
     refusals.refused({ ...OVERSIZED, ...change, source })
   return { lines, clock, refusals, from }

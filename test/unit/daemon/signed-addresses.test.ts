@@ -9,10 +9,7 @@ import { verifyCertificate } from '@baton/shared/trust/certificate-chain'
 import { peekStatement, signStatement } from '@baton/shared/trust/statements'
 import type { LinkedPeer } from '@baton/shared/wire/peer-links'
 import { expect, onTestFinished, test, vi } from 'vitest'
-import {
-  SignedAddresses,
-  type SignedAddressesPorts,
-} from '../../../node-runtime/src/daemon/membership/signed-addresses.ts'
+import { SignedAddresses } from '../../../node-runtime/src/daemon/membership/signed-addresses.ts'
 import {
   C1,
   C1A,
@@ -26,6 +23,7 @@ import {
   OWNER_C1,
   OWNER_C2,
 } from '../../support/samples/fixed-network.ts'
+import { testNode } from '../../support/test-node.ts'
 import { certificateOf, NOW } from './membership-fixture.ts'
 
 const OF_C2A = { cluster: C2, node: C2A, key: DELEGATE.publicKey }
@@ -48,17 +46,16 @@ async function started(dataFolder = folder(), configured = 'old:1') {
   const refused: string[] = []
   const revoked = new Set<string>()
   const peers = [{ node: C2A, cluster: C2, address: configured }]
-  const addresses = new SignedAddresses({
+  const host = testNode({
     config: { node: C1A, cluster: C1, peers, advertise: { peer: 'self:1' }, links: { relays: [] }, dataFolder },
-    keys: NODE,
+    identity: { keys: NODE },
     links: () => ({ open: () => open, setPeers() {} }),
-    wire: () => ({ send: (to: NodeId, { statements }: Addresses) => sent.push([to, statements]) }),
-    wallNow: () => NOW,
-    verify: (jws: Jws) => verifyCertificate(GENESIS, jws),
-    isRefused: ({ key }: NodeCertificate) => revoked.has(key),
-    log: { info() {}, warn() {} },
+    send: (to: NodeId, { statements }: Addresses) => sent.push([to, statements]),
+    clock: { wallNow: () => NOW },
+    credentials: { certificate: (jws: Jws) => verifyCertificate(GENESIS, jws) },
     refusals: { refused: ({ why }: { why: string }) => refused.push(why) },
-  } as unknown as SignedAddressesPorts)
+  })
+  const addresses = new SignedAddresses(host, { isRefused: ({ key }) => revoked.has(key), holderOf: () => null })
   await addresses.sign((await certificateOf({})).jws)
   const link = (node: NodeId, cluster: string, dialed?: string) => open.push({ node, cluster, dialed } as LinkedPeer)
   const dialed = (node = C2A) => addresses.book.peers().get(node)?.address

@@ -2,35 +2,33 @@ import { existsSync, readFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import type { BatonError } from '@baton/shared/base/errors'
 import type { ClusterId, NodeId } from '@baton/shared/base/ids'
-import type { Log } from '@baton/shared/base/log'
 import { TIMING_PRESETS } from '@baton/shared/formats/genesis/genesis'
 import { describe, expect, test } from 'vitest'
 import { TwinWatch } from '../../../node-runtime/src/daemon/membership/twins/twin-watch.ts'
 import { outvoted, type Voter } from '../../../node-runtime/src/daemon/membership/twins/votes.ts'
+import type { Reason } from '../../../node-runtime/src/daemon/status/health.ts'
 import { C1 } from '../../support/samples/fixed-network.ts'
+import { testNode } from '../../support/test-node.ts'
 import { untilTrue } from '../../support/until-true.ts'
 import { type Certified, certify, peersOf, startNode, type TestNode } from '../adapters/peer-links/mesh.ts'
 import { temporaryFolder } from '../adapters/sqlite/temporary-folder.ts'
-
-const SILENT = { warn() {}, error() {} } as unknown as Log
 
 /** The watch of a process of c1-a, over its real links. */
 function watchOf(node: TestNode, dataFolder: string, peers: readonly TestNode[]) {
   const failures: BatonError[] = []
   const alerts: string[] = []
-  const watch = new TwinWatch({
+  const host = testNode({
     config: {
       cluster: C1,
       dataFolder,
       advertise: { peer: '192.0.2.1:7000', api: '192.0.2.1:8000' },
     },
     timing: () => TIMING_PRESETS.lan,
-    log: SILENT,
-    fail: (error) => void failures.push(error),
-    membership: { book: { peers: () => peersOf(peers) } },
+    fail: (error: BatonError) => void failures.push(error),
     links: () => node.links,
-    alerts: () => ({ tell: ({ why }) => void alerts.push(why) }),
+    alerts: { raise: ({ why }: Reason) => void alerts.push(why) },
   })
+  const watch = new TwinWatch(host, { book: { peers: () => peersOf(peers) } })
   return { watch, failures, alerts }
 }
 

@@ -35,7 +35,7 @@ export interface CometbftPorts {
   readonly committed: () => Promise<void>
   readonly linked: PeerLinks['open']
   readonly send: PeerWire['send']
-  readonly alert: Alerts['tell']
+  readonly alert: Alerts['raise']
   /** Called when the engine has fallen behind its chain, or has caught up. */
   readonly changed: () => void
   /** The last block that the engine of another node of the cluster has executed; 0 when none tells. */

@@ -6,6 +6,7 @@
 import type { Clock } from '@baton/shared/base/clock'
 import type { Instant, UnixMs } from '@baton/shared/base/ids'
 import { LIMITS } from '@baton/shared/base/limits'
+import type { Node } from '../node.ts'
 
 const MINUTE_MS = 60_000
 
@@ -13,8 +14,13 @@ export class ClockWatch {
   readonly #clock: Clock
   #heard: { readonly theirs: UnixMs; readonly at: Instant } | null = null
 
-  constructor(clock: Clock) {
+  constructor({ clock, alert, on, metrics }: Node) {
     this.#clock = clock
+    alert('clock-off', () => this.alert())
+    on('metrics', () => {
+      const aheadMs = this.aheadMs()
+      if (aheadMs !== null) metrics.set('baton_clock_ahead_seconds', aheadMs / 1_000)
+    })
   }
 
   /** Takes the time of the control plane. */

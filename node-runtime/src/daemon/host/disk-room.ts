@@ -1,6 +1,9 @@
 /** Watches the free space on the disk of the data folder, to raise an alert long before a commit fails. */
+
 import { statfs } from 'node:fs/promises'
 import { LIMITS } from '@baton/shared/base/limits'
+import type { Node } from '../node.ts'
+import { checkpointObstacle } from '../status/obstacles.ts'
 
 /** In bytes. */
 export interface DiskRoom {
@@ -14,28 +17,22 @@ const GB = 1e9
 
 export class DiskRoomWatch {
   readonly #folder: string
-  readonly #timer: NodeJS.Timeout
   #room: DiskRoom | null = null
 
   /** @param everyMs interval between checks; the first one is immediate */
-  constructor(folder: string, everyMs: number = LOOK_MS) {
+  constructor(node: Node, everyMs: number = LOOK_MS) {
+    const folder = node.config.dataFolder
     this.#folder = folder
-    this.#timer = setInterval(() => void this.#look(), everyMs)
-    this.#timer.unref()
     void this.#look()
+    node.job({ everyMs }, () => this.#look())
+    node.alert('disk-fills', () => this.#room && roomAlert(folder, this.#room))
+    node.work.watch('checkpoint', () => checkpointObstacle(folder))
+    node.on('metrics', () => this.#room && node.metrics.set('baton_disk_free_bytes', this.#room.free))
   }
 
   /** Null: not known yet, or this file system does not report it. */
   get room(): DiskRoom | null {
     return this.#room
-  }
-
-  alert(): string | null {
-    return this.#room === null ? null : roomAlert(this.#folder, this.#room)
-  }
-
-  stop(): void {
-    clearInterval(this.#timer)
   }
 
   async #look(): Promise<void> {

@@ -3,6 +3,15 @@
 import { BatonError } from '@baton/shared/base/errors'
 import type { ChainState } from '@baton/shared/core/chain/chain'
 import { isBeyondRules, unknownRules } from '@baton/shared/core/chain/execution/rules-votes'
+import type { Node } from '../node.ts'
+
+export function endBeforeUnknownRules({ state, alert, onEvent, fail }: Node): void {
+  alert('program-old', () => rulesAlert(state().chain))
+  onEvent('executed', () => {
+    const end = rulesEnd(state().chain)
+    if (end !== null) fail(end)
+  })
+}
 
 /** The error with which the node ends at this tip; null: it can continue. */
 export function rulesEnd(chain: ChainState): BatonError | null {
@@ -16,7 +25,7 @@ export function rulesEnd(chain: ChainState): BatonError | null {
 }
 
 /** The alert of a node that will end, or null. */
-export function rulesAlert({ tip, votes }: ChainState): string | null {
+function rulesAlert({ tip, votes }: ChainState): string | null {
   const next = unknownRules(votes)
   if (next === null) return null
   const left = next.from - tip.height

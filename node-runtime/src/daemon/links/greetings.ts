@@ -3,27 +3,26 @@
 import { type ErrorCode, isErrorCode } from '@baton/shared/base/errors'
 import type { Hash, NodeId, SiteId } from '@baton/shared/base/ids'
 import { knownCredentials } from '@baton/shared/core/node/mastership/mastership'
-import type { NodeState } from '@baton/shared/core/node/state'
 import { type Hello, PEER_PROTOCOL } from '@baton/shared/formats/peer-messages'
-import type { LinkedPeer } from '@baton/shared/wire/peer-links'
 import { VERSION } from '../../platform/program/version.ts'
-import type { RefusalLog } from './refusal-log.ts'
-
-export interface GreetingsPorts {
-  /** Hash of this node's genesis document. */
-  readonly genesis: Hash
-  readonly refusals: Pick<RefusalLog, 'refused'>
-}
+import type { Node } from '../node.ts'
 
 export class Greetings {
-  readonly #ports: GreetingsPorts
+  readonly #node: Node
+  /** Hash of this node's genesis document. */
+  readonly #genesis: Hash
   readonly #apiAddresses = new Map<NodeId, string>()
   readonly #sites = new Map<NodeId, SiteId>()
   readonly #programs = new Map<NodeId, string>()
   readonly #ended = new Map<NodeId, ErrorCode>()
 
-  constructor(ports: GreetingsPorts) {
-    this.#ports = ports
+  constructor(node: Node) {
+    this.#node = node
+    this.#genesis = node.genesisState.members.genesis
+    node.on('linkOpened', (peer) => this.#sites.set(peer.node, peer.certificate.site))
+    node.on('heard', (from, message) => message.t === 'hello' && this.#onHello(from, message))
+    // A newer program may give a reason that this one does not know.
+    node.on('linkClosed', (from, said) => isErrorCode(said) && this.#ended.set(from, said))
   }
 
   /** The API address of each node, from its last greeting. */
@@ -41,30 +40,29 @@ export class Greetings {
     return this.#ended
   }
 
+  /** Null for a node of another cluster that has had no link with this process. */
+  siteOf(node: NodeId): SiteId | null {
+    const { config, state } = this.#node
+    if (node === config.node) return config.site
+    return this.#sites.get(node) ?? state().election.view?.members.find((one) => one.node === node)?.site ?? null
+  }
+
   /** The greeting that this node sends on each new link. */
-  hello(state: NodeState, apiAddress: string): Hello {
-    const { genesis } = this.#ports
-    const credentials = knownCredentials(state.peers.masterships)
-    return { t: 'hello', genesis, protocol: PEER_PROTOCOL, credentials, apiAddress, program: VERSION }
+  hello(): Hello {
+    const { state, config } = this.#node
+    const credentials = knownCredentials(state().peers.masterships)
+    const apiAddress = config.advertise.api
+    return { t: 'hello', genesis: this.#genesis, protocol: PEER_PROTOCOL, credentials, apiAddress, program: VERSION }
   }
 
-  onOpen({ node, certificate }: LinkedPeer): void {
-    this.#sites.set(node, certificate.site)
-  }
-
-  onHello(from: NodeId, { apiAddress, genesis, program }: Hello): void {
+  #onHello(from: NodeId, { apiAddress, genesis, program }: Hello): void {
     this.#apiAddresses.set(from, apiAddress)
     this.#programs.set(from, program)
     this.#ended.delete(from)
-    if (genesis === this.#ports.genesis) return
-    const why = `its genesis document has the hash ${genesis}, but that of this node has ${this.#ports.genesis}`
+    if (genesis === this.#genesis) return
+    const why = `its genesis document has the hash ${genesis}, but that of this node has ${this.#genesis}`
     const sentence = `${from} has another genesis document than this node, so they cannot share a chain: give the node with the wrong genesis.json the right one, and an empty data folder`
-    this.#ports.refusals.refused({ event: 'other-genesis', kind: 'hello', source: from, why, sentence })
-  }
-
-  /** @param said the reason that a node gave when it closed its link; a newer program may know more codes */
-  onFarewell(from: NodeId, said: string): void {
-    if (isErrorCode(said)) this.#ended.set(from, said)
+    this.#node.refusals.refused({ event: 'other-genesis', kind: 'hello', source: from, why, sentence })
   }
 
   /** How many of these nodes run which version of the program, for rolling upgrades. `unknown` is a version that does not send its number. */

@@ -23,6 +23,8 @@ import { decodePeer } from '@baton/shared/wire/peer-codec'
 import type { BlockVerifier } from '../chain/verification/block-verifier.ts'
 import type { Credentials } from '../chain/verification/credentials.ts'
 import { verifySyncSet } from '../chain/verification/verify-recorded.ts'
+import { isFeatureMessage } from '../hooks.ts'
+import type { Node } from '../node.ts'
 
 export interface PeerInboxPorts {
   readonly state: () => NodeState
@@ -33,27 +35,8 @@ export interface PeerInboxPorts {
   readonly verifier: BlockVerifier
   readonly credentials: Credentials
   readonly genesis: Trust
-  /** Transactions from other masters, for the mempool. */
-  readonly onTransactions: (from: NodeId, transactions: readonly Uint8Array[]) => void
-  readonly onSubmit: (from: NodeId, message: Extract<PeerMessage, { t: 'submit' | 'submitResult' }>) => void
-  readonly onRelay: (from: NodeId, message: Extract<PeerMessage, { t: 'relayClaim' | 'relayReply' }>) => void
-  readonly onHello: (from: NodeId, message: Extract<PeerMessage, { t: 'hello' }>) => void
-  /** LE20. */
-  readonly onState: (from: NodeId, message: Extract<PeerMessage, { t: 'wantState' | 'statePage' }>) => void
-  /** The cluster's foreign engine: its key, and its state on another node. */
-  readonly onEngine: (
-    from: NodeId,
-    message: Extract<PeerMessage, { t: 'wantEngineKey' | 'engineKey' | 'engineReport' }>,
-  ) => void
-  /** MJ1: messages of an arbiter node. */
-  readonly onArbiter: (from: NodeId, message: string) => Promise<void> | undefined
-  readonly onRoster: (from: NodeId, message: Extract<PeerMessage, { t: 'roster' }>) => Promise<void>
-  readonly onAddresses?: (from: NodeId, statements: readonly Jws[]) => Promise<void>
-  readonly onMembers?: (from: NodeId, message: Extract<PeerMessage, { t: 'members' }>) => Promise<void>
-  readonly onHeartbeat?: (from: NodeId, message: Extract<PeerMessage, { t: 'heartbeat' }>) => void
-  readonly onAttendance?: (from: NodeId, message: Extract<PeerMessage, { t: 'attendance' }>) => void
-  readonly onWantHeight?: (from: NodeId) => void
-  readonly onVote: (from: NodeId, message: Extract<PeerMessage, { t: 'vote' }>['vote']) => void
+  readonly deliver: Node['deliver']
+  readonly emit: Node['emit']
   readonly wallNow: () => UnixMs
   readonly refused: (from: NodeId, code: ErrorCode, why: string) => void
   readonly endLink?: (from: NodeId) => void
@@ -89,7 +72,7 @@ export class PeerInbox {
       return
     }
     const { message } = decoded
-    if (message.t === 'heartbeat') this.#ports.onHeartbeat?.(from, message)
+    if (message.t === 'heartbeat') this.#ports.emit('heard', from, message)
     if (message.t === 'heartbeat' || message.t === 'preVote' || message.t === 'preVoteAnswer') {
       this.#ports.enqueue({ kind: 'peer', from, message })
       return
@@ -136,7 +119,8 @@ export class PeerInbox {
   }
 
   #handle(from: NodeId, message: PeerMessage): Promise<void> | undefined {
-    const { enqueue } = this.#ports
+    const { enqueue, deliver, emit } = this.#ports
+    if (isFeatureMessage(message)) return deliver(from, message)
     switch (message.t) {
       case 'vote':
         this.#vote(from, message.vote)
@@ -144,7 +128,7 @@ export class PeerInbox {
       case 'proposal':
         return this.#proposal(from, message)
       case 'hello':
-        this.#ports.onHello(from, message)
+        emit('heard', from, message)
         return this.#inform(from, message.credentials)
       case 'inform':
         return this.#inform(from, message.credentials)
@@ -156,39 +140,8 @@ export class PeerInbox {
         return this.#syncSet(from, message.statement)
       case 'acts':
         return this.#acts(from, message)
-      case 'transactions':
-        this.#ports.onTransactions(from, message.transactions)
-        return undefined
-      case 'roster':
-        return this.#ports.onRoster(from, message)
-      case 'members':
-        return this.#ports.onMembers?.(from, message)
-      case 'addresses':
-        return this.#ports.onAddresses?.(from, message.statements)
-      case 'relayClaim':
-      case 'relayReply':
-        this.#ports.onRelay(from, message)
-        return undefined
-      case 'submit':
-      case 'submitResult':
-        this.#ports.onSubmit(from, message)
-        return undefined
-      case 'wantState':
-      case 'statePage':
-        this.#ports.onState(from, message)
-        return undefined
-      case 'wantEngineKey':
-      case 'engineKey':
-      case 'engineReport':
-        this.#ports.onEngine(from, message)
-        return undefined
-      case 'attendance':
-        this.#ports.onAttendance?.(from, message)
-        return undefined
-      case 'arbiter':
-        return this.#ports.onArbiter(from, message.message)
       default:
-        if (message.t === 'wantHeight') this.#ports.onWantHeight?.(from)
+        if (message.t === 'wantHeight') emit('heard', from, message)
         enqueue({ kind: 'peer', from, message })
         return undefined
     }
@@ -199,7 +152,7 @@ export class PeerInbox {
    * grant with its token is before it in the queue. But nothing has checked its signature then.
    */
   #vote(from: NodeId, vote: Extract<PeerMessage, { t: 'vote' }>['vote']): void {
-    const { state, enqueue, verifier, refused, onVote } = this.#ports
+    const { state, enqueue, verifier, refused, emit } = this.#ports
     const signer = mastershipOfVote(state(), vote)
     if (signer === null) {
       enqueue({ kind: 'vote', from, vote, verified: false })
@@ -209,7 +162,7 @@ export class PeerInbox {
       refused(from, 'PEER_SIGNATURE', `a vote of ${vote.cluster} at height ${vote.height} has a wrong signature`)
       return
     }
-    onVote(from, vote)
+    emit('heard', from, { t: 'vote', vote })
     enqueue({ kind: 'vote', from, vote })
   }
 

@@ -3,10 +3,9 @@
  * rest is counted, and the count is logged when the window ends. So a faulty sender cannot fill the log of a node.
  */
 
-import type { Clock } from '@baton/shared/base/clock'
 import { EventBudget } from '@baton/shared/base/event-budget'
 import { LIMITS } from '@baton/shared/base/limits'
-import type { Log } from '@baton/shared/base/log'
+import type { Node } from '../node.ts'
 
 export interface LoggedRefusal {
   readonly event:
@@ -31,47 +30,33 @@ export interface LoggedRefusal {
   readonly sentence?: string
 }
 
-export interface RefusalLogPorts {
-  readonly log: Log
-  readonly now: Clock['now']
-}
-
 const SETTLE_EVERY_MS = 60_000
 
 export class RefusalLog {
-  readonly #ports: RefusalLogPorts
+  readonly #node: Pick<Node, 'log' | 'clock'>
   readonly #budget = new EventBudget<string>({
     told: 1,
     windowMs: LIMITS.attemptWindowMs,
     sources: LIMITS.attemptsRecorded,
   })
-  #settling: NodeJS.Timeout | undefined
 
-  constructor(ports: RefusalLogPorts) {
-    this.#ports = ports
-  }
-
-  start(): void {
-    this.#settling = setInterval(() => this.settle(), SETTLE_EVERY_MS)
-    this.#settling.unref()
-  }
-
-  stop(): void {
-    clearInterval(this.#settling)
+  constructor(node: Pick<Node, 'log' | 'clock' | 'job'>) {
+    this.#node = node
+    node.job({ everyMs: SETTLE_EVERY_MS }, () => this.settle())
   }
 
   refused({ fields = {}, sentence, ...refusal }: LoggedRefusal): void {
     const { event, kind, source, why } = refusal
     this.settle()
-    const { log, now } = this.#ports
-    if (!this.#budget.spend(`${event} (${kind}) of ${source}`, now())) return
+    const { log, clock } = this.#node
+    if (!this.#budget.spend(`${event} (${kind}) of ${source}`, clock.now())) return
     log.warn({ ...refusal, ...fields }, sentence ?? `a message from ${source} was refused: ${why}`)
   }
 
   /** Logs how many refusals were only counted, for the windows that have ended. */
   settle(): void {
-    const { log, now } = this.#ports
-    for (const { source, events } of this.#budget.settle(now())) {
+    const { log, clock } = this.#node
+    for (const { source, events } of this.#budget.settle(clock.now())) {
       const of = source ?? 'others'
       log.warn({ event: 'refusals-left-out', of, events }, `${events} more refusals within ten minutes: ${of}`)
     }

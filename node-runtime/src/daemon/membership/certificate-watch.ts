@@ -4,6 +4,7 @@
  * sessions and grants, never votes.
  */
 
+import { Backoff } from '@baton/shared/base/backoff'
 import type { KeyPair } from '@baton/shared/base/crypto/keys'
 import { BatonError } from '@baton/shared/base/errors'
 import type { ClusterId, Jws, UnixMs } from '@baton/shared/base/ids'
@@ -13,6 +14,8 @@ import type { NodeCertificate } from '@baton/shared/formats/statements/types'
 import type { Trust } from '@baton/shared/trust/authority-keys'
 import { type CertificateChain, verifyChain } from '@baton/shared/trust/certificate-chain'
 import { signStatement } from '@baton/shared/trust/statements'
+import type { Job } from '../../platform/jobs.ts'
+import type { Node } from '../node.ts'
 import type { NoteObstacle } from '../status/background-work.ts'
 
 export interface CertificateWatchPorts {
@@ -30,8 +33,8 @@ export interface CertificateWatchPorts {
 /** Interval between checks. It is shorter for a certificate that lives only for minutes. */
 const LOOK_MS = 3_600_000
 const LOOKS_PER_LIFE = 30
-/** After a failed renewal. It doubles with each failure, up to the interval between checks. */
-const RETRY_MS = 10_000
+/** After a failed renewal. */
+const RETRY_PAUSES = { firstMs: 10_000, mostMs: LOOK_MS }
 
 const REMEDY = 'have the owner sign a new one (baton node certify), and install it (baton key install)'
 
@@ -40,9 +43,9 @@ export class CertificateWatch {
   #chain: CertificateChain
   /** The certificate as others see it. */
   #shown: Jws
-  #timer: NodeJS.Timeout | undefined
-  #retry: NodeJS.Timeout | undefined
-  #failures = 0
+  /** Null until the watch belongs to a node. */
+  #job: Job | null = null
+  readonly #retry = new Backoff(RETRY_PAUSES)
   #busy = false
 
   private constructor(ports: CertificateWatchPorts, chain: CertificateChain, shown: Jws) {
@@ -58,17 +61,11 @@ export class CertificateWatch {
     return new CertificateWatch(ports, chain.value, certificate)
   }
 
-  start(): void {
-    const lookMs = Math.max(1_000, Math.min(LOOK_MS, lifeOf(this.#chain) / LOOKS_PER_LIFE))
-    this.#timer = setInterval(() => void this.look(), lookMs)
-    this.#timer.unref()
-    void this.look()
-  }
-
-  stop(): void {
-    clearInterval(this.#timer)
-    clearTimeout(this.#retry)
-    this.#timer = undefined
+  register({ job, alert, on, metrics }: Node): void {
+    const everyMs = Math.max(1_000, Math.min(LOOK_MS, lifeOf(this.#chain) / LOOKS_PER_LIFE))
+    this.#job = job({ everyMs, firstMs: 0 }, () => this.look())
+    alert('certificate-expires', () => this.alert())
+    on('metrics', () => metrics.set('baton_certificate_expires_seconds', Math.floor(this.expiresAt / 1_000)))
   }
 
   get expiresAt(): UnixMs {
@@ -99,11 +96,11 @@ export class CertificateWatch {
       this.#busy = true
       try {
         await this.#renew(due)
-        this.#failures = 0
+        this.#retry.reset()
         note(null)
       } catch (error) {
         note((error as Error).message)
-        this.#retrySoon()
+        this.#job?.wake(this.#retry.next())
         const code = error instanceof BatonError ? error.code : 'INTERNAL'
         log.warn(
           { event: 'renewal-failed', code },
@@ -113,12 +110,6 @@ export class CertificateWatch {
         this.#busy = false
       }
     }
-  }
-
-  #retrySoon(): void {
-    const ms = RETRY_MS * 2 ** this.#failures++
-    clearTimeout(this.#retry)
-    if (this.#timer !== undefined && ms < LOOK_MS) this.#retry = setTimeout(() => void this.look(), ms).unref()
   }
 
   async #renew(expiresAt: UnixMs): Promise<void> {

@@ -1,5 +1,6 @@
 /** MB42: gives the control plane the proofs of changes that it lacks, and fetches those that this node lacks. */
 
+import { Backoff } from '@baton/shared/base/backoff'
 import { messageOf } from '@baton/shared/base/errors'
 import type { Jws } from '@baton/shared/base/ids'
 import { isChangeNotice } from '@baton/shared/trust/change-notice'
@@ -17,13 +18,13 @@ export interface DirectoryChangesPorts {
 }
 
 /** After a failure. Each request is billed, and an old control plane may refuse them for days. */
-const RETRY_MS = { first: 1_000, max: 60_000 } as const
+const RETRY_PAUSES = { firstMs: 1_000, mostMs: 60_000 }
 
 export class DirectoryChanges {
   readonly #ports: DirectoryChangesPorts
   /** How many changes the directory has, as far as is known. */
   #there: number | null = null
-  #pauseMs = 0
+  readonly #retry = new Backoff(RETRY_PAUSES)
   #notBefore = 0
   #isBusy = false
 
@@ -46,8 +47,8 @@ export class DirectoryChanges {
     this.#isBusy = true
     const why = await this.#exchange(this.#there).catch(messageOf)
     this.#isBusy = false
-    this.#pauseMs = why === null ? 0 : Math.min(Math.max(2 * this.#pauseMs, RETRY_MS.first), RETRY_MS.max)
-    this.#notBefore = now() + this.#pauseMs
+    if (why === null) this.#retry.reset()
+    this.#notBefore = now() + (why === null ? 0 : this.#retry.next())
     note(why)
   }
 

@@ -3,30 +3,22 @@
 import { messageOf } from '@baton/shared/base/errors'
 import type { Jws, NodeId } from '@baton/shared/base/ids'
 import { storedChangeProofs } from '@baton/shared/core/chain/proofs/change-proof'
-import type { ChainReader } from '@baton/shared/core/chain/store'
 import { knownCredentials } from '@baton/shared/core/node/mastership/mastership'
-import { isLeading, type NodeState, tipHeight } from '@baton/shared/core/node/state'
+import { isLeading, tipHeight } from '@baton/shared/core/node/state'
 import { changeNotice } from '@baton/shared/trust/change-notice'
 import { formerMember } from '@baton/shared/trust/standing'
-import type { NodeConfig } from '../../setup/config/types.ts'
 import { IdentityClient } from '../../setup/identity/identity-client.ts'
-import type { NodeNotices } from '../../setup/identity/node-notices.ts'
+import type { Node } from '../node.ts'
 import type { NoteObstacle } from '../status/background-work.ts'
 import { Departures } from './departures.ts'
 import { DirectoryChanges } from './directory-changes.ts'
-import { PeerChanges, type PeerChangesPorts } from './peer-changes.ts'
+import { PeerChanges } from './peer-changes.ts'
 
-export interface MemberChangesPorts extends Pick<PeerChangesPorts, 'links' | 'wire'> {
-  readonly config: Pick<NodeConfig, 'cluster' | 'genesis' | 'authorityUrl'>
-  readonly notices: NodeNotices
-  readonly state: () => NodeState
-  readonly store: Pick<ChainReader, 'stateValue'>
-  readonly now: () => number
+interface Owner {
   /** Verifies and stores lines, and calls `proven` if they prove a further change. `from` is null for the control plane. */
   readonly take: (lines: readonly Jws[], from: NodeId | null) => Promise<void>
   /** Called when the list has a further change. */
   readonly onChange: () => void
-  readonly noteMembers: NoteObstacle
 }
 
 export class MemberChanges {
@@ -34,15 +26,21 @@ export class MemberChanges {
   /** Null without a control plane. */
   readonly directory: DirectoryChanges | null
   readonly departures: Departures
-  readonly #ports: MemberChangesPorts
+  readonly #node: Node
+  readonly #onChange: () => void
   /** Of the proofs of the own chain, and of the exchange with the directory. */
   readonly #obstacles: { chain: string | null; directory: string | null } = { chain: null, directory: null }
   #isReading = false
 
-  constructor(ports: MemberChangesPorts) {
-    this.#ports = ports
-    const { config, notices, state, now, take } = ports
-    this.peers = new PeerChanges({ ...ports, credentials: () => knownCredentials(state().peers.masterships) })
+  constructor(node: Node, { take, onChange }: Owner) {
+    this.#node = node
+    this.#onChange = onChange
+    const { config, notices, state, links, send } = node
+    const { now } = node.clock
+    const credentials = () => knownCredentials(state().peers.masterships)
+    this.peers = new PeerChanges({ notices, links, send, take, credentials })
+    node.onPeer('members', (from, message) => this.peers.onMessage(from, message))
+    node.onEvent('executed', ({ height }) => this.executed(height))
     this.departures = new Departures({
       cluster: config.cluster,
       trust: notices.trust,
@@ -56,10 +54,10 @@ export class MemberChanges {
 
   /** The next block may need the new list, so the node takes it at once, and its proof when the block after it is executed. */
   executed(height: number): void {
-    const { notices, state, onChange } = this.#ports
+    const { notices, state } = this.#node
     const isNew = notices.follow(state().chain.members)
     this.departures.notice(height)
-    if (isNew) onChange()
+    if (isNew) this.#onChange()
     void this.#readProofs()
   }
 
@@ -67,13 +65,13 @@ export class MemberChanges {
   proven(): void {
     this.departures.notice()
     this.peers.announce()
-    this.#ports.onChange()
-    if (isLeading(this.#ports.state())) void this.directory?.look()
+    this.#onChange()
+    if (isLeading(this.#node.state())) void this.directory?.look()
   }
 
   /** @param changes `more`: the control plane refuses this node as one of a former member */
   directoryHas(changes: number | 'more'): void {
-    const { notices, config } = this.#ports
+    const { notices, config } = this.#node
     if (changes !== 'more') this.directory?.has(changes)
     else if (formerMember(notices.trust, config.cluster) === null) this.directory?.has(notices.changes().length + 1)
   }
@@ -85,7 +83,7 @@ export class MemberChanges {
   }
 
   async #readProofs(): Promise<void> {
-    const { notices, state, store } = this.#ports
+    const { notices, state, store } = this.#node
     const known = notices.changes().length
     if (this.#isReading) return
     if (known >= state().chain.members.changes.length) return this.#note('chain', null)
@@ -104,6 +102,6 @@ export class MemberChanges {
 
   #note(of: 'chain' | 'directory', why: string | null): void {
     this.#obstacles[of] = why
-    this.#ports.noteMembers(this.#obstacles.chain ?? this.#obstacles.directory)
+    this.#node.work.note('members', this.#obstacles.chain ?? this.#obstacles.directory)
   }
 }

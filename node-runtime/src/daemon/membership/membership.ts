@@ -5,10 +5,6 @@
 import { BatonError } from '@baton/shared/base/errors'
 import type { ClusterId, Jws, NodeId, UnixMs } from '@baton/shared/base/ids'
 import { LIMITS } from '@baton/shared/base/limits'
-import type { Log } from '@baton/shared/base/log'
-import type { Result } from '@baton/shared/base/result'
-import type { NodeInput } from '@baton/shared/core/node/io'
-import type { NodeState } from '@baton/shared/core/node/state'
 import { nameHolder } from '@baton/shared/formats/members/member-list'
 import type { Roster } from '@baton/shared/formats/peer-messages'
 import type { NodeView } from '@baton/shared/formats/registry-view'
@@ -16,45 +12,25 @@ import type { NodeCertificate, Revocation } from '@baton/shared/formats/statemen
 import { peekCertificate, replacedBy } from '@baton/shared/trust/certificate-chain'
 import { whyForeignName, whyFormer } from '@baton/shared/trust/standing'
 import type { LinkedPeer, RefusedLink } from '@baton/shared/wire/peer-links'
-import type { NodeConfig } from '../../setup/config/types.ts'
-import { makeTlsIdentity, type NodeIdentity } from '../../setup/identity/load-identity.ts'
+import { makeTlsIdentity } from '../../setup/identity/load-identity.ts'
 import type { NodeNotices } from '../../setup/identity/node-notices.ts'
-import type { TlsLinks } from '../links/peer-links.ts'
-import type { PeerWire } from '../links/peer-wire.ts'
-import type { RefusalLog } from '../links/refusal-log.ts'
 import type { Objection } from '../links/transport/admission.ts'
+import type { Node } from '../node.ts'
 import { hasNewerPolicy, knownPolicies } from '../policy-in-force.ts'
-import type { NoteObstacle } from '../status/background-work.ts'
 import type { AddressBook } from './address-book.ts'
 import { CertificateWatch } from './certificate-watch.ts'
-import { MemberChanges, type MemberChangesPorts } from './member-changes.ts'
+import { MemberChanges } from './member-changes.ts'
 import { renewerOf, storeCertificate } from './open-identity.ts'
 import { SignedAddresses } from './signed-addresses.ts'
 
-export interface MembershipPorts extends Pick<MemberChangesPorts, 'store' | 'now' | 'noteMembers'> {
-  readonly config: NodeConfig
-  readonly identity: NodeIdentity
-  /** Called with the identity that has the renewed certificate. */
-  readonly renewed: (identity: NodeIdentity) => void
-  readonly notices: NodeNotices
-  readonly state: () => NodeState
-  readonly links: () => TlsLinks
-  readonly wire: () => Pick<PeerWire, 'send'>
-  readonly wallNow: () => UnixMs
-  /** Verifies a certificate up to its owner, and remembers the result. */
-  readonly verify: (certificate: Jws) => Promise<Result<NodeCertificate>>
-  readonly enqueue: (input: NodeInput) => void
-  readonly authority: () => {
-    /** Sends notices that the authority may not have. They are lost without a session, but each session begins with all of them. */
-    readonly tellNotices: (notices: readonly Jws[]) => void
-    /** The keys that count may have changed. */
-    readonly learnAgain: () => void
-    /** MB43: ends the session for good. */
-    readonly leave: () => void
-  }
-  readonly noteRenewal: NoteObstacle
-  readonly log: Log
-  readonly refusals: Pick<RefusalLog, 'refused'>
+/** The session with the control plane. */
+interface Authority {
+  /** Sends notices that the authority may not have. They are lost without a session, but each session begins with all of them. */
+  readonly tellNotices: (notices: readonly Jws[]) => void
+  /** The keys that count may have changed. */
+  readonly learnAgain: () => void
+  /** MB43: ends the session for good. */
+  readonly leave: () => void
 }
 
 /**
@@ -67,7 +43,8 @@ export class Membership {
   readonly addresses: SignedAddresses
   readonly book: AddressBook
   readonly changes: MemberChanges
-  readonly #ports: MembershipPorts
+  readonly #node: Node
+  readonly #authority: () => Authority
   readonly #notices: NodeNotices
   readonly #watch: CertificateWatch
   /** Certificates of the nodes of this cluster, from the registry, verified to the owner. */
@@ -77,41 +54,56 @@ export class Membership {
   #revoked: ReadonlySet<NodeId> = new Set()
   /** The node of this cluster that has refused this one as revoked, until one accepts it. */
   #refusedBy: NodeId | null = null
-  #sweep: NodeJS.Timeout | undefined
+  #hasStarted = false
 
   /** @throws BatonError STORAGE_FAILED, IDENTITY_INVALID */
-  static async open(ports: MembershipPorts): Promise<Membership> {
-    const { config, identity, wallNow, log } = ports
+  static async open(node: Node, authority: () => Authority): Promise<Membership> {
+    const { config, identity, notices, clock, work, log } = node
     let membership: Membership | undefined
     const watch = await CertificateWatch.of(
       {
-        genesis: ports.notices.trust,
+        genesis: notices.trust,
         keys: identity.keys,
-        wallNow,
+        wallNow: clock.wallNow,
         renew: renewerOf(config),
         install: (certificate, says) => membership?.install(certificate, says) ?? Promise.resolve(),
-        note: ports.noteRenewal,
+        note: (why) => work.note('renewal', why),
         log,
       },
       identity.certificateJws,
     )
-    membership = new Membership(ports, watch)
+    membership = new Membership(node, authority, watch)
     await membership.addresses.sign(identity.certificateJws)
     return membership
   }
 
-  private constructor(ports: MembershipPorts, watch: CertificateWatch) {
-    const { identity } = ports
-    this.#ports = ports
+  private constructor(node: Node, authority: () => Authority, watch: CertificateWatch) {
+    this.#node = node
+    this.#authority = authority
     this.#watch = watch
-    this.#certificate = identity.certificateJws
-    const isRefused = (certificate: NodeCertificate) => this.objection(certificate) !== null
-    const holderOf = (node: NodeId) => nameHolder(ports.notices.trust.members, node)
-    const take: MemberChangesPorts['take'] = (lines, from) => this.takeNotices(lines, from)
-    this.changes = new MemberChanges({ ...ports, take, onChange: () => this.#membersChanged() })
-    this.addresses = new SignedAddresses({ ...ports, keys: identity.keys, isRefused, holderOf })
+    this.#notices = node.notices
+    this.#certificate = node.identity.certificateJws
+    this.changes = new MemberChanges(node, {
+      take: (lines, from) => this.takeNotices(lines, from),
+      onChange: () => this.#membersChanged(),
+    })
+    this.addresses = new SignedAddresses(node, {
+      isRefused: (certificate) => this.objection(certificate) !== null,
+      holderOf: (name) => nameHolder(node.notices.trust.members, name),
+    })
     this.book = this.addresses.book
-    this.#notices = ports.notices
+    watch.register(node)
+    node.job({ everyMs: SWEEP_MS }, () => this.#look())
+    node.onPeer('roster', (from, message) => this.onRoster(from, message))
+    node.on('linkRefused', (link) => link.reason === 'revoked' && this.refusedAsRevoked(link))
+    node.alert('revoked-master', () => {
+      const master = this.revokedMaster()
+      const until = 'its votes count until another node has taken over'
+      return (
+        master &&
+        `the key of ${master.node}, master of this cluster, is revoked (${master.revocation.reason}): ${until}`
+      )
+    })
   }
 
   /** The newest certificate: it is renewed while the node runs. */
@@ -123,22 +115,13 @@ export class Membership {
     return this.#watch.expiresAt
   }
 
-  /** The reason of an alert about the certificate, or null (ID8). */
-  alert(): string | null {
-    return this.#watch.alert()
-  }
-
   start(): void {
-    this.#watch.start()
+    this.#hasStarted = true
     this.#learnRevoked()
-    this.#sweep = setInterval(() => this.#look(), SWEEP_MS)
-    this.#sweep.unref()
     this.#partFromFormer()
   }
 
   stop(): void {
-    this.#watch.stop()
-    clearInterval(this.#sweep)
     this.addresses.store()
     this.changes.directory?.stop()
   }
@@ -154,7 +137,7 @@ export class Membership {
     if (gone !== null) return { reason: 'former-member', why: gone }
     const foreign = whyForeignName(nameHolder(this.#notices.trust.members, node), certificate)
     if (foreign !== null) return { reason: 'other-node', why: foreign }
-    const master = this.#ports.state().peers.masterships.get(cluster)
+    const master = this.#node.state().peers.masterships.get(cluster)
     if (master?.node === node && master.key === key) return null
     const revocation = this.#notices.revocations.of(certificate)
     if (revocation !== null) return { reason: 'revoked', why: `its owner revoked it: ${revocation.reason}` }
@@ -182,19 +165,19 @@ export class Membership {
 
   /** MB43: why the member of this node has no part in the network any more, or null. */
   departure(): string | null {
-    return whyFormer(this.#notices.trust, this.#ports.config.cluster)
+    return whyFormer(this.#notices.trust, this.#node.config.cluster)
   }
 
   /** A link was refused because the node at one of its ends is revoked. */
   refusedAsRevoked({ by, node }: Pick<RefusedLink, 'by' | 'node'>): void {
     if (by !== 'them' || node === null) return
     // Another member could claim it of any node.
-    if (this.book.peers().get(node)?.cluster === this.#ports.config.cluster) this.#refusedBy = node
+    if (this.book.peers().get(node)?.cluster === this.#node.config.cluster) this.#refusedBy = node
   }
 
   /** The current master of this cluster, if its key is revoked. It must be replaced, but its votes count until then (ID8). Else null. */
   revokedMaster(): { readonly node: NodeId; readonly revocation: Revocation } | null {
-    const master = this.#ports.state().peers.masterships.get(this.#ports.config.cluster)
+    const master = this.#node.state().peers.masterships.get(this.#node.config.cluster)
     const certificate = master === undefined ? undefined : peekCertificate(master.credential.certificate)
     const revocation = certificate?.ok === true ? this.#notices.revocations.of(certificate.value) : null
     return master === undefined || revocation === null ? null : { node: master.node, revocation }
@@ -205,10 +188,13 @@ export class Membership {
    * an event (RG11).
    */
   async takeNotices(notices: readonly Jws[], from: string | null): Promise<void> {
-    const { fresh, changes, refused } = await this.#notices.take(notices, from === null ? null : this.#ports.wallNow())
+    const { fresh, changes, refused } = await this.#notices.take(
+      notices,
+      from === null ? null : this.#node.clock.wallNow(),
+    )
     const source = from ?? 'the control plane'
     for (const { refusal } of refused) {
-      this.#ports.refusals.refused({ event: 'notice-refused', kind: 'forged', source, ...refusal })
+      this.#node.refusals.refused({ event: 'notice-refused', kind: 'forged', source, ...refusal })
     }
     if (changes > 0) this.changes.proven()
     if (fresh.length > 0) this.#spread(fresh, from !== null)
@@ -216,8 +202,8 @@ export class Membership {
 
   /** A notice from a client of the API. False if it was known. @throws BatonError STATEMENT_INVALID, BAD_REQUEST, BUSY */
   async takeNotice(statement: Jws): Promise<boolean> {
-    if (this.#sweep === undefined) throw new BatonError('BUSY', 'this node is still starting')
-    const { fresh, refused } = await this.#notices.take([statement], this.#ports.wallNow())
+    if (!this.#hasStarted) throw new BatonError('BUSY', 'this node is still starting')
+    const { fresh, refused } = await this.#notices.take([statement], this.#node.clock.wallNow())
     const [first] = refused
     if (first !== undefined) throw new BatonError(first.refusal.code, first.refusal.why)
     if (fresh.length > 0) this.#spread(fresh, true)
@@ -237,21 +223,21 @@ export class Membership {
     this.#learnPolicies()
     this.#learnRevoked()
     this.#closeRefused()
-    this.#ports.authority().learnAgain()
+    this.#authority().learnAgain()
     void this.#watch.look()
   }
 
   #spread(fresh: readonly Jws[], tellsAuthority: boolean): void {
     this.#keysChanged()
-    if (tellsAuthority) this.#ports.authority().tellNotices(fresh)
-    for (const { node } of this.#ports.links().open()) this.#send(node, { t: 'roster', nodes: [], notices: fresh })
+    if (tellsAuthority) this.#authority().tellNotices(fresh)
+    for (const { node } of this.#node.links().open()) this.#send(node, { t: 'roster', nodes: [], notices: fresh })
   }
 
   linkOpened(peer: LinkedPeer): void {
-    if (peer.cluster === this.#ports.config.cluster) this.#refusedBy = null
+    if (peer.cluster === this.#node.config.cluster) this.#refusedBy = null
     if (this.book.prove(peer.node, peer.cluster)) this.#dialBook()
     this.#learnRevoked()
-    const nodes = peer.cluster === this.#ports.config.cluster ? [] : this.book.own()
+    const nodes = peer.cluster === this.#node.config.cluster ? [] : this.book.own()
     const notices = this.#notices.all()
     if (nodes.length > 0 || notices.length > 0) this.#send(peer.node, { t: 'roster', nodes, notices })
     this.changes.peers.linkOpened(peer)
@@ -259,7 +245,7 @@ export class Membership {
   }
 
   async onRoster(from: NodeId, { nodes, notices }: Roster): Promise<void> {
-    const sender = this.#ports
+    const sender = this.#node
       .links()
       .open()
       .find(({ node }) => node === from)
@@ -269,10 +255,10 @@ export class Membership {
 
   /** Takes the nodes of this cluster from the registry, which has those that joined after the configuration was written. */
   async onClusterNodes(nodes: readonly NodeView[]): Promise<void> {
-    const { cluster } = this.#ports.config
+    const { cluster } = this.#node.config
     let proven = false
     for (const { node, certificate } of nodes) {
-      const verified = await this.#ports.verify(certificate)
+      const verified = await this.#node.credentials.certificate(certificate)
       if (!verified.ok || verified.value.node !== node || verified.value.cluster !== cluster) continue
       this.#clusterNodes.set(node, verified.value)
       proven = this.book.prove(node, cluster) || proven
@@ -282,17 +268,17 @@ export class Membership {
     if (learned || proven) this.#dialBook()
     if (!learned) return
     const roster: Roster = { t: 'roster', nodes: this.book.own(), notices: [] }
-    for (const peer of this.#ports.links().open()) if (peer.cluster !== cluster) this.#send(peer.node, roster)
+    for (const peer of this.#node.links().open()) if (peer.cluster !== cluster) this.#send(peer.node, roster)
   }
 
   async install(certificateJws: Jws, certificate: NodeCertificate): Promise<void> {
-    const { config, identity, links, renewed } = this.#ports
+    const { config, identity, links, carried } = this.#node
     storeCertificate(config, certificateJws)
     this.#certificate = certificateJws
     const tls = await makeTlsIdentity(identity.keys, certificateJws, config)
     links().show(tls)
     await this.addresses.sign(certificateJws)
-    renewed({ keys: identity.keys, certificate, certificateJws, tls })
+    carried.identity = { keys: identity.keys, certificate, certificateJws, tls }
   }
 
   #learn(cluster: ClusterId, nodes: Roster['nodes']): void {
@@ -300,7 +286,7 @@ export class Membership {
   }
 
   #dialBook(): void {
-    this.#ports.links().setPeers(this.book.peers())
+    this.#node.links().setPeers(this.book.peers())
   }
 
   /**
@@ -313,12 +299,12 @@ export class Membership {
     )
     if (revoked.length === this.#revoked.size && revoked.every((node) => this.#revoked.has(node))) return
     this.#revoked = new Set(revoked)
-    this.#ports.enqueue({ kind: 'revoked', nodes: revoked })
+    this.#node.enqueue({ kind: 'revoked', nodes: revoked })
   }
 
   /** The newest certificate of each node of this cluster, from the registry, the links and the last grant. */
   #newestCertificates(): ReadonlyMap<NodeId, NodeCertificate> {
-    const { config, links, state } = this.#ports
+    const { config, links, state } = this.#node
     const newest = new Map(this.#clusterNodes)
     const learn = (certificate: NodeCertificate) => {
       const known = newest.get(certificate.node)
@@ -334,9 +320,9 @@ export class Membership {
     return newest
   }
 
-  /** PO1. */
+  /** PO1: gives the machine the policies that it does not have yet. */
   #learnPolicies(): void {
-    const { config, state, enqueue } = this.#ports
+    const { config, state, enqueue } = this.#node
     const { trust } = this.#notices
     if (hasNewerPolicy(trust, state().config)) enqueue({ kind: 'policies', ...knownPolicies(config, trust) })
   }
@@ -351,24 +337,24 @@ export class Membership {
     this.#closeRefused()
     const master = this.revokedMaster()
     if (master === null) return
-    const orders = this.#ports.state().election.view?.orders ?? []
-    if (orders.every(({ node }) => node !== master.node)) this.#ports.authority().tellNotices(this.#notices.all())
+    const orders = this.#node.state().election.view?.orders ?? []
+    if (orders.every(({ node }) => node !== master.node)) this.#authority().tellNotices(this.#notices.all())
   }
 
-  /** MB43. */
+  /** MB43: stops dialing former members, and ends the session if this member is one. */
   #partFromFormer(): void {
     const { departures } = this.changes
     const gone = this.#notices.trust.clusters.filter(({ cluster }) => departures.whyNoLinks(cluster) !== null)
     if (gone.filter(({ cluster }) => this.book.forget(cluster)).length > 0) this.#dialBook()
-    if (departures.whyGone(this.#ports.config.cluster) !== null) this.#ports.authority().leave()
+    if (departures.whyGone(this.#node.config.cluster) !== null) this.#authority().leave()
   }
 
   #closeRefused(): void {
-    const links = this.#ports.links()
+    const links = this.#node.links()
     for (const { node, certificate } of links.open()) if (this.objection(certificate) !== null) links.terminate(node)
   }
 
   #send(to: NodeId, roster: Roster): void {
-    this.#ports.wire().send(to, roster)
+    this.#node.send(to, roster)
   }
 }

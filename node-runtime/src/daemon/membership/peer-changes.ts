@@ -5,12 +5,12 @@ import type { Members } from '@baton/shared/formats/peer-messages'
 import { isChangeNotice } from '@baton/shared/trust/change-notice'
 import type { LinkedPeer, PeerLinks } from '@baton/shared/wire/peer-links'
 import type { NodeNotices } from '../../setup/identity/node-notices.ts'
-import type { PeerWire } from '../links/peer-wire.ts'
+import type { Node } from '../node.ts'
 
 export interface PeerChangesPorts {
   readonly notices: Pick<NodeNotices, 'changes' | 'after'>
   readonly links: () => Pick<PeerLinks, 'open'>
-  readonly wire: () => Pick<PeerWire, 'send'>
+  readonly send: Node['send']
   /** Verifies and stores the lines, and calls `announce` if they prove a further change. */
   readonly take: (lines: readonly Jws[], from: NodeId) => Promise<void>
   /** Of the masters that this node knows. */
@@ -46,7 +46,7 @@ export class PeerChanges {
   }
 
   #sendAfter(to: NodeId, changes: number): void {
-    const { notices, links, wire, credentials } = this.#ports
+    const { notices, links, send, credentials } = this.#ports
     const link = links()
       .open()
       .find(({ node }) => node === to)
@@ -56,10 +56,10 @@ export class PeerChanges {
     this.#sent.set(link, from + lines.filter(isChangeNotice).length)
     this.#send(to, lines)
     // The peer has refused the grants in the greeting, if one of them needs these proofs.
-    wire().send(to, { t: 'inform', credentials: credentials() })
+    send(to, { t: 'inform', credentials: credentials() })
   }
 
   #send(to: NodeId, lines: readonly Jws[]): void {
-    this.#ports.wire().send(to, { t: 'members', changes: this.#known, lines })
+    this.#ports.send(to, { t: 'members', changes: this.#known, lines })
   }
 }

@@ -1,34 +1,21 @@
 /** MB40: signs where this node listens, takes what other nodes have signed, and passes every statement to the peers that lack it. */
 
-import type { KeyPair } from '@baton/shared/base/crypto/keys'
 import type { Jws, NodeId, UnixMs } from '@baton/shared/base/ids'
 import { LIMITS } from '@baton/shared/base/limits'
-import type { Log } from '@baton/shared/base/log'
 import { type Result, success } from '@baton/shared/base/result'
 import type { NodeAddress, NodeCertificate } from '@baton/shared/formats/statements/types'
 import { certificateExpired, peekCertificate, replacedBy } from '@baton/shared/trust/certificate-chain'
 import { peekStatement, signStatement, verifyStatement } from '@baton/shared/trust/statements'
-import type { LinkedPeer, PeerLinks } from '@baton/shared/wire/peer-links'
-import type { NodeConfig } from '../../setup/config/types.ts'
-import type { PeerWire } from '../links/peer-wire.ts'
-import type { RefusalLog } from '../links/refusal-log.ts'
+import type { LinkedPeer } from '@baton/shared/wire/peer-links'
+import type { Node } from '../node.ts'
 import { AddressBook, type AddressBookPorts } from './address-book.ts'
 import { readAddresses, writeAddresses } from './address-file.ts'
 import { reachOf } from './reach.ts'
 
-export interface SignedAddressesPorts {
-  readonly config: NodeConfig
-  readonly keys: KeyPair
-  readonly links: () => Pick<PeerLinks, 'open' | 'setPeers'>
-  readonly wire: () => Pick<PeerWire, 'send'>
-  readonly wallNow: () => UnixMs
-  /** Verifies a certificate up to its owner. */
-  readonly verify: (certificate: Jws) => Promise<Result<NodeCertificate>>
+interface Owner {
   /** Whether this certificate opens no link although it verifies. */
   readonly isRefused: (certificate: NodeCertificate) => boolean
   readonly holderOf: NonNullable<AddressBookPorts['holderOf']>
-  readonly log: Log
-  readonly refusals: Pick<RefusalLog, 'refused'>
 }
 
 interface Signed {
@@ -39,7 +26,8 @@ interface Signed {
 
 export class SignedAddresses {
   readonly book: AddressBook
-  readonly #ports: SignedAddressesPorts
+  readonly #node: Node
+  readonly #isRefused: Owner['isRefused']
   /** The newest statement of each node, this one included. */
   readonly #newest = new Map<string, Signed>()
   /** The statements that have crossed each open link, in either direction. */
@@ -47,14 +35,13 @@ export class SignedAddresses {
   #own: Signed | undefined
   #hasNews = false
 
-  constructor(ports: SignedAddressesPorts) {
-    this.#ports = ports
-    const { node: self, cluster, peers: configured, advertise, dataFolder } = ports.config
+  constructor(node: Node, { isRefused, holderOf }: Owner) {
+    this.#node = node
+    this.#isRefused = isRefused
+    node.onPeer('addresses', (from, message) => this.take(from, message.statements))
+    const { node: self, cluster, peers: configured, advertise, dataFolder } = node.config
     const { statements, routes } = readAddresses(dataFolder)
-    this.book = new AddressBook(
-      { self, cluster, configured, advertised: advertise.peer, holderOf: ports.holderOf },
-      routes,
-    )
+    this.book = new AddressBook({ self, cluster, configured, advertised: advertise.peer, holderOf }, routes)
     for (const read of statements.map(peek)) if (read.ok) this.#keep(read.value)
   }
 
@@ -65,13 +52,14 @@ export class SignedAddresses {
 
   /** Signs a new statement, unless the newest one in the name of this node says the same. */
   async sign(certificate: Jws): Promise<void> {
-    const { config, keys, wallNow } = this.#ports
+    const { config, identity, clock } = this.#node
+    const { keys } = identity
     const known = this.#newest.get(nameOf(config))
     const signAt = (issuedAt: number) =>
       signStatement('address', { ...reachOf(config), certificate, issuedAt: issuedAt as UnixMs }, keys.privateKey)
     const last = known?.by.key === keys.publicKey ? known.said.issuedAt : 0
     const same = await signAt(last)
-    const next = Math.min(Math.max(wallNow(), last + 1), Number.MAX_SAFE_INTEGER)
+    const next = Math.min(Math.max(clock.wallNow(), last + 1), Number.MAX_SAFE_INTEGER)
     const read = peek(same === known?.statement ? same : await signAt(next))
     if (!read.ok) throw new Error(`the address statement of this node cannot be read: ${read.why}`)
     this.#own = read.value
@@ -85,7 +73,7 @@ export class SignedAddresses {
 
   /** Takes statements from a link, or from a node that has none. */
   async take(from: NodeId, statements: readonly string[]): Promise<void> {
-    const { links, refusals } = this.#ports
+    const { links, refusals } = this.#node
     const link = links()
       .open()
       .find(({ node }) => node === from)
@@ -99,11 +87,11 @@ export class SignedAddresses {
 
   /** Call it every few seconds. */
   look(): void {
-    const { links } = this.#ports
+    const { links } = this.#node
     for (const [name, signed] of this.#newest)
       if (signed !== this.#own && !this.#counts(signed)) this.#newest.delete(name)
     // A copy of this node has signed another address, or this node did when its clock was ahead.
-    if (this.#newest.get(nameOf(this.#ports.config)) !== this.#own) void this.sign(this.#own!.said.certificate)
+    if (this.#newest.get(nameOf(this.#node.config)) !== this.#own) void this.sign(this.#own!.said.certificate)
     const open = links().open()
     if (this.book.tryNextRoutes((node) => open.some((peer) => peer.node === node && peer.relay === undefined)))
       links().setPeers(this.book.peers())
@@ -117,9 +105,9 @@ export class SignedAddresses {
     this.#hasNews = false
     const statements = [...this.#newest.values()].map(({ statement }) => statement)
     try {
-      writeAddresses(this.#ports.config.dataFolder, { statements, routes: this.book.routes() })
+      writeAddresses(this.#node.config.dataFolder, { statements, routes: this.book.routes() })
     } catch (error) {
-      this.#ports.log.warn({ event: 'addresses-not-stored' }, (error as Error).message)
+      this.#node.log.warn({ event: 'addresses-not-stored' }, (error as Error).message)
     }
   }
 
@@ -140,13 +128,13 @@ export class SignedAddresses {
     const { node } = signed.by
     const { address } = signed.said
     if (known !== undefined && known !== this.#own && known.said.address !== address) {
-      this.#ports.log.info({ event: 'node-moved', peer: node, address }, `${node} has moved to ${address}`)
+      this.#node.log.info({ event: 'node-moved', peer: node, address }, `${node} has moved to ${address}`)
     }
     return verified
   }
 
   async #verify({ statement, said }: Signed): Promise<Result<Signed>> {
-    const certificate = await this.#ports.verify(said.certificate)
+    const certificate = await this.#node.credentials.certificate(said.certificate)
     if (!certificate.ok) return certificate
     const verified = await verifyStatement('address', statement, [certificate.value.key])
     return verified.ok ? success({ statement, said, by: certificate.value }) : verified
@@ -160,12 +148,12 @@ export class SignedAddresses {
   }
 
   #counts({ by }: Signed): boolean {
-    return !certificateExpired(by, this.#ports.wallNow()) && !this.#ports.isRefused(by)
+    return !certificateExpired(by, this.#node.clock.wallNow()) && !this.#isRefused(by)
   }
 
   #keep(signed: Signed): boolean {
     const { by, said } = signed
-    const isKept = nameOf(by) === nameOf(this.#ports.config) || this.book.learnSigned(by.cluster, by.node, said)
+    const isKept = nameOf(by) === nameOf(this.#node.config) || this.book.learnSigned(by.cluster, by.node, said)
     if (isKept) this.#newest.set(nameOf(by), signed)
     return isKept
   }
@@ -181,7 +169,7 @@ export class SignedAddresses {
     const lacking = statements.filter((signed) => !crossed.has(signed)).slice(0, LIMITS.addressesPerFrame)
     if (lacking.length === 0) return
     for (const signed of lacking) crossed.add(signed)
-    this.#ports.wire().send(peer.node, { t: 'addresses', statements: lacking.map(({ statement }) => statement) })
+    this.#node.send(peer.node, { t: 'addresses', statements: lacking.map(({ statement }) => statement) })
   }
 
   #crossedOn(link: LinkedPeer): WeakSet<Signed> {

@@ -3,28 +3,16 @@
  * one is configured. Nothing waits for any of this.
  */
 
-import { type Instant, sameToken, type UnixMs } from '@baton/shared/base/ids'
-import type { Log } from '@baton/shared/base/log'
+import { type Instant, sameToken } from '@baton/shared/base/ids'
 import type { NodeEvent } from '@baton/shared/core/node/io'
 import { isLeading, type NodeState, tipHeight } from '@baton/shared/core/node/state'
-import type { AlertMessage } from '@baton/shared/formats/alert'
-import type { Metrics } from '../../platform/metrics/metrics.ts'
+import type { NodeAlertCode } from '@baton/shared/insight/alerts'
+import { ALERT_CODES, ALERTS, hasTrait } from '@baton/shared/insight/alerts'
+import type { Node } from '../node.ts'
 import { explainFallback } from './event-log.ts'
-import { INTENDED, type Reason, type ReasonCode } from './health.ts'
+import type { Reason } from './health.ts'
 
-export interface AlertsPorts {
-  readonly network: string
-  readonly cluster: string
-  readonly node: string
-  /** The current problems. */
-  readonly reasons: () => readonly Reason[]
-  readonly state: () => NodeState
-  readonly now: () => Instant
-  readonly wallNow: () => UnixMs
-  readonly metrics: Metrics
-  readonly log: Log
-  readonly post: (message: AlertMessage) => void
-}
+type Host = Pick<Node, 'config' | 'clock' | 'state' | 'metrics' | 'log' | 'job' | 'emit'>
 
 /** A problem raises an alert only after this time, so that a link that breaks for a moment does not. */
 const RAISE_AFTER_MS = 3_000
@@ -33,57 +21,63 @@ const OCCURRENCE_MS = 600_000
 const LOOK_MS = 1_000
 
 /** A problem that an event has shown. */
-interface Told extends Reason {
+interface RaisedAlert extends Reason {
   /** HI6: whether its cause is still there. Missing: it is an occurrence. */
   readonly lasts?: (state: NodeState) => boolean
 }
 
 export class Alerts {
-  readonly #ports: AlertsPorts
-  readonly #told = new Map<ReasonCode, Told & { readonly at: Instant }>()
-  readonly #since = new Map<ReasonCode, Instant>()
-  readonly #raised = new Map<ReasonCode, string>()
-  #timer: NodeJS.Timeout | null = null
+  readonly #node: Host
+  readonly #watched: (() => readonly Reason[])[] = []
+  readonly #byEvents = new Map<NodeAlertCode, RaisedAlert & { readonly at: Instant }>()
+  readonly #since = new Map<NodeAlertCode, Instant>()
+  readonly #raised = new Map<NodeAlertCode, string>()
   #count = 0
 
-  constructor(ports: AlertsPorts) {
-    this.#ports = ports
+  constructor(node: Host) {
+    this.#node = node
+    node.job({ everyMs: LOOK_MS }, () => this.look())
   }
 
-  start(): void {
-    this.#timer ??= setInterval(() => this.look(), LOOK_MS)
+  /** The problem exists while `why` returns a message. It is asked every second, and for each request of `/health`. */
+  watch(code: NodeAlertCode, why: () => string | null): void {
+    this.watchAll(() => {
+      const message = why()
+      return message === null ? [] : [{ code, why: message }]
+    })
   }
 
-  stop(): void {
-    if (this.#timer !== null) clearInterval(this.#timer)
-    this.#timer = null
+  /** For problems that depend on each other. */
+  watchAll(reasons: () => readonly Reason[]): void {
+    this.#watched.push(reasons)
+  }
+
+  /** Raises an alert at once. */
+  raise(alert: RaisedAlert): void {
+    this.#byEvents.set(alert.code, { ...alert, at: this.#node.clock.now() })
+    this.#raise(alert)
   }
 
   /** For `/health`: all current problems, including those from events. */
   reasons(): readonly Reason[] {
-    const { reasons, state, now } = this.#ports
-    for (const [code, { lasts, at }] of this.#told) {
-      if (!(lasts?.(state()) ?? now() - at < OCCURRENCE_MS)) this.#told.delete(code)
+    const { state, clock } = this.#node
+    for (const [code, { lasts, at }] of this.#byEvents) {
+      if (!(lasts?.(state()) ?? clock.now() - at < OCCURRENCE_MS)) this.#byEvents.delete(code)
     }
-    return [...reasons(), ...[...this.#told.values()].map(({ code, why }) => ({ code, why }))]
-  }
-
-  /** Raises the alert that belongs to an event, if there is one. */
-  observe(event: NodeEvent): void {
-    const told = toldBy(event, this.#ports.state())
-    if (told !== null) this.tell(told)
-  }
-
-  /** Raises an alert at once. */
-  tell(told: Told): void {
-    this.#told.set(told.code, { ...told, at: this.#ports.now() })
-    this.#raise(told)
+    const watched = this.#watched.flatMap((reasons) => reasons())
+    // MB43: nothing else about Baton's own chain needs an operator of a former member.
+    const hasLeft = watched.some(({ code }) => code === 'former-member')
+    const shown = hasLeft
+      ? watched.filter(({ code }) => code === 'former-member' || hasTrait(code, 'of-engine'))
+      : watched
+    shown.sort((a, b) => ALERT_CODES.indexOf(a.code) - ALERT_CODES.indexOf(b.code))
+    return [...shown, ...[...this.#byEvents.values()].map(({ code, why }) => ({ code, why }))]
   }
 
   /** Raises alerts for problems that have lasted long enough, and ends the alerts of those that are gone. */
   look(): void {
-    const now = this.#ports.now()
-    const alarming = this.reasons().filter(({ code }) => !INTENDED.has(code))
+    const now = this.#node.clock.now()
+    const alarming = this.reasons().filter(({ code }) => ALERTS[code].notify !== null)
     const active = new Map(alarming.map(({ code, why }) => [code, why]))
     for (const code of [...this.#since.keys()]) if (!active.has(code)) this.#since.delete(code)
     for (const [code, why] of active) {
@@ -97,28 +91,38 @@ export class Alerts {
   #raise({ code, why }: Reason): void {
     if (this.#raised.has(code)) return
     this.#raised.set(code, why)
-    this.#ports.metrics.set('baton_alert', 1, { code })
-    this.#ports.log.error({ event: 'alert-raised', code, why }, `alert ${code}: ${why}`)
+    this.#node.metrics.set('baton_alert', 1, { code })
+    this.#node.log.error({ event: 'alert-raised', code, why }, `alert ${code}: ${why}`)
     this.#post(code, why, true)
   }
 
   #clear({ code, why }: Reason): void {
     this.#raised.delete(code)
-    this.#ports.metrics.set('baton_alert', 0, { code })
-    this.#ports.log.info({ event: 'alert-ended', code }, `alert ${code} has ended`)
+    this.#node.metrics.set('baton_alert', 0, { code })
+    this.#node.log.info({ event: 'alert-ended', code }, `alert ${code} has ended`)
     this.#post(code, why, false)
   }
 
-  #post(code: ReasonCode, why: string, raised: boolean): void {
-    const { network, cluster, node, wallNow, post } = this.#ports
-    const at = wallNow()
+  #post(code: NodeAlertCode, why: string, raised: boolean): void {
+    const { config, clock, emit } = this.#node
+    const { cluster, node } = config
+    const { network } = config.genesis
+    const at = clock.wallNow()
     this.#count += 1
     const id = `${network}/${cluster}/${node}/${at}/${this.#count}`
-    post({ format: 'baton-alert/1', id, network, cluster, node, code, raised, why, at })
+    emit('alert', { format: 'baton-alert/1', id, network, cluster, node, code, raised, why, at })
   }
 }
 
-function toldBy(event: NodeEvent, then: NodeState): Told | null {
+/** Raises the alerts that events of the machine show. */
+export function alertByEvents({ on, state, alerts }: Node): void {
+  on('event', (event) => {
+    const alert = alertShownBy(event, state())
+    if (alert !== null) alerts.raise(alert)
+  })
+}
+
+function alertShownBy(event: NodeEvent, then: NodeState): RaisedAlert | null {
   switch (event.kind) {
     case 'recovery-stuck':
       return {

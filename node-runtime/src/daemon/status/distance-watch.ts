@@ -6,6 +6,8 @@ import { patienceMs } from '@baton/shared/formats/genesis/waits'
 import type { RoundTrips } from '@baton/shared/insight/overview'
 import type { ControlLink } from '@baton/shared/wire/control-link'
 import type { PeerLinks } from '@baton/shared/wire/peer-links'
+import type { MastershipFeature } from '../mastership/mastership.ts'
+import type { Node } from '../node.ts'
 import type { Timing } from '../policy-in-force.ts'
 
 export interface DistanceWatchPorts {
@@ -19,6 +21,21 @@ export interface DistanceWatchPorts {
 
 /** The first answers on a new link may all be late, because nodes that start together keep their hosts busy. */
 const WARN_AFTER_MS = 15_000
+
+export function watchDistances(node: Node, { control, arbiterNode }: MastershipFeature): void {
+  const { timing, clock, metrics } = node
+  const needsControlPlane = arbiterNode === null
+  const watch = new DistanceWatch({ timing, links: node.links(), control, needsControlPlane, now: clock.now })
+  node.alert('timing-tight', () => watch.alert())
+  node.status('roundTrips', () => watch.roundTrips())
+  node.on('metrics', () => {
+    const { sites, controlPlaneMs } = watch.roundTrips()
+    metrics.clear('baton_round_trip_seconds')
+    for (const { site, ms } of sites) metrics.set('baton_round_trip_seconds', ms / 1_000, { to: `site ${site}` })
+    if (controlPlaneMs !== null)
+      metrics.set('baton_round_trip_seconds', controlPlaneMs / 1_000, { to: 'control plane' })
+  })
+}
 
 export class DistanceWatch {
   readonly #ports: DistanceWatchPorts

@@ -1,4 +1,5 @@
 /** Turns the events of the machines into log lines: a name, flat fields, and a sentence for the operator. */
+
 import { unreachable } from '@baton/shared/base/assert'
 import type { Clock } from '@baton/shared/base/clock'
 import { EventBudget } from '@baton/shared/base/event-budget'
@@ -9,6 +10,7 @@ import type { ElectionEvent } from '@baton/shared/core/mastership/election/outpu
 import type { NodeEvent } from '@baton/shared/core/node/io'
 import { isLeading, type NodeState } from '@baton/shared/core/node/state'
 import type { Standing } from '@baton/shared/formats/members/member-list'
+import type { Node } from '../node.ts'
 import { needsEveryNode } from './wait.ts'
 
 type Level = 'debug' | 'info' | 'warn' | 'error'
@@ -35,6 +37,12 @@ const STANDINGS: Readonly<Record<Standing, string>> = {
   observer: 'this cluster is an observer: it follows the chain, and does not vote',
   voter: 'this cluster votes',
   former: 'this cluster is a former member: it gets no further blocks, and keeps those that it has',
+}
+
+/** @param fetchesBlocks see `misleads` */
+export function logEvents({ log, clock, state, on }: Node, fetchesBlocks: () => boolean): void {
+  const logEvent = eventLog(log, clock.now)
+  on('event', (event) => misleads(event, state(), fetchesBlocks()) || logEvent(event))
 }
 
 /** A follower that is behind asks its master again and again, also while it takes a state. Each of the two says so once a minute. */

@@ -1,129 +1,23 @@
-/** Everything that is wrong with a node now, as codes and sentences: for `/health`, and for alerts. */
+/** What is wrong with the links and the mastership of a node. One of these problems often explains another, so they are judged together. */
 
 import type { ClusterId, Instant, NodeId, UnixMs } from '@baton/shared/base/ids'
 import { unheldFor } from '@baton/shared/core/mastership/guard/held'
 import { holdsVote, waitLine } from '@baton/shared/core/mastership/registry/operators/explain-wait'
 import { isLeading, type NodeState } from '@baton/shared/core/node/state'
 import type { PauseView, QuarantineView } from '@baton/shared/formats/registry-view'
-import type { Revocation } from '@baton/shared/formats/statements/types'
 import type { Wait } from '@baton/shared/formats/wait'
+import type { NodeAlertCode } from '@baton/shared/insight/alerts'
+import { ALERTS, hasTrait } from '@baton/shared/insight/alerts'
 import type { Split } from '@baton/shared/wire/split'
 import { describeLostSide, describeSplit } from '../../../../shared/src/insight/describe-split.ts'
 import type { Health } from '../../api/node-service.ts'
-import { rulesAlert } from '../host/known-rules.ts'
-import { STUCK_CODES, type StuckWork } from './background-work.ts'
 import { type HeardLinks, isMasterUnheard, whyNoQuorum } from './cut-off.ts'
-import { claimAlert } from './members.ts'
 import { lateNodes, needsEveryNode, waitOf } from './wait.ts'
 
 export interface Reason {
-  readonly code: ReasonCode
+  readonly code: NodeAlertCode
   readonly why: string
 }
-
-export type ReasonCode =
-  | 'no-master'
-  | 'authority-down'
-  | 'no-majority'
-  | 'resync'
-  | 'stalled'
-  | 'not-following'
-  | 'token-conflict'
-  | 'quarantined'
-  | 'order-waits'
-  | 'no-standby'
-  | 'recovering'
-  | 'returning'
-  | 'restarted'
-  | 'needs-every-node'
-  | 'cluster-frozen'
-  | 'certificate-expires'
-  | 'revoked'
-  | 'former-member'
-  | 'revoked-master'
-  | 'chain-stands'
-  | 'no-quorum'
-  | 'split'
-  | 'cut-off'
-  | 'side-lost'
-  | 'timing-tight'
-  | 'disk-fills'
-  | 'clock-off'
-  | 'program-old'
-  | 'owner-key-claimed'
-  | 'engine-behind'
-  | 'engine-missing'
-  | 'signs-nothing'
-  | 'not-voting'
-  | 'out-of-set'
-  | 'engine-stalled'
-  | 'votes-unknown'
-  | 'missed-blocks'
-  | 'paused'
-  | 'block-damaged'
-  // Of `background-work.ts`.
-  | 'history-stuck'
-  | 'snapshot-stuck'
-  | 'catch-up-stuck'
-  | 'repair-stuck'
-  | 'scan-stuck'
-  | 'index-stuck'
-  | 'renewal-stuck'
-  | 'activation-stuck'
-  | 'members-stuck'
-  | 'reload-stuck'
-  | 'checkpoint-stuck'
-  | 'engine-list-stuck'
-  | 'availability-stuck'
-  | 'relay-stuck'
-  | 'direct-link-stuck'
-  | 'webhook-stuck'
-  // From events (`alerts.ts`).
-  | 'recovery-stuck'
-  | 'recovery-fallback'
-  | 'differs-from-network'
-  | 'differs-from-master'
-  | 'log-damaged'
-  | 'old-disk'
-  | 'identity-in-use'
-  | 'signed-twice'
-
-/**
- * Problems that have not stopped this node, although some will if they are not fixed. A load balancer must not remove all nodes of a member because
- * of them.
- */
-const WARNINGS: ReadonlySet<ReasonCode> = new Set([
-  'disk-fills',
-  'clock-off',
-  'chain-stands',
-  'no-quorum',
-  'split',
-  'timing-tight',
-  'program-old',
-  'owner-key-claimed',
-  'paused',
-  'signed-twice',
-  'needs-every-node',
-  'recovery-fallback',
-  'block-damaged',
-  ...STUCK_CODES,
-  'missed-blocks',
-])
-
-/** SG8: the cluster does not vote in the chain of its engine, or may not. That makes only its master unhealthy, for the same reason. */
-const WARNINGS_OF_FOLLOWERS: ReadonlySet<ReasonCode> = new Set([
-  'not-voting',
-  'out-of-set',
-  'engine-stalled',
-  'votes-unknown',
-  'engine-missing',
-])
-
-/** Their remedies are wrong once the control plane has named the cause. */
-const SIGNS_OF_A_CUT: ReadonlySet<ReasonCode> = new Set(['no-quorum', 'stalled', 'not-following'])
-
-/** Raise no alert: an operator wanted them. */
-export const INTENDED: ReadonlySet<ReasonCode> = new Set(['paused'])
 
 export interface HealthPorts {
   readonly state: NodeState
@@ -145,23 +39,11 @@ export interface HealthPorts {
   readonly now: Instant
   readonly wallNow: UnixMs
   readonly patienceMs: number
-  /** ID8: why an operator must renew the certificate of this node, or null. */
-  readonly certificateAlert: string | null
-  /** ID8: the master of this cluster, if its owner has revoked its key. */
-  readonly revokedMaster: { readonly node: NodeId; readonly revocation: Revocation } | null
-  readonly stuck: readonly StuckWork[]
-  /** The alert about damaged blocks, or null. */
-  readonly damageAlert: string | null
-  /** The alert about free space on the disk of the data folder, or null. */
-  readonly diskAlert: string | null
-  /** The alert about the clock of this host, or null. */
-  readonly clockAlert: string | null
-  /** The alert about round trips that are too long for the timings, or null. */
-  readonly distanceAlert: string | null
 }
 
 export function healthOf(said: readonly Reason[], isFollower = false): Health {
-  const isWarning = ({ code }: Reason) => WARNINGS.has(code) || (isFollower && WARNINGS_OF_FOLLOWERS.has(code))
+  const isWarning = ({ code }: Reason) =>
+    ALERTS[code].health === 'warning' || (isFollower && ALERTS[code].health === 'unhealthy-master')
   const reasons = said.filter((one) => !isWarning(one))
   return { healthy: reasons.length === 0, reasons, warnings: said.filter(isWarning) }
 }
@@ -179,17 +61,17 @@ export function reasonsOf(ports: HealthPorts): readonly Reason[] {
     split.state === 'side-lost'
       ? { code: 'side-lost', why: `${describeLostSide(split)}: run baton status` }
       : { code: 'cut-off', why: describeSplit(split) }
-  return [cause, ...own.filter(({ code }) => !SIGNS_OF_A_CUT.has(code))]
+  return [cause, ...own.filter(({ code }) => !hasTrait(code, 'sign-of-cut'))]
 }
 
 /** What the node sees without the control plane. */
 function ownReasons(ports: HealthPorts): readonly Reason[] {
-  const { state, majority, now, patienceMs, certificateAlert, revokedMaster, chainAlert } = ports
+  const { state, majority, now, patienceMs, chainAlert } = ports
   const reasons: Reason[] = []
   const { election, guard, config, log } = state
   const { view } = election
   const self = config.election.node
-  const say = (code: ReasonCode, why: string) => reasons.push({ code, why })
+  const say = (code: NodeAlertCode, why: string) => reasons.push({ code, why })
   const noQuorum = whyNoQuorum(state, ports.links)
   // A revoked node has no links, and sees no block.
   if (chainAlert !== null && ports.revoked === null) say('chain-stands', chainAlert)
@@ -237,25 +119,10 @@ function ownReasons(ports: HealthPorts): readonly Reason[] {
   if (view !== null && view.frozen !== null) say('cluster-frozen', view.frozen)
   const pause = view?.pause ?? null
   if (pause !== null && ports.wallNow < pause.until) say('paused', explainPause(pause, config.election.cluster))
-  if (certificateAlert !== null) say('certificate-expires', certificateAlert)
-  if (revokedMaster !== null) {
-    const { node, revocation } = revokedMaster
-    const until = 'its votes count until another node has taken over'
-    say('revoked-master', `the key of ${node}, master of this cluster, is revoked (${revocation.reason}): ${until}`)
-  }
-  if (ports.damageAlert !== null) say('block-damaged', ports.damageAlert)
-  for (const { work, why } of ports.stuck) say(`${work}-stuck`, why)
-  if (ports.diskAlert !== null) say('disk-fills', ports.diskAlert)
-  if (ports.clockAlert !== null) say('clock-off', ports.clockAlert)
-  if (ports.distanceAlert !== null) say('timing-tight', ports.distanceAlert)
-  const rules = rulesAlert(state.chain)
-  if (rules !== null) say('program-old', rules)
-  const claim = claimAlert(state.chain, config.election.cluster)
-  if (claim !== null) say('owner-key-claimed', claim)
   return reasons
 }
 
-const CODE_OF_WAIT: Readonly<Record<Wait['kind'], ReasonCode>> = {
+const CODE_OF_WAIT: Readonly<Record<Wait['kind'], NodeAlertCode>> = {
   token: 'restarted',
   master: 'restarted',
   grant: 'returning',
@@ -281,7 +148,6 @@ function explainStall(state: NodeState, now: Instant): string {
   return `the sync set does not confirm new log entries, so this master cannot vote${whom}`
 }
 
-/** RG10. */
 function explainPause({ by, why, until }: PauseView, cluster: ClusterId): string {
   const end = `until ${new Date(until).toISOString()}, or until baton resume ${cluster}`
   return `${by} has paused switches (${why}): no other node becomes master, not even if the master is lost, ${end}`

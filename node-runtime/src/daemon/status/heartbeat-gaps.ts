@@ -3,25 +3,19 @@
  * host or link.
  */
 
-import type { Instant, NodeId } from '@baton/shared/base/ids'
-import type { NodeState } from '@baton/shared/core/node/state'
-import type { Heartbeat } from '@baton/shared/formats/peer-messages'
-import type { Metrics } from '../../platform/metrics/metrics.ts'
+import type { Instant } from '@baton/shared/base/ids'
+import type { Node } from '../node.ts'
 
-export interface HeartbeatGapsPorts {
-  readonly state: () => Pick<NodeState, 'peers' | 'config'>
-  readonly now: () => Instant
-  readonly metrics: Pick<Metrics, 'observe'>
-}
-
-export function heartbeatGaps({ state, now, metrics }: HeartbeatGapsPorts) {
+export function measureHeartbeatGaps({ state, clock, metrics, on }: Node): void {
   let last: { readonly of: string; readonly at: Instant } | null = null
-  return (from: NodeId, { role, token }: Heartbeat): void => {
+  on('heard', (from, message) => {
+    if (message.t !== 'heartbeat') return
+    const { role, token } = message
     const { peers, config } = state()
     if (role !== 'master' || peers.links.get(from) !== config.election.cluster) return
     const of = `${from} ${token.generation}.${token.epoch}`
-    const at = now()
+    const at = clock.now()
     if (last?.of === of) metrics.observe('baton_heartbeat_gap_seconds', (at - last.at) / 1_000)
     last = { of, at }
-  }
+  })
 }

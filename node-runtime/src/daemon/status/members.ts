@@ -4,6 +4,7 @@ import type { ClusterId } from '@baton/shared/base/ids'
 import type { ChainState } from '@baton/shared/core/chain/chain'
 import { memberIn, newestSet, setAt } from '@baton/shared/formats/members/member-list'
 import type { MembersStatus } from '../../api/node-service.ts'
+import type { Node } from '../node.ts'
 
 type Chain = Pick<ChainState, 'members' | 'tip'>
 
@@ -13,8 +14,12 @@ export function membersStatus({ members, tip }: Chain): MembersStatus {
   return { number, voters, observers, former }
 }
 
+export function watchOwnerKey({ state, config, alert }: Node): void {
+  alert('owner-key-claimed', () => claimAlert(state().chain, config.cluster))
+}
+
 /** MB63: an owner can object only to a claim that it knows of. */
-export function claimAlert({ members }: Pick<Chain, 'members'>, cluster: ClusterId): string | null {
+function claimAlert({ members }: Pick<Chain, 'members'>, cluster: ClusterId): string | null {
   const claim = memberIn(newestSet(members), cluster)?.claim ?? null
   if (claim === null) return null
   const from = new Date(claim.notBefore).toISOString()

@@ -1,8 +1,8 @@
 /** The network as one node sees it: its own cluster from the registry and from heartbeats, the others from their grants and its links. */
 
-import type { ClusterId, Credential, NodeId, SiteId, UnixMs } from '@baton/shared/base/ids'
+import type { ClusterId, Credential, NodeId, UnixMs } from '@baton/shared/base/ids'
 import { electable } from '@baton/shared/core/mastership/election/candidates'
-import { type NodeState, tipHeight } from '@baton/shared/core/node/state'
+import { tipHeight } from '@baton/shared/core/node/state'
 import { setNow } from '@baton/shared/core/node/voters'
 import { newestSet, presentIn } from '@baton/shared/formats/members/member-list'
 import { POLICY_SINCE } from '@baton/shared/formats/peer-messages'
@@ -19,26 +19,32 @@ import {
 } from '@baton/shared/insight/overview'
 import { peekGrant } from '@baton/shared/trust/credential'
 import { policyOf } from '@baton/shared/trust/policy-changes'
-import type { NodeServicePorts } from './node-service.ts'
+import type { Node } from '../node.ts'
+import type { ServiceSources } from './node-service.ts'
 import { waitOf } from './wait.ts'
 
-export function nodeOverview(ports: NodeServicePorts): Overview {
-  const { config } = ports
-  const state = ports.state()
+export function nodeOverview(host: Node, sources: ServiceSources): Overview {
+  const { config, readStatus } = host
+  const state = host.state()
   const { view } = state.election
   const at = Date.now() as UnixMs
-  const { lastBlockMsAgo, stands } = ports.progress()
-  const linked = linkedNodes(ports, state)
-  const split = ports.split() ?? null
+  const { lastBlockMsAgo, stands } = readStatus('chain')!
+  const linked = linkedNodes(host, sources)
+  const split = readStatus('split') ?? null
   const beyond = split === null || split.state === 'side-lost' ? [] : split.running
-  const links = ports.links.open().map(({ node }) => node)
-  const waits = waitOf(state, ports.now()) ?? undefined
+  const links = host
+    .links()
+    .open()
+    .map(({ node }) => node)
+  const waits = waitOf(state, host.clock.now()) ?? undefined
   const withLinks = (facts: NodeFacts): NodeFacts =>
     facts.node === config.node ? { ...facts, links, waits } : { ...facts, up: facts.up || beyond.includes(facts.node) }
-  const clusters = presentIn(newestSet(ports.notices.trust.members)).map((listed): ClusterFacts => {
-    const known = { ...unknownCluster(listed), ...policyFacts(policyOf(ports.notices.trust, listed)) }
+  const clusters = presentIn(newestSet(host.notices.trust.members)).map((listed): ClusterFacts => {
+    const known = { ...unknownCluster(listed), ...policyFacts(policyOf(host.notices.trust, listed)) }
     if (known.cluster === config.cluster && view !== null) {
-      const own = registryFacts(view, { now: at, since: grantedAt(view.credential) }, (node) => see(ports, state, node))
+      const own = registryFacts(view, { now: at, since: grantedAt(view.credential) }, (node) =>
+        see(host, sources, node),
+      )
       return { ...known, ...own, source: 'member' }
     }
     const held = state.peers.masterships.get(known.cluster)
@@ -50,35 +56,33 @@ export function nodeOverview(ports: NodeServicePorts): Overview {
     network: config.genesis.network,
     at,
     node: config.node,
-    controlPlaneUp: ports.authorityConnected(),
+    controlPlaneUp: readStatus('authority').connected,
     ...(config.authorityUrl === null ? { noControlPlane: true } : {}),
     chain,
     clusters: clusters.map((facts) => ({ ...facts, nodes: facts.nodes.map(withLinks) })),
     preferredSite: setNow(state).policy.preferredSite ?? null,
     split,
-    roundTrips: [{ site: config.site, ...ports.roundTrips() }],
-    dialers: dialersOf(ports),
+    roundTrips: [{ site: config.site, ...readStatus('roundTrips')! }],
+    dialers: dialersOf(host, sources),
   }
 }
 
-function dialersOf({ config, peers, relayReport }: NodeServicePorts): readonly Dialer[] {
-  const working = relayReport().relays.flatMap(({ address, problem }) => (problem === null ? address : []))
-  return [[config.node, config.links] as const, ...peers()].flatMap(([node, { dialOnly, relays = [] }]) =>
-    dialOnly === true ? { node, relays: relays.filter((relay) => working.includes(relay)) } : [],
+function dialersOf({ config, readStatus }: Node, { membership }: ServiceSources): readonly Dialer[] {
+  const working = readStatus('links')!.relays.flatMap(({ address, problem }) => (problem === null ? address : []))
+  return [[config.node, config.links] as const, ...membership.book.peers()].flatMap(
+    ([node, { dialOnly, relays = [] }]) =>
+      dialOnly === true ? { node, relays: relays.filter((relay) => working.includes(relay)) } : [],
   )
 }
 
-/** Null for a node of another cluster that has had no link with this process. */
-export function siteOf({ config, greetings, state }: NodeServicePorts, node: NodeId): SiteId | null {
-  if (node === config.node) return config.site
-  return greetings.sites.get(node) ?? state().election.view?.members.find((one) => one.node === node)?.site ?? null
-}
-
-function see({ config, now, reasons, engine, links }: NodeServicePorts, state: NodeState, node: NodeId): SeenNode {
+function see(host: Node, { engine }: ServiceSources, node: NodeId): SeenNode {
+  const { config, clock, links, alerts } = host
+  const state = host.state()
   const { election } = state
   const isSelf = node === config.node
   const peer = election.peers.get(node)
-  const up = isSelf || (peer?.linkUp === true && now() - (peer.heardAt ?? -Infinity) < election.config.masterTtlMs)
+  const up =
+    isSelf || (peer?.linkUp === true && clock.now() - (peer.heardAt ?? -Infinity) < election.config.masterTtlMs)
   const height = isSelf ? tipHeight(state) : (peer?.heartbeat?.height ?? null)
   const top = Math.max(tipHeight(state), ...[...election.peers.values()].map(({ heartbeat }) => heartbeat?.height ?? 0))
   const { restarted: isNew, ...log } = election.log
@@ -87,7 +91,7 @@ function see({ config, now, reasons, engine, links }: NodeServicePorts, state: N
   const unelectable = isSelf ? !electable({ ...election, log }) : up && peer?.heartbeat?.electable === false
   const obstacles = namesOf({ revoked: election.revoked.has(node), restarted, unelectable })
   const report = engine.reports().find((one) => one.node === node)
-  const told = takesChanges(links.protocolOf(node)) ? (peer?.heartbeat?.policy?.sequence ?? 0) : null
+  const told = takesChanges(links().protocolOf(node)) ? (peer?.heartbeat?.policy?.sequence ?? 0) : null
   const policyNumber = isSelf ? (election.config.change?.sequence ?? 0) : told
   return {
     up,
@@ -96,7 +100,7 @@ function see({ config, now, reasons, engine, links }: NodeServicePorts, state: N
     obstacles,
     ...(up ? { policyNumber } : {}),
     engine: report,
-    health: isSelf ? reasons() : [],
+    health: isSelf ? alerts.reasons() : [],
   }
 }
 
@@ -104,22 +108,26 @@ function takesChanges(protocol: number | null): boolean {
   return protocol !== null && protocol >= POLICY_SINCE
 }
 
-function linkedNodes(ports: NodeServicePorts, state: NodeState): ReadonlyMap<ClusterId, readonly NodeFacts[]> {
-  const { config } = ports
-  const all = [config, ...[...ports.peers()].map(([node, { cluster }]) => ({ node, cluster }))]
+function linkedNodes(
+  host: Node,
+  { membership, greetings }: ServiceSources,
+): ReadonlyMap<ClusterId, readonly NodeFacts[]> {
+  const { config } = host
+  const state = host.state()
+  const all = [config, ...[...membership.book.peers()].map(([node, { cluster }]) => ({ node, cluster }))]
   const byCluster = new Map<ClusterId, NodeFacts[]>()
   for (const { node, cluster } of all.sort((a, b) => (a.node < b.node ? -1 : 1))) {
     const facts: NodeFacts = {
       node,
-      site: siteOf(ports, node),
+      site: greetings.siteOf(node),
       role: state.peers.masterships.get(cluster)?.node === node ? 'master' : 'follower',
-      up: node === config.node || ports.links.isHeard(node),
-      apiAddress: ports.greetings.apiAddresses.get(node) ?? null,
+      up: node === config.node || host.links().isHeard(node),
+      apiAddress: greetings.apiAddresses.get(node) ?? null,
       height: null,
       lag: null,
       obstacles: [],
       bar: null,
-      health: node === config.node ? ports.reasons() : [],
+      health: node === config.node ? host.alerts.reasons() : [],
     }
     byCluster.set(cluster, [...(byCluster.get(cluster) ?? []), facts])
   }

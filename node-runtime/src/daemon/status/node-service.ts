@@ -1,88 +1,52 @@
 /** The local HTTP API's view of a running node. */
 
+import { sha256 } from '@baton/shared/base/crypto/hash-node'
 import { BatonError } from '@baton/shared/base/errors'
-import type { Height, Instant, NodeId } from '@baton/shared/base/ids'
-import type { HashFunction } from '@baton/shared/base/step'
-import type { Application } from '@baton/shared/core/chain/application'
+import type { Height } from '@baton/shared/base/ids'
 import { KNOWN_RULES, rulesAt } from '@baton/shared/core/chain/execution/rules-votes'
 import { answerYielding } from '@baton/shared/core/chain/proofs/queries'
-import { firstBlock } from '@baton/shared/core/chain/state/first-block'
 import { electable } from '@baton/shared/core/mastership/election/candidates'
 import { unheldFor } from '@baton/shared/core/mastership/guard/held'
 import { durableIndex } from '@baton/shared/core/mastership/guard/state'
-import { isCurrent, isLeading, type NodeState, tipHeight } from '@baton/shared/core/node/state'
-import type { NodeStore } from '@baton/shared/core/node/store'
+import { isCurrent, isLeading, tipHeight } from '@baton/shared/core/node/state'
 import { patienceMs } from '@baton/shared/formats/genesis/waits'
-import type { RoundTrips } from '@baton/shared/insight/overview'
-import type { PeerAddress, PeerLinks } from '@baton/shared/wire/peer-links'
-import type { Split } from '@baton/shared/wire/split'
-import type {
-  ChainProgress,
-  MasterAddress,
-  NodeRole,
-  NodeService,
-  NodeStatus,
-  RelayReport,
-} from '../../api/node-service.ts'
+import type { MasterAddress, NodeRole, NodeService, NodeStatus } from '../../api/node-service.ts'
 import type { OperatorService } from '../../api/operator-service.ts'
-import type { NodeConfig } from '../../setup/config/types.ts'
-import type { NodeNotices } from '../../setup/identity/node-notices.ts'
+import { VERSION } from '../../platform/program/version.ts'
 import type { BlockRepair } from '../chain/snapshots/block-repair.ts'
-import type { Mempool } from '../chain/transactions/mempool.ts'
+import type { Engine } from '../engines/engine.ts'
 import type { Greetings } from '../links/greetings.ts'
-import type { EnginePart } from '../parts/engine.ts'
+import type { AddressBook } from '../membership/address-book.ts'
+import type { Membership } from '../membership/membership.ts'
+import type { Node } from '../node.ts'
 import type { AvailabilityRecorder } from './availability/recorder.ts'
-import type { BackgroundWork } from './background-work.ts'
 import { isCutOff } from './cut-off.ts'
-import { healthOf, quarantineOf, type Reason, syncSetOf } from './health.ts'
+import { healthOf, quarantineOf, syncSetOf } from './health.ts'
 import { knownMasters } from './known-masters.ts'
 import { membersStatus } from './members.ts'
-import { nodeOverview, siteOf } from './node-overview.ts'
+import { nodeOverview } from './node-overview.ts'
 
-export interface NodeServicePorts {
-  readonly config: NodeConfig
-  readonly state: () => NodeState
-  readonly store: NodeStore
-  readonly application: Application
-  readonly hash: HashFunction
-  readonly commitExecuted: () => void
-  readonly links: PeerLinks
-  readonly relayReport: () => RelayReport
-  readonly mempool: Pick<Mempool, 'size'>
-  readonly now: () => Instant
-  readonly authorityConnected: () => boolean
+export interface ServiceSources {
+  readonly membership: Pick<Membership, 'takeNotice'> & { readonly book: Pick<AddressBook, 'peers'> }
+  readonly greetings: Greetings
+  readonly engine: Pick<Engine, 'reports'>
   /** MJ1; null: the authority keeps the registry. */
-  readonly arbiterNode: { readonly up: boolean; readonly operators: OperatorService } | null
-  readonly metrics: () => Promise<string>
-  readonly progress: () => ChainProgress
-  /** What the control plane has told of a split; undefined: nothing. */
-  readonly split: () => Split | null | undefined
-  readonly availability: Pick<AvailabilityRecorder, 'view' | 'lastDay' | 'runAt'>
-  readonly roundTrips: () => RoundTrips
-  readonly engine: Pick<EnginePart, 'report' | 'reports' | 'voting'>
-  /** The current problems of this node. */
-  readonly reasons: () => readonly Reason[]
-  readonly work: Pick<BackgroundWork, 'stuck'>
-  readonly repair: Pick<BlockRepair, 'damaged' | 'failed'>
-  readonly version: string
-  /** All other nodes: those in the configuration, and those that joined later (ID3). */
-  readonly peers: () => ReadonlyMap<NodeId, PeerAddress>
-  readonly notices: Pick<NodeNotices, 'aboutKeys' | 'all' | 'trust'>
-  readonly takeNotice: NodeService['takeNotice']
-  /** API addresses, sites, program versions and last errors of other nodes, as they have told them. */
-  readonly greetings: Pick<Greetings, 'apiAddresses' | 'sites' | 'ended' | 'programsOf'>
+  readonly operators: OperatorService | null
+  readonly availability: Pick<AvailabilityRecorder, 'view' | 'runAt'>
+  readonly repair: Pick<BlockRepair, 'failed'>
 }
 
-export function nodeService(ports: NodeServicePorts): NodeService {
-  const { state, store, hash, application, config } = ports
-  const startedAt = ports.now()
+export function nodeService(host: Node, sources: ServiceSources): NodeService {
+  const { state, store, application, config, clock, driver, notices, links } = host
+  const { membership, greetings, operators, availability, repair } = sources
+  const startedAt = clock.now()
 
   function master(): MasterAddress | null {
     const own = state().election.own
     if (own === null) return null
     if (own.node === config.node) return { node: own.node, apiAddress: config.advertise.api }
     const listed = state().election.view?.members.find(({ node }) => node === own.node)
-    return { node: own.node, apiAddress: ports.greetings.apiAddresses.get(own.node) ?? listed?.apiAddress ?? null }
+    return { node: own.node, apiAddress: greetings.apiAddresses.get(own.node) ?? listed?.apiAddress ?? null }
   }
 
   function role(): NodeRole {
@@ -103,24 +67,21 @@ export function nodeService(ports: NodeServicePorts): NodeService {
   }
 
   function isStalled(): boolean {
-    return unheldFor(state().guard, ports.now()) >= patienceMs(state().config.election)
+    return unheldFor(state().guard, clock.now()) >= patienceMs(state().config.election)
   }
 
   function status(): NodeStatus {
     // Whoever has seen a height finds it in the database, also if this process is killed now.
-    ports.commitExecuted()
+    driver.commitExecuted()
     const { election, guard, chain } = state()
     const token = election.own?.token
-    const heard = election.authority.answeredAt
     const { tip } = chain
-    const linked = ports.links.open().map(({ node }) => node)
-    const unreached = [...ports.peers().keys()].filter((node) => !ports.links.isHeard(node))
     return {
       network: config.genesis.network,
       cluster: config.cluster,
       node: config.node,
       site: config.site,
-      version: ports.version,
+      version: VERSION,
       role: role(),
       generation: token?.generation ?? (0 as never),
       epoch: token?.epoch ?? (0 as never),
@@ -128,10 +89,6 @@ export function nodeService(ports: NodeServicePorts): NodeService {
       syncSet: syncSetOf(state()),
       height: tip.height,
       blockHash: tip.height === 0 ? null : tip.hash,
-      chain: ports.progress(),
-      split: ports.split(),
-      blocks: { first: firstBlock(store), damaged: ports.repair.damaged },
-      stuck: ports.work.stuck(),
       resultHash: tip.result,
       genesis: chain.genesis,
       rules: {
@@ -146,29 +103,13 @@ export function nodeService(ports: NodeServicePorts): NodeService {
       heldIndex: guard.role.kind === 'leading' ? guard.role.held : guard.knownHeld,
       current: isCurrent(state()),
       electable: electable(election),
-      engine: ports.engine.report(),
-      voting: ports.engine.voting(),
       quarantine: quarantineOf(state()),
       stalled: isStalled(),
       resync: state().log.resync,
-      authority: {
-        connected: ports.authorityConnected(),
-        heardMsAgo: heard === null ? null : Math.round(ports.now() - heard),
-      },
-      arbiter: arbiter(),
-      peers: {
-        connected: linked.length,
-        configured: ports.peers().size,
-        programs: ports.greetings.programsOf(linked),
-        unreached: unreached.map((node) => ({ node, site: siteOf(ports, node), ...ports.links.whyMissing(node) })),
-      },
-      links: ports.relayReport(),
-      roundTrips: ports.roundTrips(),
-      lastDay: ports.availability.lastDay(),
-      mempool: ports.mempool.size,
-      uptimeMs: Math.round(ports.now() - startedAt),
+      uptimeMs: Math.round(clock.now() - startedAt),
       residentBytes: process.memoryUsage.rss(),
-    }
+      ...host.featureStatus(),
+    } as NodeStatus
   }
 
   /** Before the first change, the file of this node may replace values of genesis. */
@@ -179,43 +120,38 @@ export function nodeService(ports: NodeServicePorts): NodeService {
     return { number: sequence, ...policy, heartbeatMs, suspectAfterMs, syncReplicas: guard.syncReplicas }
   }
 
-  function arbiter(): NodeStatus['arbiter'] {
-    const { arbiterNode } = ports
-    return arbiterNode === null
-      ? { kind: 'edge', inReach: ports.authorityConnected() }
-      : { kind: 'majority', inReach: arbiterNode.up }
-  }
-
   return {
-    operators: ports.arbiterNode?.operators ?? null,
+    operators,
     master,
-    masters: () =>
-      knownMasters(config, state(), ports.links, ports.greetings, ports.peers(), ports.notices.aboutKeys()),
+    masters: () => knownMasters(config, state(), links(), greetings, membership.book.peers(), notices.aboutKeys()),
     readableTip() {
-      ports.commitExecuted()
+      driver.commitExecuted()
       return tipHeight(state())
     },
     *query(path) {
       try {
-        const answer = yield* answerYielding(state().chain, path, { hash, reader: store, application })
+        const answer = yield* answerYielding(state().chain, path, { hash: sha256, reader: store, application })
         if (!answer.ok) throw new BatonError(answer.code, answer.why)
         return answer.value
       } catch (error) {
-        ports.repair.failed(error)
+        repair.failed(error)
         throw error
       }
     },
     status,
-    overview: () => nodeOverview(ports),
-    availability: (period) => ports.availability.view(period),
-    votesAt: (height) => ports.availability.runAt(height),
+    overview: () => nodeOverview(host, sources),
+    availability: (period) => availability.view(period),
+    votesAt: (height) => availability.runAt(height),
     genesis: () => config.genesis,
-    notices: () => ports.notices.all(),
-    takeNotice: ports.takeNotice,
-    health: () => ({ voting: ports.engine.voting(), ...healthOf(ports.reasons(), !isLeading(state())) }),
+    notices: () => notices.all(),
+    takeNotice: (statement) => membership.takeNotice(statement),
+    health: () => ({ voting: host.readStatus('voting'), ...healthOf(host.alerts.reasons(), !isLeading(state())) }),
     isMaster: () => isLeading(state()),
     isStandby,
-    isCutOff: () => isCutOff(state(), ports.links, ports.now()),
-    metrics: ports.metrics,
+    isCutOff: () => isCutOff(state(), links(), clock.now()),
+    metrics() {
+      host.emit('metrics')
+      return host.metrics.render()
+    },
   }
 }

@@ -19,7 +19,7 @@ import type { Block } from '@baton/shared/core/chain/types'
 import { voteSignBytes } from '@baton/shared/formats/votes/codec'
 import type { BookTrust } from '@baton/shared/trust/notice-book'
 import { accepted } from '../../daemon/chain/snapshots/accepted.ts'
-import { type TokenPorts, tokensAfter } from '../../daemon/chain/snapshots/certified-tokens.ts'
+import { type TokenVerifier, tokensAfter } from '../../daemon/chain/snapshots/certified-tokens.ts'
 import { Credentials } from '../../daemon/chain/verification/credentials.ts'
 import { ed25519Verifier } from '../../daemon/chain/verifier/verifier.ts'
 import { asDamage, damage } from './damage.ts'
@@ -70,13 +70,13 @@ class Walk {
   readonly tokenRows: Height[] = []
   readonly lacks: CheckedBlocks['lacks']
   readonly #chain: ChainReader
-  readonly #ports: TokenPorts
+  readonly #verifier: TokenVerifier
   /** Only the result of genesis is unknown here: it depends on the application, and the certificate of block 1 covers it. */
   #before: { readonly height: number; readonly hash: Hash; readonly result: Hash | null }
 
   constructor(chain: ChainReader, trust: BookTrust, genesis: Hash) {
     this.#chain = chain
-    this.#ports = { genesis: trust, hash: sha256, credentials: new Credentials(trust) }
+    this.#verifier = { notices: { trust }, credentials: new Credentials(trust) }
     this.#before = { height: 0, hash: genesis, result: null }
     const place = readHistoryPlace(chain)
     this.lacks = place === null ? null : { from: place.next, to: (place.end - 1) as Height }
@@ -130,8 +130,8 @@ class Walk {
     const { height } = header
     const isSnapshot = height === this.lacks?.to
     this.tokens = isSnapshot
-      ? await tokensAfter(this.#ports, null, height, credentialsChangedAt(this.#chain, height))
-      : await tokensAfter(this.#ports, this.tokens, height, credentials)
+      ? await tokensAfter(this.#verifier, null, height, credentialsChangedAt(this.#chain, height))
+      : await tokensAfter(this.#verifier, this.tokens, height, credentials)
     if (this.tokens.hash !== header.tokens) throw new Error('the token table is not the one that the block names')
     const row = tokenHistoryRow(this.tokens, height, (isSnapshot ? 0 : (this.tokenRows.at(-1) ?? 0)) as Height)
     const stored = this.#chain.stateValue(row.key)
@@ -143,7 +143,7 @@ class Walk {
 
   async #signaturesOf(checked: CheckedHeader, tokens: TokenTable): Promise<readonly SignedMessage[]> {
     const certificate = accepted(decodeCertificate(checked.certificate))
-    const late = await Promise.all(certificate.credentials.map((one) => this.#ports.credentials.verifyAll([one])))
+    const late = await Promise.all(certificate.credentials.map((one) => this.#verifier.credentials.verifyAll([one])))
     const masterships = late.flatMap((one) => (one.ok ? one.value[0]!.mastership : []))
     const check = checkCertificate(certificate, tokens, lookupIn(masterships))
     if (!check.ok) throw new Error(`its certificate is not valid: ${check.why}`)
@@ -151,7 +151,7 @@ class Walk {
     if (check.checks.length < certificate.votes.length || masterships.length < late.length) {
       this.#requireInNextBlock(checked)
     }
-    const { network } = this.#ports.genesis
+    const { network } = this.#verifier.notices.trust
     return check.checks.map(({ key, vote }) => ({
       key,
       message: voteSignBytes(network, vote),

@@ -1,11 +1,11 @@
 import type { Instant, Ms, NodeId, SiteId, UnixMs } from '@baton/shared/base/ids'
-import type { Log } from '@baton/shared/base/log'
 import { type Home, homeSite } from '@baton/shared/core/mastership/home'
 import type { LinkedPeer } from '@baton/shared/wire/peer-links'
 import { expect, test } from 'vitest'
 import { GoingHome } from '../../../../node-runtime/src/daemon/mastership/home/going-home.ts'
 import { reasonsOf } from '../../../../node-runtime/src/daemon/status/health.ts'
 import { NO_ALERTS } from '../../../support/samples/no-alerts.ts'
+import { testNode } from '../../../support/test-node.ts'
 import { describeWorld } from '../../../support/world/checks.ts'
 import type { Host } from '../../../support/world/host.ts'
 import { allIsWell } from '../../../support/world/recovering.ts'
@@ -17,7 +17,6 @@ const TIMEOUT_MS = 60_000
 const AFTER_MS = 2_000 as Ms
 const LOOK_MS = 100
 const SUBMIT_EVERY_MS = 300
-const SILENT = { info: () => undefined, warn: () => undefined } as unknown as Log
 
 /** The real part of the daemon on every node of a world, and the masters in the order in which they went home. */
 class Homing {
@@ -63,20 +62,19 @@ class Homing {
     const home = this.#homeOf(host)
     host.state = { ...host.state, config: { ...host.state.config, home } }
     const now = () => this.world.now
-    return new GoingHome({
+    const plugged = testNode({
       config: { cluster, site, home, homeAfterMs: AFTER_MS },
       state: () => host.state,
       clock: { now, wallNow: () => Math.floor(now()) as UnixMs },
-      links: { open: () => this.#linked(host) },
-      alerts: () => alertsOf(host, now()),
-      arbiter: {
-        switchover: async (asked) => {
-          const from = { channel: host.session!, request: 1 }
-          authorities.get(cluster)!.input({ kind: 'switchover', from, node, ...asked })
-          this.went.push({ cluster, at: now() })
-        },
+      links: () => ({ open: () => this.#linked(host) }),
+      alerts: { reasons: () => alertsOf(host, now()) },
+    })
+    return new GoingHome(plugged, {
+      switchover: async (asked) => {
+        const from = { channel: host.session!, request: 1 }
+        authorities.get(cluster)!.input({ kind: 'switchover', from, node, ...asked })
+        this.went.push({ cluster, at: now() })
       },
-      log: SILENT,
     })
   }
 

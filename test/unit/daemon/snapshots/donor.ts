@@ -5,17 +5,17 @@ import type { Jws, NodeId } from '@baton/shared/base/ids'
 import { type ChainOrigin, type ChainState, genesisChain } from '@baton/shared/core/chain/chain'
 import { readHistoryPlace } from '@baton/shared/core/chain/state/first-block'
 import type { NodeState } from '@baton/shared/core/node/state'
-import type { PeerMessage, StatePage } from '@baton/shared/formats/peer-messages'
+import type { PeerMessage, StatePage, WantState } from '@baton/shared/formats/peer-messages'
 import type { BookTrust } from '@baton/shared/trust/notice-book'
-import type { LinkedPeer } from '@baton/shared/wire/peer-links'
-import { TimeSlices } from '../../../../node-runtime/src/api/time-slices.ts'
 import { HistoryFetcher } from '../../../../node-runtime/src/daemon/chain/snapshots/history-fetcher.ts'
 import { StateQuestions } from '../../../../node-runtime/src/daemon/chain/snapshots/state-questions.ts'
 import { StateServer } from '../../../../node-runtime/src/daemon/chain/snapshots/state-server.ts'
 import { StateTaker } from '../../../../node-runtime/src/daemon/chain/snapshots/state-taker.ts'
 import { Credentials } from '../../../../node-runtime/src/daemon/chain/verification/credentials.ts'
+import type { Node } from '../../../../node-runtime/src/daemon/node.ts'
 import { openSqliteStore, type SqliteStore } from '../../../../node-runtime/src/daemon/store/sqlite-store.ts'
 import { waitFor } from '../../../../node-runtime/src/trial/local-network/wait.ts'
+import { testNode } from '../../../support/test-node.ts'
 
 const DONOR = 'c1-1' as NodeId
 
@@ -35,74 +35,63 @@ export type Alter = (page: StatePage, of: PeerMessage) => StatePage
 export async function takeState(donor: Donor, own: string, alter?: Alter) {
   openSqliteStore({ folder: own }).close()
   const outcome: string[] = []
-  let missed: number | null = null
-  const link = between(donor, alter)
-  const taker = new StateTaker({
-    ...link.asking,
-    folder: own,
+  const { node, questions, stop } = linkedTo(donor, alter, {
+    config: { dataFolder: own },
     state: () => stateOf(genesisChain(sha256, donor.origin), donor.chain.tip.height),
-    changes: () => donor.changes,
-    log: { info: () => {}, warn: (_, why) => void outcome.push(String(why)) },
-    aheadMin: 2,
+    log: { warn: (_: unknown, why: string) => void outcome.push(why) },
     store: { bucketLeaves: () => null },
-    missed: 0,
-    taken(blocks) {
-      missed = blocks
-      outcome.push('taken')
-    },
   })
-  taker.start()
+  new StateTaker(node, questions, { aheadMin: 2, restart: () => void outcome.push('taken') }).start()
+  node.jobs.start()
   try {
-    return { own, outcome: await waitFor('the end', 20_000, () => outcome[0]), missed }
+    const first = await waitFor('the end', 20_000, () => outcome[0])
+    return { own, outcome: first, missed: node.carried.missedBlocks ?? null }
   } finally {
-    taker.stop()
-    await link.stop()
+    await stop()
   }
 }
 
 export async function fetchHistory(donor: Donor, store: SqliteStore): Promise<void> {
-  const link = between(donor)
-  const log = { info: () => {}, warn: () => {} }
-  const history = new HistoryFetcher({ ...link.asking, store, commit: () => {}, log })
-  history.start()
+  const { node, questions, stop } = linkedTo(donor, undefined, { store, driver: { commitExecuted() {} } })
+  new HistoryFetcher(node, questions)
+  node.jobs.start()
   try {
     await waitFor('the earlier blocks', 20_000, () => readHistoryPlace(store) === null)
   } finally {
-    history.stop()
-    await link.stop()
+    await stop()
   }
 }
 
-function between(donor: Donor, alter: Alter = (page) => page) {
-  const { folder, store, chain, trust } = donor
-  let last: PeerMessage
-  const server = new StateServer({
-    folder,
+/** A node whose one peer is the donor. */
+function linkedTo(donor: Donor, alter: Alter | undefined, given: Parameters<typeof testNode>[0]) {
+  const { folder, store, chain, trust, changes } = donor
+  let last: WantState
+  const giving = testNode({
+    config: { dataFolder: folder },
     state: () => stateOf(chain, chain.tip.height),
     store,
-    hash: sha256,
-    genesisResult: chain.genesisResult,
-    slices: new TimeSlices(),
-    failed: () => {},
-    log: { warn: () => {} },
-    send: (_, message) => {
-      questions.onPeer(DONOR, alter(message as StatePage, last))
+    genesisState: { tip: { result: chain.genesisResult } },
+    send: (_: NodeId, page: StatePage) => void node.deliver(DONOR, alter?.(page, last) ?? page),
+  })
+  const server = new StateServer(giving, () => {})
+  const node: Node = testNode({
+    ...given,
+    notices: { trust, changes: () => changes },
+    credentials: new Credentials(trust),
+    links: () => ({ open: () => [{ node: DONOR, protocol: 6 }] }),
+    send(_: NodeId, message: WantState) {
+      last = message
+      void giving.deliver('own' as NodeId, message)
       return true
     },
   })
-  const questions = new StateQuestions((_, message) => {
-    last = message
-    if (message.t === 'wantState') void server.onPeer('own' as NodeId, message)
-    return true
-  })
-  const links = () => [{ node: DONOR, protocol: 6 } as LinkedPeer]
-  return {
-    asking: { genesis: trust, links, credentials: new Credentials(trust), questions, hash: sha256, note: () => {} },
-    stop() {
-      questions.stop()
-      return server.stop()
-    },
+  const questions = new StateQuestions(node)
+  const stop = () => {
+    node.jobs.stop()
+    questions.stop()
+    return server.stop()
   }
+  return { node, questions, stop }
 }
 
 /** What the two sides look at. */

@@ -24,25 +24,24 @@ import { genesisHash, membersOfGenesis } from '@baton/shared/formats/genesis/sch
 import type { StatePage, WantState } from '@baton/shared/formats/peer-messages'
 import { NoticeBook } from '@baton/shared/trust/notice-book'
 import { encodePeer } from '@baton/shared/wire/peer-codec'
-import type { LinkedPeer } from '@baton/shared/wire/peer-links'
 import { afterAll, beforeAll, expect, onTestFinished, test, vi } from 'vitest'
-import { TimeSlices } from '../../../../node-runtime/src/api/time-slices.ts'
 import { scanBlocks } from '../../../../node-runtime/src/daemon/chain/api-thread/block-scan.ts'
 import { BlockRepair } from '../../../../node-runtime/src/daemon/chain/snapshots/block-repair.ts'
 import { HistoryFetcher } from '../../../../node-runtime/src/daemon/chain/snapshots/history-fetcher.ts'
 import { StateQuestions } from '../../../../node-runtime/src/daemon/chain/snapshots/state-questions.ts'
 import { StateServer } from '../../../../node-runtime/src/daemon/chain/snapshots/state-server.ts'
 import { Credentials } from '../../../../node-runtime/src/daemon/chain/verification/credentials.ts'
-import { storedSignatures } from '../../../../node-runtime/src/daemon/chain/verification/stored-signatures.ts'
+import type { Node } from '../../../../node-runtime/src/daemon/node.ts'
+import type { Work } from '../../../../node-runtime/src/daemon/status/background-work.ts'
 import { openSqliteStore, type SqliteStore } from '../../../../node-runtime/src/daemon/store/sqlite-store.ts'
 import { OUTSIDER } from '../../../support/samples/fixed-network.ts'
 import { CLUSTERS, certificateOf, masterOf, signedGenesis } from '../../../support/samples/signed-chain.ts'
+import { startJobs, testNode } from '../../../support/test-node.ts'
 import { storedBlocksOf } from '../stored-blocks.ts'
 
 const PEER = 'c1-1' as NodeId
 const SLOWLY = { timeout: 30_000 }
 const folder = mkdtempSync(join(tmpdir(), 'baton-past-'))
-const log = { info: () => {}, warn: () => {}, error: () => {} }
 let genesis: Genesis
 let small: Awaited<ReturnType<typeof storedChain>>
 let folders = 0
@@ -99,44 +98,35 @@ function copyOf({ path }: { readonly path: string }, change: (database: Database
   return store
 }
 
-/** The ports of a node whose one peer has this store. */
+/** A node whose one peer has this store. Its jobs run. */
 function linkedWith(donor: SqliteStore, store: SqliteStore) {
   const link = { isUp: true, asked: [] as WantState['page'][], note: vi.fn() }
-  const server = new StateServer({
+  const giving = testNode({
     store: donor,
-    hash: sha256,
-    slices: new TimeSlices(),
-    failed: () => {},
-    log,
     send(_: NodeId, message: StatePage) {
       expect(encodePeer(message).length).toBeLessThanOrEqual(LIMITS.peerFrameBytes)
-      questions.onPeer(PEER, message)
-      return true
+      void node.deliver(PEER, message)
     },
-  } as never)
-  const questions = new StateQuestions((_, message) => {
-    link.asked.push((message as WantState).page)
-    if (link.isUp) void server.onPeer('own' as NodeId, message as WantState)
-    return link.isUp
   })
-  onTestFinished(() => void [questions.stop(), server.stop()])
-  const links = () => [{ node: PEER, protocol: 7 } as LinkedPeer]
-  const commit = () => store.commitWithoutSync()
-  const credentials = new Credentials(genesis)
-  return {
-    link,
-    ports: {
-      genesis: new NoticeBook(genesis).trust,
-      hash: sha256,
-      store,
-      links,
-      questions,
-      credentials,
-      commit,
-      note: link.note,
-      log,
+  const server = new StateServer(giving, () => {})
+  const node: Node = testNode({
+    store,
+    state: () => ({ chain: { members: membersOfGenesis(sha256, genesis) } }),
+    notices: { trust: new NoticeBook(genesis).trust },
+    credentials: new Credentials(genesis),
+    driver: { commitExecuted: () => store.commitWithoutSync() },
+    work: { note: (_: Work, why: string | null) => link.note(why) },
+    links: () => ({ open: () => [{ node: PEER, protocol: 7 }] }),
+    send(_: NodeId, message: WantState) {
+      link.asked.push(message.page)
+      if (link.isUp) void giving.deliver('own' as NodeId, message)
+      return link.isUp
     },
-  }
+  })
+  const questions = new StateQuestions(node)
+  onTestFinished(() => void [questions.stop(), server.stop()])
+  startJobs(node)
+  return { link, node, questions }
 }
 
 /** Fetches the blocks before `end` into a copy that lacks them. */
@@ -147,19 +137,16 @@ function fetching(chain: typeof small, end: number) {
     )
   })
   store.apply([writeHistoryPlace({ next: 1 as Height, changed: 0 as Height, end: end as Height })])
-  const { link, ports } = linkedWith(copyOf(chain), store)
-  const history = new HistoryFetcher(ports)
-  history.start()
-  onTestFinished(() => history.stop())
+  const { link, node, questions } = linkedWith(copyOf(chain), store)
+  new HistoryFetcher(node, questions)
   return { store, link }
 }
 
 function repairing(store: SqliteStore, donor = copyOf(small)) {
-  const { link, ports } = linkedWith(donor, store)
-  const checkSignatures = storedSignatures(store, () => membersOfGenesis(sha256, genesis))
-  const repair = new BlockRepair({ ...ports, checkSignatures, slices: new TimeSlices(), metrics: { add() {} } })
-  onTestFinished(() => repair.stop())
-  return { link, repair, blocks: storedBlocksOf(store, membersOfGenesis(sha256, genesis), repair.failed) }
+  const { link, node, questions } = linkedWith(donor, store)
+  const repair = new BlockRepair(node, questions)
+  const alert = () => node.alerts.reasons()[0]?.why ?? null
+  return { link, repair, alert, blocks: storedBlocksOf(store, membersOfGenesis(sha256, genesis), repair.failed) }
 }
 
 /** Changes one bit, so many bytes before the end of the value. */
@@ -216,10 +203,10 @@ test.each([
   ['its result', run('UPDATE blocks SET result = hash WHERE height = 3')],
   ['its whole row', run('DELETE FROM blocks WHERE height = 3')],
 ])('[HI3] a block with damage in %s is not returned, and is replaced', async (_, damage) => {
-  const { repair, blocks } = repairing(copyOf(small, damage))
+  const { alert, blocks } = repairing(copyOf(small, damage))
   expect(() => finish(blocks.whole(3 as Height))).toThrow('the stored block 3 is damaged')
-  expect(repair.alert()).toMatch(/^stored blocks are damaged: 3\./)
-  await expect.poll(() => repair.alert(), SLOWLY).toBeNull()
+  expect(alert()).toMatch(/^stored blocks are damaged: 3\./)
+  await expect.poll(() => alert(), SLOWLY).toBeNull()
   expect(finish(blocks.whole(3 as Height))).toEqual(finish(checkStoredBlock(sha256, copyOf(small), 3 as Height)))
 })
 

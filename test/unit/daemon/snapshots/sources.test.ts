@@ -1,11 +1,13 @@
 import type { NodeId } from '@baton/shared/base/ids'
-import type { LinkedPeer } from '@baton/shared/wire/peer-links'
 import { afterEach, beforeEach, expect, test, vi } from 'vitest'
 import { Sources } from '../../../../node-runtime/src/daemon/chain/snapshots/sources.ts'
+import { testNode } from '../../../support/test-node.ts'
 
 const [NEAR, FAR] = ['near', 'far'] as [NodeId, NodeId]
-const sourcesOf = (...nodes: NodeId[]) =>
-  new Sources(() => nodes.map((node) => ({ node, protocol: 7 }) as LinkedPeer), { firstMs: 1_000, mostMs: 4_000 })
+function sourcesOf(...nodes: NodeId[]): Sources {
+  const open = () => nodes.map((node) => ({ node, protocol: 7, certificate: { site: node } }))
+  return new Sources(testNode({ config: { site: NEAR }, links: () => ({ open }) }), { firstMs: 1_000, mostMs: 4_000 })
+}
 
 beforeEach(() => void vi.useFakeTimers())
 afterEach(() => void vi.useRealTimers())
@@ -24,7 +26,7 @@ test('[HI2] the pause of a peer doubles up to its limit, and begins anew when th
 })
 
 test('[HI2] a peer whose failures take longer than its pause keeps no other from its turn', () => {
-  const sources = sourcesOf(NEAR, FAR)
+  const sources = sourcesOf(FAR, NEAR)
   const asked = [1, 2, 3, 4].map(() => {
     const peer = sources.next()!
     sources.failed(peer, 'it does not answer')

@@ -1,4 +1,5 @@
 /** When a node asks a peer for its state, and when it executes the blocks that it lacks. */
+
 import { mkdtempSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
@@ -6,36 +7,43 @@ import { sha256 } from '@baton/shared/base/crypto/hash-node'
 import { LIMITS } from '@baton/shared/base/limits'
 import type { ChainState } from '@baton/shared/core/chain/chain'
 import { changeState, createStateTree } from '@baton/shared/core/chain/state/state-tree'
-import type { LinkedPeer } from '@baton/shared/wire/peer-links'
-import { afterAll, expect, test } from 'vitest'
-import { StateTaker, type StateTakerPorts } from '../../../../node-runtime/src/daemon/chain/snapshots/state-taker.ts'
+import type { ChainReader } from '@baton/shared/core/chain/store'
+import { afterAll, afterEach, beforeEach, expect, test, vi } from 'vitest'
+import { StateQuestions } from '../../../../node-runtime/src/daemon/chain/snapshots/state-questions.ts'
+import { StateTaker } from '../../../../node-runtime/src/daemon/chain/snapshots/state-taker.ts'
+import { testNode } from '../../../support/test-node.ts'
 import { stateOf } from './donor.ts'
 
 const HEIGHT = 100_000
 const MIN = LIMITS.stateAheadMin
 const folder = mkdtempSync(join(tmpdir(), 'baton-worth-'))
+beforeEach(() => void vi.useFakeTimers())
+afterEach(() => void vi.useRealTimers())
 afterAll(() => rmSync(folder, { recursive: true }))
 
 /** A node with so many entries. Its function says whether it asks for a state. */
-function nodeWith(entries: number, store?: StateTakerPorts['store']): (lacks: number, missed?: number) => boolean {
+function nodeWith(
+  entries: number,
+  store?: Pick<ChainReader, 'bucketLeaves'>,
+): (lacks: number, missed?: number) => boolean {
   const tree = createStateTree(sha256, 256)
   const changes = Array.from({ length: entries }, (_, at) => [`r/${at}`, new Uint8Array(1)] as const)
   const writes = changeState(sha256, tree, changes, { bucketLeaves: () => null })
   const buckets = new Map(writes.map(({ bucket, leaves }) => [bucket, leaves]))
   const chain = { tree, tip: { height: HEIGHT } } as ChainState
   return (lacks, missed = 0) => {
-    const ports: Partial<StateTakerPorts> = {
-      folder,
+    const node = testNode({
+      config: { dataFolder: folder },
       state: () => stateOf(chain, HEIGHT + lacks),
-      store: store ?? { bucketLeaves: (bucket) => buckets.get(bucket) ?? null },
-      links: () => [{ node: 'c1-1', protocol: 7 } as LinkedPeer],
-      questions: { ask: () => new Promise(() => {}) },
-      note: () => {},
-      missed,
-    }
-    const taker = new StateTaker(ports as StateTakerPorts)
-    taker.start()
-    taker.stop()
+      store: store ?? { bucketLeaves: (bucket: number) => buckets.get(bucket) ?? null },
+      links: () => ({ open: () => [{ node: 'c1-1', protocol: 7 }] }),
+      send: () => true,
+      carried: { missedBlocks: missed },
+    })
+    const taker = new StateTaker(node, new StateQuestions(node), { restart() {} })
+    node.jobs.start()
+    vi.advanceTimersByTime(1)
+    node.jobs.stop()
     return taker.isTaking
   }
 }

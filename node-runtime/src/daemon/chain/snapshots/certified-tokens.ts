@@ -1,15 +1,14 @@
 /** The token table that belongs to what a peer has sent (LE20). */
 
+import { sha256 } from '@baton/shared/base/crypto/hash-node'
 import type { Credential } from '@baton/shared/base/ids'
-import type { HashFunction } from '@baton/shared/base/step'
 import { applyMasterships, emptyTokens, type TokenTable, tokensBefore } from '@baton/shared/core/chain/blocks/tokens'
 import type { BookTrust } from '@baton/shared/trust/notice-book'
 import type { Credentials } from '../verification/credentials.ts'
 import { accepted } from './accepted.ts'
 
-export interface TokenPorts {
-  readonly genesis: BookTrust
-  readonly hash: HashFunction
+export interface TokenVerifier {
+  readonly notices: { readonly trust: BookTrust }
   readonly credentials: Pick<Credentials, 'verifyAll'>
 }
 
@@ -19,12 +18,13 @@ export interface TokenPorts {
  * @throws Error when a credential is not valid, or does not raise the token of its cluster
  */
 export async function tokensAfter(
-  { genesis: { members }, hash, credentials }: TokenPorts,
+  { notices, credentials }: TokenVerifier,
   before: TokenTable | null,
   height: number,
   given: readonly Credential[],
 ): Promise<TokenTable> {
-  const table = before === null ? emptyTokens(hash, members, height) : tokensBefore(hash, before, members, height)
+  const { members } = notices.trust
+  const table = before === null ? emptyTokens(sha256, members, height) : tokensBefore(sha256, before, members, height)
   const masterships = accepted(await credentials.verifyAll(given)).map(({ mastership }) => mastership)
-  return accepted(applyMasterships(hash, table, masterships))
+  return accepted(applyMasterships(sha256, table, masterships))
 }

@@ -1,50 +1,44 @@
 /** HI2: chooses the peer to ask for pages. One that has failed is asked again after a pause, which doubles with each failure. */
+
+import type { Pauses } from '@baton/shared/base/backoff'
+import { pauseAfter } from '@baton/shared/base/backoff'
 import type { NodeId } from '@baton/shared/base/ids'
 import { STATE_SINCE } from '@baton/shared/formats/peer-messages'
 import type { LinkedPeer } from '@baton/shared/wire/peer-links'
-
-export interface Pauses {
-  readonly firstMs: number
-  readonly mostMs: number
-}
+import type { Node } from '../../node.ts'
 
 interface Failure {
   readonly why: string
-  readonly pauseMs: number
-  /** `performance.now()` */
-  readonly at: number
+  /** In a row. */
+  readonly count: number
+  readonly dueAt: number
 }
 
 /** Failures that a sentence names. */
 const NAMED = 3
 
 export class Sources {
-  readonly #links: () => readonly LinkedPeer[]
+  readonly #node: Node
   readonly #pauses: Pauses
   readonly #failures = new Map<NodeId, Failure>()
 
-  /** @param links the best first */
-  constructor(links: () => readonly LinkedPeer[], pauses: Pauses) {
-    this.#links = links
+  constructor(node: Node, pauses: Pauses) {
+    this.#node = node
     this.#pauses = pauses
   }
 
   /** A peer that has not failed, or else the one whose pause has been over for longest. So slow failures of some peers keep no other from its turn. */
   next(): NodeId | undefined {
-    const dueAt = (node: NodeId) => {
-      const failure = this.#failures.get(node)
-      return failure === undefined ? 0 : failure.at + failure.pauseMs
-    }
-    const due = this.#able().filter((node) => dueAt(node) <= performance.now())
+    const dueAt = (node: NodeId) => this.#failures.get(node)?.dueAt ?? 0
+    const due = this.#able().filter((node) => dueAt(node) <= this.#node.clock.now())
     return due.sort((a, b) => dueAt(a) - dueAt(b))[0]
   }
 
   /** Returns whether the reason is new, and so worth a line in the log. */
   failed(peer: NodeId, why: string): boolean {
-    const { firstMs, mostMs } = this.#pauses
     const last = this.#failures.get(peer)
-    const pauseMs = last === undefined ? firstMs : Math.min(2 * last.pauseMs, mostMs)
-    this.#failures.set(peer, { why, pauseMs, at: performance.now() })
+    const count = (last?.count ?? 0) + 1
+    this.#failures.set(peer, { why, count, dueAt: this.#node.clock.now() + pauseAfter(count, this.#pauses) })
     return why !== last?.why
   }
 
@@ -60,7 +54,13 @@ export class Sources {
     return [...named, ...(failed.length > NAMED ? [`${failed.length - NAMED} more peers have failed`] : [])].join('; ')
   }
 
+  /** GU5: peers at the site of this node come first. */
   #able(): NodeId[] {
-    return this.#links().flatMap(({ node, protocol }) => (protocol >= STATE_SINCE ? [node] : []))
+    const { links, config } = this.#node
+    const isFar = ({ certificate }: LinkedPeer) => Number(certificate.site !== config.site)
+    const able = links()
+      .open()
+      .filter(({ protocol }) => protocol >= STATE_SINCE)
+    return able.sort((a, b) => isFar(a) - isFar(b)).map(({ node }) => node)
   }
 }

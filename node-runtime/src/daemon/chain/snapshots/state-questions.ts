@@ -2,25 +2,34 @@
 
 import type { Height, NodeId } from '@baton/shared/base/ids'
 import { LIMITS } from '@baton/shared/base/limits'
-import type { PeerMessage, StatePage, WantState } from '@baton/shared/formats/peer-messages'
+import type { WantState } from '@baton/shared/formats/peer-messages'
+import { Pending } from '../../../platform/pending.ts'
+import type { Node } from '../../node.ts'
 import { announcedIn, LARGE_PAGE_BYTES } from './large-pages.ts'
 
-interface Asked {
+interface PageRequest {
   readonly from: NodeId
-  readonly answer: (page: Uint8Array) => void
-  readonly fail: (why: string) => void
-  /** Starts the wait again. */
-  readonly moves: () => void
+  /** An answer that keeps arriving prolongs the wait, but not after this time. */
+  readonly prolongedUntil: number
 }
 
-export class StateQuestions {
-  readonly #send: (to: NodeId, message: PeerMessage) => boolean
-  readonly #asked = new Map<number, Asked>()
-  #requests = 0
-  #stopped = false
+const STOPS = 'this node stops'
 
-  constructor(send: (to: NodeId, message: PeerMessage) => boolean) {
-    this.#send = send
+export class StateQuestions {
+  readonly #node: Node
+  readonly #pending = new Pending<Uint8Array | Error, PageRequest>()
+  #requests = 0
+
+  constructor(node: Node) {
+    this.#node = node
+    node.onPeer('statePage', (from, { request, page }) => {
+      if (this.#pending.question(request)?.from === from) this.#pending.settle(request, page)
+    })
+    // FL3: an answer of this peer may be on its way.
+    node.on('arriving', (peer, lane) => {
+      if (lane !== 'background') return
+      this.#pending.prolong(({ from, prolongedUntil }) => from === peer && node.clock.now() < prolongedUntil)
+    })
   }
 
   /** Returns an empty page when the peer has none. @throws Error when it does not answer */
@@ -31,7 +40,7 @@ export class StateQuestions {
     return length === null ? answer : this.#pieces(from, request, length)
   }
 
-  /** HI5. */
+  /** HI5: a page that does not fit one frame. */
   async #pieces(from: NodeId, announced: number, length: number): Promise<Uint8Array> {
     if (length > LARGE_PAGE_BYTES) throw new Error(`it announces a page of ${length} bytes`)
     const page = new Uint8Array(length)
@@ -44,40 +53,24 @@ export class StateQuestions {
     return page
   }
 
-  #askOnce(from: NodeId, question: Omit<WantState, 't'>): Promise<Uint8Array> {
-    const { request } = question
-    return new Promise((resolve, reject) => {
-      const fail = (why: string) => {
-        clearTimeout(timer)
-        this.#asked.delete(request)
-        reject(new Error(why))
-      }
-      const answer = (bytes: Uint8Array) => {
-        clearTimeout(timer)
-        this.#asked.delete(request)
-        resolve(bytes)
-      }
-      const timer = setTimeout(() => fail('it does not answer'), LIMITS.stateAnswerMs)
-      const until = performance.now() + LIMITS.fetchMs
-      const moves = () => void (performance.now() < until && timer.refresh())
-      this.#asked.set(request, { from, answer, fail, moves })
-      if (this.#stopped) fail('this node stops')
-      else if (!this.#send(from, { t: 'wantState', ...question })) fail('the link with it is lost')
-    })
-  }
-
-  onPeer(from: NodeId, { request, page }: StatePage): void {
-    const asked = this.#asked.get(request)
-    if (asked?.from === from) asked.answer(page)
-  }
-
-  /** FL3: an answer of this peer is on its way. */
-  arriving(from: NodeId): void {
-    for (const asked of this.#asked.values()) if (asked.from === from) asked.moves()
+  async #askOnce(from: NodeId, question: Omit<WantState, 't'>): Promise<Uint8Array> {
+    const { clock, jobs, send } = this.#node
+    if (jobs.isStopped) throw new Error(STOPS)
+    const deadline = { ms: LIMITS.stateAnswerMs, late: () => new Error('it does not answer') }
+    const answered = this.#pending.wait(
+      question.request,
+      { from, prolongedUntil: clock.now() + LIMITS.fetchMs },
+      deadline,
+    )
+    if (!send(from, { t: 'wantState', ...question })) {
+      this.#pending.settle(question.request, new Error('the link with it is lost'))
+    }
+    const answer = await answered
+    if (answer instanceof Error) throw answer
+    return answer
   }
 
   stop(): void {
-    this.#stopped = true
-    for (const { fail } of this.#asked.values()) fail('this node stops')
+    this.#pending.settleAll(new Error(STOPS))
   }
 }

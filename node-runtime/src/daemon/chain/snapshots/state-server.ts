@@ -1,42 +1,22 @@
 /** Gives other nodes the state of the chain in pages (LE20). All pages of a height come from one view. */
+
 import { randomUUID } from 'node:crypto'
 import { rmSync } from 'node:fs'
 import { join } from 'node:path'
 import { Allowance } from '@baton/shared/base/allowance'
-import type { Hash, Height, NodeId } from '@baton/shared/base/ids'
+import { sha256 } from '@baton/shared/base/crypto/hash-node'
+import type { Height, NodeId } from '@baton/shared/base/ids'
 import { LIMITS } from '@baton/shared/base/limits'
-import type { Log } from '@baton/shared/base/log'
 import { withoutYield } from '@baton/shared/base/long-work'
-import type { HashFunction } from '@baton/shared/base/step'
 import { isSelfContained } from '@baton/shared/core/chain/execution/earlier-records'
 import { historyPage } from '@baton/shared/core/chain/state/history-pages'
 import { encodeStateHead, stateHead } from '@baton/shared/core/chain/state/state-pages'
-import type { ChainReader } from '@baton/shared/core/chain/store'
-import type { NodeState } from '@baton/shared/core/node/state'
-import type { PeerMessage, WantState } from '@baton/shared/formats/peer-messages'
-import type { TimeSlices } from '../../../api/time-slices.ts'
+import type { WantState } from '@baton/shared/formats/peer-messages'
 import { makeFolder } from '../../../platform/files/make-folder.ts'
-import type { ReportLimit } from '../../../platform/metrics/table.ts'
+import type { Node } from '../../node.ts'
 import { DATABASE_FILE } from '../../store/schema.ts'
 import { LargePages } from './large-pages.ts'
 import { StateView } from './state-view.ts'
-
-export interface StateServerPorts {
-  readonly folder: string
-  readonly state: () => NodeState
-  /** Sees everything that is applied. */
-  readonly store: ChainReader
-  readonly hash: HashFunction
-  readonly genesisResult: Hash
-  readonly send: (to: NodeId, message: PeerMessage) => boolean
-  readonly slices: Pick<TimeSlices, 'run'>
-  /** Gets every error of a read of the chain. */
-  readonly failed: (error: unknown) => void
-  readonly log: Pick<Log, 'warn'>
-  readonly reached?: ReportLimit
-  /** Default: `LIMITS.stateJournalBytes`. */
-  readonly journalBytesMax?: number
-}
 
 const NOTHING = new Uint8Array(0)
 /** The folder of the copies, in the data folder. */
@@ -45,7 +25,9 @@ const COPIES = 'served-states'
 const OPEN_PAGES = 32
 
 export class StateServer {
-  readonly #ports: StateServerPorts
+  readonly #node: Node
+  readonly #readFailed: (error: unknown) => void
+  readonly #journalBytesMax: number
   /** Oldest first, until their threads have ended. */
   readonly #views = new Set<StateView>()
   readonly #openPages = new Allowance(OPEN_PAGES)
@@ -53,13 +35,17 @@ export class StateServer {
   #pausedUntil = 0
   readonly #large = new LargePages()
 
-  constructor(ports: StateServerPorts) {
-    this.#ports = ports
+  /** @param readFailed gets every error of a read of the chain */
+  constructor(node: Node, readFailed: (error: unknown) => void, journalBytesMax: number = LIMITS.stateJournalBytes) {
+    this.#node = node
+    this.#readFailed = readFailed
+    this.#journalBytesMax = journalBytesMax
+    node.onPeer('wantState', (from, message) => void this.#serve(from, message))
   }
 
   /** Deletes the copies that a crash has left. */
   start(): void {
-    rmSync(join(this.#ports.folder, COPIES), { recursive: true, force: true })
+    rmSync(join(this.#node.config.dataFolder, COPIES), { recursive: true, force: true })
   }
 
   /** Resolves when no view has a connection to the database any more. */
@@ -70,23 +56,23 @@ export class StateServer {
     await Promise.all([...this.#views].map(({ closed }) => closed))
   }
 
-  async onPeer(from: NodeId, message: WantState): Promise<void> {
-    const { send, failed, log } = this.#ports
+  async #serve(from: NodeId, message: WantState): Promise<void> {
+    const { send, log } = this.#node
     const { request } = message
     let page: Uint8Array = NOTHING
     try {
       page = await this.#answer(from, message)
     } catch (error) {
-      failed(error)
+      this.#readFailed(error)
       log.warn({ event: 'state-not-served', peer: from, error: String(error) }, `${from} gets no state: ${error}`)
     }
     send(from, { t: 'statePage', request, page: this.#large.answerWith(from, request, page) })
   }
 
   async #answer(from: NodeId, { page, height, after }: WantState): Promise<Uint8Array> {
-    const { slices, hash, store } = this.#ports
+    const { slices, store } = this.#node
     if (page === 'piece') return this.#large.piece(from, height, Number(after))
-    if (page === 'history') return (await slices.run(from, historyPage(hash, store, height as Height))) ?? NOTHING
+    if (page === 'history') return (await slices.run(from, historyPage(sha256, store, height as Height))) ?? NOTHING
     return slices.run(
       from,
       withoutYield(() => this.#page(from, page, height, after)),
@@ -114,8 +100,8 @@ export class StateServer {
 
   /** What it has does not change with later blocks. */
   #head(height: Height): Uint8Array {
-    const { hash, store, genesisResult } = this.#ports
-    const head = stateHead(hash, store, genesisResult, height)
+    const { store, genesisState } = this.#node
+    const head = stateHead(sha256, store, genesisState.tip.result, height)
     return head === null ? NOTHING : encodeStateHead(head)
   }
 
@@ -123,9 +109,9 @@ export class StateServer {
     return [...this.#views].filter(({ isOpen }) => isOpen)
   }
 
-  /** A recent view serves several nodes. No node has two views opened for it, so that it cannot keep the others at old heights. */
+  /** A recent view serves several nodes. A peer can have only one view opened. Otherwise it could take all places, and the others would get only old heights. */
   #newest(from: NodeId): StateView | undefined {
-    const { state, store } = this.#ports
+    const { state, store } = this.#node
     const { chain } = state()
     if (!isSelfContained(chain, store)) return undefined
     const open = this.#open()
@@ -140,10 +126,14 @@ export class StateServer {
   }
 
   #openFor(peer: NodeId): StateView {
-    const { folder, journalBytesMax = LIMITS.stateJournalBytes } = this.#ports
+    const folder = this.#node.config.dataFolder
     makeFolder(join(folder, COPIES))
     const file = join(folder, COPIES, `${randomUUID()}.db`)
-    const view = new StateView(peer, { database: join(folder, DATABASE_FILE), file, journalBytesMax })
+    const view = new StateView(peer, {
+      database: join(folder, DATABASE_FILE),
+      file,
+      journalBytesMax: this.#journalBytesMax,
+    })
     this.#views.add(view)
     void view.closed.then((failure) => {
       this.#views.delete(view)
@@ -154,9 +144,9 @@ export class StateServer {
 
   /** Without the pause, a peer could keep the journal long by asking again. */
   #failed(peer: NodeId, { message }: Error): void {
-    const { log, reached } = this.#ports
+    const { log, reached } = this.#node
     this.#pausedUntil = Math.max(this.#pausedUntil, performance.now() + LIMITS.statePauseMs)
-    reached?.('state-copy')
+    reached('state-copy')
     log.warn({ event: 'state-not-served', peer, error: message }, `${peer} gets no state: ${message}`)
   }
 }

@@ -5,10 +5,10 @@
 
 import { setTimeout as sleep } from 'node:timers/promises'
 import { hashFromBytes, hashToBytes } from '@baton/shared/base/codec/hash-bytes'
+import { sha256 } from '@baton/shared/base/crypto/hash-node'
 import { messageOf } from '@baton/shared/base/errors'
-import type { Height, Jws, NodeId } from '@baton/shared/base/ids'
+import type { Height, NodeId } from '@baton/shared/base/ids'
 import { LIMITS } from '@baton/shared/base/limits'
-import type { Log } from '@baton/shared/base/log'
 import type { TokenTable } from '@baton/shared/core/chain/blocks/tokens'
 import { isSelfContained } from '@baton/shared/core/chain/execution/earlier-records'
 import { VOTES_KEY, votesIn } from '@baton/shared/core/chain/execution/rules-votes'
@@ -32,36 +32,25 @@ import {
   stateRoot,
 } from '@baton/shared/core/chain/state/state-tree'
 import { storedMembers } from '@baton/shared/core/chain/state/stored-members'
-import type { ChainReader, LedgerWrite } from '@baton/shared/core/chain/store'
-import { isLeading, type NodeState } from '@baton/shared/core/node/state'
+import type { LedgerWrite } from '@baton/shared/core/chain/store'
+import { isLeading } from '@baton/shared/core/node/state'
 import { peekChangeNotice } from '@baton/shared/trust/change-notice'
-import type { LinkedPeer } from '@baton/shared/wire/peer-links'
 import { openHeader } from '../../../api/open-header.ts'
-import type { NoteObstacle } from '../../status/background-work.ts'
+import type { Pause } from '../../../platform/jobs.ts'
+import type { Node } from '../../node.ts'
 import { deleteStateFile, StateFile } from '../../store/state-file.ts'
 import { accepted } from './accepted.ts'
-import { type TokenPorts, tokensAfter } from './certified-tokens.ts'
+import { tokensAfter } from './certified-tokens.ts'
 import { readEntries, readRows } from './page-rows.ts'
 import { Sources } from './sources.ts'
 import type { StateQuestions } from './state-questions.ts'
 import { blocksAStateCosts } from './worth-taking.ts'
 
-export interface StateTakerPorts extends TokenPorts {
-  readonly folder: string
-  readonly state: () => NodeState
-  readonly store: Pick<ChainReader, 'bucketLeaves'>
-  readonly links: () => readonly LinkedPeer[]
-  readonly questions: Pick<StateQuestions, 'ask'>
-  /** The verified proofs of the changes of the members, by number. */
-  readonly changes: () => readonly Jws[]
-  readonly note: NoteObstacle
-  readonly log: Pick<Log, 'info' | 'warn'>
+export interface StateTakerOptions {
+  /** The new state is complete: the node starts again with it. */
+  readonly restart: () => void
   /** Fewer missing blocks are fetched one by one. Default: LIMITS.stateAheadMin. */
   readonly aheadMin?: number
-  /** What `taken` was told before this start; 0 if it was not called. */
-  readonly missed: number
-  /** The new state is complete, and the chain has made `missed` blocks since its height: the node starts again with it. */
-  readonly taken: (missed: number) => void
 }
 
 const LOOK_MS = 250
@@ -71,52 +60,44 @@ const PAUSES = { firstMs: 5_000, mostMs: 600_000 }
 const NEXT_BLOCK_MS = 30_000
 
 export class StateTaker {
-  readonly #ports: StateTakerPorts
-  #timer: NodeJS.Timeout | null = null
-  #stopped = false
+  readonly #node: Node
+  readonly #questions: StateQuestions
+  readonly #restart: () => void
+  readonly #aheadMin: number
   /** While it is set, the node asks for no blocks. */
   isTaking = false
   readonly #sources: Sources
 
-  constructor(ports: StateTakerPorts) {
-    this.#ports = ports
-    this.#sources = new Sources(ports.links, PAUSES)
+  constructor(node: Node, questions: StateQuestions, { restart, aheadMin = LIMITS.stateAheadMin }: StateTakerOptions) {
+    this.#node = node
+    this.#questions = questions
+    this.#restart = restart
+    this.#aheadMin = aheadMin
+    this.#sources = new Sources(node, PAUSES)
+    node.job({ everyMs: LOOK_MS, firstMs: 0 }, () => this.#look())
   }
 
+  /** Deletes the file that a crash has left. */
   start(): void {
-    deleteStateFile(this.#ports.folder)
-    this.#look()
+    deleteStateFile(this.#node.config.dataFolder)
   }
 
-  stop(): void {
-    this.#stopped = true
-    if (this.#timer !== null) clearTimeout(this.#timer)
-  }
-
-  #look(): void {
-    if (this.#stopped) return
+  #look(): Pause | Promise<Pause> {
     const beyondMin = this.#lacks() - this.#aheadMin
     const isFarBehind = beyondMin >= 0 && beyondMin >= this.#cost()
-    if (!isFarBehind) this.#ports.note(null)
+    if (!isFarBehind) this.#node.work.note('snapshot', null)
     const peer = isFarBehind ? this.#sources.next() : undefined
-    if (peer === undefined) {
-      this.#timer = setTimeout(() => this.#look(), LOOK_MS)
-      this.#timer.unref()
-    } else void this.#takeFrom(peer)
-  }
-
-  get #aheadMin(): number {
-    return this.#ports.aheadMin ?? LIMITS.stateAheadMin
+    return peer === undefined ? LOOK_MS : this.#takeFrom(peer).then((isTaken) => (isTaken ? 'rest' : 0))
   }
 
   #cost(): number {
-    const { state, store, missed } = this.#ports
-    return blocksAStateCosts(state().chain.tree, store, missed)
+    const { state, store, carried } = this.#node
+    return blocksAStateCosts(state().chain.tree, store, carried.missedBlocks ?? 0)
   }
 
   /** How many blocks peers say that this node lacks. */
   #lacks(): number {
-    const state = this.#ports.state()
+    const state = this.#node.state()
     // RG9: a node that is barred for wrong results executes every block again, to show that its program is right.
     if (isLeading(state) || state.election.view === null || state.results.verifying !== null) return 0
     const beats = [...state.election.peers.values()].map(({ heartbeat }) => heartbeat?.height ?? 0)
@@ -125,15 +106,19 @@ export class StateTaker {
     )
   }
 
-  async #takeFrom(peer: NodeId): Promise<void> {
-    const { log, folder, note, state, taken } = this.#ports
+  async #takeFrom(peer: NodeId): Promise<boolean> {
+    const { log, config, work, state, jobs, carried } = this.#node
+    const folder = config.dataFolder
     const began = performance.now()
     this.isTaking = true
     let file: StateFile | null = null
     try {
       const head = await this.#head(peer)
-      if (head === null) return void this.#sources.failed(peer, 'it has no state that is worth taking')
-      note(null)
+      if (head === null) {
+        this.#sources.failed(peer, 'it has no state that is worth taking')
+        return false
+      }
+      work.note('snapshot', null)
       const { height } = head.parts
       const taking = `this node takes the state of height ${height} from ${peer}, and fetches no blocks meanwhile`
       log.info({ event: 'state-taking', peer, height }, taking)
@@ -144,39 +129,42 @@ export class StateTaker {
       log.info({ event: 'state-taken', peer, height, entries, seconds }, sentence)
       file.close()
       file = null
-      if (!this.#stopped) taken(state().chain.tip.height + this.#lacks() - height)
-      this.#stopped = true
+      if (jobs.isStopped) return false
+      carried.missedBlocks = state().chain.tip.height + this.#lacks() - height
+      this.#restart()
+      return true
     } catch (error) {
-      if (this.#stopped) return
+      if (jobs.isStopped) return false
       const why = messageOf(error)
       this.#sources.failed(peer, why)
-      note(this.#sources.obstacle)
+      work.note('snapshot', this.#sources.obstacle)
       log.warn({ event: 'state-refused', peer, why }, `the state of ${peer} cannot be taken: ${why}`)
       deleteStateFile(folder)
+      return false
     } finally {
       file?.close()
       this.isTaking = false
-      this.#look()
     }
   }
 
   /** Null when the peer has no state that is worth taking. */
   async #head(peer: NodeId): Promise<(CertifiedState & { readonly tokens: TokenTable }) | null> {
-    const { hash, genesis, state } = this.#ports
+    const { notices, state } = this.#node
+    const genesis = notices.trust
     const until = performance.now() + NEXT_BLOCK_MS
     let head: StateHead | null = null
     let height = 0 as Height
     while (head?.next == null) {
       if (head !== null) await sleep(LOOK_MS)
-      const page = await this.#ports.questions.ask(peer, 'head', height, '')
+      const page = await this.#questions.ask(peer, 'head', height, '')
       if (page.length === 0 || performance.now() > until) return null
       head = accepted(decodeStateHead(page))
       height = (await openHeader(genesis, head.proof)).header.height
     }
     const [proof, next] = [await openHeader(genesis, head.proof), await openHeader(genesis, head.next)]
-    const certified = accepted(checkStateHead(hash, head, proof, next))
+    const certified = accepted(checkStateHead(sha256, head, proof, next))
     if (height < state().chain.tip.height + this.#aheadMin / 2 + this.#cost()) return null
-    return { ...certified, tokens: await tokensAfter(this.#ports, null, height, head.proof.credentials) }
+    return { ...certified, tokens: await tokensAfter(this.#node, null, height, head.proof.credentials) }
   }
 
   async #fill(file: StateFile, peer: NodeId, head: CertifiedState & { readonly tokens: TokenTable }): Promise<number> {
@@ -197,13 +185,13 @@ export class StateTaker {
 
   /** MB6: the proofs are not in the state tree. This node has verified them before it could verify the head. */
   #proofs(file: StateFile, height: Height): readonly LedgerWrite[] {
-    const { hash, state, changes } = this.#ports
-    const executed = storedMembers(hash, state().chain.members, file.reader).changes
+    const { state, notices } = this.#node
+    const executed = storedMembers(sha256, state().chain.members, file.reader).changes
     // The proof of a change in the last block comes with the next one.
     return executed
       .filter((one) => one.height < height)
       .map(({ change: { number } }) => {
-        const notice = peekChangeNotice(changes()[number - 1] ?? '')
+        const notice = peekChangeNotice(notices.changes()[number - 1] ?? '')
         if (!notice.ok) throw new Error(`this node has no proof of change ${number} of the members yet`)
         return writeChangeProof(number, notice.value.proof)
       })
@@ -211,13 +199,13 @@ export class StateTaker {
 
   /** The tree, and how many buckets have leaves. */
   async #tree(peer: NodeId, height: Height): Promise<{ readonly tree: StateTree; readonly buckets: number }> {
-    const { hash, state, questions } = this.#ports
+    const { state } = this.#node
     const hashes: (readonly [number, Uint8Array])[] = []
     for (;;) {
       const last = hashes.at(-1)?.[0] ?? -1
-      const rows = readRows(await questions.ask(peer, 'hashes', height, String(last)), last)
+      const rows = readRows(await this.#questions.ask(peer, 'hashes', height, String(last)), last)
       if (rows.length === 0) {
-        return { tree: createStateTree(hash, state().chain.tree.buckets, hashes), buckets: hashes.length }
+        return { tree: createStateTree(sha256, state().chain.tree.buckets, hashes), buckets: hashes.length }
       }
       hashes.push(...rows)
     }
@@ -225,18 +213,17 @@ export class StateTaker {
 
   /** Returns the number of leaves. */
   async #leaves(file: StateFile, peer: NodeId, height: Height, tree: StateTree, buckets: number): Promise<number> {
-    const { hash, questions } = this.#ports
     const first = levelStart(tree.depth)
     let count = 0
     let received = 0
     let last = -1
     for (;;) {
-      const rows = readRows(await questions.ask(peer, 'leaves', height, String(last)), last)
+      const rows = readRows(await this.#questions.ask(peer, 'leaves', height, String(last)), last)
       if (rows.length === 0 && received < buckets) throw new Error(`it has sent ${received} of ${buckets} buckets`)
       if (rows.length === 0) return count
       received += rows.length
       const writes = rows.map(([bucket, leaves]): LedgerWrite => {
-        const own = bucketHash(hash, leaves)
+        const own = bucketHash(sha256, leaves)
         const known = hashFromBytes(tree.nodes.subarray((first + bucket) * 32, (first + bucket + 1) * 32))
         if (own !== known || !isSorted(leaves)) throw new Error(`bucket ${bucket} is not part of the certified state`)
         count += leaves.length / LEAF_BYTES
@@ -252,7 +239,7 @@ export class StateTaker {
     let count = 0
     let last = ''
     for (;;) {
-      const rows = readEntries(await this.#ports.questions.ask(peer, 'entries', height, last), last)
+      const rows = readEntries(await this.#questions.ask(peer, 'entries', height, last), last)
       if (rows.length === 0) return count
       const writes = rows.flatMap(([key, value]): LedgerWrite[] => {
         if (!this.#isIn(file, tree, key, value)) throw new Error(`the entry ${key} is not part of the certified state`)
@@ -265,11 +252,10 @@ export class StateTaker {
   }
 
   #isIn(file: StateFile, tree: StateTree, key: string, value: Uint8Array): boolean {
-    const { hash } = this.#ports
-    const keyHash = hashKey(hash, key)
+    const keyHash = hashKey(sha256, key)
     const leaves = file.reader.bucketLeaves(bucketOf(tree, keyHash))
     if (leaves === null) return false
     const { at, found } = findLeaf(leaves, hashToBytes(keyHash))
-    return found && hashFromBytes(leaves.subarray(at + LEAF_BYTES / 2, at + LEAF_BYTES)) === hash(value)
+    return found && hashFromBytes(leaves.subarray(at + LEAF_BYTES / 2, at + LEAF_BYTES)) === sha256(value)
   }
 }

@@ -3,58 +3,36 @@
  * refuses a height that is too old. So the master need not know how far the others are.
  */
 
-import type { Signer } from '@baton/shared/base/crypto/signing'
 import { messageOf } from '@baton/shared/base/errors'
 import type { Height } from '@baton/shared/base/ids'
 import { LIMITS } from '@baton/shared/base/limits'
 import { encodeTransaction, joinSignature } from '@baton/shared/core/chain/codec/transaction'
 import { isLeading, type NodeState } from '@baton/shared/core/node/state'
 import { type Member, memberIn, newestSet } from '@baton/shared/formats/members/member-list'
+import type { Node } from '../../node.ts'
 import type { NoteObstacle } from '../../status/background-work.ts'
+import { nodeSigner } from '../verifier/signer.ts'
 import type { Submissions } from './submissions.ts'
-
-export interface ActivationPorts {
-  readonly state: () => NodeState
-  readonly signer: Signer
-  readonly submissions: Pick<Submissions, 'submit' | 'heldHeight'>
-  readonly note: NoteObstacle
-}
 
 const LOOK_MS = 500
 
-export class Activation {
-  readonly #ports: ActivationPorts
-  /** Runs only while this cluster is promoted, and has no vote yet. */
-  #timer: NodeJS.Timeout | null = null
-  #isStopped = false
+export function askForVote(node: Node, submissions: Pick<Submissions, 'submit' | 'heldHeight'>): void {
+  const signer = nodeSigner(node.identity.keys)
+  const note: NoteObstacle = (why) => node.work.note('activation', why)
   /** The height in the request that has no answer yet. */
-  #asked: Height | null = null
+  let asked: Height | null = null
 
-  constructor(ports: ActivationPorts) {
-    this.#ports = ports
-  }
+  // The job runs only while this cluster is promoted, and has no vote yet.
+  const job = node.job({ everyMs: LOOK_MS, firstMs: 'rest' }, () => {
+    void look(node.state())
+    return promotionOf(node.state()) === null ? 'rest' : LOOK_MS
+  })
+  node.on('output', ({ kind }) => {
+    if ((kind === 'executed' || kind === 'mastership') && promotionOf(node.state()) !== null) job.wake()
+  })
 
-  /** Call it when a block was executed, and when this node has become master. */
-  wake(): void {
-    if (this.#timer !== null || this.#isStopped || promotionOf(this.#ports.state()) === null) return
-    this.#timer = setInterval(() => void this.#look(), LOOK_MS).unref()
-  }
-
-  stop(): void {
-    this.#isStopped = true
-    this.#rest()
-  }
-
-  #rest(): void {
-    if (this.#timer !== null) clearInterval(this.#timer)
-    this.#timer = null
-  }
-
-  async #look(): Promise<void> {
-    const { signer, submissions, note } = this.#ports
-    const state = this.#ports.state()
+  async function look(state: NodeState): Promise<void> {
     const promotion = promotionOf(state)
-    if (promotion === null) this.#rest()
     if (promotion === null || !isLeading(state)) return note(null)
     if (!promotion.nodeKeys.includes(signer.publicKey)) {
       return note('the promotion does not name the key of this master: switch to a node that it names')
@@ -64,15 +42,14 @@ export class Activation {
     if (height + LIMITS.caughtUpHeights <= state.chain.tip.height) {
       return note(`the sync set has the blocks only up to height ${height}`)
     }
-    if (height === this.#asked) return
-    this.#asked = height
-    note(await this.#ask(state, height))
-    if (this.#asked === height) this.#asked = null
+    if (height === asked) return
+    asked = height
+    note(await ask(state, height))
+    if (asked === height) asked = null
   }
 
   /** Resolves with why the cluster has no vote yet, or null. */
-  async #ask({ chain, config }: NodeState, height: Height): Promise<string | null> {
-    const { signer, submissions } = this.#ports
+  async function ask({ chain, config }: NodeState, height: Height): Promise<string | null> {
     const signed = encodeTransaction({
       network: chain.network,
       genesis: chain.genesis,

@@ -1,27 +1,16 @@
 /** Where a transaction of the API enters the main thread. Each submission is counted with its outcome. */
+
 import { BatonError } from '@baton/shared/base/errors'
-import type { Instant } from '@baton/shared/base/ids'
 import type { TransactionService } from '../../../api/node-service.ts'
-import type { Metrics } from '../../../platform/metrics/metrics.ts'
+import type { Node } from '../../node.ts'
 import type { Mempool } from './mempool.ts'
 import type { Submissions } from './submissions.ts'
 
-export interface TransactionServicePorts {
-  readonly submissions: Pick<Submissions, 'submit' | 'waits'>
-  readonly mempool: Pick<Mempool, 'get'>
-  readonly metrics: Pick<Metrics, 'add' | 'observe'>
-  readonly now: () => Instant
-  /** Called when a client gets its receipt, or has waited for it in vain. */
-  readonly waited: (ms: number) => void
-}
-
-export function transactionService({
-  submissions,
-  mempool,
-  metrics,
-  now,
-  waited,
-}: TransactionServicePorts): TransactionService {
+export function transactionService(
+  { metrics, clock: { now }, emit }: Node,
+  submissions: Pick<Submissions, 'submit' | 'waits'>,
+  mempool: Pick<Mempool, 'get'>,
+): TransactionService {
   return {
     async submit(transaction, source) {
       const began = now()
@@ -29,12 +18,12 @@ export function transactionService({
         const submitted = await submissions.submit(transaction, source)
         metrics.add('baton_submissions_total', 1, { outcome: 'acknowledged' })
         metrics.observe('baton_submission_seconds', (now() - began) / 1_000)
-        waited(now() - began)
+        emit('clientWaited', now() - began)
         return submitted
       } catch (error) {
         const outcome = error instanceof BatonError ? error.code : 'INTERNAL'
         metrics.add('baton_submissions_total', 1, { outcome })
-        if (outcome === 'NOT_HELD') waited(now() - began)
+        if (outcome === 'NOT_HELD') emit('clientWaited', now() - began)
         throw error
       }
     },

@@ -1,25 +1,17 @@
 /** Opens the arbiter part of this node (MJ1), if the nodes of its cluster are their own arbiter. */
+
 import { randomBytes } from 'node:crypto'
-import type { Clock } from '@baton/shared/base/clock'
-import { BatonError, type ErrorCode } from '@baton/shared/base/errors'
+import { BatonError } from '@baton/shared/base/errors'
 import type { ClusterId, NodeId, PublicKey } from '@baton/shared/base/ids'
-import type { Log } from '@baton/shared/base/log'
 import type { ArbiterEvent } from '@baton/shared/core/mastership/arbiter/messages'
 import type { RegisteredNode } from '@baton/shared/core/mastership/registry/types'
-import type { NodeInput } from '@baton/shared/core/node/io'
-import type { NodeState } from '@baton/shared/core/node/state'
 import { clusterOf } from '@baton/shared/formats/genesis/schema'
-import type { PeerMessage } from '@baton/shared/formats/peer-messages'
 import { keysOfArbiterNode } from '@baton/shared/trust/arbiter-keys'
 import type { Trust } from '@baton/shared/trust/authority-keys'
 import type { ControlNotice } from '@baton/shared/wire/control-link'
-import type { Metrics } from '../../../platform/metrics/metrics.ts'
-import type { NodeConfig } from '../../../setup/config/types.ts'
-import type { NodeIdentity } from '../../../setup/identity/load-identity.ts'
-import type { NodeNotices } from '../../../setup/identity/node-notices.ts'
-import type { Credentials } from '../../chain/verification/credentials.ts'
 import { bindSeat } from '../../host/folder-owner.ts'
 import type { Membership } from '../../membership/membership.ts'
+import type { Node } from '../../node.ts'
 import { openSeatStore } from '../../store/seat-store.ts'
 import { RegistryViews, type RegistryViewsPorts } from '../authority/registry-views.ts'
 import { ArbiterNode } from './arbiter-node.ts'
@@ -27,22 +19,10 @@ import type { ArbiterOperatorsPorts } from './arbiter-operators.ts'
 import { EdgeMirror } from './edge-mirror.ts'
 import { logArbiterEvent } from './log-arbiter-event.ts'
 
-export interface ArbiterNodeParts {
-  readonly config: NodeConfig
-  readonly identity: NodeIdentity
-  readonly notices: Pick<NodeNotices, 'trust' | 'revocations'>
+interface Neighbours {
   readonly membership: Pick<Membership, 'certificate' | 'expiresAt' | 'onClusterNodes'>
-  readonly credentials: Credentials
-  readonly state: () => NodeState
-  readonly clock: Clock
-  readonly metrics: Metrics
-  readonly log: Log
-  readonly enqueue: (input: NodeInput) => void
-  readonly send: (to: NodeId, message: PeerMessage) => boolean
   readonly toEdge: (notice: ControlNotice) => boolean
-  readonly refused: (from: NodeId, code: ErrorCode, why: string) => void
   readonly engines: ArbiterOperatorsPorts['engines']
-  readonly fail: (error: unknown) => void
 }
 
 /**
@@ -50,8 +30,8 @@ export interface ArbiterNodeParts {
  * @throws BatonError IDENTITY_INVALID when this node is not an arbiter node or does not have its current key, DATA_FOLDER_FOREIGN, STORAGE_FULL,
  *   STORAGE_FAILED, STORAGE_DAMAGED
  */
-export function openArbiterNode(parts: ArbiterNodeParts): ArbiterNode | null {
-  const { config, identity, notices, membership, credentials, metrics, log, enqueue } = parts
+export function openArbiterNode(host: Node, { membership, toEdge, engines }: Neighbours): ArbiterNode | null {
+  const { config, identity, notices, credentials, metrics, log, enqueue } = host
   const { trust, revocations } = notices
   const cluster = clusterOf(trust, config.cluster)
   if (cluster?.arbiter === undefined) return null
@@ -74,13 +54,14 @@ export function openArbiterNode(parts: ArbiterNodeParts): ArbiterNode | null {
   const names = arbiter.members.map(({ node }) => node).sort()
   const onClusterNodes: RegistryViewsPorts['onClusterNodes'] = (shown) => membership.onClusterNodes(shown)
   return new ArbiterNode({
-    ...parts,
+    ...host,
+    engines,
     trust,
     revocations,
     config: { self: self(), network, cluster: config.cluster, founder, policy, nodes: names },
     life: `${config.node}/${randomBytes(12).toString('base64url')}`,
     self,
-    mastership: () => parts.state().peers.masterships.get(config.cluster),
+    mastership: () => host.state().peers.masterships.get(config.cluster),
     privateKey: identity.keys.privateKey,
     store,
     views: new RegistryViews({
@@ -91,7 +72,7 @@ export function openArbiterNode(parts: ArbiterNodeParts): ArbiterNode | null {
       log,
       shownBy: 'the arbiter nodes',
     }),
-    mirror: new EdgeMirror({ send: parts.toEdge, log }),
+    mirror: new EdgeMirror({ send: toEdge, log }),
     observe: (event: ArbiterEvent) => logArbiterEvent(log, event),
   })
 }

@@ -10,6 +10,7 @@ import { typeOf, verifyStatement } from '@baton/shared/trust/statements'
 import type { ControlReply, SignedKind } from '@baton/shared/wire/control-link'
 import { parseFromAuthority } from '@baton/shared/wire/control-schemas'
 import type { LinkedPeer } from '@baton/shared/wire/peer-links'
+import { Pending } from '../../../platform/pending.ts'
 
 type Peer = Pick<LinkedPeer, 'node' | 'cluster' | 'protocol'>
 
@@ -26,8 +27,8 @@ interface Question {
   readonly statement: Jws
   /** The nodes that were asked and have not answered, and whether each is believed without the authority's signature. */
   readonly unanswered: Map<NodeId, boolean>
-  /** Called once for each node that was asked. Null: its answer does not count. */
-  readonly take: (reply: ControlReply | null) => void
+  /** How many answers are missing, or still being verified. */
+  left: number
 }
 
 /** The carrier itself waits up to 2 s for the authority. */
@@ -39,7 +40,7 @@ const NONCES = 2 ** 48 - 1
 
 export class ClaimRelay {
   readonly #ports: ClaimRelayPorts
-  readonly #questions = new Map<number, Question>()
+  readonly #pending = new Pending<ControlReply | null, Question>()
   /** The node that brought the last signed answer. */
   #carrier: NodeId | null = null
 
@@ -55,37 +56,32 @@ export class ClaimRelay {
     const message = { t: 'relayClaim', request, claim: statement, certificate: certificate() } as const
     const asked = this.#carriers(kind).filter(({ node }) => send(node, message))
     if (asked.length === 0) return Promise.resolve(null)
-    return new Promise((resolve) => {
-      const timer = setTimeout(() => finish(null), ANSWER_MS).unref()
-      const finish = (reply: ControlReply | null): void => {
-        clearTimeout(timer)
-        this.#questions.delete(request)
-        resolve(reply)
-      }
-      let left = asked.length
-      this.#questions.set(request, {
-        statement,
-        unanswered: new Map(asked.map((peer) => [peer.node, kind === 'claim' && peer.cluster === cluster])),
-        take(reply) {
-          left -= 1
-          if (reply !== null || left === 0) finish(reply)
-        },
-      })
-    })
+    const unanswered = new Map(asked.map((peer) => [peer.node, kind === 'claim' && peer.cluster === cluster]))
+    return this.#pending.wait(
+      request,
+      { statement, unanswered, left: asked.length },
+      { ms: ANSWER_MS, late: () => null },
+    )
   }
 
-  async onReply(from: NodeId, { request, reply }: RelayReply): Promise<void> {
-    const question = this.#questions.get(request)
+  async onReply(from: NodeId, message: RelayReply): Promise<void> {
+    const question = this.#pending.question(message.request)
     const isBelieved = question?.unanswered.get(from)
     if (question === undefined || isBelieved === undefined) return
     question.unanswered.delete(from)
-    if (typeOf(reply) !== STATEMENT_TYPES.answer) return question.take(isBelieved ? replyIn(reply) : null)
+    const isSigned = typeOf(message.reply) === STATEMENT_TYPES.answer
+    const unsigned = () => (isBelieved ? replyIn(message.reply) : null)
+    const reply = isSigned ? await this.#verify(from, message, question) : unsigned()
+    question.left -= 1
+    if (reply !== null || question.left === 0) this.#pending.settle(message.request, reply)
+  }
+
+  /** Null unless the authority has signed it as its answer to this very question. */
+  async #verify(from: NodeId, { request, reply }: RelayReply, { statement }: Question): Promise<ControlReply | null> {
     const answer = await verifyStatement('answer', reply, this.#ports.trust.authorityKeys)
-    if (!answer.ok || answer.payload.nonce !== request || answer.payload.statement !== question.statement) {
-      return question.take(null)
-    }
+    if (!answer.ok || answer.payload.nonce !== request || answer.payload.statement !== statement) return null
     this.#carrier = from
-    question.take(replyIn(answer.payload.reply))
+    return replyIn(answer.payload.reply)
   }
 
   /** All nodes of this cluster. Of the others, the last carrier and a new random choice, so that repeats find one that reaches the authority. */

@@ -13,47 +13,29 @@ import type { Findings, Mastership, StatedEquivocation } from '@baton/shared/for
 import { signStatement } from '@baton/shared/trust/statements'
 import type { ControlLink } from '@baton/shared/wire/control-link'
 import { stateEquivocation } from '@baton/shared/wire/findings'
-
-export interface FindingsReporter {
-  observe(event: NodeEvent): void
-  stop(): void
-}
-
-export interface FindingsReporterPorts {
-  readonly state: () => NodeState
-  readonly everyMs: number
-  readonly control: Pick<ControlLink, 'send' | 'connected'>
-  readonly privateKey: Parameters<typeof signStatement>[2]
-}
+import type { Node } from '../../node.ts'
 
 type Accusation = Findings['accusations'][number]
 type Waiting =
   | { readonly kind: 'evidence'; readonly stated: StatedEquivocation; readonly holders: readonly Mastership[] }
   | { readonly kind: 'accusation'; readonly accusation: Accusation }
 
-export function findingsReporter(ports: FindingsReporterPorts): FindingsReporter {
-  const { state, everyMs, control, privateKey } = ports
+export function reportFindings(node: Node, control: Pick<ControlLink, 'send' | 'connected'>, everyMs: number): void {
+  const { state, identity } = node
   let waiting: readonly Waiting[] = []
-  const timer = setInterval(() => void report(), everyMs)
-  timer.unref()
-
-  async function report(): Promise<void> {
+  node.on('event', (event) => {
+    const finding = waitingOf(event, state())
+    // The oldest findings stay, so that a faulty master cannot displace them by repeating itself.
+    if (finding !== null && waiting.length < LIMITS.findingsWaiting) waiting = [...waiting, finding]
+  })
+  node.job({ everyMs }, async () => {
     if (!isLeading(state())) waiting = []
     if (waiting.length === 0 || !control.connected) return
     const batch = batchOf(waiting)
     waiting = waiting.filter((finding) => !batch.includes(finding))
-    const findings = await signStatement('findings', statementOf(state(), batch), privateKey)
+    const findings = await signStatement('findings', statementOf(state(), batch), identity.keys.privateKey)
     control.send({ t: 'findings', findings })
-  }
-
-  return {
-    observe(event) {
-      const finding = waitingOf(event, state())
-      // The oldest findings stay, so that a faulty master cannot displace them by repeating itself.
-      if (finding !== null && waiting.length < LIMITS.findingsWaiting) waiting = [...waiting, finding]
-    },
-    stop: () => clearInterval(timer),
-  }
+  })
 }
 
 function waitingOf(event: NodeEvent, state: NodeState): Waiting | null {

@@ -3,17 +3,13 @@
 import type { Clock } from '@baton/shared/base/clock'
 import type { Instant } from '@baton/shared/base/ids'
 import type { ControlReply } from '@baton/shared/wire/control-link'
+import { Pending } from '../../../platform/pending.ts'
 import { REPORTS_AWAITED, REQUEST_MS } from './constants.ts'
 import { unreachable } from './http-answer.ts'
 
-interface Asked {
-  readonly resolve: (reply: ControlReply) => void
-  readonly timer: NodeJS.Timeout
-}
-
 export class Awaited {
   readonly #clock: Clock
-  readonly #requests = new Map<number, Asked>()
+  readonly #requests = new Pending<ControlReply>()
   readonly #reports = new Map<number, Instant>()
 
   constructor(clock: Clock) {
@@ -22,20 +18,12 @@ export class Awaited {
 
   /** Resolves with the reply, or with UNREACHABLE when it does not come in time. */
   reply(request: number): Promise<ControlReply> {
-    return new Promise((resolve) => {
-      const timer = setTimeout(() => {
-        this.answered(request, unreachable(`no answer within ${REQUEST_MS} ms`))
-      }, REQUEST_MS)
-      this.#requests.set(request, { resolve, timer })
-    })
+    const late = () => unreachable(`no answer within ${REQUEST_MS} ms`)
+    return this.#requests.wait(request, null, { ms: REQUEST_MS, late })
   }
 
   answered(request: number, reply: ControlReply): void {
-    const asked = this.#requests.get(request)
-    if (asked === undefined) return
-    this.#requests.delete(request)
-    clearTimeout(asked.timer)
-    asked.resolve(reply)
+    this.#requests.settle(request, reply)
   }
 
   reported(report: number): void {
@@ -59,6 +47,6 @@ export class Awaited {
   /** The session has ended, so no answer will come. */
   abandon(why: string): void {
     this.#reports.clear()
-    for (const request of [...this.#requests.keys()]) this.answered(request, unreachable(why))
+    this.#requests.settleAll(unreachable(why))
   }
 }

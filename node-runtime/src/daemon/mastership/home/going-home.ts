@@ -1,50 +1,36 @@
 /** EL9: brings the mastership back to its home site, with planned switchovers that this master asks its arbiter for. */
+
 import { randomBytes } from 'node:crypto'
-import type { Clock } from '@baton/shared/base/clock'
 import type { SiteId } from '@baton/shared/base/ids'
-import type { Log } from '@baton/shared/base/log'
 import { homeSite } from '@baton/shared/core/mastership/home'
 import type { NodeEvent } from '@baton/shared/core/node/io'
-import { isLeading, type NodeState } from '@baton/shared/core/node/state'
+import { isLeading } from '@baton/shared/core/node/state'
 import { newestSet, presentIn } from '@baton/shared/formats/members/member-list'
-import type { PeerLinks } from '@baton/shared/wire/peer-links'
-import type { NodeConfig } from '../../../setup/config/types.ts'
-import type { Reason } from '../../status/health.ts'
+import type { Node } from '../../node.ts'
 import type { Arbiter } from '../authority/arbiter.ts'
 import { heirAt, obstacleOf } from './obstacle.ts'
 import { firstSight, type Memory, type Sight, waitMs, wayHome } from './way-home.ts'
 
 const LOOK_MS = 1_000
 
-export interface GoingHomePorts {
-  readonly config: Pick<NodeConfig, 'cluster' | 'site' | 'home' | 'homeAfterMs'>
-  readonly state: () => NodeState
-  readonly clock: Clock
-  readonly links: Pick<PeerLinks, 'open'>
-  readonly alerts: () => readonly Reason[]
-  readonly arbiter: Pick<Arbiter, 'switchover'>
-  readonly log: Log
+export function goHome(node: Node, arbiter: Pick<Arbiter, 'switchover'>): void {
+  const going = new GoingHome(node, arbiter)
+  node.on('event', (event) => going.observe(event))
+  if (node.config.home !== null) node.job({ everyMs: LOOK_MS }, () => going.look())
 }
 
 export class GoingHome {
-  readonly #ports: GoingHomePorts
+  readonly #node: Node
+  readonly #arbiter: Pick<Arbiter, 'switchover'>
   #memory: Memory | null = null
-  #timer: NodeJS.Timeout | undefined
   /** The last claim of this node was for a planned switch. */
   #planned = false
   /** The last home site without a node that was reported. */
   #empty: SiteId | null = null
 
-  constructor(ports: GoingHomePorts) {
-    this.#ports = ports
-  }
-
-  start(): void {
-    if (this.#ports.config.home !== null) this.#timer ??= setInterval(() => this.look(), LOOK_MS)
-  }
-
-  stop(): void {
-    clearInterval(this.#timer)
+  constructor(node: Node, arbiter: Pick<Arbiter, 'switchover'>) {
+    this.#node = node
+    this.#arbiter = arbiter
   }
 
   observe(event: NodeEvent): void {
@@ -54,7 +40,7 @@ export class GoingHome {
   }
 
   look(): void {
-    const { state, arbiter, config, log } = this.#ports
+    const { state, config, log } = this.#node
     const sight = this.#sight()
     const before = this.#memory ?? firstSight({ ...sight, heir: null })
     const { memory, goes } = wayHome(before, sight)
@@ -64,12 +50,12 @@ export class GoingHome {
     const why = `${config.cluster} goes home to site ${this.#home()}`
     log.info({ event: 'goes-home', to: goes }, `${why}: all is well, so ${goes} takes over in a planned switchover`)
     const id = randomBytes(16).toString('base64url')
-    void arbiter.switchover({ token: state().guard.token, id, to: goes, why })
+    void this.#arbiter.switchover({ token: state().guard.token, id, to: goes, why })
   }
 
   /** A standby at home is ready from now on. */
   #announce(memory: Memory): void {
-    const { config, log } = this.#ports
+    const { config, log } = this.#node
     const { cluster, site, homeAfterMs } = config
     const minutes = Math.ceil(waitMs(memory, homeAfterMs) / 60_000)
     const sentence = memory.sentHere
@@ -79,12 +65,12 @@ export class GoingHome {
   }
 
   #home(): SiteId | null {
-    return homeSite(this.#ports.config.home, this.#ports.state().election.view?.members ?? [])
+    return homeSite(this.#node.config.home, this.#node.state().election.view?.members ?? [])
   }
 
   #sight(): Sight {
-    const { config, clock, links, alerts } = this.#ports
-    const state = this.#ports.state()
+    const { config, clock, links, alerts } = this.#node
+    const state = this.#node.state()
     const nodes = state.election.view?.members ?? []
     const home = this.#home()
     const there = new Set(nodes.flatMap(({ node, site }) => (site === home ? [node] : [])))
@@ -97,17 +83,21 @@ export class GoingHome {
       cluster: config.cluster,
       clusters: presentIn(newestSet(state.chain.members)).map(({ cluster }) => cluster),
       masters: new Map([...state.peers.masterships].map(([cluster, { node }]) => [cluster, node])),
-      links: new Map(links.open().flatMap((link) => (there.has(link.node) ? [[link.node, link]] : []))),
+      links: new Map(
+        links()
+          .open()
+          .flatMap((link) => (there.has(link.node) ? [[link.node, link]] : [])),
+      ),
       heir: away ? heirAt(state, home) : null,
-      obstacle: away ? obstacleOf(state, alerts(), time) : null,
+      obstacle: away ? obstacleOf(state, alerts.reasons(), time) : null,
     }
   }
 
   #warn(home: SiteId): void {
     if (this.#empty === home) return
     this.#empty = home
-    const { cluster } = this.#ports.config
+    const { cluster } = this.#node.config
     const sentence = `[election] home = "${home}", but ${cluster} has no node at this site: its master stays where it is`
-    this.#ports.log.warn({ event: 'home-empty', home }, sentence)
+    this.#node.log.warn({ event: 'home-empty', home }, sentence)
   }
 }

@@ -4,19 +4,11 @@ import type { Instant, NodeId, SiteId, UnixMs } from '@baton/shared/base/ids'
 import { byPriority } from '@baton/shared/core/mastership/registry/eligibility/electable'
 import type { NodeState } from '@baton/shared/core/node/state'
 import { setNow } from '@baton/shared/core/node/voters'
-import { STUCK_CODES } from '../../status/background-work.ts'
-import type { Reason, ReasonCode } from '../../status/health.ts'
+import { ALERTS } from '@baton/shared/insight/alerts'
+import type { Reason } from '../../status/health.ts'
 
 /** An idle chain decides an empty block every `heartbeatBlockMs`. After this many of them without a block, it has stalled. */
 const BLOCKS_MISSED = 3
-/** Waiting does not shorten a distance, which may also cost blocks, and a switch needs no old blocks, background work or owner. */
-const NO_OBSTACLES: ReadonlySet<ReasonCode> = new Set([
-  'timing-tight',
-  'missed-blocks',
-  'block-damaged',
-  'owner-key-claimed',
-  ...STUCK_CODES,
-])
 
 /** Why this is no time for a planned switch; null when there is no obstacle. */
 export function obstacleOf(
@@ -26,7 +18,7 @@ export function obstacleOf(
 ): string | null {
   const { election, heights } = state
   const { view, peers } = election
-  const alert = alerts.find(({ code }) => !NO_OBSTACLES.has(code))
+  const alert = alerts.find(({ code }) => ALERTS[code].blocksHome)
   if (alert !== undefined) return `alert ${alert.code}`
   if (view === null) return 'the registry is not known'
   if (view.recovering) return 'the cluster is recovering'

@@ -8,29 +8,14 @@ import { hostname } from 'node:os'
 import { BatonError } from '@baton/shared/base/errors'
 import type { NodeId } from '@baton/shared/base/ids'
 import { LIMITS } from '@baton/shared/base/limits'
-import type { Log } from '@baton/shared/base/log'
 import { patienceMs } from '@baton/shared/formats/genesis/waits'
 import type { ProcessInstance } from '@baton/shared/formats/statements/session-proof'
 import type { RefusedLink } from '@baton/shared/wire/peer-links'
 import { systemClock } from '../../../platform/clock.ts'
-import type { NodeConfig } from '../../../setup/config/types.ts'
-import type { TlsLinks } from '../../links/peer-links.ts'
-import type { Timing } from '../../policy-in-force.ts'
-import type { Alerts } from '../../status/alerts.ts'
+import type { Node } from '../../node.ts'
 import type { AddressBook } from '../address-book.ts'
 import { forgetStopReason, readStopReason, writeStopReason } from './stop-reason.ts'
 import { outvoted, type Voter } from './votes.ts'
-
-export interface TwinWatchPorts {
-  readonly config: Pick<NodeConfig, 'cluster' | 'dataFolder' | 'advertise'>
-  readonly timing: () => Timing
-  readonly log: Log
-  /** Ends this process. */
-  readonly fail: (error: BatonError) => void
-  readonly membership: { readonly book: Pick<AddressBook, 'peers'> }
-  readonly links: () => Pick<TlsLinks, 'askForTwins' | 'answering' | 'confirm'>
-  readonly alerts: () => Pick<Alerts, 'tell'>
-}
 
 /** What the authority has said about this process: accepted, refused, or no answer. */
 type Word = 'welcome' | 'unreachable' | BatonError
@@ -47,7 +32,8 @@ const REMEDY =
   'stop the process that should not run. To move a node to another host, stop it first, then copy its data folder. An additional node needs its own name and key: baton join'
 
 export class TwinWatch {
-  readonly #ports: TwinWatchPorts
+  readonly #node: Node
+  readonly #book: Pick<AddressBook, 'peers'>
   readonly #word = Promise.withResolvers<Word>()
   /** Who has refused this process, by name, with the time of the last refusal. */
   readonly #refusals = new Map<string, { readonly voter: Voter; readonly why: string; readonly at: number }>()
@@ -58,25 +44,28 @@ export class TwinWatch {
   #admitted = false
   #ended = false
 
-  constructor(ports: TwinWatchPorts) {
-    this.#ports = ports
+  constructor(node: Node, { book }: { readonly book: Pick<AddressBook, 'peers'> }) {
+    this.#node = node
+    this.#book = book
+    node.on('linkRefused', (link) => link.reason === 'identity-in-use' && this.peers.refused(link))
+    node.on('stalled', (ms) => ms > patienceMs(node.timing()) && this.stalled())
   }
 
   /** For the links: other members do not see the name of this host. */
   get ofLinks() {
-    const { advertise } = this.#ports.config
+    const { advertise } = this.#node.config
     return { instance: () => ({ id: this.#id, place: advertise.peer }) }
   }
 
   /** For the sessions with the authority. */
   readonly instance = (): ProcessInstance => {
-    const place = `${this.#ports.config.advertise.peer} on ${hostname()}`
+    const place = `${this.#node.config.advertise.peer} on ${hostname()}`
     return { id: this.#id, place: place.replace(/[^\x20-\x7e]/g, '?').slice(0, LIMITS.addressCharacters) }
   }
 
   /** @throws BatonError IDENTITY_IN_USE when another process runs, or when this node stopped itself because of one, and no node can say that it has ended */
   async admitted(): Promise<void> {
-    const { config, log } = this.#ports
+    const { config, log } = this.#node
     const before = readStopReason(config.dataFolder)
     if (before !== null) {
       const { code, why } = before
@@ -85,7 +74,7 @@ export class TwinWatch {
         `this node had stopped itself, and asks whether it may run now: ${why}`,
       )
     }
-    const patience = before === null ? Math.min(patienceMs(this.#ports.timing()), WORD_MS_MAX) : CERTAIN_MS
+    const patience = before === null ? Math.min(patienceMs(this.#node.timing()), WORD_MS_MAX) : CERTAIN_MS
     const word = await within(patience, this.#word.promise)
     if (word instanceof BatonError) throw this.#remember(word)
     if (before !== null && word !== 'welcome') await this.#askPeers(before.why)
@@ -96,7 +85,7 @@ export class TwinWatch {
   /** EL2: what happened during the stall is unknown, and this may be a copy of a host that was running. */
   stalled(): void {
     this.#id = randomId()
-    this.#ports.links().confirm()
+    this.#node.links().confirm()
   }
 
   stop(): void {
@@ -126,11 +115,11 @@ export class TwinWatch {
     tried: (by: NodeId, place: string): void => this.#tell(place, by),
     /** A link was refused because of a twin: of this process, or of the peer that wanted it. */
     refused: ({ by, node, why }: RefusedLink): void => {
-      const cluster = node === null ? undefined : this.#ports.membership.book.peers().get(node)?.cluster
+      const cluster = node === null ? undefined : this.#book.peers().get(node)?.cluster
       if (node === null || cluster === undefined) return
       if (by === 'them') this.#refused(node, { node, cluster }, why)
       // A twin at another member does not make a node here unhealthy. The refused link is in the log.
-      else if (cluster === this.#ports.config.cluster) this.#alert(`${node} runs twice: ${why}. Stop one of the two`)
+      else if (cluster === this.#node.config.cluster) this.#alert(`${node} runs twice: ${why}. Stop one of the two`)
     },
   }
 
@@ -141,7 +130,7 @@ export class TwinWatch {
   }
 
   async #count(): Promise<void> {
-    const { links, config, log } = this.#ports
+    const { links, config, log } = this.#node
     const having = [...(await links().answering()), ...(this.#session ? (['authority'] as const) : [])]
     this.#counting = undefined
     const now = performance.now()
@@ -152,7 +141,7 @@ export class TwinWatch {
     const voters = lately.map(([, { voter }]) => voter)
     if (outvoted(config.cluster, having, voters)) {
       this.#ended = true
-      this.#ports.fail(this.#remember(inUse(why)))
+      this.#node.fail(this.#remember(inUse(why)))
     } else
       log.warn(
         { event: 'twin-kept-elsewhere', refusing, having: having.length },
@@ -162,10 +151,10 @@ export class TwinWatch {
 
   /** The authority is out of reach, and this node was refused before. Without an answer it may not run. */
   async #askPeers(before: string): Promise<void> {
-    const answers = await this.#ports.links().askForTwins()
+    const answers = await this.#node.links().askForTwins()
     const found = answers.find((answer) => answer.twin)
     const votersOf = (twin: boolean) => answers.filter((answer) => answer.twin === twin).map(({ by }) => by)
-    if (!outvoted(this.#ports.config.cluster, votersOf(false), votersOf(true))) return
+    if (!outvoted(this.#node.config.cluster, votersOf(false), votersOf(true))) return
     if (found?.twin === true) throw this.#remember(inUse(`${found.by.node} refuses this process: ${found.why}`))
     throw inUse(`${before}. No node in reach can tell whether that process still runs`, { unconfirmed: true })
   }
@@ -178,12 +167,12 @@ export class TwinWatch {
   }
 
   #alert(why: string): void {
-    this.#ports.alerts().tell({ code: 'identity-in-use', why })
+    this.#node.alerts.raise({ code: 'identity-in-use', why })
   }
 
   /** Stores the reason before the process ends. A failed disk must not keep the process running. */
   #remember(error: BatonError): BatonError {
-    const { config, log } = this.#ports
+    const { config, log } = this.#node
     try {
       writeStopReason(config.dataFolder, { at: systemClock.wallNow(), code: error.code, why: error.message })
     } catch (failed) {

@@ -1,20 +1,17 @@
 /** Connects the record of availability with a running node: once a second the master tells its cluster what it has seen, and every node notes it. */
 
 import { join } from 'node:path'
-import { type Height, type NodeId, sameToken, type Token } from '@baton/shared/base/ids'
+import { type Height, sameToken, type Token } from '@baton/shared/base/ids'
 import { LIMITS } from '@baton/shared/base/limits'
-import type { Log } from '@baton/shared/base/log'
 import type { NodeSend } from '@baton/shared/core/node/io'
-import { isLeading, type NodeState, tipHeight } from '@baton/shared/core/node/state'
+import { isLeading, tipHeight } from '@baton/shared/core/node/state'
 import { setNow } from '@baton/shared/core/node/voters'
 import { votersAt } from '@baton/shared/formats/members/member-list'
 import type { Attendance, VoteRun } from '@baton/shared/formats/peer-messages'
-import type { Vote } from '@baton/shared/formats/votes/messages'
 import { peekGrant } from '@baton/shared/trust/credential'
-import type { Availability, AvailabilityTotals, Period } from '../../../api/availability.ts'
+import type { Availability, Period } from '../../../api/availability.ts'
 import { reasonOf } from '../../../platform/files/file-error.ts'
-import type { PeerWire } from '../../links/peer-wire.ts'
-import type { NoteObstacle } from '../background-work.ts'
+import type { Node } from '../../node.ts'
 import type { ChainWatch } from '../chain-watch.ts'
 import { History, noHistory, type StoredHistory } from './history.ts'
 import { HISTORY_FILE, readHistory, writeHistory } from './history-file.ts'
@@ -25,71 +22,56 @@ const TICKS_PER_SAVE = 60
 /** Longer than a voter takes to notice a stall. */
 const OVERDUE_MS = 10_000
 
-export interface RecorderPorts {
-  readonly dataFolder: string
-  /** The hash of genesis. */
-  readonly genesis: string
-  readonly state: () => NodeState
-  readonly chain: () => Pick<ChainWatch, 'progress' | 'isInTouch'>
-  readonly send: PeerWire['send']
-  readonly wallNow: () => number
-  readonly log: Pick<Log, 'warn'>
-  readonly noteObstacle: NoteObstacle
-}
+type Chain = Pick<ChainWatch, 'progress' | 'isInTouch'>
 
 export class AvailabilityRecorder {
-  readonly #ports: RecorderPorts
+  readonly #node: Node
+  readonly #chain: Chain
   readonly #file: string
   readonly #history: History
   #mastership: { readonly token: Token; readonly watch: VoteWatch } | null = null
-  #timer: NodeJS.Timeout | undefined
+  #hasStarted = false
   #ticks = 0
   #saving: Promise<void> | null = null
 
-  constructor(ports: RecorderPorts) {
-    this.#ports = ports
-    this.#file = join(ports.dataFolder, HISTORY_FILE)
+  constructor(node: Node, chain: Chain) {
+    this.#node = node
+    this.#chain = chain
+    this.#file = join(node.config.dataFolder, HISTORY_FILE)
     this.#history = new History(this.#load(), () => this.#idleMs())
+    node.job({ everyMs: TICK_MS }, () => this.tick())
+    node.on('output', (send) => this.#observe(send))
+    node.on('heard', (_, message) => message.t === 'vote' && this.#mastership?.watch.heard(message.vote))
+    node.on('clientWaited', (ms) => this.#history.clientWaited(ms))
+    node.onPeer('attendance', (from, attendance) => {
+      // Only the master of this cluster is believed.
+      if (node.state().peers.masterships.get(node.config.cluster)?.node === from) this.#note(attendance)
+    })
+    node.status('lastDay', () => this.#history.lastDay(node.clock.wallNow()))
   }
 
+  /** Only a node that has started saves its record when it stops. */
   start(): void {
-    this.#timer = setInterval(() => this.tick(), TICK_MS)
+    this.#hasStarted = true
   }
 
   async stop(): Promise<void> {
-    if (this.#timer === undefined) return
-    clearInterval(this.#timer)
+    if (!this.#hasStarted) return
     await this.#saving
-    this.#history.tick(this.#ports.wallNow(), true)
+    this.#history.tick(this.#node.clock.wallNow(), true)
     await this.#save()
   }
 
-  /** Takes every output of the machine. */
-  observe(send: NodeSend): void {
+  #observe(send: NodeSend): void {
     if (send.kind === 'mastership') this.#watch()
     if (send.kind === 'sign' && send.act.kind === 'vote') this.#mastership?.watch.heard(send.act.vote)
     if (send.kind !== 'executed') return
     const { header, hash } = send.block
     const { height, time } = header
-    const voters = votersAt(this.#ports.state().chain.members, height)
+    const voters = votersAt(this.#node.state().chain.members, height)
     const signers = send.certificate.votes.map(({ cluster }) => cluster)
     this.#mastership?.watch.executed({ height, hash, voters, signers })
-    this.#history.executed({ height, time, transactions: send.receipts.length, voters }, this.#ports.wallNow())
-  }
-
-  /** @param vote of another cluster, verified */
-  heard(vote: Vote): void {
-    this.#mastership?.watch.heard(vote)
-  }
-
-  /** Only the master of this cluster is believed. */
-  onPeer(from: NodeId, attendance: Attendance): void {
-    const state = this.#ports.state()
-    if (state.peers.masterships.get(state.config.election.cluster)?.node === from) this.#note(attendance)
-  }
-
-  clientWaited(ms: number): void {
-    this.#history.clientWaited(ms)
+    this.#history.executed({ height, time, transactions: send.receipts.length, voters }, this.#node.clock.wallNow())
   }
 
   runAt(height: Height): VoteRun | null {
@@ -97,18 +79,14 @@ export class AvailabilityRecorder {
   }
 
   view(period: Period): Availability {
-    return { node: this.#ports.state().config.election.node, ...this.#history.view(period, this.#ports.wallNow()) }
-  }
-
-  lastDay(): AvailabilityTotals {
-    return this.#history.lastDay(this.#ports.wallNow())
+    return { node: this.#node.state().config.election.node, ...this.#history.view(period, this.#node.clock.wallNow()) }
   }
 
   tick(): void {
     const watch = this.#watch()
     if (watch !== null) this.#tell(watch)
     this.#noteMasters()
-    this.#history.tick(this.#ports.wallNow())
+    this.#history.tick(this.#node.clock.wallNow())
     if (++this.#ticks % TICKS_PER_SAVE !== 0) return
     this.#saving ??= this.#save().finally(() => {
       this.#saving = null
@@ -117,7 +95,7 @@ export class AvailabilityRecorder {
 
   /** Begins and ends the watch with the mastership. */
   #watch(): VoteWatch | null {
-    const state = this.#ports.state()
+    const state = this.#node.state()
     const { token } = state.guard
     if (!isLeading(state)) this.#mastership = null
     else if (this.#mastership === null || !sameToken(this.#mastership.token, token)) {
@@ -130,15 +108,15 @@ export class AvailabilityRecorder {
   }
 
   #tell(watch: VoteWatch): void {
-    const { state, chain, send } = this.#ports
-    const { stands, lastBlockMsAgo } = chain().progress()
+    const { state, send } = this.#node
+    const { stands, lastBlockMsAgo } = this.#chain.progress()
     // A master that expects no block, such as that of a former member, notices no stall.
     const isRecent = (lastBlockMsAgo ?? Number.POSITIVE_INFINITY) <= this.#idleMs() + OVERDUE_MS
     const seen = stands !== null ? 'stalled' : watch.isFollowing && isRecent ? 'moves' : 'unseen'
     const attendance: Attendance = {
       t: 'attendance',
       runs: watch.tick().slice(-LIMITS.voteRuns),
-      chain: chain().isInTouch() ? seen : 'unseen',
+      chain: this.#chain.isInTouch() ? seen : 'unseen',
       absent: stands?.missing.map(({ cluster }) => cluster) ?? [],
     }
     const { peers, config } = state()
@@ -147,13 +125,13 @@ export class AvailabilityRecorder {
   }
 
   #note(attendance: Attendance): void {
-    const state = this.#ports.state()
-    this.#history.told(attendance, setNow(state).voters, tipHeight(state), this.#ports.wallNow())
+    const state = this.#node.state()
+    this.#history.told(attendance, setNow(state).voters, tipHeight(state), this.#node.clock.wallNow())
   }
 
   #noteMasters(): void {
-    const state = this.#ports.state()
-    const now = this.#ports.wallNow()
+    const state = this.#node.state()
+    const now = this.#node.clock.wallNow()
     for (const cluster of setNow(state).voters) {
       const master = state.peers.masterships.get(cluster)
       if (master === undefined) continue
@@ -166,27 +144,27 @@ export class AvailabilityRecorder {
   }
 
   #idleMs(): number {
-    return setNow(this.#ports.state()).policy.heartbeatBlockMs
+    return setNow(this.#node.state()).policy.heartbeatBlockMs
   }
 
   #load(): StoredHistory {
     try {
-      return readHistory(this.#file, this.#ports.genesis) ?? noHistory()
+      return readHistory(this.#file, this.#node.state().chain.genesis) ?? noHistory()
     } catch (error) {
       const sentence = `${this.#file} cannot be used: ${reasonOf(error)}. The last day is shown as unknown; the chain is not affected`
-      this.#ports.log.warn({ event: 'availability-lost' }, sentence)
+      this.#node.log.warn({ event: 'availability-lost' }, sentence)
       return noHistory()
     }
   }
 
   /** Never rejects. */
   async #save(): Promise<void> {
-    const { genesis, noteObstacle } = this.#ports
+    const { state, work } = this.#node
     try {
-      await writeHistory(this.#file, genesis, this.#history.stored)
-      noteObstacle(null)
+      await writeHistory(this.#file, state().chain.genesis, this.#history.stored)
+      work.note('availability', null)
     } catch (error) {
-      noteObstacle(`${this.#file}: ${reasonOf(error)}`)
+      work.note('availability', `${this.#file}: ${reasonOf(error)}`)
     }
   }
 }

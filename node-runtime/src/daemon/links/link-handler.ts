@@ -1,43 +1,23 @@
-/** Passes the events of peer links to the parts of the node that handle them. */
+/** Passes what happens on peer links to the machine, the inbox and the features that listen. */
 
 import type { ClusterId, Jws, NodeId } from '@baton/shared/base/ids'
-import type { NodeInput } from '@baton/shared/core/node/io'
-import { ACTS_SINCE, PEER_PROTOCOL, type PeerMessage } from '@baton/shared/formats/peer-messages'
+import { ACTS_SINCE, PEER_PROTOCOL } from '@baton/shared/formats/peer-messages'
 import type { LinkedPeer, PeerLinksHandler } from '@baton/shared/wire/peer-links'
-import type { Metrics } from '../platform/metrics/metrics.ts'
-import type { PeerInbox } from './links/peer-inbox.ts'
-import type { PeerWire } from './links/peer-wire.ts'
-import type { RefusalLog } from './links/refusal-log.ts'
-import type { ArbiterNode } from './mastership/arbiter/arbiter-node.ts'
-import type { Membership } from './membership/membership.ts'
-import type { TwinWatch } from './membership/twins/twin-watch.ts'
+import type { Membership } from '../membership/membership.ts'
+import type { TwinWatch } from '../membership/twins/twin-watch.ts'
+import type { Node } from '../node.ts'
+import type { Greetings } from './greetings.ts'
+import type { PeerInbox } from './peer-inbox.ts'
 
-export interface LinkHandlerPorts {
-  readonly enqueue: (input: NodeInput) => void
-  readonly metrics: Metrics
-  readonly refusals: Pick<RefusalLog, 'refused'>
-  /** Notes a new link, and returns the greeting for it. */
-  readonly hello: (peer: LinkedPeer) => PeerMessage
-  readonly wire: PeerWire
+interface Handlers {
   readonly membership: Membership
+  readonly twins: TwinWatch
+  readonly greetings: Greetings
   readonly inbox: PeerInbox
-  /** Protocol version of an open link. */
-  readonly protocolOf: (node: NodeId) => number | null
-  /** SG7: called before the machine can send anything on the link. */
-  readonly linkOpened?: (peer: LinkedPeer) => void
-  /** `said`: the reason that the node itself gave; empty if none. */
-  readonly linkClosed: (node: NodeId, said: string) => void
-  /** FL3: a page of the state may be on its way from this node. */
-  readonly pageArriving: (node: NodeId) => void
-  /** MJ1: null when the authority keeps the registry. */
-  readonly arbiterNode: Pick<ArbiterNode, 'linkOpened' | 'linkClosed'> | null
-  /** ID9. */
-  readonly twins?: TwinWatch['peers']
 }
 
-export function linkHandler(ports: LinkHandlerPorts): PeerLinksHandler {
-  const { enqueue, metrics, refusals, hello, wire, membership, inbox, protocolOf, linkClosed, arbiterNode, twins } =
-    ports
+export function linkHandler(host: Node, { membership, twins, greetings, inbox }: Handlers): PeerLinksHandler {
+  const { enqueue, send, emit, links, metrics, refusals } = host
   /** The clusters of all nodes that have ever had a link here. */
   const linkedClusters = new Map<NodeId, ClusterId>()
   return {
@@ -55,17 +35,16 @@ export function linkHandler(ports: LinkHandlerPorts): PeerLinksHandler {
       })
       // Before the greeting, which may contain statements signed with keys that only these notices announce (ID1).
       membership.linkOpened(peer)
-      wire.send(peer.node, hello(peer))
-      ports.linkOpened?.(peer)
-      arbiterNode?.linkOpened(peer)
+      send(node, greetings.hello())
+      emit('linkOpened', peer)
     },
     onMessage(node, frame) {
       metrics.add('baton_peer_received_bytes_total', frame.length)
-      inbox.receive(node, frame, protocolOf(node) ?? PEER_PROTOCOL.min)
+      inbox.receive(node, frame, links().protocolOf(node) ?? PEER_PROTOCOL.min)
     },
     onArriving(peer, lane) {
       enqueue({ kind: 'arriving', peer, lane })
-      if (lane === 'background') ports.pageArriving(peer)
+      emit('arriving', peer, lane)
     },
     onClose(node, reason, said = '') {
       metrics.add('baton_peer_links_closed_total', 1, { reason })
@@ -74,8 +53,7 @@ export function linkHandler(ports: LinkHandlerPorts): PeerLinksHandler {
         const sentence = `the link with ${node} was closed, because ${node} is silent: its process hangs, its host is down, or the network drops the packets. The link returns by itself; if it does not, check that host and the firewalls`
         refusals.refused({ event: 'link-silent', kind: reason, source: node, why, fields: { peer: node }, sentence })
       }
-      linkClosed(node, said)
-      arbiterNode?.linkClosed(node)
+      emit('linkClosed', node, said)
       const cluster = linkedClusters.get(node)
       if (cluster !== undefined) enqueue({ kind: 'link', peer: node, cluster, up: false })
     },
@@ -85,11 +63,10 @@ export function linkHandler(ports: LinkHandlerPorts): PeerLinksHandler {
         () => true,
         () => false,
       ),
-    onTwin: (by, place) => twins?.tried(by, place),
+    onTwin: (by, place) => twins.peers.tried(by, place),
     onRefused(refused) {
       const { reason, by, direction, why, address, node } = refused
-      if (reason === 'identity-in-use') twins?.refused(refused)
-      if (reason === 'revoked') membership.refusedAsRevoked(refused)
+      emit('linkRefused', refused)
       metrics.add('baton_peer_links_refused_total', 1, { reason, by })
       // An incoming link has not proved its name, and each comes from another port. So it is identified by its host.
       const source = direction === 'outbound' && node !== null ? node : hostOf(address)

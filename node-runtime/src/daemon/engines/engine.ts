@@ -2,46 +2,37 @@
 
 import type { NodeId } from '@baton/shared/base/ids'
 import { LIMITS } from '@baton/shared/base/limits'
-import type { NodeSend } from '@baton/shared/core/node/io'
 import { isLeading, type NodeState } from '@baton/shared/core/node/state'
 import type { EngineReport, NodeEngine } from '@baton/shared/formats/engine-report'
-import { type Voting, votingOf } from '@baton/shared/insight/voting'
+import { votingOf } from '@baton/shared/insight/voting'
 import type { ExecConfig } from '../../setup/config/types.ts'
-import type { ChainEngine } from '../engines/chain-engine.ts'
-import { EngineNodes } from '../engines/engine-nodes.ts'
-import { ExecEngine } from '../engines/exec/engine.ts'
-import { type CometbftPorts, engineForCometbft } from '../engines/for-cometbft.ts'
-import { missingEngine } from '../engines/missing-engine.ts'
-import { PeerEngines, type PeerEnginesPorts } from '../engines/peer-engines.ts'
-import type { PeerInboxPorts } from '../links/peer-inbox.ts'
-import type { Base } from './base.ts'
+import type { Node } from '../node.ts'
+import type { ChainEngine } from './chain-engine.ts'
+import { EngineNodes } from './engine-nodes.ts'
+import { watchEngine } from './engine-status.ts'
+import { ExecEngine } from './exec/engine.ts'
+import { type CometbftPorts, engineForCometbft } from './for-cometbft.ts'
+import { missingEngine } from './missing-engine.ts'
+import { PeerEngines } from './peer-engines.ts'
 
-export interface EnginePart extends Pick<ChainEngine, 'start' | 'stop' | 'behind'>, Pick<PeerEngines, 'linkOpened'> {
-  /** Why the cluster signs nothing for the engine; null when it does (SG3). */
-  signsNothing(): string | null
-  take(send: Extract<NodeSend, { kind: 'signature' | 'notSigned' | 'mastership' }>): void
-  onPeer: PeerInboxPorts['onEngine']
-  /** Undefined while this node knows of no engine in its cluster, like `voting`. */
-  report(): EngineReport | undefined
+export interface Engine extends Pick<ChainEngine, 'start' | 'stop'> {
+  /** Undefined while this node knows of no engine in its cluster. */
+  readonly report: () => EngineReport | undefined
   /** Of this node and the others of its cluster, as far as they are fresh. */
-  reports(): readonly NodeEngine[]
-  voting(): Voting | undefined
+  readonly reports: () => readonly NodeEngine[]
+  /** How long `stop` may take. */
+  readonly stopMs: number
 }
 
-export type EngineNeeds = Pick<
-  CometbftPorts,
-  'state' | 'enqueue' | 'committed' | 'linked' | 'send' | 'alert' | 'fail'
-> &
-  Pick<PeerEnginesPorts, 'refused'>
-
+/** A process of the engine gets 10 s after SIGTERM, and as long after SIGKILL. */
+const STOP_MS = 22_000
 const RESIGN_EVERY_MS = 1_000
 /** The engines of a cluster that starts get ready one after the other, which is no reason to hand over. */
 const START_MS = 15_000
 
 /** @throws BatonError CONFIG_INVALID, STORAGE_FAILED */
-export function enginePart(base: Base, needs: EngineNeeds): EnginePart {
-  const { config, log, metrics, clock } = base
-  const { state, enqueue } = needs
+export function openEngine(node: Node): Engine {
+  const { config, log, metrics, clock, state, enqueue, send, refused, fail } = node
   const { engine: settings } = config
   // A node without an engine has none to wait for at its start.
   let wasReady = settings === null
@@ -74,19 +65,30 @@ export function enginePart(base: Base, needs: EngineNeeds): EnginePart {
   }
   const { dataFolder, cluster } = config
   const othersHeight = (): number => Math.max(0, ...peers.reports().map(({ chain }) => chain?.height ?? 0))
-  const ports = { ...needs, dataFolder, cluster, log, metrics, now: clock.now, changed, othersHeight }
+  const needs = { state, enqueue, send, refused, fail, linked: () => node.links().open() }
+  const ports: CometbftPorts = {
+    ...needs,
+    dataFolder,
+    cluster,
+    log,
+    metrics,
+    now: clock.now,
+    changed,
+    othersHeight,
+    committed: () => node.driver.committed,
+    alert: (alert) => node.alerts.raise(alert),
+  }
   const signing = settings?.kind === 'cometbft' ? engineForCometbft(settings, ports) : null
-  const others = new EngineNodes(dataFolder, (why) => base.work.note('engine-list', why))
-  const engine =
-    settings?.kind === 'exec' ? execEngine(base, state, settings, changed) : (signing ?? missingEngine(others))
+  const others = new EngineNodes(dataFolder, (why) => node.work.note('engine-list', why))
+  const engine = settings?.kind === 'exec' ? execEngine(node, settings, changed) : (signing ?? missingEngine(others))
   const report = (): EngineReport | undefined => {
     const problem = (engine.behind() ?? engine.heldBack())?.slice(0, LIMITS.whyCharacters) ?? null
     if (settings === null && problem === null) return undefined
     return { kind: settings?.kind ?? 'missing', problem, chain: engine.chain() }
   }
-  const heard = (node: NodeId, hasEngine: boolean) => {
+  const heard = (peer: NodeId, hasEngine: boolean) => {
     const wasBehind = engine.behind() !== null
-    others.heard(node, hasEngine, (other) => hasLeft(state(), other))
+    others.heard(peer, hasEngine, (other) => hasLeft(state(), other))
     if (wasBehind !== (engine.behind() !== null)) changed()
   }
   const peers = new PeerEngines({ ...needs, cluster, own: report, heard, now: clock.now })
@@ -94,6 +96,23 @@ export function enginePart(base: Base, needs: EngineNeeds): EnginePart {
     const own = report()
     return own === undefined ? [] : [{ node: config.node, ...own }, ...peers.reports()]
   }
+  const voting = () => {
+    const engines = reports()
+    return engines.length === 0 ? undefined : votingOf(engines, state().election.own?.node ?? null)
+  }
+  watchEngine(node, { behind: () => engine.behind(), signsNothing: () => signing?.heldBack() ?? null, report, voting })
+  node.onPeer('engineReport', (from, message) => peers.onPeer(from, message))
+  node.onPeer('wantEngineKey', (from, message) => signing?.onKey(from, message))
+  node.onPeer('engineKey', (from, message) => signing?.onKey(from, message))
+  node.on('linkOpened', (peer) => peers.linkOpened(peer))
+  node.on('output', (output) => {
+    if (output.kind === 'signature' || output.kind === 'notSigned') signing?.take(output)
+    if (output.kind !== 'mastership') return
+    if (output.master) engine.promote()
+    // A master that is granted its own next epoch leads again in the same step, and its chain need not notice. But a signer must answer the
+    // requests of the old epoch.
+    else if (signing !== null || !isLeading(state())) engine.demote()
+  })
   return {
     start() {
       starting = setTimeout(resign, START_MS)
@@ -107,24 +126,10 @@ export function enginePart(base: Base, needs: EngineNeeds): EnginePart {
       peers.stop()
       await engine.stop()
     },
-    behind: () => engine.behind(),
-    linkOpened: (peer) => peers.linkOpened(peer),
-    onPeer: (from, message) =>
-      message.t === 'engineReport' ? peers.onPeer(from, message) : signing?.onKey(from, message),
-    signsNothing: () => signing?.heldBack() ?? null,
     report,
     reports,
-    voting() {
-      const engines = reports()
-      return engines.length === 0 ? undefined : votingOf(engines, state().election.own?.node ?? null)
-    },
-    take(send) {
-      if (send.kind !== 'mastership') signing?.take(send)
-      else if (send.master) engine.promote()
-      // A master that is granted its own next epoch leads again in the same step, and its chain need not notice. But a signer must answer the
-      // requests of the old epoch.
-      else if (signing !== null || !isLeading(state())) engine.demote()
-    },
+    // A `demote` may be running already, another one follows it, and each may run its command twice.
+    stopMs: STOP_MS + (settings?.kind === 'exec' ? 4 * settings.commandMs : 0),
   }
 }
 
@@ -132,15 +137,15 @@ function hasLeft({ election: { revoked, view } }: NodeState, node: NodeId): bool
   return revoked.has(node) || view?.quarantine?.some((bar) => bar.node === node && bar.evicted) === true
 }
 
-function execEngine(base: Base, state: EngineNeeds['state'], settings: ExecConfig, changed: () => void): ChainEngine {
-  const { node, cluster, dataFolder } = base.config
+function execEngine({ config, state, clock, log }: Node, settings: ExecConfig, changed: () => void): ChainEngine {
+  const { node, cluster, dataFolder } = config
   return new ExecEngine({
     config: settings,
     node,
     dataFolder,
     environment: () => ({ BATON_NODE: node, BATON_CLUSTER: cluster, BATON_EPOCH: String(state().guard.token.epoch) }),
     changed,
-    now: base.clock.now,
-    log: base.log,
+    now: clock.now,
+    log,
   })
 }

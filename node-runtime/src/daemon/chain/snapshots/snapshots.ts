@@ -1,0 +1,39 @@
+/** The state of the chain and its earlier blocks, given to other nodes and taken from them (LE20). */
+import type { Node } from '../../node.ts'
+import { catchUpObstacle } from '../../status/obstacles.ts'
+import { BlockRepair } from './block-repair.ts'
+import { HistoryFetcher } from './history-fetcher.ts'
+import { StateQuestions } from './state-questions.ts'
+import { StateServer } from './state-server.ts'
+import { StateTaker } from './state-taker.ts'
+
+export interface Snapshots {
+  /** While a state is taken, the node asks for no blocks. */
+  isTaking(): boolean
+  readonly repair: BlockRepair
+  start(): void
+  stop(): Promise<void>
+}
+
+/** @param restart starts this node again, with the state that it has taken from a peer */
+export function openSnapshots(node: Node, restart: () => void): Snapshots {
+  const questions = new StateQuestions(node)
+  const repair = new BlockRepair(node, questions)
+  const server = new StateServer(node, repair.failed)
+  const taker = new StateTaker(node, questions, { restart })
+  if (node.config.fetchHistory) new HistoryFetcher(node, questions)
+  const isTaking = () => taker.isTaking
+  node.work.watch('catch-up', catchUpObstacle(node.state, isTaking))
+  return {
+    isTaking,
+    repair,
+    start() {
+      server.start()
+      taker.start()
+    },
+    stop() {
+      questions.stop()
+      return server.stop()
+    },
+  }
+}

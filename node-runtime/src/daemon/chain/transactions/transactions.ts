@@ -1,0 +1,106 @@
+/** Transactions of clients, from their arrival until they are answered. */
+
+import { sha256 } from '@baton/shared/base/crypto/hash-node'
+import { storedState } from '@baton/shared/core/chain/execution/block-state'
+import { certifiedParts } from '@baton/shared/core/chain/proofs/queries'
+import { votingMasters } from '@baton/shared/core/node/peers/masters'
+import type { TransactionService } from '../../../api/node-service.ts'
+import type { Node } from '../../node.ts'
+import { mempoolDemands } from '../application/load.ts'
+import { ed25519Verifier } from '../verifier/verifier.ts'
+import { askForVote } from './activation.ts'
+import { BlockFiller } from './block-filler.ts'
+import { CertifyingBlock } from './certifying-block.ts'
+import { Gossip, nextProposer } from './gossip.ts'
+import { Mempool } from './mempool.ts'
+import { Submissions } from './submissions.ts'
+import { transactionService } from './transaction-service.ts'
+
+export interface Transactions {
+  readonly mempool: Mempool
+  readonly filler: BlockFiller
+  readonly certifying: CertifyingBlock
+  readonly gossip: Gossip
+  readonly submissions: Submissions
+  /** For the API. */
+  readonly service: TransactionService
+  readonly verifier: ReturnType<typeof ed25519Verifier>
+  stop(): void
+}
+
+export function acceptTransactions(node: Node): Transactions {
+  const { store, application, config, metrics, state, enqueue, send, slices, reached } = node
+  const mempool = new Mempool(mempoolDemands(application, config.genesis, () => storedState(store, state().chain)))
+  const filler = new BlockFiller(mempool, () => state().config.timeouts.proposeMs, config.gatherMs)
+  const certifying = new CertifyingBlock(
+    () => state().chain.tip.height > 0 && certifiedParts(sha256, store, state().chain) === null,
+    () => state().chain.nextTokens.announces !== null,
+    () => enqueue({ kind: 'work' }),
+  )
+  const verifier = ed25519Verifier()
+  const gossip = new Gossip({
+    masters: () => votingMasters(state()).map((master) => master.node),
+    proposer: () => nextProposer(state()),
+    mempool,
+    send,
+    hasRoom: (to) => node.links().hasRoom(to),
+  })
+  const submissions = new Submissions({
+    reached,
+    state,
+    reader: store,
+    application,
+    hash: sha256,
+    verifier,
+    mempool,
+    send,
+    spread: (signed) => gossip.spread(signed),
+    hasWork() {
+      filler.arrived()
+      enqueue({ kind: 'work' })
+    },
+    whyStalled: () => node.readStatus('chain')?.stands?.why ?? null,
+    slices,
+  })
+  askForVote(node, submissions)
+
+  node.onPeer(
+    'transactions',
+    (from, { transactions }) => void submissions.receive(transactions, state().peers.links.get(from) ?? from),
+  )
+  node.onPeer('submit', (from, message) => submissions.onPeer(from, message))
+  node.onPeer('submitResult', (from, message) => submissions.onPeer(from, message))
+  node.on('heard', (from, { t }) => t === 'wantHeight' && gossip.offer(from, mempool.transactions()))
+  node.on('blockApplied', (transactions, ms) => mempool.executed(transactions, ms))
+  node.on('linkClosed', (peer) => {
+    submissions.linkClosed(peer)
+    gossip.forget(peer)
+    filler.hurry()
+  })
+  node.onEvent('mastership-known', (event) => {
+    filler.hurry()
+    gossip.forget(event.node)
+  })
+  // A silent master never answers what was forwarded to it.
+  node.onEvent('tokenSeen', () => submissions.mastershipChanged())
+  node.status('mempool', () => mempool.size)
+  node.on('metrics', () => {
+    metrics.set('baton_mempool_transactions', mempool.size)
+    metrics.set('baton_mempool_bytes', mempool.bytes)
+  })
+  return {
+    mempool,
+    filler,
+    certifying,
+    gossip,
+    submissions,
+    service: transactionService(node, submissions, mempool),
+    verifier,
+    stop() {
+      filler.stop()
+      certifying.stop()
+      gossip.stop()
+      submissions.stop()
+    },
+  }
+}

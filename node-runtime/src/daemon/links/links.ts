@@ -1,0 +1,146 @@
+/** The links to the other nodes, and what arrives over them. */
+
+import { sha256 } from '@baton/shared/base/crypto/hash-node'
+import type { ErrorCode } from '@baton/shared/base/errors'
+import { linkSilenceIn } from '@baton/shared/core/node/policies'
+import { patienceMs } from '@baton/shared/formats/genesis/waits'
+import { policiesOf } from '@baton/shared/trust/policy-changes'
+import { nameLookups } from '../../platform/program/name-lookups.ts'
+import type { Transactions } from '../chain/transactions/transactions.ts'
+import { BlockVerifier } from '../chain/verification/block-verifier.ts'
+import { engineSettingsAnswer } from '../engines/engine-settings.ts'
+import { admissionAnswer } from '../membership/learn-members.ts'
+import type { Membership } from '../membership/membership.ts'
+import type { TwinWatch } from '../membership/twins/twin-watch.ts'
+import type { Node } from '../node.ts'
+import { Greetings } from './greetings.ts'
+import { linkHandler } from './link-handler.ts'
+import { PeerInbox } from './peer-inbox.ts'
+import { peerLinks, type TlsLinks } from './peer-links.ts'
+import { PeerWire } from './peer-wire.ts'
+import { linksProxy } from './relay/node/links-proxy.ts'
+import { NodeRelays } from './relay/node/node-relays.ts'
+import { cutPeers, lostRelays, relayReport } from './relay/node/relay-report.ts'
+import type { Outside } from './transport/dialing.ts'
+import { VoteJournal } from './vote-journal.ts'
+
+export interface Links {
+  readonly transport: TlsLinks
+  readonly wire: PeerWire
+  readonly inbox: PeerInbox
+  readonly blocks: BlockVerifier
+  readonly greetings: Greetings
+  /** Tells the other nodes why, if this node ends by itself. Resolves when all links are closed. */
+  stop(why?: ErrorCode): Promise<void>
+}
+
+export function openLinks(node: Node, membership: Membership, twins: TwinWatch, transactions: Transactions): Links {
+  const { config, clock, notices, identity, credentials, metrics, state, enqueue } = node
+  const { mempool, verifier } = transactions
+  const journal = config.voteJournal ? new VoteJournal(config.dataFolder) : null
+  if (journal !== null) node.on('heard', (from, message) => message.t === 'vote' && journal.record(from, message.vote))
+  const greetings = new Greetings(node)
+  const wire = new PeerWire(node.links, metrics, () => state().guard, enqueue)
+  node.on('linkClosed', (peer) => wire.linkClosed(peer))
+  const blocks = new BlockVerifier({
+    network: config.genesis.network,
+    hash: sha256,
+    verifier,
+    credentials,
+    isLogged: (block) => (state().log.bodies.get(block)?.logged ?? null) !== null,
+    verifiedTransaction: (id) => mempool.get(id),
+    onProposed: (proposed) => mempool.proposed(proposed),
+  })
+  const inbox = new PeerInbox({
+    ...node,
+    take: (input) => node.driver.take(input),
+    hash: sha256,
+    verifier: blocks,
+    genesis: notices.trust,
+    wallNow: clock.wallNow,
+    endLink: (peer) => transport.terminate(peer),
+  })
+  const outside = openDetours(node)
+  const transport: TlsLinks = peerLinks({
+    self: config.node,
+    genesis: notices.trust,
+    tls: identity.tls,
+    clock,
+    listen: config.listen.peer,
+    strangers: node.files.strangers,
+    // These follow the policies (PO1).
+    get silentMs() {
+      return linkSilenceIn(policiesOf(notices.trust))
+    },
+    get progressMs() {
+      return node.timing().heartbeatMs
+    },
+    get answerMs() {
+      return patienceMs(node.timing())
+    },
+    peers: membership.book.peers(),
+    statements: () => notices.after(0),
+    ownAddress: () => membership.addresses.own,
+    handler: linkHandler(node, { membership, twins, greetings, inbox }),
+    outside,
+    answer: (path, from) => admissionAnswer(notices, path) ?? engineSettingsAnswer(config)(path, from),
+    objection: (certificate) => membership.objection(certificate),
+    ...twins.ofLinks,
+  })
+  const report = () =>
+    relayReport({
+      cluster: config.cluster,
+      dialOnly: config.links.dialOnly,
+      relays: outside.detours.states(),
+      open: transport.open(),
+      peers: membership.book.peers(),
+    })
+  node.work.watch('relay', () => lostRelays(report()))
+  node.work.watch('direct-link', () => cutPeers(report()))
+  node.status('links', report)
+  node.status('peers', () => {
+    const linked = transport.open().map((peer) => peer.node)
+    const known = [...membership.book.peers().keys()]
+    const unreached = known
+      .filter((peer) => !transport.isHeard(peer))
+      .map((peer) => ({ node: peer, site: greetings.siteOf(peer), ...transport.whyMissing(peer) }))
+    return { connected: linked.length, configured: known.length, programs: greetings.programsOf(linked), unreached }
+  })
+  node.on('metrics', () => {
+    const { relays, relayed } = report()
+    metrics.set('baton_peers_connected', transport.open().length)
+    metrics.set('baton_peers_relayed', relayed.length)
+    metrics.clear('baton_relay_connected')
+    for (const { address: relay, problem } of relays)
+      metrics.set('baton_relay_connected', Number(problem === null), { relay })
+    metrics.set('baton_silent_names', nameLookups.silentNames)
+  })
+  return {
+    transport,
+    wire,
+    inbox,
+    blocks,
+    greetings,
+    async stop(why) {
+      await transport.stop(why)
+      journal?.close()
+    },
+  }
+}
+
+/** @throws BatonError CONFIG_INVALID */
+function openDetours({ config, identity, notices, refusals }: Node): Outside & { readonly detours: NodeRelays } {
+  const proxyOf = linksProxy(config.links, process.env)
+  const detours = new NodeRelays({
+    own: config.links.relays,
+    tls: identity.tls,
+    proxyOf,
+    statements: () => notices.inOrder(),
+    silentMs: () => linkSilenceIn(policiesOf(notices.trust)),
+    onLost(relay, why) {
+      const sentence = `this node has no session with the relay ${relay}, and keeps trying: ${why}`
+      refusals.refused({ event: 'relay-lost', kind: 'session', source: relay, why, sentence })
+    },
+  })
+  return { cluster: config.cluster, isDialOnly: config.links.dialOnly, proxyOf, detours }
+}

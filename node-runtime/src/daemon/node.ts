@@ -1,0 +1,206 @@
+/** One running node, as its features see it. `life.ts` lists the features, and CONTRIBUTING.md shows how to write one. */
+
+import type { Clock } from '@baton/shared/base/clock'
+import { sha256 } from '@baton/shared/base/crypto/hash-node'
+import type { ErrorCode } from '@baton/shared/base/errors'
+import type { NodeId } from '@baton/shared/base/ids'
+import type { Log } from '@baton/shared/base/log'
+import type { Application } from '@baton/shared/core/chain/application'
+import type { ChainState } from '@baton/shared/core/chain/chain'
+import type { NodeInput } from '@baton/shared/core/node/io'
+import { openNode } from '@baton/shared/core/node/open'
+import type { NodeState } from '@baton/shared/core/node/state'
+import type { PeerMessage } from '@baton/shared/formats/peer-messages'
+import type { NodeAlertCode } from '@baton/shared/insight/alerts'
+import { TimeSlices } from '../api/time-slices.ts'
+import { systemClock } from '../platform/clock.ts'
+import type { Metrics } from '../platform/metrics/metrics.ts'
+import type { ReportLimit } from '../platform/metrics/table.ts'
+import { VERSION } from '../platform/program/version.ts'
+import type { NodeFiles } from '../platform/sockets/open-files.ts'
+import { nodeFiles } from '../platform/sockets/open-files.ts'
+import type { StallDetector } from '../platform/stall-detector.ts'
+import { stallDetector } from '../platform/stall-detector.ts'
+import type { ApiTexts } from '../setup/config/api-secrets.ts'
+import type { NodeConfig } from '../setup/config/types.ts'
+import type { NodeIdentity } from '../setup/identity/load-identity.ts'
+import { NodeNotices } from '../setup/identity/node-notices.ts'
+import { loadApplication } from './chain/application/load.ts'
+import { withFaultLog } from './chain/application/log-faults.ts'
+import { Credentials } from './chain/verification/credentials.ts'
+import { coreConfig } from './core-config.ts'
+import { Driver } from './driver.ts'
+import type { Hooks } from './hooks.ts'
+import { createHooks } from './hooks.ts'
+import { openChain } from './host/open-chain.ts'
+import { underThisKey } from './host/under-this-key.ts'
+import type { TlsLinks } from './links/peer-links.ts'
+import { RefusalLog } from './links/refusal-log.ts'
+import { tellRejected } from './links/rejected-inputs.ts'
+import { logNotice } from './membership/log-notice.ts'
+import { openIdentity } from './membership/open-identity.ts'
+import type { Outbox } from './outbox.ts'
+import type { Timing } from './policy-in-force.ts'
+import { timingInForce } from './policy-in-force.ts'
+import { Alerts } from './status/alerts.ts'
+import { BackgroundWork } from './status/background-work.ts'
+import { startMetrics } from './status/node-metrics.ts'
+import type { SqliteStore } from './store/sqlite-store.ts'
+import { openSqliteStore } from './store/sqlite-store.ts'
+
+export interface Node extends Hooks {
+  readonly config: NodeConfig
+  /** The timings of the policy that is in force. */
+  readonly timing: () => Timing
+  readonly identity: NodeIdentity
+  readonly notices: NodeNotices
+  readonly credentials: Credentials
+  readonly application: Application
+  readonly store: SqliteStore
+  /** The chain before its first block. */
+  readonly genesisState: ChainState
+  readonly files: NodeFiles
+  readonly carried: CarriedOver
+  readonly clock: Clock
+  /** The share of the thread that clients and other long work get. */
+  readonly slices: TimeSlices
+
+  /** The state of the machine. */
+  readonly state: () => NodeState
+  readonly enqueue: (input: NodeInput) => void
+  readonly driver: Pick<Driver, 'take' | 'committed' | 'commitExecuted'>
+  /** Throws until the feature `links` is built. */
+  readonly links: () => TlsLinks
+  /** False when there is no open link, or when its version does not have this message. */
+  readonly send: (to: NodeId, message: PeerMessage) => boolean
+  /** Counts and logs a message of a peer that was refused. */
+  readonly refused: (from: NodeId, code: ErrorCode, why: string) => void
+
+  readonly log: Log
+  readonly refusals: RefusalLog
+  readonly metrics: Metrics
+  readonly reached: ReportLimit
+  /** The alert is active while `why` returns a message. */
+  readonly alert: (code: NodeAlertCode, why: () => string | null) => void
+  readonly alerts: Alerts
+  /** Where background work says why it cannot go on. */
+  readonly work: BackgroundWork
+  /** Ends the node after an error that it cannot survive. */
+  readonly fail: (error: unknown) => void
+}
+
+/** What a node goes on with when it starts again in the same process. */
+export interface CarriedOver {
+  /** HO4: these two are in use, whatever the operator's files contain by then. */
+  identity?: NodeIdentity
+  apiTexts?: ApiTexts
+  /** LE20: how far the chain went on while this node took its last state. */
+  missedBlocks?: number
+}
+
+/** What is built from the node, and so exists only after it. */
+export interface LaterParts extends Pick<Node, 'links' | 'send' | 'fail'> {
+  readonly outbox: () => Outbox
+}
+
+export interface OpenedNode {
+  readonly node: Node
+  /** Only the owner of the node starts and stops these. */
+  readonly driver: Driver
+  readonly stalls: StallDetector
+}
+
+/** @throws BatonError IDENTITY_INVALID, DATA_FOLDER_IN_USE, STORAGE_DAMAGED, CONFIG_INVALID … */
+export async function createNode(
+  config: NodeConfig,
+  log: Log,
+  carried: CarriedOver,
+  { links, send, fail, outbox }: LaterParts,
+): Promise<OpenedNode> {
+  const { genesis, dataFolder } = config
+  const clock = systemClock
+  const hooks = createHooks(clock, fail)
+  const notices = new NodeNotices({ genesis, dataFolder, onTaken: (notice) => logNotice(log, notice) })
+  carried.identity ??= await openIdentity(config, notices.trust, clock.wallNow, log)
+  const { identity } = carried
+  const application = withFaultLog(await loadApplication(config), {
+    log,
+    now: clock.now,
+    checksOutcomes: config.applicationFile !== null,
+  })
+  const clusters = notices.trust.clusters.map(({ cluster }) => cluster)
+  const metrics = startMetrics(VERSION, clusters)
+  const store = openSqliteStore({
+    folder: dataFolder,
+    injectFsyncMs: config.injectFsyncMs,
+    onCommit: (ms) => metrics.observe('baton_commit_seconds', ms / 1_000),
+  })
+  const { genesisState, chain } = openChain(config, application, store)
+  notices.follow(chain.members)
+  const refusals = new RefusalLog({ log, clock, job: hooks.job })
+  const files = nodeFiles(config)
+  const { warning, ...numbers } = files
+  if (warning !== null) log.warn({ event: 'few-open-files', ...numbers }, warning)
+
+  const stored = underThisKey(store.load(), identity)
+  const driver: Driver = new Driver(openNode(coreConfig(config, notices.trust), stored, chain, sha256, clock.now()), {
+    now: clock.now,
+    hash: sha256,
+    store,
+    application,
+    perform(output, to) {
+      outbox().perform(output, to)
+      hooks.emit('output', output)
+    },
+    checkStall: () => void stalls.check(),
+    flush: () => links().flush(),
+    executed: (transactions, ms) => hooks.emit('blockApplied', transactions, ms),
+    observe: (event) => hooks.emit('event', event),
+    rejected: (rejection, input) => tellRejected({ metrics, refusals, log }, rejection, input),
+    fail,
+  })
+  const stalls = stallDetector({
+    clock,
+    thresholdMs: () => driver.state.election.config.suspectAfterMs,
+    onStall(ms) {
+      driver.enqueueFirst({ kind: 'stalled', ms })
+      hooks.emit('stalled', ms)
+    },
+  })
+  const state = () => driver.state
+  const reached: ReportLimit = (limit) => metrics.add('baton_limit_reached_total', 1, { limit })
+  const alerts = new Alerts({ ...hooks, config, clock, state, metrics, log })
+  const node: Node = {
+    ...hooks,
+    config,
+    timing: () => timingInForce(config, notices.trust),
+    identity,
+    notices,
+    credentials: new Credentials(notices.trust),
+    application,
+    store,
+    genesisState,
+    files,
+    carried,
+    clock,
+    slices: new TimeSlices(reached),
+    state,
+    enqueue: (input) => driver.enqueue(input),
+    driver,
+    links,
+    send,
+    refused(from, code, why) {
+      metrics.add('baton_rejected_inputs_total', 1, { code })
+      refusals.refused({ event: 'peer-message-refused', kind: code, source: from, code, why })
+    },
+    log,
+    refusals,
+    metrics,
+    reached,
+    alert: (code, why) => alerts.watch(code, why),
+    alerts,
+    work: new BackgroundWork({ ...hooks, clock, alerts }),
+    fail,
+  }
+  return { node, driver, stalls }
+}

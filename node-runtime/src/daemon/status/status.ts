@@ -1,0 +1,84 @@
+/** What clients and operators see of a node: its status, health and alerts, and the record of availability. */
+
+import { isLeading } from '@baton/shared/core/node/state'
+import { patienceMs } from '@baton/shared/formats/genesis/waits'
+import type { NodeService } from '../../api/node-service.ts'
+import type { BlockRepair } from '../chain/snapshots/block-repair.ts'
+import type { Engine } from '../engines/engine.ts'
+import type { Links } from '../links/links.ts'
+import type { MastershipFeature } from '../mastership/mastership.ts'
+import type { Membership } from '../membership/membership.ts'
+import type { Node } from '../node.ts'
+import { AlertWebhook } from './alert-webhook.ts'
+import { alertByEvents } from './alerts.ts'
+import { AvailabilityRecorder } from './availability/recorder.ts'
+import type { NoteObstacle } from './background-work.ts'
+import { ChainWatch } from './chain-watch.ts'
+import { whyNoQuorum } from './cut-off.ts'
+import { watchDistances } from './distance-watch.ts'
+import { reasonsOf } from './health.ts'
+import { nodeService } from './node-service.ts'
+import { watchSplits } from './split-watch.ts'
+
+export interface Status {
+  /** For the API. */
+  readonly service: NodeService
+  readonly availability: AvailabilityRecorder
+  stop(): Promise<void>
+}
+
+interface Features {
+  readonly membership: Membership
+  readonly links: Links
+  readonly engine: Engine
+  readonly mastership: MastershipFeature
+  readonly repair: BlockRepair
+}
+
+export function openStatus(node: Node, { membership, links, engine, mastership, repair }: Features): Status {
+  const { config, log, clock, state } = node
+  const { control, arbiterNode, bridge } = mastership
+  const { greetings, transport } = links
+  const splits = watchSplits(node, greetings, control)
+  watchDistances(node, mastership)
+  const continuesBeyond = () =>
+    whyNoQuorum(state(), transport) !== null && node.readStatus('split')?.state === 'continues'
+  const chain = new ChainWatch({ state, continuesBeyond, ...clock })
+  node.on('event', (event) => chain.observe(event))
+  node.status('chain', () => chain.progress())
+
+  alertByEvents(node)
+  node.alerts.watchAll(() => {
+    const { refusal } = bridge
+    // A node that was off when its key was revoked has no notice of it. Then only the control plane says so.
+    const revokedThere = refusal?.code === 'CERTIFICATE_REVOKED' ? refusal.why : null
+    return reasonsOf({
+      state: state(),
+      links: transport,
+      authorityConnected: config.authorityUrl === null ? null : control.connected,
+      authorityRefuses: refusal?.why ?? null,
+      revoked: isLeading(state()) ? null : (membership.revocation() ?? revokedThere),
+      departure: membership.departure(),
+      chainAlert: chain.alert(),
+      split: node.readStatus('split'),
+      majority: arbiterNode,
+      now: clock.now(),
+      wallNow: clock.wallNow(),
+      patienceMs: patienceMs(state().config.election),
+    })
+  })
+  const note: NoteObstacle = (why) => node.work.note('webhook', why)
+  const webhook = config.alerts === null ? null : new AlertWebhook({ ...config.alerts, note, log })
+  node.on('alert', (message) => webhook?.post(message))
+
+  const availability = new AvailabilityRecorder(node, chain)
+  const operators = arbiterNode?.operators ?? null
+  return {
+    service: nodeService(node, { membership, greetings, engine, operators, availability, repair }),
+    availability,
+    async stop() {
+      splits.close()
+      await webhook?.stop()
+    },
+  }
+}

@@ -1,0 +1,601 @@
+/**
+ * Every alert of a node and of the control plane, and what follows from it. `/health` lists problems in the order of this table. The general rules for
+ * Prometheus and docs/alerts.md are made from it: `UPDATE_MANUAL=1 npm run test:tidy`.
+ */
+
+export interface AlertRow {
+  /**
+   * What it does to `/health`. A warning leaves the node with its load balancer, which must not remove all nodes of a member for a problem that they
+   * share. `unhealthy-master` is a warning on the other nodes. Null: no node raises it.
+   */
+  readonly health: 'unhealthy' | 'unhealthy-master' | 'warning' | null
+  /** What the rules for Prometheus do. `webhook`: it has no gauge. Null: an operator has asked for this state, so only `/health` shows it. */
+  readonly notify: 'page' | 'warn' | 'webhook' | null
+  /** EL9: a master with this alert does not go home. False where waiting does not help, and a switch does no harm. */
+  readonly blocksHome: boolean
+  /** Its own rule in `monitoring/alerts.yml`, which the general rules then leave it to. */
+  readonly rule?: string
+  readonly traits?: readonly AlertTrait[]
+  /** HI1: what stuck background work means. Its message begins with this. */
+  readonly effect?: string
+  /** For the manual, in Markdown. */
+  readonly meaning: string
+  readonly remedy: string
+}
+
+export type AlertTrait =
+  /** About the chain of an engine. It also counts after the member has left Baton's own chain. */
+  | 'of-engine'
+  /** Its gauge exists from the start of a node, as 0. */
+  | 'starts-at-zero'
+  /** `problems.ts` finds the same cause by itself, and does not repeat the alert. */
+  | 'own-problem'
+  /** The line about what a node waits for says the same. */
+  | 'of-wait'
+  /** Left out once the control plane has named a split as the cause, because its remedy is then wrong. */
+  | 'sign-of-cut'
+  /** `baton status` quotes its message, because the code does not say what ends it. */
+  | 'quoted'
+
+function stuck(effect: string) {
+  return {
+    health: 'warning',
+    notify: 'warn',
+    blocksHome: false,
+    rule: 'BatonWorkStuck',
+    traits: ['starts-at-zero'],
+    effect,
+  } as const
+}
+
+const TABLE = {
+  // The engine beside a node.
+  'not-voting': {
+    health: 'unhealthy-master',
+    notify: 'page',
+    blocksHome: true,
+    rule: 'BatonValidatorNotVoting',
+    traits: ['of-engine', 'starts-at-zero', 'own-problem'],
+    meaning:
+      "The last three blocks of the engine's chain lack the vote of the cluster, or the engine of its master cannot take part.",
+    remedy: "`baton explain` shows the master and each engine. Check the peers of the master's engine.",
+  },
+  'out-of-set': {
+    health: 'unhealthy-master',
+    notify: 'page',
+    blocksHome: true,
+    rule: 'BatonValidatorOutOfSet',
+    traits: ['of-engine', 'starts-at-zero', 'own-problem'],
+    meaning: 'The validator is jailed, or not in the validator set.',
+    remedy: 'Mend the cause, then unjail the validator. Otherwise check its stake and `engine.key`.',
+  },
+  'engine-stalled': {
+    health: 'unhealthy-master',
+    notify: 'page',
+    blocksHome: true,
+    rule: 'BatonValidatorNotVoting',
+    traits: ['of-engine', 'starts-at-zero', 'own-problem'],
+    meaning: 'The engines get no new block: their chain has stalled, or they are cut off from it.',
+    remedy: 'Compare the height with that of another validator; check the sentries.',
+  },
+  'votes-unknown': {
+    health: 'unhealthy-master',
+    notify: 'page',
+    blocksHome: true,
+    rule: 'BatonValidatorUnknown',
+    traits: ['of-engine', 'starts-at-zero', 'own-problem'],
+    meaning: 'No node can tell whether the cluster votes.',
+    remedy: 'Check the master, and the RPC of each engine.',
+  },
+  'engine-missing': {
+    health: 'unhealthy-master',
+    notify: 'page',
+    blocksHome: true,
+    traits: ['of-engine'],
+    meaning: 'The cluster has an engine, and this node has none, so it is not elected.',
+    remedy: '[Give it the engine](engines.md#a-node-without-the-engine).',
+  },
+  'engine-behind': {
+    health: 'unhealthy',
+    notify: 'page',
+    blocksHome: true,
+    traits: ['of-engine'],
+    meaning:
+      'The [CometBFT process](cometbft.md) or [other engine](engines.md) of this node does not run, hangs, or lacks blocks. The node cannot take over.',
+    remedy: 'The message says why; see also the log of the engine.',
+  },
+  'signs-nothing': {
+    health: 'unhealthy',
+    notify: 'page',
+    blocksHome: true,
+    traits: ['of-engine'],
+    meaning: 'The master does not know all that its CometBFT validator has signed, so it does not vote there.',
+    remedy: '[Operate it](cometbft.md#operate-it).',
+  },
+  'missed-blocks': {
+    health: 'warning',
+    notify: 'warn',
+    blocksHome: false,
+    rule: 'BatonValidatorMissesBlocks',
+    traits: ['of-engine', 'starts-at-zero', 'own-problem'],
+    meaning: 'At least five of the last 100 blocks lack the vote of the validator.',
+    remedy: "`baton events` shows switches. If there was none, check the load of the master's host, and its line.",
+  },
+
+  // The network and the mastership.
+  'former-member': {
+    health: 'unhealthy',
+    notify: 'page',
+    blocksHome: true,
+    meaning:
+      'The member of this node has left the network, or was ejected. The node gets no blocks, and serves the chain as it was.',
+    remedy: 'Stop the node when its copy is not needed any more.',
+  },
+  split: {
+    health: 'warning',
+    notify: 'page',
+    blocksHome: true,
+    rule: 'BatonNetworkSplit',
+    traits: ['starts-at-zero', 'own-problem'],
+    meaning: 'The network is [split](splits.md), and the chain continues on the side of this node.',
+    remedy: 'Mend the connection.',
+  },
+  'side-lost': {
+    health: 'unhealthy',
+    notify: 'page',
+    blocksHome: true,
+    traits: ['own-problem'],
+    meaning: 'The nodes that ran the chain are silent, and the others cannot continue by themselves.',
+    remedy: '`baton status` names them, and [the ways out](splits.md#if-the-chosen-side-is-lost).',
+  },
+  'cut-off': {
+    health: 'unhealthy',
+    notify: 'page',
+    blocksHome: true,
+    rule: 'BatonNetworkSplit',
+    traits: ['starts-at-zero', 'own-problem'],
+    meaning:
+      'The network is split, and this node reaches too few masters. The message says whether the chain continues elsewhere. It takes the place of `no-quorum`, `stalled` and `not-following`.',
+    remedy: 'Mend the connection.',
+  },
+  'chain-stands': {
+    health: 'warning',
+    notify: 'page',
+    blocksHome: true,
+    traits: ['own-problem'],
+    meaning:
+      'The chain has stalled: a block is due, and has not come for five seconds. The message names the members that do not vote.',
+    remedy: '[Start here](#something-is-wrong-start-here).',
+  },
+  'no-quorum': {
+    health: 'warning',
+    notify: 'page',
+    blocksHome: true,
+    traits: ['sign-of-cut'],
+    meaning:
+      'The node hears too few masters for a block. Either the chain has stalled, or the node is cut off from it.',
+    remedy: '`baton status` names the nodes and sites without a link.',
+  },
+  'no-majority': {
+    health: 'unhealthy',
+    notify: 'page',
+    blocksHome: true,
+    meaning: 'A majority of the arbiter nodes is unreachable. The chain continues, a failover waits.',
+    remedy: 'Start the other arbiter nodes; check the links to them.',
+  },
+  'no-master': {
+    health: 'unhealthy',
+    notify: 'page',
+    blocksHome: true,
+    traits: ['own-problem'],
+    meaning: 'The node knows no master of its cluster yet.',
+    remedy: '`baton explain`. Start the other nodes.',
+  },
+  revoked: {
+    health: 'unhealthy',
+    notify: 'page',
+    blocksHome: true,
+    meaning: 'The owner has revoked the key of this node. The node gets no links, and cannot become master.',
+    remedy: 'If that was a mistake, [give the node a new key](keys.md#replace-the-key-of-a-node).',
+  },
+  'authority-down': {
+    health: 'unhealthy',
+    notify: 'page',
+    blocksHome: true,
+    traits: ['quoted'],
+    meaning:
+      'The control plane is unreachable, or refuses the node. The chain does not need it. A failover waits, unless a linked node reaches the control plane.',
+    remedy:
+      'Check the outbound HTTPS connection of the host, and `/healthz` of the control plane. If the message names a limit of Cloudflare, [change the plan](deployment.md#what-the-control-plane-costs).',
+  },
+  resync: {
+    health: 'unhealthy',
+    notify: 'page',
+    blocksHome: true,
+    meaning: "The node's log is incomplete. The node copies the log again, and cannot be elected meanwhile.",
+    remedy: 'Wait.',
+  },
+  restarted: {
+    health: 'unhealthy',
+    notify: 'page',
+    blocksHome: true,
+    traits: ['of-wait', 'quoted'],
+    meaning: "A restarted follower does not know the highest epoch yet, or is a standby without its master's log.",
+    remedy: 'Start the nodes that the message names: [after a restart](#after-a-restart).',
+  },
+  returning: {
+    health: 'unhealthy',
+    notify: 'page',
+    blocksHome: true,
+    traits: ['of-wait', 'quoted'],
+    meaning: 'A restarted master waits for other nodes, and does not vote yet.',
+    remedy: 'Start the nodes that the message names: [after a restart](#after-a-restart).',
+  },
+  'needs-every-node': {
+    health: 'warning',
+    notify: 'warn',
+    blocksHome: true,
+    rule: 'BatonNeedsEveryNode',
+    traits: ['starts-at-zero', 'of-wait'],
+    meaning: 'The master has restarted without its arbiter, and votes only while every node of its cluster runs.',
+    remedy: 'Bring the arbiter back. Stop no node meanwhile.',
+  },
+  recovering: {
+    health: 'unhealthy',
+    notify: 'page',
+    blocksHome: true,
+    traits: ['own-problem', 'quoted'],
+    meaning: 'The master may lack votes of its predecessor, and does not vote yet.',
+    remedy: 'Wait, or start the nodes that the message names, which ends the recovery early.',
+  },
+  stalled: {
+    health: 'unhealthy',
+    notify: 'page',
+    blocksHome: true,
+    traits: ['of-wait', 'sign-of-cut', 'quoted'],
+    meaning: "A node that the master needs does not acknowledge the entries of the master's log.",
+    remedy:
+      'Check process, disk and link of the node that the message names. With `durability = "required"`, the cluster does not vote until a standby acknowledges.',
+  },
+  'not-following': {
+    health: 'unhealthy',
+    notify: 'page',
+    blocksHome: true,
+    traits: ['sign-of-cut'],
+    meaning: "The node does not receive its master's log, or does not hear its master.",
+    remedy: 'Check the link to the master, port 7100.',
+  },
+  'token-conflict': {
+    health: 'unhealthy',
+    notify: 'page',
+    blocksHome: true,
+    meaning:
+      'Two grants name different masters for one token, or a node was granted against what its master had signed.',
+    remedy:
+      "Stop the node; the others take over. The authority's key may be stolen: [security.md](security.md#what-a-stolen-control-plane-can-do).",
+  },
+  quarantined: {
+    health: 'unhealthy',
+    notify: 'page',
+    blocksHome: true,
+    traits: ['own-problem', 'quoted'],
+    meaning: 'The node is barred.',
+    remedy: '[Barred nodes](#barred-nodes).',
+  },
+  'order-waits': {
+    health: 'unhealthy',
+    notify: 'page',
+    blocksHome: true,
+    traits: ['own-problem'],
+    meaning: 'The master was ordered away, but stays master, because no other node can take over.',
+    remedy:
+      '`baton explain c1` says why. Start the standby (`systemctl start baton` on its host), or end a pause (`baton resume c1`).',
+  },
+  'no-standby': {
+    health: 'unhealthy',
+    notify: 'page',
+    blocksHome: true,
+    traits: ['own-problem'],
+    meaning: 'The master is alone in its sync set.',
+    remedy: 'Start its standby; check the link between them.',
+  },
+  'cluster-frozen': {
+    health: 'unhealthy',
+    notify: 'page',
+    blocksHome: true,
+    traits: ['own-problem'],
+    meaning: 'The registry grants nothing.',
+    remedy: '[restore.md](restore.md).',
+  },
+  paused: {
+    health: 'warning',
+    notify: null,
+    blocksHome: true,
+    traits: ['own-problem'],
+    meaning: 'An operator has paused switches.',
+    remedy: '`baton resume`, if the pause was forgotten.',
+  },
+  'certificate-expires': {
+    health: 'unhealthy',
+    notify: 'page',
+    blocksHome: true,
+    meaning: 'The certificate ends within 30 days, or is signed by an owner key that was replaced.',
+    remedy: '[Renew it](keys.md#renew-a-certificate).',
+  },
+  'revoked-master': {
+    health: 'unhealthy',
+    notify: 'page',
+    blocksHome: true,
+    meaning: "The master's key is revoked. Its votes count until another node has taken over.",
+    remedy: 'Make sure that another node can: `baton explain`.',
+  },
+  'block-damaged': {
+    health: 'warning',
+    notify: 'warn',
+    blocksHome: false,
+    rule: 'BatonBlockDamaged',
+    meaning:
+      'A stored block differs from what the network has signed. The node does not serve it, and [fetches it again](nodes.md#damaged-blocks).',
+    remedy: 'Check the disk.',
+  },
+
+  // Background work (HI1).
+  'history-stuck': {
+    ...stuck('the earlier blocks cannot be fetched, so this node does not serve them'),
+    meaning:
+      'No peer gives the [earlier blocks](nodes.md#how-a-new-node-gets-the-chain). The message has the reason of each peer.',
+    remedy: 'Start a node that has all blocks, or upgrade the peers that the message names.',
+  },
+  'snapshot-stuck': {
+    ...stuck('the state of a peer cannot be taken, so this node executes all blocks that it lacks'),
+    meaning: 'The state of a peer cannot be taken. Meanwhile the node executes the blocks that it lacks.',
+    remedy: 'The message says why. Check the links and the disk.',
+  },
+  'catch-up-stuck': {
+    ...stuck('this node gets none of the blocks that it lacks'),
+    meaning: 'The node is behind, and gets no block.',
+    remedy: 'Check its links, and that a peer has the block that the message names.',
+  },
+  'repair-stuck': {
+    ...stuck('a damaged block cannot be replaced'),
+    meaning: 'No peer gives the damaged block, or the damage lies in the database file around it.',
+    remedy: 'Start a node that has all blocks, or [rebuild this one](nodes.md#rebuild-a-node), as the message says.',
+  },
+  'scan-stuck': {
+    ...stuck('the stored blocks cannot be checked for damage'),
+    meaning: 'The stored blocks cannot be read for their check.',
+    remedy: 'Check the disk.',
+  },
+  'index-stuck': {
+    ...stuck('the index of transactions does not grow, so searches miss new transactions'),
+    meaning: 'The [index](reading.md#find-transactions) does not grow, so searches miss new transactions.',
+    remedy: 'The message says why. Mostly: free space.',
+  },
+  'renewal-stuck': {
+    ...stuck('the certificate of this node cannot be renewed'),
+    meaning: "The renewal of the node's certificate is due, and fails.",
+    remedy: 'The message says why. [Renew it by hand](keys.md#renew-a-certificate) before it expires.',
+  },
+  'reload-stuck': {
+    ...stuck('a file under [api] cannot be taken, so its old content stays in use'),
+    meaning:
+      'A changed certificate, key or list under `[api]` [is refused](host.md#files-that-are-read-again). The old content stays in use, also a token that should have ended.',
+    remedy: 'The message names the file. Mend it before the next start.',
+  },
+  'checkpoint-stuck': {
+    ...stuck('the journal of the database is not emptied, so it grows and commits become slower'),
+    meaning: 'The journal of the database stays above 64 MiB. It grows, and commits become slower.',
+    remedy: 'End the program that reads `node.db`.',
+  },
+  'engine-list-stuck': {
+    ...stuck('the list of the nodes that have an engine cannot be stored, so a restart would forget it'),
+    meaning:
+      'The node cannot store [which nodes have an engine](engines.md#a-node-without-the-engine). It would forget that in a restart.',
+    remedy: 'The message names the file. Check the permissions of the data folder.',
+  },
+  'availability-stuck': {
+    ...stuck('the record of availability cannot be saved, so a restart loses its newest part'),
+    meaning: 'The [record of availability](availability.md) cannot be saved. A restart loses its newest part.',
+    remedy: 'Check the space and the permissions of the data folder.',
+  },
+  'members-stuck': {
+    ...stuck('this node and the control plane cannot exchange a change of the members'),
+    meaning:
+      'This node cannot give a change of the members to the control plane, or cannot get one from it. Until then a newcomer gets no master, and a former member keeps its sessions.',
+    remedy: 'The message says why. Check that the control plane is [up to date](upgrades.md).',
+  },
+  'activation-stuck': {
+    ...stuck('this observer was promoted, but does not get its vote'),
+    meaning:
+      'The member was promoted, but this master cannot show that it has caught up, so the member stays an observer.',
+    remedy: 'The message says why.',
+  },
+  'relay-stuck': {
+    ...stuck('this node has no session with a relay, so no link can use that relay'),
+    meaning:
+      'The node has no session with one of its [relays](firewalls.md). Links that need a relay depend on the others.',
+    remedy: 'The message says why. Start the relay, or check the firewall and the proxy.',
+  },
+  'direct-link-stuck': {
+    ...stuck('the direct way to these nodes is cut, and their links depend on a relay'),
+    meaning: 'The direct way to the named nodes is cut, and their links go through a relay.',
+    remedy: 'Check the firewalls and the lines between them. The links return by themselves.',
+  },
+  'webhook-stuck': {
+    ...stuck('alerts do not reach the webhook'),
+    meaning: 'The [webhook](#webhook) does not accept alerts.',
+    remedy: 'Check the receiver, its address and the proxy.',
+  },
+
+  // The host, and what the members have agreed on.
+  'disk-fills': {
+    health: 'warning',
+    notify: 'page',
+    blocksHome: true,
+    meaning: 'A tenth of the disk is free, or 16 GB of a large one. The node ends when the disk is full.',
+    remedy: 'Free space, or use a larger disk.',
+  },
+  'clock-off': {
+    health: 'warning',
+    notify: 'page',
+    blocksHome: true,
+    meaning:
+      "The host's clock differs from the control plane's by more than a minute. From five minutes on, the node's certificate is not renewed.",
+    remedy: 'Set the clock, and let a time service keep it right.',
+  },
+  'timing-tight': {
+    health: 'warning',
+    notify: 'warn',
+    blocksHome: false,
+    rule: 'BatonTimingTight',
+    traits: ['starts-at-zero'],
+    meaning:
+      'For 15 s, a round trip has been [too long for the timings](configuration.md#timing-presets). The message names the preset that fits.',
+    remedy:
+      'Check whether the line or a host is overloaded. Otherwise [change the policy](policies.md) to that preset.',
+  },
+  'program-old': {
+    health: 'warning',
+    notify: 'page',
+    blocksHome: true,
+    meaning:
+      "The members have agreed on a new version of the ledger rules, which the node's program does not know. The node stops before the first height of that version.",
+    remedy: 'Install the newest Baton on this host before that height: [upgrades](upgrades.md).',
+  },
+  'owner-key-claimed': {
+    health: 'warning',
+    notify: 'page',
+    blocksHome: false,
+    meaning:
+      "The other members have agreed that this member's owner key is lost. After a waiting time, another key can take over.",
+    remedy: 'If the key is not lost, the owner [objects](members.md#object) at once.',
+  },
+
+  // Raised at once, by an event.
+  'recovery-stuck': {
+    health: 'unhealthy',
+    notify: 'page',
+    blocksHome: true,
+    meaning: 'The recovery cannot end, and the chain has stalled.',
+    remedy: '[Master and standby are both lost](#master-and-standby-are-both-lost).',
+  },
+  'recovery-fallback': {
+    health: 'warning',
+    notify: 'page',
+    blocksHome: true,
+    rule: 'BatonRecoveryFallback',
+    traits: ['starts-at-zero'],
+    meaning: 'A master went on without some logs. With an old disk, the member may contradict a vote.',
+    remedy: '[Check the disks](#a-fallback).',
+  },
+  'differs-from-network': {
+    health: 'unhealthy',
+    notify: 'page',
+    blocksHome: true,
+    meaning: 'The node computed another result than the network.',
+    remedy: 'Correct its program, then [rebuild it](nodes.md#rebuild-a-node).',
+  },
+  'differs-from-master': {
+    health: 'unhealthy',
+    notify: 'page',
+    blocksHome: true,
+    meaning: 'The node and its master have different results.',
+    remedy: 'Compare their programs. If the master is wrong, the control plane orders a switch.',
+  },
+  'log-damaged': {
+    health: 'unhealthy',
+    notify: 'page',
+    blocksHome: true,
+    meaning: 'The log on disk is damaged.',
+    remedy: 'The node copies the log again. Check the disk.',
+  },
+  'old-disk': {
+    health: 'unhealthy',
+    notify: 'page',
+    blocksHome: true,
+    meaning: 'The disk of the node, or of its master, is an old copy.',
+    remedy: 'The node gets its log back by itself. If the message names the master: `baton failover`.',
+  },
+  'identity-in-use': {
+    health: 'unhealthy',
+    notify: 'page',
+    blocksHome: true,
+    traits: ['starts-at-zero'],
+    meaning: 'Two processes run with the key of one node. The later process is refused.',
+    remedy:
+      'Stop the copy; the message says where it runs. If nobody made a copy, the key is stolen: [revoke it](keys.md#revoke).',
+  },
+  'signed-twice': {
+    health: 'warning',
+    notify: 'page',
+    blocksHome: true,
+    meaning: 'A block of the CometBFT chain proves that this validator has signed twice.',
+    remedy: "Find and stop the other signer that has the validator's key.",
+  },
+
+  // Only the control plane raises these.
+  'no-failover': {
+    health: null,
+    notify: 'page',
+    blocksHome: false,
+    meaning: 'If the master died now, no node would take over.',
+    remedy: '`baton explain` says what is missing.',
+  },
+  'switch-ordered': {
+    health: null,
+    notify: 'webhook',
+    blocksHome: false,
+    meaning: 'The master was ordered away, by an operator or because of its errors.',
+    remedy: '`baton events` says why. Check that node.',
+  },
+  'switchover-dropped': {
+    health: null,
+    notify: 'webhook',
+    blocksHome: false,
+    meaning: 'A planned switchover was not possible.',
+    remedy: '`baton explain`, then request it again.',
+  },
+  'side-chosen': {
+    health: null,
+    notify: 'webhook',
+    blocksHome: false,
+    meaning: 'The network is split, and the master moves to the side where the chain continues.',
+    remedy: '[Mend the connection](splits.md).',
+  },
+  'data-loss-allowed': {
+    health: null,
+    notify: 'webhook',
+    blocksHome: false,
+    meaning: 'An operator has allowed a node to take over without the lost log entries.',
+    remedy: 'Nothing, if this was intended.',
+  },
+  'too-many-suspects': {
+    health: null,
+    notify: 'webhook',
+    blocksHome: false,
+    meaning: 'Masters of more than f clusters have errors, so no switch is ordered automatically.',
+    remedy: 'Compare the programs and results of the members, then use `baton failover` where needed.',
+  },
+  'directory-stuck': {
+    health: null,
+    notify: 'warn',
+    blocksHome: false,
+    rule: 'BatonWorkStuck',
+    meaning:
+      'The control plane cannot put the master of this cluster into the master table. Clients that read the table find the old master. No webhook gets this alert.',
+    remedy: 'The log of the control plane has the reason.',
+  },
+} as const satisfies Record<string, AlertRow>
+
+export type AlertCode = keyof typeof TABLE
+type CodeWith<Row> = { [Code in AlertCode]: (typeof TABLE)[Code] extends Row ? Code : never }[AlertCode]
+export type NodeAlertCode = Exclude<AlertCode, CodeWith<{ health: null }>>
+export type StuckCode = CodeWith<{ effect: string }>
+
+export const ALERTS: Readonly<Record<AlertCode, AlertRow>> = TABLE
+export const ALERT_CODES = Object.keys(TABLE) as readonly AlertCode[]
+
+/** False for a code that only a newer program knows. */
+export function hasTrait(code: string, trait: AlertTrait): boolean {
+  return Object.hasOwn(ALERTS, code) && ALERTS[code as AlertCode].traits?.includes(trait) === true
+}
