@@ -1,7 +1,7 @@
 /** A newcomer finds `baton X` in the folder of its group of `baton --help`, in a file named X or X-something. */
 import { existsSync, readdirSync } from 'node:fs'
 import { join } from 'node:path'
-import { Command } from 'commander'
+import { Command, type CommandUnknownOpts } from 'commander'
 import { expect, test } from 'vitest'
 import { wholeProgram } from './commands.ts'
 
@@ -19,7 +19,7 @@ const groups = await Promise.all(
 )
 
 /** `baton node evict` is also `baton evict`, and has the file of that command. */
-function isAlsoOnTop(command: Command): boolean {
+function isAlsoOnTop(command: CommandUnknownOpts): boolean {
   return program.commands.some((top) => top.name() === command.name() && top.description() === command.description())
 }
 

@@ -1,7 +1,7 @@
 /** The commands that a document names, and whether they exist. */
 import { readFileSync } from 'node:fs'
 import { join } from 'node:path'
-import type { Command } from 'commander'
+import type { CommandUnknownOpts as Command } from 'commander'
 import { buildProgram } from '../../node-runtime/src/cli/program.ts'
 import { codeSpansOf, shellBlocksOf } from './markdown.ts'
 import { ROOT } from './source-files.ts'

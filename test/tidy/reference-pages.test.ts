@@ -2,7 +2,7 @@
 import { writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { ERROR_CODES } from '@baton/shared/base/errors'
-import type { Command } from 'commander'
+import type { CommandUnknownOpts as Command } from 'commander'
 import { expect, test } from 'vitest'
 import { wholeProgram } from './commands.ts'
 import { firstColumnOf, page, sectionOf } from './markdown.ts'

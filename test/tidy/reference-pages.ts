@@ -1,6 +1,6 @@
 /** The parts of the manual that are made from the code: all commands, and all error codes. */
 import { ERROR_CODES, type ErrorCode, type ErrorOwner } from '@baton/shared/base/errors'
-import type { Command } from 'commander'
+import type { CommandUnknownOpts as Command } from 'commander'
 import { EXIT_STATUS } from '../../node-runtime/src/platform/program/exit-status.ts'
 import { EXPLANATIONS } from '../../node-runtime/src/platform/program/explain-error.ts'
 
@@ -70,7 +70,9 @@ function commandSection(command: Command): string[] {
 
 function subcommandsOf(command: Command): Map<string, Command[]> {
   const help = command.createHelp()
-  return help.groupItems([...command.commands], help.visibleCommands(command), () => '')
+  // The types of commander allow only commands without arguments here.
+  const visible = help.visibleCommands(command) as never[]
+  return help.groupItems([...command.commands] as never[], visible, () => '')
 }
 
 /** The command itself, or the commands below it. */

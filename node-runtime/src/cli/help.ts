@@ -1,5 +1,5 @@
 /** How `--help` looks: commands by what they are for, required options first, defaults as one would type them, examples. */
-import { Command, type HelpConfiguration, type Option } from 'commander'
+import { Command, type CommandUnknownOpts, type HelpConfiguration, type Option } from 'commander'
 
 /** Options that many commands share come last, in this order. */
 const SHARED = ['reason', 'dry-run', 'yes', 'authority-url', 'token', 'json', 'help']
@@ -72,7 +72,10 @@ export function addExamples(program: Command): void {
   for (const [path, lines] of Object.entries(EXAMPLES)) {
     const command = path
       .split(' ')
-      .reduce<Command | undefined>((parent, word) => parent?.commands.find((each) => each.name() === word), program)
+      .reduce<CommandUnknownOpts | undefined>(
+        (parent, word) => parent?.commands.find((each) => each.name() === word),
+        program,
+      )
     command?.addHelpText(
       'after',
       `\n${lines.length === 1 ? 'Example' : 'Examples'}:\n${lines.map((line) => `  ${line}`).join('\n')}`,

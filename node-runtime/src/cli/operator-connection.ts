@@ -7,16 +7,10 @@ import { apiCredentials } from '../client/api-credentials.ts'
 import { AuthorityClient } from '../client/authority-client.ts'
 import { reasonOf } from '../platform/files/file-error.ts'
 import { authorityUrlOf } from '../platform/http/authority-url.ts'
-import type { OutputOptions } from '../platform/program/command-io.ts'
 import { readText } from '../platform/text/read-text.ts'
+import type { OperatorOptions } from './options.ts'
 import { plainHttpWarning } from './plain-http.ts'
 import { tokenWarning } from './token-warning.ts'
-
-export interface OperatorOptions extends OutputOptions {
-  readonly authorityUrl?: string
-  /** File with the operator token. */
-  readonly token?: string
-}
 
 export interface Connection {
   readonly client: AuthorityClient

@@ -1,7 +1,28 @@
-/** Options and arguments that commands of several groups take. */
-import { type Command, InvalidArgumentError, Option } from 'commander'
+/** What the declarations of commands share: the lazy action, the inferred types, and options that several groups take. */
+import { type Command, InvalidArgumentError, Option, type OptionValues } from 'commander'
 import { collect } from '../client/node-urls.ts'
+import { guarded } from '../platform/program/command-io.ts'
 import { readDuration } from './duration.ts'
+
+/**
+ * The options that commander parses for the command that `Declare` returns. If `Declare` returns several commands by name, the options have the same
+ * names: `Options['node']['list']`. Call `action` in a statement of its own, or the type would depend on the function that uses it.
+ */
+export type ParsedOptions<Declare extends (command: Command) => unknown> = OptionsByName<ReturnType<Declare>>
+
+type OptionsByName<Declared> = Declared extends { opts(): infer Parsed }
+  ? { readonly [Name in keyof Parsed]: Widened<Parsed[Name]> }
+  : { [Name in keyof Declared]: OptionsByName<Declared[Name]> }
+
+/** Code that calls a command directly may pass false for a flag, and a list that is read-only. */
+type Widened<Value> = Value extends true ? boolean : Value extends (infer Item)[] ? readonly Item[] : Value
+
+/** An action whose code is imported only when the command is called. */
+export function lazy<Input extends unknown[]>(
+  load: () => Promise<(...input: Input) => Promise<void> | void>,
+): (...input: Input) => Promise<void> {
+  return guarded(async (...input: Input) => (await load())(...input))
+}
 
 export function wholeNumber(text: string): number {
   if (!/^\d{1,9}$/.test(text) || Number(text) === 0) throw new InvalidArgumentError('It must be a whole number from 1.')
@@ -14,15 +35,17 @@ export function wholeNumberFromZero(text: string): number {
 }
 
 /** Options of every command that an operator sends to the arbiter of a cluster (ID7). */
-export function asOperator(command: Command): Command {
+export function asOperator(command: Command) {
   return command
     .option('--authority-url <url>', 'address of the control plane (default: $BATON_AUTHORITY_URL)')
     .option('--token <file>', 'file with the operator token (default: $BATON_OPERATOR_TOKEN_FILE)')
     .option('--json', 'print JSON')
 }
 
+export type OperatorOptions = ParsedOptions<typeof asOperator>
+
 /** Options of a command that looks at the whole network (`source-options.ts`). */
-export function withSources(command: Command): Command {
+export function withSources(command: Command) {
   return command
     .option(
       '--url <address>',
@@ -37,17 +60,19 @@ export function withSources(command: Command): Command {
     )
 }
 
+export type SourceOptions = ParsedOptions<typeof withSources>
+
 /** Any user of a host can see the arguments of its processes, so there are safer ways to give a join token. */
-export function takingJoinToken(command: Command): Command {
+export function takingJoinToken(command: Command) {
   return command
     .argument(
       '[token]',
       '- to read the join token from standard input; or the token itself, which other users of this host can then see',
     )
     .option('--token-file <file>', 'file with the join token that `baton token create` has printed')
-    .hook('preAction', ({ args }) => {
-      const isGiven = args.length > 0
-      if (isGiven !== (command.getOptionValue('tokenFile') !== undefined)) return
+    .hook('preAction', (called) => {
+      const isGiven = called.args.length > 0
+      if (isGiven !== (called.opts().tokenFile !== undefined)) return
       command.error(
         `error: the join token is ${isGiven ? 'given twice' : 'missing'}: give --token-file FILE, or - to read standard input`,
       )
@@ -58,10 +83,13 @@ export function takingJoinToken(command: Command): Command {
  * The options for a key in an HSM, where the command must know the public key.
  * @param fileOption the option that names a key file instead
  */
-export function externalKeyOptions(command: Command, fileOption: string, prefix = ''): Command {
+export function externalKeyOptions<Args extends unknown[], Given extends OptionValues>(
+  command: Command<Args, Given>,
+  fileOption: string,
+) {
   return command
-    .option(`--${prefix}signer-command <command>`, signerHelp(fileOption))
-    .option(`--${prefix}public-key <key>`, `with --${prefix}signer-command: its public key, or a PEM file with it`)
+    .option('--signer-command <command>', signerHelp(fileOption))
+    .option('--public-key <key>', 'with --signer-command: its public key, or a PEM file with it')
 }
 
 export function signerHelp(fileOption: string): string {
@@ -74,7 +102,7 @@ export const OWNER_KEY_OPTION = [
 ] as const
 
 /** An option whose value is a duration in ms, and whose help shows the default as a user would type it. */
-export function period(flags: string, description: string, usual: string): Option {
+export function period<Flags extends string>(flags: Flags, description: string, usual: string) {
   return new Option(flags, description).argParser(duration).default(duration(usual), usual)
 }
 

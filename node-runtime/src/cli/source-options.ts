@@ -7,15 +7,9 @@ import { nodeUrls } from '../client/node-urls.ts'
 import type { SourcesOptions } from '../operator/console/local/sources.ts'
 import { authorityUrlOf } from '../platform/http/authority-url.ts'
 import { operatorTokenIn } from './operator-connection.ts'
+import type { SourceOptions } from './options.ts'
 import { plainHttpWarning } from './plain-http.ts'
 import { tokenWarning } from './token-warning.ts'
-
-export interface SourceOptions {
-  readonly authorityUrl?: string | undefined
-  /** Files with operator tokens. */
-  readonly token?: readonly string[] | undefined
-  readonly url?: readonly string[] | undefined
-}
 
 interface GivenSources extends SourcesOptions {
   readonly tokens: readonly { readonly text: string; readonly operator: OperatorToken }[]

@@ -1,4 +1,4 @@
-import type { Command } from 'commander'
+import type { CommandUnknownOpts as Command } from 'commander'
 import { expect, test } from 'vitest'
 import { buildProgram } from '../../../node-runtime/src/cli/program.ts'
 import { commandLinesOf, commandProblem } from '../../tidy/commands.ts'

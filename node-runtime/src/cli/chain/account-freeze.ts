@@ -4,21 +4,13 @@ import type { PublicKey } from '@baton/shared/base/ids'
 import type { PlainAction } from '@baton/shared/core/chain/transactions/actions'
 import { readAccount } from '../../client/account.ts'
 import type { BatonClient } from '../../client/baton-client.ts'
-import {
-  admissionsAt,
-  carryOut,
-  guardedAt,
-  type SigningOptions,
-  withClient,
-} from '../../ledger-tools/account/session.ts'
+import { admissionsAt, carryOut, guardedAt, withClient } from '../../ledger-tools/account/session.ts'
 import { print, printJson } from '../../platform/program/command-io.ts'
 import { signingKeyOf } from '../../setup/identity/key-options.ts'
+import type { Options } from './commands.ts'
 
 /** @throws BatonError BAD_REQUEST, IDENTITY_INVALID, TRANSACTION_REJECTED, UNREACHABLE */
-export async function accountFreeze(
-  text: string,
-  options: SigningOptions & { readonly successor?: string },
-): Promise<void> {
+export async function accountFreeze(text: string, options: Options['account']['freeze']): Promise<void> {
   const key = readAccount(text)
   const successor = options.successor === undefined ? undefined : readAccount(options.successor, '--successor')
   if (successor === key) throw new BatonError('BAD_REQUEST', '--successor is the account itself')

@@ -1,4 +1,5 @@
 /** `baton account move` (CLI28): everybody whom an asset or a record names runs the same command. The first proposes, and the others approve. */
+
 import { formatAccount } from '@baton/shared/base/codec/account'
 import { BatonError } from '@baton/shared/base/errors'
 import type { PublicKey } from '@baton/shared/base/ids'
@@ -13,18 +14,13 @@ import {
   tracesOf,
 } from '../../ledger-tools/account/holdings.ts'
 import { Mover, type Outcome } from '../../ledger-tools/account/mover.ts'
-import { guardedAt, type SigningOptions, withClient } from '../../ledger-tools/account/session.ts'
+import { guardedAt, withClient } from '../../ledger-tools/account/session.ts'
 import { print, printJson } from '../../platform/program/command-io.ts'
 import { signingKeyOf } from '../../setup/identity/key-options.ts'
-
-interface MoveOptions extends SigningOptions {
-  readonly to: string
-  readonly asset?: readonly string[]
-  readonly record?: readonly string[]
-}
+import type { Options } from './commands.ts'
 
 /** @throws BatonError BAD_REQUEST, IDENTITY_INVALID, UNREACHABLE; TRANSACTION_REJECTED when something cannot move */
-export async function accountMove(text: string, options: MoveOptions): Promise<void> {
+export async function accountMove(text: string, options: Options['account']['move']): Promise<void> {
   const [from, to] = [readAccount(text), readAccount(options.to, '--to')]
   const pair = await signingKeyOf(options)
   await withClient(options, async (client) => {
@@ -63,7 +59,7 @@ async function chosenHoldings(
   client: BatonClient,
   from: PublicKey,
   traces: Traces,
-  { asset = [], record = [] }: MoveOptions,
+  { asset = [], record = [] }: Options['account']['move'],
 ): Promise<readonly Holding[]> {
   if (asset.length + record.length === 0) {
     await requireWholeChain(client)

@@ -6,7 +6,7 @@ import { stateOfVote, type VoteState } from '../../api/availability.ts'
 import type { ShownBlock } from '../../client/block-range.ts'
 import type { ProvenBlock } from '../../client/proven-block.ts'
 import { print, printJson } from '../../platform/program/command-io.ts'
-import { prove, type ReadOptions, readingClient } from './proving.ts'
+import { prove, type ReadOptions, withReadingClient } from './proving.ts'
 
 /** @throws BatonError BAD_REQUEST, UNREACHABLE, NOT_FOUND, PROOF_INVALID */
 export async function block(text: string, options: ReadOptions): Promise<void> {
@@ -15,8 +15,7 @@ export async function block(text: string, options: ReadOptions): Promise<void> {
   }
   const height = text === 'latest' ? text : Number(text)
   const { genesis, json } = options
-  const client = readingClient(options)
-  try {
+  await withReadingClient(options, async (client) => {
     if (genesis === undefined) {
       const answer = (await client.block(height)) as Answer
       return json ? printJson(answer) : print(format(answer))
@@ -25,9 +24,7 @@ export async function block(text: string, options: ReadOptions): Promise<void> {
     const shows = await prove({ block: wanted }, genesis, options)
     if (json) printJson(shows)
     else print(formatProven(shows as unknown as Proven))
-  } finally {
-    await client.close()
-  }
+  })
 }
 
 type Proven = Omit<ProvenBlock, 'transactions'> & Pick<ShownBlock, 'executed'>

@@ -3,9 +3,8 @@ import type { Command } from 'commander'
 import { collect, URL_HELP } from '../../client/node-urls.ts'
 import { DOUBT_KINDS } from '../../ledger-tools/input/doubt.ts'
 import { acceptOption, skipOption } from '../../ledger-tools/submit/reading-options.ts'
-import { guarded } from '../../platform/program/command-io.ts'
 import { ENCODING_OPTION, encodingOption } from '../encoding-option.ts'
-import { externalKeyOptions, wholeNumber, wholeNumberFromZero } from '../options.ts'
+import { externalKeyOptions, lazy, type ParsedOptions, wholeNumber, wholeNumberFromZero } from '../options.ts'
 
 export const HEADING = 'Use the chain:'
 
@@ -16,18 +15,22 @@ const APPLICATION_OPTION = [
   "module of the network's own application, to prove its queries",
 ] as const
 
-export function addCommands(program: Command): void {
-  addSubmit(program)
-  addQuery(program)
-  addAccount(program)
-  addDid(program)
-  addBlock(program)
-  addExport(program)
-  addVerify(program)
+export type Options = ParsedOptions<typeof addCommands>
+
+export function addCommands(program: Command) {
+  return {
+    submit: addSubmit(program),
+    query: addQuery(program),
+    account: addAccount(program),
+    did: addDid(program),
+    block: addBlock(program),
+    export: addExport(program),
+    verify: addVerify(program),
+  }
 }
 
-function addSubmit(program: Command): void {
-  externalKeyOptions(program.command('submit'), '--key')
+function addSubmit(program: Command) {
+  const command = externalKeyOptions(program.command('submit'), '--key')
     .description(
       'submit transactions and wait until each is acknowledged; one JSON object per line, a JSON list, or the rows of a table',
     )
@@ -59,11 +62,12 @@ function addSubmit(program: Command): void {
     .option('--yes', 'confirm that payments which were made before are made again')
     .option('--retry-for <seconds>', 'how long to retry each transaction', wholeNumber, 60)
     .option('--json', 'print one JSON object for each line')
-    .action(guarded(async (file, options) => (await import('./submit.ts')).submit(file, options)))
+  command.action(lazy(async () => (await import('./submit.ts')).submit))
+  return command
 }
 
-function addQuery(program: Command): void {
-  program
+function addQuery(program: Command) {
+  const command = program
     .command('query')
     .description(
       'read the ledger: record, history, signatures or recovery KEY; account, guardian, minter or key ACCOUNT; transaction or proposal ID; asset MEMBER/NAME; signature ACCOUNT/KEY; reference PAYER/REFERENCE; balance ACCOUNT/MEMBER/NAME; namespace or setting NAME',
@@ -77,10 +81,11 @@ function addQuery(program: Command): void {
     .option('--max-age <duration>', 'with --genesis: refuse a state that is older, such as 30s')
     .option(...APPLICATION_OPTION)
     .option('--json', 'print the whole answer; without --genesis, with the proof that the node gives')
-    .action(guarded(async (kind, key, options) => (await import('./query.ts')).query(kind, key, options)))
+  command.action(lazy(async () => (await import('./query.ts')).query))
+  return command
 }
 
-function addAccount(program: Command): void {
+function addAccount(program: Command) {
   const account = program
     .command('account')
     .description('show an account, and help a client whose key is lost or stolen')
@@ -94,16 +99,16 @@ function addAccount(program: Command): void {
   const signing = (...named: Parameters<typeof about>) => externalKeyOptions(about(...named), '--key')
   const guardian = ['--key <file>', "private key of an agent of the account's guardian"] as const
   about('show', 'show who can freeze an account, what it holds, and who can move that').action(
-    guarded(async (text, options) => (await import('./account-show.ts')).accountShow(text, options)),
+    lazy(async () => (await import('./account-show.ts')).accountShow),
   )
-  signing('freeze', 'stop a key at once: it signs and approves nothing any more')
+  const freeze = signing('freeze', 'stop a key at once: it signs and approves nothing any more')
     .option(...guardian)
     .option('--successor <account>', 'also admit this new key, and name it as the one to which holdings can move')
-    .action(guarded(async (text, options) => (await import('./account-freeze.ts')).accountFreeze(text, options)))
+  freeze.action(lazy(async () => (await import('./account-freeze.ts')).accountFreeze))
   signing('unfreeze', 'let a frozen key sign again; only if nobody else has had it')
     .option(...guardian)
-    .action(guarded(async (text, options) => (await import('./account-unfreeze.ts')).accountUnfreeze(text, options)))
-  signing(
+    .action(lazy(async () => (await import('./account-unfreeze.ts')).accountUnfreeze))
+  const move = signing(
     'move',
     'approve that balances and records of a frozen key move to its successor; each moves with its last approval',
     'print one JSON object for each balance and record',
@@ -112,10 +117,11 @@ function addAccount(program: Command): void {
     .option('--key <file>', 'private key that the assets or records name, or of an agent of a member that they name')
     .option('--asset <name>', 'only this asset; can be repeated (default: all that the account holds)', collect)
     .option('--record <key>', 'only this record; can be repeated', collect)
-    .action(guarded(async (text, options) => (await import('./account-move.ts')).accountMove(text, options)))
+  move.action(lazy(async () => (await import('./account-move.ts')).accountMove))
+  return { freeze, move }
 }
 
-function addDid(program: Command): void {
+function addDid(program: Command) {
   const did = program.command('did').description('identities (did:baton) and verifiable credentials')
   const commands = () => import('./did.ts')
   const about = (name: string, description: string) =>
@@ -141,38 +147,47 @@ function addDid(program: Command): void {
   const issuer = ['--issuer <did>', 'the DID of the issuer'] as const
   const number = ['--number <number>', 'number of the credential, from 0 to 131071'] as const
 
-  signing('create', 'create a DID in the namespace of a member', 'an agent of the member')
+  const create = signing('create', 'create a DID in the namespace of a member', 'an agent of the member')
     .argument(...argument)
     .requiredOption(...keys, collect)
     .option('--controller <party>', `${controller} (default: the member)`, collect)
-    .action(guarded(async (name, options) => (await commands()).create(name, options)))
-  reading('resolve', 'print the proven DID document with its metadata', 'the version of this time')
+  create.action(lazy(async () => (await commands()).create))
+  const resolve = reading('resolve', 'print the proven DID document with its metadata', 'the version of this time')
     .argument(...argument)
     .option('--version-id <number>', 'this version', wholeNumber)
-    .action(guarded(async (name, options) => (await commands()).resolve(name, options)))
+  resolve.action(lazy(async () => (await commands()).resolve))
   signing('rotate', 'replace the keys of a DID; credentials of a key that is left out no longer verify')
     .argument(...argument)
     .requiredOption(...keys, collect)
     .option('--controller <party>', `${controller} (default: as before)`, collect)
-    .action(guarded(async (name, options) => (await commands()).rotate(name, options)))
-  signing('deactivate', 'end a DID for good')
+    .action(lazy(async () => (await commands()).rotate))
+  const deactivate = signing('deactivate', 'end a DID for good')
     .argument(...argument)
     .option('--yes', 'do not ask')
-    .action(guarded(async (name, options) => (await commands()).deactivate(name, options)))
-  signing('issue', 'sign a verifiable credential; nothing is written to the ledger', 'a signing key of the issuer')
+  deactivate.action(lazy(async () => (await commands()).deactivate))
+  const issue = signing(
+    'issue',
+    'sign a verifiable credential; nothing is written to the ledger',
+    'a signing key of the issuer',
+  )
     .argument('<file>', 'JSON with credentialSubject, and perhaps type, validFrom and validUntil')
     .requiredOption(...issuer)
     .requiredOption(...number, wholeNumberFromZero)
     .requiredOption('--out <file>', 'new file for the credential')
-    .action(guarded(async (file, options) => (await commands()).issue(file, options)))
-  reading('verify', 'check a verifiable credential, also for a revocation', 'check key and validity as of this time')
+  issue.action(lazy(async () => (await commands()).issue))
+  const verify = reading(
+    'verify',
+    'check a verifiable credential, also for a revocation',
+    'check key and validity as of this time',
+  )
     .argument('<file>', 'the credential, a JWT')
     .requiredOption('--issuer <did>', 'the DID that you trust for such claims')
-    .action(guarded(async (file, options) => (await commands()).verify(file, options)))
-  signing('revoke', 'revoke a verifiable credential')
+  verify.action(lazy(async () => (await commands()).verify))
+  const revoke = signing('revoke', 'revoke a verifiable credential')
     .requiredOption(...issuer)
     .requiredOption(...number, wholeNumberFromZero)
-    .action(guarded(async (options) => (await commands()).revoke(options)))
+  revoke.action(lazy(async () => (await commands()).revoke))
+  return { create, resolve, deactivate, issue, verify, revoke }
 }
 
 function addBlock(program: Command): void {
@@ -184,11 +199,11 @@ function addBlock(program: Command): void {
     .option(...GENESIS_OPTION)
     .option(...SAVE_OPTION)
     .option('--json', 'print the whole block')
-    .action(guarded(async (height, options) => (await import('./block.ts')).block(height, options)))
+    .action(lazy(async () => (await import('./block.ts')).block))
 }
 
-function addExport(program: Command): void {
-  program
+function addExport(program: Command) {
+  const command = program
     .command('export')
     .description('write records, effects, transactions or blocks to a file; oldest first')
     .argument(
@@ -204,11 +219,12 @@ function addExport(program: Command): void {
     .option('--account <public-key>', 'only what came to or left this account, or names it')
     .option('--genesis <file>', 'genesis document: every block is then verified with it')
     .option('--url <address>', URL_HELP, collect)
-    .action(guarded(async (what, options) => (await import('./export.ts')).exportChain(what, options)))
+  command.action(lazy(async () => (await import('./export.ts')).exportChain))
+  return command
 }
 
-function addVerify(program: Command): void {
-  program
+function addVerify(program: Command) {
+  const command = program
     .command('verify')
     .description(
       'check a saved proof, the report of a drill, a backup or a data folder; needs only genesis, and no node',
@@ -222,5 +238,6 @@ function addVerify(program: Command): void {
     .option('--owner-changes <file>', 'from `baton owner changes`: refuses what only former members have signed')
     .option('--at <height>', 'for a folder: also print the result at this height, to compare two nodes', wholeNumber)
     .option('--json', 'print JSON')
-    .action(guarded(async (path, options) => (await import('./verify.ts')).verify(path, options)))
+  command.action(lazy(async () => (await import('./verify.ts')).verify))
+  return command
 }

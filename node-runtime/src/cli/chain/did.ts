@@ -1,32 +1,28 @@
 /** `baton did`: identities and verifiable credentials. Everything that it reads is proven from genesis. */
+
 import { BatonError, messageOf } from '@baton/shared/base/errors'
-import { apiCredentials } from '../../client/api-credentials.ts'
-import { BatonClient } from '../../client/baton-client.ts'
+import type { BatonClient } from '../../client/baton-client.ts'
 import { JWT_CHARACTERS } from '../../client/did/credential-jwt.ts'
 import { readIdentifier } from '../../client/did/identifier.ts'
 import * as did from '../../client/did/index.ts'
 import { dateOf } from '../../client/did/resolve.ts'
-import { nodeUrls } from '../../client/node-urls.ts'
+import { withNetwork } from '../../client/with-network.ts'
 import { refuseExisting } from '../../platform/files/whole-output.ts'
 import { writeNewFile } from '../../platform/files/write-files.ts'
 import { print, printJson } from '../../platform/program/command-io.ts'
 import { confirm } from '../../platform/program/confirm.ts'
-import { type KeyOptions, signingKeyOf } from '../../setup/identity/key-options.ts'
+import { signingKeyOf } from '../../setup/identity/key-options.ts'
 import { publicKeyOption, readPublicFile } from '../../setup/identity/public-file.ts'
 import { parseDuration, parseTime, printTime, readDuration } from '../duration.ts'
-import { checkNetwork, type ReadOptions, trusted } from './proving.ts'
+import type { Options } from './commands.ts'
+import { checkNetwork, trusted } from './proving.ts'
 
-interface DidOptions extends ReadOptions {
-  readonly genesis: string
-  readonly at?: string
-}
+/** What all commands of `baton did` take. */
+type DidOptions = Pick<Options['did']['resolve'], 'genesis' | 'url' | 'json'>
 
-interface KeysOptions extends DidOptions, KeyOptions {
-  readonly signingKey: readonly string[]
-  readonly controller?: readonly string[]
-}
+type KeysOptions = Options['did']['create']
 
-type CredentialOptions = DidOptions & KeyOptions & did.CredentialName
+type ProvenReadOptions = Omit<Options['did']['resolve'], 'versionId'>
 
 /** Beyond the time to the next block: long enough to outlast a switch. */
 const RETRY_MS = 5_000
@@ -50,10 +46,7 @@ export async function rotate(name: string, options: KeysOptions): Promise<void> 
   printChange(`has ${keys.keys.length === 1 ? 'this key' : 'these keys'}, and no other`, change, options)
 }
 
-export async function deactivate(
-  name: string,
-  options: DidOptions & KeyOptions & { readonly yes?: boolean },
-): Promise<void> {
+export async function deactivate(name: string, options: Options['did']['deactivate']): Promise<void> {
   readIdentifier(name)
   await confirm(
     name,
@@ -65,7 +58,7 @@ export async function deactivate(
   printChange('is deactivated for good', change, options)
 }
 
-export async function resolve(url: string, options: DidOptions & { readonly versionId?: number }): Promise<void> {
+export async function resolve(url: string, options: Options['did']['resolve']): Promise<void> {
   const [name = ''] = url.split(/[?#]/)
   const at = timeOf(options)
   const asked = [options.versionId && `versionId=${options.versionId}`, at !== undefined && `versionTime=${dateOf(at)}`]
@@ -78,7 +71,7 @@ export async function resolve(url: string, options: DidOptions & { readonly vers
   print(JSON.stringify(resolved, null, options.json ? 0 : 2))
 }
 
-export async function issue(file: string, options: CredentialOptions & { readonly out: string }): Promise<void> {
+export async function issue(file: string, options: Options['did']['issue']): Promise<void> {
   const { issuer, number, out } = options
   refuseExisting(out)
   const claims = readClaims(file)
@@ -91,7 +84,7 @@ export async function issue(file: string, options: CredentialOptions & { readonl
   else print(`Credential ${number} of ${issuer} is in ${out}. It is not encrypted, and nothing of it is on the ledger.`)
 }
 
-export async function verify(file: string, options: DidOptions & { readonly issuer: string }): Promise<void> {
+export async function verify(file: string, options: Options['did']['verify']): Promise<void> {
   const { issuer } = options
   const jwt = readPublicFile(file, JWT_CHARACTERS)
   const at = timeOf(options)
@@ -105,7 +98,7 @@ export async function verify(file: string, options: DidOptions & { readonly issu
   print(withEscapes(JSON.stringify(verified.credential, null, 2)))
 }
 
-export async function revoke(options: CredentialOptions): Promise<void> {
+export async function revoke(options: Options['did']['revoke']): Promise<void> {
   const { issuer, number } = options
   const controller = await signingKeyOf(options)
   const { height } = await withClient(issuer, options, (client) =>
@@ -132,13 +125,10 @@ async function withClient<Result>(
     )
   }
   const retryForMs = genesis.heartbeatBlockMs + RETRY_MS
-  const client = new BatonClient({ ...apiCredentials(), genesis, urls: nodeUrls(options.url), retryForMs })
-  try {
+  return withNetwork({ url: options.url, genesis, retryForMs }, async (client) => {
     await checkNetwork(client, genesis, options)
     return await work(client)
-  } finally {
-    await client.close()
-  }
+  })
 }
 
 function keysOf({ signingKey, controller }: KeysOptions): did.DidKeys {
@@ -148,7 +138,7 @@ function keysOf({ signingKey, controller }: KeysOptions): did.DidKeys {
   }
 }
 
-function freshnessOf({ minHeight, maxAge }: DidOptions): did.DidReadOptions {
+function freshnessOf({ minHeight, maxAge }: ProvenReadOptions): did.DidReadOptions {
   return {
     ...(minHeight !== undefined && { minHeight }),
     ...(maxAge !== undefined && { maxAgeMs: parseDuration('--max-age', maxAge) }),
@@ -156,7 +146,7 @@ function freshnessOf({ minHeight, maxAge }: DidOptions): did.DidReadOptions {
 }
 
 /** A duration counts back from now. */
-function timeOf(options: DidOptions): number | undefined {
+function timeOf(options: ProvenReadOptions): number | undefined {
   if (options.at === undefined) return undefined
   const ago = readDuration(options.at)
   const at = Math.max(0, ago === null ? parseTime('--at', options.at, Date.now()) : Date.now() - ago)

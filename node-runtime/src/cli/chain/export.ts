@@ -13,19 +13,8 @@ import { openOutput } from '../../ledger-tools/export/output.ts'
 import { COLUMNS, type Exported, type ExportedBlock, ROWS } from '../../ledger-tools/export/rows.ts'
 import { proposalsOf } from '../../ledger-tools/said-effects.ts'
 import { stopSignal } from '../stop-signal.ts'
+import type { Options } from './commands.ts'
 import { checkNetwork, trusted } from './proving.ts'
-
-export interface ExportOptions {
-  readonly url?: readonly string[]
-  readonly from: number
-  readonly to?: number
-  readonly format: string
-  readonly out?: string
-  readonly genesis?: string
-  readonly key?: string
-  readonly sender?: string
-  readonly account?: string
-}
 
 const FORMATS = ['csv', 'jsonl']
 /** Long enough for a node that has just been started to catch up with the one that was asked before. */
@@ -37,7 +26,7 @@ const PAUSE_MS = 500
  * and a file gets its name only with the last one.
  * @throws BatonError BAD_REQUEST, NOT_FOUND above the tip, CONFIG_INVALID when the file exists, UNREACHABLE, PROOF_INVALID …
  */
-export async function exportChain(what: string, options: ExportOptions): Promise<void> {
+export async function exportChain(what: string, options: Options['export']): Promise<void> {
   const { from, format, out, genesis, url } = options
   if (!Object.hasOwn(COLUMNS, what)) throw unknownChoice(what, 'exported', Object.keys(COLUMNS))
   if (!FORMATS.includes(format)) throw unknownChoice(format, 'written', FORMATS)
@@ -148,7 +137,7 @@ async function whenThere<Page>(read: () => Promise<Page>): Promise<Page> {
 }
 
 /** @throws BatonError BAD_REQUEST */
-function searchOf(kind: Exported, { key, sender, account }: ExportOptions): Search | null {
+function searchOf(kind: Exported, { key, sender, account }: Options['export']): Search | null {
   const given = Object.entries({ key, sender, account }).filter(([, value]) => value !== undefined)
   const [first] = given
   if (first === undefined) return null

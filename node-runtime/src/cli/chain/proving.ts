@@ -5,38 +5,34 @@ import { sha256 } from '@baton/shared/base/crypto/hash-node'
 import { BatonError } from '@baton/shared/base/errors'
 import type { Genesis } from '@baton/shared/formats/genesis/genesis'
 import { genesisHash } from '@baton/shared/formats/genesis/schema'
-import { apiCredentials } from '../../client/api-credentials.ts'
-import { BatonClient } from '../../client/baton-client.ts'
+import type { BatonClient } from '../../client/baton-client.ts'
 import { nodeUrls } from '../../client/node-urls.ts'
 import type { Statement, Subject } from '../../client/proof-file.ts'
+import { withNetwork } from '../../client/with-network.ts'
 import { loadApplication } from '../../daemon/chain/application/load.ts'
 import { refuseExisting } from '../../platform/files/whole-output.ts'
 import { writeNewFile } from '../../platform/files/write-files.ts'
-import type { OutputOptions } from '../../platform/program/command-io.ts'
 import { APPLICATION_INTERFACE, type ApplicationModule } from '../../setup/application-module.ts'
-import { readGenesis } from '../../setup/config/genesis-file.ts'
 import { parseDuration, printTime } from '../duration.ts'
+import { loadGenesis } from '../genesis-option.ts'
+import type { Options } from './commands.ts'
 
-export interface ReadOptions extends OutputOptions {
-  readonly url?: readonly string[]
-  readonly genesis?: string
-  readonly application?: string
-  readonly save?: string
-  readonly minHeight?: number
-  readonly maxAge?: string
-}
+export type ReadOptions = Options['query']
 
 /** Long enough to outlast a switch, short enough for a person who waits. */
 const READ_RETRY_MS = 5_000
 
 /** For what nodes say, unproven. @throws BatonError BAD_REQUEST for an option that needs `--genesis` */
-export function readingClient({ url, genesis, save, application, minHeight, maxAge }: ReadOptions): BatonClient {
+export async function withReadingClient(
+  { url, genesis, save, application, minHeight, maxAge }: ReadOptions,
+  work: (client: BatonClient) => Promise<void>,
+): Promise<void> {
   const proving = { '--save': save, '--application': application, '--min-height': minHeight, '--max-age': maxAge }
   const [given] = Object.entries(proving).find(([, value]) => value !== undefined) ?? []
   if (genesis === undefined && given !== undefined) {
     throw new BatonError('BAD_REQUEST', `${given} is for a proven answer`, { remedy: 'add --genesis genesis.json' })
   }
-  return new BatonClient({ ...apiCredentials(), urls: nodeUrls(url), retryForMs: READ_RETRY_MS })
+  await withNetwork({ url, retryForMs: READ_RETRY_MS }, work)
 }
 
 /** @throws BatonError GENESIS_INVALID, APPLICATION_INVALID */
@@ -44,9 +40,7 @@ export async function trusted(
   genesisFile: string,
   applicationFile?: string,
 ): Promise<{ readonly genesis: Genesis; readonly application?: ApplicationModule }> {
-  const read = readGenesis(genesisFile)
-  if (!read.ok) throw read.error
-  const genesis = read.value
+  const genesis = loadGenesis(genesisFile)
   if (applicationFile === undefined) return { genesis }
   const application = await loadApplication({ genesis, applicationFile: resolve(applicationFile) })
   return { genesis, application: { interface: APPLICATION_INTERFACE, create: () => application } }
@@ -64,8 +58,7 @@ export async function prove(subject: Subject, genesisFile: string, options: Read
   const trust = await trusted(genesisFile, options.application)
   // A node of 0.2.0 certifies a change only with its heartbeat block.
   const retryForMs = trust.genesis.heartbeatBlockMs + READ_RETRY_MS
-  const client = new BatonClient({ ...apiCredentials(), ...trust, urls: nodeUrls(url), retryForMs })
-  try {
+  return withNetwork({ url, ...trust, retryForMs }, async (client) => {
     await checkNetwork(client, trust.genesis, options)
     const { shows, text } = await client.proof(subject, fresh)
     if (save !== undefined) writeNewFile(save, text)
@@ -74,9 +67,7 @@ export async function prove(subject: Subject, genesisFile: string, options: Read
       process.stderr.write(`proven ${whenOf(shows)}${save === undefined ? '' : `, and saved as ${save}`}\n`)
     }
     return shows
-  } finally {
-    await client.close()
-  }
+  })
 }
 
 export function whenOf({ height, time }: Statement['shows']): string {

@@ -4,7 +4,7 @@ import { OWNED_QUERIES } from '@baton/shared/core/ledger/owned/owned-queries'
 import type { BatonClient } from '../../client/baton-client.ts'
 import { saidEffects, saidOwnerChanges } from '../../ledger-tools/said-effects.ts'
 import { print, printJson } from '../../platform/program/command-io.ts'
-import { prove, type ReadOptions, readingClient } from './proving.ts'
+import { prove, type ReadOptions, withReadingClient } from './proving.ts'
 
 const KINDS = ['record', 'history', 'account', 'minter', 'transaction', ...Object.keys(OWNED_QUERIES)]
 
@@ -13,8 +13,7 @@ export async function query(kind: string, key: string, options: ReadOptions): Pr
   if (!KINDS.includes(kind) && options.application === undefined) {
     throw new BatonError('BAD_REQUEST', `"${kind}" cannot be queried`, { remedy: `choose from: ${KINDS.join(', ')}` })
   }
-  const client = readingClient(options)
-  try {
+  await withReadingClient(options, async (client) => {
     if (kind === 'transaction') return await showTransaction(client, key, options)
     const { genesis, json } = options
     const answer = await (genesis === undefined ? said(client, kind, key) : proven(kind, key, genesis, options))
@@ -24,9 +23,7 @@ export async function query(kind: string, key: string, options: ReadOptions): Pr
     else print(JSON.stringify(answer.value, null, 2))
     if (kind === 'balance' && answer.value === 0)
       await warnOfUnknownAsset(client, key.slice(key.indexOf('/') + 1), options)
-  } finally {
-    await client.close()
-  }
+  })
 }
 
 /** Only a warning: scripts of released versions rely on the 0 and on the exit status. */

@@ -1,32 +1,25 @@
 import { BatonError } from '@baton/shared/base/errors'
-import { apiCredentials } from '../../client/api-credentials.ts'
-import { BatonClient } from '../../client/baton-client.ts'
-import { nodeUrls } from '../../client/node-urls.ts'
+import type { BatonClient } from '../../client/baton-client.ts'
+import { withNetwork } from '../../client/with-network.ts'
 import type { InputLine } from '../../ledger-tools/input/input-line.ts'
 import { type InputOptions, readLines } from '../../ledger-tools/input/lines.ts'
 import { watchChain, withChain } from '../../ledger-tools/submit/chain-notice.ts'
 import { checkFile, inputOf, readingOf } from '../../ledger-tools/submit/input.ts'
 import { preview } from '../../ledger-tools/submit/preview.ts'
 import { drawProgress } from '../../ledger-tools/submit/progress-bar.ts'
-import type { ReadingOptions } from '../../ledger-tools/submit/reading-options.ts'
 import { CLEAR, Report } from '../../ledger-tools/submit/report.ts'
 import { type ResumeOptions, resume } from '../../ledger-tools/submit/resume.ts'
-import { type Pace, sendLines, withoutKey } from '../../ledger-tools/submit/send-lines.ts'
+import { sendLines, withoutKey } from '../../ledger-tools/submit/send-lines.ts'
 import { summarize, type Tally } from '../../ledger-tools/submit/tally.ts'
 import { type Terminal, terminalOf } from '../../ledger-tools/submit/terminal.ts'
-import type { OutputOptions } from '../../platform/program/command-io.ts'
 import { EXIT_STATUS } from '../../platform/program/exit-status.ts'
 import { KEY_OPTIONS, type KeyOptions, signingKeyOf } from '../../setup/identity/key-options.ts'
 import { loadAnyKey } from '../../setup/identity/load-key.ts'
 import type { SigningKey } from '../../setup/identity/signing-key.ts'
 import { stopSignal } from '../stop-signal.ts'
+import type { Options } from './commands.ts'
 
-export interface SubmitOptions extends OutputOptions, KeyOptions, ReadingOptions, ResumeOptions, Pace {
-  readonly url?: readonly string[]
-  readonly preview?: boolean
-  /** Seconds. */
-  readonly retryFor: number
-}
+export type SubmitOptions = Options['submit']
 
 const INTERRUPTED = 130
 
@@ -37,19 +30,12 @@ const INTERRUPTED = 130
  */
 export async function submit(file: string, options: SubmitOptions): Promise<void> {
   if (options.preview) return preview(file, options)
-  const client = new BatonClient({
-    ...apiCredentials(),
-    urls: nodeUrls(options.url),
-    connections: options.concurrency,
-    retryForMs: options.retryFor * 1_000,
-  })
-  // A reader that closes standard output ends the process with the status of that moment.
-  process.exitCode = INTERRUPTED
-  try {
+  const { url, concurrency, retryFor } = options
+  await withNetwork({ url, connections: concurrency, retryForMs: retryFor * 1_000 }, async (client) => {
+    // A reader that closes standard output ends the process with the status of that moment.
+    process.exitCode = INTERRUPTED
     process.exitCode = await submitFile(file, options, { client, terminal: terminalOf(options), onSending: stopSignal })
-  } finally {
-    await client.close()
-  }
+  })
 }
 
 export interface Surroundings {

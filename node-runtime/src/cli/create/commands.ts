@@ -1,17 +1,21 @@
 /** Commands that create a network and its control plane. */
-import { type Command, Option } from 'commander'
-import { guarded, list } from '../../platform/program/command-io.ts'
+import { type Command, Option, type OptionValues } from 'commander'
+import { list } from '../../platform/program/command-io.ts'
 import { ENGINES } from '../../trial/demo/options.ts'
 import { ENCODING_OPTION, encodingOption } from '../encoding-option.ts'
-import { wholeNumber, withSources } from '../options.ts'
+import { lazy, type ParsedOptions, wholeNumber, withSources } from '../options.ts'
 
 export const HEADING = 'Create a network:'
 
-export function addCommands(program: Command): void {
-  addDemo(program)
-  addNetwork(program)
-  addControlPlane(program)
-  addRelay(program)
+export type Options = ParsedOptions<typeof addCommands>
+
+export function addCommands(program: Command) {
+  return {
+    demo: addDemo(program),
+    network: addNetwork(program),
+    controlPlane: addControlPlane(program),
+    relay: addRelay(program),
+  }
 }
 
 /** `baton demo`: what `npm start` runs. */
@@ -42,12 +46,12 @@ function addDemo(program: Command): void {
         (name: string, earlier: string[] | undefined) => [...(earlier ?? []), name],
       ),
     )
-    .action(guarded(async (options) => (await import('./demo.ts')).demo(options)))
+    .action(lazy(async () => (await import('./demo.ts')).demo))
 }
 
-function addNetwork(program: Command): void {
+function addNetwork(program: Command) {
   const network = program.command('network').description('create a network')
-  const init = network
+  const planned = network
     .command('init')
     .description(
       'make a whole network here, for a trial or a single operator; it makes all private keys, so it is not for members that do not trust each other: they use `baton member create`',
@@ -72,24 +76,21 @@ function addNetwork(program: Command): void {
       list,
     )
     .option('--relays <addresses>', 'host:port of the relays that all nodes use, separated by commas', list)
-  networkTerms(clusterTerms(init))
-    .option('--json', 'print the result as one JSON object')
-    .action(guarded(async (options) => (await import('./network-init.ts')).networkInit(options)))
-  network
+  const init = networkTerms(clusterTerms(planned)).option('--json', 'print the result as one JSON object')
+  init.action(lazy(async () => (await import('./network-init.ts')).networkInit))
+  const run = network
     .command('run')
     .description('run the control plane and all nodes of a network on this machine, to try it; Ctrl-C stops them')
     .argument('<folder>', 'folder written by `baton network init`')
     .option('--no-control-plane', 'run only the nodes')
-    .action(guarded(async (folder, options) => (await import('./network-run.ts')).networkRun(folder, options)))
+  run.action(lazy(async () => (await import('./network-run.ts')).networkRun))
   network
     .command('firewall')
     .description('print the connections that the firewalls of a member must allow')
     .argument('[config]', 'configuration of one of its nodes', 'baton.toml')
     .option('--json', 'print one JSON object')
-    .action(
-      guarded(async (config, options) => (await import('./network-firewall.ts')).networkFirewall(config, options)),
-    )
-  withSources(network.command('check'))
+    .action(lazy(async () => (await import('./network-firewall.ts')).networkFirewall))
+  const check = withSources(network.command('check'))
     .description(
       'go through every loss of one host, two hosts, a site, a link between sites, a relay and the control plane; fail if one stops the chain',
     )
@@ -100,28 +101,28 @@ function addNetwork(program: Command): void {
     .option('--control-plane-site <site>', 'site that a control plane on a host of your own is lost with')
     .option('--relay-apart', 'assume that all nodes have a relay at a third place, so that links go around a cut')
     .option('--json', 'print one JSON object with all losses')
-    .action(guarded(async (folder, options) => (await import('./network-check.ts')).networkCheck(folder, options)))
-  addFounding(network)
+  check.action(lazy(async () => (await import('./network-check.ts')).networkCheck))
+  return { init, run, check, ...addFounding(network) }
 }
 
-function addFounding(network: Command): void {
+function addFounding(network: Command) {
   const folder = ['<folder>', 'folder written by `baton network assemble`'] as const
-  networkTerms(network.command('assemble'))
+  const assemble = networkTerms(network.command('assemble'))
     .description('make genesis from the public files of the members; the same files and options give the same bytes')
     .argument('<files...>', 'files written by `baton member create`, in any order')
     .requiredOption('--out <folder>', 'folder to write into')
     .requiredOption('--authority-url <url>', 'address of the control plane')
     .requiredOption('--authority-public-key <key>', 'public key of the control plane, from whoever will run it')
     .option('--json', 'print one JSON object')
-    .action(guarded(async (files, options) => (await import('./network-assemble.ts')).networkAssemble(files, options)))
-  network
+  assemble.action(lazy(async () => (await import('./network-assemble.ts')).networkAssemble))
+  const review = network
     .command('review')
     .description('check genesis against your member file, and show what you agree to, with the fingerprint')
     .argument(...folder)
     .requiredOption('--member <file>', 'your own copy of the file that `baton member create` wrote')
     .option('--json', 'print one JSON object')
-    .action(guarded(async (from, options) => (await import('./network-review.ts')).networkReview(from, options)))
-  network
+  review.action(lazy(async () => (await import('./network-review.ts')).networkReview))
+  const configure = network
     .command('configure')
     .description(
       "write genesis, certificate and configuration of this host's node, beside the key that the host has made",
@@ -130,11 +131,12 @@ function addFounding(network: Command): void {
     .requiredOption('--fingerprint <digits>', 'the fingerprint that the members have compared')
     .requiredOption('--data <folder>', 'folder of the node, which has its key as node.key.json')
     .option('--json', 'print one JSON object')
-    .action(guarded(async (from, options) => (await import('./network-configure.ts')).networkConfigure(from, options)))
+  configure.action(lazy(async () => (await import('./network-configure.ts')).networkConfigure))
+  return { assemble, review, configure }
 }
 
 /** Options for the policy of a cluster. */
-export function clusterTerms(command: Command): Command {
+export function clusterTerms<Args extends unknown[], Given extends OptionValues>(command: Command<Args, Given>) {
   return command
     .option('--preset <name>', 'timing between the hosts: fast, lan, metro or wan', 'lan')
     .option(
@@ -149,7 +151,7 @@ export function clusterTerms(command: Command): Command {
 }
 
 /** Options for the policies of the whole network. */
-function networkTerms(command: Command): Command {
+function networkTerms<Args extends unknown[], Given extends OptionValues>(command: Command<Args, Given>) {
   return command
     .option('--preferred-site <site>', 'where the chain continues when the sites lose each other')
     .option(
@@ -164,11 +166,11 @@ function networkTerms(command: Command): Command {
     )
 }
 
-function addControlPlane(program: Command): void {
+function addControlPlane(program: Command) {
   const group = program
     .command('control-plane')
     .description('deploy the control plane, check it, or run one on a host of your own')
-  group
+  const write = group
     .command('write')
     .description('write the folder that `wrangler deploy` takes, or bring an existing one to this version of Baton')
     .argument('<folder>')
@@ -176,15 +178,15 @@ function addControlPlane(program: Command): void {
     .option('--authority-url <url>', 'address at which the nodes reach the control plane; needed for a new folder')
     .option('--name <name>', 'name of a Worker that exists already, so that it keeps its registries')
     .option('--json', 'print one JSON object')
-    .action(guarded(async (folder, options) => (await import('./control-plane-write.ts')).write(folder, options)))
-  group
+  write.action(lazy(async () => (await import('./control-plane-write.ts')).write))
+  const check = group
     .command('check')
     .description('check version, genesis, key, clock and registries of a control plane')
     .argument('<url>', 'address of the control plane')
     .option('--genesis <file>', 'genesis document of the network', 'genesis.json')
     .option('--json', 'print one JSON object for each finding')
-    .action(guarded(async (url, options) => (await import('./control-plane-check.ts')).check(url, options)))
-  group
+  check.action(lazy(async () => (await import('./control-plane-check.ts')).check))
+  const run = group
     .command('run')
     .description('run the control plane on this host; needs no account')
     .argument('[folder]', 'folder written by `baton network init` or `baton control-plane write`', '.')
@@ -203,35 +205,37 @@ function addControlPlane(program: Command): void {
     .addOption(waitOption())
     .option('--alert-webhook <url>', 'address to which alerts are posted')
     .option('--alert-secret <file>', 'file with the secret that signs them, at least 16 characters')
-    .action(guarded(async (folder, options) => (await import('./control-plane-run.ts')).run(folder, options)))
-  group
+  run.action(lazy(async () => (await import('./control-plane-run.ts')).run))
+  const backup = group
     .command('backup')
     .description('copy the registries of `baton control-plane run` while it runs')
     .argument('<data>', 'folder that it has as --data')
     .requiredOption('--out <folder>', 'new folder for the copy')
     .option('--json', 'print one JSON object')
-    .action(guarded(async (data, options) => (await import('./control-plane-backup.ts')).backup(data, options)))
+  backup.action(lazy(async () => (await import('./control-plane-backup.ts')).backup))
+  return { write, check, run, backup }
 }
 
-function addRelay(program: Command): void {
+function addRelay(program: Command) {
   const group = program.command('relay').description('join the links of nodes that cannot connect to each other')
   const ofRelay = (command: Command) =>
     command
       .requiredOption('--listen <address>', 'host:port for the nodes, such as 0.0.0.0:7400')
       .option('--genesis <file>', 'genesis document of the network', 'genesis.json')
       .option('--monitor <address>', 'host:port for /health and /metrics, without TLS')
-  ofRelay(group.command('run'))
+  const run = ofRelay(group.command('run'))
     .description('run a relay on this host; it needs no key, and cannot read what it passes on')
     .option('--data <folder>', 'folder for what it learns about revoked keys and members', 'relay-data')
     .addOption(waitOption())
-    .action(guarded(async (options) => (await import('./relay.ts')).relayRun(options)))
-  ofRelay(group.command('write'))
+  run.action(lazy(async () => (await import('./relay.ts')).relayRun))
+  const write = ofRelay(group.command('write'))
     .description('write the folder of a relay, with its systemd unit, to be copied to its host')
     .argument('<folder>')
-    .action(guarded(async (folder, options) => (await import('./relay.ts')).relayWrite(folder, options)))
+  write.action(lazy(async () => (await import('./relay.ts')).relayWrite))
+  return { run, write }
 }
 
-function waitOption(): Option {
+function waitOption() {
   const description = 'wait for a port that is not free yet, however long it takes; without it, give up after 5 s'
   return new Option('--wait', description).env('BATON_WAIT')
 }

@@ -1,9 +1,10 @@
 import { backUpControlPlane } from '../../operator/control-plane/backup.ts'
-import { type OutputOptions, print, printJson } from '../../platform/program/command-io.ts'
+import { print, printJson } from '../../platform/program/command-io.ts'
 import { exitOnSignal } from '../stop-signal.ts'
+import type { Options } from './commands.ts'
 
 /** @throws BatonError CONFIG_UNREADABLE, CONFIG_INVALID, STORAGE_FAILED */
-export async function backup(data: string, { out, json }: OutputOptions & { readonly out: string }): Promise<void> {
+export async function backup(data: string, { out, json }: Options['controlPlane']['backup']): Promise<void> {
   exitOnSignal()
   const databases = await backUpControlPlane(data, out)
   if (json) printJson({ out, databases })

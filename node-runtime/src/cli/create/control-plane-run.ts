@@ -13,19 +13,9 @@ import { parseAddress } from '../../platform/sockets/address.ts'
 import { readSecret } from '../../setup/identity/key-file.ts'
 import { runService } from '../service.ts'
 import { aborted } from '../stop-signal.ts'
+import type { Options } from './commands.ts'
 
-export interface RunOptions {
-  readonly authorityKey: string
-  readonly data?: string
-  readonly listen: string
-  readonly certificate?: string
-  readonly certificateKey?: string
-  readonly clientAddressHeader?: string
-  /** Wait for a port that is not free yet, however long it takes. */
-  readonly wait?: boolean
-  readonly alertWebhook?: string
-  readonly alertSecret?: string
-}
+type RunOptions = Options['controlPlane']['run']
 
 /** Runs until SIGTERM or SIGINT, and does not return. */
 export function run(folder: string, options: RunOptions): Promise<void> {

@@ -9,27 +9,22 @@ import { GENESIS_FILE } from '../../operator/control-plane/worker-modules.ts'
 import { logsInvocations } from '../../operator/control-plane/wrangler-config.ts'
 import { writeNewFiles } from '../../platform/files/write-files.ts'
 import { authorityUrlOf } from '../../platform/http/authority-url.ts'
-import { type OutputOptions, print, printJson } from '../../platform/program/command-io.ts'
+import { print, printJson } from '../../platform/program/command-io.ts'
 import { VERSION } from '../../platform/program/version.ts'
 import { readText } from '../../platform/text/read-text.ts'
 import { replaceFile } from '../../setup/identity/durable-file.ts'
-import { genesisOf } from '../owner/genesis-option.ts'
-
-export interface WriteOptions extends OutputOptions {
-  readonly genesis?: string
-  readonly authorityUrl?: string
-  readonly name?: string
-}
+import { loadGenesis } from '../genesis-option.ts'
+import type { Options } from './commands.ts'
 
 /** What this version of Baton brings. Everything else in the folder belongs to its owner once it exists. */
 const REPLACED: readonly string[] = ['index.js', 'baton.js']
 
 /** @throws BatonError GENESIS_INVALID, BAD_REQUEST */
-export async function write(folder: string, options: WriteOptions): Promise<void> {
+export async function write(folder: string, options: Options['controlPlane']['write']): Promise<void> {
   const own = join(folder, GENESIS_FILE)
   const file = options.genesis ?? own
-  const genesis = genesisOf(file)
-  if (existsSync(own) && genesisHash(sha256, genesisOf(own)) !== genesisHash(sha256, genesis)) {
+  const genesis = loadGenesis(file)
+  if (existsSync(own) && genesisHash(sha256, loadGenesis(own)) !== genesisHash(sha256, genesis)) {
     throw new BatonError('GENESIS_INVALID', `${own} is the genesis of another network than ${file}`, {
       remedy: 'name a new folder',
     })

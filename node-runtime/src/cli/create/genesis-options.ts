@@ -5,19 +5,11 @@ import type { RulesVersion } from '@baton/shared/core/chain/execution/rules-vote
 import { type ClusterPolicy, TIMING_PRESETS, type TimingPreset } from '@baton/shared/formats/genesis/genesis'
 import type { ClusterTerms, NetworkTerms } from '../../operator/network/new-genesis.ts'
 import { readText } from '../../platform/text/read-text.ts'
+import type { Options } from './commands.ts'
 
-export interface NetworkTermOptions {
-  readonly preferredSite?: string
-  readonly audit?: string
-  readonly settings?: string
-  readonly rules: string
-}
-
-export interface ClusterTermOptions {
-  readonly preset: string
-  readonly durability: string
-  readonly policy?: string
-}
+type InitOptions = Options['network']['init']
+type NetworkTermOptions = Pick<InitOptions, 'rules' | 'preferredSite' | 'audit' | 'settings'>
+type ClusterTermOptions = Pick<InitOptions, 'preset' | 'durability' | 'policy'>
 
 /** @throws BatonError BAD_REQUEST */
 export function networkTermsOf({ rules, preferredSite, audit, settings }: NetworkTermOptions): NetworkTerms {

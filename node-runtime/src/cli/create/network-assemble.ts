@@ -2,20 +2,17 @@ import { assemble, foundingFiles, type HandedIn } from '../../operator/network/f
 import { readMemberFile } from '../../operator/network/member-file.ts'
 import { writeNewFiles } from '../../platform/files/write-files.ts'
 import { authorityUrlOf } from '../../platform/http/authority-url.ts'
-import type { OutputOptions } from '../../platform/program/command-io.ts'
 import { shellWord } from '../../platform/text/shell-word.ts'
 import { publicKeyOption } from '../../setup/identity/public-file.ts'
-import { type NetworkTermOptions, networkTermsOf } from './genesis-options.ts'
+import type { Options } from './commands.ts'
+import { networkTermsOf } from './genesis-options.ts'
 import { showFounding } from './show-founding.ts'
 
-export interface AssembleOptions extends OutputOptions, NetworkTermOptions {
-  readonly out: string
-  readonly authorityUrl: string
-  readonly authorityPublicKey: string
-}
-
 /** @throws BatonError BAD_REQUEST, CONFIG_UNREADABLE, STATEMENT_INVALID, GENESIS_INVALID, CONFIG_INVALID when a file exists */
-export async function networkAssemble(files: readonly string[], options: AssembleOptions): Promise<void> {
+export async function networkAssemble(
+  files: readonly string[],
+  options: Options['network']['assemble'],
+): Promise<void> {
   const terms = {
     ...networkTermsOf(options),
     authorityUrl: authorityUrlOf(options.authorityUrl),

@@ -1,20 +1,21 @@
 /** `baton network check`: what the chain does after each loss, for a folder or for a running network (DR7). */
+
 import { BatonError } from '@baton/shared/base/errors'
 import { overviewOfLayout } from '@baton/shared/insight/layout'
 import { type Overview, sitesOf } from '@baton/shared/insight/overview'
 import { Sources } from '../../operator/console/local/sources.ts'
 import { countOf, describeLosses } from '../../operator/drill/check/describe.ts'
-import { checkLosses, isSurvived, type Surroundings } from '../../operator/drill/check/every-loss.ts'
+import { checkLosses, isSurvived } from '../../operator/drill/check/every-loss.ts'
 import { readLayout } from '../../operator/drill/check/read-layout.ts'
 import { problemLines } from '../../operator/drill/redundancy.ts'
-import { type OutputOptions, print, printJson } from '../../platform/program/command-io.ts'
+import { print, printJson } from '../../platform/program/command-io.ts'
 import { quoted } from '../../platform/text/invisible.ts'
-import { type SourceOptions, sourcesOptionsOf } from '../source-options.ts'
-
-export interface NetworkCheckOptions extends OutputOptions, SourceOptions, Surroundings {}
+import type { SourceOptions } from '../options.ts'
+import { sourcesOptionsOf } from '../source-options.ts'
+import type { Options } from './commands.ts'
 
 /** @throws BatonError LAYOUT_FRAGILE; BAD_REQUEST, CONFIG_UNREADABLE, CONFIG_INVALID, UNREACHABLE, UNAUTHENTICATED */
-export async function networkCheck(folder: string | undefined, options: NetworkCheckOptions): Promise<void> {
+export async function networkCheck(folder: string | undefined, options: Options['network']['check']): Promise<void> {
   const { controlPlaneSite, json } = options
   const overview = folder === undefined ? await running(options) : await planned(folder, options)
   const nodes = overview.clusters.flatMap((facts) => facts.nodes)
@@ -65,7 +66,7 @@ async function planned(folder: string, { url, authorityUrl, token }: SourceOptio
   throw new BatonError('BAD_REQUEST', 'give either a folder, or the address of a running network')
 }
 
-async function running(options: NetworkCheckOptions): Promise<Overview> {
+async function running(options: Options['network']['check']): Promise<Overview> {
   const sources = new Sources(sourcesOptionsOf(options))
   return sources.look().finally(() => sources.close())
 }

@@ -3,11 +3,9 @@ import { requireFingerprint } from '../../operator/network/founding/fingerprint.
 import { readFounding } from '../../operator/network/founding/founding.ts'
 import { type OutputOptions, print, printJson } from '../../platform/program/command-io.ts'
 import { shellWord } from '../../platform/text/shell-word.ts'
+import type { Options } from './commands.ts'
 
-export interface ConfigureOptions extends OutputOptions {
-  readonly fingerprint: string
-  readonly data: string
-}
+export type ConfigureOptions = Options['network']['configure']
 
 /** @throws BatonError as `readFounding`, `requireFingerprint` and `configureHost` do */
 export async function networkConfigure(folder: string, options: ConfigureOptions): Promise<void> {

@@ -3,34 +3,15 @@ import { bundledWorker } from '../../operator/control-plane/bundled-worker.ts'
 import { addressesFrom } from '../../operator/network/addresses.ts'
 import { createNetwork } from '../../operator/network/init.ts'
 import { LAYOUTS, planLayout } from '../../operator/network/layouts.ts'
-import type { LinksPlan } from '../../operator/network/links-plan.ts'
 import { nextSteps } from '../../operator/network/next-steps.ts'
 import { withMajorities } from '../../operator/network/plan.ts'
 import { authorityUrlOf } from '../../platform/http/authority-url.ts'
-import { type OutputOptions, print, printJson } from '../../platform/program/command-io.ts'
-import {
-  type ClusterTermOptions,
-  clusterTermsOf,
-  type NetworkTermOptions,
-  networkTermsOf,
-  oneOf,
-} from './genesis-options.ts'
-
-export interface NetworkInitOptions extends OutputOptions, NetworkTermOptions, ClusterTermOptions, LinksPlan {
-  readonly network: string
-  readonly out: string
-  readonly authorityUrl: string
-  readonly layout: string
-  readonly clusters?: readonly string[]
-  readonly sites?: readonly string[]
-  readonly nodesPerCluster: number
-  readonly host: string
-  readonly basePort: number
-  readonly majority?: readonly string[]
-}
+import { print, printJson } from '../../platform/program/command-io.ts'
+import type { Options } from './commands.ts'
+import { clusterTermsOf, networkTermsOf, oneOf } from './genesis-options.ts'
 
 /** @throws BatonError BAD_REQUEST, CONFIG_INVALID, STORAGE_FAILED */
-export async function networkInit(options: NetworkInitOptions): Promise<void> {
+export async function networkInit(options: Options['network']['init']): Promise<void> {
   const { network, out, nodesPerCluster, host, basePort } = options
   const authorityUrl = authorityUrlOf(options.authorityUrl)
   const layout = oneOf('--layout', options.layout, LAYOUTS)

@@ -1,14 +1,11 @@
 import { readFounding, requireMember } from '../../operator/network/founding/founding.ts'
 import { readMemberFile } from '../../operator/network/member-file.ts'
-import type { OutputOptions } from '../../platform/program/command-io.ts'
 import { shellWord } from '../../platform/text/shell-word.ts'
+import type { Options } from './commands.ts'
 import { showFounding } from './show-founding.ts'
 
 /** @throws BatonError CONFIG_UNREADABLE, STATEMENT_INVALID, GENESIS_INVALID, BAD_REQUEST */
-export async function networkReview(
-  folder: string,
-  options: OutputOptions & { readonly member: string },
-): Promise<void> {
+export async function networkReview(folder: string, options: Options['network']['review']): Promise<void> {
   const member = await readMemberFile(options.member)
   const founding = await readFounding(folder)
   requireMember(founding, { file: options.member, member })

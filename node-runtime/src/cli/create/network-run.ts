@@ -17,6 +17,7 @@ import { formatAddress } from '../../platform/sockets/address.ts'
 import { formatTable } from '../../platform/text/table.ts'
 import type { NodeConfig } from '../../setup/config/types.ts'
 import { SERVICE_STOP_SIGNALS, stopSignal } from '../stop-signal.ts'
+import type { Options } from './commands.ts'
 
 interface Part {
   readonly name: string
@@ -26,17 +27,12 @@ interface Part {
   readonly pidFile?: string
 }
 
-export interface NetworkRunOptions {
-  /** False: run only the nodes. */
-  readonly controlPlane: boolean
-}
-
 const RESTART_MS = 1_000
 /** As in the systemd unit. */
 const STOP_MS_MAX = 30_000
 
 /** Runs until SIGINT, SIGTERM or SIGHUP. @throws BatonError CONFIG_UNREADABLE, CONFIG_INVALID */
-export async function networkRun(folder: string, { controlPlane }: NetworkRunOptions): Promise<void> {
+export async function networkRun(folder: string, { controlPlane }: Options['network']['run']): Promise<void> {
   const nodes = configsIn(folder)
   const others = controlPlane ? controlPlaneOf(folder, nodes) : []
   shieldOutput()

@@ -13,12 +13,9 @@ import { readText } from '../../platform/text/read-text.ts'
 import { readGenesis } from '../../setup/config/genesis-file.ts'
 import { runService } from '../service.ts'
 import { aborted } from '../stop-signal.ts'
+import type { Options } from './commands.ts'
 
-export interface RelayCommandOptions {
-  readonly genesis: string
-  readonly listen: string
-  readonly monitor?: string
-}
+type RelayCommandOptions = Options['relay']['write']
 
 interface Settings {
   readonly genesis: Genesis
@@ -27,9 +24,7 @@ interface Settings {
 }
 
 /** Runs until SIGTERM or SIGINT, and does not return. */
-export function relayRun(
-  options: RelayCommandOptions & { readonly data: string; readonly wait?: boolean },
-): Promise<void> {
+export function relayRun(options: Options['relay']['run']): Promise<void> {
   return runService(() => {
     const settings = settingsOf(options)
     return {

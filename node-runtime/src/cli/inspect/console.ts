@@ -1,22 +1,19 @@
 /** `baton console`: serves the console on loopback until Ctrl-C. */
+
 import { BatonError } from '@baton/shared/base/errors'
 import { startLocalConsole } from '../../operator/console/local/server.ts'
 import { Sources, type SourcesOptions } from '../../operator/console/local/sources.ts'
 import { print } from '../../platform/program/command-io.ts'
-import { genesisOf } from '../owner/genesis-option.ts'
-import { type SourceOptions, sourcesOptionsOf, warn } from '../source-options.ts'
+import { loadGenesis } from '../genesis-option.ts'
+import { sourcesOptionsOf, warn } from '../source-options.ts'
 import { aborted, stopSignal } from '../stop-signal.ts'
-
-export interface ConsoleOptions extends SourceOptions {
-  readonly genesis?: string
-  readonly port?: number
-}
+import type { Options } from './commands.ts'
 
 /** @throws BatonError BAD_REQUEST, UNAUTHENTICATED, UNREACHABLE, GENESIS_INVALID, PORT_TAKEN */
-export async function runConsole(options: ConsoleOptions): Promise<void> {
+export async function runConsole(options: Options['console']): Promise<void> {
   const { port = 0 } = options
   if (port > 65_535) throw new BatonError('BAD_REQUEST', `--port ${port} is above 65535`)
-  const genesis = options.genesis === undefined ? null : genesisOf(options.genesis)
+  const genesis = options.genesis === undefined ? null : loadGenesis(options.genesis)
   const given = sourcesOptionsOf(options)
   const { tokens } = given
   const sources = new Sources(given)

@@ -1,24 +1,17 @@
 /** `baton events`: prints the event log of a cluster, or the part of it that an operator looks for. */
+
 import { BatonError } from '@baton/shared/base/errors'
 import { EVENT_KINDS } from '@baton/shared/wire/event-kinds'
 import type { AuthorityClient, ToldEvent } from '../../client/authority-client.ts'
 import { endWithOutput, print, printJson } from '../../platform/program/command-io.ts'
 import { nearest } from '../../setup/config/nearest.ts'
-import { connected, type OperatorOptions } from '../operator-connection.ts'
-
-export interface EventsOptions extends OperatorOptions {
-  readonly follow?: boolean
-  readonly after?: number
-  /** Show only events of these kinds. */
-  readonly kind?: readonly string[]
-  /** Show only this many events, the newest ones. */
-  readonly last?: number
-}
+import { connected } from '../operator-connection.ts'
+import type { Options } from './commands.ts'
 
 const WAIT_SECONDS = 20
 
 /** Oldest event first. `--follow` runs until it is interrupted. @throws BatonError BAD_REQUEST for an unknown kind */
-export async function events(cluster: string, options: EventsOptions): Promise<void> {
+export async function events(cluster: string, options: Options['events']): Promise<void> {
   const { follow, after = 0, kind: kinds, last } = options
   checkKinds(kinds ?? [])
   const isWanted = ({ event }: ToldEvent) => kinds === undefined || kinds.includes(event.event)
@@ -107,7 +100,7 @@ function newestOf(events: readonly ToldEvent[], count: number): readonly ToldEve
   return events.slice(Math.max(0, events.length - count))
 }
 
-function show(told: ToldEvent, { json }: EventsOptions): void {
+function show(told: ToldEvent, { json }: Options['events']): void {
   if (json === true) {
     printJson(told)
     return

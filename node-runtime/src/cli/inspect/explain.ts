@@ -1,6 +1,8 @@
 /** `baton explain`. */
+
 import { print, printJson } from '../../platform/program/command-io.ts'
-import { connected, type OperatorOptions } from '../operator-connection.ts'
+import { connected } from '../operator-connection.ts'
+import type { OperatorOptions } from '../options.ts'
 
 /** Shows whether the cluster could fail over now, to which node, and what is missing. */
 export async function explain(cluster: string, options: OperatorOptions): Promise<void> {

@@ -2,12 +2,8 @@ import { BatonError } from '@baton/shared/base/errors'
 import { startOf } from '../../operator/status/start.ts'
 import { Surveyor } from '../../operator/status/survey.ts'
 import { type View, viewNetwork, viewNodes } from '../../operator/status/view.ts'
-import { endWithOutput, type OutputOptions, print } from '../../platform/program/command-io.ts'
-
-export interface StatusOptions extends OutputOptions {
-  readonly url?: readonly string[]
-  readonly watch?: boolean
-}
+import { endWithOutput, print } from '../../platform/program/command-io.ts'
+import type { Options } from './commands.ts'
 
 const REFRESH_MS = 2_000
 const CLEAR_SCREEN = '\x1b[H\x1b[2J'
@@ -17,7 +13,7 @@ const CLEAR_SCREEN = '\x1b[H\x1b[2J'
  * @throws BatonError UNREACHABLE after the view, when a node that was named does not answer, or no node at all; NOT_VOTING when the
  *   cluster of an asked node does not vote in the chain of its engine, or may not
  */
-export async function status({ url, json = false, watch = false }: StatusOptions): Promise<void> {
+export async function status({ url, json = false, watch = false }: Options['status']): Promise<void> {
   const start = startOf(url)
   const surveyor = new Surveyor(start.urls[0]?.startsWith('https://') === true ? 'https://' : '')
   const onlyNamed = start.urls.length > 1 && url !== undefined

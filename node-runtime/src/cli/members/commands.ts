@@ -1,9 +1,8 @@
 /** Commands with which companies become members, and cease to be. */
 import type { Command } from 'commander'
 import { collect, URL_HELP } from '../../client/node-urls.ts'
-import { guarded } from '../../platform/program/command-io.ts'
 import { clusterTerms } from '../create/commands.ts'
-import { externalKeyOptions, OWNER_KEY_OPTION, period, signerHelp } from '../options.ts'
+import { externalKeyOptions, lazy, OWNER_KEY_OPTION, type ParsedOptions, period, signerHelp } from '../options.ts'
 
 export const HEADING = 'Join and leave a network:'
 
@@ -12,19 +11,21 @@ const OUT = ['--out <file>', 'file to write; an existing file is never overwritt
 const JSON_OBJECT = ['--json', 'print one JSON object'] as const
 const FINGERPRINT = ['--fingerprint <digits>', 'of the change, as `baton member show` has printed it'] as const
 
-export function addCommands(program: Command): void {
+export type Options = ParsedOptions<typeof addCommands>
+
+export function addCommands(program: Command) {
   const member = program.command('member').description('describe your member, list the members, and change them')
-  addCreate(member)
-  member
+  const create = addCreate(member)
+  const list = member
     .command('list')
     .description('list voters, observers and former members, their changes, and open changes with who has signed')
     .option('--url <address>', URL_HELP, collect)
     .option('--genesis <file>', 'verify the members from this genesis document')
     .option(...JSON_OBJECT)
-    .action(guarded(async (options) => (await import('./member-list.ts')).memberList(options)))
-  addPropose(member)
-  addSigning(member)
-  member
+  list.action(lazy(async () => (await import('./member-list.ts')).memberList))
+  const propose = addPropose(member)
+  const signing = addSigning(member)
+  const configure = member
     .command('configure')
     .description(
       "write genesis, certificate and configuration of a newcomer's node, beside the key that the host has made",
@@ -34,10 +35,11 @@ export function addCommands(program: Command): void {
     .requiredOption('--data <folder>', 'folder of the node, which has its key as node.key.json')
     .requiredOption('--authority-url <url>', 'address of the control plane')
     .option(...JSON_OBJECT)
-    .action(guarded(async (file, options) => (await import('./member-configure.ts')).memberConfigure(file, options)))
+  configure.action(lazy(async () => (await import('./member-configure.ts')).memberConfigure))
+  return { create, list, propose, ...signing, configure }
 }
 
-function addCreate(member: Command): void {
+function addCreate(member: Command) {
   const create = member
     .command('create')
     .description('write the public file of your member: its keys, sites and addresses, signed with its owner key')
@@ -51,12 +53,12 @@ function addCreate(member: Command): void {
     .requiredOption('--out <file>', 'file to write; an existing file is never overwritten')
     .option('--majority', 'a majority of these nodes decides which one is master, not the control plane; permanent')
     .option(...OWNER_KEY_OPTION)
-  externalKeyOptions(clusterTerms(create), '--owner-key')
-    .option('--json', 'print one JSON object')
-    .action(guarded(async (options) => (await import('./member-create.ts')).memberCreate(options)))
+  const command = externalKeyOptions(clusterTerms(create), '--owner-key').option('--json', 'print one JSON object')
+  command.action(lazy(async () => (await import('./member-create.ts')).memberCreate))
+  return command
 }
 
-function addPropose(member: Command): void {
+function addPropose(member: Command) {
   const propose = member
     .command('propose')
     .description('write the next change of the members for the owners to sign, after a dry run; needs no key')
@@ -66,29 +68,32 @@ function addPropose(member: Command): void {
   proposing(propose.command('admit'))
     .description('admit a newcomer as an observer, which gets all blocks and does not vote')
     .argument(...memberFile)
-    .action(guarded(async (file, options) => (await load()).proposeAdmission(file, options)))
+    .action(lazy(async () => (await load()).proposeAdmission))
   proposing(propose.command('promote'))
     .description('let an observer vote, as soon as a node of its member file has caught up')
     .argument(...memberFile)
-    .action(guarded(async (file, options) => (await load()).proposePromotion(file, options)))
+    .action(lazy(async () => (await load()).proposePromotion))
   proposing(propose.command('leave'))
     .description('let a member or an observer leave for good; its own owner must sign too')
     .argument(...name)
-    .action(guarded(async (cluster, options) => (await load()).proposeRemoval(cluster, 'leaves', options)))
+    .action(lazy(async () => (await load()).proposeLeaving))
   proposing(propose.command('eject'))
     .description('remove a member or an observer for good, without its consent')
     .argument(...name)
-    .action(guarded(async (cluster, options) => (await load()).proposeRemoval(cluster, 'ejected', options)))
-  proposing(propose.command('owner-key'))
+    .action(lazy(async () => (await load()).proposeEjection))
+  const ownerKey = proposing(propose.command('owner-key'))
     .description('replace the lost owner key of a member, after a waiting time in which that key can object')
     .argument(...name)
     .requiredOption('--key <key>', 'public key of its new owner key, or a PEM file with it')
     .addOption(period('--window <time>', 'how long certificates of the lost key count after the replacement', '30d'))
-    .action(guarded(async (cluster, options) => (await load()).proposeOwnerKey(cluster, options)))
+  ownerKey.action(lazy(async () => (await load()).proposeOwnerKey))
+  return { ownerKey }
 }
 
+export type ProposeOptions = ParsedOptions<typeof proposing>
+
 /** Options of a command that writes a change for the owners to sign. */
-export function proposing(command: Command): Command {
+export function proposing(command: Command) {
   return command
     .requiredOption(...OUT)
     .option('--expires <when>', 'when the change lapses: a period, or a time such as 2026-11-30T02:00:00Z', '30d')
@@ -97,19 +102,19 @@ export function proposing(command: Command): Command {
     .option(...JSON_OBJECT)
 }
 
-function addSigning(member: Command): void {
+function addSigning(member: Command) {
   const copies = [
     '<files...>',
     'copies of one change, written by `baton member propose` or `baton member sign`',
   ] as const
-  member
+  const show = member
     .command('show')
     .description('check a change against genesis, and show it in plain words with its fingerprint; needs no network')
     .argument(...copies)
     .option(...GENESIS)
     .option(...JSON_OBJECT)
-    .action(guarded(async (files, options) => (await import('./member-show.ts')).memberShow(files, options)))
-  member
+  show.action(lazy(async () => (await import('./member-show.ts')).memberShow))
+  const sign = member
     .command('sign')
     .description('sign a change as an owner, and write a copy with your signature; needs no network')
     .argument('<file>', 'the change, perhaps with signatures of other owners')
@@ -119,8 +124,8 @@ function addSigning(member: Command): void {
     .option(...OWNER_KEY_OPTION)
     .option('--signer-command <command>', signerHelp('--owner-key'))
     .option(...JSON_OBJECT)
-    .action(guarded(async (file, options) => (await import('./member-sign.ts')).memberSign(file, options)))
-  member
+  sign.action(lazy(async () => (await import('./member-sign.ts')).memberSign))
+  const submit = member
     .command('submit')
     .description('send signatures to the chain, which makes the change when they are enough; needs no key')
     .argument(...copies)
@@ -128,5 +133,6 @@ function addSigning(member: Command): void {
     .option(...GENESIS)
     .option('--dry-run', 'show what the change does to the quorum and to the loss of each site, and send nothing')
     .option(...JSON_OBJECT)
-    .action(guarded(async (files, options) => (await import('./member-submit.ts')).memberSubmit(files, options)))
+  submit.action(lazy(async () => (await import('./member-submit.ts')).memberSubmit))
+  return { show, sign, submit }
 }

@@ -6,25 +6,17 @@ import { priorityAt } from '../../operator/network/layouts.ts'
 import { type MemberPlan, signMemberFile } from '../../operator/network/member-file.ts'
 import { refuseExisting } from '../../platform/files/whole-output.ts'
 import { writeNewFile } from '../../platform/files/write-files.ts'
-import { type OutputOptions, print, printJson } from '../../platform/program/command-io.ts'
+import { print, printJson } from '../../platform/program/command-io.ts'
 import { formatAddress, parseAddress } from '../../platform/sockets/address.ts'
-import { KEY_OPTIONS, type KeyOptions, signingKeyOf } from '../../setup/identity/key-options.ts'
+import { KEY_OPTIONS, signingKeyOf } from '../../setup/identity/key-options.ts'
 import { publicKeyOption } from '../../setup/identity/public-file.ts'
-import { type ClusterTermOptions, clusterTermsOf } from '../create/genesis-options.ts'
-
-export interface MemberCreateOptions extends OutputOptions, ClusterTermOptions, Omit<KeyOptions, 'key'> {
-  readonly network: string
-  readonly cluster: string
-  readonly node: readonly string[]
-  readonly majority?: boolean
-  readonly ownerKey?: string
-  readonly out: string
-}
+import { clusterTermsOf } from '../create/genesis-options.ts'
+import type { Options } from './commands.ts'
 
 const PEER_PORT = 7100
 
 /** @throws BatonError BAD_REQUEST, CONFIG_INVALID when the file exists, IDENTITY_INVALID, PASSPHRASE_WRONG, SIGNER_FAILED */
-export async function memberCreate(options: MemberCreateOptions): Promise<void> {
+export async function memberCreate(options: Options['create']): Promise<void> {
   const { network, cluster, out } = options
   const arbiter = options.majority === true ? 'majority' : 'edge'
   const plan: MemberPlan = { network, cluster, arbiter, nodes: options.node.map(nodeIn), ...clusterTermsOf(options) }

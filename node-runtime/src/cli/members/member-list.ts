@@ -5,12 +5,13 @@ import { signaturesLine, votesText } from '../../operator/network/changes/descri
 import { print, printJson } from '../../platform/program/command-io.ts'
 import { fingerprintText } from '../../platform/text/fingerprint.ts'
 import { formatTable } from '../../platform/text/table.ts'
-import { genesisOf } from '../owner/genesis-option.ts'
-import { askMembers, type NodeOptions, withNodes } from './nodes.ts'
+import { loadGenesis } from '../genesis-option.ts'
+import type { Options } from './commands.ts'
+import { askMembers, withNodes } from './nodes.ts'
 
 /** @throws BatonError as `withNodes` and `askMembers` */
-export async function memberList(options: Omit<NodeOptions, 'genesis'> & { readonly genesis?: string }): Promise<void> {
-  const genesis = options.genesis === undefined ? null : genesisOf(options.genesis)
+export async function memberList(options: Options['list']): Promise<void> {
+  const genesis = options.genesis === undefined ? null : loadGenesis(options.genesis)
   const answer = await withNodes(options, genesis, async (client): Promise<MembersAnswer> => {
     if (genesis === null) return client.members()
     const { answer: said, trust } = await askMembers(client, genesis)

@@ -1,4 +1,5 @@
 /** `baton member propose`: writes the file of the next change, after a dry run. */
+
 import { resolve } from 'node:path'
 import { BatonError } from '@baton/shared/base/errors'
 import type { ClusterId } from '@baton/shared/base/ids'
@@ -13,15 +14,11 @@ import { writeNewFile } from '../../platform/files/write-files.ts'
 import { shellWord } from '../../platform/text/shell-word.ts'
 import { publicKeyOption } from '../../setup/identity/public-file.ts'
 import { parseTime, printTime } from '../duration.ts'
-import { genesisOf } from '../owner/genesis-option.ts'
-import { askMembers, type NodeOptions, requireChangeable, withNodes } from './nodes.ts'
+import { loadGenesis } from '../genesis-option.ts'
+import type { Options, ProposeOptions } from './commands.ts'
+import { askMembers, requireChangeable, withNodes } from './nodes.ts'
 import { requireHarmless, showChange } from './show-change.ts'
 import { tryChange } from './try-change.ts'
-
-export interface ProposeOptions extends NodeOptions {
-  readonly expires: string
-  readonly out: string
-}
 
 export async function proposeAdmission(file: string, options: ProposeOptions): Promise<void> {
   const member = await readMemberFile(file)
@@ -33,14 +30,16 @@ export async function proposePromotion(file: string, options: ProposeOptions): P
   await proposeChange(() => promotion(member), options, member)
 }
 
-export function proposeRemoval(cluster: ClusterId, reason: 'leaves' | 'ejected', options: ProposeOptions) {
-  return proposeChange(() => ({ kind: 'remove', cluster, reason }), options)
+export function proposeLeaving(member: string, options: ProposeOptions): Promise<void> {
+  return proposeChange(() => ({ kind: 'remove', cluster: member as ClusterId, reason: 'leaves' }), options)
 }
 
-export function proposeOwnerKey(
-  cluster: ClusterId,
-  options: ProposeOptions & { readonly key: string; readonly window: number },
-): Promise<void> {
+export function proposeEjection(member: string, options: ProposeOptions): Promise<void> {
+  return proposeChange(() => ({ kind: 'remove', cluster: member as ClusterId, reason: 'ejected' }), options)
+}
+
+export function proposeOwnerKey(member: string, options: Options['propose']['ownerKey']): Promise<void> {
+  const cluster = member as ClusterId
   const key = publicKeyOption('--key', options.key)
   return proposeChange(() => ({ kind: 'claim-owner', cluster, key, windowMs: options.window }), options)
 }
@@ -54,7 +53,7 @@ export async function proposeChange(
   const { out } = options
   refuseExisting(out)
   const expiresAt = parseTime('--expires', options.expires, Date.now())
-  const genesis = genesisOf(options.genesis)
+  const genesis = loadGenesis(options.genesis)
   const { trust, statements } = await withNodes(options, genesis, async (client) => {
     await requireChangeable(client)
     return askMembers(client, genesis)

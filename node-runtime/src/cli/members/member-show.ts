@@ -1,15 +1,12 @@
 import { proposalIn, readCopies } from '../../operator/network/changes/change-file.ts'
-import type { OutputOptions } from '../../platform/program/command-io.ts'
 import { shellWord } from '../../platform/text/shell-word.ts'
-import { genesisOf } from '../owner/genesis-option.ts'
+import { loadGenesis } from '../genesis-option.ts'
+import type { Options } from './commands.ts'
 import { showChange } from './show-change.ts'
 
 /** Needs no network. @throws BatonError CONFIG_UNREADABLE, STATEMENT_INVALID, GENESIS_INVALID, BAD_REQUEST */
-export async function memberShow(
-  files: readonly string[],
-  options: OutputOptions & { readonly genesis: string },
-): Promise<void> {
-  const proposal = await proposalIn(genesisOf(options.genesis), await readCopies(files), Date.now())
+export async function memberShow(files: readonly string[], options: Options['show']): Promise<void> {
+  const proposal = await proposalIn(loadGenesis(options.genesis), await readCopies(files), Date.now())
   const { what } = proposal.change
   const sign = `baton member sign ${shellWord(files[0]!)} --fingerprint FINGERPRINT --owner-key FILE --out SIGNED`
   const next = [

@@ -11,23 +11,18 @@ import { signaturesLine } from '../../operator/network/changes/describe.ts'
 import { requireFingerprintOf } from '../../operator/network/founding/fingerprint.ts'
 import { refuseExisting } from '../../platform/files/whole-output.ts'
 import { writeNewFile } from '../../platform/files/write-files.ts'
-import { type OutputOptions, print, printJson } from '../../platform/program/command-io.ts'
+import { print, printJson } from '../../platform/program/command-io.ts'
 import { shellWord } from '../../platform/text/shell-word.ts'
-import { type OwnerKeyOptions, ownerSigner } from '../../setup/identity/owner-signer.ts'
-import { genesisOf } from '../owner/genesis-option.ts'
+import { ownerSigner } from '../../setup/identity/owner-signer.ts'
+import { loadGenesis } from '../genesis-option.ts'
+import type { Options } from './commands.ts'
 import { changeJson } from './show-change.ts'
 
-export interface MemberSignOptions extends OutputOptions, Omit<OwnerKeyOptions, 'ownerChanges'> {
-  readonly genesis: string
-  readonly fingerprint: string
-  readonly out: string
-}
-
 /** Needs no network. @throws BatonError as `memberShow`; IDENTITY_INVALID, PASSPHRASE_WRONG, SIGNER_FAILED, CONFIG_INVALID when the file exists */
-export async function memberSign(file: string, options: MemberSignOptions): Promise<void> {
+export async function memberSign(file: string, options: Options['sign']): Promise<void> {
   const { out } = options
   refuseExisting(out)
-  const proposal = await proposalIn(genesisOf(options.genesis), await readChangeFile(file), Date.now())
+  const proposal = await proposalIn(loadGenesis(options.genesis), await readChangeFile(file), Date.now())
   requireFingerprintOf(hashOf(proposal), options.fingerprint, file)
   const { signed, cluster } = await signProposal(proposal, await ownerSigner(options))
   writeNewFile(out, changeText(signed))

@@ -17,8 +17,9 @@ import {
 } from '../../operator/network/changes/change-file.ts'
 import { sequelLines, signaturesLine } from '../../operator/network/changes/describe.ts'
 import { type OutputOptions, print, printJson } from '../../platform/program/command-io.ts'
-import { genesisOf } from '../owner/genesis-option.ts'
-import { type Asked, askMembers, type NodeOptions, withNodes } from './nodes.ts'
+import { loadGenesis } from '../genesis-option.ts'
+import type { Options } from './commands.ts'
+import { type Asked, askMembers, withNodes } from './nodes.ts'
 import { requireHarmless, showChange } from './show-change.ts'
 import { tryChange } from './try-change.ts'
 
@@ -29,11 +30,8 @@ const WHICH_KEY =
  * Can be repeated: it sends only the signatures that the chain lacks.
  * @throws BatonError as `memberShow`; BAD_REQUEST, also when the change would stop the chain; TRANSACTION_REJECTED, UNREACHABLE
  */
-export async function memberSubmit(
-  files: readonly string[],
-  options: NodeOptions & { readonly dryRun?: boolean },
-): Promise<void> {
-  const genesis = genesisOf(options.genesis)
+export async function memberSubmit(files: readonly string[], options: Options['submit']): Promise<void> {
+  const genesis = loadGenesis(options.genesis)
   const file = await readCopies(files)
   await withNodes(options, genesis, async (client) => {
     const before = await askMembers(client, genesis)

@@ -1,13 +1,13 @@
 /** What the commands about members ask of nodes. */
+
 import { setTimeout as pause } from 'node:timers/promises'
 import { BatonError } from '@baton/shared/base/errors'
 import type { Genesis } from '@baton/shared/formats/genesis/genesis'
 import { newestSet } from '@baton/shared/formats/members/member-list'
 import type { MembersAnswer } from '../../api/node-service.ts'
-import { apiCredentials } from '../../client/api-credentials.ts'
-import { BatonClient } from '../../client/baton-client.ts'
+import type { BatonClient } from '../../client/baton-client.ts'
 import { factsOf } from '../../client/chain-facts.ts'
-import { nodeUrls } from '../../client/node-urls.ts'
+import { withNetwork } from '../../client/with-network.ts'
 import type { OutputOptions } from '../../platform/program/command-io.ts'
 import { believed, type KnownNotices } from '../../setup/identity/known-notices.ts'
 
@@ -32,8 +32,7 @@ export async function withNodes<Done>(
   work: (client: BatonClient) => Promise<Done>,
 ): Promise<Done> {
   const known = genesis === null ? {} : { genesis }
-  const client = new BatonClient({ ...apiCredentials(), ...known, urls: nodeUrls(url), retryForMs: RETRY_MS })
-  try {
+  return withNetwork({ url, ...known, retryForMs: RETRY_MS }, async (client) => {
     const status = await client.status()
     if (status.members === undefined) {
       throw new BatonError(
@@ -50,9 +49,7 @@ export async function withNodes<Done>(
       })
     }
     return await work(client)
-  } finally {
-    await client.close()
-  }
+  })
 }
 
 /**

@@ -1,5 +1,6 @@
 import { connected } from '../operator-connection.ts'
-import { type OperationOptions, perform } from './perform.ts'
+import type { OperationOptions } from './commands.ts'
+import { perform } from './perform.ts'
 
 /** Lifts the bar on a node (RG9). */
 export async function clear(node: string, options: OperationOptions): Promise<void> {

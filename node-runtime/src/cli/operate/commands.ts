@@ -1,46 +1,59 @@
 /** Commands of operators, which change a running cluster through its arbiter (ID7). */
 import type { Command } from 'commander'
 import { collect } from '../../client/node-urls.ts'
-import { guarded, list } from '../../platform/program/command-io.ts'
-import { asOperator, externalKeyOptions, wholeNumberFromZero, withSources } from '../options.ts'
+import { list } from '../../platform/program/command-io.ts'
+import {
+  asOperator,
+  externalKeyOptions,
+  lazy,
+  type ParsedOptions,
+  wholeNumberFromZero,
+  withSources,
+} from '../options.ts'
 
 const YES = ['--yes', 'do not ask for confirmation'] as const
 
 export const HEADING = 'Operate a cluster:'
 
-export function addCommands(program: Command): void {
-  addSwitchover(program)
-  addFailover(program)
-  addDrill(program)
-  addPause(program)
-  addResume(program)
-  addEvictAndClear(program)
-  addRecovery(program)
-  addRestore(program)
+export type Options = ParsedOptions<typeof addCommands>
+
+export function addCommands(program: Command) {
+  return {
+    switchover: addSwitchover(program),
+    failover: addFailover(program),
+    drill: addDrill(program),
+    pause: addPause(program),
+    resume: addResume(program),
+    evictAndClear: addEvictAndClear(program),
+    recovery: addRecovery(program),
+    restore: addRestore(program),
+  }
 }
 
-function addSwitchover(program: Command): void {
-  asOperation(program.command('switchover'))
+function addSwitchover(program: Command) {
+  const command = asOperation(program.command('switchover'))
     .description('switch to another master as planned: no request fails, and no node is barred')
     .argument('<cluster>')
     .option('--to <node>', 'new master, a node of the sync set (default: the best)')
     .option('--at <time>', 'time, or delay such as 2h (default: now)')
     .option('--cancel', 'cancel the planned switchover')
     .option('--no-wait', 'do not wait for the new master')
-    .action(guarded(async (cluster, options) => (await import('./switchover.ts')).switchover(cluster, options)))
+  command.action(lazy(async () => (await import('./switchover.ts')).switchover))
+  return command
 }
 
-function addFailover(program: Command): void {
-  asOperation(program.command('failover'))
+function addFailover(program: Command) {
+  const command = asOperation(program.command('failover'))
     .description('replace the master and bar it from election; it stays master until another node can take over')
     .argument('<cluster>')
     .option('--no-wait', 'do not wait for the new master')
     .option(...YES)
-    .action(guarded(async (cluster, options) => (await import('./failover.ts')).failover(cluster, options)))
+  command.action(lazy(async () => (await import('./failover.ts')).failover))
+  return command
 }
 
-function addDrill(program: Command): void {
-  externalKeyOptions(withSources(program.command('drill')), '--key')
+function addDrill(program: Command) {
+  const command = externalKeyOptions(withSources(program.command('drill')), '--key')
     .description(
       'move clusters or a site to their standbys, run there, return, and write a signed report; with --stop, by a real crash',
     )
@@ -65,22 +78,24 @@ function addDrill(program: Command): void {
     .option('--dry-run', 'show the plan and what speaks against it, and change nothing')
     .option(...YES)
     .option('--json', 'print JSON')
-    .action(guarded(async (clusters, options) => (await import('./drill.ts')).drill(clusters, options)))
+  command.action(lazy(async () => (await import('./drill.ts')).drill))
+  return command
 }
 
-function addPause(program: Command): void {
-  asOperation(program.command('pause'))
+function addPause(program: Command) {
+  const command = asOperation(program.command('pause'))
     .description('prevent any change of master for a limited time, also when the master fails')
     .argument('<cluster>')
     .requiredOption('--for <span>', 'length of the pause, such as 90s, 15m or 2h; at most 7d')
-    .action(guarded(async (cluster, options) => (await import('./pause.ts')).pause(cluster, options)))
+  command.action(lazy(async () => (await import('./pause.ts')).pause))
+  return command
 }
 
 function addResume(program: Command): void {
   asOperation(program.command('resume'))
     .description('end a pause')
     .argument('<cluster>')
-    .action(guarded(async (cluster, options) => (await import('./resume.ts')).resume(cluster, options)))
+    .action(lazy(async () => (await import('./resume.ts')).resume))
 }
 
 /** Also for `baton node`. */
@@ -89,12 +104,12 @@ export function addEvictAndClear(parent: Command): void {
     .description('remove a node from the sync set, and bar it from election until an operator clears it')
     .argument('<node>')
     .option(...YES)
-    .action(guarded(async (node, options) => (await import('./evict.ts')).evict(node, options)))
+    .action(lazy(async () => (await import('./evict.ts')).evict))
   asOperation(parent.command('clear'))
     .description('lift the bar on a node, so that it can be elected again')
     .argument('<node>')
     .option(...YES)
-    .action(guarded(async (node, options) => (await import('./clear.ts')).clear(node, options)))
+    .action(lazy(async () => (await import('./clear.ts')).clear))
 }
 
 function addRecovery(program: Command): void {
@@ -103,34 +118,32 @@ function addRecovery(program: Command): void {
     .description('confirm that the lost hosts of the sync set are switched off or disconnected')
     .argument('<cluster>')
     .option(...YES)
-    .action(guarded(async (cluster, options) => (await import('./recovery.ts')).confirmFenced(cluster, options)))
+    .action(lazy(async () => (await import('./recovery.ts')).confirmFenced))
   asOperation(recovery.command('allow-data-loss'))
     .description('let a node take over once, although it lacks log entries of the lost nodes')
     .argument('<node>')
     .option(...YES)
-    .action(guarded(async (node, options) => (await import('./recovery.ts')).allowDataLoss(node, options)))
+    .action(lazy(async () => (await import('./recovery.ts')).allowDataLoss))
   asOperation(recovery.command('end'))
     .description('end a recovery that cannot finish by itself; the cluster votes at once')
     .argument('<cluster>')
     .option(...YES)
-    .action(guarded(async (cluster, options) => (await import('./recovery.ts')).endRecovery(cluster, options)))
+    .action(lazy(async () => (await import('./recovery.ts')).endRecovery))
   asOperation(recovery.command('continue'))
     .description('vote again after the side that ran the chain alone is lost for good; its last blocks are given up')
     .argument('<cluster>')
     .option(...YES)
-    .action(
-      guarded(async (cluster, options) => (await import('./continue-without.ts')).continueWithout(cluster, options)),
-    )
+    .action(lazy(async () => (await import('./continue-without.ts')).continueWithout))
 }
 
-function addRestore(program: Command): void {
+function addRestore(program: Command) {
   const restore = program.command('restore').description('restore a cluster whose registry is an old copy')
   asOperation(restore.command('freeze'))
     .description('freeze the registry: no other node can take over until the generation is raised')
     .argument('<cluster>')
     .option(...YES)
-    .action(guarded(async (cluster, options) => (await import('./restore.ts')).freeze(cluster, options)))
-  asOperation(restore.command('raise-generation'))
+    .action(lazy(async () => (await import('./restore.ts')).freeze))
+  const raiseGeneration = asOperation(restore.command('raise-generation'))
     .description('start a new generation of the registry from what the nodes have stored')
     .argument('<cluster>')
     .option('--to <generation>', 'new generation (default: one more than recorded)', wholeNumberFromZero)
@@ -141,15 +154,19 @@ function addRestore(program: Command): void {
     )
     .option('--order <node>', 'order the replacement of this node again; repeat it for more nodes', collect)
     .option(...YES)
-    .action(guarded(async (cluster, options) => (await import('./restore.ts')).raiseGeneration(cluster, options)))
+  raiseGeneration.action(lazy(async () => (await import('./restore.ts')).raiseGeneration))
   asOperation(restore.command('accept-incomplete'))
     .description('do not wait for nodes that have not shown what they have stored')
     .argument('<cluster>')
     .option(...YES)
-    .action(guarded(async (cluster, options) => (await import('./restore.ts')).acceptIncomplete(cluster, options)))
+    .action(lazy(async () => (await import('./restore.ts')).acceptIncomplete))
+  return { raiseGeneration }
 }
 
-function asOperation(command: Command): Command {
+/** Only a dangerous operation has `--yes`. */
+export type OperationOptions = ParsedOptions<typeof asOperation> & { readonly yes?: boolean }
+
+function asOperation(command: Command) {
   return asOperator(command)
     .option('--reason <text>', 'reason for the event log')
     .option('--dry-run', 'show what would happen, and change nothing')

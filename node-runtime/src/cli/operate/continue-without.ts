@@ -9,9 +9,10 @@ import type { AuthorityClient, ToldStatus } from '../../client/authority-client.
 import { print, printJson } from '../../platform/program/command-io.ts'
 import { confirm } from '../../platform/program/confirm.ts'
 import { connected } from '../operator-connection.ts'
+import type { OperationOptions } from './commands.ts'
 import { founded } from './current-master.ts'
 import { lookUntil } from './look-until.ts'
-import { type Operation, type OperationOptions, perform } from './perform.ts'
+import { type Operation, perform } from './perform.ts'
 
 /** The node claims only when it has heard no node of the sync set for `recoverAfter`. */
 const GRANT_WITHIN_MS = 120_000

@@ -1,4 +1,5 @@
 /** Reads the options of `baton drill`. */
+
 import { randomBytes } from 'node:crypto'
 import { statSync } from 'node:fs'
 import { resolve } from 'node:path'
@@ -6,28 +7,12 @@ import { BatonError } from '@baton/shared/base/errors'
 import { LIMITS } from '@baton/shared/base/limits'
 import type { Settings } from '../../operator/drill/journal.ts'
 import type { Wish } from '../../operator/drill/plan.ts'
-import type { OutputOptions } from '../../platform/program/command-io.ts'
 import type { KeyOptions } from '../../setup/identity/key-options.ts'
 import { parseDuration } from '../duration.ts'
-import { type SourceOptions, tokenFilesOf } from '../source-options.ts'
+import { tokenFilesOf } from '../source-options.ts'
+import type { Options } from './commands.ts'
 
-export interface DrillOptions extends OutputOptions, SourceOptions, KeyOptions {
-  readonly site?: string
-  readonly genesis: string
-  readonly application?: string
-  readonly out?: string
-  readonly hold: string
-  readonly maxOutage: string
-  readonly maxSwitch: string
-  readonly maxReturn: string
-  readonly stop?: string
-  readonly start?: string
-  readonly despite?: readonly string[]
-  readonly finish?: string
-  readonly reason?: string
-  readonly dryRun?: boolean
-  readonly yes?: boolean
-}
+export type DrillOptions = Options['drill']
 
 /** @throws BatonError BAD_REQUEST */
 export function wishOf(clusters: readonly string[], options: DrillOptions): Omit<Wish, 'operators'> {

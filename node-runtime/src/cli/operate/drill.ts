@@ -23,7 +23,8 @@ import { KEY_OPTIONS, type KeyOptions, signingKeyOf } from '../../setup/identity
 import { loadAnyKey } from '../../setup/identity/load-key.ts'
 import type { SigningKey } from '../../setup/identity/signing-key.ts'
 import { trusted } from '../chain/proving.ts'
-import { type SourceOptions, sourcesOptionsOf, tokenFilesOf } from '../source-options.ts'
+import type { SourceOptions } from '../options.ts'
+import { sourcesOptionsOf, tokenFilesOf } from '../source-options.ts'
 import { SERVICE_STOP_SIGNALS, stopSignal } from '../stop-signal.ts'
 import { type DrillOptions, namesKey, settingsOf, wishOf } from './drill-wish.ts'
 
@@ -120,12 +121,14 @@ async function finish(clusters: readonly string[], options: DrillOptions): Promi
   }
   const journal = new Journal(resolve(options.finish!))
   const { settings } = journal.beginning
+  const { url: recordedUrls, ...recorded } = settings
+  const url = options.url ?? recordedUrls
   // Tokens may have expired while the host was lost, and the node that stood for the control plane may be off.
   const { access } = await connect({
-    ...settings,
+    ...recorded,
     authorityUrl: options.authorityUrl ?? settings.authorityUrl,
     token: options.token ?? settings.token,
-    url: options.url ?? (settings.url.length === 0 ? undefined : settings.url),
+    ...(url.length > 0 && { url }),
   })
   await takeOver(access, journal, attend(journal, options).tell)
   // The return must not wait for a passphrase.

@@ -1,7 +1,8 @@
 import { randomUUID } from 'node:crypto'
 import { connected } from '../operator-connection.ts'
+import type { OperationOptions } from './commands.ts'
 import { founded, masterOf } from './current-master.ts'
-import { type OperationOptions, perform } from './perform.ts'
+import { perform } from './perform.ts'
 
 /** Removes a node from the sync set and bars it until an operator clears it (RG9). */
 export async function evict(node: string, options: OperationOptions): Promise<void> {

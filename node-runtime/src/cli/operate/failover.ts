@@ -1,15 +1,12 @@
 import { randomUUID } from 'node:crypto'
 import { connected } from '../operator-connection.ts'
 import { awaitSwitch } from './await-switch.ts'
+import type { Options } from './commands.ts'
 import { founded, masterOf } from './current-master.ts'
-import { type OperationOptions, perform } from './perform.ts'
-
-export interface FailoverOptions extends OperationOptions {
-  readonly wait?: boolean
-}
+import { perform } from './perform.ts'
 
 /** A forced switch (RG9): orders the replacement of the master, and bars it. */
-export async function failover(cluster: string, options: FailoverOptions): Promise<void> {
+export async function failover(cluster: string, options: Options['failover']): Promise<void> {
   await connected(options, async ({ client }) => {
     const { state: before } = await founded(client, cluster)
     const { master } = before

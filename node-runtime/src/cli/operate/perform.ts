@@ -6,13 +6,8 @@ import type { RegistryView } from '@baton/shared/formats/registry-view'
 import type { AuthorityClient, OperationAnswer } from '../../client/authority-client.ts'
 import { print, printJson } from '../../platform/program/command-io.ts'
 import { confirm } from '../../platform/program/confirm.ts'
-import { connected, type OperatorOptions } from '../operator-connection.ts'
-
-export interface OperationOptions extends OperatorOptions {
-  readonly reason?: string
-  readonly dryRun?: boolean
-  readonly yes?: boolean
-}
+import { connected } from '../operator-connection.ts'
+import type { OperationOptions } from './commands.ts'
 
 export interface Operation {
   readonly name: OperatorAction['act']

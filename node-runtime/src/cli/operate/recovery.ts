@@ -1,6 +1,7 @@
 /** `baton recovery`: for a cluster that has lost its master and its standby, or has restarted without one of them. */
 import { connected } from '../operator-connection.ts'
-import { connectAndPerform, type OperationOptions, perform } from './perform.ts'
+import type { OperationOptions } from './commands.ts'
+import { connectAndPerform, perform } from './perform.ts'
 
 /** RG6. */
 export async function confirmFenced(cluster: string, options: OperationOptions): Promise<void> {

@@ -1,14 +1,10 @@
 /** `baton restore`: for a cluster whose registry is an old copy. */
+
 import { randomUUID } from 'node:crypto'
 import { BatonError } from '@baton/shared/base/errors'
 import { connected } from '../operator-connection.ts'
-import { connectAndPerform, type OperationOptions, perform } from './perform.ts'
-
-export interface RaiseOptions extends OperationOptions {
-  readonly to?: number
-  readonly bar?: readonly string[]
-  readonly order?: readonly string[]
-}
+import type { OperationOptions, Options } from './commands.ts'
+import { connectAndPerform, perform } from './perform.ts'
 
 /** RG8. */
 export async function freeze(cluster: string, options: OperationOptions): Promise<void> {
@@ -17,7 +13,7 @@ export async function freeze(cluster: string, options: OperationOptions): Promis
 }
 
 /** RG8. */
-export async function raiseGeneration(cluster: string, options: RaiseOptions): Promise<void> {
+export async function raiseGeneration(cluster: string, options: Options['restore']['raiseGeneration']): Promise<void> {
   await connected(options, async ({ client }) => {
     const { state } = await client.status(cluster)
     const generation = options.to ?? (state === null ? null : state.generation + 1)

@@ -5,18 +5,12 @@ import type { AuthorityClient } from '../../client/authority-client.ts'
 import { parseTime, printTime } from '../duration.ts'
 import { connected } from '../operator-connection.ts'
 import { awaitSwitch } from './await-switch.ts'
+import type { Options } from './commands.ts'
 import { founded, masterOf } from './current-master.ts'
-import { type OperationOptions, perform } from './perform.ts'
-
-export interface SwitchoverOptions extends OperationOptions {
-  readonly to?: string
-  readonly at?: string
-  readonly cancel?: boolean
-  readonly wait?: boolean
-}
+import { perform } from './perform.ts'
 
 /** A planned switch: no request fails, and no node is barred. @throws BatonError NOT_ELECTABLE, SETTLING, PAUSED … */
-export async function switchover(cluster: string, options: SwitchoverOptions): Promise<void> {
+export async function switchover(cluster: string, options: Options['switchover']): Promise<void> {
   const now = Date.now()
   const at = options.at === undefined ? 0 : parseTime('--at', options.at, now)
   await connected(options, async ({ client }) => {

@@ -1,4 +1,5 @@
 /** ID1: owners of more than two thirds of the clusters replace the keys of the authority. Each signs on its own machine. */
+
 import { resolve } from 'node:path'
 import { BatonError } from '@baton/shared/base/errors'
 import type { ClusterId } from '@baton/shared/base/ids'
@@ -8,28 +9,19 @@ import { authorityKeys as schema } from '@baton/shared/formats/statements/schema
 import type { AuthorityKeys } from '@baton/shared/formats/statements/types'
 import { reasonOf } from '../../platform/files/file-error.ts'
 import { writeNewFile } from '../../platform/files/write-files.ts'
-import { type OutputOptions, print, printJson } from '../../platform/program/command-io.ts'
+import { print, printJson } from '../../platform/program/command-io.ts'
 import { readText } from '../../platform/text/read-text.ts'
 import { shellWord } from '../../platform/text/shell-word.ts'
 import { IdentityClient } from '../../setup/identity/identity-client.ts'
 import { askNotices, noticesIn } from '../../setup/identity/known-notices.ts'
-import { type OwnerKeyOptions, ownerSigner, signAsOwner } from '../../setup/identity/owner-signer.ts'
-import { genesisOf } from './genesis-option.ts'
-
-export interface ProposeOptions extends OutputOptions {
-  readonly genesis: string
-  readonly sequence: number
-  readonly keys: readonly string[]
-  readonly retire?: readonly string[]
-  readonly authorityUrl?: string
-  readonly ownerChanges?: string
-  readonly out: string
-}
+import { ownerSigner, signAsOwner } from '../../setup/identity/owner-signer.ts'
+import { loadGenesis } from '../genesis-option.ts'
+import type { Options } from './commands.ts'
 
 /** @throws BatonError BAD_REQUEST, CONFIG_INVALID when the file exists, UNREACHABLE */
-export async function authorityPropose(options: ProposeOptions): Promise<void> {
+export async function authorityPropose(options: Options['authority']['propose']): Promise<void> {
   const { keys, sequence, retire = [], authorityUrl, out, json } = options
-  const genesis = genesisOf(options.genesis)
+  const genesis = loadGenesis(options.genesis)
   if (retire.length > 0 && authorityUrl === undefined) {
     throw new BatonError(
       'BAD_REQUEST',
@@ -53,15 +45,9 @@ export async function authorityPropose(options: ProposeOptions): Promise<void> {
   )
 }
 
-export interface SignOptions extends OutputOptions, OwnerKeyOptions {
-  readonly genesis: string
-  readonly cluster: string
-  readonly out: string
-}
-
 /** @throws BatonError BAD_REQUEST, CONFIG_UNREADABLE, IDENTITY_INVALID, PASSPHRASE_WRONG, SIGNER_FAILED */
-export async function authoritySign(file: string, options: SignOptions): Promise<void> {
-  const genesis = genesisOf(options.genesis)
+export async function authoritySign(file: string, options: Options['authority']['sign']): Promise<void> {
+  const genesis = loadGenesis(options.genesis)
   const proposal = read({ ...parse(file), network: genesis.network, cluster: options.cluster as ClusterId })
   const jws = await signAsOwner(genesis, 'authorityKeys', proposal, await ownerSigner(options), options.ownerChanges)
   const out = resolve(options.out)

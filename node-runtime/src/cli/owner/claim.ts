@@ -4,14 +4,12 @@ import { BatonError } from '@baton/shared/base/errors'
 import type { ClusterId, PublicKey } from '@baton/shared/base/ids'
 import { type Member, memberIn } from '@baton/shared/formats/members/member-list'
 import { sendMemberAction } from '../../client/member-action.ts'
-import { KEY_OPTIONS, type KeyOptions, signingKeyOf } from '../../setup/identity/key-options.ts'
-import { type Asked, askMembers, type NodeOptions, withNodes } from '../members/nodes.ts'
-import { genesisOf } from './genesis-option.ts'
+import { KEY_OPTIONS, signingKeyOf } from '../../setup/identity/key-options.ts'
+import { loadGenesis } from '../genesis-option.ts'
+import { type Asked, askMembers, withNodes } from '../members/nodes.ts'
+import type { Options } from './commands.ts'
 
-export interface ClaimOptions extends NodeOptions, Omit<KeyOptions, 'key'> {
-  readonly cluster: ClusterId
-  readonly ownerKey?: string
-}
+export type ClaimOptions = Options['owner']['object']
 
 type Claim = NonNullable<Member['claim']>
 
@@ -24,8 +22,8 @@ export async function endClaim(
   options: ClaimOptions,
   check: (asked: Asked, claim: Claim, key: PublicKey) => void,
 ) {
-  const { cluster } = options
-  const genesis = genesisOf(options.genesis)
+  const cluster = options.cluster as ClusterId
+  const genesis = loadGenesis(options.genesis)
   const key = await signingKeyOf({ ...options, key: options.ownerKey }, { ...KEY_OPTIONS, key: '--owner-key' })
   return withNodes(options, genesis, async (client) => {
     const asked = await askMembers(client, genesis)

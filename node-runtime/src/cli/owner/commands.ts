@@ -1,14 +1,15 @@
 /** Commands that sign with the key of an owner, most of them on an offline machine (ID1–ID3, ID8). */
 
-import { type Command, Option } from 'commander'
+import { type Command, Option, type OptionValues } from 'commander'
 import { collect, URL_HELP } from '../../client/node-urls.ts'
-import { guarded } from '../../platform/program/command-io.ts'
 import { proposing } from '../members/commands.ts'
 import { addEvictAndClear } from '../operate/commands.ts'
 import {
   duration,
   externalKeyOptions,
+  lazy,
   OWNER_KEY_OPTION,
+  type ParsedOptions,
   period,
   signerHelp,
   takingJoinToken,
@@ -22,27 +23,31 @@ const YES = ['--yes', 'do not ask for confirmation (asked only on a terminal)'] 
 
 export const HEADING = 'Sign as the owner of a cluster:'
 
-export function addCommands(program: Command): void {
-  addNode(program)
-  addToken(program)
-  addOperator(program)
-  addOwner(program)
-  addAuthority(program)
-  addRules(program)
-  addPolicy(program)
+export type Options = ParsedOptions<typeof addCommands>
+
+export function addCommands(program: Command) {
+  return {
+    node: addNode(program),
+    token: addToken(program),
+    operator: addOperator(program),
+    owner: addOwner(program),
+    authority: addAuthority(program),
+    rules: addRules(program),
+    policy: addPolicy(program),
+  }
 }
 
-function addNode(program: Command): void {
+function addNode(program: Command) {
   const node = program.command('node').description('manage nodes: list, certify, revoke, evict, clear')
-  node
+  const list = node
     .command('list')
     .description('list the nodes of the network with role, site, state and expiry of the certificate')
     .option('--genesis <file>', 'genesis document of the network', 'genesis.json')
     .requiredOption('--authority-url <url>', 'address of the control plane')
     .option('--cluster <name>', 'only this cluster')
     .option('--json', 'print one JSON object for each node')
-    .action(guarded(async (options) => (await import('./node-list.ts')).nodeList(options)))
-  signed(node.command('certify'))
+  list.action(lazy(async () => (await import('./node-list.ts')).nodeList))
+  const certify = signed(node.command('certify'))
     .description('sign a certificate for a node, with a new key, another site or a longer validity')
     .requiredOption('--out <file>', 'file to write; an existing file is never overwritten')
     .option('--certificate <file>', 'current certificate of the node: its values apply unless an option replaces them')
@@ -53,7 +58,7 @@ function addNode(program: Command): void {
     .addOption(period('--valid-for <time>', 'how long the certificate is valid', '1y'))
     .addOption(period('--renew-for <time>', 'how long the node may renew it', '5y'))
     .option('--json', 'print one JSON object')
-    .action(guarded(async (options) => (await import('./node-certify.ts')).nodeCertify(options)))
+  certify.action(lazy(async () => (await import('./node-certify.ts')).nodeCertify))
   signed(node.command('rename-site'))
     .description('sign a certificate that names a new site for the node')
     .argument('<site>', 'new site of the node')
@@ -62,8 +67,8 @@ function addNode(program: Command): void {
     .addOption(period('--valid-for <time>', 'how long the certificate is valid', '1y'))
     .addOption(period('--renew-for <time>', 'how long the node may renew it', '5y'))
     .option('--json', 'print one JSON object')
-    .action(guarded(async (site, options) => (await import('./node-rename-site.ts')).nodeRenameSite(site, options)))
-  revoking(node.command('revoke'))
+    .action(lazy(async () => (await import('./node-rename-site.ts')).nodeRenameSite))
+  const revoke = revoking(node.command('revoke'))
     .description(
       'revoke the key of a node permanently; with --join-token, revoke a join token and all nodes that joined with it',
     )
@@ -71,13 +76,13 @@ function addNode(program: Command): void {
     .option('--key <key>', 'public key of the node (default: the one that the control plane lists)')
     .option('--certificate <file>', 'certificate of the node, in place of its public key')
     .option('--join-token <id>', 'id of a join token, instead of a node')
-    .action(guarded(async (name, options) => (await import('./node-revoke.ts')).nodeRevoke({ ...options, node: name })))
-  announcing(node.command('replace-key'), 'the change')
+  revoke.action(lazy(async () => (await import('./node-revoke.ts')).nodeRevoke))
+  const replaceKey = announcing(node.command('replace-key'), 'the change')
     .description('give an arbiter node a new key, after its disk or key was lost or stolen')
     .argument('<node>', 'name of the node in genesis')
     .requiredOption('--key <key>', 'new public key of the node, as `baton key rotate` prints it on its host')
-    .action(guarded(async (name, options) => (await import('./node-replace-key.ts')).nodeReplaceKey(name, options)))
-  node
+  replaceKey.action(lazy(async () => (await import('./node-replace-key.ts')).nodeReplaceKey))
+  const send = node
     .command('send')
     .description(
       'send what an owner has signed offline: a revocation, a new key of an owner or an arbiter node, or new keys of the authority',
@@ -92,13 +97,14 @@ function addNode(program: Command): void {
     .option('--out <file>', 'for a new owner key: file that later commands need as --owner-changes')
     .option(...DRY_RUN)
     .option(...YES)
-    .action(guarded(async (file, options) => (await import('./node-send.ts')).noticeSend(file, options)))
+  send.action(lazy(async () => (await import('./node-send.ts')).noticeSend))
   addEvictAndClear(node)
+  return { list, certify, revoke, replaceKey, send }
 }
 
-function addToken(program: Command): void {
+function addToken(program: Command) {
   const token = program.command('token').description('create and show join tokens')
-  signed(token.command('create'))
+  const create = signed(token.command('create'))
     .description('create a join token, offline; anyone who has it can add nodes to the cluster until it expires')
     .requiredOption('--cluster <name>', 'cluster that the nodes join')
     .requiredOption('--authority-url <url>', 'address of the control plane')
@@ -108,16 +114,17 @@ function addToken(program: Command): void {
     .addOption(period('--expires <time>', 'how long the token is valid: 30m, 1h, 2d', '1h'))
     .addOption(period('--renew-for <time>', 'how long the nodes may renew their certificates', '5y'))
     .option('--json', 'print one JSON object')
-    .action(guarded(async (options) => (await import('./token-create.ts')).tokenCreate(options)))
+  create.action(lazy(async () => (await import('./token-create.ts')).tokenCreate))
   takingJoinToken(token.command('show'))
     .description('show the content of a join token, without its secret')
     .option('--json', 'print one JSON object')
-    .action(guarded(async (text, options) => (await import('./token-show.ts')).tokenShow(text, options)))
+    .action(lazy(async () => (await import('./token-show.ts')).tokenShow))
+  return { create }
 }
 
-function addOperator(program: Command): void {
+function addOperator(program: Command) {
   const operator = program.command('operator').description('create and revoke operator tokens')
-  signed(operator.command('create'))
+  const create = signed(operator.command('create'))
     .description('create an operator token, offline, with the owner key of a cluster')
     .requiredOption('--cluster <name>', 'cluster that the token is for')
     .requiredOption('--role <role>', 'viewer, operator or owner')
@@ -125,18 +132,21 @@ function addOperator(program: Command): void {
     .requiredOption('--expires <when>', 'period such as 30d, or a time such as 2026-11-30T02:00:00Z')
     .requiredOption('--out <file>', 'file to write; an existing file is never overwritten')
     .option('--json', 'print one JSON object')
-    .action(guarded(async (options) => (await import('./operator-create.ts')).operatorCreate(options)))
+  create.action(lazy(async () => (await import('./operator-create.ts')).operatorCreate))
   revoking(operator.command('revoke'))
     .description('revoke an operator token permanently')
     .argument('<id>', 'id of the token, as `baton operator create` and the event log show it')
-    .action(guarded(async (id, options) => (await import('./operator-revoke.ts')).operatorRevoke(id, options)))
+    .action(lazy(async () => (await import('./operator-revoke.ts')).operatorRevoke))
+  return { create }
 }
 
-function addOwner(program: Command): void {
+function addOwner(program: Command) {
   const owner = program.command('owner').description('replace the key of an owner')
-  addOwnerChanges(owner)
-  addClaimEnds(owner)
-  externalKeyOptions(signed(owner.command('rotate-key')), '--new-owner-key', 'new-')
+  const changes = addOwnerChanges(owner)
+  const object = addClaimEnds(owner)
+  const rotateKey = signed(owner.command('rotate-key'))
+    .option('--new-signer-command <command>', signerHelp('--new-owner-key'))
+    .option('--new-public-key <key>', 'with --new-signer-command: its public key, or a PEM file with it')
     .description(
       'replace the key --owner-key; both keys are valid until --window ends; after a crash, run the same command again',
     )
@@ -162,28 +172,29 @@ function addOwner(program: Command): void {
     )
     .option('--dry-run', 'show what would be done, and change nothing')
     .option('--json', 'print one JSON object')
-    .action(guarded(async (options) => (await import('./owner-rotate-key.ts')).ownerRotateKey(options)))
+  rotateKey.action(lazy(async () => (await import('./owner-rotate-key.ts')).ownerRotateKey))
+  return { changes, object, rotateKey }
 }
 
-function addClaimEnds(owner: Command): void {
+function addClaimEnds(owner: Command) {
   const ending = (name: string) =>
     externalKeyOptions(owner.command(name).option(...OWNER_KEY_OPTION), '--owner-key')
       .requiredOption('--cluster <name>', 'cluster of this owner')
       .option('--url <address>', URL_HELP, collect)
       .option('--genesis <file>', 'genesis document of the network', 'genesis.json')
       .option('--json', 'print one JSON object')
-  ending('object')
-    .description('keep your owner key, which the other members have declared lost')
-    .action(guarded(async (options) => (await import('./owner-object.ts')).ownerObject(options)))
+  const object = ending('object').description('keep your owner key, which the other members have declared lost')
+  object.action(lazy(async () => (await import('./owner-object.ts')).ownerObject))
   ending('take-over')
     .description(
       'replace a lost owner key by the new one that the other members have agreed on, after the waiting time',
     )
-    .action(guarded(async (options) => (await import('./owner-take-over.ts')).ownerTakeOver(options)))
+    .action(lazy(async () => (await import('./owner-take-over.ts')).ownerTakeOver))
+  return object
 }
 
-function addOwnerChanges(owner: Command): void {
-  owner
+function addOwnerChanges(owner: Command) {
+  const command = owner
     .command('changes')
     .description(
       'write all key changes and revocations that owners have signed since genesis, for commands on an offline machine',
@@ -192,14 +203,15 @@ function addOwnerChanges(owner: Command): void {
     .requiredOption('--authority-url <url>', 'address of the control plane')
     .requiredOption('--out <file>', 'file to write; an existing file is never overwritten')
     .option('--json', 'print one JSON object')
-    .action(guarded(async (options) => (await import('./owner-changes.ts')).ownerChanges(options)))
+  command.action(lazy(async () => (await import('./owner-changes.ts')).ownerChanges))
+  return command
 }
 
-function addAuthority(program: Command): void {
+function addAuthority(program: Command) {
   const authority = program
     .command('authority')
     .description('replace the keys of the authority, which signs the grants')
-  authority
+  const propose = authority
     .command('propose')
     .description('write a proposal of valid authority keys, for the owners to sign')
     .option('--genesis <file>', 'genesis document of the network', 'genesis.json')
@@ -217,8 +229,8 @@ function addAuthority(program: Command): void {
     .option('--owner-changes <file>', 'without --authority-url: the changes of the members, from `baton owner changes`')
     .requiredOption('--out <file>', 'file to write; an existing file is never overwritten')
     .option('--json', 'print one JSON object')
-    .action(guarded(async (options) => (await import('./authority.ts')).authorityPropose(options)))
-  signed(authority.command('sign'))
+  propose.action(lazy(async () => (await import('./authority.ts')).authorityPropose))
+  const sign = signed(authority.command('sign'))
     .description(
       'sign a proposal as the owner of a cluster; it takes effect once the owners of more than two thirds of the clusters have signed',
     )
@@ -226,20 +238,21 @@ function addAuthority(program: Command): void {
     .requiredOption('--cluster <name>', 'cluster of this owner')
     .requiredOption('--out <file>', 'file to write; an existing file is never overwritten')
     .option('--json', 'print one JSON object')
-    .action(guarded(async (file, options) => (await import('./authority.ts')).authoritySign(file, options)))
+  sign.action(lazy(async () => (await import('./authority.ts')).authoritySign))
+  return { propose, sign }
 }
 
-function addRules(program: Command): void {
+function addRules(program: Command) {
   const rules = program
     .command('rules')
     .description('show the version of the ledger rules that the chain follows, and vote for a new one')
-  rules
+  const show = rules
     .command('show', { isDefault: true })
     .description('show the version in force, the newest one that the node knows, and the votes of the members')
     .option('--url <address>', URL_HELP, collect)
     .option('--json', 'print one JSON object')
-    .action(guarded(async (options) => (await import('./rules-show.ts')).rulesShow(options)))
-  signed(rules.command('vote'))
+  show.action(lazy(async () => (await import('./rules-show.ts')).rulesShow))
+  const vote = signed(rules.command('vote'))
     .description(
       'vote as the owner of a cluster; the version begins when more than two thirds of the members have voted for the same height',
     )
@@ -248,43 +261,47 @@ function addRules(program: Command): void {
     .option('--url <address>', URL_HELP, collect)
     .option('--yes', 'vote although some nodes do not answer, or although the height is close')
     .option('--json', 'print one JSON object')
-    .action(guarded(async (version, options) => (await import('./rules-vote.ts')).rulesVote(version, options)))
+  vote.action(lazy(async () => (await import('./rules-vote.ts')).rulesVote))
+  return { show, vote }
 }
 
-function addPolicy(program: Command): void {
+function addPolicy(program: Command) {
   const policy = program.command('policy').description('show and change the policies of clusters and of the network')
-  const asking = (command: Command) =>
+  const asking = <Args extends unknown[], Given extends OptionValues>(command: Command<Args, Given>) =>
     command
       .option('--authority-url <url>', 'address of the control plane (default: $BATON_AUTHORITY_URL)')
       .option('--url <address>', 'API address of a node of the cluster, in place of the control plane', collect)
       .option('--json', 'print JSON')
-  const choice = (flags: string, description: string, choices: readonly string[]) =>
-    new Option(flags, description).choices(choices)
   const dryRun = ['--dry-run', 'show what would change, and change nothing'] as const
-  asking(policy.command('show', { isDefault: true }))
+  const show = asking(policy.command('show', { isDefault: true }))
     .description('show the policies in force, and the nodes that lack them')
     .option('--genesis <file>', 'genesis document of the network', 'genesis.json')
     .option('--cluster <name>', 'only this cluster')
-    .action(guarded(async (options) => (await import('./policy-show.ts')).policyShow(options)))
-  asking(signed(policy.command('change')))
+  show.action(lazy(async () => (await import('./policy-show.ts')).policyShow))
+  const change = asking(signed(policy.command('change')))
     .description('change the policy of your cluster while it runs; what no option names stays as it is')
     .requiredOption('--cluster <name>', 'cluster of the owner')
     .requiredOption('--reason <text>', 'reason, visible to all members')
-    .addOption(choice('--preset <name>', 'timing between the hosts', ['fast', 'lan', 'metro', 'wan']))
+    .addOption(new Option('--preset <name>', 'timing between the hosts').choices(['fast', 'lan', 'metro', 'wan']))
     .option('--heartbeat-ms <ms>', 'time between heartbeats, in place of that of the preset', wholeNumber)
     .option('--suspect-after-ms <ms>', 'silence after which a master is suspected', wholeNumber)
     .option('--master-ttl-ms <ms>', 'silence after which the arbiter gives a master up', wholeNumber)
-    .addOption(choice('--durability <kind>', 'whether a master goes on without a standby', ['preferred', 'required']))
+    .addOption(
+      new Option('--durability <kind>', 'whether a master goes on without a standby').choices([
+        'preferred',
+        'required',
+      ]),
+    )
     .option('--standbys <n>', 'standbys that must have a log entry on disk', wholeNumberFromZero)
-    .addOption(choice('--recovery <kind>', 'who lets the cluster recover', ['automatic', 'operator']))
+    .addOption(new Option('--recovery <kind>', 'who lets the cluster recover').choices(['automatic', 'operator']))
     .option('--recover-after <time>', 'silence of the whole sync set before a recovery, such as 30s', duration)
     .option('--settle-time <time>', 'wait before an unforced switch back, such as 5m', duration)
     .option('--switches-per-hour <n>', 'unforced switches away from a living master', wholeNumber)
-    .addOption(choice('--bars-end <kind>', 'what ends the bar on a node', ['verified', 'operator']))
+    .addOption(new Option('--bars-end <kind>', 'what ends the bar on a node').choices(['verified', 'operator']))
     .option('--out <file>', 'file for the signed policy; without an address, it is sent later with `baton policy send`')
     .option(...dryRun)
-    .action(guarded(async (options) => (await import('./policy-change.ts')).policyChange(options)))
-  proposing(policy.command('propose'))
+  change.action(lazy(async () => (await import('./policy-change.ts')).policyChange))
+  const propose = proposing(policy.command('propose'))
     .description(
       'write a change of the policy of the network, which the owners sign with `baton member sign`; needs no key',
     )
@@ -297,21 +314,24 @@ function addPolicy(program: Command): void {
       'how long an owner can object to a claim that its key is lost, such as 7d',
       duration,
     )
-    .action(guarded(async (options) => (await import('./policy-propose.ts')).policyPropose(options)))
-  asking(policy.command('send'))
+  propose.action(lazy(async () => (await import('./policy-propose.ts')).policyPropose))
+  const send = asking(policy.command('send'))
     .description('check and send a policy that was signed on an offline machine')
     .argument('<file>', 'file written by `baton policy change --out`')
     .option('--genesis <file>', 'genesis document of the network', 'genesis.json')
     .option(...dryRun)
-    .action(guarded(async (file, options) => (await import('./policy-send.ts')).policySend(file, options)))
+  send.action(lazy(async () => (await import('./policy-send.ts')).policySend))
+  return { show, change, propose, send }
 }
 
-function revoking(command: Command): Command {
+export type NoticeOptions = ParsedOptions<typeof revoking>
+
+function revoking(command: Command) {
   return announcing(command, 'the revocation')
 }
 
 /** Options of a command that makes a permanent statement of an owner. */
-function announcing(command: Command, what: string): Command {
+function announcing(command: Command, what: string) {
   return signed(command)
     .requiredOption('--cluster <name>', 'cluster of the owner')
     .requiredOption('--reason <text>', 'reason, visible to all members')
@@ -323,7 +343,7 @@ function announcing(command: Command, what: string): Command {
 }
 
 /** Options of every command that signs with the key of an owner. */
-function signed(command: Command): Command {
+function signed(command: Command) {
   return command
     .option('--genesis <file>', 'genesis document of the network', 'genesis.json')
     .option(...OWNER_KEY_OPTION)

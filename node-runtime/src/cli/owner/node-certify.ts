@@ -7,26 +7,16 @@ import { peekCertificate } from '@baton/shared/trust/certificate-chain'
 import { checkArbiterKey } from '../../operator/network/fixed-arbiter-nodes.ts'
 import { reasonOf } from '../../platform/files/file-error.ts'
 import { writeNewFile } from '../../platform/files/write-files.ts'
-import { type OutputOptions, print, printJson } from '../../platform/program/command-io.ts'
+import { print, printJson } from '../../platform/program/command-io.ts'
 import { readText } from '../../platform/text/read-text.ts'
 import { shellWord } from '../../platform/text/shell-word.ts'
 import { ownersOf } from '../../setup/identity/known-notices.ts'
-import { type OwnerKeyOptions, ownerSigner, signAsOwner } from '../../setup/identity/owner-signer.ts'
+import { ownerSigner, signAsOwner } from '../../setup/identity/owner-signer.ts'
 import { printTime } from '../duration.ts'
-import { genesisOf } from './genesis-option.ts'
+import { loadGenesis } from '../genesis-option.ts'
+import type { Options } from './commands.ts'
 
-export interface NodeCertifyOptions extends OutputOptions, OwnerKeyOptions {
-  readonly genesis: string
-  readonly out: string
-  readonly certificate?: string
-  readonly cluster?: string
-  readonly node?: string
-  readonly site?: string
-  readonly key?: string
-  /** Milliseconds. */
-  readonly validFor: number
-  readonly renewFor: number
-}
+export type NodeCertifyOptions = Options['node']['certify']
 
 /**
  * Signs a certificate for a node of this owner, and writes it to a file. The authority accepts the certificate that was issued last, so
@@ -34,7 +24,7 @@ export interface NodeCertifyOptions extends OutputOptions, OwnerKeyOptions {
  * @throws BatonError BAD_REQUEST, CONFIG_INVALID when the file exists, IDENTITY_INVALID, PASSPHRASE_WRONG, SIGNER_FAILED
  */
 export async function nodeCertify(options: NodeCertifyOptions): Promise<void> {
-  const genesis = genesisOf(options.genesis)
+  const genesis = loadGenesis(options.genesis)
   const before = options.certificate === undefined ? {} : certificateIn(options.certificate)
   const now = Date.now()
   const { cluster, node, site, key } = options

@@ -1,20 +1,15 @@
 import { LIMITS } from '@baton/shared/base/limits'
 import { newestSet, presentIn } from '@baton/shared/formats/members/member-list'
-import { type OutputOptions, print, printJson } from '../../platform/program/command-io.ts'
+import { print, printJson } from '../../platform/program/command-io.ts'
 import { formatTable } from '../../platform/text/table.ts'
 import { type AdmittedNode, IdentityClient, type ListedNode } from '../../setup/identity/identity-client.ts'
 import { askNotices } from '../../setup/identity/known-notices.ts'
-import { genesisOf } from './genesis-option.ts'
-
-export interface NodeListOptions extends OutputOptions {
-  readonly genesis: string
-  readonly authorityUrl: string
-  readonly cluster?: string
-}
+import { loadGenesis } from '../genesis-option.ts'
+import type { Options } from './commands.ts'
 
 /** @throws BatonError GENESIS_INVALID, UNREACHABLE, and errors of the authority */
-export async function nodeList({ genesis: file, authorityUrl, cluster, json }: NodeListOptions): Promise<void> {
-  const genesis = genesisOf(file)
+export async function nodeList({ genesis: file, authorityUrl, cluster, json }: Options['node']['list']): Promise<void> {
+  const genesis = loadGenesis(file)
   const client = new IdentityClient(authorityUrl, genesis.network)
   const { trust } = await askNotices(client, genesis)
   const wanted = presentIn(newestSet(trust.members)).filter((each) => cluster === undefined || each.cluster === cluster)

@@ -11,22 +11,19 @@ import { knownKeys, type Trust } from '@baton/shared/trust/authority-keys'
 import { print } from '../../platform/program/command-io.ts'
 import { IdentityClient } from '../../setup/identity/identity-client.ts'
 import { askNotices, ownersOf } from '../../setup/identity/known-notices.ts'
-import { genesisOf } from './genesis-option.ts'
+import { loadGenesis } from '../genesis-option.ts'
+import type { Options } from './commands.ts'
 import { mayEnd } from './notices/final.ts'
-import { checkNoticeOptions, nodesAt, type OwnerNoticeOptions, sayAsOwner } from './notices/owner-notice.ts'
+import { checkNoticeOptions, nodesAt, sayAsOwner } from './notices/owner-notice.ts'
 import { whatEnds } from './notices/what-ends.ts'
 
-export interface ReplaceKeyOptions extends OwnerNoticeOptions {
-  readonly key: string
-}
-
 /** @throws BatonError BAD_REQUEST, IDENTITY_INVALID, UNREACHABLE, CONFIG_INVALID when --out exists */
-export async function nodeReplaceKey(name: string, options: ReplaceKeyOptions): Promise<void> {
+export async function nodeReplaceKey(name: string, options: Options['node']['replaceKey']): Promise<void> {
   checkNoticeOptions(options)
   const { key, authorityUrl, ownerChanges, out, json } = options
   const cluster = options.cluster as ClusterId
   const node = name as NodeId
-  const genesis = genesisOf(options.genesis)
+  const genesis = loadGenesis(options.genesis)
   const trust = await trustOf(genesis, authorityUrl, ownerChanges)
   checkIsArbiter(trust, cluster, node)
   checkFree(trust, key)

@@ -5,24 +5,20 @@ import type { Revocation } from '@baton/shared/formats/statements/types'
 import { peekCertificate } from '@baton/shared/trust/certificate-chain'
 import { IdentityClient } from '../../setup/identity/identity-client.ts'
 import { readStatements } from '../../setup/identity/statements-file.ts'
-import type { OwnerNoticeOptions } from './notices/owner-notice.ts'
+import type { Options } from './commands.ts'
 import { revoke } from './notices/revoke.ts'
 
-export interface NodeRevokeOptions extends OwnerNoticeOptions {
-  readonly node?: string
-  readonly key?: string
-  /** File with the certificate of the node, in place of its public key. */
-  readonly certificate?: string
-  readonly joinToken?: string
-}
-
 /** @throws BatonError UNKNOWN_NODE, and what `revoke` throws */
-export async function nodeRevoke(options: NodeRevokeOptions): Promise<void> {
-  await revoke(options, (genesis) => subjectOf(options, genesis))
+export async function nodeRevoke(node: string | undefined, options: Options['node']['revoke']): Promise<void> {
+  await revoke(options, (genesis) => findSubject(node, options, genesis))
 }
 
-async function subjectOf(options: NodeRevokeOptions, { network }: Genesis): Promise<Revocation['subject']> {
-  const { node, joinToken: token, certificate, cluster, authorityUrl } = options
+async function findSubject(
+  node: string | undefined,
+  options: Options['node']['revoke'],
+  { network }: Genesis,
+): Promise<Revocation['subject']> {
+  const { joinToken: token, certificate, cluster, authorityUrl } = options
   if ((node === undefined) === (token === undefined)) {
     throw new BatonError('BAD_REQUEST', 'name either a node, or a join token with --join-token')
   }

@@ -15,21 +15,16 @@ import { IdentityClient } from '../../setup/identity/identity-client.ts'
 import { askNotices } from '../../setup/identity/known-notices.ts'
 import { keepRecorded } from '../../setup/identity/recorded-rotations.ts'
 import { readStatements } from '../../setup/identity/statements-file.ts'
-import { genesisOf } from './genesis-option.ts'
-import { type Ending, type FinalOptions, mayEnd } from './notices/final.ts'
+import { loadGenesis } from '../genesis-option.ts'
+import type { Options } from './commands.ts'
+import { type Ending, mayEnd } from './notices/final.ts'
 import { whatEnds } from './notices/what-ends.ts'
-
-export interface NoticeSendOptions extends FinalOptions {
-  readonly genesis: string
-  readonly authorityUrl: string
-  readonly out?: string
-}
 
 /**
  * Sends one statement per line, in order: a new owner key comes before the statements that it signs. Repeats are idempotent.
  * @throws BatonError CONFIG_UNREADABLE, BAD_REQUEST, STATEMENT_INVALID, UNREACHABLE, STORAGE_FAILED
  */
-export async function noticeSend(file: string, options: NoticeSendOptions): Promise<void> {
+export async function noticeSend(file: string, options: Options['node']['send']): Promise<void> {
   const statements = linesOf(file)
   const { out, json } = options
   const rotation = statements.find(isRotation)
@@ -38,7 +33,7 @@ export async function noticeSend(file: string, options: NoticeSendOptions): Prom
       remedy: 'commands that sign with the new key need that file as --owner-changes',
     })
   }
-  const genesis = genesisOf(options.genesis)
+  const genesis = loadGenesis(options.genesis)
   const client = new IdentityClient(options.authorityUrl, genesis.network)
   if (!(await mayEnd(options, () => endings(client, genesis, file, statements)))) return
   for (const statement of statements) {

@@ -1,26 +1,19 @@
 /** `baton operator create`: signs a token for a person or a program, offline, with the owner key (ID7). */
+
 import { resolve } from 'node:path'
 import { BatonError } from '@baton/shared/base/errors'
 import { operatorName } from '@baton/shared/base/id-schemas'
 import { OPERATOR_ROLES, type OperatorRole } from '@baton/shared/formats/statements/types'
 import { writeNewFile } from '../../platform/files/write-files.ts'
-import { type OutputOptions, print, printJson } from '../../platform/program/command-io.ts'
+import { print, printJson } from '../../platform/program/command-io.ts'
 import { signOperatorToken } from '../../setup/identity/operator-token.ts'
-import { type OwnerKeyOptions, ownerSigner } from '../../setup/identity/owner-signer.ts'
+import { ownerSigner } from '../../setup/identity/owner-signer.ts'
 import { parseTime, printTime } from '../duration.ts'
-import { genesisOf } from './genesis-option.ts'
-
-export interface OperatorCreateOptions extends OutputOptions, OwnerKeyOptions {
-  readonly genesis: string
-  readonly cluster: string
-  readonly role: string
-  readonly name: string
-  readonly expires: string
-  readonly out: string
-}
+import { loadGenesis } from '../genesis-option.ts'
+import type { Options } from './commands.ts'
 
 /** @throws BatonError BAD_REQUEST, IDENTITY_INVALID, GENESIS_INVALID, PASSPHRASE_WRONG, SIGNER_FAILED, CONFIG_INVALID when the file exists */
-export async function operatorCreate(options: OperatorCreateOptions): Promise<void> {
+export async function operatorCreate(options: Options['operator']['create']): Promise<void> {
   const { cluster, role, name, out, json } = options
   const now = Date.now()
   const expiresAt = parseTime('--expires', options.expires, now)
@@ -30,7 +23,7 @@ export async function operatorCreate(options: OperatorCreateOptions): Promise<vo
   }
   const named = operatorName.safeParse(name)
   if (!named.success) throw new BatonError('BAD_REQUEST', `--name "${name}": ${named.error.issues[0]!.message}`)
-  const genesis = genesisOf(options.genesis)
+  const genesis = loadGenesis(options.genesis)
   const asked = { cluster, name, role: role as OperatorRole, issuedAt: now, expiresAt }
   const { token, payload } = await signOperatorToken(genesis, asked, await ownerSigner(options), options.ownerChanges)
   const file = resolve(out)

@@ -11,35 +11,21 @@ import { genesisHash } from '@baton/shared/formats/genesis/schema'
 import type { OwnerRotation } from '@baton/shared/formats/statements/types'
 import { type SignBytes, signStatementWith } from '@baton/shared/trust/statements'
 import { writeNewFile } from '../../platform/files/write-files.ts'
-import { type OutputOptions, print, printJson } from '../../platform/program/command-io.ts'
+import { print, printJson } from '../../platform/program/command-io.ts'
 import { shellWord } from '../../platform/text/shell-word.ts'
 import { IdentityClient } from '../../setup/identity/identity-client.ts'
 import { signingKeyOf } from '../../setup/identity/key-options.ts'
 import { askNotices, noticesIn } from '../../setup/identity/known-notices.ts'
 import { minterLine, type Validity } from '../../setup/identity/minter-transaction.ts'
 import { alreadyRecorded, isSaidBy, newRotation, signedAnew } from '../../setup/identity/owner-rotation.ts'
-import { countingOwnerKeys, type OwnerKeyOptions, ownerSigner } from '../../setup/identity/owner-signer.ts'
+import { countingOwnerKeys, ownerSigner } from '../../setup/identity/owner-signer.ts'
 import { keepRecorded } from '../../setup/identity/recorded-rotations.ts'
 import { type SigningKey, signWith } from '../../setup/identity/signing-key.ts'
 import { printTime } from '../duration.ts'
-import { genesisOf } from './genesis-option.ts'
+import { loadGenesis } from '../genesis-option.ts'
+import type { Options } from './commands.ts'
 
-export interface RotateOptions extends OutputOptions, OwnerKeyOptions {
-  readonly genesis: string
-  readonly cluster: string
-  readonly newOwnerKey?: string
-  readonly newSignerCommand?: string
-  readonly newPublicKey?: string
-  /** Undefined: work offline. */
-  readonly authorityUrl?: string
-  /** Milliseconds. */
-  readonly window: number
-  readonly out: string
-  readonly minterOut?: string
-  /** The last height of the transaction in `minterOut`, which then has format 2. */
-  readonly minterUntil?: number
-  readonly dryRun?: boolean
-}
+type RotateOptions = Options['owner']['rotateKey']
 
 interface Plan {
   readonly rotation: OwnerRotation
@@ -56,7 +42,7 @@ interface Plan {
  */
 export async function ownerRotateKey(options: RotateOptions): Promise<void> {
   const { authorityUrl, out, minterOut, window } = options
-  const genesis = genesisOf(options.genesis)
+  const genesis = loadGenesis(options.genesis)
   const cluster = options.cluster as ClusterId
   const client = authorityUrl === undefined ? null : new IdentityClient(authorityUrl, genesis.network)
   const { trust, statements } = await (client === null

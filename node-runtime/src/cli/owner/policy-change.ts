@@ -1,4 +1,5 @@
 /** `baton policy change`: the owner signs the next policy of its cluster (PO1). */
+
 import { resolve } from 'node:path'
 import { BatonError } from '@baton/shared/base/errors'
 import type { UnixMs } from '@baton/shared/base/ids'
@@ -6,50 +7,25 @@ import { explainIssues } from '@baton/shared/base/json-text'
 import { LIMITS } from '@baton/shared/base/limits'
 import { clusterPolicySchema } from '@baton/shared/formats/genesis/cluster'
 import { changedFields } from '@baton/shared/formats/genesis/cluster-policy'
-import {
-  type ClusterPolicy,
-  type Genesis,
-  TIMING_PRESETS,
-  type TimingPreset,
-} from '@baton/shared/formats/genesis/genesis'
+import { type ClusterPolicy, type Genesis, TIMING_PRESETS } from '@baton/shared/formats/genesis/genesis'
 import { policyOf, policyProblem } from '@baton/shared/trust/policy-changes'
 import { writeNewFile } from '../../platform/files/write-files.ts'
 import { print, printJson } from '../../platform/program/command-io.ts'
 import { shellWord } from '../../platform/text/shell-word.ts'
 import { askNotices, noticesIn } from '../../setup/identity/known-notices.ts'
-import { type OwnerKeyOptions, ownerSigner, signAsOwner } from '../../setup/identity/owner-signer.ts'
-import { genesisOf } from './genesis-option.ts'
-import { clusterIn, type DeliveryOptions, deliver, mayChange } from './policy/deliver.ts'
-import { type PolicySource, type SourceOptions, withSource } from './policy/source.ts'
-
-/** Durations are in ms. */
-interface ValueOptions
-  extends Partial<
-    Pick<
-      ClusterPolicy,
-      'heartbeatMs' | 'suspectAfterMs' | 'masterTtlMs' | 'durability' | 'recovery' | 'switchesPerHour' | 'barsEnd'
-    >
-  > {
-  readonly preset?: TimingPreset
-  readonly standbys?: number
-  readonly recoverAfter?: number
-  readonly settleTime?: number
-}
-
-export interface ChangeOptions extends ValueOptions, SourceOptions, DeliveryOptions, OwnerKeyOptions {
-  readonly genesis: string
-  readonly cluster: string
-  readonly reason: string
-  readonly out?: string
-}
+import { ownerSigner, signAsOwner } from '../../setup/identity/owner-signer.ts'
+import { loadGenesis } from '../genesis-option.ts'
+import type { Options } from './commands.ts'
+import { clusterIn, deliver, mayChange } from './policy/deliver.ts'
+import { type PolicySource, withSource } from './policy/source.ts'
 
 /** @throws BatonError */
-export async function policyChange(options: ChangeOptions): Promise<void> {
+export async function policyChange(options: Options['policy']['change']): Promise<void> {
   const values = valuesOf(options)
   if (options.reason.length > LIMITS.operatorTextCharacters) {
     throw new BatonError('BAD_REQUEST', `--reason is longer than ${LIMITS.operatorTextCharacters} characters`)
   }
-  const genesis = genesisOf(options.genesis)
+  const genesis = loadGenesis(options.genesis)
   const isOffline = options.out !== undefined && options.authorityUrl === undefined && options.url === undefined
   if (isOffline) await change(genesis, values, null, options)
   else await withSource(genesis, options, (source) => change(genesis, values, source, options))
@@ -59,7 +35,7 @@ async function change(
   genesis: Genesis,
   values: Partial<ClusterPolicy>,
   source: PolicySource | null,
-  options: ChangeOptions,
+  options: Options['policy']['change'],
 ): Promise<void> {
   const { reason, out, json, ownerChanges } = options
   const known = source === null ? await noticesIn(genesis, ownerChanges) : await askNotices(source, genesis)
@@ -81,7 +57,7 @@ async function change(
   print(`${resolve(out!)} written. Next: baton policy send ${shellWord(out!)} --authority-url URL`)
 }
 
-function valuesOf(options: ValueOptions): Partial<ClusterPolicy> {
+function valuesOf(options: Options['policy']['change']): Partial<ClusterPolicy> {
   const { preset, heartbeatMs, suspectAfterMs, masterTtlMs, durability, recovery, switchesPerHour, barsEnd } = options
   const { standbys: syncReplicas, recoverAfter: recoverAfterMs, settleTime: settleTimeMs } = options
   const timings = { heartbeatMs, suspectAfterMs, masterTtlMs }

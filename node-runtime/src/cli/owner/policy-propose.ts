@@ -6,19 +6,11 @@ import type { NetworkPolicy } from '@baton/shared/formats/members/change'
 import { newestSet } from '@baton/shared/formats/members/member-list'
 import { networkChangeLines } from '../../operator/network/changes/network-policy.ts'
 import { readPart } from '../create/genesis-options.ts'
-import { type ProposeOptions, proposeChange } from '../members/member-propose.ts'
-
-/** Durations are in ms. */
-export interface PolicyProposeOptions extends ProposeOptions {
-  readonly heartbeatBlock?: number
-  /** False: none. */
-  readonly preferredSite?: SiteId | false
-  readonly audit?: string
-  readonly ownerKeyWait?: number
-}
+import { proposeChange } from '../members/member-propose.ts'
+import type { Options } from './commands.ts'
 
 /** @throws BatonError */
-export async function policyPropose(options: PolicyProposeOptions): Promise<void> {
+export async function policyPropose(options: Options['policy']['propose']): Promise<void> {
   const { heartbeatBlock, preferredSite, audit, ownerKeyWait } = options
   const values = {
     ...(heartbeatBlock === undefined ? {} : { heartbeatBlockMs: heartbeatBlock }),
@@ -28,7 +20,7 @@ export async function policyPropose(options: PolicyProposeOptions): Promise<void
   await proposeChange((members) => {
     const before = newestSet(members).policy
     const { preferredSite: present, ...others } = before
-    const site = preferredSite ?? present ?? false
+    const site = (preferredSite ?? present ?? false) as SiteId | false
     const policy: NetworkPolicy = { ...others, ...values, ...(site === false ? {} : { preferredSite: site }) }
     if (networkChangeLines(before, policy).length > 0) return { kind: 'policy', policy }
     throw new BatonError('BAD_REQUEST', 'this change would leave every value as it is', {

@@ -6,17 +6,14 @@ import { verifyNotice } from '@baton/shared/trust/notices'
 import { policyOf } from '@baton/shared/trust/policy-changes'
 import { askNotices } from '../../setup/identity/known-notices.ts'
 import { readStatements } from '../../setup/identity/statements-file.ts'
-import { genesisOf } from './genesis-option.ts'
-import { clusterIn, type DeliveryOptions, deliver, mayChange } from './policy/deliver.ts'
-import { type SourceOptions, withSource } from './policy/source.ts'
-
-export interface SendOptions extends SourceOptions, DeliveryOptions {
-  readonly genesis: string
-}
+import { loadGenesis } from '../genesis-option.ts'
+import type { Options } from './commands.ts'
+import { clusterIn, deliver, mayChange } from './policy/deliver.ts'
+import { withSource } from './policy/source.ts'
 
 /** A repeat of the newest policy only waits for it again. @throws BatonError */
-export async function policySend(file: string, options: SendOptions): Promise<void> {
-  const genesis = genesisOf(options.genesis)
+export async function policySend(file: string, options: Options['policy']['send']): Promise<void> {
+  const genesis = loadGenesis(options.genesis)
   const [statement, ...more] = readStatements('the file', file)
   const notAPolicy = (why: string) =>
     new BatonError('STATEMENT_INVALID', `${file} is not a policy that can be sent: ${why}`, {

@@ -7,17 +7,13 @@ import { newestSet, presentIn } from '@baton/shared/formats/members/member-list'
 import { lacksPolicy } from '@baton/shared/insight/overview'
 import { policyOf } from '@baton/shared/trust/policy-changes'
 import { networkPolicyLines } from '../../operator/network/changes/network-policy.ts'
-import { type OutputOptions, print, printJson } from '../../platform/program/command-io.ts'
+import { print, printJson } from '../../platform/program/command-io.ts'
 import { formatTable } from '../../platform/text/table.ts'
 import { askNotices } from '../../setup/identity/known-notices.ts'
-import { genesisOf } from './genesis-option.ts'
+import { loadGenesis } from '../genesis-option.ts'
+import type { Options } from './commands.ts'
 import { clusterIn } from './policy/deliver.ts'
-import { type ClusterNow, type SourceOptions, withSource } from './policy/source.ts'
-
-export interface ShowOptions extends SourceOptions, OutputOptions {
-  readonly genesis: string
-  readonly cluster?: string
-}
+import { type ClusterNow, withSource } from './policy/source.ts'
 
 interface Shown {
   readonly cluster: ClusterId
@@ -41,8 +37,8 @@ const HEADING = [
 ]
 
 /** @throws BatonError */
-export async function policyShow(options: ShowOptions): Promise<void> {
-  const genesis = genesisOf(options.genesis)
+export async function policyShow(options: Options['policy']['show']): Promise<void> {
+  const genesis = loadGenesis(options.genesis)
   const { shown, network } = await withSource(genesis, options, async (source) => {
     const { trust } = await askNotices(source, genesis)
     const set = newestSet(trust.members)

@@ -1,20 +1,15 @@
 /** `baton rules` (LE19): which version of the ledger rules is in force, and for which height the members have voted. */
+
 import type { RulesStatus } from '../../api/node-service.ts'
-import { apiCredentials } from '../../client/api-credentials.ts'
-import { BatonClient } from '../../client/baton-client.ts'
-import { nodeUrls } from '../../client/node-urls.ts'
-import { type OutputOptions, print, printJson } from '../../platform/program/command-io.ts'
+import { withNetwork } from '../../client/with-network.ts'
+import { print, printJson } from '../../platform/program/command-io.ts'
 import { formatTable } from '../../platform/text/table.ts'
+import type { Options } from './commands.ts'
 import { OLD_PROGRAM } from './rules/check-vote.ts'
 
-export interface RulesOptions extends OutputOptions {
-  readonly url?: readonly string[]
-}
-
 /** @throws BatonError UNREACHABLE */
-export async function rulesShow({ url, json = false }: RulesOptions): Promise<void> {
-  const client = new BatonClient({ ...apiCredentials(), urls: nodeUrls(url) })
-  try {
+export async function rulesShow({ url, json = false }: Options['rules']['show']): Promise<void> {
+  await withNetwork({ url }, async (client) => {
     const { node, height, rules = OLD_PROGRAM } = await client.status()
     if (json) return printJson({ node, height, ...rules })
     print(`Version ${rules.version} of the ledger rules is in force at height ${height}.`)
@@ -23,9 +18,7 @@ export async function rulesShow({ url, json = false }: RulesOptions): Promise<vo
     if (versions.length === 0) return print('No member has voted for a newer version.')
     const rows = versions.map((version) => [version, beginOf(version, rules), votesFor(version, rules)])
     print(`\n${formatTable([['VERSION', 'BEGINS', 'VOTES'], ...rows])}`)
-  } finally {
-    await client.close()
-  }
+  })
 }
 
 /** `c1 5000, c2 6000` */

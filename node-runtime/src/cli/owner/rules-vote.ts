@@ -5,33 +5,27 @@ import type { PublicKey } from '@baton/shared/base/ids'
 import { quorum } from '@baton/shared/base/quorum'
 import type { Genesis } from '@baton/shared/formats/genesis/genesis'
 import type { NodeStatus } from '../../api/node-service.ts'
-import { apiCredentials } from '../../client/api-credentials.ts'
-import { BatonClient } from '../../client/baton-client.ts'
+import type { BatonClient } from '../../client/baton-client.ts'
 import { factsOf } from '../../client/chain-facts.ts'
 import { nodeUrls } from '../../client/node-urls.ts'
 import { nullFor } from '../../client/proof-source.ts'
+import { withNetwork } from '../../client/with-network.ts'
 import { type Survey, Surveyor } from '../../operator/status/survey.ts'
-import { type OutputOptions, print, printJson } from '../../platform/program/command-io.ts'
+import { print, printJson } from '../../platform/program/command-io.ts'
 import { ownersOf } from '../../setup/identity/known-notices.ts'
-import { type OwnerKeyOptions, ownerSigner } from '../../setup/identity/owner-signer.ts'
-import { genesisOf } from './genesis-option.ts'
+import { ownerSigner } from '../../setup/identity/owner-signer.ts'
+import { loadGenesis } from '../genesis-option.ts'
+import type { Options } from './commands.ts'
 import { checkHeight, checkPrograms, OLD_PROGRAM } from './rules/check-vote.ts'
 import { signVote } from './rules/sign-vote.ts'
-
-export interface RulesVoteOptions extends OutputOptions, OwnerKeyOptions {
-  readonly at: number
-  readonly genesis: string
-  readonly url?: readonly string[]
-  readonly yes?: boolean
-}
 
 /**
  * Asks all nodes first, because one whose program does not know the version stops at that height.
  * @throws BatonError BAD_REQUEST when the vote would not count or would stop a node; IDENTITY_INVALID, UNREACHABLE …
  */
-export async function rulesVote(version: number, options: RulesVoteOptions): Promise<void> {
+export async function rulesVote(version: number, options: Options['rules']['vote']): Promise<void> {
   const { at, yes = false, json = false } = options
-  const genesis = genesisOf(options.genesis)
+  const genesis = loadGenesis(options.genesis)
   const urls = nodeUrls(options.url)
   const survey = await new Surveyor(urls[0]!.startsWith('https://') ? 'https://' : '').survey(urls)
   const status = highestIn(survey)
@@ -39,8 +33,7 @@ export async function rulesVote(version: number, options: RulesVoteOptions): Pro
   checkPrograms(version, yes, survey.nodes)
   const owners = await ownersOf(genesis, options.ownerChanges)
   const vote = await signVote({ version, at }, factsOf(status, genesis), owners, await ownerSigner(options))
-  const client = new BatonClient({ ...apiCredentials(), urls })
-  try {
+  await withNetwork({ url: urls }, async (client) => {
     await checkMinter(client, vote.key)
     const voters = await votersOf(client, genesis)
     const { id, height, receipt } = await client.submit(vote.transaction.bytes)
@@ -60,9 +53,7 @@ export async function rulesVote(version: number, options: RulesVoteOptions): Pro
       if (wanted !== at)
         print(`${name.slice(2)} has voted for height ${wanted}: only votes for the same height count together.`)
     }
-  } finally {
-    await client.close()
-  }
+  })
 }
 
 /** @throws BatonError UNREACHABLE */

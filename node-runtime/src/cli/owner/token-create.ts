@@ -4,29 +4,18 @@ import { LIMITS } from '@baton/shared/base/limits'
 import { checkMayJoin } from '../../operator/network/fixed-arbiter-nodes.ts'
 import { makeJoinToken } from '../../operator/network/join-token.ts'
 import { authorityUrlOf } from '../../platform/http/authority-url.ts'
-import { type OutputOptions, print, printJson } from '../../platform/program/command-io.ts'
+import { print, printJson } from '../../platform/program/command-io.ts'
 import { ownersOf } from '../../setup/identity/known-notices.ts'
-import { type OwnerKeyOptions, ownerSigner } from '../../setup/identity/owner-signer.ts'
+import { ownerSigner } from '../../setup/identity/owner-signer.ts'
 import { printTime } from '../duration.ts'
-import { genesisOf } from './genesis-option.ts'
-
-export interface TokenCreateOptions extends OutputOptions, OwnerKeyOptions {
-  readonly genesis: string
-  readonly cluster: string
-  readonly authorityUrl: string
-  readonly site?: string
-  readonly node?: string
-  readonly uses: number
-  /** Milliseconds. */
-  readonly expires: number
-  readonly renewFor: number
-}
+import { loadGenesis } from '../genesis-option.ts'
+import type { Options } from './commands.ts'
 
 /** @throws BatonError BAD_REQUEST, GENESIS_INVALID, IDENTITY_INVALID, PASSPHRASE_WRONG, SIGNER_FAILED */
-export async function tokenCreate(options: TokenCreateOptions): Promise<void> {
+export async function tokenCreate(options: Options['token']['create']): Promise<void> {
   const { cluster, site, node, uses, expires, renewFor, authorityUrl, json } = options
   check(options)
-  const genesis = genesisOf(options.genesis)
+  const genesis = loadGenesis(options.genesis)
   checkMayJoin(await ownersOf(genesis, options.ownerChanges), cluster)
   const now = Date.now()
   const until = { issuedAt: now, expiresAt: now + expires, renewUntil: now + renewFor }
@@ -46,7 +35,7 @@ export async function tokenCreate(options: TokenCreateOptions): Promise<void> {
 const ON_THE_NEW_HOST =
   'On the new host, store it in a file that only you can read: baton join --token-file FILE --data FOLDER --host NAME'
 
-function check({ authorityUrl, uses, expires, site, node }: TokenCreateOptions): void {
+function check({ authorityUrl, uses, expires, site, node }: Options['token']['create']): void {
   authorityUrlOf(authorityUrl)
   if (uses > LIMITS.tokenUses) throw new BatonError('BAD_REQUEST', `--uses ${uses} is more than ${LIMITS.tokenUses}`)
   if (expires > LIMITS.tokenMs) {

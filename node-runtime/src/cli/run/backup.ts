@@ -1,20 +1,17 @@
 /** `baton backup` (BK1): copies the data of a node, whether it runs or not. */
+
 import { BatonError } from '@baton/shared/base/errors'
 import { takeBackup } from '../../operator/backup/take-backup.ts'
-import { type OutputOptions, print, printJson } from '../../platform/program/command-io.ts'
+import { print, printJson } from '../../platform/program/command-io.ts'
 import { shellWord } from '../../platform/text/shell-word.ts'
 import { loadConfig } from '../../setup/config/load.ts'
 import type { NodeConfig } from '../../setup/config/types.ts'
 import { stageProgress } from '../stage-progress.ts'
 import { exitOnSignal } from '../stop-signal.ts'
-
-export interface BackupOptions extends OutputOptions {
-  readonly config?: string
-  readonly out: string
-}
+import type { Options } from './commands.ts'
 
 /** @throws BatonError BAD_REQUEST, and as `takeBackup` */
-export async function backup(data: string | undefined, options: BackupOptions): Promise<void> {
+export async function backup(data: string | undefined, options: Options['backup']): Promise<void> {
   const { out, json } = options
   const { dataFolder, genesisFile, engine } = nodeOf(data, options.config)
   const { node, height, time, files } = await copy(dataFolder, options)
@@ -24,7 +21,7 @@ export async function backup(data: string | undefined, options: BackupOptions): 
   print(`Next: baton verify ${shellWord(out)} --genesis ${shellWord(genesisFile)}`)
 }
 
-async function copy(dataFolder: string, options: BackupOptions) {
+async function copy(dataFolder: string, options: Options['backup']) {
   exitOnSignal()
   // A process that is suspended while it reads would keep the node from its checkpoints.
   process.on('SIGTSTP', () => undefined)

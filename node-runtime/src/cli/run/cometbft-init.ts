@@ -1,9 +1,9 @@
 /** `baton cometbft init`: writes a cluster for a validator that runs already, and changes nothing in that validator's folder. */
+
 import { existsSync } from 'node:fs'
 import { join, relative, resolve } from 'node:path'
 import { BatonError } from '@baton/shared/base/errors'
 import { LIMITS } from '@baton/shared/base/limits'
-import type { TimingPreset } from '@baton/shared/formats/genesis/genesis'
 import { checkProgram } from '../../daemon/engines/cometbft/check-setup.ts'
 import { homeAt } from '../../daemon/engines/cometbft/home.ts'
 import { type NewHome, newHomes } from '../../daemon/engines/cometbft/new-home.ts'
@@ -14,7 +14,7 @@ import { hostOption } from '../../operator/network/host-option.ts'
 import { createNetwork, type NetworkFiles } from '../../operator/network/init.ts'
 import { type NewFile, writeNewFiles } from '../../platform/files/write-files.ts'
 import { authorityUrlOf } from '../../platform/http/authority-url.ts'
-import { type OutputOptions, print, printJson } from '../../platform/program/command-io.ts'
+import { print, printJson } from '../../platform/program/command-io.ts'
 import { outOfReach } from '../../platform/program/unit-reach.ts'
 import type { Address } from '../../platform/sockets/address.ts'
 import { formatAddress, isLoopback, parseAddress } from '../../platform/sockets/address.ts'
@@ -22,14 +22,9 @@ import { shellWord } from '../../platform/text/shell-word.ts'
 import { formatTable } from '../../platform/text/table.ts'
 import { signOperatorToken } from '../../setup/identity/operator-token.ts'
 import { ownerSigner } from '../../setup/identity/owner-signer.ts'
+import type { Options } from './commands.ts'
 
-export interface CometbftInitOptions extends OutputOptions {
-  readonly program: string
-  readonly hosts: readonly string[]
-  readonly out: string
-  readonly authorityUrl?: string
-  readonly preset: TimingPreset
-}
+export type CometbftInitOptions = Options['cometbft']['init']
 
 const CLUSTER = 'validator'
 const TOKEN = 'operator.token'

@@ -1,4 +1,5 @@
 /** `baton cometbft`: a validator comes under Baton, leaves it, or signs again after its log was lost; its process starts again. */
+
 import { resolve } from 'node:path'
 import { setTimeout as sleep } from 'node:timers/promises'
 import { isDeepStrictEqual } from 'node:util'
@@ -29,23 +30,18 @@ import {
   stopBetweenBlocks,
 } from '../../daemon/engines/cometbft/running-validator.ts'
 import { makeFolder } from '../../platform/files/make-folder.ts'
-import { type OutputOptions, print, printJson } from '../../platform/program/command-io.ts'
+import { print, printJson } from '../../platform/program/command-io.ts'
 import { confirm } from '../../platform/program/confirm.ts'
 import { pidIn } from '../../platform/program/pid-file.ts'
 import { shellWord } from '../../platform/text/shell-word.ts'
 import { loadConfig } from '../../setup/config/load.ts'
 import type { CometbftConfig, NodeConfig } from '../../setup/config/types.ts'
+import type { Options } from './commands.ts'
 
 /** The longest pause between two starts, and the end of a daemon that has outlived its supervisor. */
 const RESTARTED = { lookMs: 100, msMax: 30_000 } as const
 
-export interface CometbftOptions extends OutputOptions {
-  readonly config: string
-  readonly yes?: boolean
-  /** `HEIGHT` or `HEIGHT/ROUND`. */
-  readonly signedUpTo?: string
-  readonly fenced?: readonly string[]
-}
+type CometbftOptions = Options['cometbft']['release']
 
 /** @param named folder of the CometBFT node that has signed so far @throws BatonError CONFIG_INVALID, BAD_REQUEST, STORAGE_FAILED */
 export async function adopt(named: string, options: CometbftOptions): Promise<void> {

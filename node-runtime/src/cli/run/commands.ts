@@ -1,22 +1,25 @@
 /** Commands that are typed on the host of a node. */
 import { type Command, Option } from 'commander'
-import { guarded } from '../../platform/program/command-io.ts'
-import { takingJoinToken, wholeNumber } from '../options.ts'
+import { lazy, type ParsedOptions, takingJoinToken, wholeNumber } from '../options.ts'
 
 export const HEADING = 'Run a node:'
 
-export function addCommands(program: Command): void {
-  addJoin(program)
-  addRun(program)
-  addConfig(program)
-  addKey(program)
-  addBackup(program)
-  addRebuild(program)
-  addCometbft(program)
+export type Options = ParsedOptions<typeof addCommands>
+
+export function addCommands(program: Command) {
+  return {
+    join: addJoin(program),
+    run: addRun(program),
+    config: addConfig(program),
+    key: addKey(program),
+    backup: addBackup(program),
+    rebuild: addRebuild(program),
+    cometbft: addCometbft(program),
+  }
 }
 
-function addJoin(program: Command): void {
-  takingJoinToken(program.command('join'))
+function addJoin(program: Command) {
+  const command = takingJoinToken(program.command('join'))
     .description('add this host to a running network as a new node; after a crash, run the same command again')
     .requiredOption('--data <folder>', 'folder for the key, certificate, configuration and data of the node')
     .requiredOption('--host <name>', 'name or address at which the other hosts reach this host')
@@ -30,11 +33,12 @@ function addJoin(program: Command): void {
       50,
     )
     .option('--json', 'print one JSON object')
-    .action(guarded(async (token, options) => (await import('./join.ts')).join(token, options)))
+  command.action(lazy(async () => (await import('./join.ts')).join))
+  return command
 }
 
-function addRun(program: Command): void {
-  program
+function addRun(program: Command) {
+  const command = program
     .command('run')
     .description('run a node; SIGTERM stops it after another node has become master, a second SIGTERM stops it at once')
     .requiredOption('--config <file>', 'the TOML file of the node')
@@ -44,7 +48,8 @@ function addRun(program: Command): void {
         'wait for a port or an address that is not free yet, however long it takes; without it, give up after 5 s',
       ).env('BATON_WAIT'),
     )
-    .action(guarded(async (options) => (await import('./run.ts')).run(options)))
+  command.action(lazy(async () => (await import('./run.ts')).run))
+  return command
 }
 
 function addConfig(program: Command): void {
@@ -55,12 +60,12 @@ function addConfig(program: Command): void {
     .description('check a configuration and the files that it names, and list all problems')
     .argument('<file>', 'the TOML file of a node')
     .option('--json', 'print one JSON object')
-    .action(guarded(async (file, options) => (await import('./config-check.ts')).configCheck(file, options)))
+    .action(lazy(async () => (await import('./config-check.ts')).configCheck))
 }
 
-function addKey(program: Command): void {
+function addKey(program: Command) {
   const key = program.command('key').description('create, show and replace keys')
-  key
+  const create = key
     .command('create')
     .description(
       'create an Ed25519 key (file mode 0600) for a client, a node or the control plane or, with --passphrase, for an owner',
@@ -71,20 +76,20 @@ function addKey(program: Command): void {
       'encrypt the key; the passphrase is asked for, or read from the file in $BATON_PASSPHRASE_FILE',
     )
     .option('--json', 'print the public key as one JSON object')
-    .action(guarded(async (options) => (await import('./key-create.ts')).keyCreate(options)))
+  create.action(lazy(async () => (await import('./key-create.ts')).keyCreate))
   key
     .command('show')
     .description('print a key as an account with a checksum, and as a public key; needs no network')
     .argument('<key>', 'key file, also PEM with only the public key; account or public key')
     .option('--json', 'print one JSON object')
-    .action(guarded(async (given, options) => (await import('./key-show.ts')).keyShow(given, options)))
-  key
+    .action(lazy(async () => (await import('./key-show.ts')).keyShow))
+  const rotate = key
     .command('rotate')
     .description('create the next key of a node, for the owner to certify; the current key stays in use')
     .requiredOption('--config <file>', 'the TOML file of the node')
     .option('--json', 'print the public key as one JSON object')
-    .action(guarded(async (options) => (await import('./key-rotate.ts')).keyRotate(options)))
-  key
+  rotate.action(lazy(async () => (await import('./key-rotate.ts')).keyRotate))
+  const install = key
     .command('install')
     .description('install a new certificate and its key on a node; stop the node first')
     .requiredOption('--config <file>', 'the TOML file of the node')
@@ -94,31 +99,34 @@ function addKey(program: Command): void {
       'file written by `baton node replace-key` or `baton owner changes`; the node passes it on to the other nodes',
     )
     .option('--json', 'print one JSON object')
-    .action(guarded(async (options) => (await import('./key-install.ts')).keyInstall(options)))
+  install.action(lazy(async () => (await import('./key-install.ts')).keyInstall))
+  return { create, rotate, install }
 }
 
-function addBackup(program: Command): void {
-  program
+function addBackup(program: Command) {
+  const command = program
     .command('backup')
     .description('copy the data of a node, also while it runs; the copy has no private key')
     .argument('[data]', 'data folder of the node, in place of --config')
     .requiredOption('--out <folder>', 'new folder for the copy')
     .option('--config <file>', 'the TOML file of the node')
     .option('--json', 'print one JSON object')
-    .action(guarded(async (data, options) => (await import('./backup.ts')).backup(data, options)))
+  command.action(lazy(async () => (await import('./backup.ts')).backup))
+  return command
 }
 
-function addRebuild(program: Command): void {
-  program
+function addRebuild(program: Command) {
+  const command = program
     .command('rebuild')
     .description('execute every block again on a node whose results differ from the network; stop the node first')
     .requiredOption('--config <file>', 'the TOML file of the node')
     .option('--yes', 'do not ask for confirmation')
     .option('--json', 'print one JSON object')
-    .action(guarded(async (options) => (await import('./rebuild.ts')).rebuild(options)))
+  command.action(lazy(async () => (await import('./rebuild.ts')).rebuild))
+  return command
 }
 
-function addCometbft(program: Command): void {
+function addCometbft(program: Command) {
   const group = program.command('cometbft').description('bring a CometBFT validator under Baton, and back')
   const shared = (command: Command) =>
     command
@@ -126,7 +134,7 @@ function addCometbft(program: Command): void {
       .option('--yes', 'do not ask for confirmation')
       .option('--json', 'print one JSON object')
   const listOf = (text: string) => text.split(',').map((name) => name.trim())
-  group
+  const init = group
     .command('init')
     .description('write a cluster for a validator: one folder for each host, with a CometBFT node of the same chain')
     .argument('<home>', 'folder of the validator; it is only read')
@@ -144,18 +152,18 @@ function addCometbft(program: Command): void {
         .default('metro'),
     )
     .option('--json', 'print one JSON object')
-    .action(guarded(async (home, options) => (await import('./cometbft-init.ts')).cometbftInit(home, options)))
+  init.action(lazy(async () => (await import('./cometbft-init.ts')).cometbftInit))
   shared(group.command('adopt'))
     .description('stop a validator between two blocks, and let the cluster sign for it')
     .argument('<home>', 'folder of the CometBFT node that has signed so far')
-    .action(guarded(async (home, options) => (await import('./cometbft.ts')).adopt(home, options)))
+    .action(lazy(async () => (await import('./cometbft.ts')).adopt))
   group
     .command('restart')
     .description('end the CometBFT process of a running node, which starts it again; a master hands over if it can')
     .requiredOption('--config <file>', 'the TOML file of the node')
     .option('--json', 'print one JSON object')
-    .action(guarded(async (options) => (await import('./cometbft.ts')).restart(options)))
-  shared(group.command('release'))
+    .action(lazy(async () => (await import('./cometbft.ts')).restart))
+  const release = shared(group.command('release'))
     .description('give the key back to the CometBFT node; stop all nodes of the cluster first')
     .option(
       '--signed-up-to <height[/round]>',
@@ -166,12 +174,13 @@ function addCometbft(program: Command): void {
       'nodes that are off for good and whose hosts do not answer, separated by commas',
       listOf,
     )
-    .action(guarded(async (options) => (await import('./cometbft.ts')).release(options)))
+  release.action(lazy(async () => (await import('./cometbft.ts')).release))
   shared(group.command('confirm-fenced'))
     .description('let a cluster sign again that does not know all that its validator has signed')
     .option(
       '--signed-up-to <height[/round]>',
       'the last place that the validator can have signed, for a chain that has stalled',
     )
-    .action(guarded(async (options) => (await import('./cometbft.ts')).confirmFenced(options)))
+    .action(lazy(async () => (await import('./cometbft.ts')).confirmFenced))
+  return { init, release }
 }

@@ -1,21 +1,13 @@
 import { relative } from 'node:path'
 import { engineSteps } from '../../daemon/engines/engine-settings.ts'
 import { joinAddresses, joinNetwork } from '../../operator/network/join.ts'
-import { type OutputOptions, print, printJson } from '../../platform/program/command-io.ts'
+import { print, printJson } from '../../platform/program/command-io.ts'
 import { shellWord } from '../../platform/text/shell-word.ts'
-import { type JoinTokenOptions, joinTokenFrom } from '../join-token-input.ts'
-
-export interface JoinCommandOptions extends OutputOptions, JoinTokenOptions {
-  readonly data: string
-  readonly host: string
-  readonly node?: string
-  readonly site?: string
-  readonly basePort: number
-  readonly priority: number
-}
+import { joinTokenFrom } from '../join-token-input.ts'
+import type { Options } from './commands.ts'
 
 /** @throws BatonError as `joinTokenFrom` and `joinNetwork` do */
-export async function join(argument: string | undefined, options: JoinCommandOptions): Promise<void> {
+export async function join(argument: string | undefined, options: Options['join']): Promise<void> {
   const { data, host, basePort, json, tokenFile: _, ...rest } = options
   const token = await joinTokenFrom(argument, options)
   const joined = await joinNetwork({ ...rest, token, folder: data, addresses: joinAddresses(host, basePort) })

@@ -11,7 +11,7 @@ import { checkArbiterKey } from '../../operator/network/fixed-arbiter-nodes.ts'
 import { reasonOf } from '../../platform/files/file-error.ts'
 import { makeFolder } from '../../platform/files/make-folder.ts'
 import { canReplace } from '../../platform/files/writable.ts'
-import { type OutputOptions, print, printJson } from '../../platform/program/command-io.ts'
+import { print, printJson } from '../../platform/program/command-io.ts'
 import { readText } from '../../platform/text/read-text.ts'
 import { shellWord } from '../../platform/text/shell-word.ts'
 import type { NodeConfig } from '../../setup/config/types.ts'
@@ -22,14 +22,8 @@ import { readKeyFile } from '../../setup/identity/key-file.ts'
 import { askNotices, keepNotices } from '../../setup/identity/known-notices.ts'
 import { readStatements } from '../../setup/identity/statements-file.ts'
 import { ensureX509File } from '../../setup/identity/x509-file.ts'
+import type { Options } from './commands.ts'
 import { configOf, nextKeyFile } from './key-files.ts'
-
-export interface KeyInstallOptions extends OutputOptions {
-  readonly config: string
-  readonly certificate: string
-  /** File with notices of owners, which this node passes on to the other nodes (MJ1). */
-  readonly notices?: string
-}
 
 /**
  * Replaces the certificate and key of a stopped node. After a crash at any step, a second call completes the work.
@@ -40,7 +34,7 @@ export async function keyInstall({
   certificate: certificateFile,
   notices,
   json,
-}: KeyInstallOptions): Promise<void> {
+}: Options['key']['install']): Promise<void> {
   const config = configOf(file)
   const jws = readCertificate(certificateFile)
   const trust = await trustOf(config, notices)

@@ -1,20 +1,17 @@
 /** `baton rebuild` (RG9): a node whose results differ from the network gets the chain again. */
+
 import { setDatabaseAside } from '../../daemon/store/set-aside.ts'
-import { type OutputOptions, print, printJson } from '../../platform/program/command-io.ts'
+import { print, printJson } from '../../platform/program/command-io.ts'
 import { confirm } from '../../platform/program/confirm.ts'
 import { shellWord } from '../../platform/text/shell-word.ts'
 import { loadConfig } from '../../setup/config/load.ts'
-
-export interface RebuildOptions extends OutputOptions {
-  readonly config: string
-  readonly yes?: boolean
-}
+import type { Options } from './commands.ts'
 
 /**
  * For the cluster this equals a lost disk (EL6): the node cannot be elected until it has its log again.
  * @throws BatonError CONFIG_INVALID, BAD_REQUEST, DATA_FOLDER_IN_USE, STORAGE_FAILED
  */
-export async function rebuild({ config: file, yes, json }: RebuildOptions): Promise<void> {
+export async function rebuild({ config: file, yes, json }: Options['rebuild']): Promise<void> {
   const loaded = loadConfig(file)
   if (!loaded.ok) throw loaded.error
   const { node, cluster, dataFolder } = loaded.value

@@ -5,18 +5,13 @@ import { loadConfig } from '../../setup/config/load.ts'
 import type { NodeConfig } from '../../setup/config/types.ts'
 import { runService } from '../service.ts'
 import { aborted } from '../stop-signal.ts'
-
-export interface RunOptions {
-  readonly config: string
-  /** Wait for a port or an address that is not free yet, however long it takes. */
-  readonly wait?: boolean
-}
+import type { Options } from './commands.ts'
 
 /**
  * Runs a node until SIGTERM or SIGINT. A master first resigns, so that its standby takes over; a second signal ends the process at once.
  * Does not return. @throws BatonError CONFIG_INVALID, CONFIG_UNREADABLE
  */
-export function run({ config: file, wait = false }: RunOptions): Promise<void> {
+export function run({ config: file, wait = false }: Options['run']): Promise<void> {
   return runService(() => {
     const loaded = loadConfig(file)
     const config = loaded.ok ? loaded.value : provisionalConfig(file, loaded.error)

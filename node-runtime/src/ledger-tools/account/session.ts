@@ -6,9 +6,8 @@ import type { OwnedAction } from '@baton/shared/core/chain/transactions/actions'
 import type { Guarded } from '@baton/shared/core/ledger/owned/guardians'
 import type { Admission } from '@baton/shared/core/ledger/owned/members'
 import type { Submitted } from '../../api/node-service.ts'
-import { apiCredentials } from '../../client/api-credentials.ts'
-import { BatonClient } from '../../client/baton-client.ts'
-import { nodeUrls } from '../../client/node-urls.ts'
+import type { BatonClient } from '../../client/baton-client.ts'
+import { withNetwork } from '../../client/with-network.ts'
 import type { OutputOptions } from '../../platform/program/command-io.ts'
 import type { KeyOptions } from '../../setup/identity/key-options.ts'
 import type { SigningKey } from '../../setup/identity/signing-key.ts'
@@ -32,8 +31,7 @@ const REMEDIES: Readonly<Record<string, string>> = {
 
 /** @throws BatonError BAD_REQUEST before version 3 of the ledger rules; UNREACHABLE */
 export async function withClient(options: AccountOptions, work: (client: BatonClient) => Promise<void>): Promise<void> {
-  const client = new BatonClient({ ...apiCredentials(), urls: nodeUrls(options.url), retryForMs: RETRY_MS })
-  try {
+  await withNetwork({ url: options.url, retryForMs: RETRY_MS }, async (client) => {
     const { rules } = await client.chainFacts()
     if (rules < 3) {
       throw new BatonError(
@@ -46,9 +44,7 @@ export async function withClient(options: AccountOptions, work: (client: BatonCl
       )
     }
     await work(client)
-  } finally {
-    await client.close()
-  }
+  })
 }
 
 export async function ask<Value>(client: BatonClient, path: string): Promise<Value> {

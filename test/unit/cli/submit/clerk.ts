@@ -13,6 +13,9 @@ import { OUTSIDER } from '../../../support/samples/fixed-network.ts'
 import { startLedgerNode } from '../../api/ledger-node.ts'
 import { publicKey } from '../../ledger/ledger-network.ts'
 
+/** `key: undefined` leaves out the key of the clerk. */
+type OtherOptions = Partial<Omit<SubmitOptions, 'key'>> & { readonly key?: string | undefined }
+
 export const PAYER = OUTSIDER.publicKey
 export const payee = (number: number) => publicKey(60 + number)
 export const pay = (to: number, amount: number, more: object = {}) =>
@@ -37,8 +40,9 @@ export async function hireClerk(rules: RulesVersion, funds: number) {
   const printed: string[] = []
   const stderr = vi.spyOn(process.stderr, 'write').mockImplementation((text) => printed.push(String(text)) > 0)
 
-  async function submit(name: string, more: Partial<SubmitOptions> = {}, stop = new AbortController()): Promise<Ended> {
-    const options = { key: at('key.json'), concurrency: 4, perTransaction: 1_000, retryFor: 0, ...more }
+  async function submit(name: string, more: OtherOptions = {}, stop = new AbortController()): Promise<Ended> {
+    const { key, ...others } = { key: at('key.json'), concurrency: 4, perTransaction: 1_000, retryFor: 0, ...more }
+    const options = { ...others, ...(key !== undefined && { key }) }
     const client = new BatonClient({
       urls: more.url ?? [node.url],
       retryForMs: options.retryFor * 1_000,

@@ -27,7 +27,8 @@ export const FOLDER: Verifiable = {
   fits: ({ isFolder }) => isFolder,
   async verify({ path }, options) {
     const folder = dataIn(path)
-    const { genesis, notices } = await trustedBy({ ...options, application: undefined })
+    const { application: _, ...withoutApplication } = options
+    const { genesis, notices } = await trustedBy(withoutApplication)
     limitHeapGrowth()
     const verified = await withProgress(folder, { genesis, notices }, options)
     if (options.json) printJson(asJson(verified, genesis))

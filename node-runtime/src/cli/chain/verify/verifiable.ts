@@ -1,13 +1,8 @@
-import type { OutputOptions } from '../../../platform/program/command-io.ts'
 import { noticesIn } from '../../../setup/identity/known-notices.ts'
+import type { Options } from '../commands.ts'
 import { trusted } from '../proving.ts'
 
-export interface VerifyOptions extends OutputOptions {
-  readonly genesis: string
-  readonly application?: string | undefined
-  readonly ownerChanges?: string
-  readonly at?: number
-}
+export type VerifyOptions = Options['verify']
 
 /** What is known of the argument before it is read. */
 export interface Given {

@@ -1,4 +1,5 @@
 /** Permanent notices of an owner to all nodes (ID1, ID8, MJ1): signed, then sent, written to a file, or both. */
+
 import { resolve } from 'node:path'
 import { BatonError } from '@baton/shared/base/errors'
 import type { ClusterId } from '@baton/shared/base/ids'
@@ -8,21 +9,13 @@ import type { Notice } from '@baton/shared/trust/notices'
 import { writeNewFile } from '../../../platform/files/write-files.ts'
 import { print, printJson } from '../../../platform/program/command-io.ts'
 import { IdentityClient, type ListedNodes } from '../../../setup/identity/identity-client.ts'
-import { type OwnerKeyOptions, ownerSigner, signAsOwner } from '../../../setup/identity/owner-signer.ts'
-import type { FinalOptions } from './final.ts'
-
-export interface OwnerNoticeOptions extends FinalOptions, OwnerKeyOptions {
-  readonly genesis: string
-  readonly cluster: string
-  readonly reason: string
-  readonly authorityUrl?: string
-  readonly out?: string
-}
+import { ownerSigner, signAsOwner } from '../../../setup/identity/owner-signer.ts'
+import type { NoticeOptions } from '../commands.ts'
 
 type Said = Exclude<Notice, { readonly kind: 'ownerRotation' }>
 
 /** Runs before any request or signature. @throws BatonError BAD_REQUEST */
-export function checkNoticeOptions({ authorityUrl, out, reason }: OwnerNoticeOptions): void {
+export function checkNoticeOptions({ authorityUrl, out, reason }: NoticeOptions): void {
   if (authorityUrl === undefined && out === undefined) {
     throw new BatonError('BAD_REQUEST', 'give --authority-url to send the notice, or --out to write it to a file')
   }
@@ -40,7 +33,7 @@ export async function sayAsOwner(
   genesis: Genesis,
   { kind, payload }: Said,
   name: string,
-  options: OwnerNoticeOptions,
+  options: NoticeOptions,
 ): Promise<void> {
   const { authorityUrl, out, json } = options
   const statement = await signAsOwner(genesis, kind, payload, await ownerSigner(options), options.ownerChanges)

@@ -1,21 +1,23 @@
 /** Revocations by an owner (ID8). */
+
 import { randomBytes } from 'node:crypto'
 import { toBase64Url } from '@baton/shared/base/crypto/bytes'
 import type { ClusterId, UnixMs } from '@baton/shared/base/ids'
 import type { Genesis } from '@baton/shared/formats/genesis/genesis'
 import type { Revocation } from '@baton/shared/formats/statements/types'
-import { genesisOf } from '../genesis-option.ts'
+import { loadGenesis } from '../../genesis-option.ts'
+import type { NoticeOptions } from '../commands.ts'
 import { mayEnd } from './final.ts'
-import { checkNoticeOptions, nodesAt, type OwnerNoticeOptions, sayAsOwner } from './owner-notice.ts'
+import { checkNoticeOptions, nodesAt, sayAsOwner } from './owner-notice.ts'
 import { whatEnds } from './what-ends.ts'
 
 /** @throws BatonError */
 export async function revoke(
-  options: OwnerNoticeOptions,
+  options: NoticeOptions,
   subjectOf: (genesis: Genesis) => Promise<Revocation['subject']>,
 ): Promise<void> {
   checkNoticeOptions(options)
-  const genesis = genesisOf(options.genesis)
+  const genesis = loadGenesis(options.genesis)
   const payload: Revocation = {
     network: genesis.network,
     cluster: options.cluster as ClusterId,
