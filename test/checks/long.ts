@@ -1,4 +1,4 @@
-/** `.ci/full` sets `BATON_LONG=1`: random and repeated tests then run several times as long as in `npm test`. */
+/** `.ci/full` sets `BATON_LONG=1`: random and repeated tests then run several times as long as in `.ci/run`. */
 export const LONG = process.env.BATON_LONG === '1'
 
 /** The number of repetitions: `long` under `BATON_LONG=1`, else `short`. */

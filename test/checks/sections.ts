@@ -1,6 +1,7 @@
 /** What `npm test`, `.ci/run` and `.ci/full` consist of. `test/README.md` describes each section. */
 import { matchesGlob } from 'node:path'
 import { sourceFiles } from '../tidy/source-files.ts'
+import { findSlowMeans } from './slow.ts'
 import type { ToolName } from './tools.ts'
 
 export interface Section {
@@ -18,7 +19,7 @@ const SOURCES = sourceFiles('test', /\.test\.ts$/)
 export const TEST_FILES = SOURCES.map(({ path }) => path).sort()
 
 /** Slow, and rarely broken: only `.ci/full` runs them. */
-const SLOW = files(
+const RARE = files(
   'unit/cli/{majority-network,operators,owner-rotate-offline,proving,submit}',
   'unit/client/lying-node.property',
   'unit/daemon/arbiter/*.property',
@@ -26,7 +27,11 @@ const SLOW = files(
   'worker/adversary/**/*',
   'worker/owner-rotation',
 )
-const SLOW_E2E = files('e2e/{bundles,reading}')
+const RARE_E2E = files('e2e/{bundles,reading}')
+
+const UNIT = without(files('{unit,contract}/**/*'), RARE)
+const WORKER = without(files('worker/**/*'), RARE)
+const E2E = without(files('e2e/*'), RARE_E2E)
 
 /** With another seed or more repetitions, these prove something new. */
 const RANDOM = SOURCES.filter(({ text }) => /\b(seedOr|times|expectOnlyWholeSignatures)\(/.test(text)).map(
@@ -38,13 +43,21 @@ const SCRIPTS = sourceFiles('.', /\.sh$|^\.ci\//).map(({ path }) => path)
 export const NPM_TEST: readonly Section[] = [
   { name: 'check', minutesMax: 5, commands: ['npm run --silent check', 'wrangler deploy --dry-run'] },
   { name: 'tidy', minutesMax: 5, files: files('tidy/**/*') },
-  { name: 'unit', minutesMax: 15, files: without(files('{unit,scenario,contract}/**/*'), SLOW) },
-  { name: 'worker', minutesMax: 10, files: without(files('worker/**/*'), SLOW) },
-  { name: 'e2e', minutesMax: 15, files: without(files('e2e/*'), SLOW_E2E) },
+  {
+    name: 'unit',
+    minutesMax: 10,
+    files: [...UNIT.filter((file) => findSlowMeans(file).length === 0), ...files('scenario/**/*')],
+  },
+  // Each of these files starts workerd or a network of processes, so only a few run here.
+  { name: 'worker', minutesMax: 5, files: files('worker/mastership', 'worker/session', 'worker/directory') },
+  { name: 'e2e', minutesMax: 5, files: files('e2e/operator-trouble') },
 ]
 
 export const LANDING: readonly Section[] = [
   { name: 'test', minutesMax: 20, commands: ['npm test'] },
+  { name: 'more-unit', minutesMax: 15, files: without(UNIT, filesOf(NPM_TEST)) },
+  { name: 'more-worker', minutesMax: 10, files: without(WORKER, filesOf(NPM_TEST)) },
+  { name: 'more-e2e', minutesMax: 15, files: without(E2E, filesOf(NPM_TEST)) },
   { name: 'shellcheck', minutesMax: 2, needs: ['shellcheck'], commands: [`shellcheck ${SCRIPTS.join(' ')}`] },
   { name: 'corpus', minutesMax: 10, commands: ['node test/sim/main.ts --first 1 --seeds 20'] },
   { name: 'traces', minutesMax: 5, files: files('model/*') },
@@ -59,7 +72,7 @@ export function fullParts(seed: number): readonly Section[] {
   const [hangs, votes] = [long('cometbft-hangs'), long('cometbft-votes', 'cometbft-results')]
   const versions = ['cometbft-0.38', 'cometbft-0.39', 'cometbft-1.0'] as const
   const named: readonly Omit<Section, 'minutesMax'>[] = [
-    { name: 'properties', files: [...new Set([...SLOW, ...without(RANDOM, files('tidy/**/*'))])] },
+    { name: 'properties', files: [...new Set([...RARE, ...without(RANDOM, files('tidy/**/*'))])] },
     {
       name: 'simulator',
       commands: [
@@ -82,7 +95,7 @@ export function fullParts(seed: number): readonly Section[] {
     {
       name: 'ledger',
       files: [
-        ...SLOW_E2E,
+        ...RARE_E2E,
         ...long('activation', 'version-3', 'released-scripts', 'unknown-rules', 'snapshot', 'earlier-blocks'),
       ],
     },

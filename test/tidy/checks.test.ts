@@ -2,6 +2,7 @@ import { join } from 'node:path'
 import { describe, expect, test } from 'vitest'
 import { runCommand } from '../checks/command.ts'
 import { filesOf, fullParts, LANDING, NPM_TEST, TEST_FILES } from '../checks/sections.ts'
+import { findSlowMeans, SLOW_MEANS } from '../checks/slow.ts'
 import { judgeReport } from '../checks/vitest-report.ts'
 import { page } from './markdown.ts'
 import { codeOnly, ROOT, sourceFiles } from './source-files.ts'
@@ -21,6 +22,10 @@ describe('the two checks', () => {
     const repeated = (files: readonly string[]) => files.filter((file, at) => files.indexOf(file) !== at)
     expect(repeated(filesOf(full))).toEqual([])
     expect(repeated(filesOf([...landing, ...full.filter(({ name }) => name !== 'properties')]))).toEqual([])
+  })
+
+  test('find every kind of slow test, also after a helper has moved', () => {
+    expect(new Set(TEST_FILES.flatMap(findSlowMeans))).toEqual(new Set(Object.keys(SLOW_MEANS)))
   })
 
   test('have their sections in test/README.md', () => {
