@@ -15,7 +15,6 @@ function inboxWith(ports: object) {
   const all = {
     hash: sha256,
     emit() {},
-    deliver() {},
     refused: (from: string, code: string) => refused.push(`${from} ${code}`),
     ...ports,
   }
@@ -53,8 +52,7 @@ test('[LM3] a link that brings more than can be verified is closed, and other li
   const ended: NodeId[] = []
   const heard: NodeId[] = []
   const { refused, send } = inboxWith({
-    onArbiter: () => new Promise(() => {}),
-    onTransactions: (from: NodeId) => heard.push(from),
+    deliver: (from: NodeId, { t }: PeerMessage) => (t === 'arbiter' ? new Promise(() => {}) : void heard.push(from)),
     endLink: (from: NodeId) => ended.push(from),
   })
   send(LOUD, { t: 'arbiter', message: '{}' })
