@@ -69,12 +69,21 @@ groups:
           remedy: "baton events CLUSTER shows switches. If there was none, check the load of the master's host, and the peers of its engine"
   - name: baton-node
     rules:
+      # Made from the table of alerts (docs/alerts.md in the manual).
       - alert: BatonNodeAlert
-        expr: max by (instance, code) (baton_alert{job="baton",code!~"timing-tight|split|cut-off|recovery-fallback|needs-every-node|missed-blocks|out-of-set|not-voting|engine-stalled|votes-unknown|block-damaged|(history|snapshot|catch-up|repair|scan|index|renewal|reload|checkpoint|engine-list|members|relay|direct-link|webhook)-stuck"}) == 1
+        expr: max by (instance, code) (baton_alert{job="baton",code!~"activation-stuck|availability-stuck|block-damaged|catch-up-stuck|checkpoint-stuck|cut-off|direct-link-stuck|engine-list-stuck|engine-stalled|history-stuck|index-stuck|members-stuck|missed-blocks|needs-every-node|not-voting|out-of-set|paused|recovery-fallback|relay-stuck|reload-stuck|renewal-stuck|repair-stuck|scan-stuck|snapshot-stuck|split|timing-tight|votes-unknown|webhook-stuck"}) == 1
         labels: { severity: page }
         annotations:
           summary: "{{ $labels.instance }} reports the alert {{ $labels.code }}"
           remedy: "baton status --json --url {{ $labels.instance }} shows the reason, baton explain CLUSTER whether its cluster can still fail over"
+      - alert: BatonWorkStuck
+        expr: max by (instance, code) (last_over_time(baton_alert{code=~"activation-stuck|availability-stuck|catch-up-stuck|checkpoint-stuck|direct-link-stuck|directory-stuck|engine-list-stuck|history-stuck|index-stuck|members-stuck|relay-stuck|reload-stuck|renewal-stuck|repair-stuck|scan-stuck|snapshot-stuck|webhook-stuck"}[5m])) == 1
+        for: 1m
+        labels: { severity: warn }
+        annotations:
+          summary: "background work of {{ $labels.instance }} cannot go on: {{ $labels.code }}"
+          remedy: "baton status shows the reason; for the control plane, baton explain CLUSTER"
+      # End of the made rules.
       - alert: BatonNodeRunsTwice
         expr: max by (instance) (baton_alert{job="baton",code="identity-in-use"}) == 1
         labels: { severity: page }
@@ -107,13 +116,6 @@ groups:
         annotations:
           summary: "a round trip of {{ $labels.instance }} is too long for its timings: expect repeated rounds and needless switches"
           remedy: "baton status --url {{ $labels.instance }} shows the round trips, and the preset that fits"
-      - alert: BatonWorkStuck
-        expr: max by (instance, code) (last_over_time(baton_alert{code=~".+-stuck",code!="recovery-stuck"}[5m])) == 1
-        for: 1m
-        labels: { severity: warn }
-        annotations:
-          summary: "background work of {{ $labels.instance }} cannot go on: {{ $labels.code }}"
-          remedy: "baton status shows the reason; for the control plane, baton explain CLUSTER"
       - alert: BatonBlockDamaged
         expr: increase(baton_damaged_blocks_total[1h]) > 0 or baton_damaged_blocks > 0
         labels: { severity: warn }

@@ -1,12 +1,12 @@
 /** Whether each stretch of blocks without the vote of a cluster has had an alert in time. */
-import { VOTING_ALERTS } from '@baton/shared/insight/voting'
+import { codesWith } from '@baton/shared/insight/alerts'
 import type { SeenBlock } from '../../node-runtime/src/trial/local-network/cometbft/votes-seen.ts'
 import type { LoggedEvent } from '../../node-runtime/src/trial/local-network/node-process.ts'
 
 export const STRETCH_BLOCKS = 5
 /** From the last of these blocks. */
 export const ALERT_MS_MAX = 10_000
-const ABOUT_VOTES: readonly unknown[] = [...VOTING_ALERTS, 'engine-behind', 'signs-nothing']
+const ABOUT_VOTES: readonly unknown[] = [...codesWith('of-voting'), 'engine-behind', 'signs-nothing']
 
 export interface Stretch {
   readonly cluster: string

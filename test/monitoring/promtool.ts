@@ -1,20 +1,25 @@
 /**
- * Lets Prometheus itself judge what the package gives it: the alert rules, what they report in the scenes of `alerts.yml` and `scrapes.yml`, the queries
- * of the dashboard, and the configuration in docs/operating.md.
+ * Lets Prometheus itself judge what the package gives it: the alert rules, what they report in the scenes of `alerts.yml` and `scrapes.yml` and for
+ * every code, the queries of the dashboard, and the configuration in docs/operating.md.
  */
 import { spawnSync } from 'node:child_process'
 import { mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { dirname, join } from 'node:path'
+import { ALERTS } from '@baton/shared/insight/alerts'
 import { blocksOf, page } from '../tidy/markdown.ts'
 import { ROOT } from '../tidy/source-files.ts'
+import { everyCodeScenes } from './every-code.ts'
+import { RULES_FILE, withGeneralRules } from './general-rules.ts'
 
-const RULES = join(ROOT, 'node-runtime/monitoring/alerts.yml')
+const RULES = join(ROOT, RULES_FILE)
 
 const folder = mkdtempSync(join(tmpdir(), 'baton-promtool-'))
 try {
   promtool('check', 'rules', RULES)
   for (const scenes of ['alerts.yml', 'scrapes.yml']) promtool('test', 'rules', join(import.meta.dirname, scenes))
+  promtool('test', 'rules', written('every-code.yml', everyCodeScenes(RULES, ALERTS)))
+  promtool('test', 'rules', withNewRows())
   promtool('check', 'rules', dashboardAsRules())
   promtool('check', 'config', documentedConfig())
 } finally {
@@ -27,15 +32,28 @@ function promtool(...command: string[]): void {
   if (status !== 0) process.exitCode = 1
 }
 
-/** promtool checks queries only in a file of rules. JSON is YAML. */
+/** JSON is YAML. */
+function written(name: string, content: object): string {
+  writeFileSync(join(folder, name), JSON.stringify(content))
+  return join(folder, name)
+}
+
+/** A new row needs no rule of its own, and a code of a newer program pages. */
+function withNewRows(): string {
+  const row = { health: 'warning', blocksHome: false, meaning: '', remedy: '' } as const
+  const known = { 'new-page': { ...row, notify: 'page' }, 'new-warning': { ...row, notify: 'warn' } } as const
+  const rules = join(folder, 'new-rules.yml')
+  writeFileSync(rules, withGeneralRules(readFileSync(RULES, 'utf8'), { ...ALERTS, ...known }))
+  return written('new-rows.yml', everyCodeScenes(rules, { ...known, unknown: known['new-page'] }))
+}
+
+/** promtool checks queries only in a file of rules. */
 function dashboardAsRules(): string {
   const { panels } = JSON.parse(readFileSync(join(ROOT, 'node-runtime/monitoring/grafana.json'), 'utf8')) as {
     panels: { targets: { expr: string }[] }[]
   }
   const rules = panels.flatMap(({ targets }) => targets).map(({ expr }, index) => ({ record: `query${index}`, expr }))
-  const file = join(folder, 'dashboard.yml')
-  writeFileSync(file, JSON.stringify({ groups: [{ name: 'dashboard', rules }] }))
-  return file
+  return written('dashboard.yml', { groups: [{ name: 'dashboard', rules }] })
 }
 
 /** Writes the documented configuration, with the files that it names. */

@@ -1,23 +1,29 @@
-/** After a change of a help text or an error, `UPDATE_MANUAL=1 npm run test:tidy` writes the pages anew. */
-import { writeFileSync } from 'node:fs'
+/** After a change of a help text, an alert or an error, `UPDATE_MANUAL=1 npm run test:tidy` writes the pages anew. */
+import { readFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { ERROR_CODES } from '@baton/shared/base/errors'
+import { ALERTS } from '@baton/shared/insight/alerts'
 import type { CommandUnknownOpts as Command } from 'commander'
 import { expect, test } from 'vitest'
+import { RULES_FILE, withGeneralRules } from '../monitoring/general-rules.ts'
 import { wholeProgram } from './commands.ts'
 import { firstColumnOf, page, sectionOf } from './markdown.ts'
-import { commandSections, errorSections } from './reference-pages.ts'
+import { alertSections, commandSections, errorSections } from './reference-pages.ts'
 import { ROOT } from './source-files.ts'
 
 const UPDATE = 'UPDATE_MANUAL=1 npm run test:tidy'
 const MARK = `<!-- The rest of this page is made from the code: ${UPDATE} -->`
 
+function expectFileToBe(path: string, made: string): void {
+  const file = join(ROOT, path)
+  if (process.env.UPDATE_MANUAL === '1') writeFileSync(file, made)
+  else expect(readFileSync(file, 'utf8'), `${path} differs from the code; to write it anew: ${UPDATE}`).toBe(made)
+}
+
 function expectPageToEndWith(path: string, sections: string): void {
   const { text } = page(path)
   expect(text).toContain(MARK)
-  const made = `${text.split(MARK)[0]}${MARK}\n\n${sections}\n`
-  if (process.env.UPDATE_MANUAL === '1') writeFileSync(join(ROOT, path), made)
-  else expect(text, `${path} differs from the code; to write it anew: ${UPDATE}`).toBe(made)
+  expectFileToBe(path, `${text.split(MARK)[0]}${MARK}\n\n${sections}\n`)
 }
 
 test('docs/commands.md has every command with all its options, as the help describes them', async () => {
@@ -38,4 +44,14 @@ test('docs/errors.md has every error code, as the command explains it', () => {
   const sections = errorSections()
   expect(firstColumnOf(sections).sort()).toEqual(Object.keys(ERROR_CODES).sort())
   expectPageToEndWith('docs/errors.md', sections)
+})
+
+test('docs/alerts.md has every alert, as the table describes it', () => {
+  const sections = alertSections()
+  expect(firstColumnOf(sections).sort()).toEqual(Object.keys(ALERTS).sort())
+  expectPageToEndWith('docs/alerts.md', sections)
+})
+
+test('the general rules for Prometheus follow the table of alerts', () => {
+  expectFileToBe(RULES_FILE, withGeneralRules(readFileSync(join(ROOT, RULES_FILE), 'utf8'), ALERTS))
 })

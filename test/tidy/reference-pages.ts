@@ -1,5 +1,6 @@
-/** The parts of the manual that are made from the code: all commands, and all error codes. */
+/** The parts of the manual that are made from the code: all commands, alerts and error codes. */
 import { ERROR_CODES, type ErrorCode, type ErrorOwner } from '@baton/shared/base/errors'
+import { ALERTS, type AlertRow } from '@baton/shared/insight/alerts'
 import type { CommandUnknownOpts as Command } from 'commander'
 import { EXIT_STATUS } from '../../node-runtime/src/platform/program/exit-status.ts'
 import { EXPLANATIONS } from '../../node-runtime/src/platform/program/explain-error.ts'
@@ -12,6 +13,24 @@ const ERROR_HEADINGS: Readonly<Record<ErrorOwner, string>> = {
   fenced: 'Mastership and identity',
   'control-plane': 'Control plane and connections',
   internal: 'Bugs',
+}
+
+const ALERT_COLUMNS = `## All alerts
+
+- **/health** is the status with which a node answers while it has this problem. With 200, the problem is listed as a warning. "master" means 503 on the
+  master, and 200 on other nodes. Where the column is empty, only the control plane raises the alert.
+- **Prometheus** is the severity that the rules of the package give it. Where the column is empty, the alert has no gauge.
+- **home** says whether a master with this problem still [goes home](operating.md#masters-go-home).`
+
+export function alertSections(): string {
+  const status = { unhealthy: '503', 'unhealthy-master': 'master', warning: '200' }
+  const cells = ({ health, notify, blocksHome }: AlertRow) => [
+    health === null ? '' : status[health],
+    notify === 'page' || notify === 'warn' ? notify : '',
+    health === null ? '' : blocksHome ? 'no' : 'yes',
+  ]
+  const rows = Object.entries(ALERTS).map(([code, row]) => [`\`${code}\``, row.meaning, row.remedy, ...cells(row)])
+  return `${ALERT_COLUMNS}\n\n${table(['code', 'meaning', 'what to do', '/health', 'Prometheus', 'home'], rows.sort())}`
 }
 
 export function errorSections(): string {

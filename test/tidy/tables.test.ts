@@ -6,10 +6,8 @@ import { LIMITS } from '@baton/shared/base/limits'
 import { genesisAuditSchema } from '@baton/shared/formats/genesis/audit'
 import { clusterPolicySchema } from '@baton/shared/formats/genesis/cluster'
 import { SETTINGS } from '@baton/shared/formats/genesis/setting-names'
-import type { NodeAlertCode } from '@baton/shared/insight/alerts'
 import { describe, expect, test } from 'vitest'
 import { ROUTES } from '../../node-runtime/src/api/route-table.ts'
-import { healthOf } from '../../node-runtime/src/daemon/status/health.ts'
 import { EXIT_STATUS, EXIT_USAGE, FINAL_STATUSES } from '../../node-runtime/src/platform/program/exit-status.ts'
 import { KNOWN_KEYS } from '../../node-runtime/src/setup/config/schema.ts'
 import { codeSpansOf, firstColumnOf, page, sectionOf } from './markdown.ts'
@@ -19,12 +17,6 @@ const configuration = page('docs/configuration.md').text
 
 function source(path: string): string {
   return readFileSync(join(ROOT, path), 'utf8')
-}
-
-/** The words of a union of string literals, such as `type A = | 'x' | 'y'`. */
-function wordsOfType(text: string, name: string): string[] {
-  const declared = new RegExp(`type ${name} =([\\s\\S]*?)\\n\\n`).exec(text)?.[1] ?? ''
-  return [...declared.matchAll(/^ *\| '([\w-]+)'/gm)].map((match) => match[1]!)
 }
 
 describe('docs/configuration.md', () => {
@@ -61,32 +53,6 @@ describe('docs/configuration.md', () => {
     )
     expect(names.length).toBeGreaterThan(5)
     expect(firstColumnOf(sectionOf(configuration, 'The control plane')).sort()).toEqual(names.sort())
-  })
-})
-
-describe('the alerts of docs/operating.md', () => {
-  const text = sectionOf(page('docs/operating.md').text, 'Alerts')
-  const ofNodes = wordsOfType(source('node-runtime/src/daemon/status/health.ts'), 'NodeAlertCode')
-  const ofControlPlane = wordsOfType(source('shared/src/core/mastership/registry/alerts.ts'), 'AuthorityAlert')
-  /** The codes from these words to the end of their sentence. */
-  const listedAfter = (words: string) =>
-    codeSpansOf(text.replaceAll(/\s+/g, ' ').split(words)[1]!.split('. ')[0]!).sort()
-
-  test('are all that there are', () => {
-    const alerts = new Set([...ofNodes, ...ofControlPlane])
-    expect(alerts.size).toBeGreaterThan(20)
-    expect(firstColumnOf(text).sort()).toEqual([...alerts].sort())
-  })
-
-  test('are named as warnings if /health answers 200 with them', () => {
-    const warnings = ofNodes.filter((code) => healthOf([{ code: code as NodeAlertCode, why: '' }]).healthy)
-    expect(listedAfter('still answers 200:')).toEqual(warnings.sort())
-  })
-
-  test('are named as those of the control plane if no node raises them', () => {
-    expect(listedAfter('Only the control plane')).toEqual(
-      ofControlPlane.filter((code) => !ofNodes.includes(code)).sort(),
-    )
   })
 })
 

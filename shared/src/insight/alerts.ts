@@ -2,6 +2,7 @@
  * Every alert of a node and of the control plane, and what follows from it. `/health` lists problems in the order of this table. The general rules for
  * Prometheus and docs/alerts.md are made from it: `UPDATE_MANUAL=1 npm run test:tidy`.
  */
+import type { AuthorityAlert } from '../core/mastership/registry/alerts.ts'
 
 export interface AlertRow {
   /**
@@ -28,6 +29,8 @@ export type AlertTrait =
   | 'of-engine'
   /** Its gauge exists from the start of a node, as 0. */
   | 'starts-at-zero'
+  /** Only repeats a `Voting`, which status and console show by themselves. */
+  | 'of-voting'
   /** `problems.ts` finds the same cause by itself, and does not repeat the alert. */
   | 'own-problem'
   /** The line about what a node waits for says the same. */
@@ -55,7 +58,7 @@ const TABLE = {
     notify: 'page',
     blocksHome: true,
     rule: 'BatonValidatorNotVoting',
-    traits: ['of-engine', 'starts-at-zero', 'own-problem'],
+    traits: ['of-engine', 'starts-at-zero', 'of-voting'],
     meaning:
       "The last three blocks of the engine's chain lack the vote of the cluster, or the engine of its master cannot take part.",
     remedy: "`baton explain` shows the master and each engine. Check the peers of the master's engine.",
@@ -65,7 +68,7 @@ const TABLE = {
     notify: 'page',
     blocksHome: true,
     rule: 'BatonValidatorOutOfSet',
-    traits: ['of-engine', 'starts-at-zero', 'own-problem'],
+    traits: ['of-engine', 'starts-at-zero', 'of-voting'],
     meaning: 'The validator is jailed, or not in the validator set.',
     remedy: 'Mend the cause, then unjail the validator. Otherwise check its stake and `engine.key`.',
   },
@@ -74,7 +77,7 @@ const TABLE = {
     notify: 'page',
     blocksHome: true,
     rule: 'BatonValidatorNotVoting',
-    traits: ['of-engine', 'starts-at-zero', 'own-problem'],
+    traits: ['of-engine', 'starts-at-zero', 'of-voting'],
     meaning: 'The engines get no new block: their chain has stalled, or they are cut off from it.',
     remedy: 'Compare the height with that of another validator; check the sentries.',
   },
@@ -83,7 +86,7 @@ const TABLE = {
     notify: 'page',
     blocksHome: true,
     rule: 'BatonValidatorUnknown',
-    traits: ['of-engine', 'starts-at-zero', 'own-problem'],
+    traits: ['of-engine', 'starts-at-zero', 'of-voting'],
     meaning: 'No node can tell whether the cluster votes.',
     remedy: 'Check the master, and the RPC of each engine.',
   },
@@ -117,7 +120,7 @@ const TABLE = {
     notify: 'warn',
     blocksHome: false,
     rule: 'BatonValidatorMissesBlocks',
-    traits: ['of-engine', 'starts-at-zero', 'own-problem'],
+    traits: ['of-engine', 'starts-at-zero', 'of-voting'],
     meaning: 'At least five of the last 100 blocks lack the vote of the validator.',
     remedy: "`baton events` shows switches. If there was none, check the load of the master's host, and its line.",
   },
@@ -165,7 +168,7 @@ const TABLE = {
     traits: ['own-problem'],
     meaning:
       'The chain has stalled: a block is due, and has not come for five seconds. The message names the members that do not vote.',
-    remedy: '[Start here](#something-is-wrong-start-here).',
+    remedy: '[Start here](operating.md#something-is-wrong-start-here).',
   },
   'no-quorum': {
     health: 'warning',
@@ -221,7 +224,7 @@ const TABLE = {
     blocksHome: true,
     traits: ['of-wait', 'quoted'],
     meaning: "A restarted follower does not know the highest epoch yet, or is a standby without its master's log.",
-    remedy: 'Start the nodes that the message names: [after a restart](#after-a-restart).',
+    remedy: 'Start the nodes that the message names: [restarts](restarts.md#what-a-restarted-node-waits-for).',
   },
   returning: {
     health: 'unhealthy',
@@ -229,7 +232,7 @@ const TABLE = {
     blocksHome: true,
     traits: ['of-wait', 'quoted'],
     meaning: 'A restarted master waits for other nodes, and does not vote yet.',
-    remedy: 'Start the nodes that the message names: [after a restart](#after-a-restart).',
+    remedy: 'Start the nodes that the message names: [restarts](restarts.md#what-a-restarted-node-waits-for).',
   },
   'needs-every-node': {
     health: 'warning',
@@ -280,7 +283,7 @@ const TABLE = {
     blocksHome: true,
     traits: ['own-problem', 'quoted'],
     meaning: 'The node is barred.',
-    remedy: '[Barred nodes](#barred-nodes).',
+    remedy: '[Barred nodes](operating.md#barred-nodes).',
   },
   'order-waits': {
     health: 'unhealthy',
@@ -344,7 +347,8 @@ const TABLE = {
     ...stuck('the earlier blocks cannot be fetched, so this node does not serve them'),
     meaning:
       'No peer gives the [earlier blocks](nodes.md#how-a-new-node-gets-the-chain). The message has the reason of each peer.',
-    remedy: 'Start a node that has all blocks, or upgrade the peers that the message names.',
+    remedy:
+      'Start a node that has all blocks. [Upgrade](upgrades.md#while-older-programs-run) peers that run an older program.',
   },
   'snapshot-stuck': {
     ...stuck('the state of a peer cannot be taken, so this node executes all blocks that it lacks'),
@@ -402,7 +406,8 @@ const TABLE = {
     ...stuck('this node and the control plane cannot exchange a change of the members'),
     meaning:
       'This node cannot give a change of the members to the control plane, or cannot get one from it. Until then a newcomer gets no master, and a former member keeps its sessions.',
-    remedy: 'The message says why. Check that the control plane is [up to date](upgrades.md).',
+    remedy:
+      'The message says why. [Upgrade](upgrades.md#while-older-programs-run) a control plane that runs an older program.',
   },
   'activation-stuck': {
     ...stuck('this observer was promoted, but does not get its vote'),
@@ -452,7 +457,7 @@ const TABLE = {
     meaning:
       'For 15 s, a round trip has been [too long for the timings](configuration.md#timing-presets). The message names the preset that fits.',
     remedy:
-      'Check whether the line or a host is overloaded. Otherwise [change the policy](policies.md) to that preset.',
+      'Check whether the line or a host is overloaded. Otherwise [change the policy](policies.md#change-the-policy-of-your-cluster) to that preset: `baton policy change --preset NAME`.',
   },
   'program-old': {
     health: 'warning',
@@ -477,7 +482,7 @@ const TABLE = {
     notify: 'page',
     blocksHome: true,
     meaning: 'The recovery cannot end, and the chain has stalled.',
-    remedy: '[Master and standby are both lost](#master-and-standby-are-both-lost).',
+    remedy: '[Master and standby are both lost](operating.md#master-and-standby-are-both-lost).',
   },
   'recovery-fallback': {
     health: 'warning',
@@ -486,7 +491,7 @@ const TABLE = {
     rule: 'BatonRecoveryFallback',
     traits: ['starts-at-zero'],
     meaning: 'A master went on without some logs. With an old disk, the member may contradict a vote.',
-    remedy: '[Check the disks](#a-fallback).',
+    remedy: '[Check the disks](restarts.md#a-fallback).',
   },
   'differs-from-network': {
     health: 'unhealthy',
@@ -538,6 +543,7 @@ const TABLE = {
     health: null,
     notify: 'page',
     blocksHome: false,
+    rule: 'BatonCannotFailOver',
     meaning: 'If the master died now, no node would take over.',
     remedy: '`baton explain` says what is missing.',
   },
@@ -585,7 +591,7 @@ const TABLE = {
       'The control plane cannot put the master of this cluster into the master table. Clients that read the table find the old master. No webhook gets this alert.',
     remedy: 'The log of the control plane has the reason.',
   },
-} as const satisfies Record<string, AlertRow>
+} as const satisfies Record<string, AlertRow> & Record<AuthorityAlert, AlertRow>
 
 export type AlertCode = keyof typeof TABLE
 type CodeWith<Row> = { [Code in AlertCode]: (typeof TABLE)[Code] extends Row ? Code : never }[AlertCode]
@@ -594,6 +600,10 @@ export type StuckCode = CodeWith<{ effect: string }>
 
 export const ALERTS: Readonly<Record<AlertCode, AlertRow>> = TABLE
 export const ALERT_CODES = Object.keys(TABLE) as readonly AlertCode[]
+
+export function codesWith(trait: AlertTrait): readonly AlertCode[] {
+  return ALERT_CODES.filter((code) => hasTrait(code, trait))
+}
 
 /** False for a code that only a newer program knows. */
 export function hasTrait(code: string, trait: AlertTrait): boolean {

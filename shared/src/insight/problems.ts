@@ -3,6 +3,7 @@
 import type { ClusterId } from '../base/ids.ts'
 import { LIMITS } from '../base/limits.ts'
 import { holdsVote, waitLine } from '../core/mastership/registry/operators/explain-wait.ts'
+import { codesWith } from './alerts.ts'
 import { type ClusterOutcome, NO_LOSS, withoutMaster } from './cluster-outcome.ts'
 import { explainLoss } from './loss.ts'
 import {
@@ -14,7 +15,7 @@ import {
   type Overview,
   reachEachOther,
 } from './overview.ts'
-import { missesMany, VOTING_ALERTS, type Voting, votingIn } from './voting.ts'
+import { missesMany, type Voting, votingIn } from './voting.ts'
 
 /** A vote is missing now. */
 const BROKEN = [
@@ -65,24 +66,6 @@ export interface Problem {
   /** The words of an operator or of the node. */
   readonly detail: string | null
 }
-
-/** Reasons of `/health` that have a code of their own above. */
-const SAID_ELSEWHERE = [
-  ...VOTING_ALERTS,
-  'chain-stands',
-  'no-master',
-  'no-standby',
-  'quarantined',
-  'order-waits',
-  'recovering',
-  'cluster-frozen',
-  'paused',
-  'split',
-  'cut-off',
-  'side-lost',
-]
-
-const SAID_BY_WAIT = ['restarted', 'returning', 'needs-every-node', 'stalled']
 
 const OF_SPLIT = { continues: 'split', stalls: 'split-stalls', stops: 'split-stops', 'side-lost': 'side-lost' } as const
 
@@ -202,7 +185,12 @@ function ofNode({ controlPlaneUp, chain, split }: Overview, of: ClusterFacts, fa
     'no-quorum': chain?.stands === true,
     'not-following': missesMaster(of, facts),
   })
-  const said = [...SAID_ELSEWHERE, ...ofNetwork, ...(waits === undefined ? [] : SAID_BY_WAIT)]
+  const said = [
+    ...codesWith('of-voting'),
+    ...codesWith('own-problem'),
+    ...ofNetwork,
+    ...(waits === undefined ? [] : codesWith('of-wait')),
+  ]
   const own = health.filter(({ code }) => !said.includes(code))
   const details = { 'node-barred': bar?.why, 'node-waits': waits && waitLine(waits, node, cluster) }
   return [

@@ -23,9 +23,6 @@ export const VOTING_STATES = [
   'unknown',
 ] as const
 
-/** The alerts of a node that only repeat a `Voting`. */
-export const VOTING_ALERTS = ['not-voting', 'out-of-set', 'engine-stalled', 'votes-unknown', 'missed-blocks'] as const
-
 export interface Voting {
   readonly state: (typeof VOTING_STATES)[number]
   /** Why the engine of the master cannot take part; null if it can, or if that is unknown. */

@@ -1,7 +1,7 @@
 /** What `baton status` prints: a few named nodes, or a whole network. */
 
 import { quorum } from '@baton/shared/base/quorum'
-import { VOTING_ALERTS } from '@baton/shared/insight/voting'
+import { codesWith, hasTrait } from '@baton/shared/insight/alerts'
 import type { Split } from '@baton/shared/wire/split'
 import { apiCredentials } from '../../client/api-credentials.ts'
 import { askNode, type Told } from './ask-node.ts'
@@ -23,9 +23,6 @@ const CUT_OFF =
 const CUT_OFF_SITE =
   'The nodes that answer reach too few masters, and the control plane has not told them why. Perhaps only they are cut off, and the chain moves without them: run baton status at another site too.'
 
-/** Problems whose code does not say what ends them. */
-const EXPLAINED = ['quarantined', 'restarted', 'returning', 'recovering', 'stalled', 'authority-down']
-
 export interface View {
   readonly lines: readonly string[]
   /** Nodes whose silence is an error. */
@@ -44,7 +41,7 @@ export async function viewNodes(urls: readonly string[], json: boolean): Promise
   const found = { silent, absent: absentOf(votings, statuses) }
   if (json) return { lines: told.map((one) => JSON.stringify(toJson(one))), ...found }
   const explained = told.flatMap(({ answer }) => {
-    const reasons = answer?.health.reasons.filter(({ code }) => EXPLAINED.includes(code)) ?? []
+    const reasons = answer?.health.reasons.filter(({ code }) => hasTrait(code, 'quoted')) ?? []
     return reasons.map(({ why }) => `${answer?.status.node}: ${why}`)
   })
   const chain = chainOf(statuses)
@@ -93,7 +90,7 @@ export async function viewNetwork(surveyor: Surveyor, start: Start, json: boolea
   ]
   const first = split === null ? ofChain : splitLines(split)
   const saidAbove = [
-    ...VOTING_ALERTS,
+    ...codesWith('of-voting'),
     ...(stands ? ['no-quorum'] : []),
     ...(split === null ? [] : ['split', 'cut-off', 'side-lost']),
   ]
