@@ -14,7 +14,7 @@ import { oldCopyFaults } from './old-copies.ts'
 import { oldDiskFaults, oldMemberFaults, oldStandbyFaults } from './old-disks.ts'
 import { oldLogFaults } from './old-logs.ts'
 import { oldMasterFaults } from './old-masters.ts'
-import { fencingFaults, operatorFaults } from './operators.ts'
+import { fencingFaults, operatorFaults, signerFaults } from './operators.ts'
 import { policyFaults } from './policies.ts'
 import { processFaults } from './processes.ts'
 import { putBackSeatFaults } from './put-back-seats.ts'
@@ -63,6 +63,7 @@ const LATER = {
   ...fencingFaults,
   ...policyFaults,
   ...memberFaults,
+  ...signerFaults,
 }
 
 export type FaultKind = keyof typeof FIRST | keyof typeof LATER

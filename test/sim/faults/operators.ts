@@ -30,6 +30,18 @@ export const fencingFaults = {
   },
 } satisfies Record<string, Fault>
 
+export const signerFaults = {
+  /** SG3: an operator lets another signer use the validator's key for some heights, and stops it again. */
+  otherSigner: {
+    weight: 0.2,
+    strike: (stage, random) => {
+      const { cluster } = stage.victim(random)
+      const height = stage.world.engines?.signElsewhere?.(cluster, random.between(0, 50))
+      return height === undefined ? null : `for ${cluster}, up to height ${height}`
+    },
+  },
+} satisfies Record<string, Fault>
+
 export const operatorFaults = {
   order: {
     weight: 0.15,

@@ -1,7 +1,8 @@
 /** Defects of what a cluster signs for a foreign engine (SG1 to SG3). */
-import { type Mutant, mutant } from './mutant.ts'
+import { type Mutant, mutant, type Wanted } from './mutant.ts'
 
 const HELD = "writeEntry(step, { kind: 'signature', state }, { kind: 'signature', request, date })\n}\n\n/** SG3"
+const OTHER_SIGNER: Wanted = { focus: ['otherSigner'], network: [2, 2], engines: true }
 
 export const SIGNER_MUTANTS: readonly Mutant[] = [
   mutant(
@@ -25,5 +26,21 @@ export const SIGNER_MUTANTS: readonly Mutant[] = [
     HELD,
     `writeEntry(step, { kind: 'signature', state }, null)
   step.send.push({ kind: 'signature', token: step.state.guard.token, request, date })\n}\n\n/** SG3`,
+  ),
+  mutant(
+    'chain-read-once',
+    'a master looks for another signer only before its first signature',
+    'mastership/signer/sign-gate.ts',
+    'if (this.#isPastKnown && height <= lastHeight(this.#view) + 1) return null',
+    'if (this.#isPastKnown) return null',
+    OTHER_SIGNER,
+  ),
+  mutant(
+    'fenced-signer-ends-with-the-chain',
+    'a stopped signer is taken to have signed nothing above the last block',
+    'mastership/signer/sign-gate.ts',
+    '(yield* readChain()).height + 1',
+    '(yield* readChain()).height',
+    OTHER_SIGNER,
   ),
 ]

@@ -115,7 +115,7 @@ function runWorld(spec: RunSpec, { failsQuietly = false }: RunOptions): RunResul
     areChangesMade = makeChanges(world, new Random(seed * 16 + 9), spec)
     clients.start()
     engines?.start()
-    engines?.watchLost()
+    engines?.confirmFencing()
     for (const [kind, rate] of Object.entries(faults)) strikeOften(stage, kind as FaultKind, rate, seed)
     world.run(spec.safetyMs, broke)
   }

@@ -1,26 +1,61 @@
-/** A foreign engine beside each node: it asks its node for signatures, whether that node is master or not. */
+/**
+ * A foreign engine beside each node: it asks its node for signatures, whether that node is master or not. Each request passes the `SignGate` of its
+ * process. The engine's chain shows only the votes of other signers, so the gate hides no old log from the invariants.
+ */
 
 import { sha256 } from '@baton/shared/base/crypto/hash-node'
 import type { ClusterId, Hash } from '@baton/shared/base/ids'
+import {
+  type SignAnswer,
+  type SignedChain,
+  type SignedUpTo,
+  SignGate,
+  type SignTask,
+  type SignWork,
+} from '@baton/shared/core/mastership/signer/sign-gate'
+import type { NodeSend } from '@baton/shared/core/node/io'
 import { signStateOf } from '@baton/shared/core/node/log/signatures'
+import { isTakingOver } from '@baton/shared/core/node/mastership/takeover'
 import { isLeading } from '@baton/shared/core/node/state'
-import { SIGN_STEPS, type SignPlace, type SignRequest } from '@baton/shared/formats/log/sign-state'
+import { SIGN_STEPS, type SignRequest } from '@baton/shared/formats/log/sign-state'
 import type { Host } from './host.ts'
 import type { Random } from './random.ts'
 import type { World } from './world.ts'
 
 const BLOCKS = ['a', 'b'].map((letter) => letter.repeat(64) as Hash)
-/** An operator looks after a cluster that has lost its signatures. */
+/** An operator looks after a cluster that signs nothing. */
 const OPERATOR_MS = 1_000
 /** Share of the requests that come from an engine that is some heights behind, as after its own restart. */
 const BEHIND = { share: 0.1, heightsMax: 4 } as const
+/** How often a frozen process is checked for its thaw. */
+const FROZEN_MS = 50
+
+/** The chain of one cluster's validator. */
+interface EngineChain {
+  /** The height that it works on. */
+  height: number
+  /** The last height whose block has a vote of another signer. */
+  signedElsewhere: number
+  /** How long a node takes to read it. */
+  readMs: number
+}
+
+/** What a process has for its engine. */
+interface SignerProcess {
+  readonly life: number
+  readonly gate: SignGate
+  /** Requests that the machine has not answered. */
+  readonly waiting: Map<number, (answer: SignAnswer) => void>
+  order: SignedUpTo | null
+}
 
 export class Engines {
   readonly #world: World
   readonly #random: Random
   readonly #everyMs: number
-  readonly #heights = new Map<ClusterId, number>()
-  readonly #asked = new Map<string, SignRequest>()
+  readonly #chains = new Map<ClusterId, EngineChain>()
+  readonly #processes = new Map<Host, SignerProcess>()
+  readonly #asked = new Map<number, SignRequest>()
   #requests = 0
 
   constructor(world: World, random: Random, everyMs: number) {
@@ -28,6 +63,7 @@ export class Engines {
     this.#random = random
     this.#everyMs = everyMs
     world.engines = this
+    for (const host of world.hosts.values()) if (isLeading(host.state)) this.#process(host).gate.mastershipBegan()
   }
 
   start(): void {
@@ -35,21 +71,48 @@ export class Engines {
     this.#world.after(this.#random.between(0, 2) * this.#everyMs, () => this.start())
   }
 
-  watchLost(): void {
+  /** Where a master asks for it, the operator says that no other signer is left. */
+  confirmFencing(): void {
     for (const host of this.#world.hosts.values()) {
-      if (host.alive && signStateOf(host.state).lost && this.#isFenced(host)) this.#tellPlace(host)
+      const process = this.#process(host)
+      if (host.alive && process.gate.needsOperator) process.order = { place: null, at: this.#world.now }
     }
-    this.#world.after(OPERATOR_MS, () => this.watchLost())
+    this.#world.after(OPERATOR_MS, () => this.confirmFencing())
+  }
+
+  /**
+   * The cluster misses some heights, and another signer votes at the next three. The last of them has no block yet, and is returned.
+   * @param readMs how long each look into this chain takes from now on
+   */
+  signElsewhere(cluster: ClusterId, readMs: number): number {
+    const chain = this.#chain(cluster)
+    const height = this.#workingHeight(cluster) + BEHIND.heightsMax + 2
+    for (const at of [height - 2, height - 1, height]) this.#world.watch.signedElsewhere(cluster, at)
+    Object.assign(chain, { height, signedElsewhere: height - 1, readMs })
+    return height
   }
 
   /** The node lets this request be signed. */
   signed(host: Host, request: number, date: Uint8Array): SignRequest | null {
-    const ask = this.#asked.get(keyOf(host, request))
+    const ask = this.#asked.get(request)
     if (ask === undefined) return null
-    if (ask.step === 'precommit' && ask.block !== null && this.#random.chance(0.5)) {
-      this.#heights.set(host.cluster, Math.max(this.#heightOf(host.cluster), ask.height + 1))
-    }
+    if (ask.step === 'precommit' && ask.block !== null && this.#random.chance(0.5)) this.#decide(host, ask.height)
     return date.length === 0 ? null : ask
+  }
+
+  /** Call with everything that a machine sends. */
+  take(host: Host, send: NodeSend): void {
+    if (send.kind !== 'mastership' && send.kind !== 'signature' && send.kind !== 'notSigned') return
+    const { gate, waiting } = this.#process(host)
+    if (send.kind !== 'mastership') {
+      waiting.get(send.request)?.(send.kind === 'signature' ? { signs: true, ...send } : { signs: false, ...send })
+      waiting.delete(send.request)
+    } else if (send.master) gate.mastershipBegan()
+    else {
+      gate.mastershipEnded()
+      for (const answer of waiting.values()) answer({ signs: false, why: 'this node is no longer master', last: null })
+      waiting.clear()
+    }
   }
 
   #askAnywhere(): void {
@@ -57,7 +120,7 @@ export class Engines {
     const master = this.#world.masterOf(host.cluster)
     const behind = this.#random.chance(BEHIND.share) ? 1 + this.#random.integer(BEHIND.heightsMax) : 0
     const asks = master === null || this.#random.chance(0.3) ? host : master
-    this.ask(asks, Math.max(1, this.#heightOf(host.cluster) - behind))
+    this.ask(asks, Math.max(1, this.#chain(host.cluster).height - behind))
   }
 
   /** The engine beside this host asks for some signature at this height. */
@@ -67,10 +130,74 @@ export class Engines {
     const content = sha256(Buffer.from(`${step} ${block}`))
     const date = Uint8Array.of(1, this.#random.integer(200))
     const ask = { height, round: this.#random.integer(4), step, content, block, date }
-    if (!asks.alive || asks.frozen) return
-    this.#requests += 1
-    this.#asked.set(keyOf(asks, this.#requests), ask)
-    asks.feed({ kind: 'signRequest', request: this.#requests, ask })
+    if (asks.alive && !asks.frozen) this.#run(asks, this.#process(asks).gate.answer(ask))
+  }
+
+  #run(host: Host, work: SignWork<SignAnswer>, result?: unknown): void {
+    const next = work.next(result)
+    if (next.done !== true) this.#perform(host, next.value, (result) => this.#run(host, work, result))
+  }
+
+  #perform(host: Host, task: SignTask, done: (result?: unknown) => void): void {
+    const process = this.#process(host)
+    const later = (ms: number, result?: unknown) =>
+      this.#world.after(ms, () => {
+        if (host.life !== process.life) return
+        if (host.frozen) later(FROZEN_MS, result)
+        else done(result)
+      })
+    switch (task.kind) {
+      case 'pause':
+        later(task.ms)
+        return
+      case 'awaitCommit':
+        later(Math.max(0, host.commitsUntil - this.#world.now))
+        return
+      case 'readChain': {
+        const { signedElsewhere, readMs } = this.#chain(host.cluster)
+        const read: SignedChain = { height: this.#workingHeight(host.cluster) - 1, signed: signedElsewhere }
+        if (readMs === 0) done(read)
+        else later(readMs, read)
+        return
+      }
+      case 'deleteOrder':
+        process.order = null
+        done()
+        return
+      case 'warn':
+        done()
+        return
+      case 'signedBefore':
+      case 'sign': {
+        const request = ++this.#requests
+        process.waiting.set(request, (answer) => later(0, answer))
+        if (task.kind === 'sign') {
+          this.#asked.set(request, task.request)
+          host.feed({ kind: 'signRequest', request, ask: task.request })
+          return
+        }
+        // The other validators decide that height without this one.
+        this.#decide(host, task.place.height)
+        host.feed({ kind: 'signedBefore', request, place: task.place, lock: null })
+      }
+    }
+  }
+
+  #process(host: Host): SignerProcess {
+    const known = this.#processes.get(host)
+    if (known?.life === host.life) return known
+    const gate = new SignGate({
+      signState: () => signStateOf(host.state),
+      isTakingOver: () => isTakingOver(host.state, host.clock.now()),
+      behind: () => null,
+      // The operator's word is there only while it is true.
+      order: () => (signStateOf(host.state).lost && !this.#isFenced(host) ? null : process.order),
+      signedInFile: () => null,
+      wallClock: () => this.#world.now,
+    })
+    const process: SignerProcess = { life: host.life, gate, waiting: new Map(), order: null }
+    this.#processes.set(host, process)
+    return process
   }
 
   /** RG6: no earlier master can sign any more. A network of one cluster has nobody who would tell such a master that it is replaced. */
@@ -80,19 +207,19 @@ export class Engines {
     return hasPeers && others.every(({ alive, state }) => !alive || !isLeading(state))
   }
 
-  #tellPlace(host: Host): void {
-    this.#requests += 1
-    const height = Math.max(this.#heightOf(host.cluster), this.#world.watch.signedHeight(host.cluster))
-    const place: SignPlace = { height, round: 99, step: 'precommit' }
-    this.#heights.set(host.cluster, height + 1)
-    host.feed({ kind: 'signedBefore', request: this.#requests, place, lock: null })
+  #decide({ cluster }: Host, height: number): void {
+    const chain = this.#chain(cluster)
+    chain.height = Math.max(chain.height, height + 1)
   }
 
-  #heightOf(cluster: ClusterId): number {
-    return this.#heights.get(cluster) ?? 1
+  /** A test may have asked for a height ahead of the chain. */
+  #workingHeight(cluster: ClusterId): number {
+    return Math.max(this.#chain(cluster).height, this.#world.watch.signedHeight(cluster))
   }
-}
 
-function keyOf({ node, life }: Host, request: number): string {
-  return `${node}/${life}/${request}`
+  #chain(cluster: ClusterId): EngineChain {
+    const chain = this.#chains.get(cluster) ?? { height: 1, signedElsewhere: 0, readMs: 0 }
+    this.#chains.set(cluster, chain)
+    return chain
+  }
 }

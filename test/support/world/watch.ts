@@ -263,6 +263,11 @@ export class Watch {
     if (!this.#lying.has(host.cluster)) this.#signatures.signed(host, token, ask, date)
   }
 
+  /** Another signer than the cluster has used the key of its validator. */
+  signedElsewhere(cluster: ClusterId, height: number): void {
+    this.#signatures.signedElsewhere(cluster, height)
+  }
+
   /** The highest height at which a cluster has signed for its foreign engine. */
   signedHeight(cluster: ClusterId): number {
     return this.#signatures.highest(cluster)

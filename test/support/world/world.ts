@@ -8,6 +8,7 @@ import type { ClusterId, Hash, Height, Instant, NodeId } from '@baton/shared/bas
 import type { Application } from '@baton/shared/core/chain/application'
 import type { SignedTransaction } from '@baton/shared/core/chain/types'
 import { RecordsAndTransfers } from '@baton/shared/core/ledger/built-in/records-and-transfers'
+import type { NodeSend } from '@baton/shared/core/node/io'
 import { knownCredentials } from '@baton/shared/core/node/mastership/mastership'
 import { isLeading } from '@baton/shared/core/node/state'
 import type { Genesis } from '@baton/shared/formats/genesis/genesis'
@@ -56,7 +57,7 @@ export class World {
   /** Nodes that have two copies. */
   readonly twins: TwinCopies
   /** Foreign engines beside the nodes. */
-  engines: Pick<Engines, 'signed'> | null = null
+  engines: (Pick<Engines, 'signed'> & Partial<Engines>) | null = null
   readonly rejected: { readonly node: NodeId; readonly why: string; readonly code?: ErrorCode }[] = []
   readonly #schedule = new Schedule()
   readonly #links: Links
@@ -161,7 +162,10 @@ export class World {
       schedule,
       application: () => this.application,
       commitMs: () => (options.commitMs ?? 0) * disk.next() ** 2,
-      perform: outbox.perform.bind(outbox),
+      perform: (host: Host, send: NodeSend) => {
+        outbox.perform(host, send)
+        this.engines?.take?.(host, send)
+      },
       held: watch.held.bind(watch),
       stepped: (...[host, before, input, step]: Parameters<Watch['stepped']>) => {
         watch.stepped(host, before, input, step)

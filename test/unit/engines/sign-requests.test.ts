@@ -8,23 +8,13 @@ import { SignRequests } from '../../../node-runtime/src/daemon/engines/sign-requ
 function waiting(waitMsMax: number | null = null) {
   const inputs: NodeInput[] = []
   const requests = new SignRequests((input) => inputs.push(input), waitMsMax)
-  requests.mastershipBegan()
-  const answer = requests.acrossEpochs(() => requests.sign({ height: 7 } as SignRequest))
+  const answer = requests.sign({ height: 7 } as SignRequest)
   return { inputs, requests, answer }
 }
 
-test('[SG1, RG2] a request that the new epoch of the same master cuts off goes to the machine again', async () => {
-  const { inputs, requests, answer } = waiting()
-  requests.mastershipEnded()
-  requests.mastershipBegan()
-  await expect.poll(() => inputs.length).toBe(2)
-  requests.take({ kind: 'signature', token: NO_TOKEN, request: 2, date: new Uint8Array(0) })
-  expect(await answer).toMatchObject({ signs: true })
-})
-
 test('[SG1] a deposed master refuses the requests that wait', async () => {
   const { inputs, requests, answer } = waiting()
-  requests.mastershipEnded()
+  requests.refuseAll()
   expect(await answer).toMatchObject({ signs: false })
   expect(inputs).toHaveLength(1)
 })

@@ -1,6 +1,6 @@
 import type { Instant } from '@baton/shared/base/ids'
+import { isTakingOver } from '@baton/shared/core/node/mastership/takeover'
 import { expect, test } from 'vitest'
-import { isTakingOver } from '../../../node-runtime/src/daemon/engines/takeover-wait.ts'
 import type { Host } from '../../support/world/host.ts'
 import { settledWorld, syncSetOf } from '../../support/world/settled.ts'
 

@@ -4,6 +4,7 @@ import { resolve } from 'node:path'
 import { setTimeout as sleep } from 'node:timers/promises'
 import { isDeepStrictEqual } from 'node:util'
 import { BatonError } from '@baton/shared/base/errors'
+import { FENCED_FOR_MS, LAST_ROUND } from '@baton/shared/core/mastership/signer/sign-gate'
 import type { SignPlace } from '@baton/shared/formats/log/sign-state'
 import {
   engineProcessOf,
@@ -15,7 +16,7 @@ import { giveToOwnerOfFolder } from '../../daemon/engines/cometbft/file-owner.ts
 import { type Home, homeAt, rpcOf, signedInFile } from '../../daemon/engines/cometbft/home.ts'
 import { KeyFile } from '../../daemon/engines/cometbft/key-file.ts'
 import { lastSigned } from '../../daemon/engines/cometbft/last-signed.ts'
-import { FENCED_FOR_MS, LAST_ROUND, writeOrder } from '../../daemon/engines/cometbft/order-file.ts'
+import { writeOrder } from '../../daemon/engines/cometbft/order-file.ts'
 import { checkOthersStopped } from '../../daemon/engines/cometbft/others-stopped.ts'
 import { giveKey, takeKey } from '../../daemon/engines/cometbft/own-signer.ts'
 import { endProcessesWith } from '../../daemon/engines/cometbft/process.ts'

@@ -5,21 +5,18 @@ import type { Log } from '@baton/shared/base/log'
 import type { NodeInput, NodeSend } from '@baton/shared/core/node/io'
 import { signStateOf } from '@baton/shared/core/node/log/signatures'
 import { isLeading, type NodeState } from '@baton/shared/core/node/state'
-import type { SignRequest } from '@baton/shared/formats/log/sign-state'
 import type { PeerLinks } from '@baton/shared/wire/peer-links'
 import type { Metrics } from '../../platform/metrics/metrics.ts'
 import type { CometbftConfig } from '../../setup/config/types.ts'
 import type { PeerWire } from '../links/peer-wire.ts'
 import type { Alerts } from '../status/alerts.ts'
 import type { ChainEngine } from './chain-engine.ts'
+import { ClusterSigner } from './cluster-signer.ts'
 import { CometbftEngine } from './cometbft/engine.ts'
 import { readValidatorKey, validatorKeyOf } from './cometbft/key.ts'
 import { KeyFile } from './cometbft/key-file.ts'
-import type { SignAnswer } from './cometbft/signer.ts'
 import { SharedKey } from './shared-key.ts'
 import { SignRequests } from './sign-requests.ts'
-import { SignerPast } from './signer-past.ts'
-import { awaitTakeover } from './takeover-wait.ts'
 
 export interface SigningEngine extends ChainEngine {
   take(send: Extract<NodeSend, { kind: 'signature' | 'notSigned' }>): void
@@ -54,33 +51,23 @@ export function engineForCometbft(config: CometbftConfig, ports: CometbftPorts):
   const { dataFolder, state, enqueue, changed, metrics, log } = ports
   // A chain that needs a refused vote waits for a restart of the process, which Baton can do only for its own.
   const requests = new SignRequests(enqueue, config.remote === null ? SIGN_MS_MAX : null)
-  const past = new SignerPast({
+  const signer = new ClusterSigner({
     state,
     requests,
+    committed: ports.committed,
     home: config.home,
     dataFolder,
     behind: () => engine.behind(),
     chain: () => engine.signed(),
+    now: ports.now,
+    log,
   })
-  const ask = async (request: SignRequest): Promise<SignAnswer> => {
-    await awaitTakeover(state, ports.now)
-    // The state shows a mastership before its commit has ended.
-    if (!requests.isMaster) await ports.committed()
-    // Not left to the machine, which may be master by its next step, before the chain was checked (SG3).
-    if (!requests.isMaster) return { signs: false, why: 'this node is not master', last: signStateOf(state()).last }
-    const before = past.objection
-    const objection = await past.check(request)
-    if (objection !== null && before === null) {
-      log.warn({ event: 'signs-nothing', why: objection }, `nothing is signed for the engine: ${objection}`)
-    }
-    return objection === null ? requests.sign(request) : { signs: false, why: objection, last: null }
-  }
   const file = new KeyFile(config)
   const engine = new CometbftEngine({
     config,
     keyFile: file,
     dataFolder,
-    ask: (request) => requests.acrossEpochs(() => ask(request)),
+    ask: (request) => signer.ask(request),
     asked(_request, answer, ms) {
       metrics.add('baton_signatures_total', 1, { outcome: answer.signs ? 'signed' : 'refused' })
       if (answer.signs) metrics.observe('baton_signature_seconds', ms / 1_000)
@@ -88,7 +75,7 @@ export function engineForCometbft(config: CometbftConfig, ports: CometbftPorts):
     changed,
     // A process that waits for a signature is not at fault.
     othersHeight: () => (requests.isWaiting ? 0 : ports.othersHeight()),
-    wouldRefuse: () => past.needsOperator() || requests.isWaiting,
+    wouldRefuse: () => signer.needsOperator() || requests.isWaiting,
     voted: (counted) => metrics.add('baton_engine_votes_total', 1, { outcome: counted ? 'counted' : 'missed' }),
     signedHeight: () => signStateOf(state()).last?.height ?? 0,
     evidence(misconduct, isOwn) {
@@ -127,20 +114,19 @@ export function engineForCometbft(config: CometbftConfig, ports: CometbftPorts):
     behind: () => engine.behind(),
     chain: () => engine.chain(),
     promote() {
-      requests.mastershipBegan()
-      past.mastershipBegan()
+      signer.mastershipBegan()
       engine.promote()
     },
     demote() {
-      requests.mastershipEnded()
+      signer.mastershipEnded()
       engine.demote()
     },
     async stop() {
       key.stop()
-      requests.mastershipEnded()
+      signer.mastershipEnded()
       await engine.stop()
     },
-    heldBack: () => (isLeading(state()) ? past.objection : null),
+    heldBack: () => (isLeading(state()) ? signer.objection : null),
     take: (send) => requests.take(send),
   }
 }

@@ -1,39 +1,28 @@
 /** Takes requests to sign from a foreign engine to the node's machine, and its answers back. */
+
+import type { SignAnswer } from '@baton/shared/core/mastership/signer/sign-gate'
 import type { NodeInput, NodeSend } from '@baton/shared/core/node/io'
 import type { SignLock, SignPlace, SignRequest } from '@baton/shared/formats/log/sign-state'
-import type { SignAnswer } from './cometbft/signer.ts'
+import { type Deadline, Pending } from '../../platform/pending.ts'
 
 const NOT_HELD: SignAnswer = { signs: false, why: 'the sync set does not confirm log entries', last: null }
 
 export class SignRequests {
-  readonly #waitMsMax: number | null
+  readonly #deadline: Deadline<SignAnswer> | null
   readonly #enqueue: (input: NodeInput) => void
-  readonly #waiting = new Map<number, (answer: SignAnswer) => void>()
-  #requests = 0
-  /** The number of the running mastership of this process; null while it is not master. */
-  #mastership: number | null = null
-  #masterships = 0
+  readonly #answers = new Pending<SignAnswer>()
+  #lastRequest = 0
+  #isWaiting = false
 
   /** @param waitMsMax how long a request waits for its log entry; null: without a limit */
   constructor(enqueue: (input: NodeInput) => void, waitMsMax: number | null = null) {
     this.#enqueue = enqueue
-    this.#waitMsMax = waitMsMax
-  }
-
-  get isMaster(): boolean {
-    return this.#mastership !== null
+    this.#deadline = waitMsMax === null ? null : { ms: waitMsMax, late: () => NOT_HELD }
   }
 
   /** The log entry of a request is not held yet. CometBFT sends one request at a time, so the next one comes only after this one was given up. */
   get isWaiting(): boolean {
-    return this.#waiting.size > 0
-  }
-
-  /** CometBFT asks for each vote once. So a request that this master's own new epoch has cut off (RG2, RG8) is judged again, under that epoch. */
-  async acrossEpochs(ask: () => Promise<SignAnswer>): Promise<SignAnswer> {
-    const before = this.#mastership
-    const answer = await ask()
-    return !answer.signs && before !== null && this.isMaster && this.#mastership !== before ? ask() : answer
+    return this.#isWaiting
   }
 
   /** Resolves when the log entry of the signature is held, or with the refusal. */
@@ -47,37 +36,24 @@ export class SignRequests {
   }
 
   take(send: Extract<NodeSend, { kind: 'signature' | 'notSigned' }>): void {
+    if (send.request === this.#lastRequest) this.#isWaiting = false
     const answer: SignAnswer =
       send.kind === 'signature' ? { signs: true, date: send.date } : { signs: false, why: send.why, last: send.last }
-    this.#waiting.get(send.request)?.(answer)
-    this.#waiting.delete(send.request)
+    this.#answers.settle(send.request, answer)
   }
 
-  mastershipBegan(): void {
-    this.#masterships += 1
-    this.#mastership = this.#masterships
-  }
-
-  /** Log entries that were not held yet will not be answered any more. */
-  mastershipEnded(): void {
-    this.#mastership = null
-    for (const answer of this.#waiting.values()) {
-      answer({ signs: false, why: 'this node is no longer master', last: null })
-    }
-    this.#waiting.clear()
+  /** Call when the mastership ends: the machine will not answer for log entries that are not held yet. */
+  refuseAll(): void {
+    this.#isWaiting = false
+    this.#answers.settleAll({ signs: false, why: 'this node is no longer master', last: null })
   }
 
   #ask(input: (request: number) => NodeInput): Promise<SignAnswer> {
-    if (this.isWaiting) return Promise.resolve(NOT_HELD)
-    this.#requests += 1
-    const request = this.#requests
-    return new Promise((resolve) => {
-      const limit = this.#waitMsMax === null ? undefined : setTimeout(resolve, this.#waitMsMax, NOT_HELD)
-      this.#waiting.set(request, (answer) => {
-        clearTimeout(limit)
-        resolve(answer)
-      })
-      this.#enqueue(input(request))
-    })
+    if (this.#isWaiting) return Promise.resolve(NOT_HELD)
+    this.#isWaiting = true
+    this.#lastRequest += 1
+    const answer = this.#answers.wait(this.#lastRequest, null, this.#deadline)
+    this.#enqueue(input(this.#lastRequest))
+    return answer
   }
 }

@@ -39,6 +39,7 @@ export type InvariantName =
   | 'RG2 a clean master has every held entry'
   | 'SG1 one signature for each height, round and step'
   | 'SG2 the lock of an engine survives a switch'
+  | 'SG3 nothing is signed where another signer has signed'
   | 'RG3 a master that is heard is not replaced'
   | 'RG5 required durability needs two disks'
   | 'PO4 a stricter policy outlasts a switch'

@@ -1,4 +1,4 @@
-/** What the clusters sign for their foreign engines (SG1, SG2). */
+/** What the clusters sign for their foreign engines (SG1 to SG3). */
 
 import { toHex } from '@baton/shared/base/crypto/bytes'
 import { type ClusterId, compareTokens, formatToken, type Hash, sameToken, type Token } from '@baton/shared/base/ids'
@@ -16,6 +16,8 @@ interface Signed {
   lock: SignLock | null
   /** The highest height with a signature. */
   height: number
+  /** The heights at which another signer has used the key. */
+  readonly elsewhere: Set<number>
 }
 
 export class Signatures {
@@ -28,6 +30,10 @@ export class Signatures {
 
   highest(cluster: ClusterId): number {
     return this.#of(cluster).height
+  }
+
+  signedElsewhere(cluster: ClusterId, height: number): void {
+    this.#of(cluster).elsewhere.add(height)
   }
 
   stepped(host: Host, { write }: NodeStep): void {
@@ -52,6 +58,9 @@ export class Signatures {
       const twice = `${host.node} signs ${what} as ${place}, where its cluster has signed ${before}`
       this.#scene.breach('SG1 one signature for each height, round and step', twice)
     }
+    if (signed.elsewhere.has(height)) {
+      this.#scene.breach('SG3 nothing is signed where another signer has signed', `${host.node} signs ${place}`)
+    }
     signed.places.set(place, what)
     signed.height = Math.max(signed.height, height)
     const { lock } = signed
@@ -70,7 +79,7 @@ export class Signatures {
   #of(cluster: ClusterId): Signed {
     const known = this.#signed.get(cluster)
     if (known !== undefined) return known
-    const none = { places: new Map(), logged: new Set<string>(), lock: null, height: 0 }
+    const none = { places: new Map(), logged: new Set<string>(), lock: null, height: 0, elsewhere: new Set<number>() }
     this.#signed.set(cluster, none)
     return none
   }

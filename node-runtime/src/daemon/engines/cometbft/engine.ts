@@ -1,8 +1,10 @@
 /** A CometBFT node beside a Baton node. Baton is its signer, so it votes only while its node is master. */
+
 import { rmSync } from 'node:fs'
 import { basename, join } from 'node:path'
 import { assert } from '@baton/shared/base/assert'
 import type { Log } from '@baton/shared/base/log'
+import type { SignedChain } from '@baton/shared/core/mastership/signer/sign-gate'
 import type { ChainReport } from '@baton/shared/formats/engine-report'
 import { formatAddress } from '../../../platform/sockets/address.ts'
 import type { CometbftConfig } from '../../../setup/config/types.ts'
@@ -18,16 +20,7 @@ import { preparedSocketPath, socketPath } from './link/socket-path.ts'
 import { keepSignState } from './own-signer.ts'
 import { EngineProcess } from './process.ts'
 import { roundTimeIn } from './round-time.ts'
-import {
-  consensusOf,
-  decidedHeight,
-  isAlone,
-  isLate,
-  type Misconduct,
-  type SignedChain,
-  signedBy,
-  statusOf,
-} from './rpc.ts'
+import { consensusOf, decidedHeight, isAlone, isLate, type Misconduct, signedBy, statusOf } from './rpc.ts'
 import { cometbftSigner, type SignerPorts } from './signer.ts'
 import { StandingWatch } from './standing.ts'
 import { believedHeight, Standstill, type Symptom } from './standstill.ts'

@@ -1,6 +1,8 @@
 /** Asks a CometBFT node how far it is. */
+
 import https from 'node:https'
 import { json } from 'node:stream/consumers'
+import type { SignedChain } from '@baton/shared/core/mastership/signer/sign-gate'
 import { z } from 'zod'
 import { http } from '../../../platform/http/node-http.ts'
 
@@ -139,13 +141,6 @@ export async function consensusOf(url: string): Promise<Consensus> {
 /** Whether a question has failed because its answer took too long. */
 export function isLate(error: unknown): boolean {
   return (error as Error).name === 'AbortError'
-}
-
-/** What the chain shows of a validator. */
-export interface SignedChain {
-  readonly height: number
-  /** The highest of the last heights whose commit has its vote; 0 for none. */
-  readonly signed: number
 }
 
 /**

@@ -5,6 +5,7 @@ import { join } from 'node:path'
 import { DatabaseSync } from 'node:sqlite'
 import { setTimeout as sleep } from 'node:timers/promises'
 import { BatonError } from '@baton/shared/base/errors'
+import type { SignedChain } from '@baton/shared/core/mastership/signer/sign-gate'
 import { comparePlaces } from '@baton/shared/core/mastership/signer/sign-rules'
 import type { SignPlace } from '@baton/shared/formats/log/sign-state'
 import { commandLine, openFilesOf } from '../../../platform/program/process-of.ts'
@@ -16,7 +17,7 @@ import { readOrder } from './order-file.ts'
 import { validatorIn } from './own-signer.ts'
 import { endProcess } from './process.ts'
 import { refusal } from './refusal.ts'
-import { consensusOf, isAlone, resultOf, type SignedChain, signedBy, statusOf } from './rpc.ts'
+import { consensusOf, isAlone, resultOf, signedBy, statusOf } from './rpc.ts'
 
 const LOOK_MS = 10
 /** A chain that has stalled, or does not pause between blocks, has no best moment. */

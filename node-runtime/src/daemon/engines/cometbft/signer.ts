@@ -1,12 +1,8 @@
 /** Answers what a CometBFT node asks its signer. The cluster decides what is signed (SG1 to SG3). */
-import type { SignPlace, SignRequest } from '@baton/shared/formats/log/sign-state'
+import type { SignAnswer } from '@baton/shared/core/mastership/signer/sign-gate'
+import type { SignRequest } from '@baton/shared/formats/log/sign-state'
 import type { ValidatorKey } from './key.ts'
 import { bytesRefused, pong, publicKeyAnswer, readAsk, type SignAsk } from './privval.ts'
-
-/** What the cluster says to a request: the date under which to sign, or why not. */
-export type SignAnswer =
-  | { readonly signs: true; readonly date: Uint8Array }
-  | { readonly signs: false; readonly why: string; readonly last: SignPlace | null }
 
 export interface SignerPorts {
   readonly key: ValidatorKey

@@ -2,18 +2,12 @@
  * CometBFT asks for each vote once. If a standby refuses it just before it takes over, the vote is lost, and a chain that needs it stalls. So the
  * standby of a dead master lets a request wait. The rules of SG1 to SG3 apply after the wait.
  */
-import { setTimeout as sleep } from 'node:timers/promises'
-import type { Instant } from '@baton/shared/base/ids'
-import { heardAsMasterAt } from '@baton/shared/core/mastership/election/detection'
-import { isLeading, type NodeState } from '@baton/shared/core/node/state'
+import type { Instant } from '../../../base/ids.ts'
+import { heardAsMasterAt } from '../../mastership/election/detection.ts'
+import { isLeading, type NodeState } from '../state.ts'
 
 /** From the master's last heartbeat. CometBFT follows no blocks while it waits, so a master that is only silent is not waited for. */
 const TAKEOVER_MS = 1_000
-const LOOK_MS = 10
-
-export async function awaitTakeover(state: () => NodeState, now: () => Instant): Promise<void> {
-  while (isTakingOver(state(), now())) await sleep(LOOK_MS)
-}
 
 export function isTakingOver(state: NodeState, now: Instant): boolean {
   const { own, view, peers, config } = state.election

@@ -2,13 +2,14 @@
 import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
-import type { Hash, LogIndex } from '@baton/shared/base/ids'
+import type { Hash, Instant, LogIndex } from '@baton/shared/base/ids'
+import { FENCED_FOR_MS, type SignAnswer } from '@baton/shared/core/mastership/signer/sign-gate'
 import { NOTHING_SIGNED, SIGNATURES_LOST } from '@baton/shared/core/mastership/signer/sign-rules'
 import type { NodeState } from '@baton/shared/core/node/state'
-import type { SignPlace, SignState } from '@baton/shared/formats/log/sign-state'
+import type { SignPlace, SignRequest, SignState } from '@baton/shared/formats/log/sign-state'
 import { afterEach, beforeEach, expect, test } from 'vitest'
-import { FENCED_FOR_MS, readOrder, writeOrder } from '../../../node-runtime/src/daemon/engines/cometbft/order-file.ts'
-import { SignerPast } from '../../../node-runtime/src/daemon/engines/signer-past.ts'
+import { ClusterSigner } from '../../../node-runtime/src/daemon/engines/cluster-signer.ts'
+import { readOrder, writeOrder } from '../../../node-runtime/src/daemon/engines/cometbft/order-file.ts'
 
 let folder: string
 beforeEach(() => {
@@ -30,13 +31,23 @@ class Master {
   chain = { height: 20, signed: 0 }
   behind: string | null = null
   readonly told: SignPlace[] = []
-  readonly past: SignerPast
+  readonly warnings: unknown[] = []
+  /** What the machine answers to a request. */
+  sign = async (): Promise<SignAnswer> => ({ signs: true, date: new Uint8Array() })
+  readChain = async () => this.chain
+  readonly signer: ClusterSigner
 
   constructor(state: SignState) {
     this.state = state
-    this.past = new SignerPast({
-      state: () => ({ log: { signatures: [{ index: 1 as LogIndex, state: this.state }] } }) as unknown as NodeState,
+    this.signer = new ClusterSigner({
+      state: () =>
+        ({
+          election: { own: null, peers: new Map() },
+          log: { signatures: [{ index: 1 as LogIndex, state: this.state }] },
+        }) as unknown as NodeState,
       requests: {
+        sign: () => this.sign(),
+        refuseAll() {},
         signedBefore: async (place) => {
           this.told.push(place)
           const { last } = this.state
@@ -48,27 +59,35 @@ class Master {
       home: folder,
       dataFolder: folder,
       behind: () => this.behind,
-      chain: async () => this.chain,
+      chain: () => this.readChain(),
+      committed: async () => {},
+      now: () => 0 as Instant,
+      log: { warn: (fields) => void this.warnings.push(fields) },
     })
+    this.signer.mastershipBegan()
+  }
+
+  /** Why the request is refused, or null. */
+  async check(place: SignPlace): Promise<string | null> {
+    const answer = await this.signer.ask(place as SignRequest)
+    return answer.signs ? null : answer.why
   }
 }
 
 test('[SG3] a new validator signs at once, but not while its engine lacks blocks', async () => {
   const master = new Master(NOTHING_SIGNED)
   master.behind = 'it fetches blocks'
-  expect(await master.past.check(at(1))).toContain('it fetches blocks')
+  expect(await master.check(at(1))).toContain('it fetches blocks')
   master.behind = null
-  expect(await master.past.check(at(1))).toBeNull()
+  expect(await master.check(at(1))).toBeNull()
 })
 
 test('[SG3] a validator that signs elsewhere gets no signature until an operator says that this has ended', async () => {
   const master = new Master(NOTHING_SIGNED)
   master.chain = { height: 20, signed: 19 }
-  expect(await master.past.check(at(21))).toContain(
-    'has signed height 19 without this cluster: run baton cometbft adopt',
-  )
+  expect(await master.check(at(21))).toContain('has signed height 19 without this cluster: run baton cometbft adopt')
   writeOrder(folder, at(20))
-  expect(await master.past.check(at(21))).toBeNull()
+  expect(await master.check(at(21))).toBeNull()
   expect(master.told).toEqual([at(20)])
   expect(readOrder(folder)).toBeNull()
 })
@@ -77,52 +96,74 @@ test('[SG3] the signer’s own file counts for a validator that comes under Bato
   writeFileSync(join(folder, 'data/priv_validator_state.json'), '{"height":"19","round":1,"step":3}')
   const master = new Master(NOTHING_SIGNED)
   master.chain = { height: 20, signed: 19 }
-  expect(await master.past.check(at(21))).toBeNull()
+  expect(await master.check(at(21))).toBeNull()
   expect(master.told).toEqual([{ height: 19, round: 1, step: 'precommit' }])
 })
 
 test('[SG3, RG6] a cluster that has lost its log votes from the second height on, once no other signer is left', async () => {
   const master = new Master(SIGNATURES_LOST)
-  expect(await master.past.check(at(21))).toContain('confirm-fenced')
-  expect(master.past.needsOperator()).toBe(true)
+  expect(await master.check(at(21))).toContain('confirm-fenced')
+  expect(master.signer.needsOperator()).toBe(true)
   writeOrder(folder, null)
-  expect(master.past.needsOperator()).toBe(false)
-  expect(await master.past.check(at(21))).toBeNull()
+  expect(master.signer.needsOperator()).toBe(false)
+  expect(await master.check(at(21))).toBeNull()
   expect(master.told).toMatchObject([{ height: 21, step: 'precommit' }])
 })
 
 test('[SG3] the word that no other signer is left counts for a while only, and never for one that the chain shows later', async () => {
   const master = new Master(SIGNATURES_LOST)
   writeOrder(folder, null, Date.now() - FENCED_FOR_MS - 60_000)
-  expect(await master.past.check(at(21))).toContain('confirm-fenced')
+  expect(await master.check(at(21))).toContain('confirm-fenced')
   expect(readOrder(folder)).toBeNull()
   expect(master.told).toEqual([])
   // What an old signer's file says stays true, and what the chain shows counts as well.
   writeOrder(folder, at(20), Date.now() - 7 * 24 * FENCED_FOR_MS)
   master.chain = { height: 30, signed: 29 }
-  expect(await master.past.check(at(31))).toContain('has signed height 29')
+  expect(await master.check(at(31))).toContain('has signed height 29')
   expect(master.told).toEqual([at(20)])
 })
 
 test('[SG3, RG2] a log from an old disk lacks signatures that the chain has', async () => {
   const master = new Master(signedAt(15))
   master.chain = { height: 20, signed: 20 }
-  expect(await master.past.check(at(21))).toContain('has signed height 20')
+  expect(await master.check(at(21))).toContain('has signed height 20')
   const current = new Master(signedAt(20))
   current.chain = { height: 20, signed: 20 }
-  expect(await current.past.check(at(21))).toBeNull()
+  expect(await current.check(at(21))).toBeNull()
   // It signs nothing for a while, and another signer takes over.
   current.chain = { height: 30, signed: 29 }
-  expect(await current.past.check(at(31))).toContain('has signed height 29')
+  expect(await current.check(at(31))).toContain('has signed height 29')
 })
 
 test('[SG3] an order that the cluster has left behind is dropped, and hides no other signer', async () => {
   const master = new Master(signedAt(20))
   writeOrder(folder, at(15))
   master.chain = { height: 31, signed: 30 }
-  expect(await master.past.check(at(32))).toContain('has signed height 30')
+  expect(await master.check(at(32))).toContain('has signed height 30')
   master.chain = { height: 20, signed: 20 }
-  expect(await master.past.check(at(21))).toBeNull()
+  expect(await master.check(at(21))).toBeNull()
   expect(master.told).toEqual([])
   expect(readOrder(folder)).toBeNull()
+})
+
+test('[SG1, RG2] a request that the new epoch of the same master cuts off goes to the machine again, and that of a deposed master does not', async () => {
+  for (const leadsAgain of [true, false]) {
+    const master = new Master(signedAt(20))
+    const { sign } = master
+    master.sign = async () => {
+      master.sign = sign
+      master.signer.mastershipEnded()
+      if (leadsAgain) master.signer.mastershipBegan()
+      return { signs: false, why: 'cut off', last: null }
+    }
+    expect(await master.check(at(21))).toBe(leadsAgain ? null : 'cut off')
+    expect(await master.check(at(21))).toBe(leadsAgain ? null : 'this node is not master')
+  }
+})
+
+test('[SG3] a chain that cannot be read stops the signatures with one warning, and needs no operator', async () => {
+  const master = new Master(signedAt(20))
+  master.readChain = () => Promise.reject(new Error('no answer'))
+  for (const _ of [1, 2]) expect(await master.check(at(21))).toBe('the chain cannot be read: no answer')
+  expect([master.warnings.length, master.signer.needsOperator()]).toEqual([1, false])
 })

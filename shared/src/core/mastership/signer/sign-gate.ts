@@ -1,0 +1,207 @@
+/**
+ * SG3: decides whether a request of the engine reaches the log. The cluster must know what its validator has signed before it signs more. Another
+ * signer may have used the key: CometBFT's own before Baton, or a cluster whose disks are lost. The signatures of that signer are in the chain.
+ */
+
+import type { SignPlace, SignRequest, SignState } from '../../../formats/log/sign-state.ts'
+import { comparePlaces } from './sign-rules.ts'
+
+/** "No other signer runs any more" holds only for this time: another signer may be started later. */
+export const FENCED_FOR_MS = 15 * 60_000
+/** No round is higher. */
+export const LAST_ROUND = 2 ** 31 - 1
+
+/** What the cluster says to a request: the date under which to sign, or why not. */
+export type SignAnswer =
+  | { readonly signs: true; readonly date: Uint8Array }
+  | { readonly signs: false; readonly why: string; readonly last: SignPlace | null }
+
+/** What an operator says about the validator. */
+export interface SignedUpTo {
+  /** What it has signed at most. Null: no other signer runs any more, so that is at most the height that the chain works on. */
+  readonly place: SignPlace | null
+  /** When the operator said it, in Unix ms. */
+  readonly at: number
+}
+
+/** What the engine's chain shows of a validator. */
+export interface SignedChain {
+  readonly height: number
+  /** The highest of the last heights whose commit has its vote; 0 for none. */
+  readonly signed: number
+}
+
+export type SignObjection =
+  | { readonly kind: 'engine-behind'; readonly why: string }
+  | { readonly kind: 'unreadable'; readonly why: string }
+  /** The log has not recorded the place from an operator's order, or from the earlier signer's file. */
+  | { readonly kind: 'not-recorded'; readonly why: string }
+  | { readonly kind: 'log-lost' }
+  /** `isFirst`: the cluster knows of no signature at all. */
+  | { readonly kind: 'signed-elsewhere'; readonly height: number; readonly isFirst: boolean }
+
+/** What the gate reads of its node. Each may have changed after a task. */
+export interface SignerView {
+  readonly signState: () => SignState
+  /** This node is the standby of a dead master. */
+  readonly isTakingOver: () => boolean
+  /** Why the engine is not in step with its chain; null when it is. */
+  readonly behind: () => string | null
+  /** May throw. */
+  readonly order: () => SignedUpTo | null
+  /** The last signature in the file of the engine's own signer. May throw. */
+  readonly signedInFile: () => SignPlace | null
+  readonly wallClock: () => number
+}
+
+/** What the caller does for the gate. It passes the result to `next`, or a failure to `throw`. */
+export type SignTask =
+  | { readonly kind: 'pause'; readonly ms: number }
+  /** Ends with the running commit of the machine. */
+  | { readonly kind: 'awaitCommit' }
+  /** Result: `SignedChain`. */
+  | { readonly kind: 'readChain' }
+  | { readonly kind: 'deleteOrder' }
+  /** The cluster begins to refuse. */
+  | { readonly kind: 'warn'; readonly why: string }
+  /** Both are inputs of the machine. Result: `SignAnswer`. */
+  | { readonly kind: 'signedBefore'; readonly place: SignPlace }
+  | { readonly kind: 'sign'; readonly request: SignRequest }
+
+export type SignWork<Result> = Generator<SignTask, Result, unknown>
+
+const TAKEOVER_LOOK_MS = 10
+const REMEDY = 'stop every other signer of this validator, then run baton cometbft confirm-fenced'
+
+export class SignGate {
+  readonly #view: SignerView
+  /** Counts the masterships of this process, because one may end during a task. */
+  #masterships = 0
+  #isMaster = false
+  #isPastKnown = false
+  #objection: SignObjection | null = null
+
+  constructor(view: SignerView) {
+    this.#view = view
+  }
+
+  /** Why nothing is signed, as last found. */
+  get objection(): SignObjection | null {
+    return this.#objection
+  }
+
+  /** Only an order of an operator ends the objection. */
+  get needsOperator(): boolean {
+    return this.#objection?.kind === 'log-lost' || this.#objection?.kind === 'signed-elsewhere'
+  }
+
+  /** A new master looks into the chain again: its log may be from an old disk. */
+  mastershipBegan(): void {
+    this.#masterships += 1
+    this.#isMaster = true
+    this.#isPastKnown = false
+    this.#objection = null
+  }
+
+  mastershipEnded(): void {
+    this.#isMaster = false
+  }
+
+  /** CometBFT asks for each vote once. So a request that this master's own new epoch has cut off (RG2, RG8) is judged again, under that epoch. */
+  *answer(request: SignRequest): SignWork<SignAnswer> {
+    const before = this.#isMaster ? this.#masterships : null
+    const answer = yield* this.#judge(request)
+    const isCutOff = !answer.signs && before !== null && this.#isMaster && this.#masterships !== before
+    return isCutOff ? yield* this.#judge(request) : answer
+  }
+
+  *#judge(request: SignRequest): SignWork<SignAnswer> {
+    while (this.#view.isTakingOver()) yield { kind: 'pause', ms: TAKEOVER_LOOK_MS }
+    // The state shows a mastership before its commit has ended.
+    if (!this.#isMaster) yield { kind: 'awaitCommit' }
+    // Not left to the machine, which may be master by its next step, before the chain was checked.
+    if (!this.#isMaster) return { signs: false, why: 'this node is not master', last: this.#view.signState().last }
+    const hadObjection = this.#objection !== null
+    const why = yield* this.#checkPast(request.height)
+    if (why === null) return (yield { kind: 'sign', request }) as SignAnswer
+    if (!hadObjection) yield { kind: 'warn', why }
+    return { signs: false, why, last: null }
+  }
+
+  /** Returns why there must be no signature, or null. After a height without a signature, another signer may have taken over. */
+  *#checkPast(height: number): SignWork<string | null> {
+    if (this.#isPastKnown && height <= lastHeight(this.#view) + 1) return null
+    const mastership = this.#masterships
+    let objection: SignObjection | null
+    try {
+      objection = yield* findObjection(this.#view)
+    } catch (error) {
+      objection = { kind: 'unreadable', why: (error as Error).message }
+    }
+    if (mastership !== this.#masterships) return 'another mastership has begun'
+    this.#objection = objection
+    this.#isPastKnown = objection === null
+    return objection && describeObjection(objection)
+  }
+}
+
+export function describeObjection(objection: SignObjection): string {
+  switch (objection.kind) {
+    case 'engine-behind':
+      return `the engine is not in step with its chain: ${objection.why}`
+    case 'unreadable':
+      return `the chain cannot be read: ${objection.why}`
+    case 'not-recorded':
+      return objection.why
+    case 'log-lost':
+      return `the cluster has lost the log of what it signed: ${REMEDY}`
+    case 'signed-elsewhere': {
+      const remedy = objection.isFirst ? `run baton cometbft adopt, or ${REMEDY}` : REMEDY
+      return `the validator has signed height ${objection.height} without this cluster: ${remedy}`
+    }
+  }
+}
+
+function* findObjection(view: SignerView): SignWork<SignObjection | null> {
+  const behind = view.behind()
+  if (behind !== null) return { kind: 'engine-behind', why: behind }
+  const unapplied = yield* applyOrder(view)
+  if (unapplied !== null) return unapplied
+  const { last, lost } = view.signState()
+  if (lost) return { kind: 'log-lost' }
+  const inFile = last === null ? view.signedInFile() : null
+  const unrecorded = inFile === null ? null : yield* record(inFile)
+  if (unrecorded !== null) return unrecorded
+  const { signed } = yield* readChain()
+  if (signed <= lastHeight(view)) return null
+  return { kind: 'signed-elsewhere', height: signed, isFirst: last === null && inFile === null }
+}
+
+function* applyOrder(view: SignerView): SignWork<SignObjection | null> {
+  const order = view.order()
+  if (order === null) return null
+  const isOutdated = order.place === null && Math.abs(view.wallClock() - order.at) > FENCED_FOR_MS
+  if (!isOutdated) {
+    const { last } = view.signState()
+    const place = order.place ?? { height: (yield* readChain()).height + 1, round: LAST_ROUND, step: 'precommit' }
+    // A node that is killed before it deletes the order finds it again when the cluster has signed more.
+    const isOld = last !== null && comparePlaces(place, last) <= 0
+    const unrecorded = isOld ? null : yield* record(place)
+    if (unrecorded !== null) return unrecorded
+  }
+  yield { kind: 'deleteOrder' }
+  return null
+}
+
+function* record(place: SignPlace): SignWork<SignObjection | null> {
+  const answer = (yield { kind: 'signedBefore', place }) as SignAnswer
+  return answer.signs ? null : { kind: 'not-recorded', why: answer.why }
+}
+
+function* readChain(): SignWork<SignedChain> {
+  return (yield { kind: 'readChain' }) as SignedChain
+}
+
+function lastHeight(view: SignerView): number {
+  return view.signState().last?.height ?? 0
+}
