@@ -8,8 +8,10 @@ import { clusterPolicySchema } from '@baton/shared/formats/genesis/cluster'
 import { SETTINGS } from '@baton/shared/formats/genesis/setting-names'
 import { describe, expect, test } from 'vitest'
 import { ROUTES } from '../../node-runtime/src/api/route-table.ts'
+import { ENGINE_KINDS } from '../../node-runtime/src/daemon/engines/kinds.ts'
 import { EXIT_STATUS, EXIT_USAGE, FINAL_STATUSES } from '../../node-runtime/src/platform/program/exit-status.ts'
-import { KNOWN_KEYS } from '../../node-runtime/src/setup/config/schema.ts'
+import { engineSchema } from '../../node-runtime/src/setup/config/engine-table.ts'
+import { configSchema, knownKeys } from '../../node-runtime/src/setup/config/schema.ts'
 import { codeSpansOf, firstColumnOf, page, sectionOf } from './markdown.ts'
 import { ROOT } from './source-files.ts'
 
@@ -21,7 +23,7 @@ function source(path: string): string {
 
 describe('docs/configuration.md', () => {
   test('has every setting of baton.toml, and no other', () => {
-    const { '': top = [], ...tables } = KNOWN_KEYS
+    const { '': top = [], ...tables } = knownKeys(configSchema('/', engineSchema(ENGINE_KINDS)))
     const settings = [
       ...top.filter((key) => !Object.hasOwn(tables, key)),
       ...Object.entries(tables).flatMap(([table, keys]) => keys.map((key) => `${table}.${key}`)),

@@ -10,6 +10,7 @@ import { patienceMs } from '@baton/shared/formats/genesis/waits'
 import type { Trust } from '@baton/shared/trust/authority-keys'
 import type { NodeConfig } from '../setup/config/types.ts'
 import { storedEngineNodes } from './engines/engine-nodes.ts'
+import { engineKind } from './engines/kinds.ts'
 import { knownPolicies } from './policy-in-force.ts'
 
 /** @param trust has the policies that owners have signed since genesis */
@@ -44,7 +45,7 @@ function configured(config: NodeConfig, known: KnownPolicies): CoreNodeConfig {
     home: config.home,
     // SG7.
     engine: config.engine !== null || storedEngineNodes(config.dataFolder).length > 0,
-    signs: config.engine?.kind === 'cometbft',
+    signs: config.engine !== null && engineKind(config.engine).signs,
   }
 }
 

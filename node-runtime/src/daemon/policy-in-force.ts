@@ -6,7 +6,7 @@ import { isNewerPolicy } from '@baton/shared/formats/genesis/cluster-policy'
 import type { ClusterPolicy } from '@baton/shared/formats/genesis/genesis'
 import type { Trust } from '@baton/shared/trust/authority-keys'
 import { policiesOf } from '@baton/shared/trust/policy-changes'
-import { consensusDefaults } from '../setup/config/consensus-defaults.ts'
+import { consensusDefaults } from '../setup/config/timing.ts'
 import type { NodeConfig } from '../setup/config/types.ts'
 
 export type Timing = Pick<ClusterPolicy, 'heartbeatMs' | 'suspectAfterMs' | 'masterTtlMs'>

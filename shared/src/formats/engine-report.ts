@@ -38,8 +38,11 @@ export interface ChainReport {
 }
 
 export interface EngineReport {
-  /** `missing`: the node has no engine, and its cluster has one (SG7). Absent before 0.3.0. */
-  readonly kind?: 'cometbft' | 'exec' | 'missing' | undefined
+  /**
+   * The `engine.kind` of the node, which can be one that this version does not know. `missing`: the node has no engine, and its cluster has one (SG7).
+   * Absent before 0.3.0.
+   */
+  readonly kind?: string | undefined
   /** Why the engine does not take part, or could not; null when it can. */
   readonly problem: string | null
   /** Null when the engine does not tell, or does not answer now. */

@@ -42,7 +42,7 @@ const chainReportSchema = z.object({
 })
 
 export const engineReportSchema = z.object({
-  kind: z.enum(['cometbft', 'exec', 'missing']).optional(),
+  kind: z.string().max(64).optional(),
   problem: id.why.nullable(),
   chain: chainReportSchema.nullable(),
 })

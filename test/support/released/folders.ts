@@ -1,7 +1,7 @@
 /** Unpacks what released versions have written (`test/released`). */
 import { existsSync, readFileSync } from 'node:fs'
 import { join } from 'node:path'
-import { loadConfig } from '../../../node-runtime/src/setup/config/load.ts'
+import { loadConfig } from '../../../node-runtime/src/daemon/load-config.ts'
 import type { NodeConfig } from '../../../node-runtime/src/setup/config/types.ts'
 import type { Answers, Held } from './answers.ts'
 import { unpackFolder } from './packed.ts'

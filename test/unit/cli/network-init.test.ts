@@ -4,10 +4,10 @@ import { join } from 'node:path'
 import { importPrivateJwk, importPrivatePem } from '@baton/shared/base/crypto/keys'
 import { verifyStatement } from '@baton/shared/trust/statements'
 import { afterEach, beforeEach, describe, expect, it } from 'vitest'
+import { loadConfig } from '../../../node-runtime/src/daemon/load-config.ts'
 import { addressesFrom } from '../../../node-runtime/src/operator/network/addresses.ts'
 import { createNetwork, type NetworkFiles } from '../../../node-runtime/src/operator/network/init.ts'
 import { type LayoutName, planLayout } from '../../../node-runtime/src/operator/network/layouts.ts'
-import { loadConfig } from '../../../node-runtime/src/setup/config/load.ts'
 import { runBaton } from './run-baton.ts'
 
 /** The tests start processes, which takes half a second each on a busy machine. */

@@ -3,7 +3,8 @@ import { mkdtempSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { POLICY_DEFAULTS } from '@baton/shared/formats/genesis/genesis'
-import { parseConfig } from '../../../node-runtime/src/setup/config/load.ts'
+import { ENGINE_KINDS } from '../../../node-runtime/src/daemon/engines/kinds.ts'
+import { type Changes, parseConfig as parseWithKinds } from '../../../node-runtime/src/setup/config/parse.ts'
 import type { LocatedProblem } from '../../../node-runtime/src/setup/config/problems.ts'
 
 /** Arbitrary public keys: valid points, all different. */
@@ -71,6 +72,10 @@ export function folder(): string {
   writeFileSync(join(path, 'node.key.json'), '{}', { mode: 0o600 })
   writeFileSync(join(path, 'node.certificate.jws'), `${part({ alg: 'EdDSA' })}.${part(claims)}.c2ln`)
   return path
+}
+
+export function parseConfig(text: string, file: string, changes?: Changes) {
+  return parseWithKinds(text, file, ENGINE_KINDS, 'there', changes)
 }
 
 /** The problems of a configuration text at `path`, as `line: message`. */

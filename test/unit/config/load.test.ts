@@ -2,8 +2,8 @@ import { execSync } from 'node:child_process'
 import { chmodSync, mkdirSync, rmSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { afterAll, beforeAll, describe, expect, it } from 'vitest'
-import { loadConfig, parseConfig } from '../../../node-runtime/src/setup/config/load.ts'
-import { folder, GENESIS, GOOD, problemsIn } from './fixture.ts'
+import { loadConfig } from '../../../node-runtime/src/daemon/load-config.ts'
+import { folder, GENESIS, GOOD, parseConfig, problemsIn } from './fixture.ts'
 
 let path: string
 beforeAll(() => {
@@ -275,6 +275,11 @@ const TABLE: readonly [what: string, edit: (text: string) => string, problems: r
 describe('an invalid file', () => {
   it.each(TABLE)('[CF2] %s', (_, edit, problems) => {
     expect(problemsIn(edit(GOOD), path)).toEqual(problems)
+  })
+
+  it('[CF2] whose list of peers has an item that is no table names that item', () => {
+    const text = `peers = [1]\n${GOOD.split('[[peers]]')[0]}`
+    expect(problemsIn(text, path)).toContain('1: peers[0] = 1 must be a table')
   })
 
   it('[CF2] whose private key other users can read says how to fix that', () => {

@@ -1,10 +1,9 @@
 import { mkdirSync, rmSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { expect, onTestFinished, test } from 'vitest'
-import { parseConfig } from '../../../node-runtime/src/setup/config/load.ts'
 import { C4, C5, ejection, FIFTH, FOUR, signedBy } from '../../support/samples/four-members.ts'
 import { ProvenChanges } from '../../support/samples/proven-changes.ts'
-import { folder, GOOD, problemsIn } from './fixture.ts'
+import { folder, GOOD, parseConfig, problemsIn } from './fixture.ts'
 
 const chain = new ProvenChanges(FOUR)
 await chain.next({ kind: 'admit', member: { ...FIFTH, policy: { ...FIFTH.policy, heartbeatMs: 77 } } })
@@ -26,7 +25,7 @@ async function node(own: string, peers: readonly string[], changes: number) {
     (peer, at) => `[[peers]]\nnode = "${peer}-n9"\ncluster = "${peer}"\naddress = "host:${at + 1}"\n`,
   )
   const text = GOOD.slice(0, GOOD.indexOf('[[peers]]')).replaceAll('"c1', `"${own}`) + listed.join('')
-  const load = (known?: 'to-come') => parseConfig(text, join(path, 'baton.toml'), 'there', known)
+  const load = (known?: 'to-come') => parseConfig(text, join(path, 'baton.toml'), known)
   return { load, problems: problemsIn(text, path) }
 }
 

@@ -3,12 +3,14 @@ import { join } from 'node:path'
 import { RECORDS_AND_TRANSFERS } from '@baton/shared/core/ledger/built-in/records-and-transfers'
 import { TIMING_PRESETS } from '@baton/shared/formats/genesis/genesis'
 import { afterAll, beforeAll, describe, expect, it } from 'vitest'
+import { ENGINE_KINDS } from '../../../node-runtime/src/daemon/engines/kinds.ts'
 import { systemdUnit } from '../../../node-runtime/src/platform/program/systemd-unit.ts'
-import { parseConfig } from '../../../node-runtime/src/setup/config/load.ts'
-import { KNOWN_KEYS } from '../../../node-runtime/src/setup/config/schema.ts'
+import { engineSchema } from '../../../node-runtime/src/setup/config/engine-table.ts'
+import { configSchema, knownKeys } from '../../../node-runtime/src/setup/config/schema.ts'
 import { makeAuthority } from '../../support/connections/x509.ts'
-import { folder, GENESIS } from './fixture.ts'
+import { folder, GENESIS, parseConfig } from './fixture.ts'
 
+const KNOWN_KEYS = knownKeys(configSchema('/', engineSchema(ENGINE_KINDS)))
 const SAMPLES = join(import.meta.dirname, '../../../node-runtime/samples')
 const reference = readFileSync(join(SAMPLES, 'reference.toml'), 'utf8')
 /** The same text with every default uncommented. */

@@ -6,8 +6,8 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { beforeEach, expect, onTestFinished, test } from 'vitest'
 import { engineProcessOf, programOf } from '../../../node-runtime/src/daemon/engines/cometbft/engine.ts'
+import type { CometbftConfig } from '../../../node-runtime/src/daemon/engines/cometbft/kind.ts'
 import { EngineProcess, endProcessesWith } from '../../../node-runtime/src/daemon/engines/cometbft/process.ts'
-import type { CometbftConfig } from '../../../node-runtime/src/setup/config/types.ts'
 import { killEngine } from '../../../node-runtime/src/trial/local-network/cometbft/chain.ts'
 
 let folder: string

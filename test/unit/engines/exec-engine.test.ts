@@ -8,8 +8,8 @@ import type { Instant, Ms } from '@baton/shared/base/ids'
 import type { Log } from '@baton/shared/base/log'
 import { afterEach, beforeEach, expect, test } from 'vitest'
 import { ExecEngine } from '../../../node-runtime/src/daemon/engines/exec/engine.ts'
+import type { ExecConfig } from '../../../node-runtime/src/daemon/engines/exec/kind.ts'
 import { commandLine } from '../../../node-runtime/src/platform/program/process-of.ts'
-import type { ExecConfig } from '../../../node-runtime/src/setup/config/types.ts'
 
 let folder: string
 let config: ExecConfig

@@ -1,7 +1,8 @@
 import type { ClusterId, Ms } from '@baton/shared/base/ids'
 import { expect, test } from 'vitest'
+import type { CometbftConfig } from '../../../node-runtime/src/daemon/engines/cometbft/kind.ts'
 import { engineSettingsAnswer, engineSteps } from '../../../node-runtime/src/daemon/engines/engine-settings.ts'
-import type { CometbftConfig, EngineConfig } from '../../../node-runtime/src/setup/config/types.ts'
+import type { ExecConfig } from '../../../node-runtime/src/daemon/engines/exec/kind.ts'
 
 const COMETBFT: CometbftConfig = {
   kind: 'cometbft',
@@ -12,7 +13,7 @@ const COMETBFT: CometbftConfig = {
   remote: null,
 }
 
-function answerOf(engine: EngineConfig | null, cluster = 'c1') {
+function answerOf(engine: CometbftConfig | ExecConfig | null, cluster = 'c1') {
   const answer = engineSettingsAnswer({ file: '/baton/n1/baton.toml', cluster: 'c1' as ClusterId, engine })
   return JSON.parse(answer('/engine-settings', { cluster }) ?? 'null')
 }

@@ -13,8 +13,8 @@ import { verifyChain } from '@baton/shared/trust/certificate-chain'
 import { writeJoinToken } from '@baton/shared/trust/join-token-text'
 import { peekStatement, signStatement } from '@baton/shared/trust/statements'
 import { expect, onTestFinished, test } from 'vitest'
+import { loadConfig } from '../../../node-runtime/src/daemon/load-config.ts'
 import { type JoinOptions, joinAddresses, joinNetwork } from '../../../node-runtime/src/operator/network/join.ts'
-import { loadConfig } from '../../../node-runtime/src/setup/config/load.ts'
 import { NodeNotices } from '../../../node-runtime/src/setup/identity/node-notices.ts'
 import {
   AUTHORITY,

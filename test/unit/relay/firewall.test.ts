@@ -8,8 +8,8 @@ import { addressesFrom } from '../../../node-runtime/src/operator/network/addres
 import { createNetwork } from '../../../node-runtime/src/operator/network/init.ts'
 import { planLayout } from '../../../node-runtime/src/operator/network/layouts.ts'
 import type { LinksPlan } from '../../../node-runtime/src/operator/network/links-plan.ts'
-import { parseConfig } from '../../../node-runtime/src/setup/config/load.ts'
 import { runBaton } from '../cli/run-baton.ts'
+import { parseConfig } from '../config/fixture.ts'
 
 let folder: string
 beforeEach(() => {

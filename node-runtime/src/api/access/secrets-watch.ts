@@ -11,8 +11,8 @@ import {
   type ApiTexts,
   type Refusal,
   readSecrets,
+  whyTooOpen,
 } from '../../setup/config/api-secrets.ts'
-import { whyTooOpen } from '../../setup/config/check-api.ts'
 import { whyOutOfDate } from '../../setup/config/pem.ts'
 import type { ApiConfig } from '../../setup/config/types.ts'
 

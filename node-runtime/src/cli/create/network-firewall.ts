@@ -3,11 +3,11 @@ import { peekCertificate } from '@baton/shared/trust/certificate-chain'
 import { peekStatement } from '@baton/shared/trust/statements'
 import type { PeerAddress } from '@baton/shared/wire/peer-links'
 import { type Firewall, firewallOf } from '../../daemon/links/relay/firewall.ts'
+import { loadConfig } from '../../daemon/load-config.ts'
 import { AddressBook } from '../../daemon/membership/address-book.ts'
 import { readAddresses } from '../../daemon/membership/address-file.ts'
 import { type OutputOptions, print, printJson } from '../../platform/program/command-io.ts'
 import { formatTable } from '../../platform/text/table.ts'
-import { loadConfig } from '../../setup/config/load.ts'
 import type { NodeConfig } from '../../setup/config/types.ts'
 
 /** Reads no key, and changes nothing. @throws BatonError CONFIG_UNREADABLE, CONFIG_INVALID */

@@ -1,10 +1,10 @@
 /** `baton backup` (BK1): copies the data of a node, whether it runs or not. */
 
 import { BatonError } from '@baton/shared/base/errors'
+import { loadConfig } from '../../daemon/load-config.ts'
 import { takeBackup } from '../../operator/backup/take-backup.ts'
 import { print, printJson } from '../../platform/program/command-io.ts'
 import { shellWord } from '../../platform/text/shell-word.ts'
-import { loadConfig } from '../../setup/config/load.ts'
 import type { NodeConfig } from '../../setup/config/types.ts'
 import { stageProgress } from '../stage-progress.ts'
 import { exitOnSignal } from '../stop-signal.ts'

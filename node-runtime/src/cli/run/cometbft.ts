@@ -15,6 +15,7 @@ import {
 import { giveToOwnerOfFolder } from '../../daemon/engines/cometbft/file-owner.ts'
 import { type Home, homeAt, rpcOf, signedInFile } from '../../daemon/engines/cometbft/home.ts'
 import { KeyFile } from '../../daemon/engines/cometbft/key-file.ts'
+import { type CometbftConfig, isCometbft } from '../../daemon/engines/cometbft/kind.ts'
 import { lastSigned } from '../../daemon/engines/cometbft/last-signed.ts'
 import { writeOrder } from '../../daemon/engines/cometbft/order-file.ts'
 import { checkOthersStopped } from '../../daemon/engines/cometbft/others-stopped.ts'
@@ -30,13 +31,13 @@ import {
   runningIn,
   stopBetweenBlocks,
 } from '../../daemon/engines/cometbft/running-validator.ts'
+import { loadConfig } from '../../daemon/load-config.ts'
 import { makeFolder } from '../../platform/files/make-folder.ts'
 import { print, printJson } from '../../platform/program/command-io.ts'
 import { confirm } from '../../platform/program/confirm.ts'
 import { pidIn } from '../../platform/program/pid-file.ts'
 import { shellWord } from '../../platform/text/shell-word.ts'
-import { loadConfig } from '../../setup/config/load.ts'
-import type { CometbftConfig, NodeConfig } from '../../setup/config/types.ts'
+import type { NodeConfig } from '../../setup/config/types.ts'
 import type { Options } from './commands.ts'
 
 /** The longest pause between two starts, and the end of a daemon that has outlived its supervisor. */
@@ -201,7 +202,7 @@ function withEngine(file: string): NodeConfig & { readonly engine: CometbftConfi
   const loaded = loadConfig(file)
   if (!loaded.ok) throw loaded.error
   const { engine } = loaded.value
-  if (engine?.kind !== 'cometbft') {
+  if (!isCometbft(engine)) {
     throw new BatonError('CONFIG_INVALID', `${file} has no table [engine] with kind = "cometbft"`, {
       remedy: 'add it: see docs/cometbft.md',
     })

@@ -2,15 +2,13 @@ import { X509Certificate } from 'node:crypto'
 import { dirname } from 'node:path'
 import type { Trust } from '@baton/shared/trust/authority-keys'
 import { loadApplication } from '../../daemon/chain/application/load.ts'
-import { checkSetup } from '../../daemon/engines/cometbft/check-setup.ts'
-import { programOf } from '../../daemon/engines/cometbft/engine.ts'
+import { engineKind } from '../../daemon/engines/kinds.ts'
+import { loadConfig } from '../../daemon/load-config.ts'
 import { systemClock } from '../../platform/clock.ts'
 import { whyNotWritable } from '../../platform/files/writable.ts'
 import { type OutputOptions, print, printJson } from '../../platform/program/command-io.ts'
-import { outOfReach } from '../../platform/program/unit-reach.ts'
 import { nodeFiles } from '../../platform/sockets/open-files.ts'
 import { readText } from '../../platform/text/read-text.ts'
-import { loadConfig } from '../../setup/config/load.ts'
 import { whyOutOfDate } from '../../setup/config/pem.ts'
 import type { NodeConfig } from '../../setup/config/types.ts'
 import { checkExpiry, type ReadIdentity, readIdentity } from '../../setup/identity/load-identity.ts'
@@ -32,7 +30,7 @@ export async function configCheck(file: string, { json }: OutputOptions): Promis
     identity.ignored ?? [],
     files.warning ?? [],
     hostWarnings(loaded.value),
-    checkEngineOf(loaded.value),
+    await checkEngine(loaded.value),
   ].flat()
   if (json) {
     printJson({
@@ -101,10 +99,7 @@ function hostWarnings(config: NodeConfig): readonly string[] {
   ].filter((warning) => warning !== null)
 }
 
-/** Returns warnings: the node may run without its unit. @throws BatonError CONFIG_INVALID */
-function checkEngineOf({ engine, file }: NodeConfig): readonly string[] {
-  if (engine?.kind !== 'cometbft') return []
-  const { home: folder, remote } = engine
-  const program = programOf(engine)
-  return [...checkSetup(engine), ...(remote === null ? outOfReach(dirname(file), { program, folder }) : [])]
+/** Returns warnings. @throws BatonError CONFIG_INVALID */
+async function checkEngine({ engine, file }: NodeConfig): Promise<readonly string[]> {
+  return (engine && (await engineKind(engine).checkHost?.(engine, dirname(file)))) ?? []
 }

@@ -1,7 +1,7 @@
 /** What `baton key rotate` and `baton key install` both need. */
 
+import { loadConfig } from '../../daemon/load-config.ts'
 import { placeOf } from '../../platform/files/writable.ts'
-import { loadConfig } from '../../setup/config/load.ts'
 import type { NodeConfig } from '../../setup/config/types.ts'
 import { filesInData } from '../../setup/identity/identity-files.ts'
 

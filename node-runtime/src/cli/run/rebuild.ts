@@ -1,10 +1,10 @@
 /** `baton rebuild` (RG9): a node whose results differ from the network gets the chain again. */
 
+import { loadConfig } from '../../daemon/load-config.ts'
 import { setDatabaseAside } from '../../daemon/store/set-aside.ts'
 import { print, printJson } from '../../platform/program/command-io.ts'
 import { confirm } from '../../platform/program/confirm.ts'
 import { shellWord } from '../../platform/text/shell-word.ts'
-import { loadConfig } from '../../setup/config/load.ts'
 import type { Options } from './commands.ts'
 
 /**

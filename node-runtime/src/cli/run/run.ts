@@ -1,7 +1,7 @@
 import type { Log } from '@baton/shared/base/log'
+import { loadConfig } from '../../daemon/load-config.ts'
 import type { RunningNode } from '../../daemon/run-node.ts'
 import { limitHeapGrowth } from '../../platform/program/heap-growth.ts'
-import { loadConfig } from '../../setup/config/load.ts'
 import type { NodeConfig } from '../../setup/config/types.ts'
 import { runService } from '../service.ts'
 import { aborted } from '../stop-signal.ts'

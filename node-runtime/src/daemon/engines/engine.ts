@@ -5,13 +5,15 @@ import { LIMITS } from '@baton/shared/base/limits'
 import { isLeading, type NodeState } from '@baton/shared/core/node/state'
 import type { EngineReport, NodeEngine } from '@baton/shared/formats/engine-report'
 import { votingOf } from '@baton/shared/insight/voting'
-import type { ExecConfig } from '../../setup/config/types.ts'
 import type { Node } from '../node.ts'
 import type { ChainEngine } from './chain-engine.ts'
+import { isCometbft } from './cometbft/kind.ts'
 import { EngineNodes } from './engine-nodes.ts'
 import { watchEngine } from './engine-status.ts'
 import { ExecEngine } from './exec/engine.ts'
+import type { ExecConfig } from './exec/kind.ts'
 import { type CometbftPorts, engineForCometbft } from './for-cometbft.ts'
+import { engineKind } from './kinds.ts'
 import { missingEngine } from './missing-engine.ts'
 import { PeerEngines } from './peer-engines.ts'
 
@@ -78,9 +80,10 @@ export function openEngine(node: Node): Engine {
     committed: () => node.driver.committed,
     alert: (alert) => node.alerts.raise(alert),
   }
-  const signing = settings?.kind === 'cometbft' ? engineForCometbft(settings, ports) : null
+  const signing = isCometbft(settings) ? engineForCometbft(settings, ports) : null
   const others = new EngineNodes(dataFolder, (why) => node.work.note('engine-list', why))
-  const engine = settings?.kind === 'exec' ? execEngine(node, settings, changed) : (signing ?? missingEngine(others))
+  const engine =
+    settings?.kind === 'exec' ? execEngine(node, settings as ExecConfig, changed) : (signing ?? missingEngine(others))
   const report = (): EngineReport | undefined => {
     const problem = (engine.behind() ?? engine.heldBack())?.slice(0, LIMITS.whyCharacters) ?? null
     if (settings === null && problem === null) return undefined
@@ -128,8 +131,7 @@ export function openEngine(node: Node): Engine {
     },
     report,
     reports,
-    // A `demote` may be running already, another one follows it, and each may run its command twice.
-    stopMs: STOP_MS + (settings?.kind === 'exec' ? 4 * settings.commandMs : 0),
+    stopMs: STOP_MS + ((settings && engineKind(settings).stopMs?.(settings)) ?? 0),
   }
 }
 

@@ -12,7 +12,7 @@ export function runHostCommand(
   const { id, site, crash } = journal.plan
   const run = ['/bin/sh', '-c', `cd ${shellWord(journal.beginning.settings.directory)} || exit\n${crash![name]}`]
   const config = { fence: run, promote: run, demote: run, probe: run, commandMs: Math.max(1, Math.ceil(forMs)) as Ms }
-  const commands = new Commands({ kind: 'exec', ...config }, `drill-${id}`, journal.folder)
+  const commands = new Commands(config, `drill-${id}`, journal.folder)
   const environment = { BATON_NODES: crash!.nodes.join(' '), BATON_SITE: site ?? '' }
   // No process of a `fence` outlives it or the drill. A `demote` may leave processes, and runs on a full disk too.
   return commands.run(name === 'stop' ? 'fence' : 'demote', environment, signal)

@@ -1,8 +1,9 @@
 /** The TOML configuration of one node, with comments for its operator. */
 
-import type { EngineTable } from '../../daemon/engines/engine-settings.ts'
 import { isLoopback, parseAddress } from '../../platform/sockets/address.ts'
-import type { ConsensusConfig, LinksConfig, LogLevel } from '../../setup/config/types.ts'
+import type { EngineTable } from '../../setup/config/engine-table.ts'
+import type { ConsensusConfig } from '../../setup/config/timing.ts'
+import type { LinksConfig, LogLevel } from '../../setup/config/types.ts'
 import type { NodeAddresses } from './addresses.ts'
 
 /** All but `engine` are for tests and the demo. */

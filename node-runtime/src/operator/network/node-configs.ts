@@ -1,8 +1,8 @@
 import { existsSync, readdirSync } from 'node:fs'
 import { join } from 'node:path'
 import { BatonError } from '@baton/shared/base/errors'
+import { loadConfig } from '../../daemon/load-config.ts'
 import type { IdentityFiles } from '../../setup/config/check-files.ts'
-import { loadConfig } from '../../setup/config/load.ts'
 import type { NodeConfig } from '../../setup/config/types.ts'
 
 /** Of the nodes in a folder of `baton network init`; at least one. @throws BatonError CONFIG_UNREADABLE, CONFIG_INVALID */

@@ -1,5 +1,6 @@
 /** What the files under `[api]` contain: certificate, key, authority of client certificates, and tokens. */
 import { createPrivateKey, hash, type X509Certificate } from 'node:crypto'
+import { statSync } from 'node:fs'
 import { createSecureContext, type SecureContextOptions } from 'node:tls'
 import { reasonOf } from '../../platform/files/file-error.ts'
 import { certificatesIn } from './pem.ts'
@@ -28,6 +29,7 @@ export interface Refusal {
 
 /** A shorter token could be guessed. */
 const TOKEN_CHARACTERS_MIN = 16
+const SECRET: ReadonlySet<ApiFileKey> = new Set(['key', 'tokens'])
 
 /** HO4: the only reading of these files, for the check of a configuration, for a start, and for a change. */
 export function readSecrets(texts: ApiTexts): { readonly ok: true; readonly value: ApiSecrets } | Refusal {
@@ -51,6 +53,13 @@ export function readSecrets(texts: ApiTexts): { readonly ok: true; readonly valu
     return refusal('certificate', `TLS refuses it: ${reasonOf(error)}`)
   }
   return { ok: true, value: { tls, shown, authorities, tokens } }
+}
+
+/** Null when the mode of the file is right. A group may read it: programs that renew certificates run as other users. */
+export function whyTooOpen(key: ApiFileKey, file: string): string | null {
+  if (!SECRET.has(key) || process.platform === 'win32') return null
+  const mode = statSync(file, { throwIfNoEntry: false })?.mode ?? 0
+  return (mode & 0o007) === 0 ? null : `can be read by every user of the host: chmod o= ${file}`
 }
 
 function refusal(key: ApiFileKey, why: string): Refusal {

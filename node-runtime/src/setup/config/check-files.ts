@@ -5,9 +5,9 @@ import { reasonOf } from '../../platform/files/file-error.ts'
 import { modeOpenToOthers } from '../../platform/files/open-to-others.ts'
 import { readText } from '../../platform/text/read-text.ts'
 import { shellWord } from '../../platform/text/shell-word.ts'
-import type { PartialConfig } from './partial.ts'
+import { type ApiFileKey, type ApiTexts, readSecrets, whyTooOpen } from './api-secrets.ts'
 import type { Problem } from './problems.ts'
-import { APPLICATION_FILE } from './schema.ts'
+import { APPLICATION_FILE, type PartialConfig } from './schema.ts'
 
 /**
  * `there`: key and certificate must exist. `to-come`: for commands that create them on a host that has lost them; a file that exists must still be
@@ -32,11 +32,6 @@ export function checkFiles(
     const found = checkSecret(['alerts', 'secret'], secret, 'a shared secret', resolvePath)
     problems.push(...found, ...(found.length > 0 ? [] : checkLength(secret, resolvePath(secret))))
   }
-  const validatorKey = config.engine?.key
-  // `baton cometbft adopt` writes it.
-  if (validatorKey !== undefined && existsSync(resolvePath(validatorKey))) {
-    problems.push(...checkSecret(['engine', 'key'], validatorKey, 'the key of a validator', resolvePath))
-  }
   if (config.application !== undefined && APPLICATION_FILE.test(config.application)) {
     const file = resolvePath(config.application)
     const reason = unreadable(file, readFileSync)
@@ -55,10 +50,42 @@ export function checkFiles(
       })
     } else problems.push(...checkCertificate(config, network, readText(file)))
   }
+  return [...problems, ...checkApi(config, resolvePath)]
+}
+
+const API_FILES: readonly ApiFileKey[] = ['certificate', 'key', 'clientAuthority', 'tokens']
+
+/** Checks `[api]`: which settings belong together, and what their files contain. */
+function checkApi({ api = {} }: PartialConfig, resolvePath: (path: string) => string): Problem[] {
+  const problems: Problem[] = []
+  const tell = (key: ApiFileKey, why: string) => {
+    problems.push({ path: ['api', key], message: `api.${key} = "${api[key]}" ${why}` })
+  }
+  if (api.certificate !== undefined && api.key === undefined) tell('certificate', 'needs api.key, its private key')
+  if (api.key !== undefined && api.certificate === undefined) tell('key', 'needs api.certificate')
+  if (api.clientAuthority !== undefined && api.certificate === undefined) {
+    tell('clientAuthority', 'needs TLS: set api.certificate and api.key')
+  }
+  const texts: { -readonly [Key in keyof ApiTexts]: ApiTexts[Key] } = {}
+  for (const key of API_FILES) {
+    const named = api[key]
+    if (named === undefined) continue
+    const file = resolvePath(named)
+    try {
+      texts[key] = readText(file)
+      const open = whyTooOpen(key, file)
+      if (open !== null) tell(key, open)
+    } catch (error) {
+      tell(key, `cannot be read: ${reasonOf(error)} (${file})`)
+    }
+  }
+  if (problems.length > 0) return problems
+  const read = readSecrets(texts)
+  if (!read.ok) tell(read.key, `cannot be used: ${read.why}`)
   return problems
 }
 
-function checkSecret(
+export function checkSecret(
   path: Problem['path'],
   named: string,
   what: string,
@@ -85,7 +112,7 @@ function checkLength(named: string, file: string): readonly Problem[] {
 }
 
 function checkCertificate(config: PartialConfig, network: string | null, jws: string): Problem[] {
-  const claims = payloadOf(jws)
+  const claims = readClaims(jws)
   if (claims === null) {
     return [{ path: ['certificate'], message: `certificate = "${config.certificate}" is not a compact JWS` }]
   }
@@ -107,7 +134,7 @@ function checkCertificate(config: PartialConfig, network: string | null, jws: st
   })
 }
 
-function payloadOf(jws: string): Record<string, unknown> | null {
+function readClaims(jws: string): Record<string, unknown> | null {
   const whole = peekCertificate(jws.trim())
   if (whole.ok) return { ...whole.value }
   const parts = jws.trim().split('.')

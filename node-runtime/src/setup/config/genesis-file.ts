@@ -3,7 +3,7 @@ import type { Genesis } from '@baton/shared/formats/genesis/genesis'
 import { parseGenesis } from '@baton/shared/formats/genesis/schema'
 import { reasonOf } from '../../platform/files/file-error.ts'
 import { readText } from '../../platform/text/read-text.ts'
-import type { ConfigResult } from './result.ts'
+import type { ConfigResult } from './problems.ts'
 
 /** Reads and checks a genesis document. @returns GENESIS_INVALID with the first reasons */
 export function readGenesis(file: string): ConfigResult<Genesis> {

@@ -1,126 +1,95 @@
 import { dirname, resolve } from 'node:path'
-import type { ClusterId, Ms, NodeId, SiteId } from '@baton/shared/base/ids'
-import { LIMITS } from '@baton/shared/base/limits'
+import type { Ms, NodeId, SiteId } from '@baton/shared/base/ids'
 import type { Home } from '@baton/shared/core/mastership/home'
 import type { Genesis } from '@baton/shared/formats/genesis/genesis'
-import { placeOf } from '../../platform/files/writable.ts'
-import type { Address } from '../../platform/sockets/address.ts'
-import { formatAddress, parseAddress } from '../../platform/sockets/address.ts'
+import { formatAddress } from '../../platform/sockets/address.ts'
 import { readText } from '../../platform/text/read-text.ts'
-import { consensusDefaults } from './consensus-defaults.ts'
+import type { ApiFileKey } from './api-secrets.ts'
+import type { EngineSettings } from './engine-table.ts'
 import type { KnownMembers } from './known-members.ts'
-import { APPLICATION_FILE, type RawConfig } from './schema.ts'
-import { timingOf } from './timing.ts'
-import type { ApiConfig, EngineConfig, NodeConfig } from './types.ts'
+import { APPLICATION_FILE, type Settings } from './schema.ts'
+import { consensusDefaults, resolveTiming } from './timing.ts'
 
-/** Fills in every default. The input has passed the schema and all relations. */
-export function resolveConfig(raw: RawConfig, file: string, genesis: Genesis, members: KnownMembers): NodeConfig {
+/** Adds what follows from genesis, from other files and from other values. All other keys pass unchanged. The settings have passed all checks. */
+export function resolveConfig(
+  { data: dataFolder, key: keyFile, certificate: certificateFile, ...settings }: Settings,
+  file: string,
+  genesis: Genesis,
+  members: KnownMembers,
+  engines: readonly EngineSettings[],
+) {
   const folder = dirname(file)
-  const own = members.clusters.find(({ cluster }) => cluster === raw.cluster)
+  const { listen, advertise, application = '', replication, election, consensus, alerts, engine, debug } = settings
+  const own = members.clusters.find(({ cluster }) => cluster === settings.cluster)
   const { cluster, policy, founder } = own ?? members.founders[0]!
-  const timing = timingOf({ ...raw, cluster }, members).value
-  const peer = parseAddress(raw.listen.peer) as Address
-  const api = parseAddress(raw.listen.api) as Address
-  const dataFolder = resolve(folder, raw.data)
+  const times = resolveTiming({ cluster, timing: settings.timing }, members).value
+  const timing = times as Readonly<Record<keyof typeof times, Ms>>
+  const { durability = policy.durability, syncReplicas = policy.syncReplicas } = replication
   return {
+    ...settings,
+    /** The absolute path of baton.toml. */
     file,
-    node: raw.node as NodeId,
-    cluster: raw.cluster as ClusterId,
-    site: raw.site as SiteId,
     dataFolder,
-    genesisFile: resolve(folder, raw.genesis),
+    keyFile,
+    certificateFile,
+    genesisFile: settings.genesis,
     genesis,
-    ...(own === undefined && { awaitsAdmission: true }),
-    keyFile: resolve(folder, raw.key),
-    certificateFile: resolve(folder, raw.certificate),
-    listen: { peer, api },
-    advertise: {
-      peer: raw.advertise?.peer ?? formatAddress(peer),
-      api: raw.advertise?.api ?? formatAddress(api),
-    },
-    links: {
-      dialOnly: raw.links?.dialOnly ?? false,
-      relays: raw.links?.relays ?? [],
-      proxy: raw.links?.proxy ?? false,
-    },
-    api: { names: raw.api?.names ?? null, files: filesOf(raw.api, folder) },
-    authorityUrl: raw.authority?.url.replace(/\/+$/, '') ?? null,
-    peers: (raw.peers ?? [])
-      .filter(({ node }) => node !== raw.node)
-      .map(({ node, cluster, address, dialOnly }) => ({
-        node: node as NodeId,
-        cluster: cluster as ClusterId,
-        address,
-        ...(dialOnly ? { dialOnly } : {}),
-      })),
-    timing: {
-      preset: raw.timing?.preset ?? 'genesis',
-      heartbeatMs: timing.heartbeatMs as Ms,
-      suspectAfterMs: timing.suspectAfterMs as Ms,
-      masterTtlMs: timing.masterTtlMs as Ms,
-    },
-    durability: raw.replication?.durability ?? policy.durability,
-    syncReplicas: raw.replication?.syncReplicas ?? policy.syncReplicas,
-    priority: raw.election?.priority ?? 100,
-    noFailover: raw.election?.noFailover ?? false,
-    home: homeOf(raw.election?.home ?? true, founder),
-    homeAfterMs: (raw.debug?.homeAfterMs ?? LIMITS.homeAfterMs) as Ms,
-    consensus: consensusDefaults(timing.heartbeatMs!, raw.consensus ?? {}),
-    consensusSet: raw.consensus ?? {},
-    gatherMs: (raw.consensus?.gatherMs ?? LIMITS.gatherMs) as Ms,
+    ...(own === undefined && {
+      /** MB46: the data folder has no proof that the cluster is admitted. What follows from its policy is a placeholder, and the node cannot start. */
+      awaitsAdmission: true,
+    }),
     application: genesis.application,
-    applicationFile: APPLICATION_FILE.test(raw.application ?? '') ? resolve(folder, raw.application!) : null,
-    indexTransactions: raw.index?.transactions ?? 'on-demand',
-    fetchHistory: raw.history?.fetch ?? true,
-    voteJournal: raw.debug?.voteJournal ?? false,
-    injectFsyncMs: (raw.debug?.injectFsyncMs ?? 0) as Ms,
-    log: { level: raw.log?.level ?? 'info' },
-    alerts:
-      raw.alerts === undefined
-        ? null
-        : { url: raw.alerts.webhook, secret: readText(resolve(folder, raw.alerts.secret)).trim() },
-    engine: engineOf(raw.engine, folder, dataFolder),
-  }
+    /** Null: the built-in application. */
+    applicationFile: APPLICATION_FILE.test(application) ? resolve(folder, application) : null,
+    advertise: {
+      ...advertise,
+      peer: advertise.peer ?? formatAddress(listen.peer),
+      api: advertise.api ?? formatAddress(listen.api),
+    },
+    api: resolveApi(settings.api),
+    /** Never contains this node. */
+    peers: resolvePeers(settings),
+    timing: { ...settings.timing, ...timing, preset: settings.timing.preset ?? 'genesis' },
+    replication: { ...replication, durability, syncReplicas },
+    /** Where the master of the cluster belongs; null: it stays where it is. */
+    home: resolveHome(election.home, founder),
+    consensus: { ...consensus, ...consensusDefaults(timing.heartbeatMs, consensus) },
+    /** The timeouts that the file sets. The others follow the heartbeat of a changed policy. */
+    consensusSet: consensus,
+    alerts: alerts === undefined ? null : resolveAlerts(alerts),
+    engine: engines.find(({ name }) => name === engine?.kind)?.resolve(engine!, { folder, dataFolder }) ?? null,
+
+    // Short names for some keys of tables. A new key needs none.
+    authorityUrl: settings.authority?.url ?? null,
+    durability,
+    syncReplicas,
+    priority: election.priority,
+    noFailover: election.noFailover,
+    gatherMs: consensus.gatherMs,
+    indexTransactions: settings.index.transactions,
+    fetchHistory: settings.history.fetch,
+    voteJournal: debug.voteJournal,
+    injectFsyncMs: debug.injectFsyncMs,
+    homeAfterMs: debug.homeAfterMs,
+  } as const
 }
 
-/** The relations have checked that everything which the kind needs is there. */
-function engineOf(engine: RawConfig['engine'], folder: string, dataFolder: string): EngineConfig | null {
-  if (engine === undefined) return null
-  if (engine.kind === 'exec') {
-    const { fence, promote, demote, probe, commandMs = 30_000 } = engine
-    const commands = { fence: fence!, promote: promote!, demote: demote!, probe: probe! }
-    const resolved = Object.entries(commands).map(([name, [program, ...rest]]) => [
-      name,
-      [programIn(folder, program!), ...rest],
-    ])
-    return { kind: 'exec', ...(Object.fromEntries(resolved) as typeof commands), commandMs: commandMs as Ms }
-  }
-  const [program, ...args] = [engine.program ?? 'cometbft'].flat()
-  return {
-    kind: 'cometbft',
-    home: resolve(folder, engine.home!),
-    keyFile: placeOf(resolve(folder, engine.key!), resolve(dataFolder, 'validator.key.json')),
-    passphraseFile: engine.passphrase === undefined ? null : resolve(folder, engine.passphrase),
-    program: programIn(folder, program!),
-    ...(args.length === 0 ? {} : { args }),
-    remote:
-      engine.signer === undefined
-        ? null
-        : { signer: parseAddress(engine.signer)!, rpc: engine.rpc!.replace(/\/+$/, ''), chain: engine.chain! },
-  }
+function resolveApi({ names, certificate, key, clientAuthority, tokens, ...others }: Settings['api']) {
+  const set = Object.entries({ certificate, key, clientAuthority, tokens }).filter(([, file]) => file !== undefined)
+  const files: { readonly [Key in ApiFileKey]?: string } = Object.fromEntries(set)
+  return { ...others, names: names ?? null, files } as const
 }
 
-/** A name without a folder is looked up in the path of the process. */
-function programIn(folder: string, program: string): string {
-  return /[/\\]/.test(program) ? resolve(folder, program) : program
+function resolvePeers({ peers, node: own }: Pick<Settings, 'peers' | 'node'>) {
+  const others = peers.filter(({ node }) => node !== own)
+  return Object.freeze(others.map(({ dialOnly, ...peer }) => ({ ...peer, ...(dialOnly && { dialOnly }) }) as const))
 }
 
-function filesOf(api: RawConfig['api'], folder: string): ApiConfig['files'] {
-  const { names: _, ...files } = api ?? {}
-  return Object.fromEntries(Object.entries(files).map(([key, path]) => [key, resolve(folder, path as string)]))
+function resolveAlerts({ webhook, secret, ...others }: NonNullable<Settings['alerts']>) {
+  return { ...others, url: webhook, secret: readText(secret).trim() } as const
 }
 
-function homeOf(said: string | boolean, founder: NodeId): Home | null {
-  if (typeof said === 'string') return { site: said as SiteId }
-  return said ? { founder } : null
+function resolveHome(written: SiteId | boolean, founder: NodeId): Home | null {
+  if (typeof written === 'string') return { site: written }
+  return written ? { founder } : null
 }

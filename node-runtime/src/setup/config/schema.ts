@@ -1,190 +1,173 @@
-/** The TOML file as written: shapes and single values. Relations between values are in `relations.ts`. */
-
-import { NAME_PATTERN } from '@baton/shared/base/ids'
+/**
+ * Every key of baton.toml, with its meaning and its default. A key of this schema is a field of `NodeConfig`: `[log] level` is `config.log.level`.
+ * Defaults that depend on other values or on genesis are in `resolve.ts`, and the keys of `[engine]` belong to the kinds of engine.
+ */
+import { resolve } from 'node:path'
+import { type ClusterId, type Ms, NAME_PATTERN, type NodeId, type SiteId } from '@baton/shared/base/ids'
 import { LIMITS } from '@baton/shared/base/limits'
 import { z } from 'zod'
-import { parseAddress, whyNoAddress } from '../../platform/sockets/address.ts'
+import { parseAddress } from '../../platform/sockets/address.ts'
+import type { EngineTable } from './engine-table.ts'
+import { address, count, flag, ms, name, oneOf, pathText, url, withoutEndSlash } from './values.ts'
 
-const name = z
-  .string('must be a name in quotes')
-  .regex(NAME_PATTERN, 'must be 1 to 63 lower-case letters, digits and inner hyphens')
-const path = z.string('must be a path in quotes').min(1, 'must not be empty')
 /** Matches the path of a module, not the name of a built-in application. */
 export const APPLICATION_FILE = /[/\\]|\.[cm]?[jt]s$/
+
 const application = z
   .string('must be a name or the path of a module in quotes')
   .refine(
     (text) => NAME_PATTERN.test(text) || APPLICATION_FILE.test(text),
     'must be the name in genesis, or the path of a module such as "./mine.js"',
   )
-const address = z
-  .string('must be "host:port" in quotes')
-  .refine((text) => parseAddress(text) !== null, { error: ({ input }) => whyNoAddress(String(input)) })
 const hostName = z
   .string('must be a name in quotes')
   .regex(/^[A-Za-z0-9_](?:[A-Za-z0-9_.-]{0,252})$/, 'must be a host name without a port, such as "ledger.example.org"')
-const ms = (least: number, most: number) =>
-  z
-    .int('must be a whole number of milliseconds')
-    .min(least, `must be at least ${least} ms`)
-    .max(most, `must be at most ${most} ms`)
-const timing = ms(1, 600_000)
-const url = z
-  .string('must be an address in quotes')
-  .refine(
-    (text) => /^https?:\/\/[^\s/]+(?:\/[^\s?#]*)?$/.test(text) && URL.canParse(text),
-    'must be an http:// or https:// address',
-  )
+const listenAddress = address.transform((text) => parseAddress(text)!)
+const timeout = ms(1, 600_000)
 
-const command = z
-  .array(z.string(), 'must be a list: the program and its arguments, each in quotes')
-  .min(1, 'must name a program')
-  .max(64, 'must have at most 63 arguments')
+/** A table that may be left out: its keys then have their defaults. */
+function table<Shape extends z.ZodRawShape>(shape: Shape) {
+  return z.strictObject(shape).prefault({} as never)
+}
 
-export const configSchema = z.strictObject({
-  node: name,
-  cluster: name,
-  site: name,
-  data: path,
-  genesis: path,
-  key: path,
-  certificate: path,
-  application: application.optional(),
-  listen: z.strictObject({ peer: address, api: address }),
-  advertise: z.strictObject({ peer: address.optional(), api: address.optional() }).optional(),
-  links: z
-    .strictObject({
-      dialOnly: z.boolean('must be true or false').optional(),
+/** @param folder where relative paths start */
+export function configSchema(folder: string, engine: z.ZodType<EngineTable>) {
+  const path = pathText.transform((written) => resolve(folder, written))
+  return z.strictObject({
+    node: name<NodeId>(),
+    cluster: name<ClusterId>(),
+    site: name<SiteId>(),
+    /** The daemon creates this folder. */
+    data: path,
+    genesis: path,
+    /** This node's Ed25519 private key (JWK). */
+    key: path,
+    /** This node's certificate (compact JWS, ID2). */
+    certificate: path,
+    application: application.optional(),
+    listen: z.strictObject({ peer: listenAddress, api: listenAddress }),
+    /** The addresses that other nodes use. Default: those of `listen`. */
+    advertise: table({ peer: address.optional(), api: address.optional() }),
+    links: table({
+      /** RL1: other members cannot connect to this node. Its own cluster can. */
+      dialOnly: flag.default(false),
+      /** `host:port` of each, the preferred one first. */
       relays: z
         .array(address, 'must be a list of "host:port"')
         .max(LIMITS.relays, `must name at most ${LIMITS.relays} relays`)
         .refine((relays) => new Set(relays).size === relays.length, 'must not name a relay twice')
-        .optional(),
-      proxy: z.boolean('must be true or false').optional(),
-    })
-    .optional(),
-  api: z
-    .strictObject({
+        .default([]),
+      /** Other members and relays are dialed through the proxy of `HTTPS_PROXY`. */
+      proxy: flag.default(false),
+    }),
+    api: table({
+      /** Names of the API besides its addresses. If not set, unknown names are reported and not refused. */
       names: z.array(hostName, 'must be a list of host names').max(LIMITS.apiNames).optional(),
       certificate: path.optional(),
       key: path.optional(),
       clientAuthority: path.optional(),
       tokens: path.optional(),
-    })
-    .optional(),
-  authority: z.strictObject({ url }).optional(),
-  timing: z
-    .strictObject({
-      preset: z.enum(['fast', 'lan', 'metro', 'wan'], 'must be "fast", "lan", "metro" or "wan"').optional(),
-      heartbeatMs: timing.optional(),
-      suspectAfterMs: timing.optional(),
-      masterTtlMs: timing.optional(),
-    })
-    .optional(),
-  replication: z
-    .strictObject({
-      durability: z.enum(['preferred', 'required'], 'must be "preferred" or "required"').optional(),
-      syncReplicas: z
-        .int('must be a whole number')
-        .min(0, 'must not be negative')
-        .max(LIMITS.nodesPerCluster - 1, `must be at most ${LIMITS.nodesPerCluster - 1}`)
-        .optional(),
-    })
-    .optional(),
-  election: z
-    .strictObject({
-      priority: z
-        .int('must be a whole number')
-        .min(0, 'must not be negative')
-        .max(1_000, 'must be at most 1000')
-        .optional(),
-      noFailover: z.boolean('must be true or false').optional(),
-      home: z.union([name, z.boolean()], 'must be true, false or the name of a site in quotes').optional(),
-    })
-    .optional(),
-  consensus: z
-    .strictObject({
-      proposeMs: timing.optional(),
-      proposeStepMs: timing.optional(),
-      prevoteMs: timing.optional(),
-      prevoteStepMs: timing.optional(),
-      precommitMs: timing.optional(),
-      precommitStepMs: timing.optional(),
-      gatherMs: ms(0, 1_000).optional(),
-    })
-    .optional(),
-  index: z
-    .strictObject({
-      transactions: z.literal([true, false, 'on-demand'], 'must be true, false or "on-demand"').optional(),
-    })
-    .optional(),
-  history: z.strictObject({ fetch: z.boolean('must be true or false').optional() }).optional(),
-  log: z
-    .strictObject({
-      level: z
-        .enum(
-          ['trace', 'debug', 'info', 'warn', 'error', 'fatal', 'silent'],
-          'must be "trace", "debug", "info", "warn", "error", "fatal" or "silent"',
-        )
-        .optional(),
-    })
-    .optional(),
-  alerts: z.strictObject({ webhook: url, secret: path }).optional(),
-  engine: z
-    .strictObject({
-      kind: z.enum(['cometbft', 'exec'], 'must be "cometbft" or "exec"'),
-      home: path.optional(),
-      key: path.optional(),
-      passphrase: path.optional(),
-      program: z
-        .union([path, command], 'must be a program in quotes, or a list: the program and its arguments')
-        .optional(),
-      signer: address.optional(),
-      rpc: url.optional(),
-      chain: z.string('must be the id of the chain in quotes').min(1, 'must not be empty').optional(),
-      trustNetwork: z.boolean('must be true or false').optional(),
-      fence: command.optional(),
-      promote: command.optional(),
-      demote: command.optional(),
-      probe: command.optional(),
-      commandMs: ms(100, 3_600_000).optional(),
-    })
-    .optional(),
-  debug: z
-    .strictObject({
-      voteJournal: z.boolean('must be true or false').optional(),
-      injectFsyncMs: ms(0, 1_000).optional(),
-      homeAfterMs: timing.optional(),
-    })
-    .optional(),
-  peers: z
-    .array(
-      z.strictObject({ node: name, cluster: name, address, dialOnly: z.boolean('must be true or false').optional() }),
-      'must be a list of [[peers]] tables',
-    )
-    .max(LIMITS.clusters * LIMITS.nodesPerCluster)
-    .optional(),
-})
+    }),
+    /** The control plane, if the network has one. */
+    authority: z.strictObject({ url: url.transform(withoutEndSlash) }).optional(),
+    /** Default: the cluster's policy in genesis. */
+    timing: table({
+      preset: oneOf(['fast', 'lan', 'metro', 'wan']).optional(),
+      heartbeatMs: timeout.optional(),
+      suspectAfterMs: timeout.optional(),
+      masterTtlMs: timeout.optional(),
+    }),
+    /** Default: the cluster's policy in genesis. */
+    replication: table({
+      /** RG5. */
+      durability: oneOf(['preferred', 'required']).optional(),
+      /** Number of standbys that must store a log entry. */
+      syncReplicas: count(LIMITS.nodesPerCluster - 1).optional(),
+    }),
+    election: table({
+      /** EL4: among equal candidates, the one with the higher priority becomes master. */
+      priority: count(1_000).default(100),
+      /** EL4: this node is never a candidate. */
+      noFailover: flag.default(false),
+      /** The site where the master belongs. True: that of the founder. False: the master stays where it is. */
+      home: z.union([name<SiteId>(), z.boolean()], 'must be true, false or the name of a site in quotes').default(true),
+    }),
+    /** Tendermint timeouts: `proposeMs` in round 0, plus `proposeStepMs` for each further round. Default: multiples of the heartbeat. */
+    consensus: table({
+      proposeMs: timeout.optional(),
+      proposeStepMs: timeout.optional(),
+      prevoteMs: timeout.optional(),
+      prevoteStepMs: timeout.optional(),
+      precommitMs: timeout.optional(),
+      precommitStepMs: timeout.optional(),
+      /** How long a proposal may wait for more transactions. */
+      gatherMs: ms(0, 1_000).default(LIMITS.gatherMs as Ms),
+    }),
+    index: table({
+      /** Keeps the index that finds transactions. */
+      transactions: z.literal([true, false, 'on-demand'], 'must be true, false or "on-demand"').default('on-demand'),
+    }),
+    history: table({
+      /** Fetches the blocks before a state that was taken from a peer (LE20). */
+      fetch: flag.default(true),
+    }),
+    log: table({ level: oneOf(['trace', 'debug', 'info', 'warn', 'error', 'fatal', 'silent']).default('info') }),
+    /** Where alerts are posted, and the file with the secret that signs them. */
+    alerts: z.strictObject({ webhook: url, secret: path }).optional(),
+    /** The foreign engine beside this node. Without it, the chain is Baton's own. */
+    engine: engine.optional(),
+    debug: table({
+      /** Appends every received vote to `votes.jsonl` in the data folder, for checkers to read. */
+      voteJournal: flag.default(false),
+      /** Milliseconds added to every fsync, for benchmarks. */
+      injectFsyncMs: ms(0, 1_000).default(0 as Ms),
+      /** How long there must be no obstacle before a master goes home. */
+      homeAfterMs: timeout.default(LIMITS.homeAfterMs as Ms),
+    }),
+    /** The nodes of the network, of all clusters. */
+    peers: z
+      .array(
+        z.strictObject({
+          node: name<NodeId>(),
+          cluster: name<ClusterId>(),
+          /** Where the node listens for peers. */
+          address,
+          /** RL1: it accepts no connections of other members. */
+          dialOnly: flag.optional(),
+        }),
+        'must be a list of [[peers]] tables',
+      )
+      .max(LIMITS.clusters * LIMITS.nodesPerCluster)
+      .default([]),
+  })
+}
 
-export type RawConfig = z.infer<typeof configSchema>
+type Schema = ReturnType<typeof configSchema>
 
-/** Every table and its keys, for suggestions. The key '' holds the top level. */
-export const KNOWN_KEYS: Readonly<Record<string, readonly string[]>> = {
-  '': Object.keys(configSchema.shape),
-  listen: Object.keys(configSchema.shape.listen.shape),
-  advertise: Object.keys(configSchema.shape.advertise.unwrap().shape),
-  links: Object.keys(configSchema.shape.links.unwrap().shape),
-  api: Object.keys(configSchema.shape.api.unwrap().shape),
-  authority: Object.keys(configSchema.shape.authority.unwrap().shape),
-  timing: Object.keys(configSchema.shape.timing.unwrap().shape),
-  replication: Object.keys(configSchema.shape.replication.unwrap().shape),
-  election: Object.keys(configSchema.shape.election.unwrap().shape),
-  consensus: Object.keys(configSchema.shape.consensus.unwrap().shape),
-  index: Object.keys(configSchema.shape.index.unwrap().shape),
-  history: Object.keys(configSchema.shape.history.unwrap().shape),
-  log: Object.keys(configSchema.shape.log.unwrap().shape),
-  alerts: Object.keys(configSchema.shape.alerts.unwrap().shape),
-  engine: Object.keys(configSchema.shape.engine.unwrap().shape),
-  debug: Object.keys(configSchema.shape.debug.unwrap().shape),
-  peers: Object.keys(configSchema.shape.peers.unwrap().element.shape),
+type DeepReadonly<Value> = Value extends string | number | boolean | undefined
+  ? Value
+  : { readonly [Key in keyof Value]: DeepReadonly<Value[Key]> }
+
+type DeepPartial<Value> = Value extends readonly (infer Item)[]
+  ? readonly DeepPartial<Item>[]
+  : Value extends object
+    ? { readonly [Key in keyof Value]?: DeepPartial<Value[Key]> | undefined }
+    : Value
+
+/** A valid file, with absolute paths and the defaults of the schema. */
+export type Settings = DeepReadonly<z.output<Schema>>
+
+/** The file as it is written, without its invalid values, so that relations between the valid ones can still be checked. */
+export type PartialConfig = DeepPartial<z.input<Schema>> & { readonly engine?: Partial<EngineTable> | undefined }
+
+/** Every table and its keys. The name '' stands for the top level. */
+export type KnownKeys = Readonly<Record<string, readonly string[]>>
+
+export function knownKeys({ shape }: Schema): KnownKeys {
+  const tables = Object.entries(shape).flatMap(([name, value]) => {
+    let inner: z.core.$ZodType = value
+    while ('unwrap' in inner) inner = (inner as z.ZodOptional).unwrap()
+    return inner instanceof z.ZodObject ? [[name, Object.keys(inner.shape)]] : []
+  })
+  return { '': Object.keys(shape), ...Object.fromEntries(tables) }
 }

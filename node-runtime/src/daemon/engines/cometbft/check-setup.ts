@@ -3,12 +3,13 @@ import { spawnSync } from 'node:child_process'
 import { existsSync } from 'node:fs'
 import { BatonError } from '@baton/shared/base/errors'
 import { reasonOf } from '../../../platform/files/file-error.ts'
-import type { CometbftConfig } from '../../../setup/config/types.ts'
+import { outOfReach } from '../../../platform/program/unit-reach.ts'
 import { lastLineOf } from '../last-line.ts'
 import { programOf, startArguments } from './engine.ts'
 import { homeAt, rpcOf } from './home.ts'
 import { readValidatorKey } from './key.ts'
 import { KeyFile } from './key-file.ts'
+import type { CometbftConfig } from './kind.ts'
 
 const HELP_MS_MAX = 30_000
 
@@ -27,8 +28,14 @@ export function checkProgram(program: string, args: readonly string[] = ['start'
   })
 }
 
+/** Returns warnings: the node may run without its unit. @param folder of baton.toml @throws BatonError CONFIG_INVALID */
+export function checkHost(engine: CometbftConfig, folder: string): readonly string[] {
+  const used = { program: programOf(engine), folder: engine.home }
+  return [...checkSetup(engine), ...(engine.remote === null ? outOfReach(folder, used) : [])]
+}
+
 /** Returns what may be wrong. @throws BatonError CONFIG_INVALID for what is */
-export function checkSetup(engine: CometbftConfig): readonly string[] {
+function checkSetup(engine: CometbftConfig): readonly string[] {
   const home = homeAt(engine.home)
   const key = new KeyFile(engine)
   if (key.canOpen() && key.exists()) readValidatorKey(key)

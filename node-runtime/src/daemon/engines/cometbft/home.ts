@@ -8,8 +8,8 @@ import { parse } from 'smol-toml'
 import { z } from 'zod'
 import { reasonOf } from '../../../platform/files/file-error.ts'
 import { readText } from '../../../platform/text/read-text.ts'
-import type { CometbftConfig } from '../../../setup/config/types.ts'
 import { validatorKeyOf } from './key.ts'
+import type { CometbftConfig } from './kind.ts'
 
 /** What `config.toml` says, with absolute paths. */
 export interface Home {

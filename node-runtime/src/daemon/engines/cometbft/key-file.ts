@@ -8,9 +8,9 @@ import { parseJson } from '@baton/shared/base/json-text'
 import { z } from 'zod'
 import { canReplace } from '../../../platform/files/writable.ts'
 import { readText } from '../../../platform/text/read-text.ts'
-import type { CometbftConfig } from '../../../setup/config/types.ts'
 import { replaceFile } from '../../../setup/identity/durable-file.ts'
 import { envelopeSchema, seal, unseal } from '../../../setup/identity/sealed-text.ts'
+import type { CometbftConfig } from './kind.ts'
 
 const FORMAT = 'baton-sealed-key/1'
 /** 16 MiB and 50 ms for each guess. */

@@ -8,12 +8,12 @@ import { SIGN_STEPS, type SignPlace } from '@baton/shared/formats/log/sign-state
 import { makeFolder } from '../../../platform/files/make-folder.ts'
 import { formatAddress } from '../../../platform/sockets/address.ts'
 import { readText } from '../../../platform/text/read-text.ts'
-import type { CometbftConfig } from '../../../setup/config/types.ts'
 import { replaceFile } from '../../../setup/identity/durable-file.ts'
 import { giveToOwnerOfFolder } from './file-owner.ts'
 import { chainOf, type Home, homeAt, readAs, signatureInFile, signedInFile } from './home.ts'
 import { keySchema, readValidatorKey, standInKey, type ValidatorKey, validatorKeyOf } from './key.ts'
 import { KeyFile } from './key-file.ts'
+import type { CometbftConfig } from './kind.ts'
 import { refusal } from './refusal.ts'
 
 const TAKEN = '.under-baton'

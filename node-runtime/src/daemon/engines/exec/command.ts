@@ -4,11 +4,9 @@ import { randomUUID } from 'node:crypto'
 import { once } from 'node:events'
 import { readFile, rm, writeFile } from 'node:fs/promises'
 import { extname, join } from 'node:path'
-import type { ExecConfig } from '../../../setup/config/types.ts'
 import { watchLastLine } from '../last-line.ts'
+import type { CommandName, ExecConfig } from './kind.ts'
 import { endFamily, type Family, leaderOf, MARK } from './processes.ts'
-
-export type CommandName = 'fence' | 'promote' | 'demote' | 'probe'
 
 export interface Ended {
   readonly ok: boolean
@@ -31,7 +29,7 @@ const GUARD = 'read -r _; kill -s KILL -- "-$1"; shift; exec "$@"'
 const END_COMMAND = join(import.meta.dirname, `end-command${extname(import.meta.filename)}`)
 
 export class Commands {
-  readonly #config: ExecConfig
+  readonly #config: Omit<ExecConfig, 'kind'>
   /** Tells the commands of this node from those of other nodes on the host. */
   readonly #owner: string
   /** Has the mark of the running command, for the next process of this node. */
@@ -39,7 +37,7 @@ export class Commands {
   /** A command whose processes have not all ended. */
   #surviving: Family | null = null
 
-  constructor(config: ExecConfig, node: string, dataFolder: string) {
+  constructor(config: Omit<ExecConfig, 'kind'>, node: string, dataFolder: string) {
     this.#config = config
     this.#owner = `${node}:${dataFolder}`
     this.#file = join(dataFolder, 'engine-command')

@@ -5,9 +5,9 @@
 import { setTimeout as sleep } from 'node:timers/promises'
 import type { Instant } from '@baton/shared/base/ids'
 import type { Log } from '@baton/shared/base/log'
-import type { ExecConfig } from '../../../setup/config/types.ts'
 import type { ChainEngine } from '../chain-engine.ts'
-import { type CommandName, Commands, type Ended } from './command.ts'
+import { Commands, type Ended } from './command.ts'
+import type { CommandName, ExecConfig } from './kind.ts'
 
 export interface ExecPorts {
   readonly config: ExecConfig

@@ -1,0 +1,36 @@
+import { sep } from 'node:path'
+import type { EngineConfig, EngineSettings } from '../../setup/config/engine-table.ts'
+
+/**
+ * All that the rest of Baton knows about one kind of engine. It is the file `kind.ts` in the engine's folder, and a row of `kinds.ts`. Every command that
+ * reads a baton.toml loads that file, so it imports the engine's other files only with `import()`.
+ */
+export interface EngineKind<Table = object, Config extends EngineConfig = EngineConfig>
+  extends EngineSettings<Table, Config> {
+  /** SG1: the cluster signs the engine's votes. */
+  readonly signs: boolean
+  /** How much longer than usual the engine may take to stop. */
+  stopMs?(config: Config): number
+  /** For `baton config check`: whether the engine can run on this host. Returns warnings. @throws BatonError CONFIG_INVALID */
+  checkHost?(config: Config, folder: string): Promise<readonly string[]>
+  /** SG7: the table for a node that joins, without what belongs to this node alone. */
+  tableForJoiner(config: Config, portable: PortablePaths): Table
+  /** What the operator of a node that joins must still put on its host. Paths start at the folder of the node. */
+  stepsForJoiner(table: Table): readonly string[]
+}
+
+/** Rewrites paths in the folder of this node, so that they fit the folder of another node. */
+export interface PortablePaths {
+  file(path: string): string
+  command(words: readonly string[]): string[]
+}
+
+/** Stands for the folder of the node in an argument. */
+export const NODE_FOLDER = '{folder of the node}'
+
+/** Replaces whole names only: `/baton/n1` is not in `/baton/n10`. */
+export function replaceFolder(argument: string, folder: string, other: string): string {
+  return argument === folder || argument.endsWith(`=${folder}`)
+    ? argument.slice(0, -folder.length) + other
+    : argument.replaceAll(folder + sep, other + sep)
+}

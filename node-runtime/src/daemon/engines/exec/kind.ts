@@ -1,0 +1,53 @@
+/** Any other chain, which commands start and stop. */
+import type { Ms } from '@baton/shared/base/ids'
+import { z } from 'zod'
+import { shellWord } from '../../../platform/text/shell-word.ts'
+import { resolveProgram } from '../../../setup/config/engine-table.ts'
+import { command, ms } from '../../../setup/config/values.ts'
+import type { EngineKind } from '../engine-kind.ts'
+
+const schema = z.object({
+  /** Proves that no other node of the cluster takes part in the chain any more. */
+  fence: command,
+  promote: command,
+  demote: command,
+  probe: command,
+  /** How long a command may take. */
+  commandMs: ms(100, 3_600_000).optional(),
+})
+type Table = z.output<typeof schema>
+
+export type CommandName = Exclude<keyof Table, 'commandMs'>
+
+export interface ExecConfig extends Readonly<Record<CommandName, readonly string[]>> {
+  readonly kind: 'exec'
+  readonly commandMs: Ms
+}
+
+export const exec: EngineKind<Table, ExecConfig> = {
+  name: 'exec',
+  schema,
+  resolve: (table, { folder }) => ({
+    kind: 'exec',
+    ...mapCommands(table, ([program, ...args]) => [resolveProgram(folder, program!), ...args]),
+    commandMs: table.commandMs ?? (30_000 as Ms),
+  }),
+  signs: false,
+  // A `demote` may be running already, another one follows it, and each may run its command twice.
+  stopMs: ({ commandMs }) => 4 * commandMs,
+  tableForJoiner: (config, portable) => ({ ...mapCommands(config, portable.command), commandMs: config.commandMs }),
+  stepsForJoiner({ fence, promote, demote, probe }) {
+    const programs = new Set([fence, promote, demote, probe].map(([program]) => shellWord(program!)))
+    return [
+      `Install ${[...programs].join(', ')}, with the files that the commands read and the program of the chain.`,
+      'Check the commands for names and addresses of the other node.',
+    ]
+  },
+}
+
+function mapCommands(
+  { fence, promote, demote, probe }: Pick<ExecConfig, CommandName>,
+  change: (words: readonly string[]) => string[],
+) {
+  return { fence: change(fence), promote: change(promote), demote: change(demote), probe: change(probe) }
+}
