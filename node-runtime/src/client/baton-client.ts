@@ -1,3 +1,4 @@
+import { Backoff, jitter } from '@baton/shared/base/backoff'
 import { encodeCanonical } from '@baton/shared/base/codec/cbor'
 import { BatonError, isErrorCode } from '@baton/shared/base/errors'
 import type { Hash, Jws, NetworkId } from '@baton/shared/base/ids'
@@ -68,7 +69,7 @@ export type BatchResult =
   | { readonly ok: true; readonly value: Submitted }
   | { readonly ok: false; readonly error: BatonError }
 
-const PAUSE_MS = { first: 20, most: 500 }
+const PAUSES = { firstMs: 20, mostMs: 500 }
 const ATTEMPT_MS = 5_000
 const RETRY_FOR_MS = 30_000
 const REFRESH_MS = 10_000
@@ -215,7 +216,8 @@ export class BatonClient {
     const results: BatchResult[] = []
     const time = this.#timeOf(takes.options(options))
     let open = signed.map((_, index) => index)
-    for (let pause = PAUSE_MS.first; open.length > 0; pause = Math.min(pause * 2, PAUSE_MS.most)) {
+    const backoff = new Backoff(PAUSES)
+    while (open.length > 0) {
       const batch = open.map((index) => signed[index]!)
       const answers = await this.#submitBatchOnce(batch, time).catch((error: unknown) => {
         // Keep the results that other transactions of the batch already have.
@@ -227,7 +229,7 @@ export class BatonClient {
         const result = results[index]!
         return !result.ok && retryableCode(result.error.code)
       })
-      if (open.length === 0 || !(await time.pause(pause))) break
+      if (open.length === 0 || !(await time.pause(backoff.next()))) break
     }
     return results
   }
@@ -458,7 +460,7 @@ export class BatonClient {
         return mayRetry
       },
     }
-    let pause = PAUSE_MS.first
+    const backoff = new Backoff(PAUSES)
     for (let attempts = 1; ; attempts++) {
       signal?.throwIfAborted()
       const searched = this.#discovery?.refresh()
@@ -477,10 +479,9 @@ export class BatonClient {
         time.failed(error)
         // When every node has failed once, pause: longer each time, and with jitter so that clients do not retry together.
         const pauses = attempts % Math.max(1, this.#choice.count - lacking.size) === 0
-        if (!(await time.pause(pauses ? pause * (0.5 + Math.random()) : 0))) {
+        if (!(await time.pause(pauses ? jitter(backoff.next(), Math.random()) : 0))) {
           throw withDetails(time.failure as BatonError, { attempts, triedMs: Math.round(time.usedMs) })
         }
-        if (pauses) pause = Math.min(pause * 2, PAUSE_MS.most)
       }
     }
   }

@@ -3,6 +3,7 @@
  * small request of its own, the probe. A node that answers the probe is only slow, unless it says that it is cut off. A node that is silent, is cut
  * off or has failed is avoided until it shows that it is back.
  */
+import { pauseAfter } from '@baton/shared/base/backoff'
 import { TIMING_PRESETS } from '@baton/shared/formats/genesis/genesis'
 
 /** An answer is late after twice the usual time. `unknown`: the node has not answered yet. `least` is for the preset `lan` and slower ones. */
@@ -12,7 +13,7 @@ const PROBE_MS = { least: 250, unknown: 1_000, most: 2_000 }
 /** That time is counted in looks, so that a stall of this process is not blamed on the node. */
 const PROBE_LOOKS = 8
 /** The time between two probes of a node that is avoided, or keeps its calls for long. It doubles while a node fails whenever it is back. */
-const PROBE_AGAIN_MS = { first: 500, most: 4_000 }
+const PROBE_AGAIN = { firstMs: 500, mostMs: 4_000 }
 /** The weight of one answer in the usual time. */
 const WEIGHT = 1 / 8
 
@@ -92,7 +93,7 @@ export class SilenceWatch {
   /** Asks a node that is avoided whether it is back. No call goes there, so nothing else would tell. */
   askIfBack(): void {
     if (!this.isAvoided) return
-    const pauseMs = Math.min(PROBE_AGAIN_MS.most, PROBE_AGAIN_MS.first * 2 ** Math.max(0, this.#failures - 1))
+    const pauseMs = pauseAfter(Math.max(1, this.#failures), PROBE_AGAIN)
     if (performance.now() - this.#probedAt >= pauseMs) this.#sendProbe()
   }
 
@@ -150,7 +151,7 @@ export class SilenceWatch {
   #lateMs(): number {
     const suspectedMs = this.#suspectAfterMs + 2 * (this.#fastestMs ?? LATE_MS.unknown)
     const usualMs = Math.min(this.#within(LATE_MS, this.#usualMs, 2), suspectedMs)
-    return Math.max(usualMs, Math.min(PROBE_AGAIN_MS.first, usualMs * 2 ** this.#answeredProbes))
+    return Math.max(usualMs, Math.min(PROBE_AGAIN.firstMs, usualMs * 2 ** this.#answeredProbes))
   }
 
   #within({ least, unknown, most }: typeof LATE_MS, measuredMs: number | null, factor: number): number {

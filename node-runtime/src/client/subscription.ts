@@ -1,4 +1,5 @@
 /** API24: reads the blocks from a height on, from one node after the other. */
+import { Backoff, jitter } from '@baton/shared/base/backoff'
 import { BatonError } from '@baton/shared/base/errors'
 import { LIMITS } from '@baton/shared/base/limits'
 import { createParser, type EventSourceMessage } from 'eventsource-parser'
@@ -13,7 +14,7 @@ import { worthRetrying } from './retry.ts'
 
 /** A node may miss two of its comments before it counts as silent. */
 const SILENT_MIN_MS = 3 * LIMITS.subscriberAliveMs
-const PAUSE_MS = { first: 50, most: 1_000 }
+const PAUSES = { firstMs: 50, mostMs: 1_000 }
 /** As JSON, a block of texts that need escapes has eight times its bytes. Its receipts come on top. */
 const EVENT_CHARACTERS = 64 * LIMITS.blockBytes
 
@@ -34,7 +35,7 @@ interface Trouble {
   readonly time: CallTime
   /** Since the last pause. */
   readonly tried: Set<Endpoint>
-  pauseMs: number
+  readonly backoff: Backoff
 }
 
 export class Subscription {
@@ -128,8 +129,7 @@ export class Subscription {
     if (able.length === 0 && this.#refusals.size > 0) throw this.#clearestRefusal()
     const untried = able.find((endpoint) => !trouble.tried.has(endpoint))
     if (untried !== undefined) return untried
-    if (!(await trouble.time.pause(trouble.pauseMs * (0.5 + Math.random())))) throw trouble.time.failure ?? error
-    trouble.pauseMs = Math.min(2 * trouble.pauseMs, PAUSE_MS.most)
+    if (!(await trouble.time.pause(jitter(trouble.backoff.next(), Math.random())))) throw trouble.time.failure ?? error
     trouble.tried.clear()
     // A node may have got its earlier blocks, or a newer program.
     this.#refusals.clear()
@@ -140,7 +140,7 @@ export class Subscription {
 
   #newTrouble(): Trouble {
     const { retryForMs, attemptMs } = this.#options
-    return { time: new CallTime(retryForMs, attemptMs, this.#ended), tried: new Set(), pauseMs: PAUSE_MS.first }
+    return { time: new CallTime(retryForMs, attemptMs, this.#ended), tried: new Set(), backoff: new Backoff(PAUSES) }
   }
 
   #able(): readonly Endpoint[] {

@@ -1,5 +1,6 @@
 /** Work that repeats in the background. Its owner starts and stops all of it at once. */
 import type { Clock } from '@baton/shared/base/clock'
+import { systemClock } from './clock.ts'
 
 export interface JobOptions {
   /** The pause between the end of a run and the next one. */
@@ -34,8 +35,11 @@ export class Jobs {
   readonly #entries: Entry[] = []
   #phase: 'new' | 'started' | 'stopped' = 'new'
 
-  /** @param failed gets what a run throws, which is a bug. That job then rests. */
-  constructor(clock: Pick<Clock, 'now'>, failed: (error: unknown) => void) {
+  /** @param failed gets what a run throws, which is a bug. That job then rests. Default: the error is an unhandled rejection. */
+  constructor(
+    clock: Pick<Clock, 'now'> = systemClock,
+    failed: (error: unknown) => void = (error) => void Promise.reject(error),
+  ) {
     this.#clock = clock
     this.#failed = failed
   }

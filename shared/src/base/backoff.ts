@@ -9,6 +9,11 @@ export function pauseAfter(failures: number, { firstMs, mostMs }: Pauses): numbe
   return Math.min(firstMs * 2 ** (failures - 1), mostMs)
 }
 
+/** Spreads a pause from half to one and a half times its length, so that many who wait do not return together. @param draw from 0 to 1 */
+export function jitter(ms: number, draw: number): number {
+  return ms * (0.5 + draw)
+}
+
 /** Counts the failures too. */
 export class Backoff {
   readonly #pauses: Pauses

@@ -1,4 +1,5 @@
 /** The message that a webhook receives when an alert is raised or ends. */
+import { pauseAfter } from '../base/backoff.ts'
 import { toUtf8 } from '../base/crypto/bytes.ts'
 
 export interface AlertMessage {
@@ -29,8 +30,5 @@ export async function signAlert(secret: string, body: string): Promise<string> {
 
 /** Delay before the next delivery attempt. It doubles each time. */
 export function alertRetryMs(attempts: number): number {
-  return Math.min(ALERT_RETRY_MAX_MS, ALERT_RETRY_MS * 2 ** (attempts - 1))
+  return pauseAfter(attempts, { firstMs: 1_000, mostMs: 60_000 })
 }
-
-const ALERT_RETRY_MS = 1_000
-const ALERT_RETRY_MAX_MS = 60_000

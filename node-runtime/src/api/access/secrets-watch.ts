@@ -1,9 +1,11 @@
 /** API13: reads certificates and tokens again while a server runs: certificates are renewed by other programs, and tokens are added and revoked. */
+
 import { readFile, stat } from 'node:fs/promises'
 import { setTimeout as sleep } from 'node:timers/promises'
 import { BatonError } from '@baton/shared/base/errors'
 import type { Log } from '@baton/shared/base/log'
 import { reasonOf } from '../../platform/files/file-error.ts'
+import { Jobs } from '../../platform/jobs.ts'
 import { textOf } from '../../platform/text/read-text.ts'
 import {
   type ApiFileKey,
@@ -35,7 +37,7 @@ export class SecretsWatch {
   /** For each group whose files are refused: why, and in how many looks in a row. */
   readonly #refused = new Map<Group, { readonly why: string; readonly looks: number }>()
   #looking: Promise<void> | null = null
-  #timer: NodeJS.Timeout | undefined
+  readonly #jobs = new Jobs()
   /** Called when other secrets count. */
   onChange: (secrets: ApiSecrets) => void = () => undefined
   /** Called after each look: why a file is not in use, or null. */
@@ -71,12 +73,13 @@ export class SecretsWatch {
 
   start(): void {
     if (Object.keys(this.#files).length === 0) return
-    this.#timer = setInterval(() => void this.look(), LOOK_MS)
-    this.#timer.unref()
+    // The job does not wait for the look, so that the next one notices a read that hangs.
+    this.#jobs.add({ everyMs: LOOK_MS }, () => void this.look())
+    this.#jobs.start()
   }
 
   stop(): void {
-    clearInterval(this.#timer)
+    this.#jobs.stop()
   }
 
   /** Takes the files that have changed and can be used. One look runs at a time: reads of a mount that hangs would take every thread of the pool. */

@@ -18,6 +18,7 @@ import type {
   ProbeResult,
 } from '@baton/shared/wire/peer-links'
 import type { ProtocolRange } from '@baton/shared/wire/versions'
+import { Jobs } from '../../platform/jobs.ts'
 import { STRANGERS_MAX } from '../../platform/sockets/open-files.ts'
 import type { TlsIdentity } from '../../platform/sockets/tls-options.ts'
 import type { Admission, Objection } from './transport/admission.ts'
@@ -87,7 +88,7 @@ class TlsPeerLinks implements TlsLinks {
   readonly #questions: TwinQuestions
   #asked = 0
   #running = false
-  #looking: NodeJS.Timeout | undefined
+  readonly #jobs = new Jobs()
 
   constructor(options: PeerLinksOptions) {
     this.#options = options
@@ -170,7 +171,8 @@ class TlsPeerLinks implements TlsLinks {
       onCall: (connection, relay) => this.#inbound.take(connection, relay),
       onChange: () => this.#dialing.dialAll(),
     })
-    this.#look()
+    this.#jobs.add({ firstMs: 0, everyMs: () => this.#silentMs() / LOOKS_PER_SILENCE }, () => this.#look())
+    this.#jobs.start()
     this.#dialing.start()
     if (this.#options.instance !== undefined) this.#questions.start()
   }
@@ -179,7 +181,7 @@ class TlsPeerLinks implements TlsLinks {
     this.#questions.stop()
     if (!this.#running) return
     this.#running = false
-    clearTimeout(this.#looking)
+    this.#jobs.stop()
     this.#dialing.stop()
     await Promise.all([...this.#links.values()].map((link) => link.closeInOrder(why)))
     this.#options.outside?.detours.stop()
@@ -253,7 +255,6 @@ class TlsPeerLinks implements TlsLinks {
 
   /** RL5: watches the links that have another way. */
   #look(): void {
-    this.#looking = setTimeout(() => this.#look(), this.#silentMs() / LOOKS_PER_SILENCE).unref()
     for (const [node, link] of this.#links) {
       if (link.peer.relay === undefined && !this.#options.outside?.detours.waysTo(node).length) continue
       link.look()

@@ -1,4 +1,5 @@
 /** Posts signed alerts to a webhook, one after another. A receiver that does not answer costs only a bounded queue. */
+import { setTimeout as sleep } from 'node:timers/promises'
 import { LIMITS } from '@baton/shared/base/limits'
 import type { Log } from '@baton/shared/base/log'
 import { ALERT_SIGNATURE_HEADER, type AlertMessage, alertRetryMs, signAlert } from '@baton/shared/formats/alert'
@@ -59,7 +60,7 @@ export class AlertWebhook {
         )
         return
       }
-      await pause(retryMs(attempt), this.#stopped.signal)
+      await sleep(retryMs(attempt), undefined, { signal: this.#stopped.signal }).catch(() => {})
     }
   }
 }
@@ -74,16 +75,4 @@ async function attemptPost(url: string, body: string, signature: string, stopped
   } catch (error) {
     return failureOf(error)
   }
-}
-
-function pause(ms: number, stopped: AbortSignal): Promise<void> {
-  return new Promise((resolve) => {
-    const done = () => {
-      clearTimeout(timer)
-      stopped.removeEventListener('abort', done)
-      resolve()
-    }
-    const timer = setTimeout(done, ms)
-    stopped.addEventListener('abort', done, { once: true })
-  })
 }

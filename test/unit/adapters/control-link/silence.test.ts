@@ -1,7 +1,7 @@
 import type { Clock } from '@baton/shared/base/clock'
 import type { Instant, UnixMs } from '@baton/shared/base/ids'
 import { expect, test } from 'vitest'
-import { ASK_AGAIN_MS } from '../../../../node-runtime/src/daemon/mastership/control-link/constants.ts'
+import { ASK_AGAIN } from '../../../../node-runtime/src/daemon/mastership/control-link/constants.ts'
 import { Silence } from '../../../../node-runtime/src/daemon/mastership/control-link/silence.ts'
 
 /** When a node that tries to ask every half second really asks, in the first `forMs` of a silence. */
@@ -23,8 +23,8 @@ test('[RG3] a silent authority is asked less and less often, down to a minimum r
   const slowest = questions(600_000, () => 1).at
   expect(quickest.slice(0, 5)).toEqual([0, 500, 1_000, 1_500, 2_500])
   const pauses = (at: readonly number[]) => at.slice(1).map((each, i) => each - at[i]!)
-  expect(Math.max(...pauses(quickest))).toBe(ASK_AGAIN_MS.max / 2)
-  expect(Math.max(...pauses(slowest))).toBe(ASK_AGAIN_MS.max * 1.5)
+  expect(Math.max(...pauses(quickest))).toBe(ASK_AGAIN.mostMs / 2)
+  expect(Math.max(...pauses(slowest))).toBe(ASK_AGAIN.mostMs * 1.5)
 })
 
 test('[RG3] a sign of life ends the waiting', () => {

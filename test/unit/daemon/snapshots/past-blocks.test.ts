@@ -34,6 +34,7 @@ import { Credentials } from '../../../../node-runtime/src/daemon/chain/verificat
 import type { Node } from '../../../../node-runtime/src/daemon/node.ts'
 import type { Work } from '../../../../node-runtime/src/daemon/status/background-work.ts'
 import { openSqliteStore, type SqliteStore } from '../../../../node-runtime/src/daemon/store/sqlite-store.ts'
+import { Jobs } from '../../../../node-runtime/src/platform/jobs.ts'
 import { OUTSIDER } from '../../../support/samples/fixed-network.ts'
 import { CLUSTERS, certificateOf, masterOf, signedGenesis } from '../../../support/samples/signed-chain.ts'
 import { startJobs, testNode } from '../../../support/test-node.ts'
@@ -248,10 +249,10 @@ test('[HI1, HI3] the scan finds damage that nobody reads; a peer with the same d
   const damage = flip('blocks', 'bytes', 'height = 3', 70)
   const store = copyOf(small, damage)
   const { repair, blocks, link } = repairing(store, copyOf(small, damage))
-  const stopped = new AbortController()
-  const scan = scanBlocks({ reader: store, blocks, note: () => {}, restMs: 1 }, stopped.signal)
+  const jobs = new Jobs()
+  scanBlocks({ reader: store, blocks, note: () => {}, restMs: 1 }, jobs)
+  jobs.start()
   await expect.poll(() => link.note.mock.lastCall, SLOWLY).toEqual([`block 3: ${PEER}: it does not give block 3`])
-  stopped.abort()
-  await scan
+  jobs.stop()
   expect(repair.damaged).toEqual([3])
 })

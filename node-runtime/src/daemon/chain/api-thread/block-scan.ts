@@ -1,6 +1,5 @@
 /** HI3: reads all stored blocks again and again, slowly, so that damage is found while other nodes still have the block. */
 
-import { setTimeout as sleep } from 'node:timers/promises'
 import { messageOf } from '@baton/shared/base/errors'
 import type { Height } from '@baton/shared/base/ids'
 import { LIMITS } from '@baton/shared/base/limits'
@@ -8,6 +7,7 @@ import type { LongWork } from '@baton/shared/base/long-work'
 import { firstBlock } from '@baton/shared/core/chain/state/first-block'
 import { damagedHeightIn } from '@baton/shared/core/chain/state/stored-block'
 import type { ChainReader } from '@baton/shared/core/chain/store'
+import type { Jobs } from '../../../platform/jobs.ts'
 import type { StoredBlocks } from './stored-blocks.ts'
 
 export interface BlockScanPorts {
@@ -20,14 +20,15 @@ export interface BlockScanPorts {
   readonly restMs?: number
 }
 
-/** Resolves when `stopped` is aborted. */
-export async function scanBlocks(ports: BlockScanPorts, stopped: AbortSignal): Promise<void> {
-  const pause = (ms: number) => sleep(ms, true, { signal: stopped, ref: false }).catch(() => false)
-  while (await pause(ports.restMs ?? LIMITS.scanRestMs)) {
-    const steps = pass(ports)
-    let spentMs = slice(steps)
-    while (spentMs !== null && (await pause(spentMs / LIMITS.scanPart))) spentMs = slice(steps)
-  }
+export function scanBlocks(ports: BlockScanPorts, jobs: Pick<Jobs, 'add'>): void {
+  let steps: LongWork<void> | null = null
+  jobs.add({ everyMs: ports.restMs ?? LIMITS.scanRestMs }, () => {
+    steps ??= pass(ports)
+    const spentMs = slice(steps)
+    if (spentMs !== null) return spentMs / LIMITS.scanPart
+    steps = null
+    return undefined
+  })
 }
 
 /** Returns the time that it took; null at the end of the steps. */

@@ -12,6 +12,7 @@ import { type ApiAccess, type FilesInUse, openAccess } from '../../../api/access
 import { reportTo } from '../../../api/answer.ts'
 import type { ChainService } from '../../../api/node-service.ts'
 import { type ApiServer, serveApi } from '../../../api/server.ts'
+import { Jobs } from '../../../platform/jobs.ts'
 import type { ReportLimit, SharedLimit } from '../../../platform/metrics/table.ts'
 import { connectThreads } from '../../../platform/thread-calls.ts'
 import type { NoteObstacle, Work } from '../../status/background-work.ts'
@@ -34,7 +35,7 @@ function runApiThread(port: NonNullable<typeof parentPort>): void {
   let access: ApiAccess | undefined
   let api: ApiServer | undefined
   let index: TransactionIndex | null = null
-  const closed = new AbortController()
+  const jobs = new Jobs()
   yieldToMainThread()
   const calls: ApiThreadCalls = {
     async open(settings) {
@@ -56,12 +57,13 @@ function runApiThread(port: NonNullable<typeof parentPort>): void {
         refused: (request) => void mainThread.refused(request),
       })
       index?.start()
-      void scanBlocks({ reader, blocks, note: noteOf('scan') }, closed.signal)
+      scanBlocks({ reader, blocks, note: noteOf('scan') }, jobs)
+      jobs.start()
       return api.address
     },
     readAgain: async () => await access?.look(),
     async close() {
-      closed.abort()
+      jobs.stop()
       access?.stop()
       await api?.stop()
       index?.stop()

@@ -20,6 +20,8 @@ import { type Effect, effectsOf } from '@baton/shared/core/chain/transactions/ef
 import type { AnyTransaction } from '@baton/shared/core/chain/types'
 import type { FoundPlaces, Place, Search } from '../../../api/node-service.ts'
 import { storageError } from '../../../platform/files/storage-error.ts'
+import type { Pause } from '../../../platform/jobs.ts'
+import { Jobs } from '../../../platform/jobs.ts'
 import type { DiskRoom } from '../../host/disk-room.ts'
 import type { NoteObstacle } from '../../status/background-work.ts'
 import {
@@ -89,7 +91,8 @@ export class TransactionIndex {
   #next: Open | null = null
   /** Why it cannot be used. */
   #why = 'it is being opened'
-  #timer: NodeJS.Timeout | null = null
+  readonly #jobs = new Jobs()
+  readonly #job = this.#jobs.add({ firstMs: 0, everyMs: LIMITS.indexLookMs }, () => this.#advance())
   /** False after a failure or on a full disk, until the next try. */
   #mayGrow = false
   #isWanted: boolean
@@ -100,12 +103,11 @@ export class TransactionIndex {
   }
 
   start(): void {
-    this.#again(0)
+    this.#jobs.start()
   }
 
   stop(): void {
-    if (this.#timer !== null) clearTimeout(this.#timer)
-    this.#timer = null
+    this.#jobs.stop()
     this.#mayGrow = false
     for (const open of [this.#open, this.#next]) if (open !== null) closeQuietly(open)
     this.#open = this.#next = null
@@ -169,28 +171,22 @@ export class TransactionIndex {
 
   #begin(): void {
     this.#isWanted = true
-    if (this.#timer !== null) this.#again(0)
+    this.#job.wake(0)
   }
 
-  #again(ms: number): void {
-    if (this.#timer !== null) clearTimeout(this.#timer)
-    this.#timer = setTimeout(() => void this.#advance(), ms)
-    this.#timer.unref()
-  }
-
-  async #advance(): Promise<void> {
-    const timer = this.#timer
+  async #advance(): Promise<Pause> {
     const { isBusy, room, isMaster } = await this.#ports.load()
-    if (this.#timer !== timer) return
+    if (this.#jobs.isStopped) return 'rest'
     this.#mayGrow = room === null || room.free >= Math.min(room.size * LIMITS.indexFreePart, LIMITS.indexFreeBytes)
-    if (!this.#isWanted) return isMaster ? this.#begin() : this.#again(LIMITS.indexRetryMs)
+    this.#isWanted ||= isMaster
+    if (!this.#isWanted) return LIMITS.indexRetryMs
     if (!this.#mayGrow) this.#ports.note('its disk has too little free space')
     // Blocks come first. One slice is made all the same, so that the index never stalls.
     const hasMore = this.#grow()
-    if (!this.#mayGrow) return this.#again(LIMITS.indexRetryMs)
+    if (!this.#mayGrow) return LIMITS.indexRetryMs
     // Only what is on disk counts as going on: a full disk shows at the commit.
     if (!hasMore && this.#open?.changedAt === null) this.#ports.note(null)
-    this.#again(hasMore ? (isBusy ? LIMITS.indexBusyMs : LIMITS.indexPauseMs) : LIMITS.indexLookMs)
+    return hasMore ? (isBusy ? LIMITS.indexBusyMs : LIMITS.indexPauseMs) : LIMITS.indexLookMs
   }
 
   /** One slice. False when there is nothing more to do for now. */
@@ -206,7 +202,7 @@ export class TransactionIndex {
     }
   }
 
-  /** One slice of the index that is to replace one without the earlier blocks. */
+  /** Fills the new index, which will replace the index that lacks the earlier blocks. */
   #fill(open: Open): boolean {
     const { folder, reader } = this.#ports
     if (open.indexed.first <= firstBlock(reader)) return false

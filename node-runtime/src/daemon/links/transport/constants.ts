@@ -27,7 +27,7 @@ export const PROGRESS_MS = 50
 export const PACKET_BYTES = LIMITS.peerFrameBytes + 1
 
 /** The first redial is immediate. Later pauses double between these limits, each ± half. */
-export const REDIAL_MS = { first: 50, max: 1_000 } as const
+export const REDIAL = { firstMs: 50, mostMs: 1_000 } as const
 /** RL5: an attempt on one way gets this long before the next way is tried beside it. */
 export const HEAD_START_MS = 300
 /** RL5: a link that could move is looked at this often in the time that it may be silent. */

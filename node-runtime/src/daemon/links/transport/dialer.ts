@@ -2,8 +2,9 @@
  * Dials one peer on every way that is wanted, the best one first. Each way is tried at once, then after doubling pauses with jitter. Handshakes on
  * several ways may overlap, but only one attempt at a time asks for the link.
  */
+import { Backoff, jitter } from '@baton/shared/base/backoff'
 import type { RefusedLink } from '@baton/shared/wire/peer-links'
-import { HEAD_START_MS, REDIAL_MS } from './constants.ts'
+import { HEAD_START_MS, REDIAL } from './constants.ts'
 import type { OpenedSocket } from './link.ts'
 import type { DialResult } from './outbound.ts'
 import type { Way } from './way.ts'
@@ -28,7 +29,7 @@ interface Attempts {
   since: number | null
   endedAt: number
   notBefore: number
-  pauseMs: number
+  readonly backoff: Backoff
 }
 
 export class Dialer {
@@ -71,8 +72,8 @@ export class Dialer {
     const attempts = this.#opened
     this.#opened = null
     if (attempts === null) return
-    if (performance.now() - attempts.endedAt < REDIAL_MS.max) pause(attempts)
-    else attempts.pauseMs = 0
+    if (performance.now() - attempts.endedAt < REDIAL.mostMs) pause(attempts)
+    else attempts.backoff.reset()
   }
 
   stop(): void {
@@ -87,7 +88,7 @@ export class Dialer {
     for (const [other, { since }] of this.#attempts) {
       if (since === null && wanted.every(({ way }) => way.address !== other)) this.#attempts.delete(other)
     }
-    const attempts = { since: null, endedAt: Number.NEGATIVE_INFINITY, notBefore: 0, pauseMs: 0 }
+    const attempts = { since: null, endedAt: Number.NEGATIVE_INFINITY, notBefore: 0, backoff: new Backoff(REDIAL) }
     this.#attempts.set(address, attempts)
     return attempts
   }
@@ -115,6 +116,5 @@ export class Dialer {
 }
 
 function pause(attempts: Attempts): void {
-  attempts.pauseMs = Math.min(Math.max(REDIAL_MS.first, attempts.pauseMs * 2), REDIAL_MS.max)
-  attempts.notBefore = performance.now() + attempts.pauseMs * (0.5 + Math.random())
+  attempts.notBefore = performance.now() + jitter(attempts.backoff.next(), Math.random())
 }

@@ -1,4 +1,5 @@
 /** RL1, RL5: how this node reaches one peer. It knows which of the two dials, which ways are worth an attempt, and why there is no link. */
+import { pauseAfter } from '@baton/shared/base/backoff'
 import type { LinkCloseReason, MissingLink } from '@baton/shared/wire/peer-links'
 import { ASK_MS } from './constants.ts'
 import type { WantedWay } from './dialer.ts'
@@ -22,8 +23,8 @@ export interface RoutePorts {
 const DOUBT_MS = 10_000
 /** Between attempts to replace a link through a relay by a direct one. */
 const RETURN_EVERY_MS = 2_000
-/** A link stays at its relay for a time that doubles with each direct link that lasts less than `most`. */
-const HOLD_MS = { least: 2_000, most: 60_000 } as const
+/** A link stays at its relay for a time that doubles with each direct link that lasts less than `mostMs`. */
+const HOLD = { firstMs: 2_000, mostMs: 60_000 } as const
 /** For this long, a relay that has failed comes after the others. */
 const SHUNNED_MS = 60_000
 /** A sign of life counts until two questions about twins have failed to renew it. */
@@ -43,7 +44,7 @@ export class Route {
   #isClosed: boolean | null = null
   /** When each relay has failed last. */
   readonly #failedAt = new Map<string, number>()
-  #holdMs: number = HOLD_MS.least / 2
+  #briefLinks = 0
   #openedAt = 0
   #sign: (MissingLink & { readonly at: number }) | null = null
   /** The relay of the last link; null if that was direct. */
@@ -78,7 +79,10 @@ export class Route {
         0,
         this.ways().filter(({ kind, address }) => (kind === 'relay' ? address : undefined) !== relay),
       )
-    const mayReturn = relay !== undefined && !this.#isPeerClosed && performance.now() - this.#openedAt >= this.#holdMs
+    const mayReturn =
+      relay !== undefined &&
+      !this.#isPeerClosed &&
+      performance.now() - this.#openedAt >= pauseAfter(this.#briefLinks, HOLD)
     return every(RETURN_EVERY_MS, mayReturn ? [direct()] : [])
   }
 
@@ -118,8 +122,8 @@ export class Route {
 
   closed(link: Link, reason: LinkCloseReason): void {
     const { relay } = link.peer
-    const isBrief = performance.now() - this.#openedAt < HOLD_MS.most
-    if (relay === undefined) this.#holdMs = isBrief ? Math.min(2 * this.#holdMs, HOLD_MS.most) : HOLD_MS.least
+    const isBrief = performance.now() - this.#openedAt < HOLD.mostMs
+    if (relay === undefined) this.#briefLinks = isBrief ? this.#briefLinks + 1 : 1
     else if (reason !== 'replaced' || link.isFailing()) this.#shun(relay)
   }
 

@@ -2,8 +2,10 @@
  * ID9: a node waits for some peers to dial it, mostly those with a lower id. They never dial a twin of a running node, because they already have a link with that node.
  * So a node that has had no link with such a peer for a while asks it whether it knows a twin.
  */
+
 import type { ClusterId, NodeId } from '@baton/shared/base/ids'
 import type { PeerAddress, RefusedLink } from '@baton/shared/wire/peer-links'
+import { Jobs } from '../../../platform/jobs.ts'
 import { ASK_FIRST_MS, ASK_MS } from './constants.ts'
 import type { DialResult } from './outbound.ts'
 
@@ -26,19 +28,20 @@ export interface TwinQuestionsOptions {
 export class TwinQuestions {
   readonly #options: TwinQuestionsOptions
   readonly #stop = new AbortController()
-  #timer: NodeJS.Timeout | undefined
+  readonly #jobs = new Jobs()
 
   constructor(options: TwinQuestionsOptions) {
     this.#options = options
+    this.#jobs.add({ firstMs: ASK_FIRST_MS, everyMs: ASK_MS }, () => this.#round())
   }
 
   start(): void {
-    this.#timer = setTimeout(() => void this.#round(), ASK_FIRST_MS)
+    this.#jobs.start()
   }
 
   stop(): void {
     this.#stop.abort()
-    clearTimeout(this.#timer)
+    this.#jobs.stop()
   }
 
   /** Peers that do not answer or run an older program are left out. Never rejects. */
@@ -63,6 +66,5 @@ export class TwinQuestions {
       if (answer.result === 'refused' && answer.refused.reason === 'identity-in-use') onTwin(answer.refused)
     })
     await Promise.all(asked)
-    if (!this.#stop.signal.aborted) this.#timer = setTimeout(() => void this.#round(), ASK_MS)
   }
 }

@@ -8,9 +8,9 @@ export const REQUEST_MS = 2_000
 /** Default: a session that answers nothing for this long is dropped. */
 export const SESSION_UNANSWERED_MS = 3_000
 /** Pauses between sessions. They double between these limits, each ± half, because a deploy drops the sessions of all nodes at once. */
-export const RECONNECT_MS = { first: 50, max: 2_000 } as const
+export const RECONNECT = { firstMs: 50, mostMs: 2_000 } as const
 /** Pauses between unanswered requests over HTTP. They double between these limits, each ± half. */
-export const ASK_AGAIN_MS = { first: 250, max: 3_000 } as const
+export const ASK_AGAIN = { firstMs: 250, mostMs: 3_000 } as const
 /** Bytes queued on a session before it is dropped. */
 export const QUEUE_BYTES = 4 * LIMITS.controlFrameBytes
 /** Reports whose answer is awaited. */

@@ -1,5 +1,6 @@
 /** The link to the authority: one session at a time, and HTTP while there is none. Implements the port in `shared/src/wire/control-link.ts`. */
 
+import { jitter, pauseAfter } from '@baton/shared/base/backoff'
 import type { Clock } from '@baton/shared/base/clock'
 import type { ClusterId, UnixMs } from '@baton/shared/base/ids'
 import type {
@@ -14,7 +15,7 @@ import type {
 } from '@baton/shared/wire/control-link'
 import { RoundTrip } from '../../../platform/round-trip.ts'
 import { Awaited } from './awaited.ts'
-import { RECONNECT_MS, REQUEST_MS, SESSION_UNANSWERED_MS } from './constants.ts'
+import { RECONNECT, REQUEST_MS, SESSION_UNANSWERED_MS } from './constants.ts'
 import { refusal, unreachable } from './http-answer.ts'
 import { postSigned } from './http-fallback.ts'
 import { HttpMasters } from './http-masters.ts'
@@ -47,7 +48,7 @@ class WebSocketControlLink implements ControlLink {
   #toldDown = false
   #stopped = true
   #request = 0
-  #pauseMs = 0
+  #failures = 0
   /** Of the reports in this session. */
   #roundTrip = new RoundTrip()
   #reconnect: NodeJS.Timeout | undefined
@@ -156,7 +157,7 @@ class WebSocketControlLink implements ControlLink {
   #welcomed({ state, masters, graceMs }: Welcome, protocol: number): void {
     this.#up = true
     this.#toldDown = false
-    this.#pauseMs = 0
+    this.#failures = 0
     this.#silence.ends()
     this.#roundTrip = new RoundTrip()
     const { silentAfterMs = SESSION_UNANSWERED_MS } = this.#options
@@ -173,9 +174,8 @@ class WebSocketControlLink implements ControlLink {
       this.#options.handler.onDown(why)
     }
     if (this.#stopped) return
-    const doubled = Math.max(RECONNECT_MS.first, this.#pauseMs * 2)
-    this.#pauseMs = refused ? RECONNECT_MS.max : Math.min(doubled, RECONNECT_MS.max)
-    this.#reconnect = setTimeout(() => this.#connect(), this.#pauseMs * (0.5 + Math.random()))
+    this.#failures = refused ? Number.POSITIVE_INFINITY : this.#failures + 1
+    this.#reconnect = setTimeout(() => this.#connect(), jitter(pauseAfter(this.#failures, RECONNECT), Math.random()))
   }
 
   #take(frame: SessionFrame): void {

@@ -2,14 +2,15 @@
  * Limits how often an authority that does not answer is asked over HTTP. A node without a master repeats its claims, and its peers relay each of
  * them. A recovering authority must not be flooded by a whole network. Sessions are attempted beside this, at their own pace.
  */
+import { jitter, pauseAfter } from '@baton/shared/base/backoff'
 import type { Clock } from '@baton/shared/base/clock'
-import { ASK_AGAIN_MS } from './constants.ts'
+import { ASK_AGAIN } from './constants.ts'
 
 export class Silence {
   readonly #clock: Clock
   readonly #random: () => number
-  /** 0: the last request was answered. */
-  #pauseMs = 0
+  /** Requests in a row. */
+  #unanswered = 0
   #nextAt = 0
 
   constructor(clock: Clock, random: () => number = Math.random) {
@@ -19,7 +20,7 @@ export class Silence {
 
   /** True when the authority may be asked now; during a silence, once per pause. */
   ask(): boolean {
-    if (this.#pauseMs === 0) return true
+    if (this.#unanswered === 0) return true
     if (this.#clock.now() < this.#nextAt) return false
     this.#wait()
     return true
@@ -27,16 +28,16 @@ export class Silence {
 
   /** A request was not answered. */
   lasts(): void {
-    this.#pauseMs = Math.min(Math.max(ASK_AGAIN_MS.first, this.#pauseMs * 2), ASK_AGAIN_MS.max)
+    this.#unanswered += 1
     this.#wait()
   }
 
   /** The authority has answered, so requests are not limited. */
   ends(): void {
-    this.#pauseMs = 0
+    this.#unanswered = 0
   }
 
   #wait(): void {
-    this.#nextAt = this.#clock.now() + this.#pauseMs * (0.5 + this.#random())
+    this.#nextAt = this.#clock.now() + jitter(pauseAfter(this.#unanswered, ASK_AGAIN), this.#random())
   }
 }

@@ -1,11 +1,13 @@
 /** RL2: the session of a node with one relay. It is opened again until it is stopped, tells who else is there, and answers calls. */
+
 import type { Socket } from 'node:net'
 import { setTimeout as sleep } from 'node:timers/promises'
+import { jitter, pauseAfter } from '@baton/shared/base/backoff'
 import { pageOfChanges } from '@baton/shared/trust/change-notice'
 import type { WebSocket } from 'ws'
 import { watchSilence } from '../../../../platform/sockets/silent-socket.ts'
 import type { TlsIdentity } from '../../../../platform/sockets/tls-options.ts'
-import { FAREWELL_MS, HANDSHAKE_MS, REDIAL_MS } from '../../transport/constants.ts'
+import { FAREWELL_MS, HANDSHAKE_MS, REDIAL } from '../../transport/constants.ts'
 import type { Way } from '../../transport/way.ts'
 import { NAMES_MAX, type Name, NEWS_BYTES, type News, RELAY_PATHS, readNews } from '../protocol.ts'
 import { handIn, openSession, openStream, RelayRefused, type RelayTarget } from './requests.ts'
@@ -77,7 +79,7 @@ export class RelaySession {
   }
 
   async #keepOpen(): Promise<void> {
-    for (let pauseMs: number = REDIAL_MS.first; !this.#stop.signal.aborted; ) {
+    for (let failures = 1; !this.#stop.signal.aborted; ) {
       const began = performance.now()
       const why = await this.#request(openSession).then(
         ({ webSocket, socket }) => this.#hold(webSocket, socket),
@@ -89,9 +91,9 @@ export class RelaySession {
       if (this.#stop.signal.aborted) return
       if (why !== this.problem) this.#ports.onLost(why)
       this.problem = why
-      const isBrief = performance.now() - began < REDIAL_MS.max
-      pauseMs = isBrief ? Math.min(2 * pauseMs, REDIAL_MS.max) : REDIAL_MS.first
-      await this.#pause(pauseMs * (0.5 + Math.random()))
+      const isBrief = performance.now() - began < REDIAL.mostMs
+      failures = isBrief ? failures + 1 : 1
+      await this.#pause(jitter(pauseAfter(failures, REDIAL), Math.random()))
     }
   }
 
