@@ -5,6 +5,7 @@
  * While the disk syncs, the event loop decodes, verifies and serves clients, but the machine takes no step: it counts its own earlier entries as durable.
  */
 
+import { AssertionFailure } from '@baton/shared/base/assert'
 import type { Instant, Ms } from '@baton/shared/base/ids'
 import { LIMITS } from '@baton/shared/base/limits'
 import type { HashFunction, Rejection } from '@baton/shared/base/step'
@@ -58,8 +59,9 @@ export class Driver {
   #stopped = false
   #isCommitting = false
   #committed = Promise.resolve()
-  /** Called when the machine has taken the input. */
   readonly #awaited = new Map<NodeInput, () => void>()
+  /** The callbacks of the inputs of the running batch. They verify further messages, so they wait until its outputs are on their way. */
+  readonly #taken: (() => void)[] = []
 
   constructor(state: NodeState, ports: DriverPorts) {
     this.#state = state
@@ -80,8 +82,16 @@ export class Driver {
     return this.#committed
   }
 
-  enqueue(input: NodeInput): void {
+  /** @param taken called when `state` shows the effect of the input; never, if the node stops first. Not for `work` and timers, which may be merged. */
+  enqueue(input: NodeInput, taken?: () => void): void {
     if (this.#stopped) return
+    // LM5: no input may be lost, and peers cannot fill the queue. So the machine has stood still for very long, or this program has a bug.
+    if (this.#queue.length >= LIMITS.driverInputs) {
+      const why = this.#isCommitting ? 'a write to the disk does not end' : 'they come faster than it takes them'
+      this.#fail(new AssertionFailure(`${this.#queue.length} inputs wait for the node's machine: ${why}`))
+      return
+    }
+    if (taken !== undefined) this.#awaited.set(input, taken)
     // There is one `work` input per transaction. One in the queue is enough for all that have arrived.
     if (input.kind === 'work') {
       if (this.#hasWork) return
@@ -91,13 +101,6 @@ export class Driver {
     if (input.kind === 'signed') this.#queue.splice(this.#ahead++, 0, input)
     else this.#queue.push(input)
     this.#schedule()
-  }
-
-  /** Resolves when `state` shows the effect of the input; never, if the node stops first. */
-  take(input: NodeInput): Promise<void> {
-    if (this.#stopped) return new Promise(() => {})
-    this.enqueue(input)
-    return new Promise((resolve) => this.#awaited.set(input, resolve))
   }
 
   /** EL2: a node must notice a stall before it handles what has waited meanwhile, so the stall goes to the front of the queue. */
@@ -132,6 +135,8 @@ export class Driver {
       const waiting = this.#batch()
       if (waiting.length > 0) this.#committed = this.#commit(waiting).catch(this.#fail)
       else this.#schedule()
+      for (const taken of this.#taken) if (!this.#stopped) taken()
+      this.#taken.length = 0
     } catch (error) {
       this.#fail(error)
     }
@@ -186,8 +191,11 @@ export class Driver {
     if (step.write.length > 0) this.#tablesDue ??= setTimeout(this.commitExecuted, TABLES_COMMIT_MS)
     for (const send of step.send) if (send.kind === 'executed') executed(send.receipts.length, now() - context.now)
     if (step.rejected !== undefined) rejected(step.rejected, input)
-    this.#awaited.get(input)?.()
-    this.#awaited.delete(input)
+    const taken = this.#awaited.get(input)
+    if (taken !== undefined) {
+      this.#awaited.delete(input)
+      this.#taken.push(taken)
+    }
     return step
   }
 

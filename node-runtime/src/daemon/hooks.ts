@@ -4,6 +4,7 @@ import { EventEmitter } from 'node:events'
 import { assert } from '@baton/shared/base/assert'
 import type { Clock } from '@baton/shared/base/clock'
 import type { NodeId } from '@baton/shared/base/ids'
+import { FEATURE_MESSAGES, type FeatureMessage, type HeardMessage } from '@baton/shared/core/node/inbox/inbox'
 import type { NodeEvent, NodeSend } from '@baton/shared/core/node/io'
 import type { AlertMessage } from '@baton/shared/formats/alert'
 import type { Lane, PeerMessage } from '@baton/shared/formats/peer-messages'
@@ -11,27 +12,7 @@ import type { LinkedPeer, RefusedLink } from '@baton/shared/wire/peer-links'
 import type { NodeStatus } from '../api/node-service.ts'
 import { type Job, type JobOptions, Jobs, type Run } from '../platform/jobs.ts'
 
-/** The messages of peers that a feature handles. All others are inputs of the node's machine. */
-const FEATURE_MESSAGES = [
-  'transactions',
-  'submit',
-  'submitResult',
-  'roster',
-  'members',
-  'addresses',
-  'relayClaim',
-  'relayReply',
-  'arbiter',
-  'wantState',
-  'statePage',
-  'wantEngineKey',
-  'engineKey',
-  'engineReport',
-  'attendance',
-] as const
-
 type Message<Type> = Extract<PeerMessage, { readonly t: Type }>
-export type FeatureMessage = Message<(typeof FEATURE_MESSAGES)[number]>
 /** Later messages on that link wait for a promise that it returns. */
 type Handler<Handled> = (from: NodeId, message: Handled) => unknown
 
@@ -42,7 +23,7 @@ interface Signals {
   /** An output of the machine, after the outbox has carried it out. */
   output: [send: NodeSend]
   /** A message for the machine has arrived. A vote has a verified signature. */
-  heard: [from: NodeId, message: Message<'hello' | 'heartbeat' | 'wantHeight' | 'vote'>]
+  heard: [from: NodeId, message: HeardMessage]
   /** After the greeting, and before the machine can send anything on the link. */
   linkOpened: [peer: LinkedPeer]
   /** `said` is the reason that the peer gave; empty if none. */
@@ -110,8 +91,4 @@ export function createHooks(clock: Pick<Clock, 'now'>, fail: (error: unknown) =>
     onEvent: (kind, listener) =>
       void signals.on('event', (event: NodeEvent) => event.kind === kind && listener(event as never)),
   }
-}
-
-export function isFeatureMessage(message: PeerMessage): message is FeatureMessage {
-  return (FEATURE_MESSAGES as readonly string[]).includes(message.t)
 }

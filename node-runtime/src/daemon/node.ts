@@ -7,7 +7,6 @@ import type { NodeId } from '@baton/shared/base/ids'
 import type { Log } from '@baton/shared/base/log'
 import type { Application } from '@baton/shared/core/chain/application'
 import type { ChainState } from '@baton/shared/core/chain/chain'
-import type { NodeInput } from '@baton/shared/core/node/io'
 import { openNode } from '@baton/shared/core/node/open'
 import type { NodeState } from '@baton/shared/core/node/state'
 import type { PeerMessage } from '@baton/shared/formats/peer-messages'
@@ -67,8 +66,8 @@ export interface Node extends Hooks {
 
   /** The state of the machine. */
   readonly state: () => NodeState
-  readonly enqueue: (input: NodeInput) => void
-  readonly driver: Pick<Driver, 'take' | 'committed' | 'commitExecuted'>
+  readonly enqueue: Driver['enqueue']
+  readonly driver: Pick<Driver, 'committed' | 'commitExecuted'>
   /** Throws until the feature `links` is built. */
   readonly links: () => TlsLinks
   /** False when there is no open link, or when its version does not have this message. */
@@ -185,7 +184,7 @@ export async function createNode(
     clock,
     slices: new TimeSlices(reached),
     state,
-    enqueue: (input) => driver.enqueue(input),
+    enqueue: (input, taken) => driver.enqueue(input, taken),
     driver,
     links,
     send,

@@ -1,9 +1,9 @@
 /** Carries out the outputs of the node's machine. The driver calls it in the order of base/step.ts. */
 
 import type { Signer } from '@baton/shared/base/crypto/signing'
-import type { Credential, Token } from '@baton/shared/base/ids'
-import { NO_FACTS } from '@baton/shared/core/node/facts'
-import type { NodeSend, UnsignedAct, VerifiedGrant } from '@baton/shared/core/node/io'
+import type { Token } from '@baton/shared/base/ids'
+import { verifyForNode } from '@baton/shared/core/node/inbox/verdicts'
+import type { NodeSend, UnsignedAct } from '@baton/shared/core/node/io'
 import { proposedBytes } from '@baton/shared/core/node/peers/traffic'
 import { proposalSignBytes, voteSignBytes } from '@baton/shared/formats/votes/codec'
 import { signStatement } from '@baton/shared/trust/statements'
@@ -38,7 +38,7 @@ export class Outbox {
   perform(send: NodeSend, driver: Driver): void {
     const { state, config, clock } = this.#node
     const { mempool, filler, gossip, submissions, certifying } = this.#features.transactions
-    const { transport: links, wire, inbox } = this.#features.links
+    const { transport: links, wire, inbox, verifier } = this.#features.links
     const { arbiter, clocks } = this.#features.mastership
     switch (send.kind) {
       case 'self':
@@ -99,10 +99,10 @@ export class Outbox {
         return
       }
       case 'verifyCertificate':
-        void this.#verifyCertificate(send, driver)
-        return
       case 'verifyCredentials':
-        void this.#verifyCredentials(send, driver)
+        void verifier.run(verifyForNode(verifier.context, send)).then((inputs) => {
+          for (const input of inputs) driver.enqueue(input)
+        })
         return
       case 'heightStarted':
         if (mempool.size > 0) driver.enqueue({ kind: 'work' })
@@ -143,10 +143,10 @@ export class Outbox {
   #sign(token: Token, act: UnsignedAct, driver: Driver): void {
     const signer = this.#signer
     const { network } = this.#node.config.genesis
-    const { blocks } = this.#features.links
+    const { verifier } = this.#features.links
     if (act.kind === 'vote') {
       const vote = { ...act.vote, signature: signer.sign(voteSignBytes(network, act.vote)) }
-      if (vote.type === 'precommit') blocks.signed(vote, signer.publicKey)
+      if (vote.type === 'precommit') verifier.signed(vote, signer.publicKey)
       driver.enqueue({ kind: 'signed', token, signed: { kind: 'vote', vote } })
       return
     }
@@ -161,36 +161,5 @@ export class Outbox {
     const signed = await signStatement('resignation', resignation, this.#node.identity.keys.privateKey)
     const { generation, epoch } = resignation
     driver.enqueue({ kind: 'resignationSigned', token: { generation, epoch }, resignation: signed })
-  }
-
-  async #verifyCertificate(
-    { block, certificate }: Extract<NodeSend, { kind: 'verifyCertificate' }>,
-    driver: Driver,
-  ): Promise<void> {
-    const { state } = this.#node
-    const { blocks } = this.#features.links
-    const { height } = block.header
-    const facts = await blocks.decided(block, certificate, state().chain.nextTokens)
-    driver.enqueue(
-      facts.ok
-        ? { kind: 'certified', height, block: block.hash, ok: true, why: '', facts: facts.value }
-        : { kind: 'certified', height, block: block.hash, ok: false, why: facts.why, facts: NO_FACTS },
-    )
-  }
-
-  async #verifyCredentials(
-    { credentials }: Extract<NodeSend, { kind: 'verifyCredentials' }>,
-    driver: Driver,
-  ): Promise<void> {
-    const grants: VerifiedGrant[] = []
-    const wrong: Credential[] = []
-    for (const credential of credentials) {
-      const verified = await this.#node.credentials.verify(credential)
-      if (verified.ok) grants.push(verified.value)
-      else wrong.push(credential)
-    }
-    // Wrong credentials are reported after the valid ones: a height that waited for both then begins with everything that is known.
-    if (grants.length > 0) driver.enqueue({ kind: 'granted', from: null, grants })
-    if (wrong.length > 0) driver.enqueue({ kind: 'unverifiable', credentials: wrong })
   }
 }

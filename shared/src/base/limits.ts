@@ -182,8 +182,13 @@ export const LIMITS = {
   assetCharacters: 128,
   /** One frame on a peer link, in bytes: a block and its envelope. */
   peerFrameBytes: 8 * 1024 * 1024,
-  /** Bytes queued for one peer. Above this the link is closed; the peer connects again and catches up. */
+  /** Bytes queued for one peer, or from one peer. Above this the link is closed; the peer connects again and catches up. */
   peerQueueBytes: 64 * 1024 * 1024,
+  /** LM5: the share of one link in the driver's queue, in inputs and in bytes. Further messages wait in the inbox. */
+  linkInputs: 64,
+  linkInputBytes: 8 * 1024 * 1024,
+  /** LM5: all inputs in the driver's queue. The shares of all links of the largest network stay below it. */
+  driverInputs: 300_000,
   /** FL3: a step of consensus waits at most this long for a block that is on its way, and as much longer in each later round. */
   delayedStepMs: 5_000 as Ms,
   /** FL3: a peer is passed over when its answer with blocks or a page has been arriving for this long. */

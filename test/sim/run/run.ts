@@ -83,6 +83,8 @@ function runWorld(spec: RunSpec, { failsQuietly = false }: RunOptions): RunResul
     slander: traitors.slander,
     majorities: spec.majorities ?? 0,
     gatherMs: spec.gatherMs ?? 0,
+    checkMs: spec.checkMs ?? 0,
+    holdsBack: spec.holdsBack ?? false,
     ...(spec.rules2From === undefined ? {} : { rules2From: spec.rules2From }),
     ...(spec.faults.narrowBurst === undefined ? {} : { wire: { mbit: WIDE_MBIT, delayMs: 1 } }),
     rules3: spec.rules3 ?? false,

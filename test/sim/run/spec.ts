@@ -47,6 +47,10 @@ export interface RunSpec {
   readonly majorities?: number
   /** How long a proposer waits for more transactions in round 0; default: not at all. */
   readonly gatherMs?: number
+  /** The longest check of a credential, a statement or a proposed block; default: checks take no time. */
+  readonly checkMs?: number
+  /** Masters hold back log entries for ordinary nodes, and results; default: they leave at once. */
+  readonly holdsBack?: boolean
   /** Version 2 of the rules begins with the first block, or at this height; default: never. */
   readonly rules2From?: number
   /** The version that begins then is 3. */
@@ -79,6 +83,7 @@ const STREAM = {
   aim: 1_009,
   changing: 1_013,
   changes: 1_019,
+  checks: 1_021,
 } as const
 const CALM = [20, 500, 3_000] as const
 
@@ -153,6 +158,8 @@ function drawOn(seed: number, network: Partial<Pick<RunSpec, 'clusters' | 'nodes
     ...drawErrors(seed, faults, traitors, f),
     ...drawMajorities(seed, clusters, nodes),
     gatherMs: new Random(seed * 1_024 + STREAM.gathering).pick([0, LIMITS.gatherMs]),
+    checkMs: new Random(seed * 1_024 + STREAM.checks).pick([0, 1, 1, 20]),
+    holdsBack: true,
     ...drawRules(seed, clusters),
     ...new Random(seed * 1_024 + STREAM.engines).pick([{}, {}, { signsEveryMs: SIGNS_EVERY_MS }]),
   }

@@ -26,7 +26,7 @@ function asWritten(bytes: Uint8Array): Uint8Array {
   return undamaged.get(bytes) ?? bytes
 }
 
-export function readBlock(bytes: Uint8Array): Result<Block> {
+function readBlock(bytes: Uint8Array): Result<Block> {
   const known = blocks.get(bytes)
   if (known !== undefined) return known
   const decoded = decodeBlock(sha256, bytes)

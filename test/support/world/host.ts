@@ -99,7 +99,7 @@ export class Host {
   durableToken: Token | null = null
   /** Log entries from this index on are not committed. */
   #uncommittedFrom = Number.POSITIVE_INFINITY
-  #inbox: NodeInput[] = []
+  #queue: { readonly input: NodeInput; readonly taken: (() => void) | undefined }[] = []
   #due = false
   #committing = false
   #lazyCommitDue = false
@@ -141,7 +141,7 @@ export class Host {
     this.life += 1
     this.#timers.clear()
     this.mempool.clear()
-    this.#inbox = []
+    this.#queue = []
     this.#due = false
     this.#committing = false
     this.#lazyCommitDue = false
@@ -227,9 +227,10 @@ export class Host {
     this.#wake()
   }
 
-  feed(input: NodeInput): void {
+  /** @param taken called after the batch with this input */
+  feed(input: NodeInput, taken?: () => void): void {
     if (!this.alive) return
-    this.#inbox.push(input)
+    this.#queue.push({ input, taken })
     this.#wake()
   }
 
@@ -247,9 +248,9 @@ export class Host {
   }
 
   #wake(): void {
-    if (this.#due || this.#committing || this.frozen || this.#inbox.length === 0) return
+    if (this.#due || this.#committing || this.frozen || this.#queue.length === 0) return
     this.#due = true
-    this.#inLife(0, () => {
+    this.after(0, () => {
       this.#due = false
       if (!this.frozen && !this.#committing) this.#batch()
     })
@@ -259,10 +260,11 @@ export class Host {
     const leaving: (() => void)[] = []
     let promises = false
     let derived = false
-    for (const input of this.#inbox.splice(0, BATCH_MAX)) {
+    const { life } = this
+    const batch = this.#queue.splice(0, BATCH_MAX)
+    for (const { input } of batch) {
       const step = this.#step(input)
       if (step === null) return
-      const { life } = this
       for (const send of step.stream ?? []) this.#ports.perform(this, send)
       if (this.life !== life) return
       this.#apply(step.write)
@@ -273,7 +275,6 @@ export class Host {
       leaving.push(...this.#leaving(step))
     }
     const leave = () => {
-      const { life } = this
       for (const act of leaving) {
         act()
         if (this.life !== life) return
@@ -285,6 +286,7 @@ export class Host {
       leave()
       this.#wake()
     }
+    if (this.life === life) for (const { taken } of batch) taken?.()
   }
 
   #step(input: NodeInput): NodeStep | null {
@@ -377,7 +379,7 @@ export class Host {
     }
     this.#committing = true
     this.commitsUntil = Math.max(this.commitsUntil, this.#ports.schedule.now + ms)
-    this.#inLife(ms, finish)
+    this.after(ms, finish)
   }
 
   /** Storage cannot be trusted after a failed commit: the process stops, and its last writes are lost. */
@@ -390,7 +392,7 @@ export class Host {
   #commitLazily(): void {
     if (this.#lazyCommitDue) return
     this.#lazyCommitDue = true
-    this.#inLife(LAZY_COMMIT_MS, () => {
+    this.after(LAZY_COMMIT_MS, () => {
       this.#lazyCommitDue = false
       if (!this.#committing && this.diskFault === 'none') this.#committed()
     })
@@ -411,14 +413,15 @@ export class Host {
     this.#timerId += 1
     const id = this.#timerId
     this.#timers.set(name, id)
-    this.#inLife(this.clock.inTrueMs(after), () => {
+    this.after(this.clock.inTrueMs(after), () => {
       if (this.#timers.get(name) !== id) return
       this.#timers.delete(name)
       this.feed({ kind: 'timer', name: name as never })
     })
   }
 
-  #inLife(ms: number, run: () => void): void {
+  /** Does nothing if this process has ended by then. */
+  after(ms: number, run: () => void): void {
     const { life } = this
     this.#ports.schedule.after(ms, () => {
       if (this.life === life) run()

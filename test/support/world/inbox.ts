@@ -1,130 +1,112 @@
-/** Verifies what arrives on peer links and passes it to the node. */
+/** Runs the inbox of the core for each process, and answers its checks with the keys of the world. */
 
-import { compareTokens, type Height, type NodeId, type PublicKey, sameToken } from '@baton/shared/base/ids'
-import { mastershipOfVote } from '@baton/shared/core/node/peers/screen'
-import { signerOf } from '@baton/shared/core/node/peers/seen-acts'
-import type { PeerMessage, ProposalMessage } from '@baton/shared/formats/peer-messages'
-import type { Proposal, Vote } from '@baton/shared/formats/votes/messages'
-import { readBlock } from './decoded.ts'
+import { sha256 } from '@baton/shared/base/crypto/hash-node'
+import type { ErrorCode } from '@baton/shared/base/errors'
+import type { NodeId, UnixMs } from '@baton/shared/base/ids'
+import { failure, success } from '@baton/shared/base/result'
+import { verifyProposedBlock } from '@baton/shared/core/node/inbox/blocks'
+import type { Answer, Check, MessageContext, NetworkKeys, Verification } from '@baton/shared/core/node/inbox/checks'
+import { Inbox } from '@baton/shared/core/node/inbox/inbox'
+import { judgeBlocks } from '@baton/shared/core/node/inbox/verdicts'
+import type { CertifiedBlock } from '@baton/shared/core/node/io'
+import type { Blocks } from '@baton/shared/formats/peer-messages'
 import type { Host } from './host.ts'
 import type { Signer } from './signatures.ts'
-import { openCredential, openResignation, openSyncSet } from './statements.ts'
-import { certifiedBlocks, factsOfProposed } from './verification.ts'
+import { openCredential, openStatement, openSyncSet } from './statements.ts'
 
-const NOBODY = 'nobody' as PublicKey
+export interface InboxesPorts {
+  readonly genesis: NetworkKeys
+  readonly signer: Signer
+  /** How long the next check takes. */
+  readonly checkMs: () => number
+  readonly refused: (host: Host, code: ErrorCode, why: string) => void
+  readonly endLink: (host: Host, peer: NodeId) => void
+}
 
-/** Proposals for the next height wait until the previous block is executed. */
-export class Inbox {
-  readonly #waiting = new Map<Host, { readonly from: NodeId; readonly message: ProposalMessage }[]>()
+export class Inboxes {
+  readonly #ports: InboxesPorts
+  readonly #inboxes = new Map<Host, Inbox>()
 
-  readonly #signer: Signer
-
-  constructor(signer: Signer) {
-    this.#signer = signer
+  constructor(ports: InboxesPorts) {
+    this.#ports = ports
   }
 
-  receive(host: Host, from: NodeId, message: PeerMessage): void {
-    switch (message.t) {
-      case 'vote':
-        this.#vote(host, from, message.vote)
-        return
-      case 'proposal':
-        this.#proposal(host, from, message)
-        return
-      case 'hello':
-      case 'inform': {
-        const grants = message.credentials.map(openCredential).filter((grant) => grant !== null)
-        if (grants.length > 0) host.feed({ kind: 'granted', from, grants })
-        return
-      }
-      case 'handover': {
-        const resignation = openResignation(message.resignation)
-        if (resignation === null || resignation.node !== from) return
-        const { to } = resignation
-        host.feed({ kind: 'handover', from, token: resignation, to, resignation: message.resignation })
-        return
-      }
-      case 'syncSet': {
-        const syncSet = openSyncSet(message.statement)
-        const master = host.state.peers.masterships.get(host.cluster)
-        const known = master !== undefined && syncSet !== undefined && sameToken(syncSet.recorded, master)
-        if (known && syncSet.recorded.cluster === host.cluster) host.feed({ kind: 'syncSet', from, syncSet })
-        return
-      }
-      case 'blocks': {
-        const blocks = certifiedBlocks(message, host.state, this.#signer)
-        host.feed({ kind: 'blocks', from, request: message.request, height: message.height as Height, blocks })
-        return
-      }
-      case 'acts':
-        this.#acts(host, from, message)
-        return
-      case 'transactions':
-      case 'submit':
-      case 'submitResult':
-      case 'relayClaim':
-      case 'relayReply':
-      case 'roster':
-      case 'wantState':
-      case 'statePage':
-      case 'wantEngineKey':
-      case 'engineKey':
-      case 'members':
-      case 'addresses':
-      case 'engineReport':
-      case 'attendance':
-      case 'arbiter':
-        return
-      default:
-        host.feed({ kind: 'peer', from, message })
+  /** The inbox of the running process. */
+  of(host: Host): Inbox {
+    return this.#inboxes.get(host)!
+  }
+
+  /** A process starts. */
+  open(host: Host): void {
+    const { refused, endLink } = this.#ports
+    const inbox = new Inbox({
+      context: this.context(host),
+      verify: (work, done) => this.verify(host, work, done),
+      // A world has no features of the daemon.
+      deliver: (_from, _message, done) => done(),
+      feed: (input, taken) => host.feed(input, taken),
+      pause: (resume) => host.after(0, resume),
+      heard: () => {},
+      shareUsed: () => {},
+      refused: (from, code, why) => refused(host, code, `a message of ${from}: ${why}`),
+      endLink: (peer) => endLink(host, peer),
+    })
+    this.#inboxes.set(host, inbox)
+  }
+
+  context(host: Host): MessageContext {
+    const { genesis, signer } = this.#ports
+    return {
+      genesis,
+      hash: sha256,
+      state: () => host.state,
+      isVoteSigned: (vote, key) => signer.isVote(key, vote),
+      isProposalSigned: (proposal, key) => signer.isProposal(key, proposal),
+      verifiedTransaction: (id) => host.mempool.get(id),
+      peekSyncSet: (statement) => openSyncSet(statement)?.recorded ?? null,
+      wallNow: () => host.clock.wall() as UnixMs,
     }
   }
 
-  heightExecuted(host: Host): void {
-    const waiting = this.#waiting.get(host)
-    this.#waiting.delete(host)
-    for (const { from, message } of waiting ?? []) this.#proposal(host, from, message)
-  }
-
-  /** A vote whose token is not valid here is passed on as unverified. The core rejects it, even if the token has become valid by then. */
-  #vote(host: Host, from: NodeId, vote: Vote): void {
-    const signer = mastershipOfVote(host.state, vote)
-    if (signer === null) host.feed({ kind: 'vote', from, vote, verified: false })
-    else if (this.#signer.isVote(signer.key, vote)) host.feed({ kind: 'vote', from, vote })
-  }
-
-  #acts(
-    host: Host,
-    from: NodeId,
-    { height, credentials, votes, proposals }: Extract<PeerMessage, { t: 'acts' }>,
-  ): void {
-    const grants = credentials.map(openCredential).filter((grant) => grant !== null)
-    const shown = grants.map(({ mastership }) => mastership)
-    const keyOf = (act: Vote | Proposal) => signerOf(host.state, shown, act)?.key
-    const signed = [
-      ...votes.filter((vote) => this.#signer.isVote(keyOf(vote) ?? NOBODY, vote)),
-      ...proposals.filter((proposal) => this.#signer.isProposal(keyOf(proposal) ?? NOBODY, proposal)),
-    ]
-    if (grants.length > 0) host.feed({ kind: 'granted', from, grants })
-    host.feed({ kind: 'acts', from, height, acts: signed })
-  }
-
-  #proposal(host: Host, from: NodeId, message: ProposalMessage): void {
-    const { proposal, body } = message
-    const { chain, peers } = host.state
-    const known = peers.masterships.get(proposal.cluster)
-    if (proposal.height <= chain.tip.height || known === undefined || compareTokens(known, proposal) !== 0) return
-    if (proposal.height > chain.tip.height + 1) {
-      const waiting = this.#waiting.get(host) ?? []
-      if (waiting.length < 16) this.#waiting.set(host, [...waiting, { from, message }])
+  /** The node takes steps while a check takes time. */
+  verify<Outcome>(host: Host, work: Verification<Outcome>, done: (outcome: Outcome) => void, answer?: Answer): void {
+    const next = work.next(answer as Answer)
+    if (next.done) {
+      done(next.value)
       return
     }
-    if (!this.#signer.isProposal(known.key, proposal)) return
-    const decoded = readBlock(body)
-    if (!decoded.ok) return
-    const block = decoded.value
-    if (block.hash !== proposal.block) return
-    const facts = factsOfProposed(block, host.state, this.#signer)
-    host.feed({ kind: 'proposal', from, proposal, block, facts, clock: host.clock.wall() })
+    const answered = this.#answer(host, next.value)
+    const resume = () => this.verify(host, work, done, answered)
+    const ms = this.#ports.checkMs()
+    if (ms === 0) resume()
+    else host.after(ms, resume)
+  }
+
+  verifyAtOnce<Outcome>(host: Host, work: Verification<Outcome>): Outcome {
+    let next = work.next()
+    while (!next.done) next = work.next(this.#answer(host, next.value))
+    return next.value
+  }
+
+  /** For tests that feed a host by hand: the blocks of the message that continue its chain. */
+  certifiedBlocks(host: Host, message: Blocks): readonly CertifiedBlock[] {
+    const { inputs } = this.verifyAtOnce(host, judgeBlocks(this.context(host), host.node, message))
+    return inputs.flatMap((input) => (input.kind === 'blocks' ? input.blocks : []))
+  }
+
+  #answer(host: Host, check: Check): Answer {
+    switch (check.kind) {
+      case 'credential': {
+        const grant = openCredential(check.credential)
+        return grant === null ? failure('STATEMENT_INVALID', 'the world has not made this credential') : success(grant)
+      }
+      case 'statement':
+        return openStatement(check)
+      case 'transactions':
+        // The clients of a world do not sign.
+        return check.transactions.map(() => true)
+      case 'proposedBlock':
+        return this.verifyAtOnce(host, verifyProposedBlock(this.context(host), check.block, check.chain))
+    }
   }
 }

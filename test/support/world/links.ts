@@ -189,6 +189,10 @@ export class Links {
     this.#say(link, from, (receiver) => this.#ports.arrived(receiver, from.node, arrives))
   }
 
+  reaches(from: Host, to: NodeId): boolean {
+    return this.#linkOf(from, to) !== undefined
+  }
+
   windowBytes(from: Host, to: NodeId): number | null {
     const link = this.#linkOf(from, to)
     return link?.flows[link.ends.indexOf(from)]?.windowBytes ?? null

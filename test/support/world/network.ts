@@ -44,6 +44,10 @@ export interface WorldOptions extends Plan {
   readonly commitMs?: number
   /** How long a proposer waits for more transactions in round 0. */
   readonly gatherMs?: number
+  /** The longest check of a credential, a statement or a proposed block. Default: checks take no time. */
+  readonly checkMs?: number
+  /** Masters hold back log entries for ordinary nodes, and results, as the daemon does. Default: they leave at once. */
+  readonly holdsBack?: boolean
   /** The largest extra delay of a message. Most messages have a much shorter one. */
   readonly jitterMs?: number
   /** Links between sites share this wire, and have flow control (FL1). Default: every message arrives at once. */

@@ -1,8 +1,9 @@
 /** Carries out what a node's machine sends, in the order in which the host releases it. */
 
 import type { Instant, NodeId } from '@baton/shared/base/ids'
-import { NO_FACTS } from '@baton/shared/core/node/facts'
+import { verifyForNode } from '@baton/shared/core/node/inbox/verdicts'
 import type { NodeSend } from '@baton/shared/core/node/io'
+import { Outgoing } from '@baton/shared/core/node/peers/outgoing'
 import { proposedBytes } from '@baton/shared/core/node/peers/traffic'
 import type { SignRequest } from '@baton/shared/formats/log/sign-state'
 import type { PeerMessage } from '@baton/shared/formats/peer-messages'
@@ -10,12 +11,11 @@ import { waitOf } from '../../../node-runtime/src/daemon/status/wait.ts'
 import type { WorldDirectory } from './directory.ts'
 import type { Edge } from './edge.ts'
 import type { Host } from './host.ts'
-import type { Inbox } from './inbox.ts'
+import type { Inboxes } from './inbox.ts'
 import type { Links } from './links.ts'
 import type { Schedule } from './schedule.ts'
 import type { Signer } from './signatures.ts'
-import { keyOf, openCredential, signResignation } from './statements.ts'
-import { factsOfDecided } from './verification.ts'
+import { keyOf, signResignation } from './statements.ts'
 import type { Watch } from './watch.ts'
 
 export interface OutboxPorts {
@@ -23,9 +23,10 @@ export interface OutboxPorts {
   readonly links: Links
   readonly edge: Edge
   readonly directory: () => WorldDirectory
-  readonly inbox: Inbox
+  readonly inboxes: Inboxes
   readonly watch: Watch
   readonly gatherMs: number
+  readonly holdsBack: boolean
   readonly signer: Signer
   readonly tamper: (host: Host, to: NodeId, message: PeerMessage) => PeerMessage | null
   readonly host: (node: string) => Host
@@ -37,13 +38,38 @@ const PROBE_MS = { silent: 50, answered: 1 } as const
 
 export class Outbox {
   readonly #ports: OutboxPorts
+  readonly #outgoing = new Map<Host, Outgoing>()
 
   constructor(ports: OutboxPorts) {
     this.#ports = ports
   }
 
+  /** A process starts. */
+  open(host: Host): void {
+    if (!this.#ports.holdsBack) return
+    const outgoing = new Outgoing({
+      guard: () => host.state.guard,
+      sendNow: (to, message) => {
+        this.#ports.links.send(host, to, message)
+        return true
+      },
+      after(ms, run) {
+        let isDue = true
+        host.after(ms, () => isDue && run())
+        return () => {
+          isDue = false
+        }
+      },
+    })
+    this.#outgoing.set(host, outgoing)
+  }
+
+  linkClosed(host: Host, peer: NodeId): void {
+    this.#outgoing.get(host)?.linkClosed(peer)
+  }
+
   perform(host: Host, send: NodeSend): void {
-    const { edge, inbox, watch } = this.#ports
+    const { edge, inboxes, watch } = this.#ports
     switch (send.kind) {
       case 'self':
         host.feed(send.input)
@@ -67,7 +93,7 @@ export class Outbox {
       case 'executed':
         for (const { id } of send.receipts) host.mempool.delete(id)
         watch.executed(host, send)
-        inbox.heightExecuted(host)
+        inboxes.of(host).heightExecuted()
         return
       case 'result':
         this.#ports.directory().gather(host, send)
@@ -75,24 +101,12 @@ export class Outbox {
       case 'heldHeight':
         watch.acknowledged(host, send.height)
         return
-      case 'verifyCertificate': {
-        const { block, certificate } = send
-        const checked = factsOfDecided(block, certificate, host.state.chain.nextTokens, this.#ports.signer)
-        host.feed({
-          kind: 'certified',
-          height: block.header.height,
-          block: block.hash,
-          ok: checked !== null,
-          why: 'the certificate does not verify',
-          facts: checked?.facts ?? NO_FACTS,
+      case 'verifyCertificate':
+      case 'verifyCredentials':
+        inboxes.verify(host, verifyForNode(inboxes.context(host), send), (inputs) => {
+          for (const input of inputs) host.feed(input)
         })
         return
-      }
-      case 'verifyCredentials': {
-        const grants = send.credentials.map(openCredential).filter((grant) => grant !== null)
-        host.feed({ kind: 'granted', from: null, grants })
-        return
-      }
       case 'signResignation': {
         const { resignation } = send
         watch.resigned(host, resignation)
@@ -154,7 +168,11 @@ export class Outbox {
 
   #say(host: Host, to: NodeId, message: PeerMessage): void {
     const said = host.traitor ? this.#ports.tamper(host, to, message) : message
-    if (said !== null) this.#ports.links.send(host, to, said)
+    const { links } = this.#ports
+    if (said === null || !links.reaches(host, to)) return
+    const outgoing = this.#outgoing.get(host)
+    if (outgoing === undefined) links.send(host, to, said)
+    else outgoing.send(to, said)
   }
 
   #probe(host: Host, to: Host['node']): void {

@@ -3,8 +3,10 @@
 import { toBase64Url, toUtf8 } from '@baton/shared/base/crypto/bytes'
 import { sha256 } from '@baton/shared/base/crypto/hash-node'
 import type { ClusterId, Credential, Jws, NodeId, PublicKey } from '@baton/shared/base/ids'
+import { failure, success } from '@baton/shared/base/result'
 import type { GrantAtBallot } from '@baton/shared/core/mastership/arbiter/types'
 import type { RegisteredNode } from '@baton/shared/core/mastership/registry/types'
+import type { Answers, StatementCheck } from '@baton/shared/core/node/inbox/checks'
 import type { VerifiedGrant } from '@baton/shared/core/node/io'
 import type { KnownSyncSet } from '@baton/shared/formats/statements/recorded-sync-set'
 import type { Grant, Mastership, RecordedSyncSet, Reshape, Resignation } from '@baton/shared/formats/statements/types'
@@ -91,7 +93,7 @@ function isProven({ grant, ballot, signatures, members: nodes, charter }: Proof)
 }
 
 function open(credential: Credential): VerifiedGrant | null {
-  const said = JSON.parse(Buffer.from(credential.grant.split('.')[1] ?? '', 'base64url').toString()) as Grant | Proof
+  const said = payloadIn<Grant | Proof>(credential.grant)
   if ('charter' in said) {
     const { cluster, node } = said.grant
     if (!isProven(said) || credential.certificate !== certificateOf(cluster, node)) return null
@@ -129,7 +131,7 @@ export function openSyncSet(statement: Jws): KnownSyncSet | undefined {
 
 function reshapeIn({ reshape: statement }: RecordedSyncSet): KnownSyncSet['reshape'] {
   if (statement === null) return null
-  const reshape = JSON.parse(Buffer.from(statement.split('.')[1] ?? '', 'base64url').toString()) as Reshape
+  const reshape = payloadIn<Reshape>(statement)
   if (signReshape(reshape) !== statement) throw new Error('a reshape without a valid signature was recorded')
   return { reshape, statement }
 }
@@ -138,9 +140,22 @@ export function signResignation(resignation: Resignation): Jws {
   return `r.${toBase64Url(toUtf8(JSON.stringify(resignation)))}.s` as Jws
 }
 
+/** The authority signs sync sets, and nodes sign the other statements. */
+export function openStatement({ type, statement, keys }: StatementCheck): Answers['statement'] {
+  const wrong = failure('STATEMENT_INVALID', `the ${type} has a wrong signature`)
+  if (type === 'syncSet') return words.has(statement) ? success(words.get(statement)!.recorded) : wrong
+  const payload = payloadIn<Reshape & Resignation>(statement)
+  const signed = type === 'reshape' ? signReshape(payload) : signResignation(payload)
+  return signed === statement && keys.includes(keyOf(payload.node)) ? success(payload) : wrong
+}
+
+function payloadIn<Payload>(statement: Jws): Payload {
+  return JSON.parse(Buffer.from(statement.split('.')[1] ?? '', 'base64url').toString()) as Payload
+}
+
 export function openResignation(jws: Jws): Resignation | null {
   try {
-    return JSON.parse(Buffer.from(jws.split('.')[1] ?? '', 'base64url').toString()) as Resignation
+    return payloadIn<Resignation>(jws)
   } catch {
     return null
   }

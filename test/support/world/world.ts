@@ -4,7 +4,7 @@
  */
 
 import { BatonError, type ErrorCode } from '@baton/shared/base/errors'
-import type { ClusterId, Hash, Height, Instant, NodeId } from '@baton/shared/base/ids'
+import type { ClusterId, Hash, Height, Instant, NodeId, Token } from '@baton/shared/base/ids'
 import type { Application } from '@baton/shared/core/chain/application'
 import type { SignedTransaction } from '@baton/shared/core/chain/types'
 import { RecordsAndTransfers } from '@baton/shared/core/ledger/built-in/records-and-transfers'
@@ -14,6 +14,7 @@ import { isLeading } from '@baton/shared/core/node/state'
 import type { Genesis } from '@baton/shared/formats/genesis/genesis'
 import { linkSilenceMs } from '@baton/shared/formats/genesis/waits'
 import { newestSet } from '@baton/shared/formats/members/member-list'
+import type { PeerMessage } from '@baton/shared/formats/peer-messages'
 import type { MemoryStore } from '../memory-store.ts'
 import { type Majorities, makeArbiters } from './arbiters.ts'
 import type { WorldAuthority } from './authority.ts'
@@ -22,7 +23,7 @@ import { Edge, type EdgeAdversity } from './edge.ts'
 import type { EdgeWay } from './edge-ways.ts'
 import type { Engines } from './engines.ts'
 import { Host } from './host.ts'
-import { Inbox } from './inbox.ts'
+import { Inboxes } from './inbox.ts'
 import { type Adversity, Links } from './links.ts'
 import { WorldMembers } from './members.ts'
 import { genesisOf, originOf, ownerOf, siteOf, type WorldOptions } from './network.ts'
@@ -53,6 +54,7 @@ export class World {
   readonly policies = new WorldPolicies(this)
   readonly directory: WorldDirectory
   readonly signer: Signer
+  readonly inboxes: Inboxes
   readonly wire: SiteWire | null
   /** Nodes that have two copies. */
   readonly twins: TwinCopies
@@ -78,7 +80,7 @@ export class World {
   constructor(options: WorldOptions) {
     // Each has its own random stream, so that an additional draw in one does not shift the others.
     const stream = (of: number) => new Random((options.seed ?? 1) * 16 + of)
-    const [network, disk, workload, toDirectory] = [stream(1), stream(2), stream(3), stream(7)]
+    const [network, disk, workload, toDirectory, checks] = [stream(1), stream(2), stream(3), stream(7), stream(10)]
     this.#workload = workload
     this.#rules2From = options.rules2From ?? Number.POSITIVE_INFINITY
     this.#rules = options.rules3 === true ? 3 : 2
@@ -100,10 +102,13 @@ export class World {
       admits: (host, peer) => this.members.admits(host, peer),
       opened: (host, peer) => this.#opened(host, peer),
       closed: (host, peer) => {
+        outbox.linkClosed(host, peer.node)
+        this.inboxes.of(host).linkClosed(peer.node)
         host.feed({ kind: 'link', peer: peer.node, cluster: peer.cluster, up: false })
         this.#majorities.link(host, peer, false)
       },
-      arrived: (host, from, message) => inbox.receive(host, from, message),
+      // Most worlds encode no frames, so only the number of messages is bounded.
+      arrived: (host, from, message) => this.inboxes.of(host).receive(from, message, 0),
     })
     this.members = new WorldMembers(this, this.#links, founders, options)
     const { hosts, authorities } = this
@@ -131,7 +136,16 @@ export class World {
     })
     this.watch = new Watch({ now: () => this.now, hosts, authorities, founders: newestSet(founders).voters })
     this.signer = options.ed25519 === true ? new Ed25519Signer(this.genesis.network) : new KeyedHashSigner()
-    const inbox = new Inbox(this.signer)
+    this.inboxes = new Inboxes({
+      genesis: this.genesis,
+      signer: this.signer,
+      checkMs: () => (options.checkMs ?? 0) * checks.next() ** 4,
+      refused: ({ node }, code, why) => this.rejected.push({ node, code, why }),
+      endLink: (host, peer) => {
+        this.#links.close(host, this.host(peer))
+        this.after(LINKS_AFTER_MS, () => this.#links.open(host, this.host(peer)))
+      },
+    })
     const { watch } = this
     const outbox = new Outbox({
       schedule,
@@ -139,7 +153,8 @@ export class World {
       gatherMs: options.gatherMs ?? 0,
       signer: this.signer,
       tamper: options.tamper ?? ((_host, _to, message) => message),
-      inbox,
+      holdsBack: options.holdsBack ?? false,
+      inboxes: this.inboxes,
       links: this.#links,
       edge: this.#edge,
       directory: () => this.directory,
@@ -183,7 +198,11 @@ export class World {
         options.observer?.stopped(host, why)
         this.#kill(host)
       },
-      began: watch.began.bind(watch),
+      began: (host: Host, remembered: Token | null) => {
+        this.inboxes.open(host)
+        outbox.open(host)
+        watch.began(host, remembered)
+      },
       diskChanged: watch.diskChanged.bind(watch),
     }
     for (const [c, { cluster }] of this.clusters.entries()) {
@@ -412,6 +431,11 @@ export class World {
   /** Messages from `from` to `to` do not arrive. The other direction still works. */
   clogOneWay(from: string, to: string): void {
     this.#links.clog(this.host(from), this.host(to))
+  }
+
+  /** Sends a message that the machine of this node has not made. */
+  inject(from: Host, to: NodeId, message: PeerMessage): void {
+    this.#links.send(from, to, message)
   }
 
   /** Null: reliable links, as the core is promised. */

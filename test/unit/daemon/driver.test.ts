@@ -1,14 +1,16 @@
 /** The driver with the real machine of a master that is alone, over a disk whose syncs end when the test says so. */
 import { setImmediate as iteration } from 'node:timers/promises'
 import { sha256 } from '@baton/shared/base/crypto/hash-node'
-import type { Instant, UnixMs } from '@baton/shared/base/ids'
+import type { Instant, NodeId, UnixMs } from '@baton/shared/base/ids'
 import { LIMITS } from '@baton/shared/base/limits'
 import type { NodeInput, NodeSend } from '@baton/shared/core/node/io'
 import type { NodeState } from '@baton/shared/core/node/state'
 import type { Proposal } from '@baton/shared/formats/votes/messages'
 import { expect, onTestFinished, test } from 'vitest'
 import { Driver, type DriverPorts } from '../../../node-runtime/src/daemon/driver.ts'
+import { PEER_SAMPLES } from '../../support/samples/peer-samples.ts'
 import { World } from '../../support/world/world.ts'
+import { testInbox } from './test-inbox.ts'
 
 /** It has written its proposal, and the disk syncs. */
 async function proposing() {
@@ -53,6 +55,8 @@ async function proposing() {
   return { driver, sync: syncs[0]!, syncs, sent, failures, time, flushedAt }
 }
 
+const take = (driver: Driver, input: NodeInput) => new Promise<void>((resolve) => driver.enqueue(input, resolve))
+
 test('[GU2] an act is signed after the sync of its log entry, and what came before the entry does not wait', async () => {
   const { sync, sent } = await proposing()
   await iteration()
@@ -63,7 +67,7 @@ test('[GU2] an act is signed after the sync of its log entry, and what came befo
 
 test('[GU1] the machine takes no step while the disk syncs', async () => {
   const { driver, sync } = await proposing()
-  const taken = driver.take({ kind: 'engine', ready: false })
+  const taken = take(driver, { kind: 'engine', ready: false })
   await iteration()
   await iteration()
   expect(driver.state.mastership.engineReady).toBe(true)
@@ -102,7 +106,7 @@ test('a timeout that fires during a commit is dropped when the committed step ha
   const { token } = driver.state.guard
   const { content } = driver.state.log.acts.at(-1)!
   const proposal = { ...content, ...token, cluster, signature: new Uint8Array(64) } as unknown as Proposal
-  await driver.take({ kind: 'signed', token, signed: { kind: 'proposal', proposal } })
+  await take(driver, { kind: 'signed', token, signed: { kind: 'proposal', proposal } })
   driver.enqueue({ kind: 'timer', name: 'consensus:propose' })
   syncs[1]!.resolve()
   await driver.committed
@@ -122,7 +126,7 @@ test('[EL2] a signed act passes the inputs that wait, but neither a stall nor an
       },
     })
   const signed = { kind: 'signed', token: { generation: 0, epoch: 0 } }
-  const last = driver.take(noted('waiting', { kind: 'execute' }))
+  const last = take(driver, noted('waiting', { kind: 'execute' }))
   driver.enqueue(noted('first', signed))
   driver.enqueueFirst(noted('stall', { kind: 'stalled', ms: 1 }))
   driver.enqueue(noted('second', signed))
@@ -136,7 +140,7 @@ test('[EL2] a signed act passes the inputs that wait, but neither a stall nor an
 test('[EL1] a heartbeat that is due leaves before the inputs that wait', async () => {
   const { driver, sync, time, flushedAt } = await proposing()
   const { lastTickAt, config } = driver.state.election
-  const taken = driver.take({ kind: 'engine', ready: false })
+  const taken = take(driver, { kind: 'engine', ready: false })
   time.passedMs += config.heartbeatMs
   sync.resolve()
   await taken
@@ -152,7 +156,7 @@ test('[EL1] after a long iteration a master sends its heartbeats earlier, for a 
   const beatsAfter = async (ms: number) => {
     const before = driver.state.election.lastTickAt
     time.passedMs += ms
-    await driver.take({ kind: 'execute' })
+    await take(driver, { kind: 'execute' })
     return driver.state.election.lastTickAt > before
   }
   const early = heartbeatMs / LIMITS.busyHeartbeats + 1
@@ -163,4 +167,44 @@ test('[EL1] after a long iteration a master sends its heartbeats earlier, for a 
   expect([await beatsAfter(early), await beatsAfter(1), await beatsAfter(early)]).toEqual([true, false, true])
   for (let ms = 0; ms < LIMITS.busyMs; ms += heartbeatMs + 1) await beatsAfter(heartbeatMs + 1)
   expect(await beatsAfter(early)).toBe(false)
+})
+
+test('[LM5] while the disk syncs, a peer that floods has only its share of the queue, and none of its messages is lost', async () => {
+  const { driver, sync, failures } = await proposing()
+  const reached: string[] = []
+  const heights: number[] = []
+  const { send } = testInbox({
+    enqueue(input, taken) {
+      if (input.kind === 'peer' && input.message.t === 'wantHeight') heights.push(input.message.height)
+      driver.enqueue(input, taken)
+    },
+    reached: (limit) => reached.push(limit),
+  })
+  const before = driver.queued
+  const sent = Array.from({ length: 1_000 }, (_, at) => at + 1)
+  for (const height of sent) send('c2-n1' as NodeId, { ...PEER_SAMPLES.wantHeight, height })
+  send('c2-n1' as NodeId, PEER_SAMPLES.heartbeat)
+  send('c3-n1' as NodeId, PEER_SAMPLES.getBlocks)
+  expect(driver.queued - before).toBe(LIMITS.linkInputs + 2)
+  expect(reached).toEqual(Array(sent.length - LIMITS.linkInputs).fill('peer-messages'))
+  sync.resolve()
+  await expect.poll(() => heights).toEqual(sent)
+  expect(failures).toEqual([])
+})
+
+test('[LM5] the shares of all links stay below the bound of the queue', () => {
+  // A link has two lines, and the last message of a line may make two inputs.
+  const share = 2 * (LIMITS.linkInputs + 1)
+  expect(LIMITS.clusters * LIMITS.nodesPerCluster * share).toBeLessThan(0.9 * LIMITS.driverInputs)
+})
+
+test('[LM5] a node whose queue is full ends, and does not go on without an input', async () => {
+  const { driver, sync, sent, failures } = await proposing()
+  while (driver.queued < LIMITS.driverInputs) driver.enqueue({ kind: 'wantReport' })
+  expect(failures).toEqual([])
+  driver.enqueue({ kind: 'wantReport' })
+  expect(failures).toMatchObject([{ message: expect.stringContaining('a write to the disk does not end') }])
+  sync.resolve()
+  await driver.committed
+  expect([driver.queued, sent.includes('sign')]).toEqual([LIMITS.driverInputs, false])
 })

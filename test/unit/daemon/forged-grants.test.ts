@@ -1,14 +1,10 @@
-/** Grants sent by peers, through the real inbox: a high token alone proves nothing (NW1, ID1, ID6). */
-import { sha256 } from '@baton/shared/base/crypto/hash-node'
 import type { KeyPair } from '@baton/shared/base/crypto/keys'
 import type { ClusterId, Credential, Epoch, Generation, NetworkId } from '@baton/shared/base/ids'
 import { PEER_PROTOCOL } from '@baton/shared/formats/peer-messages'
 import type { Grant, NodeCertificate } from '@baton/shared/formats/statements/types'
 import { signStatement } from '@baton/shared/trust/statements'
-import { encodePeer } from '@baton/shared/wire/peer-codec'
 import { expect, test } from 'vitest'
 import { Credentials } from '../../../node-runtime/src/daemon/chain/verification/credentials.ts'
-import { PeerInbox, type PeerInboxPorts } from '../../../node-runtime/src/daemon/links/peer-inbox.ts'
 import {
   AUTHORITY,
   C1A,
@@ -22,6 +18,7 @@ import {
   PAYLOADS,
 } from '../../support/samples/fixed-network.ts'
 import { forge, SMALL_ORDER_KEY } from '../../support/spoiling/forge.ts'
+import { testInbox } from './test-inbox.ts'
 
 const HIGH = { generation: 7 as Generation, epoch: 900 as Epoch }
 const grantOf = (change: Partial<Grant> = {}, by: KeyPair = AUTHORITY) =>
@@ -35,20 +32,12 @@ async function credential(grant = grantOf(), certificate = certificateOf()): Pro
 
 /** The inputs and refusal codes of a node when a peer sends these credentials in a greeting and on their own. */
 async function brought(credentials: readonly Credential[]) {
-  const heard: unknown[] = []
-  const refused: string[] = []
-  const inbox = new PeerInbox({
-    enqueue: (input) => heard.push(input),
-    hash: sha256,
-    credentials: new Credentials(GENESIS),
-    emit: () => {},
-    refused: (_, code) => refused.push(code),
-  } as Partial<PeerInboxPorts> as PeerInboxPorts)
+  const { send, inputs: heard, codes } = testInbox()
   const told = { genesis: 'aa'.repeat(32) as never, protocol: PEER_PROTOCOL, apiAddress: '', program: '' }
-  inbox.receive(C2A, encodePeer({ t: 'hello', ...told, credentials }), PEER_PROTOCOL.max)
-  inbox.receive(C2A, encodePeer({ t: 'inform', credentials }), PEER_PROTOCOL.max)
-  await expect.poll(() => refused.length + heard.length).toBe(2)
-  return { heard, refused }
+  send(C2A, { t: 'hello', ...told, credentials })
+  send(C2A, { t: 'inform', credentials })
+  await expect.poll(() => codes().length + heard.length).toBe(2)
+  return { heard, refused: codes() }
 }
 
 test('[NW1] a valid one is passed on to the node', async () => {
@@ -91,17 +80,14 @@ test.each<[string, string, () => Promise<Credential>]>([
 test('[NW1] messages behind a grant wait until the machine has it, so that the first vote of a new master counts', async () => {
   const heard: string[] = []
   const stepped = Promise.withResolvers<void>()
-  const inbox = new PeerInbox({
-    enqueue: ({ kind }) => heard.push(kind),
-    take({ kind }) {
+  const { send } = testInbox({
+    enqueue({ kind }, taken) {
       heard.push(kind)
-      return stepped.promise
+      void stepped.promise.then(taken)
     },
-    credentials: new Credentials(GENESIS),
-    emit: () => {},
-  } as Partial<PeerInboxPorts> as PeerInboxPorts)
-  inbox.receive(C1A, encodePeer({ t: 'inform', credentials: [await credential()] }), PEER_PROTOCOL.max)
-  inbox.receive(C1A, encodePeer({ t: 'wantHeight', height: 1, round: 0, has: [], relay: false }), PEER_PROTOCOL.max)
+  })
+  send(C1A, { t: 'inform', credentials: [await credential()] })
+  send(C1A, { t: 'wantHeight', height: 1, round: 0, has: [], relay: false })
   await expect.poll(() => heard).toEqual(['granted'])
   stepped.resolve()
   await expect.poll(() => heard).toEqual(['granted', 'peer'])

@@ -6,18 +6,16 @@
 
 import { sha256 } from '@baton/shared/base/crypto/hash-node'
 import type { Verifier } from '@baton/shared/base/crypto/signing'
-import { type ErrorCode, isErrorCode } from '@baton/shared/base/errors'
+import { isErrorCode } from '@baton/shared/base/errors'
 import type { Credential, NodeId, UnixMs } from '@baton/shared/base/ids'
 import { failure, success } from '@baton/shared/base/result'
 import type { NodeInput } from '@baton/shared/core/node/io'
 import { nodeStep } from '@baton/shared/core/node/machine'
-import { PEER_PROTOCOL, type PeerMessage } from '@baton/shared/formats/peer-messages'
+import type { PeerMessage } from '@baton/shared/formats/peer-messages'
 import { decodePeer } from '@baton/shared/wire/peer-codec'
 import fc from 'fast-check'
 import { beforeAll, expect, test } from 'vitest'
-import { BlockVerifier } from '../../../node-runtime/src/daemon/chain/verification/block-verifier.ts'
 import type { Credentials } from '../../../node-runtime/src/daemon/chain/verification/credentials.ts'
-import { PeerInbox } from '../../../node-runtime/src/daemon/links/peer-inbox.ts'
 import { times } from '../../checks/long.ts'
 import { seedOr } from '../../checks/seed.ts'
 import { PEER_SAMPLES } from '../../support/samples/peer-samples.ts'
@@ -28,6 +26,7 @@ import type { Host } from '../../support/world/host.ts'
 import { settledWorld, submitsUntilAcknowledged } from '../../support/world/settled.ts'
 import type { Ed25519Signer } from '../../support/world/signatures.ts'
 import { openCredential } from '../../support/world/statements.ts'
+import { testInbox } from './test-inbox.ts'
 
 const TYPES = Object.keys(PEER_SAMPLES) as PeerMessage['t'][]
 
@@ -73,43 +72,22 @@ const verifyOne: Credentials['verify'] = async (credential) => {
   return grant === null ? failure('STATEMENT_INVALID', 'not of this world') : success(grant)
 }
 /** The statements of the simulated world are keyed hashes, and are verified by the world's own functions. */
-const credentials = {
-  verify: verifyOne,
-  verifyAll: async (all: Parameters<Credentials['verifyAll']>[0]) => {
-    const verified = await Promise.all(all.map((one) => verifyOne(one)))
-    return verified.find(({ ok }) => !ok) ?? success(verified.flatMap((one) => (one.ok ? [one.value] : [])))
-  },
-} as unknown as Credentials
+const credentials = { verify: verifyOne }
 
 /** The result of one frame: the inputs of the node's machine, and what was refused before that. */
 async function received(host: Host, from: NodeId, frame: Uint8Array) {
-  const inputs: NodeInput[] = []
-  const refused: ErrorCode[] = []
-  let passed = 0
-  const pass = () => void passed++
-  const inbox = new PeerInbox({
+  // The handlers of features are tested in `peer-handlers.property.test.ts` and `arbiter/member-frames.property.test.ts`.
+  const { sendFrame, inputs, codes } = testInbox({
     state: () => host.state,
     genesis: world.genesis,
-    enqueue: (input) => inputs.push(input),
-    hash: sha256,
-    verifier: new BlockVerifier({
-      network: world.genesis.network,
-      hash: sha256,
-      verifier,
-      credentials,
-      isLogged: (block) => (host.state.log.bodies.get(block)?.logged ?? null) !== null,
-      verifiedTransaction: (id) => host.mempool.get(id),
-    }),
+    verifier,
     credentials,
-    // The handlers of these messages are tested in `peer-handlers.property.test.ts` and `arbiter/member-frames.property.test.ts`.
-    deliver: () => void pass(),
-    emit: (_name, ...values) => void ((values[1] as PeerMessage).t === 'hello' && pass()),
+    verifiedTransaction: (id) => host.mempool.get(id),
     wallNow: () => host.clock.wall() as UnixMs,
-    refused: (_, code) => refused.push(code),
   })
-  inbox.receive(from, frame, PEER_PROTOCOL.max)
+  sendFrame(from, frame)
   await new Promise((resolve) => setImmediate(resolve))
-  return { inputs, refused, passed }
+  return { inputs, refused: codes() }
 }
 
 function stepped(host: Host, input: NodeInput) {

@@ -6,11 +6,11 @@
 
 import { sha256 } from '@baton/shared/base/crypto/hash-node'
 import type { KeyPair } from '@baton/shared/base/crypto/keys'
-import { BatonError, type ErrorCode, isErrorCode } from '@baton/shared/base/errors'
+import { BatonError, isErrorCode } from '@baton/shared/base/errors'
 import type { Hash, Height, Instant, Jws, NodeId, UnixMs } from '@baton/shared/base/ids'
 import { LIMITS } from '@baton/shared/base/limits'
 import { decodeSigned } from '@baton/shared/core/chain/codec/transaction'
-import { PEER_PROTOCOL, type PeerMessage } from '@baton/shared/formats/peer-messages'
+import type { PeerMessage } from '@baton/shared/formats/peer-messages'
 import type { StatementKind } from '@baton/shared/formats/statements/types'
 import { signStatement } from '@baton/shared/trust/statements'
 import type { ControlReply } from '@baton/shared/wire/control-link'
@@ -22,7 +22,6 @@ import { signPut } from '../../../node-runtime/src/client/sign.ts'
 import { Mempool } from '../../../node-runtime/src/daemon/chain/transactions/mempool.ts'
 import { Submissions } from '../../../node-runtime/src/daemon/chain/transactions/submissions.ts'
 import { ed25519Verifier } from '../../../node-runtime/src/daemon/chain/verifier/verifier.ts'
-import { PeerInbox, type PeerInboxPorts } from '../../../node-runtime/src/daemon/links/peer-inbox.ts'
 import { Carrier } from '../../../node-runtime/src/daemon/mastership/authority/carrier.ts'
 import { ClaimRelay } from '../../../node-runtime/src/daemon/mastership/authority/claim-relay.ts'
 import { NodeNotices } from '../../../node-runtime/src/setup/identity/node-notices.ts'
@@ -58,6 +57,7 @@ import { spoiltFrame } from '../../support/spoiling/spoilt-frame.ts'
 import { untilTrue } from '../../support/until-true.ts'
 import { settledWorld } from '../../support/world/settled.ts'
 import { certificateOf, NOW, opened, revocationOf } from './membership-fixture.ts'
+import { testInbox } from './test-inbox.ts'
 
 const BOUND_MS = 20_000
 type FrameWay = Parameters<typeof spoiltFrame>[1]
@@ -76,19 +76,17 @@ async function received<T extends PeerMessage['t']>(
 ): Promise<Message<T> | null> {
   const decoded = decodePeer(frame)
   if (decoded.ok && !types.includes(decoded.message.t as T)) return null
-  const refused: ErrorCode[] = []
   const done: unknown[] = []
-  const ports = {
-    deliver(sender: NodeId, message: Message<T>) {
-      done.push(handle(sender, message))
-      return done.at(-1)
+  const { sendFrame, codes } = testInbox({
+    deliver(sender, message) {
+      done.push(handle(sender, message as Message<T>))
+      return Promise.resolve(done.at(-1)) as Promise<void>
     },
-    refused: (_: NodeId, code: ErrorCode) => refused.push(code),
-  }
-  new PeerInbox(ports as unknown as PeerInboxPorts).receive(from, frame, PEER_PROTOCOL.max)
+  })
+  sendFrame(from, frame)
   await Promise.all(done)
   await new Promise((resolve) => setImmediate(resolve))
-  expect(refused).toEqual(decoded.ok ? [] : ['PEER_MALFORMED'])
+  expect(codes()).toEqual(decoded.ok ? [] : ['PEER_MALFORMED'])
   return decoded.ok ? (decoded.message as Message<T>) : null
 }
 

@@ -11,16 +11,16 @@ import { buildProposal } from '@baton/shared/core/chain/blocks/build-proposal'
 import { genesisChain } from '@baton/shared/core/chain/chain'
 import type { Block } from '@baton/shared/core/chain/types'
 import { RecordsAndTransfers } from '@baton/shared/core/ledger/built-in/records-and-transfers'
+import { verifyDecidedBlock } from '@baton/shared/core/node/inbox/blocks'
+import { verifyReshape } from '@baton/shared/core/node/inbox/sync-set'
 import { membersOfGenesis } from '@baton/shared/formats/genesis/schema'
 import type { Mastership, NodeCertificate } from '@baton/shared/formats/statements/types'
 import { verifyNotice } from '@baton/shared/trust/notices'
 import { verifyOperatorToken } from '@baton/shared/trust/operator-token'
 import { signStatement } from '@baton/shared/trust/statements'
 import { expect, onTestFinished, test } from 'vitest'
-import { BlockVerifier } from '../../../node-runtime/src/daemon/chain/verification/block-verifier.ts'
 import { Credentials } from '../../../node-runtime/src/daemon/chain/verification/credentials.ts'
-import { verifyRecorded } from '../../../node-runtime/src/daemon/chain/verification/verify-recorded.ts'
-import { ed25519Verifier } from '../../../node-runtime/src/daemon/chain/verifier/verifier.ts'
+import { runStatementChecks } from '../../../node-runtime/src/daemon/chain/verification/statement-checks.ts'
 import { checkPeerCertificate } from '../../../node-runtime/src/setup/identity/check-peer.ts'
 import { NodeNotices } from '../../../node-runtime/src/setup/identity/node-notices.ts'
 import { createX509 } from '../../../node-runtime/src/setup/identity/x509-create.ts'
@@ -33,13 +33,13 @@ import {
   C2A,
   fixedKeyPair,
   GENESIS,
-  NETWORK,
   NODE,
   OWNER_C1,
   OWNER_C2,
   PAYLOADS,
 } from '../../support/samples/fixed-network.ts'
 import { certificateOf } from '../../support/samples/signed-chain.ts'
+import { testInbox } from './test-inbox.ts'
 
 const NOW = PAYLOADS.certificate.issuedAt
 /** The key of the thief's own node. */
@@ -123,7 +123,9 @@ test('[ID4, ID7, ID8] the authority’s key cannot revoke nodes, create operator
   const operator = await signStatement('operatorToken', PAYLOADS.operatorToken, privateKey)
   expect(await verifyOperatorToken(GENESIS, C1, operator, NOW)).toMatchObject({ ok: false, code: 'UNAUTHENTICATED' })
   const reshape = await signStatement('reshape', { ...PAYLOADS.reshape, syncSet: [C1A, C1B] }, privateKey)
-  expect(await verifyRecorded(GENESIS, FIRST, reshape, [C1A, C1B])).toMatchObject({ code: 'STATEMENT_INVALID' })
+  expect(await runStatementChecks(verifyReshape(GENESIS, FIRST, reshape, [C1A, C1B]))).toMatchObject({
+    code: 'STATEMENT_INVALID',
+  })
 })
 
 const CLUSTERS = [C1, C2]
@@ -142,15 +144,8 @@ function blockOf(masterships: readonly Mastership[]): Block {
 
 async function decidedBy(block: Block, voters: readonly Mastership[], keyOf: (voter: Mastership) => KeyPair) {
   const certificate = await certificateOf(block, voters, keyOf)
-  const verifier = new BlockVerifier({
-    network: NETWORK,
-    hash: sha256,
-    verifier: ed25519Verifier(),
-    credentials: credentials(),
-    isLogged: () => false,
-    verifiedTransaction: () => undefined,
-  })
-  return verifier.decided(block, certificate, chain.tokens)
+  const { verifier } = testInbox()
+  return verifier.run(verifyDecidedBlock(verifier.context, block, certificate, chain.tokens))
 }
 
 test('[ID4] no block results from it: a certificate counts only votes with keys that the owners have certified', async () => {

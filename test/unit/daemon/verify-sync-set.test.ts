@@ -1,17 +1,15 @@
 /** RG4, ID4: how a node verifies the authority's statement about the sync set. */
 
 import type { Epoch, Generation, Jws, NetworkId, NodeId, Version } from '@baton/shared/base/ids'
-import type { NodeInput } from '@baton/shared/core/node/io'
-import { PEER_PROTOCOL } from '@baton/shared/formats/peer-messages'
+import { verifySyncSet } from '@baton/shared/core/node/inbox/sync-set'
 import type { KnownSyncSet } from '@baton/shared/formats/statements/recorded-sync-set'
 import type { Mastership, RecordedSyncSet, Reshape } from '@baton/shared/formats/statements/types'
 import { signStatement } from '@baton/shared/trust/statements'
-import { encodePeer } from '@baton/shared/wire/peer-codec'
 import { expect, test } from 'vitest'
-import { verifySyncSet } from '../../../node-runtime/src/daemon/chain/verification/verify-recorded.ts'
-import { PeerInbox, type PeerInboxPorts } from '../../../node-runtime/src/daemon/links/peer-inbox.ts'
+import { runStatementChecks } from '../../../node-runtime/src/daemon/chain/verification/statement-checks.ts'
 import { OF_FIVE } from '../../support/samples/arbiter-nodes.ts'
 import { AUTHORITY, C1, C1A, C1B, C2, GENESIS, NETWORK, NODE, OUTSIDER } from '../../support/samples/fixed-network.ts'
+import { testInbox } from './test-inbox.ts'
 
 const token = { generation: 0 as Generation, epoch: 3 as Epoch }
 const master = { cluster: C1, ...token, node: C1A, key: NODE.publicKey } as unknown as Mastership
@@ -23,6 +21,9 @@ async function recordedSyncSet(change: Partial<RecordedSyncSet> = {}): Promise<R
   return { ...inCluster, version: 7 as Version, syncSet: [C1A], reshape: statement, ...change }
 }
 
+const verify: (...given: Parameters<typeof verifySyncSet>) => unknown = (...given) =>
+  runStatementChecks(verifySyncSet(...given))
+
 const signed = async (change: Partial<RecordedSyncSet> = {}, by = AUTHORITY) =>
   signStatement('syncSet', await recordedSyncSet(change), by.privateKey)
 
@@ -30,8 +31,8 @@ test('[RG4] the statement needs the signature of the authority and that of the m
   const statement = await signed()
   const recorded = await recordedSyncSet()
   const known = { recorded, statement, reshape: { reshape, statement: recorded.reshape } }
-  expect(await verifySyncSet(GENESIS, master, statement)).toEqual({ ok: true, value: known })
-  expect(await verifySyncSet(GENESIS, master, await signed({ reshape: null }))).toMatchObject({
+  expect(await verify(GENESIS, master, statement)).toEqual({ ok: true, value: known })
+  expect(await verify(GENESIS, master, await signed({ reshape: null }))).toMatchObject({
     ok: true,
     value: { reshape: null },
   })
@@ -51,19 +52,17 @@ test.each<readonly [string, () => Promise<Jws>]>([
   ],
   ['that is another statement', () => signStatement('reshape', reshape, AUTHORITY.privateKey)],
 ])('[RG4, ID4] a statement %s is refused', async (_, statement) => {
-  expect(await verifySyncSet(GENESIS, master, await statement())).toMatchObject({
+  expect(await verify(GENESIS, master, await statement())).toMatchObject({
     ok: false,
     code: 'STATEMENT_INVALID',
   })
 })
 
 test('[MJ1, RG4] with arbiter nodes, a statement of an authority is ignored', async () => {
-  expect(await verifySyncSet(OF_FIVE, master, await signed())).toMatchObject({ ok: false, code: 'STATEMENT_INVALID' })
+  expect(await verify(OF_FIVE, master, await signed())).toMatchObject({ ok: false, code: 'STATEMENT_INVALID' })
 })
 
 function inbox() {
-  const fed: NodeInput[] = []
-  const refused: string[] = []
   const state = {
     config: { election: { cluster: C1 } },
     peers: {
@@ -75,15 +74,8 @@ function inbox() {
     },
     log: { syncSetWord: null as KnownSyncSet | null },
   }
-  const ports = {
-    state: () => state,
-    genesis: GENESIS,
-    enqueue: (input: NodeInput) => fed.push(input),
-    refused: (from: NodeId, code: string) => refused.push(`${from} ${code}`),
-  } as unknown as PeerInboxPorts
-  const peers = new PeerInbox(ports)
-  const receive = (from: NodeId, statement: Jws) =>
-    peers.receive(from, encodePeer({ t: 'syncSet', statement }), PEER_PROTOCOL.max)
+  const { send, inputs: fed, refused } = testInbox({ state: () => state as never })
+  const receive = (from: NodeId, statement: Jws) => send(from, { t: 'syncSet', statement })
   return { receive, fed, refused, state }
 }
 
@@ -97,7 +89,12 @@ test('[RG4] a peer of the same cluster passes it on to the node once; forged one
   receive(C1B, statement)
   receive('c2-a' as NodeId, await signed({ version: 8 as Version }))
   receive(C1B, await signed({ version: 9 as Version }, OUTSIDER))
-  await expect.poll(() => refused).toEqual(['c2-a PEER_UNEXPECTED', 'c1-b PEER_SIGNATURE'])
+  await expect
+    .poll(() => refused)
+    .toEqual([
+      { from: 'c2-a', code: 'PEER_UNEXPECTED' },
+      { from: C1B, code: 'PEER_SIGNATURE' },
+    ])
   expect(fed).toHaveLength(1)
 })
 

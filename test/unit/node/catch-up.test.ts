@@ -9,7 +9,6 @@ import { agree, describeWorld, violations } from '../../support/world/checks.ts'
 import { contextOf } from '../../support/world/context.ts'
 import type { Host } from '../../support/world/host.ts'
 import { settledWorld, submitsUntilAcknowledged } from '../../support/world/settled.ts'
-import { certifiedBlocks } from '../../support/world/verification.ts'
 import type { World } from '../../support/world/world.ts'
 
 /** The blocks that `from` has and `to` lacks. */
@@ -42,7 +41,7 @@ test('[GU5] a follower whose log lacks a decision that its master fetched as a b
   withNewBlocks(world)
   const blocks = blocksFor(world.host('c2-n1'), standby)
   expect(blocks.blocks.length).toBeGreaterThan(0)
-  const certified = certifiedBlocks(blocks, standby.state)
+  const certified = world.inboxes.certifiedBlocks(standby, blocks)
   standby.feed({
     kind: 'blocks',
     from: 'c2-n1' as NodeId,
@@ -71,7 +70,7 @@ test('[GU2] blocks that a new master has fetched are acknowledged only when its 
   for (const node of ['c1-n2', 'c1-n3']) world.clog('c1-n1', node)
   withNewBlocks(world)
   const heir = world.host('c1-n2')
-  const blocks = certifiedBlocks(blocksFor(world.host('c2-n1'), heir), heir.state)
+  const blocks = world.inboxes.certifiedBlocks(heir, blocksFor(world.host('c2-n1'), heir))
   const { height } = world.host('c2-n1').state.chain.tip
   heir.feed({ kind: 'blocks', from: 'c2-n1' as NodeId, request: 0, height, blocks })
   world.run(50)
@@ -136,7 +135,7 @@ test('[GU1 GU5] blocks that a new master has fetched but not executed are writte
   world.clog('c1-n1', 'c1-n2')
   world.clog('c1-n1', 'c1-n3')
   withNewBlocks(world)
-  const blocks = certifiedBlocks(blocksFor(world.host('c2-n1'), standby), standby.state)
+  const blocks = world.inboxes.certifiedBlocks(standby, blocksFor(world.host('c2-n1'), standby))
   const context = contextOf(world, standby)
   const input = { kind: 'blocks', from: 'c2-n1' as NodeId, request: 0, height: 9 as Height, blocks } as const
   const fetched = nodeStep(standby.state, input, context)

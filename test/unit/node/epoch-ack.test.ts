@@ -19,7 +19,6 @@ import {
   worldToRecover,
 } from '../../support/world/recovering.ts'
 import { settledWorld } from '../../support/world/settled.ts'
-import { certifiedBlocks } from '../../support/world/verification.ts'
 import type { World } from '../../support/world/world.ts'
 
 const C1 = 'c1' as ClusterId
@@ -132,7 +131,7 @@ test('[RC2] an old master that sees a block naming its successor starts no heigh
     return { block: bytes, certificate }
   })
   const message = { t: 'blocks', request: 0, height: horizon + 1, blocks } as const
-  const certified = certifiedBlocks(message, old.state)
+  const certified = world.inboxes.certifiedBlocks(old, message)
   expect(certified).toHaveLength(blocks.length)
   old.feed({ kind: 'blocks', from: 'c4-n1' as NodeId, request: 0, height: (horizon + 1) as Height, blocks: certified })
   const begun: number[] = []

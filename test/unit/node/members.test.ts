@@ -3,6 +3,7 @@
 import { sha256 } from '@baton/shared/base/crypto/hash-node'
 import type { ClusterId, Height, Round } from '@baton/shared/base/ids'
 import { buildProposal } from '@baton/shared/core/chain/blocks/build-proposal'
+import { verifyProposedBlock } from '@baton/shared/core/node/inbox/blocks'
 import { isLeading, tipHeight } from '@baton/shared/core/node/state'
 import { hasLeft } from '@baton/shared/core/node/voters'
 import { expect, test } from 'vitest'
@@ -20,7 +21,6 @@ import {
   startCluster,
 } from '../../support/world/recovering.ts'
 import { epochOf, submitsUntilAcknowledged, syncSetOf } from '../../support/world/settled.ts'
-import { factsOfProposed } from '../../support/world/verification.ts'
 import type { World } from '../../support/world/world.ts'
 
 /** The heights of the acts in the log of a cluster's master, under any epoch. */
@@ -68,14 +68,9 @@ test('[MB21] a voter neither keeps the block of an observer, nor waits for one',
   const { block } = buildProposal(chain, input, { hash: sha256, reader: voter.store })
   const act = { cluster, ...state.guard.token, height: block.header.height, round: 0 as Round, validRound: -1 }
   const proposal = { ...act, block: block.hash, signature: new Uint8Array(64) }
-  voter.feed({
-    kind: 'proposal',
-    from,
-    proposal,
-    block,
-    facts: factsOfProposed(block, voter.state, world.signer),
-    clock: 0,
-  })
+  const facts = world.inboxes.verifyAtOnce(voter, verifyProposedBlock(world.inboxes.context(voter), block, chain))
+  if (!facts.ok) throw new Error(facts.why)
+  voter.feed({ kind: 'proposal', from, proposal, block, facts: facts.value, clock: 0 })
   voter.feed({ kind: 'arriving', peer: from, lane: 'chain' })
   world.run(1)
   expect([voter.state.log.bodies.size, voter.state.peers.delays]).toEqual([0, peers.delays])

@@ -6,7 +6,6 @@ import { describeWorld, lost, unsettled, violations } from '../../support/world/
 import { contextOf } from '../../support/world/context.ts'
 import { recovers, recoveryEnds, worldToRecover } from '../../support/world/recovering.ts'
 import { settledWorld, submitsUntilAcknowledged, syncSetOf } from '../../support/world/settled.ts'
-import { certifiedBlocks } from '../../support/world/verification.ts'
 import type { World } from '../../support/world/world.ts'
 
 /** A follower that must re-sync gets an empty message of its master's stream. */
@@ -75,7 +74,7 @@ test('[EL6 GU5] a fetched block with its certificate replaces a decision that th
   const height = (host.state.chain.tip.height + 1) as Height
   const { bytes, certificate } = world.host('c1-n1').store.block(height)!
   const message = { t: 'blocks', request: 0, height, blocks: [{ block: bytes, certificate }] } as const
-  const blocks = certifiedBlocks(message, host.state)
+  const blocks = world.inboxes.certifiedBlocks(host, message)
   const wrong = { height, round: 0 as never, block: 'f'.repeat(64) as never, votes: [], credentials: [] }
   const decided = new Map([[height as number, { index: null, certificate: wrong, certified: false, asked: true }]])
   const input = { kind: 'blocks', from: world.host('c1-n2').node, request: 0, height, blocks } as const

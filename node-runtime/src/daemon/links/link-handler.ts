@@ -40,7 +40,7 @@ export function linkHandler(host: Node, { membership, twins, greetings, inbox }:
     },
     onMessage(node, frame) {
       metrics.add('baton_peer_received_bytes_total', frame.length)
-      inbox.receive(node, frame, links().protocolOf(node) ?? PEER_PROTOCOL.min)
+      inbox.receiveFrame(node, frame, links().protocolOf(node) ?? PEER_PROTOCOL.min)
     },
     onArriving(peer, lane) {
       enqueue({ kind: 'arriving', peer, lane })

@@ -1,13 +1,12 @@
 /** The links to the other nodes, and what arrives over them. */
 
-import { sha256 } from '@baton/shared/base/crypto/hash-node'
 import type { ErrorCode } from '@baton/shared/base/errors'
 import { linkSilenceIn } from '@baton/shared/core/node/policies'
 import { patienceMs } from '@baton/shared/formats/genesis/waits'
 import { policiesOf } from '@baton/shared/trust/policy-changes'
 import { nameLookups } from '../../platform/program/name-lookups.ts'
 import type { Transactions } from '../chain/transactions/transactions.ts'
-import { BlockVerifier } from '../chain/verification/block-verifier.ts'
+import { MessageVerifier } from '../chain/verification/message-verifier.ts'
 import { engineSettingsAnswer } from '../engines/engine-settings.ts'
 import { admissionAnswer } from '../membership/learn-members.ts'
 import type { Membership } from '../membership/membership.ts'
@@ -28,7 +27,7 @@ export interface Links {
   readonly transport: TlsLinks
   readonly wire: PeerWire
   readonly inbox: PeerInbox
-  readonly blocks: BlockVerifier
+  readonly verifier: MessageVerifier
   readonly greetings: Greetings
   /** Tells the other nodes why, if this node ends by itself. Resolves when all links are closed. */
   stop(why?: ErrorCode): Promise<void>
@@ -36,29 +35,24 @@ export interface Links {
 
 export function openLinks(node: Node, membership: Membership, twins: TwinWatch, transactions: Transactions): Links {
   const { config, clock, notices, identity, credentials, metrics, state, enqueue } = node
-  const { mempool, verifier } = transactions
+  const { mempool } = transactions
   const journal = config.voteJournal ? new VoteJournal(config.dataFolder) : null
   if (journal !== null) node.on('heard', (from, message) => message.t === 'vote' && journal.record(from, message.vote))
   const greetings = new Greetings(node)
   const wire = new PeerWire(node.links, metrics, () => state().guard, enqueue)
-  node.on('linkClosed', (peer) => wire.linkClosed(peer))
-  const blocks = new BlockVerifier({
-    network: config.genesis.network,
-    hash: sha256,
-    verifier,
+  const verifier = new MessageVerifier({
+    state,
+    genesis: notices.trust,
+    wallNow: clock.wallNow,
+    verifier: transactions.verifier,
     credentials,
-    isLogged: (block) => (state().log.bodies.get(block)?.logged ?? null) !== null,
     verifiedTransaction: (id) => mempool.get(id),
     onProposed: (proposed) => mempool.proposed(proposed),
   })
-  const inbox = new PeerInbox({
-    ...node,
-    take: (input) => node.driver.take(input),
-    hash: sha256,
-    verifier: blocks,
-    genesis: notices.trust,
-    wallNow: clock.wallNow,
-    endLink: (peer) => transport.terminate(peer),
+  const inbox = new PeerInbox(node, verifier, (peer) => transport.terminate(peer))
+  node.on('linkClosed', (peer) => {
+    wire.linkClosed(peer)
+    inbox.linkClosed(peer)
   })
   const outside = openDetours(node)
   const transport: TlsLinks = peerLinks({
@@ -119,7 +113,7 @@ export function openLinks(node: Node, membership: Membership, twins: TwinWatch, 
     transport,
     wire,
     inbox,
-    blocks,
+    verifier,
     greetings,
     async stop(why) {
       await transport.stop(why)

@@ -17,6 +17,7 @@ export const SHARED_LIMITS = [
   'subscribers',
   'client-time',
   'gossip',
+  'peer-messages',
   'state-copy',
 ] as const
 export type SharedLimit = (typeof SHARED_LIMITS)[number]

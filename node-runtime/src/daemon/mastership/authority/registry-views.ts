@@ -1,12 +1,13 @@
 /** Verifies every statement in a view of the cluster's registry before the node uses it. */
 
 import type { Log } from '@baton/shared/base/log'
+import { verifyReshape, verifySyncSet } from '@baton/shared/core/node/inbox/sync-set'
 import type { NodeInput } from '@baton/shared/core/node/io'
 import type { RegistryView } from '@baton/shared/formats/registry-view'
 import type { KnownSyncSet, RecordedReshape } from '@baton/shared/formats/statements/recorded-sync-set'
 import type { Trust } from '@baton/shared/trust/authority-keys'
 import type { Credentials } from '../../chain/verification/credentials.ts'
-import { verifyRecorded, verifySyncSet } from '../../chain/verification/verify-recorded.ts'
+import { runStatementChecks } from '../../chain/verification/statement-checks.ts'
 
 export interface RegistryViewsPorts {
   readonly genesis: Trust
@@ -63,7 +64,9 @@ export class RegistryViews {
     if (this.#recorded?.statement === reshape) return this.#recorded
     const { credentials, genesis, log, shownBy } = this.#ports
     const master = await credentials.verify(credential)
-    const recorded = master.ok ? await verifyRecorded(genesis, master.value.mastership, reshape, syncSet) : master
+    const recorded = master.ok
+      ? await runStatementChecks(verifyReshape(genesis, master.value.mastership, reshape, syncSet))
+      : master
     if (recorded.ok) {
       this.#recorded = recorded.value
       return recorded.value
@@ -79,7 +82,9 @@ export class RegistryViews {
     if (this.#syncSet?.statement === recorded) return this.#syncSet
     const { credentials, genesis, log, shownBy } = this.#ports
     const master = await credentials.verify(credential)
-    const known = master.ok ? await verifySyncSet(genesis, master.value.mastership, recorded) : master
+    const known = master.ok
+      ? await runStatementChecks(verifySyncSet(genesis, master.value.mastership, recorded))
+      : master
     if (known.ok) {
       this.#syncSet = known.value
       return known.value

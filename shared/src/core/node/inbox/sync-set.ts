@@ -1,23 +1,21 @@
 /** Verifies the statements about the sync set that come with a view of the registry, or from a peer (RG8, RG4, ID4). */
-
-import { type Jws, type NodeId, sameToken } from '@baton/shared/base/ids'
-import { failure, type Result, success } from '@baton/shared/base/result'
-import { clusterOf } from '@baton/shared/formats/genesis/schema'
-import type { KnownSyncSet, RecordedReshape } from '@baton/shared/formats/statements/recorded-sync-set'
-import type { Mastership } from '@baton/shared/formats/statements/types'
-import type { Trust } from '@baton/shared/trust/authority-keys'
-import { verifyStatement } from '@baton/shared/trust/statements'
+import { type Jws, type NodeId, sameToken } from '../../../base/ids.ts'
+import { failure, type Result, success } from '../../../base/result.ts'
+import { clusterOf } from '../../../formats/genesis/schema.ts'
+import type { KnownSyncSet, RecordedReshape } from '../../../formats/statements/recorded-sync-set.ts'
+import type { Mastership } from '../../../formats/statements/types.ts'
+import { askStatement, type NetworkKeys, type StatementCheck, type Verification } from './checks.ts'
 
 /** The statement must be signed by this master, under its token, for exactly this sync set. */
-export async function verifyRecorded(
-  genesis: Pick<Trust, 'network'>,
+export function* verifyReshape(
+  genesis: Pick<NetworkKeys, 'network'>,
   master: Mastership,
   statement: Jws,
   syncSet: readonly NodeId[],
-): Promise<Result<RecordedReshape>> {
-  const verified = await verifyStatement('reshape', statement, [master.key])
+): Verification<Result<RecordedReshape>, StatementCheck> {
+  const verified = yield* askStatement('reshape', statement, [master.key])
   if (!verified.ok) return verified
-  const reshape = verified.payload
+  const reshape = verified.value
   const { network, cluster, node } = reshape
   if (
     network !== genesis.network ||
@@ -37,14 +35,14 @@ export async function verifyRecorded(
  * RG4: the statement must be signed by the authority, and be about the cluster and token of this master. If it names a statement of the master, that
  * must verify too. For a cluster with arbiter nodes (MJ1) the authority makes no such statement.
  */
-export async function verifySyncSet(
-  genesis: Pick<Trust, 'network' | 'authorityKeys' | 'clusters'>,
+export function* verifySyncSet(
+  genesis: NetworkKeys,
   master: Mastership,
   statement: Jws,
-): Promise<Result<KnownSyncSet>> {
-  const verified = await verifyStatement('syncSet', statement, genesis.authorityKeys)
+): Verification<Result<KnownSyncSet>, StatementCheck> {
+  const verified = yield* askStatement('syncSet', statement, genesis.authorityKeys)
   if (!verified.ok) return verified
-  const recorded = verified.payload
+  const recorded = verified.value
   if (recorded.network !== genesis.network || recorded.cluster !== master.cluster || !sameToken(recorded, master)) {
     return failure('STATEMENT_INVALID', 'it is for another cluster, or for another token')
   }
@@ -55,6 +53,6 @@ export async function verifySyncSet(
     )
   }
   if (recorded.reshape === null) return success({ recorded, statement, reshape: null })
-  const reshape = await verifyRecorded(genesis, master, recorded.reshape, recorded.syncSet)
+  const reshape = yield* verifyReshape(genesis, master, recorded.reshape, recorded.syncSet)
   return reshape.ok ? success({ recorded, statement, reshape: reshape.value }) : reshape
 }
