@@ -5,6 +5,7 @@ import type { Token } from '@baton/shared/base/ids'
 import { verifyForNode } from '@baton/shared/core/node/inbox/verdicts'
 import type { NodeSend, UnsignedAct } from '@baton/shared/core/node/io'
 import { proposedBytes } from '@baton/shared/core/node/peers/traffic'
+import { unsignedRequest } from '@baton/shared/core/node/unsigned-request'
 import { proposalSignBytes, voteSignBytes } from '@baton/shared/formats/votes/codec'
 import { signStatement } from '@baton/shared/trust/statements'
 import type { Transactions } from './chain/transactions/transactions.ts'
@@ -58,7 +59,9 @@ export class Outbox {
         arbiter.answerChallenge(send.challenge)
         return
       case 'confirm':
-        void arbiter.confirm(send.message.token)
+      case 'recovered':
+      case 'verified':
+        void arbiter.request(unsignedRequest(send))
         return
       case 'claim':
         void arbiter.claim(send.request, send.claim)
@@ -69,12 +72,6 @@ export class Outbox {
         void arbiter.reshape({ network: config.genesis.network, cluster, ...token, version, node, syncSet })
         return
       }
-      case 'recovered':
-        void arbiter.recovered(send.token, send.by)
-        return
-      case 'verified':
-        void arbiter.verified(send.token, send.height)
-        return
       case 'signResignation':
         void this.#signResignation(send, driver)
         return

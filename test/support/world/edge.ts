@@ -1,8 +1,9 @@
 /** Sessions between hosts and the authorities of their clusters. Messages arrive in order, or are lost with the session. */
 
-import { type ClusterId, type NetworkId, type NodeId, sameToken, type Token } from '@baton/shared/base/ids'
+import { type ClusterId, type NetworkId, type NodeId, sameToken } from '@baton/shared/base/ids'
 import { relaysReshapes } from '@baton/shared/core/mastership/election/reporting'
-import type { RecoveredBy, RegistrySend } from '@baton/shared/core/mastership/registry/messages'
+import type { RegistrySend } from '@baton/shared/core/mastership/registry/messages'
+import { type UnsignedRequest, unsignedInput } from '@baton/shared/core/mastership/registry/node-requests'
 import { shownBy } from '@baton/shared/core/node/log/recorded-reshape'
 import type { RegistryView } from '@baton/shared/formats/registry-view'
 import type { Claim, Grant, Reshape } from '@baton/shared/formats/statements/types'
@@ -247,21 +248,9 @@ export class Edge {
     }
   }
 
-  confirm(host: Host, token: Extract<Parameters<WorldAuthority['input']>[0], { kind: 'confirm' }>['token']): void {
+  request(host: Host, request: UnsignedRequest): void {
     this.#toAuthority(host, (authority, channel) =>
-      authority.input({ kind: 'confirm', from: { channel, request: NO_REQUEST }, node: host.node, token }),
-    )
-  }
-
-  recovered(host: Host, token: Token, by: RecoveredBy): void {
-    this.#toAuthority(host, (authority, channel) =>
-      authority.input({ kind: 'recovered', from: { channel, request: NO_REQUEST }, node: host.node, token, by }),
-    )
-  }
-
-  verified(host: Host, token: Token, height: number): void {
-    this.#toAuthority(host, (authority, channel) =>
-      authority.input({ kind: 'verified', from: { channel, request: NO_REQUEST }, node: host.node, token, height }),
+      authority.input(unsignedInput(host.node, { channel, request: NO_REQUEST }, request)),
     )
   }
 

@@ -5,6 +5,7 @@ import { verifyForNode } from '@baton/shared/core/node/inbox/verdicts'
 import type { NodeSend } from '@baton/shared/core/node/io'
 import { Outgoing } from '@baton/shared/core/node/peers/outgoing'
 import { proposedBytes } from '@baton/shared/core/node/peers/traffic'
+import { unsignedRequest } from '@baton/shared/core/node/unsigned-request'
 import type { SignRequest } from '@baton/shared/formats/log/sign-state'
 import type { PeerMessage } from '@baton/shared/formats/peer-messages'
 import { waitOf } from '../../../node-runtime/src/daemon/status/wait.ts'
@@ -120,16 +121,12 @@ export class Outbox {
         edge.answerChallenge(host, send.challenge)
         return
       case 'confirm':
-        edge.confirm(host, send.message.token)
+      case 'recovered':
+      case 'verified':
+        edge.request(host, unsignedRequest(send))
         return
       case 'claim':
         edge.claim(host, send.request, send.claim)
-        return
-      case 'recovered':
-        edge.recovered(host, send.token, send.by)
-        return
-      case 'verified':
-        edge.verified(host, send.token, send.height)
         return
       case 'reshape':
         edge.reshape(host, { ...send.token, version: send.version, syncSet: send.syncSet })

@@ -73,7 +73,11 @@ test('[RG12] a claim goes through linked nodes when the session fails or is sile
 
 test('[RC3] the end of a recovery is reported to the authority, and the node gets the registry from the answer', async () => {
   const { bridge, asked, fed } = bridgeTo({ ok: true, state: STATE })
-  await bridge.recovered({ ...TOKEN, more: 'than a token' } as Token, { kind: 'log', from: 'c1-a' as NodeId })
+  await bridge.request({
+    t: 'recovered',
+    token: { ...TOKEN, more: 'than a token' } as Token,
+    by: { kind: 'log', from: 'c1-a' as NodeId },
+  })
   await settle()
   expect(asked).toEqual([{ t: 'recovered', token: TOKEN, by: { kind: 'log', from: 'c1-a' } }])
   expect(fed).toEqual([
@@ -91,7 +95,7 @@ test("[RG9] the same applies to a barred node's verification; a refusal is logge
     state: STATE,
   } as const
   const { bridge, asked, fed, warned } = bridgeTo(refused)
-  await bridge.verified(TOKEN, 7 as never)
+  await bridge.request({ t: 'verified', token: TOKEN, height: 7 })
   await settle()
   expect(asked).toEqual([{ t: 'verified', token: TOKEN, height: 7 }])
   expect(fed.at(-1)).toEqual({ kind: 'view', view: STATE })
@@ -102,11 +106,11 @@ test('[EL8, PV2] a control plane is asked for a switchover only if its version k
   const { bridge, asked, warned } = bridgeTo({ ok: true, state: STATE })
   const home = { token: TOKEN, id: 's-1', to: 'c1-a' as NodeId, why: 'c1 goes home to site x' }
   bridge.onUp({ ...welcome, protocol: 3 })
-  await bridge.switchover(home)
+  await bridge.request({ t: 'switchover', ...home })
   expect(asked).toEqual([])
   expect(warned).toContainEqual({ event: 'switchover-refused', code: 'PROTOCOL_VERSION' })
   bridge.onUp({ ...welcome, protocol: 4 })
-  await bridge.switchover(home)
+  await bridge.request({ t: 'switchover', ...home })
   expect(asked).toEqual([{ t: 'switchover', ...home }])
 })
 

@@ -102,7 +102,7 @@ async function told(frame: FromAuthority) {
     case 'reply':
       answer(frame.ok ? { ok: true, state: frame.state } : refusal(frame.code, frame.why, frame))
       await bridge.claim(1, PAYLOADS.claim)
-      await bridge.confirm({ generation: 0, epoch: 1 } as never)
+      await bridge.request({ t: 'confirm', token: { generation: 0, epoch: 1 } as never })
       break
     case 'sessionClosed':
       bridge.onSessionClosed(frame.node)

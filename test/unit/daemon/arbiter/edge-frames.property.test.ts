@@ -154,7 +154,7 @@ test('[MJ1, RG6] what the directory reports about votes elsewhere is passed on u
     said.length = 0
     const { generation, epoch } = arbiterNodes.view(C1A)!
     // C1A sends a proposal to all nodes, and its master is confirmed by their answers.
-    await arbiterNodes.of(C1A).bridge.confirm({ generation, epoch })
+    await arbiterNodes.of(C1A).bridge.request({ t: 'confirm', token: { generation, epoch } })
     await untilTrue('the silence to be told', () => silenceTold() !== undefined, BOUND_MS)
     expect(silenceTold()).toEqual({ ...silence, ageMs: expect.any(Number) })
   }

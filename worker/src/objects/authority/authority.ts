@@ -9,8 +9,9 @@ import type { ForeignSilenceOf } from '@baton/shared/core/mastership/audit/types
 import { alertOf } from '@baton/shared/core/mastership/registry/alerts'
 import type { ChainedEvent } from '@baton/shared/core/mastership/registry/event-chain'
 import type { RegistryInput } from '@baton/shared/core/mastership/registry/messages'
-import type { ToAuthority } from '@baton/shared/core/mastership/registry/node-requests'
+import { operatorInput, type ToAuthority, unsignedInput } from '@baton/shared/core/mastership/registry/node-requests'
 import type { OrderView } from '@baton/shared/formats/registry-view'
+import { claimInput, reshapeInput } from '@baton/shared/trust/signed-requests'
 import { parseToAuthority } from '@baton/shared/wire/control-schemas'
 import { EventLog } from '../../adapters/event-log.ts'
 import type { Sql } from '../../adapters/sql.ts'
@@ -37,7 +38,7 @@ import { AlertPost } from './operators/alert-post.ts'
 import { EventWaiters } from './operators/event-waiters.ts'
 import { Insight } from './operators/insight.ts'
 import { knownNodes, neverStarted } from './operators/known-nodes.ts'
-import { Operators, operatorInput } from './operators/operators.ts'
+import { Operators } from './operators/operators.ts'
 import { Sightings } from './operators/sightings.ts'
 import { Credentials } from './registry/credentials.ts'
 import { Decider, type Taken } from './registry/decider.ts'
@@ -45,7 +46,7 @@ import { orderAnswer } from './registry/order-answer.ts'
 import { Outbox, replyOf } from './registry/outbox.ts'
 import type { Registrar } from './registry/registrar.ts'
 import { RegistryLog } from './registry/registry-log.ts'
-import { claimInput, nodeKeys, reshapeInput } from './registry/statements.ts'
+import { nodeKeys } from './registry/statements.ts'
 import { type AdmissionParts, acceptCertificate } from './sessions/admission.ts'
 import { Attempts } from './sessions/attempts.ts'
 import { Enrolment } from './sessions/enrolment.ts'
@@ -291,7 +292,7 @@ export class Authority {
     if (answered !== null) return answered
     this.#requests += 1
     const from = { channel: `http-${this.#requests}`, request: this.#requests }
-    const input = operatorInput(request, from)
+    const input = { ...operatorInput(operator, request), from }
     if (request.dryRun) return this.insight.consider(input)
     const taken = this.#decider.take(input)
     const answer = this.#outbox.answerTo(from.channel)
@@ -357,24 +358,10 @@ export class Authority {
       case 'reshape':
         return this.#statement(open, message.request, reshapeInput, message.reshape)
       case 'confirm':
-        return this.#decide({
-          kind: 'confirm',
-          from: { channel: id, request: message.request },
-          node,
-          token: message.token,
-        })
-      case 'recovered': {
-        const { request, token, by } = message
-        return this.#decide({ kind: 'recovered', from: { channel: id, request }, node, token, by })
-      }
-      case 'verified': {
-        const { request, token, height } = message
-        return this.#decide({ kind: 'verified', from: { channel: id, request }, node, token, height })
-      }
-      case 'switchover': {
-        const { t, request, ...asked } = message
-        return this.#decide({ kind: t, from: { channel: id, request }, node, ...asked })
-      }
+      case 'recovered':
+      case 'verified':
+      case 'switchover':
+        return this.#decide(unsignedInput(node, { channel: id, request: message.request }, message))
       case 'shown':
         return this.#witnesses.shown(socket, open, message)
       case 'notices':

@@ -10,18 +10,25 @@ import { valueToShow } from '@baton/shared/core/mastership/arbiter/learner'
 import type { ArbiterEvent, ArbiterMessage, ArbiterSend } from '@baton/shared/core/mastership/arbiter/messages'
 import type { Accepted, ArbiterConfig, RegisterValue } from '@baton/shared/core/mastership/arbiter/types'
 import type { OperatorInput, Outcome, RegistryInput, RequestRef } from '@baton/shared/core/mastership/registry/messages'
-import type { EdgeAsk, SilenceElsewhere } from '@baton/shared/core/mastership/registry/node-requests'
+import {
+  type EdgeAsk,
+  operatorInput,
+  type SilenceElsewhere,
+  type UnsignedRequest,
+  unsignedInput,
+} from '@baton/shared/core/mastership/registry/node-requests'
 import type { RegisteredNode } from '@baton/shared/core/mastership/registry/types'
 import type { NodeInput } from '@baton/shared/core/node/io'
 import type { PeerMessage } from '@baton/shared/formats/peer-messages'
 import type { RegistryView } from '@baton/shared/formats/registry-view'
-import type { Claim, Mastership, Resignation } from '@baton/shared/formats/statements/types'
+import type { Mastership } from '@baton/shared/formats/statements/types'
 import { peekGrant } from '@baton/shared/trust/credential'
 import type { Revocations } from '@baton/shared/trust/notices'
 import { policyInputs } from '@baton/shared/trust/policy-changes'
 import { verifyRegisterValue } from '@baton/shared/trust/register-value'
 import { revokedInputs } from '@baton/shared/trust/revoked-nodes'
-import { peekStatement, signStatement, verifyStatement } from '@baton/shared/trust/statements'
+import { verifyResignation } from '@baton/shared/trust/signed-requests'
+import { signStatement } from '@baton/shared/trust/statements'
 import { readArbiterMessage, writeArbiterMessage } from '@baton/shared/wire/arbiter/messages'
 import type { FromAuthority } from '@baton/shared/wire/control'
 import { OPERATIONS } from '@baton/shared/wire/operations'
@@ -66,6 +73,13 @@ const CLAIM = 'claim'
 /** Channels of requests that came through the control plane, and to this node directly. */
 const EDGE = 'edge'
 const API = 'api'
+/** The channels of this node's other requests. The log names a request by them when it is refused. */
+const REQUEST_NAMES: Record<UnsignedRequest['t'], string> = {
+  confirm: 'the mastership',
+  recovered: 'the end of recovery',
+  verified: 'the end of the bar on this node',
+  switchover: 'the planned switchover',
+}
 
 export class ArbiterNode implements Arbiter, ArbiterNodeHandler {
   readonly #ports: ArbiterNodePorts
@@ -111,12 +125,10 @@ export class ArbiterNode implements Arbiter, ArbiterNodeHandler {
   }
 
   /** ID7: the operator token is checked here, because the control plane passes it on unchecked. */
-  async #operateFor(request: number, { authorization, why, action, against }: OperatorAsk): Promise<void> {
+  async #operateFor(request: number, ask: OperatorAsk): Promise<void> {
     try {
-      const operator = await this.operators.admit(authorization, OPERATIONS[action.act].role)
-      const said = { by: operator.name, why, action, role: operator.role, token: operator.id }
-      const made = against === undefined ? {} : { against }
-      this.#ask({ kind: 'operator', from: { channel: EDGE, request }, ...said, ...made })
+      const operator = await this.operators.admit(ask.authorization, OPERATIONS[ask.action.act].role)
+      this.#ask({ ...operatorInput(operator, ask), from: { channel: EDGE, request } })
     } catch (error) {
       const refusal = error instanceof BatonError ? error : new BatonError('INTERNAL', String(error))
       this.#ports.log.warn(
@@ -210,7 +222,7 @@ export class ArbiterNode implements Arbiter, ArbiterNodeHandler {
   }
 
   claim: Arbiter['claim'] = async (request, claim) => {
-    const resignation = await this.#resignationIn(claim)
+    const resignation = await verifyResignation(claim, (node) => this.#links.presentKey(node))
     this.#ask({ kind: 'claim', from: { channel: CLAIM, request }, claim, resignation })
   }
 
@@ -219,20 +231,8 @@ export class ArbiterNode implements Arbiter, ArbiterNodeHandler {
     this.#ask({ kind: 'reshape', from: named('the change of the sync set'), reshape, statement })
   }
 
-  confirm: Arbiter['confirm'] = async (token) => {
-    this.#ask({ kind: 'confirm', from: named('the mastership'), node: this.#node, token })
-  }
-
-  recovered: Arbiter['recovered'] = async (token, by) => {
-    this.#ask({ kind: 'recovered', from: named('the end of recovery'), node: this.#node, token, by })
-  }
-
-  verified: Arbiter['verified'] = async (token, height) => {
-    this.#ask({ kind: 'verified', from: named('the end of the bar on this node'), node: this.#node, token, height })
-  }
-
-  switchover: Arbiter['switchover'] = async (asked) => {
-    this.#ask({ kind: 'switchover', from: named('the planned switchover'), node: this.#node, ...asked })
+  request: Arbiter['request'] = async (request) => {
+    this.#ask(unsignedInput(this.#node, named(REQUEST_NAMES[request.t]), request))
   }
 
   onUp(): void {
@@ -400,16 +400,6 @@ export class ArbiterNode implements Arbiter, ArbiterNodeHandler {
     const shown = reshape === null ? {} : { reshape }
     if (!outcome.ok) enqueue({ kind: 'claimReply', request, outcome: { ...outcome, state: view }, ...shown })
     else if (view !== null) enqueue({ kind: 'claimReply', request, outcome: { ok: true, state: view }, ...shown })
-  }
-
-  /** Null when the resignation does not verify, as at an authority. */
-  async #resignationIn({ evidence }: Claim): Promise<Resignation | null> {
-    if (evidence.kind !== 'resigned') return null
-    const read = peekStatement('resignation', evidence.resignation)
-    const key = read.ok ? this.#links.presentKey(read.payload.node) : undefined
-    if (key === undefined) return null
-    const verified = await verifyStatement('resignation', evidence.resignation, [key])
-    return verified.ok ? verified.payload : null
   }
 
   #next(work: () => Promise<void>): void {

@@ -15,6 +15,7 @@ import type {
   RegistryContext,
   RegistryEvent,
 } from '@baton/shared/core/mastership/registry/messages'
+import { operatorInput } from '@baton/shared/core/mastership/registry/node-requests'
 import type { RegistryState } from '@baton/shared/core/mastership/registry/types'
 import type { NodeEngine } from '@baton/shared/formats/engine-report'
 import type { OperatorRole, OperatorToken } from '@baton/shared/formats/statements/types'
@@ -95,9 +96,11 @@ export class ArbiterOperators implements OperatorService {
     const late = OPERATIONS[name].refusal(asked.data, clock.wallNow())
     if (late !== null) throw new BatonError('BAD_REQUEST', late)
     const { why, against, dryRun } = asked.data
-    const { name: by, role, id: token } = operator
-    const said = { by, why, action: OPERATIONS[name].action(asked.data, clock.wallNow()), role, token }
-    const input = { kind: 'operator', ...said, ...(against === undefined ? {} : { against }) } as const
+    const input = operatorInput(operator, {
+      why,
+      against,
+      action: OPERATIONS[name].action(asked.data, clock.wallNow()),
+    })
     const { outcome, events } = dryRun ? this.#consider(input) : await ask(input)
     const { decided } = this.#ports.state()
     const shown = { state: decided === null ? null : viewOfDecided(decided), events }

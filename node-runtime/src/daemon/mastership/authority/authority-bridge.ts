@@ -2,10 +2,9 @@
 
 import { KeyObject, sign } from 'node:crypto'
 import { setTimeout as sleep } from 'node:timers/promises'
-import type { Credential, Height, Jws, Token } from '@baton/shared/base/ids'
+import type { Credential, Jws } from '@baton/shared/base/ids'
 import type { Log } from '@baton/shared/base/log'
-import type { RecoveredBy } from '@baton/shared/core/mastership/registry/messages'
-import type { SilenceElsewhere } from '@baton/shared/core/mastership/registry/node-requests'
+import type { SilenceElsewhere, UnsignedRequest } from '@baton/shared/core/mastership/registry/node-requests'
 import type { NodeInput } from '@baton/shared/core/node/io'
 import type { EngineReport } from '@baton/shared/formats/engine-report'
 import type { RegistryView } from '@baton/shared/formats/registry-view'
@@ -16,7 +15,7 @@ import { type FromAuthority, noticeFrames, SWITCHOVER_SINCE } from '@baton/share
 import type { ControlLink, ControlLinkHandler, ControlReply, SignedKind } from '@baton/shared/wire/control-link'
 import type { Credentials } from '../../chain/verification/credentials.ts'
 import type { TwinWatch } from '../../membership/twins/twin-watch.ts'
-import type { Arbiter, AskedSwitchover } from './arbiter.ts'
+import type { Arbiter } from './arbiter.ts'
 import { RegistryViews } from './registry-views.ts'
 
 type PrivateKey = Parameters<typeof signStatement>[2]
@@ -218,35 +217,28 @@ export class AuthorityBridge implements ControlLinkHandler, Arbiter {
     if (state !== null) this.#next(() => this.#views.learn(state))
   }
 
-  async confirm({ generation, epoch }: Token): Promise<void> {
-    const { state } = await this.#ask({ t: 'confirm', token: { generation, epoch } })
-    if (state !== null) this.#next(() => this.#views.learn(state))
-  }
-
-  async recovered({ generation, epoch }: Token, by: RecoveredBy): Promise<void> {
-    const reply = await this.#ask({ t: 'recovered', token: { generation, epoch }, by })
-    if (!reply.ok) this.#warn('recovery-end-refused', reply.code, `the end of recovery was not recorded: ${reply.why}`)
-    const { state } = reply
-    if (state !== null) this.#next(() => this.#views.learn(state))
-  }
-
-  async verified({ generation, epoch }: Token, height: Height): Promise<void> {
-    const reply = await this.#ask({ t: 'verified', token: { generation, epoch }, height })
-    if (!reply.ok) this.#warn('verified-refused', reply.code, `the bar on this node stays: ${reply.why}`)
-    const { state } = reply
-    if (state !== null) this.#next(() => this.#views.learn(state))
-  }
-
-  async switchover(asked: AskedSwitchover): Promise<void> {
-    if (this.#protocol < SWITCHOVER_SINCE) {
-      this.#warn('switchover-refused', 'PROTOCOL_VERSION', `${asked.why}, but not before the control plane is upgraded`)
+  async request(request: UnsignedRequest): Promise<void> {
+    if (request.t === 'switchover' && this.#protocol < SWITCHOVER_SINCE) {
+      this.#warn(
+        'switchover-refused',
+        'PROTOCOL_VERSION',
+        `${request.why}, but not before the control plane is upgraded`,
+      )
       return
     }
-    const { generation, epoch } = asked.token
-    const reply = await this.#ask({ t: 'switchover', ...asked, token: { generation, epoch } })
-    if (!reply.ok) this.#warn('switchover-refused', reply.code, `${asked.why}, but not now: ${reply.why}`)
+    const { generation, epoch } = request.token
+    const reply = await this.#ask({ ...request, token: { generation, epoch } })
+    if (!reply.ok) this.#warnRefused(request, reply)
     const { state } = reply
     if (state !== null) this.#next(() => this.#views.learn(state))
+  }
+
+  /** A refused `confirm` needs no warning: the node learns from the registry that it is no longer master. */
+  #warnRefused(request: UnsignedRequest, { code, why }: { readonly code: string; readonly why: string }): void {
+    if (request.t === 'recovered')
+      this.#warn('recovery-end-refused', code, `the end of recovery was not recorded: ${why}`)
+    if (request.t === 'verified') this.#warn('verified-refused', code, `the bar on this node stays: ${why}`)
+    if (request.t === 'switchover') this.#warn('switchover-refused', code, `${request.why}, but not now: ${why}`)
   }
 
   #warn(event: string, code: string, sentence: string): void {

@@ -13,7 +13,7 @@ import { firstSight, type Memory, type Sight, waitMs, wayHome } from './way-home
 
 const LOOK_MS = 1_000
 
-export function goHome(node: Node, arbiter: Pick<Arbiter, 'switchover'>): void {
+export function goHome(node: Node, arbiter: Pick<Arbiter, 'request'>): void {
   const going = new GoingHome(node, arbiter)
   node.on('event', (event) => going.observe(event))
   if (node.config.home !== null) node.job({ everyMs: LOOK_MS }, () => going.look())
@@ -21,14 +21,14 @@ export function goHome(node: Node, arbiter: Pick<Arbiter, 'switchover'>): void {
 
 export class GoingHome {
   readonly #node: Node
-  readonly #arbiter: Pick<Arbiter, 'switchover'>
+  readonly #arbiter: Pick<Arbiter, 'request'>
   #memory: Memory | null = null
   /** The last claim of this node was for a planned switch. */
   #planned = false
   /** The last home site without a node that was reported. */
   #empty: SiteId | null = null
 
-  constructor(node: Node, arbiter: Pick<Arbiter, 'switchover'>) {
+  constructor(node: Node, arbiter: Pick<Arbiter, 'request'>) {
     this.#node = node
     this.#arbiter = arbiter
   }
@@ -50,7 +50,7 @@ export class GoingHome {
     const why = `${config.cluster} goes home to site ${this.#home()}`
     log.info({ event: 'goes-home', to: goes }, `${why}: all is well, so ${goes} takes over in a planned switchover`)
     const id = randomBytes(16).toString('base64url')
-    void this.#arbiter.switchover({ token: state().guard.token, id, to: goes, why })
+    void this.#arbiter.request({ t: 'switchover', token: state().guard.token, id, to: goes, why })
   }
 
   /** A standby at home is ready from now on. */

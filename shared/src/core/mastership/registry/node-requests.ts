@@ -1,8 +1,17 @@
-/** What a node asks of its arbiter. */
+/** What a node asks of its arbiter, and the inputs that the registry gets for it. */
 
-import type { Credential, Jws, NodeId, Token } from '../../../base/ids.ts'
+import type { Credential, Jws, NodeId, Token, Version } from '../../../base/ids.ts'
 import type { OrderView } from '../../../formats/registry-view.ts'
-import type { OperatorInput, Outcome, RecoveredBy, RegistryEvent, Report } from './messages.ts'
+import type { OperatorToken } from '../../../formats/statements/types.ts'
+import type {
+  OperatorInput,
+  Outcome,
+  RecoveredBy,
+  RegistryEvent,
+  RegistryInput,
+  Report,
+  RequestRef,
+} from './messages.ts'
 import type { ForeignSilence } from './types.ts'
 
 /** From a node to the authority. */
@@ -72,4 +81,33 @@ export type SilenceElsewhere = Omit<ForeignSilence, 'at'>
 export interface NoticesFrame {
   readonly t: 'notices'
   readonly notices: readonly Jws[]
+}
+
+type WithoutNumber<Request> = Request extends unknown ? Omit<Request, 'request'> : never
+
+/** A request without a signature. The arbiter knows the node that asks by its session. */
+export type UnsignedRequest = WithoutNumber<
+  Extract<ToAuthority, { t: 'confirm' | 'recovered' | 'verified' | 'switchover' }>
+>
+
+export function unsignedInput(node: NodeId, from: RequestRef, request: UnsignedRequest): RegistryInput {
+  const common = { from, node, token: request.token }
+  switch (request.t) {
+    case 'confirm':
+      return { kind: 'confirm', ...common }
+    case 'recovered':
+      return { kind: 'recovered', ...common, by: request.by }
+    case 'verified':
+      return { kind: 'verified', ...common, height: request.height }
+    case 'switchover':
+      return { kind: 'switchover', ...common, id: request.id, to: request.to, why: request.why }
+  }
+}
+
+/** ID7: the caller has verified the token of the operator, and its role. `against` is null or missing for any version of the registry. */
+export function operatorInput(
+  { name: by, role, id: token }: OperatorToken,
+  { why, action, against }: Pick<OperatorInput, 'why' | 'action'> & { readonly against?: Version | null | undefined },
+): Omit<OperatorInput, 'from'> {
+  return { kind: 'operator', by, why, action, role, token, ...(typeof against === 'number' && { against }) }
 }

@@ -1,12 +1,11 @@
-/** Admits operators to their cluster's authority and turns their operations into registry inputs (ID7, RG11). */
+/** Admits operators to their cluster's authority (ID7, RG11). */
 
 import type { Clock } from '@baton/shared/base/clock'
 import { LIMITS } from '@baton/shared/base/limits'
 import { failure, type Result, success } from '@baton/shared/base/result'
-import type { RegistryInput } from '@baton/shared/core/mastership/registry/messages'
 import { eventOf } from '@baton/shared/core/mastership/registry/outcome'
 import type { Revocations } from '@baton/shared/trust/notices'
-import type { OperatorCall, OperatorRequest } from '../../authority-api.ts'
+import type { OperatorCall } from '../../authority-api.ts'
 import type { Registrar } from '../registry/registrar.ts'
 
 const MINUTE_MS = 60_000
@@ -73,13 +72,4 @@ function refusedCall(
   } as const
   const who = operator?.name ?? UNKNOWN
   return eventOf('operator-refused', decider.state.registry, { who, why: refusal.why, code: refusal.code, evidence })
-}
-
-/** @param from receives the answer */
-export function operatorInput(
-  { operator, why, against, action }: OperatorRequest,
-  from: Extract<RegistryInput, { kind: 'operator' }>['from'],
-): RegistryInput {
-  const { name: by, role, id: token } = operator
-  return { kind: 'operator', from, by, why, action, role, token, ...(against === null ? {} : { against }) }
 }

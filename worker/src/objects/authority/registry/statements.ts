@@ -1,32 +1,17 @@
-/** Verifies the signatures of a request before it is decided: verification is asynchronous, and decisions must not be (RG7). */
+/** The keys of the registered nodes, and the verification of what a node shows when its session begins. */
 
-import { type ClusterId, type Jws, type NodeId, type PublicKey, sameToken } from '@baton/shared/base/ids'
+import { type ClusterId, sameToken } from '@baton/shared/base/ids'
 import { failure, type Result, success } from '@baton/shared/base/result'
-import type { RegistryInput, RequestRef } from '@baton/shared/core/mastership/registry/messages'
 import type { ToAuthority } from '@baton/shared/core/mastership/registry/node-requests'
 import type { Registry } from '@baton/shared/core/mastership/registry/types'
-import type { Claim, Grant, Reshape, Resignation, StatementPayloads } from '@baton/shared/formats/statements/types'
+import type { Grant, Reshape } from '@baton/shared/formats/statements/types'
 import type { Trust } from '@baton/shared/trust/authority-keys'
 import { peekGrant, verifyCredential } from '@baton/shared/trust/credential'
-import { peekStatement, verifyStatement } from '@baton/shared/trust/statements'
-
-/** The key of a node: from the certificate in the request, or from the registry for a relayed statement. */
-export type KeyOf = (node: NodeId) => PublicKey | undefined
+import type { KeyOf } from '@baton/shared/trust/signed-requests'
+import { verifyStatement } from '@baton/shared/trust/statements'
 
 export function nodeKeys(registry: Registry): KeyOf {
   return (node) => (registry.status === 'absent' ? undefined : registry.members.get(node)?.key)
-}
-
-export async function claimInput(jws: Jws, from: RequestRef, keyOf: KeyOf): Promise<Result<RegistryInput>> {
-  const claim = await signedByItsNode('claim', jws, keyOf)
-  if (!claim.ok) return claim
-  const resignation = await resignationIn(claim.value, keyOf)
-  return success({ kind: 'claim', from, claim: claim.value, resignation })
-}
-
-export async function reshapeInput(jws: Jws, from: RequestRef, keyOf: KeyOf): Promise<Result<RegistryInput>> {
-  const reshape = await signedByItsNode('reshape', jws, keyOf)
-  return reshape.ok ? success({ kind: 'reshape', from, reshape: reshape.value, statement: jws }) : reshape
 }
 
 export interface VerifiedShown {
@@ -60,24 +45,4 @@ export async function verifyShown(
     return failure('STATEMENT_INVALID', 'the reshape and the grant have different masters or tokens')
   }
   return success({ grant: grant.value, reshape: made.payload })
-}
-
-async function resignationIn(claim: Claim, keyOf: KeyOf): Promise<Resignation | null> {
-  if (claim.evidence.kind !== 'resigned') return null
-  const resignation = await signedByItsNode('resignation', claim.evidence.resignation, keyOf)
-  return resignation.ok ? resignation.value : null
-}
-
-async function signedByItsNode<Kind extends 'claim' | 'reshape' | 'resignation'>(
-  kind: Kind,
-  jws: Jws,
-  keyOf: KeyOf,
-): Promise<Result<StatementPayloads[Kind]>> {
-  const read = peekStatement(kind, jws)
-  if (!read.ok) return read
-  const { node } = read.payload as Pick<Claim, 'node'>
-  const key = keyOf(node)
-  if (key === undefined) return failure('UNKNOWN_NODE', `${node} has not registered yet`)
-  const verified = await verifyStatement(kind, jws, [key])
-  return verified.ok ? success(verified.payload) : verified
 }
