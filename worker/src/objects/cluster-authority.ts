@@ -98,28 +98,23 @@ export class ClusterAuthority extends DurableObject<Env> implements AuthorityApi
   }
 
   async status(cluster: ClusterId): Promise<Result<ClusterStatus>> {
-    const authority = await this.#asked(cluster)
-    return authority.ok ? success(await authority.value.insight.status()) : authority
+    return this.#with(cluster, async (authority) => success(await authority.insight.status()))
   }
 
   async events(cluster: ClusterId, query: EventsQuery, caller: OperatorCall): Promise<Result<readonly ChainedEvent[]>> {
-    const authority = await this.#asked(cluster)
-    return authority.ok ? authority.value.events(query, caller) : authority
+    return this.#with(cluster, (authority) => authority.events(query, caller))
   }
 
   async searchEvents(cluster: ClusterId, search: EventSearch): Promise<Result<FoundEvents>> {
-    const authority = await this.#asked(cluster)
-    return authority.ok ? success(searchEvents(this.#sql, search)) : authority
+    return this.#with(cluster, () => success(searchEvents(this.#sql, search)))
   }
 
   async facts(cluster: ClusterId): Promise<Result<SeenCluster>> {
-    const authority = await this.#asked(cluster)
-    return authority.ok ? success(await authority.value.insight.facts()) : authority
+    return this.#with(cluster, async (authority) => success(await authority.insight.facts()))
   }
 
   async admit(cluster: ClusterId, call: OperatorCall): Promise<Result<null>> {
-    const authority = await this.#asked(cluster)
-    return authority.ok ? authority.value.admit(call) : authority
+    return this.#with(cluster, (authority) => authority.admit(call))
   }
 
   async operate(cluster: ClusterId, request: OperatorRequest): Promise<OperatorAnswer> {
@@ -129,8 +124,7 @@ export class ClusterAuthority extends DurableObject<Env> implements AuthorityApi
   }
 
   async explain(cluster: ClusterId): Promise<Result<ClusterExplanation>> {
-    const authority = await this.#asked(cluster)
-    return authority.ok ? success(authority.value.insight.explain()) : authority
+    return this.#with(cluster, (authority) => success(authority.insight.explain()))
   }
 
   async request(
@@ -146,60 +140,62 @@ export class ClusterAuthority extends DurableObject<Env> implements AuthorityApi
   }
 
   async unread(cluster: ClusterId, request: UnreadRequest, source: string): Promise<Result<null>> {
-    const authority = await this.#asked(cluster)
-    if (!authority.ok) return authority
-    authority.value.unread(request, source)
-    return success(null)
+    return this.#with(cluster, (authority) => {
+      authority.unread(request, source)
+      return success(null)
+    })
   }
 
   async owners(cluster: ClusterId): Promise<Result<OwnerKeys>> {
-    const authority = await this.#asked(cluster)
-    return authority.ok ? success(authority.value.owners()) : authority
+    return this.#with(cluster, (authority) => success(authority.owners()))
   }
 
   async usage(cluster: ClusterId): Promise<Result<UsageCounts>> {
-    const authority = await this.#asked(cluster)
-    return authority.ok ? success(this.#usage.counts) : authority
+    return this.#with(cluster, () => success(this.#usage.counts))
   }
 
   async nodes(cluster: ClusterId): Promise<Result<KnownNodes>> {
-    const authority = await this.#asked(cluster)
-    return authority.ok ? success(authority.value.nodes()) : authority
+    return this.#with(cluster, (authority) => success(authority.nodes()))
   }
 
   async join(cluster: ClusterId, request: Jws, source: string): Promise<Result<JoinAnswer>> {
-    const authority = await this.#asked(cluster)
-    return authority.ok ? authority.value.signedRequests.join(request, source) : authority
+    return this.#with(cluster, (authority) => authority.signedRequests.join(request, source))
   }
 
   async renew(cluster: ClusterId, request: Jws, source: string): Promise<Result<RenewalAnswer>> {
-    const authority = await this.#asked(cluster)
-    return authority.ok ? authority.value.signedRequests.renew(request, source) : authority
+    return this.#with(cluster, (authority) => authority.signedRequests.renew(request, source))
   }
 
   async notices(cluster: ClusterId, statements: readonly Jws[]): Promise<Result<null>> {
-    const authority = await this.#asked(cluster)
-    if (!authority.ok) return authority
-    await authority.value.notices(statements)
-    return success(null)
+    return this.#with(cluster, async (authority) => {
+      await authority.notices(statements)
+      return success(null)
+    })
   }
 
   async foreignSilence(cluster: ClusterId, silence: ForeignSilenceOf): Promise<Result<null>> {
-    const authority = await this.#asked(cluster)
-    if (!authority.ok) return authority
-    authority.value.foreignSilence(silence)
-    return success(null)
+    return this.#with(cluster, (authority) => {
+      authority.foreignSilence(silence)
+      return success(null)
+    })
   }
 
   async order(cluster: ClusterId, order: OrderView, bars: boolean): Promise<Result<OrderAnswer>> {
-    const authority = await this.#asked(cluster)
-    return authority.ok ? success(await authority.value.order(order, bars)) : authority
+    return this.#with(cluster, async (authority) => success(await authority.order(order, bars)))
   }
 
   async masters(version: number, table: Jws): Promise<Result<null>> {
     this.#usage.requests += 1
     this.#authority?.masters(version, table)
     return success(null)
+  }
+
+  async #with<T>(
+    cluster: ClusterId,
+    work: (authority: Authority) => Result<T> | Promise<Result<T>>,
+  ): Promise<Result<T>> {
+    const authority = await this.#asked(cluster)
+    return authority.ok ? work(authority.value) : authority
   }
 
   /** Counts a billed request, then opens the authority. That of a newcomer first needs the proof of its admission (MB42). */

@@ -69,38 +69,38 @@ export class NetworkDirectory extends DurableObject<Env> implements DirectoryApi
   }
 
   async learn(credential: Credential, apiAddress: string | null = null): Promise<Result<DirectoryTable>> {
-    const config = this.#open()
-    if (!config.ok) return config
-    const mastership = await verifyCredential(this.#notices.trust, credential)
-    if (!mastership.ok) return mastership
-    const taken = this.#masters.take(mastership.value, apiAddress, Date.now() as UnixMs)
-    if (taken === 'conflict')
-      return failure('TOKEN_CONFLICT', 'the directory has recorded another node as the holder of this token')
-    const table = await this.#table(config.value)
-    if (taken === 'newer') this.#audience(config.value).tableChanged()
-    // Also for a known grant, because the object may have been reset after it had stored the grant and before it distributed it.
-    this.#push(config.value, table)
-    return success(table)
+    return this.#with(async (config) => {
+      const mastership = await verifyCredential(this.#notices.trust, credential)
+      if (!mastership.ok) return mastership
+      const taken = this.#masters.take(mastership.value, apiAddress, Date.now() as UnixMs)
+      if (taken === 'conflict')
+        return failure('TOKEN_CONFLICT', 'the directory has recorded another node as the holder of this token')
+      const table = await this.#table(config)
+      if (taken === 'newer') this.#audience(config).tableChanged()
+      // Also for a known grant, because the object may have been reset after it had stored the grant and before it distributed it.
+      this.#push(config, table)
+      return success(table)
+    })
   }
 
   async table(known = 0): Promise<Result<DirectoryTable>> {
-    const config = this.#open()
-    if (!config.ok) return config
-    this.#masters.countOnFrom(known)
-    return success(await this.#table(config.value))
+    return this.#with(async (config) => {
+      this.#masters.countOnFrom(known)
+      return success(await this.#table(config))
+    })
   }
 
   async notice(statement: Jws, source: string): Promise<Result<{ readonly added: boolean }>> {
-    const config = this.#open()
-    if (!config.ok) return config
-    const taken = await this.#notices.take(statement, Date.now() as UnixMs)
-    if (taken.ok) {
-      if (taken.value.added && isChangeNotice(statement)) await this.#membersChanged(config.value)
-      this.#pushNotices(config.value)
-      return taken
-    }
-    const { code, why } = taken
-    return this.#attempts.refused(source, { event: 'notice-refused', who: 'unknown', why, code, evidence: null })
+    return this.#with(async (config) => {
+      const taken = await this.#notices.take(statement, Date.now() as UnixMs)
+      if (taken.ok) {
+        if (taken.value.added && isChangeNotice(statement)) await this.#membersChanged(config)
+        this.#pushNotices(config)
+        return taken
+      }
+      const { code, why } = taken
+      return this.#attempts.refused(source, { event: 'notice-refused', who: 'unknown', why, code, evidence: null })
+    })
   }
 
   async #membersChanged(config: Config): Promise<void> {
@@ -111,8 +111,7 @@ export class NetworkDirectory extends DurableObject<Env> implements DirectoryApi
   }
 
   async members(): Promise<Result<MemberSet>> {
-    const config = this.#open()
-    return config.ok ? success(this.#members()) : config
+    return this.#with(() => success(this.#members()))
   }
 
   #members(): MemberSet {
@@ -120,15 +119,14 @@ export class NetworkDirectory extends DurableObject<Env> implements DirectoryApi
   }
 
   async unread(request: UnreadRequest, source: string): Promise<Result<null>> {
-    const config = this.#open()
-    if (!config.ok) return config
-    this.#attempts.refused(source, unreadEvent(request))
-    return success(null)
+    return this.#with(() => {
+      this.#attempts.refused(source, unreadEvent(request))
+      return success(null)
+    })
   }
 
   async notices(): Promise<Result<readonly Jws[]>> {
-    const config = this.#open()
-    return config.ok ? success(this.#notices.all()) : config
+    return this.#with(() => success(this.#notices.all()))
   }
 
   async results(report: Jws, from: SessionOf): Promise<Result<null>> {
@@ -140,27 +138,27 @@ export class NetworkDirectory extends DurableObject<Env> implements DirectoryApi
   }
 
   async cut(cluster: ClusterId, cut: Cut | null): Promise<Result<Move | null>> {
-    const config = this.#open()
-    if (!config.ok) return config
-    const { preferredSite = null } = this.#members().policy
-    const { witness, move } = hearCut(this.#witness, cluster, cut, {
-      now: this.#clock.now(),
-      ...this.#audience(config.value).chain(),
-      masters: this.#masters.all(),
-      preferredSite,
+    return this.#with((config) => {
+      const { preferredSite = null } = this.#members().policy
+      const { witness, move } = hearCut(this.#witness, cluster, cut, {
+        now: this.#clock.now(),
+        ...this.#audience(config).chain(),
+        masters: this.#masters.all(),
+        preferredSite,
+      })
+      this.#witness = witness
+      return success(move)
     })
-    this.#witness = witness
-    return success(move)
   }
 
   async split(): Promise<Result<Split | null>> {
-    const config = this.#open()
-    if (!config.ok) return config
-    const at = this.#clock.now()
-    if (this.#overview === undefined || at - this.#overview.at >= OVERVIEW_FRESH_MS) {
-      this.#overview = { at, gathered: gatherOverview(this.env, config.value.genesis.network, this.#members()) }
-    }
-    return success((await this.#overview.gathered).split ?? null)
+    return this.#with(async (config) => {
+      const at = this.#clock.now()
+      if (this.#overview === undefined || at - this.#overview.at >= OVERVIEW_FRESH_MS) {
+        this.#overview = { at, gathered: gatherOverview(this.env, config.genesis.network, this.#members()) }
+      }
+      return success((await this.#overview.gathered).split ?? null)
+    })
   }
 
   async #hear(
@@ -168,25 +166,22 @@ export class NetworkDirectory extends DurableObject<Env> implements DirectoryApi
     from: SessionOf,
     verify: (audience: Audience) => Promise<Result<readonly Verified[]>>,
   ): Promise<Result<null>> {
-    const config = this.#open()
-    if (!config.ok) return config
-    const audience = this.#audience(config.value)
-    return audience.hear(kind, from, await verify(audience))
+    return this.#with(async (config) => {
+      const audience = this.#audience(config)
+      return audience.hear(kind, from, await verify(audience))
+    })
   }
 
   async usage(): Promise<Result<UsageCounts>> {
-    const config = this.#open()
-    return config.ok ? success(this.#usage.counts) : config
+    return this.#with(() => success(this.#usage.counts))
   }
 
   async events(after: number, limit: number): Promise<Result<readonly ChainedEvent[]>> {
-    const config = this.#open()
-    return config.ok ? success(readEvents(this.#sql, after, limit)) : config
+    return this.#with(() => success(readEvents(this.#sql, after, limit)))
   }
 
   async searchEvents(search: EventSearch): Promise<Result<FoundEvents>> {
-    const config = this.#open()
-    return config.ok ? success(searchEvents(this.#sql, search)) : config
+    return this.#with(() => success(searchEvents(this.#sql, search)))
   }
 
   override async alarm(): Promise<void> {
@@ -212,6 +207,11 @@ export class NetworkDirectory extends DurableObject<Env> implements DirectoryApi
       meanwhile: (work) => this.ctx.waitUntil(work),
     })
     return this.#heard
+  }
+
+  async #with<T>(work: (config: Config) => Result<T> | Promise<Result<T>>): Promise<Result<T>> {
+    const config = this.#open()
+    return config.ok ? work(config.value) : config
   }
 
   /** Call once in every request. */
