@@ -12,6 +12,7 @@ import type { z } from 'zod'
 import { type Checked, checkInput, wrongField } from '../platform/text/check-input.ts'
 import { fieldText, itemTexts } from '../platform/text/json-field.ts'
 import { FORMAT_1_FIELDS, PLAIN_FIELDS, PROPOSAL_FIELDS } from './action-fields.ts'
+import { withoutOwnFields } from './own-fields.ts'
 
 /** An action of a transaction of either format. */
 export type AnyAction = Action | OwnedAction
@@ -66,11 +67,22 @@ function checkedList(list: readonly unknown[], name: string, known: Fields): rea
 
 function checkedAction(given: unknown, name: string, known: Fields): AnyAction {
   if (typeof given !== 'object' || given === null) throw wrongField(name, 'must be an action: an object with a kind')
-  const { kind, ...fields } = given as { readonly kind?: unknown }
+  const { kind } = given as { readonly kind?: unknown }
   if (typeof kind !== 'string' || !Object.hasOwn(known, kind)) {
     throw wrongField(`${name}.kind`, `must be one of ${Object.keys(known).join(', ')}`)
   }
-  const action = actionOf(kind, asTyped(kind, fields), name, known)
+  return checkedKind(kind, given, name, known)
+}
+
+/** API17: an action of format 1, from an object with its fields. @throws BatonError BAD_REQUEST */
+export function checkedFormat1(kind: Action['kind'], fields: object): Action {
+  const given: object = Object(fields)
+  if ('kind' in given && given.kind !== kind) throw wrongField(`${kind}.kind`, `must be ${kind}`)
+  return checkedKind(kind, given, kind, FORMAT_1) as Action
+}
+
+function checkedKind(kind: string, given: object, name: string, known: Fields): AnyAction {
+  const action = actionOf(kind, asTyped(kind, withoutOwnFields(known[kind]!, given) as object), name, known)
   if (!action.ok) throw wrongField(action.field, action.why)
   const { value } = action
   if (value.kind !== 'propose') return value

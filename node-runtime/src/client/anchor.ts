@@ -8,6 +8,7 @@ import type { Genesis } from '@baton/shared/formats/genesis/genesis'
 import { checked } from '../platform/text/check-input.ts'
 import type { ApplicationModule } from '../setup/application-module.ts'
 import * as takes from './call-arguments.ts'
+import { checkedFields } from './own-fields.ts'
 import { type Anchor, checkProofFile, type Statement } from './proof-file.ts'
 
 /** @param module of the network's own application. It is created once, when a query first needs it */
@@ -29,7 +30,7 @@ export async function verifyProofFile(
   },
 ): Promise<Statement> {
   checked(takes.fileText, text, 'text')
-  checked(takes.TRUSTED, trusted, 'trusted')
+  checkedFields(takes.TRUSTED, trusted, 'trusted')
   return checkProofFile(
     text,
     anchorOf(trusted.genesis, trusted.application),

@@ -22,6 +22,7 @@ import { type Executed, execute } from './execute.ts'
 import { type Hedging, hedged } from './hedge.ts'
 import { type KnownMaster, KnownNetwork } from './known-network.ts'
 import { normalizeUrl } from './node-url.ts'
+import { checkedFields } from './own-fields.ts'
 import type { ProvenTransaction } from './proof.ts'
 import type { SavedProof, Subject } from './proof-file.ts'
 import { queryPath } from './proof-source.ts'
@@ -95,7 +96,7 @@ export class BatonClient {
 
   /** @throws BatonError BAD_REQUEST for an invalid option or address, or without any address */
   constructor(given: BatonClientOptions) {
-    const options = checked(takes.CLIENT_OPTIONS, given, 'options') as BatonClientOptions
+    const options = checkedFields(takes.CLIENT_OPTIONS, given, 'options') as BatonClientOptions
     const { urls, route = 'first', genesis = null, authorityUrl, connections = 64, attemptMs = ATTEMPT_MS } = options
     if (urls.length === 0 && (route !== 'masters' || authorityUrl === undefined)) {
       throw new BatonError('BAD_REQUEST', 'no address of a node is given', { remedy: 'give --url host:port' })
@@ -318,12 +319,15 @@ export class BatonClient {
    * @throws BatonError as `provenTransaction`
    */
   async provenBlocks(range: BlockRange, options?: CallOptions): Promise<BlockPage<ProvenBlock>> {
-    return this.#proven.blocks(checked(takes.blockRange, range, 'range'), takes.options(options))
+    return this.#proven.blocks(checkedFields(takes.blockRange, range, 'range'), takes.options(options))
   }
 
   /** The same as one node says. Nothing is verified. */
   async blocks(range: BlockRange, options?: CallOptions): Promise<BlockPage<ShownBlock>> {
-    return (await this.#get(rangePath(checked(takes.blockRange, range, 'range')), options)) as BlockPage<ShownBlock>
+    return (await this.#get(
+      rangePath(checkedFields(takes.blockRange, range, 'range')),
+      options,
+    )) as BlockPage<ShownBlock>
   }
 
   /**
@@ -333,7 +337,7 @@ export class BatonClient {
    * @throws BatonError NOT_HERE when no node has the block; the last error when `retryForMs` is over
    */
   async *subscribe(range: Pick<BlockRange, 'from'>, options?: CallOptions): AsyncGenerator<ShownBlock, void> {
-    const { from } = checked(takes.firstHeight, range, 'range')
+    const { from } = checkedFields(takes.firstHeight, range, 'range', ['to'])
     const { retryForMs = this.#retryForMs, signal } = takes.options(options)
     const nodes = { choice: this.#choice, discovery: this.#discovery, closed: this.#closed.signal }
     yield* new Subscription(nodes, from, { retryForMs, attemptMs: this.#attemptMs, signal }).blocks()

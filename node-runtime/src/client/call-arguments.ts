@@ -1,16 +1,16 @@
 /**
- * API17: what the calls of the library take, beside actions (`action-fields.ts`). An unknown option is refused, never ignored. What released versions
- * have read rightly against their declared types is converted, so a call must use the checked value.
+ * API17: what the calls of the library take, beside actions (`action-fields.ts`). A call must use the checked value: it lacks the program's own
+ * fields (`own-fields.ts`), and values of another type that released versions took are converted in it.
  */
 import { isArrayBuffer, isUint8Array } from 'node:util/types'
 import { HASH_PATTERN, NAME_PATTERN, PUBLIC_KEY_PATTERN } from '@baton/shared/base/ids'
 import { LIMITS } from '@baton/shared/base/limits'
 import { z } from 'zod'
 import type { Search } from '../api/node-service.ts'
-import { checked } from '../platform/text/check-input.ts'
 import { APPLICATION_INTERFACE, type ApplicationModule } from '../setup/application-module.ts'
 import { count, positive, publicKey, recordKey, reference, text, transactionId } from './action-fields.ts'
 import type { CallOptions } from './call-time.ts'
+import { checkedFields } from './own-fields.ts'
 import type { Subject } from './proof-file.ts'
 
 /** Node runs a longer timer at once. */
@@ -66,7 +66,7 @@ export const CLIENT_OPTIONS = z.strictObject({
 
 export const nonce = text.max(LIMITS.nonceCharacters)
 
-/** A program may pass the options of `sign` to the calls that follow it. Not a reference: signed bytes cannot get one any more. */
+/** A program may pass the options of `sign` to the calls that follow it. */
 const CALL_OPTIONS = z.strictObject({
   retryForMs: orNull(duration),
   signal: orNull(signal),
@@ -82,9 +82,12 @@ export const PAGE_OPTIONS = CALL_OPTIONS.extend({ ...PAGE, minHeight: count.opti
 export const STATE_OPTIONS = CALL_OPTIONS.extend({ minHeight: count.optional(), maxAgeMs: duration.optional() })
 export const HISTORY_OPTIONS = STATE_OPTIONS.extend({ from: orNull(transactionId) })
 
-/** @throws BatonError BAD_REQUEST for an option that is wrong, or not one of `known` */
+/** These promise a single execution or a fresh answer, so a call that cannot keep the promise refuses them. */
+const GUARANTEES = ['reference', 'minHeight', 'maxAgeMs']
+
+/** @throws BatonError BAD_REQUEST for an option that is wrong, misspelt or misplaced */
 export function options<Options extends CallOptions>(given: Options | undefined, known = CALL_OPTIONS): Options {
-  return (given === undefined ? {} : checked(known, given, 'options')) as Options
+  return (given === undefined ? {} : checkedFields(known, given, 'options', GUARANTEES)) as Options
 }
 
 /** The options that a call passes on to the calls that it makes. */

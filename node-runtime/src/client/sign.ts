@@ -6,9 +6,9 @@ import type { Hash, Height, NetworkId, PublicKey } from '@baton/shared/base/ids'
 import { encodeTransaction, joinSignature } from '@baton/shared/core/chain/codec/transaction'
 import type { OwnedAction } from '@baton/shared/core/chain/transactions/actions'
 import { type Action, type AnyTransaction, isBundle } from '@baton/shared/core/chain/types'
-import { checked, wrongField } from '../platform/text/check-input.ts'
+import { checked } from '../platform/text/check-input.ts'
 import { type SigningKey, signWith } from '../setup/identity/signing-key.ts'
-import { checkedActions } from './action.ts'
+import { checkedActions, checkedFormat1 } from './action.ts'
 import * as takes from './call-arguments.ts'
 
 /** The key that signs, and the network of the transaction. */
@@ -33,22 +33,18 @@ export async function signAction(
   action: Action,
   nonce: string = freshNonce(),
 ): Promise<ReadyTransaction> {
-  return signOne(signer, action, 'action', nonce)
+  return signOne(signer, checkedActions(action, 'action', 1)[0] as Action, nonce)
 }
 
-/** @param name of the argument that has the fields of the action */
-async function signOne(signer: Signer, given: unknown, name: string, nonce = freshNonce()): Promise<ReadyTransaction> {
+async function signOne(signer: Signer, action: Action, nonce = freshNonce()): Promise<ReadyTransaction> {
   checked(takes.signer, signer, 'signer')
   checked(takes.nonce, nonce, 'nonce')
-  const [action] = checkedActions(given, name, 1) as readonly [Action]
   const { network, pair } = signer
   return signTransaction(pair, { network, sender: pair.publicKey, nonce, action })
 }
 
 async function signKind(signer: Signer, kind: Action['kind'], fields: object, nonce?: string) {
-  const action = { kind, ...fields }
-  if (action.kind !== kind) throw wrongField(`${kind}.kind`, `must be ${kind}`)
-  return signOne(signer, action, kind, nonce)
+  return signOne(signer, checkedFormat1(kind, fields), nonce)
 }
 
 /**

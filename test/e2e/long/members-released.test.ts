@@ -1,4 +1,4 @@
-/** A network of a released version is upgraded, votes for version 3 of the ledger rules, and changes its members. */
+/** A network of a released version is upgraded, votes for version 3 of the ledger rules if it lacks them, and changes its members. */
 import { generateKeyPair } from '@baton/shared/base/crypto/keys'
 import type { ClusterId } from '@baton/shared/base/ids'
 import { expect, onTestFinished, test } from 'vitest'
@@ -13,7 +13,7 @@ const [C2, C3] = ['c2', 'c3'] as unknown as [ClusterId, ClusterId]
 const AHEAD = 20
 
 test.each(RELEASES)(
-  '[MB4, MB6] in a network of $version a member joins and one leaves; its clients write and read, and prove nothing of the new members',
+  '[MB4, MB6] in a network of $version a member joins and one leaves; its clients write and read, and prove blocks of the new members from 0.3.0 on',
   async (release) => {
     const releaseOf = (node: string) => (node === 'c3-n1' ? null : release)
     const released = await startReleasedNetwork(release, { clusters: [1, 1], releaseOf })
@@ -36,9 +36,11 @@ test.each(RELEASES)(
     await released.upgradeControlPlane()
     for (const { node } of nodes) await released.upgradeNode(node)
     const before = await write()
-    const start = before.height + AHEAD
-    for (const { cluster, keyFile } of owners) await write(await loadKey(keyFile), `rules/3/${cluster}`, `${start}`)
-    while ((await write()).height < start);
+    if (release.rules < 3) {
+      const start = before.height + AHEAD
+      for (const { cluster, keyFile } of owners) await write(await loadKey(keyFile), `rules/3/${cluster}`, `${start}`)
+      while ((await write()).height < start);
+    }
 
     const client = network.client([nodes[0]!.node])
     const { member, nodeKeys } = await network.newcomer({ cluster: C3, nodes: 1, preset: 'metro' })
@@ -68,7 +70,9 @@ test.each(RELEASES)(
     const stranger = new BatonClient({ urls: ofNewcomer, genesis })
     onTestFinished(() => Promise.all([impatient.close(), stranger.close()]).then(() => undefined))
     for (const { id } of [between, after]) {
-      await expect(impatient.provenTransaction(id)).rejects.toMatchObject({ code: 'PROOF_INVALID' })
+      if (release.rules < 3)
+        await expect(impatient.provenTransaction(id)).rejects.toMatchObject({ code: 'PROOF_INVALID' })
+      else expect(await old.provenTransaction(id)).toMatchObject({ id })
     }
     await network.agreed()
     for (const { id, height } of [after, ofRelease, between]) {

@@ -1,6 +1,7 @@
 /** What a released version has read from its own data, or answered about it. The tests expect the same of the present code. */
 import type { ChainedEvent } from '@baton/shared/core/mastership/registry/event-chain'
 import type { OwnToken } from '@baton/shared/core/mastership/store'
+import type { SignPlace } from '@baton/shared/formats/log/sign-state'
 import type { Place, Search } from '../../../node-runtime/src/api/node-service.ts'
 
 /** An entry of `held.json`. */
@@ -28,6 +29,26 @@ export interface Answers {
   readonly masters: readonly object[]
   /** The public halves of the encrypted keys. That of the engine is in base64. */
   readonly publicKeys: { readonly owner: string; readonly engine: string }
+}
+
+/** What `answers.json` also has from 0.3.0 on. */
+export interface LaterAnswers {
+  /** What the commands have printed with `--json`, by their arguments. Paths start at the folder of the release. */
+  readonly printed: Readonly<Record<string, object>>
+  readonly validator: ValidatorAnswers
+}
+
+export interface ValidatorAnswers {
+  readonly master: string
+  readonly standby: string
+  /** In base64, as in the genesis of CometBFT. */
+  readonly publicKey: string
+  /** A height of CometBFT whose block has the vote of the validator. */
+  readonly decided: number
+  /** The last signature in the log of the master. */
+  readonly signed: SignPlace
+  /** An operator's order that the standby has not carried out. */
+  readonly ordered: SignPlace
 }
 
 /** What a control plane shows to the holder of a viewer's token. */

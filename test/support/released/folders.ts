@@ -1,9 +1,11 @@
 /** Unpacks what released versions have written (`test/released`). */
 import { existsSync, readFileSync } from 'node:fs'
 import { join } from 'node:path'
+import type { BookTrust } from '@baton/shared/trust/notice-book'
 import { loadConfig } from '../../../node-runtime/src/daemon/load-config.ts'
 import type { NodeConfig } from '../../../node-runtime/src/setup/config/types.ts'
-import type { Answers, Held } from './answers.ts'
+import { NodeNotices } from '../../../node-runtime/src/setup/identity/node-notices.ts'
+import type { Answers, Held, LaterAnswers } from './answers.ts'
 import { unpackFolder } from './packed.ts'
 import { RELEASES, type Release, releasedPath } from './releases.ts'
 
@@ -17,6 +19,9 @@ export const ANSWERED: readonly (Release & Answers)[] = RELEASES.filter((release
   existsSync(releasedPath(release, 'answers.json')),
 ).map((release) => ({ ...release, ...(readJson(release, 'answers.json') as Answers) }))
 
+/** The releases from 0.3.0 on, whose network has changed its members and policies. */
+export const LATER = ANSWERED.filter((release): release is Release & Answers & LaterAnswers => 'printed' in release)
+
 /** Unpacks one folder of a release below `folder`, and returns its path there. */
 export function unpackPart(release: Release, part: string, folder: string): string {
   unpackFolder(releasedPath(release, part), join(folder, part))
@@ -28,6 +33,11 @@ export function unpackReleased(held: Release & { readonly node: string }, folder
   const config = loadConfig(join(unpackPart(held, held.node, folder), 'baton.toml'))
   if (!config.ok) throw config.error
   return config.value
+}
+
+/** Genesis, with the changes that the node has stored. */
+export function trustAt({ genesis, dataFolder }: NodeConfig): BookTrust {
+  return new NodeNotices({ genesis, dataFolder, onTaken: () => {} }).trust
 }
 
 function readJson(release: Release, file: string): unknown {

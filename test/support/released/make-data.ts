@@ -1,11 +1,14 @@
 /**
  * Runs a small network with the code of the checkout in which it runs, and keeps what nodes, control plane and commands have written. Argument: the
- * folder to write into. CONTRIBUTING.md says when to run it.
+ * folder to write into. It needs CometBFT. CONTRIBUTING.md says when to run it.
  */
 import { generateKeyPairSync } from 'node:crypto'
-import { copyFileSync, mkdirSync, readFileSync, renameSync, writeFileSync } from 'node:fs'
+import { copyFileSync, cpSync, mkdirSync, mkdtempSync, readFileSync, renameSync, writeFileSync } from 'node:fs'
 import { join, resolve } from 'node:path'
-import type { ClusterId, Height } from '@baton/shared/base/ids'
+import { DatabaseSync } from 'node:sqlite'
+import { generateKeyPair } from '@baton/shared/base/crypto/keys'
+import type { ClusterId, Height, NodeId, SiteId } from '@baton/shared/base/ids'
+import { memberIn } from '@baton/shared/formats/members/member-list'
 import {
   type KeyPair,
   loadKey,
@@ -14,32 +17,44 @@ import {
   type Search,
 } from '../../../node-runtime/src/client/index.ts'
 import { KeyFile } from '../../../node-runtime/src/daemon/engines/cometbft/key-file.ts'
+import { redoWrites } from '../../../node-runtime/src/daemon/store/redo.ts'
 import { openSqliteStore } from '../../../node-runtime/src/daemon/store/sqlite-store.ts'
 import { freePorts } from '../../../node-runtime/src/trial/local-network/free-ports.ts'
+import { untilStanding } from '../../../node-runtime/src/trial/local-network/members.ts'
 import { waitFor } from '../../../node-runtime/src/trial/local-network/wait.ts'
 import { batonWithin } from '../e2e/command.ts'
 import { E2eNetwork } from '../e2e/network.ts'
-import { type Answers, askMasters, askRegistry, type Held } from './answers.ts'
+import { type Answers, askMasters, askRegistry, type Held, type LaterAnswers } from './answers.ts'
 import { runControlPlaneCommand } from './control-plane-command.ts'
+import { keepValidator } from './make-validator.ts'
 import { packFolder } from './packed.ts'
 
-/** The control plane is the arbiter of c1. The nodes of c2 are their own arbiter, so they have seats. */
-const [C1, C2] = ['c1', 'c2'] as [ClusterId, ClusterId]
-/** Killed, not stopped: its databases keep their journals, as after a power failure. */
+/** The control plane is the arbiter of c1. The nodes of c2 are their own arbiter, so they have seats. c3 joins later. */
+const [C1, C2, C3] = ['c1', 'c2', 'c3'] as [ClusterId, ClusterId, ClusterId]
+/** Killed, not stopped: its databases keep their journals and the redo file, as after a power failure. */
 const KILLED = 'c2-n3'
-/** The masters after a failover, and the killed node. */
-const KEPT = new Set(['c1-n2', 'c2-n2', KILLED])
-/** Locks and shared memory belong to a process, and the journal of votes to the tests. `baton.js` is `worker.js` of `make-programs.ts`. */
-const NOT_KEPT = /\.lock|-shm$|\.pid$|votes\.jsonl$|^baton\.(js|service)$/
+/** The masters after a failover, the killed node, and the newcomer. */
+const KEPT = new Set(['c1-n2', 'c2-n2', KILLED, 'c3-n1'])
+const KEPT_FOLDERS = ['control-plane', 'backup', 'keys', 'submit', 'members', 'proofs', 'drill', 'node-backup']
+/**
+ * Locks and shared memory belong to a process, and the journal of votes to the tests. `baton.js` is `worker.js` of `make-programs.ts`. One language of a
+ * report and one signed copy of a change are enough.
+ */
+const NOT_KEPT = /\.lock|-shm$|\.pid$|votes\.jsonl$|^baton\.(js|service)$|\.zh\.html$|\.c[23]\.json$/
+/** No test may fail because a token or a change has expired. */
+const FAR_AWAY = '2100-01-01T00:00:00Z'
 const LINES = 12
 const WAIT_MS_MAX = 90_000
 
 const out = resolve(process.argv[2] ?? '')
+const validator = await keepValidator(join(out, 'validator'), NOT_KEPT)
 const network = await E2eNetwork.start({ clusters: [2, 3], majorities: [C2], preset: 'metro' })
 const { genesis, genesisFile, authorityKeyFile, owners } = network.files
 const client = network.client()
 const at = (...path: string[]) => join(network.folder, ...path)
 const AUTHORITY = ['--authority-url', network.authorityUrl]
+const GENESIS = ['--genesis', genesisFile]
+const NODE = ['--url', network.node('c2-n3').files.apiAddress]
 const ownerOf = (cluster: ClusterId) => owners.find((owner) => owner.cluster === cluster)!.keyFile
 const asOwner = (cluster: ClusterId) => [
   '--cluster',
@@ -52,20 +67,25 @@ const asOwner = (cluster: ClusterId) => [
 
 let stopControlPlane = async () => {}
 try {
-  for (const folder of ['keys', 'submit']) mkdirSync(at(folder))
+  for (const folder of ['keys', 'submit', 'members', 'proofs']) mkdirSync(at(folder))
   stopControlPlane = await startControlPlane()
   await submitLines()
+  await changeMembers()
+  await changePolicies()
+  await drill()
   await failOver()
   const ledger = await useLedger()
+  await saveProofs()
   await joinAndRevoke()
   const publicKeys = { owner: await rotateOwnerKey(), engine: sealEngineKey() }
+  await baton('backup', '--config', network.node('c2-n2').files.configFile, '--out', at('node-backup'))
   await stopNodes()
-  const answers: Answers = { ...ledger, ...(await askControlPlane()), publicKeys }
+  const printed = await askCommands()
+  const answers: Answers & LaterAnswers = { ...ledger, ...(await askControlPlane()), publicKeys, printed, validator }
   await baton('control-plane', 'backup', at('control-plane/data'), '--out', at('backup'))
   await stopControlPlane()
   copyFileSync(authorityKeyFile, at('keys/authority.key.json'))
-  for (const folder of ['control-plane', 'backup', 'keys', 'submit'])
-    packFolder(at(folder), join(out, folder), NOT_KEPT)
+  for (const folder of KEPT_FOLDERS) packFolder(at(folder), join(out, folder), NOT_KEPT)
   const held = network.files.nodes
     .filter(({ node }) => KEPT.has(node))
     .map(({ node, folder, dataFolder }) => {
@@ -86,6 +106,10 @@ async function baton(...options: string[]): Promise<string> {
   return output
 }
 
+async function batonJson<Printed>(...options: string[]): Promise<Printed> {
+  return JSON.parse(await baton(...options, '--json'))
+}
+
 /** Replaces the control plane of the tests with the one that an operator runs. */
 async function startControlPlane(): Promise<() => Promise<void>> {
   await network.killAuthority()
@@ -103,22 +127,122 @@ async function submitLines(): Promise<void> {
   await baton('submit', input, '--key', key, '--per-transaction', '4', '--url', network.files.nodes[0]!.apiAddress)
 }
 
+/** c3 joins and votes. c4 is admitted, never runs, and is ejected. */
+async function changeMembers(): Promise<void> {
+  const port = await createMember(C3)
+  await createMember('c4')
+  const admission = await decide('admit-c3', 'member', 'propose', 'admit', at('members/c3.member.json'))
+  const folder = at('c3-n1')
+  const change = [at('members/admit-c3.json'), '--fingerprint', admission]
+  await baton('member', 'configure', ...change, ...AUTHORITY, '--data', folder)
+  network.adopt({
+    node: 'c3-n1' as NodeId,
+    cluster: C3,
+    site: 'x' as SiteId,
+    founder: true,
+    folder,
+    configFile: join(folder, 'baton.toml'),
+    keyFile: join(folder, 'node.key.json'),
+    certificateFile: join(folder, 'node.certificate.jws'),
+    dataFolder: join(folder, 'data'),
+    peerAddress: `127.0.0.1:${port}`,
+    apiAddress: `127.0.0.1:${port + 1}`,
+  })
+  network.start('c3-n1')
+  await network.whole(WAIT_MS_MAX)
+  await decide('admit-c4', 'member', 'propose', 'admit', at('members/c4.member.json'))
+  await decide('eject-c4', 'member', 'propose', 'eject', 'c4')
+  await decide('promote-c3', 'member', 'propose', 'promote', at('members/c3.member.json'))
+  await untilStanding(client, C3, 'voter')
+}
+
+/** @returns the peer port of its node. The next port is that of the API. */
+async function createMember(cluster: string): Promise<number> {
+  const [node, ownerKey] = [`${cluster}-n1`, at(`members/${cluster}.owner.key.json`)]
+  const ports = await freePorts(8)
+  const port = ports.find((one) => ports.includes(one + 1))!
+  mkdirSync(at(node))
+  const { publicKey } = await batonJson<{ publicKey: string }>('key', 'create', '--out', at(node, 'node.key.json'))
+  await baton('key', 'create', '--out', ownerKey)
+  const terms = ['--network', genesis.network, '--cluster', cluster, '--preset', 'metro', '--owner-key', ownerKey]
+  const place = ['--node', `${node},x,127.0.0.1:${port},${publicKey}`]
+  await baton('member', 'create', ...terms, ...place, '--out', at(`members/${cluster}.member.json`))
+  return port
+}
+
+/** Writes `members/NAME.json`, and a signed copy for each owner key. */
+async function proposeAndSign(name: string, command: readonly string[], ownerKeys: readonly string[]) {
+  const file = at(`members/${name}.json`)
+  const terms = [...GENESIS, ...NODE, '--expires', FAR_AWAY, '--out', file]
+  const { fingerprint } = await batonJson<{ fingerprint: string }>(...command, ...terms)
+  const copies = ownerKeys.map((_, index) => at(`members/${name}.c${index + 1}.json`))
+  for (const [index, key] of ownerKeys.entries()) {
+    const signer = ['--owner-key', key, '--out', copies[index]!]
+    await baton('member', 'sign', file, '--fingerprint', fingerprint, ...GENESIS, ...signer)
+  }
+  return { fingerprint, copies }
+}
+
+/** All voters sign the change. @returns its fingerprint */
+async function decide(name: string, ...command: string[]): Promise<string> {
+  const { set } = await client.members()
+  const voters = [ownerOf(C1), ownerOf(C2)]
+  if (memberIn(set, C3)?.standing === 'voter') voters.push(at('members/c3.owner.key.json'))
+  const { fingerprint, copies } = await proposeAndSign(name, command, voters)
+  await baton('member', 'submit', ...copies, ...GENESIS, ...NODE)
+  await network.agreed()
+  return fingerprint
+}
+
+/** Of the network and of both founders. A further change stays open, with the signature of c1. */
+async function changePolicies(): Promise<void> {
+  await decide('policy', 'policy', 'propose', '--owner-key-wait', '3d')
+  for (const cluster of [C1, C2]) {
+    await baton('policy', 'change', ...asOwner(cluster), ...AUTHORITY, '--settle-time', '2s', '--reason', 'a test')
+  }
+  const { copies } = await proposeAndSign('open', ['policy', 'propose', '--preferred-site', 'y'], [ownerOf(C1)])
+  await baton('member', 'submit', ...copies, ...GENESIS, ...NODE)
+}
+
+async function createOperatorToken(name: string): Promise<string> {
+  const terms = ['--role', 'operator', '--name', name, '--expires', '1d']
+  await baton('operator', 'create', ...asOwner(C1), ...terms, '--out', at(`${name}.token`))
+  return at(`${name}.token`)
+}
+
+/** c1 moves to its standby and back. */
+async function drill(): Promise<void> {
+  const access = [...GENESIS, ...AUTHORITY, '--token', await createOperatorToken('dora')]
+  const terms = ['--hold', '2s', '--max-return', '1m', '--despite', C3, '--reason', 'yearly test', '--yes']
+  await baton('drill', C1, ...access, ...terms, '--key', at('submit/client.key.json'), '--out', at('drill'))
+  await network.whole()
+}
+
+async function saveProofs(): Promise<void> {
+  const proven = (name: string) => [...GENESIS, ...NODE, '--save', at(`proofs/${name}.json`)]
+  await baton('query', 'record', 'line/1', ...proven('record'))
+  await baton('query', 'history', 'line/1', ...proven('history'))
+  await baton('block', 'latest', ...proven('block'))
+}
+
+/** The commands that read files, and need no node. */
+async function askCommands(): Promise<LaterAnswers['printed']> {
+  const commands = [
+    ...['record', 'history', 'block'].map((name) => `verify proofs/${name}.json`),
+    ...['verify drill/report.json', 'verify drill/report.html', 'verify node-backup'],
+    ...['admit-c3', 'eject-c4', 'promote-c3', 'policy', 'open'].map((name) => `member show members/${name}.c1.json`),
+  ]
+  const printed: Record<string, object> = {}
+  for (const command of commands) {
+    const words = command.split(' ')
+    printed[command] = await batonJson(...words.slice(0, -1), at(words.at(-1)!), ...GENESIS)
+  }
+  return printed
+}
+
 /** An operator replaces the master of c1. The master of c2 crashes and returns. */
 async function failOver(): Promise<void> {
-  const token = at('operator.token')
-  await baton(
-    'operator',
-    'create',
-    ...asOwner(C1),
-    '--role',
-    'operator',
-    '--name',
-    'ann',
-    '--expires',
-    '1d',
-    '--out',
-    token,
-  )
+  const token = await createOperatorToken('ann')
   await baton('failover', C1, ...AUTHORITY, '--token', token, '--reason', 'its host is to be replaced', '--yes')
   const { name, epoch } = await network.master(C2)
   await network.node(name).kill()
@@ -190,7 +314,7 @@ async function useLedger(): Promise<Pick<Answers, 'queries' | 'searches'>> {
 
 /** The new node never runs. */
 async function joinAndRevoke(): Promise<void> {
-  const token = JSON.parse(await baton('token', 'create', ...asOwner(C1), ...AUTHORITY, '--json')) as { token: string }
+  const token = await batonJson<{ token: string }>('token', 'create', ...asOwner(C1), ...AUTHORITY)
   const [port] = await freePorts(1)
   const place = ['--node', 'c1-n3', '--site', 'x', '--host', '127.0.0.1', '--base-port', `${port}`]
   await baton('join', token.token, '--data', at('c1-n3'), ...place)
@@ -203,9 +327,9 @@ async function rotateOwnerKey(): Promise<string> {
   const [key, changes] = [at('keys/owner.key.json'), at('keys/owner-changes.txt')]
   process.env.BATON_PASSPHRASE_FILE = at('keys/passphrase.txt')
   writeFileSync(at('keys/passphrase.txt'), 'the passphrase of a test\n', { mode: 0o600 })
-  const created = JSON.parse(await baton('key', 'create', '--passphrase', '--out', key, '--json'))
+  const created = await batonJson<{ publicKey: string }>('key', 'create', '--passphrase', '--out', key)
   await baton('owner', 'rotate-key', ...asOwner(C1), ...AUTHORITY, '--new-owner-key', key, '--out', changes)
-  const viewer = ['operator', 'create', '--role', 'viewer', '--name', 'bob', '--expires', '2100-01-01T00:00:00Z']
+  const viewer = ['operator', 'create', '--role', 'viewer', '--name', 'bob', '--expires', FAR_AWAY]
   await baton(...viewer, ...asOwner(C1), '--owner-key', key, '--owner-changes', changes, '--out', at('keys/c1.token'))
   await baton(...viewer, ...asOwner(C2), '--out', at('keys/c2.token'))
   return created.publicKey
@@ -225,10 +349,25 @@ function sealEngineKey(): string {
   return key.pub_key.value
 }
 
+/** Nobody may ask the node in the meantime: it commits its tables before each answer, and also every few seconds. */
+async function killWithBlocksInRedoFile(): Promise<void> {
+  const [node, writer, pair] = [network.node(KILLED), network.client(['c1-n2']), await generateKeyPair()]
+  await network.agreed()
+  await waitFor('blocks that are only in the redo file', WAIT_MS_MAX, async () => {
+    node.thaw()
+    for (const value of ['a', 'b', 'c']) await writer.execute(pair, [{ kind: 'put', key: 'last', value }])
+    node.freeze()
+    const copy = mkdtempSync(at('frozen-'))
+    cpSync(node.files.dataFolder, copy, { recursive: true, filter: (path) => !NOT_KEPT.test(path) })
+    using tables = new DatabaseSync(join(copy, 'node.db'))
+    return redoWrites(tables, copy).some(({ kind }) => kind === 'transaction')
+  })
+  await node.kill()
+}
+
 /** Masters stop last, so that they have nobody to hand the mastership to. */
 async function stopNodes(): Promise<void> {
-  await network.agreed()
-  await network.node(KILLED).kill()
+  await killWithBlocksInRedoFile()
   const running = network.nodes.filter((node) => node.running).map(({ files }) => files.node)
   for (const node of running.toSorted((a, b) => Number(KEPT.has(a)) - Number(KEPT.has(b)))) {
     network.signal(node, 'SIGTERM')

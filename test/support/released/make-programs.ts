@@ -1,24 +1,26 @@
 /**
  * Bundles the programs of the checkout in which it runs: the command `run`, the client and the Worker. The first two are without the packages that they
- * use. Argument: the folder to write into. CONTRIBUTING.md says when to run it.
+ * use. Also keeps the published types. Argument: the folder to write into. CONTRIBUTING.md says when to run it.
  */
 import { mkdirSync } from 'node:fs'
 import { join, resolve } from 'node:path'
 import { build, type Plugin } from 'esbuild'
 import { bundledWorker } from '../../../node-runtime/src/operator/control-plane/bundled-worker.ts'
 import { writePacked } from './packed.ts'
+import { buildPublishedTypes } from './published-types.ts'
 
 const ROOT = join(import.meta.dirname, '../../..')
-const RUN = `import { isMainThread } from 'node:worker_threads'
+/** All threads of the node run this one file. Only the thread that copies the state is started with data. */
+const RUN = `import { isMainThread, workerData } from 'node:worker_threads'
 import { run } from './node-runtime/src/cli/run/run.ts'
-import './node-runtime/src/daemon/chain/api-thread/main.ts'
-if (isMainThread) await run({ config: process.argv.at(-1) })`
+if (isMainThread) await run({ config: process.argv.at(-1) })
+else if (workerData) await import('./node-runtime/src/daemon/chain/snapshots/copy-thread.ts')
+else await import('./node-runtime/src/daemon/chain/api-thread/main.ts')`
 
 /** The library. Run as a program, it is the command `baton`. */
 const CLIENT = `export * from './node-runtime/src/client/index.ts'
 if (import.meta.main) await import('./node-runtime/src/cli/main.ts')`
 
-/** Both threads of the node run the one file. */
 const apiThreadInside: Plugin = {
   name: 'api-thread-inside',
   setup({ onLoad }) {
@@ -61,3 +63,4 @@ mkdirSync(out, { recursive: true })
 writePacked(join(out, 'run.js'), await bundled(RUN, apiThreadInside))
 writePacked(join(out, 'client.js'), await bundled(CLIENT, onlyCommandsOfClients))
 writePacked(join(out, 'worker.js'), Buffer.from(await bundledWorker()))
+writePacked(join(out, 'types.json'), Buffer.from(JSON.stringify(buildPublishedTypes())))

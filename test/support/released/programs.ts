@@ -1,6 +1,6 @@
 /** Runs a network with the programs of a released version (`test/released`), and upgrades them one by one. */
 import { mkdirSync, mkdtempSync, readFileSync, symlinkSync, writeFileSync } from 'node:fs'
-import { join } from 'node:path'
+import { dirname, join } from 'node:path'
 import { expect } from 'vitest'
 import type { NetworkFiles } from '../../../node-runtime/src/operator/network/init.ts'
 import { E2eNetwork, type E2eOptions } from '../e2e/network.ts'
@@ -42,7 +42,7 @@ export async function startReleasedNetwork(release: Release, options: ReleasedOp
   const network = await E2eNetwork.start({
     ...options,
     preset: 'metro',
-    rules: isFirst(release) ? 1 : 2,
+    rules: release.rules,
     async prepare(files) {
       if (isFirst(release)) removeApiNames(files)
       folder = join(files.folder, 'released')
@@ -92,8 +92,8 @@ export async function releasedClient(release: Release, folder: string): Promise<
 }
 
 const isFirst = ({ version }: Release) => version === '0.1.0'
-const programIn = (folder: string, { commit }: Release) => join(folder, `node-runtime/run-${commit}.mjs`)
-const clientIn = (folder: string, { commit }: Release) => join(folder, `node-runtime/client-${commit}.mjs`)
+const programIn = (folder: string, { commit }: Release) => join(folder, `node-runtime/${commit}/run.mjs`)
+const clientIn = (folder: string, { commit }: Release) => join(folder, `node-runtime/${commit}/client.mjs`)
 const workerIn = (folder: string, { commit }: Release) => join(folder, `worker-${commit}.js`)
 
 /** A program finds the packages that it uses as the sources do: first those of the runtime, then those of the root. */
@@ -101,6 +101,10 @@ function unpack(folder: string): void {
   mkdirSync(join(folder, 'node-runtime'), { recursive: true })
   for (const path of ['node_modules', 'node-runtime/node_modules']) symlinkSync(join(ROOT, path), join(folder, path))
   for (const release of RELEASES) {
+    const own = dirname(programIn(folder, release))
+    mkdirSync(own)
+    // A node looks for this thread beside its program.
+    symlinkSync('run.mjs', join(own, 'copy-thread.js'))
     writeFileSync(clientIn(folder, release), readPacked(releasedPath(release, 'client.js')))
     writeFileSync(programIn(folder, release), readPacked(releasedPath(release, 'run.js')))
     const worker = readPacked(releasedPath(release, 'worker.js'))

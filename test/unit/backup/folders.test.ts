@@ -110,7 +110,7 @@ describe.each(RELEASED.filter(({ node }) => node === 'c2-n2'))('a folder of $ver
 })
 
 describe('the newest released folder', () => {
-  const held = RELEASED.at(-1)!
+  const held = RELEASED.findLast(({ node }) => node === 'c2-n3')!
   let config: NodeConfig
   let backup: string
   beforeAll(async () => {
@@ -167,7 +167,7 @@ describe('the newest released folder', () => {
   })
 
   test('[BK4] two nodes show the same result at a height that both have', { timeout: TIMEOUT_MS }, async () => {
-    const other = unpackReleased(RELEASED.at(-3)!, fresh())
+    const other = unpackReleased(RELEASED.findLast(({ node }) => node === 'c1-n2')!, fresh())
     const { result } = (await verify(other.dataFolder, other, 3)).results.at(-1)!
     const shown = await runBaton(['verify', backup, '--genesis', config.genesisFile, '--at', '3'])
     expect(shown).toMatchObject({ status: 0, stdout: expect.stringContaining(`result at height 3: ${result}\n`) })

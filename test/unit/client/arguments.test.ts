@@ -77,7 +77,7 @@ describe('actions', () => {
 
   test('[API17] whatever a field is, the library signs what a node reads, or refuses it as `baton submit` does', async () => {
     const { kind, ...pay } = PAY
-    const name = fc.constantFrom('to', 'amount', 'asset', 'from', 'Amount')
+    const name = fc.constantFrom('to', 'amount', 'asset', 'from', 'Amount', 'form')
     const value = fc.oneof(fc.jsonValue(), fc.integer(), fc.constantFrom(KEY, 'c1/eur'))
     await fc.assert(
       fc.asyncProperty(name, value, async (field, given) => {
@@ -160,6 +160,7 @@ describe('arguments and options', () => {
 
   test('[API17] takes what programs of released versions pass', async () => {
     const options = { urls, token: undefined, connections: 0, retryForMs: Infinity, tls: undefined }
+    await new BatonClient({ urls, tls: { servername: 'x' } } as never).close()
     const own = new BatonClient(options as never)
     const shared = { nonce: 'n', signal: new AbortController().signal }
     const { id, bytes } = await own.sign(OUTSIDER, { ...PUT, ifVersion: undefined } as never, shared)

@@ -15,7 +15,6 @@ import { transactionId } from '@baton/shared/core/chain/codec/transaction'
 import { executeBlock } from '@baton/shared/core/chain/execution/execute-block'
 import { answerQuery } from '@baton/shared/core/chain/proofs/queries'
 import { firstBlock } from '@baton/shared/core/chain/state/first-block'
-import { membersOfGenesis } from '@baton/shared/formats/genesis/schema'
 import { verifyCredential } from '@baton/shared/trust/credential'
 import { peekNotice } from '@baton/shared/trust/notices'
 import { describe, expect, onTestFinished, test } from 'vitest'
@@ -30,7 +29,7 @@ import { planOf } from '../../../node-runtime/src/ledger-tools/submit/plan.ts'
 import { resume } from '../../../node-runtime/src/ledger-tools/submit/resume.ts'
 import { NodeNotices } from '../../../node-runtime/src/setup/identity/node-notices.ts'
 import { MemoryStore } from '../../support/memory-store.ts'
-import { ANSWERED, RELEASED, unpackPart, unpackReleased } from '../../support/released/folders.ts'
+import { ANSWERED, RELEASED, trustAt, unpackPart, unpackReleased } from '../../support/released/folders.ts'
 import { RELEASES, type Release } from '../../support/released/releases.ts'
 import { temporaryFolder } from '../adapters/sqlite/temporary-folder.ts'
 import { storedBlocksOf, UNWATCHED } from '../daemon/stored-blocks.ts'
@@ -56,12 +55,13 @@ test.each(RELEASES)(
   async (release) => {
     const { config, store, application, genesisState } = await open(release, STOPPED)
     const reader = new MemoryStore()
+    const trust = trustAt(config)
     let chain = genesisState
     for (let height = 1; height <= store.tip(); height += 1) {
       const { bytes, certificate, result } = store.block(height as Height)!
       const block = valueIn(decodeStoredBlock(sha256, bytes))
       const transactions = valueIn(openTransactions(sha256, block.transactions))
-      const verified = await Promise.all(block.credentials.map((each) => verifyCredential(config.genesis, each)))
+      const verified = await Promise.all(block.credentials.map((each) => verifyCredential(trust, each)))
       const decided = { block, transactions, masterships: verified.map(valueIn), certificate }
       const executed = executeBlock(chain, decided, { hash: sha256, reader, application })
       expect(executed.result, `height ${height}`).toBe(result)
@@ -84,8 +84,8 @@ describe.each(ANSWERED)('version $version', (release) => {
   })
 
   test.each(nodes)('[HI3] no block of %s counts as damaged', async (node) => {
-    const { config, store } = await open(release, node)
-    const blocks = storedBlocksOf(store, membersOfGenesis(sha256, config.genesis))
+    const { chain, store } = await open(release, node)
+    const blocks = storedBlocksOf(store, chain.members)
     for (let height = firstBlock(store); height <= store.tip(); height++) {
       expect(finish(blocks.whole(height))?.parts.height).toBe(height)
     }
@@ -94,9 +94,9 @@ describe.each(ANSWERED)('version $version', (release) => {
   test.each(nodes)('the search index of %s finds the same transactions', async (node) => {
     const { config, store } = await open(release, node)
     const folder = config.dataFolder
-    // Its index lacks the effects of transactions (API23), so it is made anew.
+    // An index of 0.2.0 lacks the effects of transactions (API23), so it is made anew.
     const file = openIndexFile(folder, 'current')
-    expect(file.indexed).toBeNull()
+    expect(file.indexed === null).toBe(release.version === '0.2.0')
     file.close()
     const warnings: unknown[] = []
     const log = { warn: (warning: unknown) => void warnings.push(warning) }
@@ -126,9 +126,9 @@ describe.each(ANSWERED)('version $version', (release) => {
     const { store, origin, chain } = await open(release, STOPPED)
     const folder = unpackPart(release, 'submit', temporaryFolder())
     const [input, file] = [join(folder, 'input.jsonl'), join(folder, 'input.jsonl.progress')]
-    // The file is only appended to, so this is what a crash before the last six outcomes leaves.
+    // The file is only appended to, so this is what a crash before the outcome of the last transaction leaves. 0.2.0 has an outcome for each line.
     const whole = readFileSync(file, 'utf8').split(/(?<=\n)/)
-    writeFileSync(file, whole.slice(0, -6).join(''))
+    writeFileSync(file, whole.slice(0, release.version === '0.2.0' ? -6 : -2).join(''))
     const storedAs = (id: string) => {
       const stored = store.transaction(id as Hash)
       if (stored === null) throw new Error('a line was signed as another transaction')
@@ -137,10 +137,11 @@ describe.each(ANSWERED)('version $version', (release) => {
     }
     const { network, genesis } = origin.members
     const client = {
-      chainFacts: async () => ({ network, genesis, rules: 2, height: chain.tip.height }),
+      chainFacts: async () => ({ network, genesis, rules: release.rules, height: chain.tip.height }),
       // The last transaction is still on its way.
       transaction: async (id: string) => {
-        if (whole.at(-1)!.includes(id)) throw new BatonError('NOT_FOUND', 'it waits for a block')
+        if (whole.findLast((line) => line.startsWith('{"sent"'))!.includes(id))
+          throw new BatonError('NOT_FOUND', 'it waits for a block')
         return storedAs(id)
       },
       submit: async (bytes: Uint8Array) => storedAs(transactionId(sha256, bytes)),

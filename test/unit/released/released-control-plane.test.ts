@@ -9,7 +9,7 @@ import { VERSION } from '../../../node-runtime/src/platform/program/version.ts'
 import { freePorts } from '../../../node-runtime/src/trial/local-network/free-ports.ts'
 import { askMasters, askRegistry } from '../../support/released/answers.ts'
 import { runControlPlaneCommand } from '../../support/released/control-plane-command.ts'
-import { ANSWERED, unpackPart } from '../../support/released/folders.ts'
+import { ANSWERED, RELEASED, unpackPart } from '../../support/released/folders.ts'
 import { filesIn } from '../../support/released/packed.ts'
 import { RELEASES } from '../../support/released/releases.ts'
 import { temporaryFolder } from '../adapters/sqlite/temporary-folder.ts'
@@ -73,7 +73,8 @@ describe.each(ANSWERED)('the control plane of version $version', { timeout: 120_
           const token = readFileSync(join(keys, `${cluster}.token`), 'utf8')
           const { state, events } = await askRegistry(networkUrl, cluster, token)
           expect(state).toMatchObject(before.state)
-          expect(state).toMatchObject({ epoch: 2, master: `${cluster}-n2` })
+          const { own } = RELEASED.find(({ version, node }) => version === release.version && node === `${cluster}-n2`)!
+          expect(state).toMatchObject({ epoch: own.token.epoch, master: `${cluster}-n2` })
           expect(events.slice(0, before.events.length)).toEqual(before.events)
           expect(brokenLink(sha256, events)).toBeNull()
         }

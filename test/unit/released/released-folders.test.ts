@@ -13,7 +13,7 @@ import { openChain } from '../../../node-runtime/src/daemon/host/open-chain.ts'
 import { openSeatStore, SEAT_FILE } from '../../../node-runtime/src/daemon/store/seat-store.ts'
 import { openSqliteStore } from '../../../node-runtime/src/daemon/store/sqlite-store.ts'
 import { loadIdentity } from '../../../node-runtime/src/setup/identity/load-identity.ts'
-import { RELEASED, unpackReleased } from '../../support/released/folders.ts'
+import { RELEASED, trustAt, unpackReleased } from '../../support/released/folders.ts'
 import { temporaryFolder } from '../adapters/sqlite/temporary-folder.ts'
 
 const FOLDERS = RELEASED.map((held) => [held.version, held.node, held] as const)
@@ -44,7 +44,7 @@ test.each(FOLDERS)(
         previous = block.value.hash
       }
       expect(previous).toBe(held.hash)
-      expect(openNode(coreConfig(config), stored, chain, sha256, 0 as Instant).log.resync).toBeNull()
+      expect(openNode(coreConfig(config, trustAt(config)), stored, chain, sha256, 0 as Instant).log.resync).toBeNull()
 
       const isArbiterNode = clusterOf(genesis, cluster)?.arbiter !== undefined
       expect(existsSync(join(folder, SEAT_FILE))).toBe(isArbiterNode)
@@ -65,7 +65,10 @@ test.each(FOLDERS)(
   async (_, node, held) => {
     const config = unpackReleased(held, temporaryFolder())
     const stored = readFileSync(config.certificateFile.replace(/jws$/, 'x509.pem'), 'utf8')
-    const { certificate, tls } = await loadIdentity(config, Date.parse(config.genesis.createdAt) as UnixMs)
+    const { certificate, tls } = await loadIdentity(
+      { ...config, genesis: trustAt(config) },
+      Date.parse(config.genesis.createdAt) as UnixMs,
+    )
     expect(certificate).toMatchObject({ network: config.genesis.network, node })
     expect(tls.cert).toBe(stored)
   },

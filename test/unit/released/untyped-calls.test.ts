@@ -1,4 +1,4 @@
-/** Calls against the declared types that the library of 0.2.0 got right. Programs in JavaScript make them. */
+/** Calls that the library of 0.2.0 took, with values of other types than it declared, or with fields of a program's own. */
 import { mkdtempSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
@@ -22,6 +22,15 @@ afterAll(async () => {
 const SIGNER = { network: NETWORK, genesis: HASH_A, pair: OUTSIDER }
 const PUT = { kind: 'put', key: 'a', value: 'b' } as const
 const PAY = { kind: 'pay', to: OUTSIDER.publicKey, amount: 5 } as const
+const WRITERS = { parties: ['member:c1'], threshold: 1, note: 'x' }
+class Payment {
+  readonly kind = 'pay'
+  readonly to = PAY.to
+  readonly _amount = 5
+  get amount() {
+    return this._amount
+  }
+}
 const { id, bytes } = await present.signAction(SIGNER, PUT)
 await node.execute(bytes)
 // The answer to a search shows what was asked.
@@ -52,10 +61,20 @@ test.each<[string, ...unknown[]]>([
   ['signPut', SIGNER, { key: 'a', value: 'b', ifVersion: null }, 'n'],
   ['signTransfer', SIGNER, { to: PAY.to, amount: 5n, sequence: 0n }, 'n'],
   ['signActions', SIGNER, [PUT], 9n, 'n'],
+  ['signPut', SIGNER, { key: 'a', value: 'b', rowId: 7 }, 'n'],
+  ['signMint', SIGNER, { to: PAY.to, amount: 5, memo: 'x' }, 'n'],
+  ['signTransfer', SIGNER, { to: PAY.to, amount: 5, sequence: 0, id: 7 }, 'n'],
+  ['signAction', SIGNER, { ...PUT, type: 'invoice' }, 'n'],
+  ['signActions', SIGNER, [new Payment(), { kind: 'give', key: 'a', writers: WRITERS }], 9, 'n'],
+  ['sign', OUTSIDER, { kind: 'propose', until: 9, actions: [{ ...PUT, tag: 1 }] }, { nonce: 'n', until: 9, ref: 1 }],
+  ['submit', bytes, { traceId: 'x' }],
+  ['query', 'record/a', { limit: 5, name: 'x' }],
+  ['blocks', { from: 1, to: 1, label: 'x' }, { traceId: 'x' }],
+  ['transactions', { key: 'a' }, { limit: 1, page: 2 }],
 ])('[API17] call %# (%s) has the result that it had in 0.2.0', async (name, ...given) => {
   async function resultIn(library: typeof present): Promise<unknown> {
     const options = { urls: [new URL(`http://${node.url}`)], token: null, network: null, retryForMs: null }
-    const client = new library.BatonClient(options as never)
+    const client = new library.BatonClient({ ...options, serviceName: 'billing' } as never)
     const target = name in client ? client : library
     try {
       const result = (await Reflect.apply(Reflect.get(target, name), target, given)) as { bytes?: Uint8Array }

@@ -7,10 +7,10 @@ import { LIMITS } from '@baton/shared/base/limits'
 import type { Party, PlainAction, Writers } from '@baton/shared/core/chain/transactions/actions'
 import type { RecordEntry } from '@baton/shared/core/ledger/built-in/records'
 import { z } from 'zod'
-import { checked } from '../../platform/text/check-input.ts'
 import type { SigningKey } from '../../setup/identity/signing-key.ts'
 import { party, publicKey } from '../action-fields.ts'
 import type { BatonClient } from '../baton-client.ts'
+import { checkedFields } from '../own-fields.ts'
 import { DidError } from './did-error.ts'
 import { type DidValue, KEYS_MAX } from './document.ts'
 import { executed, remedyForControllers } from './executed.ts'
@@ -60,7 +60,7 @@ export async function createDid(
   given: DidKeys,
 ): Promise<DidChange> {
   const id = readIdentifier(did)
-  const { keys, controllers = [`member:${id.member}`] } = checked(keysSchema, given, '')
+  const { keys, controllers = [`member:${id.member}`] } = checkedFields(keysSchema, given, '')
   const { network } = await client.chainFacts()
   if (network !== id.network) {
     throw new DidError('invalidDid', `${did} is of the network ${id.network}, and this network is ${network}`)
@@ -92,7 +92,7 @@ export async function rotateDid(
   given: DidKeys,
 ): Promise<DidChange> {
   const id = readIdentifier(did)
-  const { keys, controllers } = checked(keysSchema, given, '')
+  const { keys, controllers } = checkedFields(keysSchema, given, '')
   const last = lastVersionOf(id, await proveVersions(client, id, {}))
   if (last.version >= VERSIONS_MAX - 1) {
     throw new BatonError('BAD_REQUEST', `${did} has ${last.version} versions, and can only be deactivated`, {

@@ -9,6 +9,7 @@ import { checked } from '../../platform/text/check-input.ts'
 import type { SigningKey } from '../../setup/identity/signing-key.ts'
 import type { BatonClient } from '../baton-client.ts'
 import * as takes from '../call-arguments.ts'
+import { checkedFields } from '../own-fields.ts'
 import {
   type Claims,
   numberSchema,
@@ -70,7 +71,7 @@ export async function issueCredential(
   claims: Claims,
 ): Promise<string> {
   checked(takes.signingKey(key), key, 'key')
-  const { issuer, number } = checked(nameSchema, name, '')
+  const { issuer, number } = checkedFields(nameSchema, name, '')
   const id = readIdentifier(issuer)
   const payload = payloadOf(id, number, claims, Date.now())
   const { didDocument } = await resolveAt(client, id, {}, {})
@@ -93,7 +94,7 @@ export async function verifyCredential(
   jwt: string,
   options: VerifyOptions,
 ): Promise<VerifiedCredential> {
-  const { issuer, at, ...reading } = checked(verifySchema, options, 'options') as VerifyOptions
+  const { issuer, at, ...reading } = checkedFields(verifySchema, options, 'options') as VerifyOptions
   const id = readIdentifier(issuer)
   const read = readCredential(jwt)
   if (read.issuer.did !== issuer) throw refusal('OTHER_ISSUER', `its issuer is ${read.issuer.did}`)
@@ -136,7 +137,7 @@ export async function revokeCredential(
   controller: SigningKey,
   name: CredentialName,
 ): Promise<{ readonly height: Height }> {
-  const { issuer, number } = checked(nameSchema, name, '')
+  const { issuer, number } = checkedFields(nameSchema, name, '')
   const id = readIdentifier(issuer)
   let minHeight = 0
   for (let attempt = 1; ; attempt++) {

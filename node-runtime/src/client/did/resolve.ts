@@ -1,6 +1,7 @@
 /** DI2, DI3: resolves a DID as W3C DID Core describes it, at present or at an earlier version or time. */
 import { setTimeout as sleep } from 'node:timers/promises'
 import { messageOf } from '@baton/shared/base/errors'
+import { z } from 'zod'
 import type { BatonClient } from '../baton-client.ts'
 import * as takes from '../call-arguments.ts'
 import { DidError } from './did-error.ts'
@@ -48,12 +49,14 @@ export interface ResolverOptions extends DidReadOptions {
   readonly earlierVersions?: boolean
 }
 
+const RESOLVER_OPTIONS = takes.STATE_OPTIONS.extend({ earlierVersions: z.unknown().optional() })
+
 /**
  * The entry for `new Resolver(…)` of `did-resolver`. It never rejects.
  * @param client with `genesis`
  */
-export function getResolver(client: BatonClient, { earlierVersions = true, ...options }: ResolverOptions = {}) {
-  takes.options(options, takes.STATE_OPTIONS)
+export function getResolver(client: BatonClient, given: ResolverOptions = {}) {
+  const { earlierVersions = true, ...options } = takes.options(given, RESOLVER_OPTIONS)
   async function baton(
     _did: string,
     { didUrl }: { readonly didUrl: string },

@@ -71,9 +71,13 @@ function bound(side: string, limit: number | bigint, issue: { readonly origin: s
   return `must have ${side} ${limit} ${issue.origin === 'string' ? 'characters' : 'items'}`
 }
 
+/** Without case and separators. */
+export function foldName(name: string): string {
+  return name.toLowerCase().replace(/[\s_-]/g, '')
+}
+
 function unknownField(name: string, known: readonly string[]): string {
-  const plain = (text: string) => text.toLowerCase().replace(/[\s_-]/g, '')
-  const meant = known.find((each) => plain(each) === plain(name))
+  const meant = known.find((each) => foldName(each) === foldName(name))
   return `is unknown: ${meant === undefined ? `choose from ${known.join(', ')}` : `did you mean ${meant}?`}`
 }
 

@@ -1,0 +1,7 @@
+import authorityChanges from './authority-changes.txt'
+import { deployWith } from './baton.js'
+import genesis from './genesis.json'
+
+export { ClusterAuthority, default, NetworkDirectory } from './baton.js'
+
+deployWith({ genesis, authorityChanges })

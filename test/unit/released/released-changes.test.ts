@@ -1,0 +1,72 @@
+/** What a data folder has from 0.3.0 on: changes of the members and of policies, the redo file, and the small files beside the databases. */
+import { join } from 'node:path'
+import { DatabaseSync } from 'node:sqlite'
+import { sha256 } from '@baton/shared/base/crypto/hash-node'
+import { genesisHash } from '@baton/shared/formats/genesis/schema'
+import { newestSet } from '@baton/shared/formats/members/member-list'
+import { describe, expect, onTestFinished, test } from 'vitest'
+import { loadApplication } from '../../../node-runtime/src/daemon/chain/application/load.ts'
+import { coreConfig } from '../../../node-runtime/src/daemon/core-config.ts'
+import { openChain } from '../../../node-runtime/src/daemon/host/open-chain.ts'
+import { readAddresses } from '../../../node-runtime/src/daemon/membership/address-file.ts'
+import { HISTORY_FILE, readHistory } from '../../../node-runtime/src/daemon/status/availability/history-file.ts'
+import { redoWrites } from '../../../node-runtime/src/daemon/store/redo.ts'
+import { openSqliteStore } from '../../../node-runtime/src/daemon/store/sqlite-store.ts'
+import { verifyFolder } from '../../../node-runtime/src/operator/backup/verify-folder.ts'
+import { LATER, RELEASED, trustAt, unpackReleased } from '../../support/released/folders.ts'
+import { temporaryFolder } from '../adapters/sqlite/temporary-folder.ts'
+
+const KILLED = 'c2-n3'
+const STOPPED = 'c2-n2'
+const DAY_MS = 86_400_000
+
+describe.each(LATER)('version $version', (release) => {
+  const nodes = RELEASED.filter(({ version }) => version === release.version)
+  const unpack = (node: string) => unpackReleased({ ...release, node }, temporaryFolder())
+
+  test.each(nodes)('[MB6] the chain and the notices of $node have the changed members', async ({ node }) => {
+    const config = unpack(node)
+    const store = openSqliteStore({ folder: config.dataFolder })
+    onTestFinished(() => store.close())
+    const { members } = openChain(config, await loadApplication(config), store).chain
+    expect(newestSet(members)).toMatchObject({
+      number: 6,
+      voters: ['c1', 'c2', 'c3'],
+      policy: { ownerKeyWaitMs: 3 * DAY_MS },
+    })
+    expect(newestSet(members).everyone.at(-1)).toMatchObject({ cluster: 'c4', standing: 'former' })
+    expect(trustAt(config).members.sets).toEqual(members.sets)
+  })
+
+  test.each(nodes)('[PO1] $node has the changed policies of the clusters', ({ node }) => {
+    const config = unpack(node)
+    const changed = { sequence: 1, policy: { settleTimeMs: 2_000 } }
+    expect(Object.fromEntries(coreConfig(config, trustAt(config)).policies)).toMatchObject({ c1: changed, c2: changed })
+  })
+
+  test.each(nodes)('[BK3] the folder of $node verifies from genesis', async ({ node, height }) => {
+    const { dataFolder, genesis } = unpack(node)
+    expect(await verifyFolder(dataFolder, { genesis, progress: () => {} })).toMatchObject({ height, blocks: height })
+  })
+
+  test('the killed node gets its last blocks from the redo file', () => {
+    const { height, hash } = nodes.find(({ node }) => node === KILLED)!
+    const { dataFolder } = unpack(KILLED)
+    {
+      using tables = new DatabaseSync(join(dataFolder, 'node.db'))
+      expect(tables.prepare('SELECT max(height) AS tip FROM blocks').get()!.tip).toBeLessThan(height)
+      const kinds = new Set(redoWrites(tables, dataFolder).map(({ kind }) => kind))
+      expect([...kinds]).toEqual(expect.arrayContaining(['entry', 'block', 'transaction', 'state', 'bucketChange']))
+    }
+    const store = openSqliteStore({ folder: dataFolder })
+    onTestFinished(() => store.close())
+    expect([store.tip(), store.block(store.tip())?.hash]).toEqual([height, hash])
+  })
+
+  test('[AV4, MB40] a node keeps its record of availability, and the signed addresses', () => {
+    const { dataFolder, genesis } = unpack(STOPPED)
+    const history = readHistory(join(dataFolder, HISTORY_FILE), genesisHash(sha256, genesis))
+    expect(history?.masters.get('c3' as never)).toBe('c3-n1')
+    expect(readAddresses(dataFolder).statements.length).toBeGreaterThan(0)
+  })
+})

@@ -1,0 +1,58 @@
+/** The folders of a CometBFT validator of a released version, after both of its hosts have lost power. */
+
+import { signRules } from '@baton/shared/core/mastership/signer/sign-rules'
+import { decodeContent } from '@baton/shared/formats/log/content-codec'
+import { assert, describe, expect, test } from 'vitest'
+import { readValidatorKey } from '../../../node-runtime/src/daemon/engines/cometbft/key.ts'
+import { KeyFile } from '../../../node-runtime/src/daemon/engines/cometbft/key-file.ts'
+import { lastSigned } from '../../../node-runtime/src/daemon/engines/cometbft/last-signed.ts'
+import { isOutdated, readOrder } from '../../../node-runtime/src/daemon/engines/cometbft/order-file.ts'
+import { storedEngineNodes } from '../../../node-runtime/src/daemon/engines/engine-nodes.ts'
+import { openSqliteStore } from '../../../node-runtime/src/daemon/store/sqlite-store.ts'
+import { LATER, unpackReleased } from '../../support/released/folders.ts'
+import { HASH_A } from '../../support/samples/fixed-network.ts'
+import { temporaryFolder } from '../adapters/sqlite/temporary-folder.ts'
+
+describe.each(LATER)('the validator of version $version', (release) => {
+  const { master, standby, publicKey, decided, signed, ordered } = release.validator
+  const unpack = (node: string) => unpackReleased({ ...release, node: `validator/${node}` }, temporaryFolder())
+
+  test('[SG3] the master knows its last signature', () => {
+    expect(lastSigned(unpack(master), null)).toEqual(signed)
+    expect(signed.height).toBeGreaterThanOrEqual(decided)
+  })
+
+  test.each([master, standby])(
+    '[SG1] with the log of %s, nothing else is signed at a place that was signed',
+    (node) => {
+      const store = openSqliteStore({ folder: unpack(node).dataFolder })
+      const { own, entries } = store.load()
+      store.close()
+      const entry = entries.findLast(({ kind }) => kind === 'signature')!
+      const content = decodeContent(entry.kind, entry.body)
+      assert(content.ok && content.value.kind === 'signature')
+      const { state } = content.value
+      const last = state.last!
+      expect(last.height).toBeGreaterThanOrEqual(decided)
+      const decide = (other: object) => signRules(state, { ...last, block: null, ...other }, own!.token)
+      expect(decide({})).toEqual({ kind: 'repeat', date: last.date })
+      expect(decide({ content: HASH_A })).toMatchObject({ kind: 'refuse' })
+      expect(decide({ content: HASH_A, height: last.height + 1 })).toMatchObject({ kind: 'sign' })
+    },
+  )
+
+  test('[SG3] the order of an operator still counts', () => {
+    const order = readOrder(unpack(standby).dataFolder)!
+    expect([order.place, isOutdated(order)]).toEqual([ordered, false])
+  })
+
+  test.each([
+    [master, standby],
+    [standby, master],
+  ])('[SG7] %s has the key of the validator, and knows that %s has an engine', (node, other) => {
+    const { engine, dataFolder } = unpack(node)
+    assert(engine?.kind === 'cometbft')
+    expect(Buffer.from(readValidatorKey(new KeyFile(engine)).publicKey).toString('base64')).toBe(publicKey)
+    expect(storedEngineNodes(dataFolder)).toEqual([other])
+  })
+})
