@@ -4,7 +4,17 @@
  * (prepack).
  */
 
-import { copyFileSync, cpSync, globSync, mkdirSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
+import {
+  copyFileSync,
+  cpSync,
+  globSync,
+  mkdirSync,
+  readdirSync,
+  readFileSync,
+  rmSync,
+  symlinkSync,
+  writeFileSync,
+} from 'node:fs'
 import { basename, join, relative } from 'node:path'
 import { type BuildOptions, build, type Plugin } from 'esbuild'
 import { builtConsole } from '../src/api/console-files.ts'
@@ -53,7 +63,7 @@ const LIBRARIES = {
 async function bundlePackage(dist: string = join(PACKAGE, 'dist')): Promise<string> {
   rmSync(dist, { recursive: true, force: true })
   mkdirSync(dist, { recursive: true })
-  const command = await bundleCommand(join(dist, 'main.js'))
+  const program = await bundleProgram(dist)
   await build({
     ...COMMON,
     platform: 'node',
@@ -61,8 +71,6 @@ async function bundlePackage(dist: string = join(PACKAGE, 'dist')): Promise<stri
     outfile: join(dist, 'baton.js'),
     external: ['./main.js'],
   })
-  const threads = await bundleThreads(dist)
-  await bundleThread('node-runtime/src/daemon/engines/exec/end-command.ts', join(dist, 'end-command.js'), [])
   const libraries = await Promise.all(
     Object.entries(LIBRARIES).map(([entry, file]) =>
       build({ ...COMMON, platform: 'node', entryPoints: [entry], outfile: join(dist, file), banner: { js: REQUIRE } }),
@@ -79,16 +87,33 @@ async function bundlePackage(dist: string = join(PACKAGE, 'dist')): Promise<stri
     outfile: join(dist, 'authentication-node.js'),
     plugins: [withConsole],
   })
-  const { files, sources } = await builtConsole()
-  writeFileSync(join(dist, 'console.json'), JSON.stringify(files))
   for (const file of ['trial/local-network/load/receivables.jsonl', 'trial/local-network/faulty-application.mjs']) {
     copyFileSync(join(PACKAGE, 'src', file), join(dist, basename(file)))
   }
   writeFileSync(
     join(dist, 'THIRD-PARTY-LICENSES.txt'),
-    licences([sources, ...[command, ...threads, worker, ...libraries].map(({ metafile }) => metafile!.inputs)]),
+    licences([...program, ...[worker, ...libraries].map(({ metafile }) => metafile!.inputs)]),
   )
   return dist
+}
+
+/** Writes `main.js` and the files that a node loads beside it. Returns the sources of each. */
+async function bundleProgram(folder: string): Promise<Readonly<Record<string, unknown>>[]> {
+  const [{ files, sources }, command, threads] = await Promise.all([
+    builtConsole(),
+    bundleCommand(join(folder, 'main.js')),
+    bundleThreads(folder),
+    bundleThread('node-runtime/src/daemon/engines/exec/end-command.ts', join(folder, 'end-command.js'), []),
+  ])
+  writeFileSync(join(folder, 'console.json'), JSON.stringify(files))
+  return [sources, ...[command, ...threads].map(({ metafile }) => metafile!.inputs)]
+}
+
+/** The program for the nodes of the demo, in a folder outside the checkout. It finds libsodium through a link. */
+async function bundleForDemo(folder: string): Promise<void> {
+  await bundleProgram(folder)
+  writeFileSync(join(folder, 'package.json'), '{ "type": "module" }')
+  symlinkSync(join(ROOT, 'node_modules'), join(folder, 'node_modules'), 'junction')
 }
 
 export function bundleCommand(outfile: string): ReturnType<typeof build> {
@@ -159,6 +184,7 @@ function copyManual(): void {
 if (import.meta.main) {
   if (process.argv[2] === '--clean')
     for (const file of COPIED) rmSync(join(PACKAGE, file), { recursive: true, force: true })
+  else if (process.argv[2] === '--program') await bundleForDemo(process.argv[3]!)
   else {
     await bundlePackage()
     copyManual()

@@ -4,8 +4,8 @@ import { join } from 'node:path'
 import type { Action } from '@baton/shared/core/chain/types'
 import { afterAll, beforeAll, expect, test } from 'vitest'
 import { CASES, selectCases } from '../../../node-runtime/src/trial/demo/cases/index.ts'
-import { checkEnough, paceDuring, roundsFor } from '../../../node-runtime/src/trial/demo/input-shares.ts'
-import { inRounds, openInput } from '../../../node-runtime/src/trial/local-network/load/input.ts'
+import { checkEnough, paceDuring, sampleLines } from '../../../node-runtime/src/trial/demo/input-shares.ts'
+import { openInput, repeatInput } from '../../../node-runtime/src/trial/local-network/load/input.ts'
 import { Load } from '../../../node-runtime/src/trial/local-network/load/load.ts'
 import { untilTrue } from '../../support/until-true.ts'
 
@@ -27,9 +27,9 @@ async function all(actions: AsyncIterable<Action>): Promise<Action[]> {
 
 test('the first round is the unchanged input, and each later round is about other records that start again', async () => {
   const once = await openInput(file, folder)
-  const thrice = inRounds(once, 3)
-  expect([once.count, thrice.count, inRounds(once, Number.POSITIVE_INFINITY).count]).toEqual([2, 6, Infinity])
-  const actions = await all(thrice.actions())
+  const repeated = repeatInput(once, 5)
+  expect([once.count, repeated.count, repeatInput(once, Number.POSITIVE_INFINITY).count]).toEqual([2, 5, Infinity])
+  const actions = await all(repeated.actions())
   expect(actions.slice(0, 2)).toEqual(await all(once.actions()))
   expect(actions.map((action) => (action.kind === 'put' ? [action.key, action.ifVersion] : null))).toEqual([
     ['a', 0],
@@ -37,12 +37,11 @@ test('the first round is the unchanged input, and each later round is about othe
     ['a/round-2', 0],
     ['a/round-2', 1],
     ['a/round-3', 0],
-    ['a/round-3', 1],
   ])
 })
 
 test('the load pauses when only the reserve is left, until the rate changes', async () => {
-  const input = inRounds(await openInput(file, folder), 2)
+  const input = repeatInput(await openInput(file, folder), 4)
   const receipt = { ok: true, id: 'a', height: 1, index: 0 } as never
   const load = new Load(input, async () => receipt, { inFlightMax: 1, journalFile: join(folder, 'acknowledged.jsonl') })
   load.setPace({ perSecond: Number.POSITIVE_INFINITY, reserve: 1 })
@@ -53,6 +52,20 @@ test('the load pauses when only the reserve is left, until the rate changes', as
   load.setPace({ perSecond: Number.POSITIVE_INFINITY, reserve: 0 })
   await done
   expect(load.acknowledged).toHaveLength(4)
+})
+
+test('the lines before the reserve trickle, and a new pace ends the pause', async () => {
+  const input = repeatInput(await openInput(file, folder), 1_000)
+  const receipt = { ok: true, id: 'a', height: 1, index: 0 } as never
+  const load = new Load(input, async () => receipt, { inFlightMax: 1, journalFile: join(folder, 'trickle.jsonl') })
+  load.setPace({ perSecond: Number.POSITIVE_INFINITY, reserve: 1, trickle: 900 })
+  const done = load.run()
+  await untilTrue('the first line of the trickle', () => load.submitted > 99)
+  expect(load.held).toBe(true)
+  expect(load.submitted).toBeLessThan(200)
+  load.setPace({ perSecond: Number.POSITIVE_INFINITY, reserve: 0 })
+  await done
+  expect(load.acknowledged).toHaveLength(1_000)
 })
 
 test('without a name, all default cases run in this order', () => {
@@ -72,10 +85,10 @@ test('without a name, all default cases run in this order', () => {
   expect(() => selectCases(['join'], 'cometbft')).toThrow('join does not run with --engine cometbft')
 })
 
-test('the sample is long enough for all cases: one round has four shares, and each long case needs two shares', () => {
-  expect(roundsFor(selectCases([]))).toBe(3)
-  expect(roundsFor(selectCases(['site-lost', 'planned', 'join']))).toBe(1)
-  expect(roundsFor(selectCases(['control-lost-row']))).toBe(1)
+test('the sample is repeated if the cases need more lines than it has', () => {
+  expect(sampleLines(selectCases([]), 6_556)).toBe(10_550)
+  expect(sampleLines(selectCases(['site-lost', 'planned', 'join']), 6_556)).toBe(6_556)
+  expect(sampleLines(selectCases(['control-lost-row']), 6_556)).toBe(6_556)
 })
 
 test("a user's input that is too short for the cases is refused before anything starts, with the required length", () => {

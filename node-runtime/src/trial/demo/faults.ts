@@ -10,7 +10,8 @@ import type { OpenSplit } from '@baton/shared/wire/split'
 import { describeSplit } from '../../../../shared/src/insight/describe-split.ts'
 import type { NodeFiles } from '../../operator/network/init.ts'
 import type { DemoNetwork } from '../local-network/network.ts'
-import { type ClusterView, readStatus } from '../local-network/node-status.ts'
+import type { NodeProcess } from '../local-network/node-process.ts'
+import { type ClusterView, readStatus, STATUS_POLL_MS } from '../local-network/node-status.ts'
 import { nowMs } from '../local-network/now.ts'
 import type { ClusterEpoch } from '../local-network/timeline.ts'
 import { waitFor } from '../local-network/wait.ts'
@@ -84,10 +85,13 @@ export async function silenceSite(network: DemoNetwork, site: string, tell: Tell
   const atMs = nowMs()
   for (const node of lost) node.freeze()
   const left = network.nodes.filter((node) => !lost.includes(node))
-  await waitFor(`the end of all links with site ${site}`, LINKS_MS_MAX, async () => {
-    const statuses = await Promise.all(left.map(({ files }) => readStatus(files)))
-    return statuses.every((status) => status?.peers.connected === left.length - 1)
-  })
+  const hasOnlyLinksLeft = async ({ files }: NodeProcess) =>
+    (await readStatus(files))?.peers.connected === left.length - 1
+  const linksHaveEnded = async () => {
+    for (const node of left) if (!(await hasOnlyLinksLeft(node))) return false
+    return true
+  }
+  await waitFor(`the end of all links with site ${site}`, LINKS_MS_MAX, linksHaveEnded, STATUS_POLL_MS)
   await network.switched(lostMasters)
   tell(
     `${clusters} have new masters at the other site, which has closed its links with site ${site}: waking site ${site}`,
@@ -170,13 +174,19 @@ export async function spoilMaster(network: DemoNetwork, cluster: string, tell: T
     `the bar on ${files.node}`,
     BAR_MS_MAX,
     async () => (await quarantineOf(files)) ?? undefined,
+    STATUS_POLL_MS,
   )
   tell(`the directory has ordered a new master of ${cluster} (${barred.why}): ${files.node} executes every block again`)
   await node.kill()
   putRight(files)
   node.start()
   await network.whole()
-  await waitFor(`the end of the bar on ${files.node}`, BAR_MS_MAX, async () => (await quarantineOf(files)) === null)
+  await waitFor(
+    `the end of the bar on ${files.node}`,
+    BAR_MS_MAX,
+    async () => (await quarantineOf(files)) === null,
+    STATUS_POLL_MS,
+  )
   return healed('wrong-results', network, atMs, [{ cluster, epoch }], tell)
 }
 

@@ -11,12 +11,14 @@ const PACE_PER_SECOND = 150
 const SHARE_SECONDS = 4
 /** Minimum lines for one share. At a lower pace, a fault would find hardly a transaction in flight. */
 const SHARE_MIN = 300
-/** Shares that one round of the sample is enough for. */
-const SHARES_PER_ROUND = 4
+/** Minimum lines for one share of the sample: enough for the time before the fault and for the switch. Each line costs processor time on every node. */
+const SAMPLE_SHARE = 850
+/** The last lines of a share, which trickle. An idle chain decides few blocks, and a case that waits for blocks would take long. */
+const TRICKLE = 30
 
-/** Number of rounds of the sample that these cases need. */
-export function roundsFor(cases: readonly DemoCase[]): number {
-  return Math.max(1, Math.ceil(sharesOf(cases) / SHARES_PER_ROUND))
+/** Number of lines that these cases take from the sample: at least all of it. */
+export function sampleLines(cases: readonly DemoCase[], sampleCount: number): number {
+  return Math.max(sampleCount, RESERVE + SAMPLE_SHARE * sharesOf(cases))
 }
 
 /** @throws BatonError BAD_REQUEST for an input that is too short for these cases */
@@ -36,6 +38,7 @@ export function paceDuring(cases: readonly DemoCase[], at: number, count: number
   return {
     perSecond: Math.min(PACE_PER_SECOND, share / SHARE_SECONDS),
     reserve: kept + Math.floor(share * sharesOf(cases.slice(at + 1))),
+    trickle: Math.min(TRICKLE, share - SHARE_MIN),
   }
 }
 

@@ -8,7 +8,7 @@ import { makeJoinToken } from '../../operator/network/join-token.ts'
 import { IdentityClient } from '../../setup/identity/identity-client.ts'
 import { freePorts } from '../local-network/free-ports.ts'
 import type { DemoNetwork } from '../local-network/network.ts'
-import { readStatus } from '../local-network/node-status.ts'
+import { readStatus, STATUS_POLL_MS } from '../local-network/node-status.ts'
 import { nowMs } from '../local-network/now.ts'
 import { waitFor } from '../local-network/wait.ts'
 import type { Tell } from './faults.ts'
@@ -34,21 +34,19 @@ export async function joinFreshNode(network: DemoNetwork, fresh: FreshNode, tell
   const files = await admitted(network, name, site, token)
   const node = network.adopt(files)
   node.start()
-  await waitFor(`${name} to answer`, JOIN_MS_MAX, async () => {
-    if (!node.running) throw node.startFailure()
-    return (await readStatus(files)) !== null
-  })
+  await network.answers(node)
   const joinMs = nowMs() - atMs
   const { height } = network.timeline
   tell(`${name} has joined and runs: it has ${height} blocks to fetch and execute`)
   const authority = new IdentityClient(network.authorityUrl, network.files.genesis.network)
-  await waitFor(`${name} to be electable`, JOIN_MS_MAX, async () => {
+  const isElectable = async () => {
     if (!node.running) throw node.startFailure()
     const status = await readStatus(files)
     if (status === null || status.height < height || !status.electable || status.syncSet.length === 0) return false
     const listed = (await authority.nodes(files.cluster)).find((candidate) => candidate.node === name)
     return listed?.session === 'open' && !listed.barred && !listed.revoked
-  })
+  }
+  await waitFor(`${name} to be electable`, JOIN_MS_MAX, isElectable, STATUS_POLL_MS)
   const eligibleMs = nowMs() - atMs
   tell(`${name} has caught up and can be elected`)
   await network.whole()

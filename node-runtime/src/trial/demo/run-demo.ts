@@ -6,7 +6,7 @@ import { join } from 'node:path'
 import { BatonClient } from '../../client/baton-client.ts'
 import { print, printJson } from '../../platform/program/command-io.ts'
 import { neededCometbft } from '../local-network/cometbft/program.ts'
-import { type Input, inRounds, openInput, SAMPLE_FILE } from '../local-network/load/input.ts'
+import { type Input, openInput, repeatInput, SAMPLE_FILE } from '../local-network/load/input.ts'
 import { Load } from '../local-network/load/load.ts'
 import { participants } from '../local-network/load/participants.ts'
 import { busyLine, isTooBusy } from '../local-network/machine-watch.ts'
@@ -15,12 +15,13 @@ import { nowMs } from '../local-network/now.ts'
 import type { DemoCase } from './cases/case.ts'
 import { selectCases } from './cases/index.ts'
 import { CometbftBeside } from './cometbft-beside.ts'
-import { checkEnough, roundsFor } from './input-shares.ts'
+import { checkEnough, sampleLines } from './input-shares.ts'
 import { Commands } from './live/commands.ts'
 import { startDemoConsole } from './live/console.ts'
 import { Observer } from './live/observer.ts'
 import { runLive } from './live/run-live.ts'
 import { runPlain } from './live/run-plain.ts'
+import { bundleNodeProgram } from './node-program.ts'
 import type { DemoOptions } from './options.ts'
 import { describe, exitStatus, type RunReport } from './report.ts'
 import { ACKNOWLEDGED_FILE, checkRun, runScenario } from './scenario.ts'
@@ -30,6 +31,8 @@ import { StopRequested, whenAskedToEnd } from './stop-signals.ts'
 const PRESET = 'metro'
 /** Shorter than the defaults, so that recovery and planned switches do not make the user wait. */
 const POLICY = { recoverAfterMs: 8_000, settleTimeMs: 5_000, switchesPerHour: 60 } as const
+/** Every block costs processor time on all nodes, so a proposer gathers transactions for as long as the preset allows. */
+const SETTINGS = { consensus: { gatherMs: 120 } } as const
 const IN_FLIGHT_MAX = 192
 /** Time limit of one attempt of a client. A frozen node delays a request by this much. */
 const ATTEMPT_MS = 3_000
@@ -63,8 +66,10 @@ export async function runDemo(options: DemoOptions): Promise<void> {
       majorities: options.majority ?? (options.once ? cases.flatMap(({ majorities = [] }) => majorities) : []),
       siteLink: options.once === true && cases.some(({ cutsSiteLink }) => cutsSiteLink),
       relayed: options.once ? cases.find(({ relayed }) => relayed)?.relayed : undefined,
+      program: await bundleNodeProgram(folder),
       preset: PRESET,
       policy: POLICY,
+      settings: SETTINGS,
       onDeath: (node, why) => print(`${node} ended unexpectedly (${why}): see ${join(folder, 'logs', `${node}.log`)}`),
     })
     if (options.once) for (const { prepare } of cases) prepare?.(network.files)
@@ -116,7 +121,9 @@ function removeData(folder: string, keepsLogs: boolean): void {
 /** The sample is repeated as often as the cases need, and endlessly in the live view, each round with new records. A file is submitted once. */
 async function inputOf(options: DemoOptions, cases: readonly DemoCase[], folder: string): Promise<Input> {
   const input = await openInput(options.input ?? SAMPLE_FILE, folder, options.encoding)
-  if (options.input === undefined) return inRounds(input, options.once ? roundsFor(cases) : Number.POSITIVE_INFINITY)
+  if (options.input === undefined) {
+    return repeatInput(input, options.once ? sampleLines(cases, input.count) : Number.POSITIVE_INFINITY)
+  }
   if (options.once) checkEnough(cases, input.count)
   return input
 }

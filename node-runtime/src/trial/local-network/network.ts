@@ -7,6 +7,7 @@ import type { ClusterPolicy, TimingPreset } from '@baton/shared/formats/genesis/
 import type { Motion } from '@baton/shared/formats/members/change'
 import type { Standing } from '@baton/shared/formats/members/member-list'
 import type { SignBytes } from '@baton/shared/trust/statements'
+import type { NodeStatus } from '../../api/node-service.ts'
 import { BatonClient } from '../../client/baton-client.ts'
 import { startLocalAuthority } from '../../operator/control-plane/local-authority.ts'
 import { addressesOfPorts } from '../../operator/network/addresses.ts'
@@ -28,6 +29,7 @@ import {
   hasLog,
   readStatus,
   readStatuses,
+  STATUS_POLL_MS,
   type Statuses,
 } from './node-status.ts'
 import { SiteLink } from './site-link.ts'
@@ -62,7 +64,7 @@ export interface DemoNetworkOptions {
   readonly siteLink?: boolean
   readonly relayed?: Relayed | undefined
   /** The script that the nodes run. Default: that of this process. */
-  readonly program?: string
+  readonly program?: string | undefined
   readonly onEvent?: (node: string, event: LoggedEvent) => void
   /** Called when a process ends unexpectedly. */
   readonly onDeath: (node: string, why: string) => void
@@ -233,7 +235,8 @@ export class DemoNetwork {
   async start(): Promise<void> {
     this.#watchdog.start()
     this.#machine.start()
-    await Promise.all([this.startAuthority(), fillCompileCache(this.#cacheFolder)])
+    const fromSources = this.#options.program === undefined
+    await Promise.all([this.startAuthority(), fromSources && fillCompileCache(this.#cacheFolder)])
     for (const one of [...this.relays.values(), ...this.nodes]) one.start()
     await this.#untilWhole('the network to start', START_MS_MAX)
     // Starting so many processes delays everything, and says nothing about the run.
@@ -281,11 +284,17 @@ export class DemoNetwork {
   async restart(dead: readonly NodeProcess[]): Promise<void> {
     for (const node of dead) {
       node.start()
-      await waitFor(`${node.files.node} to answer`, START_MS_MAX, async () => {
-        if (!node.running) throw node.startFailure()
-        return (await readStatus(node.files)) !== null
-      })
+      await this.answers(node)
     }
+  }
+
+  /** Waits until a node that was started answers. */
+  async answers(node: NodeProcess): Promise<void> {
+    const answers = async () => {
+      if (!node.running) throw node.startFailure()
+      return (await readStatus(node.files)) !== null
+    }
+    await waitFor(`${node.files.node} to answer`, START_MS_MAX, answers, STATUS_POLL_MS)
   }
 
   /** Kills all processes at once, because no node has to take over any more. The files stay intact. */
@@ -351,21 +360,24 @@ export class DemoNetwork {
 
   /** Waits until all nodes have the same chain and the same result; returns its height. */
   agreed(): Promise<number> {
-    return waitFor('all nodes to agree', WHOLE_MS_MAX, async () => agreedHeight(await this.statuses()))
+    return waitFor('all nodes to agree', WHOLE_MS_MAX, async () => agreedHeight(await this.statuses()), STATUS_POLL_MS)
   }
 
   async #untilWhole(what: string, boundMs: number): Promise<void> {
     const height = this.timeline.height
-    await waitFor(what, boundMs, async () => {
+    const hasCaughtUp = (status: NodeStatus | null = null) =>
+      status !== null && status.height >= height && hasLog(status)
+    let behind: NodeFiles | undefined
+    const isWhole = async () => {
       const silent = this.nodes.find(({ running, frozen }) => !running && !frozen)
       if (silent !== undefined) throw silent.startFailure()
+      // Asking all nodes would take much processor time from the one that catches up.
+      if (behind !== undefined && !hasCaughtUp(await readStatus(behind))) return false
       const statuses = await this.statuses()
-      const views = clusterViews(this.files.nodes, statuses)
-      return (
-        [...statuses.values()].every((status) => status !== null && status.height >= height && hasLog(status)) &&
-        views.every((view) => this.#hasStandby(view))
-      )
-    })
+      behind = this.files.nodes.find(({ node }) => !hasCaughtUp(statuses.get(node)))
+      return behind === undefined && clusterViews(this.files.nodes, statuses).every((view) => this.#hasStandby(view))
+    }
+    await waitFor(what, boundMs, isWhole, STATUS_POLL_MS)
   }
 
   /** Requires a standby at another site than the master, so that the loss of one site cannot take both. */

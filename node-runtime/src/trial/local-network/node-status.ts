@@ -3,6 +3,8 @@ import type { NodeStatus } from '../../api/node-service.ts'
 import type { NodeFiles } from '../../operator/network/init.ts'
 
 const ANSWER_MS_MAX = 2_000
+/** Pause of a wait that asks nodes. Each request takes some milliseconds of processor time. */
+export const STATUS_POLL_MS = 100
 
 /** Null when the node does not answer in time, because it is dead, frozen or still starting. */
 export async function readStatus(node: NodeFiles): Promise<NodeStatus | null> {

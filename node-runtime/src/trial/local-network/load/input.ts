@@ -49,13 +49,14 @@ async function* readActions(file: string, encoding?: string): AsyncGenerator<Act
   }
 }
 
-/** Repeats the input `rounds` times. Each further round has its own keys, because each line expects the version that an earlier line has written. */
-export function inRounds(input: Input, rounds: number): Input {
+/** Repeats the input until it has `count` lines. Each further round has its own keys, because each line expects the version that an earlier line has written. */
+export function repeatInput(input: Input, count: number): Input {
   return {
-    count: input.count * rounds,
+    count,
     async *actions() {
-      for (let round = 1; round <= rounds; round += 1) {
+      for (let round = 1, left = count; ; round += 1) {
         for await (const action of input.actions()) {
+          if (left-- === 0) return
           yield action.kind === 'put' && round > 1 ? { ...action, key: `${action.key}/round-${round}` } : action
         }
       }

@@ -32,7 +32,12 @@ export interface Pace {
   readonly perSecond: number
   /** Number of transactions that stay unsubmitted until the pace changes. */
   readonly reserve: number
+  /** Number of transactions before the reserve that are started slowly, one for each block. Default: 0. */
+  readonly trickle?: number
 }
+
+/** Less than the second after which an empty block follows a write (LE33). */
+const TRICKLE_MS = 800
 
 export class Load {
   readonly acknowledged: Acknowledged[] = []
@@ -63,9 +68,9 @@ export class Load {
     return this.#input.count - this.#submitted
   }
 
-  /** Only the reserve is left: no more transactions are started until the pace changes. */
+  /** Only the reserve and the trickle are left: hardly any transaction is started until the pace changes. */
   get held(): boolean {
-    return this.unsubmitted <= this.#pace.reserve
+    return this.unsubmitted <= this.#pace.reserve + (this.#pace.trickle ?? 0)
   }
 
   get inFlight(): number {
@@ -109,12 +114,15 @@ export class Load {
   }
 
   async #untilDue(): Promise<void> {
-    while (!this.#stopped && this.unsubmitted <= this.#pace.reserve) {
-      await new Promise<void>((resolve) => {
-        this.#paceChanged = resolve
-      })
-    }
+    while (!this.#stopped && this.unsubmitted <= this.#pace.reserve) await this.#untilPaceChanges()
+    if (this.held && !this.#stopped) await Promise.race([this.#untilPaceChanges(), sleep(TRICKLE_MS)])
     if (Number.isFinite(this.#pace.perSecond)) await sleep(this.#dueInMs())
+  }
+
+  #untilPaceChanges(): Promise<void> {
+    return new Promise((resolve) => {
+      this.#paceChanged = resolve
+    })
   }
 
   #nextAt = 0
