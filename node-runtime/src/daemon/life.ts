@@ -12,7 +12,7 @@ import { openApi } from './chain/api-thread/open-api.ts'
 import { openSnapshots } from './chain/snapshots/snapshots.ts'
 import { acceptTransactions } from './chain/transactions/transactions.ts'
 import { cleanStop } from './clean-stop.ts'
-import { openEngine } from './engines/engine.ts'
+import { loadEngine, openEngine } from './engines/engine.ts'
 import { DiskRoomWatch } from './host/disk-room.ts'
 import { failStop } from './host/fail-stop.ts'
 import { endBeforeUnknownRules } from './host/known-rules.ts'
@@ -84,8 +84,8 @@ export async function startLife(config: NodeConfig, log: Log, carried: CarriedOv
 type Parts = Awaited<ReturnType<typeof build>>
 
 /**
- * Each feature registers its jobs, alerts, messages and status with the node, and gets the earlier features that it calls. Nothing is awaited after the
- * first feature, so all exist before any of them runs.
+ * Each feature registers its jobs, alerts, messages and status with the node, and gets the earlier features that it calls. Nothing is awaited after
+ * `Membership.open`, and nothing runs before `start`.
  */
 async function build(
   config: NodeConfig,
@@ -94,6 +94,7 @@ async function build(
   restart: () => void,
   fail: (error: unknown) => void,
 ) {
+  const engineCode = await loadEngine(config)
   const { node, driver, stalls } = await createNode(config, log, carried, {
     links: (): TlsLinks => links.transport,
     send: (to, message): boolean => links.wire.send(to, message),
@@ -109,7 +110,7 @@ async function build(
   const disk = new DiskRoomWatch(node)
   const transactions = acceptTransactions(node)
   const links = openLinks(node, membership, twins, transactions)
-  const engine = openEngine(node)
+  const engine = openEngine(node, engineCode)
   const mastership = openMastership(node, membership, twins, engine)
   const snapshots = openSnapshots(node, restart)
   const status = openStatus(node, { membership, links, engine, mastership, repair: snapshots.repair })

@@ -39,10 +39,10 @@ export interface ChainReport {
 
 export interface EngineReport {
   /**
-   * The `engine.kind` of the node, which can be one that this version does not know. `missing`: the node has no engine, and its cluster has one (SG7).
-   * Absent before 0.3.0.
+   * The `engine.kind` of the node. `missing`: the node has no engine, and its cluster has one (SG7). Absent before 0.3.0. The list is open: a node can
+   * report a kind that is not named here.
    */
-  readonly kind?: string | undefined
+  readonly kind?: 'cometbft' | 'exec' | 'missing' | undefined
   /** Why the engine does not take part, or could not; null when it can. */
   readonly problem: string | null
   /** Null when the engine does not tell, or does not answer now. */

@@ -9,6 +9,7 @@ import { LIMITS } from '../base/limits.ts'
 import { failure, type Result } from '../base/result.ts'
 import type { OperatorAction, Outcome, RegistryEvent } from '../core/mastership/registry/messages.ts'
 import type { ToAuthority } from '../core/mastership/registry/node-requests.ts'
+import type { EngineReport } from '../formats/engine-report.ts'
 import { CHAIN_ID_CHARACTERS, RESULT_CHARACTERS } from '../formats/engine-report.ts'
 import { credential } from '../formats/statements/schemas.ts'
 import { WAIT_KINDS } from '../formats/wait.ts'
@@ -42,7 +43,8 @@ const chainReportSchema = z.object({
 })
 
 export const engineReportSchema = z.object({
-  kind: z.string().max(64).optional(),
+  // A kind that this version does not know is no reason to refuse the report.
+  kind: z.string().max(64).optional() as z.ZodOptional<z.ZodType<NonNullable<EngineReport['kind']>, string>>,
   problem: id.why.nullable(),
   chain: chainReportSchema.nullable(),
 })

@@ -1,8 +1,9 @@
 /** The part of `make-data.ts` that needs CometBFT: a validator signs under Baton, and then both of its hosts lose power. */
 import { readFileSync, writeFileSync } from 'node:fs'
 import { delimiter, dirname, join, relative } from 'node:path'
+import { LAST_ROUND } from '@baton/shared/core/mastership/signer/sign-gate'
 import { lastSigned } from '../../../node-runtime/src/daemon/engines/cometbft/last-signed.ts'
-import { LAST_ROUND, writeOrder } from '../../../node-runtime/src/daemon/engines/cometbft/order-file.ts'
+import { writeOrder } from '../../../node-runtime/src/daemon/engines/cometbft/order-file.ts'
 import { CometbftChain } from '../../../node-runtime/src/trial/local-network/cometbft/chain.ts'
 import { neededCometbft } from '../../../node-runtime/src/trial/local-network/cometbft/program.ts'
 import { E2eNetwork } from '../e2e/network.ts'

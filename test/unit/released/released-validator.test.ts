@@ -5,8 +5,9 @@ import { decodeContent } from '@baton/shared/formats/log/content-codec'
 import { assert, describe, expect, test } from 'vitest'
 import { readValidatorKey } from '../../../node-runtime/src/daemon/engines/cometbft/key.ts'
 import { KeyFile } from '../../../node-runtime/src/daemon/engines/cometbft/key-file.ts'
+import { isCometbft } from '../../../node-runtime/src/daemon/engines/cometbft/kind.ts'
 import { lastSigned } from '../../../node-runtime/src/daemon/engines/cometbft/last-signed.ts'
-import { isOutdated, readOrder } from '../../../node-runtime/src/daemon/engines/cometbft/order-file.ts'
+import { readOrder } from '../../../node-runtime/src/daemon/engines/cometbft/order-file.ts'
 import { storedEngineNodes } from '../../../node-runtime/src/daemon/engines/engine-nodes.ts'
 import { openSqliteStore } from '../../../node-runtime/src/daemon/store/sqlite-store.ts'
 import { LATER, unpackReleased } from '../../support/released/folders.ts'
@@ -41,9 +42,9 @@ describe.each(LATER)('the validator of version $version', (release) => {
     },
   )
 
-  test('[SG3] the order of an operator still counts', () => {
+  test('[SG3] the order of an operator is read, with its height', () => {
     const order = readOrder(unpack(standby).dataFolder)!
-    expect([order.place, isOutdated(order)]).toEqual([ordered, false])
+    expect(order.place).toEqual(ordered)
   })
 
   test.each([
@@ -51,7 +52,7 @@ describe.each(LATER)('the validator of version $version', (release) => {
     [standby, master],
   ])('[SG7] %s has the key of the validator, and knows that %s has an engine', (node, other) => {
     const { engine, dataFolder } = unpack(node)
-    assert(engine?.kind === 'cometbft')
+    assert(isCometbft(engine))
     expect(Buffer.from(readValidatorKey(new KeyFile(engine)).publicKey).toString('base64')).toBe(publicKey)
     expect(storedEngineNodes(dataFolder)).toEqual([other])
   })

@@ -1,4 +1,7 @@
+import type { NodeSend } from '@baton/shared/core/node/io'
 import type { ChainReport } from '@baton/shared/formats/engine-report'
+import type { Node } from '../node.ts'
+import type { SharedKey } from './shared-key.ts'
 
 /** A consensus engine that runs beside a node and follows its own chain. */
 export interface ChainEngine {
@@ -15,4 +18,23 @@ export interface ChainEngine {
   /** Its last result, and what the chain shows of the member. Null when the engine does not tell. */
   chain(): ChainReport | null
   stop(): Promise<void>
+  /** Only an engine whose votes the cluster signs has these (SG1). */
+  readonly signing?: {
+    /** The machine's answer to a request for a signature. */
+    take(send: Extract<NodeSend, { kind: 'signature' | 'notSigned' }>): void
+    /** SG7: a message about the key of the validator. */
+    readonly onKey: SharedKey['onPeer']
+  }
+}
+
+export interface EngineContext {
+  /** Call it when `behind()` may have another answer. */
+  readonly changed: () => void
+  /** The last block that the engine of another node of the cluster has executed; 0 when none tells. */
+  readonly othersHeight: () => number
+}
+
+export interface EngineModule<Config> {
+  /** @throws BatonError CONFIG_INVALID */
+  open(config: Config, node: Node, context: EngineContext): ChainEngine
 }

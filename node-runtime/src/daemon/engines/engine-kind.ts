@@ -1,5 +1,6 @@
 import { sep } from 'node:path'
 import type { EngineConfig, EngineSettings } from '../../setup/config/engine-table.ts'
+import type { EngineModule } from './chain-engine.ts'
 
 /**
  * All that the rest of Baton knows about one kind of engine. It is the file `kind.ts` in the engine's folder, and a row of `kinds.ts`. Every command that
@@ -9,6 +10,7 @@ export interface EngineKind<Table = object, Config extends EngineConfig = Engine
   extends EngineSettings<Table, Config> {
   /** SG1: the cluster signs the engine's votes. */
   readonly signs: boolean
+  load(): Promise<EngineModule<Config>>
   /** How much longer than usual the engine may take to stop. */
   stopMs?(config: Config): number
   /** For `baton config check`: whether the engine can run on this host. Returns warnings. @throws BatonError CONFIG_INVALID */

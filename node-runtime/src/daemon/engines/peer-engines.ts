@@ -21,7 +21,8 @@ export interface PeerEnginesPorts {
   readonly now: () => Instant
 }
 
-const TELL_MS = 1_000
+/** How often the owner calls `look`. */
+export const TELL_MS = 1_000
 const FRESH_MS = 4 * TELL_MS
 
 export class PeerEngines {
@@ -29,18 +30,9 @@ export class PeerEngines {
   readonly #told = new Map<NodeId, { readonly report: EngineReport; readonly at: Instant }>()
   /** The last height that the cluster had signed at the last look. */
   #signed: number | undefined
-  #timer: NodeJS.Timeout | undefined
 
   constructor(ports: PeerEnginesPorts) {
     this.#ports = ports
-  }
-
-  start(): void {
-    this.#timer = setInterval(() => this.look(), TELL_MS)
-  }
-
-  stop(): void {
-    clearInterval(this.#timer)
   }
 
   look(): void {

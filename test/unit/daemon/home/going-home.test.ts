@@ -1,5 +1,6 @@
 import type { Instant, Ms, NodeId, SiteId, UnixMs } from '@baton/shared/base/ids'
 import { type Home, homeSite } from '@baton/shared/core/mastership/home'
+import { unsignedInput } from '@baton/shared/core/mastership/registry/node-requests'
 import type { LinkedPeer } from '@baton/shared/wire/peer-links'
 import { expect, test } from 'vitest'
 import { GoingHome } from '../../../../node-runtime/src/daemon/mastership/home/going-home.ts'
@@ -70,9 +71,9 @@ class Homing {
       alerts: { reasons: () => alertsOf(host, now()) },
     })
     return new GoingHome(plugged, {
-      switchover: async (asked) => {
+      request: async (request) => {
         const from = { channel: host.session!, request: 1 }
-        authorities.get(cluster)!.input({ kind: 'switchover', from, node, ...asked })
+        authorities.get(cluster)!.input(unsignedInput(node, from, request))
         this.went.push({ cluster, at: now() })
       },
     })

@@ -63,6 +63,7 @@ export const cometbft: EngineKind<Table, CometbftConfig> = {
     }
   },
   signs: true,
+  load: () => import('./open.ts'),
   checkHost: async (config, folder) => (await import('./check-setup.ts')).checkHost(config, folder),
   tableForJoiner,
   stepsForJoiner,

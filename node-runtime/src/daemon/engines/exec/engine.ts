@@ -2,10 +2,12 @@
  * A chain that commands start and stop. Only the master takes part in it: a node that becomes master first proves that no other node does (`fence`), and
  * then starts (`promote`). Both are repeated until they succeed.
  */
+
 import { setTimeout as sleep } from 'node:timers/promises'
 import type { Instant } from '@baton/shared/base/ids'
 import type { Log } from '@baton/shared/base/log'
-import type { ChainEngine } from '../chain-engine.ts'
+import type { Node } from '../../node.ts'
+import type { ChainEngine, EngineContext } from '../chain-engine.ts'
 import { Commands, type Ended } from './command.ts'
 import type { CommandName, ExecConfig } from './kind.ts'
 
@@ -28,6 +30,20 @@ const PROBE_MS = 2_000
  * failure, so that a cause outside the hosts makes no quick ring of handovers.
  */
 const GIVE_WAY = { after: 3, forEachMs: 10_000, mostMs: 300_000 }
+
+export function open(
+  config: ExecConfig,
+  { config: own, state, clock, log }: Node,
+  { changed }: EngineContext,
+): ChainEngine {
+  const { node, cluster, dataFolder } = own
+  const environment = () => ({
+    BATON_NODE: node,
+    BATON_CLUSTER: cluster,
+    BATON_EPOCH: String(state().guard.token.epoch),
+  })
+  return new ExecEngine({ config, node, dataFolder, environment, changed, now: clock.now, log })
+}
 
 export class ExecEngine implements ChainEngine {
   readonly #ports: ExecPorts

@@ -33,6 +33,7 @@ export const exec: EngineKind<Table, ExecConfig> = {
     commandMs: table.commandMs ?? (30_000 as Ms),
   }),
   signs: false,
+  load: () => import('./engine.ts'),
   // A `demote` may be running already, another one follows it, and each may run its command twice.
   stopMs: ({ commandMs }) => 4 * commandMs,
   tableForJoiner: (config, portable) => ({ ...mapCommands(config, portable.command), commandMs: config.commandMs }),

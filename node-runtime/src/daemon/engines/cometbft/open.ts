@@ -1,65 +1,34 @@
 /** The CometBFT node beside this one, with this node as its signer (SG1 to SG3). */
 
-import type { ClusterId, Instant } from '@baton/shared/base/ids'
-import type { Log } from '@baton/shared/base/log'
-import type { NodeInput, NodeSend } from '@baton/shared/core/node/io'
 import { signStateOf } from '@baton/shared/core/node/log/signatures'
-import { isLeading, type NodeState } from '@baton/shared/core/node/state'
-import type { PeerLinks } from '@baton/shared/wire/peer-links'
-import type { Metrics } from '../../platform/metrics/metrics.ts'
-import type { PeerWire } from '../links/peer-wire.ts'
-import type { Alerts } from '../status/alerts.ts'
-import type { ChainEngine } from './chain-engine.ts'
-import { ClusterSigner } from './cluster-signer.ts'
-import { CometbftEngine } from './cometbft/engine.ts'
-import { readValidatorKey, validatorKeyOf } from './cometbft/key.ts'
-import { KeyFile } from './cometbft/key-file.ts'
-import type { CometbftConfig } from './cometbft/kind.ts'
-import { SharedKey } from './shared-key.ts'
-import { SignRequests } from './sign-requests.ts'
-
-export interface SigningEngine extends ChainEngine {
-  take(send: Extract<NodeSend, { kind: 'signature' | 'notSigned' }>): void
-  onKey: SharedKey['onPeer']
-}
-
-export interface CometbftPorts {
-  readonly cluster: ClusterId
-  readonly dataFolder: string
-  readonly state: () => NodeState
-  readonly enqueue: (input: NodeInput) => void
-  /** Resolves when the running commit of the machine has ended. */
-  readonly committed: () => Promise<void>
-  readonly linked: PeerLinks['open']
-  readonly send: PeerWire['send']
-  readonly alert: Alerts['raise']
-  /** Called when the engine has fallen behind its chain, or has caught up. */
-  readonly changed: () => void
-  /** The last block that the engine of another node of the cluster has executed; 0 when none tells. */
-  readonly othersHeight: () => number
-  readonly fail: (error: unknown) => void
-  readonly now: () => Instant
-  readonly metrics: Metrics
-  readonly log: Log
-}
+import { isLeading } from '@baton/shared/core/node/state'
+import type { Node } from '../../node.ts'
+import type { ChainEngine, EngineContext } from '../chain-engine.ts'
+import { ClusterSigner } from '../cluster-signer.ts'
+import { SharedKey } from '../shared-key.ts'
+import { SignRequests } from '../sign-requests.ts'
+import { CometbftEngine } from './engine.ts'
+import { readValidatorKey, validatorKeyOf } from './key.ts'
+import { KeyFile } from './key-file.ts'
+import type { CometbftConfig } from './kind.ts'
 
 /** SG6: CometBFT follows no blocks while it waits for a signature. Shorter than the time after which it counts as hung. */
 const SIGN_MS_MAX = 15_000
 
-/** @throws BatonError CONFIG_INVALID */
-export function engineForCometbft(config: CometbftConfig, ports: CometbftPorts): SigningEngine {
-  const { dataFolder, state, enqueue, changed, metrics, log } = ports
+export function open(config: CometbftConfig, node: Node, { changed, othersHeight }: EngineContext): ChainEngine {
+  const { state, enqueue, metrics, log } = node
+  const { dataFolder, cluster } = node.config
   // A chain that needs a refused vote waits for a restart of the process, which Baton can do only for its own.
   const requests = new SignRequests(enqueue, config.remote === null ? SIGN_MS_MAX : null)
   const signer = new ClusterSigner({
     state,
     requests,
-    committed: ports.committed,
+    committed: () => node.driver.committed,
     home: config.home,
     dataFolder,
     behind: () => engine.behind(),
     chain: () => engine.signed(),
-    now: ports.now,
+    now: node.clock.now,
     log,
   })
   const file = new KeyFile(config)
@@ -74,7 +43,7 @@ export function engineForCometbft(config: CometbftConfig, ports: CometbftPorts):
     },
     changed,
     // A process that waits for a signature is not at fault.
-    othersHeight: () => (requests.isWaiting ? 0 : ports.othersHeight()),
+    othersHeight: () => (requests.isWaiting ? 0 : othersHeight()),
     wouldRefuse: () => signer.needsOperator() || requests.isWaiting,
     voted: (counted) => metrics.add('baton_engine_votes_total', 1, { outcome: counted ? 'counted' : 'missed' }),
     signedHeight: () => signStateOf(state()).last?.height ?? 0,
@@ -82,7 +51,7 @@ export function engineForCometbft(config: CometbftConfig, ports: CometbftPorts):
       const who = isOwn ? 'this validator' : misconduct.validators.join(', ')
       const why = `block ${misconduct.height} of the engine's chain proves that ${who} has signed twice`
       log.warn({ event: 'engine-evidence', ...misconduct }, why)
-      if (isOwn) ports.alert({ code: 'signed-twice', why: `${why}: look for another signer with its key` })
+      if (isOwn) node.alerts.raise({ code: 'signed-twice', why: `${why}: look for another signer with its key` })
     },
     unheard() {
       const why = 'the chain decides without the votes from this host'
@@ -93,9 +62,9 @@ export function engineForCometbft(config: CometbftConfig, ports: CometbftPorts):
   })
   const key = new SharedKey({
     file,
-    cluster: ports.cluster,
-    links: ports.linked,
-    send: ports.send,
+    cluster,
+    links: () => node.links().open(),
+    send: node.send,
     objection: objectionToKey,
     log,
   })
@@ -108,9 +77,8 @@ export function engineForCometbft(config: CometbftConfig, ports: CometbftPorts):
       void key
         .there()
         .then((there) => there && engine.start())
-        .catch(ports.fail)
+        .catch(node.fail)
     },
-    onKey: (from, message) => key.onPeer(from, message),
     behind: () => engine.behind(),
     chain: () => engine.chain(),
     promote() {
@@ -127,7 +95,7 @@ export function engineForCometbft(config: CometbftConfig, ports: CometbftPorts):
       await engine.stop()
     },
     heldBack: () => (isLeading(state()) ? signer.objection : null),
-    take: (send) => requests.take(send),
+    signing: { take: (send) => requests.take(send), onKey: (from, message) => key.onPeer(from, message) },
   }
 }
 
