@@ -2,7 +2,13 @@
 import { parseAccount } from '@baton/shared/base/codec/account'
 import { HASH_PATTERN, NAME_PATTERN } from '@baton/shared/base/ids'
 import { LIMITS } from '@baton/shared/base/limits'
-import type { OwnedAction, PlainAction } from '@baton/shared/core/chain/transactions/actions'
+import {
+  type ActionRow,
+  type FieldType,
+  type OwnedAction,
+  PLAIN_ACTIONS,
+  PROPOSAL_ACTIONS,
+} from '@baton/shared/core/chain/transactions/actions'
 import type { Action } from '@baton/shared/core/chain/types'
 import { SETTINGS } from '@baton/shared/formats/genesis/setting-names'
 import { z } from 'zod'
@@ -29,7 +35,7 @@ export const transactionId = z.string().regex(HASH_PATTERN, 'must be the id of a
 
 export const recordKey = text.min(1).max(LIMITS.recordKeyCharacters)
 const recordValue = text.refine((value) => Buffer.byteLength(value) <= LIMITS.recordValueBytes, TOO_LARGE)
-const asset = z
+export const assetName = z
   .string()
   .max(LIMITS.assetCharacters)
   .regex(/^[a-z0-9-]+\/[\w.-]+$/, 'must be MEMBER/NAME, such as c1/eur')
@@ -76,43 +82,38 @@ export const FORMAT_1_FIELDS = {
   mint: z.strictObject({ to: publicKey, amount: positive }),
 } as const satisfies Fields<Exclude<Action['kind'], OwnedAction['kind']>>
 
-/** Actions that can be in a proposal. */
-export const PLAIN_FIELDS = {
-  put: z.strictObject({ key: recordKey, value: recordValue, ifVersion: count.optional() }),
-  give: z.strictObject({ key: recordKey, writers, recovery: writers.optional() }),
-  countersign: z.strictObject({ key: recordKey, version: positive }),
-  require: z.strictObject({ key: recordKey, version: count }),
-  pay: z.strictObject({
-    to: publicKey,
-    amount: positive,
-    asset: asset.optional(),
-    from: publicKey.optional(),
-    reference: reference.optional(),
-  }),
-  asset: z.strictObject({
-    asset,
-    limit: count,
-    decimals: count.max(LIMITS.assetDecimals).optional(),
-    recovery: writers.optional(),
-  }),
-  issue: z.strictObject({ asset, to: publicKey, amount: positive, reference: reference.optional() }),
-  redeem: z.strictObject({ asset, amount: positive, from: publicKey.optional(), reference: reference.optional() }),
-  once: z.strictObject({ reference, content: z.string().regex(HASH_PATTERN, 'must be 64 lower-case hex digits') }),
-  admit: z.strictObject({ member, key: publicKey, agent: z.boolean('must be true or false') }),
-  expel: z.strictObject({ member, key: publicKey }),
-  'replace-minter': z.strictObject({ to: publicKey }),
-  reserve: z.strictObject({ namespace, member }),
-  set: z.strictObject({ setting: z.enum(SETTINGS, `must be one of ${SETTINGS.join(', ')}`), value: count }),
-  freeze: z.strictObject({ key: publicKey, successor: publicKey.optional() }),
-  unfreeze: z.strictObject({ key: publicKey }),
-  entrust: z.strictObject({ key: publicKey, member: member.optional() }),
-  'move-balance': z.strictObject({ from: publicKey, to: publicKey, asset: asset.optional() }),
-  'move-record': z.strictObject({ key: recordKey, from: publicKey, to: publicKey }),
-} as const satisfies Fields<PlainAction['kind']>
+const SCHEMAS: Readonly<Record<FieldType, z.ZodType>> = {
+  account: publicKey,
+  payer: publicKey,
+  record: recordKey,
+  'read-record': recordKey,
+  value: recordValue,
+  writers,
+  recovery: writers,
+  count,
+  positive,
+  decimals: count.max(LIMITS.assetDecimals),
+  height: positive,
+  flag: z.boolean('must be true or false'),
+  asset: assetName,
+  member,
+  namespace,
+  setting: z.enum(SETTINGS, `must be one of ${SETTINGS.join(', ')}`),
+  reference,
+  hash: z.string().regex(HASH_PATTERN, 'must be 64 lower-case hex digits'),
+  proposal: transactionId,
+  // They are read one by one.
+  actions: z.array(z.unknown(), 'must be a list of actions'),
+}
 
-/** `actions` of a proposal are read one by one. */
-export const PROPOSAL_FIELDS = {
-  propose: z.strictObject({ actions: z.array(z.unknown(), 'must be a list of actions'), until: positive }),
-  approve: z.strictObject({ proposal: transactionId }),
-  withdraw: z.strictObject({ proposal: transactionId }),
-} as const satisfies Fields<Exclude<OwnedAction['kind'], PlainAction['kind']>>
+/** Actions that can be in a proposal. */
+export const PLAIN_FIELDS = toSchemas(PLAIN_ACTIONS)
+export const PROPOSAL_FIELDS = toSchemas(PROPOSAL_ACTIONS)
+
+function toSchemas<Kind extends string>(rows: Readonly<Record<Kind, ActionRow>>): Readonly<Record<Kind, z.ZodObject>> {
+  const entries = Object.entries<ActionRow>(rows).map(([kind, { fields }]) => {
+    const shape = fields.map(({ name, type, absent }) => [name, absent ? SCHEMAS[type].optional() : SCHEMAS[type]])
+    return [kind, z.strictObject(Object.fromEntries(shape))]
+  })
+  return Object.fromEntries(entries)
+}

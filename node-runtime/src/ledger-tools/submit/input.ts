@@ -2,7 +2,7 @@
 import { hash } from 'node:crypto'
 import { BatonError } from '@baton/shared/base/errors'
 import type { PublicKey } from '@baton/shared/base/ids'
-import { PLAIN_FIELDS } from '../../client/action-fields.ts'
+import { assetName } from '../../client/action-fields.ts'
 import type { BatonClient } from '../../client/baton-client.ts'
 import { nullFor } from '../../client/proof-source.ts'
 import { nameOf } from '../input/input-line.ts'
@@ -73,7 +73,7 @@ export function decimalsFrom(client: BatonClient): (asset: string) => Promise<nu
   const known = new Map<string, number | null>()
   return async (asset) => {
     // A name that no asset can have makes its row wrong later.
-    if (!PLAIN_FIELDS.issue.shape.asset.safeParse(asset).success) return null
+    if (!assetName.safeParse(asset).success) return null
     if (!known.has(asset)) {
       // An application of a network's own may have no such query.
       const answer = await client.query(`asset/${asset}`).catch(nullFor('BAD_REQUEST', 'NOT_FOUND'))

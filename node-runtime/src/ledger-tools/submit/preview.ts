@@ -1,5 +1,7 @@
 /** Shows what a file would submit. It needs no network and no key, and signs nothing. */
+
 import type { Party, Writers } from '@baton/shared/core/chain/transactions/actions'
+import { OWNED_ACTIONS } from '@baton/shared/core/chain/transactions/actions'
 import type { AnyAction } from '../../client/action.ts'
 import { apiCredentials } from '../../client/api-credentials.ts'
 import { BatonClient } from '../../client/baton-client.ts'
@@ -23,8 +25,6 @@ import { formatCount } from './tally.ts'
 /** How long a node has to tell the decimals of an asset. */
 const ASK_MS = 3_000
 const SHOWN_CHARACTERS = 1_000
-/** Their `key` is an account, and not that of a record. */
-const ABOUT_KEYS: readonly AnyAction['kind'][] = ['admit', 'expel', 'freeze', 'unfreeze', 'entrust']
 const SEPARATOR_NAMES: Readonly<Record<string, string>> = { ';': 'semicolons', ',': 'commas', '\t': 'tabs' }
 
 /** Sets the exit status when a line is wrong. @throws BatonError like `readLines` */
@@ -93,7 +93,9 @@ function withAccounts({ kind, ...fields }: AnyAction): object {
   const shown = (name: string, value: unknown): unknown => {
     if (name === 'actions') return (value as AnyAction[]).map(withAccounts)
     if (typeof value === 'object') return { ...value, parties: (value as Writers).parties.map(describeParty) }
-    const isAccount = name === 'key' ? ABOUT_KEYS.includes(kind) : ['to', 'from', 'successor'].includes(name)
+    // These two of format 1 have no row, and name their account as `pay` does.
+    const row = kind === 'transfer' || kind === 'mint' ? OWNED_ACTIONS.pay : OWNED_ACTIONS[kind]
+    const isAccount = row.fields.some((one) => one.name === name && (one.type === 'account' || one.type === 'payer'))
     return isAccount ? describeParty(value as Party) : value
   }
   return { [kind]: Object.fromEntries(Object.entries(fields).map(([name, value]) => [name, shown(name, value)])) }

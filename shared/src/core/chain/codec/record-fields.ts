@@ -3,14 +3,6 @@
 import { type FieldReader, MalformedField } from '../../../base/codec/field-reader.ts'
 import { toUtf8 } from '../../../base/crypto/bytes.ts'
 import { LIMITS } from '../../../base/limits.ts'
-import type { Action } from '../types.ts'
-
-/** What follows the kind of a `put`. */
-export function readPut(fields: FieldReader): Extract<Action, { kind: 'put' }> {
-  const put = { kind: 'put', key: readRecordKey(fields), value: readRecordValue(fields) } as const
-  const ifVersion = fields.nullable(() => fields.count())
-  return ifVersion === null ? put : { ...put, ifVersion }
-}
 
 export function readRecordKey(fields: FieldReader): string {
   const value = fields.text(LIMITS.recordKeyCharacters)
@@ -18,7 +10,7 @@ export function readRecordKey(fields: FieldReader): string {
   return value
 }
 
-function readRecordValue(fields: FieldReader): string {
+export function readRecordValue(fields: FieldReader): string {
   const value = fields.text(LIMITS.recordValueBytes)
   // A UTF-16 unit takes at most three bytes, so only long values are measured.
   if (value.length * 3 > LIMITS.recordValueBytes && toUtf8(value).length > LIMITS.recordValueBytes) {

@@ -13,7 +13,7 @@ import { failure, type Result, success } from '../../../base/result.ts'
 import type { HashFunction } from '../../../base/step.ts'
 import { type Action, type AnyTransaction, isBundle, type SignedTransaction, type Transaction } from '../types.ts'
 import { decodeBundle, encodeBundle } from './bundle.ts'
-import { readPut } from './record-fields.ts'
+import { readRecordKey, readRecordValue } from './record-fields.ts'
 
 const DOMAIN = 'baton-tx/1'
 const SAFE = Number.MAX_SAFE_INTEGER
@@ -107,8 +107,11 @@ function readTransaction(fields: FieldReader): Transaction {
 function readAction(fields: FieldReader): Action {
   const kind = fields.oneOf('put', 'transfer', 'mint', 'replace-minter')
   switch (kind) {
-    case 'put':
-      return readPut(fields)
+    case 'put': {
+      const put = { kind, key: readRecordKey(fields), value: readRecordValue(fields) }
+      const ifVersion = fields.nullable(() => fields.count())
+      return ifVersion === null ? put : { ...put, ifVersion }
+    }
     case 'transfer':
       return { kind, to: fields.publicKey(), amount: fields.integer(1, SAFE), sequence: fields.count() }
     case 'mint':

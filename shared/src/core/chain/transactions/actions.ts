@@ -1,4 +1,4 @@
-/** Transactions of format 2, and what their actions may name. */
+/** Transactions of format 2: each action as a type, and as a row. The codec, the client's checks, the index and the preview read the rows. */
 
 import type { ClusterId, Hash, Height, NetworkId, PublicKey } from '../../../base/ids.ts'
 import type { SettingName } from '../../../formats/genesis/setting-names.ts'
@@ -106,4 +106,111 @@ export interface Bundle {
   /** The last height at which it can be executed. */
   readonly until: Height
   readonly actions: readonly BundleAction[]
+}
+
+export type FieldType =
+  | 'account'
+  /** An account that is the first signer's when the field is absent. */
+  | 'payer'
+  | 'record'
+  /** The key of a record that the action only looks at. The index leaves it out. */
+  | 'read-record'
+  | 'value'
+  | 'writers'
+  | 'recovery'
+  | 'count'
+  | 'positive'
+  | 'decimals'
+  | 'height'
+  | 'flag'
+  | 'asset'
+  | 'member'
+  | 'namespace'
+  | 'setting'
+  | 'reference'
+  | 'hash'
+  | 'proposal'
+  | 'actions'
+
+export interface ActionField {
+  readonly name: string
+  readonly type: FieldType
+  /**
+   * How an optional field is encoded when it is absent. `left-out` is for fields that a later version of the rules has added at the end: an action
+   * without them keeps its bytes. Such a field is null only before another one that is present.
+   */
+  readonly absent?: 'null' | 'left-out'
+  /** The first version of the rules that has the field, if that is later than the action's. */
+  readonly since?: number
+}
+
+export interface ActionRow {
+  /** The first version of the rules that has the action. */
+  readonly since: number
+  /** In the order of their encoding. */
+  readonly fields: readonly ActionField[]
+}
+
+type Written = FieldType | Omit<ActionField, 'name'>
+/** A row for each action, which names each field of its type. */
+type Rows<Action extends OwnedAction> = {
+  readonly [One in Action as One['kind']]: readonly [since: number, Record<Exclude<keyof One, 'kind'>, Written>]
+}
+
+const orNull = (type: FieldType): Written => ({ type, absent: 'null' })
+const addedIn = (since: number, type: FieldType): Written => ({ type, absent: 'left-out', since })
+
+export const PLAIN_ACTIONS = rows<PlainAction>({
+  put: [2, { key: 'record', value: 'value', ifVersion: orNull('count') }],
+  give: [2, { key: 'record', writers: 'writers', recovery: addedIn(3, 'recovery') }],
+  countersign: [2, { key: 'record', version: 'positive' }],
+  require: [2, { key: 'read-record', version: 'count' }],
+  pay: [
+    2,
+    {
+      to: 'account',
+      amount: 'positive',
+      asset: orNull('asset'),
+      from: orNull('payer'),
+      reference: addedIn(3, 'reference'),
+    },
+  ],
+  asset: [2, { asset: 'asset', limit: 'count', decimals: addedIn(3, 'decimals'), recovery: addedIn(3, 'recovery') }],
+  issue: [2, { asset: 'asset', to: 'account', amount: 'positive', reference: addedIn(3, 'reference') }],
+  redeem: [2, { asset: 'asset', amount: 'positive', from: orNull('payer'), reference: addedIn(3, 'reference') }],
+  once: [3, { reference: 'reference', content: 'hash' }],
+  admit: [2, { member: 'member', key: 'account', agent: 'flag' }],
+  expel: [2, { member: 'member', key: 'account' }],
+  'replace-minter': [2, { to: 'account' }],
+  reserve: [2, { namespace: 'namespace', member: 'member' }],
+  set: [2, { setting: 'setting', value: 'count' }],
+  freeze: [3, { key: 'account', successor: orNull('account') }],
+  unfreeze: [3, { key: 'account' }],
+  entrust: [3, { key: 'account', member: orNull('member') }],
+  'move-balance': [3, { from: 'account', to: 'account', asset: orNull('asset') }],
+  'move-record': [3, { key: 'record', from: 'account', to: 'account' }],
+})
+
+export const PROPOSAL_ACTIONS = rows<ProposalAction>({
+  propose: [2, { actions: 'actions', until: 'height' }],
+  approve: [2, { proposal: 'proposal' }],
+  withdraw: [2, { proposal: 'proposal' }],
+})
+
+export const OWNED_ACTIONS = { ...PLAIN_ACTIONS, ...PROPOSAL_ACTIONS }
+
+/** The value of a field that the action's row names. */
+export function fieldValue(action: object, { name }: ActionField): unknown {
+  return (action as Readonly<Record<string, unknown>>)[name]
+}
+
+function rows<Action extends OwnedAction>(written: Rows<Action>): Readonly<Record<Action['kind'], ActionRow>> {
+  const entries = Object.entries<readonly [number, Record<string, Written>]>(written).map(([kind, [since, named]]) => {
+    const fields = Object.entries(named).map(([name, one]) => ({
+      name,
+      ...(typeof one === 'string' ? { type: one } : one),
+    }))
+    return [kind, { since, fields }]
+  })
+  return Object.fromEntries(entries)
 }

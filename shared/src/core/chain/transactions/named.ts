@@ -3,6 +3,7 @@
 import type { PublicKey } from '../../../base/ids.ts'
 import { isMember } from '../codec/owned-action.ts'
 import { type AnyTransaction, applicationActions, type TransactionPart } from '../types.ts'
+import { fieldValue, OWNED_ACTIONS } from './actions.ts'
 import type { Effect } from './effects.ts'
 
 export interface Named {
@@ -34,44 +35,15 @@ function collect(
   named: { readonly records: Set<string>; readonly accounts: Set<PublicKey> },
 ): void {
   const { records, accounts } = named
-  switch (action.kind) {
-    case 'put':
-    case 'give':
-    case 'countersign':
-      records.add(action.key)
-      return
-    case 'transfer':
-      accounts.add(sender).add(action.to)
-      return
-    case 'pay':
-      accounts.add(action.from ?? sender).add(action.to)
-      return
-    case 'redeem':
-      accounts.add(action.from ?? sender)
-      return
-    case 'mint':
-    case 'issue':
-    case 'replace-minter':
-      accounts.add(action.to)
-      return
-    case 'admit':
-    case 'expel':
-    case 'unfreeze':
-    case 'entrust':
-      accounts.add(action.key)
-      return
-    case 'freeze':
-      accounts.add(action.key).add(action.successor ?? action.key)
-      return
-    case 'move-balance':
-    case 'move-record':
-      if (action.kind === 'move-record') records.add(action.key)
-      accounts.add(action.from).add(action.to)
-      return
-    case 'propose':
-      for (const one of action.actions) collect(one, sender, named)
-      return
-    default:
-      return
+  if (action.kind === 'transfer') accounts.add(sender).add(action.to)
+  else if (action.kind === 'mint') accounts.add(action.to)
+  else if (action.kind === 'propose') for (const one of action.actions) collect(one, sender, named)
+  else {
+    for (const field of OWNED_ACTIONS[action.kind].fields) {
+      const value = fieldValue(action, field)
+      if (field.type === 'record') records.add(value as string)
+      if (field.type === 'payer') accounts.add((value ?? sender) as PublicKey)
+      if (field.type === 'account' && value !== undefined) accounts.add(value as PublicKey)
+    }
   }
 }
