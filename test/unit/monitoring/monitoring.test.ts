@@ -1,6 +1,7 @@
 import { readFileSync } from 'node:fs'
 import { join } from 'node:path'
 import type { ClusterId } from '@baton/shared/base/ids'
+import { ALERT_CODES, ALERTS } from '@baton/shared/insight/alerts'
 import { describe, expect, test } from 'vitest'
 import { startMetrics } from '../../../node-runtime/src/daemon/status/node-metrics.ts'
 import { METRICS } from '../../../node-runtime/src/platform/metrics/table.ts'
@@ -55,10 +56,14 @@ describe('the files for Prometheus and Grafana', () => {
     const watched = exprs.flatMap((expr) => [...expr.matchAll(/\b(baton_[a-z_]+)(?:\{([^}]*)\})?/g)])
     const ofNodes = watched.filter((match) => !Object.hasOwn(CLUSTER_METRICS, match[1]!) || match[1] === 'baton_alert')
     expect(ofNodes.length).toBeGreaterThan(20)
+    const ofControlPlane: string[] = ALERT_CODES.filter((code) => ALERTS[code].health === null)
     const absent = ofNodes.filter(([, name, matchers = '']) => {
       const series = lines.filter((line) => /^\w+/.exec(line)?.[0] === name)
       const wanted = [...matchers.matchAll(/\b(?!job)(\w+)=~?"([^"]+)"/g)].flatMap(([, label, values]) =>
-        values!.split('|').map((value) => new RegExp(`\\b${label}="${value}"`)),
+        values!
+          .split('|')
+          .filter((value) => !ofControlPlane.includes(value))
+          .map((value) => new RegExp(`\\b${label}="${value}"`)),
       )
       return series.length === 0 || wanted.some((label) => !series.some((line) => label.test(line)))
     })

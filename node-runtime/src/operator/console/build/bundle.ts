@@ -1,6 +1,8 @@
 /** Bundles the page, and prints it as the JSON of `BuiltConsole`. `../files.ts` runs this. */
+
 import { readFileSync, statSync } from 'node:fs'
 import { basename, join, relative } from 'node:path'
+import { ALERTS, codesWith } from '@baton/shared/insight/alerts'
 import { build, type Plugin } from 'esbuild'
 import type { BuiltConsole } from '../../../api/console-files.ts'
 
@@ -35,6 +37,8 @@ const smallZod: Plugin = {
     onLoad({ filter: /zod.v4.classic.schemas\.js$/ }, ({ path }) => ({
       contents: readFileSync(path, 'utf8')
         .replace(/(?<=^export const ZodString = [^}]*\}, \{\n).*?(?=^\}\);)/ms, '')
+        .replace('import { util } from "../core/index.js"', 'import * as util from "../core/util.js"')
+        .replaceAll('core.util.', 'util.')
         // The content security policy forbids compiled parsers, and JSON has no cycles.
         .replace('core.$ZodObjectJIT.init', 'core.$ZodObject.init')
         .replace('core.config({ memoizer: core.memoizer() })', ''),
@@ -60,6 +64,18 @@ const noFastCbor: Plugin = {
   },
 }
 
+/** Of the table of alerts, the page needs only which codes have a trait. The texts for the manual would add 5 kB. */
+const onlyAlertTraits: Plugin = {
+  name: 'only-alert-traits',
+  setup({ onLoad }) {
+    const traits = new Set(Object.values(ALERTS).flatMap((row) => row.traits ?? []))
+    const codes = Object.fromEntries([...traits].map((trait) => [trait, codesWith(trait)]))
+    onLoad({ filter: /insight.alerts\.ts$/ }, () => ({
+      contents: `export const codesWith = (trait) => (${JSON.stringify(codes)})[trait]`,
+    }))
+  },
+}
+
 const { outputFiles, metafile } = await build({
   absWorkingDir: ROOT,
   entryPoints: ['main.tsx', 'style.css', 'icon.svg'].map((name) => join(PAGE, name)),
@@ -75,7 +91,7 @@ const { outputFiles, metafile } = await build({
   write: false,
   metafile: true,
   logLevel: 'error',
-  plugins: [ownCryptography, noFastCbor, smallZod],
+  plugins: [ownCryptography, noFastCbor, onlyAlertTraits, smallZod],
 })
 
 const files = Object.fromEntries(outputFiles.map(({ path, text }) => [basename(path), text]))
