@@ -9,7 +9,6 @@ import { LIMITS } from '@baton/shared/base/limits'
 import type { RegistryView } from '@baton/shared/formats/registry-view'
 import type { Claim } from '@baton/shared/formats/statements/types'
 import { signStatement } from '@baton/shared/trust/statements'
-import { encodePeer } from '@baton/shared/wire/peer-codec'
 import fc from 'fast-check'
 import { afterAll, afterEach, beforeAll, describe, expect, test } from 'vitest'
 import { type Signer, signPut } from '../../node-runtime/src/client/sign.ts'
@@ -20,6 +19,7 @@ import { foreignIdentity, Impostor, identityOf } from '../support/e2e/impostor.t
 import { acknowledgedHeight, NOTHING_WRONG, SteadyLoad } from '../support/e2e/load.ts'
 import { E2eNetwork } from '../support/e2e/network.ts'
 import { peerMessage } from '../support/spoiling/peer-arbitraries.ts'
+import { encodePeer } from '../support/whole-forms.ts'
 import { knock, UPGRADE } from '../unit/adapters/peer-links/wrong-sides.ts'
 
 let network: E2eNetwork

@@ -2,6 +2,7 @@ import { setMaxListeners } from 'node:events'
 import type { IncomingMessage, RequestListener, ServerResponse } from 'node:http'
 import type { AddressInfo, Socket } from 'node:net'
 import type { Duplex } from 'node:stream'
+import { Allowance } from '@baton/shared/base/allowance'
 import { LIMITS } from '@baton/shared/base/limits'
 import { withoutYield } from '@baton/shared/base/long-work'
 import { http } from '../platform/http/node-http.ts'
@@ -14,10 +15,9 @@ import { followAuthorities } from './access/client-certificate.ts'
 import { createTlsServer } from './access/tls-server.ts'
 import { type ApiReports, answerError } from './answer.ts'
 import type { ApiPorts } from './api-ports.ts'
-import { limitCalls } from './limit-calls.ts'
 import { listen } from './listen.ts'
 import { type MainThread, STATE_PATHS } from './main-thread.ts'
-import { OpenRequests } from './open-requests.ts'
+import { noRoom, OpenRequests } from './open-requests.ts'
 import { limitPipelining } from './pipelining.ts'
 import { refuseBroken } from './refuse-broken.ts'
 import { handleSubmit, send } from './submit-handler.ts'
@@ -169,4 +169,31 @@ export async function serveApi(
       })
     },
   }
+}
+
+/**
+ * API16: a question to the main thread stays open when its client has left. While the main thread hangs, they would pile up.
+ * Beyond `most` open calls, each function rejects with BUSY, except for sources that have few (LM3).
+ */
+export function limitCalls(
+  mainThread: MainThread,
+  most: number = LIMITS.mainThreadCalls,
+  reached: ReportLimit = () => undefined,
+): MainThread {
+  const open = new Allowance(most)
+  async function call(name: keyof MainThread, ...values: readonly unknown[]): Promise<unknown> {
+    // A function that takes a source takes it first. Each of the others counts as a source of its own.
+    const source = typeof values[0] === 'string' ? values[0] : name
+    if (!open.has(source, 1)) {
+      reached('api-calls')
+      throw noRoom('requests: it has not answered earlier ones yet')
+    }
+    open.take(source, 1)
+    try {
+      return await Reflect.apply(mainThread[name], mainThread, values)
+    } finally {
+      open.giveBack(source, 1)
+    }
+  }
+  return new Proxy(mainThread, { get: (_, name: keyof MainThread) => call.bind(null, name) })
 }

@@ -11,13 +11,13 @@ import { LIMITS } from '@baton/shared/base/limits'
 import type { HashFunction, Rejection } from '@baton/shared/base/step'
 import type { Timers } from '@baton/shared/base/timers'
 import type { Application } from '@baton/shared/core/chain/application'
+import type { ElectionState } from '@baton/shared/core/mastership/election/types'
 import type { NodeStep } from '@baton/shared/core/node/current-step'
 import type { NodeContext, NodeEvent, NodeInput, NodeSend, NodeTimer } from '@baton/shared/core/node/io'
 import { nodeStep } from '@baton/shared/core/node/machine'
 import type { NodeState } from '@baton/shared/core/node/state'
 import type { NodeWrite } from '@baton/shared/core/node/store'
 import { namedTimers } from '../platform/timers.ts'
-import { HeartbeatPace } from './heartbeat-pace.ts'
 import type { SqliteStore } from './store/sqlite-store.ts'
 
 export interface DriverPorts {
@@ -250,5 +250,22 @@ function isPromise(write: NodeWrite): boolean {
       return false
     default:
       return true
+  }
+}
+
+/**
+ * EL1: when a master's next heartbeat is due. A long iteration of the event loop holds heartbeats up, and would come on top of the time since the last
+ * one. So a master that has had a long iteration sends them more often.
+ */
+class HeartbeatPace {
+  #busyUntil = Number.NEGATIVE_INFINITY
+
+  iterationWasLong(now: Instant): void {
+    this.#busyUntil = now + LIMITS.busyMs
+  }
+
+  isDue({ role, lastTickAt, config }: ElectionState, now: Instant): boolean {
+    const beats = now < this.#busyUntil ? LIMITS.busyHeartbeats : 1
+    return role.kind === 'master' && now - lastTickAt >= config.heartbeatMs / beats
   }
 }

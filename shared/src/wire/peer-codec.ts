@@ -66,13 +66,6 @@ export function peerCodec(
 
 const CODEC = peerCodec(PEER_PROTOCOL, PEER_MESSAGES, PEER_MESSAGES_BEFORE)
 
-/** Encodes in the newest version. The sender must keep lists and bodies within `LIMITS`, because the receiver refuses larger ones. */
-export function encodePeer(message: PeerMessage): Uint8Array {
-  const frame = CODEC.encode(PEER_PROTOCOL.max, message)
-  assert(frame !== null, 'the newest version has every message')
-  return frame
-}
-
 /** Encodes in the agreed version. Null when that version lacks the message (PV2). */
 export function encodePeerAs(version: number, message: PeerMessage): Uint8Array | null {
   return CODEC.encode(version, message)

@@ -1,8 +1,8 @@
 /** A real peer frame with one or more of its fields or bytes changed. */
 import { encodeCanonical } from '@baton/shared/base/codec/cbor'
 import type { PeerMessage } from '@baton/shared/formats/peer-messages'
-import { encodePeer } from '@baton/shared/wire/peer-codec'
 import { PEER_MESSAGES } from '@baton/shared/wire/peer-messages-codec'
+import { encodePeer } from '../whole-forms.ts'
 import { exchangeLeaves, type Mutation, mutateBytes, mutateTree } from './mutations.ts'
 
 /** Changes bytes of the encoded frame where a changed field cannot be encoded. */

@@ -2,9 +2,10 @@
 
 import { sha256 } from '@baton/shared/base/crypto/hash-node'
 import type { Height, NetworkId, NodeId } from '@baton/shared/base/ids'
-import { decodeSigned, encodeSigned } from '@baton/shared/core/chain/codec/transaction'
+import { decodeSigned } from '@baton/shared/core/chain/codec/transaction'
 import type { SignedTransaction } from '@baton/shared/core/chain/types'
 import type { MemberAction } from '@baton/shared/formats/members/change'
+import { encodeSigned } from '../whole-forms.ts'
 import { GENESIS_HASH } from './network.ts'
 import { keyOf } from './statements.ts'
 

@@ -4,7 +4,6 @@
  */
 
 import type { ClusterId, Hash, Height, Token } from '@baton/shared/base/ids'
-import { stateViolations } from '@baton/shared/core/chain/consensus/invariants'
 import { brokenInvariants as brokenAudit } from '@baton/shared/core/mastership/audit/invariants'
 import type { ActiveOrder, AuditInput, AuditState, AuditStep } from '@baton/shared/core/mastership/audit/types'
 import { brokenInvariants } from '@baton/shared/core/mastership/registry/invariants/invariants'
@@ -16,6 +15,7 @@ import type { NodeState } from '@baton/shared/core/node/state'
 import type { SignRequest } from '@baton/shared/formats/log/sign-state'
 import type { PeerMessage } from '@baton/shared/formats/peer-messages'
 import type { Resignation, ResultReport } from '@baton/shared/formats/statements/types'
+import { stateViolations } from '../consensus/invariants.ts'
 import { Assumption } from './assumption.ts'
 import type { HeldClaim, Host } from './host.ts'
 import { Acts } from './invariants/acts.ts'

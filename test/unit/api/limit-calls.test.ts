@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest'
-import { limitCalls } from '../../../node-runtime/src/api/limit-calls.ts'
 import type { MainThread } from '../../../node-runtime/src/api/main-thread.ts'
+import { limitCalls } from '../../../node-runtime/src/api/server.ts'
 
 test('[API16] while the main thread hangs, only so many questions wait for it', async () => {
   const answer = Promise.withResolvers<null>()

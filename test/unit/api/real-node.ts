@@ -18,7 +18,7 @@ import { BlockRepair } from '../../../node-runtime/src/daemon/chain/snapshots/bl
 import { StateQuestions } from '../../../node-runtime/src/daemon/chain/snapshots/state-questions.ts'
 import { Mempool } from '../../../node-runtime/src/daemon/chain/transactions/mempool.ts'
 import { Submissions } from '../../../node-runtime/src/daemon/chain/transactions/submissions.ts'
-import { transactionService } from '../../../node-runtime/src/daemon/chain/transactions/transaction-service.ts'
+import { transactionService } from '../../../node-runtime/src/daemon/chain/transactions/transactions.ts'
 import { ed25519Verifier } from '../../../node-runtime/src/daemon/chain/verifier/verifier.ts'
 import { Greetings } from '../../../node-runtime/src/daemon/links/greetings.ts'
 import { ArbiterOperators } from '../../../node-runtime/src/daemon/mastership/arbiter/arbiter-operators.ts'

@@ -31,7 +31,7 @@ test('[BK5, CLI4] a network that does not fit on the disk leaves nothing', { tim
 
 test('[BK5] a file whose new content does not fit stays as it was', { timeout: TIMEOUT_MS }, () => {
   writeFileSync(join(folder, 'key'), 'old')
-  const script = `import('${SOURCE}/identity/durable-file.ts').then((it) => it.replaceFile('key', 'x'.repeat(2000)))`
+  const script = `import('${SOURCE}/setup/identity/durable-file.ts').then((it) => it.replaceFile('key', 'x'.repeat(2000)))`
   expect(onFullDisk(`"${process.execPath}" -e "${script}"`).stderr).toContain('key cannot be written')
   expect(readdirSync(folder)).toEqual(['key'])
   expect(readFileSync(join(folder, 'key'), 'utf8')).toBe('old')

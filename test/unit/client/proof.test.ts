@@ -10,7 +10,6 @@ import { encodeHeader } from '@baton/shared/core/chain/codec/block-header'
 import { encodeCertificate } from '@baton/shared/core/chain/codec/certificate'
 import { decodeSigned, encodeTransaction, joinSignature } from '@baton/shared/core/chain/codec/transaction'
 import { executeBlock } from '@baton/shared/core/chain/execution/execute-block'
-import { proveTransaction } from '@baton/shared/core/chain/proofs/transaction-proof'
 import type { Block, CommitCertificate, SignedTransaction } from '@baton/shared/core/chain/types'
 import { RecordsAndTransfers } from '@baton/shared/core/ledger/built-in/records-and-transfers'
 import type { Genesis } from '@baton/shared/formats/genesis/genesis'
@@ -26,6 +25,7 @@ import { ChainReadings } from '../../../node-runtime/src/daemon/chain/api-thread
 import { MemoryStore } from '../../support/memory-store.ts'
 import { NETWORK, OUTSIDER } from '../../support/samples/fixed-network.ts'
 import { CLUSTERS, certificateOf, masterOf, signedGenesis } from '../../support/samples/signed-chain.ts'
+import { proveTransaction } from '../../support/whole-forms.ts'
 import { storedBlocksOf } from '../daemon/stored-blocks.ts'
 
 let genesis: Genesis

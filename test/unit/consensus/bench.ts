@@ -1,8 +1,7 @@
 /** One real machine at height 4. c1 proposes in round 0, c2 in round 1 and so on. Every step is checked against the invariants. */
 
 import type { ClusterId, Epoch, Generation, Hash, Height, Instant, Round } from '@baton/shared/base/ids'
-import { checkConsensus } from '@baton/shared/core/chain/consensus/invariants'
-import { type ConsensusOutput, consensusStep, IDLE } from '@baton/shared/core/chain/consensus/machine'
+import { type ConsensusOutput, consensusStep } from '@baton/shared/core/chain/consensus/machine'
 import { type ActContent, resumeFrom } from '@baton/shared/core/chain/consensus/resume'
 import type {
   ConsensusEvent,
@@ -14,6 +13,8 @@ import type {
 import type { TokenEntry } from '@baton/shared/core/chain/types'
 import type { PolkaContent } from '@baton/shared/formats/log/entry-content'
 import type { Proposal, Vote, VoteType } from '@baton/shared/formats/votes/messages'
+import { checkConsensus } from '../../support/consensus/invariants.ts'
+import { IDLE } from '../../support/consensus/state.ts'
 
 export const HEIGHT = 4 as Height
 export const CLUSTERS = clusterNames(4)

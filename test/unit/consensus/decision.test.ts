@@ -1,5 +1,5 @@
-import { commitVotes, votesBelow } from '@baton/shared/core/chain/consensus/certificate'
 import { expect, test } from 'vitest'
+import { commitVotes, votesBelow } from '../../support/consensus/state.ts'
 import { A, B, Bench, C1, C2, C3, C4, clusterNames, epoch, tokenTable } from './bench.ts'
 
 test('[NW3 L47-48] starts the precommit timer when two thirds precommitted without agreement', () => {

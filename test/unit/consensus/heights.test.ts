@@ -1,9 +1,10 @@
 import type { Height, Instant } from '@baton/shared/base/ids'
-import { consensusStep, IDLE } from '@baton/shared/core/chain/consensus/machine'
+import { consensusStep } from '@baton/shared/core/chain/consensus/machine'
 import { proposer } from '@baton/shared/core/chain/consensus/proposer'
-import { TRANSITIONS } from '@baton/shared/core/chain/consensus/transitions'
 import type { ConsensusInput, StateName } from '@baton/shared/core/chain/consensus/types'
 import { expect, test } from 'vitest'
+import { IDLE } from '../../support/consensus/state.ts'
+import { TRANSITIONS } from '../../support/consensus/transitions.ts'
 import { A, Bench, C1, C2, C3, C4, CLUSTERS, epoch, HEIGHT, proposal, round, vote } from './bench.ts'
 
 test('[NW3 L10] a height waits while there is nothing to decide, and new work starts round 0', () => {

@@ -1,6 +1,6 @@
-import { checkConsensus, stateViolations } from '@baton/shared/core/chain/consensus/invariants'
 import type { ConsensusRequest, ConsensusState, RunningState } from '@baton/shared/core/chain/consensus/types'
 import { expect, test } from 'vitest'
+import { checkConsensus, stateViolations } from '../../support/consensus/invariants.ts'
 import { A, B, Bench, C1, C2, C3, C4, HEIGHT, round } from './bench.ts'
 
 /** c4 in the precommit step of round 0, locked on `a`. */

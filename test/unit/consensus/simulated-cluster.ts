@@ -1,8 +1,7 @@
 /** One honest cluster: real machines, one master after another, and a log in which acts are held before they are released. */
 
 import type { ClusterId, Hash, Instant, Round } from '@baton/shared/base/ids'
-import { checkConsensus } from '@baton/shared/core/chain/consensus/invariants'
-import { consensusStep, IDLE } from '@baton/shared/core/chain/consensus/machine'
+import { consensusStep } from '@baton/shared/core/chain/consensus/machine'
 import { allProposals } from '@baton/shared/core/chain/consensus/proposal-book'
 import { type ActContent, resumeFrom } from '@baton/shared/core/chain/consensus/resume'
 import type {
@@ -14,6 +13,8 @@ import type {
 import { allVotes, prevotesFor } from '@baton/shared/core/chain/consensus/vote-keeper'
 import type { PolkaContent } from '@baton/shared/formats/log/entry-content'
 import type { Proposal, Vote } from '@baton/shared/formats/votes/messages'
+import { checkConsensus } from '../../support/consensus/invariants.ts'
+import { IDLE } from '../../support/consensus/state.ts'
 import { epoch, HEIGHT } from './bench.ts'
 
 export type Message = InputOf<'proposal'> | InputOf<'vote'>

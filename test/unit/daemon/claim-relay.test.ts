@@ -5,7 +5,7 @@ import type { PeerMessage } from '@baton/shared/formats/peer-messages'
 import type { Answer, NodeCertificate } from '@baton/shared/formats/statements/types'
 import { signStatement } from '@baton/shared/trust/statements'
 import type { CarriedReply, ControlReply, SignedRequest } from '@baton/shared/wire/control-link'
-import { decodePeer, encodePeer } from '@baton/shared/wire/peer-codec'
+import { decodePeer } from '@baton/shared/wire/peer-codec'
 import type { LinkedPeer } from '@baton/shared/wire/peer-links'
 import { expect, test } from 'vitest'
 import { CARRIED_PER_SECOND, Carrier } from '../../../node-runtime/src/daemon/mastership/authority/carrier.ts'
@@ -21,6 +21,7 @@ import {
   OUTSIDER,
   PAYLOADS,
 } from '../../support/samples/fixed-network.ts'
+import { encodePeer } from '../../support/whole-forms.ts'
 import { STATE } from '../adapters/control-link/authority-server.ts'
 
 const CLAIM = await signStatement('claim', { ...PAYLOADS.claim, node: C1A }, NODE.privateKey)

@@ -3,7 +3,6 @@
 import type { NodeId, UnixMs } from '@baton/shared/base/ids'
 import type { NodeInput } from '@baton/shared/core/node/io'
 import { PEER_PROTOCOL, type PeerMessage } from '@baton/shared/formats/peer-messages'
-import { encodePeer } from '@baton/shared/wire/peer-codec'
 import { Credentials } from '../../../node-runtime/src/daemon/chain/verification/credentials.ts'
 import {
   MessageVerifier,
@@ -13,6 +12,7 @@ import { ed25519Verifier } from '../../../node-runtime/src/daemon/chain/verifier
 import { PeerInbox } from '../../../node-runtime/src/daemon/links/peer-inbox.ts'
 import type { Node } from '../../../node-runtime/src/daemon/node.ts'
 import { GENESIS } from '../../support/samples/fixed-network.ts'
+import { encodePeer } from '../../support/whole-forms.ts'
 
 type Given = Partial<MessageVerifierPorts & Pick<Node, 'enqueue' | 'deliver' | 'reached'>>
 

@@ -5,8 +5,8 @@ import type { ClusterId, Instant, NodeId } from '@baton/shared/base/ids'
 import type { NodeState } from '@baton/shared/core/node/state'
 import type { LinkedPeer } from '@baton/shared/wire/peer-links'
 import { expect, onTestFinished, test } from 'vitest'
+import { missingEngine } from '../../../node-runtime/src/daemon/engines/engine.ts'
 import { EngineNodes } from '../../../node-runtime/src/daemon/engines/engine-nodes.ts'
-import { missingEngine } from '../../../node-runtime/src/daemon/engines/missing-engine.ts'
 import { PeerEngines } from '../../../node-runtime/src/daemon/engines/peer-engines.ts'
 
 const [A, B, OLD, FOREIGN] = ['a', 'b', 'old', 'foreign'] as [NodeId, NodeId, NodeId, NodeId]

@@ -7,7 +7,7 @@ import { expect, test } from 'vitest'
 import type { NodeStatus } from '../../../node-runtime/src/api/node-service.ts'
 import { engineReasons } from '../../../node-runtime/src/daemon/engines/engine-status.ts'
 import { healthOf } from '../../../node-runtime/src/daemon/status/health.ts'
-import { absentOf, votingsIn } from '../../../node-runtime/src/operator/status/voting-lines.ts'
+import { absentOf, votingsIn } from '../../../node-runtime/src/operator/status/network-lines.ts'
 import { overviewOf } from '../console/overviews.ts'
 
 const [MASTER, STANDBY] = ['n1', 'n2'] as [NodeId, NodeId]

@@ -3,13 +3,7 @@ import { toHex } from '@baton/shared/base/crypto/bytes'
 import { sha256 } from '@baton/shared/base/crypto/hash-node'
 import type { Hash, Height, Round } from '@baton/shared/base/ids'
 import { LIMITS } from '@baton/shared/base/limits'
-import {
-  blockTransaction,
-  buildBlock,
-  decodeBlock,
-  decodeStoredBlock,
-  encodeBlock,
-} from '@baton/shared/core/chain/codec/block'
+import { blockTransaction, buildBlock, decodeBlock, decodeStoredBlock } from '@baton/shared/core/chain/codec/block'
 import { certificateHash, decodeCertificate, encodeCertificate } from '@baton/shared/core/chain/codec/certificate'
 import { decodeReceipt, encodeReceipt } from '@baton/shared/core/chain/codec/receipt'
 import type { Receipt } from '@baton/shared/core/chain/types'
@@ -17,6 +11,7 @@ import fc from 'fast-check'
 import { expect, test } from 'vitest'
 import { seedOr } from '../../checks/seed.ts'
 import { expectGolden } from '../../support/golden.ts'
+import { encodeBlock } from '../../support/whole-forms.ts'
 import {
   ALICE,
   BOB,

@@ -2,9 +2,9 @@ import { sha256 } from '@baton/shared/base/crypto/hash-node'
 import type { Height } from '@baton/shared/base/ids'
 import { LIMITS } from '@baton/shared/base/limits'
 import { admitTransaction } from '@baton/shared/core/chain/blocks/admit-transaction'
-import { answerQuery } from '@baton/shared/core/chain/proofs/queries'
 import { transactionNotHere, writeHistoryPlace } from '@baton/shared/core/chain/state/first-block'
 import { expect, test } from 'vitest'
+import { answerQuery } from '../../support/whole-forms.ts'
 import { ALICE, APPLICATION, bundle, Ledger, put, signed } from './ledger-network.ts'
 
 /** The state of this height is the first that has dropped ids: those of block 1. */

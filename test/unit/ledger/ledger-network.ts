@@ -20,7 +20,7 @@ import { lookupIn } from '@baton/shared/core/chain/blocks/check-certificate'
 import type { VerifiedBlock } from '@baton/shared/core/chain/blocks/validate-block'
 import { type ChainState, genesisChain } from '@baton/shared/core/chain/chain'
 import { encodeCertificate } from '@baton/shared/core/chain/codec/certificate'
-import { decodeSigned, encodeSigned } from '@baton/shared/core/chain/codec/transaction'
+import { decodeSigned } from '@baton/shared/core/chain/codec/transaction'
 import { type ExecutedBlock, executeBlock } from '@baton/shared/core/chain/execution/execute-block'
 import type { RulesVersion } from '@baton/shared/core/chain/execution/rules-votes'
 import { loadChain } from '@baton/shared/core/chain/state/stored-chain'
@@ -31,6 +31,7 @@ import { type GenesisCluster, POLICY_DEFAULTS } from '@baton/shared/formats/gene
 import { foundingMembers } from '@baton/shared/formats/members/member-list'
 import type { Mastership } from '@baton/shared/formats/statements/types'
 import { MemoryDisk, MemoryStore } from '../../support/memory-store.ts'
+import { encodeSigned } from '../../support/whole-forms.ts'
 
 export const NETWORK = 'receivables' as NetworkId
 export const CLUSTERS = ['c1', 'c2', 'c3', 'c4'] as ClusterId[]

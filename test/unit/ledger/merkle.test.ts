@@ -1,11 +1,12 @@
 import { fromHex, toHex } from '@baton/shared/base/crypto/bytes'
 import { sha256 } from '@baton/shared/base/crypto/hash-node'
 import type { Hash } from '@baton/shared/base/ids'
-import { merkleRoot, proveInclusion, verifyInclusion } from '@baton/shared/base/merkle/merkle'
+import { merkleRoot, verifyInclusion } from '@baton/shared/base/merkle/merkle'
 import type { HashFunction } from '@baton/shared/base/step'
 import fc from 'fast-check'
 import { expect, test } from 'vitest'
 import { seedOr } from '../../checks/seed.ts'
+import { proveInclusion } from '../../support/whole-forms.ts'
 
 /** The leaves of the reference tree of certificate-transparency, and the roots of its first n leaves. */
 const REFERENCE_LEAVES = [

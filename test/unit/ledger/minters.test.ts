@@ -1,10 +1,10 @@
 import { sha256 } from '@baton/shared/base/crypto/hash-node'
 import type { PublicKey } from '@baton/shared/base/ids'
 import { admitTransaction } from '@baton/shared/core/chain/blocks/admit-transaction'
-import { answerQuery, verifyAnswer } from '@baton/shared/core/chain/proofs/queries'
 import type { Action } from '@baton/shared/core/chain/types'
 import { RecordsAndTransfers } from '@baton/shared/core/ledger/built-in/records-and-transfers'
 import { expect, test } from 'vitest'
+import { answerQuery, verifyAnswer } from '../../support/whole-forms.ts'
 import {
   ALICE,
   BOB,

@@ -1,7 +1,7 @@
 import { sha256 } from '@baton/shared/base/crypto/hash-node'
 import type { Height } from '@baton/shared/base/ids'
-import { answerQuery } from '@baton/shared/core/chain/proofs/queries'
 import { expect, test } from 'vitest'
+import { answerQuery } from '../../support/whole-forms.ts'
 import { ALICE, APPLICATION, BOB, bundle, Ledger } from './ledger-network.ts'
 
 test('[LE11, LE17] the history has the versions that approved proposals have written', () => {

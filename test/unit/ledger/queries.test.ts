@@ -1,12 +1,9 @@
 import { sha256 } from '@baton/shared/base/crypto/hash-node'
 import type { Hash, Height } from '@baton/shared/base/ids'
-import { answerQuery, type QueryAnswer, verifyAnswer } from '@baton/shared/core/chain/proofs/queries'
-import {
-  type ProvenTransaction,
-  proveTransaction,
-  verifyTransactionProof,
-} from '@baton/shared/core/chain/proofs/transaction-proof'
+import type { QueryAnswer } from '@baton/shared/core/chain/proofs/queries'
+import { type ProvenTransaction, verifyTransactionProof } from '@baton/shared/core/chain/proofs/transaction-proof'
 import { beforeEach, expect, test } from 'vitest'
+import { answerQuery, proveTransaction, verifyAnswer } from '../../support/whole-forms.ts'
 import { ALICE, BOB, BUCKETS, Ledger, mint, OWNER, put, signed, transfer } from './ledger-network.ts'
 
 let ledger: Ledger

@@ -6,7 +6,6 @@ import type { NetworkId, PublicKey } from '@baton/shared/base/ids'
 import { LIMITS } from '@baton/shared/base/limits'
 import {
   decodeSigned,
-  encodeSigned,
   encodeTransaction,
   joinSignature,
   transactionId,
@@ -18,6 +17,7 @@ import { expect, test } from 'vitest'
 import { seedOr } from '../../checks/seed.ts'
 import { expectGolden } from '../../support/golden.ts'
 import { fixedKeyPair } from '../../support/samples/fixed-network.ts'
+import { encodeSigned } from '../../support/whole-forms.ts'
 import { ALICE, BOB, mint, NETWORK, put, replaceMinter, transfer } from './ledger-network.ts'
 
 const SIGNATURE = new Uint8Array(64).fill(7)

@@ -1,7 +1,7 @@
 import { readFileSync } from 'node:fs'
 import { expect, test } from 'vitest'
 import { SAMPLE_FILE } from '../../../node-runtime/src/trial/local-network/load/input.ts'
-import { makeReceivables } from '../../../node-runtime/src/trial/local-network/load/make-receivables.ts'
+import { makeReceivables } from '../../support/samples/make-receivables.ts'
 
 const lines = readFileSync(SAMPLE_FILE, 'utf8').trimEnd().split('\n')
 

@@ -9,10 +9,11 @@ import type { StatementPayloads } from '@baton/shared/formats/statements/types'
 import { signStatement } from '@baton/shared/trust/statements'
 import { noticeFrames } from '@baton/shared/wire/control'
 import { fitsWelcome, fittingMasters } from '@baton/shared/wire/master-table'
-import { decodePeer, encodePeer } from '@baton/shared/wire/peer-codec'
+import { decodePeer } from '@baton/shared/wire/peer-codec'
 import { expect, test } from 'vitest'
 import { LARGE_PAGE_BYTES, LargePages } from '../../../node-runtime/src/daemon/chain/snapshots/large-pages.ts'
 import { AUTHORITY, HASH_A, PAYLOADS } from '../../support/samples/fixed-network.ts'
+import { encodePeer } from '../../support/whole-forms.ts'
 
 const NAME = 'n'.repeat(63)
 const NAMES = { network: NAME, cluster: NAME, node: NAME }

@@ -3,7 +3,7 @@ import { toHex } from '@baton/shared/base/crypto/bytes'
 import { LIMITS } from '@baton/shared/base/limits'
 import type { PeerMessage } from '@baton/shared/formats/peer-messages'
 import { PEER_PROTOCOL } from '@baton/shared/formats/peer-messages'
-import { decodePeer, encodePeer, encodePeerAs, peerCodec } from '@baton/shared/wire/peer-codec'
+import { decodePeer, encodePeerAs, peerCodec } from '@baton/shared/wire/peer-codec'
 import { PEER_MESSAGES } from '@baton/shared/wire/peer-messages-codec'
 import fc from 'fast-check'
 import { describe, expect, test } from 'vitest'
@@ -12,6 +12,7 @@ import { seedOr } from '../../checks/seed.ts'
 import { expectGolden } from '../../support/golden.ts'
 import { PEER_SAMPLES } from '../../support/samples/peer-samples.ts'
 import { PEER_ARBITRARIES, peerMessage } from '../../support/spoiling/peer-arbitraries.ts'
+import { encodePeer } from '../../support/whole-forms.ts'
 
 const TYPES = Object.keys(PEER_SAMPLES) as PeerMessage['t'][]
 const MALFORMED = { ok: false, code: 'PEER_MALFORMED' }

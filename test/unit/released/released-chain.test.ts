@@ -13,7 +13,6 @@ import { blockTransaction, decodeStoredBlock } from '@baton/shared/core/chain/co
 import { decodeReceipt } from '@baton/shared/core/chain/codec/receipt'
 import { transactionId } from '@baton/shared/core/chain/codec/transaction'
 import { executeBlock } from '@baton/shared/core/chain/execution/execute-block'
-import { answerQuery } from '@baton/shared/core/chain/proofs/queries'
 import { firstBlock } from '@baton/shared/core/chain/state/first-block'
 import { verifyCredential } from '@baton/shared/trust/credential'
 import { peekNotice } from '@baton/shared/trust/notices'
@@ -31,6 +30,7 @@ import { NodeNotices } from '../../../node-runtime/src/setup/identity/node-notic
 import { MemoryStore } from '../../support/memory-store.ts'
 import { ANSWERED, RELEASED, trustAt, unpackPart, unpackReleased } from '../../support/released/folders.ts'
 import { RELEASES, type Release } from '../../support/released/releases.ts'
+import { answerQuery } from '../../support/whole-forms.ts'
 import { temporaryFolder } from '../adapters/sqlite/temporary-folder.ts'
 import { storedBlocksOf, UNWATCHED } from '../daemon/stored-blocks.ts'
 

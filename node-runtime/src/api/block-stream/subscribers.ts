@@ -1,5 +1,7 @@
 /** API19: sends the blocks from a height on as server-sent events. Each subscriber reads from the database at its own pace, so nothing is queued for it. */
+
 import type { IncomingMessage, ServerResponse } from 'node:http'
+import { setTimeout as sleep } from 'node:timers/promises'
 import { BatonError } from '@baton/shared/base/errors'
 import type { Height } from '@baton/shared/base/ids'
 import { LIMITS } from '@baton/shared/base/limits'
@@ -8,7 +10,6 @@ import type { ApiPorts } from '../api-ports.ts'
 import { sourceOf } from '../time-slices.ts'
 import { BlockEvents, type EventBounds } from './block-events.ts'
 import { Subscriber } from './subscriber.ts'
-import { TipWatch } from './tip-watch.ts'
 
 export interface StreamBounds extends EventBounds {
   readonly subscribers: number
@@ -123,4 +124,24 @@ export class Subscribers {
 
 function busy(why: string): BatonError {
   return new BatonError('BUSY', why, { remedy: 'subscribe at another node, or read pages of /v1/blocks' })
+}
+
+/** Tells subscribers the tip. They share one question to the main thread, which is asked only while one of them waits. */
+class TipWatch {
+  readonly #readableTip: () => Promise<Height>
+  #next: Promise<Height> | null = null
+
+  constructor(readableTip: () => Promise<Height>) {
+    this.#readableTip = readableTip
+  }
+
+  /** The tip after a short pause. No answer comes while the main thread hangs, so the node then looks silent. */
+  next(): Promise<Height> {
+    this.#next ??= sleep(LIMITS.subscriberLookMs, undefined, { ref: false })
+      .then(this.#readableTip)
+      .finally(() => {
+        this.#next = null
+      })
+    return this.#next
+  }
 }

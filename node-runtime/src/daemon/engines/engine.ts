@@ -12,7 +12,6 @@ import type { ChainEngine, EngineModule } from './chain-engine.ts'
 import { EngineNodes } from './engine-nodes.ts'
 import { watchEngine } from './engine-status.ts'
 import { engineKind } from './kinds.ts'
-import { missingEngine } from './missing-engine.ts'
 import { PeerEngines, TELL_MS } from './peer-engines.ts'
 
 export interface Engine extends Pick<ChainEngine, 'start' | 'stop'> {
@@ -118,4 +117,20 @@ export function openEngine(node: Node, code: EngineModule<EngineConfig> | null):
 
 function hasLeft({ election: { revoked, view } }: NodeState, node: NodeId): boolean {
   return revoked.has(node) || view?.quarantine?.some((bar) => bar.node === node && bar.evicted) === true
+}
+
+/** SG7: stands for the engine of a node without `[engine]`. It is behind as long as the cluster has an engine. */
+export function missingEngine(nodes: Pick<EngineNodes, 'names'>): ChainEngine {
+  return {
+    start() {},
+    promote() {},
+    demote() {},
+    behind: () =>
+      nodes.names.length === 0
+        ? null
+        : `its baton.toml has no [engine], unlike that of ${nodes.names.join(', ')}. Copy that table, and restart the node`,
+    heldBack: () => null,
+    chain: () => null,
+    async stop() {},
+  }
 }

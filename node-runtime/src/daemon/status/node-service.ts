@@ -2,17 +2,26 @@
 
 import { sha256 } from '@baton/shared/base/crypto/hash-node'
 import { BatonError } from '@baton/shared/base/errors'
-import type { Height } from '@baton/shared/base/ids'
+import type { ClusterId, Height, Jws, NodeId } from '@baton/shared/base/ids'
 import { KNOWN_RULES, rulesAt } from '@baton/shared/core/chain/execution/rules-votes'
 import { answerYielding } from '@baton/shared/core/chain/proofs/queries'
 import { electable } from '@baton/shared/core/mastership/election/candidates'
 import { unheldFor } from '@baton/shared/core/mastership/guard/held'
 import { durableIndex } from '@baton/shared/core/mastership/guard/state'
-import { isCurrent, isLeading, tipHeight } from '@baton/shared/core/node/state'
+import { isCurrent, isLeading, type NodeState, tipHeight } from '@baton/shared/core/node/state'
+import { hasLeft } from '@baton/shared/core/node/voters'
 import { patienceMs } from '@baton/shared/formats/genesis/waits'
-import type { MasterAddress, NodeRole, NodeService, NodeStatus } from '../../api/node-service.ts'
+import type {
+  KnownNode,
+  MasterAddress,
+  MastersAnswer,
+  NodeRole,
+  NodeService,
+  NodeStatus,
+} from '../../api/node-service.ts'
 import type { OperatorService } from '../../api/operator-service.ts'
 import { VERSION } from '../../platform/program/version.ts'
+import type { NodeConfig } from '../../setup/config/types.ts'
 import type { BlockRepair } from '../chain/snapshots/block-repair.ts'
 import type { Engine } from '../engines/engine.ts'
 import type { Greetings } from '../links/greetings.ts'
@@ -20,9 +29,8 @@ import type { AddressBook } from '../membership/address-book.ts'
 import type { Membership } from '../membership/membership.ts'
 import type { Node } from '../node.ts'
 import type { AvailabilityRecorder } from './availability/recorder.ts'
-import { isCutOff } from './cut-off.ts'
+import { type HeardLinks, isCutOff } from './cut-off.ts'
 import { healthOf, quarantineOf, syncSetOf } from './health.ts'
-import { knownMasters } from './known-masters.ts'
 import { membersStatus } from './members.ts'
 import { nodeOverview } from './node-overview.ts'
 
@@ -153,5 +161,52 @@ export function nodeService(host: Node, sources: ServiceSources): NodeService {
       host.emit('metrics')
       return host.metrics.render()
     },
+  }
+}
+
+/**
+ * The masters that this node knows and can prove, for clients that cannot or need not ask the control plane (NW1, NW2).
+ * @param said API addresses from the greetings of nodes, and the errors with which nodes have ended
+ * @param peers all other nodes, including those that joined later
+ * @param notices which keys count since genesis; the answer has none if this is empty
+ */
+export function knownMasters(
+  config: NodeConfig,
+  state: NodeState,
+  links: HeardLinks,
+  { apiAddresses, ended }: Pick<Greetings, 'apiAddresses' | 'ended'>,
+  peers: ReadonlyMap<NodeId, { readonly cluster: ClusterId }>,
+  notices: readonly Jws[] = [],
+): MastersAnswer {
+  const listed = new Map((state.election.view?.members ?? []).map(({ node, apiAddress }) => [node, apiAddress]))
+  const addressOf = (node: NodeId): string | null =>
+    node === config.node ? config.advertise.api : (apiAddresses.get(node) ?? listed.get(node) ?? null)
+  const masters = [...state.peers.masterships.values()]
+    .filter(({ cluster }) => !hasLeft(state, cluster))
+    .map(({ cluster, generation, epoch, node, recovering, credential }) => {
+      return { cluster, generation, epoch, node, recovering, apiAddress: addressOf(node), credential }
+    })
+  const clusters = new Map([
+    [config.node, config.cluster],
+    ...[...peers].map(([node, peer]) => [node, peer.cluster] as const),
+  ])
+  const nodes = [...clusters].flatMap(([node, cluster]): KnownNode[] => {
+    const apiAddress = addressOf(node)
+    if (apiAddress === null) return []
+    const height = node === config.node ? tipHeight(state) : state.peers.heights.get(node)
+    const linked = node === config.node || links.isHeard(node)
+    const error = linked ? undefined : ended.get(node)
+    const known = { ...(height === undefined ? {} : { height }), ...(error === undefined ? {} : { ended: error }) }
+    return [{ cluster, node, apiAddress, linked, ...known }]
+  })
+  const unseen = [...clusters].flatMap(([node, cluster]) => (addressOf(node) === null ? [{ cluster, node }] : []))
+  const changes = state.chain.members.changes.length
+  return {
+    network: config.genesis.network,
+    masters: masters.sort((a, b) => (a.cluster < b.cluster ? -1 : 1)),
+    nodes,
+    ...(unseen.length === 0 ? {} : { unseen }),
+    ...(notices.length === 0 ? {} : { notices }),
+    ...(changes === 0 ? {} : { changes }),
   }
 }

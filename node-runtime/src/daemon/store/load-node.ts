@@ -1,8 +1,8 @@
 /** Loads and checks everything that a starting node needs. An altered row or a break in the hash chain is damage and never skipped (EL6, GU3). */
 
-import { ZERO_HASH } from '@baton/shared/base/codec/hash-bytes'
 import { sha256 } from '@baton/shared/base/crypto/hash-node'
-import { compareTokens, type Epoch, type Generation, HASH_PATTERN, type LogIndex } from '@baton/shared/base/ids'
+import { compareTokens, HASH_PATTERN, type LogIndex } from '@baton/shared/base/ids'
+import { EMPTY_BASE } from '@baton/shared/core/mastership/guard/state'
 import type { StoredNode } from '@baton/shared/core/node/store'
 import { ENTRY_KINDS, isIntactEntry } from '@baton/shared/formats/log/entry-codec'
 import type { LogBase, LogEntry } from '@baton/shared/formats/log/types'
@@ -10,12 +10,6 @@ import { storageDamaged } from '../../platform/files/storage-error.ts'
 import type { LogTable } from './log-table.ts'
 import type { PromiseTable } from './promise-table.ts'
 
-/** The base of a log that was never compacted. */
-const EMPTY_BASE: LogBase = {
-  index: 0 as LogIndex,
-  hash: ZERO_HASH,
-  token: { generation: 0 as Generation, epoch: 0 as Epoch },
-}
 const LAST_INDEX = Number.MAX_SAFE_INTEGER as LogIndex
 
 /** @throws BatonError STORAGE_DAMAGED with the table, the row and what is wrong with it */

@@ -2,14 +2,15 @@
  * The data of a node on disk, in `node:sqlite`: one database per data folder, with a redo file for its latest commits, and one fsync per commit. Its
  * reads see all applied writes, committed or not, because they use the same connection. Only the fsync can run in the background.
  */
+
 import type { DatabaseSync } from 'node:sqlite'
 import type { ClusterId, Hash, LogIndex } from '@baton/shared/base/ids'
+import { LIMITS } from '@baton/shared/base/limits'
 import type { LedgerWrite } from '@baton/shared/core/chain/store'
 import type { NodeStore, NodeWrite } from '@baton/shared/core/node/store'
 import type { LogEntry } from '@baton/shared/formats/log/types'
 import type { Mastership } from '@baton/shared/formats/statements/types'
 import { storageDamaged, storageError } from '../../platform/files/storage-error.ts'
-import { AbsentKeys } from './absent-keys.ts'
 import { chainTables } from './chain-tables.ts'
 import { type GroupCommit, groupCommit } from './group-commit.ts'
 import { loadNode } from './load-node.ts'
@@ -188,4 +189,27 @@ function takeEntries(log: LogTable, from: LogIndex, to: LogIndex, maxBytes: numb
     taken.push(entry)
   }
   return taken
+}
+
+/**
+ * Remembers keys that a table does not have. On its way into a block a transaction is looked up five times, and so are settings that nobody has set.
+ * Only this connection writes, so it knows when an answer ends.
+ */
+class AbsentKeys<Key extends string> {
+  readonly #keys = new Set<Key>()
+
+  /** Calls `read` unless the key is known to be absent. */
+  find<Value>(key: Key, read: (key: Key) => Value | null): Value | null {
+    if (this.#keys.has(key)) return null
+    const value = read(key)
+    // SQLite reads a lone surrogate as U+FFFD, so such a key can be written under another name.
+    if (value !== null || key.length > LIMITS.absentKeyCharacters || !key.isWellFormed()) return value
+    if (this.#keys.size >= LIMITS.absentKeys) this.#keys.clear()
+    this.#keys.add(key)
+    return null
+  }
+
+  written(key: Key): void {
+    this.#keys.delete(key)
+  }
 }

@@ -11,8 +11,10 @@ import { readRoots } from '@baton/shared/core/chain/state/stored-chain'
 import type { ChainReader } from '@baton/shared/core/chain/store'
 import type { Genesis } from '@baton/shared/formats/genesis/genesis'
 import { genesisHash } from '@baton/shared/formats/genesis/schema'
+import { listUpTo } from '@baton/shared/formats/members/member-list'
 import { changeNotice } from '@baton/shared/trust/change-notice'
 import type { BookTrust } from '@baton/shared/trust/notice-book'
+import { followChanges } from '@baton/shared/trust/verify-header'
 import { firstPredecessor } from '../../daemon/host/folder-owner.ts'
 import { DATABASE_FILE } from '../../daemon/store/schema.ts'
 import { StoredFolder } from '../../daemon/store/stored-folder.ts'
@@ -21,7 +23,6 @@ import { isDamaged } from '../../platform/files/storage-error.ts'
 import { storedNotices } from '../../setup/config/stored-notices.ts'
 import { believed } from '../../setup/identity/known-notices.ts'
 import { type CheckedBlocks, checkBlocks } from './check-blocks.ts'
-import { checkChanges } from './check-changes.ts'
 import { type CheckedState, checkState } from './check-state.ts'
 import { asDamage, damage } from './damage.ts'
 import { copyDataFolder, hasJournal, requireReadable, whileUnchanged } from './data-folder.ts'
@@ -158,4 +159,19 @@ function notStored(at: number, tip: Height): BatonError {
   return new BatonError('NOT_FOUND', `this folder has no block ${at}; its last block is ${tip}`, {
     remedy: 'give --at a height that both folders have, such as the lower of their last blocks',
   })
+}
+
+/**
+ * BK3, MB6: checks the stored proofs of the changes of the members. A node hands them to clients, so a good copy elsewhere is not enough.
+ * Returns their number. @throws BatonError STORAGE_DAMAGED
+ */
+async function checkChanges(chain: ChainReader, trust: BookTrust): Promise<number> {
+  const stored = [...storedChangeProofs(chain, 0)]
+  const { proofs, refusal } = await followChanges(sha256, listUpTo(trust.members, 0), stored, () => trust)
+  if (refusal !== null) throw damage(refusal.why)
+  const announced = listUpTo(trust.members, chain.tip() - 1).changes.length
+  if (proofs.length !== stored.length || proofs.length !== announced) {
+    throw damage(`the blocks announce ${announced} changes of the members, and ${proofs.length} have a proof`)
+  }
+  return announced
 }

@@ -1,15 +1,17 @@
 import { join, resolve } from 'node:path'
 import { exportPrivateJwk, exportPrivatePem, generateKeyPair, type KeyPair } from '@baton/shared/base/crypto/keys'
+import { BatonError } from '@baton/shared/base/errors'
 import type { ClusterId, NodeId, PublicKey, SiteId } from '@baton/shared/base/ids'
+import { LIMITS } from '@baton/shared/base/limits'
 import type { Genesis, GenesisCluster } from '@baton/shared/formats/genesis/genesis'
 import { signStatement } from '@baton/shared/trust/statements'
 import { type FileToWrite, type NewFile, writeNewFiles } from '../../platform/files/write-files.ts'
+import { isWildcard, parseAddress, whyNoAddress } from '../../platform/sockets/address.ts'
 import { createX509 } from '../../setup/identity/x509-create.ts'
 import { x509FileOf } from '../../setup/identity/x509-file.ts'
 import { controlPlaneFiles } from '../control-plane/folder.ts'
 import type { AddressOf } from './addresses.ts'
 import type { NodeSettings } from './config-text.ts'
-import { checkLinksPlan, isDialOnly, type LinksPlan } from './links-plan.ts'
 import {
   type ClusterTerms,
   genesisCluster,
@@ -236,4 +238,41 @@ function describeNode(folder: string, place: Place): NodeFiles {
     peerAddress: place.addresses.advertise.peer,
     apiAddress: place.addresses.advertise.api,
   }
+}
+
+export interface LinksPlan {
+  /** Names of clusters, or `all`. */
+  readonly dialOnly?: readonly string[] | undefined
+  /** `host:port` of each. */
+  readonly relays?: readonly string[] | undefined
+}
+
+/** Which members of a new network only dial, and which relays all nodes use (RL1, RL2). */
+function isDialOnly({ dialOnly = [] }: LinksPlan, cluster: string): boolean {
+  return dialOnly.includes(cluster) || dialOnly.join() === 'all'
+}
+
+/** @throws BatonError BAD_REQUEST */
+function checkLinksPlan(plan: LinksPlan, clusters: readonly ClusterPlan[]): void {
+  const why = problemOf(
+    plan,
+    clusters.map(({ cluster }) => cluster),
+  )
+  if (why !== null) throw new BatonError('BAD_REQUEST', why, { remedy: 'see `baton network init --help`' })
+}
+
+function problemOf(plan: LinksPlan, clusters: readonly string[]): string | null {
+  const { dialOnly = [], relays = [] } = plan
+  const unknown = dialOnly.join() === 'all' ? undefined : dialOnly.find((name) => !clusters.includes(name))
+  if (unknown !== undefined) return `--dial-only names ${unknown}, which is not a cluster of this network`
+  for (const relay of relays) {
+    const address = parseAddress(relay)
+    if (address === null) return `--relays "${relay}" ${whyNoAddress(relay)}`
+    if (isWildcard(address.host)) return `--relays "${relay}" must be an address that the nodes reach, not a wildcard`
+  }
+  if (new Set(relays).size < relays.length) return '--relays names a relay twice'
+  if (relays.length > LIMITS.relays) return `--relays names ${relays.length} relays, more than ${LIMITS.relays}`
+  const closed = clusters.filter((cluster) => isDialOnly(plan, cluster))
+  if (closed.length < 2 || relays.length > 0) return null
+  return `${closed.join(', ')} only dial, so they need a relay to reach each other: add --relays`
 }

@@ -5,17 +5,23 @@ import { codesWith, hasTrait } from '@baton/shared/insight/alerts'
 import type { Split } from '@baton/shared/wire/split'
 import { apiCredentials } from '../../client/api-credentials.ts'
 import { askNode, type Told } from './ask-node.ts'
-import { chainLine, chainOf } from './chain-line.ts'
 import { relayLines, roundTripLines, runningUnlinked, unreachedLines } from './link-lines.ts'
 import { membersIn, membersLines } from './members-line.ts'
+import {
+  absentOf,
+  chainLine,
+  chainOf,
+  policyLines,
+  splitIn,
+  splitLines,
+  voteShareLines,
+  votingLines,
+  votingsIn,
+} from './network-lines.ts'
 import { type OwnNode, whySilent } from './own-node.ts'
-import { policyLines } from './policy-lines.ts'
 import { masterlessLines, networkTable, nodeTable, problemLines, problemsOf } from './render.ts'
-import { splitIn, splitLines } from './split-lines.ts'
 import { mastersElsewhere, type Start } from './start.ts'
 import type { Survey, Surveyed, Surveyor } from './survey.ts'
-import { voteShareLines } from './vote-shares.ts'
-import { absentOf, votingLines, votingsIn } from './voting-lines.ts'
 
 const CUT_OFF =
   'No node of another host answers this one. Perhaps only this host is cut off: run baton status on another one too.'

@@ -5,7 +5,7 @@
 import { assert } from '../assert.ts'
 import { hashFromBytes, hashToBytes } from '../codec/hash-bytes.ts'
 import type { Hash } from '../ids.ts'
-import { finish, type LongWork } from '../long-work.ts'
+import type { LongWork } from '../long-work.ts'
 import type { HashFunction } from '../step.ts'
 import { SLOT_BYTES, slots, writeSlot } from './hash-slots.ts'
 
@@ -67,10 +67,6 @@ export function inclusionIn(tree: MerkleTree, index: number): InclusionProof {
     at >>= 1
   }
   return { index, size, path }
-}
-
-export function proveInclusion(hash: HashFunction, leaves: readonly Uint8Array[], index: number): InclusionProof {
-  return inclusionIn(finish(merkleTree(hash, leaves.length, (at) => leaves[at]!)), index)
 }
 
 /** Whether `proof` leads from `leaf` to `root`. Never throws, because proofs come from outside. */

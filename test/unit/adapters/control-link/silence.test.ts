@@ -2,7 +2,7 @@ import type { Clock } from '@baton/shared/base/clock'
 import type { Instant, UnixMs } from '@baton/shared/base/ids'
 import { expect, test } from 'vitest'
 import { ASK_AGAIN } from '../../../../node-runtime/src/daemon/mastership/control-link/constants.ts'
-import { Silence } from '../../../../node-runtime/src/daemon/mastership/control-link/silence.ts'
+import { Silence } from '../../../../node-runtime/src/daemon/mastership/control-link/over-http.ts'
 
 /** When a node that tries to ask every half second really asks, in the first `forMs` of a silence. */
 function questions(forMs: number, random: () => number): { readonly at: readonly number[]; readonly silence: Silence } {

@@ -12,7 +12,7 @@ import {
   joinCells,
   memberCell,
 } from '../../../../node-runtime/src/operator/console/page/availability/states.ts'
-import { voteShareLines } from '../../../../node-runtime/src/operator/status/vote-shares.ts'
+import { voteShareLines } from '../../../../node-runtime/src/operator/status/network-lines.ts'
 
 const NOON = Date.UTC(2026, 5, 1, 12)
 const names = (text: string) => text.split(' ').filter((name) => name !== '') as ClusterId[]

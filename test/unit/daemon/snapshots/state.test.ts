@@ -9,7 +9,7 @@ import type { Height, PublicKey } from '@baton/shared/base/ids'
 import { buildProposal } from '@baton/shared/core/chain/blocks/build-proposal'
 import { type ChainState, genesisChain } from '@baton/shared/core/chain/chain'
 import { encodeCertificate } from '@baton/shared/core/chain/codec/certificate'
-import { decodeSigned, encodeSigned } from '@baton/shared/core/chain/codec/transaction'
+import { decodeSigned } from '@baton/shared/core/chain/codec/transaction'
 import { executeBlock } from '@baton/shared/core/chain/execution/execute-block'
 import { loadChain } from '@baton/shared/core/chain/state/stored-chain'
 import type { OwnedAction } from '@baton/shared/core/chain/transactions/actions'
@@ -26,6 +26,7 @@ import { adoptStateFile } from '../../../../node-runtime/src/daemon/store/state-
 import { seedOr } from '../../../checks/seed.ts'
 import { OUTSIDER } from '../../../support/samples/fixed-network.ts'
 import { CLUSTERS, certificateOf, masterOf, signedGenesis } from '../../../support/samples/signed-chain.ts'
+import { encodeSigned } from '../../../support/whole-forms.ts'
 import { type Alter, type Donor, fetchHistory, takeState } from './donor.ts'
 
 const BLOCKS = 12

@@ -16,13 +16,13 @@ import { Jobs } from '../../../platform/jobs.ts'
 import type { ReportLimit, SharedLimit } from '../../../platform/metrics/table.ts'
 import { connectThreads } from '../../../platform/thread-calls.ts'
 import type { NoteObstacle, Work } from '../../status/background-work.ts'
+import { deleteIndexFiles } from '../../store/index-file.ts'
 import { openReadOnlyChain } from '../../store/read-only-chain.ts'
 import { storedSignatures } from '../verification/stored-signatures.ts'
 import { scanBlocks } from './block-scan.ts'
-import type { ApiThreadCalls, MainThreadCalls } from './calls.ts'
-import { openIndex } from './open-index.ts'
+import type { ApiThreadCalls, ApiThreadSettings, MainThreadCalls } from './calls.ts'
 import { StoredBlocks } from './stored-blocks.ts'
-import type { TransactionIndex } from './transaction-index.ts'
+import { TransactionIndex, type TransactionIndexPorts } from './transaction-index.ts'
 
 /** Steps of `nice` below the main thread: about a third of its share of a busy core. */
 const NICE = 5
@@ -125,4 +125,24 @@ function onDemand(
     made ??= import('./chain-service.ts').then(({ chainService }) => chainService(reader, blocks, members, index))
     return made
   }
+}
+
+/** Null, and no file, if the configuration says so. */
+function openIndex(
+  { dataFolder: folder, indexTransactions }: ApiThreadSettings,
+  reader: ChainReader,
+  ports: Pick<TransactionIndexPorts, 'load' | 'log' | 'note' | 'failed'>,
+): TransactionIndex | null {
+  if (indexTransactions === false) {
+    try {
+      deleteIndexFiles(folder)
+    } catch (error) {
+      ports.log.warn(
+        { event: 'index-kept', error: String(error) },
+        `the index of transactions cannot be deleted: ${error}`,
+      )
+    }
+    return null
+  }
+  return new TransactionIndex({ folder, reader, hash: sha256, onDemand: indexTransactions === 'on-demand', ...ports })
 }

@@ -1,15 +1,19 @@
 /** The HTTP API of a node: the API thread, and what the main thread answers to it (API16). */
 
+import { inspect } from 'node:util'
+import { Worker } from 'node:worker_threads'
+import { AssertionFailure } from '@baton/shared/base/assert'
 import { LIMITS } from '@baton/shared/base/limits'
 import { reportTo } from '../../../api/answer.ts'
 import { mainThreadOf } from '../../../api/main-thread.ts'
 import type { NodeService, TransactionService } from '../../../api/node-service.ts'
 import type { Address } from '../../../platform/sockets/address.ts'
+import { connectThreads } from '../../../platform/thread-calls.ts'
 import type { DiskRoomWatch } from '../../host/disk-room.ts'
 import type { Node } from '../../node.ts'
 import type { BlockRepair } from '../snapshots/block-repair.ts'
-import type { MainThreadCalls } from './calls.ts'
-import { type ApiThread, startApiThread } from './start.ts'
+import type { ApiThreadCalls, ApiThreadSettings, MainThreadCalls } from './calls.ts'
+import { API_THREAD_FILE } from './file.ts'
 
 export interface Api {
   listen(): Promise<Address>
@@ -59,5 +63,41 @@ export function openApi(node: Node, { status, transactions, disk, repair }: Serv
     },
     readAgain: () => thread?.readAgain(),
     stop: async () => await thread?.stop(),
+  }
+}
+
+interface ApiThread {
+  readonly address: Address
+  readAgain(): void
+  /** Answers the running requests first (API8). Afterwards the API thread has no connection to the database. */
+  stop(): Promise<void>
+}
+
+/**
+ * Starts and ends the API thread (API16).
+ * @param fail called when the thread ends by an error later: a node without an API could not even be asked for its health
+ * @throws BatonError PORT_TAKEN, CONFIG_INVALID
+ */
+export async function startApiThread(
+  settings: ApiThreadSettings,
+  mainThread: MainThreadCalls,
+  fail: (error: unknown) => void,
+): Promise<ApiThread> {
+  const worker = new Worker(API_THREAD_FILE, { name: 'api' })
+  const apiThread = connectThreads<ApiThreadCalls>(worker, mainThread)
+  const broken = new Promise<never>((_, reject) => worker.on('error', reject))
+  const ended = new Promise((resolve) => worker.once('exit', resolve))
+  async function stop(): Promise<void> {
+    // The end of the thread closes whatever it could not close itself.
+    await Promise.race([apiThread.close(), ended]).catch(() => undefined)
+    await worker.terminate()
+  }
+  try {
+    const address = await Promise.race([apiThread.open(settings), broken])
+    broken.catch((error: unknown) => fail(new AssertionFailure(`the API thread has ended: ${inspect(error)}`)))
+    return { address, readAgain: () => void apiThread.readAgain(), stop }
+  } catch (error) {
+    await stop()
+    throw error
   }
 }

@@ -27,12 +27,13 @@ import {
   bucketOf,
   createStateTree,
   hashKey,
+  leavesOf,
   levelStart,
   type StateTree,
   stateRoot,
 } from '@baton/shared/core/chain/state/state-tree'
 import { storedMembers } from '@baton/shared/core/chain/state/stored-members'
-import type { LedgerWrite } from '@baton/shared/core/chain/store'
+import type { ChainReader, LedgerWrite } from '@baton/shared/core/chain/store'
 import { isLeading } from '@baton/shared/core/node/state'
 import { peekChangeNotice } from '@baton/shared/trust/change-notice'
 import { openHeader } from '../../../api/open-header.ts'
@@ -44,7 +45,9 @@ import { tokensAfter } from './certified-tokens.ts'
 import { readEntries, readRows } from './page-rows.ts'
 import { Sources } from './sources.ts'
 import type { StateQuestions } from './state-questions.ts'
-import { blocksAStateCosts } from './worth-taking.ts'
+
+/** Hashes spread the entries evenly, so a few buckets show the size of the whole state. Every tree has this many. */
+const SAMPLE = 16
 
 export interface StateTakerOptions {
   /** The new state is complete: the node starts again with it. */
@@ -258,4 +261,24 @@ export class StateTaker {
     const { at, found } = findLeaf(leaves, hashToBytes(keyHash))
     return found && hashFromBytes(leaves.subarray(at + LEAF_BYTES / 2, at + LEAF_BYTES)) === sha256(value)
   }
+}
+
+/**
+ * LE20: when a node is faster with the state of a peer than with the blocks that it lacks.
+ * How many blocks a node must lack beyond `LIMITS.stateAheadMin`.
+ * @param missed the blocks that the chain has made while this node took its last state. The next state would leave it as far behind.
+ */
+function blocksAStateCosts(tree: StateTree, reader: Pick<ChainReader, 'bucketLeaves'>, missed: number): number {
+  return Math.max(missed, Math.floor(entriesIn(tree, reader) / LIMITS.stateEntriesPerBlock))
+}
+
+function entriesIn(tree: StateTree, reader: Pick<ChainReader, 'bucketLeaves'>): number {
+  let bytes = 0
+  try {
+    for (let bucket = 0; bucket < SAMPLE; bucket++) bytes += leavesOf(tree, bucket, reader).length
+  } catch {
+    // A state that cannot be read is not worth keeping. The first block that needs it reports the damage.
+    return 0
+  }
+  return (bytes / LEAF_BYTES / SAMPLE) * tree.buckets
 }

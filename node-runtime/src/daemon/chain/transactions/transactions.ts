@@ -1,6 +1,7 @@
 /** Transactions of clients, from their arrival until they are answered. */
 
 import { sha256 } from '@baton/shared/base/crypto/hash-node'
+import { BatonError } from '@baton/shared/base/errors'
 import { storedState } from '@baton/shared/core/chain/execution/block-state'
 import { certifiedParts } from '@baton/shared/core/chain/proofs/queries'
 import { votingMasters } from '@baton/shared/core/node/peers/masters'
@@ -14,7 +15,6 @@ import { CertifyingBlock } from './certifying-block.ts'
 import { Gossip, nextProposer } from './gossip.ts'
 import { Mempool } from './mempool.ts'
 import { Submissions } from './submissions.ts'
-import { transactionService } from './transaction-service.ts'
 
 export interface Transactions {
   readonly mempool: Mempool
@@ -102,5 +102,31 @@ export function acceptTransactions(node: Node): Transactions {
       gossip.stop()
       submissions.stop()
     },
+  }
+}
+
+/** Where a transaction of the API enters the main thread. Each submission is counted with its outcome. */
+export function transactionService(
+  { metrics, clock: { now }, emit }: Node,
+  submissions: Pick<Submissions, 'submit' | 'waits'>,
+  mempool: Pick<Mempool, 'get'>,
+): TransactionService {
+  return {
+    async submit(transaction, source) {
+      const began = now()
+      try {
+        const submitted = await submissions.submit(transaction, source)
+        metrics.add('baton_submissions_total', 1, { outcome: 'acknowledged' })
+        metrics.observe('baton_submission_seconds', (now() - began) / 1_000)
+        emit('clientWaited', now() - began)
+        return submitted
+      } catch (error) {
+        const outcome = error instanceof BatonError ? error.code : 'INTERNAL'
+        metrics.add('baton_submissions_total', 1, { outcome })
+        if (outcome === 'NOT_HELD') emit('clientWaited', now() - began)
+        throw error
+      }
+    },
+    waits: (id) => mempool.get(id) !== undefined || submissions.waits(id),
   }
 }

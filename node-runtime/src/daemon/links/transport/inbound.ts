@@ -1,4 +1,5 @@
-/** Incoming links: TLS server → certificate check → HTTP upgrade → WebSocket. Nothing is parsed before the check, except by `unknown-members.ts`. */
+/** Incoming links: TLS server → certificate check → HTTP upgrade → WebSocket. Nothing is parsed before the check, except for proofs of changes of the members. */
+
 import type { IncomingMessage } from 'node:http'
 import type { AddressInfo, Socket } from 'node:net'
 import type { TLSSocket } from 'node:tls'
@@ -12,13 +13,20 @@ import { placeOf, twinRefusal } from '@baton/shared/wire/twins'
 import type { ProtocolRange } from '@baton/shared/wire/versions'
 import { WebSocketServer } from 'ws'
 import { http } from '../../../platform/http/node-http.ts'
-import type { Address } from '../../../platform/sockets/address.ts'
-import { remoteAddress, remoteHost } from '../../../platform/sockets/address.ts'
+import { type Address, remoteAddress, remoteHost } from '../../../platform/sockets/address.ts'
 import { endsOf } from '../../../platform/sockets/connection-places.ts'
 import { SecurePort } from '../../../platform/sockets/secure-port.ts'
 import type { TlsIdentity } from '../../../platform/sockets/tls-options.ts'
+import { HandedStatements } from '../handed-statements.ts'
 import { type Admission, admitInbound } from './admission.ts'
-import { ADDRESS_HEADER, DIAL_ONLY_HEADER, LINK_PATH, PACKET_BYTES, REVERSE_PATH } from './constants.ts'
+import {
+  ADDRESS_HEADER,
+  DIAL_ONLY_HEADER,
+  LINK_PATH,
+  PACKET_BYTES,
+  REVERSE_PATH,
+  STATEMENTS_PATH,
+} from './constants.ts'
 import type { Earlier, Newcomer } from './earlier.ts'
 import {
   attemptIn,
@@ -33,7 +41,6 @@ import type { OpenedSocket } from './link.ts'
 import { listenForPeers } from './listen-for-peers.ts'
 import { NodeQueues } from './node-queues.ts'
 import { refusalIn, sendRefusalAnswer, whyTheyRefuse } from './refusals.ts'
-import { unknownMembers } from './unknown-members.ts'
 import { agreeOn, formatRange, PROTOCOL_HEADER } from './versions.ts'
 
 export interface Inbound {
@@ -278,4 +285,20 @@ export function inboundLinks(options: InboundOptions): Inbound {
     },
     show: (next) => port.show(next),
   }
+}
+
+/**
+ * MB42: a node that was away cannot verify the certificate of a newcomer, and may reach nobody else. So a connection with a certificate of an unknown
+ * member can do one thing: hand over the proofs of the changes.
+ * Returns what takes such a connection. The caller ends it after the time of a handshake.
+ */
+function unknownMembers(take: (statements: readonly string[]) => Promise<boolean>): (socket: TLSSocket) => void {
+  const handed = new HandedStatements(take)
+  const server = http.createServer((request, response) => {
+    if (request.method === 'POST' && request.url === STATEMENTS_PATH) void handed.serve(request, response, null)
+    else sendRefusalAnswer(request.socket as TLSSocket, 'unknown-member')
+  })
+  server.on('upgrade', (_request, socket) => sendRefusalAnswer(socket as TLSSocket, 'unknown-member'))
+  server.on('clientError', (_error, socket) => socket.destroy())
+  return (socket) => void server.emit('connection', socket)
 }

@@ -3,6 +3,7 @@
 import { randomBytes } from 'node:crypto'
 import { BatonError } from '@baton/shared/base/errors'
 import type { ClusterId, NodeId, PublicKey } from '@baton/shared/base/ids'
+import type { Log } from '@baton/shared/base/log'
 import type { ArbiterEvent } from '@baton/shared/core/mastership/arbiter/messages'
 import type { RegisteredNode } from '@baton/shared/core/mastership/registry/types'
 import { clusterOf } from '@baton/shared/formats/genesis/schema'
@@ -17,7 +18,6 @@ import { RegistryViews, type RegistryViewsPorts } from '../authority/registry-vi
 import { ArbiterNode } from './arbiter-node.ts'
 import type { ArbiterOperatorsPorts } from './arbiter-operators.ts'
 import { EdgeMirror } from './edge-mirror.ts'
-import { logArbiterEvent } from './log-arbiter-event.ts'
 
 interface Neighbours {
   readonly membership: Pick<Membership, 'certificate' | 'expiresAt' | 'onClusterNodes'>
@@ -95,4 +95,31 @@ function checkArbiterNode(trust: Trust, cluster: ClusterId, node: NodeId, key: P
     remedy:
       'start the node with its current key. If that key is lost, the owner must first announce the new one: baton node replace-key, then baton key install --notices (MJ1)',
   })
+}
+
+/** These events repeat while a cluster is in trouble, and have no consequence by themselves. */
+const ORDINARY: ReadonlySet<string> = new Set(['confirmed', 'grant-repeated', 'reshape-repeated', 'member-added'])
+
+/** Logs what an arbiter node reports about its registry. Without an authority, this replaces the authority's log (RG11). */
+function logArbiterEvent(log: Log, event: ArbiterEvent): void {
+  switch (event.kind) {
+    case 'fresh':
+      log.info(
+        { event: 'arbiter-fresh' },
+        'no arbiter node of this cluster has a registry yet: the founder may create it',
+      )
+      return
+    case 'reseated': {
+      const had = event.emptied ? 'had no stored votes' : 'had an old disk (a snapshot, a backup or a clone)'
+      const sentence = `this arbiter node ${had}; all other arbiter nodes have sent it their state, and it votes again`
+      log.warn({ event: 'arbiter-reseated', promised: event.promised }, sentence)
+      return
+    }
+    case 'registry': {
+      const { event: kind, who, why, code, evidence, after } = event.event
+      const level = code !== null ? 'warn' : ORDINARY.has(kind) ? 'debug' : 'info'
+      log[level]({ event: `registry-${kind}`, who, code, evidence, after }, `registry: ${kind}, ${who}: ${why}`)
+      return
+    }
+  }
 }

@@ -17,10 +17,8 @@ import { RoundTrip } from '../../../platform/round-trip.ts'
 import { Awaited } from './awaited.ts'
 import { RECONNECT, REQUEST_MS, SESSION_UNANSWERED_MS } from './constants.ts'
 import { refusal, unreachable } from './http-answer.ts'
-import { postSigned } from './http-fallback.ts'
-import { HttpMasters } from './http-masters.ts'
+import { HttpMasters, postSigned, Silence } from './over-http.ts'
 import { Session, type SessionFrame, type SessionIdentity, type Welcome } from './session.ts'
-import { Silence } from './silence.ts'
 
 export interface ControlLinkOptions {
   /** `http://` or `https://` address of the control plane, without a slash at its end. */

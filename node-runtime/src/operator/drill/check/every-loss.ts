@@ -1,11 +1,11 @@
 /** DR7: goes through every loss of one host, two hosts, a site, a link between sites, a relay and the control plane. */
+
 import { linkSilenceMs } from '@baton/shared/formats/genesis/waits'
 import { type Loss, NO_LOSS } from '@baton/shared/insight/cluster-outcome'
 import { explainLoss, type LossExplanation } from '@baton/shared/insight/loss'
 import { type NodeFacts, type Overview, sitesOf } from '@baton/shared/insight/overview'
 import { HEAD_START_MS } from '../../../daemon/links/transport/constants.ts'
 import { isLoopback, parseAddress } from '../../../platform/sockets/address.ts'
-import { relaysOf, withoutRelays } from './relays.ts'
 
 export const LOSS_KINDS = ['host', 'two-hosts', 'site', 'link', 'relay', 'control-plane'] as const
 
@@ -139,4 +139,27 @@ function detourMsIn(overview: Overview): number {
 
 function pairsOf<One>(all: readonly One[]): readonly (readonly [One, One])[] {
   return all.flatMap((a, at) => all.slice(at + 1).map((b) => [a, b] as const))
+}
+
+/** RL2: two nodes of different members that both only dial have a link only through a relay that one of them names. */
+function relaysOf({ dialers = [] }: Overview): readonly string[] {
+  return [...new Set(dialers.flatMap(({ relays }) => relays))].sort()
+}
+
+/** The network without the links that no other relay carries. */
+function withoutRelays(overview: Overview, lost: readonly string[]): Overview {
+  const { dialers = [], clusters } = overview
+  const alone = new Set(dialers.flatMap(({ node, relays }) => (relays.every((one) => lost.includes(one)) ? node : [])))
+  const all = clusters.flatMap(({ nodes }) => nodes.map(({ node }) => node))
+  return {
+    ...overview,
+    clusters: clusters.map((facts) => {
+      const own = new Set(facts.nodes.map(({ node }) => node))
+      const nodes = facts.nodes.map((one) => {
+        if (!alone.has(one.node)) return one
+        return { ...one, links: (one.links ?? all).filter((other) => own.has(other) || !alone.has(other)) }
+      })
+      return { ...facts, nodes }
+    }),
+  }
 }

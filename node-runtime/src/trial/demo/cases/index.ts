@@ -1,22 +1,18 @@
 import { BatonError } from '@baton/shared/base/errors'
 import type { DemoCase } from './case.ts'
-import { controlConflictingVote } from './control-conflicting-vote.ts'
-import { controlLostRow } from './control-lost-row.ts'
-import { controlSilentNode } from './control-silent-node.ts'
-import { edgeLost } from './edge-lost.ts'
-import { join } from './join.ts'
-import { masterAndStandbyKilled } from './master-and-standby-killed.ts'
-import { masterFrozen } from './master-frozen.ts'
-import { masterKilled } from './master-killed.ts'
-import { memberJoins } from './member-joins.ts'
-import { memberLeaves } from './member-leaves.ts'
-import { planned } from './planned.ts'
-import { policyChanges } from './policy-changes.ts'
-import { relayLost } from './relay-lost.ts'
-import { siteLost } from './site-lost.ts'
-import { siteSilent } from './site-silent.ts'
-import { sitesSplit } from './sites-split.ts'
-import { wrongResults } from './wrong-results.ts'
+import { join, memberJoins, memberLeaves, planned, policyChanges } from './changes.ts'
+import { controlConflictingVote, controlLostRow, controlSilentNode } from './controls.ts'
+import {
+  edgeLost,
+  masterAndStandbyKilled,
+  masterFrozen,
+  masterKilled,
+  relayLost,
+  siteLost,
+  siteSilent,
+  sitesSplit,
+  wrongResults,
+} from './failures.ts'
 
 /** In the order in which they run. */
 export const CASES: readonly DemoCase[] = [

@@ -44,13 +44,8 @@ export function buildBlock(hash: HashFunction, fields: BlockFields): Block {
     lastCommit: commit === null ? ZERO_HASH : certificateHash(hash, commit),
   }
   const encodedHeader = encodeHeader(header)
-  const bytes = join(encodedHeader, credentials, commit, transactions)
+  const bytes = joinBlock(encodedHeader, credentials, commit, transactions)
   return { hash: hash(encodedHeader), header, transactions, credentials, lastCommit, bytes }
-}
-
-export function encodeBlock(block: Omit<Block, 'bytes' | 'hash'>): Uint8Array {
-  const commit = block.lastCommit === null ? null : encodeCertificate(block.lastCommit)
-  return join(encodeHeader(block.header), block.credentials, commit, block.transactions)
 }
 
 /**
@@ -92,7 +87,7 @@ function pairs(credentials: readonly Credential[]): readonly (readonly [string, 
   return credentials.map((credential) => [credential.grant, credential.certificate] as const)
 }
 
-function join(
+export function joinBlock(
   header: Uint8Array,
   credentials: readonly Credential[],
   commit: Uint8Array | null,

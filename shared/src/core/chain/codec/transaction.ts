@@ -32,11 +32,6 @@ export function encodeTransaction(transaction: AnyTransaction): Uint8Array {
   return encodeCanonical([DOMAIN, network, publicKeyBytes(sender), nonce, encodeAction(action)])
 }
 
-/** The bytes that are sent and stored. */
-export function encodeSigned(transaction: AnyTransaction, signature: Uint8Array): Uint8Array {
-  return joinSignature(encodeTransaction(transaction), signature)
-}
-
 /** `encodeSigned` for a signer that already has the encoded transaction. */
 export function joinSignature(signed: Uint8Array, signature: Uint8Array): Uint8Array {
   assert(signature.length === SIGNATURE_BYTES, `a signature has ${SIGNATURE_BYTES} bytes, not ${signature.length}`)

@@ -1,11 +1,11 @@
-/** Selects the precommits of a commit certificate, and votes whose clusters have a higher token now. */
+/** Selects the precommits of a commit certificate. */
 import { compareTokens, type Hash, type Round } from '../../../base/ids.ts'
 import type { Vote } from '../../../formats/votes/messages.ts'
 import type { TokenEntry } from '../types.ts'
 import { proposalOf } from './proposal-book.ts'
 import { votesIn } from './tally.ts'
-import type { ConsensusState, DecidedState, RunningState } from './types.ts'
-import { allVotes, votesOfRound } from './vote-keeper.ts'
+import type { DecidedState, RunningState } from './types.ts'
+import { votesOfRound } from './vote-keeper.ts'
 
 /**
  * The valid precommits for `block` in `round`, sorted by cluster. A precommit is void if its token is lower than the one in the block's token table
@@ -16,20 +16,6 @@ export function precommitsFor(state: RunningState | DecidedState, round: Round, 
   if (tokens === null) return []
   const votes = votesIn(votesOfRound(state.votes, round).precommit)
   return votes.filter((vote) => vote.block === block && !isVoid(vote, tokens))
-}
-
-/** The votes for the certificate of a decided height, including those that arrived after the decision. Empty before the decision. */
-export function commitVotes(state: ConsensusState): readonly Vote[] {
-  return state.kind === 'decided' ? precommitsFor(state, state.round, state.block) : []
-}
-
-/** Counted votes whose clusters have a higher token since (`repriseTokens`). The new masters will release them again (GU7). */
-export function votesBelow(state: ConsensusState): readonly Vote[] {
-  if (state.kind !== 'running' && state.kind !== 'decided') return []
-  return allVotes(state.votes).filter((vote) => {
-    const token = state.tokens.get(vote.cluster)
-    return token !== undefined && compareTokens(vote, token) < 0
-  })
 }
 
 function isVoid(vote: Vote, tokens: readonly TokenEntry[]): boolean {

@@ -27,8 +27,6 @@ import type {
   WaitingState,
 } from './types.ts'
 
-export const IDLE: ConsensusState = { kind: 'idle' }
-
 export type ConsensusOutput = Step<ConsensusState, never, ConsensusRequest, ConsensusTimer, ConsensusEvent>
 
 /** Processes one input. Requests to the host are in `send`. The machine itself writes nothing. */

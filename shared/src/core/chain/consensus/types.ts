@@ -128,7 +128,7 @@ export type ConsensusRequest =
       /** The prevotes that justify a new precommit for a block. The host writes them to the log before the precommit (GU7). */
       readonly polka?: readonly Vote[]
     }
-  /** `votes`: the precommits for the block so far, sorted by cluster. `commitVotes` also returns later ones. */
+  /** `votes`: the precommits for the block so far, sorted by cluster. */
   | {
       readonly kind: 'decide'
       readonly height: Height

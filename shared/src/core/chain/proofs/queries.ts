@@ -2,12 +2,12 @@
 
 import { isErrorCode } from '../../../base/errors.ts'
 import type { Hash, Height } from '../../../base/ids.ts'
-import { finish, type LongWork } from '../../../base/long-work.ts'
+import type { LongWork } from '../../../base/long-work.ts'
 import { merkleRoot } from '../../../base/merkle/merkle.ts'
 import { failure, type Result, success } from '../../../base/result.ts'
 import type { HashFunction } from '../../../base/step.ts'
 import type { Application, QueryView } from '../application.ts'
-import { areResultParts, type ChainState, type ResultParts, resultHash } from '../chain.ts'
+import type { ChainState, ResultParts } from '../chain.ts'
 import { blockTransaction } from '../codec/block.ts'
 import { decodeReceipt } from '../codec/receipt.ts'
 import { decodeSigned } from '../codec/transaction.ts'
@@ -18,7 +18,7 @@ import { storedResultParts } from '../state/stored-chain.ts'
 import { damagedBlock } from '../state/stored-field.ts'
 import type { ChainReader } from '../store.ts'
 import { notingView } from './proven-view.ts'
-import { proveState, type StateProof, verifyStateProof } from './state-proof.ts'
+import { proveState, type StateProof } from './state-proof.ts'
 
 /** Proves the value of the state at `key`; null proves that there is none. */
 export interface EntryProof {
@@ -58,11 +58,6 @@ export interface QueryContext {
   readonly application: Application
 }
 
-/** Fails with `BAD_REQUEST` when the application does not know the path. */
-export function answerQuery(chain: ChainState, path: string, context: QueryContext): Result<QueryAnswer> {
-  return finish(answerYielding(chain, path, context))
-}
-
 /** Uses `chain` only in the first step, so that the answer is for the tip at that time. */
 export function* answerYielding(chain: ChainState, path: string, context: QueryContext): LongWork<Result<QueryAnswer>> {
   const { hash, reader, application } = context
@@ -93,15 +88,6 @@ export function certifiedParts(
   if (tip.height < 2 || tip.parts.receipts !== merkleRoot(hash, [])) return null
   const before = storedResultParts(reader, genesisResult, (tip.height - 1) as Height)
   return before?.state === tip.parts.state ? before : null
-}
-
-/** Whether the state with the result hash `result` has `proof.value` at `proof.key`. Never throws. */
-export function verifyAnswer(hash: HashFunction, result: Hash, proof: AnswerProof, buckets?: number): boolean {
-  return (
-    areResultParts(proof.result) &&
-    resultHash(hash, proof.result) === result &&
-    verifyStateProof(hash, proof.result.state, proof.key, proof.value, proof.state, buckets)
-  )
 }
 
 export function queryView(

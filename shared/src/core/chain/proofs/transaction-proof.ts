@@ -1,17 +1,14 @@
 /** Proves that a transaction is in a decided block, and that the network has agreed on its receipt. */
 
 import type { Hash, Height } from '../../../base/ids.ts'
-import { finish } from '../../../base/long-work.ts'
 import { type InclusionProof, inclusionIn, verifyInclusion } from '../../../base/merkle/merkle.ts'
 import type { HashFunction } from '../../../base/step.ts'
 import { areResultParts, type ResultParts, resultHash } from '../chain.ts'
 import { decodeReceipt } from '../codec/receipt.ts'
-import { checkStoredBlock } from '../state/stored-block.ts'
 import { damagedBlock } from '../state/stored-field.ts'
-import type { ChainReader } from '../store.ts'
 import type { Block, Receipt } from '../types.ts'
-import { type DecidedHeader, decidedHeader } from './decided-header.ts'
-import { type ProvenBlock, proveBlock } from './proven-block.ts'
+import type { DecidedHeader } from './decided-header.ts'
+import type { ProvenBlock } from './proven-block.ts'
 
 export interface TransactionProof {
   /** Proves the transaction's bytes against `transactionsRoot` of the block header. */
@@ -37,14 +34,6 @@ export interface ProvenTransaction {
   readonly result: Hash
   /** Proves the block, and with the next block also the result, to anyone who has genesis. Null when the store has no history of tokens. */
   readonly evidence: { readonly block: DecidedHeader; readonly next: DecidedHeader | null } | null
-}
-
-/** Null when no executed block has the transaction. Throws `STORAGE_DAMAGED`. */
-export function proveTransaction(hash: HashFunction, reader: ChainReader, id: Hash): ProvenTransaction | null {
-  const found = reader.transaction(id)
-  if (found === null) return null
-  const proven = finish(proveBlock(hash, reader, finish(checkStoredBlock(hash, reader, found.height))))
-  return proveIn(proven, decidedHeader(hash, reader, (found.height + 1) as Height), id, found.index)
 }
 
 /**

@@ -1,12 +1,18 @@
 /** Invariants of the requests to the host. They are checked against the state, independently of the code that made the requests. */
-import type { Round } from '../../../base/ids.ts'
-import type { OwnActs } from './own-acts.ts'
-import { NO_ACTS } from './own-acts.ts'
-import { type JudgedProposal, type ProposalBook, proposalOf } from './proposal-book.ts'
-import { proposer } from './proposer.ts'
-import type { ValueAtRound } from './resume.ts'
-import type { ConsensusInput, ConsensusRequest, ConsensusState, DecidedState, RunningState } from './types.ts'
-import { hasPolka, type VoteKeeper } from './vote-keeper.ts'
+import type { Round } from '@baton/shared/base/ids'
+import type { OwnActs } from '@baton/shared/core/chain/consensus/own-acts'
+import { NO_ACTS } from '@baton/shared/core/chain/consensus/own-acts'
+import { type JudgedProposal, type ProposalBook, proposalOf } from '@baton/shared/core/chain/consensus/proposal-book'
+import { proposer } from '@baton/shared/core/chain/consensus/proposer'
+import type { ValueAtRound } from '@baton/shared/core/chain/consensus/resume'
+import type {
+  ConsensusInput,
+  ConsensusRequest,
+  ConsensusState,
+  DecidedState,
+  RunningState,
+} from '@baton/shared/core/chain/consensus/types'
+import { hasPolka, type VoteKeeper } from '@baton/shared/core/chain/consensus/vote-keeper'
 
 type VoteRequest = Extract<ConsensusRequest, { readonly kind: 'vote' }>
 type ProposeRequest = Extract<ConsensusRequest, { readonly kind: 'propose' }>

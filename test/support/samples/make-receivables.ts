@@ -1,7 +1,7 @@
 /**
  * Writes `receivables.jsonl`, the transactions that `baton demo` submits: the history of 2,000 receivables in supply-chain financing, as
  * unsigned actions, one per line. The output is always the same:
- * `node node-runtime/src/trial/local-network/load/make-receivables.ts > node-runtime/src/trial/local-network/load/receivables.jsonl`.
+ * `node test/support/samples/make-receivables.ts > node-runtime/src/trial/local-network/load/receivables.jsonl`.
  * Each line expects the version that the previous line of its receivable has written (`ifVersion`), so the lines of one receivable are
  * ordered, and different receivables are independent. Lines are sorted by date, so those of one receivable are far apart.
  */

@@ -1,10 +1,16 @@
 /** Invariants of every consensus step, each with a name that SPEC.md lists. Checked in unit, property and simulation tests. */
-import type { Hash } from '../../../base/ids.ts'
-import { commitVotes } from './certificate.ts'
+import type { Hash } from '@baton/shared/base/ids'
+import type { Tally } from '@baton/shared/core/chain/consensus/tally'
+import type {
+  ConsensusInput,
+  ConsensusRequest,
+  ConsensusState,
+  DecidedState,
+  RunningState,
+} from '@baton/shared/core/chain/consensus/types'
 import { requestViolations } from './request-invariants.ts'
-import type { Tally } from './tally.ts'
+import { commitVotes } from './state.ts'
 import { TRANSITIONS } from './transitions.ts'
-import type { ConsensusInput, ConsensusRequest, ConsensusState, DecidedState, RunningState } from './types.ts'
 
 /** The violated invariants of one step, each as `name: what was seen`. */
 export function checkConsensus(

@@ -1,5 +1,5 @@
 /** The states to which each input may lead. The compiler reports a missing entry, and `invariants.ts` compares every step with this table. */
-import type { InputName, StateName } from './types.ts'
+import type { InputName, StateName } from '@baton/shared/core/chain/consensus/types'
 
 const STARTED: readonly StateName[] = ['waiting', 'running']
 /** A message starts the first round, and in a network of one cluster it may also decide. A refused message changes nothing. */

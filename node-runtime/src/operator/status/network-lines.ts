@@ -1,0 +1,189 @@
+/** The lines of `baton status` that concern the whole network. */
+import { span } from '@baton/shared/core/mastership/registry/operators/explain'
+import { describeLag, describePolicy } from '@baton/shared/formats/genesis/cluster-policy'
+import { describeLostSide, whereAndEffect } from '@baton/shared/insight/describe-split'
+import { type Voting, votes } from '@baton/shared/insight/voting'
+import { votingLine } from '@baton/shared/insight/voting-lines'
+import type { LostSide, Split } from '@baton/shared/wire/split'
+import { splitSchema } from '@baton/shared/wire/split-schema'
+import { type MemberTally, shareOfVotes } from '../../api/availability.ts'
+import type { ChainProgress, NodeStatus } from '../../api/node-service.ts'
+import type { Answer } from './ask-node.ts'
+import { problemsOf } from './render.ts'
+import type { Surveyed } from './survey.ts'
+
+interface Chain extends ChainProgress {
+  /** The highest height of all nodes that answer. */
+  readonly height: number
+}
+
+/**
+ * Whether the chain moves, from the answers of several nodes.
+ * Only nodes at the highest height can tell. The masters among them notice first that a block is late, and see who does not vote. One master alone may
+ * be cut off, so the others decide.
+ *
+ * @returns null when no node answers, or none that says so (older versions)
+ */
+export function chainOf(statuses: readonly NodeStatus[]): Chain | null {
+  const height = Math.max(...statuses.map((status) => status.height))
+  const top = statuses.filter((status) => status.height === height && status.chain !== undefined)
+  const masters = top.filter(({ role }) => role === 'master')
+  const telling = (masters.length === 0 ? top : masters).map(({ chain }) => chain!)
+  if (telling.length === 0) return null
+  const ages = top.flatMap(({ chain }) => chain?.lastBlockMsAgo ?? [])
+  const lastBlockMsAgo = ages.length === 0 ? null : Math.max(0, Math.min(...ages))
+  const stalled = telling.flatMap(({ stands }) => stands ?? [])
+  // The one that misses the fewest members sees most.
+  const [best] = stalled.sort((a, b) => a.missing.length - b.missing.length)
+  return { height, lastBlockMsAgo, stands: best === undefined || stalled.length * 2 < telling.length ? null : best }
+}
+
+/** @param isBeside the chain of an engine is shown too */
+export function chainLine(chain: Chain | null, now: number, isBeside = false): string {
+  const name = isBeside ? 'Baton’s own chain' : 'the chain'
+  const subject = isBeside ? name : 'The chain'
+  if (chain === null) return `It is unknown whether ${name} moves: no node that answers can tell.`
+  const { height, lastBlockMsAgo, stands } = chain
+  if (stands !== null) {
+    return `${name.toUpperCase()} HAS STALLED since ${timeOf(stands.since, now)} (${age(now - stands.since)}) at height ${height}: ${stands.why}.`
+  }
+  if (lastBlockMsAgo === null) return `${subject} has no block yet.`
+  return `${subject} moves: height ${height}, last block ${age(lastBlockMsAgo)} ago.`
+}
+
+const DAY_MS = 86_400_000
+
+function timeOf(at: number, now: number): string {
+  const [day, time] = new Date(at).toISOString().split(/[T.]/)
+  return now - at < DAY_MS ? `${time} UTC` : `${day} ${time} UTC`
+}
+
+function age(ms: number): string {
+  if (ms < 10_000) return `${(Math.max(0, ms) / 1_000).toFixed(1)} s`
+  if (ms < 180_000) return `${Math.round(ms / 1_000)} s`
+  if (ms < 3 * 3_600_000) return `${Math.round(ms / 60_000)} min`
+  return ms < 3 * DAY_MS ? `${Math.round(ms / 3_600_000)} h` : `${Math.round(ms / DAY_MS)} days`
+}
+
+type Seen = Pick<Surveyed, 'node' | 'answer' | 'linked'>
+
+/**
+ * What the control plane has told the nodes about a split.
+ * Nodes ask at different times. Those without a quorum ask most often, so their word counts first, and of it the least alarming.
+ */
+export function splitIn(nodes: readonly Seen[]): Split | null {
+  const told = nodes.flatMap(({ answer }) => {
+    const { success, data } = splitSchema.nullable().safeParse(answer?.status.split)
+    return success ? [{ split: data, isFresh: !has(answer!, ['split']) }] : []
+  })
+  const fresh = told.filter(({ isFresh }) => isFresh)
+  const splits = (fresh.some(({ split }) => split !== null) ? fresh : told).map(({ split }) => split)
+  for (const state of ['continues', 'stalls', 'stops']) {
+    const found = splits.find((split) => split?.state === state)
+    if (found) return found
+  }
+  const [first] = splits
+  return first?.state === 'side-lost' && !splits.includes(null) && isSilent(first, nodes) ? first : null
+}
+
+/** This host may reach nodes that the control plane does not: lost ones, or one that still reaches a quorum. */
+function isSilent({ lost }: LostSide, nodes: readonly Seen[]): boolean {
+  return nodes.every(({ node, answer, linked }) =>
+    lost.some((one) => one === node)
+      ? answer === null && linked === null
+      : answer === null || has(answer, ['side-lost', 'no-quorum', 'revoked']),
+  )
+}
+
+function has({ health }: Answer, codes: readonly string[]): boolean {
+  return problemsOf(health).some(({ code }) => codes.includes(code))
+}
+
+/** The first line takes the place of the one about the chain. */
+export function splitLines(split: Split): readonly string[] {
+  if (split.state === 'side-lost') {
+    return [
+      `THE SIDE THAT RAN THE CHAIN IS SILENT: ${describeLostSide(split)}.`,
+      'Start these nodes again, or mend their network: then nothing is lost. If they are only cut off, they still decide blocks.',
+      'Only if they are lost for good, and you have made sure that they are switched off, each member runs this for its own cluster. It gives up the blocks that only the lost nodes have:',
+      ...split.clusters.map((cluster) => `  baton recovery continue ${cluster}`),
+    ]
+  }
+  return [`THE NETWORK IS SPLIT ${whereAndEffect(split)}.`, REMEDIES[split.state]]
+}
+
+const REMEDIES = {
+  continues:
+    'Mend the connection: the nodes beyond the cut run, and catch up by themselves. Until then they serve no writes.',
+  stalls: 'Mend the connection: nothing is lost meanwhile. A side is usually chosen within seconds.',
+  stops: 'Mend the connection: nothing is lost meanwhile. baton explain CLUSTER says why a standby cannot take over.',
+}
+
+/** By cluster. */
+type Votings = Readonly<Record<string, Voting>>
+
+/**
+ * SG8: whether the clusters with an engine vote in its chain, from the answers of their nodes.
+ * Of each cluster, the word of the node that sees most blocks; among equals, that of the master. A master of the highest epoch whose engine cannot
+ * take part comes first: it may see no blocks, while the others still have its last report from before.
+ */
+export function votingsIn(statuses: readonly NodeStatus[]): Votings {
+  const told = statuses.flatMap(({ cluster, role, epoch, voting }) =>
+    voting === undefined ? [] : [{ cluster, role, epoch, voting }],
+  )
+  type Told = (typeof told)[number]
+  const isKnown = ({ voting }: Told) => Number(voting.state !== 'unknown')
+  const height = ({ voting }: Told) => voting.chain?.height ?? -1
+  const leads = ({ role }: Told) => Number(role === 'master')
+  const isReplaced = ({ cluster, epoch }: Told) =>
+    statuses.some((other) => other.cluster === cluster && other.epoch > epoch)
+  const isHeldBack = (node: Told) =>
+    Number(node.role === 'master' && node.voting.state === 'held-back' && !isReplaced(node))
+  const bestLast = told.sort(
+    (a, b) => isHeldBack(a) - isHeldBack(b) || isKnown(a) - isKnown(b) || height(a) - height(b) || leads(a) - leads(b),
+  )
+  return Object.fromEntries(bestLast.map(({ cluster, voting }) => [cluster, voting]))
+}
+
+export function votingLines(votings: Votings): readonly string[] {
+  return Object.keys(votings)
+    .sort()
+    .map((cluster) => votingLine(cluster, votings[cluster]!))
+}
+
+/** The clusters of these nodes that do not vote, or may not. */
+export function absentOf(votings: Votings, nodes: readonly { readonly cluster: string }[]): readonly string[] {
+  return Object.keys(votings).filter((name) => !votes(votings[name]!) && nodes.some(({ cluster }) => cluster === name))
+}
+
+/** PO6: the policy of each cluster whose owner has changed it, and the nodes that lack it. */
+export function policyLines(statuses: readonly NodeStatus[]): readonly string[] {
+  const numberOf = ({ policy }: NodeStatus) => policy?.number ?? 0
+  return [...Map.groupBy(statuses, ({ cluster }) => cluster)].flatMap(([cluster, nodes]) => {
+    const newest = nodes.reduce((a, b) => (numberOf(b) > numberOf(a) ? b : a)).policy
+    if (newest === undefined || newest.number === 0) return []
+    const behind = nodes.filter((node) => numberOf(node) < newest.number)
+    return [
+      `${cluster}  policy ${newest.number}: ${describePolicy(newest)}`,
+      ...behind.map(({ node, policy }) => describeLag(node, policy?.number ?? null)),
+    ]
+  })
+}
+
+/**
+ * AV5: each member's share of the votes in the last day.
+ * By the node that knows most of that day. None if no node knows any of it.
+ */
+export function voteShareLines(statuses: readonly NodeStatus[]): readonly string[] {
+  const [best] = statuses
+    .flatMap(({ node, lastDay }) => (lastDay !== undefined && lastDay.knownMs > 0 ? { node, ...lastDay } : []))
+    .sort((a, b) => b.knownMs - a.knownMs)
+  if (best === undefined) return []
+  const shares = best.members.map(shareOf).join(', ')
+  return [`Votes in the last day, of which ${best.node} has seen ${span(best.knownMs)}: ${shares}.`]
+}
+
+function shareOf(member: MemberTally): string {
+  const outage = member.outageMs >= 1_000 ? ` (out for ${span(member.outageMs)})` : ''
+  return `${member.cluster} ${shareOfVotes(member) ?? 'unknown'}${outage}`
+}
