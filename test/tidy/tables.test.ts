@@ -3,6 +3,7 @@
 import { readdirSync, readFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { LIMITS } from '@baton/shared/base/limits'
+import { OWNED_ACTIONS } from '@baton/shared/core/chain/transactions/actions'
 import { genesisAuditSchema } from '@baton/shared/formats/genesis/audit'
 import { clusterPolicySchema } from '@baton/shared/formats/genesis/cluster'
 import { SETTINGS } from '@baton/shared/formats/genesis/setting-names'
@@ -56,6 +57,11 @@ describe('docs/configuration.md', () => {
     expect(names.length).toBeGreaterThan(5)
     expect(firstColumnOf(sectionOf(configuration, 'The control plane')).sort()).toEqual(names.sort())
   })
+})
+
+test.each(['docs/ledger.md', 'docs/signing.md'])('%s names every action of the ledger', (path) => {
+  const { text } = page(path)
+  expect(Object.keys(OWNED_ACTIONS).filter((kind) => !new RegExp(`[\`"]${kind}[\`"]`).test(text))).toEqual([])
 })
 
 describe('docs/api.md', () => {

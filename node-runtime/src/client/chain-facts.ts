@@ -5,7 +5,7 @@ import { BatonError } from '@baton/shared/base/errors'
 import type { Hash, Height, NetworkId, PublicKey } from '@baton/shared/base/ids'
 import { failure, type Result, success } from '@baton/shared/base/result'
 import type { BundleAction } from '@baton/shared/core/chain/transactions/actions'
-import { needsVersion3 } from '@baton/shared/core/chain/transactions/needs-version-3'
+import { needsLaterRules } from '@baton/shared/core/chain/transactions/later-rules'
 import type { Action, AnyTransaction } from '@baton/shared/core/chain/types'
 import type { Genesis } from '@baton/shared/formats/genesis/genesis'
 import { genesisHash } from '@baton/shared/formats/genesis/schema'
@@ -57,9 +57,10 @@ function formatFor(
     if (actions.length === 1) return success(1)
     return failure('BAD_REQUEST', 'a transfer or mint must be the only action of its transaction: use pay or issue')
   }
-  const early = rules < 3 ? needsVersion3(actions) : null
+  const early = needsLaterRules(actions, Math.max(2, rules))
   if (early !== null) {
-    return failure('BAD_REQUEST', `the network has version ${rules} of the ledger rules, and ${early} needs version 3`)
+    const why = `the network has version ${rules} of the ledger rules, and ${early.name} needs version ${early.since}`
+    return failure('BAD_REQUEST', why)
   }
   if (rules >= 2) return success(2)
   if (fitsFormat1(actions)) return success(1)

@@ -5,7 +5,7 @@ import type { ClusterId, Hash, Height, NetworkId, PublicKey } from '@baton/share
 import { LIMITS } from '@baton/shared/base/limits'
 import { decodeBundle, encodeBundle } from '@baton/shared/core/chain/codec/bundle'
 import type { AssetTerms, Party, PlainAction, Writers } from '@baton/shared/core/chain/transactions/actions'
-import { needsVersion3 } from '@baton/shared/core/chain/transactions/needs-version-3'
+import { needsLaterRules } from '@baton/shared/core/chain/transactions/later-rules'
 import type { Receipt } from '@baton/shared/core/chain/types'
 import { readAsset, readBalance } from '@baton/shared/core/ledger/owned/assets'
 import { readGuarded } from '@baton/shared/core/ledger/owned/guardians'
@@ -305,12 +305,12 @@ test('[LE21, LE2] these actions and fields need version 3, and their encodings m
   const guarding = [freeze(ALICE), freeze(ALICE, BOB), UNFREEZE, entrust(ALICE), entrust(ALICE, C1)]
   const moves = [MOVE_EUR, { kind: 'move-balance', from: ALICE, to: BOB } as const, MOVE_RECORD]
   const vectors = [...terms, give(all(BOB), recovery), ...guarding, ...moves].map((action) => {
-    expect(needsVersion3([{ kind: 'propose', actions: [action], until: 1 as Height }])).not.toBeNull()
+    expect(needsLaterRules([{ kind: 'propose', actions: [action], until: 1 as Height }], 2)?.since).toBe(3)
     const head = { network: 'trade' as NetworkId, genesis: 'ab'.repeat(32) as Hash, until: 1 as Height }
     const bundle = { ...head, sender: ALICE, nonce: 'nonce', actions: [action] }
     expect(decodeBundle(encodeBundle(bundle))).toEqual({ ok: true, value: bundle })
     return { action, bytes: toHex(encodeBundle(bundle)) }
   })
-  expect(needsVersion3([asset(), give(recovery)])).toBeNull()
+  expect(needsLaterRules([asset(), give(recovery)], 2)).toBeNull()
   expectGolden('ledger-lost-keys', vectors)
 })

@@ -2,7 +2,7 @@ import type { Hash, Height } from '@baton/shared/base/ids'
 import { LIMITS } from '@baton/shared/base/limits'
 import { decodeBundle, encodeBundle } from '@baton/shared/core/chain/codec/bundle'
 import type { Bundle, PlainAction } from '@baton/shared/core/chain/transactions/actions'
-import { needsVersion3 } from '@baton/shared/core/chain/transactions/needs-version-3'
+import { needsLaterRules } from '@baton/shared/core/chain/transactions/later-rules'
 import { readBalance } from '@baton/shared/core/ledger/owned/assets'
 import { readReference } from '@baton/shared/core/ledger/owned/references'
 import { beforeEach, expect, test } from 'vitest'
@@ -100,5 +100,5 @@ test.each<PlainAction>([
   for (const reference of ['', null, 'x'.repeat(LIMITS.referenceCharacters + 1)]) {
     expect(decodeBundle(encodeBundle(bundleOf({ ...action, reference }))).ok).toBe(false)
   }
-  expect(needsVersion3([action])).toContain('reference')
+  expect(needsLaterRules([action], 2)?.name).toContain('reference')
 })

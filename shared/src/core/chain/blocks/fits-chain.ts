@@ -3,7 +3,7 @@ import type { Height } from '../../../base/ids.ts'
 import { LIMITS } from '../../../base/limits.ts'
 import type { ChainState } from '../chain.ts'
 import { rulesAt } from '../execution/rules-votes.ts'
-import { needsVersion3 } from '../transactions/needs-version-3.ts'
+import { needsLaterRules } from '../transactions/later-rules.ts'
 import { isBundle, type SignedTransaction } from '../types.ts'
 
 /** `network`: it is for another network. `height`: it is not valid at this height, but may be at another one. */
@@ -30,8 +30,11 @@ export function misfitIn(
   const at = (why: string): Misfit => ({ fault: 'height', why })
   const rules = rulesAt(chain.votes, height)
   if (rules < 2) return at('NOT_YET: transactions of format 2 need version 2 of the rules')
-  const early = rules < 3 ? needsVersion3(transaction.actions) : null
-  if (early !== null) return at(`NOT_YET: ${early} needs version 3 of the ledger rules, and the network has version 2`)
+  const early = needsLaterRules(transaction.actions, rules)
+  if (early !== null) {
+    const { name, since } = early
+    return at(`NOT_YET: ${name} needs version ${since} of the ledger rules, and the network has version ${rules}`)
+  }
   if (until < height) return at(`EXPIRED: its last height was ${until}, the next block has ${height}`)
   if (until > height + LIMITS.transactionHeights) {
     return at(`TOO_LONG: its last height can be at most ${LIMITS.transactionHeights} above the next block, ${height}`)
