@@ -1,5 +1,6 @@
 /** Decodes the frames of peers, and runs the inbox of the core on them. */
 
+import { AssertionFailure } from '@baton/shared/base/assert'
 import type { NodeId } from '@baton/shared/base/ids'
 import { failure } from '@baton/shared/base/result'
 import { Inbox } from '@baton/shared/core/node/inbox/inbox'
@@ -22,9 +23,15 @@ export class PeerInbox extends Inbox {
       verify: (work, done) =>
         void verifier.run(work).then(done, (error: unknown) => done(refuse(failure('INTERNAL', String(error))))),
       deliver(from, message, done) {
-        const handling = deliver(from, message)
-        if (handling === undefined) done()
-        else void handling.catch((error: unknown) => refused(from, 'INTERNAL', String(error))).then(done)
+        const failed = (error: unknown) => refused(from, 'INTERNAL', String(error))
+        try {
+          const handling = deliver(from, message)
+          if (handling !== undefined) return void handling.catch(failed).then(done)
+        } catch (error) {
+          if (error instanceof AssertionFailure) throw error
+          failed(error)
+        }
+        done()
       },
       feed: enqueue,
       shareUsed: () => reached('peer-messages'),
