@@ -6,12 +6,12 @@
 import type { Jws, UnixMs } from '../base/ids.ts'
 import { LIMITS } from '../base/limits.ts'
 import { type Failure, failure, type Result, success } from '../base/result.ts'
+import { whyUnknown } from '../core/membership/standing.ts'
 import type { GenesisCluster } from '../formats/genesis/genesis.ts'
 import { clusterOf } from '../formats/genesis/schema.ts'
 import { type JoinToken, type NodeCertificate, type Renewal, STATEMENT_TYPES } from '../formats/statements/types.ts'
 import { knownKeys, type Trust } from './authority-keys.ts'
 import { endOfOwnerKey } from './owner-keys.ts'
-import { whyUnknown } from './standing.ts'
 import { peekStatement, typeOf, verifySigned, verifyStatement } from './statements.ts'
 
 export interface CertificateChain {
@@ -102,15 +102,6 @@ export function renewalProblem({ certificate, renewUntil }: CertificateChain, re
   if (renewal.expiresAt - renewal.issuedAt > LIMITS.certificateMs)
     return `the renewal lasts longer than ${LIMITS.certificateMs / 86_400_000} days`
   return null
-}
-
-/**
- * ID2: whether `known` replaces `shown`, a certificate of the same node. Only the owner gives a node another key or site,
- * and the certificate issued later wins. So an old key cannot return.
- */
-export function replacedBy(known: NodeCertificate, shown: NodeCertificate): boolean {
-  const same = known.key === shown.key && known.site === shown.site
-  return !same && known.issuedAt > shown.issuedAt
 }
 
 /** ID8: affects joining, sessions and grants, never votes. */

@@ -40,15 +40,6 @@ export function peekChangeNotice(line: string): Result<ChangeNotice> {
   return read.ok ? success({ kind: 'change', payload: read.value.executed, proof }) : invalid(read.why)
 }
 
-/** The first of these lines, as many as fit one answer or message. */
-export function pageOfChanges<Line extends string>(lines: readonly Line[]): readonly Line[] {
-  let room: number = LIMITS.changePageCharacters
-  return lines.slice(0, LIMITS.changesPerPage).filter((line) => {
-    room -= line.length
-    return room >= 0
-  })
-}
-
 function invalid(why: string) {
   return failure('STATEMENT_INVALID', `the proof of a change of the members cannot be read: ${why}`)
 }

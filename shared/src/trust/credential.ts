@@ -2,12 +2,12 @@
 
 import type { Credential } from '../base/ids.ts'
 import { failure, type Result, success } from '../base/result.ts'
+import { whyUnknown } from '../core/membership/standing.ts'
 import { clusterOf } from '../formats/genesis/schema.ts'
 import type { Grant, Mastership, NodeCertificate } from '../formats/statements/types.ts'
 import { retiredMayGrant, type Trust } from './authority-keys.ts'
 import { verifyCertificate } from './certificate-chain.ts'
 import { grantOfVote, isMajorityGrant, verifyMajorityGrant } from './majority-grant.ts'
-import { whyUnknown } from './standing.ts'
 import { peekStatement, type VerifiedStatement, verifyStatement } from './statements.ts'
 
 /**

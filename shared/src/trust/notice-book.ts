@@ -3,10 +3,17 @@ import { unreachable } from '../base/assert.ts'
 import { sha256 } from '../base/crypto/hash-node.ts'
 import type { ClusterId, Jws, UnixMs } from '../base/ids.ts'
 import { type Failure, failure, type Result, success } from '../base/result.ts'
+import {
+  hasProof,
+  isNextProof,
+  type KnownMembers,
+  knownAtFounding,
+  withList,
+  withProof,
+} from '../core/membership/known-members.ts'
 import type { Genesis } from '../formats/genesis/genesis.ts'
 import { membersOfGenesis } from '../formats/genesis/schema.ts'
 import { type MemberList, newestSet } from '../formats/members/member-list.ts'
-import { withChange } from '../formats/members/next-set.ts'
 import type { ArbiterKey, AuthorityKeys, OwnerRotation, PolicyChange } from '../formats/statements/types.ts'
 import { withArbiterKeys } from './arbiter-keys.ts'
 import { type Trust, trustAfter } from './authority-keys.ts'
@@ -50,34 +57,38 @@ export class NoticeBook {
   readonly #rotations: OwnerRotation[] = []
   readonly #arbiterKeys: ArbiterKey[] = []
   #policyChanges: ReadonlyMap<ClusterId, PolicyChange> = new Map()
-  /** By the proofs that were added. */
-  #proven: MemberList
-  /** The longest list that is known. */
-  #members: MemberList
+  #known: KnownMembers
   #trust!: Trust
 
   constructor(genesis: Genesis, notices: readonly AnyNotice[] = []) {
     this.#genesis = genesis
-    this.#proven = membersOfGenesis(sha256, genesis)
-    this.#members = this.#proven
+    this.#known = knownAtFounding(membersOfGenesis(sha256, genesis))
     this.#deriveTrust()
     for (const notice of notices) this.add(notice)
   }
 
   get members(): MemberList {
-    return this.#members
+    return this.#known.longest
   }
 
   /** How many changes have a proof here. A list that `follow` has brought may be longer. */
   get provenChanges(): number {
-    return this.#proven.changes.length
+    return this.#known.proven.changes.length
+  }
+
+  hasProof({ payload }: ChangeNotice): boolean {
+    return hasProof(this.#known, payload)
+  }
+
+  isNextProof({ payload }: ChangeNotice): boolean {
+    return isNextProof(this.#known, payload)
   }
 
   /** A live view: notices added later show up in it. */
   get trust(): BookTrust {
     const now = () => this.#trust
     const policyChanges = () => this.#policyChanges
-    const members = () => this.#members
+    const members = () => this.#known.longest
     return {
       network: this.#genesis.network,
       get members() {
@@ -110,12 +121,9 @@ export class NoticeBook {
    */
   add(notice: AnyNotice): void {
     switch (notice.kind) {
-      case 'change': {
-        const next = withChange(sha256, this.#proven, notice.payload)
-        if (next.ok) this.#proven = next.value
-        this.follow(this.#proven)
+      case 'change':
+        this.#learn(withProof(sha256, this.#known, notice.payload))
         return
-      }
       case 'revocation':
         this.revocations.add(notice.payload)
         return
@@ -139,15 +147,20 @@ export class NoticeBook {
 
   /** Takes a list that needs no proof, such as that of the process's own chain. True when it has more changes than were known. */
   follow(members: MemberList): boolean {
-    if (members.changes.length <= this.#members.changes.length) return false
-    this.#members = members
-    this.#deriveTrust()
-    return true
+    return this.#learn(withList(this.#known, members))
+  }
+
+  /** True when the longest list has changed. */
+  #learn(known: KnownMembers): boolean {
+    const isLonger = known.longest !== this.#known.longest
+    this.#known = known
+    if (isLonger) this.#deriveTrust()
+    return isLonger
   }
 
   #deriveTrust(): void {
     const { network, authorityKeys } = this.#genesis
-    const members = this.#members
+    const members = this.#known.longest
     const admitted = { network, authorityKeys, members, clusters: newestSet(members).everyone }
     const owned = withLostKeys(withOwnerKeys(admitted, this.#rotations), this.#rotations)
     this.#trust = trustAfter(withArbiterKeys(owned, this.#arbiterKeys), this.#changes)
@@ -172,7 +185,7 @@ export class NoticeBook {
     const unproven: RefusedNotice[] = []
     for (const change of changes.sort((a, b) => numberOf(a) - numberOf(b))) {
       const { statement, read } = change
-      if (read.ok && numberOf(change) <= scratch.provenChanges) continue
+      if (read.ok && scratch.hasProof(read.value)) continue
       const notice = read.ok ? await scratch.#verifyChange(read.value) : read
       if (!notice.ok) {
         unproven.push({ statement, refusal: notice })
@@ -216,7 +229,7 @@ export class NoticeBook {
   }
 
   async #verifyChange(notice: ChangeNotice): Promise<Result<ChangeNotice>> {
-    const { refusal } = await followChanges(sha256, this.#proven, [notice.proof], () => this.trust)
+    const { refusal } = await followChanges(sha256, this.#known.proven, [notice.proof], () => this.trust)
     return refusal === null ? success(notice) : failure('STATEMENT_INVALID', refusal.why)
   }
 
@@ -226,8 +239,7 @@ export class NoticeBook {
     copy.#rotations.push(...this.#rotations)
     copy.#arbiterKeys.push(...this.#arbiterKeys)
     copy.#policyChanges = this.#policyChanges
-    copy.#proven = this.#proven
-    copy.#members = this.#members
+    copy.#known = this.#known
     copy.#trust = this.#trust
     return copy
   }

@@ -8,6 +8,7 @@ import { unreachable } from '../base/assert.ts'
 import type { ClusterId, PublicKey, UnixMs } from '../base/ids.ts'
 import { LIMITS } from '../base/limits.ts'
 import { type Failure, failure, type Result, success } from '../base/result.ts'
+import { whyFormer, whyUnknown } from '../core/membership/standing.ts'
 import type { GenesisCluster } from '../formats/genesis/genesis.ts'
 import { clusterOf } from '../formats/genesis/schema.ts'
 import {
@@ -24,7 +25,6 @@ import { arbiterKeyProblem } from './arbiter-keys.ts'
 import { knownKeys, type Trust, votersFor, whyOutdated } from './authority-keys.ts'
 import { endOfOwnerKey, rotationProblem } from './owner-keys.ts'
 import { policyChangeProblem } from './policy-changes.ts'
-import { whyFormer, whyUnknown } from './standing.ts'
 import { peekStatement, typeOf, verifySigned, verifyStatement } from './statements.ts'
 
 export type Notice =

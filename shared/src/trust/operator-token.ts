@@ -2,11 +2,11 @@
 
 import type { ClusterId, Jws, UnixMs } from '../base/ids.ts'
 import { failure, type Result, success } from '../base/result.ts'
+import { whyFormer, whyUnknown } from '../core/membership/standing.ts'
 import { clusterOf } from '../formats/genesis/schema.ts'
 import { OPERATOR_ROLES, type OperatorRole, type OperatorToken } from '../formats/statements/types.ts'
 import type { Trust } from './authority-keys.ts'
 import { endOfOwnerKey } from './owner-keys.ts'
-import { whyFormer, whyUnknown } from './standing.ts'
 import { peekStatement, verifySigned } from './statements.ts'
 
 /**

@@ -7,11 +7,11 @@
 
 import type { ClusterId, PublicKey, UnixMs } from '../base/ids.ts'
 import { LIMITS } from '../base/limits.ts'
+import { whyFormer, whyUnknown } from '../core/membership/standing.ts'
 import { clusterOf } from '../formats/genesis/schema.ts'
 import { newestSet } from '../formats/members/member-list.ts'
 import type { OwnerRotation } from '../formats/statements/types.ts'
 import { keysAfter, knownKeys, type OwnerKeyEnd, type Trust } from './authority-keys.ts'
-import { whyFormer, whyUnknown } from './standing.ts'
 
 /**
  * Applies verified rotations, given in any order. Those of a cluster apply by number, without gaps; of two with the same

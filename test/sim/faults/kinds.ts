@@ -24,7 +24,7 @@ import { revocationFaults } from './revocations.ts'
 import { rivalFaults } from './rivals.ts'
 import { sequenceFaults } from './sequences.ts'
 import type { Fault } from './stage.ts'
-import { switchoverFaults } from './switchovers.ts'
+import { homeFaults, switchoverFaults } from './switchovers.ts'
 import { theftFaults } from './thefts.ts'
 import { twinFaults } from './twins.ts'
 
@@ -64,6 +64,7 @@ const LATER = {
   ...policyFaults,
   ...memberFaults,
   ...signerFaults,
+  ...homeFaults,
 }
 
 export type FaultKind = keyof typeof FIRST | keyof typeof LATER

@@ -2,9 +2,6 @@
 import type { Host } from '../../support/world/host.ts'
 import type { Fault, Stage } from './stage.ts'
 
-/** How often links are checked: the driver closes those of a revoked node, except for a current master. */
-const SWEEP_MS = 250
-
 export const revocationFaults = {
   revoke: {
     weight: 0.15,
@@ -29,53 +26,35 @@ class Revocation {
   readonly #stage: Stage
   readonly #host: Host
   readonly #knowing = new Set<Host>()
-  readonly #cut = new Set<Host>()
   #over = false
 
   constructor(stage: Stage, host: Host) {
     this.#stage = stage
     this.#host = host
-    this.#sweep()
   }
 
   reachesAuthority(): void {
     if (!this.#over) this.#stage.world.authorities.get(this.#host.cluster)!.revoke(this.#host.node)
   }
 
-  /** The notice is on this node's disk. Its machine handles only revocations in its own cluster. */
+  /** The notice is on this node's disk. */
   reaches(other: Host): void {
     if (this.#over) return
     this.#knowing.add(other)
-    if (other.cluster !== this.#host.cluster) return
-    other.revoked = new Set([this.#host.node])
-    other.feed({ kind: 'revoked', nodes: [this.#host.node] })
+    this.#stage.world.membership.setRevoked(other, [...other.revoked, this.#host.node])
   }
 
   /** The owner has certified another key. */
   end(): void {
     const { world } = this.#stage
     this.#over = true
-    for (const other of this.#cut) world.mend(other.node, this.#host.node)
     for (const other of this.#knowing) {
-      other.revoked = new Set()
-      if (other.cluster === this.#host.cluster) other.feed({ kind: 'revoked', nodes: [] })
+      world.membership.setRevoked(
+        other,
+        [...other.revoked].filter((node) => node !== this.#host.node),
+      )
     }
     world.authorities.get(this.#host.cluster)!.revoked.delete(this.#host.node)
     world.reconnect(this.#host.node)
-  }
-
-  #sweep(): void {
-    if (this.#over) return
-    const { world } = this.#stage
-    const { node, cluster } = this.#host
-    for (const other of this.#knowing) {
-      if (other === this.#host) continue
-      const isMaster = other.state.peers.masterships.get(cluster)?.node === node
-      if (isMaster && this.#cut.delete(other)) world.mend(other.node, node)
-      if (isMaster || this.#cut.has(other)) continue
-      this.#cut.add(other)
-      world.cut(other.node, node)
-    }
-    world.after(SWEEP_MS, () => this.#sweep())
   }
 }

@@ -1,5 +1,5 @@
 /** Planned switches (EL8): requested by an operator, during other faults too, and disturbed when they are due. */
-import type { NodeId, UnixMs } from '@baton/shared/base/ids'
+import type { Ms, NodeId, UnixMs } from '@baton/shared/base/ids'
 import type { SwitchoverView } from '@baton/shared/formats/registry-view'
 import type { WorldAuthority } from '../../support/world/authority.ts'
 import type { Random } from '../../support/world/random.ts'
@@ -8,6 +8,35 @@ import type { Fault, Stage } from './stage.ts'
 /** Time between the request and the switch. 0 is what `baton switchover` requests. */
 const AHEAD_MS = [0, 0, 20, 1_000, 4_000] as const
 const DUE_WITHIN_MS = 6_000
+
+const HOME_LOOK_MS = 40
+
+export const homeFaults = {
+  /** EL9: from the first strike on, masters go home after a short wait. Each strike kills the masters that are at one home site. */
+  goHome: {
+    weight: 0.3,
+    strike: (stage, random) => {
+      const { world } = stage
+      const look = () => {
+        for (const host of stage.hosts) world.homing.look(host)
+        stage.soon(HOME_LOOK_MS, look)
+      }
+      if (world.homing.afterMs === null) {
+        world.homing.afterMs = random.pick([500, 1_500]) as Ms
+        look()
+      }
+      const { site } = world.host(random.pick(world.clusters).founder)
+      const killed: string[] = []
+      for (const { cluster, founder } of world.clusters) {
+        const master = world.masterOf(cluster)
+        if (master?.site !== site || world.host(founder).site !== site || !stage.mayFail(master)) continue
+        stage.kill(master, random.between(500, 1_500))
+        killed.push(master.node)
+      }
+      return `after ${world.homing.afterMs} ms, with the death of [${killed}]`
+    },
+  },
+} satisfies Record<string, Fault>
 
 export const switchoverFaults = {
   switchover: {

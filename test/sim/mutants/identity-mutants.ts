@@ -60,6 +60,22 @@ const REVOCATION: readonly Mutant[] = [
     '',
     { focus: ['revoke', 'resign'], network: [1, 2], safetyMs: 30_000, loadEveryMs: 500 },
   ),
+  mutant(
+    'revoked-node-linked',
+    'a node keeps its links with a node whose key it knows to be revoked',
+    'membership/links.ts',
+    'if (revoked !== null) return revoked',
+    '',
+    REVOKED,
+  ),
+  mutant(
+    'revoked-master-cut-off',
+    'a node closes its links with a revoked master before another node has its place',
+    'membership/links.ts',
+    'if (master?.node === node && master.key === key) return null',
+    '',
+    REVOKED,
+  ),
 ]
 
 const ORDINARY: Wanted = { focus: ['grantToAnOrdinary'], network: [1, 3], safetyMs: 16_000 }

@@ -55,6 +55,30 @@ const DEFECTS: readonly Mutant[] = [
     'const voters = votersAt(state.members, 1)',
     { focus: ['missChanges'], network: [4, 1], loadEveryMs: 20, plan: [admit('c5'), promote('c5'), eject('c2')] },
   ),
+  mutant(
+    'list-of-the-chain-wins',
+    'a node that lags takes the list of its own chain, although it has the proofs of later changes',
+    'membership/known-members.ts',
+    'list.changes.length > known.longest.changes.length',
+    'list.changes.length !== known.longest.changes.length',
+    { focus: ['missChanges'], network: [4, 1], plan: [admit('c5'), promote('c5'), eject('c2')] },
+  ),
+  mutant(
+    'parts-before-the-last-height',
+    'a node ends its links with a leaving member while the last height may need its vote',
+    'membership/departures.ts',
+    ' || tip() === former.since - CHANGE_DELAY',
+    '',
+    { focus: ['killDuringChange', 'kill'], network: [3, 1], plan: [eject('c3'), eject('c2')] },
+  ),
+  mutant(
+    'former-member-linked',
+    'a node keeps its links with a former member',
+    'membership/links.ts',
+    "if (gone !== null) return { reason: 'former-member', why: gone }",
+    '',
+    { focus: ['kill'], network: [4, 1], plan: [eject('c2')] },
+  ),
 ]
 
 export const MEMBER_MUTANTS: readonly Mutant[] = DEFECTS.map((defect) => ({ ...defect, ofChanges: true }))

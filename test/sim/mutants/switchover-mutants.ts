@@ -89,4 +89,25 @@ const ALL: readonly Mutant[] = [
 
 const WANTS: Wanted = { focus: ['switchover', 'switchoverDisturbed', 'order', 'kill'], network: [1, 3] }
 
-export const SWITCHOVER_MUTANTS: readonly Mutant[] = ALL.map((each) => ({ ...each, wants: WANTS }))
+const AWAY: Wanted = { focus: ['goHome'], network: [4, 2], safetyMs: 30_000, loadEveryMs: 500 }
+
+const HOME: readonly Mutant[] = [
+  mutant(
+    'home-at-once',
+    'a master goes home without waiting',
+    'node/home/way-home.ts',
+    ' || view.now - memory.calmSince < waitMs(memory, view.afterMs)',
+    '',
+    AWAY,
+  ),
+  mutant(
+    'all-go-home-together',
+    'a master goes home in the slot of another cluster',
+    'node/home/way-home.ts',
+    'if (!isItsSlot(memory, view)) return { memory, goes: null }',
+    '',
+    AWAY,
+  ),
+]
+
+export const SWITCHOVER_MUTANTS: readonly Mutant[] = [...ALL.map((each) => ({ ...each, wants: WANTS })), ...HOME]

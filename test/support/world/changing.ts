@@ -1,5 +1,4 @@
 /** Worlds whose members change, one step at a time. */
-import { newestSet } from '@baton/shared/formats/members/member-list'
 import { expect } from 'vitest'
 import { describeWorld } from './checks.ts'
 import { smallWorld } from './lost-disks.ts'
@@ -32,7 +31,7 @@ export function executes(world: World, change: PlannedChange): number {
 /** Runs until each change is in force. Returns the first height of the last one. */
 export function makes(world: World, ...changes: readonly PlannedChange[]): number {
   for (const change of changes) reaches(world, executes(world, change))
-  return newestSet(world.members.proven).from
+  return world.watch.voters.newest.from
 }
 
 export function reaches(world: World, height: number): void {

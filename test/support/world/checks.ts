@@ -35,11 +35,12 @@ export function agree(world: World): boolean {
 
 /**
  * Why a repaired world is not back to normal yet. Normal means: every node runs and is electable, and each cluster has
- * one master with its standbys.
+ * one master with its standbys. All have the proofs of all changes of the members.
  */
 export function unsettled(world: World): readonly string[] {
   const found: string[] = []
   const { present } = world.watch.voters.newest
+  const changes = world.watch.voters.series.length - 1
   for (const { cluster, policy } of world.clusters.filter((one) => present.includes(one.cluster))) {
     const hosts = world.nodesOf(cluster)
     const standbys = Math.min(policy.syncReplicas, hosts.length - 1)
@@ -49,11 +50,13 @@ export function unsettled(world: World): readonly string[] {
     if (role?.kind === 'leading' && role.required.syncSet.length <= standbys) {
       found.push(`${cluster} has only ${role.required.syncSet} in its sync set`)
     }
-    for (const { node, alive, state } of hosts) {
+    for (const { node, alive, state, proofs } of hosts) {
       if (!alive) found.push(`${node} is down`)
       else if (state.log.resync !== null) found.push(`${node} must re-sync: ${state.log.resync}`)
+      else if (proofs.length < changes) found.push(`${node} lacks the proof of a change`)
     }
   }
+  if (world.directory.proofs.changes().length < changes) found.push('the directory lacks the proof of a change')
   if (!agree(world)) found.push('tips differ')
   return found
 }

@@ -1,12 +1,13 @@
 /**
  * The directory of the network: the real audit machine and the real witness of splits. Masters' reports and findings reach it as their daemons would
- * send them. It sends orders and news of silent clusters to the authorities. Only the members, the master table and the
+ * send them. It sends orders and news of silent clusters to the authorities. Only the proofs of changes, the master table and the
  * standing order are on its disk.
  */
 
 import {
   type ClusterId,
   compareTokens,
+  type Jws,
   type NodeId,
   type SiteId,
   sameToken,
@@ -27,6 +28,7 @@ import type {
 } from '@baton/shared/core/mastership/audit/types'
 import { cutOf } from '@baton/shared/core/mastership/registry/nodes/cut'
 import { type Cut, hearCut, NEW_WITNESS } from '@baton/shared/core/mastership/split/witness'
+import { linesAfter } from '@baton/shared/core/membership/exchange'
 import type { NodeEvent, NodeSend } from '@baton/shared/core/node/io'
 import { findingOf } from '@baton/shared/core/node/results/findings'
 import { dueReport, type Gathered, gather, reportEveryMs } from '@baton/shared/core/node/results/reporting'
@@ -38,6 +40,7 @@ import type { ResultReport } from '@baton/shared/formats/statements/types'
 import type { WorldAuthority } from './authority.ts'
 import type { EdgeAdversity } from './edge.ts'
 import type { Host } from './host.ts'
+import { StoredProofs } from './node-members.ts'
 import type { Schedule } from './schedule.ts'
 import type { Signer } from './signatures.ts'
 import { keyOf, openCredential } from './statements.ts'
@@ -78,10 +81,11 @@ export interface DirectoryPorts {
 
 export class WorldDirectory {
   state: AuditState
+  readonly proofs: StoredProofs
   readonly #ports: DirectoryPorts
   readonly #masters = new Map<ClusterId, Master>()
   readonly #gathered = new Map<Host, { readonly life: number; readonly gathered: Gathered }>()
-  #membersOnDisk: MemberList
+  #isTakingProofs = false
   #orderOnDisk: ActiveOrder | null = null
   #witness = NEW_WITNESS
   /** Clusters whose authority has last told of a cut. */
@@ -89,7 +93,7 @@ export class WorldDirectory {
 
   constructor(ports: DirectoryPorts) {
     this.#ports = ports
-    this.#membersOnDisk = ports.founders
+    this.proofs = new StoredProofs(ports.founders)
     this.state = this.#create()
     const everyMs = reportEveryMs(ports.policy.recoverAfterMs)
     const tick = () => {
@@ -122,16 +126,21 @@ export class WorldDirectory {
     })
   }
 
-  /** Nodes offer the proof of a change until the directory has it. */
-  learnMembers(members: MemberList): void {
+  /** A node sends proofs that the directory lacks. Those that come while it works on others are sent again. */
+  offerProofs(lines: readonly Jws[]): void {
     const { schedule, draw, up } = this.#ports
+    if (lines.length === 0 || this.#isTakingProofs) return
+    this.#isTakingProofs = true
     schedule.after(PROOF_MS * draw() ** 4, () => {
-      if (members.changes.length <= this.#membersOnDisk.changes.length) return
-      if (!up()) return this.learnMembers(members)
-      this.#membersOnDisk = members
-      this.#step({ kind: 'members', members })
+      this.#isTakingProofs = false
+      if (!up() || !this.proofs.take(lines)) return
+      this.#step({ kind: 'members', members: this.proofs.known.longest })
       for (const master of this.#masters.values()) this.#step(master)
     })
+  }
+
+  fetchProofs(after: number, answer: (lines: readonly Jws[]) => void): void {
+    this.#carry(() => answer(linesAfter(this.proofs, after)))
   }
 
   /** An authority has heard a report. It tells of a cut in its cluster, and of its end (SP2). */
@@ -269,7 +278,7 @@ export class WorldDirectory {
   }
 
   #create(): AuditState {
-    return createAudit(this.#membersOnDisk, this.#ports.policy, this.#orderOnDisk)
+    return createAudit(this.proofs.known.longest, this.#ports.policy, this.#orderOnDisk)
   }
 }
 

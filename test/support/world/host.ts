@@ -10,6 +10,7 @@ import {
   compareTokens,
   type Hash,
   type Instant,
+  type Jws,
   type LogIndex,
   type NodeId,
   type SiteId,
@@ -72,8 +73,10 @@ export class Host {
   commitsUntil = 0
   /** Factor by which commits take longer. */
   diskSlowness = 1
-  /** ID8: nodes of its cluster whose key is revoked, as stored on its disk. After a wipe the host is told again. */
+  /** ID8: nodes whose key is revoked, as stored on its disk. After a wipe the host is told again. */
   revoked: ReadonlySet<NodeId> = new Set()
+  /** MB42: the proofs of changes on its disk. A disk that is replaced has none. */
+  proofs: readonly Jws[] = []
   /** PO1: the changed policies on its disk. A disk that is replaced has none. */
   policies: ReadonlyMap<ClusterId, NumberedPolicy> = new Map()
   /** The disk was emptied or put back, and part of its content is still missing. */
@@ -130,9 +133,8 @@ export class Host {
     const remembered = this.durableToken
     this.#committed()
     this.state = open(this.store)
-    this.#ports.began(this, remembered)
     this.feed({ kind: 'start', nonceSeed: `seed-${this.place}-${this.life}` })
-    if (this.revoked.size > 0) this.feed({ kind: 'revoked', nodes: [...this.revoked] })
+    this.#ports.began(this, remembered)
   }
 
   /** The process dies and loses what was not committed. */
@@ -181,6 +183,7 @@ export class Host {
     if (compareTokens(promised, this.#forgotUnder) > 0) this.#forgotUnder = promised
     this.disk = disk.copy()
     this.policies = new Map()
+    this.proofs = []
     this.lostDisks += 1
     // A newer copy does not make up for an older one, whose log others may have read meanwhile. Only entries from a master do.
     if (this.wiped) this.#forgotUpTo = Math.max(this.#forgotUpTo, this.#lastIndex() + 1)

@@ -9,7 +9,7 @@ import type { Answer, Check, MessageContext, NetworkKeys, Verification } from '@
 import { Inbox } from '@baton/shared/core/node/inbox/inbox'
 import { judgeBlocks } from '@baton/shared/core/node/inbox/verdicts'
 import type { CertifiedBlock } from '@baton/shared/core/node/io'
-import type { Blocks } from '@baton/shared/formats/peer-messages'
+import type { Blocks, Members } from '@baton/shared/formats/peer-messages'
 import type { Host } from './host.ts'
 import type { Signer } from './signatures.ts'
 import { openCredential, openStatement, openSyncSet } from './statements.ts'
@@ -19,6 +19,7 @@ export interface InboxesPorts {
   readonly signer: Signer
   /** How long the next check takes. */
   readonly checkMs: () => number
+  readonly onMembers: (host: Host, from: NodeId, message: Members) => void
   readonly refused: (host: Host, code: ErrorCode, why: string) => void
   readonly endLink: (host: Host, peer: NodeId) => void
 }
@@ -38,12 +39,15 @@ export class Inboxes {
 
   /** A process starts. */
   open(host: Host): void {
-    const { refused, endLink } = this.#ports
+    const { onMembers, refused, endLink } = this.#ports
     const inbox = new Inbox({
       context: this.context(host),
       verify: (work, done) => this.verify(host, work, done),
-      // A world has no features of the daemon.
-      deliver: (_from, _message, done) => done(),
+      // Of the features of the daemon, a world has only the exchange of proofs.
+      deliver: (from, message, done) => {
+        if (message.t === 'members') onMembers(host, from, message)
+        done()
+      },
       feed: (input, taken) => host.feed(input, taken),
       pause: (resume) => host.after(0, resume),
       heard: () => {},

@@ -53,8 +53,8 @@ export interface LinksPorts {
   readonly latencyMs: () => number
   /** Draws from [0, 1) for the faults of unreliable links. */
   readonly draw: () => number
-  /** Whether the host takes a link with that peer. */
-  readonly admits: (host: Host, peer: Host) => boolean
+  /** Whether both ends take a link with each other. */
+  readonly admits: (a: Host, b: Host) => boolean
   readonly opened: (host: Host, peer: Host) => void
   readonly closed: (host: Host, peer: Host) => void
   readonly arrived: (host: Host, from: NodeId, message: PeerMessage) => void
@@ -91,6 +91,13 @@ export class Links {
     return this.#links.has(pair(a, b))
   }
 
+  peersOf(host: Host): readonly Host[] {
+    const peers: Host[] = []
+    for (const { ends } of this.#links.values())
+      if (ends.includes(host)) peers.push(ends[0] === host ? ends[1] : ends[0])
+    return peers
+  }
+
   /** True when a message would arrive soon. */
   flows(a: string, b: string): boolean {
     return this.#links.has(pair(a, b)) && !this.#isClogged(a, b) && !this.#isClogged(b, a)
@@ -111,7 +118,7 @@ export class Links {
     if (a.node === b.node || !a.alive || !b.alive || this.isSilent(a.node, b.node)) return
     if (this.#reached(a, b) !== b || this.#reached(b, a) !== a) return
     const key = pair(a.place, b.place)
-    if (this.#links.has(key) || !this.#ports.admits(a, b) || !this.#ports.admits(b, a)) return
+    if (this.#links.has(key) || !this.#ports.admits(a, b)) return
     const link: Link = { ends: [a, b], open: true, arrival: [0, 0], waiting: [[], []], flows: [] }
     const { wire } = this.#ports
     if (wire !== null && a.site !== b.site) link.flows.push(this.#flowOf(link, 0, wire), this.#flowOf(link, 1, wire))
@@ -176,7 +183,7 @@ export class Links {
   }
 
   send(from: Host, to: NodeId, message: PeerMessage): void {
-    const link = this.#linkOf(from, to)
+    const link = this.linkOf(from, to)
     if (link === undefined) return
     const flow = link.flows[link.ends.indexOf(from)]
     if (flow !== undefined) {
@@ -191,17 +198,17 @@ export class Links {
   }
 
   reaches(from: Host, to: NodeId): boolean {
-    return this.#linkOf(from, to) !== undefined
+    return this.linkOf(from, to) !== undefined
   }
 
   windowBytes(from: Host, to: NodeId): number | null {
-    const link = this.#linkOf(from, to)
+    const link = this.linkOf(from, to)
     return link?.flows[link.ends.indexOf(from)]?.windowBytes ?? null
   }
 
   /** Carries something that is not a peer message, under the same faults but without the codec. */
   carry(from: Host, to: NodeId, arrive: (receiver: Host) => void): void {
-    const link = this.#linkOf(from, to)
+    const link = this.linkOf(from, to)
     if (link !== undefined) this.#say(link, from, arrive)
   }
 
@@ -244,7 +251,7 @@ export class Links {
       if (!link.open && link.isLate) {
         // A stream has no gaps: after the first message that is lost, none arrives.
         const isUnbroken = !isClogged && link.waiting[end].length === 0
-        link.isLate = isUnbroken && receiver.life === life && this.#linkOf(from, receiver.node) === undefined
+        link.isLate = isUnbroken && receiver.life === life && this.linkOf(from, receiver.node) === undefined
       }
       if (!link.open && !link.isLate) return
       if (isClogged) link.waiting[end].push(arrive)
@@ -261,7 +268,7 @@ export class Links {
     return twins.reachedFrom.has(from.place) ? twins.second : twins.first
   }
 
-  #linkOf(from: Host, to: NodeId): Link | undefined {
+  linkOf(from: Host, to: NodeId): Link | undefined {
     const twins = this.#twins.size === 0 ? undefined : this.#twins.get(to)
     return this.#links.get(pair(from.place, twins?.reachedFrom.has(from.place) ? twins.second.place : to))
   }

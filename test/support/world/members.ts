@@ -1,16 +1,10 @@
-/**
- * The changes of members in a world: what the owners send, and what drivers do about it. The hosts of a newcomer run from the start, but have links
- * with other clusters only when the proof of its admission has spread.
- */
+/** The changes of members in a world: what the owners send. `membership.ts` has what the nodes learn of them. */
 
 import type { ClusterId, Height, NodeId } from '@baton/shared/base/ids'
 import { rulesAt } from '@baton/shared/core/chain/execution/rules-votes'
 import { isLeading, type NodeState, tipHeight } from '@baton/shared/core/node/state'
-import { hasLeft } from '@baton/shared/core/node/voters'
 import type { MemberAction, Motion } from '@baton/shared/formats/members/change'
-import { listUpTo, type MemberList, memberIn, newestSet, nextChange } from '@baton/shared/formats/members/member-list'
-import type { Host } from './host.ts'
-import type { Links } from './links.ts'
+import { type MemberList, memberIn, newestSet, nextChange } from '@baton/shared/formats/members/member-list'
 import { ownerOf } from './network.ts'
 import { type Plan, type PlannedChange, plannedVoters, tolerates } from './plan.ts'
 import { keyOf } from './statements.ts'
@@ -19,52 +13,21 @@ import type { World } from './world.ts'
 
 /** How often owners and promoted observers send their transactions again. */
 const AGAIN_MS = 300
-/** From the execution of a block to its effect on links. */
-const SPREAD_MS = 50
 
 export class WorldMembers {
-  /** The longest list whose last change a header has announced. */
-  proven: MemberList
   /** The voters before and after each planned change. */
   readonly plannedVoters: readonly (readonly string[])[]
   readonly #world: World
-  readonly #links: Links
   #sent = 0
 
-  constructor(world: World, links: Links, founders: MemberList, plan: Plan) {
+  constructor(world: World, plan: Plan) {
     this.#world = world
-    this.#links = links
-    this.proven = founders
     this.plannedVoters = plannedVoters(plan)
   }
 
   /** Whether the guarantees hold at every height with these clusters faulty. */
   tolerate(faulty: Iterable<string>): boolean {
     return tolerates(this.plannedVoters, faulty)
-  }
-
-  /** A node refuses a former member only when its own chain says so. A former member that lags may then never learn that it has left. */
-  admits(host: Host, peer: Host): boolean {
-    if (host.cluster === peer.cluster) return true
-    return memberIn(newestSet(this.proven), peer.cluster) !== null && !hasLeft(host.state, peer.cluster)
-  }
-
-  /** Call after every step of a node. */
-  stepped(host: Host, before: NodeState): void {
-    const { chain } = host.state
-    if (chain === before.chain || chain.members.changes.length === 0) return
-    const hosts = [...this.#world.twins.everyone()]
-    const left = hosts.filter(({ cluster }) => hasLeft(host.state, cluster) && !hasLeft(before, cluster))
-    for (const peer of left.filter(({ cluster }) => cluster !== host.cluster)) {
-      this.#world.after(SPREAD_MS, () => this.#links.close(host, peer))
-    }
-    const proven = listUpTo(chain.members, chain.tip.height - 1)
-    if (proven.changes.length <= this.proven.changes.length) return
-    this.proven = proven
-    this.#world.directory.learnMembers(proven)
-    this.#world.after(SPREAD_MS, () => {
-      for (const a of hosts) for (const b of hosts) if (a.cluster < b.cluster) this.#links.open(a, b)
-    })
   }
 
   /**

@@ -43,6 +43,7 @@ export class TwinCopies {
     const second = machine(first, `${first.node}'`)
     second.traitor = true
     second.disk = first.disk.copy()
+    second.proofs = [...first.proofs]
     this.seconds.set(first.node, second)
     this.route(first, reachesSecond)
     start(first)

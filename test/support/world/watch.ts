@@ -25,8 +25,10 @@ import { CountedVotes } from './invariants/counted-votes.ts'
 import { Fallbacks } from './invariants/fallbacks.ts'
 import { ForeignTokens } from './invariants/foreign-tokens.ts'
 import { Held } from './invariants/held.ts'
+import { Homecomings } from './invariants/homecomings.ts'
 import { LivingMasters } from './invariants/living-masters.ts'
 import { Masterships } from './invariants/masterships.ts'
+import { Membership } from './invariants/membership.ts'
 import { StricterPolicies } from './invariants/policies.ts'
 import { Recoveries } from './invariants/recovery.ts'
 import { RecoveryEnds, signedAct } from './invariants/recovery-ends.ts'
@@ -49,6 +51,8 @@ export class Watch {
   excused: Breach | null = null
   readonly assumption: Assumption
   readonly voters: Voters
+  readonly membership: Membership
+  readonly homecomings: Homecomings
   /** Number of checks so far. */
   evaluations = 0
   readonly #tokens: Tokens
@@ -85,6 +89,8 @@ export class Watch {
       if (this.#ends.excuses(a, b)) this.excused ??= { at: ports.now(), invariant, sentence }
       else scene.breach(invariant, sentence)
     }
+    this.membership = new Membership(scene)
+    this.homecomings = new Homecomings(scene)
     this.#tokens = new Tokens(scene)
     this.#held = new Held(scene)
     this.assumption = new Assumption(scene, this.#held)

@@ -22,10 +22,12 @@ import { WorldDirectory } from './directory.ts'
 import { Edge, type EdgeAdversity } from './edge.ts'
 import type { EdgeWay } from './edge-ways.ts'
 import type { Engines } from './engines.ts'
+import { WorldHoming } from './homing.ts'
 import { Host } from './host.ts'
 import { Inboxes } from './inbox.ts'
 import { type Adversity, Links } from './links.ts'
 import { WorldMembers } from './members.ts'
+import { WorldMembership } from './membership.ts'
 import { genesisOf, originOf, ownerOf, siteOf, type WorldOptions } from './network.ts'
 import { openHost } from './open-host.ts'
 import { Outbox } from './outbox.ts'
@@ -47,6 +49,8 @@ export class World {
   /** The founders, and all that the owners plan to admit. */
   readonly clusters: Genesis['clusters']
   readonly members: WorldMembers
+  readonly membership: WorldMembership
+  readonly homing: WorldHoming
   readonly hosts = new Map<NodeId, Host>()
   readonly authorities = new Map<ClusterId, WorldAuthority>()
   readonly application: RecordsAndTransfers
@@ -99,7 +103,7 @@ export class World {
       codec: options.codec ?? true,
       latencyMs: () => latencyMs(0.3),
       draw: () => network.next(),
-      admits: (host, peer) => this.members.admits(host, peer),
+      admits: (a, b) => this.membership.admits(a, b),
       opened: (host, peer) => this.#opened(host, peer),
       closed: (host, peer) => {
         outbox.linkClosed(host, peer.node)
@@ -110,7 +114,8 @@ export class World {
       // Most worlds encode no frames, so only the number of messages is bounded.
       arrived: (host, from, message) => this.inboxes.of(host).receive(from, message, 0),
     })
-    this.members = new WorldMembers(this, this.#links, founders, options)
+    this.members = new WorldMembers(this, options)
+    this.membership = new WorldMembership(this, this.#links, founders)
     const { hosts, authorities } = this
     this.twins = new TwinCopies({
       links: () => this.#links,
@@ -134,12 +139,14 @@ export class World {
           ? []
           : [...hosts.values()].filter((peer) => !peer.frozen && this.#links.flows(node, peer.node)),
     })
+    this.homing = new WorldHoming(this, this.#links, this.#edge)
     this.watch = new Watch({ now: () => this.now, hosts, authorities, founders: newestSet(founders).voters })
     this.signer = options.ed25519 === true ? new Ed25519Signer(this.genesis.network) : new KeyedHashSigner()
     this.inboxes = new Inboxes({
       genesis: this.genesis,
       signer: this.signer,
       checkMs: () => (options.checkMs ?? 0) * checks.next() ** 4,
+      onMembers: (host, from, message) => this.membership.onMembers(host, from, message),
       refused: ({ node }, code, why) => this.rejected.push({ node, code, why }),
       endLink: (host, peer) => {
         this.#links.close(host, this.host(peer))
@@ -180,13 +187,13 @@ export class World {
       perform: (host: Host, send: NodeSend) => {
         outbox.perform(host, send)
         this.engines?.take?.(host, send)
+        if (send.kind === 'executed') this.membership.executed(host, send.block.header.height)
       },
       held: watch.held.bind(watch),
       stepped: (...[host, before, input, step]: Parameters<Watch['stepped']>) => {
         watch.stepped(host, before, input, step)
         options.observer?.stepped(host, before, input, step)
         this.directory.found(host, step.events)
-        this.members.stepped(host, before)
         if (step.rejected !== undefined)
           this.rejected.push({ node: host.node, ...step.rejected, why: `${input.kind}: ${step.rejected.why}` })
       },
@@ -202,6 +209,7 @@ export class World {
         this.inboxes.open(host)
         outbox.open(host)
         watch.began(host, remembered)
+        this.membership.began(host)
       },
       diskChanged: watch.diskChanged.bind(watch),
     }
@@ -500,5 +508,6 @@ export class World {
     this.#majorities.link(host, peer, true)
     const credentials = knownCredentials(host.state.peers.masterships)
     if (credentials.length > 0) this.#links.send(host, peer.node, { t: 'inform', credentials })
+    this.membership.linkOpened(host, peer)
   }
 }

@@ -2,13 +2,13 @@ import { existsSync, readFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import type { BatonError } from '@baton/shared/base/errors'
 import type { ClusterId, NodeId } from '@baton/shared/base/ids'
+import { outvoted, type Voter } from '@baton/shared/core/membership/twin-votes'
 import { TIMING_PRESETS } from '@baton/shared/formats/genesis/genesis'
 import { describe, expect, test } from 'vitest'
 import { TwinWatch } from '../../../node-runtime/src/daemon/membership/twins/twin-watch.ts'
-import { outvoted, type Voter } from '../../../node-runtime/src/daemon/membership/twins/votes.ts'
 import type { Reason } from '../../../node-runtime/src/daemon/status/health.ts'
 import { C1 } from '../../support/samples/fixed-network.ts'
-import { testNode } from '../../support/test-node.ts'
+import { startJobs, testNode } from '../../support/test-node.ts'
 import { untilTrue } from '../../support/until-true.ts'
 import { type Certified, certify, peersOf, startNode, type TestNode } from '../adapters/peer-links/mesh.ts'
 import { temporaryFolder } from '../adapters/sqlite/temporary-folder.ts'
@@ -29,6 +29,7 @@ function watchOf(node: TestNode, dataFolder: string, peers: readonly TestNode[])
     alerts: { raise: ({ why }: Reason) => void alerts.push(why) },
   })
   const watch = new TwinWatch(host, { book: { peers: () => peersOf(peers) } })
+  startJobs(host)
   return { watch, failures, alerts }
 }
 

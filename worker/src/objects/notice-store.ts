@@ -50,7 +50,7 @@ export class NoticeStore {
   add({ statement, notice }: VerifiedNotice, at: UnixMs): boolean {
     const isWanted =
       notice.kind === 'change'
-        ? notice.payload.change.number === this.book.provenChanges + 1
+        ? this.book.isNextProof(notice)
         : !this.has(statement) && hasRoomForNotice(this.#held, notice.payload.cluster, this.book.trust.clusters.length)
     if (!isWanted) return false
     this.#sql.transaction(() => {

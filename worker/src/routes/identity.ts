@@ -1,7 +1,8 @@
 /** Joining, renewals and owners' notices. All requests are signed, so these routes need no authentication (ID3, ID8). */
 
 import * as id from '@baton/shared/base/id-schemas'
-import { changeNoticeSchema, isChangeNotice, pageOfChanges } from '@baton/shared/trust/change-notice'
+import { pageOfChanges } from '@baton/shared/core/membership/exchange'
+import { changeNoticeSchema, isChangeNotice } from '@baton/shared/trust/change-notice'
 import { createRoute, type OpenAPIHono, z } from '@hono/zod-openapi'
 import { sourceOf } from '../source.ts'
 import { type AppContext, answered, authorityOf, directoryOf } from './context.ts'

@@ -3,6 +3,7 @@
 import type { Clock } from '@baton/shared/base/clock'
 import type { NodeId } from '@baton/shared/base/ids'
 import { LIMITS } from '@baton/shared/base/limits'
+import type { LinkObjection } from '@baton/shared/core/membership/links'
 import type { Traffic } from '@baton/shared/formats/peer-messages'
 import { PEER_PROTOCOL } from '@baton/shared/formats/peer-messages'
 import type { ProcessInstance } from '@baton/shared/formats/statements/session-proof'
@@ -21,7 +22,7 @@ import type { ProtocolRange } from '@baton/shared/wire/versions'
 import { Jobs } from '../../platform/jobs.ts'
 import { STRANGERS_MAX } from '../../platform/sockets/open-files.ts'
 import type { TlsIdentity } from '../../platform/sockets/tls-options.ts'
-import type { Admission, Objection } from './transport/admission.ts'
+import type { Admission } from './transport/admission.ts'
 import { ANSWER_MS, HANDSHAKE_MS, LOOKS_PER_SILENCE, PROBE_MS, PROGRESS_MS } from './transport/constants.ts'
 import { Dialing, type Outside } from './transport/dialing.ts'
 import { type Earlier, earlierThan, type Newcomer } from './transport/earlier.ts'
@@ -47,7 +48,7 @@ export interface PeerLinksOptions {
   /** LM2: connections that are not links yet. Default 1,024. */
   readonly strangers?: number
   /** ID2, ID8: why a certificate is refused although it verifies, or null. Default: never refused. */
-  readonly objection?: (certificate: NodeCertificate) => Objection | null
+  readonly objection?: (certificate: NodeCertificate) => LinkObjection | null
   readonly answer?: InboundOptions['answer']
   /** ID9: identifies this process of the node. Without it, nothing is sent about the process, and the newest link of a pair wins. */
   readonly instance?: () => ProcessInstance

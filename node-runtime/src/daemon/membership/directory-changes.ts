@@ -3,6 +3,7 @@
 import { Backoff } from '@baton/shared/base/backoff'
 import { messageOf } from '@baton/shared/base/errors'
 import type { Jws } from '@baton/shared/base/ids'
+import { directoryTask } from '@baton/shared/core/membership/exchange'
 import { isChangeNotice } from '@baton/shared/trust/change-notice'
 import type { IdentityClient } from '../../setup/identity/identity-client.ts'
 import type { NodeNotices } from '../../setup/identity/node-notices.ts'
@@ -60,15 +61,15 @@ export class DirectoryChanges {
   /** Resolves with why the two still differ, or null. */
   async #exchange(there: number): Promise<string | null> {
     const { notices, client, take } = this.#ports
-    const known = notices.changes().length
-    if (there > known) {
-      const lines = await client.notices(known)
+    const task = directoryTask(notices.changes(), there)
+    if (task.kind === 'fetch') {
+      const lines = await client.notices(task.after)
       await take(lines)
       if (notices.changes().length >= there) return null
       const problem = lines.some(isChangeNotice) ? 'its proof does not verify here' : 'it sends no proof'
       return `the control plane has change ${notices.changes().length + 1}, but ${problem}`
     }
-    for (const [at, line] of notices.changes().slice(there).entries()) {
+    for (const [at, line] of task.proofs.entries()) {
       await client.notice(line)
       if (this.#there !== null) this.#there = Math.max(this.#there, there + at + 1)
     }

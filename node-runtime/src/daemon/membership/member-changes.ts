@@ -3,14 +3,14 @@
 import { messageOf } from '@baton/shared/base/errors'
 import type { Jws, NodeId } from '@baton/shared/base/ids'
 import { storedChangeProofs } from '@baton/shared/core/chain/proofs/change-proof'
+import { Departures } from '@baton/shared/core/membership/departures'
+import { proofsBehindRefusal } from '@baton/shared/core/membership/exchange'
 import { knownCredentials } from '@baton/shared/core/node/mastership/mastership'
 import { isLeading, tipHeight } from '@baton/shared/core/node/state'
 import { changeNotice } from '@baton/shared/trust/change-notice'
-import { formerMember } from '@baton/shared/trust/standing'
 import { IdentityClient } from '../../setup/identity/identity-client.ts'
 import type { Node } from '../node.ts'
 import type { NoteObstacle } from '../status/background-work.ts'
-import { Departures } from './departures.ts'
 import { DirectoryChanges } from './directory-changes.ts'
 import { PeerChanges } from './peer-changes.ts'
 
@@ -72,8 +72,11 @@ export class MemberChanges {
   /** @param changes `more`: the control plane refuses this node as one of a former member */
   directoryHas(changes: number | 'more'): void {
     const { notices, config } = this.#node
-    if (changes !== 'more') this.directory?.has(changes)
-    else if (formerMember(notices.trust, config.cluster) === null) this.directory?.has(notices.changes().length + 1)
+    const least =
+      changes === 'more'
+        ? proofsBehindRefusal(notices.trust.members, config.cluster, notices.changes().length)
+        : changes
+    if (least !== null) this.directory?.has(least)
   }
 
   /** Call it every few seconds. */

@@ -5,16 +5,16 @@
 import { BatonError } from '@baton/shared/base/errors'
 import type { ClusterId, Jws, NodeId, UnixMs } from '@baton/shared/base/ids'
 import { LIMITS } from '@baton/shared/base/limits'
+import { type LinkObjection, linkObjection } from '@baton/shared/core/membership/links'
+import { whyFormer } from '@baton/shared/core/membership/standing'
 import { nameHolder } from '@baton/shared/formats/members/member-list'
 import type { Roster } from '@baton/shared/formats/peer-messages'
 import type { NodeView } from '@baton/shared/formats/registry-view'
 import type { NodeCertificate, Revocation } from '@baton/shared/formats/statements/types'
-import { peekCertificate, replacedBy } from '@baton/shared/trust/certificate-chain'
-import { whyForeignName, whyFormer } from '@baton/shared/trust/standing'
+import { peekCertificate } from '@baton/shared/trust/certificate-chain'
 import type { LinkedPeer, RefusedLink } from '@baton/shared/wire/peer-links'
 import { makeTlsIdentity } from '../../setup/identity/load-identity.ts'
 import type { NodeNotices } from '../../setup/identity/node-notices.ts'
-import type { Objection } from '../links/transport/admission.ts'
 import type { Node } from '../node.ts'
 import { hasNewerPolicy, knownPolicies } from '../policy-in-force.ts'
 import type { AddressBook } from './address-book.ts'
@@ -126,28 +126,16 @@ export class Membership {
     this.changes.directory?.stop()
   }
 
-  /**
-   * Why the links of a node are refused although its certificate verifies. Never for the current master of a member: revoking it is an order (RG9), and its votes
-   * count until that order is carried out (ID8). A join token must not give another key the name of a known node, not even after the token has
-   * expired (ID3).
-   */
-  objection(certificate: NodeCertificate): Objection | null {
-    const { cluster, node, key, token } = certificate
-    const gone = this.changes.departures.whyNoLinks(cluster)
-    if (gone !== null) return { reason: 'former-member', why: gone }
-    const foreign = whyForeignName(nameHolder(this.#notices.trust.members, node), certificate)
-    if (foreign !== null) return { reason: 'other-node', why: foreign }
-    const master = this.#node.state().peers.masterships.get(cluster)
-    if (master?.node === node && master.key === key) return null
-    const revocation = this.#notices.revocations.of(certificate)
-    if (revocation !== null) return { reason: 'revoked', why: `its owner revoked it: ${revocation.reason}` }
-    const known = this.#clusterNodes.get(node)
-    if (known !== undefined && replacedBy(known, certificate)) {
-      return { reason: 'replaced', why: `the owner has signed a later certificate for ${node}` }
+  /** Why the links of a node are refused although its certificate verifies, or null. */
+  objection(certificate: NodeCertificate): LinkObjection | null {
+    const known = {
+      members: this.#notices.trust.members,
+      revocations: this.#notices.revocations,
+      departures: this.changes.departures,
+      masters: this.#node.state().peers.masterships,
+      clusterNodes: this.#clusterNodes,
     }
-    const knownKey = known?.key ?? (master?.node === node ? master.key : key)
-    if (knownKey === key || token === undefined) return null
-    return { reason: 'replaced', why: `${node} is known with another key, and a join token cannot replace a node` }
+    return linkObjection(known, certificate)
   }
 
   /** All notices that this node knows. */

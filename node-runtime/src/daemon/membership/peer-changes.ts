@@ -1,14 +1,13 @@
-/** MB42: brings a peer that lacks changes of the members up to date, and asks a peer that has more. */
+/** MB42: carries the proofs of changes between this node and its peers. */
 
 import type { Credential, Jws, NodeId } from '@baton/shared/base/ids'
+import { ChangeOffers, type HeldLines } from '@baton/shared/core/membership/exchange'
 import type { Members } from '@baton/shared/formats/peer-messages'
-import { isChangeNotice } from '@baton/shared/trust/change-notice'
 import type { LinkedPeer, PeerLinks } from '@baton/shared/wire/peer-links'
-import type { NodeNotices } from '../../setup/identity/node-notices.ts'
 import type { Node } from '../node.ts'
 
 export interface PeerChangesPorts {
-  readonly notices: Pick<NodeNotices, 'changes' | 'after'>
+  readonly notices: HeldLines
   readonly links: () => Pick<PeerLinks, 'open'>
   readonly send: Node['send']
   /** Verifies and stores the lines, and calls `announce` if they prove a further change. */
@@ -19,47 +18,29 @@ export interface PeerChangesPorts {
 
 export class PeerChanges {
   readonly #ports: PeerChangesPorts
-  /** Up to which change each link has got proofs. A peer cannot ask for the same ones twice. */
-  readonly #sent = new WeakMap<LinkedPeer, number>()
+  readonly #offers: ChangeOffers<LinkedPeer>
 
   constructor(ports: PeerChangesPorts) {
     this.#ports = ports
+    this.#offers = new ChangeOffers(ports.notices)
   }
 
   linkOpened({ node }: LinkedPeer): void {
-    if (this.#known > 0) this.#send(node, [])
+    for (const message of this.#offers.announcement()) this.#ports.send(node, message)
   }
 
   /** This node has got a further proof. */
   announce(): void {
-    for (const { node } of this.#ports.links().open()) this.#send(node, [])
+    for (const link of this.#ports.links().open()) this.linkOpened(link)
   }
 
   async onMessage(from: NodeId, { changes, lines }: Members): Promise<void> {
-    if (lines.length > 0) return this.#ports.take(lines as readonly Jws[], from)
-    if (changes > this.#known) this.#send(from, [])
-    else this.#sendAfter(from, changes)
-  }
-
-  get #known(): number {
-    return this.#ports.notices.changes().length
-  }
-
-  #sendAfter(to: NodeId, changes: number): void {
-    const { notices, links, send, credentials } = this.#ports
+    const { take, links, send, credentials } = this.#ports
+    if (lines.length > 0) return take(lines as readonly Jws[], from)
     const link = links()
       .open()
-      .find(({ node }) => node === to)
-    const from = Math.max(changes, (link && this.#sent.get(link)) ?? 0)
-    if (link === undefined || from >= this.#known) return
-    const lines = notices.after(from)
-    this.#sent.set(link, from + lines.filter(isChangeNotice).length)
-    this.#send(to, lines)
-    // The peer has refused the grants in the greeting, if one of them needs these proofs.
-    send(to, { t: 'inform', credentials: credentials() })
-  }
-
-  #send(to: NodeId, lines: readonly Jws[]): void {
-    this.#ports.send(to, { t: 'members', changes: this.#known, lines })
+      .find(({ node }) => node === from)
+    if (link === undefined) return
+    for (const message of this.#offers.reply(link, changes, credentials())) send(from, message)
   }
 }

@@ -5,10 +5,10 @@
 import { closeSync, fsyncSync, openSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import type { ClusterId, Jws, UnixMs } from '@baton/shared/base/ids'
+import { linesAfter } from '@baton/shared/core/membership/exchange'
 import type { Genesis } from '@baton/shared/formats/genesis/genesis'
 import type { MemberList } from '@baton/shared/formats/members/member-list'
 import { STATEMENT_TYPES } from '@baton/shared/formats/statements/types'
-import { pageOfChanges } from '@baton/shared/trust/change-notice'
 import {
   type AnyNotice,
   type BookTrust,
@@ -86,9 +86,9 @@ export class NodeNotices {
     return this.all().filter((statement) => !NOT_ABOUT_KEYS.has(typeOf(statement)))
   }
 
-  /** What a process lacks that has `known` changes of the members: all notices of owners, and as many proofs as fit one message. */
+  /** What a process lacks that has `known` changes of the members. */
   after(known: number): readonly Jws[] {
-    return [...this.all(), ...pageOfChanges(this.#changes.slice(known))]
+    return linesAfter(this, known)
   }
 
   /** Notices and proofs in the order of their arrival, in which each verifies after those before it. */
@@ -127,7 +127,7 @@ export class NodeNotices {
       if (notice.kind === 'change') {
         const { number, what } = notice.payload.change
         if (what.kind === 'admit' && number > this.trust.members.changes.length) clusters += 1
-        return number > this.#changes.length
+        return !this.#book.hasProof(notice)
       }
       const { cluster } = notice.payload
       if (this.#known.has(statement) || !hasRoomForNotice(held, cluster, clusters)) return false

@@ -3,7 +3,8 @@ import { type Home, homeSite } from '@baton/shared/core/mastership/home'
 import { unsignedInput } from '@baton/shared/core/mastership/registry/node-requests'
 import type { LinkedPeer } from '@baton/shared/wire/peer-links'
 import { expect, test } from 'vitest'
-import { GoingHome } from '../../../../node-runtime/src/daemon/mastership/home/going-home.ts'
+import { goHome } from '../../../../node-runtime/src/daemon/mastership/going-home.ts'
+import type { Node } from '../../../../node-runtime/src/daemon/node.ts'
 import { reasonsOf } from '../../../../node-runtime/src/daemon/status/health.ts'
 import { NO_ALERTS } from '../../../support/samples/no-alerts.ts'
 import { testNode } from '../../../support/test-node.ts'
@@ -19,12 +20,16 @@ const AFTER_MS = 2_000 as Ms
 const LOOK_MS = 100
 const SUBMIT_EVERY_MS = 300
 
+type Part = Pick<Node, 'emit'> & { readonly look: () => void }
+
 /** The real part of the daemon on every node of a world, and the masters in the order in which they went home. */
 class Homing {
   readonly world: World
   readonly went: { readonly cluster: string; readonly at: number }[] = []
   readonly submitted: string[] = []
-  readonly #parts = new Map<Host, { readonly life: number; readonly part: GoingHome; told: number }>()
+  /** Alerts that every node has beside its own. */
+  readonly raised: object[] = []
+  readonly #parts = new Map<Host, { readonly life: number; readonly part: Part; told: number }>()
   readonly #links = new Map<string, LinkedPeer>()
 
   /** Says where a node believes that its cluster belongs. */
@@ -52,12 +57,12 @@ class Homing {
     const entry =
       known?.life === host.life ? known : { life: host.life, part: this.#part(host), told: host.events.length }
     this.#parts.set(host, entry)
-    for (const { event } of host.events.slice(entry.told)) entry.part.observe(event)
+    for (const { event } of host.events.slice(entry.told)) entry.part.emit('event', event)
     entry.told = host.events.length
     entry.part.look()
   }
 
-  #part(host: Host): GoingHome {
+  #part(host: Host): Part {
     const { authorities } = this.world
     const { cluster, site, node } = host
     const home = this.#homeOf(host)
@@ -68,15 +73,16 @@ class Homing {
       state: () => host.state,
       clock: { now, wallNow: () => Math.floor(now()) as UnixMs },
       links: () => ({ open: () => this.#linked(host) }),
-      alerts: { reasons: () => alertsOf(host, now()) },
+      alerts: { reasons: () => [...this.raised, ...alertsOf(host, now())] },
     })
-    return new GoingHome(plugged, {
+    const look = goHome(plugged, {
       request: async (request) => {
         const from = { channel: host.session!, request: 1 }
         authorities.get(cluster)!.input(unsignedInput(node, from, request))
         this.went.push({ cluster, at: now() })
       },
     })
+    return { look, emit: plugged.emit }
   }
 
   #linked(host: Host): readonly LinkedPeer[] {
@@ -203,6 +209,17 @@ test(
   },
   TIMEOUT_MS,
 )
+
+test.each([
+  ['no-standby', []],
+  ['timing-tight', ['c1']],
+])('[EL9] with the alert %s, these masters go home: %j', (code, went) => {
+  const world = settledWorld({ clusters: 4, nodes: 2, codec: false })
+  const homing = new Homing(world, ({ cluster, site }) => ({ site: cluster === 'c1' ? ('y' as SiteId) : site }))
+  homing.raised.push({ code, why: 'raised by the test' })
+  homing.run(3 * AFTER_MS, () => homing.went.length > 0)
+  expect(homing.went.map(({ cluster }) => cluster)).toEqual(went)
+})
 
 test('[EL9] the home is the site of the founder, or the one that is configured', () => {
   const members = [{ node: 'c1-n1' as NodeId, site: 'x' as never }]

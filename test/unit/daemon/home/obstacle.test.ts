@@ -1,8 +1,8 @@
 import type { Instant, NodeId, SiteId, UnixMs } from '@baton/shared/base/ids'
+import { findHeir, findObstacle } from '@baton/shared/core/node/home/obstacle'
 import type { NodeState } from '@baton/shared/core/node/state'
 import type { RegistryView } from '@baton/shared/formats/registry-view'
 import { expect, test } from 'vitest'
-import { heirAt, obstacleOf } from '../../../../node-runtime/src/daemon/mastership/home/obstacle.ts'
 import { settledWorld } from '../../../support/world/settled.ts'
 
 const world = settledWorld()
@@ -21,8 +21,8 @@ function withStandby(changes: object): NodeState {
 }
 
 test('[EL9] there is no obstacle in a healthy cluster, also after the end of a pause', () => {
-  expect(obstacleOf(state, [], time)).toBeNull()
-  expect(obstacleOf(withView({ pause: { by: 'ann', why: 'firewall', until: 999 as UnixMs } }), [], time)).toBeNull()
+  expect(findObstacle(state, null, time)).toBeNull()
+  expect(findObstacle(withView({ pause: { by: 'ann', why: 'firewall', until: 999 as UnixMs } }), null, time)).toBeNull()
 })
 
 test.each<[string, NodeState]>([
@@ -33,18 +33,17 @@ test.each<[string, NodeState]>([
   ['c1-n2 is stalled', withStandby({ stalled: true })],
   ['the chain has stalled', { ...state, heights: { ...state.heights, heightSince: (world.now - 30_001) as Instant } }],
 ])('[EL9] a master stays where it is while %s', (why, changed) => {
-  expect(obstacleOf(changed, [], time)).toBe(why)
+  expect(findObstacle(changed, null, time)).toBe(why)
 })
 
 test('[EL9] an alert of the master keeps it where it is', () => {
-  expect(obstacleOf(state, [{ code: 'no-standby', why: 'it is alone' }], time)).toBe('alert no-standby')
-  expect(obstacleOf(state, [{ code: 'timing-tight', why: 'it is far' }], time)).toBeNull()
+  expect(findObstacle(state, 'no-standby', time)).toBe('alert no-standby')
 })
 
 test('[EL9] only an electable node of the sync set can take over at home', () => {
   const there = world.host('c1-n2').site
-  expect(heirAt(state, there)).toBe('c1-n2')
-  expect(heirAt(state, 'elsewhere' as SiteId)).toBeNull()
-  expect(heirAt(withStandby({ electable: false }), there)).toBeNull()
-  expect(heirAt(withView({ syncSet: ['c1-n1' as NodeId] }), there)).toBeNull()
+  expect(findHeir(state, there)).toBe('c1-n2')
+  expect(findHeir(state, 'elsewhere' as SiteId)).toBeNull()
+  expect(findHeir(withStandby({ electable: false }), there)).toBeNull()
+  expect(findHeir(withView({ syncSet: ['c1-n1' as NodeId] }), there)).toBeNull()
 })

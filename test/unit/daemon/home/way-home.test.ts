@@ -1,12 +1,7 @@
 import type { ClusterId, Instant, NodeId, UnixMs } from '@baton/shared/base/ids'
 import { LIMITS } from '@baton/shared/base/limits'
+import { beginMemory, type HomeMemory, type HomeView, wayHome } from '@baton/shared/core/node/home/way-home'
 import { describe, expect, test } from 'vitest'
-import {
-  firstSight,
-  type Memory,
-  type Sight,
-  wayHome,
-} from '../../../../node-runtime/src/daemon/mastership/home/way-home.ts'
 
 const CLUSTERS = ['c1', 'c2', 'c3', 'c4', 'c5', 'c6', 'c7', 'c8'] as ClusterId[]
 const MINUTE = 60_000
@@ -17,16 +12,16 @@ const LINK = {}
 class Master {
   readonly cluster: ClusterId
   now = 0
-  seen: Partial<Sight> = {}
+  seen: Partial<HomeView> = {}
   masters = new Map(CLUSTERS.map((cluster) => [cluster, 'first' as NodeId]))
-  memory: Memory
+  memory: HomeMemory
 
   constructor(cluster = CLUSTERS[0]!) {
     this.cluster = cluster
-    this.memory = firstSight(this.sight())
+    this.memory = beginMemory(this.view())
   }
 
-  sight(): Sight {
+  view(): HomeView {
     return {
       now: this.now as Instant,
       wallClock: this.now as UnixMs,
@@ -44,7 +39,7 @@ class Master {
   look(seconds = 1): NodeId | null {
     for (let left = seconds; left > 0; left--) {
       this.now += 1_000
-      const { memory, goes } = wayHome(this.memory, this.sight())
+      const { memory, goes } = wayHome(this.memory, this.view())
       this.memory = memory
       if (goes !== null) return goes
     }
@@ -70,7 +65,7 @@ describe('a master away from home', () => {
     expect(new Master('c6' as ClusterId).asksAfter()).toBe(5)
   })
 
-  test.each<[string, Partial<Sight>]>([
+  test.each<[string, Partial<HomeView>]>([
     ['there is an obstacle', { obstacle: 'alert no-standby' }],
     ['no standby is at home', { heir: null }],
     ['its home site has just lost a node', { links: new Map() }],

@@ -2,23 +2,18 @@
 import type { TLSSocket } from 'node:tls'
 import type { Clock } from '@baton/shared/base/clock'
 import type { ClusterId, NodeId } from '@baton/shared/base/ids'
+import type { LinkObjection } from '@baton/shared/core/membership/links'
+import { whyForeignName } from '@baton/shared/core/membership/standing'
 import type { NodeCertificate } from '@baton/shared/formats/statements/types'
 import type { Trust } from '@baton/shared/trust/authority-keys'
-import { whyForeignName } from '@baton/shared/trust/standing'
-import type { PeerRefusal } from '@baton/shared/wire/peer-links'
 import { checkPeerCertificate, type PeerCheck, refuse } from '../../../setup/identity/check-peer.ts'
-
-export interface Objection {
-  readonly reason: Extract<PeerRefusal, 'revoked' | 'replaced' | 'former-member' | 'other-node'>
-  readonly why: string
-}
 
 export interface Admission {
   readonly genesis: Trust
   readonly self: NodeId
   readonly clock: Clock
   /** ID2, ID8: why a certificate is refused although it verifies, or null. */
-  readonly objection: (certificate: NodeCertificate) => Objection | null
+  readonly objection: (certificate: NodeCertificate) => LinkObjection | null
   /** The cluster of a node, unless only that cluster's own nodes have claimed it. */
   readonly clusterOf: (node: NodeId) => ClusterId | undefined
 }

@@ -8,14 +8,14 @@ import { hostname } from 'node:os'
 import { BatonError } from '@baton/shared/base/errors'
 import type { NodeId } from '@baton/shared/base/ids'
 import { LIMITS } from '@baton/shared/base/limits'
+import { outvoted, type Voter } from '@baton/shared/core/membership/twin-votes'
 import { patienceMs } from '@baton/shared/formats/genesis/waits'
 import type { ProcessInstance } from '@baton/shared/formats/statements/session-proof'
 import type { RefusedLink } from '@baton/shared/wire/peer-links'
-import { systemClock } from '../../../platform/clock.ts'
+import type { Job } from '../../../platform/jobs.ts'
 import type { Node } from '../../node.ts'
 import type { AddressBook } from '../address-book.ts'
 import { forgetStopReason, readStopReason, writeStopReason } from './stop-reason.ts'
-import { outvoted, type Voter } from './votes.ts'
 
 /** What the authority has said about this process: accepted, refused, or no answer. */
 type Word = 'welcome' | 'unreachable' | BatonError
@@ -40,13 +40,16 @@ export class TwinWatch {
   #id = randomId()
   /** The authority has a session with this process. */
   #session = false
-  #counting: NodeJS.Timeout | undefined
+  readonly #counter: Job
+  /** From a refusal until its votes are counted. */
+  #isCounting = false
   #admitted = false
   #ended = false
 
   constructor(node: Node, { book }: { readonly book: Pick<AddressBook, 'peers'> }) {
     this.#node = node
     this.#book = book
+    this.#counter = node.job({ everyMs: COUNT_MS, firstMs: 'rest' }, () => this.#count().then(() => 'rest' as const))
     node.on('linkRefused', (link) => link.reason === 'identity-in-use' && this.peers.refused(link))
     node.on('stalled', (ms) => ms > patienceMs(node.timing()) && this.stalled())
   }
@@ -90,7 +93,6 @@ export class TwinWatch {
 
   stop(): void {
     this.#ended = true
-    clearTimeout(this.#counting)
   }
 
   readonly authority = {
@@ -125,15 +127,16 @@ export class TwinWatch {
 
   #refused(name: string, voter: Voter, why: string): void {
     if (!this.#admitted || this.#ended) return
-    this.#refusals.set(name, { voter, why, at: performance.now() })
-    this.#counting ??= setTimeout(() => void this.#count(), COUNT_MS)
+    this.#refusals.set(name, { voter, why, at: this.#node.clock.now() })
+    if (!this.#isCounting) this.#counter.wake()
+    this.#isCounting = true
   }
 
   async #count(): Promise<void> {
     const { links, config, log } = this.#node
     const having = [...(await links().answering()), ...(this.#session ? (['authority'] as const) : [])]
-    this.#counting = undefined
-    const now = performance.now()
+    this.#isCounting = false
+    const now = this.#node.clock.now()
     const lately = [...this.#refusals].filter(([, { at }]) => now - at <= TOGETHER_MS)
     if (this.#ended || lately.length === 0) return
     const refusing = lately.map(([name]) => name)
@@ -174,7 +177,7 @@ export class TwinWatch {
   #remember(error: BatonError): BatonError {
     const { config, log } = this.#node
     try {
-      writeStopReason(config.dataFolder, { at: systemClock.wallNow(), code: error.code, why: error.message })
+      writeStopReason(config.dataFolder, { at: this.#node.clock.wallNow(), code: error.code, why: error.message })
     } catch (failed) {
       log.error(
         { event: 'stop-reason-lost', error: String(failed) },

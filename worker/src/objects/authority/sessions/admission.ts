@@ -3,6 +3,8 @@
 import type { ClusterId, UnixMs } from '@baton/shared/base/ids'
 import { type Failure, failure, type Result } from '@baton/shared/base/result'
 import type { Registry } from '@baton/shared/core/mastership/registry/types'
+import { replacedBy } from '@baton/shared/core/membership/links'
+import { whyFormer } from '@baton/shared/core/membership/standing'
 import { clusterOf } from '@baton/shared/formats/genesis/schema'
 import type { NodeCertificate } from '@baton/shared/formats/statements/types'
 import { presentKey } from '@baton/shared/trust/arbiter-keys'
@@ -11,11 +13,9 @@ import {
   type CertificateChain,
   certificateExpired,
   peekCertificate,
-  replacedBy,
   verifyChain,
 } from '@baton/shared/trust/certificate-chain'
 import type { Revocations } from '@baton/shared/trust/notices'
-import { whyFormer } from '@baton/shared/trust/standing'
 
 export interface AdmissionParts {
   readonly genesis: Trust

@@ -3,7 +3,7 @@
 import type { Socket } from 'node:net'
 import { setTimeout as sleep } from 'node:timers/promises'
 import { jitter, pauseAfter } from '@baton/shared/base/backoff'
-import { pageOfChanges } from '@baton/shared/trust/change-notice'
+import { pageOfChanges } from '@baton/shared/core/membership/exchange'
 import type { WebSocket } from 'ws'
 import { watchSilence } from '../../../../platform/sockets/silent-socket.ts'
 import type { TlsIdentity } from '../../../../platform/sockets/tls-options.ts'

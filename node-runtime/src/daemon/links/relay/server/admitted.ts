@@ -6,18 +6,18 @@ import type { Clock } from '@baton/shared/base/clock'
 import { sha256 } from '@baton/shared/base/crypto/hash-node'
 import { BatonError } from '@baton/shared/base/errors'
 import type { Jws } from '@baton/shared/base/ids'
+import { type LinkObjection, relayObjection } from '@baton/shared/core/membership/links'
 import { linkSilenceIn } from '@baton/shared/core/node/policies'
 import type { Genesis } from '@baton/shared/formats/genesis/genesis'
 import { genesisHash } from '@baton/shared/formats/genesis/schema'
 import type { NodeCertificate } from '@baton/shared/formats/statements/types'
 import { policiesOf } from '@baton/shared/trust/policy-changes'
-import { whyFormer } from '@baton/shared/trust/standing'
 import { reasonOf } from '../../../../platform/files/file-error.ts'
 import { makeFolder } from '../../../../platform/files/make-folder.ts'
 import type { PeerCheck } from '../../../../setup/identity/check-peer.ts'
 import { replaceFile } from '../../../../setup/identity/durable-file.ts'
 import { NodeNotices } from '../../../../setup/identity/node-notices.ts'
-import { checkSocket, type Objection } from '../../transport/admission.ts'
+import { checkSocket } from '../../transport/admission.ts'
 
 export class Admitted {
   readonly #notices: NodeNotices
@@ -41,11 +41,9 @@ export class Admitted {
   }
 
   /** Why a certificate is refused although it verifies, or null. */
-  objection(certificate: NodeCertificate): Objection | null {
-    const former = whyFormer(this.#notices.trust, certificate.cluster)
-    if (former !== null) return { reason: 'former-member', why: former }
-    const revocation = this.#notices.revocations.of(certificate)
-    return revocation === null ? null : { reason: 'revoked', why: `its owner revoked it: ${revocation.reason}` }
+  objection(certificate: NodeCertificate): LinkObjection | null {
+    const { trust, revocations } = this.#notices
+    return relayObjection({ members: trust.members, revocations }, certificate)
   }
 
   /** Leaves out what does not verify, and returns how many were new. @throws BatonError STORAGE_FAILED */

@@ -1,25 +1,25 @@
 /** EL9: what speaks against a planned switch now, and which node could take over at home. */
 
-import type { Instant, NodeId, SiteId, UnixMs } from '@baton/shared/base/ids'
-import { byPriority } from '@baton/shared/core/mastership/registry/eligibility/electable'
-import type { NodeState } from '@baton/shared/core/node/state'
-import { setNow } from '@baton/shared/core/node/voters'
-import { ALERTS } from '@baton/shared/insight/alerts'
-import type { Reason } from '../../status/health.ts'
+import type { Instant, NodeId, SiteId, UnixMs } from '../../../base/ids.ts'
+import { byPriority } from '../../mastership/registry/eligibility/electable.ts'
+import type { NodeState } from '../state.ts'
+import { setNow } from '../voters.ts'
 
 /** An idle chain decides an empty block every `heartbeatBlockMs`. After this many of them without a block, it has stalled. */
 const BLOCKS_MISSED = 3
 
-/** Why this is no time for a planned switch; null when there is no obstacle. */
-export function obstacleOf(
+/**
+ * Why this is no time for a planned switch; null when there is no obstacle.
+ * @param alert the code of an active alert that keeps a master where it is
+ */
+export function findObstacle(
   state: NodeState,
-  alerts: readonly Reason[],
+  alert: string | null,
   { now, wallClock }: { readonly now: Instant; readonly wallClock: UnixMs },
 ): string | null {
   const { election, heights } = state
   const { view, peers } = election
-  const alert = alerts.find(({ code }) => ALERTS[code].blocksHome)
-  if (alert !== undefined) return `alert ${alert.code}`
+  if (alert !== null) return `alert ${alert}`
   if (view === null) return 'the registry is not known'
   if (view.recovering) return 'the cluster is recovering'
   if (view.pause !== null && wallClock < view.pause.until) return `${view.pause.by} has paused switches`
@@ -33,7 +33,7 @@ export function obstacleOf(
 }
 
 /** The best standby at that site. It has everything that the master has promised, because it is in the sync set. */
-export function heirAt({ election }: NodeState, site: SiteId): NodeId | null {
+export function findHeir({ election }: NodeState, site: SiteId): NodeId | null {
   const { view, peers, config } = election
   const able = (view?.members ?? []).filter(({ node, site: its }) => {
     const peer = peers.get(node)

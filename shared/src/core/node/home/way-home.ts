@@ -2,11 +2,11 @@
  * EL9: decides when a master that is away from its home site goes home. After a site was lost and came back, masters would otherwise stay together
  * where they fled to, and the loss of that site would stop the chain. A pure function, called at short intervals.
  */
-import type { ClusterId, Instant, Ms, NodeId, UnixMs } from '@baton/shared/base/ids'
-import { LIMITS } from '@baton/shared/base/limits'
+import type { ClusterId, Instant, Ms, NodeId, UnixMs } from '../../../base/ids.ts'
+import { LIMITS } from '../../../base/limits.ts'
 
 /** What a node sees at one moment. */
-export interface Sight {
+export interface HomeView {
   readonly now: Instant
   /** Decides whose slot it is, so the clocks of the masters must agree within half a slot. */
   readonly wallClock: UnixMs
@@ -25,8 +25,8 @@ export interface Sight {
   readonly obstacle: string | null
 }
 
-/** What a node remembers from one sight to the next. */
-export interface Memory extends Pick<Sight, 'masters' | 'links' | 'heir'> {
+/** What a node remembers from one view to the next. */
+export interface HomeMemory extends Pick<HomeView, 'masters' | 'links' | 'heir'> {
   /** Since when there was no obstacle, and this cluster and its home site were the same. */
   readonly calmSince: Instant
   /** When this node saw its cluster change its master, oldest first. */
@@ -42,25 +42,28 @@ const SWITCHES_MAX = 24
 /** A slot takes a minute. A cluster asks in the first half of its slot, so its switch has ended, or was dropped, before the next slot. */
 const SLOTS_PER_WAIT = 5
 
-export function firstSight(sight: Pick<Sight, 'now' | 'masters' | 'links' | 'heir'>): Memory {
-  const { now, masters, links, heir } = sight
+export function beginMemory(view: Pick<HomeView, 'now' | 'masters' | 'links' | 'heir'>): HomeMemory {
+  const { now, masters, links, heir } = view
   return { masters, links, heir, calmSince: now, switches: [], lastSwitchAt: null, sentHere: false }
 }
 
 /** `goes`: the node that must take over now; null: the master stays. */
-export function wayHome(before: Memory, sight: Sight): { readonly memory: Memory; readonly goes: NodeId | null } {
-  const memory = remember(before, sight)
-  const { heir } = sight
-  if (heir === null || memory.sentHere || sight.now - memory.calmSince < waitMs(memory, sight.afterMs)) {
+export function wayHome(
+  before: HomeMemory,
+  view: HomeView,
+): { readonly memory: HomeMemory; readonly goes: NodeId | null } {
+  const memory = remember(before, view)
+  const { heir } = view
+  if (heir === null || memory.sentHere || view.now - memory.calmSince < waitMs(memory, view.afterMs)) {
     return { memory, goes: null }
   }
-  if (!isItsSlot(memory, sight)) return { memory, goes: null }
+  if (!isItsSlot(memory, view)) return { memory, goes: null }
   // If nothing comes of it, there was an obstacle, and the wait begins again.
-  return { memory: { ...memory, calmSince: sight.now }, goes: heir }
+  return { memory: { ...memory, calmSince: view.now }, goes: heir }
 }
 
-function remember(before: Memory, sight: Sight): Memory {
-  const { now, cluster, masters, links, heir, obstacle } = sight
+function remember(before: HomeMemory, view: HomeView): HomeMemory {
+  const { now, cluster, masters, links, heir, obstacle } = view
   const switched = [...masters].filter(([of, master]) => before.masters.has(of) && before.masters.get(of) !== master)
   const own = switched.some(([of]) => of === cluster)
   const moved = !sameLinks(before.links, links)
@@ -79,18 +82,18 @@ function remember(before: Memory, sight: Sight): Memory {
 }
 
 /** Each further change of master lengthens the wait, so that a site that fails again and again causes few switches. */
-export function waitMs({ switches }: Memory, afterMs: Ms): number {
+export function waitMs({ switches }: HomeMemory, afterMs: Ms): number {
   return afterMs * Math.max(1, switches.length)
 }
 
 /** One cluster at a time goes home: nodes need not agree on anything for that but the time. */
-function isItsSlot({ lastSwitchAt }: Memory, { now, wallClock, afterMs, cluster, clusters }: Sight): boolean {
+function isItsSlot({ lastSwitchAt }: HomeMemory, { now, wallClock, afterMs, cluster, clusters }: HomeView): boolean {
   const slotMs = afterMs / SLOTS_PER_WAIT
   if (lastSwitchAt !== null && now - lastSwitchAt < slotMs / 2) return false
   const slot = Math.floor(wallClock / slotMs)
   return clusters[slot % clusters.length] === cluster && wallClock - slot * slotMs < slotMs / 2
 }
 
-function sameLinks(a: Sight['links'], b: Sight['links']): boolean {
+function sameLinks(a: HomeView['links'], b: HomeView['links']): boolean {
   return a.size === b.size && [...a].every(([node, link]) => b.get(node) === link)
 }

@@ -1,10 +1,11 @@
-/** Who is a member now, as far as a process knows (MB43). A `Trust` without a list is genesis itself. */
+/** Who is a member now, as far as a process knows (MB43). Without a list, it knows only genesis. */
 
-import type { ClusterId, NodeId } from '../base/ids.ts'
-import { type Member, memberIn, newestSet } from '../formats/members/member-list.ts'
-import type { Trust } from './authority-keys.ts'
+import type { ClusterId, NodeId } from '../../base/ids.ts'
+import { type Member, type MemberList, memberIn, newestSet } from '../../formats/members/member-list.ts'
 
-type Known = Pick<Trust, 'members'>
+interface Known {
+  readonly members?: MemberList
+}
 
 /** Null unless the cluster has left or was ejected. */
 export function formerMember({ members }: Known, cluster: ClusterId): Member | null {
@@ -33,7 +34,9 @@ export function whyForeignName(
 }
 
 /** Voters and observers. */
-export function presentClusters(trust: Known & Pick<Trust, 'clusters'>): Trust['clusters'] {
+export function presentClusters<Cluster extends { readonly cluster: ClusterId }>(
+  trust: Known & { readonly clusters: readonly Cluster[] },
+): readonly Cluster[] {
   return trust.clusters.filter(({ cluster }) => formerMember(trust, cluster) === null)
 }
 

@@ -3,7 +3,7 @@
  * voters that have this one are counted against those that refuse it. The authority has one vote, each node of this cluster has one, and each other
  * cluster has one, however many nodes it has. So a single liar cannot end a process that others know.
  */
-import type { ClusterId, NodeId } from '@baton/shared/base/ids'
+import type { ClusterId, NodeId } from '../../base/ids.ts'
 
 export interface Witness {
   readonly node: NodeId

@@ -1,14 +1,14 @@
 /** MB43: when the links with a former member end. */
 
-import type { ClusterId } from '@baton/shared/base/ids'
-import { CHANGE_DELAY, newestSet } from '@baton/shared/formats/members/member-list'
-import type { BookTrust } from '@baton/shared/trust/notice-book'
-import { formerMember, whyFormer } from '@baton/shared/trust/standing'
+import type { ClusterId } from '../../base/ids.ts'
+import { CHANGE_DELAY, type MemberList, newestSet } from '../../formats/members/member-list.ts'
+import { formerMember, whyFormer } from './standing.ts'
 
 export interface DeparturesPorts {
   /** The cluster of this node. */
   readonly cluster: ClusterId
-  readonly trust: Pick<BookTrust, 'members'>
+  /** A live view of the longest known list. */
+  readonly trust: { readonly members: MemberList }
   readonly tip: () => number
   readonly now: () => number
 }

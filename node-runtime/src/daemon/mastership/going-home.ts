@@ -1,0 +1,51 @@
+/** EL9: brings the mastership back to its home site, with planned switchovers that this master asks its arbiter for. */
+
+import { randomBytes } from 'node:crypto'
+import { type HomeStep, Homing } from '@baton/shared/core/node/home/homing'
+import { ALERTS } from '@baton/shared/insight/alerts'
+import type { Node } from '../node.ts'
+import type { Arbiter } from './authority/arbiter.ts'
+
+const LOOK_MS = 1_000
+
+/** Returns what the job runs. */
+export function goHome(node: Node, arbiter: Pick<Arbiter, 'request'>): () => void {
+  const { config, state, clock, links, alerts, log } = node
+  const { cluster, site } = config
+  const homing = new Homing(config, {
+    state,
+    now: clock.now,
+    wallClock: clock.wallNow,
+    links: () =>
+      links()
+        .open()
+        .map((link) => [link.node, link]),
+    blockingAlert: () => alerts.reasons().find(({ code }) => ALERTS[code].blocksHome)?.code ?? null,
+  })
+  const look = () => {
+    for (const step of homing.look()) perform(step)
+  }
+  node.on('event', (event) => homing.observe(event))
+  if (config.home !== null) node.job({ everyMs: LOOK_MS }, look)
+  return look
+
+  function perform(step: HomeStep): void {
+    const { kind: event, home } = step
+    const why = `${cluster} goes home to site ${home}`
+    if (step.kind === 'home-empty') {
+      const sentence = `[election] home = "${home}", but ${cluster} has no node at this site: its master stays where it is`
+      log.warn({ event, home }, sentence)
+    } else if (step.kind === 'home-ready') {
+      const sentence =
+        step.waitMs === null
+          ? `${cluster} stays at site ${site}, where a planned switchover has put it, until a node at site ${home} was away`
+          : `${why} once all has been well for ${Math.ceil(step.waitMs / 60_000)} min`
+      log.info({ event, standby: step.standby }, sentence)
+    } else {
+      const { to } = step
+      log.info({ event, to }, `${why}: all is well, so ${to} takes over in a planned switchover`)
+      const id = randomBytes(16).toString('base64url')
+      void arbiter.request({ t: 'switchover', token: state().guard.token, id, to, why })
+    }
+  }
+}

@@ -1,0 +1,98 @@
+/** EL9: one process on its way home. It follows the events of its node, and says what to do at each look. */
+
+import type { ClusterId, Instant, Ms, NodeId, SiteId, UnixMs } from '../../../base/ids.ts'
+import { newestSet, presentIn } from '../../../formats/members/member-list.ts'
+import { type Home, homeSite } from '../../mastership/home.ts'
+import type { NodeEvent } from '../io.ts'
+import { isLeading, type NodeState } from '../state.ts'
+import { findHeir, findObstacle } from './obstacle.ts'
+import { beginMemory, type HomeMemory, type HomeView, waitMs, wayHome } from './way-home.ts'
+
+export interface HomeConfig {
+  readonly cluster: ClusterId
+  readonly site: SiteId
+  readonly home: Home | null
+  readonly homeAfterMs: Ms
+}
+
+/** What the process reads of its node. */
+export interface HomeSources {
+  readonly state: () => NodeState
+  readonly now: () => Instant
+  readonly wallClock: () => UnixMs
+  /** The open links. Each is the same object until it closes. */
+  readonly links: () => Iterable<readonly [NodeId, object]>
+  /** The code of an active alert that keeps a master where it is. */
+  readonly blockingAlert: () => string | null
+}
+
+export type HomeStep = { readonly home: SiteId } & (
+  | { readonly kind: 'home-empty' }
+  /** A standby at home is ready from now on. `waitMs` is null if the master stays, because a planned switchover has put it here. */
+  | { readonly kind: 'home-ready'; readonly standby: NodeId; readonly waitMs: number | null }
+  /** The master asks its arbiter for a planned switchover. */
+  | { readonly kind: 'goes-home'; readonly to: NodeId }
+)
+
+export class Homing {
+  readonly #config: HomeConfig
+  readonly #sources: HomeSources
+  #memory: HomeMemory | null = null
+  /** The last claim of this node was for a planned switch. */
+  #isClaimPlanned = false
+  /** The last home site without a node that was reported. */
+  #emptySite: SiteId | null = null
+
+  constructor(config: HomeConfig, sources: HomeSources) {
+    this.#config = config
+    this.#sources = sources
+  }
+
+  observe(event: NodeEvent): void {
+    if (event.kind === 'claimSent') this.#isClaimPlanned = event.why === 'planned'
+    if (event.kind !== 'promoted') return
+    this.#memory = { ...(this.#memory ?? beginMemory(this.#view())), sentHere: this.#isClaimPlanned && !event.resumed }
+  }
+
+  look(): readonly HomeStep[] {
+    const view = this.#view()
+    const before = this.#memory ?? beginMemory({ ...view, heir: null })
+    const { memory, goes } = wayHome(before, view)
+    this.#memory = memory
+    const { home, isEmpty } = view
+    if (home === null) return []
+    const steps: HomeStep[] = []
+    if (isEmpty && this.#emptySite !== home) {
+      this.#emptySite = home
+      steps.push({ kind: 'home-empty', home })
+    }
+    if (before.heir === null && memory.heir !== null) {
+      const wait = memory.sentHere ? null : waitMs(memory, view.afterMs)
+      steps.push({ kind: 'home-ready', home, standby: memory.heir, waitMs: wait })
+    }
+    if (goes !== null) steps.push({ kind: 'goes-home', home, to: goes })
+    return steps
+  }
+
+  #view(): HomeView & { readonly home: SiteId | null; readonly isEmpty: boolean } {
+    const [config, sources] = [this.#config, this.#sources]
+    const state = sources.state()
+    const nodes = state.election.view?.members ?? []
+    const home = homeSite(config.home, nodes)
+    const atHome = new Set(nodes.flatMap(({ node, site }) => (site === home ? [node] : [])))
+    const time = { now: sources.now(), wallClock: sources.wallClock() }
+    const isAway = home !== null && home !== config.site && isLeading(state)
+    return {
+      ...time,
+      home,
+      isEmpty: nodes.length > 0 && atHome.size === 0,
+      afterMs: config.homeAfterMs,
+      cluster: config.cluster,
+      clusters: presentIn(newestSet(state.chain.members)).map(({ cluster }) => cluster),
+      masters: new Map([...state.peers.masterships].map(([cluster, { node }]) => [cluster, node])),
+      links: new Map([...sources.links()].filter(([node]) => atHome.has(node))),
+      heir: isAway ? findHeir(state, home) : null,
+      obstacle: isAway ? findObstacle(state, sources.blockingAlert(), time) : null,
+    }
+  }
+}
