@@ -5,6 +5,7 @@
  * The master's newest result leaves with its next message, a heartbeat at the latest, and so wakes nobody.
  */
 import { type NodeId, sameToken } from '../../../base/ids.ts'
+import { LIMITS } from '../../../base/limits.ts'
 import type { Append } from '../../../formats/log/types.ts'
 import type { PeerMessage } from '../../../formats/peer-messages.ts'
 import { requiredOthers } from '../../mastership/guard/held.ts'
@@ -59,7 +60,7 @@ export class Outgoing {
     if (before !== undefined && !continues(before.message, next)) return false
     const entries = [...(before?.message.entries ?? []), ...next.entries]
     const bytes = entries.reduce((sum, { body }) => sum + body.length, 0)
-    if (entries.length > ENTRIES_MAX || bytes > BYTES_MAX) return false
+    if (entries.length > Math.min(ENTRIES_MAX, LIMITS.appendEntries) || bytes > BYTES_MAX) return false
     const cancel = before?.cancel ?? this.#ports.after(WAIT_MS, () => this.#flush(to))
     this.#appends.set(to, { message: { ...next, after: before?.message.after ?? next.after, entries }, cancel })
     return true
