@@ -82,11 +82,21 @@ export function checkedFormat1(kind: Action['kind'], fields: object): Action {
 }
 
 function checkedKind(kind: string, given: object, name: string, known: Fields): AnyAction {
-  const action = actionOf(kind, asTyped(kind, withoutOwnFields(known[kind]!, given) as object), name, known)
+  const action = actionOf(
+    kind,
+    asTyped(kind, withoutOwnFields(known[kind]!, given, misplacedIn(kind)) as object),
+    name,
+    known,
+  )
   if (!action.ok) throw wrongField(action.field, action.why)
   const { value } = action
   if (value.kind !== 'propose') return value
   return { ...value, actions: checkedList(value.actions, `${name}.actions`, PLAIN_FIELDS) } as OwnedAction
+}
+
+/** Without these the action would do something else than the caller has written: ignore a condition, or move the units of the network. */
+function misplacedIn(kind: string): readonly string[] {
+  return Object.hasOwn(FORMAT_1_FIELDS, kind) ? ['ifVersion', 'asset'] : ['ifVersion']
 }
 
 /** Released versions have signed a bigint as its number, and these two nulls as missing fields. */

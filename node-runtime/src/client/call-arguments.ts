@@ -82,8 +82,8 @@ export const PAGE_OPTIONS = CALL_OPTIONS.extend({ ...PAGE, minHeight: count.opti
 export const STATE_OPTIONS = CALL_OPTIONS.extend({ minHeight: count.optional(), maxAgeMs: duration.optional() })
 export const HISTORY_OPTIONS = STATE_OPTIONS.extend({ from: orNull(transactionId) })
 
-/** These promise a single execution or a fresh answer, so a call that cannot keep the promise refuses them. */
-const GUARANTEES = ['reference', 'minHeight', 'maxAgeMs']
+/** These promise a condition, a single execution or a fresh answer, so a call that cannot keep the promise refuses them. */
+const GUARANTEES = ['ifVersion', 'reference', 'minHeight', 'maxAgeMs']
 
 /** @throws BatonError BAD_REQUEST for an option that is wrong, misspelt or misplaced */
 export function options<Options extends CallOptions>(given: Options | undefined, known = CALL_OPTIONS): Options {

@@ -1,6 +1,6 @@
 /** The library leaves out the fields of a program's own, and refuses misspelt names. `released/untyped-calls.test.ts` compares such calls with 0.2.0. */
 import { describe, expect, test } from 'vitest'
-import { readActions } from '../../../node-runtime/src/client/action.ts'
+import { checkedFormat1, readActions } from '../../../node-runtime/src/client/action.ts'
 import { FORMAT_1_FIELDS, PLAIN_FIELDS, PROPOSAL_FIELDS } from '../../../node-runtime/src/client/action-fields.ts'
 import * as takes from '../../../node-runtime/src/client/call-arguments.ts'
 import { BatonClient, getResolver, signActions, signPut } from '../../../node-runtime/src/client/index.ts'
@@ -89,6 +89,13 @@ describe('names that are refused', () => {
       code: 'BAD_REQUEST',
       details: { field: `actions[0].${name}` },
     })
+  })
+
+  test('[API17] a condition or an asset where it has no effect', async () => {
+    await expect(sign({ ...GIVE, ifVersion: 3 })).rejects.toThrow('actions[0].ifVersion: is unknown')
+    const transfer = { to: PAY.to, amount: 5, sequence: 0, asset: 'c1/eur' }
+    expect(() => checkedFormat1('transfer', transfer)).toThrow('transfer.asset: is unknown')
+    expect(() => takes.options({ ifVersion: 3 } as never)).toThrow('options.ifVersion: is unknown')
   })
 
   test('[API17] a name inside of a field is checked too', async () => {
