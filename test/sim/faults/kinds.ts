@@ -20,7 +20,7 @@ import { processFaults } from './processes.ts'
 import { putBackSeatFaults } from './put-back-seats.ts'
 import { recoveryFaults } from './recoveries.ts'
 import { lastDiskFaults, restartFaults } from './restarts.ts'
-import { revocationFaults } from './revocations.ts'
+import { revocationFaults, successorFaults } from './revocations.ts'
 import { rivalFaults } from './rivals.ts'
 import { sequenceFaults } from './sequences.ts'
 import type { Fault } from './stage.ts'
@@ -65,15 +65,17 @@ const LATER = {
   ...memberFaults,
   ...signerFaults,
   ...homeFaults,
+  ...successorFaults,
 }
 
 export type FaultKind = keyof typeof FIRST | keyof typeof LATER
 export const FAULT_KINDS: Readonly<Record<FaultKind, Fault>> = { ...FIRST, ...LATER }
 /** Whether a seed has one of these newer kinds is drawn from a separate stream, so that older seeds keep all their other draws. */
 export const DRAWN_APART: ReadonlySet<string> = new Set(Object.keys(LATER))
-/** No seed draws these kinds: they leave a state that only an operator can end, or they must be the only fault. They run only when named. */
+/** No seed draws these kinds: they leave a state that only an operator can end, must be the only fault, or serve one mutant. They run only when named. */
 export const NEVER_DRAWN: ReadonlySet<FaultKind> = new Set([
   ...(Object.keys(theftFaults) as (keyof typeof theftFaults)[]),
   ...(Object.keys(oldMemberFaults) as (keyof typeof oldMemberFaults)[]),
   ...(Object.keys(lastDiskFaults) as (keyof typeof lastDiskFaults)[]),
+  ...(Object.keys(successorFaults) as (keyof typeof successorFaults)[]),
 ])

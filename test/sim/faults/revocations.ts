@@ -7,11 +7,7 @@ export const revocationFaults = {
     weight: 0.15,
     strike: (stage, random) => {
       const host = stage.victim(random)
-      const authority = stage.world.authorities.get(host.cluster)!
-      // MJ1: arbiter nodes are fixed with the cluster, and how a revocation ends the vote of one is not defined.
-      if (authority.arbiter === 'majority') return null
-      // One at a time: an owner that revokes all its nodes has no cluster.
-      if (authority.revoked.size > 0 || stage.hosts.some(({ revoked }) => revoked.has(host.node))) return null
+      if (!mayRevoke(stage, host)) return null
       const revocation = new Revocation(stage, host)
       // Every node passes the notice on, so the authority may be the last to learn of it.
       stage.world.after(random.between(0, 3_000), () => revocation.reachesAuthority())
@@ -21,6 +17,35 @@ export const revocationFaults = {
     },
   },
 } satisfies Record<string, Fault>
+
+export const successorFaults = {
+  /** The master dies just after all nodes but its standby have learned that the key of that standby is revoked. */
+  revokeSuccessor: {
+    weight: 0.1,
+    strike: (stage, random) => {
+      const { world } = stage
+      const master = world.masterOf(random.pick(world.clusters).cluster)
+      const role = master?.state.guard.role
+      if (!master || role?.kind !== 'leading' || !stage.mayFail(master)) return null
+      const standby = role.required.syncSet.find((node) => node !== master.node)
+      if (standby === undefined || !mayRevoke(stage, world.host(standby))) return null
+      const revocation = new Revocation(stage, world.host(standby))
+      for (const other of stage.hosts) if (other.node !== standby) revocation.reaches(other)
+      stage.kill(master, random.between(500, 1_500))
+      world.after(random.between(0, 3_000), () => revocation.reachesAuthority())
+      stage.during(random.between(3_000, 6_000), () => revocation.end())
+      return `${standby}, with the death of ${master.node}`
+    },
+  },
+} satisfies Record<string, Fault>
+
+function mayRevoke({ world, hosts }: Stage, host: Host): boolean {
+  const authority = world.authorities.get(host.cluster)!
+  // MJ1: arbiter nodes are fixed with the cluster, and how a revocation ends the vote of one is not defined.
+  if (authority.arbiter === 'majority') return false
+  // One at a time: an owner that revokes all its nodes has no cluster.
+  return authority.revoked.size === 0 && !hosts.some(({ revoked }) => revoked.has(host.node))
+}
 
 class Revocation {
   readonly #stage: Stage

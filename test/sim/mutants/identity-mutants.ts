@@ -50,7 +50,7 @@ const REVOCATION: readonly Mutant[] = [
     'mastership/election/pre-vote.ts',
     'if (state.revoked.has(asker)) return',
     'if (state.revoked.has(asker) && now < 0) return',
-    REVOKED,
+    { focus: ['revokeSuccessor'], network: [1, 3], safetyMs: 16_000, loadEveryMs: 500 },
   ),
   mutant(
     'revoked-node-added',

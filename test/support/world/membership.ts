@@ -64,12 +64,14 @@ export class WorldMembership {
     this.#take(host, own.proofsInChain())
   }
 
-  /** ID8: these are all revocations on the disk of the host. Its machine handles only those in its own cluster. */
+  /**
+   * ID8: these are all revocations on the disk of the host. Its machine handles only those in its own cluster. A daemon closes the links at once. Here
+   * they last until the next look, so that the machine's own rules about a revoked node are tested too.
+   */
   setRevoked(host: Host, nodes: readonly NodeId[]): void {
     const before = this.#revokedInCluster(host)
     host.revoked = new Set(nodes)
     if (before.length > 0 || this.#revokedInCluster(host).length > 0) this.#tellRevoked(host)
-    this.#later(host, 0, () => this.#closeRefused(host))
   }
 
   #tellRevoked(host: Host): void {
