@@ -42,6 +42,7 @@ const OPTIONS = {
   hashes: { type: 'boolean', default: false },
   links: { type: 'boolean', default: false },
   changes: { type: 'boolean', default: false },
+  staying: { type: 'boolean', default: false },
   real: { type: 'boolean', default: false },
   help: { type: 'boolean', default: false },
   'no-liveness': { type: 'boolean', default: false },
@@ -96,6 +97,7 @@ function overridesOf(values: ReturnType<typeof parsed>['values']): Overrides {
     ...(network === null ? {} : { network }),
     ...(values['no-liveness'] ? { liveness: false } : {}),
     ...(values.changes ? { changes: true } : {}),
+    ...(values.staying ? { staying: true } : {}),
     ...(values.real ? { real: true } : {}),
   }
 }

@@ -45,6 +45,8 @@ export interface Report {
   /** Number of strikes per kind of fault. */
   readonly faults: Readonly<Record<string, number>>
   readonly reached: Readonly<Record<string, number>>
+  /** The seeds whose faults stay, by how they have ended. */
+  readonly staying: Readonly<Record<string, number>>
   readonly neverReached: readonly string[]
   /** Seeds that were run a second time, and those whose events then differed. */
   readonly repeated: number
@@ -71,6 +73,7 @@ export class Totals {
   readonly #timings: Timing[] = []
   readonly #faults = new Map<string, number>()
   readonly #reached = new Map<string, number>()
+  readonly #staying = new Map<string, number>()
   readonly #began = performance.now()
 
   get seconds(): number {
@@ -97,6 +100,7 @@ export class Totals {
     this.#acknowledged += result.acknowledged
     this.#switches += result.switches
     if (result.timing !== null) this.#timings.push(result.timing)
+    if (result.staying !== null) add(this.#staying, { [result.staying]: 1 })
     add(this.#faults, result.strikes)
     add(this.#reached, result.reached)
     if (result.violations.length > 0) this.failed.push(result)
@@ -139,6 +143,7 @@ export class Totals {
       timings: timingsOf(this.#timings),
       faults: sorted(this.#faults),
       reached: sorted(this.#reached),
+      staying: sorted(this.#staying),
       neverReached: SOMETIMES.filter((name) => !this.#reached.has(name)),
       repeated: this.repeated,
       differing: this.differing,

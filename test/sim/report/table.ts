@@ -20,6 +20,7 @@ export function tableOf(report: Report): string {
     ['faults', counts(report.faults)],
     ['reached', counts(report.reached)],
     ['never reached', report.neverReached.join(', ') || 'none'],
+    ['faults that stay', counts(report.staying) || 'no seed'],
     ['fallbacks', String(report.fallbacks)],
     ['excused contradictions', excused.length === 0 ? '0' : `${excused.length}, in seeds ${excused.join(', ')}`],
     ['violations', String(report.violations.length)],

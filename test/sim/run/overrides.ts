@@ -1,7 +1,9 @@
 /** Command line changes to a drawn spec. They are used to shrink and replay a failing seed. */
+
 import { faultsTolerated } from '@baton/shared/base/quorum'
 import type { PlannedChange } from '../../support/world/plan.ts'
 import { FAULT_KINDS, type FaultKind } from '../faults/kinds.ts'
+import { drawStayingSpec, staysBroken } from '../staying/spec.ts'
 import { SIGNS_EVERY_MS } from './aim.ts'
 import { changesMembers, drawSpec, type RunSpec, withChanges } from './spec.ts'
 
@@ -27,11 +29,14 @@ export interface Overrides {
   readonly traitors?: RunSpec['traitors']
   readonly liveness?: boolean
   readonly real?: boolean
+  /** Whether the faults stay; default: as drawn, but only without other overrides. */
+  readonly staying?: boolean
 }
 
 export function specOf(seed: number, overrides: Overrides = {}): RunSpec {
+  const { without = [], focus, network, engines, changes, plan, staying, ...rest } = overrides
+  if (staying ?? (staysBroken(seed) && Object.keys(overrides).length === 0)) return drawStayingSpec(seed)
   const drawn = drawSpec(seed)
-  const { without = [], focus, network, engines, changes, plan, ...rest } = overrides
   const rates =
     focus === undefined ? drawn.faults : Object.fromEntries(focus.map((kind) => [kind, FAULT_KINDS[kind].weight * 6]))
   const faults = Object.fromEntries(Object.entries(rates).filter(([kind]) => !without.includes(kind))) as Partial<
@@ -63,10 +68,14 @@ export function specOf(seed: number, overrides: Overrides = {}): RunSpec {
 }
 
 /** The command that reproduces the same run. */
-export function replayCommand(seed: number, { without = [], safetyMs, network, liveness, changes }: Overrides): string {
+export function replayCommand(
+  seed: number,
+  { without = [], safetyMs, network, liveness, changes, staying }: Overrides,
+): string {
   const parts = [`npm run sim -- --seed ${seed}`]
   if (network !== undefined) parts.push(`--network ${network.join('x')}`)
   if (without.length > 0) parts.push(`--without ${without.join(',')}`)
+  if (staying === true) parts.push('--staying')
   if (changes === true) parts.push('--changes')
   if (safetyMs !== undefined) parts.push(`--safety ${safetyMs}`)
   if (liveness === false) parts.push('--no-liveness')

@@ -2,6 +2,7 @@
  * Runs one seed: a network with clients that submit all the time, first with faults (safety mode), then repaired
  * (liveness mode). The same spec gives the same events.
  */
+
 import { TIMING_PRESETS } from '@baton/shared/formats/genesis/genesis'
 import { describeWorld } from '../../support/world/checks.ts'
 import { Clients } from '../../support/world/clients.ts'
@@ -13,6 +14,7 @@ import { FAULT_KINDS, type FaultKind } from '../faults/kinds.ts'
 import { WIDE_MBIT } from '../faults/narrow-wires.ts'
 import { Stage } from '../faults/stage.ts'
 import { Traitors } from '../faults/traitors.ts'
+import { strikeAndJudge } from '../staying/judge.ts'
 import { makeChanges } from './changes.ts'
 import { becomesWhole, neverFounded, type Timing } from './liveness.ts'
 import { withBounds } from './settings.ts'
@@ -40,6 +42,8 @@ export interface RunResult {
   readonly switches: number
   /** Null when liveness was not checked. */
   readonly timing: Timing | null
+  /** How a seed whose faults stay has ended. */
+  readonly staying: string | null
   readonly strikes: Readonly<Record<string, number>>
   readonly reached: Readonly<Record<string, number>>
   readonly story: readonly string[]
@@ -81,6 +85,7 @@ function runWorld(spec: RunSpec, { failsQuietly = false }: RunOptions): RunResul
     observer: trace,
     tamper: traitors.tamper.bind(traitors),
     slander: traitors.slander,
+    ...(spec.layout === undefined ? {} : { layout: spec.layout }),
     majorities: spec.majorities ?? 0,
     gatherMs: spec.gatherMs ?? 0,
     checkMs: spec.checkMs ?? 0,
@@ -121,10 +126,12 @@ function runWorld(spec: RunSpec, { failsQuietly = false }: RunOptions): RunResul
     for (const [kind, rate] of Object.entries(faults)) strikeOften(stage, kind as FaultKind, rate, seed)
     world.run(spec.safetyMs, broke)
   }
+  const verdict = founded && spec.staying === true ? strikeAndJudge(stage, seed) : null
   stage.end()
-  const liveness = broke() || !founded || !spec.liveness ? null : becomesWhole(world, { clients, areChangesMade }, spec)
+  const isRepaired = founded && spec.liveness && verdict === null && !broke()
+  const liveness = !isRepaired ? null : becomesWhole(world, { clients, areChangesMade }, spec)
   const { excused, fallbacks } = world.watch
-  const stuck = founded ? (liveness?.stuck ?? null) : neverFounded(world)
+  const stuck = founded ? (liveness?.stuck ?? verdict?.stuck ?? null) : neverFounded(world)
   world.watch.recount()
   const violations = [...world.watch.breaches, ...(stuck?.sentences ?? [])]
   return {
@@ -142,6 +149,7 @@ function runWorld(spec: RunSpec, { failsQuietly = false }: RunOptions): RunResul
     acknowledged: world.acknowledged.size,
     switches: [...world.authorities.values()].reduce((sum, { grants }) => sum + Math.max(0, grants.length - 1), 0),
     timing: liveness?.timing ?? null,
+    staying: verdict?.outcome ?? null,
     strikes: Object.fromEntries(stage.strikes),
     reached: Object.fromEntries(trace.reached),
     story: stage.story,

@@ -66,6 +66,9 @@ export interface RunSpec {
   readonly fast?: boolean
   /** The seed aims at restarts and old disks (`aim.ts`). */
   readonly aimed?: boolean
+  /** The faults stay, and `staying/judge.ts` draws and judges them. */
+  readonly staying?: boolean
+  readonly layout?: 'two-company' | 'four-company'
   /** Continues after the first broken invariant, to show the consequences. */
   readonly goesOn?: boolean
 }

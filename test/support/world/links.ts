@@ -45,6 +45,15 @@ export interface Twins {
   readonly reachedFrom: ReadonlySet<string>
 }
 
+/** A path that loses frames above `bytes`. */
+interface SmallFrames {
+  readonly bytes: number
+  readonly silenceMs: number
+}
+
+/** Until a node dials again. */
+const REDIAL_MS = 500
+
 export interface LinksPorts {
   readonly schedule: Schedule
   readonly wire: SiteWire | null
@@ -68,6 +77,7 @@ export class Links {
   readonly #clogged = new Set<string>()
   /** The last fault that made each link swallow, until it is mended. */
   readonly #swallowing = new Map<string, object>()
+  readonly #smallFrames = new Map<string, SmallFrames>()
   adversity: Adversity | null = null
   /** Names that two hosts share. */
   readonly #twins = new Map<NodeId, Twins>()
@@ -154,14 +164,31 @@ export class Links {
   }
 
   /** Nothing arrives, and nothing tells the ends so. They close the link after `silenceMs` (EL1), unless it was mended by then. */
-  swallow(a: Host, b: Host, silenceMs: number): void {
+  swallow(a: Host, b: Host, silenceMs: number, isOneWay = false): void {
     const key = pair(a.node, b.node)
     const fault = {}
     this.#swallowing.set(key, fault)
     this.clog(a, b)
-    this.clog(b, a)
+    if (!isOneWay) this.clog(b, a)
     this.#ports.schedule.after(silenceMs, () => {
       if (this.#swallowing.get(key) === fault) this.cut(a, b)
+    })
+  }
+
+  passSmallFrames(a: Host, b: Host, path: SmallFrames): void {
+    this.#smallFrames.set(pair(a.node, b.node), path)
+  }
+
+  /** The link stands from here on, until it closes. The path passes the first packets of a new one. */
+  #stall(from: Host, to: Host, path: SmallFrames): void {
+    const key = pair(from.node, to.node)
+    if (this.#isClogged(from.node, to.node)) return
+    this.clog(from, to)
+    this.#ports.schedule.after(path.silenceMs, () => {
+      if (this.#smallFrames.get(key) !== path) return
+      this.close(from, to)
+      this.#clogged.delete(`${from.node}>${to.node}`)
+      this.#ports.schedule.after(REDIAL_MS, () => this.open(from, to))
     })
   }
 
@@ -174,6 +201,7 @@ export class Links {
   mend(a: Host, b: Host): void {
     this.#cut.delete(pair(a.node, b.node))
     this.#swallowing.delete(pair(a.node, b.node))
+    this.#smallFrames.delete(pair(a.node, b.node))
     this.#clogged.delete(`${a.node}>${b.node}`)
     this.#clogged.delete(`${b.node}>${a.node}`)
     const [one, other] = [this.#reached(b, a), this.#reached(a, b)]
@@ -185,6 +213,10 @@ export class Links {
   send(from: Host, to: NodeId, message: PeerMessage): void {
     const link = this.linkOf(from, to)
     if (link === undefined) return
+    const path = this.#smallFrames.size === 0 ? undefined : this.#smallFrames.get(pair(from.node, to))
+    if (path !== undefined && encodePeer(message).length > path.bytes) {
+      this.#stall(from, link.ends[1 - link.ends.indexOf(from)]!, path)
+    }
     const flow = link.flows[link.ends.indexOf(from)]
     if (flow !== undefined) {
       flow.send(

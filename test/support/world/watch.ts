@@ -45,6 +45,8 @@ import { Wholeness } from './invariants/wholeness.ts'
 export type WatchPorts = Omit<Scene, 'breach' | 'voters'> & { readonly founders: readonly ClusterId[] }
 
 export class Watch {
+  /** When each cluster last voted for a block at the end of the chain. */
+  readonly votedAt = new Map<ClusterId, number>()
   /** All breaches, in order. */
   readonly found: Breach[] = []
   /** The first contradiction that a fallback excuses. Its member counts as faulty from then on, so nothing after it is judged. */
@@ -79,7 +81,10 @@ export class Watch {
   /** Clusters with two copies of a node. Nothing within them is checked, only the chain of the other clusters. */
   readonly #lying = new Set<ClusterId>()
 
+  readonly #now: () => number
+
   constructor(ports: WatchPorts) {
+    this.#now = ports.now
     const breach = (invariant: InvariantName, sentence: string) => {
       if (this.excused === null) this.found.push({ at: ports.now(), invariant, sentence })
     }
@@ -242,7 +247,9 @@ export class Watch {
     this.#foreign.signed(host, token)
     this.#recoveries.signed(host, token)
     this.#recoveries.signedAt(host, token, act.height)
-    if (unsigned.kind === 'vote') this.#votes.signed(host, act, unsigned.vote)
+    if (unsigned.kind !== 'vote') return
+    this.#votes.signed(host, act, unsigned.vote)
+    if (act.height >= this.voters.tip && unsigned.vote.block !== null) this.votedAt.set(host.cluster, this.#now())
   }
 
   executed(host: Host, executed: Extract<NodeSend, { kind: 'executed' }>): void {

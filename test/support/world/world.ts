@@ -425,9 +425,14 @@ export class World {
     this.#links.cut(this.host(a), this.host(b), late)
   }
 
-  /** The link carries nothing, and closes when its ends notice the silence. */
-  swallow(a: string, b: string): void {
-    this.#links.swallow(this.host(a), this.host(b), linkSilenceMs(this.genesis))
+  /** The link carries nothing, or nothing from `a` to `b`, and closes when its ends notice the silence. */
+  swallow(a: string, b: string, isOneWay = false): void {
+    this.#links.swallow(this.host(a), this.host(b), linkSilenceMs(this.genesis), isOneWay)
+  }
+
+  /** The path loses larger frames. Like TCP, the link then stands behind the first one. */
+  passSmallFrames(a: string, b: string, bytes: number): void {
+    this.#links.passSmallFrames(this.host(a), this.host(b), { bytes, silenceMs: linkSilenceMs(this.genesis) })
   }
 
   /** The link stays open, but carries nothing in either direction. */

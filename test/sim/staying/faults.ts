@@ -1,0 +1,145 @@
+/** Faults that stay, and the record of what is truly broken. */
+import type { Host } from '../../support/world/host.ts'
+import { pair } from '../../support/world/links.ts'
+import type { Random } from '../../support/world/random.ts'
+import type { World } from '../../support/world/world.ts'
+
+/** How a link breaks: it closes, falls silent in both directions or in one, or passes only small frames. */
+const BREAKS = ['closed', 'silent', 'silent', 'one way', 'small frames'] as const
+type Break = (typeof BREAKS)[number]
+/** Votes and heartbeats pass, and most blocks do not. */
+const SMALL_FRAME_BYTES = 400
+
+export class Wreck {
+  readonly world: World
+  readonly #brokenLinks = new Map<string, readonly [string, string]>()
+  readonly #withoutControlPlane = new Set<string>()
+
+  constructor(world: World) {
+    this.world = world
+  }
+
+  get hosts(): readonly Host[] {
+    return [...this.world.hosts.values()]
+  }
+
+  isAlive(node: string): boolean {
+    return this.world.host(node).alive
+  }
+
+  areLinked(a: string, b: string): boolean {
+    return a !== b && this.isAlive(a) && this.isAlive(b) && !this.#brokenLinks.has(pair(a, b))
+  }
+
+  reachesControlPlane(node: string): boolean {
+    return this.isAlive(node) && this.world.edgeUp && !this.#withoutControlPlane.has(node)
+  }
+
+  /** @param isHit is asked in both orders. A link that breaks one way loses what the first host sends. */
+  breakLinks(how: Break, isHit: (a: Host, b: Host) => boolean): void {
+    const { world } = this
+    for (const a of this.hosts) {
+      for (const b of this.hosts) {
+        if (a === b || this.#brokenLinks.has(pair(a.node, b.node)) || !isHit(a, b)) continue
+        this.#brokenLinks.set(pair(a.node, b.node), [a.node, b.node])
+        if (how === 'closed') world.cut(a.node, b.node)
+        else if (how === 'small frames') world.passSmallFrames(a.node, b.node, SMALL_FRAME_BYTES)
+        else world.swallow(a.node, b.node, how === 'one way')
+      }
+    }
+  }
+
+  mendLinks(): void {
+    for (const [a, b] of this.#brokenLinks.values()) this.world.mend(a, b)
+    this.#brokenLinks.clear()
+  }
+
+  cutFromControlPlane(hosts: readonly Host[], isSilent: boolean): void {
+    for (const { node } of hosts) {
+      this.#withoutControlPlane.add(node)
+      if (isSilent) this.world.cutEdgeOneWay(node, 'requests')
+      else this.world.cutEdge(node)
+    }
+  }
+
+  mendControlPlane(): void {
+    this.world.mendEdge()
+    for (const node of this.#withoutControlPlane) this.world.mendEdge(node)
+    this.#withoutControlPlane.clear()
+  }
+}
+
+/** Causes the fault, and says what it has hit. */
+type Strike = (wreck: Wreck, random: Random, how: Break) => string
+
+export const STAYING_FAULTS: Readonly<Record<string, Strike>> = {
+  deadNode: (wreck, random) => kill(wreck, [victim(wreck, random)]),
+  deadSite: (wreck, random) => kill(wreck, siteOf(wreck, victim(wreck, random))),
+  deadMember: (wreck, random) => kill(wreck, wreck.world.nodesOf(victim(wreck, random).cluster)),
+  lostHost(wreck, random, how) {
+    const host = victim(wreck, random)
+    wreck.breakLinks(how, (a) => a === host)
+    return `${host.node}, ${how}`
+  },
+  lostUplink(wreck, random, how) {
+    const host = victim(wreck, random)
+    const isEdgeHit = random.chance(0.4)
+    wreck.breakLinks(how, (a, b) => a === host && b.cluster !== host.cluster)
+    if (isEdgeHit) wreck.cutFromControlPlane([host], how !== 'closed')
+    return `${host.node} from the other members${isEdgeHit ? ' and the control plane' : ''}, ${how}`
+  },
+  partedMasters(wreck, random, how) {
+    const masters = wreck.hosts.filter((host) => wreck.world.masterOf(host.cluster) === host && random.chance(0.8))
+    wreck.breakLinks(how, (a, b) => masters.includes(a) && masters.includes(b))
+    return `${names(masters)} from each other, ${how}`
+  },
+  partedSites(wreck, random, how) {
+    const { site } = victim(wreck, random)
+    const sparesMembers = random.chance(0.25)
+    wreck.breakLinks(how, (a, b) => a.site === site && b.site !== site && !(sparesMembers && a.cluster === b.cluster))
+    return `site ${site} from the rest${sparesMembers ? ', but not inside a member' : ''}, ${how}`
+  },
+  partedHalves(wreck, random, how) {
+    const half = wreck.hosts.filter(() => random.chance(0.5))
+    wreck.breakLinks(how, (a, b) => half.includes(a) && !half.includes(b))
+    return `${names(half)} from the rest, ${how}`
+  },
+  brokenLinks(wreck, random, how) {
+    const share = random.pick([0.03, 0.1, 0.2, 0.3])
+    const hit: string[] = []
+    wreck.breakLinks(how, (a, b) => random.chance(share) && hit.push(`${a.node}>${b.node}`) > 0)
+    return `${hit.join(' ')}, ${how}`
+  },
+  lostControlPlane(wreck, random) {
+    const one = victim(wreck, random)
+    const hosts = random.pick([[one], siteOf(wreck, one), wreck.hosts, null])
+    if (hosts === null) wreck.world.cutEdge()
+    else wreck.cutFromControlPlane(hosts, random.chance(0.5))
+    return hosts === null ? 'it is down' : `for ${names(hosts)}`
+  },
+}
+
+/** Mostly a master or a standby. */
+function victim({ world, hosts }: Wreck, random: Random): Host {
+  const host = random.pick(hosts)
+  const { registry } = world.authorities.get(host.cluster)!.state
+  if (registry.status !== 'founded' || random.chance(0.2)) return host
+  return world.host(random.chance(0.6) ? registry.master : random.pick(registry.syncSet))
+}
+
+function siteOf({ hosts }: Wreck, { site }: Host): readonly Host[] {
+  return hosts.filter((host) => host.site === site)
+}
+
+function kill({ world }: Wreck, hosts: readonly Host[]): string {
+  for (const { node } of hosts) world.kill(node)
+  return names(hosts)
+}
+
+function names(hosts: readonly Host[]): string {
+  return hosts.map(({ node }) => node).join(' ')
+}
+
+export function drawBreak(random: Random): Break {
+  return random.pick(BREAKS)
+}
