@@ -245,10 +245,15 @@ export const LIMITS = {
   switchoverMs: 30_000 as Ms,
   /** EL1: the shortest silence after which a link is given up. TCP needs time to repeat a few lost packets. */
   linkSilentMs: 3_000 as Ms,
-  /** SP1: a master keeps a silent standby for at most this long after a silent link would have closed. And for `splitRelinkMs` after a cut was mended. */
+  /** EL1: a link opens only after so many bytes have crossed it at once, in both directions. That is more than one packet of Ethernet. */
+  linkTrialBytes: 2_000,
+  /** SP2: the wait before a harmless move of a master, and the time between the turns of two clusters for other moves. */
+  moveWaitMs: 1_000 as Ms,
+  moveTurnMs: 1_500 as Ms,
+  /** SP1: a master that reaches a quorum only through another one keeps a silent standby this long. And for `splitRelinkMs` after a cut was mended. */
   splitKeepMs: 11_000 as Ms,
   splitRelinkMs: 2_000 as Ms,
-  /** SP2: a side is chosen when a master has been stranded, and parted from a standby, for this long. Reports of a cut count for `splitHeardMs`. */
+  /** SP2: a side is chosen when a master has been stranded for this long. Reports of a cut count for `splitHeardMs`. */
   splitWaitMs: 2_000 as Ms,
   splitHeardMs: 2_000 as Ms,
   /** SP2: the moves of one choice are dropped after this long, and perhaps `splitLateMs` late. */

@@ -4,6 +4,7 @@
  */
 
 import type { ClusterId, Credential, Hash, Height, Jws, LogIndex, Ms, NodeId, Token } from '../base/ids.ts'
+import type { Ability, Fitness } from './fitness.ts'
 import type { GuardMessage, LogEntry, LogPosition } from './log/types.ts'
 import type { Proposal, Vote } from './votes/messages.ts'
 
@@ -11,8 +12,9 @@ import type { Proposal, Vote } from './votes/messages.ts'
  * 5: Baton 0.1.0.
  * 6: adds `showLog`, `logShown`, `wantActs`, `acts`, `wantState`, `statePage`, `wantEngineKey` and `engineKey`.
  * 7: Baton 0.3.0. Frames travel in the packets of `flow.ts`; adds `addresses`, `members`, `attendance`, `delayed`, `engineReport`, the page `piece`, two fields of `wantHeight`, and `nodes` and `policy` in `heartbeat`.
+ * 8: Baton 0.4.0. Adds `fitness`.
  */
-export const PEER_PROTOCOL = { min: 5, max: 7 } as const
+export const PEER_PROTOCOL = { min: 5, max: 8 } as const
 /** The first version with `acts` (RG2). */
 export const ACTS_SINCE = 6
 /** The first version with `wantState` (LE20). */
@@ -119,6 +121,12 @@ export interface WantHeight {
   readonly has: readonly Hash[]
   /** FL2: the receiver shall also send the proposals of other clusters. The sender asks one master for these at a time. */
   readonly relay: boolean
+}
+/** SP2: sent to the own cluster after each change, and by a master to all nodes. A link begins with `settled` and `yes`. */
+export interface FitnessMessage {
+  readonly t: 'fitness'
+  readonly fitness: Fitness
+  readonly ability: Ability
 }
 /** FL3: the sender's next act at this height waits for a block that is still crossing a link. Repeated while the block moves. */
 export interface Delayed {
@@ -336,6 +344,7 @@ export type PeerMessage =
   | VoteMessage
   | WantHeight
   | Delayed
+  | FitnessMessage
   | EpochAck
   | WantBlock
   | LogTransfer

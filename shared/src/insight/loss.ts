@@ -7,7 +7,7 @@ import type { SiteId } from '../base/ids.ts'
 import { LIMITS } from '../base/limits.ts'
 import { quorum } from '../base/quorum.ts'
 import { FOLLOWER_REPORT_MS } from '../core/mastership/election/reporting.ts'
-import { bestSide, type Voter } from '../core/mastership/split/sides.ts'
+import { bestSide, type Voter } from '../core/mastership/placement/sides.ts'
 import { linkSilenceMs } from '../formats/genesis/waits.ts'
 import {
   type ClusterOutcome,

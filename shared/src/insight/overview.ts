@@ -1,7 +1,7 @@
 /** The state of a network for people: facts and codes, from which a reader makes sentences in any language. Nothing is decided by it. */
 
 import type { ClusterId, NetworkId, NodeId, SiteId, UnixMs, Version } from '../base/ids.ts'
-import { areLinked } from '../core/mastership/split/sides.ts'
+import { areLinked } from '../core/mastership/placement/sides.ts'
 import type { EngineReport } from '../formats/engine-report.ts'
 import type { NumberedPolicy } from '../formats/genesis/cluster-policy.ts'
 import type { ClusterPolicy, GenesisCluster } from '../formats/genesis/genesis.ts'

@@ -11,6 +11,7 @@ import type { OperatorAction, Outcome, RegistryEvent } from '../core/mastership/
 import type { ToAuthority } from '../core/mastership/registry/node-requests.ts'
 import type { EngineReport } from '../formats/engine-report.ts'
 import { CHAIN_ID_CHARACTERS, RESULT_CHARACTERS } from '../formats/engine-report.ts'
+import { FITNESS } from '../formats/fitness.ts'
 import { credential } from '../formats/statements/schemas.ts'
 import { WAIT_KINDS } from '../formats/wait.ts'
 import type { FromAuthority } from './control.ts'
@@ -221,6 +222,7 @@ export const reportSchema = z.object({
     .max(LIMITS.clusters * LIMITS.nodesPerCluster)
     .optional(),
   stranded: z.boolean().optional(),
+  unfit: z.object({ fitness: z.enum(FITNESS), forMs: id.count }).optional(),
   policy: id.count.optional(),
   // A newer node may know another kind of wait. Its report must still count.
   waits: waitSchema.optional().catch(undefined),

@@ -4,6 +4,7 @@ import type { FieldReader } from '../base/codec/field-reader.ts'
 import { hashToBytes } from '../base/codec/hash-bytes.ts'
 import type { Ms } from '../base/ids.ts'
 import { LIMITS } from '../base/limits.ts'
+import { ABILITIES, FITNESS } from '../formats/fitness.ts'
 import { CHAIN_SIGHTS, type PeerMessage, STATE_PAGES, type VoteRun } from '../formats/peer-messages.ts'
 import * as part from './parts.ts'
 
@@ -377,6 +378,11 @@ export const PEER_MESSAGES: PeerFormats = {
     read: (f) => ({ t: 'statePage', request: f.count(), page: f.bytes(LIMITS.peerFrameBytes) }),
   },
   delayed: { number: 40, write: (m) => [m.height], read: (f) => ({ t: 'delayed', height: f.count() }) },
+  fitness: {
+    number: 47,
+    write: (m) => [FITNESS.indexOf(m.fitness), ABILITIES.indexOf(m.ability)],
+    read: (f) => ({ t: 'fitness', fitness: f.indexOf(FITNESS), ability: f.indexOf(ABILITIES) }),
+  },
   engineReport: {
     number: 41,
     write: (m) => [m.report],

@@ -58,6 +58,7 @@ export const PEER_SAMPLES: { readonly [T in PeerMessage['t']]: Extract<PeerMessa
   proposal: { t: 'proposal', proposal: { ...own, validRound: -1, block: HASH_A, signature }, body: Uint8Array.of(9) },
   vote: { t: 'vote', vote: { ...own, type: 'precommit', block: null, signature } },
   wantHeight: { t: 'wantHeight', height: 9, round: 1, has: [], relay: true },
+  fitness: { t: 'fitness', fitness: 'stranded', ability: 'unsure' },
   delayed: { t: 'delayed', height: 9 },
   getBlocks: { t: 'getBlocks', request: 5, from: 1, to: 64 },
   blocks: { t: 'blocks', request: 5, height: 9, blocks: [{ block: Uint8Array.of(1), certificate: Uint8Array.of(2) }] },

@@ -1,4 +1,5 @@
 /** Arbitraries for every message that a correct node can send. */
+import { ABILITIES, FITNESS } from '@baton/shared/formats/fitness'
 import { ENTRY_KINDS } from '@baton/shared/formats/log/entry-codec'
 import { type PeerMessage, STATE_PAGES } from '@baton/shared/formats/peer-messages'
 import fc, { type Arbitrary } from 'fast-check'
@@ -96,6 +97,11 @@ export const PEER_ARBITRARIES: { readonly [T in PeerMessage['t']]: Arbitrary<Of<
     round: count,
     has: list(hash),
     relay: fc.boolean(),
+  }),
+  fitness: any<Of<'fitness'>>({
+    t: fc.constant('fitness'),
+    fitness: fc.constantFrom(...FITNESS),
+    ability: fc.constantFrom(...ABILITIES),
   }),
   delayed: any<Of<'delayed'>>({ t: fc.constant('delayed'), height: count }),
   getBlocks: any<Of<'getBlocks'>>({ t: fc.constant('getBlocks'), request: count, from: count, to: count }),

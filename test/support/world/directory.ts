@@ -26,8 +26,8 @@ import type {
   Reporter,
   ResultEntry,
 } from '@baton/shared/core/mastership/audit/types'
+import { type Cut, hearCut, NEW_WITNESS } from '@baton/shared/core/mastership/placement/witness'
 import { cutOf } from '@baton/shared/core/mastership/registry/nodes/cut'
-import { type Cut, hearCut, NEW_WITNESS } from '@baton/shared/core/mastership/split/witness'
 import { linesAfter } from '@baton/shared/core/membership/exchange'
 import type { NodeEvent, NodeSend } from '@baton/shared/core/node/io'
 import { findingOf } from '@baton/shared/core/node/results/findings'

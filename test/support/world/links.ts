@@ -6,6 +6,7 @@
  */
 
 import type { NodeId } from '@baton/shared/base/ids'
+import { LIMITS } from '@baton/shared/base/limits'
 import { trafficOf } from '@baton/shared/core/node/peers/traffic'
 import type { PeerMessage } from '@baton/shared/formats/peer-messages'
 import { Flow } from '@baton/shared/wire/flow'
@@ -127,6 +128,7 @@ export class Links {
   open(a: Host, b: Host): void {
     if (a.node === b.node || !a.alive || !b.alive || this.isSilent(a.node, b.node)) return
     if (this.#reached(a, b) !== b || this.#reached(b, a) !== a) return
+    if (this.#smallFrames.size > 0 && !this.#passes(a, b, LIMITS.linkTrialBytes)) return
     const key = pair(a.place, b.place)
     if (this.#links.has(key) || !this.#ports.admits(a, b)) return
     const link: Link = { ends: [a, b], open: true, arrival: [0, 0], waiting: [[], []], flows: [] }
@@ -179,7 +181,11 @@ export class Links {
     this.#smallFrames.set(pair(a.node, b.node), path)
   }
 
-  /** The link stands from here on, until it closes. The path passes the first packets of a new one. */
+  #passes(a: Host, b: Host, bytes: number): boolean {
+    return bytes <= (this.#smallFrames.get(pair(a.node, b.node))?.bytes ?? bytes)
+  }
+
+  /** The link stands from here on, until it closes. Then its ends try a new one. */
   #stall(from: Host, to: Host, path: SmallFrames): void {
     const key = pair(from.node, to.node)
     if (this.#isClogged(from.node, to.node)) return

@@ -28,6 +28,8 @@ function proposesAlone(isOff: boolean): readonly string[] {
     world.run(1)
   }
   world.kill(master.node)
+  // The standbys find the process dead. They would keep a silent one in the sync set, and sign nothing (SP1).
+  for (const standby of STANDBYS) world.mend(master.node, standby)
   const succeeded = () => (world.masterOf('c1')?.state.guard.token.epoch ?? 0) > epoch
   expect(world.run(10_000, succeeded), describeWorld(world)).toBe(true)
   world.submit(world.masterOf('c1')!.node, 'another key')

@@ -41,7 +41,6 @@ test('[SP2, EL8] a move takes the place of a switchover that is planned for late
 
 test.each<[string, (cluster: RegistryUnderTest) => unknown]>([
   ['the master reports that it has all its links', (cluster) => cluster.report(A)],
-  ['the master reports a link to the standby', (cluster) => cluster.report(A, { links: [B], stranded: true })],
   ['the master reaches a quorum', (cluster) => cluster.report(A, { links: [C] })],
   ['the standby has lost its log', (cluster) => cluster.report(B, { links: [], complete: false })],
   ['the standby has restarted', (cluster) => cluster.report(B, { links: [], restarted: true })],
@@ -56,8 +55,9 @@ test.each<[string, (cluster: RegistryUnderTest) => unknown]>([
   expect(move(cluster)).toMatchObject({ write: [], rejected: { code: 'NOT_ELECTABLE' } })
 })
 
-test('[SP3] a move under another token, or to a node outside the sync set, is refused', () => {
+test('[SP3] a move under another token, or to a node that the master cannot add to its sync set, is refused', () => {
   const cluster = cutCluster()
+  cluster.report(A, { links: [B], stranded: true })
   cluster.report(C, { links: [] })
   expect([move(cluster, B, token(0)).write, move(cluster, C).write]).toEqual([[], []])
 })

@@ -1,6 +1,6 @@
 import type { ClusterId, Height, Instant, NodeId, SiteId, Token } from '@baton/shared/base/ids'
 import { LIMITS } from '@baton/shared/base/limits'
-import { type Cut, hearCut, NEW_WITNESS, type Witness } from '@baton/shared/core/mastership/split/witness'
+import { type Cut, hearCut, NEW_WITNESS, type Witness } from '@baton/shared/core/mastership/placement/witness'
 import type { MemberList } from '@baton/shared/formats/members/member-list'
 import { expect, test } from 'vitest'
 import { founders, withObserver, without, withVoter } from '../../support/samples/member-lists.ts'
@@ -26,7 +26,7 @@ function split(members: MemberList, decided: number, sites: readonly string[], s
   for (let now = 0; now <= LIMITS.splitWaitMs; now += LIMITS.splitWaitMs / 4) {
     for (const { cluster } of stranded.map((at) => masters[at]!)) {
       const voters = nodes.filter((one) => one.cluster === cluster).map((one) => ({ ...one, links: linksAt(one.site) }))
-      const cut: Cut = { token: TOKEN, partsSyncSet: voters.length > 1, voters }
+      const cut: Cut = { token: TOKEN, voters }
       const context = {
         now: now as Instant,
         members,

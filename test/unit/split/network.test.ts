@@ -213,7 +213,7 @@ function lie(world: World): void {
       return { cluster, node: node as NodeId, site: (turn % 2 === 0 ? 'x' : 'y') as SiteId, isMaster, links }
     }
     const voters = [voter('c2-n1', true, []), voter('c2-n2', false, turn % 3 === 0 ? [] : all)]
-    world.directory.hearCut(cluster, { token: world.host('c2-n1').state.guard.token, partsSyncSet: true, voters })
+    world.directory.hearCut(cluster, { token: world.host('c2-n1').state.guard.token, voters })
     world.after(200, tell)
   }
   tell()

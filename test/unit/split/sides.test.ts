@@ -1,5 +1,5 @@
 import type { ClusterId, NodeId, SiteId } from '@baton/shared/base/ids'
-import { bestSide, type Voter, votingTogether } from '@baton/shared/core/mastership/split/sides'
+import { bestSide, type Voter, votingTogether } from '@baton/shared/core/mastership/placement/sides'
 import { expect, test } from 'vitest'
 
 /** Each text is a cluster: the site of its master, then those of its standbys. A node is named by cluster and site, such as `2y`. */

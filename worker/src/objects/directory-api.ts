@@ -2,8 +2,8 @@
 
 import type { ClusterId, Credential, Epoch, Generation, Jws, NodeId } from '@baton/shared/base/ids'
 import type { Result } from '@baton/shared/base/result'
+import type { Cut, Move } from '@baton/shared/core/mastership/placement/witness'
 import type { ChainedEvent } from '@baton/shared/core/mastership/registry/event-chain'
-import type { Cut, Move } from '@baton/shared/core/mastership/split/witness'
 import type { MemberSet } from '@baton/shared/formats/members/member-list'
 import type { Split } from '@baton/shared/wire/split'
 import type { EventSearch, FoundEvents } from '../adapters/event-search.ts'

@@ -89,8 +89,10 @@ export function describe(event: NodeEvent): Line {
     }
     case 'standby-kept': {
       const { nodes, clusters } = event
-      const silent = `neither ${nodes.join(', ')} nor the masters of ${clusters.join(', ')} answer`
-      const sentence = `${silent}: this master keeps its sync set, so that the cluster can continue on either side of a split`
+      const sentence =
+        clusters.length === 0
+          ? `${nodes.join(', ')} does not answer, and this master could not vote alone: it keeps its sync set`
+          : `neither ${nodes.join(', ')} nor the masters of ${clusters.join(', ')} answer: this master keeps its sync set, so that the cluster can continue on either side of a split`
       return line('warn', 'standby-kept', { nodes, clusters }, sentence)
     }
     case 'log-outdated': {

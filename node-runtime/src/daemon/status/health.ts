@@ -140,7 +140,7 @@ function reasonOfWait(wait: Wait, cluster: ClusterId): Reason {
 
 function explainStall(state: NodeState, now: Instant): string {
   // SP1.
-  if (state.log.keeping?.isTold === true) {
+  if (state.log.keeping?.isTold === true && state.log.keeping.quorumSince === null) {
     return 'this master hears neither its standby nor enough other masters, so it cannot vote. It keeps the standby, in case the network is split'
   }
   const late = lateNodes(state, now)

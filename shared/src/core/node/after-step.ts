@@ -2,6 +2,7 @@
  * What follows from the state of a node, whichever input has changed it. It is part of the step, so its writes are in the commit of their cause.
  * Each call returns at once when it has nothing to do, or else is made only if what it reads has changed.
  */
+
 import type { CurrentStep } from './current-step.ts'
 import { tendSilent } from './log/keep-standby.ts'
 import { excuseRemoved } from './log/passed-sync-set.ts'
@@ -9,6 +10,7 @@ import { readOwnLog } from './log/receive-log-transfer.ts'
 import { endResync } from './log/resync.ts'
 import { offerCandidates } from './log/sync-candidates.ts'
 import { pursueRestart, tellLogStatus } from './mastership/run-election.ts'
+import { tendFitness } from './peers/fitness.ts'
 import { sayRecovered } from './recovery/recovery.ts'
 import { keepNodes } from './restart/known-nodes.ts'
 import { compareWithMaster } from './results/other-than-master.ts'
@@ -23,6 +25,8 @@ export function afterStep(step: CurrentStep, before: NodeState): void {
   pursueRestart(step)
   endResync(step)
   if (hasUrgentStatus(before, step.state)) tellLogStatus(step)
+
+  if (mayHaveNewFitness(before, step.state)) tendFitness(step, before.peers.links)
 
   // Then what a master does, since it may have begun or ended to lead above. The candidates decide which standby is kept (SP1).
   readOwnLog(step)
@@ -43,6 +47,13 @@ function hasNewMembers({ election: before }: NodeState, { election }: NodeState)
 /** The election acts at once on these parts of the log status. It gets the others, which change with every entry, before its next input. */
 function hasUrgentStatus(before: NodeState, { election, log, mastership }: NodeState): boolean {
   return election.log.restarted !== undefined || log.resync !== before.log.resync || mastership !== before.mastership
+}
+
+/** What depends on the time is found at the next tick of the election. */
+function mayHaveNewFitness(before: NodeState, { election, peers, guard }: NodeState): boolean {
+  const { links, masterships, fitness } = before.peers
+  if (peers.links !== links || peers.masterships !== masterships || peers.fitness !== fitness) return true
+  return election.lastTickAt !== before.election.lastTickAt || guard.role.kind !== before.guard.role.kind
 }
 
 /** The election changes with each of its ticks, so the end of a wait (EL8) is noticed too. */

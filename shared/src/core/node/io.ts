@@ -66,6 +66,7 @@ export type PlainPeerMessage = Extract<
       | 'behind'
       | 'wantHeight'
       | 'delayed'
+      | 'fitness'
       | 'wantBlock'
       | 'epochAck'
       | 'legacy'
@@ -282,6 +283,7 @@ export type NodeEvent =
       readonly clusters: readonly ClusterId[]
     }
   /** SP1: this master keeps the silent `nodes` in its sync set, because the masters of `clusters` do not answer either. */
+  /** `clusters`: those whose masters do not answer; none if a quorum does. */
   | { readonly kind: 'standby-kept'; readonly nodes: readonly NodeId[]; readonly clusters: readonly ClusterId[] }
   /** RG2, EL6: a returning master has found that it runs from an old disk. */
   | { readonly kind: 'log-outdated'; readonly token: Token; readonly why: string }

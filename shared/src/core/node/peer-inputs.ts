@@ -1,4 +1,5 @@
 /** Passes what happens on the links with peers to the machines that it concerns. */
+
 import { unreachable } from '../../base/assert.ts'
 import type { NodeId } from '../../base/ids.ts'
 import { reject, setTimer } from '../../base/step.ts'
@@ -15,6 +16,7 @@ import { offerLog, receiveTransferAck } from './log/send-log-transfer.ts'
 import { greetMaster } from './mastership/mastership.ts'
 import { runElection } from './mastership/run-election.ts'
 import { receiveDelayed } from './peers/delays.ts'
+import { hearFitness } from './peers/fitness.ts'
 import { noteLink } from './peers/links.ts'
 import { noteHeight } from './peers/peer-heights.ts'
 import { tellActs } from './peers/seen-acts.ts'
@@ -56,6 +58,9 @@ export function receivePlain(step: CurrentStep, from: NodeId, message: PlainPeer
       return
     case 'delayed':
       receiveDelayed(step, from, message.height)
+      return
+    case 'fitness':
+      hearFitness(step, from, message)
       return
     case 'wantBlock':
       receiveWantBlock(step, from, message.height)

@@ -6,6 +6,7 @@
 import { z } from 'zod'
 import * as id from '../../base/id-schemas.ts'
 import { LIMITS } from '../../base/limits.ts'
+import { FITNESS } from '../fitness.ts'
 import { clusterPolicySchema } from '../genesis/cluster.ts'
 import { REACH_FIELDS } from './reach.ts'
 import { OPERATOR_ROLES, type StatementKind, type StatementPayloads } from './types.ts'
@@ -64,6 +65,8 @@ const claimEvidence = z.discriminatedUnion('kind', [
   z.object({ kind: z.literal('lost'), forMs: id.count }),
 ])
 
+const lastingFitness = z.object({ fitness: z.enum(FITNESS), forMs: id.count })
+
 export const claim = z.object({
   ...underToken,
   version: id.version,
@@ -76,6 +79,8 @@ export const claim = z.object({
   recover: z.literal(true).optional(),
   signs: z.literal(true).optional(),
   policy: z.object({ sequence: id.count, durability: clusterPolicySchema.shape.durability }).optional(),
+  comparison: lastingFitness.extend({ turn: id.count, master: lastingFitness.optional() }).optional(),
+  keepsMaster: z.literal(true).optional(),
 })
 
 export const resignation = z.object({

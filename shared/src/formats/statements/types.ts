@@ -19,6 +19,7 @@ import type {
   UnixMs,
   Version,
 } from '../../base/ids.ts'
+import type { Comparison } from '../fitness.ts'
 import type { NumberedPolicy } from '../genesis/cluster-policy.ts'
 import type { ClusterPolicy } from '../genesis/genesis.ts'
 import type { Reach } from './reach.ts'
@@ -149,6 +150,10 @@ export interface Claim {
   readonly signs?: true | undefined
   /** PO4: the newest policy that the claimant has. Missing: it knows no change. */
   readonly policy?: { readonly sequence: number; readonly durability: ClusterPolicy['durability'] } | undefined
+  /** SP2: why the claimant may replace a master that runs. Arbiters before 0.4.0 ignore this field and the next. */
+  readonly comparison?: Comparison | undefined
+  /** SP1: the claimant does not know yet that it can vote, so the old master stays in the sync set. */
+  readonly keepsMaster?: true | undefined
 }
 
 /** The registry's decision on a claim or reshape that another node has carried. Signed by the authority (RG12). */

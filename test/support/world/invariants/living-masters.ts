@@ -22,6 +22,7 @@ interface Sign {
 export class LivingMasters {
   readonly #scene: Scene
   readonly #signs = new Map<NodeId, Sign>()
+  readonly #stranded = new Set<NodeId>()
 
   constructor(scene: Scene) {
     this.#scene = scene
@@ -40,6 +41,8 @@ export class LivingMasters {
     // A refused reconnect counts only after the master's session is closed. While the session is open, the master must be silent.
     const died = kind === 'refused' && hearing.sessions.get(registry.master)?.state === 'closed'
     if (died || (kind !== 'silence' && kind !== 'refused')) return
+    // SP3: the master has said that it cannot do its job, to the arbiter or to the claimant.
+    if (this.#stranded.has(registry.master) || input.claim.comparison?.master !== undefined) return
     // The policy at the time of the claim counts, which may be another than at that of a report (PO1).
     const { masterTtlMs, suspectAfterMs } = registry.policy
     for (const node of registry.members.keys()) {
@@ -56,6 +59,8 @@ export class LivingMasters {
   /** Only the last report of a node counts: a master may have stalled or resigned since the one before. */
   #reported({ master }: FoundedRegistry, node: NodeId, report: Report, now: number): void {
     const { token, role, stalled, heardMasterMs, roundTripMs = Infinity } = report
+    if (report.stranded === true) this.#stranded.add(node)
+    else this.#stranded.delete(node)
     const ageMs = node !== master ? heardMasterMs : role === 'master' && !stalled ? 0 : null
     if (ageMs === null) this.#signs.delete(node)
     else this.#signs.set(node, { token, heardAt: now - ageMs, ageMs, roundTripMs, askedAt: null })

@@ -117,13 +117,13 @@ export class Rulings {
     if (action.act === 'cancel-switchover') this.#planned.delete(cluster)
   }
 
-  /** The directory moves a master only if that reports that it is stranded, and has no link to the standby. */
+  /** The directory moves a master only if that reports that it is stranded. */
   #moved({ hearing }: RegistryState, { state: { registry } }: RegistryStep): void {
     if (registry.status !== 'founded' || registry.switchover?.to == null) return
     const { id, to } = registry.switchover
     this.#planned.set(registry.cluster, { id, to, at: LONG_AGO, bySplit: true })
     const report = hearing.reports.get(registry.master)
-    if (report?.stranded === true && report.links?.includes(to) === false) return
+    if (report?.stranded === true) return
     this.#scene.breach('SP3 a master moves only on its own word', `${registry.master} is to be replaced by ${to}`)
   }
 

@@ -19,7 +19,7 @@ import type {
   AuditStep,
   AuditWrite,
 } from '@baton/shared/core/mastership/audit/types'
-import type { WitnessContext } from '@baton/shared/core/mastership/split/witness'
+import type { WitnessContext } from '@baton/shared/core/mastership/placement/witness'
 import { formerMember } from '@baton/shared/core/membership/standing'
 import { auditPolicyOf } from '@baton/shared/formats/genesis/audit'
 import type { AuditPolicy } from '@baton/shared/formats/genesis/audit-policy'

@@ -11,6 +11,9 @@ export const DIAL_ONLY_HEADER = 'x-baton-dial-only'
 export const STATEMENTS_PATH = '/statements'
 /** MB42: the pause between two such requests to one peer. */
 export const HAND_OVER_MS = 5_000
+/** EL1: fills a packet in the request for a link, and in its answer. A path that loses large packets then gives no link, in place of one that hangs. */
+export const TRIAL_HEADER = 'x-baton-trial'
+export const TRIAL = '0'.repeat(LIMITS.linkTrialBytes)
 /** Header that tells the other side why a link was refused: one of `PEER_REFUSALS`. */
 export const REFUSAL_HEADER = 'x-baton-refused'
 /** MB40: header of a question about a twin, with the address statement of the asking node. */

@@ -26,6 +26,8 @@ import {
   PACKET_BYTES,
   REVERSE_PATH,
   STATEMENTS_PATH,
+  TRIAL,
+  TRIAL_HEADER,
 } from './constants.ts'
 import type { Earlier, Newcomer } from './earlier.ts'
 import {
@@ -97,7 +99,7 @@ export function inboundLinks(options: InboundOptions): Inbound {
   })
   upgrader.on('headers', (headers, { socket }) => {
     for (const [name, value] of Object.entries(dialOnlyFor(socket as TLSSocket))) headers.push(`${name}: ${value}`)
-    headers.push(`${PROTOCOL_HEADER}: ${formatRange(protocol)}`)
+    headers.push(`${PROTOCOL_HEADER}: ${formatRange(protocol)}`, `${TRIAL_HEADER}: ${TRIAL}`)
     const own = instance()
     if (own !== null) headers.push(`${INSTANCE_HEADER}: ${formatInstance(own)}`)
   })

@@ -1,4 +1,5 @@
 /** One attempt at a link: a connection on one way → TLS → certificate check → upgrade request. The upgrade is not requested before the check. */
+
 import type { IncomingMessage } from 'node:http'
 import type { Socket } from 'node:net'
 import { text } from 'node:stream/consumers'
@@ -22,6 +23,8 @@ import {
   PACKET_BYTES,
   REVERSE_PATH,
   STATEMENTS_PATH,
+  TRIAL,
+  TRIAL_HEADER,
 } from './constants.ts'
 import {
   ATTEMPT_HEADER,
@@ -191,7 +194,7 @@ function headersOf(request: LinkRequest, { protocol, instance, isDialOnly }: Dia
     [INSTANCE_HEADER]: instance === null ? undefined : formatInstance(instance),
     [DIAL_ONLY_HEADER]: isDialOnly ? '1' : undefined,
     ...(request.kind === 'link'
-      ? { [ATTEMPT_HEADER]: formatAttempt(request.attempt) }
+      ? { [ATTEMPT_HEADER]: formatAttempt(request.attempt), [TRIAL_HEADER]: TRIAL }
       : { [ADDRESS_HEADER]: request.ownAddress }),
   }
   return Object.fromEntries(

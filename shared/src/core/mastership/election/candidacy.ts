@@ -13,6 +13,7 @@ import type { Suspicion } from './types.ts'
 /** A stronger reason takes effect at once. A refused reconnect outweighs silence (EL3). */
 const STRENGTH: Record<Suspicion['kind'], number> = {
   silence: 0,
+  unfit: 0,
   refused: 1,
   lost: 1,
   ordered: 2,
@@ -104,8 +105,14 @@ function withdraw(step: CurrentStep): void {
 
 /**
  * A pre-vote finds out whether a peer hears the master (EL3). That does not matter after a resignation, an order against the master (RG9)
- * or a planned switch, nor when the registered master itself claims.
+ * or a planned switch, nor when the registered master itself claims, or says that it cannot do its job (SP2).
  */
 function needsNoPreVote(why: Suspicion): boolean {
-  return why.kind === 'resigned' || why.kind === 'own' || why.kind === 'ordered' || why.kind === 'planned'
+  return (
+    why.kind === 'resigned' ||
+    why.kind === 'own' ||
+    why.kind === 'ordered' ||
+    why.kind === 'planned' ||
+    why.kind === 'unfit'
+  )
 }

@@ -5,6 +5,7 @@ import { setState, setTimer } from '../../../base/step.ts'
 import { patienceMs } from '../../../formats/genesis/waits.ts'
 import type { Claim, ClaimEvidence } from '../../../formats/statements/types.ts'
 import { comingStandby } from './candidates.ts'
+import { compareFitness } from './comparison.ts'
 import type { CurrentStep } from './current-step.ts'
 import { become } from './current-step.ts'
 import type { Input } from './inputs.ts'
@@ -73,10 +74,27 @@ export function makeClaim(
     ...(recover ? { recover } : {}),
     ...(restarted?.signs ? { signs: true } : {}),
     ...(change === undefined ? {} : { policy: { sequence: change.sequence, durability: change.durability } }),
+    ...(restarted === undefined && drops ? againstRunningMaster(state, why, now) : {}),
   }
 }
 
+/** SP1, SP2: what a claim adds if the master may be running, and has not chosen to go. */
+function againstRunningMaster(
+  state: ElectionState,
+  why: Suspicion,
+  now: Instant,
+): Pick<Claim, 'comparison' | 'keepsMaster'> {
+  const master = state.own === null ? undefined : state.peers.get(state.own.node)
+  const isUnelectable = master?.linkUp === true && master.heartbeat?.electable === false
+  const keeps = state.log.quorumAnswers === true || isUnelectable ? {} : ({ keepsMaster: true } as const)
+  if (why.kind === 'planned') return state.view?.switchover?.forced === true ? keeps : {}
+  const comparison = compareFitness(state, now)
+  return (why.kind === 'silence' || why.kind === 'unfit') && comparison !== undefined ? { ...keeps, comparison } : {}
+}
+
 function evidence(why: Suspicion, now: Instant): ClaimEvidence {
+  // An older arbiter knows no other evidence, and refuses this one while it hears the master.
+  if (why.kind === 'unfit') return { kind: 'silence', forMs: 0 }
   if (why.kind !== 'silence' && why.kind !== 'lost') return why
   return { kind: why.kind, forMs: Math.floor(now - why.since) }
 }

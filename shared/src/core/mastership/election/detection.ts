@@ -4,6 +4,7 @@ import { type Instant, type NodeId, sameToken } from '../../../base/ids.ts'
 import { setState } from '../../../base/step.ts'
 import type { OwnToken } from '../store.ts'
 import { hasWholeLog } from './candidates.ts'
+import { isMoveDue } from './comparison.ts'
 import type { CurrentStep } from './current-step.ts'
 import { setPeer } from './current-step.ts'
 import type { Input } from './inputs.ts'
@@ -24,6 +25,17 @@ export function hearsMaster(state: ElectionState, now: Instant): boolean {
   return peer !== undefined && (peer.linkUp || peer.probe === 'open')
 }
 
+/** Whether a node of the cluster that was heard before has sent no heartbeat for `ms`. A stall of this process does not count. */
+export function isUnheard(
+  state: ElectionState,
+  node: NodeId,
+  now: Instant,
+  ms: number = state.config.suspectAfterMs,
+): boolean {
+  const heardAt = state.peers.get(node)?.heardAt ?? null
+  return heardAt !== null && now - latest(heardAt, state.awakeSince) >= ms
+}
+
 /** When the current master was last heard as master; null if never. */
 export function heardAsMasterAt(state: ElectionState): Instant | null {
   const master = state.own
@@ -38,7 +50,13 @@ export function suspicion(state: ElectionState, now: Instant): Suspicion | null 
   const lost = lostSince(state)
   if (lost !== null && now - lost >= state.config.recoverAfterMs) return { kind: 'lost', since: lost }
   if (master.node === state.config.node) return { kind: 'own' }
-  return calledOn(state, master) ?? noticed(state, master, now)
+  return calledOn(state, master) ?? noticed(state, master, now) ?? outdone(state, now)
+}
+
+/** SP2: only a standby that is current replaces a master that runs. */
+function outdone(state: ElectionState, now: Instant): Suspicion | null {
+  if (!isMoveDue(state, now) || state.log.restarted !== undefined) return null
+  return registry(state)?.syncSet.includes(state.config.node) === true ? { kind: 'unfit' } : null
 }
 
 /**

@@ -31,6 +31,8 @@ export function differs(a: LogStatus, b: LogStatus): boolean {
     a.restarted?.signs !== b.restarted?.signs ||
     a.resumed !== b.resumed ||
     a.nodes !== b.nodes ||
+    a.placement !== b.placement ||
+    a.quorumAnswers !== b.quorumAnswers ||
     a.lacks?.length !== b.lacks?.length
   )
 }

@@ -15,6 +15,7 @@ import { patienceMs } from '../../../formats/genesis/waits.ts'
 import type { Inform, PreVote } from '../../../formats/peer-messages.ts'
 import { barToCandidacy, compareCandidates, hasWholeLog, ownCandidate, peerCandidate } from './candidates.ts'
 import { sendClaim } from './claim.ts'
+import { isMasterUnfit } from './comparison.ts'
 import type { CurrentStep } from './current-step.ts'
 import { become } from './current-step.ts'
 import { heardSyncSetAt, hearsMaster } from './detection.ts'
@@ -129,7 +130,8 @@ function objection(
   if (state.revoked.has(asker)) return `CERTIFICATE_REVOKED: the key of ${asker} is revoked (ID8)`
   if (state.role.kind === 'master') return isStalled(state, now) ? null : 'this node is the master'
   if (state.role.kind === 'resigning') return null
-  if (hearsMaster(state, now)) return 'this node hears the master'
+  // SP2: the arbiter decides whether the candidate is better than a master that cannot do its job.
+  if (hearsMaster(state, now) && (lost || !isMasterUnfit(state))) return 'this node hears the master'
   if (lost && registry(state)?.syncSet.includes(state.config.node) && barToCandidacy(state, 'silence') === null) {
     return `${state.config.node} is in the sync set`
   }

@@ -12,6 +12,7 @@ import type {
   Token,
   Version,
 } from '../../../base/ids.ts'
+import type { Fitness } from '../../../formats/fitness.ts'
 import type { ClusterPolicy } from '../../../formats/genesis/genesis.ts'
 import type { Heartbeat } from '../../../formats/peer-messages.ts'
 import type { OrderView, RegistryView } from '../../../formats/registry-view.ts'
@@ -80,6 +81,22 @@ export interface LogStatus {
   readonly lacks?: readonly NodeId[]
   /** RG2: the other nodes of the cluster that are stored beside the log. */
   readonly nodes?: readonly NodeId[]
+  readonly placement?: Placement
+  /** SP1: the masters of a quorum have just answered this node, and will stay. So it could vote without its master. */
+  readonly quorumAnswers?: true
+}
+
+/** How well this node and its master could do the master's job. */
+export interface Placement {
+  readonly own: FitnessSince
+  /** Null unless the master has said, on a link that is still open, that it cannot do its job. */
+  readonly master: FitnessSince | null
+  readonly turn: number
+}
+
+export interface FitnessSince {
+  readonly fitness: Fitness
+  readonly since: Instant
 }
 
 export interface AuthorityLink {
@@ -105,6 +122,8 @@ export interface KnownGrant {
 export type Suspicion =
   | { readonly kind: 'refused' }
   | { readonly kind: 'silence'; readonly since: Instant }
+  /** SP2: the master says that it cannot do its job, and this node could do it better. */
+  | { readonly kind: 'unfit' }
   | { readonly kind: 'resigned'; readonly resignation: Jws }
   | { readonly kind: 'own' }
   /** RG9: an active order against the master. */

@@ -21,6 +21,7 @@ export function startLeading(
   state: GuardState,
   required: RequiredSet,
   nonce: string,
+  unheard: readonly NodeId[],
   context: GuardContext,
 ): GuardStep {
   const token = required.token
@@ -41,7 +42,8 @@ export function startLeading(
   }
   const followers = returnedTo(state)
   const others = requiredOthers(state.policy, blank).filter((node) => !followers.has(node))
-  const absent = new Map(others.map((node) => [node, context.now] as const))
+  const since = (node: NodeId) => (context.now - (unheard.includes(node) ? state.policy.suspectAfter : 0)) as Instant
+  const absent = new Map(others.map((node) => [node, since(node)] as const))
   const step = begin({
     ...state,
     token,

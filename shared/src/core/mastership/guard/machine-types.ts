@@ -7,7 +7,13 @@ import type { GuardPolicy, GuardState } from './state.ts'
 
 export type GuardInput =
   /** This node leads under the token of `required` (GU3: the log begins with a barrier). `nonce` is unique to this process. */
-  | { readonly kind: 'lead'; readonly required: RequiredSet; readonly nonce: string }
+  /** `unheard`: nodes that were silent before the grant. They need not be waited for again. */
+  | {
+      readonly kind: 'lead'
+      readonly required: RequiredSet
+      readonly nonce: string
+      readonly unheard?: readonly NodeId[]
+    }
   /** RG2: this node holds the token and must see the logs of the required set before it leads. */
   | { readonly kind: 'return'; readonly required: RequiredSet }
   /** GU3: the registry has removed this node from the sync set, so its master may go on without entries that only this log has. */

@@ -146,9 +146,9 @@ function loseMaster(state: GuardState, { peer }: Input<'linkDown'> | Input<'dead
   return unchanged({ ...state, role: { ...role, attached: false } })
 }
 
-function lead(state: GuardState, { required, nonce }: Input<'lead'>, context: GuardContext): GuardStep {
+function lead(state: GuardState, { required, nonce, unheard = [] }: Input<'lead'>, context: GuardContext): GuardStep {
   assert(compareTokens(required.token, state.token) >= 0, 'a grant below the promised token reached the guard')
-  return startLeading(state, required, nonce, context)
+  return startLeading(state, required, nonce, unheard, context)
 }
 
 /** What is held stays held. A master acts at once: it may now hold entries alone, or want another sync set. */

@@ -16,6 +16,7 @@ import type {
 } from '../../../base/ids.ts'
 import type { Moment, Step } from '../../../base/step.ts'
 import type { EngineReport } from '../../../formats/engine-report.ts'
+import type { LastingFitness } from '../../../formats/fitness.ts'
 import type { NumberedPolicy } from '../../../formats/genesis/cluster-policy.ts'
 import type { ClusterPolicy } from '../../../formats/genesis/genesis.ts'
 import type { OrderView, SwitchoverView } from '../../../formats/registry-view.ts'
@@ -28,7 +29,7 @@ import type {
   Resignation,
 } from '../../../formats/statements/types.ts'
 import type { Wait } from '../../../formats/wait.ts'
-import type { Move } from '../split/witness.ts'
+import type { Move } from '../placement/witness.ts'
 import type { Acknowledged, Created, ForeignSilence, RegisteredNode, RegistryState, StoredGrant } from './types.ts'
 
 /** Where a reply goes: the session or HTTP request that asked, and the number it gave the request. */
@@ -62,8 +63,9 @@ export interface Report {
   readonly roundTripMs?: number | undefined
   /** SP2: the nodes with which this one has a link. Sent only while it has none with a master, or with a node of its sync set. */
   readonly links?: readonly NodeId[] | undefined
-  /** SP2: with `links`, from a master that is linked with the masters of no quorum. */
+  /** SP2: with `links`, from a master that cannot do its job. `unfit` says more; nodes before 0.4.0 do not send it. */
   readonly stranded?: boolean | undefined
+  readonly unfit?: LastingFitness | undefined
   /** PO6: the number of the policy that the node has. Nodes before 0.3.0 name none, and take no change. */
   readonly policy?: number | undefined
   /** Added by the driver, for operators. Older arbiters ignore it. */

@@ -13,6 +13,7 @@ import type {
   UnixMs,
   Version,
 } from '../../../base/ids.ts'
+import type { LastingFitness } from '../../../formats/fitness.ts'
 import type { NumberedPolicy } from '../../../formats/genesis/cluster-policy.ts'
 import type { ClusterPolicy } from '../../../formats/genesis/genesis.ts'
 import type {
@@ -170,6 +171,7 @@ export interface HeardReport {
   /** As in the report (SP2). */
   readonly links?: readonly NodeId[] | undefined
   readonly stranded?: boolean | undefined
+  readonly unfit?: LastingFitness | undefined
   /** The log length below which this node's claims are refused. */
   readonly acknowledged: Acknowledged
   /** In this session the node has shown a log at least as long as it had acknowledged. A shorter log in a later report is then a truncation (GU3). */

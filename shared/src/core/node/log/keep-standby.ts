@@ -1,59 +1,137 @@
 /**
- * SP1: a master keeps a silent standby in its sync set until the masters of a quorum have answered. Without them it gains nothing by the removal,
- * and the standby may be the one that can continue.
+ * SP1: a sync set shrinks only when that lets something go on. A master keeps a silent standby, and a standby that takes over keeps a silent master,
+ * until the masters of a quorum have answered. Without them nothing is gained, and the silent node may be the one that can continue.
  */
-
-import type { Instant, NodeId } from '../../../base/ids.ts'
+import type { ClusterId, Instant, NodeId } from '../../../base/ids.ts'
 import { LIMITS } from '../../../base/limits.ts'
 import { patienceMs } from '../../../formats/genesis/waits.ts'
-import { type CurrentStep, setLog } from '../current-step.ts'
-import { askForActs } from '../peers/act-questions.ts'
+import { isUnheard } from '../../mastership/election/detection.ts'
+import { isBelow } from '../../mastership/placement/single-move.ts'
+import { type CurrentStep, sendTo, setLog } from '../current-step.ts'
+import { saidBy } from '../peers/fitness.ts'
 import { clusterLedBy } from '../peers/masters.ts'
+import { NEVER } from '../peers/types.ts'
 import { linkSilenceIn } from '../policies.ts'
+import { type NodeState, tipHeight } from '../state.ts'
 import { isQuorumWith, otherVotersBut } from '../voters.ts'
 import { runGuard } from './run-guard.ts'
-import type { Keeping } from './types.ts'
+import type { AskedMaster, Keeping } from './types.ts'
 
-/** The timer of the guard makes sure that there are steps while a standby is silent. */
+/** Also after an answer: the link may have failed since. */
+const ASK_AGAIN_MS = 500
+
+/** The timers of the guard and the election make sure that there are steps while a node is silent. */
 export function tendSilent(step: CurrentStep): void {
-  const { guard, election, recovery, log, peers } = step.state
+  const { guard, election, recovery, log } = step.state
   const { now } = step.context
+  const asMaster = guard.role.kind === 'leading'
   const silent = guard.role.kind === 'leading' ? guard.role.silent : []
-  if (silent.length === 0) {
+  if (silent.length === 0 && (asMaster || !missesMaster(step.state, now))) {
     if (log.keeping !== null) setLog(step, { keeping: null })
     return
   }
-  const known = log.keeping ?? begin(now)
   // A recovering master does not vote, and asks the same question for another purpose (RC3).
-  const heard = recovery === null ? askForActs(step, known) : null
-  // The limit leaves the arbiter time to choose a side, once the silent links have closed. So time without the arbiter does not count.
-  const since = election.authority.linkUp ? known.since : now
-  const isReached = heard === null || (isQuorumWith(step.state, heard.answered) && now >= known.notBefore)
-  if (isReached || now - since >= linkSilenceIn(step.state.config.policies) + LIMITS.splitKeepMs) {
-    setLog(step, { keeping: null })
-    runGuard(step, { kind: 'timer' }, { removesSilent: true })
+  if (recovery !== null) {
+    removeSilent(step)
     return
   }
-  const isTold = known.isTold || now - since >= patienceMs(election.config)
-  const awaited = new Map([...peers.masterships.values()].map(({ node }) => [node, known.awaited.get(node) ?? now]))
-  setLog(step, { keeping: { ...heard, since, awaited, isTold } })
+  const known = log.keeping?.asMaster === asMaster ? log.keeping : begin(now, asMaster)
+  const masters = askMasters(step, known.masters)
+  const answers = countAnswers(step.state, masters, now)
+  const keeping = {
+    ...known,
+    masters,
+    since: election.authority.linkUp ? known.since : now,
+    quorumSince: isQuorumWith(step.state, answers.able) ? (known.quorumSince ?? now) : null,
+    isFirm: isQuorumWith(step.state, answers.firm),
+  }
+  if (asMaster && isRemovalOfUse(step.state, keeping, answers.firm.size > 0, now)) {
+    removeSilent(step)
+    return
+  }
+  const isTold = known.isTold || (asMaster && now - keeping.since >= patienceMs(election.config))
+  setLog(step, { keeping: { ...keeping, isTold } })
   if (isTold === known.isTold) return
-  step.events.push({ kind: 'standby-kept', nodes: silent, clusters: otherVotersBut(step.state, heard.answered) })
+  const clusters = keeping.quorumSince === null ? otherVotersBut(step.state, answers.able) : []
+  step.events.push({ kind: 'standby-kept', nodes: silent, clusters })
+}
+
+/** Early enough for the answers to be there when this standby claims. */
+function missesMaster({ election }: NodeState, now: Instant): boolean {
+  const { own, view, config } = election
+  if (own === null || !isUnheard(election, own.node, now, config.suspectAfterMs / 2)) return false
+  return view?.syncSet.includes(config.node) === true
+}
+
+/** @param hasRelay a master that reaches a quorum has answered. It passes on the votes of the others. */
+function isRemovalOfUse(state: NodeState, keeping: Keeping, hasRelay: boolean, now: Instant): boolean {
+  const { guard, config } = state
+  const { since, quorumSince, isFirm, notBefore } = keeping
+  if (guard.role.kind !== 'leading' || now < notBefore) return false
+  const { silent, required } = guard.role
+  // RG5: alone, this master would hold nothing either. A silent node that was only about to be added is no loss.
+  const left = required.syncSet.filter((node) => !silent.includes(node))
+  if (
+    guard.policy.durability === 'required' &&
+    left.length < 2 &&
+    silent.every((node) => required.syncSet.includes(node))
+  )
+    return false
+  if (isFirm) return true
+  // Masters that are unsure or stranded may be replaced at this moment.
+  if (quorumSince !== null) return now - quorumSince >= LIMITS.splitRelinkMs
+  // A move is the better remedy, so the arbiter gets time for it once the silent links have closed.
+  return hasRelay && now - since >= linkSilenceIn(config.policies) + LIMITS.splitKeepMs
+}
+
+function removeSilent(step: CurrentStep): void {
+  setLog(step, { keeping: null })
+  runGuard(step, { kind: 'timer' }, { removesSilent: true })
+}
+
+function askMasters(step: CurrentStep, known: Keeping['masters']): Keeping['masters'] {
+  const { masterships, untold } = step.state.peers
+  const { now } = step.context
+  const ask = (node: NodeId): AskedMaster => {
+    const asked = known.get(node) ?? { askedAt: NEVER, answeredAt: NEVER, dueSince: now }
+    if (clusterLedBy(step.state, node) === null || now - asked.askedAt < ASK_AGAIN_MS) return asked
+    // A program that is too old to answer counts as an answer.
+    if (untold.has(node)) return { askedAt: now, answeredAt: now, dueSince: now }
+    sendTo(step, node, { t: 'wantActs', height: tipHeight(step.state) })
+    return { ...asked, askedAt: now }
+  }
+  return new Map([...masterships.values()].map(({ node }) => [node, ask(node)]))
+}
+
+/** The clusters whose masters have just answered and can vote, and those of them that will stay. */
+function countAnswers(state: NodeState, masters: Keeping['masters'], now: Instant) {
+  const [able, firm] = [new Set<ClusterId>(), new Set<ClusterId>()]
+  for (const [node, { answeredAt }] of masters) {
+    const cluster = clusterLedBy(state, node)
+    const { ability, fitness } = saidBy(state, node)
+    if (cluster === null || ability === 'no' || now - answeredAt >= ASK_AGAIN_MS + patienceMs(state.config.election))
+      continue
+    able.add(cluster)
+    if (ability === 'yes' && !isBelow(fitness, 'linked')) firm.add(cluster)
+  }
+  return { able, firm }
 }
 
 /** The master of another cluster has answered. An answer that comes after the wait has ended is ignored. */
 export function noteAnswer(step: CurrentStep, from: NodeId): void {
-  const { election } = step.state
   const { keeping } = step.state.log
   const { now } = step.context
-  const cluster = clusterLedBy(step.state, from)
-  if (keeping === null || cluster === null || keeping.answered.has(cluster)) return
+  const asked = keeping?.masters.get(from)
+  if (keeping === null || asked === undefined) return
   // A late answer shows that a cut was mended. Links then come back one after the other, so that of the standby gets time too.
-  const isLate = now - (keeping.awaited.get(from) ?? now) >= patienceMs(election.config)
-  const notBefore = isLate ? ((now + LIMITS.splitRelinkMs) as Instant) : keeping.notBefore
-  setLog(step, { keeping: { ...keeping, answered: new Set(keeping.answered).add(cluster), notBefore } })
+  const isLate = now - asked.dueSince >= patienceMs(step.state.config.election)
+  // Only while the quorum is missing, so that one slow master cannot hold the removal up for good.
+  const notBefore =
+    isLate && keeping.quorumSince === null ? ((now + LIMITS.splitRelinkMs) as Instant) : keeping.notBefore
+  const answered = { ...asked, answeredAt: now, dueSince: (now + ASK_AGAIN_MS) as Instant }
+  setLog(step, { keeping: { ...keeping, masters: new Map(keeping.masters).set(from, answered), notBefore } })
 }
 
-function begin(now: Instant): Keeping {
-  return { since: now, asked: new Map(), answered: new Set(), awaited: new Map(), notBefore: now, isTold: false }
+function begin(now: Instant, asMaster: boolean): Keeping {
+  return { asMaster, since: now, masters: new Map(), quorumSince: null, isFirm: false, notBefore: now, isTold: false }
 }

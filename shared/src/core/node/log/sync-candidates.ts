@@ -1,7 +1,11 @@
 /** Which nodes of the cluster the master may add to its sync set, best first (EL4, EL7). */
+
 import type { Instant, NodeId } from '../../../base/ids.ts'
+import { FITNESS } from '../../../formats/fitness.ts'
 import { homeSite } from '../../mastership/home.ts'
+import { isBelow } from '../../mastership/placement/single-move.ts'
 import type { CurrentStep } from '../current-step.ts'
+import { saidBy } from '../peers/fitness.ts'
 import type { NodeState } from '../state.ts'
 import { waits } from './back-off.ts'
 import { runGuard } from './run-guard.ts'
@@ -20,7 +24,8 @@ export function offerCandidates(step: CurrentStep): void {
  * waits (EL8). None without a session: if a node died after its addition was requested but before the answer, the cluster
  * would stall (RG4). A master that stalls anyway asks through other nodes (RG12).
  *
- * Nodes at another site than the master's come first, so that the loss of one site never takes both. Of these, nodes at the home site come
+ * SP2: a master that cannot do its job wants its successor as a standby: the node that the directory has chosen, or else the fittest.
+ * Otherwise nodes at another site than the master's come first, so that the loss of one site never takes both. Of these, nodes at the home site come
  * first, because a master can only go home to its standby. Then the announced coming standby (EL7), priority and name decide.
  */
 function additionCandidates(state: NodeState, now: Instant): readonly NodeId[] {
@@ -30,10 +35,14 @@ function additionCandidates(state: NodeState, now: Instant): readonly NodeId[] {
   const arbiterNodes = new Map(view.members.map((registered) => [registered.node, registered]))
   const home = homeSite(state.config.home ?? null, view.members)
   const coming = election.grant?.coming ?? null
+  const chosen = view.switchover?.forced === true ? view.switchover.to : null
+  const isUnfit = isBelow(state.peers.told.fitness, 'linked')
   const rank = (node: NodeId): readonly number[] => {
     const registered = arbiterNodes.get(node)
     const away = home !== null && registered?.site !== home
     return [
+      node === chosen ? 0 : 1,
+      isUnfit ? -FITNESS.indexOf(saidBy(state, node).fitness) : 0,
       registered?.site === election.config.site ? 1 : 0,
       away ? 1 : 0,
       node === coming ? 0 : 1,
@@ -45,7 +54,7 @@ function additionCandidates(state: NodeState, now: Instant): readonly NodeId[] {
       const registered = arbiterNodes.get(node)
       if (registered === undefined || registered.noFailover || view.bars.includes(node)) return false
       if (election.revoked.has(node)) return false
-      if (!stallsAlone(state) && waits(state.log.backOffs, node, now)) return false
+      if (!stallsAlone(state) && node !== chosen && waits(state.log.backOffs, node, now)) return false
       return peer.linkUp && peer.heartbeat?.electable === true
     })
     .map(([node]) => node)

@@ -9,7 +9,6 @@ import type { ActContent } from '../../chain/consensus/resume.ts'
 import type { Block, CommitCertificate } from '../../chain/types.ts'
 import type { BlockFacts } from '../facts.ts'
 import type { UnsignedAct } from '../io.ts'
-import type { ActQuestions } from '../peers/types.ts'
 
 /** A `legacy` entry: the beginning or end of a transferred log (RC3). */
 export interface TransferMark {
@@ -42,14 +41,27 @@ export interface IncomingTransfer {
   readonly contents: readonly EntryContent[]
 }
 
-/** SP1: a master that has a silent standby asks the other masters whether they are in reach. */
-export interface Keeping extends ActQuestions {
-  /** Since when an answer of each master is awaited. A new master has not had as long. */
-  readonly awaited: ReadonlyMap<NodeId, Instant>
+/** SP1: a node that may go on without a silent one asks the other masters whether they are in reach. */
+export interface Keeping {
+  readonly asMaster: boolean
+  /** Since when the node is in doubt. Time without the arbiter does not count. */
+  readonly since: Instant
+  readonly masters: ReadonlyMap<NodeId, AskedMaster>
+  /** Since when the masters of a quorum answer; null: they do not. */
+  readonly quorumSince: Instant | null
+  /** They also say that they can vote, and are not stranded. */
+  readonly isFirm: boolean
   /** No node is removed before this time because of the answers. */
   readonly notBefore: Instant
   /** The event `standby-kept` was raised. */
   readonly isTold: boolean
+}
+
+export interface AskedMaster {
+  readonly askedAt: Instant
+  readonly answeredAt: Instant
+  /** Since when an answer is due. A new master has not had as long. */
+  readonly dueSince: Instant
 }
 
 /** A block of an undecided or unexecuted height. */

@@ -1,9 +1,11 @@
 /** Starts and ends this node's leadership of its cluster. */
 
 import { assert } from '../../../base/assert.ts'
+import type { NodeId } from '../../../base/ids.ts'
 import { sameToken, type Token } from '../../../base/ids.ts'
 import { setTimer } from '../../../base/step.ts'
 import type { RequiredSet } from '../../../formats/log/types.ts'
+import { isUnheard } from '../../mastership/election/detection.ts'
 import { RECOVER_MARK } from '../../mastership/election/known.ts'
 import type { KnownGrant } from '../../mastership/election/types.ts'
 import { type CurrentStep, later } from '../current-step.ts'
@@ -29,7 +31,12 @@ export function beginLeading(step: CurrentStep, { mastership, syncSet, version, 
   const required = { token, version, syncSet, pending: [] }
   // Nothing was held before the first grant, and a recovering master believes no log.
   if (isCurrent(step.state) || token.epoch === 1 || mastership.recovering) {
-    lead(step, required, mastership.recovering)
+    lead(
+      step,
+      required,
+      mastership.recovering,
+      syncSet.filter((node) => isUnheard(step.state.election, node, step.context.now)),
+    )
     return
   }
   runRestart(step, { kind: 'return', required, unguarded: nonce.endsWith(RECOVER_MARK) })
@@ -57,7 +64,7 @@ export function leadAgain(step: CurrentStep): void {
   if (election.view !== null) followSyncSet(step, election.view)
 }
 
-function lead(step: CurrentStep, required: RequiredSet, recovering: boolean): void {
+function lead(step: CurrentStep, required: RequiredSet, recovering: boolean, unheard: readonly NodeId[] = []): void {
   const { token, everyNode: resumed = false } = required
   const { config, nonceSeed } = step.state.election
   if (recovering) {
@@ -70,7 +77,12 @@ function lead(step: CurrentStep, required: RequiredSet, recovering: boolean): vo
   endTransfer(step)
   releaseDecided(step)
   // Barriers of different processes must differ even under one token: see `TailSpan`.
-  runGuard(step, { kind: 'lead', required, nonce: `${config.node}/${nonceSeed}/${token.generation}.${token.epoch}` })
+  runGuard(step, {
+    kind: 'lead',
+    required,
+    unheard,
+    nonce: `${config.node}/${nonceSeed}/${token.generation}.${token.epoch}`,
+  })
   if (recovering && !resumed) loseSignatures(step)
   step.events.push({ kind: 'promoted', token, height: tipHeight(step.state), resumed })
   step.send.push({ kind: 'mastership', master: true, token })

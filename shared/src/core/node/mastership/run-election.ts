@@ -15,7 +15,8 @@ import { markResync } from '../log/resync.ts'
 import { followMaster } from '../log/send-log-transfer.ts'
 import { lagsBehind } from '../peers/chain-elsewhere.ts'
 import { isClaiming } from '../peers/claimants.ts'
-import { reportedLinks, wantCurrentHeight } from '../peers/masters.ts'
+import { reportedLinks } from '../peers/fitness.ts'
+import { wantCurrentHeight } from '../peers/masters.ts'
 import { knowsMoreNodes } from '../restart/known-nodes.ts'
 import { runRestart } from '../restart/machine.ts'
 import { lackedLogs } from '../restart/master.ts'
@@ -76,6 +77,8 @@ function logStatus(state: NodeState): LogStatus {
     ...('required' in role && role.required.everyNode ? { resumed: true } : {}),
     ...(lacks.length === 0 ? {} : { lacks }),
     nodes: state.restart.nodes,
+    ...(state.peers.placement === null ? {} : { placement: state.peers.placement }),
+    ...(state.log.keeping?.isFirm === true ? { quorumAnswers: true } : {}),
   }
 }
 
@@ -97,7 +100,7 @@ function route(step: CurrentStep, send: ElectionSend): void {
       sendTo(step, send.peer, send.message)
       return
     case 'report':
-      step.send.push({ ...send, message: { ...send.message, ...reportedLinks(step.state) } })
+      step.send.push({ ...send, message: { ...send.message, ...reportedLinks(step.state, step.context.now) } })
       return
     case 'claim':
     case 'confirm':

@@ -12,5 +12,6 @@ export function noteLink(step: CurrentStep, input: Extract<NodeInput, { kind: 'l
     if (input.site === config.election.site) near.add(peer)
     if (input.untold === true && cluster !== config.election.cluster) untold.add(peer)
   } else for (const known of [links, near, untold]) known.delete(peer)
-  setPeers(step, { links, near, untold })
+  const fitness = new Map([...peers.fitness].filter(([node]) => node !== peer))
+  setPeers(step, { links, near, untold, fitness })
 }

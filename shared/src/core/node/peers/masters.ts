@@ -7,10 +7,9 @@ import type { Mastership } from '../../../formats/statements/types.ts'
 import { allProposals } from '../../chain/consensus/proposal-book.ts'
 import { proposer } from '../../chain/consensus/proposer.ts'
 import { allVotes } from '../../chain/consensus/vote-keeper.ts'
-import type { Report } from '../../mastership/registry/messages.ts'
 import { type CurrentStep, sendTo, setPeers } from '../current-step.ts'
 import type { NodeState } from '../state.ts'
-import { hasLeft, isQuorumWith, votersNow } from '../voters.ts'
+import { isQuorumWith, votersNow } from '../voters.ts'
 import { extensionMs, lastMoved } from './extension.ts'
 
 /** The other cluster whose master this linked node is; null if it is none. */
@@ -38,17 +37,6 @@ export function votingMasters(state: NodeState): readonly Mastership[] {
 export function reachesQuorum(state: NodeState): boolean {
   const linked = votingMasters(state).filter(({ node }) => clusterLedBy(state, node) !== null)
   return isQuorumWith(state, new Set(linked.map(({ cluster }) => cluster)))
-}
-
-/** SP2: a report names the links of this node only while one with a voting master, its own master or a node of its sync set is missing. */
-export function reportedLinks(state: NodeState): Pick<Report, 'links' | 'stranded'> {
-  const { election } = state
-  const { masterships, links } = state.peers
-  const isReached = (node: NodeId) => node === election.config.node || links.has(node)
-  const masters = [...votingMasters(state), masterships.get(election.config.cluster)].flatMap((one) => one?.node ?? [])
-  if (hasLeft(state) || [...masters, ...(election.view?.syncSet ?? [])].every(isReached)) return {}
-  const stranded = election.role.kind === 'master' && !reachesQuorum(state)
-  return { links: [...links.keys()], ...(stranded ? { stranded } : {}) }
 }
 
 /** Asks the other masters for what they have of the current height: a claimant, and a new or waiting master, need it. */

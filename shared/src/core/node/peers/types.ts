@@ -1,8 +1,11 @@
 /** The types of the state that a node keeps about its peers. */
 
 import type { ClusterId, Height, Instant, NodeId } from '../../../base/ids.ts'
+import type { Ability } from '../../../formats/fitness.ts'
+import type { FitnessMessage } from '../../../formats/peer-messages.ts'
 import type { Mastership } from '../../../formats/statements/types.ts'
 import type { Proposal, Vote } from '../../../formats/votes/messages.ts'
+import type { FitnessSince, Placement } from '../../mastership/election/types.ts'
 
 /** The last request for blocks, and how many there have been. */
 export interface AskedElsewhere {
@@ -69,6 +72,12 @@ export interface PeersState {
   readonly askedElsewhere: AskedElsewhere | null
   /** FL2: how often a master was asked for the proposals of others. */
   readonly relays: number
+  /** SP2: what linked nodes have last said of themselves, and since when they have had that fitness. */
+  readonly fitness: ReadonlyMap<NodeId, FitnessSince & { readonly ability: Ability }>
+  /** What this node has last said of itself, and whether to all nodes. */
+  readonly told: Pick<FitnessMessage, 'fitness' | 'ability'> & { readonly asMaster: boolean }
+  /** Null before the first step. */
+  readonly placement: Placement | null
 }
 
 export const BLANK_PEERS: PeersState = {
@@ -83,4 +92,7 @@ export const BLANK_PEERS: PeersState = {
   claimants: new Map(),
   askedElsewhere: null,
   relays: 0,
+  fitness: new Map(),
+  told: { fitness: 'settled', ability: 'yes', asMaster: false },
+  placement: null,
 }

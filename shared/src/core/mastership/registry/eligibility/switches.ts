@@ -46,6 +46,10 @@ export function settlingFor(registry: FoundedRegistry, claim: Pick<Claim, 'node'
   return refusal('SETTLING', `${recent.length} switches have replaced a living master in the last hour`, leftMs)
 }
 
+export function hasJustSwitched({ switches: { last }, policy }: FoundedRegistry, wallClock: UnixMs): boolean {
+  return last !== null && ageOf(last.at, wallClock) < policy.settleTimeMs
+}
+
 /** The switches to remember after a grant to the claimant. */
 export function switchesAfter(
   registry: FoundedRegistry,

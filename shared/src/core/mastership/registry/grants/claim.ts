@@ -11,6 +11,7 @@ import { pauseRefusal } from '../eligibility/pause.ts'
 import { recoveryRefusal } from '../eligibility/recovery.ts'
 import { needsRecovery, RECOVERS_AFTER_RESTART, restartRefusal } from '../eligibility/restarted.ts'
 import { settlingRefusal } from '../eligibility/switches.ts'
+import { judgeMove } from '../eligibility/unfit-master.ts'
 import type { Refusal, RegistryContext } from '../messages.ts'
 import { durabilityRefusal } from '../policy.ts'
 import type { FoundedRegistry, Hearing, RegisteredNode } from '../types.ts'
@@ -121,10 +122,14 @@ function free(
   if (claim.evidence.kind === 'refused' && masterSessionHasClosed(registry, hearing)) {
     return `the session of ${registry.master} has closed, and its host refuses connections`
   }
+  const move = judgeMove(registry, hearing, claim, context)
+  if (move?.inMs === 0) return move.why
   if (isUnanswered(registry, hearing, context.now)) {
     return graceRefusal(registry, hearing, context.now) ?? `${registry.master} was asked and did not answer`
   }
-  return silenceRefusal(registry, hearing, context.now) ?? `${registry.master} was not heard for masterTtl`
+  const alive = silenceRefusal(registry, hearing, context.now)
+  if (alive === null) return `${registry.master} was not heard for masterTtl`
+  return move === null ? alive : refusal(alive.code, alive.why, Math.min(move.inMs, alive.retryAfterMs ?? move.inMs))
 }
 
 function isRepeat(registry: FoundedRegistry, claim: Claim): boolean {

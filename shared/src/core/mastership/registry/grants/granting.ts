@@ -42,7 +42,9 @@ export function claim(state: Founded, input: Input<'claim'>, context: RegistryCo
     const event = eventOf('grant-repeated', registry, { who, why: 'this claim already holds the epoch', evidence })
     return stepOf(state, { send: [accepted(input.from)], events: [event] })
   }
-  const heirs = registry.syncSet.filter((node) => node !== registry.master && node !== who)
+  // SP1: the new master removes the old one when that lets it vote. One that is barred could not take over again.
+  const keepsMaster = input.claim.keepsMaster === true && !registry.bars.includes(registry.master)
+  const heirs = registry.syncSet.filter((node) => node !== who && (keepsMaster || node !== registry.master))
   const syncSet = verdict.recovering ? [who] : [who, ...heirs]
   const recovery = verdict.recovering ? recoveryAfter(registry, state.hearing, input.claim) : registry.recovery
   const grant: StoredGrant = {

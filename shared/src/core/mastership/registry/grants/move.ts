@@ -20,7 +20,7 @@ export function move(state: Founded, { token, to, withinMs, why }: Input, contex
     !sameToken(cut.token, token) ||
     !cut.voters.some(({ node, isMaster }) => node === to && !isMaster)
   ) {
-    return unchanged(state, { code: 'NOT_ELECTABLE', why: `${to} is no standby beyond a cut` })
+    return unchanged(state, { code: 'NOT_ELECTABLE', why: `${to} cannot replace a stranded master` })
   }
   if (planned?.due) return unchanged(state)
   const version = (state.registry.version + 1) as Version

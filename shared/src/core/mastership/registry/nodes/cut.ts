@@ -1,8 +1,8 @@
 /** SP2: what the reports of a cluster's nodes say about the cut that has stranded its master. */
 import { type Instant, type NodeId, sameToken } from '../../../../base/ids.ts'
 import { LIMITS } from '../../../../base/limits.ts'
-import type { Voter } from '../../split/sides.ts'
-import type { Cut } from '../../split/witness.ts'
+import type { Voter } from '../../placement/sides.ts'
+import type { Cut } from '../../placement/witness.ts'
 import { bestFirst, currentStandbys } from '../eligibility/electable.ts'
 import { whyFrozen } from '../eligibility/freeze.ts'
 import { pauseAt } from '../eligibility/pause.ts'
@@ -12,31 +12,44 @@ import { type FoundedRegistry, type HeardReport, type Hearing, type RegistryStat
 /** Null unless the master itself reports that it is stranded (SP3). */
 export function cutOf({ registry, hearing }: RegistryState, context: RegistryContext): Cut | null {
   if (registry.status !== 'founded' || whyFrozen(registry) !== null) return null
-  const { cluster, master, members, syncSet, policy } = registry
-  const links = linksOf(registry, hearing, master, context)
-  if (links === null || hearing.reports.get(master)?.stranded !== true) return null
-  const beyond = syncSet.filter((node) => node !== master && !links.includes(node))
+  const { cluster, master, members, policy } = registry
+  const own = currentReport(registry, hearing, master, context.now)
+  if (own?.links === undefined || own.stranded !== true) return null
   const stays = registry.recovery !== null || pauseAt(registry, context.wallClock) !== null
-  const standbys = stays ? [] : currentStandbys(registry, hearing, context.wallClock)
-  const heirs = bestFirst(registry, standbys).filter((node) => beyond.includes(node))
-  const voters = [master, ...heirs].flatMap((node): readonly Voter[] => {
-    const its = linksOf(registry, hearing, node, context)
+  const successors = stays ? [] : successorsOf(registry, hearing, own.links, context)
+  const voters = [master, ...successors].flatMap((node): readonly Voter[] => {
+    const report = currentReport(registry, hearing, node, context.now)
+    if (report === null) return []
+    const links = report.links ?? null
     // RG5: a master that may not continue alone needs a second node on its side.
-    if (its === null || (policy.durability === 'required' && !its.some((peer) => members.has(peer)))) return []
-    return [{ cluster, node, site: members.get(node)?.site ?? null, isMaster: node === master, links: its }]
+    if (policy.durability === 'required' && links?.some((peer) => members.has(peer)) === false) return []
+    return [{ cluster, node, site: members.get(node)?.site ?? null, isMaster: node === master, links }]
   })
-  return { token: tokenOf(registry), partsSyncSet: beyond.length > 0, voters }
+  return { token: tokenOf(registry), voters }
 }
 
-/** Null without a fresh report under the recorded token, or if the node misses no link. */
-function linksOf(
+/** The standbys that could take over, and then the nodes that the master could make its standby first. */
+function successorsOf(
+  registry: FoundedRegistry,
+  hearing: Hearing,
+  linksOfMaster: readonly NodeId[],
+  { wallClock }: RegistryContext,
+): readonly NodeId[] {
+  const others = linksOfMaster.filter((node) => !registry.syncSet.includes(node))
+  const able = (syncSet: readonly NodeId[]) =>
+    bestFirst(registry, currentStandbys({ ...registry, syncSet }, hearing, wallClock))
+  return [...able(registry.syncSet), ...able(others)]
+}
+
+/** A fresh report under the recorded token. */
+export function currentReport(
   registry: FoundedRegistry,
   hearing: Hearing,
   node: NodeId,
-  { now }: RegistryContext,
-): readonly NodeId[] | null {
+  now: Instant,
+): HeardReport | null {
   const report = freshReport(registry, hearing, node, now)
-  return report !== null && sameToken(report.token, tokenOf(registry)) ? (report.links ?? null) : null
+  return report !== null && sameToken(report.token, tokenOf(registry)) ? report : null
 }
 
 /** The last report of a node with an open session, while its links still count. */

@@ -2,7 +2,7 @@
 
 import { formatToken, type Instant, type NodeId } from '../../../../base/ids.ts'
 import { describeLag, describePolicy } from '../../../../formats/genesis/cluster-policy.ts'
-import { areLinked } from '../../split/sides.ts'
+import { areLinked } from '../../placement/sides.ts'
 import { electionRefusal, hasRestarted, logIsShort } from '../eligibility/electable.ts'
 import { whyFrozen } from '../eligibility/freeze.ts'
 import { masterLastHeard } from '../eligibility/hearing.ts'

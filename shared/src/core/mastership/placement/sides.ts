@@ -40,7 +40,8 @@ export function bestSide(voters: readonly Voter[], quorum: number, preferred: Si
     side.filter(({ isMaster }) => isMaster).length,
     -voters.findIndex((voter) => voter.isMaster && side.includes(voter)),
   ]
-  const sides = voters.map((anchor) => votingTogether(around(anchor, voters), quorum)).filter((side) => side.length > 0)
+  const near = voters.map((anchor) => votingTogether(around(anchor, voters), quorum)).filter((side) => side.length > 0)
+  const sides = (near.length > 0 ? near : searchSide(voters, quorum)).map((side) => withMasters(side, voters))
   const ranked = sides.map((side) => ({ side, rank: rank(side) }))
   ranked.sort((a, b) => b.rank.map((value, at) => value - a.rank[at]!).find((difference) => difference !== 0) ?? 0)
   return ranked[0]?.side ?? null
@@ -54,4 +55,39 @@ function around(anchor: Voter, voters: readonly Voter[]): readonly Voter[] {
     if (voter.isMaster || !chosen.has(voter.cluster)) chosen.set(voter.cluster, voter)
   }
   return [...chosen.values()]
+}
+
+/** A master stays if it is linked with all that its standby on this side is linked with. */
+function withMasters(side: Side, voters: readonly Voter[]): Side {
+  return side.reduce((chosen, voter) => {
+    const master = voters.find(({ cluster, isMaster }) => isMaster && cluster === voter.cluster)
+    const others = chosen.filter((other) => other !== voter && areLinked(voter, other))
+    const stays = master !== undefined && others.every((other) => areLinked(master, other))
+    return stays ? chosen.map((one) => (one === voter ? master : one)) : chosen
+  }, side)
+}
+
+/** The search is exponential at worst. It tries all placements of seven members with three nodes each in fewer steps. */
+const SEARCH_STEPS = 30_000
+
+/** For links that are broken here and there: the first quorum whose voters are all linked with each other, or none. */
+function searchSide(voters: readonly Voter[], quorum: number): readonly Side[] {
+  const clusters = [...Map.groupBy(voters, ({ cluster }) => cluster).values()]
+  let steps = 0
+  const search = (chosen: Side, left: readonly (readonly Voter[])[]): Side | null => {
+    const [next, ...rest] = left
+    if (chosen.length + left.length < quorum || ++steps > SEARCH_STEPS) return null
+    if (next === undefined) return chosen
+    for (const voter of next) {
+      const linked = rest.map((nodes) => nodes.filter((other) => areLinked(voter, other)))
+      const side = search(
+        [...chosen, voter],
+        linked.filter((nodes) => nodes.length > 0),
+      )
+      if (side !== null) return side
+    }
+    return search(chosen, rest)
+  }
+  const side = search([], clusters)
+  return side === null ? [] : [side]
 }

@@ -17,9 +17,7 @@ import { areLinked, bestSide, type Side, type Voter } from './sides.ts'
 /** What an authority says of its cluster while the master reports that it is stranded. */
 export interface Cut {
   readonly token: Token
-  /** A node of the sync set is beyond the cut. */
-  readonly partsSyncSet: boolean
-  /** The master, unless it could not vote where it is; and the standbys beyond the cut that could take over, best first. */
+  /** The master, unless it could not vote where it is; and the nodes that could take over, best first. */
   readonly voters: readonly Voter[]
 }
 
@@ -47,8 +45,8 @@ interface Choice {
 interface Heard {
   readonly cut: Cut
   readonly at: Instant
-  /** Since when the cut has parted the sync set; null: it does not. */
-  readonly partedSince: Instant | null
+  /** Since when the master is stranded. */
+  readonly since: Instant
 }
 
 export interface KnownMaster extends Token {
@@ -77,7 +75,7 @@ export function hearCut(
 ): { readonly witness: Witness; readonly move: Move | null } {
   const { now } = context
   const heard = heardNow(before.heard, cluster, cut, context)
-  const since = heard.get(cluster)?.partedSince ?? null
+  const since = heard.get(cluster)?.since ?? null
   if (cut === null || since === null || now - since < LIMITS.splitWaitMs) {
     return { witness: { ...before, heard }, move: null }
   }
@@ -130,10 +128,7 @@ function heardNow(
     now - said.at < LIMITS.splitHeardMs && masters.some((one) => one.cluster === of && sameToken(one, said.cut.token))
   const heard = new Map([...before].filter(counts))
   if (cut === null) heard.delete(cluster)
-  else {
-    const partedSince = cut.partsSyncSet ? (heard.get(cluster)?.partedSince ?? now) : null
-    heard.set(cluster, { cut, at: now, partedSince })
-  }
+  else heard.set(cluster, { cut, at: now, since: heard.get(cluster)?.since ?? now })
   return new Map([...heard].filter(counts))
 }
 

@@ -1,0 +1,32 @@
+/** SP2: what a node says of how well it could do the job of a master. */
+
+/**
+ * From the worst to the best:
+ * - `isolated`: no quorum can form around the node. It has links to nodes of too few voters, or may not continue alone and has no link in its cluster.
+ * - `stranded`: it has links to too few masters that can vote.
+ * - `linked`: it has links to enough of them. A master never says more.
+ * - `settled`: enough of them are `linked` themselves, so they will not be replaced.
+ */
+export const FITNESS = ['isolated', 'stranded', 'linked', 'settled'] as const
+export type Fitness = (typeof FITNESS)[number]
+
+/**
+ * Whether a master can vote for its cluster. `unsure`: it hears neither its arbiter nor one of its standbys, so that standby may be taking over.
+ * `no`: it recovers, waits for logs, or may not continue alone.
+ */
+export const ABILITIES = ['yes', 'unsure', 'no'] as const
+export type Ability = (typeof ABILITIES)[number]
+
+/** A fitness, and for how long the node has had it. */
+export interface LastingFitness {
+  readonly fitness: Fitness
+  readonly forMs: number
+}
+
+/** What a standby says in its claim about itself and its master. */
+export interface Comparison extends LastingFitness {
+  /** The place of its cluster among the members, from 0. */
+  readonly turn: number
+  /** What the master has told it. Missing without a link. */
+  readonly master?: LastingFitness | undefined
+}

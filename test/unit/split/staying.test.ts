@@ -1,0 +1,83 @@
+/** Single faults that stay, under the judge of the simulator. */
+import { describe, expect, test } from 'vitest'
+import type { Wreck } from '../../sim/staying/faults.ts'
+import { Judge } from '../../sim/staying/judge.ts'
+import { violations } from '../../support/world/checks.ts'
+import { Clients } from '../../support/world/clients.ts'
+import type { WorldOptions } from '../../support/world/network.ts'
+import { Random } from '../../support/world/random.ts'
+import { epochOf, settledWorld, syncSetOf } from '../../support/world/settled.ts'
+
+function judged(options: Partial<WorldOptions> = {}) {
+  const world = settledWorld({ nodes: 2, codec: false, policy: { settleTimeMs: 60_000 }, ...options })
+  new Clients(world, new Random(1), 1_000).start()
+  const judge = new Judge(world)
+  judge.run(2_500)
+  return { world, judge }
+}
+
+const partSites = (wreck: Wreck) => wreck.breakLinks('silent', (a, b) => a.site !== b.site)
+
+describe.each([
+  ['the control plane', {}],
+  ['its own arbiter', { nodes: 3, majorities: 4 }],
+])('a cluster with %s', (_, options) => {
+  test.each([
+    ['all nodes', 'silent', true],
+    ['the other members', 'silent', false],
+    ['the other members', 'one way', false],
+  ] as const)('[SP2] replaces a master within 5 s whose links to %s are %s', (_whom, how, withOwn) => {
+    const { world, judge } = judged(options)
+    judge.strike((wreck) => {
+      for (const { node } of world.nodesOf('c4')) world.kill(node)
+      wreck.breakLinks(how, (a, b) => a.node === 'c1-n1' && (withOwn || b.cluster !== 'c1'))
+    })
+    expect(world.run(5_000, () => epochOf(world, 'c1') === 2)).toBe(true)
+    const { id } = world.submit('c2-n1', 'key')
+    expect(world.run(3_000, () => world.acknowledged.has(id))).toBe(true)
+    expect(['c2', 'c3'].map((cluster) => epochOf(world, cluster))).toEqual([1, 1])
+    expect(violations(world)).toEqual([])
+  })
+
+  test('[SP2] replaces a master whose host loses large packets', () => {
+    const { world, judge } = judged(options)
+    judge.strike((wreck) => wreck.breakLinks('small frames', (a) => a.node === 'c1-n1'))
+    expect(judge.verdict(15_000)).toMatchObject({ stuck: null, outcome: 'runs' })
+    expect(world.masterOf('c1')!.node).not.toBe('c1-n1')
+  })
+})
+
+test('[SP2] moves that could cross take turns: own arbiters whose sites are parted only between members', () => {
+  const { judge } = judged({ nodes: 3, majorities: 4 })
+  judge.strike((wreck) => wreck.breakLinks('silent', (a, b) => a.site !== b.site && a.cluster !== b.cluster))
+  expect(judge.verdict(15_000)).toMatchObject({ stuck: null, outcome: 'runs' })
+})
+
+test.each([true, false])('[SP1] standbys that take over crosswise keep their old masters (silent: %s)', (isSilent) => {
+  const { judge } = judged({ jitterMs: 5 })
+  judge.strike((wreck) => {
+    partSites(wreck)
+    wreck.cutFromControlPlane(wreck.hosts, isSilent)
+  })
+  judge.run(2_000)
+  judge.wreck.mendControlPlane()
+  expect(judge.verdict(12_000)).toMatchObject({ stuck: null, outcome: 'runs' })
+})
+
+test('[SP1] while no side wins a split, no standby is dropped, however long it lasts', () => {
+  const { world, judge } = judged({ durability: 'required' })
+  judge.strike(partSites)
+  judge.run(30_000)
+  expect(world.clusters.map(({ cluster }) => syncSetOf(world, cluster).length)).toEqual([2, 2, 2, 2])
+})
+
+test('[SP3] a master that calls itself unable and closes its links moves no master of another member', () => {
+  const { world, judge } = judged()
+  const liar = world.host('c4-n1')
+  for (const { node } of world.hosts.values())
+    world.inject(liar, node, { t: 'fitness', fitness: 'isolated', ability: 'no' })
+  judge.run(100)
+  for (const { node } of world.nodesOf('c4')) world.cut(node, 'c1-n1')
+  judge.run(20_000)
+  expect(['c1', 'c2', 'c3'].map((cluster) => epochOf(world, cluster))).toEqual([1, 1, 1])
+})
