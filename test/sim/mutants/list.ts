@@ -8,6 +8,7 @@ import { IDENTITY_MUTANTS } from './identity-mutants.ts'
 import { MEMBER_MUTANTS } from './member-mutants.ts'
 import type { Mutant } from './mutant.ts'
 import { OLD_DISK_MUTANTS } from './old-disk-mutants.ts'
+import { PLACEMENT_MUTANTS } from './placement-mutants.ts'
 import { POLICY_MUTANTS } from './policy-mutants.ts'
 import { RECOVERY_MUTANTS } from './recovery-mutants.ts'
 import { REGISTRY_MUTANTS } from './registry-mutants.ts'
@@ -29,4 +30,5 @@ export const MUTANTS: readonly Mutant[] = [
   ...FIRST_START_MUTANTS,
   ...POLICY_MUTANTS,
   ...MEMBER_MUTANTS,
+  ...PLACEMENT_MUTANTS,
 ]

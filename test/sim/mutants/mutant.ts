@@ -13,6 +13,8 @@ export interface Mutant {
   readonly wants?: Wanted
   /** The defect violates no invariant, but stops the network, so it is looked for in liveness mode. */
   readonly stalls?: boolean
+  /** The defect shows only under faults that stay. */
+  readonly staying?: boolean
   /** A defect of arbiter nodes (MJ1): tried only on networks in which every cluster has them. */
   readonly ofArbiterNodes?: boolean
   /** A defect that shows only when the members change. Every other one is tried without such changes. */

@@ -73,6 +73,8 @@ export interface Restore {
 export interface OperatorWord {
   readonly by: string
   readonly why: string
+  /** Missing if a program before 0.4.0 has stored it. */
+  readonly at?: UnixMs | undefined
 }
 
 /** The recent changes of master that limit further ones (EL8). */
@@ -207,6 +209,8 @@ export interface Hearing {
   readonly conflicts: ReadonlyMap<NodeId, string>
   /** When the current master last changed the registry or confirmed its token. */
   readonly masterActedAt: Instant | null
+  /** When a master last reported that it is current and not stalled. */
+  readonly masterWorkedAt?: Instant
   /** When the current token was granted; null: before the authority started. */
   readonly grantedAt: Instant | null
   /** When a claim last made the authority ask the nodes for a report (RG3). */

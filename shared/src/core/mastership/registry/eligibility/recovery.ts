@@ -6,6 +6,7 @@ import type { Claim } from '../../../../formats/statements/types.ts'
 import type { Refusal, RegistryContext } from '../messages.ts'
 import { type FoundedRegistry, grantedToken, type Hearing, type Recovery } from '../types.ts'
 import { electableStandbys, electionRefusal, hasWholeLog, logIsShort, refusal } from './electable.ts'
+import { permissionsInForce } from './permissions.ts'
 
 /** The node that would recover. `whole`: its log still has everything that it acknowledged. */
 export interface Claimant {
@@ -21,7 +22,7 @@ export function recoveryRefusal(
   claimant: Claimant | null = null,
 ): Refusal | null {
   const { recoverAfterMs } = registry.policy
-  if (registry.policy.recovery === 'operator' && registry.fenced === null) {
+  if (registry.policy.recovery === 'operator' && permissionsInForce(registry, hearing, context).fenced === null) {
     return notYet('an operator must first confirm that the hosts of the previous master are fenced')
   }
   const ageMs = context.now - hearing.startedAt

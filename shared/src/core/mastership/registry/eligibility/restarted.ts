@@ -1,10 +1,12 @@
 /** RG2: the claim of a process that has only its disk. It may drop no node, so where a grant would, that grant is a recovering one. */
+
 import type { Claim } from '../../../../formats/statements/types.ts'
 import type { Refusal, RegistryContext } from '../messages.ts'
 import { freshReport } from '../nodes/cut.ts'
 import type { FoundedRegistry, Hearing } from '../types.ts'
 import { logRefusal, refusal, saysItMustResync } from './electable.ts'
 import { heirs } from './heirs.ts'
+import { permissionsInForce } from './permissions.ts'
 
 /** Ends the reason of such a grant in the event log. */
 export const RECOVERS_AFTER_RESTART = 'it has restarted, and may lack entries of the sync set'
@@ -22,7 +24,8 @@ export function restartRefusal(
   claim: Claim,
   context: RegistryContext,
 ): Refusal | null {
-  const { policy, fenced } = registry
+  const { policy } = registry
+  const { fenced } = permissionsInForce(registry, hearing, context)
   const heir = heirs(registry, hearing, context).find((node) => {
     return node !== claim.node && freshReport(registry, hearing, node, context.now) !== null
   })

@@ -8,6 +8,7 @@ import { electionRefusal, hasWholeLog, logRefusal, refusal } from '../eligibilit
 import { graceRefusal, masterSessionHasClosed, silenceRefusal } from '../eligibility/hearing.ts'
 import { heirs, rescuers } from '../eligibility/heirs.ts'
 import { pauseRefusal } from '../eligibility/pause.ts'
+import { permissionsInForce } from '../eligibility/permissions.ts'
 import { recoveryRefusal } from '../eligibility/recovery.ts'
 import { needsRecovery, RECOVERS_AFTER_RESTART, restartRefusal } from '../eligibility/restarted.ts'
 import { settlingRefusal } from '../eligibility/switches.ts'
@@ -47,7 +48,8 @@ export function judgeClaim(
   // A barred master may continue when no standby takes over (RG9). After this time, a dead standby no longer blocks it.
   if (barred !== null)
     return refuse(isClaimOfMaster(registry, claim) ? { ...barred, retryAfterMs: LIMITS.standbySilentMs } : barred)
-  const judged = override(registry, claim, judgeCase(registry, hearing, claim, resignation, context))
+  const { dataLoss } = permissionsInForce(registry, hearing, context)
+  const judged = override(dataLoss, claim, judgeCase(registry, hearing, claim, resignation, context))
   if ('code' in judged) return refuse(judged)
   const paused = pauseRefusal(registry, claim.node, judged.why, context.wallClock)
   return paused === null ? { kind: 'grant', claimant: registered, ...judged } : refuse(paused)
@@ -81,8 +83,7 @@ function judgeCase(
 }
 
 /** RG6: grants a refused claim if an operator has accepted the loss of data for this node. The claim must still have `lost` evidence. */
-function override(registry: FoundedRegistry, claim: Claim, judged: Grounds | Refusal): Grounds | Refusal {
-  const { dataLoss } = registry
+function override(dataLoss: FoundedRegistry['dataLoss'], claim: Claim, judged: Grounds | Refusal): Grounds | Refusal {
   if (!('code' in judged) || dataLoss?.node !== claim.node || claim.evidence.kind !== 'lost') return judged
   return { recovering: true, why: `${dataLoss.by} accepts the loss of data: ${dataLoss.why} (${judged.why})` }
 }

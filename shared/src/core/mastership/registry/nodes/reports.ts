@@ -47,10 +47,12 @@ export function hearReport(state: State, input: Input<'report'>, context: Regist
     ...(report.waits === undefined ? {} : { waits: report.waits }),
     writtenAt,
   }
+  const works = role === 'master' && !behind && !stalled && !now.restarted
   const next: State = {
     registry,
     hearing: {
       ...hearing,
+      ...(works ? { masterWorkedAt: context.now } : {}),
       reports: new Map(hearing.reports).set(node, now),
       conflicts: without(hearing.conflicts, node),
     },

@@ -7,6 +7,7 @@ import { electionRefusal, hasRestarted, logIsShort } from '../eligibility/electa
 import { whyFrozen } from '../eligibility/freeze.ts'
 import { masterLastHeard } from '../eligibility/hearing.ts'
 import { pauseAt } from '../eligibility/pause.ts'
+import { permissionsInForce } from '../eligibility/permissions.ts'
 import { recoveryRefusal } from '../eligibility/recovery.ts'
 import { heirOf } from '../grants/switchover.ts'
 import type { RegistryContext } from '../messages.ts'
@@ -262,7 +263,8 @@ function candidateLine(candidate: CandidateView): string {
 
 /** Orders, bars, planned switchovers and other operations that still have an effect, and what ends each. */
 function activeOperations(registry: FoundedRegistry, hearing: Hearing, context: RegistryContext): readonly string[] {
-  const { orders, quarantine, switchover, master, syncSet, dataLoss, fenced } = registry
+  const { orders, quarantine, switchover, master, syncSet } = registry
+  const { dataLoss, fenced } = permissionsInForce(registry, hearing, context)
   const lines = orders.map(
     ({ id, node, cause, why }) =>
       `Order ${id} (${cause}: ${why}) is active against ${node} until another node is master.`,

@@ -74,16 +74,16 @@ export const FOUNDED: { readonly [Name in OperatorAction['act']]: Cell<FoundedRe
     if (pauseAt(registry, wallClock) === null) return { ruling: 'repeat', why: 'no pause is active' }
     return change(registry, 'resumed', { pause: null })
   },
-  'confirm-fenced': ({ registry, hearing }, _action, { by, why }) => {
+  'confirm-fenced': ({ registry, hearing }, _action, { by, why }, { wallClock: at }) => {
     // RG2: whatever the policy, a restarted node of a cluster that signs for an engine waits for this.
     if (registry.policy.recovery === 'automatic' && !registry.syncSet.some((node) => hasRestarted(hearing, node))) {
       return refuse('BAD_REQUEST', 'this cluster recovers automatically, so fencing need not be confirmed')
     }
-    return change(registry, 'fencing-confirmed', { fenced: { by, why } })
+    return change(registry, 'fencing-confirmed', { fenced: { by, why, at } })
   },
-  'allow-data-loss': ({ registry }, { node }, { by, why }) => {
+  'allow-data-loss': ({ registry }, { node }, { by, why }, { wallClock: at }) => {
     if (!registry.members.has(node)) return refuse('UNKNOWN_NODE', `${node} has never registered`)
-    return change(registry, 'data-loss-allowed', { dataLoss: { node, by, why } })
+    return change(registry, 'data-loss-allowed', { dataLoss: { node, by, why, at } })
   },
   'end-recovery': ({ registry }) => {
     if (registry.recovery === null) return { ruling: 'repeat', why: 'the cluster is not recovering' }

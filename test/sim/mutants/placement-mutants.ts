@@ -1,0 +1,51 @@
+/** Defects of the placement of masters. Each leaves a chain standing that could run, under faults that stay. */
+import { type Mutant, mutant } from './mutant.ts'
+
+const SINGLE_MOVE = 'mastership/placement/single-move.ts'
+
+const ALL: readonly Mutant[] = [
+  mutant(
+    'no-single-move',
+    'a fitter standby never replaces an unfit master',
+    SINGLE_MOVE,
+    "if (!isBelow(master.fitness, 'linked') || !isBelow(master.fitness, standby.fitness)) return null",
+    'if (standby.turn >= 0) return null',
+  ),
+  mutant(
+    'move-for-nothing',
+    'a standby replaces an unfit master although it is no fitter',
+    SINGLE_MOVE,
+    ' || !isBelow(master.fitness, standby.fitness)) return null',
+    ') return null',
+  ),
+  mutant(
+    'no-side',
+    'the directory chooses no side',
+    'mastership/placement/witness.ts',
+    'if (side !== null) return { side, among,',
+    'if (side?.length === 0) return { side, among,',
+  ),
+  mutant(
+    'grant-drops-for-nothing',
+    'a grant always removes the old master',
+    'mastership/registry/grants/granting.ts',
+    'input.claim.keepsMaster === true &&',
+    'false &&',
+  ),
+  mutant(
+    'master-drops-for-nothing',
+    'a master removes its silent standby without the answers of a quorum',
+    'node/log/keep-standby.ts',
+    'if (isFirm) return true',
+    'if (isFirm || now - since >= 1_000) return true',
+  ),
+  mutant(
+    'link-without-trial',
+    'a link opens on a path that loses large packets',
+    '../base/limits.ts',
+    'linkTrialBytes: 2_000',
+    'linkTrialBytes: 0',
+  ),
+]
+
+export const PLACEMENT_MUTANTS: readonly Mutant[] = ALL.map((each) => ({ ...each, staying: true }))
