@@ -17,7 +17,7 @@ export type Fitness = (typeof FITNESS)[number]
 export const ABILITIES = ['yes', 'unsure', 'no'] as const
 export type Ability = (typeof ABILITIES)[number]
 
-/** A fitness, and for how long the node has had it. */
+/** A fitness, and for how long the node has had it. For a standby, a better one counts too. */
 export interface LastingFitness {
   readonly fitness: Fitness
   readonly forMs: number

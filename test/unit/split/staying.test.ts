@@ -71,6 +71,19 @@ test('[SP1] while no side wins a split, no standby is dropped, however long it l
   expect(world.clusters.map(({ cluster }) => syncSetOf(world, cluster).length)).toEqual([2, 2, 2, 2])
 })
 
+test('[SP2] no master moves when its links come back a moment after those of its standby', () => {
+  const { world, judge } = judged()
+  const foreign = [...world.hosts.values()].filter(({ cluster }) => cluster !== 'c1')
+  for (const own of ['c1-n1', 'c1-n2']) for (const { node } of foreign) world.cut(own, node)
+  judge.run(6_000)
+  for (const own of ['c1-n2', 'c1-n1']) {
+    for (const { node } of foreign) world.mend(own, node)
+    judge.run(1_500)
+  }
+  judge.run(5_000)
+  expect(epochOf(world, 'c1')).toBe(1)
+})
+
 test('[SP3] a master that calls itself unable and closes its links moves no master of another member', () => {
   const { world, judge } = judged()
   const liar = world.host('c4-n1')

@@ -19,7 +19,8 @@ export function moveInMs(master: LastingFitness, standby: Comparison, hasJustSwi
   if (!isBelow(master.fitness, 'linked') || !isBelow(master.fitness, standby.fitness)) return null
   const isHarmless = standby.fitness === 'settled' || (standby.fitness === 'linked' && master.fitness === 'isolated')
   const waitMs = isHarmless && !hasJustSwitched ? LIMITS.moveWaitMs : turnMs(standby.turn)
-  return Math.max(0, waitMs - Math.min(master.forMs, standby.forMs))
+  // Links that are mended come back one after the other, and those of the master may be the last.
+  return Math.max(0, waitMs - master.forMs, Math.max(waitMs, LIMITS.splitRelinkMs) - standby.forMs)
 }
 
 function turnMs(turn: number): number {

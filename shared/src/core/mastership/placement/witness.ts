@@ -47,6 +47,8 @@ interface Heard {
   readonly at: Instant
   /** Since when the master is stranded. */
   readonly since: Instant
+  /** When its nodes last began to get links back; null: they have not. */
+  readonly relinkedAt: Instant | null
 }
 
 export interface KnownMaster extends Token {
@@ -75,8 +77,8 @@ export function hearCut(
 ): { readonly witness: Witness; readonly move: Move | null } {
   const { now } = context
   const heard = heardNow(before.heard, cluster, cut, context)
-  const since = heard.get(cluster)?.since ?? null
-  if (cut === null || since === null || now - since < LIMITS.splitWaitMs) {
+  const said = heard.get(cluster)
+  if (cut === null || said === undefined || now - (said.relinkedAt ?? said.since) < LIMITS.splitWaitMs) {
     return { witness: { ...before, heard }, move: null }
   }
   // Moves of two choices could cross, and leave half of the masters on each side. So the moves of one have ended before the next is made.
@@ -128,8 +130,22 @@ function heardNow(
     now - said.at < LIMITS.splitHeardMs && masters.some((one) => one.cluster === of && sameToken(one, said.cut.token))
   const heard = new Map([...before].filter(counts))
   if (cut === null) heard.delete(cluster)
-  else heard.set(cluster, { cut, at: now, since: heard.get(cluster)?.since ?? now })
+  else heard.set(cluster, heardAgain(heard.get(cluster), cut, now))
   return new Map([...heard].filter(counts))
+}
+
+/**
+ * Links that are mended come back one after the other, and those of the master may be the last. So the wait begins again with the first of them. It does
+ * not do so twice in a row, or a link that keeps breaking would prevent every move.
+ */
+function heardAgain(known: Heard | undefined, cut: Cut, now: Instant): Heard {
+  if (known === undefined) return { cut, at: now, since: now, relinkedAt: null }
+  const hasGained = cut.voters.some(({ node, links }) => {
+    const before = known.cut.voters.find((voter) => voter.node === node)?.links
+    return before !== null && (before === undefined || links === null || links.length > before.length)
+  })
+  const mayWait = known.relinkedAt === null || now - known.relinkedAt >= 2 * LIMITS.splitWaitMs
+  return { ...known, cut, at: now, relinkedAt: hasGained && mayWait ? now : known.relinkedAt }
 }
 
 /** A master that is not said to be stranded reaches a quorum, and stays where it is (SP3). A recovering master does not vote. */

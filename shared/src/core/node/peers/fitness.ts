@@ -51,7 +51,10 @@ function notePlacement(step: CurrentStep, fitness: Fitness): void {
   const before = peers.placement
   const said = election.own === null ? undefined : peers.fitness.get(election.own.node)
   const master = said !== undefined && isBelow(said.fitness, 'linked') ? said : null
-  const own = before?.own.fitness === fitness ? before.own : { fitness, since: step.context.now }
+  // A standby that loses fitness has had at least the rest of it all the time.
+  const hadIt = before !== null && !peers.told.asMaster && isBelow(fitness, before.own.fitness)
+  const own =
+    before?.own.fitness === fitness ? before.own : { fitness, since: hadIt ? before.own.since : step.context.now }
   const turn = Math.max(0, membersNow(step.state).indexOf(config.election.cluster))
   if (before?.own !== own || before.master !== master || before.turn !== turn)
     setPeers(step, { placement: { own, master, turn } })
