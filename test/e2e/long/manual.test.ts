@@ -212,7 +212,6 @@ function controlPlaneAnswers(): Promise<string> {
 }
 
 test('operating.md looks at a cluster, and switches it', async () => {
-  const body = '{"format":"baton-alert/1"}'
   await reader.follow('docs/operating.md', [
     { command: 'baton status', until: /c1 +c1-n2 +y +standby/ },
     {
@@ -226,6 +225,12 @@ test('operating.md looks at a cluster, and switches it', async () => {
     { command: 'baton clear', answer: 'c1' },
     { command: 'baton events c1 --last 20', shows: /bar-lifted +Ann: baton clear/ },
     { command: 'baton events c1 --kind', shows: /granted/ },
+  ])
+})
+
+test('alerts.md checks the signature of a webhook', async () => {
+  const body = '{"format":"baton-alert/1"}'
+  await reader.follow('docs/alerts.md', [
     {
       command: 'openssl dgst',
       before: () => {
