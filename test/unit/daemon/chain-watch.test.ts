@@ -89,7 +89,9 @@ test('a node without links to other members says that it may be cut off', () => 
   const world = settledWorld({ nodes: 2, heartbeatBlockMs: 2_000 })
   const host = world.masterOf('c1')!
   const watch = watched(world, host)
-  for (const { node, cluster } of world.hosts.values()) if (cluster !== 'c1') world.cut(host.node, node)
+  for (const own of world.nodesOf('c1')) {
+    for (const { node, cluster } of world.hosts.values()) if (cluster !== 'c1') world.cut(own.node, node)
+  }
   world.run(10_000)
   expect(watch().progress().stands?.why).toContain('Either it is cut off')
 })
