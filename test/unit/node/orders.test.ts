@@ -154,11 +154,9 @@ test('[EL8] a standby that had to wait is added again also while the chain decid
 test('[EL8 RG5] a master that cannot complete anything alone adds its standby again at once', () => {
   const world = settledWorld({ nodes: 2, durability: 'required' })
   for (let round = 0; round < 3; round++) {
-    submitsUntilAcknowledged(world, 1)
     world.kill('c1-n2')
-    world.wipe('c1-n2')
-    world.start('c1-n2')
     expect(world.run(5_000, () => syncSetOf(world, 'c1').length === 1)).toBe(true)
+    world.start('c1-n2')
     expect(
       world.run(500, () => syncSetOf(world, 'c1').length > 1),
       describeWorld(world),

@@ -85,12 +85,14 @@ test('[RG2 GU3] a master killed between stream and commit continues under its to
   becomesWhole(world)
 })
 
-test('[RG5 SP1] with durability `required`, a cluster whose standby is dead keeps it, and completes nothing until it is back', () => {
+test('[RG5] with durability `required`, a cluster whose standby is dead completes nothing until another one is recorded', () => {
   const world = settledWorld({ durability: 'required', nodes: 2 })
   submitsUntilAcknowledged(world, 3)
   world.kill('c1-n2')
-  world.run(20_000)
-  expect(syncSetOf(world, 'c1')).toEqual(['c1-n1', 'c1-n2'])
+  expect(
+    world.run(3_000, () => syncSetOf(world, 'c1').length === 1),
+    describeWorld(world),
+  ).toBe(true)
   const role = world.masterOf('c1')!.state.guard.role
   const held = role.kind === 'leading' ? role.held : -1
   // The other three clusters continue.

@@ -71,6 +71,20 @@ test('[SP1] while no side wins a split, no standby is dropped, however long it l
   expect(world.clusters.map(({ cluster }) => syncSetOf(world, cluster).length)).toEqual([2, 2, 2, 2])
 })
 
+test.each([2, 4])(
+  '[SP1, RG5] one of %i masters that may not continue alone keeps a silent standby, and removes a dead one',
+  (clusters) => {
+    const { world, judge } = judged({ clusters, durability: 'required' })
+    world.swallow('c1-n1', 'c1-n2')
+    judge.run(20_000)
+    expect(syncSetOf(world, 'c1')).toHaveLength(2)
+    world.kill('c1-n2')
+    world.mend('c1-n1', 'c1-n2')
+    judge.run(1_000)
+    expect(syncSetOf(world, 'c1')).toEqual(['c1-n1'])
+  },
+)
+
 test('[SP2] no master moves when its links come back a moment after those of its standby', () => {
   const { world, judge } = judged()
   const foreign = [...world.hosts.values()].filter(({ cluster }) => cluster !== 'c1')

@@ -50,7 +50,10 @@ export function tendSilent(step: CurrentStep): void {
     return
   }
   const isTold = known.isTold || (asMaster && now - keeping.since >= patienceMs(election.config))
-  setLog(step, { keeping: { ...keeping, isTold } })
+  // RG5 keeps a silent standby although a quorum answers. A dead one is no heir, and without it the owner can let the master go on with no arbiter.
+  const probes = asMaster && keeping.quorumSince !== null && now - known.probedAt >= ASK_AGAIN_MS
+  if (probes) for (const peer of silent) if (!step.state.peers.links.has(peer)) step.send.push({ kind: 'probe', peer })
+  setLog(step, { keeping: { ...keeping, isTold, probedAt: probes ? now : known.probedAt } })
   if (isTold === known.isTold) return
   const clusters = keeping.quorumSince === null ? otherVotersBut(step.state, answers.able) : []
   step.events.push({ kind: 'standby-kept', nodes: silent, clusters })
@@ -133,5 +136,14 @@ export function noteAnswer(step: CurrentStep, from: NodeId): void {
 }
 
 function begin(now: Instant, asMaster: boolean): Keeping {
-  return { asMaster, since: now, masters: new Map(), quorumSince: null, isFirm: false, notBefore: now, isTold: false }
+  return {
+    asMaster,
+    since: now,
+    masters: new Map(),
+    quorumSince: null,
+    isFirm: false,
+    probedAt: NEVER,
+    notBefore: now,
+    isTold: false,
+  }
 }

@@ -51,6 +51,8 @@ export interface Keeping {
   readonly quorumSince: Instant | null
   /** They also say that they can vote, and are not stranded. */
   readonly isFirm: boolean
+  /** When the hosts of the silent nodes were last probed. */
+  readonly probedAt: Instant
   /** No node is removed before this time because of the answers. */
   readonly notBefore: Instant
   /** The event `standby-kept` was raised. */
