@@ -48,4 +48,9 @@ const ALL: readonly Mutant[] = [
   ),
 ]
 
-export const PLACEMENT_MUTANTS: readonly Mutant[] = ALL.map((each) => ({ ...each, staying: true }))
+export const PLACEMENT_MUTANTS: readonly Mutant[] = ALL.map((each) => ({
+  ...each,
+  staying: true,
+  // The directory makes up for a missing single move, except in clusters with their own arbiter.
+  ofArbiterNodes: each.name === 'no-single-move',
+}))
