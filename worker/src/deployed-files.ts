@@ -2,7 +2,10 @@
  * Genesis and the owners' changes as files of the deployed Worker. The platform limits a variable to 5 KB, which the genesis of eleven members
  * exceeds.
  */
+
 import { sha256 } from '@baton/shared/base/crypto/hash-node'
+import * as id from '@baton/shared/base/id-schemas'
+import type { SiteId } from '@baton/shared/base/ids'
 import { failure, type Result, success } from '@baton/shared/base/result'
 import type { Genesis } from '@baton/shared/formats/genesis/genesis'
 import { genesisHash, parseGenesis } from '@baton/shared/formats/genesis/schema'
@@ -12,6 +15,8 @@ export interface DeployedFiles {
   readonly genesis: string
   /** Lines as in the variable AUTHORITY_CHANGES, in addition to it. */
   readonly authorityChanges: string
+  /** The text of site.txt: where this control plane runs. Empty or absent: unknown. */
+  readonly site?: string
 }
 
 let deployed: DeployedFiles = { genesis: '', authorityChanges: '' }
@@ -38,4 +43,9 @@ export function readDeployedGenesis(file: string, variable: string): Result<Gene
     first = parsed.value
   }
   return first === null ? failure('GENESIS_INVALID', 'GENESIS is not set') : success(first)
+}
+
+/** A text that is no name of a site counts as unknown: it must not keep the control plane from starting. */
+export function deployedSite(): SiteId | undefined {
+  return id.siteId.safeParse(deployed.site?.trim()).data
 }

@@ -201,7 +201,12 @@ export interface NodeStatus {
   readonly resync: string | null
   /** Why this node is barred from election (RG9); null when it is not. */
   readonly quarantine: QuarantineView | null
-  readonly authority: { readonly connected: boolean; readonly heardMsAgo: number | null }
+  /** `site`: where the control plane runs, if it has said so since this node started. */
+  readonly authority: {
+    readonly connected: boolean
+    readonly heardMsAgo: number | null
+    readonly site?: SiteId | undefined
+  }
   /** The arbiter of the cluster: the authority (`edge`) or a majority of arbiter nodes (MJ1). A failover waits while it is out of reach. */
   readonly arbiter: { readonly kind: 'edge' | 'majority'; readonly inReach: boolean }
   /** `programs`: number of linked peers by program version. `unknown`: an old program that does not send its version. */

@@ -56,9 +56,12 @@ export function isLeft({ node, site, up }: NodeFacts, loss: Loss): boolean {
   return up && !loss.nodes.includes(node) && !loss.sites.includes(site ?? '')
 }
 
-export function stayLinked(a: NodeFacts, b: NodeFacts, { cut }: Loss): boolean {
-  const isCut = a.site !== b.site && cut.includes(a.site ?? '') && cut.includes(b.site ?? '')
-  return !isCut && reachEachOther(a, b)
+export function stayLinked(a: NodeFacts, b: NodeFacts, loss: Loss): boolean {
+  return !isCutBetween(a.site, b.site, loss) && reachEachOther(a, b)
+}
+
+function isCutBetween(a: string | null, b: string | null, { cut }: Loss): boolean {
+  return a !== b && cut.includes(a ?? '') && cut.includes(b ?? '')
 }
 
 /** What the cluster does when it loses only its master. */
@@ -135,11 +138,16 @@ function isDeaf({ health }: NodeFacts, to: NodeFacts | undefined): boolean {
   return to?.role === 'master' && health.some(({ code }) => code === 'not-following')
 }
 
-/** RG12: any linked node with a session carries a request. */
-function reachesControlPlane({ controlPlaneUp, clusters }: Overview, from: NodeFacts | undefined, loss: Loss): boolean {
+/** RG12: any linked node with a session carries a request. The control plane shares the fate of its site. */
+function reachesControlPlane(overview: Overview, from: NodeFacts | undefined, loss: Loss): boolean {
+  const { controlPlaneUp, controlPlaneSite: site = null, clusters } = overview
+  if (!controlPlaneUp || loss.controlPlane || loss.sites.includes(site ?? '')) return false
   const carries = (node: NodeFacts) =>
-    isLeft(node, loss) && hasSession(node) && (from === undefined || stayLinked(from, node, loss))
-  return controlPlaneUp && !loss.controlPlane && clusters.some(({ nodes }) => nodes.some(carries))
+    isLeft(node, loss) &&
+    hasSession(node) &&
+    !isCutBetween(node.site, site, loss) &&
+    (from === undefined || stayLinked(from, node, loss))
+  return clusters.some(({ nodes }) => nodes.some(carries))
 }
 
 function hasRestarted({ obstacles }: NodeFacts): boolean {

@@ -19,19 +19,22 @@ export interface LayoutCluster extends GenesisCluster {
   readonly nodes: readonly LayoutNode[]
 }
 
-export interface Layout extends Pick<Genesis, 'network' | 'preferredSite'>, Pick<Overview, 'dialers'> {
+export interface Layout
+  extends Pick<Genesis, 'network' | 'preferredSite'>,
+    Pick<Overview, 'dialers' | 'controlPlaneSite'> {
   readonly clusters: readonly LayoutCluster[]
   readonly noControlPlane?: boolean
 }
 
 export function overviewOfLayout(layout: Layout): Overview {
-  const { network, preferredSite, clusters, dialers, noControlPlane = false } = layout
+  const { network, preferredSite, clusters, dialers, controlPlaneSite, noControlPlane = false } = layout
   return {
     network,
     at: 0 as UnixMs,
     node: null,
     controlPlaneUp: !noControlPlane,
     noControlPlane,
+    controlPlaneSite,
     chain: null,
     clusters: clusters.map(wholeCluster),
     preferredSite: preferredSite ?? null,

@@ -18,6 +18,7 @@ import {
   stopped,
   unknown,
 } from './cluster-outcome.ts'
+import { controlPlaneSiteOf } from './control-plane-site.ts'
 import {
   type ClusterFacts,
   knowsRegistry,
@@ -37,10 +38,36 @@ export interface LossExplanation {
   readonly stallMs: number | null
   /** The sites of the masters that vote in the end. Empty unless the chain goes on. */
   readonly side: readonly SiteId[]
+  /** `chain` is unknown, because nobody has said where the control plane runs. */
+  readonly needsControlPlaneSite?: true
+}
+
+/** If it is unknown where the control plane runs, the answer has only what holds wherever it runs. */
+export function explainLoss(overview: Overview, loss: Loss): LossExplanation {
+  const known = controlPlaneSiteOf(overview)
+  const places = known === null ? [undefined, ...new Set([...loss.sites, ...loss.cut])] : [known]
+  return places
+    .map((site) => explainWith({ ...overview, controlPlaneSite: site as SiteId | undefined }, loss))
+    .reduce(common)
+}
+
+function common(a: LossExplanation, b: LossExplanation): LossExplanation {
+  const clusters = a.clusters.map((one, at) => {
+    const other = b.clusters[at]!
+    if (one.outcome !== other.outcome || one.master !== other.master) return unknown(one.cluster)
+    return (other.silentMs ?? 0) > (one.silentMs ?? 0) ? other : one
+  })
+  const least = (count: 'atOnce' | 'after') => Math.min(a.votes[count], b.votes[count])
+  const votes = { ...a.votes, atOnce: least('atOnce'), after: least('after') }
+  if (a.needsControlPlaneSite || (a.chain !== b.chain && (a.stallMs === null || b.stallMs === null))) {
+    return { clusters, votes, chain: 'unknown', stallMs: null, side: [], needsControlPlaneSite: true }
+  }
+  const { chain, stallMs } = (b.stallMs ?? 0) > (a.stallMs ?? 0) ? b : a
+  return { clusters, votes, chain, stallMs, side: a.side.join() === b.side.join() ? a.side : [] }
 }
 
 /** MB60: an observer has an outcome of its own, which does not affect the chain. */
-export function explainLoss(overview: Overview, loss: Loss): LossExplanation {
+function explainWith(overview: Overview, loss: Loss): LossExplanation {
   const ofVoters = explainVotes({ ...overview, clusters: votersOf(overview) }, loss)
   const clusters = overview.clusters.map(
     (facts) =>

@@ -109,6 +109,8 @@ export interface Overview {
   readonly controlPlaneUp: boolean
   /** The network runs without one. */
   readonly noControlPlane?: boolean
+  /** As its operator has said it. Read it with `controlPlaneSiteOf`. */
+  readonly controlPlaneSite?: SiteId | undefined
   /** Null while no node has told its height. */
   readonly chain: ChainFacts | null
   readonly clusters: readonly ClusterFacts[]

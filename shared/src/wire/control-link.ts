@@ -1,6 +1,7 @@
 /** The link of a node to its cluster's authority: one outbound WebSocket, with HTTP as fallback. */
+
 import type { ErrorCode } from '../base/errors.ts'
-import type { ClusterId, Instant, Jws, NodeId, Token, Version } from '../base/ids.ts'
+import type { ClusterId, Instant, Jws, NodeId, SiteId, Token, Version } from '../base/ids.ts'
 import type { SilenceElsewhere, ToAuthority } from '../core/mastership/registry/node-requests.ts'
 import type { RegistryView } from '../formats/registry-view.ts'
 import type { FromAuthority } from './control.ts'
@@ -83,6 +84,8 @@ export interface ControlLink {
   readonly connected: boolean
   /** From a report to its answer, without the time in queues. Null without a session, and until its first reports are answered. */
   readonly roundTripMs: number | null
+  /** Where the control plane runs, as it said in the last session. */
+  readonly site?: SiteId | undefined
   /** False when there is no session: the notice is dropped. */
   send(notice: ControlNotice): boolean
   /** Never rejects. Ends within the timeout, measured from the sending. Never sent twice. */

@@ -177,6 +177,7 @@ export const fromAuthoritySchema = z.discriminatedUnion('t', [
     state: registryViewSchema.nullable(),
     masters: id.masterTableJws,
     graceMs: id.count,
+    site: id.siteId.optional(),
   }),
   z.object({ t: z.literal('state'), state: registryViewSchema }),
   replySchema,

@@ -4,7 +4,7 @@
  * checks every frame.
  */
 
-import type { Jws, NodeId, Version } from '../base/ids.ts'
+import type { Jws, NodeId, SiteId, Version } from '../base/ids.ts'
 import { LIMITS } from '../base/limits.ts'
 import type { EdgeAsk, NoticesFrame, SilenceElsewhere } from '../core/mastership/registry/node-requests.ts'
 import type { RegistryView } from '../formats/registry-view.ts'
@@ -26,7 +26,14 @@ export type FromAuthority =
       readonly protocol: { readonly min: number; readonly max: number }
     }
   /** `state` is null until the cluster's founder has registered; a `state` message follows then. */
-  | { readonly t: 'welcome'; readonly state: RegistryView | null; readonly masters: Jws; readonly graceMs: number }
+  | {
+      readonly t: 'welcome'
+      readonly state: RegistryView | null
+      readonly masters: Jws
+      readonly graceMs: number
+      /** Where the control plane runs, if its operator has said so. Programs before 0.4.0 ignore it. */
+      readonly site?: SiteId | undefined
+    }
   /** Sent after every change of the registry. */
   | { readonly t: 'state'; readonly state: RegistryView }
   /** Answer to a request. `state` is the registry after it, also when the request was refused (RG1). */

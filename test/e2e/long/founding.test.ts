@@ -276,7 +276,7 @@ function send(path: string, party: string): void {
 /** c3 does not take the folder, but assembles its own. */
 async function handOut(): Promise<void> {
   for (const bank of ['c1', 'c2']) send('neutral/trade', bank)
-  const terms = `--authority-url ${CONTROL_PLANE} --authority-public-key ${keys.authority}`
+  const terms = `--authority-url ${CONTROL_PLANE} --authority-public-key ${keys.authority} --control-plane-site outside`
   await reader.done(`baton network assemble ${MEMBER_FILES.toReversed().join(' ')} --out trade ${terms}`, at('c3'))
   await reader.done('diff -r c3/trade neutral/trade')
 }

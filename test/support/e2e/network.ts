@@ -264,6 +264,7 @@ export class E2eNetwork {
       genesis: this.files.genesis,
       authorityKeyJwk: readFileSync(secrets.keyFile, 'utf8'),
       authorityChanges: (secrets.changes ?? []).map((file) => readFileSync(file, 'utf8').trim()).join('\n'),
+      site: 'outside',
     })
     this.#watchdog.watch(this.#authority.pid)
   }

@@ -1,5 +1,7 @@
 /** Overviews of four healthy clusters: master and an ordinary node at one site, the standby at the other. c1 and c2 are led from x. */
+
 import { POLICY_DEFAULTS, TIMING_PRESETS } from '@baton/shared/formats/genesis/genesis'
+import { OUTSIDE } from '@baton/shared/insight/control-plane-site'
 import { type ClusterFacts, type NodeFacts, type Overview, unknownCluster } from '@baton/shared/insight/overview'
 
 export const POLICY = {
@@ -41,5 +43,14 @@ export function overviewOf(changes: Record<string, object> = {}, rest: object = 
     } as ClusterFacts
   })
   const chain = { height: 9, lastBlockMsAgo: 10, stands: false }
-  return { network: 'trade' as never, at: 1 as never, node: null, controlPlaneUp: true, chain, clusters, ...rest }
+  return {
+    network: 'trade' as never,
+    at: 1 as never,
+    node: null,
+    controlPlaneUp: true,
+    controlPlaneSite: OUTSIDE,
+    chain,
+    clusters,
+    ...rest,
+  }
 }

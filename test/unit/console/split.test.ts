@@ -104,6 +104,20 @@ describe('what if two sites lose each other', () => {
   })
 })
 
+test.each<[string | undefined, Partial<Loss>, string]>([
+  ['outside', { sites: ['x'] }, 'stalls 1000 y: fails-over fails-over drops-standby drops-standby'],
+  ['y', { sites: ['x'] }, 'stalls 1000 y: fails-over fails-over drops-standby drops-standby'],
+  ['x', { sites: ['x'] }, 'stops: no-control-plane no-control-plane no-control-plane no-control-plane'],
+  ['y', { cut: ['x', 'y'] }, 'stalls 1000 y: fails-over fails-over drops-standby drops-standby'],
+  [undefined, { sites: ['x'] }, 'unknown: unknown unknown unknown unknown'],
+  ['mistyped', { sites: ['x'] }, 'unknown: unknown unknown unknown unknown'],
+  [undefined, { cut: ['x', 'y'] }, 'stalls 6000: unknown unknown unknown unknown'],
+  [undefined, { nodes: ['c1-n1'] }, 'continues 0 x y: fails-over unaffected unaffected unaffected'],
+  [undefined, { sites: ['x', 'y'] }, 'stops: no-node no-node no-node no-node'],
+])('[DG1] with the control plane at %s, the loss %j', (controlPlaneSite, loss, expected) => {
+  expect(foretold(whole({}, { controlPlaneSite }), loss)).toBe(expected)
+})
+
 describe('in a split', () => {
   test('[SP1] the chain stalls already while the silent links are still open', () => {
     const deaf = withNodes(whole(), ({ role }) => (role === 'standby' ? { health: [{ code: 'not-following' }] } : {}))

@@ -29,7 +29,7 @@ function fatal(overview: Overview, surroundings: Surroundings = {}): readonly st
 test('[DR7] four members at two sites survive every loss, unless the control plane is lost with a site', () => {
   expect(countOf(checkLosses(laidOut(TWO_SITES)))).toBe(12 + 66 + 2 + 1 + 1)
   expect(fatal(laidOut(TWO_SITES))).toEqual([])
-  expect(fatal(laidOut(TWO_SITES), { controlPlaneSite: 'x' })).toEqual(['site x: stops'])
+  expect(fatal({ ...laidOut(TWO_SITES), controlPlaneSite: 'x' as never })).toEqual(['site x: stops'])
 })
 
 test('[DR7] names the losses that stop the chain, and why', () => {
@@ -68,7 +68,7 @@ test('[DR7] reads the layout of a founding, which does not say who only dials', 
   const members = await Promise.all([member('c1'), member('c2', 'yz'), member('c3', 'zxy', { arbiter: 'majority' })])
   const terms = { authorityUrl: 'https://baton.example.org', authorityKey: (await keyOf('authority')).publicKey }
   const files = members.map((one) => ({ file: one.cluster, member: one }))
-  writeNewFiles(out, foundingFiles(assemble(files, terms)))
+  writeNewFiles(out, foundingFiles(assemble(files, { ...terms, controlPlaneSite: 'outside' })))
   const overview = overviewOfLayout(await readLayout(out))
   expect(overview.dialers).toBeUndefined()
   expect(fatal(overview)).toEqual(
@@ -101,6 +101,8 @@ test('[DR7] reads the layout of a folder whose private keys are gone, with its a
     addressOf,
     authorityUrl: 'http://a:1',
     links,
+    worker: '',
+    controlPlaneSite: 'outside',
   })
   for (const { keyFile } of nodes) rmSync(keyFile)
   expect(fatal(overviewOfLayout(await readLayout(out)))).toEqual(['site x: stops', 'relay r.example.org:7400: stops'])

@@ -19,7 +19,7 @@ export function laidOut(sites: readonly string[], policy: Partial<ClusterPolicy>
     const nodes = [...letters].map((site, index) => ({ node: `${cluster}-n${index + 1}`, site, priority: 50 }))
     return { cluster, ownerKeys: [], founder: nodes[0]!.node, policy: { ...POLICY, ...policy }, nodes }
   })
-  return overviewOfLayout({ network: 'trade', clusters } as unknown as Layout)
+  return overviewOfLayout({ network: 'trade', clusters, controlPlaneSite: 'outside' } as unknown as Layout)
 }
 
 export function withNodes(overview: Overview, names: RegExp, change: Partial<NodeFacts>): Overview {

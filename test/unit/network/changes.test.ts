@@ -113,6 +113,10 @@ test('[MB62] the dry run says what a change does to the quorum and to the loss o
   expect(sites.map((one) => one.after)).toEqual(['stalls', 'stalls'])
   expect(describeProposal(remove('c3'))).toContain('WARNING: 3 members are too few')
 
+  const atSite = (controlPlaneSite?: string) => dryRun(overviewOf({}, { controlPlaneSite }), remove('c3'))
+  expect(atSite('x').sites.map((one) => one.after)).toEqual(['stops', 'stalls'])
+  expect(describeDryRun(atSite(), remove('c3').change.what)).toMatch(/x +unknown +unknown.*control-plane write/s)
+
   // Like the newcomer, c1 has nodes at x only. Of the other members this host sees no more than any node does.
   const outside = { source: 'outside' }
   const tried = dryRun(overviewOf({ 'c1-n2': { site: 'x' }, c2: outside, c3: outside, c4: outside }), admit(C5))

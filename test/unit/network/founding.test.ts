@@ -3,9 +3,11 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { exportPrivateJwk, exportPrivatePem } from '@baton/shared/base/crypto/keys'
 import type { UnixMs } from '@baton/shared/base/ids'
+import { OUTSIDE } from '@baton/shared/insight/control-plane-site'
 import { signStatement } from '@baton/shared/trust/statements'
 import { afterAll, expect, test } from 'vitest'
 import { loadConfig } from '../../../node-runtime/src/daemon/load-config.ts'
+import { readControlPlane } from '../../../node-runtime/src/operator/control-plane/folder.ts'
 import { configureHost } from '../../../node-runtime/src/operator/network/founding/configure-host.ts'
 import { describeFounding } from '../../../node-runtime/src/operator/network/founding/describe.ts'
 import { fingerprintOf, requireFingerprint } from '../../../node-runtime/src/operator/network/founding/fingerprint.ts'
@@ -21,6 +23,7 @@ import { type MemberFile, memberHash, readMemberFile } from '../../../node-runti
 import { writeNewFiles } from '../../../node-runtime/src/platform/files/write-files.ts'
 import { loadIdentity } from '../../../node-runtime/src/setup/identity/load-identity.ts'
 import { publicKeyOption } from '../../../node-runtime/src/setup/identity/public-file.ts'
+import { runBaton } from '../cli/run-baton.ts'
 import { type Changes, keyOf, member } from './member-files.ts'
 
 const folder = mkdtempSync(join(tmpdir(), 'baton-founding-'))
@@ -29,6 +32,7 @@ let paths = 0
 const freshPath = () => join(folder, String(paths++))
 
 const TERMS: FoundingTerms = {
+  controlPlaneSite: OUTSIDE,
   authorityUrl: 'https://baton.example.org',
   authorityKey: (await keyOf('authority')).publicKey,
 }
@@ -216,23 +220,50 @@ test('[FO3] a member reads the terms that the assembler has chosen, and what the
   ]) {
     expect(text).toContain(part)
   }
-  expect(warningsOf(FOUR, TERMS.authorityUrl)).toEqual([])
-  expect(warningsOf([C1, C2, C3], TERMS.authorityUrl)).toEqual([expect.stringContaining('3 members are too few')])
+  expect(warningsOf(FOUR, TERMS.authorityUrl, OUTSIDE)).toEqual([])
+  expect(warningsOf([C1, C2, C3], TERMS.authorityUrl, OUTSIDE)).toEqual([
+    expect.stringContaining('3 members are too few'),
+  ])
   const fragile = [
     await member('c1', 'xx'),
     await member('c2', 'xyx', { arbiter: 'majority' }),
     await member('c3', 'zy', { policy: { durability: 'required' } }),
     C4,
   ]
-  expect(siteLosses(fragile)).toEqual([
+  expect(siteLosses(fragile, OUTSIDE)).toEqual([
     { site: 'x', chain: 'stops', lost: ['c1', 'c2'] },
     { site: 'y', chain: 'pauses', lost: ['c3'] },
     { site: 'z', chain: 'pauses', lost: ['c3'] },
   ])
-  expect(warningsOf(fragile, TERMS.authorityUrl)).toEqual([
+  expect(warningsOf(fragile, TERMS.authorityUrl, OUTSIDE)).toEqual([
     expect.stringContaining('the loss of site x stops the chain'),
   ])
 })
+
+test('[DG1] the members agree on where the control plane runs, outside genesis, and the review counts with it', async () => {
+  const { controlPlaneSite: _, ...unsaid } = TERMS
+  const files = FOUR.map((each) => ({ file: each.cluster, member: each }))
+  const [unknown, atX] = [assemble(files, unsaid), assembled(FOUR, { controlPlaneSite: 'x' })]
+  expect(describeFounding(atX)).toMatch(/It runs at site x\..* x {2}THE CHAIN STOPS.* y {2}the chain pauses/s)
+  expect(warningsOf(FOUR, TERMS.authorityUrl, atX.controlPlaneSite).join()).toContain('the control plane runs too')
+  expect(describeFounding(unknown)).toMatch(/It is unknown where it runs\..* x {2}unknown/s)
+  expect(warningsOf(FOUR, TERMS.authorityUrl).join()).toContain('--control-plane-site')
+  expect(foundingFiles(atX)[0]).toEqual(foundingFiles(unknown)[0])
+  expect(foundingFiles(unknown)[1]!.content).not.toContain('controlPlaneSite')
+  expect(fingerprintOf(atX)).not.toBe(fingerprintOf(unknown))
+  expect(() => assembled(FOUR, { controlPlaneSite: 'q' })).toThrow('give one of x, y, z, or outside')
+
+  const [agreed, plane] = [freshPath(), freshPath()]
+  writeNewFiles(agreed, foundingFiles(atX))
+  expect(await readFounding(agreed)).toEqual(atX)
+  const write = (...more: string[]) => runBaton(['control-plane', 'write', plane, ...more])
+  await write('--genesis', join(agreed, 'genesis.json'), '--authority-url', TERMS.authorityUrl)
+  expect(readControlPlane(plane).site).toBe('x')
+  expect((await write('--site', 'y')).stdout).toContain('it runs at site y')
+  expect((await write('--site', 'no site')).stderr).toContain('is not the name of a site')
+  await write()
+  expect(readControlPlane(plane).site).toBe('y')
+}, 60_000)
 
 async function hostWithKeyOf(name: string): Promise<string> {
   const host = freshPath()

@@ -43,7 +43,12 @@ describe.each(ANSWERED)('the control plane of version $version', { timeout: 120_
     const before = own()
     const { stdout, stderr } = await runBaton(['control-plane', 'write', folder, '--json'])
     expect(stderr.includes('invocation_logs = false')).toBe(release.version === '0.2.0')
-    expect(JSON.parse(stdout), stderr).toEqual({ folder, version: VERSION, written: ['index.js', 'baton.js'] })
+    expect(JSON.parse(stdout), stderr).toEqual({
+      folder,
+      version: VERSION,
+      written: ['index.js', 'baton.js', 'site.txt'],
+      site: null,
+    })
     expect(own()).toEqual(before)
   })
 

@@ -4,6 +4,7 @@ import type { NetworkId, UnixMs } from '@baton/shared/base/ids'
 import { type MemberSet, presentIn } from '@baton/shared/formats/members/member-list'
 import { type Overview, unknownCluster } from '@baton/shared/insight/overview'
 import { splitOf } from '@baton/shared/insight/split'
+import { deployedSite } from '../deployed-files.ts'
 import type { Env } from '../env.ts'
 import { clusterAuthority } from '../place.ts'
 import type { SeenCluster } from './authority-api.ts'
@@ -35,6 +36,7 @@ export async function gatherOverview(env: Env, network: NetworkId, members: Memb
     at: Date.now() as UnixMs,
     node: null,
     controlPlaneUp: true,
+    controlPlaneSite: deployedSite(),
     chain: chain ?? null,
     clusters: seen.map((one) => one.facts),
     preferredSite,

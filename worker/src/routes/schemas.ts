@@ -237,6 +237,7 @@ export const overviewSchema = z
         ),
       }),
     ),
+    controlPlaneSite: z.string().optional().openapi({ description: 'A site, or `outside`. Absent: unknown.' }),
     split: z.union(splitSchema.options).nullable(),
     problems: z.array(z.looseObject({ code: z.string(), broken: z.boolean(), subject: z.string() })),
   })
@@ -264,5 +265,9 @@ export const lossSchema = z
     chain: z.enum(['continues', 'stalls', 'stops', 'unknown']),
     stallMs: z.int().nullable(),
     side: z.array(z.string()).openapi({ description: 'The sites of the masters that vote in the end.' }),
+    needsControlPlaneSite: z
+      .literal(true)
+      .optional()
+      .openapi({ description: 'The answer depends on where the control plane runs, which is unknown.' }),
   })
   .openapi('Loss')

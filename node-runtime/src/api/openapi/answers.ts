@@ -197,7 +197,11 @@ const status = z.object({
   stalled: flag,
   resync: text.nullable(),
   quarantine: anyObject.nullable(),
-  authority: z.object({ connected: flag, heardMsAgo: z.number().nullable() }),
+  authority: z.object({
+    connected: flag,
+    heardMsAgo: z.number().nullable(),
+    site: text.optional().describe('Where the control plane runs: a site, or `outside`. Absent: unknown.'),
+  }),
   arbiter: z.object({ kind: z.enum(['edge', 'majority']), inReach: flag }),
   peers: z.object({
     connected: count,

@@ -7,6 +7,8 @@ import { lazy, type ParsedOptions, wholeNumber, withSources } from '../options.t
 
 export const HEADING = 'Create a network:'
 
+const SITE_HELP = 'where the control plane runs: a site of the nodes, or outside, as at Cloudflare'
+
 export type Options = ParsedOptions<typeof addCommands>
 
 export function addCommands(program: Command) {
@@ -98,7 +100,10 @@ function addNetwork(program: Command) {
       '[folder]',
       'folder written by `baton network init` or `baton network assemble` (default: the running network)',
     )
-    .option('--control-plane-site <site>', 'site that a control plane on a host of your own is lost with')
+    .option(
+      '--control-plane-site <site>',
+      'calculate with the control plane at this site, or outside (default: where it is said to run)',
+    )
     .option('--relay-apart', 'assume that all nodes have a relay at a third place, so that links go around a cut')
     .option('--json', 'print one JSON object with all losses')
   check.action(lazy(async () => (await import('./network-check.ts')).networkCheck))
@@ -154,6 +159,7 @@ export function clusterTerms<Args extends unknown[], Given extends OptionValues>
 function networkTerms<Args extends unknown[], Given extends OptionValues>(command: Command<Args, Given>) {
   return command
     .option('--preferred-site <site>', 'where the chain continues when the sites lose each other')
+    .option('--control-plane-site <site>', `${SITE_HELP} (default: unknown)`)
     .option(
       '--audit <file>',
       'JSON file with the limits for errors of a master: windowMs, threshold, weights, missedInARow',
@@ -177,6 +183,7 @@ function addControlPlane(program: Command) {
     .option('--genesis <file>', 'genesis document of the network (default: the one in the folder)')
     .option('--authority-url <url>', 'address at which the nodes reach the control plane; needed for a new folder')
     .option('--name <name>', 'name of a Worker that exists already, so that it keeps its registries')
+    .option('--site <site>', `${SITE_HELP} (default: as in the folder, or in the founding)`)
     .option('--json', 'print one JSON object')
   write.action(lazy(async () => (await import('./control-plane-write.ts')).write))
   const check = group

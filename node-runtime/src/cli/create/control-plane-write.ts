@@ -1,16 +1,22 @@
 import { existsSync } from 'node:fs'
-import { join } from 'node:path'
+import { dirname, join } from 'node:path'
+import { isDeepStrictEqual } from 'node:util'
 import { sha256 } from '@baton/shared/base/crypto/hash-node'
 import { BatonError } from '@baton/shared/base/errors'
+import * as id from '@baton/shared/base/id-schemas'
+import type { Genesis } from '@baton/shared/formats/genesis/genesis'
 import { genesisHash } from '@baton/shared/formats/genesis/schema'
+import { describePlace, OUTSIDE } from '@baton/shared/insight/control-plane-site'
 import { bundledWorker } from '../../operator/control-plane/bundled-worker.ts'
-import { controlPlaneFiles } from '../../operator/control-plane/folder.ts'
-import { GENESIS_FILE } from '../../operator/control-plane/worker-modules.ts'
+import { controlPlaneFiles, siteIn } from '../../operator/control-plane/folder.ts'
+import { GENESIS_FILE, SITE_FILE } from '../../operator/control-plane/worker-modules.ts'
 import { logsInvocations } from '../../operator/control-plane/wrangler-config.ts'
+import { FOUNDING_FILE, readFounding } from '../../operator/network/founding/founding.ts'
 import { writeNewFiles } from '../../platform/files/write-files.ts'
 import { authorityUrlOf } from '../../platform/http/authority-url.ts'
 import { print, printJson } from '../../platform/program/command-io.ts'
 import { VERSION } from '../../platform/program/version.ts'
+import { quoted } from '../../platform/text/invisible.ts'
 import { readText } from '../../platform/text/read-text.ts'
 import { replaceFile } from '../../setup/identity/durable-file.ts'
 import { loadGenesis } from '../genesis-option.ts'
@@ -33,24 +39,45 @@ export async function write(folder: string, options: Options['controlPlane']['wr
   if (isNew && options.authorityUrl === undefined) {
     throw new BatonError('BAD_REQUEST', `${folder} has no wrangler.toml yet, so --authority-url is needed`)
   }
+  if (options.site !== undefined && !id.siteId.safeParse(options.site).success) {
+    throw new BatonError('BAD_REQUEST', `--site ${quoted(options.site)} is not the name of a site`, {
+      remedy: `give a site of the nodes, or ${OUTSIDE}`,
+    })
+  }
+  const site = options.site ?? siteIn(folder) ?? (await agreedSite(dirname(file), genesis))
+  const replaced = site === siteIn(folder) ? REPLACED : [...REPLACED, SITE_FILE]
   const files = controlPlaneFiles({
     network: genesis.network,
     authorityUrl: authorityUrlOf(options.authorityUrl ?? 'http://localhost'),
     name: options.name,
+    site,
     genesisText: readText(file),
     worker: await bundledWorker(),
   })
   const missing = files.filter(({ path }) => !existsSync(join(folder, path)))
-  const due = files.filter((file) => REPLACED.includes(file.path) || missing.includes(file))
+  const due = files.filter((file) => replaced.includes(file.path) || missing.includes(file))
   writeNewFiles(folder, missing)
   for (const file of due) if (!missing.includes(file)) replaceFile(join(folder, file.path), file.content)
   warnOfInvocationLogs(join(folder, 'wrangler.toml'))
   const written = due.map(({ path }) => path)
-  if (options.json) printJson({ folder, version: VERSION, written })
-  else
+  if (options.json) printJson({ folder, version: VERSION, written, site: site ?? null })
+  else {
     print(
       `${folder} has Baton ${VERSION}: ${written.join(', ')} written. Deploy it with \`npx wrangler deploy\` there.`,
     )
+    print(
+      site === undefined
+        ? `It is unknown where the control plane runs, and so what the loss of a site does. Say it with --site SITE, or --site ${OUTSIDE}.`
+        : `From its next deploy or start on, the control plane says that it runs ${describePlace(site)}.`,
+    )
+  }
+}
+
+/** What the members have agreed on, if genesis lies in the folder of its founding. */
+async function agreedSite(folder: string, genesis: Genesis): Promise<string | undefined> {
+  if (!existsSync(join(folder, FOUNDING_FILE))) return undefined
+  const founding = await readFounding(folder).catch(() => null)
+  return isDeepStrictEqual(founding?.genesis, genesis) ? founding?.controlPlaneSite : undefined
 }
 
 function warnOfInvocationLogs(config: string): void {

@@ -8,14 +8,16 @@ import { readText } from '../../platform/text/read-text.ts'
 import type { Options } from './commands.ts'
 
 type InitOptions = Options['network']['init']
-type NetworkTermOptions = Pick<InitOptions, 'rules' | 'preferredSite' | 'audit' | 'settings'>
+type NetworkTermOptions = Pick<InitOptions, 'rules' | 'preferredSite' | 'controlPlaneSite' | 'audit' | 'settings'>
 type ClusterTermOptions = Pick<InitOptions, 'preset' | 'durability' | 'policy'>
 
 /** @throws BatonError BAD_REQUEST */
-export function networkTermsOf({ rules, preferredSite, audit, settings }: NetworkTermOptions): NetworkTerms {
+export function networkTermsOf(options: NetworkTermOptions): NetworkTerms {
+  const { rules, preferredSite, controlPlaneSite, audit, settings } = options
   return {
     rules: Number(oneOf('--rules', rules, ['1', '2', '3'])) as RulesVersion,
     ...(preferredSite === undefined ? {} : { preferredSite }),
+    ...(controlPlaneSite === undefined ? {} : { controlPlaneSite }),
     ...(audit === undefined ? {} : { audit: readPart('--audit', audit) }),
     ...(settings === undefined ? {} : { ledgerSettings: readPart('--settings', settings) }),
   }

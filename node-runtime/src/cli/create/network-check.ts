@@ -1,7 +1,11 @@
 /** `baton network check`: what the chain does after each loss, for a folder or for a running network (DR7). */
 
 import { BatonError } from '@baton/shared/base/errors'
+import type { SiteId } from '@baton/shared/base/ids'
+import { NO_LOSS } from '@baton/shared/insight/cluster-outcome'
+import { controlPlaneSiteOf, HOW_TO_SAY_THE_SITE, OUTSIDE } from '@baton/shared/insight/control-plane-site'
 import { overviewOfLayout } from '@baton/shared/insight/layout'
+import { explainLoss } from '@baton/shared/insight/loss'
 import { type Overview, sitesOf } from '@baton/shared/insight/overview'
 import { Sources } from '../../operator/console/local/sources.ts'
 import { countOf, describeLosses } from '../../operator/drill/check/describe.ts'
@@ -14,24 +18,31 @@ import type { SourceOptions } from '../options.ts'
 import { sourcesOptionsOf } from '../source-options.ts'
 import type { Options } from './commands.ts'
 
+const SITE_UNKNOWN = `It is unknown where the control plane runs, and the loss of its site can stop the chain. The table assumes that it runs outside the sites. ${HOW_TO_SAY_THE_SITE}`
+
 /** @throws BatonError LAYOUT_FRAGILE; BAD_REQUEST, CONFIG_UNREADABLE, CONFIG_INVALID, UNREACHABLE, UNAUTHENTICATED */
 export async function networkCheck(folder: string | undefined, options: Options['network']['check']): Promise<void> {
   const { controlPlaneSite, json } = options
   const overview = folder === undefined ? await running(options) : await planned(folder, options)
   const nodes = overview.clusters.flatMap((facts) => facts.nodes)
   const sites: readonly string[] = sitesOf(nodes)
-  if (controlPlaneSite !== undefined && !sites.includes(controlPlaneSite)) {
+  if (controlPlaneSite !== undefined && controlPlaneSite !== OUTSIDE && !sites.includes(controlPlaneSite)) {
     throw new BatonError('BAD_REQUEST', `--control-plane-site: no node is at site ${quoted(controlPlaneSite)}`, {
-      remedy: `give one of ${sites.join(', ')}; leave the option out if the control plane is at a place of its own`,
+      remedy: `give one of ${sites.join(', ')}, or ${OUTSIDE}`,
     })
   }
-  const losses = checkLosses(overview, options)
+  const known = (controlPlaneSite as SiteId | undefined) ?? controlPlaneSiteOf(overview)
+  const losses = checkLosses({ ...overview, controlPlaneSite: known ?? OUTSIDE }, options)
+  const isAssumed =
+    known === null && sites.some((site) => explainLoss(overview, { ...NO_LOSS, sites: [site] }).needsControlPlaneSite)
   const fatal = losses.filter((loss) => !isSurvived(loss))
   const problems = [
     ...(folder === undefined ? problemLines(overview) : []),
     ...(overview.dialers === undefined ? [relaysUnknown(folder)] : []),
+    ...(isAssumed ? [SITE_UNKNOWN] : []),
   ]
-  if (json) printJson({ network: overview.network, survives: fatal.length === 0, problems, losses })
+  if (json)
+    printJson({ network: overview.network, controlPlaneSite: known, survives: fatal.length === 0, problems, losses })
   else {
     const size = `clusters: ${overview.clusters.length}, nodes: ${nodes.length}, sites: ${sites.join(', ')}`
     print(
@@ -39,7 +50,7 @@ export async function networkCheck(folder: string | undefined, options: Options[
         '\n',
       ),
     )
-    print(`\n${describeLosses(losses)}`)
+    print(`\n${describeLosses(losses, isAssumed)}`)
   }
   if (fatal.length > 0)
     throw fragile(

@@ -12,7 +12,7 @@ import { clusterTermsOf, networkTermsOf, oneOf } from './genesis-options.ts'
 
 /** @throws BatonError BAD_REQUEST, CONFIG_INVALID, STORAGE_FAILED */
 export async function networkInit(options: Options['network']['init']): Promise<void> {
-  const { network, out, nodesPerCluster, host, basePort } = options
+  const { network, out, nodesPerCluster, host, basePort, controlPlaneSite } = options
   const authorityUrl = authorityUrlOf(options.authorityUrl)
   const layout = oneOf('--layout', options.layout, LAYOUTS)
   const planned = planLayout({
@@ -44,5 +44,6 @@ export async function networkInit(options: Options['network']['init']): Promise<
         return { node, cluster, site, config: configFile, peer: peerAddress, api: apiAddress }
       }),
     })
-  } else print(nextSteps(files, { folder: relative(process.cwd(), files.folder) || '.', authorityUrl }))
+  } else
+    print(nextSteps(files, { folder: relative(process.cwd(), files.folder) || '.', authorityUrl, controlPlaneSite }))
 }

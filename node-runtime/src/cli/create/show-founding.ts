@@ -8,11 +8,17 @@ import { type OutputOptions, print, printJson } from '../../platform/program/com
 
 /** @param next what the reader does now */
 export function showFounding(founding: Founding, next: string, { json }: OutputOptions): void {
-  const { genesis, authorityUrl, members } = founding
-  const [fingerprint, warnings] = [fingerprintOf(founding), warningsOf(members, authorityUrl)]
+  const { genesis, authorityUrl, controlPlaneSite, members } = founding
+  const [fingerprint, warnings] = [fingerprintOf(founding), warningsOf(members, authorityUrl, controlPlaneSite)]
   if (json) {
     const hash = genesisHash(sha256, genesis)
-    printJson({ fingerprint, genesisHash: hash, ...founding, siteLosses: siteLosses(members), warnings })
+    printJson({
+      fingerprint,
+      genesisHash: hash,
+      ...founding,
+      siteLosses: siteLosses(members, controlPlaneSite),
+      warnings,
+    })
     return
   }
   // A warning is part of what the members agree to, so it belongs to the result.

@@ -114,6 +114,7 @@ export function openMastership(
     return {
       connected: control.connected,
       heardMsAgo: answeredAt === null ? null : Math.round(clock.now() - answeredAt),
+      site: control.site,
     }
   })
   if (config.authorityUrl === null) metrics.omit('baton_authority_connected')

@@ -57,6 +57,7 @@ export function nodeOverview(host: Node, sources: ServiceSources): Overview {
     at,
     node: config.node,
     controlPlaneUp: readStatus('authority').connected,
+    controlPlaneSite: readStatus('authority').site,
     ...(config.authorityUrl === null ? { noControlPlane: true } : {}),
     chain,
     clusters: clusters.map((facts) => ({ ...facts, nodes: facts.nodes.map(withLinks) })),

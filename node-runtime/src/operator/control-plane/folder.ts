@@ -1,11 +1,14 @@
 /** The folder `control-plane/` of a network: `wrangler deploy` takes it as it is, and `baton control-plane run` serves it. */
+
 import { existsSync } from 'node:fs'
 import { join } from 'node:path'
+import * as id from '@baton/shared/base/id-schemas'
+import type { SiteId } from '@baton/shared/base/ids'
 import type { FileToWrite } from '../../platform/files/write-files.ts'
 import { unitText } from '../../platform/program/systemd-unit.ts'
 import { readText } from '../../platform/text/read-text.ts'
 import { readGenesis } from '../../setup/config/genesis-file.ts'
-import { CHANGES_FILE, type DeployedNetwork, GENESIS_FILE, workerModules } from './worker-modules.ts'
+import { CHANGES_FILE, type DeployedNetwork, GENESIS_FILE, SITE_FILE, workerModules } from './worker-modules.ts'
 import { type WranglerOptions, wranglerConfig } from './wrangler-config.ts'
 
 const UNIT = 'baton-control-plane'
@@ -16,10 +19,11 @@ export interface ControlPlaneFolder extends WranglerOptions {
   readonly genesisText: string
   /** Text of the bundled Worker. */
   readonly worker: string
+  readonly site?: string | undefined
 }
 
-export function controlPlaneFiles({ genesisText, worker, ...options }: ControlPlaneFolder): FileToWrite[] {
-  const modules = workerModules(worker, { genesis: genesisText, authorityChanges: '' })
+export function controlPlaneFiles({ genesisText, worker, site, ...options }: ControlPlaneFolder): FileToWrite[] {
+  const modules = workerModules(worker, { genesis: genesisText, authorityChanges: '', site })
   return [
     { path: 'wrangler.toml', content: wranglerConfig(options) },
     { path: '.gitignore', content: IGNORED },
@@ -50,5 +54,12 @@ export function readControlPlane(folder: string): DeployedNetwork {
   return {
     genesis: readText(file),
     authorityChanges: existsSync(changes) ? readText(changes) : '',
+    site: siteIn(folder),
   }
+}
+
+/** Undefined: the folder does not say where the control plane runs. */
+export function siteIn(folder: string): SiteId | undefined {
+  const file = join(folder, SITE_FILE)
+  return existsSync(file) ? id.siteId.safeParse(readText(file).trim()).data : undefined
 }

@@ -19,6 +19,8 @@ export interface LocalAuthorityOptions {
   readonly authorityKeyJwk: string
   /** Changes of authority keys that owners have signed since genesis, one per line. */
   readonly authorityChanges?: string
+  /** Where it is said to run. */
+  readonly site?: string | undefined
   /** Path of another bundled Worker than that of this version. */
   readonly workerScript?: string
 }
@@ -41,7 +43,7 @@ export async function startLocalAuthority(options: LocalAuthorityOptions): Promi
     port,
     script: options.workerScript === undefined ? await bundledWorker() : readFileSync(options.workerScript, 'utf8'),
     databases: join(folder, 'databases'),
-    network: { genesis: JSON.stringify(genesis), authorityChanges: authorityChanges ?? '' },
+    network: { genesis: JSON.stringify(genesis), authorityChanges: authorityChanges ?? '', site: options.site },
     authorityKeyJwk,
     onLog: ({ level, message }: { readonly level: string; readonly message: string }) => log(level, message),
   }

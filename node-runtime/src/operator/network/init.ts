@@ -74,7 +74,7 @@ export interface NodeFiles {
  * @throws BatonError BAD_REQUEST for an invalid plan, GENESIS_INVALID for invalid timings, CONFIG_INVALID when a file exists, STORAGE_FAILED
  */
 export async function createNetwork(options: NetworkOptions): Promise<NetworkFiles> {
-  checkPlan(options.network, options.clusters, options.preferredSite)
+  checkPlan(options.network, options.clusters, options)
   checkLinksPlan(options.links ?? {}, options.clusters)
   const folder = resolve(options.out)
   const now = options.now ?? Date.now()
@@ -164,9 +164,10 @@ const IGNORED = [
   ['nodes', '*.key.json*\n*.log\n*/data/\n'],
 ] as const
 
-function controlPlane({ network, authorityUrl, worker }: NetworkOptions, genesisText: string): FileToWrite[] {
+function controlPlane(options: NetworkOptions, genesisText: string): FileToWrite[] {
+  const { network, authorityUrl, worker, controlPlaneSite: site } = options
   if (worker === undefined || authorityUrl === null) return []
-  const files = controlPlaneFiles({ network, authorityUrl, genesisText, worker })
+  const files = controlPlaneFiles({ network, authorityUrl, genesisText, worker, site })
   return files.map((file) => ({ ...file, path: `control-plane/${file.path}` }))
 }
 

@@ -1,3 +1,4 @@
+import { describePlace } from '@baton/shared/insight/control-plane-site'
 import { isLoopback } from '../../platform/sockets/address.ts'
 import { shellWord } from '../../platform/text/shell-word.ts'
 import { formatTable } from '../../platform/text/table.ts'
@@ -7,10 +8,11 @@ export interface Place {
   /** As the user would type it. */
   readonly folder: string
   readonly authorityUrl: string
+  readonly controlPlaneSite?: string | undefined
 }
 
 /** Lists what was written and what to do next. */
-export function nextSteps({ genesis, nodes }: NetworkFiles, { folder, authorityUrl }: Place): string {
+export function nextSteps({ genesis, nodes }: NetworkFiles, { folder, authorityUrl, controlPlaneSite }: Place): string {
   const rows = nodes.map(({ cluster, node, site, founder, peerAddress, apiAddress }) => [
     cluster,
     node,
@@ -29,6 +31,13 @@ export function nextSteps({ genesis, nodes }: NetworkFiles, { folder, authorityU
     '',
     'All private keys were made on this machine. That suits a trial, or one operator of all clusters. Members that do not',
     'trust each other make their own keys instead: see `baton member create` and docs/founding.md.',
+    '',
+    ...(controlPlaneSite === undefined
+      ? [
+          'It is unknown where the control plane runs, and so what the loss of a site does. Name its site, or outside:',
+          `       baton control-plane write ${inFolder('control-plane')} --site SITE`,
+        ]
+      : [`The control plane is to run ${describePlace(controlPlaneSite)}.`]),
     '',
     ...(isOnThisHost(authorityUrl)
       ? ['Try it on this machine:', `       baton network run ${shellWord(folder)}`, '']

@@ -1,7 +1,10 @@
 /** Which nodes a network has and at which sites: input of `createNetwork`. */
+
 import { BatonError } from '@baton/shared/base/errors'
 import { isName } from '@baton/shared/base/ids'
 import { LIMITS } from '@baton/shared/base/limits'
+import { OUTSIDE } from '@baton/shared/insight/control-plane-site'
+import { quoted } from '../../platform/text/invisible.ts'
 
 export interface NodePlan {
   readonly node: string
@@ -31,8 +34,8 @@ export function withMajorities(clusters: readonly ClusterPlan[], names: readonly
 }
 
 /** @throws BatonError BAD_REQUEST naming what is wrong with the plan */
-export function checkPlan(network: string, clusters: readonly ClusterPlan[], preferredSite?: string): void {
-  const problem = planProblem(network, clusters) ?? preferredSiteProblem(preferredSite, clusters)
+export function checkPlan(network: string, clusters: readonly ClusterPlan[], sites: NamedSites = {}): void {
+  const problem = planProblem(network, clusters) ?? namedSitesProblem(sites, clusters)
   if (problem !== null) refuse(problem)
 }
 
@@ -60,11 +63,20 @@ export function planProblem(network: string, clusters: readonly ClusterPlan[]): 
   return null
 }
 
-/** A node must be at this site: genesis cannot be corrected later. */
-export function preferredSiteProblem(preferred: string | undefined, clusters: readonly ClusterPlan[]): string | null {
+export interface NamedSites {
+  readonly preferredSite?: string | undefined
+  readonly controlPlaneSite?: string | undefined
+}
+
+/** A node must be at each of these sites. */
+export function namedSitesProblem(named: NamedSites, clusters: readonly ClusterPlan[]): string | null {
+  const { preferredSite: preferred, controlPlaneSite: site } = named
   const sites = [...new Set(clusters.flatMap(({ nodes }) => nodes.map(({ site }) => site)))].sort()
-  if (preferred === undefined || sites.includes(preferred)) return null
-  return `no node is at the preferred site ${preferred}: the sites are ${sites.join(', ')}`
+  if (preferred !== undefined && !sites.includes(preferred)) {
+    return `no node is at the preferred site ${preferred}: the sites are ${sites.join(', ')}`
+  }
+  if (site === undefined || site === OUTSIDE || sites.includes(site)) return null
+  return `no node is at ${quoted(site)}, the site of the control plane: give one of ${sites.join(', ')}, or ${OUTSIDE}`
 }
 
 function refuse(why: string): never {

@@ -6,6 +6,7 @@ import type { ClusterId } from '@baton/shared/base/ids'
 import type { ClusterPolicy, TimingPreset } from '@baton/shared/formats/genesis/genesis'
 import type { Motion } from '@baton/shared/formats/members/change'
 import type { Standing } from '@baton/shared/formats/members/member-list'
+import { OUTSIDE } from '@baton/shared/insight/control-plane-site'
 import type { SignBytes } from '@baton/shared/trust/statements'
 import type { NodeStatus } from '../../api/node-service.ts'
 import { BatonClient } from '../../client/baton-client.ts'
@@ -248,6 +249,7 @@ export class DemoNetwork {
       port: this.#authorityPort,
       persistFolder: join(this.files.folder, 'authority', 'state'),
       genesis: this.files.genesis,
+      site: OUTSIDE,
       authorityKeyJwk: readFileSync(this.files.authorityKeyFile, 'utf8'),
     })
     this.#authority = authority

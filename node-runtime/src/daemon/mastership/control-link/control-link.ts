@@ -2,7 +2,7 @@
 
 import { jitter, pauseAfter } from '@baton/shared/base/backoff'
 import type { Clock } from '@baton/shared/base/clock'
-import type { ClusterId, UnixMs } from '@baton/shared/base/ids'
+import type { ClusterId, SiteId, UnixMs } from '@baton/shared/base/ids'
 import type {
   CarriedReply,
   ControlLink,
@@ -42,6 +42,7 @@ class WebSocketControlLink implements ControlLink {
   readonly #masters: HttpMasters
   readonly #silence: Silence
   #session: Session | null = null
+  #site: SiteId | undefined
   #up = false
   #toldDown = false
   #stopped = true
@@ -65,6 +66,10 @@ class WebSocketControlLink implements ControlLink {
 
   get roundTripMs(): number | null {
     return this.#up ? this.#roundTrip.ms : null
+  }
+
+  get site(): SiteId | undefined {
+    return this.#site
   }
 
   start(): void {
@@ -152,7 +157,8 @@ class WebSocketControlLink implements ControlLink {
     })
   }
 
-  #welcomed({ state, masters, graceMs }: Welcome, protocol: number): void {
+  #welcomed({ state, masters, graceMs, site }: Welcome, protocol: number): void {
+    this.#site = site
     this.#up = true
     this.#toldDown = false
     this.#failures = 0

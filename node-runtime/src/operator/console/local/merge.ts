@@ -47,7 +47,21 @@ export function mergeOverviews(seen: readonly Overview[]): Overview {
   const roundTrips = seen.flatMap((one) => one.roundTrips ?? [])
   const { network, at, preferredSite = null } = first
   const none = seen.every((one) => one.noControlPlane === true) ? { noControlPlane: true } : {}
-  const merged = { network, at, node: null, controlPlaneUp, ...none, chain, clusters, roundTrips, preferredSite }
+  // A node without a session may remember an earlier place.
+  const telling = controlPlaneUp ? seen.filter((one) => one.controlPlaneUp) : seen
+  const controlPlaneSite = telling.find((one) => one.controlPlaneSite !== undefined)?.controlPlaneSite
+  const merged = {
+    network,
+    at,
+    node: null,
+    controlPlaneUp,
+    controlPlaneSite,
+    ...none,
+    chain,
+    clusters,
+    roundTrips,
+    preferredSite,
+  }
   // Nodes alone may see only their side of a cut.
   const told = first.node === null ? undefined : seen.find(({ split }) => split)?.split
   return { ...merged, ...mergeDialers(seen), split: told ?? splitOf(merged) }

@@ -21,14 +21,16 @@ export function countOf(losses: readonly CheckedLoss[]): number {
   return losses.reduce((sum, { count }) => sum + count, 0)
 }
 
-export function describeLosses(losses: readonly CheckedLoss[]): string {
+/** @param isAssumed that the control plane runs outside the sites */
+export function describeLosses(losses: readonly CheckedLoss[], isAssumed = false): string {
   const rows = LOSS_KINDS.map((kind) => losses.filter((loss) => loss.kind === kind))
     .filter((ofKind) => ofKind.length > 0)
     .map(rowOf)
   const table = formatTable([['LOSS OF', 'CASES', 'CONTINUES', 'STALLS', 'STOPS', 'UNKNOWN', 'LONGEST STALL'], ...rows])
   // Of many, those of whole sites say most.
   const fatal = losses.filter((loss) => !isSurvived(loss)).sort((a, b) => Number(isPair(a)) - Number(isPair(b)))
-  if (fatal.length === 0) return `${table}\n\nThe chain survives each of these ${countOf(losses)} losses.`
+  const condition = isAssumed ? ', but only if the control plane runs outside the sites' : ''
+  if (fatal.length === 0) return `${table}\n\nThe chain survives each of these ${countOf(losses)} losses${condition}.`
   const more = fatal.length > LISTED_MAX ? [`… and ${countOf(fatal.slice(LISTED_MAX))} more: use --json`] : []
   return [table, '', ...fatal.slice(0, LISTED_MAX).map(fatalLine), ...more].join('\n')
 }

@@ -34,8 +34,6 @@ type Host = readonly string[]
 
 /** What no node knows. */
 export interface Surroundings {
-  /** Without it, the control plane does not fail together with any site. */
-  readonly controlPlaneSite?: string | undefined
   /** All nodes have a relay at a third place. */
   readonly relayApart?: boolean | undefined
 }
@@ -98,19 +96,15 @@ function hostOf({ node, site, apiAddress }: NodeFacts): string {
   return host === undefined || isLoopback(host) ? node : `${site} ${host}`
 }
 
-function siteLosses(overview: Overview, { controlPlaneSite, relayApart }: Surroundings): readonly NamedLoss[] {
+function siteLosses(overview: Overview, { relayApart }: Surroundings): readonly NamedLoss[] {
   const sites = sitesOf(overview.clusters.flatMap(({ nodes }) => nodes))
-  const lost = sites.map((site): NamedLoss => {
-    const loss = { ...NO_LOSS, sites: [site], controlPlane: site === controlPlaneSite }
-    return { kind: 'site', names: [site], count: 1, loss }
-  })
+  const lost = sites.map(
+    (site): NamedLoss => ({ kind: 'site', names: [site], count: 1, loss: { ...NO_LOSS, sites: [site] } }),
+  )
   const cut = pairsOf(sites).map((pair): NamedLoss => {
     const link = { kind: 'link', names: pair, count: 1 } as const
     if (relayApart) return { ...link, loss: NO_LOSS, detourMs: detourMsIn(overview) }
-    const beyond = pair.filter((site) => site !== controlPlaneSite)
-    // To the control plane, a site beyond a cut from its own site is as good as lost.
-    const loss = beyond.length === 1 ? { ...NO_LOSS, sites: beyond } : { ...NO_LOSS, cut: pair }
-    return { ...link, loss }
+    return { ...link, loss: { ...NO_LOSS, cut: pair } }
   })
   return [...lost, ...cut]
 }

@@ -1,4 +1,5 @@
 /** The layout in a folder of `baton network init` or `baton network assemble`. */
+
 import { existsSync } from 'node:fs'
 import { join } from 'node:path'
 import { BatonError } from '@baton/shared/base/errors'
@@ -6,22 +7,34 @@ import { byPriority } from '@baton/shared/core/mastership/registry/eligibility/e
 import type { GenesisCluster } from '@baton/shared/formats/genesis/genesis'
 import type { Layout, LayoutCluster } from '@baton/shared/insight/layout'
 import type { NodeConfig } from '../../../setup/config/types.ts'
+import { siteIn } from '../../control-plane/folder.ts'
 import { FOUNDING_FILE, readFounding } from '../../network/founding/founding.ts'
 import { configsIn } from '../../network/node-configs.ts'
 
 /** @throws BatonError CONFIG_UNREADABLE, CONFIG_INVALID, GENESIS_INVALID */
 export async function readLayout(folder: string): Promise<Layout> {
   if (existsSync(join(folder, FOUNDING_FILE))) {
-    const { genesis, members } = await readFounding(folder)
+    const { genesis, members, controlPlaneSite } = await readFounding(folder)
     const nodesOf = (name: string) => members.find(({ cluster }) => cluster === name)!.nodes
-    return { ...genesis, clusters: genesis.clusters.map((one) => ({ ...one, nodes: nodesOf(one.cluster) })) }
+    return {
+      ...genesis,
+      controlPlaneSite,
+      clusters: genesis.clusters.map((one) => ({ ...one, nodes: nodesOf(one.cluster) })),
+    }
   }
   // The keys may have gone to their hosts already.
   const configs = configsIn(folder, 'to-come')
   const { genesis } = configs[0]!
   const clusters = genesis.clusters.map((one) => configured(one, configs, folder))
   const dialers = configs.flatMap(({ node, links: { dialOnly, relays } }) => (dialOnly ? { node, relays } : []))
-  return { ...genesis, clusters, dialers, noControlPlane: configs.every(({ authorityUrl }) => authorityUrl === null) }
+  const controlPlaneSite = siteIn(join(folder, 'control-plane'))
+  return {
+    ...genesis,
+    clusters,
+    dialers,
+    controlPlaneSite,
+    noControlPlane: configs.every(({ authorityUrl }) => authorityUrl === null),
+  }
 }
 
 function configured(known: GenesisCluster, all: readonly NodeConfig[], folder: string): LayoutCluster {

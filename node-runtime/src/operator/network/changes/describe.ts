@@ -4,6 +4,7 @@ import type { ClusterId } from '@baton/shared/base/ids'
 import type { Motion } from '@baton/shared/formats/members/change'
 import { type MemberSet, memberIn, newestSet } from '@baton/shared/formats/members/member-list'
 import { areEnough, type Needed, neededFor } from '@baton/shared/formats/members/signers'
+import { HOW_TO_SAY_THE_SITE } from '@baton/shared/insight/control-plane-site'
 import { describeEffect } from '@baton/shared/insight/describe-change'
 import { formatDuration } from '../../../platform/text/duration.ts'
 import { indented, memberLines } from '../founding/describe.ts'
@@ -94,13 +95,22 @@ const AT_LOSS = { continues: 'continues', stalls: 'pauses', stops: 'STOPS', unkn
 export function describeDryRun({ before, after, sites }: DryRun, what: Motion): string {
   if (before.voters.length === after.voters.length) return ''
   const worse = sites.filter((one) => one.after === 'stops' && one.before !== 'stops')
+  const isUnknown = sites.some((one) => one.before === 'unknown' || one.after === 'unknown')
   return [
     'The chain when a site is lost, if all nodes run until then. It pauses until standbys have taken over, and stops until the site is back:',
     indented([
       ['SITE', 'NOW', what.kind === 'admit' ? 'AFTER A PROMOTION' : 'AFTERWARDS'],
       ...sites.map((one) => [one.site, AT_LOSS[one.before], AT_LOSS[one.after]]),
     ]),
-    ...worse.map(({ site }) => `WARNING: the loss of site ${site} would stop the chain, which it does not now.`),
+    ...worse.map(
+      ({ site, before }) =>
+        `WARNING: the loss of site ${site} would stop the chain${before === 'unknown' ? '' : ', which it does not now'}.`,
+    ),
+    ...(isUnknown
+      ? [
+          `WARNING: it is unknown where the control plane runs, and the loss of its site can stop the chain. ${HOW_TO_SAY_THE_SITE}`,
+        ]
+      : []),
   ].join('\n')
 }
 

@@ -54,13 +54,12 @@ export function dryRun(overview: Overview, proposal: Proposal, unheard: readonly
   })
   const all = [...present, ...(member === null ? [] : [layoutOf(member)])]
   const outcome = ({ voters }: Tolerance, site: string): Outcome => {
-    const clusters = all.filter(({ cluster }) => voters.includes(cluster))
-    const whole = overviewOfLayout({
-      network: members.network,
-      clusters,
-      noControlPlane: overview.noControlPlane === true,
-    })
-    return explainLoss(whole, { ...NO_LOSS, sites: [site] }).chain
+    const { noControlPlane = false, controlPlaneSite } = overview
+    const whole = overviewOfLayout({ network: members.network, clusters: all, noControlPlane, controlPlaneSite })
+    const clusters = whole.clusters.map((facts) =>
+      voters.includes(facts.cluster) ? facts : { ...facts, observer: true as const },
+    )
+    return explainLoss({ ...whole, clusters }, { ...NO_LOSS, sites: [site] }).chain
   }
   const sites = [...new Set(all.flatMap(({ nodes }) => nodes.map(({ site }) => site)))]
     .sort()

@@ -1,6 +1,8 @@
 /** All that a member agrees to, in plain words. */
+
 import { quorum } from '@baton/shared/base/quorum'
 import type { ClusterPolicy, Genesis } from '@baton/shared/formats/genesis/genesis'
+import { describePlace } from '@baton/shared/insight/control-plane-site'
 import { formatTable } from '../../../platform/text/table.ts'
 import { type MemberFile, printable } from '../member-file.ts'
 import type { Founding } from './founding.ts'
@@ -10,9 +12,10 @@ const LOSS = {
   continues: 'the chain continues',
   pauses: 'the chain pauses, then continues without the site',
   stops: 'THE CHAIN STOPS until the site is back',
+  unknown: 'unknown: the chain stops if the control plane runs there',
 } as const
 
-export function describeFounding({ genesis, authorityUrl, members }: Founding): string {
+export function describeFounding({ genesis, authorityUrl, controlPlaneSite, members }: Founding): string {
   const needed = quorum(members.length)
   return [
     `Network ${genesis.network} has ${members.length} members with one vote each. A block needs ${needed} votes, so ${members.length - needed || 'none'} may fail or cheat.`,
@@ -20,13 +23,14 @@ export function describeFounding({ genesis, authorityUrl, members }: Founding): 
     ...members.flatMap((member) => ['', ...memberLines(member)]),
     '',
     `The control plane is at ${authorityUrl}, with the key ${genesis.authorityKeys.join(' or ')}.`,
+    controlPlaneSite === undefined ? '  It is unknown where it runs.' : `  It runs ${describePlace(controlPlaneSite)}.`,
     "  Whoever runs it can delay failovers and choose among a member's nodes. It cannot admit a node or sign a block.",
     '',
     ...termLines(genesis),
     '',
     'When a site is lost:',
     indented(
-      siteLosses(members).map(({ site, chain, lost }) => [
+      siteLosses(members, controlPlaneSite).map(({ site, chain, lost }) => [
         site,
         `${LOSS[chain]}${lost.length === 0 ? '' : `; ${lost.join(', ')} cannot vote`}`,
       ]),

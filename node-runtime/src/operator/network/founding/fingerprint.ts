@@ -12,10 +12,9 @@ export function fingerprintOf(founding: Founding): string {
   return fingerprintText(agreedIn(founding))
 }
 
-function agreedIn({ genesis, authorityUrl, members }: Founding): Hash {
-  return sha256(
-    encodeCanonical(['baton-fingerprint/1', genesisHash(sha256, genesis), authorityUrl, members.map(memberHash)]),
-  )
+function agreedIn({ genesis, authorityUrl, controlPlaneSite, members }: Founding): Hash {
+  const agreed = ['baton-fingerprint/1', genesisHash(sha256, genesis), authorityUrl, members.map(memberHash)]
+  return sha256(encodeCanonical(controlPlaneSite === undefined ? agreed : [...agreed, controlPlaneSite]))
 }
 
 /** @throws BatonError as `requireFingerprintOf` */

@@ -1,12 +1,13 @@
 /**
  * FO2: what the members of a new network agree on. Genesis has no addresses and no sites, so a founding is a folder with two public files:
- * `genesis.json`, and `founding.json` with the member files and the address of the control plane.
+ * `genesis.json`, and `founding.json` with the member files and the address and site of the control plane.
  */
+
 import { join } from 'node:path'
 import { isDeepStrictEqual } from 'node:util'
 import { BatonError } from '@baton/shared/base/errors'
 import * as id from '@baton/shared/base/id-schemas'
-import type { PublicKey } from '@baton/shared/base/ids'
+import type { PublicKey, SiteId } from '@baton/shared/base/ids'
 import { parseJson } from '@baton/shared/base/json-text'
 import { LIMITS } from '@baton/shared/base/limits'
 import type { Genesis } from '@baton/shared/formats/genesis/genesis'
@@ -24,11 +25,13 @@ import {
   verifiedMember,
 } from '../member-file.ts'
 import { genesisCluster, genesisText, type NetworkTerms, newGenesis } from '../new-genesis.ts'
-import { preferredSiteProblem } from '../plan.ts'
+import { type NamedSites, namedSitesProblem } from '../plan.ts'
 
 export interface Founding {
   readonly genesis: Genesis
   readonly authorityUrl: string
+  /** A site of the nodes, or `outside`. Absent: unknown. Programs before 0.4.0 refuse a founding that has it. */
+  readonly controlPlaneSite?: SiteId | undefined
   /** In the order of genesis. */
   readonly members: readonly MemberFile[]
 }
@@ -51,6 +54,7 @@ const FILE_BYTES = LIMITS.clusters * MEMBER_FILE_BYTES
 const foundingSchema = z.strictObject({
   format: z.literal(FORMAT),
   authorityUrl: id.address,
+  controlPlaneSite: id.siteId.optional(),
   members: z.array(z.unknown()).min(1).max(LIMITS.clusters),
 })
 
@@ -59,7 +63,7 @@ export function assemble(files: readonly HandedIn[], terms: FoundingTerms): Foun
   const { authorityUrl, authorityKey } = terms
   checkFiles(files)
   const members = files.map(({ member }) => member).sort((a, b) => (a.cluster < b.cluster ? -1 : 1))
-  const problem = addressProblem(authorityUrl) ?? partiesProblem(members, [authorityKey], terms.preferredSite)
+  const problem = addressProblem(authorityUrl) ?? partiesProblem(members, [authorityKey], terms)
   if (problem !== null) {
     throw new BatonError('BAD_REQUEST', problem, { remedy: 'correct the option, or let the member make a new file' })
   }
@@ -68,7 +72,7 @@ export function assemble(files: readonly HandedIn[], terms: FoundingTerms): Foun
     .sort()
     .at(-1)!
   const genesis = newGenesis({ network: members[0]!.network, createdAt, authorityKey, clusters: members }, terms)
-  return { genesis, authorityUrl, members }
+  return { genesis, authorityUrl, controlPlaneSite: terms.controlPlaneSite as SiteId | undefined, members }
 }
 
 function checkFiles(files: readonly HandedIn[]): void {
@@ -103,14 +107,15 @@ function addressProblem(authorityUrl: string): string | null {
   return fits ? null : 'the address of the control plane is too long, or not in its plain form'
 }
 
-function partiesProblem(members: readonly MemberFile[], authorityKeys: readonly PublicKey[], preferredSite?: string) {
-  return membersProblem(members, authorityKeys) ?? preferredSiteProblem(preferredSite, members)
+function partiesProblem(members: readonly MemberFile[], authorityKeys: readonly PublicKey[], sites: NamedSites) {
+  return membersProblem(members, authorityKeys) ?? namedSitesProblem(sites, members)
 }
 
-export function foundingFiles({ genesis, authorityUrl, members }: Founding): readonly FileToWrite[] {
+export function foundingFiles({ genesis, authorityUrl, controlPlaneSite, members }: Founding): readonly FileToWrite[] {
+  const agreed = { format: FORMAT, authorityUrl, controlPlaneSite, members }
   return [
     { path: GENESIS_FILE, content: genesisText(genesis) },
-    { path: FOUNDING_FILE, content: `${JSON.stringify({ format: FORMAT, authorityUrl, members }, null, 2)}\n` },
+    { path: FOUNDING_FILE, content: `${JSON.stringify(agreed, null, 2)}\n` },
   ]
 }
 
@@ -127,11 +132,12 @@ export async function readFounding(folder: string): Promise<Founding> {
   const members: MemberFile[] = []
   for (const [at, each] of read.value.members.entries())
     members.push(await verifiedMember(`member ${at + 1} of ${file}`, each))
-  const founding = { genesis: genesis.value, authorityUrl: read.value.authorityUrl, members }
+  const { authorityUrl, controlPlaneSite } = read.value
+  const founding = { genesis: genesis.value, authorityUrl, controlPlaneSite, members }
   const problem =
     difference(founding) ??
     addressProblem(founding.authorityUrl) ??
-    partiesProblem(members, genesis.value.authorityKeys, genesis.value.preferredSite)
+    partiesProblem(members, genesis.value.authorityKeys, { ...genesis.value, controlPlaneSite })
   if (problem !== null) throw notAgreed(`${folder} does not fit the files of its members: ${problem}`)
   return founding
 }

@@ -1,4 +1,5 @@
 /** What stops the chain of a founding. */
+import type { SiteId } from '@baton/shared/base/ids'
 import { quorum } from '@baton/shared/base/quorum'
 import { NO_LOSS } from '@baton/shared/insight/cluster-outcome'
 import { type LayoutCluster, overviewOfLayout } from '@baton/shared/insight/layout'
@@ -10,19 +11,19 @@ import type { Declared } from '../member-file.ts'
 
 export interface SiteLoss {
   readonly site: string
-  /** `pauses`: until standbys have taken over, and masters have dropped the standbys there. `stops`: until the site is back. */
-  readonly chain: 'continues' | 'pauses' | 'stops'
+  /** `pauses`: until standbys have taken over, and masters have dropped the standbys there. `stops`: until the site is back. `unknown`: it depends on where the control plane runs. */
+  readonly chain: 'continues' | 'pauses' | 'stops' | 'unknown'
   /** The members that cannot vote until the site is back. */
   readonly lost: readonly string[]
 }
 
 /** With each master at its home, the site of the founder. */
-export function siteLosses(members: readonly Declared[]): readonly SiteLoss[] {
-  const overview = overviewOfLayout({ network: members[0]!.network, clusters: members.map(layoutOf) })
+export function siteLosses(members: readonly Declared[], controlPlaneSite?: SiteId): readonly SiteLoss[] {
+  const overview = overviewOfLayout({ network: members[0]!.network, clusters: members.map(layoutOf), controlPlaneSite })
   return sitesOf(overview.clusters.flatMap(({ nodes }) => nodes)).map((site) => {
     const { chain, clusters } = explainLoss(overview, { ...NO_LOSS, sites: [site] })
-    const lost = clusters.filter(({ silentMs }) => silentMs === null).map(({ cluster }) => cluster)
-    return { site, chain: chain === 'stalls' ? 'pauses' : chain === 'continues' ? chain : 'stops', lost }
+    const lost = clusters.filter(({ outcome }) => outcome === 'stops').map(({ cluster }) => cluster)
+    return { site, chain: chain === 'stalls' ? 'pauses' : chain, lost }
   })
 }
 
@@ -37,16 +38,28 @@ export function burdenOf({ cluster, policy }: Pick<Declared, 'cluster' | 'policy
   return beyond === null ? [] : [`the timings of ${cluster} burden all members. In a change of its policy, ${beyond}.`]
 }
 
-export function warningsOf(members: readonly Declared[], authorityUrl: string): readonly string[] {
+export function warningsOf(
+  members: readonly Declared[],
+  authorityUrl: string,
+  controlPlaneSite?: SiteId,
+): readonly string[] {
   const warnings = members.flatMap(burdenOf)
   if (quorum(members.length) === members.length) {
     warnings.push(
       `${members.length} members are too few to tolerate a fault: any one of them can stop the chain. Four members tolerate one.`,
     )
   }
-  for (const { site, chain, lost } of siteLosses(members)) {
-    if (chain !== 'stops') continue
-    warnings.push(`the loss of site ${site} stops the chain, because ${lost.join(', ')} cannot vote without that site.`)
+  const losses = siteLosses(members, controlPlaneSite)
+  for (const { site, lost } of losses.filter(({ chain }) => chain === 'stops')) {
+    const without = site === controlPlaneSite ? 'that site, where the control plane runs too' : 'that site'
+    warnings.push(
+      `the loss of site ${site} stops the chain${lost.length === 0 ? '' : `, because ${lost.join(', ')} cannot vote without ${without}`}.`,
+    )
+  }
+  if (losses.some(({ chain }) => chain === 'unknown')) {
+    warnings.push(
+      'it is unknown where the control plane runs, and the loss of its site can stop the chain. Say where: baton network assemble --control-plane-site SITE, or outside.',
+    )
   }
   for (const { cluster, nodes } of members) {
     if (nodes.length === 1) warnings.push(`${cluster} has one node, and so no standby.`)

@@ -11,6 +11,7 @@ import { policyOf } from '@baton/shared/trust/policy-changes'
 import { CONTROL_PROTOCOL, noticeFrames } from '@baton/shared/wire/control'
 import { fitsWelcome } from '@baton/shared/wire/master-table'
 import type { Backstop } from '../../../adapters/backstop.ts'
+import { deployedSite } from '../../../deployed-files.ts'
 import type { Config } from '../../../env.ts'
 import { type DirectoryLink, emptyTable } from '../network/directory-link.ts'
 import type { Outbox } from '../registry/outbox.ts'
@@ -120,7 +121,7 @@ export class Entrance {
     this.#parts.sockets.keep(socket, { ...opened, instance, source })
     const graceMs = Math.max(0, this.#policy().startupGraceMs - (clock.now() - decider.state.hearing.startedAt))
     await this.#parts.outbox.deliver(taken, (state) => {
-      this.#parts.sockets.welcome(id, { t: 'welcome', state, masters, graceMs })
+      this.#parts.sockets.welcome(id, { t: 'welcome', state, masters, graceMs, site: deployedSite() })
       if (table !== masters) this.#parts.sockets.send(id, { t: 'masters', table })
       for (const notices of noticeFrames(this.#parts.notices())) this.#parts.sockets.send(id, notices)
     })

@@ -1,9 +1,11 @@
 /** Is anything broken, and what is to be done? */
+
 import { NO_LOSS, withoutMaster } from '@baton/shared/insight/cluster-outcome'
+import { controlPlaneSiteOf } from '@baton/shared/insight/control-plane-site'
 import { explainLoss } from '@baton/shared/insight/loss'
 import { betweenSites, knowsRegistry, type Overview } from '@baton/shared/insight/overview'
 import type { Problem } from '@baton/shared/insight/problems'
-import { ClusterLink, hasEngine, InEffect, NodeState, Votings } from '../parts/cluster-parts.tsx'
+import { ClusterLink, hasEngine, InEffect, NodeState, placeText, Votings } from '../parts/cluster-parts.tsx'
 import { Demo } from '../parts/demo.tsx'
 import { Card, Mark, Said, Table, Verdict } from '../parts/elements.tsx'
 import { failure, overview, problems } from '../state/live.ts'
@@ -124,6 +126,7 @@ function Figures({ seen }: { seen: Overview }) {
             <Mark tone={controlPlaneUp ? 'good' : 'bad'}>{controlPlaneUp ? now.inReach : now.outOfReach}</Mark>
           )}
         </dd>
+        {!seen.noControlPlane && <dd>{placeText(controlPlaneSiteOf(seen))}</dd>}
         <dd>{now.ready(ready)}</dd>
       </div>
     </dl>

@@ -1,8 +1,10 @@
 /** What would the network do after a loss? The choice is in the address, so that it can be passed on. */
+
 import type { ClusterOutcome } from '@baton/shared/insight/cluster-outcome'
+import { controlPlaneSiteOf } from '@baton/shared/insight/control-plane-site'
 import { explainLoss } from '@baton/shared/insight/loss'
 import { type Overview, sitesOf } from '@baton/shared/insight/overview'
-import { ClusterLink, whyStops } from '../parts/cluster-parts.tsx'
+import { ClusterLink, placeText, whyStops } from '../parts/cluster-parts.tsx'
 import { Card, Mark, Table, type Tone, Verdict } from '../parts/elements.tsx'
 import { route, setParameters } from '../state/route.ts'
 import { span, t } from '../text/language.ts'
@@ -28,20 +30,24 @@ export function WhatIf({ seen }: { seen: Overview }) {
     cut: parameters.getAll('cut'),
     controlPlane: parameters.has('control-plane'),
   }
-  const { clusters, votes, chain, stallMs, side } = explainLoss(seen, loss)
+  const { clusters, votes, chain, stallMs, side, needsControlPlaneSite } = explainLoss(seen, loss)
   const nodes = seen.clusters.flatMap((facts) => facts.nodes)
   const sites = sitesOf(nodes)
+  const place = controlPlaneSiteOf(seen)
   const hasCut = Boolean(seen.split) || sites.filter((site) => loss.cut.includes(site)).length > 1
   const isPicked =
     hasCut ||
     loss.controlPlane ||
     nodes.some(({ node, site }) => loss.nodes.includes(node) || loss.sites.includes(site ?? ''))
-  const says = chain === 'stalls' ? whatIf.stalls(span(stallMs!)) : whatIf[chain]
+  const says =
+    chain === 'stalls' ? whatIf.stalls(span(stallMs!)) : whatIf[needsControlPlaneSite ? 'dependsOnSite' : chain]
   return (
     <>
       <Verdict tone={isPicked ? CHAIN_TONES[chain] : 'plain'} says={isPicked ? says : whatIf.pick}>
         {chain === 'unknown'
-          ? t().cluster.askElsewhere
+          ? needsControlPlaneSite
+            ? whatIf.saySite
+            : t().cluster.askElsewhere
           : whatIf.votes(votes.atOnce, votes.after, votes.total, votes.needed)}{' '}
         {hasCut && side.length > 0 && whatIf.side(side.join(', '))}
       </Verdict>
@@ -51,7 +57,13 @@ export function WhatIf({ seen }: { seen: Overview }) {
           {sites.map((site) => (
             <Choice key={site} name="site" value={site} label={`${words.site} ${site}`} />
           ))}
-          <Choice name="control-plane" value="lost" label={words.controlPlane} />
+          <Choice
+            name="control-plane"
+            value="lost"
+            label={words.controlPlane}
+            note={placeText(place)}
+            implied={loss.sites.includes(place ?? '')}
+          />
         </fieldset>
         {sites.length > 1 && (
           <fieldset class="choices">

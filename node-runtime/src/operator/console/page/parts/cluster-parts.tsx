@@ -1,5 +1,7 @@
 /** What several pages show of a cluster. */
+
 import type { StopReason } from '@baton/shared/insight/cluster-outcome'
+import { OUTSIDE } from '@baton/shared/insight/control-plane-site'
 import type { ClusterFacts, NodeFacts } from '@baton/shared/insight/overview'
 import { isCutOff, lags } from '@baton/shared/insight/problems'
 import { missesMany, votes, votingIn } from '@baton/shared/insight/voting'
@@ -57,6 +59,12 @@ export function Votings({ clusters }: { clusters: readonly ClusterFacts[] }) {
     )
   })
   return cards.length === 0 ? null : <dl class="figures">{cards}</dl>
+}
+
+/** Of the control plane. */
+export function placeText(site: string | null): string {
+  const { words } = t()
+  return site === OUTSIDE ? words.outside : `${words.site} ${site ?? words.unknown}`
 }
 
 export function hasEngine({ nodes }: ClusterFacts): boolean {

@@ -55,6 +55,7 @@ export const en = {
     unknown: 'unknown',
     observer: 'observer',
     controlPlane: 'Control plane',
+    outside: 'Outside the sites',
     older: 'Show older',
     newest: 'Back to the newest',
     separator: '; ',
@@ -316,6 +317,9 @@ export const en = {
     continues: 'The chain continues without a stall.',
     stalls: (length: string) => `The chain stalls for about ${length}, then continues.`,
     stops: 'The chain stops until something is repaired.',
+    dependsOnSite: 'What the chain does is unknown: it depends on where the control plane runs.',
+    saySite:
+      'Its operator says where with baton control-plane write FOLDER --site SITE, and starts or deploys it again.',
     unknown: 'What the chain does cannot be seen from here.',
     votes: (atOnce: number, after: number, total: number, needed: number) =>
       `Votes left: ${atOnce} of ${total} at once, ${after} in the end; ${needed} are needed.`,

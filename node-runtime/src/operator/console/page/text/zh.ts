@@ -57,6 +57,7 @@ export const zh: Dictionary = {
     unknown: '未知',
     observer: '观察员',
     controlPlane: '控制平面',
+    outside: '各站点之外',
     older: '显示更早的',
     newest: '回到最新',
     separator: '；',
@@ -305,6 +306,8 @@ export const zh: Dictionary = {
   },
   whatIf: {
     lose: '假设失去',
+    dependsOnSite: '链的状况未知：这取决于控制平面在哪里运行。',
+    saySite: '请其运维方运行 baton control-plane write FOLDER --site SITE 说明位置，然后重新启动或部署。',
     sites: '站点与控制平面',
     cut: '仅站点之间的连接（至少选择两个）',
     linksOf: (site) => `${site} 的连接`,
