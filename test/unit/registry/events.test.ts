@@ -16,6 +16,7 @@ test('[RG11] every decision and refusal is an event with author, reason, evidenc
   ])
   cluster.reshape([A, B, C])
   expect(cluster.last?.events).toMatchObject([{ event: 'reshaped', who: A, after: { syncSet: [A, B, C] } }])
+  expect(cluster.last?.events[0]?.why).toBe(`standby gained: ${C} has joined the sync set`)
   cluster.reshape([A, B, C])
   expect(cluster.last?.events).toMatchObject([{ event: 'reshape-repeated' }])
   cluster.reshape([B])
@@ -38,4 +39,11 @@ test('[RG11] creation, founding and new nodes are events', () => {
   expect(cluster.register(A).events.map((event) => event.event)).toEqual(['member-added', 'granted'])
   expect(cluster.register(B).events.map((event) => event.event)).toEqual(['member-added'])
   expect(cluster.register(B, { priority: 5 }).events.map((event) => event.event)).toEqual(['member-changed'])
+})
+
+test('[RG11] a lost standby has other words than a gained one', () => {
+  const cluster = foundedCluster()
+  cluster.reshape([A])
+  const why = `standby lost: ${B} has left the sync set; the master is alone`
+  expect(cluster.last?.events).toMatchObject([{ event: 'reshaped', why }])
 })

@@ -1,4 +1,5 @@
 /** The master's requests: changes of the sync set (RG4) and "am I still master?" (RG7). */
+import type { NodeId } from '../../../../base/ids.ts'
 import { sameToken, type Version } from '../../../../base/ids.ts'
 import { stepOf } from '../../../../base/step.ts'
 import type { RegistryContext, RegistryInput, RegistryStep } from '../messages.ts'
@@ -45,8 +46,20 @@ export function reshape(state: Founded, input: Input<'reshape'>, context: Regist
   return stepOf(masterActed({ ...state, registry: next }, context.now), {
     write: [statement, write],
     send: [accepted(input.from), send],
-    events: [eventOf('reshaped', next, { who, why: 'requested by the master', evidence })],
+    events: [eventOf('reshaped', next, { who, why: describeReshape(registry.syncSet, syncSet), evidence })],
   })
+}
+
+/** Programs know one kind of event for every change of the sync set, so its words say which way it went. */
+function describeReshape(before: readonly NodeId[], after: readonly NodeId[]): string {
+  const lost = before.filter((node) => !after.includes(node))
+  const gained = after.filter((node) => !before.includes(node))
+  const said = [
+    ...lost.map((node) => `standby lost: ${node} has left the sync set`),
+    ...gained.map((node) => `standby gained: ${node} has joined the sync set`),
+    ...(after.length === 1 ? ['the master is alone'] : []),
+  ]
+  return said.join('; ') || 'the sync set has the same nodes'
 }
 
 /** RG7: answers "am I still master?" with a write, because an instance of the authority that was replaced can still read, but not write. */
