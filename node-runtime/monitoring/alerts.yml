@@ -140,14 +140,14 @@ groups:
         for: 1m
         labels: { severity: warn }
         annotations:
-          summary: "{{ $labels.instance }} cannot reach the control plane: the chain continues, but a failover may have to wait"
+          summary: "{{ $labels.instance }} cannot reach the control plane: a failover may have to wait"
           remedy: "check the outgoing connections of this host"
       - alert: BatonArbiterUnreachable
         expr: last_over_time(baton_arbiter_reachable[5m]) == 0
         for: 1m
         labels: { severity: warn }
         annotations:
-          summary: "{{ $labels.instance }} cannot reach the arbiter of its cluster: the chain continues, but a failover may have to wait"
+          summary: "{{ $labels.instance }} cannot reach the arbiter of its cluster: a failover may have to wait"
           remedy: "baton status --json shows the kind of arbiter: check the connection to the control plane (edge) or to the other nodes (majority)"
       - alert: BatonSlowDisk
         expr: histogram_quantile(0.99, sum by (instance, le) (rate(baton_commit_seconds_bucket[5m]))) > 0.1

@@ -19,14 +19,15 @@ test('[RG2, RC4] console, status and explain name the node that a restarted mast
   const master = network.nodes[0]!
   await Promise.all(network.nodes.map((node) => node.kill()))
   master.start()
-  await shows(verdict(page), /^The master of c1 has restarted, and does not vote yet\./)
-  await shows(verdict(page), WAITS)
+  await shows(verdict(page), /^Site y is down/)
+  await shows(page.locator('main'), 'The master of c1 has restarted, and does not vote yet.')
+  await shows(page.locator('main'), WAITS)
   await expectAccessible(page, 'now-restart')
   const status = async () => (await baton('status', '--url', master.files.apiAddress)).output
   await expect.poll(status).toMatch(WAITS)
   expect(await asAnn('explain', 'c1')).toMatch(WAITS)
   const ofNode = await open(browser, `http://${master.files.apiAddress}/`, { locale: 'zh-CN' })
-  await shows(verdict(ofNode), 'c1 的主节点已重启')
+  await shows(ofNode.locator('main'), 'c1 的主节点已重启')
 
   await asAnn('recovery', 'confirm-fenced', 'c1', '--yes')
   await shows(page.locator('main'), /c1 is recovering.*The chain needs this vote.*baton recovery end c1/)

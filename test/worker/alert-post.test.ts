@@ -4,6 +4,7 @@ import { LIMITS } from '@baton/shared/base/limits'
 import { alertOf } from '@baton/shared/core/mastership/registry/alerts'
 import type { RegistryEvent } from '@baton/shared/core/mastership/registry/messages'
 import { type AlertMessage, signAlert } from '@baton/shared/formats/alert'
+import type { DiagnosisSummary } from '@baton/shared/formats/diagnosis-summary'
 import { afterEach, expect, test, vi } from 'vitest'
 import type { Backstop } from '../../worker/src/adapters/backstop.ts'
 import { durableSql } from '../../worker/src/adapters/sql.ts'
@@ -25,6 +26,7 @@ interface Post {
   readonly wakes: number[]
   readonly waiting: () => number
   now: number
+  diagnose: () => Promise<DiagnosisSummary>
 }
 
 /** Runs `work` with the alerts of a cluster's own database. The receiver answers first with `statuses`, then accepts everything. */
@@ -48,6 +50,7 @@ async function withPost(statuses: readonly number[], work: (post: Post) => Promi
       taken,
       wakes,
       now: 10_000,
+      diagnose: () => Promise.reject(new Error('the directory is away')),
       waiting: () => sql.all<{ count: number }>('SELECT count(*) AS count FROM alerts')[0]!.count,
       post: new AlertPost({
         sql,
@@ -56,11 +59,29 @@ async function withPost(statuses: readonly number[], work: (post: Post) => Promi
         webhook: { url: 'https://alerts.test/hook', secret: SECRET },
         backstop: { wakeAt: (at: number) => void wakes.push(at) } as unknown as Backstop,
         now: () => post.now,
+        diagnose: () => post.diagnose(),
       }),
     }
     await work(post)
   })
 }
+
+test('[DG2] an alert has the diagnosis of the directory, and leaves without one that does not come', async () => {
+  await withPost([], async (post) => {
+    post.diagnose = async () => {
+      const answer = await env.NETWORK_DIRECTORY.getByName(NETWORK).diagnosis()
+      return answer.ok ? answer.value : Promise.reject(answer)
+    }
+    post.post.enter(1, 'cluster-frozen')
+    await post.post.deliver()
+    post.diagnose = () => new Promise(() => {})
+    post.post.enter(1, 'cluster-frozen')
+    await post.post.deliver()
+    const [first, second] = post.taken.map(({ body }) => JSON.parse(body) as AlertMessage)
+    expect(first!.diagnosis).toMatchObject({ cause: 'no-master', text: expect.stringContaining('has no master') })
+    expect([second!.code, second!.diagnosis]).toEqual(['cluster-frozen', undefined])
+  })
+})
 
 const FROZEN = { event: 'frozen', who: 'ann', why: 'a test', code: null, evidence: null } as unknown as RegistryEvent
 

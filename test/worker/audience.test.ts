@@ -64,6 +64,7 @@ async function onStage(work: (stage: Stage) => Promise<void>, more: Partial<Audi
       clock: { now: () => stage.nowMs as Instant, wallNow: () => stage.nowMs as UnixMs },
       backstop: { wakeAt: (at: number) => stage.wakes.push(at) } as never,
       webhook: null,
+      diagnose: async () => undefined,
       authorityOf: (cluster) => ({
         order: async () => {
           stage.delivered.push(cluster)

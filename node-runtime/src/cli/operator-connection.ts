@@ -14,6 +14,8 @@ import { tokenWarning } from './token-warning.ts'
 
 export interface Connection {
   readonly client: AuthorityClient
+  readonly url: string
+  readonly token: string
   /** The content of the token, not verified: the authority does that. */
   readonly operator: OperatorToken
 }
@@ -31,7 +33,7 @@ export async function connected<Result>(
   }
   const client = new AuthorityClient({ url, network: operator.network, token: text, ...caOf(apiCredentials()) })
   try {
-    return await work({ client, operator })
+    return await work({ client, url, token: text, operator })
   } finally {
     await client.close()
   }

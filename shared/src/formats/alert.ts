@@ -1,6 +1,8 @@
 /** The message that a webhook receives when an alert is raised or ends. */
+
 import { pauseAfter } from '../base/backoff.ts'
 import { toUtf8 } from '../base/crypto/bytes.ts'
+import type { DiagnosisSummary } from './diagnosis-summary.ts'
 
 export interface AlertMessage {
   readonly format: 'baton-alert/1'
@@ -16,6 +18,8 @@ export interface AlertMessage {
   readonly why: string
   /** Milliseconds since 1970 by the sender's clock, when it happened. */
   readonly at: number
+  /** The whole network, as the sender sees it. Absent if the sender could not make one in time, or is older than 0.4.0. */
+  readonly diagnosis?: DiagnosisSummary | undefined
 }
 
 /** `sha256=` and the HMAC of the body in hex. It proves that the sender has the secret and that the body is unchanged. */

@@ -31,7 +31,7 @@ export type AlertTrait =
   | 'starts-at-zero'
   /** Only repeats a `Voting`, which status and console show by themselves. */
   | 'of-voting'
-  /** `problems.ts` finds the same cause by itself, and does not repeat the alert. */
+  /** The diagnosis finds the same cause by itself, and does not repeat the alert. */
   | 'own-problem'
   /** The line about what a node waits for says the same. */
   | 'of-wait'
@@ -167,7 +167,7 @@ const TABLE = {
     blocksHome: true,
     traits: ['own-problem'],
     meaning:
-      'The chain has stalled: a block is due, and has not come for five seconds. The message names the members that do not vote.',
+      'The chain has stalled: a block is due, and has not come for five seconds. The message names the members that do not vote, or have other results.',
     remedy: '[Start here](operating.md#something-is-wrong-start-here).',
   },
   'no-quorum': {
@@ -183,7 +183,7 @@ const TABLE = {
     health: 'unhealthy',
     notify: 'page',
     blocksHome: true,
-    meaning: 'A majority of the arbiter nodes is unreachable. The chain continues, a failover waits.',
+    meaning: 'A majority of the arbiter nodes is unreachable. A failover, and the removal of a lost standby, wait.',
     remedy: 'Start the other arbiter nodes; check the links to them.',
   },
   'no-master': {
@@ -207,7 +207,7 @@ const TABLE = {
     blocksHome: true,
     traits: ['quoted'],
     meaning:
-      'The control plane is unreachable, or refuses the node. The chain does not need it. A failover waits, unless a linked node reaches the control plane.',
+      'The control plane is unreachable, or refuses the node. A failover, and the removal of a lost standby, wait unless a linked node reaches the control plane.',
     remedy:
       'Check the outbound HTTPS connection of the host, and `/healthz` of the control plane. If the message names a limit of Cloudflare, [change the plan](deployment.md#what-the-control-plane-costs).',
   },
@@ -605,7 +605,12 @@ export function codesWith(trait: AlertTrait): readonly AlertCode[] {
   return ALERT_CODES.filter((code) => hasTrait(code, trait))
 }
 
+/** Undefined for a code that only a newer program knows. */
+export function alertRow(code: string): AlertRow | undefined {
+  return Object.hasOwn(ALERTS, code) ? ALERTS[code as AlertCode] : undefined
+}
+
 /** False for a code that only a newer program knows. */
 export function hasTrait(code: string, trait: AlertTrait): boolean {
-  return Object.hasOwn(ALERTS, code) && ALERTS[code as AlertCode].traits?.includes(trait) === true
+  return alertRow(code)?.traits?.includes(trait) === true
 }

@@ -1,13 +1,8 @@
-/** A split in words, for the health of a node and for `baton status`. */
+/** A split in words, for the health of a node. */
 import type { LostSide, OpenSplit } from '../wire/split.ts'
 
-export function describeSplit(split: OpenSplit): string {
-  return `the network is split ${whereAndEffect(split)}`
-}
-
-/** Continues the words "the network is split". */
-export function whereAndEffect({ state, sites, side }: OpenSplit): string {
-  const where = `${sites.length > 1 ? 'between' : 'within'} ${nameSites(sites)}`
+export function describeSplit({ state, sites, side }: OpenSplit): string {
+  const where = `the network is split ${sites.length > 1 ? 'between' : 'within'} ${nameSites(sites)}`
   if (state === 'stops') {
     return `${where}, and no side has enough clusters to vote: the chain has stalled until the connection is back`
   }

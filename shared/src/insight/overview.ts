@@ -46,6 +46,8 @@ export interface NodeFacts {
   readonly engine?: EngineReport | undefined
   /** PO6: the number of the policy that it has. Null: its program takes no change. Absent: it does not tell now. */
   readonly policyNumber?: number | null
+  /** While the chain stands: the masters whose result of the last block differs from its own. */
+  readonly otherResults?: readonly NodeId[] | undefined
   /** Reasons and warnings of its `/health`, if the node itself was asked. */
   readonly health: readonly { readonly code: string; readonly why: string }[]
 }
@@ -122,6 +124,8 @@ export interface Overview {
   readonly preferredSite?: SiteId | null
   /** A node repeats what the control plane has told it. */
   readonly split?: Split | null
+  /** Of a node: `split` is an answer of the control plane, also if it is null. */
+  readonly isSplitTold?: boolean
 }
 
 export interface Way {
@@ -140,6 +144,24 @@ export function betweenSites(measured: readonly RoundTripsFrom[]): readonly Way[
   const keyOf = ({ from, to }: Way) => `${to === null} ${from} ${to}`
   const slowest = new Map(ways.sort((a, b) => a.ms - b.ms).map((way) => [keyOf(way), way]))
   return [...slowest].sort(([a], [b]) => (a < b ? -1 : 1)).map(([, way]) => way)
+}
+
+/** The result that a master has after its last block. */
+export interface LastResult {
+  readonly node: NodeId
+  readonly height: number
+  readonly result: string
+}
+
+/** Adds `otherResults`, from the results of several masters. */
+export function withResults(overview: Overview, said: readonly LastResult[]): Overview {
+  const top = said.filter(({ height }) => height === overview.chain?.height)
+  const compared = (facts: NodeFacts): NodeFacts => {
+    const own = top.find(({ node }) => node === facts.node)
+    const others = top.filter(({ result }) => own !== undefined && result !== own.result)
+    return others.length === 0 ? facts : { ...facts, otherResults: others.map(({ node }) => node) }
+  }
+  return { ...overview, clusters: overview.clusters.map((one) => ({ ...one, nodes: one.nodes.map(compared) })) }
 }
 
 export function votersOf({ clusters }: Pick<Overview, 'clusters'>): readonly ClusterFacts[] {

@@ -1,10 +1,11 @@
 /** Whether a network is split, and what that means for the chain. Needs an overview with the links of all nodes. */
+
 import type { SiteId } from '../base/ids.ts'
 import { LIMITS } from '../base/limits.ts'
 import type { LostSide, Split } from '../wire/split.ts'
 import { NO_LOSS, type StopReason } from './cluster-outcome.ts'
 import { explainLoss, type LossExplanation } from './loss.ts'
-import { type NodeFacts, type Overview, reachEachOther, sitesOf } from './overview.ts'
+import { type NodeFacts, type Overview, reachEachOther, sitesOf, votersOf } from './overview.ts'
 
 export function splitOf(overview: Overview): Split | null {
   const now = explainLoss(overview, NO_LOSS)
@@ -13,13 +14,32 @@ export function splitOf(overview: Overview): Split | null {
   if (lost !== null) return lost
   const parted = partedSites(running)
   const isCut = now.clusters.some(({ outcome, reasons }) => outcome === 'moves' || reasons.includes('no-side'))
-  if (parted.length === 0 && (!isCut || now.chain === 'continues')) return null
+  const { pairs, cutOff } = mastersApart(overview)
+  // One host, or one link, is no split.
+  const isLocal = cutOff !== null || pairs.length === 1
+  if (parted.length === 0 && (!isCut || isLocal || now.chain === 'continues')) return null
   return {
     state: now.chain === 'unknown' ? 'stalls' : now.chain,
     sites: parted.length > 0 ? parted : sitesOf(running.filter(({ role }) => role === 'master')),
     side: now.side,
     running: running.map(({ node }) => node),
   }
+}
+
+export interface MastersApart {
+  /** Running masters of voters that have no link with each other. */
+  readonly pairs: readonly (readonly [NodeFacts, NodeFacts])[]
+  /** The one master that all of several pairs have. */
+  readonly cutOff: NodeFacts | null
+}
+
+export function mastersApart(overview: Overview): MastersApart {
+  const masters = votersOf(overview).flatMap(({ nodes }) => nodes.filter(({ role, up }) => role === 'master' && up))
+  const pairs = masters.flatMap((a, at) =>
+    masters.slice(at + 1).flatMap((b) => (reachEachOther(a, b) ? [] : [[a, b] as const])),
+  )
+  const inAll = masters.find((master) => pairs.every((pair) => pair.includes(master)))
+  return { pairs, cutOff: pairs.length > 1 ? (inAll ?? null) : null }
 }
 
 /** The sites that have no link with another site. Only nodes count that tell their links now: a site that is silent is lost, not parted. */

@@ -110,7 +110,9 @@ describe.each(VERSIONS)('CometBFT $version', ({ program }) => {
     await expect.poll(alerts(standby), SOON).toContain('not-voting')
     expect(await status(standby)).toMatchObject({
       status: NOT_VOTING,
-      output: expect.stringMatching(/^NOT VOTING: c1 has no vote in the last \d+ blocks/),
+      output: expect.stringMatching(
+        /^The master of c1 is not heard\.\nNOT VOTING: c1 has no vote in the last \d+ blocks/,
+      ),
     })
     await chain.end('v4')
     await expect.poll(stateAt(standby), SOON).toBe('stalled')

@@ -1,11 +1,14 @@
-import { afterAll, beforeAll, describe, expect, test } from 'vitest'
+import { diagnose } from '@baton/shared/insight/diagnosis'
+import type { Overview } from '@baton/shared/insight/overview'
+import { afterAll, beforeAll, describe, expect, onTestFinished, test } from 'vitest'
 import { waitFor } from '../../../node-runtime/src/trial/local-network/wait.ts'
 import {
   installFaultyApplication,
   makeWrong,
   putRight,
 } from '../../../node-runtime/src/trial/local-network/wrong-application.ts'
-import { NOTHING_WRONG, SteadyLoad } from '../../support/e2e/load.ts'
+import { baton } from '../../support/e2e/command.ts'
+import { acknowledgedHeight, NOTHING_WRONG, SteadyLoad } from '../../support/e2e/load.ts'
 import { E2eNetwork } from '../../support/e2e/network.ts'
 import { tokenOf } from '../../support/e2e/operator.ts'
 
@@ -106,3 +109,27 @@ describe('a master whose application computes wrong results', () => {
 function healthy(network: E2eNetwork, wrong: string): readonly string[] {
   return network.nodes.map(({ files }) => files.node as string).filter((node) => node !== wrong)
 }
+
+test('[DG2] masters whose results stall the chain are named by the command, by one node alone, and by the control plane', async () => {
+  const network = await E2eNetwork.start({
+    clusters: [1, 1, 1],
+    preset: 'metro',
+    prepare: ({ nodes }) => installFaultyApplication(nodes[0]!),
+  })
+  onTestFinished(() => network.stop())
+  await network.whole()
+  makeWrong(network.node('c1-n1').files)
+  await acknowledgedHeight(network, ['c2-n1'])
+  const { apiAddress } = network.node('c2-n1').files
+  const named = 'Masters have different results of the last block: c2-n1, c3-n1 ≠ c1-n1.'
+  const soon = { timeout: 2 * FOUND_MS_MAX }
+  await expect
+    .poll(() => baton('status', '--check', '--url', apiAddress), soon)
+    .toMatchObject({ status: 76, output: expect.stringMatching(`^${named}\nTHE CHAIN HAS STALLED.*the result of c`) })
+  const ofNode = (await (await fetch(`http://${apiAddress}/v1/overview`)).json()) as Overview
+  expect(diagnose(ofNode).problems[0]).toMatchObject({ code: 'results-differ', subject: 'c2-n1 ≠ c1-n1' })
+  const headers = { authorization: `Bearer ${await tokenOf(network, 'c1', 'viewer')}` }
+  await expect
+    .poll(async () => (await fetch(`${network.authorityUrl}/v1/networks/e2e/overview`, { headers })).json(), soon)
+    .toMatchObject({ diagnosis: { chain: 'stands', text: expect.stringContaining(named) } })
+}, 180_000)

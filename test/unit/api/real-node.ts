@@ -139,6 +139,7 @@ export async function realNode() {
     membership: { book: { peers: () => new Map() }, takeNotice: async () => false },
     greetings: new Greetings(node),
     engine: { reports: () => [] },
+    chain: { otherResults: () => [] },
     operators,
     availability,
     repair: new BlockRepair(node, new StateQuestions(node)),

@@ -2,12 +2,13 @@ import { mkdtempSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import type { NetworkId } from '@baton/shared/base/ids'
+import { diagnose } from '@baton/shared/insight/diagnosis'
 import { afterEach, beforeEach, describe, expect, it } from 'vitest'
 import type { ChainProgress, KnownNode, MastersAnswer, NodeStatus } from '../../../node-runtime/src/api/node-service.ts'
 import type { ApiServer } from '../../../node-runtime/src/api/server.ts'
-import type { Answer } from '../../../node-runtime/src/operator/status/ask-node.ts'
 import { chainLine, chainOf } from '../../../node-runtime/src/operator/status/network-lines.ts'
-import { masterlessLines } from '../../../node-runtime/src/operator/status/render.ts'
+import type { Surveyed } from '../../../node-runtime/src/operator/status/survey.ts'
+import { overviewOfSurvey } from '../../../node-runtime/src/operator/status/survey-overview.ts'
 import { createMemoryService, type MemoryService } from '../api/memory-service.ts'
 import { startApi } from '../api/start-api.ts'
 import { runBaton } from './run-baton.ts'
@@ -69,7 +70,10 @@ afterEach(async () => {
 })
 
 const url = (index: number) => `127.0.0.1:${apis[index]!.address.port}`
-const NETWORK = `The chain moves: height 9, last block 0.4 s ago.
+const NETWORK = `No other member is heard by c1-n1, c1-n2.
+It is unknown whether the chain moves: height 9, last block 0.4 s ago.
+Perhaps only the nodes that answer are cut off, and the chain moves without them: look from another site too.
+To do: Check the network of this member. If that is in order, start the nodes of the others.
 
 CLUSTER  NODE   SITE  ROLE     EPOCH  HEIGHT  LAG  SYNC SET  HEALTH
 c1       c1-n1  x     master   1      9       0    c1-n1     ok
@@ -77,7 +81,6 @@ c1       c1-n2  x     standby  1      7       2    c1-n2     stalled
 c2       c2-n1  -     silent   -      -       -    -         no answer
 c2       c2-n2  -     silent   -      -       -    -         no answer
 
-c2  no master: this member does not vote. Start its silent nodes; baton explain c2 says what is missing
 c1-n2  stalled: its disk is slow
 c2-n1  silent: no answer from http://127.0.0.1:1: the connection was refused
 c2-n2  silent: no node in reach knows its address: it has not run since they started
@@ -108,8 +111,8 @@ describe('baton status', { timeout: TIMEOUT_MS }, () => {
     const others = known.nodes.filter(({ cluster }) => cluster === 'c2')
     known = { ...known, nodes: [known.nodes[0]!, ...others] }
     const { stdout } = await runBaton(['status'], { cwd: folder })
-    expect(stdout).toMatch(/^It is unknown whether the chain moves/)
-    expect(stdout).toContain('Perhaps only this host is cut off')
+    expect(stdout).toMatch(/^No other member is heard by c1-n1\.\nIt is unknown whether the chain moves/)
+    expect(stdout).toContain('Perhaps only the nodes that answer are cut off')
     expect(stdout).not.toContain('no master')
   })
 
@@ -181,20 +184,15 @@ c1-n1  no link with site y (c1-n2): check`)
     const warnings = [{ code: 'no-quorum', why: 'too few' }]
     for (const service of services) service.health = () => ({ healthy: true, reasons: [], warnings })
     const { stdout } = await runBaton(['status', '--url', url(0)])
-    expect(stdout).toMatch(/^It is unknown whether the chain moves.*\n\n/)
-    expect(stdout).toMatch(/c1-n1 +no-quorum$/m)
-    // Each member has a silent node, and these may have the control plane on their side.
-    known = { ...known, unseen: [{ cluster: 'c1', node: 'c1-n3' }] as never }
-    expect((await runBaton(['status', '--url', url(0)])).stdout).toContain('Perhaps only they are cut off')
+    expect(stdout).toMatch(/^It is unknown whether the chain moves/m)
+    expect(stdout).toMatch(/c1-n1 +cannot-vote,no-quorum$/m)
   })
 
   it('[SP2] says where the chain continues in a split, and advises to start no node that runs', async () => {
     const split = { state: 'continues', sites: ['x', 'z'], side: ['z'], running: ['c2-n1'] }
     services[0]!.status = () => statusOf('c1-n1', { split } as never)
     const { stdout } = await runBaton(['status', '--url', url(0)])
-    expect(stdout).toMatch(
-      /^THE NETWORK IS SPLIT between the sites x and z: the chain continues at site z, without site x/,
-    )
+    expect(stdout).toMatch(/^The network is split \(sites: x, z\)\.\nThe chain continues at z\./)
     expect(stdout).toMatch(/^c2 +c2-n1 .* beyond the cut$/m)
     expect(stdout).not.toMatch(/no master|c2-n1 {2}silent/)
   })
@@ -209,7 +207,7 @@ c1-n1  no link with site y (c1-n2): check`)
     expect(await printed(lost, lost), 'the nodes reach a quorum').not.toContain('recovery continue')
     for (const service of services)
       service.health = () => ({ healthy: false, reasons: [{ code: 'side-lost', why: '' }] })
-    expect(await printed(lost, lost)).toMatch(/then nothing is lost.*\n.*\n {2}baton recovery continue c2\n/)
+    expect(await printed(lost, lost)).toMatch(/then nothing is lost.*\n {2}baton recovery continue c2\n/)
     expect(await printed(lost, null)).not.toContain('recovery continue')
     known = { ...known, nodes: known.nodes.map((node) => ({ ...node, linked: true })) }
     expect(await printed(lost, lost)).not.toContain('recovery continue')
@@ -233,6 +231,7 @@ c1-n1  no link with site y (c1-n2): check`)
       status: { node: 'c1-n1', role: 'master' },
       health: { healthy: true },
       network: {
+        diagnosis: { chain: 'unknown', cause: 'alone' },
         chain: { height: 9, stands: null },
         nodes: [{ node: 'c1-n1' }, { node: 'c1-n2', health: { healthy: false } }, { node: 'c2-n1' }, { node: 'c2-n2' }],
       },
@@ -242,12 +241,35 @@ c1-n1  no link with site y (c1-n2): check`)
   it('shows only the nodes of several --url, and fails after the table if one is silent', async () => {
     const { status, stdout } = await runBaton(['status', '--url', `${url(1)},127.0.0.1:1`])
     expect(status).toBe(69)
-    expect(stdout).toBe(`CLUSTER  NODE         SITE  ROLE     EPOCH  HEIGHT  SYNC SET  HEALTH
+    expect(stdout).toBe(`The nodes that answer do not know the master of c1.
+It is unknown whether the chain moves: height 7, last block 0.4 s ago.
+To do: Check the links to its nodes. A new cluster has no master until its founder runs and reaches its arbiter.
+
+CLUSTER  NODE         SITE  ROLE     EPOCH  HEIGHT  SYNC SET  HEALTH
 c1       c1-n2        x     standby  1      7       c1-n2     stalled
 -        127.0.0.1:1  -     silent   -      -       -         no answer
 c1-n2: its disk is slow
-The chain moves: height 7, last block 0.4 s ago.
 `)
+  })
+
+  it('[DG3] tells by its exit status whether the chain moves, but only with --check', async () => {
+    const exits = async () => {
+      const runs = [[], ['--check']].map((more) => runBaton(['status', '--url', url(0), ...more]))
+      return (await Promise.all(runs)).map(({ status }) => status)
+    }
+    expect(await exits(), 'c2 is silent').toEqual([0, 69])
+    known = { ...known, nodes: known.nodes.slice(0, 2), unseen: [] }
+    services[1]!.health = () => ({ healthy: true, reasons: [] })
+    expect(await exits()).toEqual([0, 0])
+    services[0]!.status = () => statusOf('c1-n1', { chain: STALLED })
+    expect(await exits()).toEqual([0, 76])
+  })
+
+  it('[DG2] names the masters whose results differ, also if their programs do not compare them', async () => {
+    for (const [at, service] of services.entries())
+      service.status = () => statusOf(`c${at + 1}-n1`, { chain: STALLED, resultHash: `result ${at}` as never })
+    const { stdout } = await runBaton(['status', '--url', `${url(0)},${url(1)}`])
+    expect(stdout).toMatch(/^Masters have different results of the last block: c1-n1 ≠ c2-n1\.\nTHE CHAIN HAS STALLED/)
   })
 
   it('shows one view after the other with --watch, until it is interrupted', async () => {
@@ -264,7 +286,18 @@ The chain moves: height 7, last block 0.4 s ago.
 
 describe('the first line of baton status', () => {
   const now = Date.parse('2026-12-22T12:02:58Z')
-  const lineOf = (...statuses: NodeStatus[]) => chainLine(chainOf(statuses), now)
+  const lineOf = (...statuses: NodeStatus[]) => {
+    const nodes = statuses.map(
+      (status): Surveyed => ({
+        ...status,
+        url: null,
+        why: '',
+        linked: null,
+        answer: { status, health: { healthy: true, reasons: [] }, overview: null },
+      }),
+    )
+    return chainLine(diagnose(overviewOfSurvey(nodes)), chainOf(statuses), now)
+  }
 
   it('says since when the chain has stalled, and why', () => {
     expect(lineOf(statusOf('c1-n1', { chain: STALLED }))).toBe(
@@ -282,30 +315,12 @@ describe('the first line of baton status', () => {
   it('believes a standby only if no master answers', () => {
     const standby = statusOf('c1-n2', { role: 'standby', chain: STALLED })
     expect(lineOf(standby)).toMatch('THE CHAIN HAS STALLED')
-    expect(lineOf(standby, statusOf('c2-n1'))).toMatch('The chain moves')
+    expect(lineOf(standby, statusOf('c1-n1'))).toMatch('The chain moves')
   })
 
   it('admits that nodes of an older version do not say it', () => {
     const { chain, ...older } = statusOf('c1-n1')
     expect(chain).toBe(MOVES)
     expect(lineOf(older)).toMatch('It is unknown whether the chain moves')
-  })
-})
-
-describe('a member without a master', () => {
-  const ways = (...codes: string[]) => {
-    const inReach = !codes.includes('authority-down')
-    const status = statusOf('c1-n2', { role: 'standby', arbiter: { kind: 'edge', inReach } })
-    const reasons = codes.map((code) => ({ code, why: '' }))
-    const answer = { status, health: { healthy: false, reasons } } as unknown as Answer
-    return masterlessLines([{ cluster: 'c1', node: 'c1-n2', site: 'x', url: null, answer, why: '', linked: null }])
-  }
-
-  it('is told what gives it one soonest: the end of a pause, the control plane, or its other nodes', () => {
-    expect(ways('authority-down', 'paused')).toEqual([expect.stringContaining('run baton resume c1')])
-    expect(ways('authority-down')).toEqual([
-      expect.stringContaining('c1-n2 takes over as soon as the control plane is back'),
-    ])
-    expect(ways('not-following')).toEqual([expect.stringContaining('Start its silent nodes')])
   })
 })

@@ -1,10 +1,9 @@
 import { type Loss, NO_LOSS } from '@baton/shared/insight/cluster-outcome'
 import { explainLoss } from '@baton/shared/insight/loss'
-import { problemsOf } from '@baton/shared/insight/problems'
 import { switchesIn } from '@baton/shared/insight/switches'
 import { describe, expect, test } from 'vitest'
 import { mergeOverviews } from '../../../node-runtime/src/operator/console/local/merge.ts'
-import { overviewOf, POLICY } from './overviews.ts'
+import { overviewOf, POLICY, problemsOf } from './overviews.ts'
 
 const PAUSED = { pause: { by: 'ann', why: 'firewall', until: 9 } }
 const OWN_ARBITER = { arbiters: ['c1-n1', 'c1-n2', 'c1-n3'] }
@@ -72,16 +71,16 @@ describe('a loss', () => {
 test.each([
   [{}, {}, []],
   [{ c1: PAUSED, 'c2-n1': { up: false } }, {}, ['master-down c2', 'paused c1']],
-  [{ 'c1-n2': { up: false } }, {}, ['no-failover c1', 'node-down c1-n2']],
+  [{ 'c1-n2': { up: false } }, {}, ['node-down c1-n2', 'no-failover c1']],
   [
     { 'c1-n2': { up: false } },
     { controlPlaneUp: false },
-    ['not-voting c1', 'control-plane-down trade', 'node-down c1-n2'],
+    ['control-plane-needed c1', 'not-voting c1', 'node-down c1-n2'],
   ],
   [{ 'c1-n3': { lag: 51 }, 'c2-n3': { lag: 50 } }, {}, ['node-lags c1-n3']],
   [{ 'c1-n3': { health: [{ code: 'disk-fills', why: '' }] } }, {}, ['node-unhealthy c1-n3']],
   [{ 'c1-n3': { up: false, obstacles: ['revoked'] } }, {}, []],
-])('problems, the worst first: %j %j', (changes, rest, expected) => {
+])('problems, the cause first: %j %j', (changes, rest, expected) => {
   expect(problemsOf(overviewOf(changes, rest)).map(({ code, subject }) => `${code} ${subject}`)).toEqual(expected)
 })
 

@@ -2,6 +2,7 @@
 
 import { POLICY_DEFAULTS, TIMING_PRESETS } from '@baton/shared/formats/genesis/genesis'
 import { OUTSIDE } from '@baton/shared/insight/control-plane-site'
+import { diagnose } from '@baton/shared/insight/diagnosis'
 import { type ClusterFacts, type NodeFacts, type Overview, unknownCluster } from '@baton/shared/insight/overview'
 
 export const POLICY = {
@@ -54,3 +55,5 @@ export function overviewOf(changes: Record<string, object> = {}, rest: object = 
     ...rest,
   }
 }
+
+export const problemsOf = (overview: Overview) => diagnose(overview).problems

@@ -12,15 +12,27 @@ import { pollAfterMs } from '../../../node-runtime/src/operator/console/page/sta
 import { bytesOf, SIGNATURE_VECTORS } from '../../support/samples/ed25519-cases.ts'
 
 test('the first load has at most 60 kB with gzip in each language, the proof check 45 kB more, and each page on demand 5 kB', async () => {
-  const bytes = { first: 0, check: 0, availability: 0, members: 0, en: 0, zh: 0 }
-  for (const [name, text] of Object.entries(await consoleFiles())) {
-    const part = (['check', 'availability', 'members', 'en', 'zh'] as const).find((one) => name.startsWith(`${one}-`))
-    bytes[part ?? 'first'] += gzipSync(text).length
-    expect(text.includes('crypto.subtle.'), name).toBe(false)
+  const files = await consoleFiles()
+  const bytes = (names: Iterable<string>) => [...names].reduce((sum, name) => sum + gzipSync(files[name]!).length, 0)
+  const named = (pattern: RegExp) => Object.keys(files).filter((name) => pattern.test(name))
+  /** With all that they import before they run. */
+  const loaded = (pattern: RegExp) => {
+    const names = new Set(named(pattern))
+    for (const name of names) {
+      for (const [, other] of files[name]!.matchAll(/(?:from|import)"\.\/(.+?)"/g)) names.add(other!)
+    }
+    return names
   }
-  expect(bytes.first + Math.max(bytes.en, bytes.zh)).toBeLessThanOrEqual(60_000)
-  expect(Math.max(bytes.availability, bytes.members)).toBeLessThanOrEqual(5_000)
-  expect(bytes.check).toBeLessThanOrEqual(45_000)
+  for (const language of ['en', 'zh']) {
+    const first = loaded(new RegExp(`^(index|main|style|icon|${language})[-.]`))
+    expect(first.size).toBeGreaterThan(5)
+    expect(files['index.html']!.match(/chunk-\w+\.js/g)!.filter((ahead) => !first.has(ahead))).toEqual([])
+    expect(bytes(first)).toBeLessThanOrEqual(60_000)
+  }
+  for (const page of named(/^(availability|members|events|ledger|transaction)-/))
+    expect(bytes([page])).toBeLessThanOrEqual(5_000)
+  expect(bytes(named(/^check-/))).toBeLessThanOrEqual(45_000)
+  for (const [name, text] of Object.entries(files)) expect(text.includes('crypto.subtle.'), name).toBe(false)
 }, 120_000)
 
 test.each(SIGNATURE_VECTORS)(

@@ -1,13 +1,13 @@
 /** c1 and c2 are led from x, c3 and c4 from y. The standby of each is at the other site. */
+
 import { type Loss, NO_LOSS } from '@baton/shared/insight/cluster-outcome'
 import { explainLoss } from '@baton/shared/insight/loss'
 import type { NodeFacts, Overview } from '@baton/shared/insight/overview'
-import { problemsOf } from '@baton/shared/insight/problems'
 import { splitOf } from '@baton/shared/insight/split'
 import { switchesIn } from '@baton/shared/insight/switches'
 import { describe, expect, test } from 'vitest'
 import { mergeOverviews } from '../../../node-runtime/src/operator/console/local/merge.ts'
-import { overviewOf, POLICY } from './overviews.ts'
+import { overviewOf, POLICY, problemsOf } from './overviews.ts'
 
 const CLUSTERS = ['c1', 'c2', 'c3', 'c4']
 const PAUSED = { pause: { by: 'ann', why: 'firewall', until: 9 } }

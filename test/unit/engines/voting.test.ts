@@ -1,6 +1,5 @@
 import type { NodeId } from '@baton/shared/base/ids'
 import type { NodeEngine, Standing } from '@baton/shared/formats/engine-report'
-import { problemsOf } from '@baton/shared/insight/problems'
 import { votingOf } from '@baton/shared/insight/voting'
 import { votingLine } from '@baton/shared/insight/voting-lines'
 import { expect, test } from 'vitest'
@@ -8,7 +7,7 @@ import type { NodeStatus } from '../../../node-runtime/src/api/node-service.ts'
 import { engineReasons } from '../../../node-runtime/src/daemon/engines/engine-status.ts'
 import { healthOf } from '../../../node-runtime/src/daemon/status/health.ts'
 import { absentOf, votingsIn } from '../../../node-runtime/src/operator/status/network-lines.ts'
-import { overviewOf } from '../console/overviews.ts'
+import { overviewOf, problemsOf } from '../console/overviews.ts'
 
 const [MASTER, STANDBY] = ['n1', 'n2'] as [NodeId, NodeId]
 
@@ -101,13 +100,13 @@ test('[SG8] status believes a master whose engine cannot take part before an old
   expect([stateAt(2), stateAt(3)]).toEqual(['held-back', 'votes'])
 })
 
-test('[SG8] the console names the votes of the engine first, and once', () => {
+test('[SG8] the diagnosis names the votes of the engine once, after what can cause their loss', () => {
   const codes = (engine: NodeEngine) => {
     const health = [{ code: 'missed-blocks', why: '' }]
     const overview = overviewOf({ 'c2-n2': { engine, health }, 'c1-n1': { up: false } })
     return problemsOf(overview).map(({ code, subject }) => `${code} ${subject}`)
   }
   expect(codes(inStep(STANDBY, { membership: 'jailed' }))).toEqual(['engine-jailed c2', 'master-down c1'])
-  expect(codes(behind(STANDBY))).toEqual(['engine-unknown c2', 'master-down c1'])
+  expect(codes(behind(STANDBY))).toEqual(['master-down c1', 'engine-unknown c2'])
   expect(codes(inStep(STANDBY, {}, 5))).toEqual(['master-down c1', 'engine-misses c2'])
 })

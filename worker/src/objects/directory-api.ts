@@ -4,7 +4,9 @@ import type { ClusterId, Credential, Epoch, Generation, Jws, NodeId } from '@bat
 import type { Result } from '@baton/shared/base/result'
 import type { Cut, Move } from '@baton/shared/core/mastership/placement/witness'
 import type { ChainedEvent } from '@baton/shared/core/mastership/registry/event-chain'
+import type { DiagnosisSummary } from '@baton/shared/formats/diagnosis-summary'
 import type { MemberSet } from '@baton/shared/formats/members/member-list'
+import type { LastResult } from '@baton/shared/insight/overview'
 import type { Split } from '@baton/shared/wire/split'
 import type { EventSearch, FoundEvents } from '../adapters/event-search.ts'
 import type { UsageCounts } from '../metrics/usage.ts'
@@ -50,6 +52,10 @@ export interface DirectoryApi {
   cut(cluster: ClusterId, cut: Cut | null): Promise<Result<Move | null>>
   /** What the authorities hear of a split, for people. However many callers ask, the authorities are asked once a second at most. */
   split(): Promise<Result<Split | null>>
+  /** From the same overview as `split`. */
+  diagnosis(): Promise<Result<DiagnosisSummary>>
+  /** Of each master, the result of the highest block that it has reported (NW4). */
+  lastResults(): Promise<Result<readonly LastResult[]>>
   /** The members after the newest change that is proven here (MB42). */
   members(): Promise<Result<MemberSet>>
   /** Stores an owner-signed notice, or the proof of a change of the members, from any sender. Repeats are idempotent (ID8). @param source for the event when it is refused */

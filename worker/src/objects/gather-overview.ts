@@ -2,7 +2,7 @@
 
 import type { NetworkId, UnixMs } from '@baton/shared/base/ids'
 import { type MemberSet, presentIn } from '@baton/shared/formats/members/member-list'
-import { type Overview, unknownCluster } from '@baton/shared/insight/overview'
+import { type LastResult, type Overview, unknownCluster, withResults } from '@baton/shared/insight/overview'
 import { splitOf } from '@baton/shared/insight/split'
 import { deployedSite } from '../deployed-files.ts'
 import type { Env } from '../env.ts'
@@ -12,8 +12,13 @@ import type { SeenCluster } from './authority-api.ts'
 /** A block may be this late, as for the alert of a node, and its report takes another second. */
 const LATE_MS = 6_000
 
-/** Never rejects. */
-export async function gatherOverview(env: Env, network: NetworkId, members: MemberSet): Promise<Overview> {
+/** Never rejects. @param lastResults asked only while the chain stands */
+export async function gatherOverview(
+  env: Env,
+  network: NetworkId,
+  members: MemberSet,
+  lastResults: () => Promise<readonly LastResult[]>,
+): Promise<Overview> {
   const { heartbeatBlockMs, preferredSite = null } = members.policy
   const seen = await Promise.all(
     presentIn(members).map(async (known): Promise<SeenCluster> => {
@@ -41,5 +46,6 @@ export async function gatherOverview(env: Env, network: NetworkId, members: Memb
     clusters: seen.map((one) => one.facts),
     preferredSite,
   }
-  return { ...overview, split: splitOf(overview) }
+  const results = chain?.stands === true ? await lastResults().catch(() => []) : []
+  return withResults({ ...overview, split: splitOf(overview) }, results)
 }

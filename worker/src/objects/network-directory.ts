@@ -6,8 +6,11 @@ import { failure, type Result, success } from '@baton/shared/base/result'
 import { type Cut, hearCut, type Move, NEW_WITNESS } from '@baton/shared/core/mastership/placement/witness'
 import type { ChainedEvent } from '@baton/shared/core/mastership/registry/event-chain'
 import { formerMember, presentClusters } from '@baton/shared/core/membership/standing'
+import type { DiagnosisSummary } from '@baton/shared/formats/diagnosis-summary'
 import { type MemberSet, newestSet } from '@baton/shared/formats/members/member-list'
-import type { Overview } from '@baton/shared/insight/overview'
+import { summaryOf } from '@baton/shared/insight/describe-diagnosis'
+import { diagnose } from '@baton/shared/insight/diagnosis'
+import type { LastResult, Overview } from '@baton/shared/insight/overview'
 import { isChangeNotice } from '@baton/shared/trust/change-notice'
 import { verifyCredential } from '@baton/shared/trust/credential'
 import { signStatement } from '@baton/shared/trust/statements'
@@ -152,13 +155,28 @@ export class NetworkDirectory extends DurableObject<Env> implements DirectoryApi
   }
 
   async split(): Promise<Result<Split | null>> {
-    return this.#with(async (config) => {
-      const at = this.#clock.now()
-      if (this.#overview === undefined || at - this.#overview.at >= OVERVIEW_FRESH_MS) {
-        this.#overview = { at, gathered: gatherOverview(this.env, config.genesis.network, this.#members()) }
-      }
-      return success((await this.#overview.gathered).split ?? null)
-    })
+    return this.#with(async (config) => success((await this.#freshOverview(config)).split ?? null))
+  }
+
+  async diagnosis(): Promise<Result<DiagnosisSummary>> {
+    return this.#with(async (config) => success(await this.#diagnose(config)))
+  }
+
+  async lastResults(): Promise<Result<readonly LastResult[]>> {
+    return this.#with((config) => success(this.#audience(config).lastResults()))
+  }
+
+  async #diagnose(config: Config): Promise<DiagnosisSummary> {
+    return summaryOf(diagnose(await this.#freshOverview(config)))
+  }
+
+  #freshOverview(config: Config): Promise<Overview> {
+    const at = this.#clock.now()
+    if (this.#overview === undefined || at - this.#overview.at >= OVERVIEW_FRESH_MS) {
+      const lastResults = async () => this.#audience(config).lastResults()
+      this.#overview = { at, gathered: gatherOverview(this.env, config.genesis.network, this.#members(), lastResults) }
+    }
+    return this.#overview.gathered
   }
 
   async #hear(
@@ -203,6 +221,7 @@ export class NetworkDirectory extends DurableObject<Env> implements DirectoryApi
       clock: this.#clock,
       backstop: this.#backstop,
       webhook,
+      diagnose: () => this.#diagnose(config),
       authorityOf: (cluster) => clusterAuthority(this.env, genesis.network, cluster),
       meanwhile: (work) => this.ctx.waitUntil(work),
     })

@@ -1,12 +1,16 @@
 /** The whole network at once, and what it would do after a loss. For operators of any cluster (ID7). */
+
+import { summaryOf } from '@baton/shared/insight/describe-diagnosis'
+import { diagnose } from '@baton/shared/insight/diagnosis'
 import { explainLoss } from '@baton/shared/insight/loss'
 import type { Overview } from '@baton/shared/insight/overview'
-import { problemsOf } from '@baton/shared/insight/problems'
 import { createRoute, type OpenAPIHono } from '@hono/zod-openapi'
 import type { Context } from 'hono'
 import { codedError } from '../error-answer.ts'
 import { gatherOverview } from '../objects/gather-overview.ts'
+import { networkDirectory } from '../place.ts'
 import type { AppContext } from './context.ts'
+import { answered } from './context.ts'
 import { askMembers } from './members.ts'
 import { type OperatorContext, operatorAccess } from './operator-access.ts'
 import { json } from './responses.ts'
@@ -34,7 +38,8 @@ export function overviewRoutes(app: OpenAPIHono<AppContext>): void {
   const operators = app as unknown as OpenAPIHono<OperatorContext>
   operators.openapi(overview, async (context) => {
     const seen = await overviewOf(context)
-    return context.json({ ...seen, problems: problemsOf(seen) } as never, 200)
+    const found = diagnose(seen)
+    return context.json({ ...seen, problems: found.problems, diagnosis: summaryOf(found) } as never, 200)
   })
   operators.openapi(explain, async (context) => {
     const { sites = [], nodes = [], cut = [], controlPlane } = context.req.valid('query')
@@ -51,5 +56,7 @@ export function overviewRoutes(app: OpenAPIHono<AppContext>): void {
 }
 
 async function overviewOf(context: Pick<Context<OperatorContext>, 'env' | 'var'>): Promise<Overview> {
-  return gatherOverview(context.env, context.var.config.genesis.network, await askMembers(context))
+  const { network } = context.var.config.genesis
+  const lastResults = async () => answered(await networkDirectory(context.env, network).lastResults())
+  return gatherOverview(context.env, network, await askMembers(context), lastResults)
 }

@@ -239,7 +239,15 @@ export const overviewSchema = z
     ),
     controlPlaneSite: z.string().optional().openapi({ description: 'A site, or `outside`. Absent: unknown.' }),
     split: z.union(splitSchema.options).nullable(),
-    problems: z.array(z.looseObject({ code: z.string(), broken: z.boolean(), subject: z.string() })),
+    problems: z
+      .array(z.looseObject({ code: z.string(), broken: z.boolean(), subject: z.string() }))
+      .openapi({ description: 'The cause first.' }),
+    diagnosis: z.object({
+      chain: z.enum(['moves', 'stands', 'unknown']),
+      cause: z.string().nullable(),
+      subject: z.string().nullable(),
+      text: z.string(),
+    }),
   })
   .openapi('Overview')
 

@@ -1,5 +1,5 @@
 /** Commands that show how a network is doing, and change nothing. */
-import type { Command } from 'commander'
+import { type Command, Option } from 'commander'
 import { collect, DEFAULT_URL } from '../../client/node-urls.ts'
 import { list } from '../../platform/program/command-io.ts'
 import { asOperator, lazy, type ParsedOptions, wholeNumber, wholeNumberFromZero, withSources } from '../options.ts'
@@ -23,9 +23,15 @@ function addStatus(program: Command) {
   const command = program
     .command('status')
     .description(
-      'show whether the chain moves, and role, epoch, height and health of all nodes of the network; fail unless a cluster with an engine votes',
+      'show what is wrong, whether the chain moves, and role, epoch, height and health of all nodes of the network; fail unless a cluster with an engine votes',
     )
     .option('--url <address>', STATUS_URL_HELP, collect)
+    .addOption(
+      new Option(
+        '--check',
+        'fail unless the chain moves: status 76 if it has stalled, 69 if that is unknown',
+      ).conflicts('watch'),
+    )
     .option('--watch', 'show it again every two seconds, until interrupted')
     .option('--json', 'print one JSON object for each node that was asked; the first one has all nodes under "network"')
   command.action(lazy(async () => (await import('./status.ts')).status))

@@ -11,17 +11,23 @@ const CLEAR_SCREEN = '\x1b[H\x1b[2J'
 /**
  * Shows the whole network, which one node is enough to find; with several `--url`, only their nodes.
  * @throws BatonError UNREACHABLE after the view, when a node that was named does not answer, or no node at all; NOT_VOTING when the
- *   cluster of an asked node does not vote in the chain of its engine, or may not
+ *   cluster of an asked node does not vote in the chain of its engine, or may not; with `check`, CHAIN_STALLED, and UNREACHABLE if it is unknown whether the chain moves
  */
-export async function status({ url, json = false, watch = false }: Options['status']): Promise<void> {
+export async function status({ url, json = false, watch = false, check = false }: Options['status']): Promise<void> {
   const start = startOf(url)
   const surveyor = new Surveyor(start.urls[0]?.startsWith('https://') === true ? 'https://' : '')
   const onlyNamed = start.urls.length > 1 && url !== undefined
   const look = () => (onlyNamed ? viewNodes(start.urls, json) : viewNetwork(surveyor, start, json))
   if (watch) return follow(look, json)
-  const { lines, silent, absent } = await look()
+  const { lines, silent, absent, diagnosis } = await look()
   print(lines.join('\n'))
-  if (silent.length === 0 && absent.length === 0) return
+  if (check && diagnosis.chain === 'stands') throw new BatonError('CHAIN_STALLED', 'the chain has stalled')
+  if (silent.length === 0 && absent.length === 0) {
+    if (!check || diagnosis.chain === 'moves') return
+    throw new BatonError('UNREACHABLE', 'it is unknown whether the chain moves', {
+      remedy: 'try again, also at a node of another site',
+    })
+  }
   if (silent.length === 0)
     throw new BatonError('NOT_VOTING', `the check of the votes has failed for cluster ${absent.join(', ')}`)
   const remedy = silent.find((one) => one.remedy !== undefined)?.remedy

@@ -1,6 +1,6 @@
 /** Notices when the chain has stalled: a block is due and does not come. An idle chain makes a block every `heartbeatBlockMs`. */
 
-import type { Epoch, Height, Instant, UnixMs } from '@baton/shared/base/ids'
+import type { ClusterId, Epoch, Height, Instant, NodeId, UnixMs } from '@baton/shared/base/ids'
 import type { NodeEvent } from '@baton/shared/core/node/io'
 import { type NodeState, tipHeight } from '@baton/shared/core/node/state'
 import { hasLeft, membersNow, setNow, votersNow } from '@baton/shared/core/node/voters'
@@ -26,6 +26,8 @@ export class ChainWatch {
   #block: { readonly at: Instant; readonly wall: UnixMs } | null = null
   /** The height that this master votes on, and since when. */
   #voting: { readonly height: Height; readonly since: Instant } | null = null
+  /** The masters that have proposed a block on top of another result than that of this node, since its last block. */
+  readonly #otherResults = new Map<ClusterId, NodeId>()
 
   constructor(ports: ChainWatchPorts) {
     this.#ports = ports
@@ -35,7 +37,14 @@ export class ChainWatch {
 
   observe(event: NodeEvent): void {
     const { now, wallNow, state } = this.#ports
-    if (event.kind === 'executed') this.#block = { at: now(), wall: wallNow() }
+    if (event.kind === 'executed') {
+      this.#block = { at: now(), wall: wallNow() }
+      this.#otherResults.clear()
+    }
+    if (event.kind === 'invalid-proposal' && event.fault === 'result') {
+      const master = state().peers.masterships.get(event.cluster)
+      if (master?.epoch === event.token.epoch) this.#otherResults.set(event.cluster, master.node)
+    }
     const { epoch } = state().guard.token
     if (epoch !== this.#mastership.epoch) this.#mastership = { epoch, at: now() }
     if (event.kind === 'roundEntered' && this.#voting?.height !== event.height) {
@@ -54,8 +63,23 @@ export class ChainWatch {
     if (now() - this.#dueSince() < LATE_MS || movesElsewhere) return { lastBlockMsAgo, stands: null }
     const since = (last ?? wallNow() - (now() - this.#startedAt)) as UnixMs
     const missing = missingVotes(state())
-    const why = isAlone(state()) ? ALONE : explainMissing(clusters, missing)
+    const others = this.otherResults()
+    const whys = [
+      ...(others.length === 0
+        ? []
+        : [`the result of ${others.join(', ')} differs from that of ${state().config.election.node}`]),
+      ...(others.length > 0 && missing.length === 0 ? [] : [explainMissing(clusters, missing)]),
+    ]
+    const why = isAlone(state()) ? ALONE : whys.join('; ')
     return { lastBlockMsAgo, stands: { since, missing, why } }
+  }
+
+  /** Only those that are still master. */
+  otherResults(): readonly NodeId[] {
+    const { masterships } = this.#ports.state().peers
+    return [...this.#otherResults]
+      .flatMap(([cluster, node]) => (masterships.get(cluster)?.node === node ? node : []))
+      .sort()
   }
 
   /** False if this node has a sign that the chain moves without it, or may be cut off from all others. */

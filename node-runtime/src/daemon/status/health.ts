@@ -78,9 +78,7 @@ function ownReasons(ports: HealthPorts): readonly Reason[] {
   const untold = ports.split === undefined ? '. Only the control plane can tell which, and it has not' : ''
   if (noQuorum !== null && ports.revoked === null) say('no-quorum', `${noQuorum}${untold}`)
   const wait = waitOf(state, now)
-  const continues = chainAlert === null && noQuorum === null && wait === null
-  const meanwhile = continues ? 'the chain continues, but a failover' : 'a failover'
-  if (majority?.up === false) say('no-majority', `${majority.why}: ${meanwhile} has to wait`)
+  if (majority?.up === false) say('no-majority', `${majority.why}: a failover has to wait`)
   if (election.own === null) say('no-master', 'no master of this cluster is known yet')
   if (ports.revoked !== null) say('revoked', explainRevoked(ports.revoked))
   else if (ports.authorityConnected === false) {
@@ -90,7 +88,7 @@ function ownReasons(ports: HealthPorts): readonly Reason[] {
         ? 'the control plane is out of reach'
         : `the control plane refuses this node (${authorityRefuses})`
     const unless = authorityRefuses === null ? ', unless a linked node reaches it' : ''
-    const waits = election.own === null ? 'without it no node can become master' : `${meanwhile} has to wait${unless}`
+    const waits = election.own === null ? 'without it no node can become master' : `a failover has to wait${unless}`
     const then = majority === null ? waits : 'the arbiter nodes of this cluster continue without it'
     say('authority-down', `${what}: ${then}`)
   }

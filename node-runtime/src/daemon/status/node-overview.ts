@@ -31,14 +31,18 @@ export function nodeOverview(host: Node, sources: ServiceSources): Overview {
   const { lastBlockMsAgo, stands } = readStatus('chain')!
   const linked = linkedNodes(host, sources)
   const split = readStatus('split') ?? null
-  const beyond = split === null || split.state === 'side-lost' ? [] : split.running
+  const unlinked = (readStatus('peers').unreached ?? []).flatMap(({ node, runs }) => (runs === true ? node : []))
+  const beyond = [...unlinked, ...(split === null || split.state === 'side-lost' ? [] : split.running)]
+  const otherResults = stands === null ? undefined : sources.chain.otherResults()
   const links = host
     .links()
     .open()
     .map(({ node }) => node)
   const waits = waitOf(state, host.clock.now()) ?? undefined
   const withLinks = (facts: NodeFacts): NodeFacts =>
-    facts.node === config.node ? { ...facts, links, waits } : { ...facts, up: facts.up || beyond.includes(facts.node) }
+    facts.node === config.node
+      ? { ...facts, links, waits, otherResults }
+      : { ...facts, up: facts.up || beyond.includes(facts.node) }
   const clusters = presentIn(newestSet(host.notices.trust.members)).map((listed): ClusterFacts => {
     const known = { ...unknownCluster(listed), ...policyFacts(policyOf(host.notices.trust, listed)) }
     if (known.cluster === config.cluster && view !== null) {
@@ -63,6 +67,7 @@ export function nodeOverview(host: Node, sources: ServiceSources): Overview {
     clusters: clusters.map((facts) => ({ ...facts, nodes: facts.nodes.map(withLinks) })),
     preferredSite: setNow(state).policy.preferredSite ?? null,
     split,
+    isSplitTold: readStatus('split') !== undefined,
     roundTrips: [{ site: config.site, ...readStatus('roundTrips')! }],
     dialers: dialersOf(host, sources),
   }

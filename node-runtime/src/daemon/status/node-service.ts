@@ -29,6 +29,7 @@ import type { AddressBook } from '../membership/address-book.ts'
 import type { Membership } from '../membership/membership.ts'
 import type { Node } from '../node.ts'
 import type { AvailabilityRecorder } from './availability/recorder.ts'
+import type { ChainWatch } from './chain-watch.ts'
 import { type HeardLinks, isCutOff } from './cut-off.ts'
 import { healthOf, quarantineOf, syncSetOf } from './health.ts'
 import { membersStatus } from './members.ts'
@@ -42,6 +43,7 @@ export interface ServiceSources {
   readonly operators: OperatorService | null
   readonly availability: Pick<AvailabilityRecorder, 'view' | 'runAt'>
   readonly repair: Pick<BlockRepair, 'failed'>
+  readonly chain: Pick<ChainWatch, 'otherResults'>
 }
 
 export function nodeService(host: Node, sources: ServiceSources): NodeService {

@@ -1,7 +1,12 @@
 /** What clients and operators see of a node: its status, health and alerts, and the record of availability. */
 
+import { messageOf } from '@baton/shared/base/errors'
+import type { Log } from '@baton/shared/base/log'
 import { isLeading } from '@baton/shared/core/node/state'
+import type { DiagnosisSummary } from '@baton/shared/formats/diagnosis-summary'
 import { patienceMs } from '@baton/shared/formats/genesis/waits'
+import { summaryOf } from '@baton/shared/insight/describe-diagnosis'
+import { diagnose } from '@baton/shared/insight/diagnosis'
 import type { NodeService } from '../../api/node-service.ts'
 import type { BlockRepair } from '../chain/snapshots/block-repair.ts'
 import type { Engine } from '../engines/engine.ts'
@@ -69,16 +74,27 @@ export function openStatus(node: Node, { membership, links, engine, mastership, 
   })
   const note: NoteObstacle = (why) => node.work.note('webhook', why)
   const webhook = config.alerts === null ? null : new AlertWebhook({ ...config.alerts, note, log })
-  node.on('alert', (message) => webhook?.post(message))
 
   const availability = new AvailabilityRecorder(node, chain)
   const operators = arbiterNode?.operators ?? null
+  const service = nodeService(node, { membership, greetings, engine, operators, availability, repair, chain })
+  node.on('alert', (message) => webhook?.post({ ...message, diagnosis: diagnosisOf(service, log) }))
   return {
-    service: nodeService(node, { membership, greetings, engine, operators, availability, repair }),
+    service,
     availability,
     async stop() {
       splits.close()
       await webhook?.stop()
     },
+  }
+}
+
+/** An explanation that fails must cost neither the alert nor the node. */
+function diagnosisOf(service: NodeService, log: Log): DiagnosisSummary | undefined {
+  try {
+    return summaryOf(diagnose(service.overview()))
+  } catch (error) {
+    log.warn({ event: 'diagnosis-failed' }, `an alert is posted without a diagnosis: ${messageOf(error)}`)
+    return undefined
   }
 }

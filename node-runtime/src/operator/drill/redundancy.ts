@@ -1,17 +1,29 @@
-/** Whether a network has its full redundancy, from the problems that the console shows. */
+/** Whether a network has its full redundancy, by its diagnosis. */
+
+import { diagnose } from '@baton/shared/insight/diagnosis'
+import { problemText } from '@baton/shared/insight/diagnosis-sentences'
+import { DIAGNOSIS_TEXTS } from '@baton/shared/insight/diagnosis-texts'
 import { type ClusterFacts, type Overview, sitesOf } from '@baton/shared/insight/overview'
-import { type Problem, problemsOf } from '@baton/shared/insight/problems'
-import { en } from '../console/page/text/en.ts'
+import type { Problem } from '@baton/shared/insight/problem'
 import type { Plan } from './format.ts'
 
 /** A warning of a node that costs a vote or a failover shows as another problem too. */
 const WARNINGS: readonly Problem['code'][] = ['node-unhealthy', 'engine-misses']
 
-/** What the network lacks, as sentences. @param counts which problems matter */
+/** What the network lacks, as sentences, the cause first. @param counts which problems of single nodes and clusters matter */
 export function problemLines(overview: Overview, counts: (problem: Problem) => boolean = () => true): string[] {
-  return problemsOf(overview)
-    .filter((problem) => !WARNINGS.includes(problem.code) && counts(problem))
-    .map(({ code, subject }) => en.problems[code](subject))
+  const { problems } = diagnose(overview)
+  const isWarning = ({ code, broken }: Problem) => WARNINGS.includes(code) || (code === 'masters-unlinked' && !broken)
+  const lacks = problems.filter((one) => one.unheard === undefined && !isWarning(one) && counts(one))
+  const lost: readonly string[] = lacks.flatMap(({ code, cluster, subject, repeats }) => {
+    if (code === 'node-down') return [subject]
+    const nodes = overview.clusters.find((facts) => facts.cluster === cluster)?.nodes ?? []
+    return nodes.flatMap(({ node, role }) => (repeats || (code === 'master-down' && role === 'master') ? node : []))
+  })
+  const sumsUp = ({ unheard = [], repeats }: Problem) => !repeats && unheard.some((node) => lost.includes(node))
+  return problems
+    .filter((one) => sumsUp(one) || (lacks.includes(one) && !one.repeats))
+    .map((one) => problemText(one, DIAGNOSIS_TEXTS))
 }
 
 /** What the network lacks for this drill to begin, or to end. */

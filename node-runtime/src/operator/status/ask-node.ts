@@ -1,15 +1,22 @@
 /** Asks one node how it is, once and without retries. */
+
 import { BatonError, messageOf } from '@baton/shared/base/errors'
+import type { Overview } from '@baton/shared/insight/overview'
 import type { Health, NodeStatus } from '../../api/node-service.ts'
 import type { apiCredentials } from '../../client/api-credentials.ts'
 import { BatonClient } from '../../client/baton-client.ts'
+import { Endpoint } from '../../client/endpoint.ts'
+import { normalizeUrl } from '../../client/node-url.ts'
 import type { NamedNode } from '../../client/said-masters.ts'
 import { tlsFailure } from '../../client/tls-failure.ts'
 import { probeAddress } from '../../daemon/links/transport/probe.ts'
+import { overviewSchema } from '../console/local/sources.ts'
 
 export interface Answer {
   readonly status: NodeStatus
   readonly health: Health
+  /** Null: its program has none, or has not answered in time. */
+  readonly overview: Overview | null
 }
 
 export interface Told {
@@ -30,18 +37,26 @@ const ANSWER_MS = 2_000
 
 export async function askNode(url: string, credentials: ApiCredentials): Promise<Told> {
   const client = new BatonClient({ ...credentials, urls: [url], attemptMs: ANSWER_MS, retryForMs: 0 })
+  const endpoint = new Endpoint(normalizeUrl(url, credentials.tls === undefined ? 'http' : 'https'), {
+    ...credentials,
+    connections: 1,
+    attemptMs: ANSWER_MS,
+  })
   try {
-    const [status, health, nodes] = await Promise.all([
+    const [status, health, nodes, seen] = await Promise.all([
       client.status(),
       client.health(),
       client.nodes().catch(() => []),
+      endpoint.request({ method: 'GET', path: '/v1/overview' }).catch(() => null),
     ])
-    return { url, answer: { status, health }, why: '', nodes }
+    const overview = overviewSchema.safeParse(seen).data
+    const isOwn = overview?.node === status.node && overview.network === status.network
+    return { url, answer: { status, health, overview: isOwn ? overview : null }, why: '', nodes }
   } catch (error) {
     const why = messageOf(error)
     return { url, answer: null, why, remedy: remedyOf(error), nodes: [] }
   } finally {
-    await client.close()
+    await Promise.all([client.close(), endpoint.close()])
   }
 }
 

@@ -1,7 +1,15 @@
 /** The lines of `baton status` that concern the whole network. */
+
 import { span } from '@baton/shared/core/mastership/registry/operators/explain'
 import { describeLag, describePolicy } from '@baton/shared/formats/genesis/cluster-policy'
-import { describeLostSide, whereAndEffect } from '@baton/shared/insight/describe-split'
+import { NO_LOSS } from '@baton/shared/insight/cluster-outcome'
+import { controlPlaneSiteOf, describePlace, HOW_TO_SAY_THE_SITE } from '@baton/shared/insight/control-plane-site'
+import type { Diagnosis } from '@baton/shared/insight/diagnosis'
+import { effectText } from '@baton/shared/insight/diagnosis-sentences'
+import { DIAGNOSIS_TEXTS } from '@baton/shared/insight/diagnosis-texts'
+import { explainLoss } from '@baton/shared/insight/loss'
+import type { Overview } from '@baton/shared/insight/overview'
+import { sitesOf } from '@baton/shared/insight/overview'
 import { type Voting, votes } from '@baton/shared/insight/voting'
 import { votingLine } from '@baton/shared/insight/voting-lines'
 import type { LostSide, Split } from '@baton/shared/wire/split'
@@ -12,7 +20,12 @@ import type { Answer } from './ask-node.ts'
 import { problemsOf } from './render.ts'
 import type { Surveyed } from './survey.ts'
 
-interface Chain extends ChainProgress {
+interface Progress<Stands> {
+  readonly lastBlockMsAgo: number | null
+  readonly stands: Stands | null
+}
+
+interface Chain<Stands = NonNullable<ChainProgress['stands']>> extends Progress<Stands> {
   /** The highest height of all nodes that answer. */
   readonly height: number
 }
@@ -24,7 +37,9 @@ interface Chain extends ChainProgress {
  *
  * @returns null when no node answers, or none that says so (older versions)
  */
-export function chainOf(statuses: readonly NodeStatus[]): Chain | null {
+export function chainOf<Stands extends { readonly missing: readonly unknown[] }>(
+  statuses: readonly { readonly role: string; readonly height: number; readonly chain?: Progress<Stands> }[],
+): Chain<Stands> | null {
   const height = Math.max(...statuses.map((status) => status.height))
   const top = statuses.filter((status) => status.height === height && status.chain !== undefined)
   const masters = top.filter(({ role }) => role === 'master')
@@ -32,23 +47,41 @@ export function chainOf(statuses: readonly NodeStatus[]): Chain | null {
   if (telling.length === 0) return null
   const ages = top.flatMap(({ chain }) => chain?.lastBlockMsAgo ?? [])
   const lastBlockMsAgo = ages.length === 0 ? null : Math.max(0, Math.min(...ages))
-  const stalled = telling.flatMap(({ stands }) => stands ?? [])
+  const stalled = telling.map(({ stands }) => stands).filter((stands) => stands !== null)
   // The one that misses the fewest members sees most.
   const [best] = stalled.sort((a, b) => a.missing.length - b.missing.length)
   return { height, lastBlockMsAgo, stands: best === undefined || stalled.length * 2 < telling.length ? null : best }
 }
 
-/** @param isBeside the chain of an engine is shown too */
-export function chainLine(chain: Chain | null, now: number, isBeside = false): string {
-  const name = isBeside ? 'Baton’s own chain' : 'the chain'
-  const subject = isBeside ? name : 'The chain'
-  if (chain === null) return `It is unknown whether ${name} moves: no node that answers can tell.`
-  const { height, lastBlockMsAgo, stands } = chain
-  if (stands !== null) {
-    return `${name.toUpperCase()} HAS STALLED since ${timeOf(stands.since, now)} (${age(now - stands.since)}) at height ${height}: ${stands.why}.`
+/** What the diagnosis says of the chain, with the figures that the nodes have. */
+export function chainLine(found: Diagnosis, chain: Chain | null, now: number): string {
+  const said = effectText(found, DIAGNOSIS_TEXTS).slice(0, -1)
+  if (found.chain === 'stands') {
+    const { height, stands = null } = chain ?? {}
+    const figures =
+      stands && ` since ${timeOf(stands.since, now)} (${age(now - stands.since)}) at height ${height}: ${stands.why}`
+    return `${said.toUpperCase()}${figures ?? ''}.`
   }
-  if (lastBlockMsAgo === null) return `${subject} has no block yet.`
-  return `${subject} moves: height ${height}, last block ${age(lastBlockMsAgo)} ago.`
+  if (chain === null || found.side.length > 0) return `${said}.`
+  const { height, lastBlockMsAgo } = chain
+  if (lastBlockMsAgo === null) return `${found.hasEngine ? 'Baton’s own' : 'The'} chain has no block yet.`
+  return `${said}: height ${height}, last block ${age(lastBlockMsAgo)} ago.`
+}
+
+/** DG1. None for a network at one site. */
+export function controlPlaneLines(overview: Overview): readonly string[] {
+  const site = controlPlaneSiteOf(overview)
+  const sites = sitesOf(overview.clusters.flatMap(({ nodes }) => nodes))
+  if (overview.noControlPlane === true || sites.length < 2) return []
+  if (site === null) {
+    const how = overview.controlPlaneUp ? ` ${HOW_TO_SAY_THE_SITE}` : ''
+    return [`It is unknown where the control plane runs.${how}`]
+  }
+  if (!overview.controlPlaneUp) return []
+  const isFatal = sites.includes(site) && explainLoss(overview, { ...NO_LOSS, sites: [site] }).chain === 'stops'
+  return [
+    `The control plane runs ${describePlace(site)}.${isFatal ? ' The loss of that site would stop the chain.' : ''}`,
+  ]
 }
 
 const DAY_MS = 86_400_000
@@ -97,26 +130,6 @@ function isSilent({ lost }: LostSide, nodes: readonly Seen[]): boolean {
 
 function has({ health }: Answer, codes: readonly string[]): boolean {
   return problemsOf(health).some(({ code }) => codes.includes(code))
-}
-
-/** The first line takes the place of the one about the chain. */
-export function splitLines(split: Split): readonly string[] {
-  if (split.state === 'side-lost') {
-    return [
-      `THE SIDE THAT RAN THE CHAIN IS SILENT: ${describeLostSide(split)}.`,
-      'Start these nodes again, or mend their network: then nothing is lost. If they are only cut off, they still decide blocks.',
-      'Only if they are lost for good, and you have made sure that they are switched off, each member runs this for its own cluster. It gives up the blocks that only the lost nodes have:',
-      ...split.clusters.map((cluster) => `  baton recovery continue ${cluster}`),
-    ]
-  }
-  return [`THE NETWORK IS SPLIT ${whereAndEffect(split)}.`, REMEDIES[split.state]]
-}
-
-const REMEDIES = {
-  continues:
-    'Mend the connection: the nodes beyond the cut run, and catch up by themselves. Until then they serve no writes.',
-  stalls: 'Mend the connection: nothing is lost meanwhile. A side is usually chosen within seconds.',
-  stops: 'Mend the connection: nothing is lost meanwhile. baton explain CLUSTER says why a standby cannot take over.',
 }
 
 /** By cluster. */

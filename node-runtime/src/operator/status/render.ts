@@ -10,13 +10,18 @@ const HEADING = ['CLUSTER', 'NODE', 'SITE', 'ROLE', 'EPOCH', 'HEIGHT', 'SYNC SET
 const AFTER_HEIGHT = HEADING.indexOf('HEIGHT') + 1
 
 /** Nodes that were asked one by one. */
-export function nodeTable(told: readonly Told[]): string {
-  const rows = told.map(({ url, answer }) => (answer === null ? silentRow('-', url, null) : row(answer)))
+export function nodeTable(told: readonly Told[], silent: readonly string[]): string {
+  const rows = told.map(({ url, answer }) => (answer === null ? silentRow('-', url, null) : row(answer, silent)))
   return formatTable(withEngines([HEADING, ...rows], told))
 }
 
-/** All nodes of a network. LAG is how many blocks a node is behind the highest height. @param running although they do not answer */
-export function networkTable(nodes: readonly Surveyed[], highest: number, running: readonly string[]): string {
+/** All nodes of a network. LAG is how many blocks a node is behind the highest height. @param running although they do not answer @param silent clusters that cannot vote */
+export function networkTable(
+  nodes: readonly Surveyed[],
+  highest: number,
+  running: readonly string[],
+  silent: readonly string[],
+): string {
   const rows = nodes.map(({ cluster, node, site, answer, linked }) => {
     if (answer === null) {
       const unlinked = running.includes(node)
@@ -25,7 +30,7 @@ export function networkTable(nodes: readonly Surveyed[], highest: number, runnin
       const known = linked === null ? unlinked : linkedRow(cluster, node, linked)
       return known.toSpliced(AFTER_HEIGHT, 0, '-')
     }
-    return row(answer).toSpliced(AFTER_HEIGHT, 0, String(highest - answer.status.height))
+    return row(answer, silent).toSpliced(AFTER_HEIGHT, 0, String(highest - answer.status.height))
   })
   return formatTable(withEngines([HEADING.toSpliced(AFTER_HEIGHT, 0, 'LAG'), ...rows], nodes))
 }
@@ -36,43 +41,6 @@ function withEngines(table: readonly string[][], nodes: readonly Pick<Told, 'ans
   if (engines.every((engine) => engine === undefined)) return table
   const column = ['ENGINE HEIGHT', ...engines.map((engine) => String(engine?.chain?.height ?? '-'))]
   return table.map((cells, at) => cells.toSpliced(-1, 0, column[at]!))
-}
-
-/** The clusters without a master, as far as the nodes that answer know. @param isSure false: a master may vote out of their reach */
-export function masterlessLines(nodes: readonly Surveyed[], isSure = true): readonly string[] {
-  const clusters = [...new Set(nodes.map(({ cluster }) => cluster))]
-  const leads = ({ answer, linked }: Surveyed) => answer?.status.role === 'master' || (linked?.token ?? null) !== null
-  const led = new Set(nodes.filter(leads).map(({ cluster }) => cluster))
-  const isCarried = nodes.some(({ answer }) => answer?.status.authority?.connected === true)
-  const what = isSure ? 'no master: this member does not vote' : 'no master in reach'
-  return clusters
-    .filter((cluster) => !led.has(cluster))
-    .map((cluster) => {
-      const answers = nodes.flatMap((one) => (one.cluster === cluster ? (one.answer ?? []) : []))
-      return `${cluster}  ${what}. ${wayOut(cluster, answers, isCarried)}`
-    })
-}
-
-/** What gives a cluster its master back soonest. @param isCarried some node reaches the control plane, and can carry claims there (RG12) */
-function wayOut(cluster: string, answers: readonly Answer[], isCarried: boolean): string {
-  if (answers.some(({ health }) => problemsOf(health).some(({ code }) => code === 'paused'))) {
-    return `Switches are paused: run baton resume ${cluster}, and a standby takes over`
-  }
-  const waiting = ['returning', 'restarted'].flatMap((wanted) =>
-    answers.filter(({ health }) => health.reasons.some(({ code }) => code === wanted)),
-  )
-  if (waiting[0] !== undefined) return `${waiting[0].status.node} has restarted: its line below says what it waits for`
-  const cutOff = answers.find(
-    ({ status }) => status.arbiter?.inReach === false && !(isCarried && status.arbiter.kind === 'edge'),
-  )
-  if (cutOff !== undefined) {
-    const edge = cutOff.status.arbiter.kind === 'edge'
-    const arbiter = edge ? 'the control plane is back' : 'it reaches a majority of the arbiter nodes'
-    const standby = answers.find(({ status }) => status.role === 'standby')?.status.node
-    if (standby !== undefined) return `${standby} takes over as soon as ${arbiter}`
-    return `No other node can take over before ${arbiter}: start its silent nodes, or bring that back`
-  }
-  return `Start its silent nodes; baton explain ${cluster} says what is missing`
 }
 
 /** One line for each problem, with all nodes that have it; those of nodes that answer first. @param saidAbove codes that need no line */
@@ -95,8 +63,9 @@ export function problemLines(
   return [...having].map(([line, names]) => `${names.join(', ')}  ${line}`)
 }
 
-function row({ status, health }: Answer): string[] {
-  const codes = problemsOf(health).map(({ code }) => code)
+function row({ status, health }: Answer, silent: readonly string[]): string[] {
+  const isSilent = status.role === 'master' && silent.includes(status.cluster)
+  const codes = [...(isSilent ? ['cannot-vote'] : []), ...problemsOf(health).map(({ code }) => code)]
   return [
     status.cluster,
     status.node,

@@ -104,6 +104,10 @@ export class Authority {
       webhook: parts.config.webhook,
       backstop: parts.backstop,
       now: () => parts.clock.wallNow(),
+      diagnose: async () => {
+        const answer = await parts.directory().diagnosis()
+        return answer.ok ? answer.value : undefined
+      },
     })
     this.#waiters = new EventWaiters(parts.sql, (call) => this.admit(call))
     const events = new EventLog(parts.sql, () => this.recorded())

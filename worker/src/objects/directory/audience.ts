@@ -7,12 +7,13 @@ import { LIMITS } from '@baton/shared/base/limits'
 import { type Result, success } from '@baton/shared/base/result'
 import type { AuditSend, AuditStep } from '@baton/shared/core/mastership/audit/types'
 import type { Genesis } from '@baton/shared/formats/genesis/genesis'
+import type { LastResult } from '@baton/shared/insight/overview'
 import type { Trust } from '@baton/shared/trust/authority-keys'
 import type { Backstop } from '../../adapters/backstop.ts'
 import { appendEvent } from '../../adapters/event-log.ts'
 import type { Sql } from '../../adapters/sql.ts'
 import type { AlertWebhook } from '../../env.ts'
-import { AlertPost } from '../authority/operators/alert-post.ts'
+import { AlertPost, type AlertPostParts } from '../authority/operators/alert-post.ts'
 import type { AuthorityApi } from '../authority-api.ts'
 import type { SessionOf } from '../directory-api.ts'
 import { Audit } from './audit.ts'
@@ -30,6 +31,7 @@ export interface AudienceParts {
   readonly backstop: Backstop
   /** Null when no webhook is configured. */
   readonly webhook: AlertWebhook | null
+  readonly diagnose: AlertPostParts['diagnose']
   readonly authorityOf: (cluster: ClusterId) => Pick<AuthorityApi, 'order' | 'foreignSilence'>
   /** Keeps the object alive until the work is done, without waiting for it. */
   readonly meanwhile: (work: Promise<void>) => void
@@ -91,6 +93,10 @@ export class Audience {
   chain(): Audit['chain'] {
     this.tableChanged()
     return this.#audit.chain
+  }
+
+  lastResults(): readonly LastResult[] {
+    return this.#audit.lastResults
   }
 
   /** The table has a new master, which ends an order against the last one (RG9), or the members have changed. */

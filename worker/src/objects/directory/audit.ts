@@ -7,7 +7,7 @@ import { assert } from '@baton/shared/base/assert'
 import type { Clock } from '@baton/shared/base/clock'
 import { sha256 } from '@baton/shared/base/crypto/hash-node'
 import type { EventBudget } from '@baton/shared/base/event-budget'
-import type { ClusterId, Jws } from '@baton/shared/base/ids'
+import type { ClusterId, Height, Jws } from '@baton/shared/base/ids'
 import { brokenInvariants } from '@baton/shared/core/mastership/audit/invariants'
 import { createAudit, step } from '@baton/shared/core/mastership/audit/machine'
 import { decidedHeight } from '@baton/shared/core/mastership/audit/members'
@@ -26,6 +26,7 @@ import type { AuditPolicy } from '@baton/shared/formats/genesis/audit-policy'
 import type { Genesis } from '@baton/shared/formats/genesis/genesis'
 import { membersOfGenesis } from '@baton/shared/formats/genesis/schema'
 import { newestSet } from '@baton/shared/formats/members/member-list'
+import type { LastResult } from '@baton/shared/insight/overview'
 import type { Trust } from '@baton/shared/trust/authority-keys'
 import { policiesOf } from '@baton/shared/trust/policy-changes'
 import { appendEvent } from '../../adapters/event-log.ts'
@@ -70,6 +71,13 @@ export class Audit {
   /** MB26: the members, and how far the chain has come. */
   get chain(): Pick<WitnessContext, 'members' | 'decided'> {
     return { members: this.#state.members, decided: decidedHeight(this.#state) }
+  }
+
+  get lastResults(): readonly LastResult[] {
+    return [...this.#state.reports.values()].flatMap((reports) => {
+      const last = reports.get(Math.max(...reports.keys()) as Height)
+      return !last?.result ? [] : { node: last.by.node, height: last.height, result: last.result }
+    })
   }
 
   /** The active order, if there is one. */

@@ -2,7 +2,7 @@
 
 import { readFileSync, statSync } from 'node:fs'
 import { basename, join, relative } from 'node:path'
-import { ALERTS, codesWith } from '@baton/shared/insight/alerts'
+import { ALERTS } from '@baton/shared/insight/alerts'
 import { build, type Plugin } from 'esbuild'
 import type { BuiltConsole } from '../../../api/console-files.ts'
 
@@ -64,14 +64,19 @@ const noFastCbor: Plugin = {
   },
 }
 
-/** Of the table of alerts, the page needs only which codes have a trait. The texts for the manual would add 5 kB. */
-const onlyAlertTraits: Plugin = {
-  name: 'only-alert-traits',
+/** The page does not show what an alert means: the node says that. */
+const shortAlerts: Plugin = {
+  name: 'short-alerts',
   setup({ onLoad }) {
-    const traits = new Set(Object.values(ALERTS).flatMap((row) => row.traits ?? []))
-    const codes = Object.fromEntries([...traits].map((trait) => [trait, codesWith(trait)]))
-    onLoad({ filter: /insight.alerts\.ts$/ }, () => ({
-      contents: `export const codesWith = (trait) => (${JSON.stringify(codes)})[trait]`,
+    const rows = Object.entries(ALERTS).map(([code, { health, notify, traits, remedy }]) => [
+      code,
+      { health, notify, traits, remedy },
+    ])
+    onLoad({ filter: /insight.alerts\.ts$/ }, ({ path }) => ({
+      loader: 'ts',
+      contents: readFileSync(path, 'utf8').replace(/(?<=^const TABLE = )\{.*?^\}/ms, () =>
+        JSON.stringify(Object.fromEntries(rows)),
+      ),
     }))
   },
 }
@@ -91,13 +96,17 @@ const { outputFiles, metafile } = await build({
   write: false,
   metafile: true,
   logLevel: 'error',
-  plugins: [ownCryptography, noFastCbor, onlyAlertTraits, smallZod],
+  plugins: [ownCryptography, noFastCbor, shortAlerts, smallZod],
 })
 
 const files = Object.fromEntries(outputFiles.map(({ path, text }) => [basename(path), text]))
 const html = join(PAGE, 'index.html')
-// Of several chunks, the page loads the largest ones ahead.
-const bySize = Object.keys(files).sort((a, b) => files[b]!.length - files[a]!.length)
+// Of the chunks that the first page needs, it loads the largest ones ahead.
+const main = Object.entries(files).find(([name]) => name.startsWith('main-'))![1]
+const isNeeded = (name: string) => !name.startsWith('chunk-') || main.includes(name)
+const bySize = Object.keys(files)
+  .filter(isNeeded)
+  .sort((a, b) => files[b]!.length - files[a]!.length)
 function hashed(_: string, name: string): string {
   const index = bySize.findIndex((file) => file.startsWith(`${name}-`))
   return bySize.splice(index, 1)[0]!

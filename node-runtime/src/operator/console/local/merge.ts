@@ -2,9 +2,10 @@
 
 import * as id from '@baton/shared/base/id-schemas'
 import { LIMITS } from '@baton/shared/base/limits'
-import type { ClusterFacts, NodeFacts, Overview } from '@baton/shared/insight/overview'
+import type { ChainFacts, ClusterFacts, NodeFacts, Overview } from '@baton/shared/insight/overview'
 import { splitOf } from '@baton/shared/insight/split'
 import { z } from 'zod'
+import { chainOf } from '../../status/network-lines.ts'
 
 const SOURCES: readonly ClusterFacts['source'][] = ['control-plane', 'member', 'outside', 'nobody']
 
@@ -14,9 +15,10 @@ const dialersSchema = z.array(z.object({ node: id.nodeId, relays: z.array(z.stri
 export function mergeOverviews(seen: readonly Overview[]): Overview {
   const first = seen[0]!
   const ofNodes = seen.filter(({ node }) => node !== null)
-  const [chain = null] = [...ofNodes, first].flatMap((one) => one.chain ?? []).sort((a, b) => b.height - a.height)
+  const [top = null] = [...ofNodes, first].flatMap((one) => one.chain ?? []).sort((a, b) => b.height - a.height)
+  const chain = top && mergeChains(top, ofNodes)
   // A node that is behind may have an earlier list of members.
-  const listing = first.node === null ? first : (ofNodes.find((one) => one.chain === chain) ?? first)
+  const listing = first.node === null ? first : (ofNodes.find((one) => one.chain === top) ?? first)
   const clusters = listing.clusters.map(({ cluster, observer }) => {
     const all = seen.flatMap(({ node, clusters }) =>
       clusters.filter((facts) => facts.cluster === cluster).map((facts) => ({ node, facts })),
@@ -24,13 +26,19 @@ export function mergeOverviews(seen: readonly Overview[]): Overview {
     const { observer: _, ...best } = all.map(({ facts }) => facts).sort(byKnowledge)[0]!
     const nodes = best.nodes.map((facts): NodeFacts => {
       const own = all.find(({ node }) => node === facts.node)?.facts.nodes.find(({ node }) => node === facts.node)
-      if (own === undefined) return facts
+      if (own === undefined) {
+        const views = all.flatMap((one) => one.facts.nodes.filter(({ node }) => node === facts.node))
+        const site = views.find((view) => view.site !== null)?.site ?? null
+        // A node of another cluster knows only its own link with it.
+        return best.source === 'outside' ? { ...facts, site, up: views.some(({ up }) => up) } : facts
+      }
       // Only the node itself knows why its heartbeats call it unelectable.
       const isUntold = facts.obstacles.every((one) => one === 'unelectable')
       const itsOwn = own.obstacles.filter((one) => one === 'unelectable' || one === 'restarted')
       const obstacles = isUntold && itsOwn.length > 0 ? itsOwn : facts.obstacles
       return {
         ...facts,
+        site: own.site ?? facts.site,
         up: true,
         ...(own.links === undefined ? {} : { links: own.links }),
         height: own.height ?? facts.height,
@@ -38,6 +46,7 @@ export function mergeOverviews(seen: readonly Overview[]): Overview {
         obstacles,
         waits: own.waits,
         engine: own.engine ?? facts.engine,
+        otherResults: own.otherResults ?? facts.otherResults,
         health: own.health,
       }
     })
@@ -64,7 +73,21 @@ export function mergeOverviews(seen: readonly Overview[]): Overview {
   }
   // Nodes alone may see only their side of a cut.
   const told = first.node === null ? undefined : seen.find(({ split }) => split)?.split
-  return { ...merged, ...mergeDialers(seen), split: told ?? splitOf(merged) }
+  const isSplitTold = seen.some((one) => one.isSplitTold === true)
+  return { ...merged, ...mergeDialers(seen), split: told ?? splitOf(merged), isSplitTold }
+}
+
+/** Whether the chain stands is judged as `baton status` does it. */
+function mergeChains(top: ChainFacts, ofNodes: readonly Overview[]): ChainFacts {
+  const judged = chainOf(
+    ofNodes.flatMap(({ node, chain, clusters }) => {
+      if (chain?.height !== top.height) return []
+      const role = clusters.some(({ master }) => master?.node === node) ? 'master' : 'follower'
+      const stands = chain.stands ? { missing: [] } : null
+      return { role, height: chain.height, chain: { lastBlockMsAgo: chain.lastBlockMsAgo, stands } }
+    }),
+  )
+  return judged === null ? top : { ...judged, stands: judged.stands !== null }
 }
 
 /** A relay works if any node has a session with it. */
@@ -82,6 +105,7 @@ function byKnowledge(a: ClusterFacts, b: ClusterFacts): number {
   return (
     isArbiter(b) - isArbiter(a) ||
     SOURCES.indexOf(a.source) - SOURCES.indexOf(b.source) ||
-    (b.version ?? 0) - (a.version ?? 0)
+    (b.version ?? 0) - (a.version ?? 0) ||
+    (b.master?.epoch ?? 0) - (a.master?.epoch ?? 0)
   )
 }

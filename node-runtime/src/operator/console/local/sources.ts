@@ -36,6 +36,7 @@ const recordSchema = z.looseObject({ knownMs: z.number() })
 const nodeSchema = z.looseObject({
   node: z.string(),
   links: z.array(z.string()).nullish(),
+  otherResults: z.array(z.string()).optional(),
   obstacles: z.array(z.string()),
   health: z.array(anyObject),
 })

@@ -4,11 +4,8 @@ import { effect } from '@preact/signals'
 import { type FunctionComponent, render } from 'preact'
 import { useErrorBoundary, useLayoutEffect, useRef } from 'preact/hooks'
 import { Cluster } from './pages/cluster.tsx'
-import { Events } from './pages/events.tsx'
-import { Ledger } from './pages/ledger.tsx'
 import { Now } from './pages/now.tsx'
 import { SignIn } from './pages/sign-in.tsx'
-import { Transaction } from './pages/transaction.tsx'
 import { WhatIf } from './pages/what-if.tsx'
 import { Awaited, Mark, Refused, Said, Verdict } from './parts/elements.tsx'
 import { onDemand } from './parts/on-demand.tsx'
@@ -29,10 +26,10 @@ const PAGES: { readonly [Name in PageName]?: FunctionComponent<{ seen: Overview 
   ...(place !== 'control-plane' && {
     availability: onDemand(() => import('./availability/availability.tsx')),
     members: onDemand(() => import('./members/members.tsx')),
-    ledger: Ledger,
-    transaction: Transaction,
+    ledger: onDemand(() => import('./pages/ledger.tsx')),
+    transaction: onDemand(() => import('./pages/transaction.tsx')),
   }),
-  events: Events,
+  events: onDemand(() => import('./pages/events.tsx')),
   ...(place === 'control-plane' && { 'sign-in': SignIn }),
 }
 const NAMES = Object.keys(PAGES) as readonly PageName[]

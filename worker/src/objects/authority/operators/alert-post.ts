@@ -6,6 +6,7 @@
 import { LIMITS } from '@baton/shared/base/limits'
 import type { ActiveAlert, AuthorityAlert } from '@baton/shared/core/mastership/registry/alerts'
 import { ALERT_SIGNATURE_HEADER, type AlertMessage, alertRetryMs, signAlert } from '@baton/shared/formats/alert'
+import type { DiagnosisSummary } from '@baton/shared/formats/diagnosis-summary'
 import type { Backstop } from '../../../adapters/backstop.ts'
 import type { Sql } from '../../../adapters/sql.ts'
 import type { AlertWebhook } from '../../../env.ts'
@@ -19,6 +20,7 @@ export interface AlertPostParts {
   readonly webhook: AlertWebhook | null
   readonly backstop: Backstop
   readonly now: () => number
+  readonly diagnose: () => Promise<DiagnosisSummary | undefined>
 }
 
 type Row = { seq: number; code: string; attempts: number; at: number; event: string }
@@ -29,6 +31,8 @@ export const ALERT_TABLE = `CREATE TABLE alerts (
 
 /** With their pauses, they take as long as `LIMITS.stuckAfterMs`. */
 const STUCK_ATTEMPTS = 6
+/** An alert waits this long for a diagnosis, and then leaves without one. */
+const DIAGNOSIS_MS = 2_000
 
 export class AlertPost {
   readonly #parts: AlertPostParts
@@ -106,6 +110,16 @@ export class AlertPost {
     sql.run('UPDATE alerts SET attempts = ?, due = ? WHERE seq = ?', made, now() + alertRetryMs(made), seq)
   }
 
+  #diagnosis(): Promise<DiagnosisSummary | undefined> {
+    return new Promise((resolve) => {
+      const timer = setTimeout(() => resolve(undefined), DIAGNOSIS_MS)
+      void this.#parts
+        .diagnose()
+        .then(resolve, () => resolve(undefined))
+        .finally(() => clearTimeout(timer))
+    })
+  }
+
   async #attempt({ url, secret }: AlertWebhook, { seq, code, at, event }: Row): Promise<boolean> {
     const { network, cluster } = this.#parts
     const { who, why } = JSON.parse(event) as { readonly who: string; readonly why: string }
@@ -119,6 +133,7 @@ export class AlertPost {
       raised: true,
       why: `${who}: ${why}`,
       at,
+      diagnosis: await this.#diagnosis(),
     }
     const body = JSON.stringify(message)
     try {

@@ -114,7 +114,7 @@ function OneCluster({ seen, facts }: Shown) {
 }
 
 function Readiness({ seen, facts }: Shown) {
-  const { cluster: texts, problems } = t()
+  const { cluster: texts, diagnosis } = t()
   const { cluster, outcome, master, silentMs, reasons } = withoutMaster(seen, facts)
   if (outcome === 'unknown')
     return (
@@ -129,7 +129,7 @@ function Readiness({ seen, facts }: Shown) {
       </Verdict>
     )
   return (
-    <Verdict tone="warn" says={problems['no-failover'](cluster)}>
+    <Verdict tone="warn" says={diagnosis.problems['no-failover'](cluster)}>
       {outcome === 'recovers' ? texts.recovery : texts.missing(whyStops(reasons))}
     </Verdict>
   )

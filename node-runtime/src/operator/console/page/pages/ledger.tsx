@@ -18,7 +18,7 @@ const PAGE_TRANSACTIONS = 20
 
 type Listed = Omit<ExecutedTransaction, 'receiptBytes'>
 
-export function Ledger({ seen }: { seen: Overview }) {
+export function Page({ seen }: { seen: Overview }) {
   const text = route.value.parameters.get('q') ?? ''
   const [repeats, setRepeats] = useState(0)
   const search = (asked: string) => (asked === text ? setRepeats(repeats + 1) : location.assign(pageFor(asked)))

@@ -1,14 +1,16 @@
 /** Is anything broken, and what is to be done? */
 
-import { NO_LOSS, withoutMaster } from '@baton/shared/insight/cluster-outcome'
+import { quorum } from '@baton/shared/base/quorum'
+import { withoutMaster } from '@baton/shared/insight/cluster-outcome'
 import { controlPlaneSiteOf } from '@baton/shared/insight/control-plane-site'
-import { explainLoss } from '@baton/shared/insight/loss'
-import { betweenSites, knowsRegistry, type Overview } from '@baton/shared/insight/overview'
-import type { Problem } from '@baton/shared/insight/problems'
-import { ClusterLink, hasEngine, InEffect, NodeState, placeText, Votings } from '../parts/cluster-parts.tsx'
+import type { Diagnosis } from '@baton/shared/insight/diagnosis'
+import { effectText, problemText, remedyText } from '@baton/shared/insight/diagnosis-sentences'
+import { betweenSites, knowsRegistry, type Overview, votersOf } from '@baton/shared/insight/overview'
+import type { Problem } from '@baton/shared/insight/problem'
+import { ClusterLink, InEffect, NodeState, placeText, Votings } from '../parts/cluster-parts.tsx'
 import { Demo } from '../parts/demo.tsx'
 import { Card, Mark, Said, Table, Verdict } from '../parts/elements.tsx'
-import { failure, overview, problems } from '../state/live.ts'
+import { diagnosis, failure, overview } from '../state/live.ts'
 import { number, span, t, time } from '../text/language.ts'
 
 /** With more sites than this, a column for each would be mostly empty. */
@@ -17,22 +19,13 @@ const PROBLEMS_OPEN = 6
 
 export function Now({ seen }: { seen: Overview }) {
   const { now } = t()
-  const [worst, ...others] = problems.value
+  const found = diagnosis.value!
+  const others = found.problems.slice(1).filter(({ code, repeats }) => !repeats && code !== 'chain-stands')
   return (
     <>
-      {failure.value === null &&
-        (worst ? (
-          <Verdict tone={worst.broken ? 'bad' : 'warn'} says={t().problems[worst.code](worst.subject)}>
-            {worst.broken && !seen.controlPlaneUp && !seen.noControlPlane && now.controlPlaneFirst}{' '}
-            <Remedy of={worst} />
-          </Verdict>
-        ) : (
-          <Verdict tone="good" says={now.fine}>
-            {seen.clusters.every(knowsRegistry) ? now.nothingToDo : now.fineFromHere}
-          </Verdict>
-        ))}
+      {failure.value === null && <Headline seen={seen} found={found} />}
       {failure.value === null && <Votings clusters={seen.clusters} />}
-      {failure.value === null && <Figures seen={seen} />}
+      {failure.value === null && <Figures seen={seen} found={found} />}
       {overview.value?.demo && <Demo clusters={seen.clusters.map(({ cluster }) => cluster)} />}
       <Grid seen={seen} />
       {failure.value === null && <RoundTrips seen={seen} />}
@@ -52,13 +45,41 @@ export function Now({ seen }: { seen: Overview }) {
   )
 }
 
+interface Shown {
+  readonly seen: Overview
+  readonly found: Diagnosis
+}
+
+function Headline({ seen, found }: Shown) {
+  const { now, diagnosis: texts } = t()
+  const { chain, problems, mayMoveElsewhere } = found
+  const [cause] = problems
+  if (cause === undefined) {
+    if (chain !== 'moves') return <Verdict tone="plain" says={effectText(found, texts)} />
+    return (
+      <Verdict tone="good" says={now.fine}>
+        {seen.clusters.every(knowsRegistry) ? now.nothingToDo : now.fineFromHere}
+      </Verdict>
+    )
+  }
+  return (
+    <Verdict
+      tone={chain === 'stands' || problems.some(({ broken }) => broken) ? 'bad' : 'warn'}
+      says={problemText(cause, texts)}
+    >
+      {cause.code !== 'chain-stands' && effectText(found, texts)} {mayMoveElsewhere && texts.mayMoveElsewhere}{' '}
+      <Remedy of={cause} />
+    </Verdict>
+  )
+}
+
 function Problems({ list }: { list: readonly Problem[] }) {
   return (
     <ul class="lines">
       {list.map((one) => (
         <li key={one.code + one.subject + one.detail}>
           <Mark tone={one.broken ? 'bad' : 'warn'}>
-            <b>{t().problems[one.code](one.subject)}</b> <Remedy of={one} />
+            <b>{problemText(one, t().diagnosis)}</b> <Remedy of={one} />
           </Mark>
         </li>
       ))}
@@ -66,19 +87,17 @@ function Problems({ list }: { list: readonly Problem[] }) {
   )
 }
 
-function Remedy({ of: { code, cluster, detail } }: { of: Problem }) {
-  const split = overview.value?.split
+function Remedy({ of }: { of: Problem }) {
+  const { cluster, detail, alert, commands = [] } = of
+  const remedy = remedyText(of, t().diagnosis)
   return (
     <>
-      {code === 'split' && split?.state === 'continues' && t().now.side(split.side.join(', '))} {t().remedies[code]}{' '}
-      {cluster && <ClusterLink name={cluster} />}
-      {code === 'side-lost' &&
-        split?.state === 'side-lost' &&
-        split.clusters.map((name) => (
-          <small key={name}>
-            <code>baton recovery continue {name}</code>
-          </small>
-        ))}
+      {alert === undefined ? remedy : <Said text={remedy} />} {cluster && <ClusterLink name={cluster} />}
+      {commands.map((command) => (
+        <small key={command}>
+          <code>{command}</code>
+        </small>
+      ))}
       {detail && (
         <small>
           <Said text={detail} />
@@ -88,20 +107,25 @@ function Remedy({ of: { code, cluster, detail } }: { of: Problem }) {
   )
 }
 
-function Figures({ seen }: { seen: Overview }) {
+function Figures({ seen, found }: Shown) {
   const { now, words, engine } = t()
-  const { chain, controlPlaneUp, clusters, split } = seen
-  const isBeside = clusters.some(hasEngine)
-  const stands = chain?.stands === true || (split?.state ?? 'continues') !== 'continues'
-  const { atOnce, needed, total } = explainLoss(seen, NO_LOSS).votes
+  const { chain, controlPlaneUp, clusters } = seen
+  const isBeside = found.hasEngine
+  const voters = votersOf(seen)
+  const [total, needed] = [voters.length, quorum(voters.length)]
+  const atOnce = voters.filter(({ cluster, source }) => source !== 'nobody' && !found.silent.includes(cluster)).length
+  // Enough masters seem able to vote, so the facts lack some that are not.
+  const isUnseen = found.chain === 'stands' && atOnce >= needed
   const ready = clusters.filter((facts) => withoutMaster(seen, facts).outcome === 'fails-over').length
   return (
     <dl class="figures">
       <div class="card">
         <dt>{isBeside ? engine.own : now.chain}</dt>
         <dd>
-          {chain ? (
-            <Mark tone={stands ? 'bad' : 'good'}>{stands ? now.stalled : now.grows}</Mark>
+          {found.chain !== 'unknown' ? (
+            <Mark tone={found.chain === 'stands' ? 'bad' : 'good'}>
+              {found.chain === 'stands' ? now.stalled : now.grows}
+            </Mark>
           ) : (
             <Mark tone="plain">{words.unknown}</Mark>
           )}
@@ -113,9 +137,13 @@ function Figures({ seen }: { seen: Overview }) {
       <div class="card">
         <dt>{isBeside ? engine.ownVotes : now.votes}</dt>
         <dd>
-          <Mark tone={atOnce < needed ? 'bad' : atOnce < total ? 'warn' : 'good'}>{now.of(atOnce, total)}</Mark>
+          {isUnseen ? (
+            <Mark tone="plain">{words.unknown}</Mark>
+          ) : (
+            <Mark tone={atOnce < needed ? 'bad' : atOnce < total ? 'warn' : 'good'}>{now.of(atOnce, total)}</Mark>
+          )}
         </dd>
-        <dd>{atOnce < needed ? now.short(needed) : now.spare(needed, atOnce - needed)}</dd>
+        <dd>{isUnseen || atOnce < needed ? now.short(needed) : now.spare(needed, atOnce - needed)}</dd>
       </div>
       <div class="card">
         <dt>{words.controlPlane}</dt>

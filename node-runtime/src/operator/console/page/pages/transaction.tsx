@@ -18,7 +18,7 @@ type Told = Pick<Proven, 'height' | 'index' | 'transaction' | 'receipt'> & {
   readonly block: { readonly header: BlockHeader }
 }
 
-export function Transaction() {
+export function Page() {
   const { transaction: texts } = t()
   const id = route.value.parameters.get('id') ?? ''
   return (

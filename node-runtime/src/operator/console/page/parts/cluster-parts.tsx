@@ -1,11 +1,11 @@
 /** What several pages show of a cluster. */
 
 import type { StopReason } from '@baton/shared/insight/cluster-outcome'
+import { hasRunningMaster, isCutOff, lags } from '@baton/shared/insight/cluster-problems'
 import { OUTSIDE } from '@baton/shared/insight/control-plane-site'
 import type { ClusterFacts, NodeFacts } from '@baton/shared/insight/overview'
-import { isCutOff, lags } from '@baton/shared/insight/problems'
 import { missesMany, votes, votingIn } from '@baton/shared/insight/voting'
-import { operators } from '../state/live.ts'
+import { diagnosis, operators } from '../state/live.ts'
 import { href } from '../state/route.ts'
 import { number, span, t, time } from '../text/language.ts'
 import { Card, Mark, Said } from './elements.tsx'
@@ -22,6 +22,9 @@ export function NodeState({ cluster, facts }: { cluster: ClusterFacts; facts: No
   const { now, obstacles, engine } = t()
   if (!facts.up) return <Mark tone="bad">{now.down}</Mark>
   if (facts.waits !== undefined) return <Mark tone="warn">{now.waits}</Mark>
+  const votesNow = facts.role === 'master' ? masterVotes(cluster) : true
+  if (votesNow === false) return <Mark tone="bad">{now.cannotVote}</Mark>
+  if (!hasRunningMaster(cluster)) return <Mark tone="warn">{now.waits}</Mark>
   if (isCutOff(cluster, facts)) return <Mark tone="bad">{now.cutOff}</Mark>
   if (facts.engine?.problem) return <Mark tone="warn">{engine.notReady}</Mark>
   const state = facts.lag === null ? now.up : facts.lag === 0 ? now.inStep : now.lag(facts.lag)
@@ -31,7 +34,15 @@ export function NodeState({ cluster, facts }: { cluster: ClusterFacts; facts: No
         {obstacles.barred} · {state}
       </Mark>
     )
-  return <Mark tone={lags(facts) ? 'warn' : 'good'}>{state}</Mark>
+  return <Mark tone={lags(facts) ? 'warn' : votesNow ? 'good' : 'plain'}>{state}</Mark>
+}
+
+/** Null: unknown. */
+function masterVotes(facts: ClusterFacts): boolean | null {
+  const { chain, silent } = diagnosis.value!
+  const voting = votingIn(facts)
+  if (silent.includes(facts.cluster) || (voting !== null && !votes(voting) && voting.state !== 'unknown')) return false
+  return chain === 'moves' && voting?.state !== 'unknown' ? true : null
 }
 
 /** The clusters that have an engine, in the chain of that engine. */

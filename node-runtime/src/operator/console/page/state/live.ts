@@ -1,6 +1,7 @@
 /** The overview of the network, kept fresh while the tab is visible. */
+
+import { diagnose } from '@baton/shared/insight/diagnosis'
 import type { Overview } from '@baton/shared/insight/overview'
-import { problemsOf } from '@baton/shared/insight/problems'
 import { batch, computed, effect, signal, untracked } from '@preact/signals'
 import type { LocalOverview, Operator } from '../../protocol.ts'
 import { POLL_MS, pollAfterMs } from './pace.ts'
@@ -14,13 +15,13 @@ export const overview = signal<Seen | null>(null)
 export const failure = signal<Refusal | null>(null)
 export const paused = signal(false)
 export const operators = computed<readonly Operator[]>(() => overview.value?.operators ?? tokens.value)
-export const problems = computed(() => (overview.value === null ? [] : problemsOf(overview.value)))
+export const diagnosis = computed(() => overview.value && diagnose(overview.value))
 
 const credentials = computed(() => (place === 'control-plane' ? tokens.value[0]?.text : key.value))
 const news = computed(() =>
   JSON.stringify([
     overview.value?.clusters.map(({ version }) => version),
-    problems.value.map(({ code, subject }) => code + subject),
+    diagnosis.value?.problems.map(({ code, subject }) => code + subject),
   ]),
 )
 

@@ -1,11 +1,9 @@
-/** What is wrong in a network, as codes, the worst first. */
+/** The problems of one cluster and of its nodes. */
 
-import type { ClusterId } from '../base/ids.ts'
 import { LIMITS } from '../base/limits.ts'
 import { holdsVote, waitLine } from '../core/mastership/registry/operators/explain-wait.ts'
-import { codesWith } from './alerts.ts'
-import { type ClusterOutcome, NO_LOSS, withoutMaster } from './cluster-outcome.ts'
-import { explainLoss } from './loss.ts'
+import { alertRow, codesWith } from './alerts.ts'
+import { type ClusterOutcome, withoutMaster } from './cluster-outcome.ts'
 import {
   type ClusterFacts,
   knowsRegistry,
@@ -15,59 +13,10 @@ import {
   type Overview,
   reachEachOther,
 } from './overview.ts'
+import type { Problem, ProblemCode } from './problem.ts'
+import { problem } from './problem.ts'
+import { mastersApart } from './split.ts'
 import { missesMany, type Voting, votingIn } from './voting.ts'
-
-/** A vote is missing now. */
-const BROKEN = [
-  'engine-jailed',
-  'engine-out-of-set',
-  'engine-absent',
-  'engine-stalled',
-  'engine-unknown',
-  'side-lost',
-  'split-stops',
-  'split-stalls',
-  'master-waits',
-  'chain-stands',
-  'no-master',
-  'master-down',
-  'master-cut-off',
-  'not-voting',
-  'recovering',
-] as const
-/** The next fault may cost one. Causes come before what follows from them. */
-const AT_RISK = [
-  'engine-misses',
-  'split',
-  'control-plane-down',
-  'cluster-unknown',
-  'frozen',
-  'order-waits',
-  'paused',
-  'node-waits',
-  'no-failover',
-  'node-down',
-  'node-cut-off',
-  'node-barred',
-  'node-lags',
-  'node-old-policy',
-  'node-unhealthy',
-] as const
-const ORDER = [...BROKEN, ...AT_RISK]
-
-export type ProblemCode = (typeof ORDER)[number]
-
-export interface Problem {
-  readonly code: ProblemCode
-  readonly broken: boolean
-  readonly cluster: ClusterId | null
-  /** The node, the cluster or the network. Of a split, its sites; of a lost side, its nodes. */
-  readonly subject: string
-  /** The words of an operator or of the node. */
-  readonly detail: string | null
-}
-
-const OF_SPLIT = { continues: 'split', stalls: 'split-stalls', stops: 'split-stops', 'side-lost': 'side-lost' } as const
 
 const OF_VOTING: Readonly<Record<Voting['state'], ProblemCode | null>> = {
   votes: null,
@@ -80,25 +29,25 @@ const OF_VOTING: Readonly<Record<Voting['state'], ProblemCode | null>> = {
   unknown: 'engine-unknown',
 }
 
-export function problemsOf(overview: Overview): readonly Problem[] {
-  const { network, chain, controlPlaneUp, clusters, split = null } = overview
-  const now = explainLoss(overview, NO_LOSS).clusters
-  const isSaid = split !== null && split.state !== 'continues'
-  const ofNetwork = namesOf({
-    'chain-stands': chain?.stands === true && !isSaid,
-    'control-plane-down': !controlPlaneUp && overview.noControlPlane !== true,
-  })
+/** @param now without a further loss @param moves whether the chain does */
+export function clusterProblems(
+  overview: Overview,
+  facts: ClusterFacts,
+  now: ClusterOutcome,
+  moves: boolean,
+): readonly Problem[] {
   return [
-    ...(split === null
-      ? []
-      : [problem(OF_SPLIT[split.state], null, (split.state === 'side-lost' ? split.lost : split.sites).join(', '))]),
-    ...ofNetwork.map((code) => problem(code, null, network)),
-    ...clusters.flatMap((facts, index) => [
-      ...ofEngine(facts),
-      ...ofCluster(overview, facts, now[index]!).map((one) => (facts.observer ? { ...one, broken: false } : one)),
-      ...facts.nodes.flatMap((node) => ofNode(overview, facts, node)),
-    ]),
-  ].sort((a, b) => Number(b.broken) - Number(a.broken) || ORDER.indexOf(a.code) - ORDER.indexOf(b.code))
+    ...ofEngine(facts),
+    ...[...ofMember(facts), ...ofCluster(overview, facts, now)].map((one) =>
+      facts.observer ? { ...one, broken: false } : one,
+    ),
+    ...facts.nodes.flatMap((node) => ofNode(overview, facts, node, moves)),
+  ]
+}
+
+/** The registry keeps nodes that were taken out of service. */
+export function isRetired({ up, bar, obstacles }: NodeFacts): boolean {
+  return !up && (bar?.evicted === true || obstacles.includes('revoked'))
 }
 
 export function lags({ up, lag }: NodeFacts): boolean {
@@ -119,7 +68,7 @@ function missesMaster({ nodes }: ClusterFacts, node: NodeFacts): boolean {
   return node.up && master !== undefined && !reachEachOther(master, node)
 }
 
-function hasRunningMaster({ nodes }: ClusterFacts): boolean {
+export function hasRunningMaster({ nodes }: ClusterFacts): boolean {
   return nodes.some(({ role, up }) => role === 'master' && up)
 }
 
@@ -127,13 +76,29 @@ function ofEngine(facts: ClusterFacts): readonly Problem[] {
   const voting = votingIn(facts)
   if (voting === null) return []
   const code = OF_VOTING[voting.state] ?? (missesMany(voting) ? 'engine-misses' : null)
-  return code === null ? [] : [problem(code, facts.cluster, facts.cluster, voting.why)]
+  return code === null ? [] : [problem(code, facts.cluster, facts.cluster, { detail: voting.why })]
 }
+
+function ofMember({ cluster, nodes }: ClusterFacts): readonly Problem[] {
+  if (nodes.length === 0 || nodes.some(({ up }) => up)) return []
+  return [problem('member-down', cluster, cluster, { unheard: nodes.map(({ node }) => node) })]
+}
+
+/** What keeps a standby from taking over, or a master from going on alone. The quickest to mend comes first. */
+const OF_REASON = [
+  ['paused', 'paused'],
+  ['frozen', 'frozen'],
+  ['no-control-plane', 'control-plane-needed'],
+  ['no-majority', 'no-majority'],
+] as const
 
 function ofCluster(overview: Overview, facts: ClusterFacts, now: ClusterOutcome): readonly Problem[] {
   const { cluster, nodes, pause, frozen, orders, recovering } = facts
   if (facts.source === 'nobody') return [problem('cluster-unknown', cluster, cluster)]
-  if (facts.master === null) return [problem('no-master', cluster, cluster)]
+  if (facts.master === null) {
+    if (knowsRegistry(facts)) return [problem('no-master', cluster, cluster)]
+    return overview.split ? [] : [problem('master-unknown', cluster, cluster)]
+  }
   const isLed = hasRunningMaster(facts)
   const { outcome, reasons } = withoutMaster(overview, facts)
   const master = nodes.find(({ role }) => role === 'master')
@@ -153,10 +118,12 @@ function ofCluster(overview: Overview, facts: ClusterFacts, now: ClusterOutcome)
     'master-down': wait,
     recovering: wait,
   }
+  const [, remedy] = OF_REASON.find(([reason]) => now.reasons.includes(reason)) ?? []
   return namesOf({
     'master-waits': isWaiting,
     'master-down': !isLed,
-    'master-cut-off': isLed && now.reasons.includes('cut-off'),
+    'master-cut-off':
+      isLed && (overview.split ? now.reasons.includes('cut-off') : mastersApart(overview).cutOff === master),
     'not-voting':
       isLed && !recovering && !isWaiting && now.reasons.some((one) => one !== 'cut-off' && one !== 'no-side'),
     recovering,
@@ -164,14 +131,21 @@ function ofCluster(overview: Overview, facts: ClusterFacts, now: ClusterOutcome)
     'order-waits': orders.length > 0,
     paused: pause !== null,
     'no-failover': needsStandby && knowsRegistry(facts) && outcome !== 'fails-over' && !isExplained,
-  }).map((code) => problem(code, cluster, cluster, details[code]))
+  }).map((code) => {
+    const isHeldUp = remedy !== undefined && (code === 'master-down' || code === 'not-voting')
+    return problem(code, cluster, cluster, { detail: details[code] ?? null, remedy: isHeldUp ? remedy : code })
+  })
 }
 
-function ofNode({ controlPlaneUp, chain, split }: Overview, of: ClusterFacts, facts: NodeFacts): readonly Problem[] {
+function ofNode(
+  { controlPlaneUp, chain, split }: Overview,
+  of: ClusterFacts,
+  facts: NodeFacts,
+  moves: boolean,
+): readonly Problem[] {
   const { cluster } = of
   const { node, role, up, bar, obstacles, waits, health } = facts
-  // The registry keeps nodes that were taken out of service.
-  if (!up && (bar?.evicted === true || obstacles.includes('revoked'))) return []
+  if (isRetired(facts)) return []
   const codes = namesOf({
     'node-waits': waits !== undefined && !holdsVote(waits) && !(role === 'standby' && !hasRunningMaster(of)),
     'node-down': !up && role !== 'master',
@@ -182,8 +156,9 @@ function ofNode({ controlPlaneUp, chain, split }: Overview, of: ClusterFacts, fa
   })
   const ofNetwork: readonly string[] = namesOf({
     'authority-down': !controlPlaneUp,
-    'no-quorum': chain?.stands === true,
-    'not-following': missesMaster(of, facts),
+    'no-quorum': !moves,
+    'not-following': missesMaster(of, facts) || !hasRunningMaster(of),
+    stalled: of.nodes.some((other) => other.role === 'standby' && !other.up),
   })
   const said = [
     ...codesWith('of-voting'),
@@ -195,12 +170,17 @@ function ofNode({ controlPlaneUp, chain, split }: Overview, of: ClusterFacts, fa
   const details = { 'node-barred': bar?.why, 'node-waits': waits && waitLine(waits, node, cluster) }
   return [
     ...codes.map((code) =>
-      problem(code, cluster, node, code === 'node-barred' || code === 'node-waits' ? details[code] : null),
+      problem(
+        code,
+        cluster,
+        node,
+        code === 'node-barred' || code === 'node-waits' ? { detail: details[code] ?? null } : {},
+      ),
     ),
-    ...own.map(({ code, why }) => problem('node-unhealthy', cluster, node, `${code}: ${why}`)),
+    ...own.map(({ code, why }) => {
+      // If the chain stands, the alert of a master says more than the stall itself.
+      const broken = chain?.stands === true && role === 'master' && alertRow(code)?.health === 'unhealthy'
+      return problem('node-unhealthy', cluster, node, { broken, detail: `${code}: ${why}`, alert: code })
+    }),
   ]
-}
-
-function problem(code: ProblemCode, cluster: ClusterId | null, subject: string, detail: string | null = null): Problem {
-  return { code, broken: ORDER.indexOf(code) < BROKEN.length, cluster, subject, detail }
 }

@@ -1,0 +1,78 @@
+/** The overview that `baton status` diagnoses: those of the nodes that answer, and what only the survey shows. */
+import type { NetworkId, NodeId, SiteId, UnixMs } from '@baton/shared/base/ids'
+import { POLICY_DEFAULTS, TIMING_PRESETS } from '@baton/shared/formats/genesis/genesis'
+import {
+  type ClusterFacts,
+  type NodeFacts,
+  type Overview,
+  unknownCluster,
+  withResults,
+} from '@baton/shared/insight/overview'
+import { mergeOverviews } from '../console/local/merge.ts'
+import { runningUnlinked } from './link-lines.ts'
+import { membersIn } from './members-line.ts'
+import { chainOf, splitIn } from './network-lines.ts'
+import { problemsOf } from './render.ts'
+import type { Surveyed } from './survey.ts'
+
+export function overviewOfSurvey(nodes: readonly Surveyed[]): Overview {
+  const answers = nodes.flatMap(({ answer }) => answer ?? [])
+  const statuses = answers.map(({ status }) => status)
+  const split = splitIn(nodes)
+  const seen = answers.flatMap(({ overview }) => (overview === null ? [] : { ...overview, split }))
+  const merged = seen.length === 0 ? null : mergeOverviews(seen)
+  const running = [...runningUnlinked(nodes), ...(split === null || split.state === 'side-lost' ? [] : split.running)]
+  const known = merged?.clusters ?? []
+  const others = [...Map.groupBy(nodes, ({ cluster }) => cluster)]
+    .filter(([name]) => !known.some(({ cluster }) => cluster === name))
+    .map(([name, own]) => bareCluster(name, own, membersIn(statuses)?.observers ?? []))
+  const surveyed = (facts: NodeFacts): NodeFacts => {
+    const { answer = null, linked = null, site = null } = nodes.find(({ node }) => node === facts.node) ?? {}
+    return {
+      ...facts,
+      site: facts.site ?? (site as SiteId | null),
+      up: facts.up || answer !== null || linked !== null || running.includes(facts.node),
+      ...(answer && { health: problemsOf(answer.health), engine: answer.status.engine ?? facts.engine }),
+    }
+  }
+  const chain = chainOf(statuses)
+  const overview: Overview = {
+    network: statuses[0]?.network ?? ('' as NetworkId),
+    at: Date.now() as UnixMs,
+    node: null,
+    ...merged,
+    controlPlaneUp: statuses.some(({ authority }) => authority?.connected !== false),
+    chain: chain && { ...chain, stands: chain.stands !== null },
+    clusters: [...known, ...others].map((facts) => ({ ...facts, nodes: facts.nodes.map(surveyed) })),
+    split: merged?.split ?? split,
+    isSplitTold: statuses.some((status) => status.split !== undefined),
+  }
+  const results = statuses.flatMap(({ role, node, height, resultHash: result }) =>
+    role === 'master' && result ? { node, height, result } : [],
+  )
+  return withResults(overview, results)
+}
+
+/** For nodes without an overview: only who is master, and who runs. Of a cluster that is seen from outside, no policy is read. */
+function bareCluster(name: string, own: readonly Surveyed[], observers: readonly string[]): ClusterFacts {
+  const statuses = own.flatMap(({ answer }) => answer?.status ?? []).sort((a, b) => b.epoch - a.epoch)
+  const newest = statuses.find(({ role, epoch }) => role === 'master' && epoch === statuses[0]!.epoch) ?? statuses[0]
+  const named = newest?.role === 'master' ? newest.node : newest?.master?.node
+  const master = (named ?? own.find(({ linked }) => linked?.token)?.node) as NodeId | undefined
+  const nodes = own.map(({ node }): NodeFacts => {
+    const unseen = { site: null, up: false, apiAddress: null, height: null, lag: null, bar: null }
+    return { node: node as NodeId, role: node === master ? 'master' : 'follower', ...unseen, obstacles: [], health: [] }
+  })
+  const standing = observers.includes(name) ? 'observer' : 'voter'
+  const known = unknownCluster({
+    cluster: name,
+    policy: { ...POLICY_DEFAULTS, ...TIMING_PRESETS.lan },
+    standing,
+  } as never)
+  return {
+    ...known,
+    source: 'outside',
+    nodes,
+    master: master ? { node: master, epoch: newest?.epoch ?? 0, since: null } : null,
+  }
+}

@@ -1,0 +1,87 @@
+/** DG2: what is wrong in a network, cause first, and what that means for the chain. Every view of an operator shows this. */
+
+import type { ClusterId, SiteId } from '../base/ids.ts'
+import { quorum } from '../base/quorum.ts'
+import { type ClusterOutcome, NO_LOSS } from './cluster-outcome.ts'
+import { clusterProblems, hasRunningMaster } from './cluster-problems.ts'
+import { explainLoss } from './loss.ts'
+import { hasWholeView, networkProblems } from './network-problems.ts'
+import { type ClusterFacts, type Overview, votersOf } from './overview.ts'
+import { causeFirst, type Problem, problem } from './problem.ts'
+import { mastersApart } from './split.ts'
+
+export interface Diagnosis {
+  /** Of Baton's own chain. It `moves` only if a node says so, and enough masters can vote. */
+  readonly chain: 'moves' | 'stands' | 'unknown'
+  /** In a split: where the chain moves. */
+  readonly side: readonly SiteId[]
+  /** The nodes that are not heard are enough for a chain, and the control plane has not said whether they run. */
+  readonly mayMoveElsewhere: boolean
+  /** The voters that are known not to vote now. */
+  readonly silent: readonly ClusterId[]
+  /** A cluster has an engine, with a chain of its own. */
+  readonly hasEngine: boolean
+  /** The first one is the cause. Without any, all is well only if the chain moves. */
+  readonly problems: readonly Problem[]
+}
+
+export function diagnose(overview: Overview): Diagnosis {
+  const { clusters, split } = overview
+  const now = explainLoss(overview, NO_LOSS).clusters
+  const { cutOff } = mastersApart(overview)
+  const voters = votersOf(overview)
+  const silent = clusters.filter(
+    (facts, at) =>
+      voters.includes(facts) && (cannotVote(facts, now[at]!) || cutOff?.node === (facts.master?.node ?? '')),
+  )
+  const able = voters.filter((facts) => facts.source !== 'nobody' && !silent.includes(facts))
+  const chain = chainOf(overview, able.length >= quorum(voters.length))
+  const found = [
+    ...networkProblems(overview, now, silent.length > 0 || chain === 'stands'),
+    ...clusters.flatMap((facts, at) => clusterProblems(overview, facts, now[at]!, chain === 'moves')),
+    ...(chain === 'stands' && (split?.state ?? 'continues') === 'continues'
+      ? [problem('chain-stands', null, overview.network)]
+      : []),
+  ]
+  const unheard = voters.filter(({ nodes }) => nodes.some(({ up }) => !up))
+  const isAlone = found.some(({ code }) => code === 'alone')
+  return {
+    chain,
+    side: chain === 'moves' && split?.state === 'continues' ? split.side : [],
+    mayMoveElsewhere:
+      chain !== 'moves' && !hasWholeView(overview) && (isAlone || unheard.length >= quorum(voters.length)),
+    silent: silent.map(({ cluster }) => cluster),
+    hasEngine: clusters.some(({ nodes }) => nodes.some(({ engine }) => engine !== undefined)),
+    problems: withRepeats(found.sort(causeFirst), clusters),
+  }
+}
+
+/** An idle chain shows a stall only when a block is due. Until then, too few votes make it unknown. */
+function chainOf({ chain, split }: Overview, hasQuorum: boolean): Diagnosis['chain'] {
+  if (chain?.stands === true || (split?.state ?? 'continues') !== 'continues') return 'stands'
+  if (split) return 'moves'
+  return hasQuorum && typeof chain?.lastBlockMsAgo === 'number' ? 'moves' : 'unknown'
+}
+
+/** Alerts with which a master says that it completes no vote. */
+const VOTELESS = ['stalled', 'no-quorum', 'cut-off', 'recovering', 'returning']
+
+function cannotVote(facts: ClusterFacts, { outcome }: ClusterOutcome): boolean {
+  if (facts.source === 'nobody') return false
+  if (!hasRunningMaster(facts) || facts.recovering || outcome === 'stops' || outcome === 'moves') return true
+  return facts.nodes.some(({ role, health }) => role === 'master' && health.some(({ code }) => VOTELESS.includes(code)))
+}
+
+/** A lost master keeps its own line while its cluster has a running node, because its remedy says why that node does not take over. */
+function withRepeats(problems: readonly Problem[], clusters: readonly ClusterFacts[]): readonly Problem[] {
+  const said = new Set<string>()
+  return problems.map((one) => {
+    const nodes = clusters.find(({ cluster }) => cluster === one.cluster)?.nodes ?? []
+    const isOfWhole =
+      ['member-down', 'master-down', 'no-master', 'master-unknown'].includes(one.code) && nodes.length > 0
+    const repeats =
+      one.code === 'node-down' ? said.has(one.subject) : isOfWhole && nodes.every(({ node }) => said.has(node))
+    for (const node of one.unheard ?? []) said.add(node)
+    return repeats ? { ...one, repeats } : one
+  })
+}

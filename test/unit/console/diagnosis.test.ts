@@ -1,0 +1,137 @@
+/** c1 and c2 are led from x, c3 and c4 from y. The standby of each is at the other site. */
+
+import { ALERT_CODES, ALERTS } from '@baton/shared/insight/alerts'
+import { diagnosisLines, summaryOf } from '@baton/shared/insight/describe-diagnosis'
+import { diagnose } from '@baton/shared/insight/diagnosis'
+import { type NodeFacts, type Overview, withResults } from '@baton/shared/insight/overview'
+import { splitOf } from '@baton/shared/insight/split'
+import { expect, test } from 'vitest'
+import { mergeOverviews } from '../../../node-runtime/src/operator/console/local/merge.ts'
+import { problemLines } from '../../../node-runtime/src/operator/drill/redundancy.ts'
+import { overviewOf } from './overviews.ts'
+
+const CLUSTERS = ['c1', 'c2', 'c3', 'c4']
+const STANDS = { chain: { height: 9, lastBlockMsAgo: 60_000, stands: true } }
+const NO_PLANE = { controlPlaneUp: false }
+const ofAll = (change: object) => Object.fromEntries(CLUSTERS.map((cluster) => [cluster, change]))
+const BY_NODES = ofAll({ source: 'member' })
+const NODES = overviewOf().clusters.flatMap(({ nodes }) => nodes)
+const nodesWith = (is: (node: NodeFacts) => boolean, change: object) =>
+  Object.fromEntries(NODES.filter(is).map(({ node }) => [node, change]))
+const down = (names: RegExp) => nodesWith(({ node }) => names.test(node), { up: false })
+const X_DOWN = nodesWith(({ site }) => site === 'x', { up: false })
+const LINKED = nodesWith(() => true, { links: null })
+const without = (names: RegExp) => ({ links: NODES.map(({ node }) => node).filter((node) => !names.test(node)) })
+const ARBITERS = { source: 'member', arbiters: ['c1-n1', 'c1-n2', 'c1-n3'] }
+const engine = (problem: string | null) => ({ engine: { kind: 'exec', problem, chain: null } })
+
+function said(overview: Overview): string {
+  const found = diagnose({ ...overview, split: splitOf(overview) })
+  const [cause] = found.problems
+  const remedy = cause === undefined || cause.remedy === cause.code ? [] : `→ ${cause.remedy}`
+  return [found.chain, cause?.code ?? [], cause?.subject ?? [], remedy, `[${found.silent}]`].flat().join(' ')
+}
+
+test.each<[string, Record<string, object>, object, string]>([
+  ['all is well', {}, {}, 'moves []'],
+  ['no node has told a height', {}, { chain: null }, 'unknown []'],
+  ['the chain stands for no known reason', {}, STANDS, 'stands chain-stands trade []'],
+  ['a site has just been lost', X_DOWN, {}, 'unknown site-down x [c1,c2]'],
+  [
+    'a site is lost with the control plane',
+    { ...BY_NODES, ...X_DOWN },
+    { ...STANDS, ...NO_PLANE, controlPlaneSite: 'x' },
+    'stands control-site-down x [c1,c2,c3,c4]',
+  ],
+  ['a member is dead', down(/c4/), {}, 'moves member-down c4 [c4]'],
+  ['two are', down(/c[34]/), STANDS, 'stands member-down c3 [c3,c4]'],
+  ['the control plane is lost', BY_NODES, NO_PLANE, 'moves control-plane-down trade []'],
+  ['then a master', { ...BY_NODES, ...down(/c1-n1/) }, NO_PLANE, 'moves control-plane-needed c1 [c1]'],
+  [
+    'then a master of another member',
+    { ...BY_NODES, c2: { source: 'outside' }, ...down(/c2-n1/) },
+    NO_PLANE,
+    'moves control-plane-needed c2 [c2]',
+  ],
+  [
+    'then two nodes of an own arbiter',
+    { ...BY_NODES, c1: ARBITERS, ...down(/c1-n[13]/) },
+    NO_PLANE,
+    'moves master-down c1 → no-majority [c1]',
+  ],
+  [
+    'a master dies in a pause',
+    { c1: { pause: { by: 'ann', why: 'firewall', until: 9 } }, ...down(/c1-n1/) },
+    {},
+    'moves master-down c1 → paused [c1]',
+  ],
+  [
+    'the host of one master is cut off, and the chain needs its vote',
+    { ...LINKED, ...down(/c4/), 'c1-n1': without(/c[23]/) },
+    STANDS,
+    'stands master-cut-off c1 [c1,c2,c3,c4]',
+  ],
+  ['it is cut off from all', { ...LINKED, 'c1-n1': without(/-/) }, {}, 'moves master-cut-off c1 [c1]'],
+  ['one link is cut one way', { ...LINKED, 'c1-n1': without(/c3-n1/) }, {}, 'moves masters-unlinked c1-n1 ↔ c3-n1 []'],
+  [
+    'a site is lost with the master of a validator',
+    { ...X_DOWN, 'c1-n2': engine('it is behind') },
+    {},
+    'unknown site-down x [c1,c2]',
+  ],
+  ['the engine of a master hangs', { 'c1-n1': engine('it hangs') }, {}, 'moves engine-absent c1 []'],
+  ['the control plane hears no node', down(/c/), {}, 'unknown nobody-heard trade [c1,c2,c3,c4]'],
+  ['one node hears nothing', { ...BY_NODES, ...down(/c[234]|n[23]/) }, NO_PLANE, 'unknown alone c1-n1 [c1,c2,c3,c4]'],
+  ['an authority does not answer', { c4: { source: 'nobody', nodes: [] } }, {}, 'moves cluster-unknown c4 []'],
+])('[DG2] the cause comes first: %s', (_, changes, rest, expected) => {
+  expect(said(overviewOf(changes, rest))).toBe(expected)
+})
+
+test('[DG2] a lost site is said once, not for each of its nodes, and only nodes doubt it', () => {
+  const { problems, mayMoveElsewhere } = diagnose(overviewOf(X_DOWN))
+  expect(problems.filter(({ code, repeats }) => code === 'node-down' && !repeats)).toEqual([])
+  const ofNodes = [false, true].map((isSplitTold) => diagnose(overviewOf({ ...BY_NODES, ...X_DOWN }, { isSplitTold })))
+  expect([mayMoveElsewhere, ...ofNodes.map((one) => one.mayMoveElsewhere)]).toEqual([false, true, false])
+})
+
+test('[DG2] masters with different results are named, once they stall the chain', () => {
+  const results = CLUSTERS.map((cluster) => ({
+    node: `${cluster}-n1` as never,
+    height: 9,
+    result: `${cluster === 'c2'}`,
+  }))
+  const differing = (rest: object) => withResults(overviewOf(down(/c4/), rest), results.slice(0, 3))
+  expect(said(differing(STANDS))).toBe('stands results-differ c1-n1, c3-n1 ≠ c2-n1 [c4]')
+  expect(said(differing({}))).toBe('moves member-down c4 [c4]')
+})
+
+test.each(ALERT_CODES.filter((code) => ALERTS[code].traits?.join().match(/own-problem|of-voting/) == null))(
+  '[DG2] the alert %s is a cause, with the remedy of its row',
+  (code) => {
+    const [cause, , remedy] = diagnosisLines(diagnose(overviewOf({ 'c2-n2': { health: [{ code, why: 'a\nb' }] } })))
+    expect(cause).toMatch(code === 'not-following' ? /c2-n2/ : `c2-n2 reports a problem. (${code}: a b)`)
+    expect(remedy).not.toMatch(/See its log|`|\]\(|\bc1\b|CLUSTER/)
+  },
+)
+
+test('[DG2] the alert of a newer program is shown too', () => {
+  const found = diagnose(overviewOf({ 'c2-n2': { health: [{ code: 'constructor', why: 'new' }] } }))
+  expect(summaryOf(found)).toEqual({
+    chain: 'moves',
+    cause: 'node-unhealthy',
+    subject: 'c2-n2',
+    text: 'c2-n2 reports a problem. (constructor: new)\nThe chain moves.\nTo do: See its log.',
+  })
+})
+
+test('[DG2] one master that is cut off does not outvote the others on whether the chain stands', () => {
+  const seen = ['c1-n1', 'c2-n1', 'c3-n1'].map((node, at) => overviewOf(BY_NODES, { node, ...(at === 0 && STANDS) }))
+  expect(diagnose(mergeOverviews(seen)).chain).toBe('moves')
+})
+
+test('[DG2] a drill names the lost site first, but not the site that it has crashed itself', () => {
+  expect(problemLines(overviewOf(X_DOWN))[0]).toBe('Site x is down: none of its nodes is heard.')
+  expect(problemLines(overviewOf(X_DOWN), ({ cluster }) => cluster === null)).toEqual([])
+  const neverLed = overviewOf({ c4: { master: null }, ...down(/c4/) })
+  expect(problemLines(neverLed, ({ broken }) => broken)).toEqual(['c4 is down: none of its nodes is heard.'])
+})
