@@ -20,8 +20,9 @@ import { openLinks } from './links/links.ts'
 import type { TlsLinks } from './links/peer-links.ts'
 import { checkPeerAddress } from './links/transport/listen-for-peers.ts'
 import type { AuthorityBridge } from './mastership/authority/authority-bridge.ts'
-import { goHome } from './mastership/going-home.ts'
 import { openMastership } from './mastership/mastership.ts'
+import { measureSpeed } from './mastership/measure-speed.ts'
+import { planMoves } from './mastership/plan-moves.ts'
 import { Membership } from './membership/membership.ts'
 import { TwinWatch } from './membership/twins/twin-watch.ts'
 import type { CarriedOver } from './node.ts'
@@ -120,7 +121,8 @@ async function build(
     disk,
     repair: snapshots.repair,
   })
-  goHome(node, mastership.arbiter)
+  planMoves(node, mastership.arbiter)
+  measureSpeed(node, engine)
   watchOwnerKey(node)
   endBeforeUnknownRules(node)
   const outbox = new Outbox(node, { transactions, links, mastership }, fetchesBlocks)

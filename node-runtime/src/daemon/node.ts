@@ -132,7 +132,10 @@ export async function createNode(
   const store = openSqliteStore({
     folder: dataFolder,
     injectFsyncMs: config.injectFsyncMs,
-    onCommit: (ms) => metrics.observe('baton_commit_seconds', ms / 1_000),
+    onCommit(ms) {
+      metrics.observe('baton_commit_seconds', ms / 1_000)
+      hooks.emit('committed', ms)
+    },
   })
   const { genesisState, chain } = openChain(config, application, store)
   notices.follow(chain.members)

@@ -8,7 +8,12 @@ export class RoundTrip {
 
   /** Null until there are enough answers. */
   get ms(): number | null {
-    return this.#answersMs.length < ANSWERS.least ? null : Math.min(...this.#answersMs)
+    return this.ofLast()
+  }
+
+  /** Fewer answers show sooner that a connection has become slow. */
+  ofLast(answers: number = ANSWERS.kept): number | null {
+    return this.#answersMs.length < ANSWERS.least ? null : Math.min(...this.#answersMs.slice(-answers))
   }
 
   /** An answer has come `ms` after its question. */

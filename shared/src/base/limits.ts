@@ -263,6 +263,15 @@ export const LIMITS = {
   splitLateMs: 1_000 as Ms,
   /** RC4: a node that was heard within this time is not lost, and no command continues without it. */
   lostAfterMs: 10_000 as Ms,
+  /** SP4: a node is slow if a figure is so many times that of another node, and at least `slowLeastMs`, or `missedBlocks`. */
+  slowFactor: 5,
+  slowLeastMs: 20 as Ms,
+  missedBlocks: 10,
+  measureEveryMs: 1_000 as Ms,
+  /** SP4: a node that has been slow for so long is a problem; then it loses its place; and so long after its last slow figure it may have one again. */
+  slowAlertMs: 3_000 as Ms,
+  slowLastsMs: 10_000 as Ms,
+  slowForgetMs: 30_000 as Ms,
   /** EL9: a master goes home when nothing was wrong for this long, times the changes of master that its cluster has had within `homeForgetMs`. */
   homeAfterMs: 300_000 as Ms,
   homeForgetMs: (6 * 3_600_000) as Ms,

@@ -6,13 +6,14 @@
 import type { ClusterId, Credential, Hash, Height, Jws, LogIndex, Ms, NodeId, Token } from '../base/ids.ts'
 import type { Ability, Fitness } from './fitness.ts'
 import type { GuardMessage, LogEntry, LogPosition } from './log/types.ts'
+import type { Speed } from './speed.ts'
 import type { Proposal, Vote } from './votes/messages.ts'
 
 /**
  * 5: Baton 0.1.0.
  * 6: adds `showLog`, `logShown`, `wantActs`, `acts`, `wantState`, `statePage`, `wantEngineKey` and `engineKey`.
  * 7: Baton 0.3.0. Frames travel in the packets of `flow.ts`; adds `addresses`, `members`, `attendance`, `delayed`, `engineReport`, the page `piece`, two fields of `wantHeight`, and `nodes` and `policy` in `heartbeat`.
- * 8: Baton 0.4.0. Adds `fitness`.
+ * 8: Baton 0.4.0. Adds `fitness` and `speed`.
  */
 export const PEER_PROTOCOL = { min: 5, max: 8 } as const
 /** The first version with `acts` (RG2). */
@@ -127,6 +128,13 @@ export interface FitnessMessage {
   readonly t: 'fitness'
   readonly fitness: Fitness
   readonly ability: Ability
+}
+/** SP4: sent to the own cluster every second. */
+export interface SpeedMessage {
+  readonly t: 'speed'
+  readonly speed: Speed
+  /** How many links of the sender are open. */
+  readonly links: number
 }
 /** FL3: the sender's next act at this height waits for a block that is still crossing a link. Repeated while the block moves. */
 export interface Delayed {
@@ -345,6 +353,7 @@ export type PeerMessage =
   | WantHeight
   | Delayed
   | FitnessMessage
+  | SpeedMessage
   | EpochAck
   | WantBlock
   | LogTransfer

@@ -448,6 +448,16 @@ const TABLE = {
       "The host's clock differs from the control plane's by more than a minute. From five minutes on, the node's certificate is not renewed.",
     remedy: 'Set the clock, and let a time service keep it right.',
   },
+  'slow-node': {
+    health: 'warning',
+    notify: 'warn',
+    blocksHome: false,
+    traits: ['starts-at-zero', 'quoted'],
+    meaning:
+      'A node is [clearly slower](splits.md#a-node-is-slow) than another node of its cluster. The message has the figures. The node and its master raise it.',
+    remedy:
+      'Check the disk, the load or the line of that host. Until then, faster nodes are master and standby, if there are enough.',
+  },
   'timing-tight': {
     health: 'warning',
     notify: 'warn',

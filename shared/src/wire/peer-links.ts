@@ -140,7 +140,7 @@ export interface PeerLinks {
   /** FL1: how many bytes the link may have on their way. Null without a link, or without flow control. */
   windowBytes(to: NodeId): number | null
   /** The round trip of the open link, without the time in queues. Null without a link, and until its first pings are answered. */
-  roundTripMs(to: NodeId): number | null
+  roundTripMs(to: NodeId, pings?: number): number | null
   isOpen(to: NodeId): boolean
   /** False without a link, and while nothing has arrived between two pings: the link is then likely to close as `silent`. */
   isHeard(node: NodeId): boolean

@@ -6,6 +6,8 @@ import type { Ms } from '../base/ids.ts'
 import { LIMITS } from '../base/limits.ts'
 import { ABILITIES, FITNESS } from '../formats/fitness.ts'
 import { CHAIN_SIGHTS, type PeerMessage, STATE_PAGES, type VoteRun } from '../formats/peer-messages.ts'
+import type { Speed } from '../formats/speed.ts'
+import { SPEED_PARTS } from '../formats/speed.ts'
 import * as part from './parts.ts'
 
 type Message<T extends PeerMessage['t']> = Extract<PeerMessage, { readonly t: T }>
@@ -382,6 +384,16 @@ export const PEER_MESSAGES: PeerFormats = {
     number: 47,
     write: (m) => [FITNESS.indexOf(m.fitness), ABILITIES.indexOf(m.ability)],
     read: (f) => ({ t: 'fitness', fitness: f.indexOf(FITNESS), ability: f.indexOf(ABILITIES) }),
+  },
+  speed: {
+    number: 48,
+    // A figure is written as one more, and 0 is none.
+    write: (m) => [...SPEED_PARTS.map((part) => (m.speed[part] ?? -1) + 1), m.links],
+    read(f) {
+      const figures = SPEED_PARTS.map((part) => [part, f.count()] as const)
+      const speed = Object.fromEntries(figures.map(([part, more]) => [part, more === 0 ? null : more - 1])) as Speed
+      return { t: 'speed', speed, links: f.count() }
+    },
   },
   engineReport: {
     number: 41,

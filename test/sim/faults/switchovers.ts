@@ -18,11 +18,11 @@ export const homeFaults = {
     strike: (stage, random) => {
       const { world } = stage
       const look = () => {
-        for (const host of stage.hosts) world.homing.look(host)
+        for (const host of stage.hosts) world.moves.look(host)
         stage.soon(HOME_LOOK_MS, look)
       }
-      if (world.homing.afterMs === null) {
-        world.homing.afterMs = random.pick([500, 1_500]) as Ms
+      if (world.moves.homeAfterMs === null) {
+        world.moves.homeAfterMs = random.pick([500, 1_500]) as Ms
         look()
       }
       const { site } = world.host(random.pick(world.clusters).founder)
@@ -33,7 +33,7 @@ export const homeFaults = {
         stage.kill(master, random.between(500, 1_500))
         killed.push(master.node)
       }
-      return `after ${world.homing.afterMs} ms, with the death of [${killed}]`
+      return `after ${world.moves.homeAfterMs} ms, with the death of [${killed}]`
     },
   },
 } satisfies Record<string, Fault>

@@ -95,7 +95,7 @@ const HOME: readonly Mutant[] = [
   mutant(
     'home-at-once',
     'a master goes home without waiting',
-    'node/home/way-home.ts',
+    'node/moves/way-home.ts',
     ' || view.now - memory.calmSince < waitMs(memory, view.afterMs)',
     '',
     AWAY,
@@ -103,7 +103,7 @@ const HOME: readonly Mutant[] = [
   mutant(
     'all-go-home-together',
     'a master goes home in the slot of another cluster',
-    'node/home/way-home.ts',
+    'node/moves/way-home.ts',
     'if (!isItsSlot(memory, view)) return { memory, goes: null }',
     '',
     AWAY,

@@ -31,6 +31,17 @@ export class Wreck {
     return a !== b && this.isAlive(a) && this.isAlive(b) && !this.#brokenLinks.has(pair(a, b))
   }
 
+  /** So slow that it must lose its place to a node that is not slowed at all; `between` if neither. */
+  paceOf(node: string): 'fast' | 'between' | 'slow' {
+    const { slowness } = this.world.host(node)
+    if (Object.values(slowness).every((ms) => ms === 0)) return 'fast'
+    // A link is slow only against nodes that are near.
+    const othersAreNear = this.hosts.every((host) => host.node === node || host.slowness.linkMs === 0)
+    const { diskMs, processorMs, linkMs } = SLOW_MS
+    const isSlow = slowness.diskMs >= diskMs || slowness.processorMs >= processorMs
+    return isSlow || (slowness.linkMs >= linkMs && othersAreNear && this.#brokenLinks.size === 0) ? 'slow' : 'between'
+  }
+
   reachesControlPlane(node: string): boolean {
     return this.isAlive(node) && this.world.edgeUp && !this.#withoutControlPlane.has(node)
   }
@@ -110,6 +121,11 @@ export const STAYING_FAULTS: Readonly<Record<string, Strike>> = {
     wreck.breakLinks(how, (a, b) => random.chance(share) && hit.push(`${a.node}>${b.node}`) > 0)
     return `${hit.join(' ')}, ${how}`
   },
+  slowNode: (wreck, random) => slowDown([victim(wreck, random)], random),
+  slowHosts(wreck, random) {
+    const one = victim(wreck, random)
+    return slowDown(random.pick([siteOf(wreck, one), wreck.world.nodesOf(one.cluster), wreck.hosts]), random, 0.4)
+  },
   lostControlPlane(wreck, random) {
     const one = victim(wreck, random)
     const hosts = random.pick([[one], siteOf(wreck, one), wreck.hosts, null])
@@ -134,6 +150,15 @@ function siteOf({ hosts }: Wreck, { site }: Host): readonly Host[] {
 function kill({ world }: Wreck, hosts: readonly Host[]): string {
   for (const { node } of hosts) world.kill(node)
   return names(hosts)
+}
+
+/** With several of these on its way, a heartbeat is still in time. Longer delays are the silence of other faults. */
+const SLOW_MS = { diskMs: 100, processorMs: 60, linkMs: 60 }
+
+function slowDown(hosts: readonly Host[], random: Random, share = 1): string {
+  const part = random.pick(['diskMs', 'processorMs', 'linkMs'] as const)
+  for (const host of hosts) host.slowness = { ...host.slowness, [part]: share * SLOW_MS[part] }
+  return `${names(hosts)}, ${part} ${share * SLOW_MS[part]}`
 }
 
 function names(hosts: readonly Host[]): string {

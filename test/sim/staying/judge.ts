@@ -1,7 +1,8 @@
 /**
  * Liveness under faults that stay. If any placement of masters lets the chain run, the chain must run within a bound, with no operator, and then stay
- * calm. Each member that has a node which could vote, must vote.
+ * calm. Each member that has a node which could vote, must vote, and no slow node of it may have the place of a fast one.
  */
+
 import type { ClusterId } from '@baton/shared/base/ids'
 import type { FoundedRegistry } from '@baton/shared/core/mastership/registry/types'
 import { describeWorld, unsettled } from '../../support/world/checks.ts'
@@ -12,7 +13,7 @@ import type { Stuck } from '../run/liveness.ts'
 import { drawBreak, STAYING_FAULTS, Wreck } from './faults.ts'
 import { Heirs } from './heirs.ts'
 import { excuseFor } from './non-guarantees.ts'
-import { afterAnySwitches, findPlacement, findVoter, type TrueWorld } from './oracle.ts'
+import { afterAnySwitches, findFaster, findPlacement, findVoter, type TrueWorld } from './oracle.ts'
 
 /** From the last change of the faults, with the preset `lan` and up to seven members. */
 const RUNS_WITHIN_MS = 45_000
@@ -31,8 +32,9 @@ export interface Verdict {
 
 /** What the oracle demands, and the world does not show. */
 export interface Shortfall {
-  /** Null: the chain stands. Otherwise this member does not vote. */
+  /** Null: the chain stands. Otherwise this member does not vote, or `slow` has a place in it. */
   readonly cluster: ClusterId | null
+  readonly slow?: { readonly slow: string; readonly fast: string }
   readonly voting: readonly string[]
   readonly why: string
 }
@@ -76,6 +78,7 @@ export class Judge {
     this.#world = world
     this.wreck = new Wreck(world)
     this.#heirs = new Heirs(this.wreck)
+    world.moves.measure()
   }
 
   strike(fault: (wreck: Wreck) => void): void {
@@ -105,10 +108,10 @@ export class Judge {
       switches = this.#switches()
       if (shortfall === null && !hasSwitched) continue
       calmSince = world.now
-      if (world.now - start <= withinMs) continue
+      if (world.now - start <= withinMs || (shortfall?.slow !== undefined && this.#settles(shortfall))) continue
       const excuse = shortfall === null ? null : excuseFor(this.#truth(), shortfall)
       if (excuse !== null) return { stuck: null, outcome: excuse }
-      const cause = `does not ${shortfall === null ? 'stay calm' : shortfall.cluster === null ? 'run' : 'vote'} under faults that stay`
+      const cause = `does not ${shortfall === null ? 'stay calm' : demandOf(shortfall)} under faults that stay`
       const sentences = [
         `${cause}: ${shortfall?.why ?? 'a master is replaced'}, ${Math.round(world.now - start)} ms after the last fault`,
       ]
@@ -129,8 +132,17 @@ export class Judge {
     for (const [at, { cluster }] of clusters.entries()) {
       const voter = votes[at] ? null : findVoter(truth, truth.clusters[at]!, afterAnySwitches, voting)
       if (voter !== null) return { cluster, voting, why: `${cluster} would vote with ${voter}` }
+      const slow = votes[at] ? findFaster(truth, truth.clusters[at]!) : null
+      if (slow !== null) return { cluster, voting, slow, why: `${slow.fast} could have the place of ${slow.slow}` }
     }
     return null
+  }
+
+  /** EL8: the fast node has just been replaced as master, for another fault. The bound counts from the time when it may return. */
+  #settles({ cluster, slow }: Shortfall): boolean {
+    const { switches, policy } = this.#world.authorities.get(cluster!)!.state.registry as FoundedRegistry
+    if (switches.last === null || switches.last.from !== slow!.fast) return false
+    return this.#world.now - switches.last.at < policy.settleTimeMs + RUNS_WITHIN_MS
   }
 
   #switches(): number {
@@ -156,6 +168,11 @@ export class Judge {
       isAlive: (node) => wreck.isAlive(node),
       areLinked: (a, b) => wreck.areLinked(a, b),
       reachesControlPlane: (node) => wreck.reachesControlPlane(node),
+      paceOf: (node) => wreck.paceOf(node),
     }
   }
+}
+
+function demandOf({ cluster, slow }: Shortfall): string {
+  return cluster === null ? 'run' : slow === undefined ? 'vote' : 'replace a slow node'
 }

@@ -3,8 +3,12 @@ import type { Shortfall } from './judge.ts'
 import { afterOneSwitch, type Choices, findPlacement, findVoter, type TrueWorld, withoutSwitch } from './oracle.ts'
 
 /** The name of the non-guarantee under which every remedy of this shortfall falls; null if there is a remedy that Baton must find. */
-export function excuseFor(world: TrueWorld, { cluster, voting }: Shortfall): string | null {
+export function excuseFor(world: TrueWorld, { cluster, voting, slow }: Shortfall): string | null {
   const own = world.clusters.find(({ master }) => master.startsWith(`${cluster}-`))
+  if (own !== undefined && slow !== undefined) {
+    const needed = slow.slow === own.master ? [own.master, slow.fast] : [own.master]
+    return own.hasOwnArbiter || needed.every(world.reachesControlPlane) ? null : 'a node without a session'
+  }
   const helps = (choices: Choices) =>
     (own === undefined ? findPlacement(world, choices) : findVoter(world, own, choices, voting)) !== null
   if (!helps(afterOneSwitch)) return 'two switches in a row'

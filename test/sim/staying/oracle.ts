@@ -22,6 +22,7 @@ export interface TrueWorld {
   /** Both run, and everything passes between them in both directions. */
   areLinked(a: string, b: string): boolean
   reachesControlPlane(node: string): boolean
+  paceOf(node: string): 'fast' | 'between' | 'slow'
 }
 
 /** Which nodes of a cluster may be its master in a placement. */
@@ -80,6 +81,25 @@ export function findVoter(
 ): string | null {
   const fits = (node: string) => isQuorum(world, 1 + voting.filter((other) => world.areLinked(node, other)).length)
   return choices(world, cluster).find(fits) ?? null
+}
+
+/** A slow master or standby, and a fast node that reaches all that it reaches and could have its place; null if there are none. */
+export function findFaster(world: TrueWorld, cluster: TrueCluster): { slow: string; fast: string } | null {
+  const { master, syncSet, nodes, recovers } = cluster
+  if (recovers || !reachesArbiter(world, cluster, master)) return null
+  const everyone = world.clusters.flatMap((one) => one.nodes)
+  for (const slow of syncSet.filter((node) => world.isAlive(node) && world.paceOf(node) === 'slow')) {
+    const reached = everyone.filter((node) => world.areLinked(slow, node))
+    const fast = nodes.find(
+      (node) =>
+        world.paceOf(node) === 'fast' &&
+        (slow === master || !syncSet.includes(node)) &&
+        [slow, master, ...reached].every((other) => other === node || world.areLinked(node, other)) &&
+        couldLead(world, cluster, node),
+    )
+    if (fast !== undefined) return { slow, fast }
+  }
+  return null
 }
 
 function isQuorum({ clusters }: TrueWorld, count: number): boolean {

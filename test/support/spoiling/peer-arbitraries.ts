@@ -4,6 +4,7 @@ import { ENTRY_KINDS } from '@baton/shared/formats/log/entry-codec'
 import { type PeerMessage, STATE_PAGES } from '@baton/shared/formats/peer-messages'
 import fc, { type Arbitrary } from 'fast-check'
 
+const figure = fc.option(fc.nat())
 const branded = <T>(arbitrary: Arbitrary<unknown>) => arbitrary as Arbitrary<T>
 const any = <T>(shape: { [K in keyof T]: Arbitrary<unknown> }) => branded<T>(fc.record(shape as never))
 type Of<T extends PeerMessage['t']> = Extract<PeerMessage, { readonly t: T }>
@@ -97,6 +98,11 @@ export const PEER_ARBITRARIES: { readonly [T in PeerMessage['t']]: Arbitrary<Of<
     round: count,
     has: list(hash),
     relay: fc.boolean(),
+  }),
+  speed: any<Of<'speed'>>({
+    t: fc.constant('speed'),
+    speed: fc.record({ disk: figure, processor: figure, members: figure, master: figure, engine: figure }),
+    links: fc.nat(),
   }),
   fitness: any<Of<'fitness'>>({
     t: fc.constant('fitness'),

@@ -73,6 +73,8 @@ export class Host {
   commitsUntil = 0
   /** Factor by which commits take longer. */
   diskSlowness = 1
+  /** SP4: added to each commit, before each batch, and to the way of each message. */
+  slowness = { diskMs: 0, processorMs: 0, linkMs: 0 }
   /** ID8: nodes whose key is revoked, as stored on its disk. After a wipe the host is told again. */
   revoked: ReadonlySet<NodeId> = new Set()
   /** MB42: the proofs of changes on its disk. A disk that is replaced has none. */
@@ -253,7 +255,7 @@ export class Host {
   #wake(): void {
     if (this.#due || this.#committing || this.frozen || this.#queue.length === 0) return
     this.#due = true
-    this.after(0, () => {
+    this.after(this.slowness.processorMs, () => {
       this.#due = false
       if (!this.frozen && !this.#committing) this.#batch()
     })
@@ -375,7 +377,7 @@ export class Host {
       leave()
       this.#wake()
     }
-    const ms = this.#ports.commitMs() * this.diskSlowness
+    const ms = this.#ports.commitMs() * this.diskSlowness + this.slowness.diskMs
     if (ms === 0) {
       finish()
       return

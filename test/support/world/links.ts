@@ -280,7 +280,8 @@ export class Links {
     const end = link.ends[0] === from ? 0 : 1
     const receiver = link.ends[1 - end]!
     const { schedule, latencyMs, draw } = this.#ports
-    const soonest = schedule.now + latencyMs() + (outOfOrder ? 20 * draw() : 0)
+    const soonest =
+      schedule.now + latencyMs() + from.slowness.linkMs + receiver.slowness.linkMs + (outOfOrder ? 20 * draw() : 0)
     const at = outOfOrder ? soonest : Math.max(soonest, link.arrival[end])
     if (!outOfOrder) link.arrival[end] = at
     const { life } = receiver

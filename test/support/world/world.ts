@@ -22,12 +22,12 @@ import { WorldDirectory } from './directory.ts'
 import { Edge, type EdgeAdversity } from './edge.ts'
 import type { EdgeWay } from './edge-ways.ts'
 import type { Engines } from './engines.ts'
-import { WorldHoming } from './homing.ts'
 import { Host } from './host.ts'
 import { Inboxes } from './inbox.ts'
 import { type Adversity, Links } from './links.ts'
 import { WorldMembers } from './members.ts'
 import { WorldMembership } from './membership.ts'
+import { WorldMoves } from './moves.ts'
 import { genesisOf, originOf, ownerOf, siteOf, type WorldOptions } from './network.ts'
 import { openHost } from './open-host.ts'
 import { Outbox } from './outbox.ts'
@@ -50,7 +50,7 @@ export class World {
   readonly clusters: Genesis['clusters']
   readonly members: WorldMembers
   readonly membership: WorldMembership
-  readonly homing: WorldHoming
+  readonly moves: WorldMoves
   readonly hosts = new Map<NodeId, Host>()
   readonly authorities = new Map<ClusterId, WorldAuthority>()
   readonly application: RecordsAndTransfers
@@ -139,7 +139,7 @@ export class World {
           ? []
           : [...hosts.values()].filter((peer) => !peer.frozen && this.#links.flows(node, peer.node)),
     })
-    this.homing = new WorldHoming(this, this.#links, this.#edge)
+    this.moves = new WorldMoves(this, this.#links, this.#edge)
     this.watch = new Watch({ now: () => this.now, hosts, authorities, founders: newestSet(founders).voters })
     this.signer = options.ed25519 === true ? new Ed25519Signer(this.genesis.network) : new KeyedHashSigner()
     this.inboxes = new Inboxes({

@@ -10,23 +10,26 @@ function request(height: number, step: SignStep = 'precommit', block: Hash | nul
   return { height, round: 0, step, block, content: BLOCK, date: new Uint8Array() }
 }
 
-/** Signs and decides heights in a row; returns those at which the node should hand over. */
+/** Signs and decides heights in a row; returns those after which the node says that it misses blocks. */
 function run(votes: CountedVotes, from: number, count: number, counted: (height: number) => boolean): number[] {
   return Array.from({ length: count }, (_, n) => from + n).filter((height) => {
     votes.signed(request(height))
-    return votes.due(height).some((due) => votes.decided(due, counted(due)))
+    for (const due of votes.due(height)) votes.decided(due, counted(due))
+    return votes.missed() > 0
   })
 }
 
-test('a master whose signed votes miss ten blocks in a row hands over, and then not again for ten minutes', () => {
+test('[SP4] a node whose signed votes miss ten blocks in a row says so, until one counts or for ten minutes', () => {
   let now = 0
   const votes = new CountedVotes(() => now)
   expect(run(votes, 1, 30, (height) => height % 10 === 0)).toEqual([])
-  expect(run(votes, 31, 15, () => false)).toEqual([40])
-  now += 5 * MINUTE
-  expect(run(votes, 46, 30, () => false)).toEqual([])
-  now += 5 * MINUTE
-  expect(run(votes, 76, 1, () => false)).toEqual([76])
+  expect(run(votes, 31, 15, (height) => height === 43)).toEqual([40, 41, 42])
+  run(votes, 46, 30, () => false)
+  votes.reset()
+  now += 9 * MINUTE
+  expect(votes.missed()).toBe(10)
+  now += MINUTE
+  expect(votes.missed()).toBe(0)
 })
 
 test('blocks without a signed vote do not count: the cluster had nothing to say about them', () => {

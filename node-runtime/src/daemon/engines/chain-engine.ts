@@ -17,6 +17,8 @@ export interface ChainEngine {
   heldBack(): string | null
   /** Its last result, and what the chain shows of the member. Null when the engine does not tell. */
   chain(): ChainReport | null
+  /** SP4: how many blocks in a row lack the votes that this node has signed. Missing if the engine does not tell. */
+  missedBlocks?(): number
   stop(): Promise<void>
   /** Only an engine whose votes the cluster signs has these (SG1). */
   readonly signing?: {

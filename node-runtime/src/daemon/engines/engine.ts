@@ -19,6 +19,7 @@ export interface Engine extends Pick<ChainEngine, 'start' | 'stop'> {
   readonly report: () => EngineReport | undefined
   /** Of this node and the others of its cluster, as far as they are fresh. */
   readonly reports: () => readonly NodeEngine[]
+  readonly missedBlocks: () => number
   /** How long `stop` may take. */
   readonly stopMs: number
 }
@@ -111,6 +112,7 @@ export function openEngine(node: Node, code: EngineModule<EngineConfig> | null):
     stop: () => engine.stop(),
     report,
     reports,
+    missedBlocks: () => engine.missedBlocks?.() ?? 0,
     stopMs: STOP_MS + ((settings && engineKind(settings).stopMs?.(settings)) ?? 0),
   }
 }

@@ -213,8 +213,8 @@ class TlsPeerLinks implements TlsLinks {
     return this.#links.get(to)?.windowBytes() ?? null
   }
 
-  roundTripMs(to: NodeId): number | null {
-    return this.#links.get(to)?.roundTripMs() ?? null
+  roundTripMs(to: NodeId, pings?: number): number | null {
+    return this.#links.get(to)?.roundTripMs(pings) ?? null
   }
 
   isOpen(to: NodeId): boolean {

@@ -67,6 +67,7 @@ export type PlainPeerMessage = Extract<
       | 'wantHeight'
       | 'delayed'
       | 'fitness'
+      | 'speed'
       | 'wantBlock'
       | 'epochAck'
       | 'legacy'
@@ -173,6 +174,14 @@ export type NodeInput =
     }
   /** SG4: whether the foreign engine of this node is in step with its chain. */
   | { readonly kind: 'engine'; readonly ready: boolean }
+  /** SP4: the figures of `Speed`, every `measureEveryMs`. */
+  | {
+      readonly kind: 'measured'
+      readonly diskMs: number | null
+      readonly processorMs: number | null
+      readonly roundTripsMs: ReadonlyMap<NodeId, number>
+      readonly missedBlocks: number
+    }
   /** Answer to `verifyCertificate`. */
   | {
       readonly kind: 'certified'

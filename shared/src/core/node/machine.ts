@@ -39,6 +39,7 @@ import { takePolicies } from './mastership/take-policies.ts'
 import { changeLink, receivePlain, receiveProbe } from './peer-inputs.ts'
 import { followChainElsewhere } from './peers/chain-elsewhere.ts'
 import { endLag, noteHeight } from './peers/peer-heights.ts'
+import { noteMeasured } from './peers/speed.ts'
 import { noteArriving, noteSending } from './progress.ts'
 import { hearWitness, tendRecovery } from './recovery/recovery.ts'
 import { storeNodes } from './restart/known-nodes.ts'
@@ -137,6 +138,9 @@ function handle(step: CurrentStep, input: NodeInput): void {
       return
     case 'engine':
       noteEngine(step, input.ready)
+      return
+    case 'measured':
+      noteMeasured(step, input)
       return
     case 'signedBefore':
       signedBefore(step, input)

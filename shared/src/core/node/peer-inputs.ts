@@ -20,6 +20,7 @@ import { hearFitness } from './peers/fitness.ts'
 import { noteLink } from './peers/links.ts'
 import { noteHeight } from './peers/peer-heights.ts'
 import { tellActs } from './peers/seen-acts.ts'
+import { hearSpeed } from './peers/speed.ts'
 import { receiveEpochAck } from './recovery/recovery.ts'
 import { runRestart } from './restart/machine.ts'
 import { hearResult } from './results/other-than-master.ts'
@@ -83,6 +84,9 @@ export function receivePlain(step: CurrentStep, from: NodeId, message: PlainPeer
       noteHeight(step, from, message.height)
       runElection(step, { kind: 'heartbeat', from, message })
       runRestart(step, { kind: 'heartbeat', from })
+      return
+    case 'speed':
+      hearSpeed(step, from, message)
       return
     case 'preVote':
       runElection(step, { kind: 'preVote', from, message })

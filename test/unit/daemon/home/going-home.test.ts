@@ -3,7 +3,7 @@ import { type Home, homeSite } from '@baton/shared/core/mastership/home'
 import { unsignedInput } from '@baton/shared/core/mastership/registry/node-requests'
 import type { LinkedPeer } from '@baton/shared/wire/peer-links'
 import { expect, test } from 'vitest'
-import { goHome } from '../../../../node-runtime/src/daemon/mastership/going-home.ts'
+import { planMoves } from '../../../../node-runtime/src/daemon/mastership/plan-moves.ts'
 import type { Node } from '../../../../node-runtime/src/daemon/node.ts'
 import { reasonsOf } from '../../../../node-runtime/src/daemon/status/health.ts'
 import { NO_ALERTS } from '../../../support/samples/no-alerts.ts'
@@ -75,7 +75,7 @@ class Homing {
       links: () => ({ open: () => this.#linked(host) }),
       alerts: { reasons: () => [...this.raised, ...alertsOf(host, now())] },
     })
-    const look = goHome(plugged, {
+    const look = planMoves(plugged, {
       request: async (request) => {
         const from = { channel: host.session!, request: 1 }
         authorities.get(cluster)!.input(unsignedInput(node, from, request))

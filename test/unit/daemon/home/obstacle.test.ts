@@ -1,5 +1,5 @@
 import type { Instant, NodeId, SiteId, UnixMs } from '@baton/shared/base/ids'
-import { findHeir, findObstacle } from '@baton/shared/core/node/home/obstacle'
+import { findHeir, findObstacle } from '@baton/shared/core/node/moves/obstacle'
 import type { NodeState } from '@baton/shared/core/node/state'
 import type { RegistryView } from '@baton/shared/formats/registry-view'
 import { expect, test } from 'vitest'

@@ -1,6 +1,6 @@
 import type { ClusterId, Instant, NodeId, UnixMs } from '@baton/shared/base/ids'
 import { LIMITS } from '@baton/shared/base/limits'
-import { beginMemory, type HomeMemory, type HomeView, wayHome } from '@baton/shared/core/node/home/way-home'
+import { beginMemory, type HomeMemory, type HomeView, wayHome } from '@baton/shared/core/node/moves/way-home'
 import { describe, expect, test } from 'vitest'
 
 const CLUSTERS = ['c1', 'c2', 'c3', 'c4', 'c5', 'c6', 'c7', 'c8'] as ClusterId[]

@@ -2,21 +2,21 @@
  * Notices that the chain decides without the votes of this validator, although they are signed: from this host they arrive too late, or not at all. The host
  * of another node may be nearer to the other validators, or have a better line.
  */
+
+import { LIMITS } from '@baton/shared/base/limits'
 import type { SignRequest } from '@baton/shared/formats/log/sign-state'
 
-/** Blocks in a row. */
-const MISSED_MAX = 10
 /** Blocks for which a vote is remembered. */
 const KEPT = 50
-/** If the votes from no host arrive in time, handing over again and again would not help. */
-const REST_MS = 600_000
+/** A node that has given way cannot see whether its votes would count again. If those of no host do, to hand over again and again would not help. */
+const REMEMBERED_MS = 600_000
 
 export class CountedVotes {
   readonly #now: () => number
   /** Heights at which a block was precommitted, and whose blocks have not been looked at yet. */
   readonly #open = new Set<number>()
   #missed = 0
-  #restsUntil = Number.NEGATIVE_INFINITY
+  #missedAt = Number.NEGATIVE_INFINITY
 
   constructor(now: () => number) {
     this.#now = now
@@ -32,14 +32,15 @@ export class CountedVotes {
     return [...this.#open].filter((open) => open <= height).sort((a, b) => a - b)
   }
 
-  /** Returns true when the node should hand over. */
-  decided(height: number, counted: boolean): boolean {
+  decided(height: number, counted: boolean): void {
     this.#open.delete(height)
     this.#missed = counted ? 0 : this.#missed + 1
-    if (this.#missed < MISSED_MAX || this.#now() < this.#restsUntil) return false
-    this.#restsUntil = this.#now() + REST_MS
-    this.#missed = 0
-    return true
+    this.#missedAt = this.#missed >= LIMITS.missedBlocks ? this.#now() : Number.NEGATIVE_INFINITY
+  }
+
+  /** SP4: the same for all nodes that have missed enough, so that none of them gives way to another. */
+  missed(): number {
+    return this.#now() - this.#missedAt < REMEMBERED_MS ? LIMITS.missedBlocks : 0
   }
 
   /** The node is master no more, or has just become it. */

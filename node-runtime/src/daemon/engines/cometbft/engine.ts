@@ -35,8 +35,6 @@ export interface CometbftPorts extends Pick<SignerPorts, 'ask' | 'asked'> {
   readonly wouldRefuse: () => boolean
   /** Told for each decided block for which a vote was signed. */
   readonly voted: (counted: boolean) => void
-  /** The votes from this host do not reach the chain in time. */
-  readonly unheard: () => void
   /** A block proves that a validator has signed twice. */
   readonly evidence: (misconduct: Misconduct, isOwn: boolean) => void
   /** The last block that the engine of another node of the cluster has executed; 0 when it does not count. */
@@ -183,6 +181,10 @@ export class CometbftEngine implements Omit<ChainEngine, 'heldBack'> {
     this.#look()
   }
 
+  missedBlocks(): number {
+    return this.#votes.missed()
+  }
+
   promote(): void {
     this.#votes.reset()
     this.#isMaster = true
@@ -299,7 +301,7 @@ export class CometbftEngine implements Omit<ChainEngine, 'heldBack'> {
       const counted = this.#standing?.hasVote(height)
       if (counted === undefined) continue
       this.#ports.voted(counted)
-      if (this.#votes.decided(height, counted) && this.#isMaster) this.#ports.unheard()
+      this.#votes.decided(height, counted)
     }
   }
 

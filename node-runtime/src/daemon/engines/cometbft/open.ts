@@ -53,11 +53,6 @@ export function open(config: CometbftConfig, node: Node, { changed, othersHeight
       log.warn({ event: 'engine-evidence', ...misconduct }, why)
       if (isOwn) node.alerts.raise({ code: 'signed-twice', why: `${why}: look for another signer with its key` })
     },
-    unheard() {
-      const why = 'the chain decides without the votes from this host'
-      log.warn({ event: 'engine-unheard' }, `${why}: it hands over, if another node can take over`)
-      enqueue({ kind: 'resign', to: null, leaving: false, why })
-    },
     log,
   })
   const key = new SharedKey({
@@ -81,6 +76,7 @@ export function open(config: CometbftConfig, node: Node, { changed, othersHeight
     },
     behind: () => engine.behind(),
     chain: () => engine.chain(),
+    missedBlocks: () => engine.missedBlocks(),
     promote() {
       signer.mastershipBegan()
       engine.promote()

@@ -147,8 +147,8 @@ export class Link {
     return this.#flow?.windowBytes ?? null
   }
 
-  roundTripMs(): number | null {
-    return this.#roundTrip.ms
+  roundTripMs(pings?: number): number | null {
+    return this.#roundTrip.ofLast(pings)
   }
 
   isHeard(): boolean {

@@ -136,7 +136,7 @@ function mastersSite(state: ElectionState): SiteId | null {
   return master === null ? null : siteOf(state, master.node)
 }
 
-function siteOf(state: ElectionState, node: NodeId): SiteId | null {
+export function siteOf(state: ElectionState, node: NodeId): SiteId | null {
   if (node === state.config.node) return state.config.site
   return state.view?.members.find((each) => each.node === node)?.site ?? null
 }

@@ -2,10 +2,12 @@
 
 import type { ClusterId, Height, Instant, NodeId } from '../../../base/ids.ts'
 import type { Ability } from '../../../formats/fitness.ts'
-import type { FitnessMessage } from '../../../formats/peer-messages.ts'
+import type { FitnessMessage, SpeedMessage } from '../../../formats/peer-messages.ts'
+import type { Speed } from '../../../formats/speed.ts'
 import type { Mastership } from '../../../formats/statements/types.ts'
 import type { Proposal, Vote } from '../../../formats/votes/messages.ts'
 import type { FitnessSince, Placement } from '../../mastership/election/types.ts'
+import type { Slowness } from '../../mastership/placement/slow.ts'
 
 /** The last request for blocks, and how many there have been. */
 export interface AskedElsewhere {
@@ -50,6 +52,20 @@ export interface Witnesses extends ActQuestions {
   readonly seen: readonly (Vote | Proposal)[]
 }
 
+/** A node that was slow at each look from `since` to `seenAt`. After `slowLastsMs`, looks may be missing in between. */
+export interface SlowNode extends Slowness {
+  readonly since: Instant
+  readonly seenAt: Instant
+}
+
+/** SP4: about this node and the others of its cluster. */
+export interface Speeds {
+  /** The last measurements of this node. */
+  readonly measured: readonly Speed[]
+  readonly told: ReadonlyMap<NodeId, Omit<SpeedMessage, 't'> & { readonly at: Instant }>
+  readonly slow: ReadonlyMap<NodeId, SlowNode>
+}
+
 export interface PeersState {
   /** The highest mastership known of each cluster (NW1). */
   readonly masterships: ReadonlyMap<ClusterId, Mastership>
@@ -78,6 +94,7 @@ export interface PeersState {
   readonly told: Pick<FitnessMessage, 'fitness' | 'ability'> & { readonly asMaster: boolean }
   /** Null before the first step. */
   readonly placement: Placement | null
+  readonly speeds: Speeds
 }
 
 export const BLANK_PEERS: PeersState = {
@@ -95,4 +112,5 @@ export const BLANK_PEERS: PeersState = {
   fitness: new Map(),
   told: { fitness: 'settled', ability: 'yes', asMaster: false },
   placement: null,
+  speeds: { measured: [], told: new Map(), slow: new Map() },
 }

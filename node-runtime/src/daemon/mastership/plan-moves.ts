@@ -1,7 +1,8 @@
-/** EL9: brings the mastership back to its home site, with planned switchovers that this master asks its arbiter for. */
+/** SP4, EL9: asks the arbiter for the planned switchovers with which a master gives way to a faster node, or goes home. */
 
 import { randomBytes } from 'node:crypto'
-import { type HomeStep, Homing } from '@baton/shared/core/node/home/homing'
+import type { NodeId } from '@baton/shared/base/ids'
+import { type MoveStep, PlannedMoves } from '@baton/shared/core/node/moves/planned-moves'
 import { ALERTS } from '@baton/shared/insight/alerts'
 import type { Node } from '../node.ts'
 import type { Arbiter } from './authority/arbiter.ts'
@@ -9,10 +10,10 @@ import type { Arbiter } from './authority/arbiter.ts'
 const LOOK_MS = 1_000
 
 /** Returns what the job runs. */
-export function goHome(node: Node, arbiter: Pick<Arbiter, 'request'>): () => void {
+export function planMoves(node: Node, arbiter: Pick<Arbiter, 'request'>): () => void {
   const { config, state, clock, links, alerts, log } = node
   const { cluster, site } = config
-  const homing = new Homing(config, {
+  const moves = new PlannedMoves(config, {
     state,
     now: clock.now,
     wallClock: clock.wallNow,
@@ -23,13 +24,19 @@ export function goHome(node: Node, arbiter: Pick<Arbiter, 'request'>): () => voi
     blockingAlert: () => alerts.reasons().find(({ code }) => ALERTS[code].blocksHome)?.code ?? null,
   })
   const look = () => {
-    for (const step of homing.look()) perform(step)
+    for (const step of moves.look()) perform(step)
   }
-  node.on('event', (event) => homing.observe(event))
-  if (config.home !== null) node.job({ everyMs: LOOK_MS }, look)
+  node.on('event', (event) => moves.observe(event))
+  node.job({ everyMs: LOOK_MS }, look)
   return look
 
-  function perform(step: HomeStep): void {
+  function perform(step: MoveStep): void {
+    if (step.kind === 'gives-way') {
+      const { kind: event, to, why } = step
+      log.warn({ event, to }, `${why}. So ${to} takes over in a planned switchover`)
+      askForSwitchover(to, why)
+      return
+    }
     const { kind: event, home } = step
     const why = `${cluster} goes home to site ${home}`
     if (step.kind === 'home-empty') {
@@ -44,8 +51,12 @@ export function goHome(node: Node, arbiter: Pick<Arbiter, 'request'>): () => voi
     } else {
       const { to } = step
       log.info({ event, to }, `${why}: all is well, so ${to} takes over in a planned switchover`)
-      const id = randomBytes(16).toString('base64url')
-      void arbiter.request({ t: 'switchover', token: state().guard.token, id, to, why })
+      askForSwitchover(to, why)
     }
+  }
+
+  function askForSwitchover(to: NodeId, why: string): void {
+    const id = randomBytes(16).toString('base64url')
+    void arbiter.request({ t: 'switchover', token: state().guard.token, id, to, why })
   }
 }

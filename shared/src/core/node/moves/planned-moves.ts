@@ -1,14 +1,20 @@
-/** EL9: one process on its way home. It follows the events of its node, and says what to do at each look. */
+/**
+ * When a master that can do its job asks for a planned switchover, because a standby would do it better: the master is slow (SP4), or else it is away
+ * from home (EL9). Follows the events of one process, and says what to do at each look.
+ */
 
 import type { ClusterId, Instant, Ms, NodeId, SiteId, UnixMs } from '../../../base/ids.ts'
 import { newestSet, presentIn } from '../../../formats/members/member-list.ts'
 import { type Home, homeSite } from '../../mastership/home.ts'
+import { isBelow } from '../../mastership/placement/single-move.ts'
+import { describeSlowness } from '../../mastership/placement/slow.ts'
 import type { NodeEvent } from '../io.ts'
+import { lastingSlowness } from '../peers/speed.ts'
 import { isLeading, type NodeState } from '../state.ts'
-import { findHeir, findObstacle } from './obstacle.ts'
+import { findHeir, findObstacle, foreseenRefusal } from './obstacle.ts'
 import { beginMemory, type HomeMemory, type HomeView, waitMs, wayHome } from './way-home.ts'
 
-export interface HomeConfig {
+export interface MovesConfig {
   readonly cluster: ClusterId
   readonly site: SiteId
   readonly home: Home | null
@@ -16,7 +22,7 @@ export interface HomeConfig {
 }
 
 /** What the process reads of its node. */
-export interface HomeSources {
+export interface MovesSources {
   readonly state: () => NodeState
   readonly now: () => Instant
   readonly wallClock: () => UnixMs
@@ -26,7 +32,9 @@ export interface HomeSources {
   readonly blockingAlert: () => string | null
 }
 
-export type HomeStep = { readonly home: SiteId } & (
+export type MoveStep = HomeStep | { readonly kind: 'gives-way'; readonly to: NodeId; readonly why: string }
+
+type HomeStep = { readonly home: SiteId } & (
   | { readonly kind: 'home-empty' }
   /** A standby at home is ready from now on. `waitMs` is null if the master stays, because a planned switchover has put it here. */
   | { readonly kind: 'home-ready'; readonly standby: NodeId; readonly waitMs: number | null }
@@ -34,16 +42,21 @@ export type HomeStep = { readonly home: SiteId } & (
   | { readonly kind: 'goes-home'; readonly to: NodeId }
 )
 
-export class Homing {
-  readonly #config: HomeConfig
-  readonly #sources: HomeSources
+/** The arbiter may refuse for up to an hour (EL8), and logs each refusal. */
+const ASK_AGAIN = { firstMs: 5_000, mostMs: 30_000 }
+
+export class PlannedMoves {
+  readonly #config: MovesConfig
+  readonly #sources: MovesSources
   #memory: HomeMemory | null = null
   /** The last claim of this node was for a planned switch. */
   #isClaimPlanned = false
   /** The last home site without a node that was reported. */
   #emptySite: SiteId | null = null
+  /** The last request to give way, while this master is slow. */
+  #asked: { readonly at: Instant; readonly pauseMs: number } | null = null
 
-  constructor(config: HomeConfig, sources: HomeSources) {
+  constructor(config: MovesConfig, sources: MovesSources) {
     this.#config = config
     this.#sources = sources
   }
@@ -54,7 +67,30 @@ export class Homing {
     this.#memory = { ...(this.#memory ?? beginMemory(this.#view())), sentHere: this.#isClaimPlanned && !event.resumed }
   }
 
-  look(): readonly HomeStep[] {
+  look(): readonly MoveStep[] {
+    const givesWay = this.#giveWay()
+    return [...givesWay, ...this.#goHome().filter(({ kind }) => kind !== 'goes-home' || givesWay.length === 0)]
+  }
+
+  #giveWay(): readonly MoveStep[] {
+    const [state, now] = [this.#sources.state(), this.#sources.now()]
+    const { node } = state.config.election
+    const slow = isLeading(state) ? lastingSlowness(state, node) : null
+    if (slow === null) this.#asked = null
+    // It must be slow still. An unfit master is replaced by SP2.
+    if (slow === null || slow.seenAt !== state.peers.speeds.told.get(node)?.at) return []
+    if (isBelow(state.peers.told.fitness, 'linked') || foreseenRefusal(state, this.#sources.wallClock()) !== null)
+      return []
+    const [to, asked] = [findHeir(state, null), this.#asked]
+    if (to === null || (asked !== null && now - asked.at < asked.pauseMs)) return []
+    this.#asked = {
+      at: now,
+      pauseMs: asked === null ? ASK_AGAIN.firstMs : Math.min(2 * asked.pauseMs, ASK_AGAIN.mostMs),
+    }
+    return [{ kind: 'gives-way', to, why: describeSlowness(node, slow) }]
+  }
+
+  #goHome(): readonly HomeStep[] {
     const view = this.#view()
     const before = this.#memory ?? beginMemory({ ...view, heir: null })
     const { memory, goes } = wayHome(before, view)
@@ -90,7 +126,9 @@ export class Homing {
       cluster: config.cluster,
       clusters: presentIn(newestSet(state.chain.members)).map(({ cluster }) => cluster),
       masters: new Map([...state.peers.masterships].map(([cluster, { node }]) => [cluster, node])),
-      links: new Map([...sources.links()].filter(([node]) => atHome.has(node))),
+      links: new Map(
+        [...sources.links()].filter(([node]) => atHome.has(node) && lastingSlowness(state, node) === null),
+      ),
       heir: isAway ? findHeir(state, home) : null,
       obstacle: isAway ? findObstacle(state, sources.blockingAlert(), time) : null,
     }

@@ -1,0 +1,36 @@
+/** SP4: measures how fast this node is, for the machine. */
+
+import { LIMITS } from '@baton/shared/base/limits'
+import { explainSlow } from '@baton/shared/core/node/peers/speed'
+import { PROBE_MS, ProcessorWait } from '../../platform/processor-wait.ts'
+import type { Engine } from '../engines/engine.ts'
+import type { Node } from '../node.ts'
+
+/** The figure of the disk is the third fastest of nine commits. A commit also waits for this thread, and grows with the load. */
+const COMMITS = { kept: 9, counted: 2 }
+/** A round trip is the fastest of so many pings, which take as many seconds. */
+const PINGS = 6
+
+export function measureSpeed(node: Node, engine: Pick<Engine, 'missedBlocks'>): void {
+  const commitsMs: number[] = []
+  const processor = new ProcessorWait()
+  node.on('committed', (ms) => {
+    if (commitsMs.push(ms) > COMMITS.kept) commitsMs.shift()
+  })
+  node.job({ everyMs: PROBE_MS }, () => processor.probe(node.clock.now()))
+  node.job({ everyMs: LIMITS.measureEveryMs }, () => {
+    const links = node.links()
+    const roundTrips = links.open().flatMap(({ node: peer }) => {
+      const ms = links.roundTripMs(peer, PINGS)
+      return ms === null ? [] : [[peer, ms] as const]
+    })
+    node.enqueue({
+      kind: 'measured',
+      diskMs: commitsMs.toSorted((a, b) => a - b)[COMMITS.counted] ?? null,
+      processorMs: processor.takeMs(),
+      roundTripsMs: new Map(roundTrips),
+      missedBlocks: engine.missedBlocks(),
+    })
+  })
+  node.alert('slow-node', () => explainSlow(node.state()))
+}

@@ -1,0 +1,27 @@
+/** How long this thread waits for a processor: by how much a timer is late, less the time that the thread has worked meanwhile. */
+
+/** No divisor of 100 ms, the period in which Linux throttles a container. */
+export const PROBE_MS = 43
+
+export class ProcessorWait {
+  #last: { readonly at: number; readonly workedMs: number } | null = null
+  #waitedMs = 0
+  #probes = 0
+
+  /** Call it `PROBE_MS` after the last call. */
+  probe(at: number): void {
+    const { user, system } = process.threadCpuUsage()
+    const [last, workedMs] = [this.#last, (user + system) / 1_000]
+    this.#last = { at, workedMs }
+    if (last === null) return
+    this.#waitedMs += Math.max(0, at - last.at - PROBE_MS - (workedMs - last.workedMs))
+    this.#probes++
+  }
+
+  /** The mean since the last call; null without a probe. */
+  takeMs(): number | null {
+    const ms = this.#probes === 0 ? null : this.#waitedMs / this.#probes
+    ;[this.#waitedMs, this.#probes] = [0, 0]
+    return ms
+  }
+}

@@ -1,0 +1,62 @@
+/** SP4, EL9: what speaks against a planned switch now, and which node could take over. */
+
+import type { Instant, NodeId, SiteId, UnixMs } from '../../../base/ids.ts'
+import { isBelow } from '../../mastership/placement/single-move.ts'
+import { byPriority } from '../../mastership/registry/eligibility/electable.ts'
+import { saidBy } from '../peers/fitness.ts'
+import type { NodeState } from '../state.ts'
+import { setNow } from '../voters.ts'
+
+/** An idle chain decides an empty block every `heartbeatBlockMs`. After this many of them without a block, it has stalled. */
+const BLOCKS_MISSED = 3
+
+/**
+ * Why this is no time to go home; null when there is no obstacle.
+ * @param alert the code of an active alert that keeps a master where it is
+ */
+export function findObstacle(
+  state: NodeState,
+  alert: string | null,
+  { now, wallClock }: { readonly now: Instant; readonly wallClock: UnixMs },
+): string | null {
+  const { election, heights } = state
+  const { view, peers } = election
+  if (alert !== null) return `alert ${alert}`
+  const refusal = foreseenRefusal(state, wallClock)
+  if (refusal !== null) return refusal
+  if (view!.bars.length > 0) return 'a node is barred'
+  const stalled = [...peers].find(([, { linkUp, heartbeat }]) => linkUp && heartbeat?.stalled)
+  if (stalled !== undefined) return `${stalled[0]} is stalled`
+  return now - heights.heightSince > BLOCKS_MISSED * setNow(state).policy.heartbeatBlockMs
+    ? 'the chain has stalled'
+    : null
+}
+
+/** Why the arbiter would refuse a planned switchover, as far as this node knows; null if it would not. */
+export function foreseenRefusal({ election: { view } }: NodeState, wallClock: UnixMs): string | null {
+  if (view === null) return 'the registry is not known'
+  if (view.recovering) return 'the cluster is recovering'
+  if (view.pause !== null && wallClock < view.pause.until) return `${view.pause.by} has paused switches`
+  if (view.orders.length > 0) return 'a node is barred'
+  return view.switchover ? 'a switchover is planned' : null
+}
+
+/**
+ * The best standby that would do the job no worse than this master: it is fit, not slow, and has as many links. It has everything that the master has
+ * promised, because it is in the sync set.
+ *
+ * @param site null: anywhere
+ */
+export function findHeir(state: NodeState, site: SiteId | null): NodeId | null {
+  const { view, peers, config } = state.election
+  const { speeds, links } = state.peers
+  const able = (view?.members ?? []).filter(({ node, site: its }) => {
+    const peer = peers.get(node)
+    const isStandby = node !== config.node && view?.syncSet.includes(node) && peer?.linkUp && peer.heartbeat?.electable
+    const isLinked =
+      !isBelow(saidBy(state, node).fitness, 'linked') && (speeds.told.get(node)?.links ?? links.size) >= links.size
+    return (site === null || its === site) && isStandby && isLinked && !speeds.slow.has(node)
+  })
+  const [best] = able.sort(byPriority)
+  return best?.node ?? null
+}

@@ -1,0 +1,132 @@
+/** SP4: slow nodes, in the simulator's world. */
+import type { Ms } from '@baton/shared/base/ids'
+import type { MeasuredNode, Yardstick } from '@baton/shared/core/mastership/placement/slow'
+import { slownessOf } from '@baton/shared/core/mastership/placement/slow'
+import { explainSlow } from '@baton/shared/core/node/peers/speed'
+import { describe, expect, test } from 'vitest'
+import { violations } from '../../support/world/checks.ts'
+import type { WorldOptions } from '../../support/world/network.ts'
+import { epochOf, settledWorld, syncSetOf } from '../../support/world/settled.ts'
+import type { World } from '../../support/world/world.ts'
+
+const WELL = { diskMs: 0, processorMs: 0, linkMs: 0 }
+
+function measured(options: Partial<WorldOptions> = {}, homeAfterMs: Ms | null = null) {
+  const world = settledWorld({ nodes: 3, codec: false, policy: { settleTimeMs: 60_000 }, ...options })
+  world.moves.homeAfterMs = homeAfterMs
+  world.moves.measure()
+  world.run(5_000)
+  return world
+}
+
+function slowDown(world: World, nodes: readonly string[], slowness: Partial<typeof WELL>): void {
+  for (const node of nodes) world.host(node).slowness = { ...WELL, ...slowness }
+}
+
+const alertOf = (world: World, node: string) => explainSlow(world.host(node).state)
+
+describe.each([
+  ['the control plane', {}],
+  ['its own arbiter', { majorities: 4 }],
+  ['no other member', { clusters: 1 }],
+])('a cluster with %s', (_, options) => {
+  test.each([
+    ['c1-n1', { diskMs: 100 }, 'c1-n1 is slow: a commit to its disk takes 101 ms, against 1 ms on'],
+    ['c1-n1', { processorMs: 60 }, 'c1-n1 is slow: it waits 60 ms for a processor, against 0 ms on'],
+    ['c1-n1', { linkMs: 60 }, 'c1-n1 is slow: its round trip to other nodes takes 121 ms, against 1 ms on'],
+    ['c1-n2', { diskMs: 400 }, 'c1-n2 is slow: a commit to its disk takes 401 ms, against 1 ms on'],
+  ])('[SP4] names %s with %o, and takes it out of the sync set within 30 s', (node, slowness, alert) => {
+    const world = measured(options)
+    slowDown(world, [node], slowness)
+    world.run(8_000)
+    expect(syncSetOf(world, 'c1')).toContain(node)
+    expect(alertOf(world, node)).toContain(alert)
+    expect(alertOf(world, 'c1-n1')).toContain(alert)
+    expect(alertOf(world, 'c1-n3')).toBeNull()
+    const isReplaced = () => syncSetOf(world, 'c1').length === 2 && !syncSetOf(world, 'c1').includes(node as never)
+    expect(world.run(22_000, isReplaced)).toBe(true)
+    expect(violations(world)).toEqual([])
+  })
+})
+
+test.each([{ diskMs: 100 }, { processorMs: 40 }, { linkMs: 30 }])(
+  '[SP4] a network that is slow as a whole switches nothing: %o',
+  (slowness) => {
+    const world = measured({ clusters: 2 })
+    slowDown(world, [...world.hosts.keys()], slowness)
+    const before = syncSetOf(world, 'c1')
+    world.run(25_000)
+    expect([epochOf(world, 'c1'), syncSetOf(world, 'c1'), alertOf(world, 'c1-n1')]).toEqual([1, before, null])
+  },
+)
+
+test('[SP4] a master that is slow for a few seconds at a time keeps its place', () => {
+  const world = measured({ clusters: 1 })
+  for (let round = 0; round < 4; round++) {
+    slowDown(world, ['c1-n1'], { diskMs: 100 })
+    world.run(8_000)
+    slowDown(world, ['c1-n1'], WELL)
+    world.run(5_000)
+  }
+  expect(epochOf(world, 'c1')).toBe(1)
+})
+
+test('[SP1, SP4] a slow standby stays while no other node can have its place', () => {
+  const world = measured({ clusters: 1, nodes: 2 })
+  slowDown(world, ['c1-n2'], { diskMs: 100 })
+  world.run(30_000)
+  expect(syncSetOf(world, 'c1')).toHaveLength(2)
+  expect(alertOf(world, 'c1-n1')).toContain('c1-n2 is slow')
+})
+
+test('[SP4] a slow master does not give way to a node that lacks one of its links', () => {
+  const world = measured({ nodes: 2 })
+  world.cut('c1-n2', 'c2-n1')
+  slowDown(world, ['c1-n1'], { diskMs: 100 })
+  world.run(25_000)
+  expect(epochOf(world, 'c1')).toBe(1)
+})
+
+test('[SP4] a master whose engine misses blocks gives way, but not to a node that has missed them too', () => {
+  const world = measured({ clusters: 1, nodes: 2, policy: { settleTimeMs: 1_000 } })
+  world.moves.missingBlocks.add('c1-n1')
+  expect(world.run(5_000, () => world.masterOf('c1')?.node === 'c1-n2')).toBe(true)
+  world.moves.missingBlocks.add('c1-n2')
+  world.run(60_000)
+  expect(epochOf(world, 'c1')).toBe(2)
+})
+
+test('[SP4, EL9] a master goes home when the node there is fast again, and no sooner', () => {
+  const world = measured({ clusters: 1, nodes: 2, policy: { settleTimeMs: 1_000 } }, 5_000 as Ms)
+  slowDown(world, ['c1-n1'], { diskMs: 100 })
+  world.run(60_000)
+  expect([epochOf(world, 'c1'), world.masterOf('c1')?.node]).toEqual([2, 'c1-n2'])
+  slowDown(world, ['c1-n1'], WELL)
+  expect(world.run(60_000, () => world.masterOf('c1')?.node === 'c1-n1')).toBe(true)
+})
+
+test('[SP3] one member that answers late moves no master of another member', () => {
+  const speed = { disk: 1, processor: 0, members: 1, master: 1, engine: 0 }
+  const world = settledWorld({ nodes: 2, codec: false })
+  const host = world.host('c1-n1')
+  const others = [...world.hosts.keys()].filter((node) => node !== host.node)
+  const roundTripsMs = new Map(others.map((node) => [node, node.startsWith('c4') ? 5_000 : 1]))
+  for (let second = 0; second < 15; second++) {
+    world.inject(world.host('c1-n2'), host.node, { t: 'speed', speed, links: 7 })
+    host.feed({ kind: 'measured', diskMs: 1, processorMs: 0, roundTripsMs, missedBlocks: 0 })
+    world.run(1_000)
+  }
+  expect(alertOf(world, 'c1-n1')).toBeNull()
+})
+
+test('[SP4] a standby at a far site keeps its place against a node at the site of the master', () => {
+  const at = (node: string, site: string, master: number | null) =>
+    ({ node, site, speed: { disk: 1, processor: 0, members: 1, master, engine: 0 } }) as MeasuredNode
+  const by = { heartbeatMs: 50, master: 'n1', mastersSite: 'x', hasOthers: true } as Yardstick
+  const far = at('n2', 'y', 120)
+  expect(slownessOf(far, [at('n1', 'x', null), far, at('n3', 'x', 1)], by)).toBeNull()
+  expect(slownessOf(far, [at('n1', 'x', null), far, at('n3', 'z', 5)], by)).toMatchObject({
+    part: 'master',
+    than: 'n3',
+  })
+})
