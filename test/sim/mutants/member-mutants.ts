@@ -72,6 +72,14 @@ const DEFECTS: readonly Mutant[] = [
     { focus: ['killDuringChange', 'kill'], network: [3, 1], plan: [eject('c3'), eject('c2')] },
   ),
   mutant(
+    'parts-with-the-last-block',
+    'a node ends its links with a leaving member while only one of them may have the last block',
+    'membership/departures.ts',
+    '?.since === this.#ports.tip() + 1',
+    '?.since === -1',
+    { focus: ['killDuringChange', 'kill'], network: [3, 1], plan: [eject('c3'), eject('c2')] },
+  ),
+  mutant(
     'former-member-linked',
     'a node keeps its links with a former member',
     'membership/links.ts',

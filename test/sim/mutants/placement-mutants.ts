@@ -1,4 +1,4 @@
-/** Defects of the placement of masters. Each leaves a chain standing that could run, under faults that stay. */
+/** Defects of the placement of masters. Each leaves a chain standing or slow that need not be, under faults that stay. */
 import { type Mutant, mutant } from './mutant.ts'
 
 const SINGLE_MOVE = 'mastership/placement/single-move.ts'
@@ -38,6 +38,20 @@ const ALL: readonly Mutant[] = [
     'node/log/keep-standby.ts',
     'if (isFirm) return true',
     'if (isFirm || now - since >= 1_000) return true',
+  ),
+  mutant(
+    'slow-standby-stays',
+    'a master does not prefer a fast node to a slow one',
+    'node/log/sync-candidates.ts',
+    'lastingSlowness(state, node) === null ? 0 : 1,',
+    '0,',
+  ),
+  mutant(
+    'slow-master-stays',
+    'a slow master never gives way',
+    'node/moves/planned-moves.ts',
+    'const slow = isLeading(state) ? lastingSlowness(state, node) : null',
+    'const slow = isLeading(state) ? null : lastingSlowness(state, node)',
   ),
   mutant(
     'link-without-trial',

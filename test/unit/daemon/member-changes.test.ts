@@ -147,12 +147,15 @@ describe('a member that leaves', () => {
     book.follow(chain.members)
     departures.notice(stage.tip)
     const execute = () => departures.notice(++stage.tip)
-    return { stage, execute, linked: (other = C4) => departures.whyNoLinks(other) === null }
+    return { stage, departures, execute, linked: (other = C4) => departures.whyNoLinks(other) === null }
   }
 
-  test('[MB43] keeps its links however long its last height takes, and for five seconds more', () => {
+  test('[MB43] keeps its links however long its last height and the next one take, and for five seconds more', () => {
     const { stage, execute, linked } = watching()
     stage.now = 3_600_000
+    expect(linked()).toBe(true)
+    execute()
+    stage.now += 3_600_000
     expect(linked()).toBe(true)
     execute()
     stage.now += 4_999
@@ -160,6 +163,14 @@ describe('a member that leaves', () => {
     expect(linked()).toBe(true)
     stage.now += 1
     expect([linked(), linked(C2)]).toEqual([false, true])
+  })
+
+  test('[MB43] offers its last block to each member until that one refuses it', () => {
+    const { stage, departures, execute, linked } = watching(C4)
+    execute()
+    stage.now += 3_600_000
+    departures.dismissedBy(C1)
+    expect([linked(C1), linked(C2), departures.whyGone(C4)]).toEqual([false, true, expect.any(String)])
   })
 
   test('[MB43] gets no link from a node that starts later, and its own nodes link only with each other', () => {

@@ -206,3 +206,25 @@ test('[MB24] a restarted master whose voters have left catches up, and asks the 
   world.mendEdge(host.node)
   allIsWell(world)
 })
+
+test('[MB43] a leaving member that alone has its last block hands it over, however long it was cut off', () => {
+  const leaves = { kind: 'leaves', cluster: 'c5' } as const
+  const world = changingWorld({ clusters: 5, nodes: 1, changes: [leaves] })
+  world.kill('c4-n1')
+  const last = executes(world, leaves) - 1
+  const others = ['c1-n1', 'c2-n1', 'c3-n1']
+  const precommits = () => {
+    const { consensus } = world.host('c5-n1').state
+    return consensus.kind === 'running' && consensus.height === last && consensus.progress.step === 'precommit'
+  }
+  expect(world.run(5_000, precommits)).toBe(true)
+  for (const other of others) world.clogOneWay('c5-n1', other)
+  world.run(100)
+  for (const other of others) world.cut('c5-n1', other)
+  world.run(10_000)
+  expect(['c1-n1', 'c5-n1'].map((node) => tipHeight(world.host(node).state))).toEqual([last - 1, last])
+  for (const other of others) world.mend('c5-n1', other)
+  const { id } = world.submit('c1-n1', 'key')
+  expect(world.run(10_000, () => world.acknowledged.has(id))).toBe(true)
+  expect(violations(world)).toEqual([])
+})

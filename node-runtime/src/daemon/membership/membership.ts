@@ -96,6 +96,11 @@ export class Membership {
     node.job({ everyMs: SWEEP_MS }, () => this.#look())
     node.onPeer('roster', (from, message) => this.onRoster(from, message))
     node.on('linkRefused', (link) => link.reason === 'revoked' && this.refusedAsRevoked(link))
+    node.on('linkRefused', ({ reason, by, direction, node: peer }) => {
+      const isDismissal = reason === 'former-member' && by === 'them' && direction === 'outbound' && peer !== null
+      const cluster = isDismissal ? this.book.peers().get(peer)?.cluster : undefined
+      if (cluster !== undefined) this.changes.departures.dismissedBy(cluster)
+    })
     node.alert('revoked-master', () => {
       const master = this.revokedMaster()
       const until = 'its votes count until another node has taken over'

@@ -13,12 +13,14 @@ export interface DeparturesPorts {
   readonly now: () => number
 }
 
-/** In this time the member gets its last block, and slower voters get its last vote. */
+/** In this time, slower nodes get what they lack. */
 const FAREWELL_MS = 5_000
 
 export class Departures {
   readonly #ports: DeparturesPorts
   readonly #linkedUntil = new Map<ClusterId, number>()
+  /** Members that have refused this node as one of a former member. */
+  readonly #dismissers = new Set<ClusterId>()
 
   constructor(ports: DeparturesPorts) {
     this.#ports = ports
@@ -28,9 +30,14 @@ export class Departures {
   /** Call it when the list has changed, and with the height of each executed block. */
   notice(executed?: number): void {
     for (const { cluster, since } of this.#former()) {
-      const begins = !this.#linkedUntil.has(cluster) || executed === since - 1
+      const begins = !this.#linkedUntil.has(cluster) || executed === since - 1 || executed === since
       if (begins) this.#linkedUntil.set(cluster, this.#ports.now() + FAREWELL_MS)
     }
+  }
+
+  /** That member needs nothing more from this one. */
+  dismissedBy(cluster: ClusterId): void {
+    if (formerMember(this.#ports.trust, this.#ports.cluster) !== null) this.#dismissers.add(cluster)
   }
 
   /** Why this cluster has no part in the network any more, or null. */
@@ -44,7 +51,13 @@ export class Departures {
   /** Why this node has no links with this cluster, or null. The nodes of a former member keep their links with each other. */
   whyNoLinks(cluster: ClusterId): string | null {
     const own = this.#ports.cluster
-    return cluster === own ? null : (this.whyGone(cluster) ?? this.whyGone(own))
+    // Until the next height is decided, the last block may be at one end of this link only.
+    const why = (one: ClusterId) => (this.#endsAtTip(one) && !this.#dismissers.has(cluster) ? null : this.whyGone(one))
+    return cluster === own ? null : (why(cluster) ?? why(own))
+  }
+
+  #endsAtTip(cluster: ClusterId): boolean {
+    return formerMember(this.#ports.trust, cluster)?.since === this.#ports.tip() + 1
   }
 
   #former() {

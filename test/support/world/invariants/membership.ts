@@ -6,12 +6,12 @@ import type { MemberList } from '@baton/shared/formats/members/member-list'
 import type { Host } from '../host.ts'
 import type { Scene } from './scene.ts'
 
-/** How long a node keeps its links with a member after that member's last height. */
+/** How long a node keeps its links with a member after the first height without that member. */
 const FAREWELL_MS = 5_000
 
 interface Process {
   changes: number
-  /** When it executed the last height of each former member, by its own clock. */
+  /** When it executed the first height without each former member, by its own clock. */
   readonly partedAt: Map<ClusterId, number>
 }
 
@@ -24,7 +24,7 @@ export class Membership {
   }
 
   began(host: Host, members: MemberList): void {
-    const gone = this.#removals().filter(({ last }) => last <= host.state.chain.tip.height)
+    const gone = this.#removals().filter(({ last }) => last < host.state.chain.tip.height)
     const partedAt = new Map(gone.map(({ cluster }) => [cluster, Number.NEGATIVE_INFINITY]))
     this.#processes.set(host, { changes: 0, partedAt })
     this.learned(host, members)
@@ -43,7 +43,7 @@ export class Membership {
 
   executed(host: Host, height: number): void {
     for (const { cluster, last } of this.#removals()) {
-      if (last === height) this.#processes.get(host)!.partedAt.set(cluster, host.clock.now())
+      if (last + 1 === height) this.#processes.get(host)!.partedAt.set(cluster, host.clock.now())
     }
   }
 
@@ -65,7 +65,10 @@ export class Membership {
     const what = `${host.node} refuses ${peer.node}: ${objection.why}`
     if (objection.reason !== 'former-member') {
       if (isMaster || !host.revoked.has(peer.node)) breach('ID8 a master and a valid key keep their links', what)
-    } else if (!this.#removals().some(({ cluster, last }) => ends.includes(cluster) && last <= voters.tip)) {
+      return
+    }
+    const isOver = (last: number) => last <= voters.tip && last !== host.state.chain.tip.height
+    if (!this.#removals().some(({ cluster, last }) => ends.includes(cluster) && isOver(last))) {
       breach('MB43 a member keeps its links for its last height', what)
     }
   }

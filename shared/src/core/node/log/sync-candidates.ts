@@ -6,7 +6,7 @@ import { homeSite } from '../../mastership/home.ts'
 import { isBelow } from '../../mastership/placement/single-move.ts'
 import type { CurrentStep } from '../current-step.ts'
 import { saidBy } from '../peers/fitness.ts'
-import { lastingSlowness } from '../peers/speed.ts'
+import { lastingSlowness, wouldDoNoWorse } from '../peers/speed.ts'
 import type { NodeState } from '../state.ts'
 import { waits } from './back-off.ts'
 import { runGuard } from './run-guard.ts'
@@ -26,7 +26,8 @@ export function offerCandidates(step: CurrentStep): void {
  * would stall (RG4). A master that stalls anyway asks through other nodes (RG12).
  *
  * SP2: a master that cannot do its job wants its successor as a standby: the node that the directory has chosen, or else the fittest.
- * Slow nodes come last (SP4). Otherwise nodes at another site than the master's come first, so that the loss of one site never takes both. Of these, nodes at the home site come
+ * SP4: slow nodes come last, and a slow master wants a standby to which it can give way.
+ * Otherwise nodes at another site than the master's come first, so that the loss of one site never takes both. Of these, nodes at the home site come
  * first, because a master can only go home to its standby. Then the announced coming standby (EL7), priority and name decide.
  */
 function additionCandidates(state: NodeState, now: Instant): readonly NodeId[] {
@@ -38,6 +39,7 @@ function additionCandidates(state: NodeState, now: Instant): readonly NodeId[] {
   const coming = election.grant?.coming ?? null
   const chosen = view.switchover?.forced === true ? view.switchover.to : null
   const isUnfit = isBelow(state.peers.told.fitness, 'linked')
+  const isSlow = lastingSlowness(state, election.config.node) !== null
   const rank = (node: NodeId): readonly number[] => {
     const registered = arbiterNodes.get(node)
     const away = home !== null && registered?.site !== home
@@ -45,6 +47,7 @@ function additionCandidates(state: NodeState, now: Instant): readonly NodeId[] {
       node === chosen ? 0 : 1,
       isUnfit ? -FITNESS.indexOf(saidBy(state, node).fitness) : 0,
       lastingSlowness(state, node) === null ? 0 : 1,
+      isSlow && !wouldDoNoWorse(state, node) ? 1 : 0,
       registered?.site === election.config.site ? 1 : 0,
       away ? 1 : 0,
       node === coming ? 0 : 1,

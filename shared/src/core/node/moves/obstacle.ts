@@ -1,9 +1,8 @@
 /** SP4, EL9: what speaks against a planned switch now, and which node could take over. */
 
 import type { Instant, NodeId, SiteId, UnixMs } from '../../../base/ids.ts'
-import { isBelow } from '../../mastership/placement/single-move.ts'
 import { byPriority } from '../../mastership/registry/eligibility/electable.ts'
-import { saidBy } from '../peers/fitness.ts'
+import { wouldDoNoWorse } from '../peers/speed.ts'
 import type { NodeState } from '../state.ts'
 import { setNow } from '../voters.ts'
 
@@ -42,20 +41,16 @@ export function foreseenRefusal({ election: { view } }: NodeState, wallClock: Un
 }
 
 /**
- * The best standby that would do the job no worse than this master: it is fit, not slow, and has as many links. It has everything that the master has
- * promised, because it is in the sync set.
+ * The best standby that would do no worse than this master. It has everything that the master has promised, because it is in the sync set.
  *
  * @param site null: anywhere
  */
 export function findHeir(state: NodeState, site: SiteId | null): NodeId | null {
   const { view, peers, config } = state.election
-  const { speeds, links } = state.peers
   const able = (view?.members ?? []).filter(({ node, site: its }) => {
     const peer = peers.get(node)
     const isStandby = node !== config.node && view?.syncSet.includes(node) && peer?.linkUp && peer.heartbeat?.electable
-    const isLinked =
-      !isBelow(saidBy(state, node).fitness, 'linked') && (speeds.told.get(node)?.links ?? links.size) >= links.size
-    return (site === null || its === site) && isStandby && isLinked && !speeds.slow.has(node)
+    return (site === null || its === site) && isStandby && wouldDoNoWorse(state, node)
   })
   const [best] = able.sort(byPriority)
   return best?.node ?? null

@@ -7,6 +7,7 @@ import type { SpeedMessage } from '../../../formats/peer-messages.ts'
 import type { Speed, SpeedPart } from '../../../formats/speed.ts'
 import { SPEED_PARTS, UNTOLD_SPEED } from '../../../formats/speed.ts'
 import { siteOf } from '../../mastership/election/candidates.ts'
+import { isBelow } from '../../mastership/placement/single-move.ts'
 import { describeSlowness, slownessOf } from '../../mastership/placement/slow.ts'
 import type { CurrentStep } from '../current-step.ts'
 import { sendTo, setPeers } from '../current-step.ts'
@@ -14,6 +15,7 @@ import type { NodeInput } from '../io.ts'
 import type { NodeState } from '../state.ts'
 import { isLeading } from '../state.ts'
 import { votersNow } from '../voters.ts'
+import { saidBy } from './fitness.ts'
 import type { SlowNode, Speeds } from './types.ts'
 
 type Measured = Extract<NodeInput, { readonly kind: 'measured' }>
@@ -43,6 +45,13 @@ export function noteMeasured(step: CurrentStep, input: Measured): void {
 export function lastingSlowness({ peers }: NodeState, node: NodeId): SlowNode | null {
   const slow = peers.speeds.slow.get(node)
   return slow !== undefined && hasLasted(slow) ? slow : null
+}
+
+/** Whether that node, as master in place of this one, would be fit and not slow, and have as many links. */
+export function wouldDoNoWorse(state: NodeState, node: NodeId): boolean {
+  const { speeds, links } = state.peers
+  const hasLinks = (speeds.told.get(node)?.links ?? links.size) >= links.size
+  return hasLinks && !speeds.slow.has(node) && !isBelow(saidBy(state, node).fitness, 'linked')
 }
 
 /** Ten missed blocks have lasted long enough. */
