@@ -33,7 +33,7 @@ interface Signals {
   arriving: [peer: NodeId, lane: Lane]
   /** A block with so many transactions took this long to execute and apply. */
   blockApplied: [transactions: number, ms: number]
-  /** A commit with an fsync took this long. */
+  /** This thread has waited so long for a commit with an fsync. */
   committed: [ms: number]
   /** A client has got its receipt after this time, or has waited for it in vain. */
   clientWaited: [ms: number]

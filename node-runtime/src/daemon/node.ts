@@ -132,9 +132,9 @@ export async function createNode(
   const store = openSqliteStore({
     folder: dataFolder,
     injectFsyncMs: config.injectFsyncMs,
-    onCommit(ms) {
+    onCommit(ms, waitedMs) {
       metrics.observe('baton_commit_seconds', ms / 1_000)
-      hooks.emit('committed', ms)
+      hooks.emit('committed', waitedMs)
     },
   })
   const { genesisState, chain } = openChain(config, application, store)

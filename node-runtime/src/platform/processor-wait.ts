@@ -1,4 +1,7 @@
-/** How long this thread waits for a processor: by how much a timer is late, less the time that the thread has worked meanwhile. */
+/**
+ * How long this thread waits for a processor: by how much a timer is late, less twice the time that the thread has worked meanwhile. On a busy host, work
+ * waits about as long as it runs, so the busiest node would otherwise look starved.
+ */
 
 /** No divisor of 100 ms, the period in which Linux throttles a container. */
 export const PROBE_MS = 43
@@ -14,7 +17,7 @@ export class ProcessorWait {
     const [last, workedMs] = [this.#last, (user + system) / 1_000]
     this.#last = { at, workedMs }
     if (last === null) return
-    this.#waitedMs += Math.max(0, at - last.at - PROBE_MS - (workedMs - last.workedMs))
+    this.#waitedMs += Math.max(0, at - last.at - PROBE_MS - 2 * (workedMs - last.workedMs))
     this.#probes++
   }
 

@@ -6,7 +6,7 @@ import { PROBE_MS, ProcessorWait } from '../../platform/processor-wait.ts'
 import type { Engine } from '../engines/engine.ts'
 import type { Node } from '../node.ts'
 
-/** The figure of the disk is the third fastest of nine commits. A commit also waits for this thread, and grows with the load. */
+/** The figure of the disk is the third fastest of nine commits. Large commits are slow on any disk. */
 const COMMITS = { kept: 9, counted: 2 }
 /** A round trip is the fastest of so many pings, which take as many seconds. */
 const PINGS = 6

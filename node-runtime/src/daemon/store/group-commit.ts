@@ -1,5 +1,6 @@
 /** One open transaction that collects writes until one commit, with one fsync, makes them all durable: in the tables, or in the redo file. */
 import { join } from 'node:path'
+import { performance } from 'node:perf_hooks'
 import type { DatabaseSync } from 'node:sqlite'
 import { AssertionFailure, assert } from '@baton/shared/base/assert'
 import type { NodeWrite } from '@baton/shared/core/node/store'
@@ -43,8 +44,8 @@ export interface GroupCommitOptions {
   readonly file: string
   /** Added to every fsync, to imitate a slower disk (bench only). */
   readonly injectFsyncMs: number
-  /** Called with the duration in ms of every commit with an fsync. */
-  readonly onCommit: (durationMs: number) => void
+  /** Called for every commit with an fsync. `waitedMs` leaves out the time in which this thread had other work. */
+  readonly onCommit: (durationMs: number, waitedMs: number) => void
   /** Without it, every commit is one of the tables. */
   readonly redo?: Redo
 }
@@ -144,11 +145,12 @@ export function groupCommit(database: DatabaseSync, options: GroupCommitOptions)
     } catch (error) {
       fail(error, 'commit')
     }
-    onCommit(performance.now() - started)
+    const ms = performance.now() - started
+    onCommit(ms, ms)
   }
 
   async function commitInBackground(): Promise<void> {
-    const started = performance.now()
+    const [started, idleBefore] = [performance.now(), performance.nodeTiming.idleTime]
     const sync = commitForSync()
     if (sync === null) return
     try {
@@ -157,7 +159,7 @@ export function groupCommit(database: DatabaseSync, options: GroupCommitOptions)
     } catch (error) {
       fail(error, 'commit')
     }
-    onCommit(performance.now() - started)
+    onCommit(performance.now() - started, performance.nodeTiming.idleTime - idleBefore)
   }
 
   function durably(work: () => void): void {

@@ -12,6 +12,7 @@ import type { LogEntry } from '@baton/shared/formats/log/types'
 import type { Mastership } from '@baton/shared/formats/statements/types'
 import { storageDamaged, storageError } from '../../platform/files/storage-error.ts'
 import { chainTables } from './chain-tables.ts'
+import type { GroupCommitOptions } from './group-commit.ts'
 import { type GroupCommit, groupCommit } from './group-commit.ts'
 import { loadNode } from './load-node.ts'
 import { type LogTable, logTable } from './log-table.ts'
@@ -28,7 +29,7 @@ export interface SqliteStoreOptions {
   /** Added to every fsync, to imitate a slower disk (bench only). Default 0. */
   readonly injectFsyncMs?: number
   /** Called with the duration in ms of every commit that wrote something. */
-  readonly onCommit?: (durationMs: number) => void
+  readonly onCommit?: GroupCommitOptions['onCommit']
   /** Pages of 4 KiB the database may take; default unlimited. Reaching it is STORAGE_FULL. */
   readonly pagesMax?: number
 }
