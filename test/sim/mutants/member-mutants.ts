@@ -75,8 +75,8 @@ const DEFECTS: readonly Mutant[] = [
     'parts-with-the-last-block',
     'a node ends its links with a leaving member while only one of them may have the last block',
     'membership/departures.ts',
-    '?.since === this.#ports.tip() + 1',
-    '?.since === -1',
+    'former.since === this.#ports.tip() + 1',
+    'former.since === -1',
     { focus: ['killDuringChange', 'kill'], network: [3, 1], plan: [eject('c3'), eject('c2')] },
   ),
   mutant(

@@ -108,3 +108,16 @@ test('[SP3] a master that calls itself unable and closes its links moves no mast
   judge.run(20_000)
   expect(['c1', 'c2', 'c3'].map((cluster) => epochOf(world, cluster))).toEqual([1, 1, 1])
 })
+
+test('[SP2, RG12] the only node that can vote stays master, although only the others reach the control plane', () => {
+  const { world, judge } = judged({ nodes: 3, syncReplicas: 2 })
+  judge.strike((wreck) => {
+    wreck.cutFromControlPlane([world.host('c1-n2')], false)
+    wreck.breakLinks(
+      'closed',
+      (a, b) => a.cluster === 'c1' && a.node !== 'c1-n2' && (b.cluster !== 'c1' || b.node === 'c1-n2'),
+    )
+  })
+  expect(judge.verdict(15_000)).toMatchObject({ stuck: null, outcome: 'runs' })
+  expect(world.masterOf('c1')!.node).toBe('c1-n2')
+})

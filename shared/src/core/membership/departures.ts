@@ -57,7 +57,8 @@ export class Departures {
   }
 
   #endsAtTip(cluster: ClusterId): boolean {
-    return formerMember(this.#ports.trust, cluster)?.since === this.#ports.tip() + 1
+    const former = formerMember(this.#ports.trust, cluster)
+    return former !== null && former.since === this.#ports.tip() + 1
   }
 
   #former() {

@@ -32,10 +32,12 @@ export function isOverdue({ log, config }: ElectionState, now: Instant): boolean
 
 /**
  * RG12: whether this master's reshapes may go through other nodes. Not before a standby that reaches the arbiter has had the time to take
- * over (RG3): a master without a session is the worse one, because it adds no standby.
+ * over (RG3): a master without a session is the worse one, because it adds no standby. A new master does not wait, or the node that it has
+ * replaced for being unfit (SP2) would take over again.
  */
 export function relaysReshapes({ log, config }: ElectionState, now: Instant): boolean {
-  return log.cannotHoldSince !== null && now - log.cannotHoldSince >= 2 * config.masterTtlMs
+  if (log.cannotHoldSince === null) return false
+  return log.barrierHeld !== true || now - log.cannotHoldSince >= 2 * config.masterTtlMs
 }
 
 /** Time since the master was last heard; null if it never was, or once its host has refused a reconnect. */
