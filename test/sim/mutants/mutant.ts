@@ -2,6 +2,7 @@ import { posix } from 'node:path'
 import type { PlannedChange } from '../../support/world/plan.ts'
 import type { FaultKind } from '../faults/kinds.ts'
 import type { Patch } from '../jobs/bundle.ts'
+import type { RunSpec } from '../run/spec.ts'
 
 /** A deliberate defect of the core. It exists only in a separate bundle of the simulator. */
 export interface Mutant {
@@ -13,8 +14,8 @@ export interface Mutant {
   readonly wants?: Wanted
   /** The defect violates no invariant, but stops the network, so it is looked for in liveness mode. */
   readonly stalls?: boolean
-  /** The defect shows only under faults that stay. */
-  readonly staying?: boolean
+  /** The defect shows only under faults that stay. Every seed has these fields in its spec. */
+  readonly staying?: Pick<Partial<RunSpec>, 'strikes' | 'clusters'>
   /** A defect of arbiter nodes (MJ1): tried only on networks in which every cluster has them. */
   readonly ofArbiterNodes?: boolean
   /** A defect that shows only when the members change. Every other one is tried without such changes. */

@@ -62,9 +62,20 @@ const ALL: readonly Mutant[] = [
   ),
 ]
 
+/** Where a defect shows soon. */
+const SITUATIONS: Readonly<Record<string, Partial<Mutant>>> = {
+  // The directory makes up for a missing single move, except in clusters with their own arbiter.
+  'no-single-move': { ofArbiterNodes: true },
+  'move-for-nothing': { staying: { clusters: 2, strikes: ['partedSites'] } },
+  // Two masters must move, and neither gains anything alone.
+  'no-side': { staying: { clusters: 5, strikes: ['deadMember', 'partedSites'] } },
+  'slow-standby-stays': { staying: { strikes: ['slowNode'] } },
+  'slow-master-stays': { staying: { strikes: ['slowNode'] } },
+  'link-without-trial': { staying: { clusters: 3, strikes: ['lostHost'] } },
+}
+
 export const PLACEMENT_MUTANTS: readonly Mutant[] = ALL.map((each) => ({
   ...each,
-  staying: true,
-  // The directory makes up for a missing single move, except in clusters with their own arbiter.
-  ofArbiterNodes: each.name === 'no-single-move',
+  staying: {},
+  ...SITUATIONS[each.name],
 }))

@@ -126,7 +126,7 @@ function runWorld(spec: RunSpec, { failsQuietly = false }: RunOptions): RunResul
     for (const [kind, rate] of Object.entries(faults)) strikeOften(stage, kind as FaultKind, rate, seed)
     world.run(spec.safetyMs, broke)
   }
-  const verdict = founded && spec.staying === true ? strikeAndJudge(stage, seed) : null
+  const verdict = founded && spec.staying === true ? strikeAndJudge(stage, seed, spec.strikes) : null
   stage.end()
   const isRepaired = founded && spec.liveness && verdict === null && !broke()
   const liveness = !isRepaired ? null : becomesWhole(world, { clients, areChangesMade }, spec)

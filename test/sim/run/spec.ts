@@ -68,6 +68,8 @@ export interface RunSpec {
   readonly aimed?: boolean
   /** The faults stay, and `staying/judge.ts` draws and judges them. */
   readonly staying?: boolean
+  /** The kinds of faults that stay, in their order; default: drawn ones. */
+  readonly strikes?: readonly string[]
   readonly layout?: 'two-company' | 'four-company'
   /** Continues after the first broken invariant, to show the consequences. */
   readonly goesOn?: boolean

@@ -35,11 +35,17 @@ export class Wreck {
   paceOf(node: string): 'fast' | 'between' | 'slow' {
     const { slowness } = this.world.host(node)
     if (Object.values(slowness).every((ms) => ms === 0)) return 'fast'
-    // A link is slow only against nodes that are near.
-    const othersAreNear = this.hosts.every((host) => host.node === node || host.slowness.linkMs === 0)
     const { diskMs, processorMs, linkMs } = SLOW_MS
     const isSlow = slowness.diskMs >= diskMs || slowness.processorMs >= processorMs
-    return isSlow || (slowness.linkMs >= linkMs && othersAreNear && this.#brokenLinks.size === 0) ? 'slow' : 'between'
+    return isSlow || (slowness.linkMs >= linkMs && this.#showsSlowLink(node)) ? 'slow' : 'between'
+  }
+
+  /** A round trip has two ends, and may be long because of the distance. Only other nodes that are near can show whose link is slow. */
+  #showsSlowLink(node: string): boolean {
+    const { site, cluster } = this.world.host(node)
+    const others = this.hosts.filter((host) => host.alive && host.node !== node)
+    const areNear = this.#brokenLinks.size === 0 && others.every((host) => host.slowness.linkMs === 0)
+    return areNear && others.length >= 2 && others.some((host) => host.site === site || host.cluster !== cluster)
   }
 
   reachesControlPlane(node: string): boolean {

@@ -40,13 +40,13 @@ export interface Shortfall {
 }
 
 /** Draws faults that stay, and judges what follows. */
-export function strikeAndJudge(stage: Stage, seed: number): Verdict {
+export function strikeAndJudge(stage: Stage, seed: number, kinds?: readonly string[]): Verdict {
   const random = new Random(seed * 16 + 11)
   const judge = new Judge(stage.world)
   stage.world.run(30_000, () => unsettled(stage.world).length === 0)
   judge.run(random.between(1_000, 3_000))
-  for (let left = random.pick([1, 2, 2, 3, 3, 4]); left > 0; left--) {
-    const kind = random.pick(Object.keys(STAYING_FAULTS))
+  for (let left = kinds?.length ?? random.pick([1, 2, 2, 3, 3, 4]); left > 0; left--) {
+    const kind = kinds?.at(-left) ?? random.pick(Object.keys(STAYING_FAULTS))
     judge.strike((wreck) => stage.told(kind, STAYING_FAULTS[kind]!(wreck, random, drawBreak(random))))
     if (random.chance(0.2)) {
       const isSilent = random.chance(0.5)

@@ -1,8 +1,9 @@
 /** SP2, SP3: whether a claimant may replace a master that is heard, because that master cannot do its job. */
+
 import type { Claim } from '../../../../formats/statements/types.ts'
 import { moveInMs } from '../../placement/single-move.ts'
 import type { RegistryContext } from '../messages.ts'
-import { currentReport } from '../nodes/cut.ts'
+import { currentReport, freshReport } from '../nodes/cut.ts'
 import type { FoundedRegistry, Hearing } from '../types.ts'
 import { hasJustSwitched } from './switches.ts'
 
@@ -14,6 +15,8 @@ export function judgeMove(
   { now, wallClock }: RegistryContext,
 ): { readonly inMs: number; readonly why: string } | null {
   if (comparison === undefined) return null
+  // It would neither vote nor be heard, so the old master would take over again.
+  if (comparison.fitness === 'stranded' && freshReport(registry, hearing, node, now) === null) return null
   // SP3: only the master's own word counts. Its standby passes it on when the arbiter does not hear the master.
   const report = currentReport(registry, hearing, registry.master, now)
   const said = report?.unfit && { ...report.unfit, forMs: report.unfit.forMs + (now - report.at) }
