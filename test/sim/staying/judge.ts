@@ -138,15 +138,23 @@ export class Judge {
     return null
   }
 
-  /** EL8: the fast node has just been replaced as master, for another fault. The bound counts from the time when it may return. */
-  #settles({ cluster, slow }: Shortfall): boolean {
+  /** EL8: a slow master may have to wait for `settleTime` after a switch for another fault. The bound counts from then. */
+  #settles({ cluster }: Shortfall): boolean {
     const { switches, policy } = this.#world.authorities.get(cluster!)!.state.registry as FoundedRegistry
-    if (switches.last === null || switches.last.from !== slow!.fast) return false
-    return this.#world.now - switches.last.at < policy.settleTimeMs + RUNS_WITHIN_MS
+    return switches.last !== null && this.#world.now - switches.last.at < policy.settleTimeMs + RUNS_WITHIN_MS
   }
 
+  /** Without those in which a slowed master has given way to a fast node as soon as `settleTime` allowed it. */
   #switches(): number {
-    return [...this.#world.authorities.values()].reduce((sum, { grants }) => sum + grants.length, 0)
+    const isFast = (node: string) => this.wreck.paceOf(node) === 'fast'
+    return [...this.#world.authorities.values()].flatMap(({ grants, state }) => {
+      const { settleTimeMs } = (state.registry as FoundedRegistry).policy
+      return grants.filter(({ node, at }, place) => {
+        const before = grants[place - 1]
+        const isReturn = before !== undefined && grants[place - 2]?.node === node && at - before.at >= settleTimeMs
+        return !(isReturn && isFast(node) && !isFast(before.node))
+      })
+    }).length
   }
 
   #truth(): TrueWorld {
