@@ -61,6 +61,7 @@ async function followControlPlane(): Promise<void> {
       before: controlPlaneAnswers,
       after: () => expect(readdirSync(at('copy-of-today'))).not.toEqual([]),
     },
+    { command: 'baton control-plane write', shows: /it runs outside the sites/ },
     { command: 'baton control-plane check', shows: /ok +genesis +trade[\s\S]*4 of 4 answer/ },
   ])
 }
