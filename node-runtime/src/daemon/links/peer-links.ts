@@ -138,7 +138,7 @@ class TlsPeerLinks implements TlsLinks {
       peers: () => this.#dialing.peers,
       silent: (node) => this.#dialing.routeTo(node)?.waits === true && !this.#links.has(node),
       ask: (peer, signal) => this.#dialing.ask(peer, signal),
-      onTwin: (refused) => options.handler.onRefused(refused),
+      onRefused: (refused) => options.handler.onRefused(refused),
     })
   }
 

@@ -22,7 +22,8 @@ export interface TwinQuestionsOptions {
   /** Whether this peer should have dialed this node, but has not. */
   readonly silent: (peer: NodeId) => boolean
   readonly ask: (peer: NodeId, signal: AbortSignal) => Promise<DialResult>
-  readonly onTwin: (refused: RefusedLink) => void
+  /** The peer will never dial this process: it knows a twin, or this member has left (MB43). */
+  readonly onRefused: (refused: RefusedLink) => void
 }
 
 export class TwinQuestions {
@@ -60,10 +61,11 @@ export class TwinQuestions {
   }
 
   async #round(): Promise<void> {
-    const { peers, silent, ask, onTwin } = this.#options
+    const { peers, silent, ask, onRefused } = this.#options
     const asked = [...peers().keys()].filter(silent).map(async (peer) => {
       const answer = await ask(peer, this.#stop.signal)
-      if (answer.result === 'refused' && answer.refused.reason === 'identity-in-use') onTwin(answer.refused)
+      if (answer.result !== 'refused') return
+      if (['identity-in-use', 'former-member'].includes(answer.refused.reason)) onRefused(answer.refused)
     })
     await Promise.all(asked)
   }
