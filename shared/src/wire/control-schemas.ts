@@ -223,6 +223,7 @@ export const reportSchema = z.object({
     .max(LIMITS.clusters * LIMITS.nodesPerCluster)
     .optional(),
   stranded: z.boolean().optional(),
+  unable: z.array(id.nodeId).max(LIMITS.clusters).optional(),
   unfit: z.object({ fitness: z.enum(FITNESS), forMs: id.count }).optional(),
   policy: id.count.optional(),
   // A newer node may know another kind of wait. Its report must still count.

@@ -121,3 +121,24 @@ test('[SP2, RG12] the only node that can vote stays master, although only the ot
   expect(judge.verdict(15_000)).toMatchObject({ stuck: null, outcome: 'runs' })
   expect(world.masterOf('c1')!.node).toBe('c1-n2')
 })
+
+test('[SP1] no master drops its standby for a quorum that needs a master without standby and arbiter nodes', () => {
+  const { world, judge } = judged({ nodes: 3, majorities: 1 })
+  const half = ['c1-n2', 'c2-n2', 'c3-n1', 'c3-n2', 'c3-n3', 'c4-n2']
+  judge.strike(() => world.kill('c1-n3'))
+  judge.run(4_000)
+  judge.strike((wreck) => wreck.breakLinks('silent', (a, b) => half.includes(a.node) && !half.includes(b.node)))
+  expect(judge.verdict(15_000)).toMatchObject({ stuck: null, outcome: 'runs' })
+})
+
+test.each([1, 2])('[SP1] a removal that has waited for the control plane needs its quorum again (%i)', (seed) => {
+  const { world, judge } = judged({ seed, jitterMs: 10 })
+  const half = ['c1-n1', 'c2-n1', 'c3-n1']
+  judge.strike((wreck) => wreck.breakLinks('closed', (a, b) => half.includes(a.node) && !half.includes(b.node)))
+  judge.run(400)
+  world.cutEdge()
+  judge.run(2_000)
+  judge.strike(() => world.kill('c2-n1'))
+  world.mendEdge()
+  expect(world.run(10_000, () => world.masterOf('c1')?.node === 'c1-n2')).toBe(true)
+})

@@ -192,7 +192,10 @@ export function registryShows(
 
 /** Called by the timer, and with `askAgain` when the arbiter can be reached again. */
 export function lookAround(state: GuardState, context: GuardContext, askAgain: boolean): GuardStep {
-  return finish(begin(state), context, askAgain)
+  const step = begin(state)
+  // SP1: standbys of other clusters may take over now, so the quorum for which a silent node was to leave may be gone.
+  if (askAgain) for (const node of step.role.suspects) if (isOverdue(step, node, context)) trust(step, node)
+  return finish(step, context, askAgain)
 }
 
 export function setCandidates(state: GuardState, nodes: readonly NodeId[], context: GuardContext): GuardStep {
@@ -229,18 +232,25 @@ function finish(step: CurrentStep, context: GuardContext, askAgain = false): Gua
  * step, because every step restarts the timer: under load it would never fire.
  */
 function suspectSilent(step: CurrentStep, context: GuardContext): void {
-  const { suspectAfter } = step.state.policy
   const silent: NodeId[] = []
   for (const node of requiredOthers(step.state.policy, step.role)) {
-    const since = step.role.absent.get(node) ?? silentSince(step.role.followers.get(node))
+    const since = unansweredSince(step.role, node)
     if (since === null || step.role.suspects.has(node)) continue
-    const isOverdue = context.now - since >= suspectAfter
-    if (!isOverdue && !isReplaced(step.state.policy, step.role, node)) continue
+    const isLate = isOverdue(step, node, context)
+    if (!isLate && !isReplaced(step.state.policy, step.role, node)) continue
     if (context.keepsSilent) silent.push(node)
-    else if (isOverdue) suspect(step, node, `nothing acknowledged for ${Math.round(context.now - since)} ms`)
+    else if (isLate) suspect(step, node, `nothing acknowledged for ${Math.round(context.now - since)} ms`)
     else suspect(step, node, 'it is absent, and another node has taken its place')
   }
   if (silent.length + step.role.silent.length > 0) step.role = { ...step.role, silent }
+}
+
+function isOverdue({ state, role }: CurrentStep, node: NodeId, { now }: GuardContext): boolean {
+  return now - (unansweredSince(role, node) ?? now) >= state.policy.suspectAfter
+}
+
+function unansweredSince({ absent, followers }: LeadingRole, node: NodeId): Instant | null {
+  return absent.get(node) ?? silentSince(followers.get(node))
 }
 
 function silentSince(follower: Follower | undefined): Instant | null {

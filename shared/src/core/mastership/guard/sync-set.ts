@@ -29,6 +29,9 @@ export function nextSyncSetChange(
   const { reshaping, required } = role
   if (required.everyNode) return nothing(role)
   if (reshaping?.kind === 'asked') {
+    // SP1: the node must allow the removal again. Then it is repeated at once.
+    if (role.silent.some((node) => !reshaping.syncSet.includes(node)))
+      return nothing({ ...role, reshaping: { ...reshaping, at: (now - ASK_AGAIN_MS) as Instant } })
     if (!askAgain && now - reshaping.at < ASK_AGAIN_MS) return nothing(role)
     return ask(state, role, reshaping.syncSet, now)
   }

@@ -65,6 +65,8 @@ export interface Report {
   readonly links?: readonly NodeId[] | undefined
   /** SP2: with `links`, from a master that cannot do its job. `unfit` says more; nodes before 0.4.0 do not send it. */
   readonly stranded?: boolean | undefined
+  /** SP2: the masters of other clusters among `links` that say that they cannot vote. */
+  readonly unable?: readonly NodeId[] | undefined
   readonly unfit?: LastingFitness | undefined
   /** PO6: the number of the policy that the node has. Nodes before 0.3.0 name none, and take no change. */
   readonly policy?: number | undefined

@@ -173,6 +173,8 @@ export interface HeardReport {
   /** As in the report (SP2). */
   readonly links?: readonly NodeId[] | undefined
   readonly stranded?: boolean | undefined
+  /** SP2: the masters of other clusters among `links` that say that they cannot vote. */
+  readonly unable?: readonly NodeId[] | undefined
   readonly unfit?: LastingFitness | undefined
   /** The log length below which this node's claims are refused. */
   readonly acknowledged: Acknowledged

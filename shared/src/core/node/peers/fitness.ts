@@ -78,7 +78,9 @@ function measureAbility(state: NodeState, now: Instant): Ability {
   const { guard, election } = state
   if (!isLeading(state) || guard.role.kind !== 'leading' || state.recovery !== null || lacksSecond(state)) return 'no'
   const isAnswered = now - (election.authority.answeredAt ?? Number.NEGATIVE_INFINITY) < election.config.suspectAfterMs
-  return isAnswered || !guard.role.required.syncSet.some((node) => isUnheard(election, node, now)) ? 'yes' : 'unsure'
+  if (isAnswered || !guard.role.required.syncSet.some((node) => isUnheard(election, node, now))) return 'yes'
+  // Other nodes can carry a reshape to the control plane (RG12), but not to arbiter nodes.
+  return (state.config.arbiterNodes?.length ?? 0) > 0 ? 'no' : 'unsure'
 }
 
 /** RG5. */
@@ -87,7 +89,7 @@ function lacksSecond({ guard, election }: NodeState): boolean {
 }
 
 /** A report names the links of this node only while it is unfit, or lacks one with a voting master, its own master or a node of its sync set. */
-export function reportedLinks(state: NodeState, now: Instant): Pick<Report, 'links' | 'stranded' | 'unfit'> {
+export function reportedLinks(state: NodeState, now: Instant): Pick<Report, 'links' | 'stranded' | 'unfit' | 'unable'> {
   const { election } = state
   const { masterships, links, placement } = state.peers
   const isUnfit = placement !== null && isBelow(placement.own.fitness, 'linked')
@@ -96,5 +98,6 @@ export function reportedLinks(state: NodeState, now: Instant): Pick<Report, 'lin
   if (hasLeft(state) || (!isUnfit && [...masters, ...(election.view?.syncSet ?? [])].every(isReached))) return {}
   const stranded =
     isUnfit && election.role.kind === 'master' ? { stranded: true, unfit: lasting(placement.own, now) } : {}
-  return { links: [...links.keys()], ...stranded }
+  const unable = votingMasters(state).flatMap(({ node }) => (saidBy(state, node).ability === 'no' ? [node] : []))
+  return { links: [...links.keys()], ...stranded, ...(unable.length > 0 ? { unable } : {}) }
 }

@@ -20,7 +20,8 @@ export function cutOf({ registry, hearing }: RegistryState, context: RegistryCon
   const voters = [master, ...successors].flatMap((node): readonly Voter[] => {
     const report = currentReport(registry, hearing, node, context.now)
     if (report === null) return []
-    const links = report.links ?? null
+    // The directory may not hear such a master, and would count its vote.
+    const links = report.links?.filter((peer) => report.unable?.includes(peer) !== true) ?? null
     // RG5: a master that may not continue alone needs a second node on its side.
     if (policy.durability === 'required' && links?.some((peer) => members.has(peer)) === false) return []
     return [{ cluster, node, site: members.get(node)?.site ?? null, isMaster: node === master, links }]

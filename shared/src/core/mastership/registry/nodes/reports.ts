@@ -37,6 +37,7 @@ export function hearReport(state: State, input: Input<'report'>, context: Regist
     heardSyncSetMs,
     roundTripMs,
     ...(links === undefined ? {} : { links, stranded }),
+    ...(report.unable === undefined ? {} : { unable: report.unable }),
     ...(report.unfit === undefined ? {} : { unfit: report.unfit }),
     acknowledged,
     // The node may report an incomplete log itself: the authority may not know how long the log was.
