@@ -161,14 +161,16 @@ describe('the pages', () => {
     expect(await page.locator('main button').count()).toBe(0)
     await go(page, 'cluster?name=c1')
     await shows(verdict(page), 'cannot be seen from here')
-    await go(page, `transaction?id=${scene.record.id}`)
-    expect(await page.evaluate('crypto.subtle')).toBeUndefined()
     const first = await loaded()
+    await go(page, `transaction?id=${scene.record.id}`)
+    await shows(card(page, 'Proof'), 'Check the proof')
+    expect(await page.evaluate('crypto.subtle')).toBeUndefined()
+    const withPage = await loaded()
     await press(page, 'Check the proof')
     await shows(card(page, 'Proof'), /Proven: [34] of 4 clusters.*The next block proves its result/)
     await shows(card(page, 'Proof'), genesisHash(sha256, scene.network.files.genesis))
     expect(first).toSatisfy((bytes) => bytes > 10_000 && bytes <= 60_000)
-    expect((await loaded()) - first).toSatisfy((bytes) => bytes > 10_000 && bytes <= 45_000)
+    expect((await loaded()) - withPage).toSatisfy((bytes) => bytes > 10_000 && bytes <= 45_000)
   })
 
   test('the proof check corrects false details, and refuses a wrong signature and another genesis', async () => {
@@ -397,7 +399,7 @@ describe('faults while the page is open', () => {
     )
     await screenshot(page, 'cluster-killed')
     await go(page, 'now')
-    await shows(page.locator('main'), `${node.files.node} is down. Start it`)
+    await shows(page.locator('main'), `${node.files.node} is down. The chain moves. Start it`)
   })
 
   test('[API12] a node that asks for a token serves the page, which asks for it', async () => {
@@ -419,7 +421,7 @@ describe('faults while the page is open', () => {
     await scene.network.stopAuthority()
     await shows(verdict(central), /The control plane does not answer\. What you see is from \d{4}-/)
     await expectAccessible(central, 'now-stale')
-    await shows(page.locator('main'), 'The control plane is out of reach. Bring it back')
+    await shows(page.locator('main'), 'The control plane is out of reach. The chain moves. Bring it back')
     await go(page, 'cluster?name=c1')
     await shows(verdict(page), 'c1 could not fail over now. Why: it needs the control plane')
     await go(page, 'cluster?name=c4')
