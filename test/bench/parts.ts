@@ -1,4 +1,5 @@
 /** The parts of the bench, by their names in `--only`. */
+
 import type { TimingPreset } from '@baton/shared/formats/genesis/genesis'
 import { measureBackup } from './backup.ts'
 import { measureBulk } from './bulk.ts'
@@ -25,6 +26,7 @@ import { measureStandby } from './standby.ts'
 import { measureSteady } from './steady.ts'
 import { measureBundles, measureRate, measureThroughput } from './throughput.ts'
 import { measureWithoutControlPlane } from './without-control-plane.ts'
+import { measureWork } from './work.ts'
 
 export interface Settings {
   readonly injectFsyncMs: number
@@ -89,6 +91,10 @@ export const ONCE: Readonly<Record<string, Part>> = {
   stages: part(
     async (given) => ({ alone: measureStages(), running: await measureRate(nodes(1, given)) }),
     rows.stageRows,
+  ),
+  work: part(
+    async () => measureWork(),
+    (all) => all.map(rows.workRow),
   ),
   pressure: part(measurePressure, rows.pressureRows),
   'busy-host': part(({ loadMinutes }) => measureBusyHost(loadMinutes), rows.busyHostRows),

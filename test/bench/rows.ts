@@ -27,6 +27,7 @@ import { round, summarize } from './statistics.ts'
 import type { SteadyFigures } from './steady.ts'
 import type { RateFigures, ThroughputFigures } from './throughput.ts'
 import type { WithoutControlPlaneFigures } from './without-control-plane.ts'
+import type { WorkFigures } from './work.ts'
 
 export interface Row {
   readonly what: string
@@ -354,4 +355,11 @@ export function amount(what: string, value: number, unit = ''): Row {
 
 function plain(what: string, measured: string): Row {
   return { what, measured }
+}
+
+export function workRow({ kind, actions, transactionMs, blockMs, trialMs }: WorkFigures): Row {
+  return plain(
+    `${kind} (${actions}): transaction, block, its trial`,
+    `${transactionMs} ms, ${blockMs} ms, ${trialMs} ms`,
+  )
 }

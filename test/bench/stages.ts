@@ -11,12 +11,14 @@ import { admitTransaction } from '@baton/shared/core/chain/blocks/admit-transact
 import { buildProposal } from '@baton/shared/core/chain/blocks/build-proposal'
 import { lookupIn } from '@baton/shared/core/chain/blocks/check-certificate'
 import { openTransactions } from '@baton/shared/core/chain/blocks/open-transactions'
+import { objectionTo, Trial } from '@baton/shared/core/chain/blocks/trial'
 import { validateBlock } from '@baton/shared/core/chain/blocks/validate-block'
 import { type ChainState, genesisChain } from '@baton/shared/core/chain/chain'
 import { decodeBlock } from '@baton/shared/core/chain/codec/block'
 import { encodeCertificate } from '@baton/shared/core/chain/codec/certificate'
 import { decodeSigned } from '@baton/shared/core/chain/codec/transaction'
 import { executeBlock } from '@baton/shared/core/chain/execution/execute-block'
+import { KNOWN_RULES } from '@baton/shared/core/chain/execution/rules-votes'
 import type { Action, Block, CommitCertificate } from '@baton/shared/core/chain/types'
 import { RecordsAndTransfers } from '@baton/shared/core/ledger/built-in/records-and-transfers'
 import { foundingMembers } from '@baton/shared/formats/members/member-list'
@@ -32,7 +34,10 @@ const OWNER = toBase64Url(new Uint8Array(32).fill(1)) as PublicKey
 const ACCOUNTS = Array.from({ length: 200 }, (_, n) => toBase64Url(new Uint8Array(32).fill(n + 2)) as PublicKey)
 const TRANSACTIONS = 30_000
 const BLOCK = 500
-const application = new RecordsAndTransfers({ clusters: [{ ownerKeys: [OWNER] } as never] })
+const application = new RecordsAndTransfers({
+  clusters: [{ cluster: 'c1', ownerKeys: [OWNER] } as never],
+  rules: KNOWN_RULES,
+})
 
 const MASTERS = CLUSTERS.map((cluster): Mastership => {
   const token = { generation: 0 as Generation, epoch: 1 as Epoch }
@@ -88,7 +93,7 @@ function run(workload: string, store: SqliteStore): StageFigures[string] {
   let chain: ChainState = genesisChain(sha256, {
     members: foundingMembers({ ...FOUNDING, network: NETWORK }, sha256()),
     application,
-    rules: 2,
+    rules: KNOWN_RULES,
   })
   let lastCommit: CommitCertificate | null = null
 
@@ -117,6 +122,7 @@ function run(workload: string, store: SqliteStore): StageFigures[string] {
     }
     const judged = timed('validate', () => validateBlock(chain, verified, context))
     if (!judged.ok) throw new Error(judged.why)
+    timed('try', () => objectionTo(Trial.of(chain, 0, context)!, opened))
     lastCommit = commit(block)
     const certificate = encodeCertificate(lastCommit)
     const executed = timed('execute', () => executeBlock(chain, { ...verified, certificate }, context))

@@ -27,7 +27,7 @@ const EXAMPLES: Readonly<Record<string, readonly string[]>> = {
   'policy change': [
     "baton policy change --cluster c1 --durability required --standbys 2 --reason 'third site' --dry-run",
   ],
-  'rules vote': ['baton rules vote 3 --at 50000 --owner-key owners/c1.key.pem'],
+  'rules vote': ['baton rules vote 4 --at 50000 --owner-key owners/c1.key.pem'],
   submit: [
     'baton submit receivables.jsonl --key client.json --url host1:7101,host2:7101',
     "baton submit receivables.csv --record 'receivable/{Invoice no.}' --preview",

@@ -2,6 +2,7 @@
 
 import { BatonError } from '@baton/shared/base/errors'
 import type { Hash, Height, Jws } from '@baton/shared/base/ids'
+import { isoDate } from '@baton/shared/base/iso-date'
 import { LIMITS } from '@baton/shared/base/limits'
 import { effectsOf } from '@baton/shared/core/chain/transactions/effects'
 import { type MemberList, newestSet } from '@baton/shared/formats/members/member-list'
@@ -141,7 +142,7 @@ export class ProvenReads {
     return <State extends { readonly height: Height; readonly time: number }>(state: State): State => {
       const { height, time } = state
       if (height < least) throw tooOld(`the state of height ${height}, and height ${least} is needed`)
-      if (Date.now() - time > maxAgeMs) throw tooOld(`a state of ${new Date(time).toISOString()}`)
+      if (Date.now() - time > maxAgeMs) throw tooOld(`a state of ${isoDate(time)}`)
       this.#height = Math.max(this.#height, height)
       return state
     }

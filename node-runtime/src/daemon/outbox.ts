@@ -2,6 +2,7 @@
 
 import type { Signer } from '@baton/shared/base/crypto/signing'
 import type { Token } from '@baton/shared/base/ids'
+import type { LeftOut } from '@baton/shared/core/chain/blocks/trial'
 import { verifyForNode } from '@baton/shared/core/node/inbox/verdicts'
 import type { NodeSend, UnsignedAct } from '@baton/shared/core/node/io'
 import { proposedBytes } from '@baton/shared/core/node/peers/traffic'
@@ -95,6 +96,9 @@ export class Outbox {
         )
         return
       }
+      case 'leftOut':
+        this.#leaveOut(send.transactions)
+        return
       case 'verifyCertificate':
       case 'verifyCredentials':
         void verifier.run(verifyForNode(verifier.context, send)).then((inputs) => {
@@ -126,6 +130,18 @@ export class Outbox {
         if (!send.master) mempool.clear()
         submissions.mastershipChanged()
         return
+    }
+  }
+
+  /** A client that waits for one of them gets the answer of a new admission. */
+  #leaveOut(transactions: readonly LeftOut[]): void {
+    this.#features.transactions.mempool.remove(transactions.map(({ id }) => id))
+    for (const { id, objection } of transactions) {
+      const { kind, code, why } = objection
+      if (kind !== 'harmful') continue
+      const fields = { event: 'transaction-left-out', transaction: id, code }
+      this.#node.log.warn(fields, `a transaction would harm the nodes, and is not proposed: ${why}`)
+      return
     }
   }
 

@@ -50,6 +50,18 @@ export const LIMITS = {
   gatheredBytes: 4 * 1024,
   /** NW6: how far a block may be dated ahead of a member's clock to get its prevote. A clock that is more wrong is refused by the control plane too. */
   blockAheadMs: 300_000 as Ms,
+  /** NW6: from version 4 of the rules on, a chain whose date is more than this ahead goes back to the right one. */
+  dateWrongMs: 3_600_000 as Ms,
+  /**
+   * LE35, LE36: the work of one transaction and of one block, in the units of `core/chain/execution/work.ts`. A quota counts `workPerByte` units as one
+   * byte.
+   */
+  transactionWork: 1_750_000,
+  blockWork: 6_000_000,
+  workPerByte: 32,
+  /** LE36: when its block has this much work, a proposer adds only transactions that need at most `lightActionWork` for each action. */
+  proposedWork: 1_500_000,
+  lightActionWork: 4_000,
   /** Entries of the state that a node proves for one query. */
   provenEntries: 32,
   /** Transactions that a reader proves for one query. */
@@ -148,8 +160,9 @@ export const LIMITS = {
   bundleValues: 16 * 1024,
   /** CBOR values in one change of the members. */
   changeValues: 1_024,
-  /** Changes that one member can have signed while they wait for more signatures (MB3). */
+  /** Changes that one member can open while they wait for more signatures (MB3), and all that wait (LE34). */
   openChanges: 4,
+  allOpenChanges: 256,
   /** An observer has caught up when it lacks at most this many blocks (MB5). */
   caughtUpHeights: 64,
   /** Longest time in which an owner can object to a claim that its key is lost (MB8). */

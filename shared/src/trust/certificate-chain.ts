@@ -4,6 +4,7 @@
  */
 
 import type { Jws, UnixMs } from '../base/ids.ts'
+import { isoDate } from '../base/iso-date.ts'
 import { LIMITS } from '../base/limits.ts'
 import { type Failure, failure, type Result, success } from '../base/result.ts'
 import { whyUnknown } from '../core/membership/standing.ts'
@@ -97,7 +98,7 @@ export function peekCertificate(jws: string): Result<NodeCertificate> {
 export function renewalProblem({ certificate, renewUntil }: CertificateChain, renewal: Renewal): string | null {
   if (renewUntil === null) return 'the owner does not allow renewals'
   if (renewal.expiresAt > renewUntil)
-    return `the renewal ends after ${dateOf(renewUntil)}, the latest date that the owner allows`
+    return `the renewal ends after ${isoDate(renewUntil)}, the latest date that the owner allows`
   if (renewal.expiresAt <= certificate.expiresAt) return 'the renewal does not end later than the certificate'
   if (renewal.expiresAt - renewal.issuedAt > LIMITS.certificateMs)
     return `the renewal lasts longer than ${LIMITS.certificateMs / 86_400_000} days`
@@ -167,7 +168,7 @@ function delegationProblem(token: JoinToken, certificate: NodeCertificate): stri
   if (token.site !== undefined && token.site !== site) return `the join token is for site ${token.site}, not ${site}`
   if (token.node !== undefined && token.node !== node) return `the join token is for node ${token.node}, not ${node}`
   if (issuedAt < token.issuedAt || issuedAt >= token.expiresAt) {
-    return `the join token was valid from ${dateOf(token.issuedAt)} to ${dateOf(token.expiresAt)}, not at ${dateOf(issuedAt)}`
+    return `the join token was valid from ${isoDate(token.issuedAt)} to ${isoDate(token.expiresAt)}, not at ${isoDate(issuedAt)}`
   }
   if (renewUntil !== undefined) return 'a join token cannot allow renewals'
   if (expiresAt - issuedAt > LIMITS.certificateMs)
@@ -182,8 +183,4 @@ function peeked(kind: 'certificate', jws: string): Result<NodeCertificate> {
 
 function invalid(why: string): Failure {
   return failure('CERTIFICATE_INVALID', why)
-}
-
-function dateOf(at: UnixMs): string {
-  return at <= 8.64e15 ? new Date(at).toISOString() : `${at} ms`
 }

@@ -6,6 +6,7 @@
 
 import { unreachable } from '../base/assert.ts'
 import type { ClusterId, PublicKey, UnixMs } from '../base/ids.ts'
+import { isoDate } from '../base/iso-date.ts'
 import { LIMITS } from '../base/limits.ts'
 import { type Failure, failure, type Result, success } from '../base/result.ts'
 import { whyFormer, whyUnknown } from '../core/membership/standing.ts'
@@ -99,7 +100,7 @@ export async function verifyNotice(trust: Trust, jws: string, now: UnixMs | null
 function whyLate(trust: Trust, { kind, payload }: Notice, signer: PublicKey, now: UnixMs): string | null {
   const end = endOfOwnerKey(trust, payload.cluster, signer)
   if (end !== null && now >= end) {
-    return `the owner key that signed the notice was replaced and was valid only until ${new Date(end).toISOString()}`
+    return `the owner key that signed the notice was replaced and was valid only until ${isoDate(end)}`
   }
   return whyFormer(trust, payload.cluster) ?? (kind === 'authorityKeys' ? whyOutdated(trust, payload) : null)
 }

@@ -1,6 +1,7 @@
 /** ID7: identifies operators and checks their roles. There are no accounts: the owner's signature on the token is enough. */
 
 import type { ClusterId, Jws, UnixMs } from '../base/ids.ts'
+import { isoDate } from '../base/iso-date.ts'
 import { failure, type Result, success } from '../base/result.ts'
 import { whyFormer, whyUnknown } from '../core/membership/standing.ts'
 import { clusterOf } from '../formats/genesis/schema.ts'
@@ -37,10 +38,7 @@ export async function verifyOperatorToken(
     return failure('UNAUTHENTICATED', `the owner key that signed the operator token of ${payload.name} was replaced`)
   }
   if (now >= payload.expiresAt) {
-    return failure(
-      'UNAUTHENTICATED',
-      `the operator token of ${payload.name} expired at ${new Date(payload.expiresAt).toISOString()}`,
-    )
+    return failure('UNAUTHENTICATED', `the operator token of ${payload.name} expired at ${isoDate(payload.expiresAt)}`)
   }
   if (cluster !== null && payload.cluster !== cluster) {
     return failure(

@@ -2,10 +2,12 @@
  * The operations of the HTTP API: one entry for each operation of the registry, with the required role (ID7). The control
  * plane and arbiter nodes offer the same operations (MJ1).
  */
+
 import { z } from 'zod'
 import { ERROR_CODES, type ErrorCode } from '../base/errors.ts'
 import * as id from '../base/id-schemas.ts'
 import type { ClusterId, UnixMs } from '../base/ids.ts'
+import { isoDate } from '../base/iso-date.ts'
 import { LIMITS } from '../base/limits.ts'
 import type { OperatorAction } from '../core/mastership/registry/messages.ts'
 import type { OperatorRole } from '../formats/statements/types.ts'
@@ -54,12 +56,8 @@ function pastRefusal(
   now: UnixMs,
 ): string | null {
   if (at === 0 || at >= now - LIMITS.switchoverLateMs) return null
-  const theirs = clock === undefined ? '' : `, and that of the operator ${iso(clock)}`
-  return `the time of the switchover, ${iso(at)}, has passed: the clock of the arbiter says ${iso(now)}${theirs}`
-}
-
-function iso(time: UnixMs): string {
-  return time <= 8.64e15 ? new Date(time).toISOString() : `${time} ms`
+  const theirs = clock === undefined ? '' : `, and that of the operator ${isoDate(clock)}`
+  return `the time of the switchover, ${isoDate(at)}, has passed: the clock of the arbiter says ${isoDate(now)}${theirs}`
 }
 
 /** HTTP status of a refused operation. Here 403 means only that the operator's role does not suffice. */

@@ -112,8 +112,8 @@ export const CONSENSUS_MUTANTS: readonly Mutant[] = [
     'any-date-accepted',
     'a block gets prevotes however far it is dated ahead',
     'node/heights/block-date.ts',
-    'if (time <= state.chain.tip.time || time <= clock + LIMITS.blockAheadMs) return null',
-    'if (time > 0) return null',
+    'time <= clock + LIMITS.blockAheadMs',
+    'time > 0',
     { focus: ['stepClock'], network: [4, 1] },
   ),
   mutant(

@@ -5,6 +5,7 @@ import { ELECTION_MUTANTS } from './election-mutants.ts'
 import { FIRST_START_MUTANTS } from './first-start-mutants.ts'
 import { GUARD_MUTANTS } from './guard-mutants.ts'
 import { IDENTITY_MUTANTS } from './identity-mutants.ts'
+import { LEDGER_MUTANTS } from './ledger-mutants.ts'
 import { MEMBER_MUTANTS } from './member-mutants.ts'
 import type { Mutant } from './mutant.ts'
 import { OLD_DISK_MUTANTS } from './old-disk-mutants.ts'
@@ -30,5 +31,6 @@ export const MUTANTS: readonly Mutant[] = [
   ...FIRST_START_MUTANTS,
   ...POLICY_MUTANTS,
   ...MEMBER_MUTANTS,
+  ...LEDGER_MUTANTS,
   ...PLACEMENT_MUTANTS,
 ]

@@ -17,6 +17,7 @@ import { Traitors } from '../faults/traitors.ts'
 import { strikeAndJudge } from '../staying/judge.ts'
 import { makeChanges } from './changes.ts'
 import { becomesWhole, neverFounded, type Timing } from './liveness.ts'
+import { playRival } from './rivalry.ts'
 import { withBounds } from './settings.ts'
 import { faultStream, type RunSpec } from './spec.ts'
 import { Trace } from './trace.ts'
@@ -93,6 +94,7 @@ function runWorld(spec: RunSpec, { failsQuietly = false }: RunOptions): RunResul
     ...(spec.rules2From === undefined ? {} : { rules2From: spec.rules2From }),
     ...(spec.faults.narrowBurst === undefined ? {} : { wire: { mbit: WIDE_MBIT, delayMs: 1 } }),
     rules3: spec.rules3 ?? false,
+    rules4: spec.rules4 ?? false,
     changes: spec.changes ?? [],
     signs: spec.signsEveryMs !== undefined,
     audit: spec.missedInARow === undefined ? {} : { missedInARow: spec.missedInARow },
@@ -121,6 +123,7 @@ function runWorld(spec: RunSpec, { failsQuietly = false }: RunOptions): RunResul
     world.vote()
     areChangesMade = makeChanges(world, new Random(seed * 16 + 9), spec)
     clients.start()
+    if (spec.rules4 === true) playRival(world, new Random(seed * 16 + 11), spec.safetyMs)
     engines?.start()
     engines?.confirmFencing()
     for (const [kind, rate] of Object.entries(faults)) strikeOften(stage, kind as FaultKind, rate, seed)

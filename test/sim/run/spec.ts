@@ -55,6 +55,8 @@ export interface RunSpec {
   readonly rules2From?: number
   /** The version that begins then is 3. */
   readonly rules3?: boolean
+  /** It is 4, and a rival pushes the bounds of the ledger. */
+  readonly rules4?: boolean
   /** The owners make these changes, with such pauses on average; default: none. */
   readonly changes?: readonly PlannedChange[]
   readonly changeEveryMs?: number
@@ -113,6 +115,7 @@ export function withChanges(spec: RunSpec, plan?: readonly PlannedChange[]): Run
     changeEveryMs: random.pick([0, 300, 1_500]),
     rules2From: spec.rules2From ?? 1,
     rules3: true,
+    rules4: random.chance(0.5),
     // An admission carries the newcomer's policy, which must be a valid one.
     switchesPerHour: Math.min(spec.switchesPerHour, 3_600),
   }

@@ -74,7 +74,7 @@ export interface E2eOptions {
   /** Single values of the policy that override the preset. */
   readonly policy?: Partial<ClusterPolicy>
   /** The rules with which the network begins; default: those of a new network. */
-  readonly rules?: 1 | 2 | 3
+  readonly rules?: 1 | 2 | 3 | 4
   /** Runs after the files are written and before any process starts. */
   readonly prepare?: (files: NetworkFiles) => void | Promise<void>
   /** Undoes `prepare`. Runs after all processes have ended and before the folder is removed. */

@@ -5,10 +5,11 @@ import { rulesAt } from '@baton/shared/core/chain/execution/rules-votes'
 import { isLeading, type NodeState, tipHeight } from '@baton/shared/core/node/state'
 import type { MemberAction, Motion } from '@baton/shared/formats/members/change'
 import { type MemberList, memberIn, newestSet, nextChange } from '@baton/shared/formats/members/member-list'
+import { ownerKeyOf } from '../rival.ts'
 import { ownerOf } from './network.ts'
 import { type Plan, type PlannedChange, plannedVoters, tolerates } from './plan.ts'
 import { keyOf } from './statements.ts'
-import { memberTransaction } from './transactions.ts'
+import { bundleTransaction } from './transactions.ts'
 import type { World } from './world.ts'
 
 /** How often owners and promoted observers send their transactions again. */
@@ -35,14 +36,14 @@ export class WorldMembers {
    * it is executed, and a promoted observer has become a voter.
    */
   change(planned: PlannedChange, done: () => void = () => {}): void {
-    const list = this.#furthest().chain.members
+    const list = this.furthest().chain.members
     const change = nextChange(list, this.#motionOf(planned, list))
-    const signers = new Set<string>([
-      ...newestSet(list).voters,
-      ...(planned.kind === 'leaves' ? [planned.cluster] : []),
-    ])
+    const signers = [
+      ...new Set([...newestSet(list).voters, ...(planned.kind === 'leaves' ? [planned.cluster as ClusterId] : [])]),
+    ]
+    let tries = 0
     const send = () => {
-      const { chain } = this.#furthest()
+      const { chain } = this.furthest()
       if (chain.members.changes.length >= change.number) {
         if (planned.kind === 'promote') this.#activate(planned.cluster as ClusterId, done)
         else done()
@@ -50,9 +51,12 @@ export class WorldMembers {
       }
       this.#world.after(AGAIN_MS, send)
       if (rulesAt(chain.votes, chain.tip.height) < 3) return
-      for (const owner of [...signers].map((signer) => ownerOf(signer as ClusterId))) {
-        const signatures = [{ key: keyOf(owner), signature: new Uint8Array(64) }]
-        this.#send(owner, { kind: 'sign-change', change, signatures })
+      const signatures = signers.map((signer) => ({ key: ownerKeyOf(chain, signer), signature: new Uint8Array(64) }))
+      for (const [at, signer] of signers.entries()) {
+        // A rival may have used up the places of its members. Then all must sign in one transaction.
+        const isTogether = at === 0 && rulesAt(chain.votes, chain.tip.height) >= 4
+        const own = isTogether && ++tries > 2 ? signatures : [signatures[at]!]
+        this.#send(ownerOf(signer), { kind: 'sign-change', change, signatures: own })
       }
     }
     send()
@@ -60,7 +64,7 @@ export class WorldMembers {
 
   /** MB5: as the daemon of its master does. */
   #activate(cluster: ClusterId, done: () => void): void {
-    if (newestSet(this.#furthest().chain.members).voters.includes(cluster)) {
+    if (newestSet(this.furthest().chain.members).voters.includes(cluster)) {
       done()
       return
     }
@@ -85,11 +89,13 @@ export class WorldMembers {
 
   #send(sender: NodeId, action: MemberAction): void {
     this.#sent += 1
-    const until = (tipHeight(this.#furthest()) + 10_000) as Height
-    this.#world.resubmit(memberTransaction(this.#world.genesis.network, sender, `m${this.#sent}`, action, until))
+    const until = (tipHeight(this.furthest()) + 10_000) as Height
+    this.#world.resubmit(
+      bundleTransaction(this.#world.genesis.network, keyOf(sender), `m${this.#sent}`, [action], until),
+    )
   }
 
-  #furthest(): NodeState {
+  furthest(): NodeState {
     return [...this.#world.hosts.values()]
       .map(({ state }) => state)
       .reduce((a, b) => (tipHeight(b) > tipHeight(a) ? b : a))

@@ -38,6 +38,8 @@ export interface WorldOptions extends Plan {
   readonly rules2From?: number
   /** The version that begins then is 3, which includes version 2. */
   readonly rules3?: boolean
+  /** It is 4. */
+  readonly rules4?: boolean
   /** Replaces defaults of the directory's audit policy. */
   readonly audit?: Partial<AuditPolicy>
   /** The longest commit. 0: commits take no time. */
@@ -88,7 +90,7 @@ export function genesisOf(options: WorldOptions): Genesis {
     createdAt: '2026-01-01T00:00:00Z',
     authorityKeys: [],
     application: 'records-and-transfers',
-    ...(options.rules2From === 1 ? { rules: options.rules3 === true ? 3 : 2 } : {}),
+    ...(options.rules2From === 1 ? { rules: rulesOf(options) } : {}),
     ...(options.preferredSite === undefined ? {} : { preferredSite: options.preferredSite as SiteId }),
     heartbeatBlockMs: options.heartbeatBlockMs ?? 10_000,
     clusters: Array.from({ length: options.clusters }, (_, i) => {
@@ -151,4 +153,9 @@ export function coreConfigOf(genesis: Genesis, host: Host): CoreNodeConfig {
     },
     timeouts: LAN_TIMEOUTS,
   }
+}
+
+/** The version that begins at `rules2From`. */
+export function rulesOf({ rules3, rules4 }: Pick<WorldOptions, 'rules3' | 'rules4'>): 2 | 3 | 4 {
+  return rules4 === true ? 4 : rules3 === true ? 3 : 2
 }

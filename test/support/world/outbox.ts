@@ -88,6 +88,9 @@ export class Outbox {
       case 'getTransactions':
         this.#provideTransactions(host, send)
         return
+      case 'leftOut':
+        for (const { id } of send.transactions) host.mempool.delete(id)
+        return
       case 'heightStarted':
         if (host.mempool.size > 0) host.feed({ kind: 'work' })
         return

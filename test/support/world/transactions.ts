@@ -1,10 +1,10 @@
 /** The transactions that the clients of a world submit. They are not signed, because the world's driver accepts them as verified. */
 
 import { sha256 } from '@baton/shared/base/crypto/hash-node'
-import type { Height, NetworkId, NodeId } from '@baton/shared/base/ids'
+import type { Height, NetworkId, NodeId, PublicKey } from '@baton/shared/base/ids'
 import { decodeSigned } from '@baton/shared/core/chain/codec/transaction'
+import type { BundleAction } from '@baton/shared/core/chain/transactions/actions'
 import type { SignedTransaction } from '@baton/shared/core/chain/types'
-import type { MemberAction } from '@baton/shared/formats/members/change'
 import { encodeSigned } from '../whole-forms.ts'
 import { GENESIS_HASH } from './network.ts'
 import { keyOf } from './statements.ts'
@@ -30,14 +30,14 @@ export function putTransaction(
   return withoutSignature(transaction)
 }
 
-export function memberTransaction(
+export function bundleTransaction(
   network: NetworkId,
-  sender: NodeId,
+  sender: PublicKey,
   nonce: string,
-  action: MemberAction,
+  actions: readonly BundleAction[],
   until: Height,
 ): SignedTransaction {
-  return withoutSignature({ network, sender: keyOf(sender), nonce, genesis: GENESIS_HASH, until, actions: [action] })
+  return withoutSignature({ network, sender, nonce, genesis: GENESIS_HASH, until, actions })
 }
 
 function withoutSignature(transaction: SignedTransaction['transaction']): SignedTransaction {

@@ -28,7 +28,7 @@ import { type Adversity, Links } from './links.ts'
 import { WorldMembers } from './members.ts'
 import { WorldMembership } from './membership.ts'
 import { WorldMoves } from './moves.ts'
-import { genesisOf, originOf, ownerOf, siteOf, type WorldOptions } from './network.ts'
+import { genesisOf, originOf, ownerOf, rulesOf, siteOf, type WorldOptions } from './network.ts'
 import { openHost } from './open-host.ts'
 import { Outbox } from './outbox.ts'
 import { clusterCount } from './plan.ts'
@@ -73,7 +73,7 @@ export class World {
   readonly #majorities: Majorities
   readonly #workload: Random
   readonly #rules2From: number
-  readonly #rules: 2 | 3
+  readonly #rules: number
   /** Version 2 never begins if every master restarts before these are executed. */
   readonly #votes: Hash[] = []
   #submitted = 0
@@ -87,7 +87,7 @@ export class World {
     const [network, disk, workload, toDirectory, checks] = [stream(1), stream(2), stream(3), stream(7), stream(10)]
     this.#workload = workload
     this.#rules2From = options.rules2From ?? Number.POSITIVE_INFINITY
-    this.#rules = options.rules3 === true ? 3 : 2
+    this.#rules = rulesOf(options)
     this.#failsQuietly = options.failsQuietly ?? false
     this.#signs = options.signs ?? false
     this.genesis = genesisOf(options)

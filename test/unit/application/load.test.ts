@@ -47,6 +47,13 @@ describe('the application of a node', () => {
     }
   })
 
+  test('[LE34] a module that wraps the built-in ledger gets its readers', async () => {
+    const methods = 'check() {}, query() {}, execute() {}'
+    const create = `({ builtIn }) => Object.freeze({ name: builtIn().name, snapshot: builtIn().snapshot, ${methods} })`
+    const application = await load(moduleWith(`export default { interface: 1, create: ${create} }`))
+    expect(['r/a', 'own/a'].map((key) => application.canRead!(key, Uint8Array.of(1)))).toEqual([false, true])
+  })
+
   const made = (body: string) => `export default { interface: 1, create: () => (${body}) }`
   test.each([
     ['is not there', () => join(folder, 'absent.mjs'), /cannot be loaded/],

@@ -43,7 +43,7 @@ describe('creating a network', { timeout: TIMEOUT_MS }, () => {
     }
   })
 
-  it('[LE19] begins with version 3 of the ledger rules, or on request with one that older programs know', async () => {
+  it('[LE19] begins with version 4 of the ledger rules, or on request with one that older programs know', async () => {
     const clusters = planLayout({ layout: 'two-company', nodesPerCluster: 1 })
     const addressOf = addressesFrom('127.0.0.1', 7100, clusters)
     const plan = { network: 'trade', clusters, addressOf, authorityUrl: 'http://a:1' }
@@ -51,7 +51,7 @@ describe('creating a network', { timeout: TIMEOUT_MS }, () => {
       const { genesisFile } = await createNetwork({ ...plan, ...options, out: join(folder, out) })
       return JSON.parse(readFileSync(genesisFile, 'utf8'))
     }
-    expect(await written('new', {})).toHaveProperty('rules', 3)
+    expect(await written('new', {})).toHaveProperty('rules', 4)
     expect(await written('before', { rules: 2 })).toHaveProperty('rules', 2)
     expect(await written('old', { rules: 1 })).not.toHaveProperty('rules')
   })

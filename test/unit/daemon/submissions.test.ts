@@ -8,7 +8,7 @@ import { decodeSigned, transactionId } from '@baton/shared/core/chain/codec/tran
 import type { Receipt } from '@baton/shared/core/chain/types'
 import type { PeerMessage } from '@baton/shared/formats/peer-messages'
 import { expect, onTestFinished, test, vi } from 'vitest'
-import { signPut } from '../../../node-runtime/src/client/sign.ts'
+import { signMint, signPut } from '../../../node-runtime/src/client/sign.ts'
 import { Mempool } from '../../../node-runtime/src/daemon/chain/transactions/mempool.ts'
 import { Submissions } from '../../../node-runtime/src/daemon/chain/transactions/submissions.ts'
 import { ed25519Verifier } from '../../../node-runtime/src/daemon/chain/verifier/verifier.ts'
@@ -212,4 +212,13 @@ test('submissions have a timer only while one is open', async () => {
   await answer
   vi.advanceTimersToNextTimer()
   expect(vi.getTimerCount()).toBe(0)
+})
+
+test('[LE36] gossip is admitted as a submission is', async () => {
+  const { submissions, mempool } = submissionsOf(master)
+  const signer = { network: world.genesis.network, pair: OUTSIDER }
+  const [good, refused] = await Promise.all([put('a'), signMint(signer, { to: OUTSIDER.publicKey, amount: 1 })])
+  await expect(submissions.submit(refused.bytes)).rejects.toThrow('NOT_A_MINTER')
+  await submissions.receive([refused.bytes, good.bytes])
+  expect([...mempool.transactions()].map(({ id }) => id)).toEqual([good.id])
 })

@@ -46,7 +46,7 @@ export function codeOf(receipt: Receipt): string {
 export class Consortium extends Ledger {
   time = 1_000
 
-  constructor(rules: 2 | 3 = 3) {
+  constructor(rules: 2 | 3 | 4 = 3) {
     super(new RecordsAndTransfers({ ...FOUNDING, rules }), undefined, rules)
     this.masters = [...CLUSTERS, C5].map((cluster) => mastership(cluster))
   }

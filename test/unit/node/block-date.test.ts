@@ -6,6 +6,7 @@ import { decodeCertificate } from '@baton/shared/core/chain/codec/certificate'
 import { UNDATED } from '@baton/shared/core/node/heights/types'
 import type { NodeInput } from '@baton/shared/core/node/io'
 import { expect, test } from 'vitest'
+import { describeWorld } from '../../support/world/checks.ts'
 import { blockOf } from '../../support/world/decoded.ts'
 import { settledWorld, submitsUntilAcknowledged } from '../../support/world/settled.ts'
 import type { World } from '../../support/world/world.ts'
@@ -90,4 +91,49 @@ test('[NW6] a member whose program does not know this rule loses only its own tu
   expect(new Set(blocks.map(({ by }) => by))).toEqual(new Set(['c2', 'c3', 'c4']))
   expect(Math.max(...blocks.map(({ round }) => round ?? Number.POSITIVE_INFINITY))).toBe(1)
   expect(blocks.at(-1)!.time).toBeLessThan(world.now + LIMITS.blockAheadMs)
+})
+
+test('[NW6] a member that insists on a far date never gets it, also while the others need its vote', () => {
+  const world = settledWorld({ nodes: 2 })
+  for (const { node } of world.nodesOf('c3')) world.kill(node)
+  const rival = world.host('c4-n1')
+  const feed = rival.feed.bind(rival)
+  rival.feed = (input, ...rest) => {
+    rival.state = { ...rival.state, heights: { ...rival.state.heights, dating: UNDATED } }
+    // It finds the blocks of the others invalid.
+    if (input.kind === 'proposal')
+      feed({ ...input, block: { ...input.block, header: { ...input.block.header, time: -1 } } }, ...rest)
+    else feed(input.kind === 'transactions' ? { ...input, time: 9e15 } : input, ...rest)
+  }
+  world.submit('c1-n1', 'k')
+  const { state } = world.host('c1-n1')
+  const round = () => {
+    const { consensus } = world.host('c1-n1').state
+    return consensus.kind === 'running' ? consensus.round : 0
+  }
+  expect(
+    world.run(600_000, () => round() > 24),
+    describeWorld(world),
+  ).toBe(true)
+  expect(world.host('c1-n1').state.chain.tip).toEqual(state.chain.tip)
+})
+
+test('[NW6] a chain with a wrong date gets the right one when version 4 of the rules begins', () => {
+  const world = settledWorld({ nodes: 2, rules2From: 30, rules4: true })
+  for (const cluster of ['c1', 'c2', 'c3', 'c4']) setClocks(world, cluster, YEAR_MS)
+  nextBlocks(world, 2)
+  for (const cluster of ['c1', 'c2', 'c3', 'c4']) setClocks(world, cluster, 0)
+  world.vote()
+  const isWrong = () => nextBlocks(world, 1)[0]!.time > YEAR_MS
+  while (world.host('c2-n1').state.chain.tip.height < 26) expect(isWrong()).toBe(true)
+  expect(nextBlocks(world, 8).at(-1)!.time).toBeLessThan(world.now + LIMITS.blockAheadMs)
+})
+
+test('[NW6] under version 4, a member whose clock is a year behind does not take the date back', () => {
+  const world = settledWorld({ nodes: 2, rules2From: 1, rules4: true })
+  for (const cluster of ['c2', 'c3', 'c4']) setClocks(world, cluster, YEAR_MS)
+  nextBlocks(world, 4)
+  const blocks = nextBlocks(world, 48)
+  expect(Math.min(...blocks.map(({ time }) => time))).toBeGreaterThan(YEAR_MS)
+  expect(blocks.filter(({ round }) => round !== 0).length).toBeLessThan(6)
 })

@@ -1,4 +1,5 @@
 import { BatonError } from '@baton/shared/base/errors'
+import { isoDate } from '@baton/shared/base/iso-date'
 import type { BundleAction } from '@baton/shared/core/chain/transactions/actions'
 import type { Action } from '@baton/shared/core/chain/types'
 import { actionsOf } from '@baton/shared/core/chain/types'
@@ -63,7 +64,7 @@ function headLines(
     `block         ${height}`,
     `hash          ${hash}`,
     `previous      ${previous}`,
-    `time          ${new Date(time).toISOString()}`,
+    `time          ${isoDate(time)}`,
     `proposer      ${proposer}`,
     `votes         ${signed.map(({ cluster, node, epoch }) => `${node ?? cluster} (epoch ${epoch})`).join(', ')}`,
     ...others('late'),

@@ -3,6 +3,7 @@
 import { resolve } from 'node:path'
 import { sha256 } from '@baton/shared/base/crypto/hash-node'
 import { BatonError } from '@baton/shared/base/errors'
+import { isoDate } from '@baton/shared/base/iso-date'
 import type { Genesis } from '@baton/shared/formats/genesis/genesis'
 import { genesisHash } from '@baton/shared/formats/genesis/schema'
 import type { BatonClient } from '../../client/baton-client.ts'
@@ -71,7 +72,7 @@ export async function prove(subject: Subject, genesisFile: string, options: Read
 }
 
 export function whenOf({ height, time }: Statement['shows']): string {
-  return `at height ${height} (${new Date(time).toISOString()})`
+  return `at height ${height} (${isoDate(time)})`
 }
 
 /** The wrong file is the usual reason why nothing can be proven. Of several nodes, one that says so could be lying. @throws BatonError PROOF_INVALID */

@@ -167,8 +167,8 @@ function networkTerms<Args extends unknown[], Given extends OptionValues>(comman
     .option('--settings <file>', 'JSON file with settings of the ledger, such as {"unknown-keys": 0}')
     .option(
       '--rules <version>',
-      'version of the ledger rules: 2 for programs of Baton 0.2.0, 1 for those of 0.1.0',
-      '3',
+      'version of the ledger rules: 3 for programs of Baton 0.3.0, 2 for those of 0.2.0, 1 for those of 0.1.0',
+      '4',
     )
 }
 

@@ -15,7 +15,7 @@ type ClusterTermOptions = Pick<InitOptions, 'preset' | 'durability' | 'policy'>
 export function networkTermsOf(options: NetworkTermOptions): NetworkTerms {
   const { rules, preferredSite, controlPlaneSite, audit, settings } = options
   return {
-    rules: Number(oneOf('--rules', rules, ['1', '2', '3'])) as RulesVersion,
+    rules: Number(oneOf('--rules', rules, ['1', '2', '3', '4'])) as RulesVersion,
     ...(preferredSite === undefined ? {} : { preferredSite }),
     ...(controlPlaneSite === undefined ? {} : { controlPlaneSite }),
     ...(audit === undefined ? {} : { audit: readPart('--audit', audit) }),

@@ -1,3 +1,4 @@
+import { isoDate } from '@baton/shared/base/iso-date'
 import { keysOf, type Member } from '@baton/shared/formats/members/member-list'
 import { describeEffect } from '@baton/shared/insight/describe-change'
 import type { MembersAnswer } from '../../api/node-service.ts'
@@ -50,7 +51,7 @@ function pendingLines({ cluster, promotion, claim }: Member): readonly string[] 
     ...(claim === null
       ? []
       : [
-          `WARNING: the key ${claim.key} can take over ${cluster} from ${new Date(claim.notBefore).toISOString()} on, unless its owner runs baton owner object.`,
+          `WARNING: the key ${claim.key} can take over ${cluster} from ${isoDate(claim.notBefore)} on, unless its owner runs baton owner object.`,
         ]),
   ]
 }

@@ -1,5 +1,7 @@
 /** `baton owner take-over` (MB8): the new key replaces the lost one. */
+
 import { BatonError } from '@baton/shared/base/errors'
+import { isoDate } from '@baton/shared/base/iso-date'
 import { print, printJson } from '../../platform/program/command-io.ts'
 import { formatDuration } from '../../platform/text/duration.ts'
 import { type ClaimOptions, endClaim } from './claim.ts'
@@ -13,7 +15,7 @@ export async function ownerTakeOver(options: ClaimOptions): Promise<void> {
       })
     }
     if (Date.now() >= notBefore) return
-    throw new BatonError('BAD_REQUEST', `the present owner can object until ${new Date(notBefore).toISOString()}`, {
+    throw new BatonError('BAD_REQUEST', `the present owner can object until ${isoDate(notBefore)}`, {
       remedy: 'repeat the command after that time',
     })
   })

@@ -1,6 +1,8 @@
 /** DI2, DI3: resolves a DID as W3C DID Core describes it, at present or at an earlier version or time. */
+
 import { setTimeout as sleep } from 'node:timers/promises'
 import { messageOf } from '@baton/shared/base/errors'
+import { isoDate } from '@baton/shared/base/iso-date'
 import { z } from 'zod'
 import type { BatonClient } from '../baton-client.ts'
 import * as takes from '../call-arguments.ts'
@@ -167,5 +169,5 @@ export function secondOf(ms: number): number {
 
 /** DID Core allows no fractions of a second. */
 export function dateOf(ms: number): string {
-  return new Date(ms).toISOString().replace(/\.\d+Z$/, 'Z')
+  return isoDate(ms).replace(/\.\d+Z$/, 'Z')
 }

@@ -1,4 +1,5 @@
 import { unreachable } from '@baton/shared/base/assert'
+import { isoDate } from '@baton/shared/base/iso-date'
 import type { Log } from '@baton/shared/base/log'
 import { describeChange } from '@baton/shared/insight/describe-change'
 import type { AnyNotice } from '@baton/shared/trust/notice-book'
@@ -30,7 +31,7 @@ export function logNotice(log: Log, notice: AnyNotice): void {
     case 'ownerRotation': {
       const { sequence, from, to, until } = payload
       const fields = { event: 'owner-key', of: cluster, sequence, from, to, until }
-      const end = new Date(until).toISOString()
+      const end = isoDate(until)
       log.warn(
         fields,
         `the owner of ${cluster} has replaced its key ${from} with ${to}; the old key is valid until ${end}`,

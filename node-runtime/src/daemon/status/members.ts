@@ -1,6 +1,7 @@
 /** What a node says about the members of its network. */
 
 import type { ClusterId } from '@baton/shared/base/ids'
+import { isoDate } from '@baton/shared/base/iso-date'
 import type { ChainState } from '@baton/shared/core/chain/chain'
 import { memberIn, newestSet, setAt } from '@baton/shared/formats/members/member-list'
 import type { MembersStatus } from '../../api/node-service.ts'
@@ -22,6 +23,6 @@ export function watchOwnerKey({ state, config, alert }: Node): void {
 function claimAlert({ members }: Pick<Chain, 'members'>, cluster: ClusterId): string | null {
   const claim = memberIn(newestSet(members), cluster)?.claim ?? null
   if (claim === null) return null
-  const from = new Date(claim.notBefore).toISOString()
+  const from = isoDate(claim.notBefore)
   return `the other members have agreed that the owner key of ${cluster} is lost, and that ${claim.key} can replace it from ${from} on. If that is wrong, the owner must run baton owner object`
 }

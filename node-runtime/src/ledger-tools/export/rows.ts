@@ -1,6 +1,7 @@
 /** What `baton export` writes of a block, as rows with fixed columns. */
 
 import type { Hash } from '@baton/shared/base/ids'
+import { isoDate } from '@baton/shared/base/iso-date'
 import {
   type Effect,
   effectsOf,
@@ -164,5 +165,5 @@ function nameOf({ node, cluster }: SeenVote): string {
 }
 
 function dateOf(time: number): string {
-  return new Date(time).toISOString()
+  return isoDate(time)
 }

@@ -22,7 +22,7 @@ export interface NetworkTerms {
   readonly preferredSite?: string
   /** A site of the nodes, or `outside`. It is not part of genesis, because the control plane can move. */
   readonly controlPlaneSite?: string
-  /** LE19: the ledger rules with which the network begins. 1: programs of 0.1.0 can join; 2: those of 0.2.0. Default: the newest. */
+  /** LE19: the ledger rules with which the network begins. 1: programs of 0.1.0 can join; 2: those of 0.2.0; 3: those of 0.3.0. Default: the newest. */
   readonly rules?: RulesVersion
   /** NW5: how errors of masters count. Values that are not given have their defaults. */
   readonly audit?: GenesisAudit

@@ -2,6 +2,7 @@
 
 import { BatonError } from '@baton/shared/base/errors'
 import type { ClusterId, Jws, PublicKey, UnixMs } from '@baton/shared/base/ids'
+import { isoDate } from '@baton/shared/base/iso-date'
 import { LIMITS } from '@baton/shared/base/limits'
 import type { OwnerRotation } from '@baton/shared/formats/statements/types'
 import type { Trust } from '@baton/shared/trust/authority-keys'
@@ -40,7 +41,7 @@ export async function newRotation(
   if (window > LIMITS.ownerWindowMs) throw refused(`--window is longer than ${LIMITS.ownerWindowMs / 86_400_000}d`)
   const open = openWindow(trust, cluster, issuedAt)
   if (open !== null) {
-    const end = new Date(open.at).toISOString()
+    const end = isoDate(open.at)
     throw refused(
       `a rotation of the owner key of ${cluster} is under way: the old key is valid until ${end}`,
       'rotate again after that',

@@ -31,16 +31,20 @@ function cborHead(bytes: Uint8Array, at: number): CborHead | null {
 
 /** Whether `bytes` hold more than `limit` values, as far as they can be read. Stops at the limit. */
 export function hasMoreValues(bytes: Uint8Array, limit: number): boolean {
-  if (bytes.length <= limit) return false
-  let at = 0
-  for (let values = 0; at < bytes.length; values++) {
-    if (values === limit) return true
+  return bytes.length > limit && countValues(bytes, limit + 1) > limit
+}
+
+/** The values that `bytes` begin with, up to `most`. Other bytes than CBOR give some number too, and always the same one. */
+export function countValues(bytes: Uint8Array, most: number = bytes.length): number {
+  let values = 0
+  for (let at = 0; at < bytes.length && values < most; ) {
+    values++
     const head = cborHead(bytes, at)
-    if (head === null) return false
+    if (head === null) break
     const { major, argument, end } = head
     at = major === BYTE_STRING || major === TEXT ? end + argument : end
   }
-  return false
+  return values
 }
 
 /**

@@ -17,6 +17,8 @@ export interface StateView {
   mintsFor?(key: PublicKey): ClusterId | null
   /** From version 3 of the rules on: the members at the height of the block. Null: those of genesis, with their keys. */
   changedMembers?(): ChangedMembers | null
+  /** LE35: counts a read or write that does not reach this view, because it stays in a draft on top of it. */
+  count?(value: Uint8Array | null): void
 }
 
 export interface ChangedMembers {
@@ -57,6 +59,12 @@ export type ExecutionOutcome =
   | { readonly ok: true; readonly writes: readonly StateWrite[]; readonly data?: unknown }
   | ApplicationFailure
 
+/**
+ * From version 4 of the rules on, `surcharge` is called after the execution if its work counts as more bytes than the transaction has. It gets the
+ * difference. Its writes take effect also when the transaction has failed.
+ */
+export type Acceptance = ExecutionOutcome & { readonly surcharge?: (bytes: number) => readonly StateWrite[] }
+
 /** The state after the last executed block. */
 export interface TipView extends StateView {
   /** The version of the ledger rules for the next block. Missing: 1. */
@@ -95,7 +103,9 @@ export interface Application {
    * From version 2 of the rules on: whether the sender may use the chain. The writes take effect even when the transaction fails afterwards. Without this
    * method, everybody may.
    */
-  accept?(sender: Sender, context: ExecutionContext, view: StateView): ExecutionOutcome
+  accept?(sender: Sender, context: ExecutionContext, view: StateView): Acceptance
+  /** From version 4 of the rules on: whether the application can decode this entry. A transaction that writes another one fails (LE34). */
+  canRead?(key: string, value: Uint8Array): boolean
   /** `path` is `kind/rest`. An unknown kind fails with `BAD_REQUEST`. */
   query(path: string, view: QueryView): QueryOutcome
 }

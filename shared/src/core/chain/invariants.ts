@@ -2,6 +2,7 @@
 
 import { compareTokens } from '../../base/ids.ts'
 import { votersAt } from '../../formats/members/member-list.ts'
+import { earliestDate } from './blocks/fits-chain.ts'
 import { entryOf } from './blocks/tokens.ts'
 import type { ChainState } from './chain.ts'
 import type { TokenEntry } from './types.ts'
@@ -17,7 +18,7 @@ export type ChainInvariant =
 export function chainInvariants(before: ChainState, after: ChainState): readonly ChainInvariant[] {
   const broken: ChainInvariant[] = []
   if (after.tip.height !== before.tip.height + 1) broken.push('tip-rises-by-one')
-  if (after.tip.time < before.tip.time) broken.push('time-never-falls')
+  if (after.tip.time < earliestDate(before)) broken.push('time-never-falls')
   if (after.tip.parts.previous !== before.tip.result) broken.push('results-are-chained')
   const voters = votersAt(after.members, after.tip.height)
   const { entries, observers } = after.tokens

@@ -15,6 +15,7 @@ import type { Claim, Grant, Mastership, Resignation } from '../../formats/statem
 import type { Proposal, Vote } from '../../formats/votes/messages.ts'
 import type { Application } from '../chain/application.ts'
 import type { BlockFault } from '../chain/blocks/judgement.ts'
+import type { LeftOut } from '../chain/blocks/trial.ts'
 import type { ConsensusTimeouts } from '../chain/consensus/timeouts.ts'
 import type { ConsensusEvent } from '../chain/consensus/types.ts'
 import type { ChainReader } from '../chain/store.ts'
@@ -224,6 +225,8 @@ export type NodeSend =
   | { readonly kind: 'signature'; readonly token: Token; readonly request: number; readonly date: Uint8Array }
   | { readonly kind: 'notSigned'; readonly request: number; readonly why: string; readonly last: SignPlace | null }
   | { readonly kind: 'getTransactions'; readonly height: Height; readonly round: Round }
+  /** LE36: remove these from the mempool. Another master may still propose one, so they are not refused to their clients by this alone. */
+  | { readonly kind: 'leftOut'; readonly transactions: readonly LeftOut[] }
   | { readonly kind: 'verifyCertificate'; readonly block: Block; readonly certificate: CommitCertificate }
   /** Verify these credentials. Feed the valid ones back as `granted` and the others as `unverifiable`. */
   | { readonly kind: 'verifyCredentials'; readonly credentials: readonly Credential[] }

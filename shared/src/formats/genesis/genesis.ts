@@ -13,7 +13,7 @@ export interface Genesis {
   readonly authorityKeys: readonly PublicKey[]
   readonly application: string
   /** The version of the rules from the first block on (LE19). Missing: 1. A program refuses a genesis with a version that it does not know. */
-  readonly rules?: 2 | 3 | undefined
+  readonly rules?: 2 | 3 | 4 | undefined
   /** Settings of the ledger with which the network begins (LE18). Missing values have defaults. */
   readonly settings?: { readonly [Name in SettingName]?: number } | undefined
   readonly heartbeatBlockMs: number

@@ -21,7 +21,7 @@ export const genesisSchema = z.strictObject({
   createdAt: z.iso.datetime(),
   authorityKeys: z.array(id.publicKey).min(1).max(8),
   application: z.string().min(1).max(64),
-  rules: z.literal([2, 3]).optional(),
+  rules: z.literal([2, 3, 4]).optional(),
   settings: z.partialRecord(z.enum(SETTINGS), z.int().nonnegative()).optional(),
   heartbeatBlockMs: milliseconds,
   clusters: z.array(genesisClusterSchema).min(1).max(LIMITS.clusters),
@@ -58,8 +58,9 @@ export function clusterOf<Cluster extends GenesisCluster>(
 function contradiction(genesis: Genesis): string | null {
   const { clusters, authorityKeys } = genesis
   if (genesis.settings !== undefined && genesis.rules === undefined)
-    return 'settings of the ledger need "rules": 2 or 3'
-  if (genesis.settings?.['member-units'] !== undefined && genesis.rules !== 3) return 'member-units needs "rules": 3'
+    return 'settings of the ledger need "rules": 2 or more'
+  if (genesis.settings?.['member-units'] !== undefined && genesis.rules === 2)
+    return 'member-units needs "rules": 3 or more'
   const inCluster = clusters.map(clusterProblem).find((problem) => problem !== null)
   return repeatedAmong(clusters, authorityKeys) ?? inCluster ?? auditProblem(genesis)
 }

@@ -9,6 +9,7 @@ import type { Block, CommitCertificate } from '@baton/shared/core/chain/types'
 import type { NodeSend } from '@baton/shared/core/node/io'
 import { blockOf, certificateIn } from '../decoded.ts'
 import type { Host } from '../host.ts'
+import { checkLedgerBounds } from './ledger-bounds.ts'
 import { Owners } from './owners.ts'
 import { electableWith, isVoid, type Scene } from './scene.ts'
 
@@ -45,9 +46,10 @@ export class Chain {
     }
     const known = this.#blocks.get(height)
     if (known === undefined) {
-      if (before !== undefined || height === 1) this.#dated(block, before?.time ?? 0, certificate)
+      if (before !== undefined || height === 1) this.#dated(block, before?.time ?? 0)
       this.#blocks.set(height, { hash: block.hash, result, time: block.header.time, node: host.node })
       this.#owners.executed(host, executed)
+      checkLedgerBounds(this.#scene, host, executed)
       for (const { id } of receipts) {
         const at = this.#heights.get(id)
         if (at !== undefined) this.#twice(id, at, height)
@@ -61,14 +63,20 @@ export class Chain {
   }
 
   /** NW6: f clusters may lie about the date, so a correct one must have had such a clock. The proposer does not check its own. */
-  #dated({ header }: Block, before: number, { round }: CommitCertificate): void {
+  #dated({ header }: Block, before: number): void {
     const { time, height, proposer } = header
     const clusters = new Set(this.#scene.voters.at(height))
+    if (time < before && before - time <= LIMITS.dateWrongMs - LIMITS.blockAheadMs) {
+      this.#scene.breach(
+        'NW6 a date goes back only from a wrong one',
+        `block ${height} is dated ${before - time} ms back`,
+      )
+    }
     const agree = new Set<ClusterId>()
     for (const { cluster, clock } of this.#scene.hosts.values()) {
       if (clusters.has(cluster) && time <= clock.highestWall() + LIMITS.blockAheadMs) agree.add(cluster)
     }
-    if (time <= before || round >= 4 * clusters.size || agree.size > faultsTolerated(clusters.size)) return
+    if (time <= before || agree.size > faultsTolerated(clusters.size)) return
     const who = `${agree.size} of ${clusters.size} clusters`
     this.#scene.breach(
       'NW6 a date needs the clocks of more than f clusters',

@@ -6,6 +6,7 @@ import { openTransactions } from '@baton/shared/core/chain/blocks/open-transacti
 import { rulesAt } from '@baton/shared/core/chain/execution/rules-votes'
 import { writtenBy } from '@baton/shared/core/chain/transactions/effects'
 import type { NodeSend } from '@baton/shared/core/node/io'
+import { RIVAL_PREFIX } from '../../rival.ts'
 import type { Host } from '../host.ts'
 import type { Scene } from './scene.ts'
 
@@ -24,6 +25,7 @@ export class Owners {
     for (const [index, { transaction }] of opened.ok ? opened.value.entries() : []) {
       const receipt = receipts[index]!
       for (const { key, version } of receipt.height === height ? writtenBy(transaction, receipt) : []) {
+        if (key.startsWith(RIVAL_PREFIX)) continue
         const creator = this.#creators.get(key)
         if (version === 1) this.#creators.set(key, transaction.sender)
         else if (creator !== transaction.sender && rulesAt(state.chain.votes, height) >= 2) {

@@ -4,7 +4,7 @@
  */
 
 import { sha256 } from '@baton/shared/base/crypto/hash-node'
-import type { ClusterId } from '@baton/shared/base/ids'
+import type { ClusterId, PublicKey } from '@baton/shared/base/ids'
 import { openTransactions } from '@baton/shared/core/chain/blocks/open-transactions'
 import { actionsOf } from '@baton/shared/core/chain/types'
 import type { NodeStep } from '@baton/shared/core/node/current-step'
@@ -33,8 +33,10 @@ export class Voters {
   /** The highest height that any node has executed. */
   tip = 0
   readonly #breach: Scene['breach']
-  /** The members that have signed each open change. */
-  readonly #signers = new Map<string, Set<ClusterId>>()
+  /** The keys that have signed each open change. */
+  readonly #signers = new Map<string, Set<PublicKey>>()
+  /** The owner keys that have replaced others. */
+  readonly #replacedBy = new Map<PublicKey, PublicKey>()
 
   constructor(founders: readonly ClusterId[], breach: Scene['breach']) {
     this.series = [{ from: 1, voters: founders, present: founders }]
@@ -78,18 +80,27 @@ export class Voters {
       if (action?.kind === 'activate') this.#change(action, height)
       if (action?.kind === 'sign-change' && this.#isSigned(action)) this.#change(action.change.what, height)
     }
+    // A new key signs from the next block on.
+    for (const [index, { transaction }] of opened.ok ? opened.value.entries() : []) {
+      const replacing = actionsOf(transaction).find((action) => action.kind === 'replace-minter')
+      if (replacing !== undefined && receipts[index]!.ok) this.#replacedBy.set(transaction.sender, replacing.to)
+    }
   }
 
   #isSigned({ change, signatures }: SignedChange): boolean {
     const name = JSON.stringify(change)
-    const signers = this.#signers.get(name) ?? new Set()
-    this.#signers.set(name, signers)
-    for (const member of this.newest.present) {
-      if (signatures.some(({ key }) => key === keyOf(ownerOf(member)))) signers.add(member)
-    }
+    const keys = new Set([...(this.#signers.get(name) ?? []), ...signatures.map(({ key }) => key)])
+    this.#signers.set(name, keys)
+    const signers = new Set(this.newest.present.filter((member) => keys.has(this.#ownerKey(member))))
     const { what } = change
     const isAgreed = what.kind !== 'remove' || what.reason === 'ejected' || signers.has(what.cluster)
     return isAgreed && this.areQuorum(signers, this.newest.from)
+  }
+
+  #ownerKey(member: ClusterId): PublicKey {
+    let key = keyOf(ownerOf(member))
+    while (this.#replacedBy.has(key)) key = this.#replacedBy.get(key)!
+    return key
   }
 
   #change(what: Change['what'], height: number): void {

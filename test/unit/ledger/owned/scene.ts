@@ -1,4 +1,4 @@
-/** A ledger of three members under version 2 or 3 of the ledger rules, without a chain. */
+/** A ledger of three members under version 2 or later of the ledger rules, without a chain. */
 
 import { toBase64Url } from '@baton/shared/base/crypto/bytes'
 import { sha256 } from '@baton/shared/base/crypto/hash-node'
@@ -32,14 +32,14 @@ export class Scene {
   readonly state = new Map<string, Uint8Array>()
   readonly view: StateView = { get: (key) => this.state.get(key) ?? null }
   /** The version in force. A test raises it as a vote would. */
-  rules: 2 | 3
+  rules: 2 | 3 | 4
   height = 1
   time = 0
   bytes = 200
   readonly #ledger: RecordsAndTransfers
   #count = 0
 
-  constructor(settings: NonNullable<Genesis['settings']> = {}, rules: 2 | 3 = 2) {
+  constructor(settings: NonNullable<Genesis['settings']> = {}, rules: 2 | 3 | 4 = 2) {
     this.rules = rules
     const clusters = MEMBERS.map((cluster, i) => ({ cluster, ownerKeys: [OWNERS[i]!] })) as never
     this.#ledger = new RecordsAndTransfers({ rules, settings, clusters })

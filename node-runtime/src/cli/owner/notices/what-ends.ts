@@ -1,6 +1,8 @@
 /** What a permanent statement of an owner ends, as sentences for whoever is about to send it. */
+
 import { unreachable } from '@baton/shared/base/assert'
 import type { NodeId } from '@baton/shared/base/ids'
+import { isoDate } from '@baton/shared/base/iso-date'
 import type { Revocation } from '@baton/shared/formats/statements/types'
 import type { Notice } from '@baton/shared/trust/notices'
 import type { ListedNode, ListedNodes } from '../../../setup/identity/identity-client.ts'
@@ -19,7 +21,7 @@ export function whatEnds({ kind, payload }: Notice, listed: ListedNodes | null):
     }
     case 'ownerRotation': {
       const { from, to, until } = payload
-      const end = new Date(until).toISOString()
+      const end = isoDate(until)
       return [
         `the owner key ${from} of ${cluster} ends at ${end}, with everything that it has signed: ${to} replaces it`,
       ]

@@ -1,4 +1,5 @@
 /** Loads the application of a node: the built-in one, or the module that the configuration names. No other file of the daemon knows the built-in ledger. */
+
 import { pathToFileURL } from 'node:url'
 import { BatonError, messageOf } from '@baton/shared/base/errors'
 import type { Application, StateView } from '@baton/shared/core/chain/application'
@@ -8,6 +9,7 @@ import { ownedDemands } from '@baton/shared/core/ledger/owned/demands'
 import type { Genesis } from '@baton/shared/formats/genesis/genesis'
 import { APPLICATION_INTERFACE, type ApplicationModule } from '../../../setup/application-module.ts'
 import type { NodeConfig } from '../../../setup/config/types.ts'
+import { withMethods } from './with-methods.ts'
 
 const METHODS = ['check', 'execute', 'query'] as const
 
@@ -61,7 +63,15 @@ async function loaded(file: string, context: Parameters<ApplicationModule['creat
   }
   const wrong = shapeProblem(application)
   if (wrong !== null) throw invalid(`${file} does not create an application: ${wrong}`, 'correct the module')
-  return application as Application
+  return withLedgerReaders(application as Application, context.builtIn())
+}
+
+/** LE34: a module with the layout of the built-in ledger stores nothing that this ledger cannot read, also if it does not pass `canRead` on. */
+function withLedgerReaders(application: Application, ledger: Application): Application {
+  if (application.snapshot !== ledger.snapshot) return application
+  const canRead: Application['canRead'] = (key, value) =>
+    ledger.canRead!(key, value) && (application.canRead?.(key, value) ?? true)
+  return withMethods(application, { canRead })
 }
 
 function shapeProblem(value: unknown): string | null {

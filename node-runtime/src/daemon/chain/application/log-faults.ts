@@ -2,6 +2,7 @@
  * Logs what an application throws, and each outcome that the ledger cannot use. The receipt `APPLICATION_FAULT` cannot say it, because a receipt must be the
  * same on all nodes.
  */
+
 import { inspect } from 'node:util'
 import { AssertionFailure } from '@baton/shared/base/assert'
 import type { Clock } from '@baton/shared/base/clock'
@@ -17,6 +18,8 @@ import type {
   QueryOutcome,
 } from '@baton/shared/core/chain/application'
 import { checkedExecution, isStoreError } from '@baton/shared/core/chain/execution/execute-transaction'
+import { OutOfWork } from '@baton/shared/core/chain/execution/work'
+import { withMethods } from './with-methods.ts'
 
 type Method = 'check' | 'accept' | 'execute' | 'query'
 
@@ -51,7 +54,7 @@ export function withFaultLog(application: Application, { log, now, checksOutcome
     try {
       outcome = run()
     } catch (error) {
-      if (!isStoreError(error)) report(method, error, context)
+      if (!isStoreError(error) && !(error instanceof OutOfWork)) report(method, error, context)
       throw error
     }
     try {
@@ -64,7 +67,7 @@ export function withFaultLog(application: Application, { log, now, checksOutcome
 
   /** A client waits for the answer. It learns nothing of the module. */
   function forClient(method: Method, error: unknown): unknown {
-    if (error instanceof AssertionFailure || isStoreError(error)) return error
+    if (error instanceof AssertionFailure || error instanceof OutOfWork || isStoreError(error)) return error
     if (error instanceof BatonError && error.code === 'NOT_HERE') return error
     report(method, error)
     if (error instanceof BatonError) return error
@@ -102,12 +105,7 @@ export function withFaultLog(application: Application, { log, now, checksOutcome
       }
     },
   }
-  return new Proxy(logged as Application, {
-    get(_, name: keyof Application) {
-      const own: unknown = logged[name] ?? application[name]
-      return typeof own === 'function' && !(name in logged) ? own.bind(application) : own
-    },
-  })
+  return withMethods(application, logged)
 }
 
 /** With the stack, if there is one. Anything can be thrown, also a value that throws when it is read. */

@@ -4,6 +4,7 @@
  */
 
 import { Allowance } from '@baton/shared/base/allowance'
+import { AssertionFailure } from '@baton/shared/base/assert'
 import type { Verifier } from '@baton/shared/base/crypto/signing'
 import { BatonError, isErrorCode } from '@baton/shared/base/errors'
 import type { Hash, Height, NodeId } from '@baton/shared/base/ids'
@@ -142,8 +143,8 @@ export class Submissions {
   }
 
   /**
-   * Takes transactions that other masters have gossiped. This master does not spread them again. Those that it has no room for are proposed by the
-   * others only.
+   * Takes transactions that other masters have gossiped, and admits them like those of a client. This master does not spread them again. Those that it
+   * refuses or has no room for are proposed by the others only.
    */
   async receive(transactions: readonly Uint8Array[], source = ''): Promise<void> {
     if (!isLeading(this.#ports.state())) return
@@ -172,18 +173,26 @@ export class Submissions {
 
   /** Decodes the transactions that this master has not seen yet. */
   *#decodeFresh(transactions: readonly Uint8Array[], fresh: SignedTransaction[]): LongWork<void> {
-    const { hash, reader, mempool, state } = this.#ports
+    const { hash, reader, mempool } = this.#ports
     for (const bytes of transactions) {
-      const { chain } = state()
-      const next = (chain.tip.height + 1) as Height
       const id = transactionId(hash, bytes)
       const isKnown = mempool.isProposed(id) || mempool.get(id) !== undefined
       if (!isKnown && reader.transaction(id) === null) {
         const decoded = decodeSigned(hash, new Uint8Array(bytes), id)
-        const fits = decoded.ok && misfitIn(chain, next, decoded.value) === null
-        if (fits && mempool.hasRoomFor(decoded.value)) fresh.push(decoded.value)
+        if (decoded.ok && mempool.hasRoomFor(decoded.value) && this.#admits(decoded.value)) fresh.push(decoded.value)
       }
       yield
+    }
+  }
+
+  #admits(signed: SignedTransaction): boolean {
+    const { hash, state, reader, application } = this.#ports
+    try {
+      return admitTransaction(hash, state().chain, signed, reader, application).ok
+    } catch (error) {
+      // A client would get the error as its answer. Faults of the application are logged where they are thrown.
+      if (error instanceof AssertionFailure) throw error
+      return false
     }
   }
 

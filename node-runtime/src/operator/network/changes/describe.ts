@@ -1,6 +1,7 @@
 /** A change in plain words. */
 
 import type { ClusterId } from '@baton/shared/base/ids'
+import { isoDate } from '@baton/shared/base/iso-date'
 import type { Motion } from '@baton/shared/formats/members/change'
 import { type MemberSet, memberIn, newestSet } from '@baton/shared/formats/members/member-list'
 import { areEnough, type Needed, neededFor } from '@baton/shared/formats/members/signers'
@@ -17,8 +18,7 @@ import { networkChangeLines } from './network-policy.ts'
 export function describeProposal(proposal: Proposal): string {
   const { change, members } = proposal
   const set = newestSet(members)
-  const expiry =
-    change.expiresAt === undefined ? 'It does not expire' : `It expires at ${new Date(change.expiresAt).toISOString()}`
+  const expiry = change.expiresAt === undefined ? 'It does not expire' : `It expires at ${isoDate(change.expiresAt)}`
   return [
     `Change ${change.number} of network ${members.network}: ${describeEffect(change.what)}.`,
     '',
@@ -125,7 +125,7 @@ export function sequelLines(what: Motion, set: MemberSet): readonly string[] {
       return [`${what.cluster} can stop its nodes.`]
     case 'claim-owner':
       return [
-        `Next, from ${new Date(memberIn(set, what.cluster)!.claim!.notBefore).toISOString()} on, with the new key: baton owner take-over`,
+        `Next, from ${isoDate(memberIn(set, what.cluster)!.claim!.notBefore)} on, with the new key: baton owner take-over`,
       ]
     case 'policy':
       return []

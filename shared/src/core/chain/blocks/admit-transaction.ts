@@ -1,18 +1,22 @@
 /** Decides whether a transaction may enter a mempool. */
 
 import type { Height } from '../../../base/ids.ts'
+import { LIMITS } from '../../../base/limits.ts'
 import { type Failure, failure } from '../../../base/result.ts'
 import type { HashFunction } from '../../../base/step.ts'
 import type { Application, CheckResult } from '../application.ts'
+import { applicationFailure } from '../application.ts'
 import type { ChainState } from '../chain.ts'
 import { decodeReceipt } from '../codec/receipt.ts'
 import { storedState } from '../execution/block-state.ts'
 import { checkMemberAction } from '../execution/member-actions.ts'
 import { rulesAt } from '../execution/rules-votes.ts'
+import { TOO_MUCH_WORK, Work } from '../execution/work.ts'
 import { firstBlock, lacksIds } from '../state/first-block.ts'
 import type { ChainReader } from '../store.ts'
 import { applicationActions, memberActionOf, partOf, type Receipt, type SignedTransaction, senderOf } from '../types.ts'
 import { type Misfit, misfitIn } from './fits-chain.ts'
+import { Trial } from './trial.ts'
 
 /** `executed`: the transaction is already in the chain, so a retry is answered with its first receipt. */
 export type Admission =
@@ -49,7 +53,7 @@ export function admitTransaction(
   const action = memberActionOf(signed.transaction)
   const check =
     action === null
-      ? checkAll(chain, height, signed, reader, application)
+      ? (checkWork(hash, chain, signed, reader, application) ?? checkAll(chain, height, signed, reader, application))
       : checkMemberAction(hash, chain, reader, signed.transaction.sender, action)
   return check.ok ? { ok: true, kind: 'new' } : failure('TRANSACTION_REJECTED', `${check.code}: ${check.why}`)
 }
@@ -61,6 +65,19 @@ function doubtAbout({ why }: Misfit, reader: Pick<ChainReader, 'stateValue'>): s
   return `. It may have been executed before height ${first}: only a node with the earlier blocks can tell`
 }
 
+/** LE36: before version 4 of the rules, nothing but a refusal limits the work of a transaction. */
+function checkWork(
+  hash: HashFunction,
+  chain: Pick<ChainState, 'votes' | 'tip' | 'members'>,
+  signed: SignedTransaction,
+  reader: Pick<ChainReader, 'stateValue'>,
+  application: Application,
+): CheckResult | null {
+  if (rulesAt(chain.votes, (chain.tip.height + 1) as Height) >= 4) return null
+  const objection = Trial.of(chain, chain.tip.time, { hash, reader, application })?.take(signed)
+  return objection?.kind === 'harmful' ? applicationFailure(objection.code, objection.why) : null
+}
+
 function checkAll(
   chain: Pick<ChainState, 'votes' | 'tip'>,
   height: Height,
@@ -68,19 +85,21 @@ function checkAll(
   reader: Pick<ChainReader, 'stateValue'>,
   application: Application,
 ): CheckResult {
-  const view = storedState(reader, chain)
   const rules = rulesAt(chain.votes, height)
-  if (rules >= 2 && application.accept !== undefined) {
-    const accepted = application.accept(
-      senderOf(signed),
-      { id: signed.id, height, index: 0, time: chain.tip.time, rules },
-      view,
-    )
-    if (!accepted.ok) return accepted
+  const view = Object.assign(new Work(storedState(reader, chain), LIMITS.transactionWork), { rules })
+  try {
+    if (rules >= 2 && application.accept !== undefined) {
+      const context = { id: signed.id, height, index: 0, time: chain.tip.time, rules }
+      const accepted = application.accept(senderOf(signed), context, view)
+      if (!accepted.ok) return accepted
+    }
+    for (const action of applicationActions(signed.transaction)) {
+      const check = application.check(partOf(signed.transaction, action), view)
+      if (!check.ok) return check
+    }
+    return { ok: true }
+  } catch (error) {
+    if (view.isExhausted) return TOO_MUCH_WORK
+    throw error
   }
-  for (const action of applicationActions(signed.transaction)) {
-    const check = application.check(partOf(signed.transaction, action), view)
-    if (!check.ok) return check
-  }
-  return { ok: true }
 }

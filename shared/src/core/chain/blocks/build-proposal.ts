@@ -10,7 +10,7 @@ import { type BlockFields, buildBlock } from '../codec/block.ts'
 import { encodeCertificate } from '../codec/certificate.ts'
 import type { ChainReader } from '../store.ts'
 import { type Block, type CommitCertificate, memberActionOf, type SignedTransaction } from '../types.ts'
-import { misfitIn } from './fits-chain.ts'
+import { earliestDate, misfitIn } from './fits-chain.ts'
 import { applyMasterships, newMasterships } from './tokens.ts'
 
 /** Upper bound for the header and the lengths of the fields. */
@@ -20,10 +20,12 @@ const LENGTH_BYTES = 5
 
 export interface ProposalInput {
   readonly proposer: ClusterId
-  /** In ms. Raised to the tip's time if it is lower. */
+  /** In ms. Raised to `earliestDate` if it is lower. */
   readonly time: number
   /** Verified transactions in the order of the mempool. The block takes them until one does not fit. */
   readonly transactions: Iterable<SignedTransaction>
+  /** Asked for each transaction that fits, in the order of the block. Default: all are taken. */
+  readonly takes?: ((signed: SignedTransaction) => boolean) | undefined
   /** All verified masterships that the proposer knows. The block takes those with higher tokens than the table (NW3, ID8). */
   readonly masterships: Iterable<Mastership>
   /** A certificate of the tip that passes `checkCertificate`; null at height 0. */
@@ -54,7 +56,7 @@ export function buildProposal(
     network: chain.network,
     height: (tip.height + 1) as Height,
     previous: tip.hash,
-    time: Math.max(input.time, tip.time),
+    time: Math.max(input.time, earliestDate(chain)),
     proposer,
     tokens: tokens.value.hash,
     result: tip.result,
@@ -91,6 +93,7 @@ function select(
     // MB2: it waits for the next block, when the change before it is in force.
     if (chain.nextTokens.announces !== null && memberActionOf(signed.transaction) !== null) continue
     if (!fits || reader.transaction(signed.id) !== null) continue
+    if (input.takes?.(signed) === false) continue
     chosen.set(signed.id, signed)
     left -= size
   }

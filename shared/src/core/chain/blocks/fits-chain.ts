@@ -1,4 +1,4 @@
-/** Whether a transaction may be in a block of this chain, whatever it does. */
+/** Whether a transaction, whatever it does, or a date may be in a block of this chain. */
 import type { Height } from '../../../base/ids.ts'
 import { LIMITS } from '../../../base/limits.ts'
 import type { ChainState } from '../chain.ts'
@@ -40,4 +40,9 @@ export function misfitIn(
     return at(`TOO_LONG: its last height can be at most ${LIMITS.transactionHeights} above the next block, ${height}`)
   }
   return null
+}
+
+/** NW6: the earliest date of a valid next block. From version 4 of the rules on, a chain can leave a wrong date, and the voters' clocks decide when. */
+export function earliestDate({ tip, votes }: Pick<ChainState, 'tip' | 'votes'>): number {
+  return rulesAt(votes, (tip.height + 1) as Height) >= 4 ? 0 : tip.time
 }

@@ -2,11 +2,12 @@
 import type { ErrorCode } from '../../../base/errors.ts'
 
 /**
- * What is wrong with a block. Five faults need not be the proposer's:
+ * What is wrong with a block. Six faults need not be the proposer's:
  * `height` and `previous`: this node may be at another height of the chain.
  * `result`: this node and the proposer have computed different results (GU4).
  * `recovering`: the proposer does not know of a recovering master yet (NW3).
  * `clock`: the proposer's clock is far ahead, or this node's is behind (NW6).
+ * `work`: the trial of the block has failed, which this node's application or disk can cause too (LE36).
  */
 export type BlockFault =
   | 'network'
@@ -20,8 +21,9 @@ export type BlockFault =
   | 'transactions'
   | 'recovering'
   | 'clock'
+  | 'work'
 
-const NOBODYS: ReadonlySet<BlockFault> = new Set(['height', 'previous', 'result', 'recovering', 'clock'])
+const NOBODYS: ReadonlySet<BlockFault> = new Set(['height', 'previous', 'result', 'recovering', 'clock', 'work'])
 
 /** Whether only a faulty proposer can make such a block (NW5). */
 export function isProposersFault(fault: BlockFault): boolean {

@@ -8,7 +8,7 @@ import type { ChainState } from '../chain.ts'
 import type { ChainReader } from '../store.ts'
 import type { Block, SignedTransaction } from '../types.ts'
 import { checkCertificate, type MastershipLookup } from './check-certificate.ts'
-import { misfitIn } from './fits-chain.ts'
+import { earliestDate, misfitIn } from './fits-chain.ts'
 import { type BlockRefusal, refuse } from './judgement.ts'
 import { applyMasterships, type TokenTable } from './tokens.ts'
 
@@ -62,7 +62,7 @@ export function continuesChain(
   if (header.result !== tip.result) {
     return refuse('result', `after height ${tip.height} this node has another result`, 'PEER_UNEXPECTED')
   }
-  if (header.time < tip.time) return refuse('time', `time ${header.time} is before ${tip.time}`)
+  if (header.time < earliestDate(chain)) return refuse('time', `time ${header.time} is before ${tip.time}`)
   if (!chain.nextTokens.entries.some(({ cluster }) => cluster === header.proposer)) {
     return refuse('proposer', `${header.proposer} is not a voter at this height`)
   }

@@ -12,7 +12,9 @@ export class Draft implements StateView {
 
   get(key: string): Uint8Array | null {
     const written = this.#written.get(key)
-    return written === undefined ? this.#base.get(key) : written
+    if (written === undefined) return this.#base.get(key)
+    this.count(written)
+    return written
   }
 
   creator(record: string): PublicKey | null {
@@ -27,7 +29,12 @@ export class Draft implements StateView {
     return this.#base.changedMembers?.() ?? null
   }
 
+  count(value: Uint8Array | null): void {
+    this.#base.count?.(value)
+  }
+
   set(key: string, value: Uint8Array | null): void {
+    this.count(value)
     this.#written.set(key, value)
   }
 

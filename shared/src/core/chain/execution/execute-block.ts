@@ -77,7 +77,7 @@ export function executeBlock(chain: ChainState, decided: DecidedBlock, context: 
   const rules = rulesAt(chain.votes, header.height)
   const earlier = earlierRecords(chain, hash, reader)
   const state = new BlockState(reader, chain, earlier.found)
-  const changing = new MemberChanges(hash, chain, reader)
+  const changing = new MemberChanges(hash, chain, reader, rules >= 4)
   const executions = executeAll(decided, rules, { state, changing }, context)
   const { members } = changing
   const counted = countVotes(
@@ -89,7 +89,7 @@ export function executeBlock(chain: ChainState, decided: DecidedBlock, context: 
   )
   const announced = announcedAt(members, header.height)
   const votes = announced === null ? counted : votesAfterChange(counted, members, header.height)
-  const changes = new Map([...earlier.joining, ...state.changes(), ...changing.entries])
+  const changes = new Map([...earlier.joining, ...state.changes(), ...changing.entries()])
   if (rules >= 2) {
     const own = [
       ...idChanges(header.height, executions.executed, reader),

@@ -2,8 +2,17 @@
 
 import { BatonError, ERROR_CODES } from '../../../base/errors.ts'
 import { LIMITS } from '../../../base/limits.ts'
-import type { Application, ExecutionContext, ExecutionOutcome, StateView } from '../application.ts'
-import { encodeReceipt } from '../codec/receipt.ts'
+import type {
+  Acceptance,
+  Application,
+  ApplicationFailure,
+  ExecutionContext,
+  ExecutionOutcome,
+  StateView,
+  StateWrite,
+} from '../application.ts'
+import { applicationFailure } from '../application.ts'
+import { decodeReceipt, encodeReceipt } from '../codec/receipt.ts'
 import {
   applicationActions,
   isBundle,
@@ -17,10 +26,12 @@ import {
 import { allOrNone, withWrites } from './all-or-none.ts'
 import type { BlockState } from './block-state.ts'
 import { Draft } from './draft.ts'
+import { PRICES, TOO_MUCH_WORK, Work } from './work.ts'
 
 const CODE_PATTERN = /^[A-Z][A-Z0-9_]{0,63}$/
 /** The same text on every node, because messages of JavaScript engines differ and the receipt is part of the result hash. */
 const FAULT = { ok: false, code: 'APPLICATION_FAULT', why: 'the application failed on this transaction' } as const
+const UNREADABLE = applicationFailure('UNREADABLE', 'the transaction would store what cannot be read again')
 const NO_FAILURE = `an outcome without \`ok\` needs an upper-case code, and a why of up to ${LIMITS.whyCharacters} characters`
 const NO_WRITE = `a write needs a key of up to ${LIMITS.stateKeyCharacters} characters outside ${SYSTEM_PREFIX}, and bytes or null`
 
@@ -29,37 +40,111 @@ export interface Execution {
   readonly encoded: Uint8Array
 }
 
-/**
- * If the application throws or returns an invalid outcome, the transaction gets a failed receipt, which is the same on all nodes. A failure of this
- * node's store is thrown instead, because other nodes do not have it.
- */
+/** An execution that has not changed the state yet. */
+export interface Run extends Execution {
+  readonly writes: readonly StateWrite[]
+  /** False: `accept` has refused it, so no quota pays for it. */
+  readonly isAccepted: boolean
+  /** Above the limit if that has ended it. 0 without a limit. */
+  readonly work: number
+}
+
+/** Applies the writes to `state`. */
 export function executeTransaction(
   signed: SignedTransaction,
   context: ExecutionContext,
   state: BlockState,
   application: Application,
 ): Execution {
-  if (rulesOf(context) >= 2 && application.accept !== undefined) {
-    const refused = attempt(
-      () => application.accept!(senderOf(signed), context, state),
-      context,
-      state,
-      checkedAcceptance,
-    )
-    if (refused !== null) return refused
-  }
+  const run = runTransaction(signed, context, state, application, rulesOf(context) >= 4 ? LIMITS.transactionWork : null)
+  state.apply(run.writes)
+  return run
+}
+
+/**
+ * If the application throws or returns an invalid outcome, the transaction gets a failed receipt, which is the same on all nodes. A failure of this
+ * node's store is thrown instead, because other nodes do not have it.
+ * @param workLimit null: the work is not counted
+ */
+export function runTransaction(
+  signed: SignedTransaction,
+  context: ExecutionContext,
+  state: BlockState,
+  application: Application,
+  workLimit: number | null,
+): Run {
+  const rules = rulesOf(context)
+  const work = workLimit === null ? null : new Work(state, workLimit)
+  const draft = new Draft(work ?? state)
+  const failed = (failure: ApplicationFailure) => checkedExecution(failure, context)
   const { transaction } = signed
-  const execute = (action: TransactionPart['action'], view: StateView) =>
-    application.execute(partOf(transaction, action), context, view)
-  return attempt(
-    () =>
-      isBundle(transaction)
-        ? executeAll(applicationActions(transaction), execute, state)
-        : execute(transaction.action, state),
-    context,
-    state,
-    checkedExecution,
-  )
+  let surcharge: Acceptance['surcharge']
+
+  /** Null: the writes are taken. */
+  function take(writes: readonly StateWrite[]): Execution | null {
+    if (!writes.every(isWrite)) throw new NoOutcome(NO_WRITE)
+    work?.store(writes)
+    // The application may have caught the end of its work.
+    if (work?.isExhausted) return failed(TOO_MUCH_WORK)
+    if (rules >= 4 && !areReadable(writes, application)) return failed(UNREADABLE)
+    draft.apply(writes)
+    return null
+  }
+
+  function attempt<Done>(run: () => Done): Done | Execution {
+    try {
+      const done = run()
+      if (state.storeFailure === null) return work?.isExhausted ? failed(TOO_MUCH_WORK) : done
+    } catch (error) {
+      if (state.storeFailure === null) {
+        if (isStoreError(error)) throw error
+        return failed(work?.isExhausted ? TOO_MUCH_WORK : FAULT)
+      }
+    }
+    throw state.storeFailure.cause
+  }
+
+  const refusal = attempt(() => {
+    if (rules < 2 || application.accept === undefined) return null
+    const accepted = application.accept(senderOf(signed), context, draft)
+    surcharge = accepted.surcharge
+    return accepted.ok ? take(accepted.writes) : failed(accepted)
+  })
+  if (refusal !== null) return { ...refusal, writes: [], isAccepted: false, work: work?.spent ?? 0 }
+
+  const execute = (action: TransactionPart['action'], view: StateView) => {
+    work?.spend(PRICES.action)
+    return application.execute(partOf(transaction, action), context, view)
+  }
+  const { receipt, encoded } = attempt(() => {
+    const outcome = isBundle(transaction)
+      ? executeAll(applicationActions(transaction), execute, draft)
+      : execute(transaction.action, draft)
+    const execution = checkedExecution(outcome, context)
+    if (!outcome.ok) return execution
+    if (rules >= 4 && !decodeReceipt(execution.encoded).ok) return failed(UNREADABLE)
+    return take(outcome.writes) ?? execution
+  })
+  const spent = work?.spent ?? 0
+  const owed = Math.floor(Math.min(spent, LIMITS.transactionWork) / LIMITS.workPerByte) - signed.bytes.length
+  if (rules >= 4 && owed > 0) draft.apply(surchargeOf(surcharge, owed, application))
+  return { receipt, encoded, writes: draft.writes(), isAccepted: true, work: spent }
+}
+
+/** LE34. */
+function areReadable(writes: readonly StateWrite[], application: Application): boolean {
+  return writes.every(({ key, value }) => value === null || (application.canRead?.(key, value) ?? true))
+}
+
+/** The receipt is fixed by now, so a surcharge that fails is left out. */
+function surchargeOf(surcharge: Acceptance['surcharge'], bytes: number, application: Application) {
+  try {
+    const writes = surcharge?.(bytes) ?? []
+    return writes.every(isWrite) && areReadable(writes, application) ? writes : []
+  } catch (error) {
+    if (isStoreError(error)) throw error
+    return []
+  }
 }
 
 function rulesOf({ rules = 1 }: ExecutionContext): number {
@@ -70,7 +155,7 @@ function rulesOf({ rules = 1 }: ExecutionContext): number {
 function executeAll(
   actions: readonly TransactionPart['action'][],
   execute: (action: TransactionPart['action'], view: StateView) => ExecutionOutcome,
-  state: BlockState,
+  state: StateView,
 ): ExecutionOutcome {
   const draft = new Draft(state)
   const acted = allOrNone(actions, (action) => {
@@ -79,28 +164,6 @@ function executeAll(
     return outcome
   })
   return withWrites(acted, draft)
-}
-
-function attempt<Checked>(
-  run: () => ExecutionOutcome,
-  context: ExecutionContext,
-  state: BlockState,
-  check: (outcome: ExecutionOutcome, context: ExecutionContext) => Checked,
-): Checked | Execution {
-  try {
-    const outcome = run()
-    const checked = check(outcome, context)
-    if (state.storeFailure === null) {
-      if (outcome.ok) state.apply(outcome.writes)
-      return checked
-    }
-  } catch (error) {
-    if (state.storeFailure === null) {
-      if (isStoreError(error)) throw error
-      return withReceipt({ id: context.id, height: context.height, index: context.index, ...FAULT })
-    }
-  }
-  throw state.storeFailure.cause
 }
 
 export function isStoreError(error: unknown): boolean {
@@ -124,13 +187,6 @@ export function checkedExecution(outcome: ExecutionOutcome, context: ExecutionCo
   if (execution.encoded.length > (rulesOf(context) >= 2 ? LIMITS.receiptBytes : LIMITS.transactionBytes))
     throw new NoOutcome('the data of the receipt are too large')
   return execution
-}
-
-/** Null: the sender may use the chain. That alone gives no receipt. */
-function checkedAcceptance(outcome: ExecutionOutcome, context: ExecutionContext): Execution | null {
-  if (!outcome.ok) return checkedExecution(outcome, context)
-  if (!outcome.writes.every(isWrite)) throw new NoOutcome(NO_WRITE)
-  return null
 }
 
 function withReceipt(receipt: Receipt): Execution {

@@ -2,13 +2,14 @@
  * Executes the actions about members (MB3, MB5, MB8). They pass neither the application nor its quotas, so no client and no application can keep the
  * members from changing. The texts of refusals are in receipts, so they never change.
  */
+
 import { unreachable } from '../../../base/assert.ts'
 import type { ClusterId, Height, PublicKey } from '../../../base/ids.ts'
 import { LIMITS } from '../../../base/limits.ts'
 import type { HashFunction } from '../../../base/step.ts'
-import type { Change, MemberAction, Motion, SignedChange } from '../../../formats/members/change.ts'
+import type { Change, ExecutedChange, MemberAction, Motion, SignedChange } from '../../../formats/members/change.ts'
 import { changeHash } from '../../../formats/members/change-codec.ts'
-import { type MemberList, memberIn, newestSet, nextChange } from '../../../formats/members/member-list.ts'
+import { type MemberList, memberIn, newestSet, nextChange, presentIn } from '../../../formats/members/member-list.ts'
 import { changeProblem, withChange } from '../../../formats/members/next-set.ts'
 import { areEnough, isAsked, neededFor, signingKeys } from '../../../formats/members/signers.ts'
 import { type ApplicationFailure, applicationFailure, type CheckResult, type ExecutionOutcome } from '../application.ts'
@@ -29,25 +30,38 @@ interface Place {
   readonly time: number
 }
 
+/** LE34. Before version 4 of the rules this is no result: such an action only gets into no block. */
+export const NO_PLACE = applicationFailure('TOO_MANY', 'a signer has signed its part of all changes that can wait')
+
 /** The members while one block is executed. */
 export class MemberChanges {
   members: MemberList
-  /** What the block changes in the state tree. */
-  readonly entries = new Map<string, Uint8Array | null>()
+  readonly #executed: ExecutedChange[] = []
+  readonly #sharesPlaces: boolean
   readonly #hash: HashFunction
   readonly #votes: RulesVotes
   readonly #reader: Pick<ChainReader, 'stateValue'>
   #open: readonly OpenChange[] | null = null
+  #isOpenChanged = false
 
+  /** @param sharesPlaces whether an action can fail with `NO_PLACE` */
   constructor(
     hash: HashFunction,
     chain: Pick<ChainState, 'members' | 'votes'>,
     reader: Pick<ChainReader, 'stateValue'>,
+    sharesPlaces: boolean,
   ) {
+    this.#sharesPlaces = sharesPlaces
     this.members = chain.members
     this.#hash = hash
     this.#votes = chain.votes
     this.#reader = reader
+  }
+
+  /** What the block changes in the state tree. */
+  entries(): readonly (readonly [key: string, value: Uint8Array | null])[] {
+    const open = this.#isOpenChanged ? [[OPEN_CHANGES_KEY, encodeOpenChanges(this.#open!)] as const] : []
+    return [...this.#executed.map(changeEntry), ...open]
   }
 
   /** Changes nothing when it fails. The driver has verified the signatures in the action. */
@@ -84,10 +98,14 @@ export class MemberChanges {
     const signers = [...signed.keys()].sort()
     if (areEnough(needed, signers)) return this.#apply(change, signers, place)
     const others = waiting.filter((open) => open !== known)
-    const openOf = (member: ClusterId) => others.filter(({ keys }) => keys.some((key) => signsFor.get(key) === member))
-    if (known === undefined && signers.every((member) => openOf(member).length >= LIMITS.openChanges)) {
+    const counts = signedByMember(others, signsFor)
+    const openOf = (member: ClusterId) => counts.get(member) ?? 0
+    if (known === undefined && signers.every((member) => openOf(member) >= LIMITS.openChanges)) {
       return applicationFailure('TOO_MANY', 'its signers have signed too many changes that still lack signatures')
     }
+    // A change waits only while it has a present key of a member, so new keys give no new places.
+    const part = Math.floor(LIMITS.allOpenChanges / presentIn(set).length)
+    if (this.#sharesPlaces && signers.some((member) => !before.has(member) && openOf(member) >= part)) return NO_PLACE
     this.#keepOpen([...others, { change, hash, keys: [...signed.values()] }])
     return { ok: true, writes: [], data: { number: change.number, hash, signers, executed: false } }
   }
@@ -102,7 +120,7 @@ export class MemberChanges {
 
   #keepOpen(open: readonly OpenChange[]): void {
     this.#open = open
-    this.entries.set(OPEN_CHANGES_KEY, encodeOpenChanges(open))
+    this.#isOpenChanged = true
   }
 
   /** The list does not know the keys that have replaced a minter (LE13). */
@@ -141,7 +159,7 @@ export class MemberChanges {
     const next = withChange(this.#hash, this.members, executed)
     if (!next.ok) return refused(next.why)
     this.members = next.value
-    this.entries.set(...changeEntry(executed))
+    this.#executed.push(executed)
     this.#keepOpen([])
     const { number, hash, from } = newestSet(next.value)
     return { ok: true, writes: [], data: { number, hash, signers, executed: true, from } }
@@ -160,7 +178,20 @@ export function checkMemberAction(
   // The date of the tip of an idle chain is up to one heartbeat block old.
   const time = chain.tip.time + (action.kind === 'replace-owner' ? policy.heartbeatBlockMs : 0)
   const height = Math.max(chain.tip.height + 1, from) as Height
-  return new MemberChanges(hash, chain, reader).execute(sender, action, { height, time })
+  return new MemberChanges(hash, chain, reader, true).execute(sender, action, { height, time })
+}
+
+/** How many of the changes each member has signed. */
+function signedByMember(
+  open: readonly OpenChange[],
+  signsFor: ReadonlyMap<PublicKey, ClusterId>,
+): ReadonlyMap<ClusterId | undefined, number> {
+  const counts = new Map<ClusterId | undefined, number>()
+  // A change keeps one key of each member.
+  for (const { keys } of open) {
+    for (const member of keys.map((key) => signsFor.get(key))) counts.set(member, (counts.get(member) ?? 0) + 1)
+  }
+  return counts
 }
 
 function refused(why: string): ApplicationFailure {

@@ -24,9 +24,9 @@ import type { ChainReader, LedgerWrite } from '../store.ts'
 import { actionsOf, type Receipt, type SignedTransaction, SYSTEM_PREFIX } from '../types.ts'
 
 /** The newest version of the rules that this program executes. */
-export const KNOWN_RULES = 3
+export const KNOWN_RULES = 4
 /** A version that this program executes. */
-export type RulesVersion = 1 | 2 | 3
+export type RulesVersion = 1 | 2 | 3 | 4
 
 export const RULES_KEY = `${SYSTEM_PREFIX}rules`
 export const VOTES_KEY = `${SYSTEM_PREFIX}votes`

@@ -6,9 +6,9 @@ import { BatonError } from '../../../base/errors.ts'
 import type { Height } from '../../../base/ids.ts'
 
 /** Decodes a stored CBOR array; null when nothing is stored. Throws `STORAGE_DAMAGED`. */
-export function storedField<T>(bytes: Uint8Array | null, shape: (fields: FieldReader) => T): T | null {
+export function storedField<T>(bytes: Uint8Array | null, shape: (fields: FieldReader) => T, values?: number): T | null {
   if (bytes === null) return null
-  const decoded = decodeCanonical(bytes)
+  const decoded = decodeCanonical(bytes, values)
   if (!decoded.ok) throw damaged(decoded.why)
   try {
     return FieldReader.read(decoded.value, shape)

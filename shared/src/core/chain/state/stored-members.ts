@@ -1,6 +1,7 @@
 /** The executed changes of the members, and those that wait for signatures, as entries of the state tree. */
 
 import { encodeCanonical } from '../../../base/codec/cbor.ts'
+import type { FieldReader } from '../../../base/codec/field-reader.ts'
 import { hashToBytes } from '../../../base/codec/hash-bytes.ts'
 import { publicKeyBytes } from '../../../base/codec/public-key.ts'
 import type { Hash, PublicKey } from '../../../base/ids.ts'
@@ -25,18 +26,16 @@ export interface OpenChange {
   readonly keys: readonly PublicKey[]
 }
 
-/** Oldest first. Throws `STORAGE_DAMAGED`. */
+/** Oldest first. Has no limit, because version 3 of the rules stores any number (LE34). Throws `STORAGE_DAMAGED`. */
 export function readOpenChanges(reader: Pick<ChainReader, 'stateValue'>): readonly OpenChange[] {
-  const stored = storedField(reader.stateValue(OPEN_CHANGES_KEY), (fields) =>
-    fields.list(LIMITS.clusters * LIMITS.openChanges, (item) =>
-      item.array((open) => ({
-        change: readChange(open, motionSchema),
-        hash: open.hash(),
-        keys: open.list(LIMITS.clusters, (key) => key.publicKey()),
-      })),
-    ),
-  )
-  return stored ?? []
+  const all = Number.POSITIVE_INFINITY
+  const read = (open: FieldReader) => ({
+    change: readChange(open, motionSchema),
+    hash: open.hash(),
+    keys: open.list(LIMITS.clusters, (key) => key.publicKey()),
+  })
+  const list = (fields: FieldReader) => fields.list(all, (item) => item.array(read))
+  return storedField(reader.stateValue(OPEN_CHANGES_KEY), list, all) ?? []
 }
 
 export function encodeOpenChanges(open: readonly OpenChange[]): Uint8Array | null {

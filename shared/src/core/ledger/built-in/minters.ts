@@ -63,11 +63,13 @@ export class Minters {
 
   /** Null: the key has never been a minter. */
   #of(key: PublicKey, view: StateView): StoredMinter | null {
-    const stored = storedField(view.get(minterKey(key)), (fields) => ({
-      replacedBy: fields.nullable(() => fields.publicKey()),
-    }))
+    const stored = readMinter(view, key)
     return stored ?? (this.#ofGenesis.has(key) || cameLater(key, view) ? { replacedBy: null } : null)
   }
+}
+
+export function readMinter(view: StateView, key: PublicKey): StoredMinter | null {
+  return storedField(view.get(minterKey(key)), (fields) => ({ replacedBy: fields.nullable(() => fields.publicKey()) }))
 }
 
 /** MB7, MB8: its member has left, or it was replaced as lost. */

@@ -1,7 +1,9 @@
 /** The built-in application: a ledger of records and transfers. */
+
 import { unreachable } from '../../../base/assert.ts'
 import { HASH_PATTERN, type Hash } from '../../../base/ids.ts'
 import type { Genesis } from '../../../formats/genesis/genesis.ts'
+import type { Acceptance } from '../../chain/application.ts'
 import {
   type Application,
   applicationFailure,
@@ -15,6 +17,7 @@ import {
 import type { Transaction, TransactionPart } from '../../chain/types.ts'
 import { OwnedLedger } from '../owned/owned-ledger.ts'
 import { OWNED_QUERIES } from '../owned/owned-queries.ts'
+import { isReadable } from '../owned/readable.ts'
 import { Minters, notMinter } from './minters.ts'
 import { checkPut, executePut, queryHistory, queryRecord, versionWrittenBy } from './records.ts'
 import { checkTransfer, executeMint, executeTransfer, queryAccount } from './transfers.ts'
@@ -32,8 +35,12 @@ export class RecordsAndTransfers implements Application {
     this.#owned = new OwnedLedger(genesis)
   }
 
-  accept(...sent: Parameters<OwnedLedger['accept']>): ExecutionOutcome {
+  accept(...sent: Parameters<OwnedLedger['accept']>): Acceptance {
     return this.#owned.accept(...sent)
+  }
+
+  canRead(key: string, value: Uint8Array): boolean {
+    return isReadable(key, value)
   }
 
   check({ sender, action }: TransactionPart, view: StateView): CheckResult {

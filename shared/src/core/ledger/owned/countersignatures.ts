@@ -90,7 +90,7 @@ function pageOf(view: StateView, record: string, number: number, version: number
   return page?.version === version ? page : { version, keys: [], later: 0 }
 }
 
-function readPage(view: StateView, record: string, number: number): Page | null {
+export function readPage(view: StateView, record: string, number: number): Page | null {
   return storedField(view.get(pageKey(record, number)), (fields) => ({
     version: fields.count(),
     keys: fields.list(LIMITS.countersigners, (item) => item.publicKey()),

@@ -98,10 +98,7 @@ export function performOnce(action: Referenced, acting: Acting, perform: () => A
 
 function enqueue(acting: Acting, key: string, entry: Entry): void {
   const { draft } = acting
-  const ends = storedField(draft.get(QUEUE_KEY), (fields) => ({
-    oldest: fields.text(LIMITS.stateKeyCharacters),
-    newest: fields.text(LIMITS.stateKeyCharacters),
-  }))
+  const ends = readQueue(draft)
   draft.set(key, encodeEntry(entry))
   if (ends !== null) draft.set(ends.newest, encodeEntry({ ...readEntry(draft, ends.newest)!, next: key }))
   let oldest = ends?.oldest ?? key
@@ -125,7 +122,14 @@ function withoutPayer(action: PlainAction): PlainAction {
   return content
 }
 
-function readEntry(view: StateView, key: string): Entry | null {
+export function readQueue(view: StateView): { readonly oldest: string; readonly newest: string } | null {
+  return storedField(view.get(QUEUE_KEY), (fields) => ({
+    oldest: fields.text(LIMITS.stateKeyCharacters),
+    newest: fields.text(LIMITS.stateKeyCharacters),
+  }))
+}
+
+export function readEntry(view: StateView, key: string): Entry | null {
   return storedField(view.get(key), (fields) => ({
     transaction: fields.hash(),
     height: fields.height(),

@@ -9,6 +9,7 @@ import type { Proposal, Vote } from '../../../formats/votes/messages.ts'
 import { buildProposal } from '../../chain/blocks/build-proposal.ts'
 import { type BlockRefusal, refuse } from '../../chain/blocks/judgement.ts'
 import { applyMasterships, entryOf } from '../../chain/blocks/tokens.ts'
+import { objectionTo, Selection, Trial } from '../../chain/blocks/trial.ts'
 import { type BlockJudgement, validateBlock } from '../../chain/blocks/validate-block.ts'
 import { decodeCertificate } from '../../chain/codec/certificate.ts'
 import { withoutTable } from '../../chain/consensus/proposal-book.ts'
@@ -117,7 +118,9 @@ export function receiveProposal(step: CurrentStep, input: Extract<NodeInput, { k
   if (place !== 'current') return
   const judged = judge(step, block, facts)
   const refusal = judged.ok
-    ? (knowsLess(step.state, judged.tokens.entries, block.header.height) ?? isAhead(step.state, proposal, block, clock))
+    ? (knowsLess(step.state, judged.tokens.entries, block.header.height) ??
+      isAhead(step.state, proposal, block, clock) ??
+      tried(step, proposal, block, facts))
     : judged
   if (refusal !== null) {
     const { fault, why } = refusal
@@ -132,6 +135,31 @@ export function receiveProposal(step: CurrentStep, input: Extract<NodeInput, { k
   keepBody(step, { block, facts, logged: known?.logged ?? null })
   const tokens = judged.tokens.entries
   runConsensus(step, { kind: 'proposal', proposal, valid: true, needsPolka: refusal !== null, tokens })
+}
+
+/**
+ * LE36: why this cluster does not prevote a valid block after its trial. Only a block that it could still prevote as a new one is tried, so a proposer
+ * cannot hold it up with further ones.
+ */
+function tried(
+  step: CurrentStep,
+  { round, validRound }: Proposal,
+  block: Block,
+  facts: BlockFacts,
+): BlockRefusal | null {
+  const { state } = step
+  const { consensus } = state
+  if (block.transactions.length === 0 || validRound >= 0 || !isVoter(state) || consensus.kind === 'decided') return null
+  const current = consensus.kind === 'running' ? consensus.round : 0
+  if (round < current || (consensus.kind === 'running' && consensus.proposals.has(round))) return null
+  if (round > current + votersNow(state).length)
+    return refuse('work', `round ${round} is too far ahead to try its block`)
+  const trial = trialOf(step, block.header.time)
+  return trial === null ? null : objectionTo(trial, facts.transactions ?? [])
+}
+
+function trialOf({ state, context }: CurrentStep, time: number): Trial | null {
+  return Trial.of(state.chain, time, { hash: context.hash, reader: context.chain, application: context.application })
 }
 
 /** Whether the block is valid on top of the tip. */
@@ -196,11 +224,14 @@ export function receiveTransactions(step: CurrentStep, input: Extract<NodeInput,
   if (consensus.kind !== 'running' || consensus.height !== input.height || consensus.round !== input.round) return
   const time = dateOf(step, input.time)
   const { state } = step
+  const trial = trialOf(step, time)
+  const selection = trial === null ? null : new Selection(trial)
   const built = buildProposal(
     state.chain,
     {
       proposer: state.config.election.cluster,
       transactions: input.transactions,
+      takes: selection?.takes,
       masterships: state.peers.masterships.values(),
       lastCommit: commitOfTip(step),
       time,
@@ -208,6 +239,8 @@ export function receiveTransactions(step: CurrentStep, input: Extract<NodeInput,
     { hash: step.context.hash, reader: step.context.chain },
   )
   const { block, transactions, masterships } = built
+  if (selection !== null && selection.leftOut.length > 0)
+    step.send.push({ kind: 'leftOut', transactions: selection.leftOut })
   noteDated(step, block)
   keepBody(step, { block, facts: { ...NO_FACTS, transactions, masterships, commitVerified: true }, logged: null })
   runConsensus(step, { kind: 'value', height: input.height, round: input.round, block: block.hash })

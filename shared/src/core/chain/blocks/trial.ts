@@ -1,0 +1,158 @@
+/**
+ * LE36: executes transactions on a copy of the state before anybody votes for them. A proposer learns what to leave out, and a voter whether to prevote.
+ * No result depends on it, so it protects networks of earlier versions of the rules too.
+ */
+
+import { messageOf } from '../../../base/errors.ts'
+import type { Hash, Height, PublicKey } from '../../../base/ids.ts'
+import { LIMITS } from '../../../base/limits.ts'
+import type { HashFunction } from '../../../base/step.ts'
+import type { MemberAction } from '../../../formats/members/change.ts'
+import type { Application, ExecutionContext } from '../application.ts'
+import type { ChainState } from '../chain.ts'
+import { BlockState } from '../execution/block-state.ts'
+import { isStoreError, runTransaction } from '../execution/execute-transaction.ts'
+import { MemberChanges, NO_PLACE } from '../execution/member-actions.ts'
+import { rulesAt } from '../execution/rules-votes.ts'
+import { PRICES, TOO_MUCH_WORK } from '../execution/work.ts'
+import type { ChainReader } from '../store.ts'
+import type { SignedTransaction } from '../types.ts'
+import { actionsOf, memberActionOf } from '../types.ts'
+import type { BlockRefusal } from './judgement.ts'
+import { refuse } from './judgement.ts'
+
+/**
+ * Why a transaction is not taken:
+ * - `unpaid`: it is refused before a quota pays for it.
+ * - `harmful`: it would stop the nodes or hold them up.
+ * - `later`: this block has no work left for it.
+ */
+export interface Objection {
+  readonly kind: 'unpaid' | 'harmful' | 'later'
+  readonly code: string
+  readonly why: string
+}
+
+export interface TrialContext {
+  readonly hash: HashFunction
+  readonly reader: Pick<ChainReader, 'stateValue'>
+  readonly application: Application
+}
+
+type Chain = Pick<ChainState, 'tip' | 'votes' | 'members'>
+
+const LATER: Objection = { kind: 'later', code: TOO_MUCH_WORK.code, why: 'the block has no work left' }
+
+/** The block after the tip. */
+export class Trial {
+  /** Also of the transactions that were not taken. */
+  work = 0
+  readonly rules: number
+  readonly #place: { readonly height: Height; readonly time: number; readonly rules: number }
+  readonly #state: BlockState
+  readonly #changing: MemberChanges
+  readonly #application: Application
+  #index = 0
+
+  /** Null: version 1 has no quotas, and the first block of version 2 can be executed only with all that `earlierRecords` finds. */
+  static of(chain: Chain, time: number, context: TrialContext): Trial | null {
+    return rulesAt(chain.votes, Math.max(1, chain.tip.height) as Height) < 2 ? null : new Trial(chain, time, context)
+  }
+
+  private constructor(chain: Chain, time: number, { hash, reader, application }: TrialContext) {
+    const height = (chain.tip.height + 1) as Height
+    this.rules = rulesAt(chain.votes, height)
+    this.#place = { height, time, rules: this.rules }
+    this.#state = new BlockState(reader, chain)
+    this.#changing = new MemberChanges(hash, chain, reader, true)
+    this.#application = application
+  }
+
+  /**
+   * Null: it is the next transaction of the block. Otherwise the copy stays as it was. Throws only when the store fails.
+   * @param workLimit with less than a transaction may use, one that needs more is `later`
+   */
+  take(signed: SignedTransaction, workLimit: number = LIMITS.transactionWork): Objection | null {
+    const context = { id: signed.id, index: this.#index, ...this.#place }
+    const action = memberActionOf(signed.transaction)
+    try {
+      const objection =
+        action === null ? this.#run(signed, context, workLimit) : this.#change(signed.transaction.sender, action)
+      if (objection === null) this.#index++
+      return objection
+    } catch (error) {
+      if (this.#state.storeFailure !== null || !isStoreError(error)) throw error
+      // The entry was read, and cannot be decoded. If that is so on all nodes, the block would end them all.
+      this.work += workLimit
+      return { kind: 'harmful', code: 'UNREADABLE', why: messageOf(error) }
+    }
+  }
+
+  /** A transaction that is in the block though it is `unpaid` keeps its place. */
+  skip(): void {
+    this.#index++
+  }
+
+  #run(signed: SignedTransaction, context: ExecutionContext, workLimit: number): Objection | null {
+    const { receipt, writes, isAccepted, work } = runTransaction(
+      signed,
+      context,
+      this.#state,
+      this.#application,
+      workLimit,
+    )
+    this.work += Math.min(work, workLimit)
+    if (work > workLimit && workLimit < LIMITS.transactionWork) return LATER
+    if (work > workLimit && this.rules < 4) return { ...TOO_MUCH_WORK, kind: 'harmful' }
+    if (!receipt.ok && !isAccepted) return { kind: 'unpaid', code: receipt.code, why: receipt.why }
+    this.#state.apply(writes)
+    return null
+  }
+
+  #change(sender: PublicKey, action: MemberAction): Objection | null {
+    this.work += PRICES.change
+    const outcome = this.#changing.execute(sender, action, this.#place)
+    return outcome.ok ? null : { ...outcome, kind: outcome === NO_PLACE ? 'harmful' : 'unpaid' }
+  }
+}
+
+/** A transaction that a proposer will not propose in this state. */
+export interface LeftOut {
+  readonly id: Hash
+  readonly objection: Objection
+}
+
+/** Chooses among the transactions of a mempool. */
+export class Selection {
+  readonly leftOut: LeftOut[] = []
+  readonly #trial: Trial
+  /** The transactions of a key keep their order (LE32). */
+  readonly #waiting = new Set<PublicKey>()
+
+  constructor(trial: Trial) {
+    this.#trial = trial
+  }
+
+  /** Heavy transactions cannot keep light ones out, nor actions about members. */
+  readonly takes = (signed: SignedTransaction): boolean => {
+    const { transaction, id } = signed
+    const { work } = this.#trial
+    if (work + LIMITS.transactionWork > LIMITS.blockWork || this.#waiting.has(transaction.sender)) return false
+    const light = Math.min(LIMITS.transactionWork, LIMITS.lightActionWork * actionsOf(transaction).length)
+    const objection = this.#trial.take(signed, work < LIMITS.proposedWork ? LIMITS.transactionWork : light)
+    if (objection?.kind === 'later') this.#waiting.add(transaction.sender)
+    else if (objection !== null) this.leftOut.push({ id, objection })
+    return objection === null
+  }
+}
+
+/** Why a cluster does not prevote a valid block; null if it may. Programs that know only version 3 propose `unpaid` transactions. */
+export function objectionTo(trial: Trial, transactions: readonly SignedTransaction[]): BlockRefusal | null {
+  for (const signed of transactions) {
+    const objection = trial.take(signed)
+    if (objection?.kind === 'unpaid' && trial.rules < 4) trial.skip()
+    else if (objection !== null) return refuse('work', `${signed.id}: ${objection.code}: ${objection.why}`)
+    if (trial.work > LIMITS.blockWork) return refuse('work', 'its transactions need more work than a block may have')
+  }
+  return null
+}

@@ -1,0 +1,49 @@
+/** Defects of version 4 of the ledger rules, and of the trial of blocks. */
+import { type Mutant, mutant, type Wanted } from './mutant.ts'
+
+const CALM: Wanted = { focus: [], network: [4, 1], safetyMs: 16_000, plan: [] }
+
+const DEFECTS: readonly Mutant[] = [
+  mutant(
+    'places-by-key',
+    'a member gets new places for open changes with each new key',
+    'chain/execution/member-actions.ts',
+    'if (this.#sharesPlaces && signers.some(',
+    'if (part === 0 && signers.some(',
+    CALM,
+  ),
+  mutant(
+    'work-without-limit',
+    'a transaction may read and write as much as it likes',
+    'chain/execution/work.ts',
+    'return this.spent > this.#limit',
+    'return false',
+    CALM,
+  ),
+  mutant(
+    'work-for-free',
+    'the quota counts only the bytes of a transaction',
+    'ledger/owned/quotas.ts',
+    'used + Math.min(more, left)',
+    'used',
+    CALM,
+  ),
+  mutant(
+    'unpaid-in-blocks',
+    'refused actions about members are proposed and prevoted',
+    'chain/blocks/trial.ts',
+    'return outcome.ok ? null : {',
+    'return outcome !== null ? null : {',
+    CALM,
+  ),
+  mutant(
+    'date-goes-back-at-once',
+    'the date goes back as soon as it is ahead of the clocks',
+    'node/heights/block-date.ts',
+    'tip.time > clock + LIMITS.dateWrongMs',
+    'tip.time > clock',
+    { focus: ['stepClock'], network: [4, 1] },
+  ),
+]
+
+export const LEDGER_MUTANTS: readonly Mutant[] = DEFECTS.map((defect) => ({ ...defect, ofChanges: true }))
