@@ -56,7 +56,7 @@ const httpOnDemand: Plugin = {
 /** Library entries of the package (`exports` in its manifest): source → file in `dist`. */
 const LIBRARIES = {
   'node-runtime/src/client/index.ts': 'client.js',
-  'node-runtime/src/setup/application-module.ts': 'application.js',
+  'node-runtime/src/operator/application/index.ts': 'application.js',
 } as const
 
 /** @returns the output folder */

@@ -96,7 +96,17 @@ export function fullParts(seed: number): readonly Section[] {
       name: 'ledger',
       files: [
         ...RARE_E2E,
-        ...long('activation', 'version-3', 'released-scripts', 'unknown-rules', 'snapshot', 'earlier-blocks'),
+        ...long(
+          'activation',
+          'version-3',
+          'version-4',
+          'applications',
+          'way-out',
+          'released-scripts',
+          'unknown-rules',
+          'snapshot',
+          'earlier-blocks',
+        ),
       ],
     },
     { name: 'demo', files: without(long('demo-*'), long('*cometbft*')) },

@@ -49,6 +49,16 @@ export class Rival {
       () => this.#proposals.push(this.#ports.send(sender, [{ kind: 'propose', actions: plain(), until: UNTIL }])),
       () => this.#ports.send(sender, [{ kind: random.pick(['approve', 'approve', 'withdraw'] as const), proposal }]),
       () => this.#ports.send(sender, [{ kind: random.pick(['keep-owner', 'replace-owner'] as const), cluster }]),
+      () =>
+        this.#ports.send(sender, [
+          { kind: 'call', name: 'a', arguments: { a: many(LIMITS.transactionActions, () => 1) } },
+        ]),
+      // No two votes name the same height, and the vote of a single voter would be an agreement.
+      () =>
+        newestSet(this.#ports.chain().members).voters.length > 2 &&
+        this.#ports.send(sender, [
+          { kind: 'vote-application', module: proposal, from: (UNTIL + this.#made++) as Height },
+        ]),
       () => this.#ports.send(sender, [{ kind: 'activate', cluster, height: this.#ports.chain().tip.height }]),
     ]
     random.pick(draws)()

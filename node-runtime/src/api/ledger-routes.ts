@@ -20,7 +20,7 @@ import { renderBlock, renderPlace, renderTransaction } from './render.ts'
 import { ROUTES, type Route, type RouteName } from './route-table.ts'
 import { sourceOf } from './time-slices.ts'
 
-const SEARCHES = ['sender', 'account', 'key', 'writers'] as const
+const SEARCHES = ['sender', 'account', 'key', 'writers', 'event'] as const
 
 /** The parameters of a route, as its schemas return them. */
 type Given<Name extends RouteName> = Part<Name, 'path'> & Part<Name, 'query'> & Part<Name, 'header'>

@@ -21,6 +21,7 @@ import type {
 import type { LongWork } from '@baton/shared/base/long-work'
 import type { ClusterVote } from '@baton/shared/core/chain/blocks/cluster-votes'
 import type { ResultParts } from '@baton/shared/core/chain/chain'
+import type { AgreedModule } from '@baton/shared/core/chain/execution/module-votes'
 import type { DecidedHeader } from '@baton/shared/core/chain/proofs/decided-header'
 import type { QueryAnswer } from '@baton/shared/core/chain/proofs/queries'
 import type { ProvenTransaction } from '@baton/shared/core/chain/proofs/transaction-proof'
@@ -89,13 +90,15 @@ export interface ExecutedTransaction {
  * - `account`: moves something from this key or to it, or names it;
  * - `key`: writes, gives away or countersigns a record whose key begins with this text. Compared are the bytes of UTF-8, as they were signed: `é` in one
  *   character differs from `e` with an accent, and no character is a wildcard;
- * - `writers`: has given other writers to the record with exactly this key.
+ * - `writers`: has given other writers to the record with exactly this key;
+ * - `event`: has emitted an event whose topic begins with this text.
  */
 export type Search =
   | { readonly sender: PublicKey }
   | { readonly account: PublicKey }
   | { readonly key: string }
   | { readonly writers: string }
+  | { readonly event: string }
 
 /** The place of a transaction in the chain. */
 export interface Place {
@@ -152,7 +155,18 @@ export interface RulesStatus {
   readonly from: Readonly<Record<string, Height>>
 }
 
-/** `GET /v1/status`. Durations in ms; null means unknown. */
+/** The modules of the application (LE38), each by its SHA-256. */
+export interface ApplicationStatus {
+  /** That of the first blocks. Null: the built-in application. */
+  readonly first: Hash | null
+  /** Oldest first. Genesis may name the first one. */
+  readonly agreed: readonly AgreedModule[]
+  /** By member. */
+  readonly votes: Readonly<Record<string, AgreedModule>>
+  /** Those that this node has loaded from its data folder. */
+  readonly installed: readonly Hash[]
+}
+
 /** The members at the next height. */
 export interface MembersStatus {
   /** Of the last change that is in force; 0: none. */
@@ -162,6 +176,7 @@ export interface MembersStatus {
   readonly former: readonly ClusterId[]
 }
 
+/** `GET /v1/status`. Durations in ms; null means unknown. */
 export interface NodeStatus {
   readonly network: NetworkId
   readonly cluster: ClusterId
@@ -185,6 +200,8 @@ export interface NodeStatus {
   /** Hash of the genesis document, which transactions of format 2 name. Missing in answers of older versions, like `rules`. */
   readonly genesis?: Hash
   readonly rules?: RulesStatus
+  /** Missing in answers of older versions. */
+  readonly application?: ApplicationStatus
   /** PO6: the newest policy of its cluster that this node has. Missing in answers of older versions, which take no change. */
   readonly policy?: { readonly number: number } & ClusterPolicy
   /** Missing in answers of older versions. */

@@ -42,12 +42,13 @@ export const ROUTES = {
   },
   'GET /v1/transactions': {
     id: 'findTransactions',
-    summary: 'Find transactions by exactly one of sender, account, key and writers, the newest first',
+    summary: 'Find transactions by exactly one of sender, account, key, writers and event, the newest first',
     query: z.strictObject({
       sender: account.optional().describe('Signed by this account or public key.'),
       account: account.optional().describe('Moves something from or to this account or public key, or names it.'),
       key: z.string().optional().describe('Touches a record whose key begins with this text.'),
       writers: z.string().optional().describe('Has given other writers to the record with exactly this key.'),
+      event: z.string().optional().describe('Has emitted an event whose topic begins with this text.'),
       effects: z
         .enum(['true', 'false'], 'must be true or false')
         .optional()

@@ -1,9 +1,12 @@
 /** The fields of each action, in a JSON line and in a call of the library. Names and meanings are those of `Action` and `OwnedAction`. */
+
 import { parseAccount } from '@baton/shared/base/codec/account'
 import { HASH_PATTERN, NAME_PATTERN } from '@baton/shared/base/ids'
 import { LIMITS } from '@baton/shared/base/limits'
 import {
   type ActionRow,
+  CALL_ACTIONS,
+  CALL_NAME,
   type FieldType,
   type OwnedAction,
   PLAIN_ACTIONS,
@@ -82,6 +85,21 @@ export const FORMAT_1_FIELDS = {
   mint: z.strictObject({ to: publicKey, amount: positive }),
 } as const satisfies Fields<Exclude<Action['kind'], OwnedAction['kind']>>
 
+const callName = z.string().regex(CALL_NAME, 'must have a-z first, then up to 63 letters, digits or -')
+const scalar = z.union([text, z.int(), z.boolean()], 'must be text, a whole number, true or false')
+const callArguments = z
+  .record(
+    callName,
+    z
+      .union(
+        [scalar, z.array(scalar).max(LIMITS.transactionActions)],
+        'must be text, a whole number, true or false, or a list of these',
+      )
+      .optional(),
+  )
+  .refine((given) => Object.keys(given).length <= LIMITS.callArguments, `must be at most ${LIMITS.callArguments}`)
+  .transform((given) => Object.fromEntries(Object.entries(given).filter(([, value]) => value !== undefined)))
+
 const SCHEMAS: Readonly<Record<FieldType, z.ZodType>> = {
   account: publicKey,
   payer: publicKey,
@@ -104,11 +122,14 @@ const SCHEMAS: Readonly<Record<FieldType, z.ZodType>> = {
   proposal: transactionId,
   // They are read one by one.
   actions: z.array(z.unknown(), 'must be a list of actions'),
+  'call-name': callName,
+  arguments: callArguments,
 }
 
 /** Actions that can be in a proposal. */
 export const PLAIN_FIELDS = toSchemas(PLAIN_ACTIONS)
 export const PROPOSAL_FIELDS = toSchemas(PROPOSAL_ACTIONS)
+export const CALL_FIELDS = toSchemas(CALL_ACTIONS)
 
 function toSchemas<Kind extends string>(rows: Readonly<Record<Kind, ActionRow>>): Readonly<Record<Kind, z.ZodObject>> {
   const entries = Object.entries<ActionRow>(rows).map(([kind, { fields }]) => {

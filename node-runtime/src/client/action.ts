@@ -11,7 +11,7 @@ import type { Action } from '@baton/shared/core/chain/types'
 import type { z } from 'zod'
 import { type Checked, checkInput, wrongField } from '../platform/text/check-input.ts'
 import { fieldText, itemTexts } from '../platform/text/json-field.ts'
-import { FORMAT_1_FIELDS, PLAIN_FIELDS, PROPOSAL_FIELDS } from './action-fields.ts'
+import { CALL_FIELDS, FORMAT_1_FIELDS, PLAIN_FIELDS, PROPOSAL_FIELDS } from './action-fields.ts'
 import { withoutOwnFields } from './own-fields.ts'
 
 /** An action of a transaction of either format. */
@@ -21,7 +21,7 @@ type Fields = Readonly<Record<string, z.ZodType>>
 
 const { put, 'replace-minter': replaceMinter } = PLAIN_FIELDS
 const FORMAT_1: Fields = { put, ...FORMAT_1_FIELDS, 'replace-minter': replaceMinter }
-const FORMAT_2: Fields = { ...PLAIN_FIELDS, ...PROPOSAL_FIELDS }
+const FORMAT_2: Fields = { ...PLAIN_FIELDS, ...PROPOSAL_FIELDS, ...CALL_FIELDS }
 const ANY_FORMAT: Fields = { ...FORMAT_1, ...FORMAT_2 }
 const ALL = 'all'
 

@@ -18,6 +18,8 @@ import { type ChainFacts, factsOf, type SignOptions, transactionFor } from './ch
 import { Choice, type Route } from './choice.ts'
 import { Discovery } from './discovery.ts'
 import { type ClientTls, Endpoint, type EndpointRequest, isCutShort } from './endpoint.ts'
+import type { EmittedEvent } from './events.ts'
+import { eventsOf } from './events.ts'
 import { type Executed, execute } from './execute.ts'
 import { type Hedging, hedged } from './hedge.ts'
 import { type KnownMaster, KnownNetwork } from './known-network.ts'
@@ -341,6 +343,20 @@ export class BatonClient {
     const { retryForMs = this.#retryForMs, signal } = takes.options(options)
     const nodes = { choice: this.#choice, discovery: this.#discovery, closed: this.#closed.signal }
     yield* new Subscription(nodes, from, { retryForMs, attemptMs: this.#attemptMs, signal }).blocks()
+  }
+
+  /**
+   * The events whose topics begin with `topic`, from the height `from` on: as `subscribe` brings their blocks.
+   * @throws BatonError as `subscribe`
+   */
+  async *events(
+    wanted: { readonly topic: string; readonly from: number },
+    options?: CallOptions,
+  ): AsyncGenerator<EmittedEvent, void> {
+    const { topic, from } = checkedFields(takes.firstEvent, wanted, 'wanted', ['to'])
+    for await (const { executed } of this.subscribe({ from }, options)) {
+      yield* executed.flatMap(eventsOf).filter((event) => event.topic.startsWith(topic))
+    }
   }
 
   /**

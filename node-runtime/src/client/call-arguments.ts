@@ -113,18 +113,20 @@ export const subject = z
   .transform((terms) => Object.entries(terms).filter(([, term]) => term !== undefined))
   .refine((terms) => terms.length === 1, 'must have one of query, history, transaction, block')
   .transform((terms) => Object.fromEntries(terms) as Subject)
+export const firstEvent = firstHeight.extend({ topic: text })
 export const search = z
   .strictObject({
     key: text.optional(),
     sender: publicKey.optional(),
     account: publicKey.optional(),
     writers: text.optional(),
+    event: text.optional(),
     ...PAGE,
   })
   .transform((terms) => Object.entries(terms).filter(([, term]) => term !== undefined))
   .refine(
     (terms) => terms.filter(([name]) => !(name in PAGE)).length === 1,
-    'must have one of key, sender, account, writers',
+    'must have one of key, sender, account, writers, event',
   )
   .transform((terms) => Object.fromEntries(terms) as Search)
 

@@ -4,7 +4,7 @@ import { BatonError } from '@baton/shared/base/errors'
 import * as id from '@baton/shared/base/id-schemas'
 import type { Height } from '@baton/shared/base/ids'
 import { LIMITS } from '@baton/shared/base/limits'
-import { type Effect, givenBy } from '@baton/shared/core/chain/transactions/effects'
+import { type Effect, eventsIn, givenBy } from '@baton/shared/core/chain/transactions/effects'
 import { type Named, namedBy, namedIn } from '@baton/shared/core/chain/transactions/named'
 import type { AnyTransaction } from '@baton/shared/core/chain/types'
 import { z } from 'zod'
@@ -100,6 +100,7 @@ export function isFoundBy(search: Search, transaction: AnyTransaction): boolean 
 
 export function hasEffectFor(search: Search, effects: readonly Effect[]): boolean {
   if ('writers' in search) return effects.some(({ action }) => givenBy(action) === search.writers)
+  if ('event' in search) return effects.flatMap(eventsIn).some(({ topic }) => topic.startsWith(search.event))
   return isNamed(search, namedBy(effects))
 }
 

@@ -10,7 +10,7 @@ import type { Instant, Ms } from '@baton/shared/base/ids'
 import { LIMITS } from '@baton/shared/base/limits'
 import type { HashFunction, Rejection } from '@baton/shared/base/step'
 import type { Timers } from '@baton/shared/base/timers'
-import type { Application } from '@baton/shared/core/chain/application'
+import type { Applications } from '@baton/shared/core/chain/execution/module-votes'
 import type { ElectionState } from '@baton/shared/core/mastership/election/types'
 import type { NodeStep } from '@baton/shared/core/node/current-step'
 import type { NodeContext, NodeEvent, NodeInput, NodeSend, NodeTimer } from '@baton/shared/core/node/io'
@@ -20,11 +20,10 @@ import type { NodeWrite } from '@baton/shared/core/node/store'
 import { namedTimers } from '../platform/timers.ts'
 import type { SqliteStore } from './store/sqlite-store.ts'
 
-export interface DriverPorts {
+export interface DriverPorts extends Applications {
   readonly now: () => Instant
   readonly hash: HashFunction
   readonly store: Omit<SqliteStore, 'owner' | 'bind' | 'replace'>
-  readonly application: Application
   /** Carries out one output; called in order, after the commit (or before it, for `stream`). */
   readonly perform: (send: NodeSend, driver: Driver) => void
   /** Checks whether this process has stood still; if so, it calls `enqueueFirst` (EL2). */
@@ -181,8 +180,8 @@ export class Driver {
   }
 
   #step(input: NodeInput): NodeStep {
-    const { store, application, hash, now, perform, executed, rejected } = this.#ports
-    const context: NodeContext = { now: now(), hash, log: store, chain: store, application }
+    const { store, application, modules, hash, now, perform, executed, rejected } = this.#ports
+    const context: NodeContext = { now: now(), hash, log: store, chain: store, application, modules }
     if (input.kind === 'work') this.#hasWork = false
     const step = nodeStep(this.#state, input, context)
     this.#state = step.state

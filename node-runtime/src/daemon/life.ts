@@ -9,6 +9,7 @@ import { stopStep } from '../platform/program/end-process.ts'
 import { toCoded } from '../platform/program/explain-error.ts'
 import type { NodeConfig } from '../setup/config/types.ts'
 import { openApi } from './chain/api-thread/open-api.ts'
+import { followAgreedModules } from './chain/application/agreed-modules.ts'
 import { openSnapshots } from './chain/snapshots/snapshots.ts'
 import { acceptTransactions } from './chain/transactions/transactions.ts'
 import { cleanStop } from './clean-stop.ts'
@@ -125,6 +126,7 @@ async function build(
   measureSpeed(node, engine)
   watchOwnerKey(node)
   endBeforeUnknownRules(node)
+  followAgreedModules(node)
   const outbox = new Outbox(node, { transactions, links, mastership }, fetchesBlocks)
   assert(node.unhandled().length === 0, `no feature handles the messages ${node.unhandled().join(', ')}`)
   return { node, driver, stalls, membership, twins, transactions, links, engine, mastership, snapshots, status, api }

@@ -5,7 +5,6 @@ import { sha256 } from '@baton/shared/base/crypto/hash-node'
 import type { ErrorCode } from '@baton/shared/base/errors'
 import type { NodeId } from '@baton/shared/base/ids'
 import type { Log } from '@baton/shared/base/log'
-import type { Application } from '@baton/shared/core/chain/application'
 import type { ChainState } from '@baton/shared/core/chain/chain'
 import { openNode } from '@baton/shared/core/node/open'
 import type { NodeState } from '@baton/shared/core/node/state'
@@ -24,8 +23,8 @@ import type { ApiTexts } from '../setup/config/api-secrets.ts'
 import type { NodeConfig } from '../setup/config/types.ts'
 import type { NodeIdentity } from '../setup/identity/load-identity.ts'
 import { NodeNotices } from '../setup/identity/node-notices.ts'
-import { loadApplication } from './chain/application/load.ts'
 import { withFaultLog } from './chain/application/log-faults.ts'
+import { NodeApplications } from './chain/application/node-applications.ts'
 import { Credentials } from './chain/verification/credentials.ts'
 import { coreConfig } from './core-config.ts'
 import { Driver } from './driver.ts'
@@ -54,7 +53,7 @@ export interface Node extends Hooks {
   readonly identity: NodeIdentity
   readonly notices: NodeNotices
   readonly credentials: Credentials
-  readonly application: Application
+  readonly applications: NodeApplications
   readonly store: SqliteStore
   /** The chain before its first block. */
   readonly genesisState: ChainState
@@ -122,11 +121,10 @@ export async function createNode(
   const notices = new NodeNotices({ genesis, dataFolder, onTaken: (notice) => logNotice(log, notice) })
   carried.identity ??= await openIdentity(config, notices.trust, clock.wallNow, log)
   const { identity } = carried
-  const application = withFaultLog(await loadApplication(config), {
-    log,
-    now: clock.now,
-    checksOutcomes: config.applicationFile !== null,
-  })
+  const applications = await NodeApplications.open(config, (application, checksOutcomes) =>
+    withFaultLog(application, { log, now: clock.now, checksOutcomes }),
+  )
+  const { application, modules } = applications
   const clusters = notices.trust.clusters.map(({ cluster }) => cluster)
   const metrics = startMetrics(VERSION, clusters)
   const store = openSqliteStore({
@@ -138,6 +136,8 @@ export async function createNode(
     },
   })
   const { genesisState, chain } = openChain(config, application, store)
+  // Throws if the node lacks the module of its next block.
+  applications.next(chain)
   notices.follow(chain.members)
   const refusals = new RefusalLog({ log, clock, job: hooks.job })
   const files = nodeFiles(config)
@@ -150,6 +150,7 @@ export async function createNode(
     hash: sha256,
     store,
     application,
+    modules,
     perform(output, to) {
       outbox().perform(output, to)
       hooks.emit('output', output)
@@ -179,7 +180,7 @@ export async function createNode(
     identity,
     notices,
     credentials: new Credentials(notices.trust),
-    application,
+    applications,
     store,
     genesisState,
     files,

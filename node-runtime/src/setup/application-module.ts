@@ -11,6 +11,7 @@ import type { Application } from '@baton/shared/core/chain/application'
 import type { Genesis } from '@baton/shared/formats/genesis/genesis'
 
 export type * from '@baton/shared/core/chain/application'
+export type { Argument, Arguments } from '@baton/shared/core/chain/transactions/actions'
 export type { Receipt, Transaction } from '@baton/shared/core/chain/types'
 export type { Genesis } from '@baton/shared/formats/genesis/genesis'
 
@@ -25,6 +26,6 @@ export interface ApplicationContext {
 
 export interface ApplicationModule {
   readonly interface: typeof APPLICATION_INTERFACE
-  /** Called once, when the node starts. An error stops the node. */
+  /** Called once, when the node loads the module. */
   create(context: ApplicationContext): Application | Promise<Application>
 }

@@ -187,10 +187,15 @@ export const LIMITS = {
   quotaKeyDivisor: 128,
   quotaKeyLeastBytes: 1024,
   quotaReserveBytes: 1024 * 1024,
+  /** LE37: the arguments of one call of an application's own action, and the events that it can emit. */
+  callArguments: 64,
+  callEvents: 16,
   /** Lost keys whose references still hold for their successor. */
   earlierKeys: 8,
   /** With more, not even ten whole units would be a safe integer. */
   assetDecimals: 14,
+  /** A module on which members agree, in bytes. */
+  moduleBytes: 16 * 1024 * 1024,
   /** Name of an asset, in characters. */
   assetCharacters: 128,
   /** One frame on a peer link, in bytes: a block and its envelope. */

@@ -477,6 +477,15 @@ const TABLE = {
       "The members have agreed on a new version of the ledger rules, which the node's program does not know. The node stops before the first height of that version.",
     remedy: 'Install the newest Baton on this host before that height: [upgrades](upgrades.md).',
   },
+  'application-missing': {
+    health: 'warning',
+    notify: 'page',
+    blocksHome: true,
+    meaning:
+      'The members have agreed on a module of the application that the node does not have. The node is not elected, and stops before the first height of that module.',
+    remedy:
+      '[Install the module](applications.md#change-the-module): `baton application install FILE --config baton.toml`.',
+  },
   'owner-key-claimed': {
     health: 'warning',
     notify: 'page',

@@ -1,93 +1,21 @@
 /** A network of version 0.2.0 is upgraded and begins version 3 of the ledger rules, while the clients of 0.2.0 go on paying. */
-import { writeFileSync } from 'node:fs'
-import { join } from 'node:path'
+
 import { generateKeyPair, type KeyPair } from '@baton/shared/base/crypto/keys'
 import { LIMITS } from '@baton/shared/base/limits'
 import type { OwnedAction } from '@baton/shared/core/chain/transactions/actions'
 import { expect, onTestFinished, test } from 'vitest'
 import { loadKey } from '../../../node-runtime/src/client/index.ts'
-import { waitFor } from '../../../node-runtime/src/trial/local-network/wait.ts'
 import { signBundle } from '../../support/e2e/bundle.ts'
-import { baton, commandWithin } from '../../support/e2e/command.ts'
+import { baton } from '../../support/e2e/command.ts'
 import { NOTHING_WRONG, SteadyLoad } from '../../support/e2e/load.ts'
-import type { E2eNetwork } from '../../support/e2e/network.ts'
-import { releasedClient, startReleasedNetwork } from '../../support/released/programs.ts'
+import { startOldClients } from '../../support/released/old-clients.ts'
+import { startReleasedNetwork } from '../../support/released/programs.ts'
 import { RELEASES } from '../../support/released/releases.ts'
 
 const RELEASE = RELEASES.find(({ version }) => version === '0.2.0')!
 /** Blocks between the votes and the height. */
 const AHEAD = 100
-const ASSET = 'c1/eur'
 const FORGOTTEN = 'c2-n3'
-const ROWS = 5
-
-/** Repeats `step` until it is stopped. A step that fails ends the repetition, and `more` and `stop` throw its error. */
-function repeat(step: (number: number) => Promise<void>) {
-  let [done, isStopped] = [0, false]
-  const ended = (async () => {
-    for (; !isStopped; done++) await step(done)
-  })()
-  ended.catch(() => undefined)
-  const stop = async () => {
-    isStopped = true
-    await ended
-    return done
-  }
-  onTestFinished(() => stop().then(() => undefined))
-  return {
-    stop,
-    async more() {
-      const goal = done + 1
-      await Promise.race([ended, waitFor('a client of 0.2.0', 120_000, () => done >= goal || isStopped)])
-    },
-  }
-}
-
-function notYet(error: { readonly code?: string }): undefined {
-  if (error.code !== 'NOT_FOUND') throw error
-}
-
-/** The library and `baton submit` of 0.2.0, each paying an account of its own. */
-async function startOldClients(network: E2eNetwork, owner: KeyPair) {
-  const { library, command } = await releasedClient(RELEASE, network.folder)
-  const { genesis, nodes, owners } = network.files
-  const urls = nodes.map(({ apiAddress }) => apiAddress)
-  const client = new library.BatonClient({ urls, genesis, route: 'masters', retryForMs: 60_000 })
-  onTestFinished(() => client.close())
-  const [payer, ofLibrary, ofCommand] = await Promise.all([generateKeyPair(), generateKeyPair(), generateKeyPair()])
-  const issues = [payer, owner].map(({ publicKey: to }) => ({ kind: 'issue', asset: ASSET, to, amount: 1e6 }) as const)
-  await client.execute(owner, [{ kind: 'asset', asset: ASSET, limit: 2e6 }, ...issues])
-  const balanceOf = ({ publicKey }: KeyPair) => `balance/${publicKey}/${ASSET}`
-
-  const calls = repeat(async (number) => {
-    const pay = { kind: 'pay', to: ofLibrary.publicKey, amount: 1, asset: ASSET } as const
-    const { id, receipt } = await client.execute(payer, [pay, { kind: 'put', key: 'paid', value: `${number}` }])
-    expect(receipt).toMatchObject({ ok: true })
-    // The receipt may come from a master that has executed the block before the one that is asked now.
-    const proven = () => client.provenTransaction(id).catch(notYet)
-    expect(await waitFor(`the proof of ${id}`, 15_000, proven)).toMatchObject({ id, height: receipt.height })
-    await client.provenQuery(balanceOf(ofLibrary))
-  })
-  const files = repeat(async (number) => {
-    const file = join(network.folder, `payments-${number}.jsonl`)
-    writeFileSync(
-      file,
-      `${JSON.stringify({ pay: { to: ofCommand.publicKey, amount: 1, asset: ASSET } })}\n`.repeat(ROWS),
-    )
-    const options = ['--key', owners[0]!.keyFile, '--url', urls.join()]
-    expect(await commandWithin(120_000, command, 'submit', file, ...options)).toMatchObject({ status: 0 })
-  })
-  return {
-    client,
-    more: () => Promise.all([calls.more(), files.more()]),
-    async expectPaidOnce() {
-      const paid = [await calls.stop(), ROWS * (await files.stop())]
-      await network.agreed()
-      const balances = await Promise.all([ofLibrary, ofCommand].map((pair) => client.query(balanceOf(pair))))
-      expect(balances.map(({ value }) => value)).toEqual(paid)
-    },
-  }
-}
 
 test('[LE19, LE21, LE28] a network of version 0.2.0 goes to version 3 node by node under load, and its clients go on working', async () => {
   const released = await startReleasedNetwork(RELEASE, { clusters: [2, 3] })
@@ -97,7 +25,7 @@ test('[LE19, LE21, LE28] a network of version 0.2.0 goes to version 3 node by no
   const owners = await Promise.all(network.files.owners.map(({ keyFile }) => loadKey(keyFile)))
   const owner = owners[0]!
   const load = await SteadyLoad.start(network, { perSecond: 20 })
-  const old = await startOldClients(network, owner)
+  const old = await startOldClients(RELEASE, network, owner)
   const send = async (pair: KeyPair, action: OwnedAction) => {
     const { bytes } = await signBundle(genesis, pair, network.timeline.height + 1_000, action)
     return (await network.client().submit(bytes)).receipt

@@ -3,12 +3,14 @@
  * temporary folder. `stop` ends all processes and removes the folder, whatever the test did. If the test runner itself
  * is killed, the nodes end when their standard input closes, and a watchdog kills the rest.
  */
+
 import { mkdirSync, mkdtempSync, readFileSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import type { ClusterPolicy, Genesis, TimingPreset } from '@baton/shared/formats/genesis/genesis'
 import type { NodeStatus } from '../../../node-runtime/src/api/node-service.ts'
 import { BatonClient } from '../../../node-runtime/src/client/baton-client.ts'
+import { applicationIn } from '../../../node-runtime/src/operator/application/trial-genesis.ts'
 import {
   type LocalAuthority,
   startLocalAuthority,
@@ -75,6 +77,8 @@ export interface E2eOptions {
   readonly policy?: Partial<ClusterPolicy>
   /** The rules with which the network begins; default: those of a new network. */
   readonly rules?: 1 | 2 | 3 | 4
+  /** The module of genesis. `prepare` must give it to the nodes. */
+  readonly module?: string
   /** Runs after the files are written and before any process starts. */
   readonly prepare?: (files: NetworkFiles) => void | Promise<void>
   /** Undoes `prepare`. Runs after all processes have ended and before the folder is removed. */
@@ -143,6 +147,7 @@ export class E2eNetwork {
         preset,
         ...(options.rules === undefined ? {} : { rules: options.rules }),
         ...(options.policy === undefined ? {} : { policy: options.policy }),
+        ...(options.module === undefined ? {} : { application: await applicationIn(options.module) }),
       })
       const network = new E2eNetwork(folder, files, authorityPort!, options)
       try {

@@ -1,6 +1,7 @@
 /** A voter, an observer, a former member and strangers send every action, also past a proposer's trial. */
-import type { PublicKey } from '@baton/shared/base/ids'
+import type { Height, PublicKey } from '@baton/shared/base/ids'
 import { LIMITS } from '@baton/shared/base/limits'
+import { misfitIn } from '@baton/shared/core/chain/blocks/fits-chain'
 import { Selection, Trial } from '@baton/shared/core/chain/blocks/trial'
 import { decodeReceipt } from '@baton/shared/core/chain/codec/receipt'
 import { readOpenChanges } from '@baton/shared/core/chain/state/stored-members'
@@ -47,8 +48,11 @@ test.each([
     rival.openChanges()
     for (let count = 0; count < 20; count++) rival.act()
     for (const { transaction } of waiting) for (const { kind } of actionsOf(transaction)) played.add(kind)
+    const next = (ledger.chain.tip.height + 1) as Height
     const { takes } = new Selection(Trial.of(ledger.chain, ledger.time, ledger.context)!)
-    for (const write of ledger.run(...waiting.splice(0).filter((one) => rules === 4 || takes(one))).writes) {
+    for (const write of ledger.run(
+      ...waiting.splice(0).filter((one) => rules === 4 || (misfitIn(ledger.chain, next, one) === null && takes(one))),
+    ).writes) {
       if (write.kind === 'transaction')
         expect(decodeReceipt(write.receipt)).not.toMatchObject({
           value: { code: expect.stringMatching(/^(UNREADABLE|APPLICATION_FAULT)$/) },

@@ -1,7 +1,8 @@
-/** The trial of blocks, in a network of version 4 of the rules. */
+/** The trial of blocks and the votes on modules, in a network of version 4 of the rules. */
 
-import type { Height } from '@baton/shared/base/ids'
+import type { Hash, Height } from '@baton/shared/base/ids'
 import type { Application } from '@baton/shared/core/chain/application'
+import { electable } from '@baton/shared/core/mastership/election/candidates'
 import { expect, test } from 'vitest'
 import { withMethods } from '../../../node-runtime/src/daemon/chain/application/with-methods.ts'
 import { keyOf } from '../../support/heavy-transactions.ts'
@@ -30,4 +31,19 @@ test('[LE36] a proposer that takes what no quota pays for loses its turns, and t
   while (store.tip() < 12) submitsUntilAcknowledged(world, 1)
   expect([store.transaction(unpaid.id), mempool.has(unpaid.id)]).toEqual([null, false])
   expect(world.host('c4-n1').mempool.has(unpaid.id)).toBe(true)
+})
+
+test('[LE38] a node without the agreed module is not elected, and executes no block that needs it', () => {
+  const world = settledWorld({ nodes: 2, rules2From: 1, rules4: true })
+  const action = { kind: 'vote-application', module: 'a'.repeat(64) as Hash, from: 8 as Height } as const
+  for (const { ownerKeys } of world.genesis.clusters) {
+    world.resubmit(bundleTransaction(world.genesis.network, ownerKeys[0]!, 'n', [action], 1_000 as Height))
+  }
+  const standby = world.host('c1-n2')
+  expect(electable(standby.state.election)).toBe(true)
+  while (world.host('c1-n1').store.tip() < 7) submitsUntilAcknowledged(world, 1)
+  expect(electable(standby.state.election)).toBe(false)
+  world.submit('c1-n1', 'k')
+  world.run(20_000)
+  expect(new Set([...world.hosts.values()].map(({ store }) => store.tip()))).toEqual(new Set([7]))
 })

@@ -123,6 +123,7 @@ const block = named(
     evidence: evidence.nullable(),
   }),
 )
+const agreedModule = z.object({ module: hash, from: count })
 const decidedTransaction = z.object({
   state: z.literal('decided'),
   id: hash,
@@ -186,6 +187,14 @@ const status = z.object({
   }),
   genesis: hash.describe('What a transaction of format 2 names.'),
   rules: z.object({ version: count, known: count, named: z.record(text, count), from: z.record(text, count) }),
+  application: z
+    .object({
+      first: hash.nullable(),
+      agreed: z.array(agreedModule),
+      votes: z.record(text, agreedModule),
+      installed: z.array(hash),
+    })
+    .optional(),
   policy: z.object({ number: count, ...clusterPolicySchema.shape }),
   members: z.object({ number: count, voters: z.array(text), observers: z.array(text), former: z.array(text) }),
   durableIndex: count,

@@ -118,6 +118,7 @@ function addFounding(network: Command) {
     .requiredOption('--out <folder>', 'folder to write into')
     .requiredOption('--authority-url <url>', 'address of the control plane')
     .requiredOption('--authority-public-key <key>', 'public key of the control plane, from whoever will run it')
+    .option('--application <file>', "module of the network's own application; genesis gets its name and its hash")
     .option('--json', 'print one JSON object')
   assemble.action(lazy(async () => (await import('./network-assemble.ts')).networkAssemble))
   const review = network

@@ -1,3 +1,4 @@
+import { applicationIn } from '../../operator/application/trial-genesis.ts'
 import { assemble, foundingFiles, type HandedIn } from '../../operator/network/founding/founding.ts'
 import { readMemberFile } from '../../operator/network/member-file.ts'
 import { writeNewFiles } from '../../platform/files/write-files.ts'
@@ -15,6 +16,7 @@ export async function networkAssemble(
 ): Promise<void> {
   const terms = {
     ...networkTermsOf(options),
+    ...(options.application === undefined ? {} : { application: await applicationIn(options.application) }),
     authorityUrl: authorityUrlOf(options.authorityUrl),
     authorityKey: publicKeyOption('--authority-public-key', options.authorityPublicKey),
   }

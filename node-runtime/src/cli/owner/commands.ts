@@ -33,6 +33,7 @@ export function addCommands(program: Command) {
     owner: addOwner(program),
     authority: addAuthority(program),
     rules: addRules(program),
+    application: addApplication(program),
     policy: addPolicy(program),
   }
 }
@@ -263,6 +264,45 @@ function addRules(program: Command) {
     .option('--json', 'print one JSON object')
   vote.action(lazy(async () => (await import('./rules-vote.ts')).rulesVote))
   return { show, vote }
+}
+
+function addApplication(program: Command) {
+  const group = program
+    .command('application')
+    .description('change the module of the application: show, try, install, vote')
+  const config = ['--config <file>', 'the TOML file of the node'] as const
+  const show = group
+    .command('show', { isDefault: true })
+    .description('show the module in force, the votes of the members, and which nodes have each module')
+    .option('--url <address>', URL_HELP, collect)
+    .option('--json', 'print one JSON object')
+  show.action(lazy(async () => (await import('./application-show.ts')).applicationShow))
+  const tryOut = group
+    .command('try')
+    .description('execute the latest blocks of a node with a module, and show what differs; the node can run meanwhile')
+    .argument('<file>', 'the module')
+    .requiredOption(...config)
+    .option('--blocks <count>', 'how many of the latest blocks', wholeNumber, 10_000)
+    .option('--json', 'print one JSON object')
+  tryOut.action(lazy(async () => (await import('./application-try.ts')).applicationTry))
+  const install = group
+    .command('install')
+    .description('copy modules into the data folder of a node; a running node loads them within a second')
+    .argument('<files...>', 'the modules')
+    .requiredOption(...config)
+    .option('--json', 'print one JSON object')
+  install.action(lazy(async () => (await import('./application-install.ts')).applicationInstall))
+  const vote = signed(group.command('vote'))
+    .description(
+      'vote as the owner of a cluster; a module begins when more than two thirds of the members have voted for it and the same height',
+    )
+    .argument('<file>', 'the module')
+    .requiredOption('--at <height>', 'first height with this module, the same for all members', wholeNumber)
+    .option('--url <address>', URL_HELP, collect)
+    .option('--yes', 'vote although some nodes lack the module or do not answer, or although the height is close')
+    .option('--json', 'print one JSON object')
+  vote.action(lazy(async () => (await import('./application-vote.ts')).applicationVote))
+  return { show, try: tryOut, install, vote }
 }
 
 function addPolicy(program: Command) {

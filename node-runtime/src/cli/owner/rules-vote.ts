@@ -4,13 +4,10 @@ import { BatonError } from '@baton/shared/base/errors'
 import type { PublicKey } from '@baton/shared/base/ids'
 import { quorum } from '@baton/shared/base/quorum'
 import type { Genesis } from '@baton/shared/formats/genesis/genesis'
-import type { NodeStatus } from '../../api/node-service.ts'
 import type { BatonClient } from '../../client/baton-client.ts'
 import { factsOf } from '../../client/chain-facts.ts'
-import { nodeUrls } from '../../client/node-urls.ts'
 import { nullFor } from '../../client/proof-source.ts'
 import { withNetwork } from '../../client/with-network.ts'
-import { type Survey, Surveyor } from '../../operator/status/survey.ts'
 import { print, printJson } from '../../platform/program/command-io.ts'
 import { ownersOf } from '../../setup/identity/known-notices.ts'
 import { ownerSigner } from '../../setup/identity/owner-signer.ts'
@@ -18,6 +15,7 @@ import { loadGenesis } from '../genesis-option.ts'
 import type { Options } from './commands.ts'
 import { checkHeight, checkPrograms, OLD_PROGRAM } from './rules/check-vote.ts'
 import { signVote } from './rules/sign-vote.ts'
+import { surveyNodes } from './rules/survey-nodes.ts'
 
 /**
  * Asks all nodes first, because one whose program does not know the version stops at that height.
@@ -26,13 +24,12 @@ import { signVote } from './rules/sign-vote.ts'
 export async function rulesVote(version: number, options: Options['rules']['vote']): Promise<void> {
   const { at, yes = false, json = false } = options
   const genesis = loadGenesis(options.genesis)
-  const urls = nodeUrls(options.url)
-  const survey = await new Surveyor(urls[0]!.startsWith('https://') ? 'https://' : '').survey(urls)
-  const status = highestIn(survey)
+  const { urls, status, nodes } = await surveyNodes(options.url)
   checkHeight(version, at, yes, status)
-  checkPrograms(version, yes, survey.nodes)
+  checkPrograms(version, yes, nodes)
   const owners = await ownersOf(genesis, options.ownerChanges)
-  const vote = await signVote({ version, at }, factsOf(status, genesis), owners, await ownerSigner(options))
+  const put = (cluster: string) => ({ kind: 'put', key: `rules/${version}/${cluster}`, value: String(at) }) as const
+  const vote = await signVote(put, factsOf(status, genesis), owners, await ownerSigner(options))
   await withNetwork({ url: urls }, async (client) => {
     await checkMinter(client, vote.key)
     const voters = await votersOf(client, genesis)
@@ -54,14 +51,6 @@ export async function rulesVote(version: number, options: Options['rules']['vote
         print(`${name.slice(2)} has voted for height ${wanted}: only votes for the same height count together.`)
     }
   })
-}
-
-/** @throws BatonError UNREACHABLE */
-function highestIn({ asked, nodes }: Survey): NodeStatus {
-  const answers = nodes.flatMap(({ answer }) => answer?.status ?? []).sort((a, b) => b.height - a.height)
-  if (answers[0] !== undefined) return answers[0]
-  const { why = 'no node answers', remedy } = asked[0] ?? {}
-  throw new BatonError('UNREACHABLE', why, remedy === undefined ? {} : { remedy })
 }
 
 /** A node before 0.3.0 does not know the question, and runs only while the members are those of genesis. */

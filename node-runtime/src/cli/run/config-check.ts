@@ -1,7 +1,7 @@
 import { X509Certificate } from 'node:crypto'
 import { dirname } from 'node:path'
 import type { Trust } from '@baton/shared/trust/authority-keys'
-import { loadApplication } from '../../daemon/chain/application/load.ts'
+import { NodeApplications } from '../../daemon/chain/application/node-applications.ts'
 import { engineKind } from '../../daemon/engines/kinds.ts'
 import { loadConfig } from '../../daemon/load-config.ts'
 import { systemClock } from '../../platform/clock.ts'
@@ -80,7 +80,7 @@ async function checkIdentity(config: NodeConfig, trust: Trust): Promise<ReadIden
 
 async function checkApplication(config: NodeConfig): Promise<void> {
   try {
-    await loadApplication(config)
+    await NodeApplications.open(config)
   } finally {
     // The module may have left a timer or a connection, which would keep this command running.
     if (config.applicationFile !== null) setTimeout(() => process.exit(), END_MS).unref()

@@ -47,7 +47,7 @@ export interface ServiceSources {
 }
 
 export function nodeService(host: Node, sources: ServiceSources): NodeService {
-  const { state, store, application, config, clock, driver, notices, links } = host
+  const { state, store, applications, config, clock, driver, notices, links } = host
   const { membership, greetings, operators, availability, repair } = sources
   const startedAt = clock.now()
 
@@ -140,6 +140,7 @@ export function nodeService(host: Node, sources: ServiceSources): NodeService {
     },
     *query(path) {
       try {
+        const application = applications.next(state().chain)
         const answer = yield* answerYielding(state().chain, path, { hash: sha256, reader: store, application })
         if (!answer.ok) throw new BatonError(answer.code, answer.why)
         return answer.value

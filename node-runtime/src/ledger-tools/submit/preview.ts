@@ -92,7 +92,8 @@ function textOf({ line, content }: Sample): string {
 function withAccounts({ kind, ...fields }: AnyAction): object {
   const shown = (name: string, value: unknown): unknown => {
     if (name === 'actions') return (value as AnyAction[]).map(withAccounts)
-    if (typeof value === 'object') return { ...value, parties: (value as Writers).parties.map(describeParty) }
+    if (typeof value === 'object' && name !== 'arguments')
+      return { ...value, parties: (value as Writers).parties.map(describeParty) }
     // These two of format 1 have no row, and name their account as `pay` does.
     const row = kind === 'transfer' || kind === 'mint' ? OWNED_ACTIONS.pay : OWNED_ACTIONS[kind]
     const isAccount = row.fields.some((one) => one.name === name && (one.type === 'account' || one.type === 'payer'))

@@ -1,7 +1,7 @@
 /** The genesis document of a new network. */
 
 import { BatonError } from '@baton/shared/base/errors'
-import type { ClusterId, NetworkId, NodeId, PublicKey, SiteId } from '@baton/shared/base/ids'
+import type { ClusterId, Hash, NetworkId, NodeId, PublicKey, SiteId } from '@baton/shared/base/ids'
 import { KNOWN_RULES, type RulesVersion } from '@baton/shared/core/chain/execution/rules-votes'
 import { RECORDS_AND_TRANSFERS } from '@baton/shared/core/ledger/built-in/records-and-transfers'
 import {
@@ -24,6 +24,8 @@ export interface NetworkTerms {
   readonly controlPlaneSite?: string
   /** LE19: the ledger rules with which the network begins. 1: programs of 0.1.0 can join; 2: those of 0.2.0; 3: those of 0.3.0. Default: the newest. */
   readonly rules?: RulesVersion
+  /** LE38: the name of the application, and the hash of its first module. Default: the built-in ledger. */
+  readonly application?: { readonly name: string; readonly module: Hash }
   /** NW5: how errors of masters count. Values that are not given have their defaults. */
   readonly audit?: GenesisAudit
   /** Settings of the ledger (LE18). */
@@ -61,7 +63,8 @@ export function newGenesis({ network, createdAt, authorityKey, clusters }: Parti
     network: network as NetworkId,
     createdAt,
     authorityKeys: [authorityKey],
-    application: RECORDS_AND_TRANSFERS,
+    application: terms.application?.name ?? RECORDS_AND_TRANSFERS,
+    ...(terms.application === undefined ? {} : { module: terms.application.module }),
     ...(rules === 1 ? {} : { rules }),
     heartbeatBlockMs: terms.heartbeatBlockMs ?? 10_000,
     ...(terms.preferredSite === undefined ? {} : { preferredSite: terms.preferredSite as SiteId }),

@@ -43,8 +43,9 @@ export const EXPLANATIONS: Readonly<Record<ErrorCode, Explanation>> = {
       'give the node its own data folder. If that is lost, use an empty one: the node fetches the chain from its peers',
   },
   APPLICATION_INVALID: {
-    why: 'the module that `application` names cannot run as the application of this network',
-    remedy: 'correct the module or the setting; all nodes of a network run the same application',
+    why: 'a module cannot run as the application of this network, or the node lacks the agreed one',
+    remedy:
+      'correct the module or the setting, or install the agreed module; all nodes of a network run the same application',
   },
   PASSPHRASE_WRONG: {
     why: 'the owner key is encrypted, and the passphrase does not decrypt it',

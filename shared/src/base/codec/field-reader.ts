@@ -80,6 +80,17 @@ export class FieldReader {
     return typeof this.#fields[this.#at] === 'string'
   }
 
+  /** Whether the next field is a nested array. Does not read it. */
+  isList(): boolean {
+    return Array.isArray(this.#fields[this.#at])
+  }
+
+  scalar(): string | number | boolean {
+    const value = this.#next()
+    const fits = typeof value === 'string' || typeof value === 'boolean' || Number.isSafeInteger(value)
+    return fits ? (value as string | number | boolean) : this.#fail('text, an integer or a boolean')
+  }
+
   /** Whether the next field is one of these. Does not read it. */
   isOneOf(choices: readonly string[]): boolean {
     return choices.includes(this.#fields[this.#at] as string)

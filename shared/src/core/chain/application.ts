@@ -5,6 +5,7 @@
 
 import type { ClusterId, Hash, Height, PublicKey } from '../../base/ids.ts'
 import type { LongWork } from '../../base/long-work.ts'
+import type { Arguments } from './transactions/actions.ts'
 import type { AnyTransaction, Receipt, Sender, TransactionPart } from './types.ts'
 
 /** The state during a block. Reads see the writes of earlier transactions of the same block. */
@@ -85,6 +86,28 @@ export type QueryOutcome =
   | { readonly ok: true; readonly value: unknown; readonly key: string | null; readonly rest?: LongWork<unknown> }
   | ApplicationFailure
 
+/** `count` is an integer from 0. `account` is a public key, and `hash` has 64 hex digits. */
+export type ArgumentKind = 'text' | 'integer' | 'count' | 'flag' | 'account' | 'hash'
+/** With `[]`: a list. With `?`: it may be missing. */
+export type ArgumentType = `${ArgumentKind}${'' | '[]'}${'' | '?'}`
+
+/** Clients find events by the beginning of their topic, such as `shipment/4711/`. `data` is plain data. */
+export interface ApplicationEvent {
+  readonly topic: string
+  readonly data?: unknown
+}
+
+export type CallOutcome =
+  | (Extract<ExecutionOutcome, { ok: true }> & { readonly events?: readonly ApplicationEvent[] })
+  | ApplicationFailure
+
+/** LE37: an action of the application's own, which a transaction names with `call`. */
+export interface OwnAction {
+  /** The chain refuses a call with other arguments, before `execute`. */
+  readonly arguments: Readonly<Record<string, ArgumentType>>
+  execute(given: Arguments, context: ExecutionContext & Omit<TransactionPart, 'action'>, view: StateView): CallOutcome
+}
+
 export interface Application {
   readonly name: string
   /**
@@ -106,6 +129,8 @@ export interface Application {
   accept?(sender: Sender, context: ExecutionContext, view: StateView): Acceptance
   /** From version 4 of the rules on: whether the application can decode this entry. A transaction that writes another one fails (LE34). */
   canRead?(key: string, value: Uint8Array): boolean
+  /** From version 4 of the rules on: its own actions, by name. They pass `accept`, but neither `check` nor `execute`. */
+  readonly actions?: Readonly<Record<string, OwnAction>>
   /** `path` is `kind/rest`. An unknown kind fails with `BAD_REQUEST`. */
   query(path: string, view: QueryView): QueryOutcome
 }

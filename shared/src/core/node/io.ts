@@ -13,11 +13,11 @@ import type { RegistryView } from '../../formats/registry-view.ts'
 import type { KnownSyncSet, RecordedReshape } from '../../formats/statements/recorded-sync-set.ts'
 import type { Claim, Grant, Mastership, Resignation } from '../../formats/statements/types.ts'
 import type { Proposal, Vote } from '../../formats/votes/messages.ts'
-import type { Application } from '../chain/application.ts'
 import type { BlockFault } from '../chain/blocks/judgement.ts'
 import type { LeftOut } from '../chain/blocks/trial.ts'
 import type { ConsensusTimeouts } from '../chain/consensus/timeouts.ts'
 import type { ConsensusEvent } from '../chain/consensus/types.ts'
+import type { Applications } from '../chain/execution/module-votes.ts'
 import type { ChainReader } from '../chain/store.ts'
 import type { Block, CommitCertificate, Receipt, SignedTransaction } from '../chain/types.ts'
 import type { MissedRun, ResultEntry } from '../mastership/audit/types.ts'
@@ -344,9 +344,8 @@ export type NodeEvent =
   | { readonly kind: 'differs-from-master'; readonly height: Height; readonly own: Hash; readonly master: Hash }
   | { readonly kind: 'catching-up'; readonly from: Height; readonly to: Height; readonly peer: NodeId }
 
-export interface NodeContext extends Moment {
+export interface NodeContext extends Moment, Applications {
   readonly hash: HashFunction
   readonly log: LogReader
   readonly chain: ChainReader
-  readonly application: Application
 }

@@ -1,6 +1,6 @@
 /** The genesis document: what all members of a network agree on before it starts (ID1). */
 
-import type { ClusterId, NetworkId, NodeId, PublicKey, SiteId } from '../../base/ids.ts'
+import type { ClusterId, Hash, NetworkId, NodeId, PublicKey, SiteId } from '../../base/ids.ts'
 import type { ErrorKind } from './audit-policy.ts'
 import type { SettingName } from './setting-names.ts'
 
@@ -12,6 +12,8 @@ export interface Genesis {
   /** Keys whose grants are accepted. */
   readonly authorityKeys: readonly PublicKey[]
   readonly application: string
+  /** LE38: the SHA-256 of the application's first module. Missing: each node runs what its configuration names. */
+  readonly module?: Hash | undefined
   /** The version of the rules from the first block on (LE19). Missing: 1. A program refuses a genesis with a version that it does not know. */
   readonly rules?: 2 | 3 | 4 | undefined
   /** Settings of the ledger with which the network begins (LE18). Missing values have defaults. */

@@ -21,6 +21,7 @@ export const genesisSchema = z.strictObject({
   createdAt: z.iso.datetime(),
   authorityKeys: z.array(id.publicKey).min(1).max(8),
   application: z.string().min(1).max(64),
+  module: id.hash.optional(),
   rules: z.literal([2, 3, 4]).optional(),
   settings: z.partialRecord(z.enum(SETTINGS), z.int().nonnegative()).optional(),
   heartbeatBlockMs: milliseconds,
@@ -61,6 +62,7 @@ function contradiction(genesis: Genesis): string | null {
     return 'settings of the ledger need "rules": 2 or more'
   if (genesis.settings?.['member-units'] !== undefined && genesis.rules === 2)
     return 'member-units needs "rules": 3 or more'
+  if (genesis.module !== undefined && (genesis.rules ?? 1) < 4) return 'a module needs "rules": 4 or more'
   const inCluster = clusters.map(clusterProblem).find((problem) => problem !== null)
   return repeatedAmong(clusters, authorityKeys) ?? inCluster ?? auditProblem(genesis)
 }

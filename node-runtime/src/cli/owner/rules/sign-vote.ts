@@ -4,6 +4,7 @@ import { verifyEd25519 } from '@baton/shared/base/crypto/ed25519'
 import { BatonError } from '@baton/shared/base/errors'
 import type { ClusterId, PublicKey } from '@baton/shared/base/ids'
 import { encodeTransaction } from '@baton/shared/core/chain/codec/transaction'
+import type { BundleAction } from '@baton/shared/core/chain/transactions/actions'
 import type { Trust } from '@baton/shared/trust/authority-keys'
 import type { SignBytes } from '@baton/shared/trust/statements'
 import { type ChainFacts, transactionFor } from '../../../client/chain-facts.ts'
@@ -17,15 +18,14 @@ export interface Vote {
 
 /** @throws BatonError IDENTITY_INVALID when no owner key of the network has signed */
 export async function signVote(
-  { version, at }: { readonly version: number; readonly at: number },
+  actionOf: (cluster: ClusterId) => BundleAction,
   facts: ChainFacts,
   { clusters }: Pick<Trust, 'clusters'>,
   sign: SignBytes,
 ): Promise<Vote> {
   const owners = clusters.flatMap(({ cluster, ownerKeys }) => ownerKeys.map((key) => ({ cluster, key })))
   const voteOf = async ({ cluster, key }: (typeof owners)[number]) => {
-    const put = { kind: 'put', key: `rules/${version}/${cluster}`, value: String(at) } as const
-    const transaction = transactionFor(facts, key, [put])
+    const transaction = transactionFor(facts, key, [actionOf(cluster)])
     const bytes = encodeTransaction(transaction)
     return { transaction, bytes, signature: await sign(bytes) }
   }

@@ -6,7 +6,7 @@ import { fromUtf8, toUtf8 } from '@baton/shared/base/crypto/bytes'
 import type { Height } from '@baton/shared/base/ids'
 import { decodeBundle } from '@baton/shared/core/chain/codec/bundle'
 import { transactionSignBytes } from '@baton/shared/core/chain/codec/transaction'
-import { type Effect, givenBy } from '@baton/shared/core/chain/transactions/effects'
+import { type Effect, eventsIn, givenBy } from '@baton/shared/core/chain/transactions/effects'
 import { type Named, namedBy, namedIn } from '@baton/shared/core/chain/transactions/named'
 import type { AnyTransaction } from '@baton/shared/core/chain/types'
 import type { Place, Search } from '../../../api/node-service.ts'
@@ -65,6 +65,7 @@ function termsOfBundle(bytes: Uint8Array, effectsOf: ReadEffects): readonly Uint
     ...namedTerms(NAMED, named),
     ...namedTerms(BY_EFFECT, further),
     ...effects.flatMap(({ action }) => givenBy(action) ?? []).map((key) => term('w', toUtf8(key))),
+    ...[...new Set(effects.flatMap(eventsIn).map(({ topic }) => topic))].map((topic) => term('e', toUtf8(topic))),
   ]
 }
 
@@ -83,6 +84,7 @@ function namedTerms(kinds: typeof NAMED | typeof BY_EFFECT, { records, accounts 
 export function rangesOf(search: Search, effects: boolean): readonly Range[] {
   if ('sender' in search) return [exactly(term('s', publicKeyBytes(search.sender)))]
   if ('writers' in search) return [exactly(term('w', toUtf8(search.writers)))]
+  if ('event' in search) return [beginningWith(term('e', toUtf8(search.event)))]
   return (effects ? [NAMED, BY_EFFECT] : [NAMED]).map((kinds) =>
     'key' in search
       ? beginningWith(term(kinds.key, toUtf8(search.key)))
@@ -101,7 +103,7 @@ function beginningWith(first: Uint8Array): Range {
   return { first, end }
 }
 
-function term(kind: 's' | 'w' | 'a' | 'A' | 'k' | 'K', content: Uint8Array): Uint8Array {
+function term(kind: 's' | 'w' | 'e' | 'a' | 'A' | 'k' | 'K', content: Uint8Array): Uint8Array {
   const bytes = new Uint8Array(1 + content.length)
   bytes[0] = kind.charCodeAt(0)
   bytes.set(content, 1)

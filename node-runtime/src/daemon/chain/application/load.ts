@@ -2,28 +2,56 @@
 
 import { pathToFileURL } from 'node:url'
 import { BatonError, messageOf } from '@baton/shared/base/errors'
-import type { Application, StateView } from '@baton/shared/core/chain/application'
+import type { Application, OwnAction, StateView } from '@baton/shared/core/chain/application'
+import { isArgumentType } from '@baton/shared/core/chain/execution/calls'
+import { CALL_NAME } from '@baton/shared/core/chain/transactions/actions'
 import { type Demands, PLAIN_DEMANDS } from '@baton/shared/core/chain/transactions/demands'
 import { RECORDS_AND_TRANSFERS, RecordsAndTransfers } from '@baton/shared/core/ledger/built-in/records-and-transfers'
 import { ownedDemands } from '@baton/shared/core/ledger/owned/demands'
 import type { Genesis } from '@baton/shared/formats/genesis/genesis'
 import { APPLICATION_INTERFACE, type ApplicationModule } from '../../../setup/application-module.ts'
 import type { NodeConfig } from '../../../setup/config/types.ts'
-import { withMethods } from './with-methods.ts'
+import type { ModuleFile } from './module-file.ts'
+import { importModule } from './module-file.ts'
+import { installSeal, sealed } from './sealed.ts'
+import { withEachCall, withMethods } from './with-methods.ts'
 
 const METHODS = ['check', 'execute', 'query'] as const
 
-/** @throws BatonError APPLICATION_INVALID when the module cannot be loaded, fails, has a wrong interface, or is not the one of genesis */
+/**
+ * The application that a configuration names, as it is: its module can import others, and nothing is sealed.
+ * @throws BatonError APPLICATION_INVALID when the module cannot be loaded, fails, has a wrong interface, or is not the one of genesis
+ */
 export async function loadApplication({
   genesis,
-  applicationFile,
+  applicationFile: file,
 }: Pick<NodeConfig, 'genesis' | 'applicationFile'>): Promise<Application> {
-  const builtIn = () => new RecordsAndTransfers(genesis)
-  const application = applicationFile === null ? builtIn() : await loaded(applicationFile, { genesis, builtIn })
+  if (file === null)
+    return ofGenesis(new RecordsAndTransfers(genesis), genesis, `the built-in application, ${RECORDS_AND_TRANSFERS}`)
+  const module = await imported(file, () => import(pathToFileURL(file).href))
+  return ofGenesis(await created(module, file, genesis), genesis, file)
+}
+
+/** A module on which members agree. @throws BatonError APPLICATION_INVALID */
+export async function loadModule(module: ModuleFile, genesis: Genesis): Promise<Application> {
+  return ofGenesis(await sealedApplication(await exportOf(module), module.file, genesis), genesis, module.file)
+}
+
+/** @throws BatonError APPLICATION_INVALID */
+export function exportOf(module: ModuleFile): Promise<unknown> {
+  return imported(module.file, () => importModule(module))
+}
+
+/** LE39. @param exported the default export of a module @throws BatonError APPLICATION_INVALID */
+export async function sealedApplication(exported: unknown, file: string, genesis: Genesis): Promise<Application> {
+  installSeal()
+  return withEachCall(await created(exported, file, genesis, sealed), sealed)
+}
+
+function ofGenesis(application: Application, genesis: Genesis, what: string): Application {
   if (application.name === genesis.application) return application
-  const runs = applicationFile === null ? `the built-in application, ${RECORDS_AND_TRANSFERS}` : applicationFile
   throw invalid(
-    `the network runs the application "${genesis.application}", but ${runs} is "${application.name}"`,
+    `the network runs the application "${genesis.application}", but ${what} is "${application.name}"`,
     'set `application` to the module of that application: application = "./FILE.js"',
   )
 }
@@ -33,14 +61,22 @@ export function mempoolDemands(application: Application, genesis: Genesis, tip: 
   return application.snapshot === new RecordsAndTransfers(genesis).snapshot ? ownedDemands(genesis, tip) : PLAIN_DEMANDS
 }
 
-async function loaded(file: string, context: Parameters<ApplicationModule['create']>[0]): Promise<Application> {
-  let module: { readonly default?: unknown }
+async function imported(file: string, load: () => Promise<{ readonly default?: unknown }>): Promise<unknown> {
   try {
-    module = await import(pathToFileURL(file).href)
+    return (await load()).default
   } catch (error) {
     throw invalid(`the application ${file} cannot be loaded: ${messageOf(error)}`, 'correct the module', error)
   }
-  const made = module.default as Partial<ApplicationModule> | null | undefined
+}
+
+async function created(
+  exported: unknown,
+  file: string,
+  genesis: Genesis,
+  around = <Result>(run: () => Result) => run(),
+): Promise<Application> {
+  const context = { genesis, builtIn: () => new RecordsAndTransfers(genesis) }
+  const made = exported as Partial<ApplicationModule> | null | undefined
   if (typeof made !== 'object' || made === null || typeof made.create !== 'function') {
     throw invalid(
       `${file} has no application as its default export`,
@@ -57,7 +93,7 @@ async function loaded(file: string, context: Parameters<ApplicationModule['creat
   }
   let application: unknown
   try {
-    application = await made.create(context)
+    application = await around(() => made.create!(context))
   } catch (error) {
     throw invalid(`the application ${file} could not be created: ${messageOf(error)}`, 'correct the module', error)
   }
@@ -81,7 +117,20 @@ function shapeProblem(value: unknown): string | null {
     if (typeof application[name] !== 'string' || application[name] === '') return `it has no ${name}`
   }
   const absent = METHODS.find((name) => typeof application[name] !== 'function')
-  return absent === undefined ? null : `it has no method ${absent}`
+  return absent === undefined ? actionsProblem(application.actions) : `it has no method ${absent}`
+}
+
+function actionsProblem(actions: unknown): string | null {
+  for (const [name, action] of Object.entries<Partial<OwnAction> | null>(Object(actions))) {
+    if (typeof action?.execute !== 'function' || typeof action.arguments !== 'object' || action.arguments === null) {
+      return `its action ${name} needs \`arguments\` and \`execute\``
+    }
+    const misnamed = [name, ...Object.keys(action.arguments)].find((one) => !CALL_NAME.test(one))
+    if (misnamed !== undefined) return `the name ${misnamed} must have a-z first, then up to 63 letters, digits or -`
+    const untyped = Object.entries(action.arguments).find(([, type]) => !isArgumentType(type))
+    if (untyped !== undefined) return `the argument ${untyped[0]} of ${name} has the unknown type ${String(untyped[1])}`
+  }
+  return null
 }
 
 function invalid(message: string, remedy: string, cause?: unknown): BatonError {

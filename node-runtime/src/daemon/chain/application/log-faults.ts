@@ -11,15 +11,11 @@ import { EventBudget } from '@baton/shared/base/event-budget'
 import type { Ms } from '@baton/shared/base/ids'
 import type { Log } from '@baton/shared/base/log'
 import type { LongWork } from '@baton/shared/base/long-work'
-import type {
-  Application,
-  ExecutionContext,
-  ExecutionOutcome,
-  QueryOutcome,
-} from '@baton/shared/core/chain/application'
+import type { Application, CallOutcome, ExecutionContext, QueryOutcome } from '@baton/shared/core/chain/application'
+import { withEvents } from '@baton/shared/core/chain/execution/calls'
 import { checkedExecution, isStoreError } from '@baton/shared/core/chain/execution/execute-transaction'
 import { OutOfWork } from '@baton/shared/core/chain/execution/work'
-import { withMethods } from './with-methods.ts'
+import { actionsWith, withMethods } from './with-methods.ts'
 
 type Method = 'check' | 'accept' | 'execute' | 'query'
 
@@ -49,8 +45,8 @@ export function withFaultLog(application: Application, { log, now, checksOutcome
   }
 
   /** The ledger makes a receipt of the error. */
-  function inBlock(method: Method, context: ExecutionContext, run: () => ExecutionOutcome): ExecutionOutcome {
-    let outcome: ExecutionOutcome
+  function inBlock(method: Method, context: ExecutionContext, run: () => CallOutcome): CallOutcome {
+    let outcome: CallOutcome
     try {
       outcome = run()
     } catch (error) {
@@ -58,7 +54,7 @@ export function withFaultLog(application: Application, { log, now, checksOutcome
       throw error
     }
     try {
-      if (checksOutcomes) checkedExecution(outcome, context)
+      if (checksOutcomes) checkedExecution(outcome.ok && outcome.events ? withEvents(outcome) : outcome, context)
     } catch (error) {
       report(method, error, context)
     }
@@ -84,6 +80,7 @@ export function withFaultLog(application: Application, { log, now, checksOutcome
 
   const logged: Partial<Application> = {
     execute: (part, context, view) => inBlock('execute', context, () => application.execute(part, context, view)),
+    actions: actionsWith(application, (context, run) => inBlock('execute', context, run)),
     ...(application.accept && {
       accept: (sender, context, view) => inBlock('accept', context, () => application.accept!(sender, context, view)),
     }),

@@ -1,4 +1,4 @@
-import type { Application } from '@baton/shared/core/chain/application'
+import type { Application, CallOutcome, ExecutionContext, OwnAction } from '@baton/shared/core/chain/application'
 
 /** The application with some properties replaced. It may be frozen, or have private fields. */
 export function withMethods(application: Application, replaced: Partial<Application>): Application {
@@ -8,4 +8,30 @@ export function withMethods(application: Application, replaced: Partial<Applicat
       return typeof own === 'function' && !(name in replaced) ? own.bind(application) : own
     },
   })
+}
+
+/** The application whose methods and own actions all run inside `around`. */
+export function withEachCall(application: Application, around: <Result>(run: () => Result) => Result): Application {
+  const methods = (['check', 'accept', 'execute', 'canRead', 'query'] as const).flatMap((name) => {
+    const method = application[name] as ((...given: unknown[]) => unknown) | undefined
+    return method === undefined ? [] : [[name, (...given: unknown[]) => around(() => method.apply(application, given))]]
+  })
+  return withMethods(application, {
+    ...Object.fromEntries(methods),
+    actions: actionsWith(application, (_, run) => around(run)),
+  })
+}
+
+export function actionsWith(
+  { actions = {} }: Application,
+  around: (context: ExecutionContext, run: () => CallOutcome) => CallOutcome,
+): Readonly<Record<string, OwnAction>> {
+  const wrapped = Object.entries(actions).map(([name, action]): [string, OwnAction] => [
+    name,
+    {
+      arguments: action.arguments,
+      execute: (given, context, view) => around(context, () => action.execute(given, context, view)),
+    },
+  ])
+  return Object.fromEntries(wrapped)
 }

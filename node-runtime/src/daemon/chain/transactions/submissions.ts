@@ -32,6 +32,7 @@ import { type Outcome, type Waiting, WaitingSubmissions } from './waiting-submis
 export interface SubmissionPorts {
   readonly state: () => NodeState
   readonly reader: Pick<ChainReader, 'transaction' | 'stateValue'>
+  /** That of the next block, so it is read for each use. */
   readonly application: Application
   readonly hash: HashFunction
   readonly verifier: Verifier
@@ -186,8 +187,8 @@ export class Submissions {
   }
 
   #admits(signed: SignedTransaction): boolean {
-    const { hash, state, reader, application } = this.#ports
     try {
+      const { hash, state, reader, application } = this.#ports
       return admitTransaction(hash, state().chain, signed, reader, application).ok
     } catch (error) {
       // A client would get the error as its answer. Faults of the application are logged where they are thrown.

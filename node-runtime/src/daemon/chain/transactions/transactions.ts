@@ -29,8 +29,10 @@ export interface Transactions {
 }
 
 export function acceptTransactions(node: Node): Transactions {
-  const { store, application, config, metrics, state, enqueue, send, slices, reached } = node
-  const mempool = new Mempool(mempoolDemands(application, config.genesis, () => storedState(store, state().chain)))
+  const { store, applications, config, metrics, state, enqueue, send, slices, reached } = node
+  const mempool = new Mempool(
+    mempoolDemands(applications.application, config.genesis, () => storedState(store, state().chain)),
+  )
   const filler = new BlockFiller(mempool, () => state().config.timeouts.proposeMs, config.gatherMs)
   const certifying = new CertifyingBlock(
     () => state().chain.tip.height > 0 && certifiedParts(sha256, store, state().chain) === null,
@@ -49,7 +51,9 @@ export function acceptTransactions(node: Node): Transactions {
     reached,
     state,
     reader: store,
-    application,
+    get application() {
+      return applications.next(state().chain)
+    },
     hash: sha256,
     verifier,
     mempool,

@@ -56,9 +56,10 @@ function policyLines({ suspectAfterMs, syncReplicas, durability, ...others }: Cl
   ]
 }
 
-function termLines({ application, rules, heartbeatBlockMs, preferredSite, settings, audit }: Genesis) {
+function termLines({ application, module, rules, heartbeatBlockMs, preferredSite, settings, audit }: Genesis) {
   return [
     `The ledger runs the application "${printable(application)}" under version ${rules ?? 1} of the ledger rules.`,
+    ...(module === undefined ? [] : [`  Its module has the SHA-256 ${module}: compare that with your copy.`]),
     `  Settings of the ledger: ${listed(settings)}`,
     `  Limits for errors of a master: ${listed(audit)}`,
     `  An idle chain makes a block every ${heartbeatBlockMs} ms.`,

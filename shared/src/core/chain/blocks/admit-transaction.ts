@@ -9,6 +9,7 @@ import { applicationFailure } from '../application.ts'
 import type { ChainState } from '../chain.ts'
 import { decodeReceipt } from '../codec/receipt.ts'
 import { storedState } from '../execution/block-state.ts'
+import { checkCall } from '../execution/calls.ts'
 import { checkMemberAction } from '../execution/member-actions.ts'
 import { rulesAt } from '../execution/rules-votes.ts'
 import { TOO_MUCH_WORK, Work } from '../execution/work.ts'
@@ -53,7 +54,7 @@ export function admitTransaction(
   const action = memberActionOf(signed.transaction)
   const check =
     action === null
-      ? (checkWork(hash, chain, signed, reader, application) ?? checkAll(chain, height, signed, reader, application))
+      ? (checkWork(hash, chain, signed, reader, application) ?? checkTransaction(chain, signed, reader, application))
       : checkMemberAction(hash, chain, reader, signed.transaction.sender, action)
   return check.ok ? { ok: true, kind: 'new' } : failure('TRANSACTION_REJECTED', `${check.code}: ${check.why}`)
 }
@@ -78,13 +79,14 @@ function checkWork(
   return objection?.kind === 'harmful' ? applicationFailure(objection.code, objection.why) : null
 }
 
-function checkAll(
+/** What the application says of a transaction before it waits for a block. */
+export function checkTransaction(
   chain: Pick<ChainState, 'votes' | 'tip'>,
-  height: Height,
   signed: SignedTransaction,
   reader: Pick<ChainReader, 'stateValue'>,
   application: Application,
 ): CheckResult {
+  const height = (chain.tip.height + 1) as Height
   const rules = rulesAt(chain.votes, height)
   const view = Object.assign(new Work(storedState(reader, chain), LIMITS.transactionWork), { rules })
   try {
@@ -94,7 +96,10 @@ function checkAll(
       if (!accepted.ok) return accepted
     }
     for (const action of applicationActions(signed.transaction)) {
-      const check = application.check(partOf(signed.transaction, action), view)
+      const check =
+        action.kind === 'call'
+          ? checkCall(application, action)
+          : application.check(partOf(signed.transaction, action), view)
       if (!check.ok) return check
     }
     return { ok: true }

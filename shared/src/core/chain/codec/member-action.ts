@@ -1,6 +1,8 @@
 /** Encodes the actions about members, as `[kind, ...fields]`. */
+
 import { unreachable } from '../../../base/assert.ts'
 import { type FieldReader, MalformedField } from '../../../base/codec/field-reader.ts'
+import { hashToBytes } from '../../../base/codec/hash-bytes.ts'
 import { publicKeyBytes } from '../../../base/codec/public-key.ts'
 import { LIMITS } from '../../../base/limits.ts'
 import { MEMBER_ACTIONS, type MemberAction } from '../../../formats/members/change.ts'
@@ -20,6 +22,8 @@ export function encodeMemberAction(action: MemberAction): readonly unknown[] {
     case 'keep-owner':
     case 'replace-owner':
       return [kind, action.cluster]
+    case 'vote-application':
+      return [kind, hashToBytes(action.module), action.from]
     default:
       return unreachable(kind)
   }
@@ -42,6 +46,8 @@ export function readMemberAction(fields: FieldReader): MemberAction {
     case 'keep-owner':
     case 'replace-owner':
       return { kind, cluster: fields.cluster() }
+    case 'vote-application':
+      return { kind, module: fields.hash(), from: fields.height() }
     default:
       return unreachable(kind)
   }

@@ -1,12 +1,15 @@
 /** Encodes the actions of transactions of format 2, as `[kind, ...fields]`. */
+
 import { type FieldReader, MalformedField } from '../../../base/codec/field-reader.ts'
 import { hashToBytes } from '../../../base/codec/hash-bytes.ts'
 import { publicKeyBytes } from '../../../base/codec/public-key.ts'
 import { LIMITS } from '../../../base/limits.ts'
 import { SETTINGS } from '../../../formats/genesis/setting-names.ts'
+import type { Arguments } from '../transactions/actions.ts'
 import {
   type ActionField,
   type AssetTerms,
+  CALL_NAME,
   type FieldType,
   fieldValue,
   OWNED_ACTIONS,
@@ -52,6 +55,11 @@ const CODECS: Readonly<Record<FieldType, FieldCodec>> = {
   actions: {
     encode: (actions: readonly PlainAction[]) => actions.map(encodeOwnedAction),
     read: (fields) => readActions(fields, readPlainAction),
+  },
+  'call-name': { read: readCallName },
+  arguments: {
+    encode: (given: Arguments) => Object.entries(given).sort(([a], [b]) => (a < b ? -1 : 1)),
+    read: readArguments,
   },
 }
 
@@ -128,6 +136,30 @@ export function encodeAssetTerms(terms: AssetTerms): readonly unknown[] {
 
 export function readAssetTerms(fields: FieldReader): AssetTerms {
   return readRow({}, ASSET_TERMS, fields)
+}
+
+function readCallName(fields: FieldReader): string {
+  const name = fields.text(LIMITS.recordKeyCharacters)
+  if (!CALL_NAME.test(name))
+    throw new MalformedField('a name of a call has a-z first, then up to 63 letters, digits or -')
+  return name
+}
+
+/** Pairs of name and value, sorted by name. */
+function readArguments(fields: FieldReader): Arguments {
+  const pairs = fields.list(LIMITS.callArguments, (item) =>
+    item.array((pair) => {
+      const name = readCallName(pair)
+      return [
+        name,
+        pair.isList() ? pair.list(LIMITS.transactionActions, (one) => one.scalar()) : pair.scalar(),
+      ] as const
+    }),
+  )
+  if (pairs.some(([name], at) => at > 0 && name <= pairs[at - 1]![0])) {
+    throw new MalformedField('the arguments are not sorted by name')
+  }
+  return Object.fromEntries(pairs)
 }
 
 function readReference(fields: FieldReader): string {

@@ -42,6 +42,7 @@ export interface ExecuteContext {
   readonly hash: HashFunction
   /** Must see the writes of all earlier blocks. */
   readonly reader: ChainReader
+  /** That of this height (`nextApplication`). */
   readonly application: Application
 }
 
@@ -79,9 +80,9 @@ export function executeBlock(chain: ChainState, decided: DecidedBlock, context: 
   const state = new BlockState(reader, chain, earlier.found)
   const changing = new MemberChanges(hash, chain, reader, rules >= 4)
   const executions = executeAll(decided, rules, { state, changing }, context)
-  const { members } = changing
+  const { members, modules } = changing
   const counted = countVotes(
-    chain.votes,
+    modules === null ? chain.votes : { ...chain.votes, modules },
     tokens.value.entries.length,
     header.height,
     decided.transactions,

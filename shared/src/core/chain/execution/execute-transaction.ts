@@ -13,6 +13,7 @@ import type {
 } from '../application.ts'
 import { applicationFailure } from '../application.ts'
 import { decodeReceipt, encodeReceipt } from '../codec/receipt.ts'
+import { eventsIn } from '../transactions/effects.ts'
 import {
   applicationActions,
   isBundle,
@@ -25,6 +26,7 @@ import {
 } from '../types.ts'
 import { allOrNone, withWrites } from './all-or-none.ts'
 import type { BlockState } from './block-state.ts'
+import { executeCall } from './calls.ts'
 import { Draft } from './draft.ts'
 import { PRICES, TOO_MUCH_WORK, Work } from './work.ts'
 
@@ -47,6 +49,8 @@ export interface Run extends Execution {
   readonly isAccepted: boolean
   /** Above the limit if that has ended it. 0 without a limit. */
   readonly work: number
+  /** What has made the receipt `APPLICATION_FAULT`. */
+  readonly fault: { readonly error: unknown } | undefined
 }
 
 /** Applies the writes to `state`. */
@@ -79,6 +83,7 @@ export function runTransaction(
   const failed = (failure: ApplicationFailure) => checkedExecution(failure, context)
   const { transaction } = signed
   let surcharge: Acceptance['surcharge']
+  let fault: Run['fault']
 
   /** Null: the writes are taken. */
   function take(writes: readonly StateWrite[]): Execution | null {
@@ -98,7 +103,9 @@ export function runTransaction(
     } catch (error) {
       if (state.storeFailure === null) {
         if (isStoreError(error)) throw error
-        return failed(work?.isExhausted ? TOO_MUCH_WORK : FAULT)
+        if (work?.isExhausted) return failed(TOO_MUCH_WORK)
+        fault = { error }
+        return failed(FAULT)
       }
     }
     throw state.storeFailure.cause
@@ -110,11 +117,14 @@ export function runTransaction(
     surcharge = accepted.surcharge
     return accepted.ok ? take(accepted.writes) : failed(accepted)
   })
-  if (refusal !== null) return { ...refusal, writes: [], isAccepted: false, work: work?.spent ?? 0 }
+  if (refusal !== null) return { ...refusal, writes: [], isAccepted: false, work: work?.spent ?? 0, fault }
 
   const execute = (action: TransactionPart['action'], view: StateView) => {
     work?.spend(PRICES.action)
-    return application.execute(partOf(transaction, action), context, view)
+    if (action.kind !== 'call') return application.execute(partOf(transaction, action), context, view)
+    const outcome = executeCall(application, { ...partOf(transaction, action), action }, context, view)
+    if (outcome.ok) work?.spend(PRICES.store * eventsIn({ action, data: outcome.data }).length)
+    return outcome
   }
   const { receipt, encoded } = attempt(() => {
     const outcome = isBundle(transaction)
@@ -128,7 +138,7 @@ export function runTransaction(
   const spent = work?.spent ?? 0
   const owed = Math.floor(Math.min(spent, LIMITS.transactionWork) / LIMITS.workPerByte) - signed.bytes.length
   if (rules >= 4 && owed > 0) draft.apply(surchargeOf(surcharge, owed, application))
-  return { receipt, encoded, writes: draft.writes(), isAccepted: true, work: spent }
+  return { receipt, encoded, writes: draft.writes(), isAccepted: true, work: spent, fault }
 }
 
 /** LE34. */

@@ -6,10 +6,18 @@
 import { unreachable } from '../../../base/assert.ts'
 import type { ClusterId, Height, PublicKey } from '../../../base/ids.ts'
 import { LIMITS } from '../../../base/limits.ts'
+import { quorum } from '../../../base/quorum.ts'
 import type { HashFunction } from '../../../base/step.ts'
 import type { Change, ExecutedChange, MemberAction, Motion, SignedChange } from '../../../formats/members/change.ts'
 import { changeHash } from '../../../formats/members/change-codec.ts'
-import { type MemberList, memberIn, newestSet, nextChange, presentIn } from '../../../formats/members/member-list.ts'
+import {
+  type MemberList,
+  memberIn,
+  newestSet,
+  nextChange,
+  presentIn,
+  votersAt,
+} from '../../../formats/members/member-list.ts'
 import { changeProblem, withChange } from '../../../formats/members/next-set.ts'
 import { areEnough, isAsked, neededFor, signingKeys } from '../../../formats/members/signers.ts'
 import { type ApplicationFailure, applicationFailure, type CheckResult, type ExecutionOutcome } from '../application.ts'
@@ -22,6 +30,8 @@ import {
   readOpenChanges,
 } from '../state/stored-members.ts'
 import type { ChainReader } from '../store.ts'
+import type { AgreedModule, ModuleVotes } from './module-votes.ts'
+import { NO_MODULES, withVote } from './module-votes.ts'
 import type { RulesVotes } from './rules-votes.ts'
 
 /** Of a block. */
@@ -36,6 +46,9 @@ export const NO_PLACE = applicationFailure('TOO_MANY', 'a signer has signed its 
 /** The members while one block is executed. */
 export class MemberChanges {
   members: MemberList
+  /** Null: the block has no vote on a module. */
+  modules: ModuleVotes | null = null
+  readonly #voted = new Set<ClusterId>()
   readonly #executed: ExecutedChange[] = []
   readonly #sharesPlaces: boolean
   readonly #hash: HashFunction
@@ -67,6 +80,7 @@ export class MemberChanges {
   /** Changes nothing when it fails. The driver has verified the signatures in the action. */
   execute(sender: PublicKey, action: MemberAction, place: Place): ExecutionOutcome {
     if (action.kind === 'sign-change') return this.#sign(action, place)
+    if (action.kind === 'vote-application') return this.#vote(sender, action, place.height)
     const change = nextChange(this.members, { kind: action.kind, cluster: action.cluster })
     const problem = changeProblem(this.members, change, place.time)
     if (problem !== null) return refused(problem)
@@ -110,6 +124,19 @@ export class MemberChanges {
     return { ok: true, writes: [], data: { number: change.number, hash, signers, executed: false } }
   }
 
+  /** A member votes once in a block, because no quota pays for it. */
+  #vote(sender: PublicKey, { module, from }: AgreedModule, height: Height): ExecutionOutcome {
+    const member = this.#votes.minters.get(sender)
+    const voters = votersAt(this.members, height)
+    if (member === undefined || !voters.includes(member)) return only('a key that mints for a voter')
+    if (this.#voted.has(member)) return applicationFailure('TOO_MANY', `${member} has voted in this block`)
+    const voted = withVote(this.modules ?? this.#votes.modules ?? NO_MODULES, voters, { member, module, from }, height)
+    if (!voted.ok) return voted
+    this.modules = voted.votes
+    this.#voted.add(member)
+    return { ok: true, writes: [], data: { member, same: voted.same, needed: quorum(voters.length) } }
+  }
+
   /** The open changes that can still be executed. */
   #waiting(time: number, signsFor: ReadonlyMap<PublicKey, ClusterId>): readonly OpenChange[] {
     this.#open ??= readOpenChanges(this.#reader)
@@ -134,7 +161,7 @@ export class MemberChanges {
   /** Null: the sender may ask for this. */
   #refusalOf(
     sender: PublicKey,
-    action: Exclude<MemberAction, { kind: 'sign-change' }>,
+    action: Exclude<MemberAction, { kind: 'sign-change' | 'vote-application' }>,
     height: Height,
   ): ApplicationFailure | null {
     const set = newestSet(this.members)

@@ -22,6 +22,8 @@ import { minterKey, recordKey } from '../state/ledger-keys.ts'
 import { damaged, storedField } from '../state/stored-field.ts'
 import type { ChainReader, LedgerWrite } from '../store.ts'
 import { actionsOf, type Receipt, type SignedTransaction, SYSTEM_PREFIX } from '../types.ts'
+import type { ModuleVotes } from './module-votes.ts'
+import { encodeModuleVotes, readModuleVotes } from './module-votes.ts'
 
 /** The newest version of the rules that this program executes. */
 export const KNOWN_RULES = 4
@@ -32,6 +34,8 @@ export const RULES_KEY = `${SYSTEM_PREFIX}rules`
 export const VOTES_KEY = `${SYSTEM_PREFIX}votes`
 const VERSIONS = [2, 3, 4, 5, 6, 7, 8, 9]
 const VOTE = /^rules\/([2-9])\/([^/]+)$/
+/** Stands before the votes on modules, because the part before them may be missing too. */
+const MODULES_MARK = 'modules'
 /** The count is stored this often when nothing changes. A starting node counts the blocks since. */
 const STORED_EVERY = 1_024
 
@@ -44,6 +48,8 @@ export interface RulesVotes {
   readonly from: ReadonlyMap<number, Height>
   /** The members for the next block. Missing: those of genesis. */
   readonly changed?: ChangedMembers
+  /** Missing: no member has voted for a module yet. */
+  readonly modules?: ModuleVotes
 }
 
 export interface NextRules {
@@ -130,7 +136,7 @@ export function votesAfterChange(votes: RulesVotes, members: MemberList, height:
   const ended = [...(votes.changed?.ended ?? []), ...votes.minters.keys()].filter((key) => !minters.has(key)).sort()
   const named = new Map([...votes.named].filter(([name]) => voters.includes(name.split('/')[1] as ClusterId)))
   const changed = { voters, everyone: everyone.map(({ cluster }) => cluster), ended }
-  return { minters, named, from: agreed(votes.from, named, voters.length, height), changed }
+  return { ...votes, minters, named, from: agreed(votes.from, named, voters.length, height), changed }
 }
 
 /** Null withdraws the vote. */
@@ -172,13 +178,14 @@ export function writeVotes(before: RulesVotes, votes: RulesVotes, height: Height
 }
 
 /** Sorted, because a node that has counted everything itself has them in another order than one that has loaded them. */
-export function encodeVotes(height: Height, { minters, named, from, changed }: RulesVotes): Uint8Array {
+export function encodeVotes(height: Height, { minters, named, from, changed, modules }: RulesVotes): Uint8Array {
   return encodeCanonical([
     height,
     sorted(minters).map(([key, cluster]) => [publicKeyBytes(key), cluster]),
     sorted(named),
     sorted(from),
     ...(changed === undefined ? [] : [changed.voters, changed.everyone, changed.ended.map(publicKeyBytes)]),
+    ...(modules === undefined ? [] : [MODULES_MARK, encodeModuleVotes(modules)]),
   ])
 }
 
@@ -225,11 +232,15 @@ function readStored(fields: FieldReader): { readonly upTo: Height; readonly vote
   )
   const from = fields.list(VERSIONS.length, (item) => item.array((pair) => [pair.count(), pair.height()] as const))
   const votes = { minters: new Map(minters), named: new Map(named), from: new Map(from) }
-  if (!fields.hasMore()) return { upTo, votes }
+  const changed = fields.isList() ? { changed: readChanged(fields) } : {}
+  if (!fields.hasMore()) return { upTo, votes: { ...votes, ...changed } }
+  fields.oneOf(MODULES_MARK)
+  return { upTo, votes: { ...votes, ...changed, modules: fields.array(readModuleVotes) } }
+}
+
+function readChanged(fields: FieldReader): ChangedMembers {
   const names = () => fields.list(LIMITS.clusters, (item) => item.cluster())
-  const [voters, everyone] = [names(), names()]
-  const ended = fields.list(LIMITS.cborValues, (item) => item.publicKey())
-  return { upTo, votes: { ...votes, changed: { voters, everyone, ended } } }
+  return { voters: names(), everyone: names(), ended: fields.list(LIMITS.cborValues, (item) => item.publicKey()) }
 }
 
 function hasVotes({ minters }: RulesVotes, clusters: readonly ClusterId[], reader: ChainReader): boolean {

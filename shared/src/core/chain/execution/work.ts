@@ -16,7 +16,7 @@ export const PRICES = {
   value: 20,
   freeValues: 16,
   bytes: 16,
-  /** In addition: the first read of an entry, and each entry that the transaction leaves changed, with the bytes that cost one unit there. */
+  /** In addition: the first read of an entry, and each event, and each entry that the transaction leaves changed, with the bytes that cost one unit there. */
   firstRead: 80,
   store: 200,
   storedBytes: 4,

@@ -92,7 +92,21 @@ export type ProposalAction =
   /** Removes a proposal: its proposer at any time, everybody after its last height. */
   | { readonly kind: 'withdraw'; readonly proposal: Hash }
 
-export type OwnedAction = PlainAction | ProposalAction
+/** Text, a safe integer, a flag, or a list of these. */
+export type Argument = string | number | boolean | readonly (string | number | boolean)[]
+export type Arguments = Readonly<Record<string, Argument>>
+
+/** LE37: an action of the application's own. It cannot be in a proposal. */
+export interface Call {
+  readonly kind: 'call'
+  readonly name: string
+  readonly arguments: Arguments
+}
+
+/** Of such an action, and of an argument. */
+export const CALL_NAME = /^[a-z][a-zA-Z0-9-]{0,63}$/
+
+export type OwnedAction = PlainAction | ProposalAction | Call
 
 export type BundleAction = OwnedAction | MemberAction
 
@@ -131,6 +145,8 @@ export type FieldType =
   | 'hash'
   | 'proposal'
   | 'actions'
+  | 'call-name'
+  | 'arguments'
 
 export interface ActionField {
   readonly name: string
@@ -197,7 +213,9 @@ export const PROPOSAL_ACTIONS = rows<ProposalAction>({
   withdraw: [2, { proposal: 'proposal' }],
 })
 
-export const OWNED_ACTIONS = { ...PLAIN_ACTIONS, ...PROPOSAL_ACTIONS }
+export const CALL_ACTIONS = rows<Call>({ call: [4, { name: 'call-name', arguments: 'arguments' }] })
+
+export const OWNED_ACTIONS = { ...PLAIN_ACTIONS, ...PROPOSAL_ACTIONS, ...CALL_ACTIONS }
 
 /** The value of a field that the action's row names. */
 export function fieldValue(action: object, { name }: ActionField): unknown {

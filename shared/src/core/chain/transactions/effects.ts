@@ -1,13 +1,15 @@
 /** What a transaction did, from the transaction and its receipt. An approval names only its proposal, and does what that proposal has. */
+
 import type { Hash, PublicKey } from '../../../base/ids.ts'
+import type { ApplicationEvent } from '../application.ts'
 import { type Action, type AnyTransaction, actionsOf, applicationActions, type Receipt } from '../types.ts'
-import type { PlainAction } from './actions.ts'
+import type { Call, PlainAction } from './actions.ts'
 
 /** An action that took effect. */
 export interface Effect {
   /** The position, from 0, of the transaction's action that it is, or that executed it. */
   readonly part: number
-  readonly action: Action | PlainAction
+  readonly action: Action | PlainAction | Call
   /** The key that signed first: it pays, unless the action names another account. */
   readonly signer: PublicKey
   /** The transaction that proposed it, if an approval executed it. */
@@ -54,6 +56,7 @@ export type SpelledOut = Effect['action'] & {
   readonly from?: PublicKey
   readonly version?: number
   readonly amount?: number
+  readonly events?: readonly ApplicationEvent[]
 }
 
 export function spelledOut({ action, signer, data }: Effect): SpelledOut {
@@ -68,9 +71,16 @@ export function spelledOut({ action, signer, data }: Effect): SpelledOut {
       return version === undefined ? action : { ...action, version }
     case 'move-balance':
       return amount === undefined ? action : { ...action, amount }
+    case 'call':
+      return { ...action, events: eventsIn({ action, data }) }
     default:
       return action
   }
+}
+
+/** LE37: the events that an action has emitted. */
+export function eventsIn({ action, data }: Pick<Effect, 'action' | 'data'>): readonly ApplicationEvent[] {
+  return (action.kind === 'call' && (data as { readonly events?: readonly ApplicationEvent[] } | null)?.events) || []
 }
 
 /** The record to which an action gives other writers; null for any other action. */

@@ -24,7 +24,10 @@ export function needsLaterRules(actions: readonly (Action | BundleAction)[], rul
 
 function findLaterPart(action: Action | BundleAction, rules: number): LaterPart | null {
   if (action.kind === 'transfer' || action.kind === 'mint') return null
-  if (isMemberAction(action)) return rules < 3 ? { name: `the action ${action.kind}`, since: 3 } : null
+  if (isMemberAction(action)) {
+    const since = action.kind === 'vote-application' ? 4 : 3
+    return rules < since ? { name: `the action ${action.kind}`, since } : null
+  }
   const { since, fields } = OWNED_ACTIONS[action.kind]
   // A user gives a reference, and the client makes the action `once` of it.
   if (since > rules) return { name: action.kind === 'once' ? 'a reference' : `the action ${action.kind}`, since }

@@ -31,6 +31,7 @@ export function electable(state: ElectionState): boolean {
   if (role.kind === 'frozen' || role.kind === 'stopped' || (role.kind === 'resigning' && role.leaving)) return false
   if (isRefused(state) || state.revoked.has(config.node) || state.log.engineBehind === true) return false
   if (state.log.restarted !== undefined) return false
+  if (state.log.lacksModule === true) return false
   // EL6: a node that has never known a token has no log.
   return (
     state.own !== null && !config.noFailover && state.log.complete && !(state.view?.bars.includes(config.node) ?? false)
@@ -67,6 +68,7 @@ export function barToCandidacy(state: ElectionState, why: Suspicion['kind']): st
   const goesOn = why === 'own' || (why === 'lost' && known.master === config.node)
   if (known.bars.includes(config.node) && !goesOn) return 'this node is barred'
   if (log.engineBehind === true && why !== 'own') return 'the engine of this node is not in step with its chain'
+  if (log.lacksModule === true && !goesOn) return 'this node lacks the agreed module of the application'
   if (why === 'lost') return log.lags ? 'this node has not executed the chain yet' : null
   if (!log.complete) return 'the log of this node is not complete'
   if (isRefused(state)) return 'the arbiter refused this node at this version of the registry'

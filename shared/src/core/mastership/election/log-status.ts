@@ -26,6 +26,7 @@ export function differs(a: LogStatus, b: LogStatus): boolean {
     a.complete !== b.complete ||
     a.lags !== b.lags ||
     a.engineBehind !== b.engineBehind ||
+    a.lacksModule !== b.lacksModule ||
     a.barrierHeld !== b.barrierHeld ||
     a.cannotHoldSince !== b.cannotHoldSince ||
     a.restarted?.signs !== b.restarted?.signs ||

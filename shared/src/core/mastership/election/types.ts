@@ -69,6 +69,8 @@ export interface LogStatus {
   readonly lags?: true
   /** The foreign engine of this node is not in step with its chain, so it could not vote yet (SG4). */
   readonly engineBehind?: true
+  /** LE38: the node lacks a module of the application on which the members have agreed. */
+  readonly lacksModule?: true
   /** On a master: the barrier of its epoch is held, so every node of the sync set has the whole log (GU3). */
   readonly barrierHeld?: true
   /** On a master: since when entries cannot be held; null while they can. */

@@ -8,6 +8,7 @@ import { openTransactions } from '../../chain/blocks/open-transactions.ts'
 import { continuesChain } from '../../chain/blocks/validate-block.ts'
 import { encodeCertificate } from '../../chain/codec/certificate.ts'
 import { executeBlock } from '../../chain/execution/execute-block.ts'
+import { nextApplication } from '../../chain/execution/module-votes.ts'
 import { isBeyondRules } from '../../chain/execution/rules-votes.ts'
 import type { Block, SignedTransaction } from '../../chain/types.ts'
 import { type CurrentStep, later } from '../current-step.ts'
@@ -26,7 +27,8 @@ import { dropEarly, restOfConsensus, startHeight } from './height.ts'
 
 /** Executes the block after the tip if it is decided, its body is here and its certificate is verified. Otherwise requests what is missing. */
 export function executeNext(step: CurrentStep): void {
-  if (isBeyondRules(step.state.chain)) return
+  const application = nextApplication(step.state.chain, step.context)
+  if (isBeyondRules(step.state.chain) || application === null) return
   const height = (tipHeight(step.state) + 1) as Height
   const decided = step.state.log.decided.get(height)
   if (decided === undefined) {
@@ -46,7 +48,7 @@ export function executeNext(step: CurrentStep): void {
     step.send.push({ kind: 'verifyCertificate', block: body.block, certificate: decided.certificate })
     return
   }
-  const { hash, chain: reader, application } = step.context
+  const { hash, chain: reader } = step.context
   const { block, facts } = body
   const continued = continuesChain(step.state.chain, block, facts.masterships, hash)
   if (!continued.ok) {

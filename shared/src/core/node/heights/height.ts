@@ -15,6 +15,7 @@ import { decodeCertificate } from '../../chain/codec/certificate.ts'
 import { withoutTable } from '../../chain/consensus/proposal-book.ts'
 import { resumeFrom } from '../../chain/consensus/resume.ts'
 import { prevotesFor } from '../../chain/consensus/vote-keeper.ts'
+import { nextApplication } from '../../chain/execution/module-votes.ts'
 import { isBeyondRules } from '../../chain/execution/rules-votes.ts'
 import type { Block, CommitCertificate, TokenEntry } from '../../chain/types.ts'
 import { type CurrentStep, sendTo, setHeights } from '../current-step.ts'
@@ -43,7 +44,7 @@ export const REPAIR_MS = 250 as Ms
 export function startHeight(step: CurrentStep): void {
   const { state } = step
   const height = (tipHeight(state) + 1) as Height
-  if (isBeyondRules(state.chain) || hasLeft(state)) return
+  if (isBeyondRules(state.chain) || nextApplication(state.chain, step.context) === null || hasLeft(state)) return
   if (!isLeading(state) || state.log.decided.size > 0 || state.log.unverified.size > 0 || isReplaced(state)) return
   if (state.consensus.kind !== 'idle' && state.consensus.height === height) return
   const entries = bindingActs(state)
@@ -159,7 +160,9 @@ function tried(
 }
 
 function trialOf({ state, context }: CurrentStep, time: number): Trial | null {
-  return Trial.of(state.chain, time, { hash: context.hash, reader: context.chain, application: context.application })
+  const application = nextApplication(state.chain, context)
+  assert(application !== null, 'a height starts only with its application')
+  return Trial.of(state.chain, time, { hash: context.hash, reader: context.chain, application })
 }
 
 /** Whether the block is valid on top of the tip. */

@@ -3,6 +3,7 @@
 import { unreachable } from '../../../base/assert.ts'
 import { compareTokens, sameToken } from '../../../base/ids.ts'
 import { reject, setTimer } from '../../../base/step.ts'
+import { lackedModule } from '../../chain/execution/module-votes.ts'
 import type { ElectionInput } from '../../mastership/election/inputs.ts'
 import { differs } from '../../mastership/election/log-status.ts'
 import { electionStep } from '../../mastership/election/machine.ts'
@@ -20,12 +21,12 @@ import { wantCurrentHeight } from '../peers/masters.ts'
 import { knowsMoreNodes } from '../restart/known-nodes.ts'
 import { runRestart } from '../restart/machine.ts'
 import { lackedLogs } from '../restart/master.ts'
-import { isCurrent, type NodeState, tipHeight } from '../state.ts'
+import { isCurrent, tipHeight } from '../state.ts'
 import { beginLeading, endLeading, leadAgain, resumeLeading } from './leadership.ts'
 
 /** Runs the election with the current log status, and does whatever follows from it in this step. */
 export function runElection(step: CurrentStep, input: ElectionInput): void {
-  const log = logStatus(step.state)
+  const log = logStatus(step)
   if (input.kind !== 'started' && differs(log, step.state.election.log)) call(step, { kind: 'logStatus', log })
   call(step, input)
   followOwnToken(step)
@@ -37,7 +38,7 @@ export function startElection(step: CurrentStep, nonceSeed: string): void {
   // RG2: this node resumes as master only with a complete log and the required set of the highest token it knows.
   const resume =
     own?.node === config.node && required !== null && sameToken(required.token, own.token) && resync === null
-  runElection(step, { kind: 'started', own, resume, nonceSeed, log: logStatus(step.state) })
+  runElection(step, { kind: 'started', own, resume, nonceSeed, log: logStatus(step) })
 }
 
 /** RG2: takes a restarted process to its next phase, and lets it lead or give up. */
@@ -54,7 +55,7 @@ export function pursueRestart(step: CurrentStep): void {
 }
 
 export function tellLogStatus(step: CurrentStep): void {
-  const log = logStatus(step.state)
+  const log = logStatus(step)
   if (differs(log, step.state.election.log)) runElection(step, { kind: 'logStatus', log })
 }
 
@@ -62,7 +63,7 @@ export function noteEngine(step: CurrentStep, engineReady: boolean): void {
   step.state = { ...step.state, mastership: { engineReady } }
 }
 
-function logStatus(state: NodeState): LogStatus {
+function logStatus({ state, context }: CurrentStep): LogStatus {
   const { role } = state.guard
   const lacks = lackedLogs(state)
   return {
@@ -71,6 +72,7 @@ function logStatus(state: NodeState): LogStatus {
     complete: state.log.resync === null,
     ...(lagsBehind(state) ? { lags: true } : {}),
     ...(state.mastership.engineReady ? {} : { engineBehind: true }),
+    ...(lackedModule(state.chain, context) === null ? {} : { lacksModule: true }),
     ...(holdsBarrier(state.guard) ? { barrierHeld: true } : {}),
     cannotHoldSince: cannotHoldSince(state.guard),
     ...(isCurrent(state) ? {} : { restarted: { signs: state.config.signs === true } }),

@@ -1,0 +1,78 @@
+/** `baton application vote` (LE38): the owner of a cluster names a module and its first height. */
+
+import { BatonError } from '@baton/shared/base/errors'
+import type { Hash, Height } from '@baton/shared/base/ids'
+import { factsOf } from '../../client/chain-facts.ts'
+import { withNetwork } from '../../client/with-network.ts'
+import { readModuleFile } from '../../daemon/chain/application/module-file.ts'
+import type { Surveyed } from '../../operator/status/survey.ts'
+import { print, printJson } from '../../platform/program/command-io.ts'
+import { ownersOf } from '../../setup/identity/known-notices.ts'
+import { ownerSigner } from '../../setup/identity/owner-signer.ts'
+import { loadGenesis } from '../genesis-option.ts'
+import { holdersOf } from './application-show.ts'
+import type { Options } from './commands.ts'
+import { OLD_PROGRAM } from './rules/check-vote.ts'
+import { signVote } from './rules/sign-vote.ts'
+import { surveyNodes } from './rules/survey-nodes.ts'
+
+/** Blocks in which the other members can vote, and operators can see an alert. */
+const LEAST_AHEAD = 100
+
+/**
+ * Asks all nodes first, because one without the module stops at that height.
+ * @throws BatonError BAD_REQUEST when the vote would not count or would stop a node; APPLICATION_INVALID, TRANSACTION_REJECTED, UNREACHABLE …
+ */
+export async function applicationVote(file: string, options: Options['application']['vote']): Promise<void> {
+  const { at, yes = false, json = false } = options
+  const genesis = loadGenesis(options.genesis)
+  const { hash: module } = readModuleFile(file)
+  const { urls, status, nodes } = await surveyNodes(options.url)
+  const { version } = status.rules ?? OLD_PROGRAM
+  if (version < 4) {
+    throw new BatonError(
+      'BAD_REQUEST',
+      `the network has version ${version} of the ledger rules, and this needs version 4`,
+      {
+        remedy: 'upgrade all nodes, and let the members vote: baton rules vote 4',
+      },
+    )
+  }
+  if (!yes) checkVote(module, at, status.height, nodes)
+  const action = { kind: 'vote-application', module, from: at as Height } as const
+  const owners = await ownersOf(genesis, options.ownerChanges)
+  const vote = await signVote(() => action, factsOf(status, genesis), owners, await ownerSigner(options))
+  const { id, height, receipt } = await withNetwork({ url: urls }, (client) => client.submit(vote.transaction.bytes))
+  if (!receipt.ok) throw new BatonError('TRANSACTION_REJECTED', `${receipt.code}: ${receipt.why}`)
+  const { member, same, needed } = receipt.data as { member: string; same: number; needed: number }
+  if (json) return printJson({ id, height, cluster: member, module, at, same, needed })
+  print(`${member} has voted for the module ${module} from height ${at} on (block ${height}).`)
+  print(
+    same >= needed
+      ? `The members agree: it begins at height ${at}.`
+      : `${same} of the ${needed} votes that are needed name this module and height.`,
+  )
+}
+
+function checkVote(module: Hash, at: number, height: number, nodes: readonly Surveyed[]): void {
+  const { have, lack, unknown } = holdersOf(module, nodes)
+  const refused = (why: string, remedy: string) => new BatonError('BAD_REQUEST', why, { remedy })
+  if (lack.length > 0) {
+    const why = `${lack.join(', ')} lack the module ${module}: these nodes would not be elected, and would stop at that height`
+    throw refused(
+      why,
+      `${have.length === 0 ? 'check that this is the right file, and ' : ''}run on each: baton application install FILE --config baton.toml`,
+    )
+  }
+  if (unknown.length > 0) {
+    throw refused(
+      `${unknown.join(', ')} did not say whether they have the module`,
+      'ask their operators, then repeat the command with --yes',
+    )
+  }
+  if (at >= height + LEAST_AHEAD) return
+  throw refused(
+    `the chain has reached height ${height}, and most members must vote before height ${at}`,
+    `vote for height ${height + LEAST_AHEAD} or a later one; or add --yes if the others have voted for ${at} already`,
+  )
+}

@@ -1,0 +1,109 @@
+/** LE38: the applications of one node: that of the first blocks, and the modules in its data folder. */
+
+import { BatonError, messageOf } from '@baton/shared/base/errors'
+import type { Hash, Height } from '@baton/shared/base/ids'
+import type { Application } from '@baton/shared/core/chain/application'
+import type { ChainState } from '@baton/shared/core/chain/chain'
+import type { AgreedModule, Applications } from '@baton/shared/core/chain/execution/module-votes'
+import { lackedModule, nextApplication } from '@baton/shared/core/chain/execution/module-votes'
+import type { NodeConfig } from '../../../setup/config/types.ts'
+import { loadApplication, loadModule } from './load.ts'
+import type { ModuleFile } from './module-file.ts'
+import { readModuleFile } from './module-file.ts'
+import { installedIn, notedFirst, readInstalled } from './module-folder.ts'
+
+type Config = Pick<NodeConfig, 'genesis' | 'applicationFile' | 'dataFolder'>
+type Wrap = (application: Application, isModule: boolean) => Application
+
+export class NodeApplications implements Applications {
+  readonly application: Application
+  readonly modules = new Map<Hash, Application>()
+  /** The hashes of the first module, and of the file that the configuration names. Null: the built-in application. */
+  readonly first: Hash | null
+  readonly configured: ModuleFile | null
+  /** Why an installed module cannot run. */
+  readonly failed = new Map<Hash, string>()
+  readonly #config: Config
+  readonly #wrap: Wrap
+
+  /** Writes nothing. @throws BatonError APPLICATION_INVALID */
+  static async open(config: Config, wrap: Wrap = (application) => application): Promise<NodeApplications> {
+    const { genesis, applicationFile } = config
+    const configured = applicationFile === null ? null : readModuleFile(applicationFile)
+    const application = await firstApplication(config, configured)
+    const opened = new NodeApplications(
+      config,
+      wrap,
+      wrap(application, (genesis.module ?? configured) !== null),
+      configured,
+    )
+    await opened.look()
+    return opened
+  }
+
+  private constructor(config: Config, wrap: Wrap, application: Application, configured: ModuleFile | null) {
+    this.#config = config
+    this.#wrap = wrap
+    this.application = application
+    this.configured = configured
+    this.first = config.genesis.module ?? configured?.hash ?? null
+    if (config.genesis.module !== undefined) this.modules.set(config.genesis.module, application)
+  }
+
+  /** Loads what was installed since. */
+  async look(): Promise<void> {
+    const { dataFolder, genesis } = this.#config
+    const installed = installedIn(dataFolder)
+    for (const hash of this.failed.keys()) if (!installed.includes(hash)) this.failed.delete(hash)
+    for (const hash of installed) {
+      if (this.modules.has(hash) || this.failed.has(hash)) continue
+      try {
+        this.modules.set(hash, this.#wrap(await loadModule(readInstalled(dataFolder, hash), genesis), true))
+      } catch (error) {
+        this.failed.set(hash, messageOf(error))
+      }
+    }
+  }
+
+  /** That of the block after the tip. @throws BatonError APPLICATION_INVALID */
+  next(chain: ChainState): Application {
+    const application = nextApplication(chain, this)
+    if (application === null) throw this.lacking(lackedModule(chain, this)!)
+    return application
+  }
+
+  lacking({ module, from }: AgreedModule): BatonError {
+    return lacking({ module, from }, this.failed.get(module) ?? 'this node does not have it')
+  }
+}
+
+async function firstApplication(config: Config, configured: ModuleFile | null): Promise<Application> {
+  const { genesis, dataFolder } = config
+  const installed = installedIn(dataFolder)
+  const { module } = genesis
+  if (module !== undefined) {
+    if (configured?.hash === module) return loadModule(configured, genesis)
+    if (installed.includes(module)) return loadModule(readInstalled(dataFolder, module), genesis)
+    const has = configured === null ? 'this node does not have it' : `${configured.file} is ${configured.hash}`
+    throw lacking({ module, from: 1 as Height }, has)
+  }
+  const noted = notedFirst(dataFolder)
+  if (configured !== null && installed.includes(configured.hash) && noted !== undefined && noted !== configured.hash) {
+    const why = `\`application\` names ${configured.file}, which is installed for a vote, but it must name the module of the first blocks`
+    throw new BatonError('APPLICATION_INVALID', why, {
+      remedy: `${noted === null ? 'remove the setting' : `put back the module ${noted}`}: the node changes by itself at the agreed height`,
+    })
+  }
+  return loadApplication(config)
+}
+
+function lacking({ module, from }: AgreedModule, why: string): BatonError {
+  return new BatonError(
+    'APPLICATION_INVALID',
+    `the members have agreed on the module ${module} from height ${from} on, but ${why}`,
+    {
+      remedy: 'get its file from another node, and run: baton application install FILE --config baton.toml',
+      details: { module, from },
+    },
+  )
+}

@@ -1,0 +1,72 @@
+/**
+ * LE39: while an agreed module runs, the clock, chance and IO throw. This finds mistakes. It is no sandbox: a module that wants to get past it can.
+ * The functions are replaced once for the whole process, and work as before at all other times.
+ */
+import crypto from 'node:crypto'
+import { syncBuiltinESMExports } from 'node:module'
+
+/** Not those that Node itself calls now and then, such as `process.nextTick`: the same module would fail on some nodes only. */
+const SEALED: readonly (readonly [name: string, owner: () => object, methods: readonly string[]])[] = [
+  ['Date.', () => Date, ['now']],
+  ['Math.', () => Math, ['random']],
+  ['performance.', () => performance, ['now']],
+  ['process.hrtime.', () => process.hrtime, ['bigint']],
+  ['process.', () => process, ['hrtime', 'uptime', 'cpuUsage', 'memoryUsage', 'exit', 'getBuiltinModule']],
+  ['crypto.', () => globalThis.crypto, ['getRandomValues', 'randomUUID']],
+  [
+    'crypto.',
+    () => crypto,
+    ['randomBytes', 'randomFillSync', 'randomInt', 'randomUUID', 'generateKeySync', 'generateKeyPairSync'],
+  ],
+  ['', () => globalThis, ['fetch', 'setTimeout', 'setInterval', 'setImmediate']],
+]
+
+/** Null: no module runs. */
+let running: { used: Error | null } | null = null
+let isInstalled = false
+
+/** Call it before a module is loaded, which could otherwise keep the original functions. */
+export function installSeal(): void {
+  if (isInstalled) return
+  isInstalled = true
+  for (const [name, owner, methods] of SEALED) {
+    for (const method of methods) replace(owner(), method, () => refuse(`${name}${method}()`))
+  }
+  // With arguments, `new Date` reads no clock.
+  replace(globalThis, 'Date', (given, isNew) => (isNew && given.length > 0 ? undefined : refuse('the present Date')))
+  syncBuiltinESMExports()
+}
+
+/** Throws if `run` has used what is sealed, also if it has caught the error. */
+export function sealed<Result>(run: () => Result): Result {
+  const [outer, own] = [running, { used: null }]
+  running = own
+  try {
+    const result = run()
+    if (own.used !== null) throw own.used
+    return result
+  } finally {
+    running = outer
+  }
+}
+
+function refuse(what: string): void {
+  if (running === null) return
+  const why = 'nodes would get different results. Use the transaction, the state and context.time'
+  running.used ??= new Error(`an application must not use ${what}: ${why}`)
+  throw running.used
+}
+
+function replace(owner: object, name: string, check: (given: readonly unknown[], isNew: boolean) => void): void {
+  const replaced = new Proxy(Reflect.get(owner, name), {
+    apply(original, self, given) {
+      check(given, false)
+      return Reflect.apply(original, self, given)
+    },
+    construct(original, given, target) {
+      check(given, true)
+      return Reflect.construct(original, given, target)
+    },
+  })
+  Reflect.set(owner, name, replaced)
+}

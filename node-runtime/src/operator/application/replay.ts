@@ -1,0 +1,156 @@
+/**
+ * Executes the stored chain of a node again, each block with the module of its height, and tries another module on the latest blocks. A node keeps only
+ * its newest state, so this begins with block 1, in a database of its own.
+ */
+
+import { mkdtempSync, rmSync } from 'node:fs'
+import { join } from 'node:path'
+import { sha256 } from '@baton/shared/base/crypto/hash-node'
+import { BatonError, messageOf } from '@baton/shared/base/errors'
+import type { Hash, Height } from '@baton/shared/base/ids'
+import { LIMITS } from '@baton/shared/base/limits'
+import type { Application } from '@baton/shared/core/chain/application'
+import { openTransactions } from '@baton/shared/core/chain/blocks/open-transactions'
+import type { ChainState } from '@baton/shared/core/chain/chain'
+import { genesisChain } from '@baton/shared/core/chain/chain'
+import { decodeStoredBlock } from '@baton/shared/core/chain/codec/block'
+import { BlockState } from '@baton/shared/core/chain/execution/block-state'
+import { earlierRecords } from '@baton/shared/core/chain/execution/earlier-records'
+import { type DecidedBlock, executeBlock } from '@baton/shared/core/chain/execution/execute-block'
+import { runTransaction } from '@baton/shared/core/chain/execution/execute-transaction'
+import { rulesAt } from '@baton/shared/core/chain/execution/rules-votes'
+import { damagedBlock } from '@baton/shared/core/chain/state/stored-field'
+import type { ChainReader } from '@baton/shared/core/chain/store'
+import { memberActionOf } from '@baton/shared/core/chain/types'
+import type { Genesis } from '@baton/shared/formats/genesis/genesis'
+import { membersOfGenesis } from '@baton/shared/formats/genesis/schema'
+import { peekGrant } from '@baton/shared/trust/credential'
+import type { NodeApplications } from '../../daemon/chain/application/node-applications.ts'
+import type { SqliteStore } from '../../daemon/store/sqlite-store.ts'
+import { openSqliteStore } from '../../daemon/store/sqlite-store.ts'
+import { differences } from './differences.ts'
+import { keyNamed } from './trial-genesis.ts'
+
+export interface Difference {
+  readonly height: Height
+  readonly transaction: Hash
+  readonly differences: readonly string[]
+}
+
+export interface Replayed {
+  /** The blocks that the module was tried on. */
+  readonly from: Height
+  readonly to: Height
+  readonly transactions: number
+  readonly differing: number
+  /** The first of them. */
+  readonly shown: readonly Difference[]
+}
+
+export interface ReplayOptions {
+  readonly genesis: Genesis
+  readonly source: ChainReader
+  readonly applications: NodeApplications
+  readonly tried: Application
+  readonly blocks: number
+  /** Gets a database as large as the state and the blocks, which is removed afterwards. */
+  readonly scratch: string
+  /** Called between blocks. It ends the replay by throwing. */
+  readonly progress: (height: Height, of: Height) => Promise<void>
+}
+
+const SHOWN = 20
+const BLOCKS_PER_COMMIT = 100
+
+/** @throws BatonError NOT_HERE without the earliest blocks; APPLICATION_INVALID when a block does not get its stored result; STORAGE_… */
+export async function replay(options: ReplayOptions): Promise<Replayed> {
+  const folder = mkdtempSync(join(options.scratch, 'baton-try-'))
+  try {
+    const store = openSqliteStore({ folder })
+    try {
+      return await replayInto(store, options)
+    } finally {
+      store.close()
+    }
+  } finally {
+    rmSync(folder, { recursive: true, force: true })
+  }
+}
+
+async function replayInto(store: SqliteStore, options: ReplayOptions): Promise<Replayed> {
+  const { genesis, source, applications, tried, blocks, progress } = options
+  const to = source.tip()
+  const from = Math.max(1, to - blocks + 1) as Height
+  const members = membersOfGenesis(sha256, genesis)
+  let chain = genesisChain(sha256, { members, application: applications.application, rules: genesis.rules })
+  const shown: Difference[] = []
+  let [transactions, differing] = [0, 0]
+  while (chain.tip.height < to) {
+    const height = (chain.tip.height + 1) as Height
+    const { decided, result } = storedAt(source, height)
+    const application = applications.next(chain)
+    if (height >= from) {
+      const found = compare(chain, decided, store, [application, tried])
+      transactions += decided.transactions.length
+      differing += found.length
+      shown.push(...found.slice(0, SHOWN - shown.length))
+    }
+    const executed = executeBlock(chain, decided, { hash: sha256, reader: store, application })
+    if (executed.result !== result) {
+      throw new BatonError('APPLICATION_INVALID', `block ${height} gets another result than this node has stored`, {
+        remedy: '`application` must name the module that has executed the first blocks',
+      })
+    }
+    store.apply(executed.writes)
+    chain = executed.chain
+    if (height % BLOCKS_PER_COMMIT === 0) store.commitWithoutSync()
+    await progress(height, to)
+  }
+  return { from, to, transactions, differing, shown }
+}
+
+/** Each transaction is tried on the state that it really had, so one difference does not cause others. */
+function compare(
+  chain: ChainState,
+  { block, transactions }: DecidedBlock,
+  reader: ChainReader,
+  both: readonly [Application, Application],
+): readonly Difference[] {
+  const { height, time } = block.header
+  const rules = rulesAt(chain.votes, height)
+  const state = new BlockState(reader, chain, earlierRecords(chain, sha256, reader).found)
+  const workLimit = rules >= 4 ? LIMITS.transactionWork : null
+  return transactions.flatMap((signed, index) => {
+    const { id } = signed
+    if (memberActionOf(signed.transaction) !== null || reader.transaction(id) !== null) return []
+    const run = (application: Application) =>
+      runTransaction(signed, { id, height, index, time, rules }, state, application, workLimit)
+    const [real, other] = [run(both[0]), run(both[1])]
+    state.apply(real.writes)
+    const found = differences(real, other)
+    const thrown = other.fault === undefined ? [] : [`it throws: ${messageOf(other.fault.error)}`]
+    return found.length === 0 ? [] : [{ height, transaction: id, differences: [...found, ...thrown] }]
+  })
+}
+
+/** The node has verified what it has stored, and no result depends on the keys of masters. */
+function storedAt(source: ChainReader, height: Height): { readonly decided: DecidedBlock; readonly result: Hash } {
+  const stored = source.block(height)
+  if (stored === null) {
+    throw new BatonError('NOT_HERE', `this node does not have block ${height}`, {
+      remedy: 'run the command on a node that has all blocks',
+    })
+  }
+  const block = decodeStoredBlock(sha256, stored.bytes)
+  if (!block.ok) throw damagedBlock(height, block.why)
+  const transactions = openTransactions(sha256, block.value.transactions)
+  if (!transactions.ok) throw damagedBlock(height, transactions.why)
+  const masterships = block.value.credentials.map((credential) => {
+    const grant = peekGrant(credential.grant)
+    if (!grant.ok) throw damagedBlock(height, grant.why)
+    const { cluster, generation, epoch, node, recovering } = grant.value
+    return { cluster, generation, epoch, node, recovering, key: keyNamed(node), credential }
+  })
+  const { certificate, result } = stored
+  return { decided: { block: block.value, transactions: transactions.value, masterships, certificate }, result }
+}

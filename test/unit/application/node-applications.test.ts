@@ -1,0 +1,55 @@
+/** Which modules a node runs, from its configuration and its data folder. */
+
+import { appendFileSync, mkdtempSync, rmSync } from 'node:fs'
+import { tmpdir } from 'node:os'
+import { join } from 'node:path'
+import type { Hash } from '@baton/shared/base/ids'
+import { expect, onTestFinished, test } from 'vitest'
+import { readModuleFile } from '../../../node-runtime/src/daemon/chain/application/module-file.ts'
+import { install, noteFirst } from '../../../node-runtime/src/daemon/chain/application/module-folder.ts'
+import { NodeApplications } from '../../../node-runtime/src/daemon/chain/application/node-applications.ts'
+import { applicationIn, trialGenesis } from '../../../node-runtime/src/operator/application/trial-genesis.ts'
+
+const sample = (version: number) =>
+  readModuleFile(join(import.meta.dirname, `../../../node-runtime/samples/shipments/shipments-${version}.mjs`))
+const [FIRST, SECOND] = [sample(1), sample(2)]
+
+function node(module?: Hash) {
+  const dataFolder = mkdtempSync(join(tmpdir(), 'baton-modules-'))
+  onTestFinished(() => rmSync(dataFolder, { recursive: true }))
+  const genesis = { ...trialGenesis(), application: 'shipments', module }
+  return {
+    dataFolder,
+    open: (applicationFile: string | null) => NodeApplications.open({ genesis, dataFolder, applicationFile }),
+  }
+}
+
+test('[LE38] a node starts only with the module that genesis names, from its configuration or its data folder', async () => {
+  expect(await applicationIn(FIRST.file)).toEqual({ name: 'shipments', module: FIRST.hash })
+  const { dataFolder, open } = node(FIRST.hash)
+  await expect(open(SECOND.file)).rejects.toThrow(
+    `agreed on the module ${FIRST.hash} from height 1 on, but ${SECOND.file} is ${SECOND.hash}`,
+  )
+  await expect(open(null)).rejects.toMatchObject({ remedy: expect.stringContaining('baton application install') })
+  expect((await open(FIRST.file)).first).toBe(FIRST.hash)
+  expect([install(dataFolder, FIRST), install(dataFolder, FIRST)]).toEqual([true, false])
+  expect(Object.keys((await open(SECOND.file)).application.actions!)).not.toContain('deliver')
+})
+
+test('[LE38] a module that was changed in the data folder does not run', async () => {
+  const { dataFolder, open } = node()
+  install(dataFolder, SECOND)
+  appendFileSync(join(dataFolder, 'applications', `${SECOND.hash}.mjs`), '\n')
+  const { modules, failed } = await open(FIRST.file)
+  expect([modules.size, failed.get(SECOND.hash)]).toEqual([0, expect.stringContaining('another hash')])
+})
+
+test('[LE38] without a module in genesis, the configuration must go on naming that of the first blocks', async () => {
+  const { dataFolder, open } = node()
+  noteFirst(dataFolder, FIRST.hash)
+  for (const module of [FIRST, SECOND]) install(dataFolder, module)
+  await expect(open(SECOND.file)).rejects.toMatchObject({
+    remedy: expect.stringContaining(`put back the module ${FIRST.hash}`),
+  })
+  expect([...(await open(FIRST.file)).modules.keys()].sort()).toEqual([FIRST.hash, SECOND.hash].sort())
+})
