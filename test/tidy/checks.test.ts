@@ -69,7 +69,8 @@ describe('a test', () => {
 
   test('draws nothing from Math.random', () => {
     const drawing = sources.filter(({ path, text }) => !path.startsWith('test/bench/') && text.includes('Math.random('))
-    expect(drawing.map(({ path }) => path)).toEqual([])
+    // That one proves that a module cannot call it.
+    expect(drawing.map(({ path }) => path)).toEqual(['test/unit/application/test-chain.test.ts'])
   })
 
   test('replaces no module, because the files of the project `unit` share their modules', () => {

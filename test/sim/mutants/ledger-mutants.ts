@@ -37,6 +37,22 @@ const DEFECTS: readonly Mutant[] = [
     CALM,
   ),
   mutant(
+    'module-by-one-vote',
+    'one member alone changes the module',
+    'chain/execution/module-votes.ts',
+    'if (same < quorum(voters.length))',
+    'if (same < 1)',
+    CALM,
+  ),
+  mutant(
+    'module-one-height-late',
+    'the earlier module also executes the first height of the new one',
+    'chain/execution/module-votes.ts',
+    'first.from > chain.tip.height + 1',
+    'first.from > chain.tip.height',
+    CALM,
+  ),
+  mutant(
     'date-goes-back-at-once',
     'the date goes back as soon as it is ahead of the clocks',
     'node/heights/block-date.ts',

@@ -4,6 +4,7 @@
  * before the commit loses the writes, but not the streams.
  */
 
+import { modulesBeside } from './modules.ts'
 import { sha256 } from '@baton/shared/base/crypto/hash-node'
 import {
   type ClusterId,
@@ -296,14 +297,15 @@ export class Host {
 
   #step(input: NodeInput): NodeStep | null {
     const before = this.state
-    const { application } = this.#ports
+    const application = this.ownApplication ?? this.#ports.application()
     try {
       const step = nodeStep(before, input, {
         now: this.clock.now(),
         hash: sha256,
         log: this.store,
         chain: this.store,
-        application: this.ownApplication ?? application(),
+        application,
+        modules: modulesBeside(application),
       })
       this.state = step.state
       this.#ports.stepped(this, before, input, step)

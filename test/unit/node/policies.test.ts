@@ -1,6 +1,6 @@
 import { type ClusterPolicy, TIMING_PRESETS } from '@baton/shared/formats/genesis/genesis'
 import { expect, test } from 'vitest'
-import { changingWorld, makes } from '../../support/world/changing.ts'
+import { changingWorld, makes, reaches } from '../../support/world/changing.ts'
 import { describeWorld } from '../../support/world/checks.ts'
 import type { WorldOptions } from '../../support/world/network.ts'
 import { epochOf, settledWorld, submitsUntilAcknowledged, syncSetOf } from '../../support/world/settled.ts'
@@ -149,6 +149,9 @@ test('[PO7] an idle chain makes blocks as often as the members have decided', ()
   const world = changingWorld({ nodes: 1, changes: [] })
   for (const heartbeatBlockMs of [1_000, 100]) {
     makes(world, { kind: 'policy', heartbeatBlockMs })
+    // The last owner's signature has come too late. Each master drops it in its own turn (LE36).
+    world.run(1_000, () => [...world.hosts.values()].every(({ mempool }) => mempool.size === 0))
+    reaches(world, world.watch.voters.tip + 1)
     const { tip } = world.watch.voters
     world.run(3.5 * heartbeatBlockMs)
     expect(world.watch.voters.tip - tip).toBe(3)

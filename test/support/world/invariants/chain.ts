@@ -10,6 +10,7 @@ import type { NodeSend } from '@baton/shared/core/node/io'
 import { blockOf, certificateIn } from '../decoded.ts'
 import type { Host } from '../host.ts'
 import { checkLedgerBounds } from './ledger-bounds.ts'
+import { AgreedModule } from './agreed-module.ts'
 import { Owners } from './owners.ts'
 import { electableWith, isVoid, type Scene } from './scene.ts'
 
@@ -20,6 +21,7 @@ export class Chain {
   readonly answered = new Set<Hash>()
   readonly #scene: Scene
   readonly #owners: Owners
+  readonly #module: AgreedModule
   readonly #blocks = new Map<
     number,
     { readonly hash: Hash; readonly result: Hash; readonly time: number; readonly node: NodeId }
@@ -30,6 +32,7 @@ export class Chain {
   constructor(scene: Scene) {
     this.#scene = scene
     this.#owners = new Owners(scene)
+    this.#module = new AgreedModule(scene)
   }
 
   executed(host: Host, executed: Extract<NodeSend, { kind: 'executed' }>): void {
@@ -49,6 +52,7 @@ export class Chain {
       if (before !== undefined || height === 1) this.#dated(block, before?.time ?? 0)
       this.#blocks.set(height, { hash: block.hash, result, time: block.header.time, node: host.node })
       this.#owners.executed(host, executed)
+      this.#module.executed(host, executed)
       checkLedgerBounds(this.#scene, host, executed)
       for (const { id } of receipts) {
         const at = this.#heights.get(id)

@@ -31,6 +31,7 @@ export type InvariantName =
   | 'LE34 a member has its part of the open changes'
   | 'LE35 the work of a transaction is bounded and paid'
   | 'LE36 a block has nothing that no quota pays for'
+  | 'LE38 a module executes from its agreed height on'
   | 'one block per height'
   | 'one result per height'
   | 'an acknowledged transaction stays in the chain'
