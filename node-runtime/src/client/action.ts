@@ -21,7 +21,7 @@ type Fields = Readonly<Record<string, z.ZodType>>
 
 const { put, 'replace-minter': replaceMinter } = PLAIN_FIELDS
 const FORMAT_1: Fields = { put, ...FORMAT_1_FIELDS, 'replace-minter': replaceMinter }
-const FORMAT_2: Fields = { ...PLAIN_FIELDS, ...PROPOSAL_FIELDS, ...CALL_FIELDS }
+const FORMAT_2: Fields = { ...PLAIN_FIELDS, ...CALL_FIELDS, ...PROPOSAL_FIELDS }
 const ANY_FORMAT: Fields = { ...FORMAT_1, ...FORMAT_2 }
 const ALL = 'all'
 

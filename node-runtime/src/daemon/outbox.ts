@@ -133,9 +133,8 @@ export class Outbox {
     }
   }
 
-  /** A client that waits for one of them gets the answer of a new admission. */
   #leaveOut(transactions: readonly LeftOut[]): void {
-    this.#features.transactions.mempool.remove(transactions.map(({ id }) => id))
+    this.#features.transactions.submissions.leftOut(transactions.map(({ id }) => id))
     for (const { id, objection } of transactions) {
       const { kind, code, why } = objection
       if (kind !== 'harmful') continue

@@ -102,6 +102,7 @@ export async function realNode() {
   const trust = new NoticeBook(world.genesis).trust
   const node = testNode({
     ...shared,
+    applications: { next: () => world.application } as never,
     config: {
       node: host.node,
       cluster: host.cluster,

@@ -3,12 +3,14 @@
 import { sha256 } from '@baton/shared/base/crypto/hash-node'
 import type { Hash, Height } from '@baton/shared/base/ids'
 import { LIMITS } from '@baton/shared/base/limits'
+import type { Application } from '@baton/shared/core/chain/application'
 import { encodeReceipt } from '@baton/shared/core/chain/codec/receipt'
 import { decodeSigned, transactionId } from '@baton/shared/core/chain/codec/transaction'
 import type { Receipt } from '@baton/shared/core/chain/types'
 import type { PeerMessage } from '@baton/shared/formats/peer-messages'
 import { expect, onTestFinished, test, vi } from 'vitest'
 import { signMint, signPut } from '../../../node-runtime/src/client/sign.ts'
+import { withMethods } from '../../../node-runtime/src/daemon/chain/application/with-methods.ts'
 import { Mempool } from '../../../node-runtime/src/daemon/chain/transactions/mempool.ts'
 import { Submissions } from '../../../node-runtime/src/daemon/chain/transactions/submissions.ts'
 import { ed25519Verifier } from '../../../node-runtime/src/daemon/chain/verifier/verifier.ts'
@@ -24,7 +26,7 @@ const standby = world.host(master.node === 'c1-n1' ? 'c1-n2' : 'c1-n1')
 const put = (key: string, value = 'v') => signPut({ network: world.genesis.network, pair: OUTSIDER }, { key, value })
 
 /** The submissions of a node in the state of `host`, with its own chain. */
-function submissionsOf(host: typeof master) {
+function submissionsOf(host: typeof master, application: Application = world.application) {
   const mempool = new Mempool()
   const sent: PeerMessage[] = []
   const spread: Hash[] = []
@@ -33,7 +35,7 @@ function submissionsOf(host: typeof master) {
   let height = 0
   const submissions = new Submissions({
     state: () => node.is.state,
-    application: world.application,
+    application,
     hash: sha256,
     mempool,
     reader: store,
@@ -221,4 +223,27 @@ test('[LE36] gossip is admitted as a submission is', async () => {
   await expect(submissions.submit(refused.bytes)).rejects.toThrow('NOT_A_MINTER')
   await submissions.receive([refused.bytes, good.bytes])
   expect([...mempool.transactions()].map(({ id }) => id)).toEqual([good.id])
+})
+
+test('[LE36] a transaction that was spread and then left out has an unknown outcome, also through a standby', async () => {
+  let isRefused = false
+  const check = () =>
+    isRefused ? ({ ok: false, code: 'QUOTA_EXCEEDED', why: 'none left' } as const) : ({ ok: true } as const)
+  const leading = submissionsOf(master, withMethods(world.application, { check }))
+  const { id, bytes } = await put('late')
+  const answer = leading.submissions.submit(bytes).catch((error) => error)
+  await expect.poll(() => leading.spread).toEqual([id])
+  isRefused = true
+  leading.submissions.leftOut([id])
+  expect(await answer).toMatchObject({ code: 'NOT_HELD', message: expect.stringContaining('QUOTA_EXCEEDED') })
+  await expect(leading.submissions.submit(bytes)).rejects.toMatchObject({ code: 'TRANSACTION_REJECTED' })
+
+  const { submissions, sent } = submissionsOf(standby)
+  const forwarded = submissions.submit(bytes).catch(({ code }) => code)
+  for (const [at, code] of ['NOT_HELD', 'TRANSACTION_REJECTED'].entries()) {
+    await expect.poll(() => sent.length).toBe(at + 1)
+    const outcome = { ok: false, code, why: '', master: null } as const
+    submissions.onPeer(master.node, { t: 'submitResult', request: asked(sent[at]).request, outcome })
+  }
+  expect(await forwarded).toBe('NOT_HELD')
 })

@@ -42,6 +42,7 @@ test('[LE38] a node without the agreed module is not elected, and executes no bl
   const standby = world.host('c1-n2')
   expect(electable(standby.state.election)).toBe(true)
   while (world.host('c1-n1').store.tip() < 7) submitsUntilAcknowledged(world, 1)
+  world.run(500)
   expect(electable(standby.state.election)).toBe(false)
   world.submit('c1-n1', 'k')
   world.run(20_000)

@@ -56,8 +56,13 @@ export function notedFirst(dataFolder: string): Hash | null | undefined {
   return existsSync(file) ? (readFileSync(file, 'utf8').trim() as Hash) || null : undefined
 }
 
+/** @throws BatonError STORAGE_FAILED */
 export function noteFirst(dataFolder: string, hash: Hash | null): void {
-  writeFileSync(join(dataFolder, FIRST_FILE), `${hash ?? ''}\n`)
+  try {
+    writeFileSync(join(dataFolder, FIRST_FILE), `${hash ?? ''}\n`, { mode: 0o600, flush: true })
+  } catch (error) {
+    throw storageError(error, dataFolder, 'note the module')
+  }
 }
 
 function fileOf(dataFolder: string, hash: Hash): string {

@@ -220,10 +220,26 @@ export class Submissions {
       return
     }
     // The node that was asked is not master, or is too busy: the sweep sends the transaction again.
+    waiting.mayBeSpread ||= outcome.code === 'NOT_HELD'
     if (outcome.code === 'NOT_MASTER' || outcome.code === 'NOT_HELD') return
     const code = isErrorCode(outcome.code) ? outcome.code : 'INTERNAL'
+    this.#refuse(waiting, submissionError(code, outcome.why), signed)
+  }
+
+  /** A client takes a refusal of its first attempt as final. If that is not sure, it learns of the refusal when it sends the transaction again. */
+  #refuse(waiting: Waiting, refusal: BatonError, copy: SignedTransaction): void {
+    const isUnsure = waiting.mayBeSpread && refusal.code === 'TRANSACTION_REJECTED'
+    const error = isUnsure
+      ? unknownOutcome(waiting.id, `another master may have it, but now: ${refusal.message}`)
+      : refusal
     // Another client may have sent the same transaction with a valid signature.
-    this.#waiting.settle(waiting, { ok: false, error: submissionError(code, outcome.why) }, signed)
+    this.#waiting.settle(waiting, { ok: false, error }, copy)
+  }
+
+  /** LE36: this master does not propose these. The sweep admits those again for which a client waits. */
+  leftOut(ids: readonly Hash[]): void {
+    this.#ports.mempool.remove(ids)
+    for (const waiting of ids.flatMap((id) => this.#waiting.get(id) ?? [])) waiting.mayBeSpread = true
   }
 
   executed(height: Height, receipts: readonly Receipt[]): void {
@@ -429,7 +445,7 @@ export class Submissions {
           else this.#settleExecuted(waiting)
         },
         (error: unknown) => {
-          if (error instanceof BatonError) this.#waiting.settle(waiting, { ok: false, error }, signed)
+          if (error instanceof BatonError) this.#refuse(waiting, error, signed)
         },
       )
       .finally(() => {

@@ -27,6 +27,8 @@ export interface Waiting {
   executedAt: Height | null
   /** On its way into the mempool of this master. */
   isTakenIn: boolean
+  /** It may be in the mempools of other masters, so a refusal now does not say that it is never executed. */
+  mayBeSpread: boolean
   /** How often an observer has repeated its gossip. */
   repeats: number
 }
@@ -65,6 +67,7 @@ export class WaitingSubmissions {
       asked: null,
       executedAt: null,
       isTakenIn: false,
+      mayBeSpread: false,
       repeats: 0,
     }
     this.#all.set(id, waiting)
