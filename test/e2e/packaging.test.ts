@@ -101,6 +101,11 @@ describe('the package', () => {
     })
   })
 
+  it('[LE37] has a sample application whose test passes', async () => {
+    const sample = join(folder, 'prefix/lib/node_modules/@baton/node/samples/shipments/shipments.test.mjs')
+    expect((await run(process.execPath, ['--test-reporter=tap', sample], { env: ENV })).stdout).toContain('# pass 1')
+  })
+
   it('[PKG2, PKG3, CF3] creates a network and runs a node with a custom application, for a typed client program', async () => {
     const port = await freePortPair()
     const init = ['network', 'init', '--network', 'trade', '--out', 'net', '--nodes-per-cluster', '1']

@@ -1,5 +1,8 @@
 /** Shipments on top of the built-in ledger: a holder hands one over to the next. */
-const text = { encode: (value) => new TextEncoder().encode(JSON.stringify(value)), decode: (bytes) => JSON.parse(new TextDecoder().decode(bytes)) }
+const text = {
+  encode: (value) => new TextEncoder().encode(JSON.stringify(value)),
+  decode: (bytes) => JSON.parse(new TextDecoder().decode(bytes)),
+}
 
 const keyOf = (id) => `shipment/${id}`
 const refuse = (code, why) => ({ ok: false, code, why })

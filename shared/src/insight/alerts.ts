@@ -448,6 +448,14 @@ const TABLE = {
       "The host's clock differs from the control plane's by more than a minute. From five minutes on, the node's certificate is not renewed.",
     remedy: 'Set the clock, and let a time service keep it right.',
   },
+  'date-wrong': {
+    health: 'warning',
+    notify: 'page',
+    blocksHome: false,
+    meaning:
+      "The date of the chain is more than an hour ahead of the host's clock. Quotas do not begin anew, and changes of the members expire at once.",
+    remedy: 'If the clock is right, see [a chain with a wrong date](upgrades.md#a-chain-with-a-wrong-date).',
+  },
   'slow-node': {
     health: 'warning',
     notify: 'warn',

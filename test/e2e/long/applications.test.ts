@@ -23,7 +23,8 @@ test('[LE37, LE38] an application is replaced under load with a master killed at
     preset: 'metro',
     module: FIRST,
     prepare({ nodes }) {
-      for (const { configFile: config } of nodes) writeFileSync(config, `application = "${FIRST}"\n${readFileSync(config, 'utf8')}`)
+      for (const { configFile: config } of nodes)
+        writeFileSync(config, `application = "${FIRST}"\n${readFileSync(config, 'utf8')}`)
     },
   })
   onTestFinished(() => network.stop())

@@ -1,9 +1,10 @@
 /** A rival with the owner keys of the last two founders sends whatever the ledger decodes, straight to the proposers. Meanwhile the voters change the module. */
-import { LIMITS } from '@baton/shared/base/limits'
-import { SECOND_MODULE } from '../../support/world/modules.ts'
+
 import type { Height } from '@baton/shared/base/ids'
+import { LIMITS } from '@baton/shared/base/limits'
 import { rulesAt } from '@baton/shared/core/chain/execution/rules-votes'
 import { Rival, type RivalPorts } from '../../support/rival.ts'
+import { SECOND_MODULE } from '../../support/world/modules.ts'
 import type { Random } from '../../support/world/random.ts'
 import { bundleTransaction } from '../../support/world/transactions.ts'
 import type { World } from '../../support/world/world.ts'
@@ -25,7 +26,8 @@ export function playRival(world: World, random: Random, forMs: number): void {
   /** All voters, or only one, which must change nothing where there are more. */
   const vote = (count: number) => {
     const from = (chain().tip.height + 6) as Height
-    for (const key of [...chain().votes.minters.keys()].slice(0, count)) send(key, [{ kind: 'vote-application', module: SECOND_MODULE, from }])
+    for (const key of [...chain().votes.minters.keys()].slice(0, count))
+      send(key, [{ kind: 'vote-application', module: SECOND_MODULE, from }])
   }
   // Each comes once, because the first two cost every node many ms.
   const rare = [() => rival.overwork(), () => rival.succeed(), () => vote(1), () => vote(LIMITS.clusters)]

@@ -4,7 +4,6 @@
  * before the commit loses the writes, but not the streams.
  */
 
-import { modulesBeside } from './modules.ts'
 import { sha256 } from '@baton/shared/base/crypto/hash-node'
 import {
   type ClusterId,
@@ -31,6 +30,7 @@ import { MemoryDisk, MemoryStore } from '../memory-store.ts'
 import { Clock } from './clock.ts'
 import { certificateIn, damaged } from './decoded.ts'
 import type { HostPorts } from './host-ports.ts'
+import { modulesBeside } from './modules.ts'
 
 /** What a master considers held. Checked against the disks when the batch leaves. */
 export interface HeldClaim {

@@ -15,7 +15,9 @@ export function modulesBeside(first: Application): ReadonlyMap<Hash, Application
   const accept: Application['accept'] = (sender, context, view) => {
     const accepted = first.accept?.(sender, context, view) ?? { ok: true, writes: [] }
     const mark = { key: SECOND_MARK, value: Uint8Array.of(1) }
-    return accepted.ok && view.get(SECOND_MARK) === null ? { ...accepted, writes: [...accepted.writes, mark] } : accepted
+    return accepted.ok && view.get(SECOND_MARK) === null
+      ? { ...accepted, writes: [...accepted.writes, mark] }
+      : accepted
   }
   const modules = new Map([[SECOND_MODULE, withMethods(first, { accept })]])
   made.set(first, modules)

@@ -45,3 +45,13 @@ test('a control plane that lies about the time cannot move block times forward',
   watch.heard((trueTime() + 100 * 365 * 24 * 60 * MINUTE) as UnixMs)
   expect(watch.blockTime()).toBe(trueTime())
 })
+
+test('[NW6] a chain that is dated far ahead raises an alert, also beyond the calendar, unless the clock of the host is behind', () => {
+  const { host, trueTime, watch } = watched()
+  const dated = (time: number) => watch.dateAlert({ tip: { time } as never })
+  expect(dated(trueTime() + 30 * MINUTE)).toBeNull()
+  expect(dated(9e15)).toContain('the date 9000000000000000 ms')
+  watch.heard(trueTime())
+  host.ahead = -120 * MINUTE
+  expect(dated(trueTime())).toBeNull()
+})

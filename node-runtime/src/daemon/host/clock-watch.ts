@@ -5,7 +5,10 @@
 
 import type { Clock } from '@baton/shared/base/clock'
 import type { Instant, UnixMs } from '@baton/shared/base/ids'
+import { isoDate } from '@baton/shared/base/iso-date'
 import { LIMITS } from '@baton/shared/base/limits'
+import type { ChainState } from '@baton/shared/core/chain/chain'
+import { isDatedWrong } from '@baton/shared/core/node/heights/block-date'
 import type { Node } from '../node.ts'
 
 const MINUTE_MS = 60_000
@@ -14,9 +17,10 @@ export class ClockWatch {
   readonly #clock: Clock
   #heard: { readonly theirs: UnixMs; readonly at: Instant } | null = null
 
-  constructor({ clock, alert, on, metrics }: Node) {
+  constructor({ clock, alert, on, metrics, state }: Node) {
     this.#clock = clock
     alert('clock-off', () => this.alert())
+    alert('date-wrong', () => this.dateAlert(state().chain))
     on('metrics', () => {
       const aheadMs = this.aheadMs()
       if (aheadMs !== null) metrics.set('baton_clock_ahead_seconds', aheadMs / 1_000)
@@ -40,6 +44,12 @@ export class ClockWatch {
     const off = `${Math.round(Math.abs(ahead) / MINUTE_MS)} min ${ahead > 0 ? 'ahead of' : 'behind'}`
     const unrenewed = `${LIMITS.requestSkewMs / MINUTE_MS} min`
     return `the clock of this host is ${off} the control plane's: its log lines have the wrong time, and from ${unrenewed} on its certificate is not renewed. Set the clock, and run a time service`
+  }
+
+  /** Null also while this host's own clock is known to be off. */
+  dateAlert(chain: Pick<ChainState, 'tip'>): string | null {
+    if (this.alert() !== null || !isDatedWrong(chain, this.#clock.wallNow())) return null
+    return `the chain has the date ${isoDate(chain.tip.time)}, far ahead of this host's clock: quotas do not begin anew, and changes of the members expire at once. From version 4 of the ledger rules on, the chain takes the right date by itself`
   }
 
   /**

@@ -32,7 +32,7 @@ export function isAhead(
 }
 
 /** Whether the chain's date is so far ahead of this clock that it should go back. */
-function isDatedWrong({ tip }: Pick<ChainState, 'tip'>, clock: number): boolean {
+export function isDatedWrong({ tip }: Pick<ChainState, 'tip'>, clock: number): boolean {
   return tip.time > clock + LIMITS.dateWrongMs
 }
 
