@@ -282,7 +282,7 @@ function addApplication(program: Command) {
     .description('execute the latest blocks of a node with a module, and show what differs; the node can run meanwhile')
     .argument('<file>', 'the module')
     .requiredOption(...config)
-    .option('--blocks <count>', 'how many of the latest blocks', wholeNumber, 10_000)
+    .option('--blocks <count>', 'how many of the latest blocks', wholeNumber, 5_000)
     .option('--json', 'print one JSON object')
   tryOut.action(lazy(async () => (await import('./application-try.ts')).applicationTry))
   const install = group
