@@ -98,7 +98,13 @@ export type Search =
   | { readonly account: PublicKey }
   | { readonly key: string }
   | { readonly writers: string }
-  | { readonly event: string }
+  | LaterSearches[keyof LaterSearches]
+
+/** Not in the published union, as `LaterActions`. A typed program uses `byEvent`. */
+interface LaterSearches {
+  /** @internal */
+  readonly event: { readonly event: string }
+}
 
 /** The place of a transaction in the chain. */
 export interface Place {

@@ -43,7 +43,7 @@ export type { Route } from './choice.ts'
 // `@baton/node/did` is the same bundle, so that both have one `BatonClient` and one `BatonError`.
 export * from './did/index.ts'
 export type { ClientTls } from './endpoint.ts'
-export { type EmittedEvent, eventsOf } from './events.ts'
+export { byEvent, type EmittedEvent, eventsOf, ownAction } from './events.ts'
 export type { Executed } from './execute.ts'
 export type { KnownMaster } from './known-network.ts'
 export type { ProvenTransaction } from './proof.ts'

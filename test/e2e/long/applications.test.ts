@@ -3,7 +3,7 @@ import { readFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { sha256 } from '@baton/shared/base/crypto/hash-node'
 import { expect, onTestFinished, test } from 'vitest'
-import { BatonClient, eventsOf, generateKeyPair } from '../../../node-runtime/src/client/index.ts'
+import { BatonClient, byEvent, eventsOf, generateKeyPair, ownAction } from '../../../node-runtime/src/client/index.ts'
 import { waitFor } from '../../../node-runtime/src/trial/local-network/wait.ts'
 import { baton } from '../../support/e2e/command.ts'
 import { E2eNetwork } from '../../support/e2e/network.ts'
@@ -13,9 +13,6 @@ const [FIRST, SECOND] = [join(SAMPLE, 'shipments-1.mjs'), join(SAMPLE, 'shipment
 /** It does not get the second module in time. */
 const FORGOTTEN = 'c2-n2'
 const AHEAD = 120
-
-const call = (name: string, given: Record<string, string | number>) =>
-  ({ kind: 'call', name, arguments: given }) as const
 
 test('[LE37, LE38] an application is replaced under load with a master killed at the height, and a node that executes all blocks again agrees', async () => {
   const network = await E2eNetwork.start({
@@ -41,7 +38,7 @@ test('[LE37, LE38] an application is replaced under load with a master killed at
   })
   onTestFinished(() => client.close())
   const [ann, bob] = [await generateKeyPair(), await generateKeyPair()]
-  await expect(client.execute(ann, call('register', { id: 's' }))).rejects.toThrow(
+  await expect(client.execute(ann, ownAction('register', { id: 's' }))).rejects.toThrow(
     'BAD_ARGUMENT: register: kilograms is missing',
   )
 
@@ -49,7 +46,7 @@ test('[LE37, LE38] an application is replaced under load with a master killed at
   const load = (async () => {
     for (; !isStopped; shipped++) {
       const id = `s${shipped}`
-      const actions = [call('register', { id, kilograms: 1 }), call('hand-over', { id, to: bob.publicKey })]
+      const actions = [ownAction('register', { id, kilograms: 1 }), ownAction('hand-over', { id, to: bob.publicKey })]
       expect((await client.execute(ann, actions)).receipt).toMatchObject({ ok: true })
     }
   })()
@@ -99,8 +96,8 @@ test('[LE37, LE38] an application is replaced under load with a master killed at
   for (let height = 0, isKilled = false; height < start + 10; shipped++) {
     const id = `s${shipped}`
     const sent = client.execute(ann, [
-      call('register', { id, kilograms: 1 }),
-      call('hand-over', { id, to: bob.publicKey }),
+      ownAction('register', { id, kilograms: 1 }),
+      ownAction('hand-over', { id, to: bob.publicKey }),
     ])
     if (!isKilled && height >= start - 1) await network.node(master.name).kill()
     isKilled ||= height >= start - 1
@@ -109,7 +106,7 @@ test('[LE37, LE38] an application is replaced under load with a master killed at
     height = receipt.height
   }
   expect(await network.ended(FORGOTTEN)).toBe('exit status 78')
-  expect((await client.execute(bob, call('deliver', { id: 's0' }))).receipt).toMatchObject({ ok: true })
+  expect((await client.execute(bob, ownAction('deliver', { id: 's0' }))).receipt).toMatchObject({ ok: true })
 
   expect(await baton('application', 'install', SECOND, ...config(FORGOTTEN))).toMatchObject({ status: 0 })
   expect(await baton('rebuild', ...config(FORGOTTEN), '--yes')).toMatchObject({ status: 0 })
@@ -120,7 +117,7 @@ test('[LE37, LE38] an application is replaced under load with a master killed at
   expect(JSON.parse(again.output)).toMatchObject({ differing: 0 })
 
   expect((await client.provenQuery(`shipment/s${shipped - 1}`)).value).toMatchObject({ handovers: 1 })
-  const { transactions } = await client.provenTransactions({ event: 'shipment/s0/' }, { minHeight: minHeight - 1 })
+  const { transactions } = await client.provenTransactions(byEvent('shipment/s0/'), { minHeight: minHeight - 1 })
   const topics = ['registered', 'handed-over', 'delivered'].map((what) => `shipment/s0/${what}`)
   expect(
     transactions

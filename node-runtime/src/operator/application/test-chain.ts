@@ -20,7 +20,7 @@ import { decodeSigned, encodeTransaction } from '@baton/shared/core/chain/codec/
 import { BlockState, storedState } from '@baton/shared/core/chain/execution/block-state'
 import { type Run, runTransaction } from '@baton/shared/core/chain/execution/execute-transaction'
 import { countVotes, KNOWN_RULES } from '@baton/shared/core/chain/execution/rules-votes'
-import type { OwnedAction } from '@baton/shared/core/chain/transactions/actions'
+import type { Call, OwnedAction } from '@baton/shared/core/chain/transactions/actions'
 import { effectsOf, eventsIn } from '@baton/shared/core/chain/transactions/effects'
 import type { AnyTransaction, Receipt, SignedTransaction } from '@baton/shared/core/chain/types'
 import type { Genesis } from '@baton/shared/formats/genesis/genesis'
@@ -56,7 +56,7 @@ export interface TestChain {
    * Executes a transaction in a block of its own, on two instances of the module. The second one has tried it before, as a master does.
    * @throws what the module throws; an error that names the differences if the instances disagree
    */
-  send(sender: PublicKey, actions: OwnedAction | readonly OwnedAction[]): TestResult
+  send(sender: PublicKey, actions: OwnedAction | Call | readonly (OwnedAction | Call)[]): TestResult
   /** @throws if the query fails, or the instances disagree */
   query(path: string): unknown
   /** Goes on with another module and the same state, as after a vote. */
