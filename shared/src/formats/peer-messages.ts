@@ -123,7 +123,7 @@ export interface WantHeight {
   /** FL2: the receiver shall also send the proposals of other clusters. The sender asks one master for these at a time. */
   readonly relay: boolean
 }
-/** SP2: sent to the own cluster after each change, and by a master to all nodes. A link begins with `settled` and `yes`. */
+/** SP2: sent on each new link, and after each change to the own cluster; to all nodes by one that is or has just been master. Until then: `settled` and `yes`. */
 export interface FitnessMessage {
   readonly t: 'fitness'
   readonly fitness: Fitness

@@ -142,3 +142,15 @@ test.each([1, 2])('[SP1] a removal that has waited for the control plane needs i
   world.mendEdge()
   expect(world.run(10_000, () => world.masterOf('c1')?.node === 'c1-n2')).toBe(true)
 })
+
+test('[SP2] a replaced master counts for no quorum, also at nodes that have not heard of its successor', () => {
+  const { world, judge } = judged({ clusters: 3 })
+  judge.strike((wreck) => {
+    wreck.cutFromControlPlane([world.host('c1-n1'), world.host('c2-n1')], false)
+    wreck.breakLinks('closed', (a, b) => a.node === 'c3-n2' && b.cluster !== 'c3')
+  })
+  world.host('c3-n1').feed({ kind: 'resign', to: null, leaving: false })
+  judge.run(500)
+  expect(world.masterOf('c3')!.node).toBe('c3-n2')
+  expect(world.host('c1-n1').state.peers.told.fitness).toBe('stranded')
+})

@@ -34,14 +34,15 @@ export function tendFitness(step: CurrentStep, links: ReadonlyMap<NodeId, Cluste
   const { cluster } = state.config.election
   const asMaster = state.election.role.kind === 'master'
   const fitness = measureFitness(state, asMaster)
-  const ability = asMaster ? measureAbility(state, now) : 'yes'
+  // Other clusters may still take this node for its master.
+  const ability = asMaster ? measureAbility(state, now) : 'no'
   const { told } = state.peers
   const isNews = told.fitness !== fitness || told.ability !== ability || told.asMaster !== asMaster
   if (isNews) setPeers(step, { told: { fitness, ability, asMaster } })
   const isUsual = fitness === NOTHING_SAID.fitness && ability === NOTHING_SAID.ability
   for (const [peer, of] of state.peers.links) {
-    const needsIt = isNews || (!isUsual && !links.has(peer))
-    if (needsIt && (asMaster || of === cluster)) sendTo(step, peer, { t: 'fitness', fitness, ability })
+    const needsNews = isNews && (of === cluster || asMaster || told.asMaster)
+    if (needsNews || (!isUsual && !links.has(peer))) sendTo(step, peer, { t: 'fitness', fitness, ability })
   }
   notePlacement(step, fitness)
 }
