@@ -22,3 +22,14 @@ test('[RG6] a confirmation of fencing does not count for a later loss, and a new
   operate(world, 'c1', { act: 'confirm-fenced' })
   expect(world.run(10_000, () => world.masterOf('c1') !== null)).toBe(true)
 })
+
+test('[RG6] a confirmation of fencing that has ended does not count again after a restart of the arbiter', () => {
+  const world = settledWorld({ codec: false, policy: { recoverAfterMs: 3_000, recovery: 'operator' } })
+  operate(world, 'c1', { act: 'confirm-fenced' })
+  world.run(5_000)
+  for (const node of syncSetOf(world, 'c1')) world.kill(node)
+  world.cutEdge()
+  world.run(1_000)
+  world.mendEdge()
+  expect(world.run(12_000, () => world.masterOf('c1') !== null)).toBe(false)
+})
