@@ -68,7 +68,7 @@ export async function write(folder: string, options: Options['controlPlane']['wr
     print(
       site === undefined
         ? `It is unknown where the control plane runs, and so what the loss of a site does. Say it with --site SITE, or --site ${OUTSIDE}.`
-        : `From its next deploy or start on, the control plane says that it runs ${describePlace(site)}.`,
+        : `From its next deploy or start on, the control plane says that it runs ${describePlace(site)}.${site === OUTSIDE ? '' : ' If no node is at that site, this counts as unknown: check it with `baton network check`.'}`,
     )
   }
 }

@@ -42,7 +42,14 @@ export async function networkCheck(folder: string | undefined, options: Options[
     ...(isAssumed ? [SITE_UNKNOWN] : []),
   ]
   if (json)
-    printJson({ network: overview.network, controlPlaneSite: known, survives: fatal.length === 0, problems, losses })
+    printJson({
+      network: overview.network,
+      controlPlaneSite: known,
+      survives: fatal.length === 0,
+      isAssumed,
+      problems,
+      losses,
+    })
   else {
     const size = `clusters: ${overview.clusters.length}, nodes: ${nodes.length}, sites: ${sites.join(', ')}`
     print(

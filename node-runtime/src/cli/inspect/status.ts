@@ -22,13 +22,14 @@ export async function status({ url, json = false, watch = false, check = false }
   const { lines, silent, absent, diagnosis } = await look()
   print(lines.join('\n'))
   if (check && diagnosis.chain === 'stands') throw new BatonError('CHAIN_STALLED', 'the chain has stalled')
-  if (silent.length === 0 && absent.length === 0) {
+  const isAnswered = silent.length === 0 || (check && diagnosis.chain === 'moves')
+  if (isAnswered && absent.length === 0) {
     if (!check || diagnosis.chain === 'moves') return
     throw new BatonError('UNREACHABLE', 'it is unknown whether the chain moves', {
       remedy: 'try again, also at a node of another site',
     })
   }
-  if (silent.length === 0)
+  if (isAnswered)
     throw new BatonError('NOT_VOTING', `the check of the votes has failed for cluster ${absent.join(', ')}`)
   const remedy = silent.find((one) => one.remedy !== undefined)?.remedy
   throw new BatonError('UNREACHABLE', silent.map(({ why }) => why).join('; '), remedy === undefined ? {} : { remedy })
