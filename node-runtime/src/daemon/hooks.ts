@@ -33,8 +33,8 @@ interface Signals {
   arriving: [peer: NodeId, lane: Lane]
   /** A block with so many transactions took this long to execute and apply. */
   blockApplied: [transactions: number, ms: number]
-  /** This thread has waited so long for a commit with an fsync. */
-  committed: [ms: number]
+  /** A commit with an fsync took `ms`, of which this thread was idle for `waitedMs`. */
+  committed: [ms: number, waitedMs: number]
   /** A client has got its receipt after this time, or has waited for it in vain. */
   clientWaited: [ms: number]
   /** EL2: this process has not run for this long. */

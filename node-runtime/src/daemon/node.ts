@@ -132,7 +132,7 @@ export async function createNode(
     injectFsyncMs: config.injectFsyncMs,
     onCommit(ms, waitedMs) {
       metrics.observe('baton_commit_seconds', ms / 1_000)
-      hooks.emit('committed', waitedMs)
+      hooks.emit('committed', ms, waitedMs)
     },
   })
   const { genesisState, chain } = openChain(config, application, store)

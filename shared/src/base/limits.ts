@@ -285,6 +285,8 @@ export const LIMITS = {
   slowFactor: 5,
   slowLeastMs: 20 as Ms,
   missedBlocks: 10,
+  /** SP4: from this figure on, a standby is replaced also by a node at the site of its master. */
+  slowSevereMs: 50 as Ms,
   measureEveryMs: 1_000 as Ms,
   /** SP4: a node that has been slow for so long is a problem; then it loses its place; and so long after its last slow figure it may have one again. */
   slowAlertMs: 3_000 as Ms,

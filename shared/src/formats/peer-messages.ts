@@ -133,8 +133,8 @@ export interface FitnessMessage {
 export interface SpeedMessage {
   readonly t: 'speed'
   readonly speed: Speed
-  /** How many links of the sender are open. */
-  readonly links: number
+  /** With how many masters of other voters the sender has a link. */
+  readonly masters: number
 }
 /** FL3: the sender's next act at this height waits for a block that is still crossing a link. Repeated while the block moves. */
 export interface Delayed {

@@ -388,11 +388,11 @@ export const PEER_MESSAGES: PeerFormats = {
   speed: {
     number: 48,
     // A figure is written as one more, and 0 is none.
-    write: (m) => [...SPEED_PARTS.map((part) => (m.speed[part] ?? -1) + 1), m.links],
+    write: (m) => [...SPEED_PARTS.map((part) => (m.speed[part] ?? -1) + 1), m.masters],
     read(f) {
       const figures = SPEED_PARTS.map((part) => [part, f.count()] as const)
       const speed = Object.fromEntries(figures.map(([part, more]) => [part, more === 0 ? null : more - 1])) as Speed
-      return { t: 'speed', speed, links: f.count() }
+      return { t: 'speed', speed, masters: f.count() }
     },
   },
   engineReport: {

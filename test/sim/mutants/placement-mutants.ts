@@ -36,14 +36,14 @@ const ALL: readonly Mutant[] = [
     'master-drops-for-nothing',
     'a master removes its silent standby without the answers of a quorum',
     'node/log/keep-standby.ts',
-    'if (isFirm) return true',
+    'if (isFirm || config.signs === true) return true',
     'if (isFirm || now - since >= 1_000) return true',
   ),
   mutant(
     'slow-standby-stays',
     'a master does not prefer a fast node to a slow one',
     'node/log/sync-candidates.ts',
-    'lastingSlowness(state, node) === null ? 0 : 1,',
+    'slow?.isSevere === true ? 1 : 0,',
     '0,',
   ),
   mutant(

@@ -83,13 +83,13 @@ export function findVoter(
   return choices(world, cluster).find(fits) ?? null
 }
 
-/** A slow master or standby, and a fast node that reaches all that it reaches and could have its place; null if there are none. */
+/** A slow master or standby, and a fast node that reaches all masters that it reaches and could have its place; null if there are none. */
 export function findFaster(world: TrueWorld, cluster: TrueCluster): { slow: string; fast: string } | null {
   const { master, syncSet, nodes, recovers } = cluster
   if (recovers || !reachesArbiter(world, cluster, master)) return null
-  const everyone = world.clusters.flatMap((one) => one.nodes)
+  const masters = world.clusters.map((one) => one.master)
   for (const slow of syncSet.filter((node) => world.isAlive(node) && world.paceOf(node) === 'slow')) {
-    const reached = everyone.filter((node) => world.areLinked(slow, node))
+    const reached = masters.filter((node) => world.areLinked(slow, node))
     const fast = nodes.find(
       (node) =>
         world.paceOf(node) === 'fast' &&

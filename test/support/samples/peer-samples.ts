@@ -59,7 +59,7 @@ export const PEER_SAMPLES: { readonly [T in PeerMessage['t']]: Extract<PeerMessa
   vote: { t: 'vote', vote: { ...own, type: 'precommit', block: null, signature } },
   wantHeight: { t: 'wantHeight', height: 9, round: 1, has: [], relay: true },
   fitness: { t: 'fitness', fitness: 'stranded', ability: 'unsure' },
-  speed: { t: 'speed', speed: { disk: 400, processor: 2, members: 1, master: null, engine: 0 }, links: 11 },
+  speed: { t: 'speed', speed: { disk: 400, processor: 2, members: 1, master: null, engine: 0 }, masters: 11 },
   delayed: { t: 'delayed', height: 9 },
   getBlocks: { t: 'getBlocks', request: 5, from: 1, to: 64 },
   blocks: { t: 'blocks', request: 5, height: 9, blocks: [{ block: Uint8Array.of(1), certificate: Uint8Array.of(2) }] },

@@ -102,7 +102,7 @@ export const PEER_ARBITRARIES: { readonly [T in PeerMessage['t']]: Arbitrary<Of<
   speed: any<Of<'speed'>>({
     t: fc.constant('speed'),
     speed: fc.record({ disk: figure, processor: figure, members: figure, master: figure, engine: figure }),
-    links: fc.nat(),
+    masters: fc.nat(),
   }),
   fitness: any<Of<'fitness'>>({
     t: fc.constant('fitness'),

@@ -1,9 +1,11 @@
 /** SP4: slow nodes, in the simulator's world. */
+
 import type { Ms } from '@baton/shared/base/ids'
 import type { MeasuredNode, Yardstick } from '@baton/shared/core/mastership/placement/slow'
 import { slownessOf } from '@baton/shared/core/mastership/placement/slow'
 import { explainSlow } from '@baton/shared/core/node/peers/speed'
 import { describe, expect, test } from 'vitest'
+import { diskMsOf } from '../../../node-runtime/src/daemon/mastership/measure-speed.ts'
 import { violations } from '../../support/world/checks.ts'
 import type { WorldOptions } from '../../support/world/network.ts'
 import { epochOf, settledWorld, syncSetOf } from '../../support/world/settled.ts'
@@ -79,7 +81,7 @@ test('[SP1, SP4] a slow standby stays while no other node can have its place', (
   expect(alertOf(world, 'c1-n1')).toContain('c1-n2 is slow')
 })
 
-test('[SP4] a slow master does not give way to a node that lacks one of its links', () => {
+test('[SP4] a slow master does not give way to a node that lacks a link with another master', () => {
   const world = measured({ nodes: 2 })
   world.cut('c1-n2', 'c2-n1')
   slowDown(world, ['c1-n1'], { diskMs: 100 })
@@ -87,8 +89,9 @@ test('[SP4] a slow master does not give way to a node that lacks one of its link
   expect(epochOf(world, 'c1')).toBe(1)
 })
 
-test('[SP4] a master whose engine misses blocks gives way, but not to a node that has missed them too', () => {
-  const world = measured({ clusters: 1, nodes: 2, policy: { settleTimeMs: 1_000 } })
+test('[SP4] a master whose engine misses blocks gives way also without a quorum, but not to a node that has missed them too', () => {
+  const world = measured({ clusters: 2, nodes: 2, policy: { settleTimeMs: 1_000 } })
+  for (const { node } of world.nodesOf('c2')) world.kill(node)
   world.moves.missingBlocks.add('c1-n1')
   expect(world.run(5_000, () => world.masterOf('c1')?.node === 'c1-n2')).toBe(true)
   world.moves.missingBlocks.add('c1-n2')
@@ -112,7 +115,7 @@ test('[SP3] one member that answers late moves no master of another member', () 
   const others = [...world.hosts.keys()].filter((node) => node !== host.node)
   const roundTripsMs = new Map(others.map((node) => [node, node.startsWith('c4') ? 5_000 : 1]))
   for (let second = 0; second < 15; second++) {
-    world.inject(world.host('c1-n2'), host.node, { t: 'speed', speed, links: 7 })
+    world.inject(world.host('c1-n2'), host.node, { t: 'speed', speed, masters: 3 })
     host.feed({ kind: 'measured', diskMs: 1, processorMs: 0, roundTripsMs, missedBlocks: 0 })
     world.run(1_000)
   }
@@ -129,4 +132,34 @@ test('[SP4] a standby at a far site keeps its place against a node at the site o
     part: 'master',
     than: 'n3',
   })
+})
+
+test('[SP4] a slow master gives way to a node that lacks only a link with another standby', () => {
+  const world = measured({ clusters: 2, nodes: 2 })
+  world.cut('c1-n2', 'c2-n2')
+  slowDown(world, ['c1-n1'], { diskMs: 100 })
+  expect(world.run(25_000, () => epochOf(world, 'c1') === 2)).toBe(true)
+})
+
+test('[SP4] the only standby at another site is named but stays if it is just a little slow', () => {
+  const world = measured({ clusters: 1, siteOf: (_, node) => (node === 1 ? 'y' : 'x') })
+  slowDown(world, ['c1-n2'], { diskMs: 25 })
+  world.run(25_000)
+  expect(syncSetOf(world, 'c1')).toEqual(['c1-n1', 'c1-n2'])
+  expect(alertOf(world, 'c1-n2')).toContain('takes 26 ms')
+})
+
+test('[SP4] a standby with a slow link is named although no third node can be compared with it', () => {
+  const world = measured({ clusters: 2, nodes: 2 })
+  slowDown(world, ['c1-n2'], { linkMs: 100 })
+  world.run(10_000)
+  expect(alertOf(world, 'c1-n1')).toContain('c1-n2 is slow: its round trip to other nodes takes 201 ms')
+})
+
+test.each([
+  ['an idle node', 30, 29, 30],
+  ['a busy node whose commits are quick all the same', 12, 0, 12],
+  ['a busy node whose commits are not', 30, 0, null],
+])('[SP4] a node tells of its disk only what it can know: %s', (_, ms, waitedMs, figure) => {
+  expect(diskMsOf(Array.from({ length: 9 }, () => ({ ms, waitedMs })))).toBe(figure)
 })

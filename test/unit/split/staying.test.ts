@@ -4,6 +4,7 @@ import type { Wreck } from '../../sim/staying/faults.ts'
 import { Judge } from '../../sim/staying/judge.ts'
 import { violations } from '../../support/world/checks.ts'
 import { Clients } from '../../support/world/clients.ts'
+import { Engines } from '../../support/world/engines.ts'
 import type { WorldOptions } from '../../support/world/network.ts'
 import { Random } from '../../support/world/random.ts'
 import { epochOf, settledWorld, syncSetOf } from '../../support/world/settled.ts'
@@ -154,3 +155,31 @@ test('[SP2] a replaced master counts for no quorum, also at nodes that have not 
   expect(world.masterOf('c3')!.node).toBe('c3-n2')
   expect(world.host('c1-n1').state.peers.told.fitness).toBe('stranded')
 })
+
+test('[SP3] a member whose vote is needed, and that lies to each master of another, moves it ever more seldom', () => {
+  const { world, judge } = judged({ clusters: 3 })
+  const liar = world.host('c3-n1')
+  for (let second = 0; second < 120; second++) {
+    for (const { node } of world.nodesOf('c1'))
+      world.inject(liar, node, {
+        t: 'fitness',
+        fitness: 'linked',
+        ability: world.masterOf('c1')?.node === node ? 'no' : 'yes',
+      })
+    judge.run(1_000)
+  }
+  expect(epochOf(world, 'c1')).toBeLessThanOrEqual(9)
+})
+
+test.each(['c1-n1', 'c1-n2'])(
+  '[SP1, SG1] a cluster goes on signing for its engine without %s and without a quorum',
+  (silent) => {
+    const world = settledWorld({ clusters: 2, nodes: 2, codec: false, signs: true })
+    new Engines(world, new Random(1), 100).start()
+    for (const { node } of world.nodesOf('c2')) world.kill(node)
+    world.run(1_000)
+    world.freeze(silent)
+    const isAlone = () => syncSetOf(world, 'c1').length === 1 && !syncSetOf(world, 'c1').includes(silent as never)
+    expect(world.run(3_000, isAlone)).toBe(true)
+  },
+)

@@ -11,11 +11,17 @@ const COMMITS = { kept: 9, counted: 2 }
 /** A round trip is the fastest of so many pings, which take as many seconds. */
 const PINGS = 6
 
+/** The disk has taken at most `ms`, and at least `waitedMs`: in between, this thread had other work. */
+interface Commit {
+  readonly ms: number
+  readonly waitedMs: number
+}
+
 export function measureSpeed(node: Node, engine: Pick<Engine, 'missedBlocks'>): void {
-  const commitsMs: number[] = []
+  const commits: Commit[] = []
   const processor = new ProcessorWait()
-  node.on('committed', (ms) => {
-    if (commitsMs.push(ms) > COMMITS.kept) commitsMs.shift()
+  node.on('committed', (ms, waitedMs) => {
+    if (commits.push({ ms, waitedMs }) > COMMITS.kept) commits.shift()
   })
   node.job({ everyMs: PROBE_MS }, () => processor.probe(node.clock.now()))
   node.job({ everyMs: LIMITS.measureEveryMs }, () => {
@@ -26,11 +32,18 @@ export function measureSpeed(node: Node, engine: Pick<Engine, 'missedBlocks'>): 
     })
     node.enqueue({
       kind: 'measured',
-      diskMs: commitsMs.toSorted((a, b) => a - b)[COMMITS.counted] ?? null,
+      diskMs: diskMsOf(commits),
       processorMs: processor.takeMs(),
       roundTripsMs: new Map(roundTrips),
       missedBlocks: engine.missedBlocks(),
     })
   })
   node.alert('slow-node', () => explainSlow(node.state()))
+}
+
+/** Null if a busy thread cannot tell a slow disk from a fast one. */
+export function diskMsOf(commits: readonly Commit[]): number | null {
+  const counted = (field: keyof Commit) => commits.map((commit) => commit[field]).sort((a, b) => a - b)[COMMITS.counted]
+  const [ms, waitedMs = 0] = [counted('ms'), counted('waitedMs')]
+  return ms !== undefined && (ms < LIMITS.slowLeastMs || waitedMs >= ms / 2) ? ms : null
 }

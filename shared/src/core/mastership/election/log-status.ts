@@ -33,7 +33,7 @@ export function differs(a: LogStatus, b: LogStatus): boolean {
     a.resumed !== b.resumed ||
     a.nodes !== b.nodes ||
     a.placement !== b.placement ||
-    a.quorumAnswers !== b.quorumAnswers ||
+    a.dropsMaster !== b.dropsMaster ||
     a.lacks?.length !== b.lacks?.length
   )
 }

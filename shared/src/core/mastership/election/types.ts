@@ -84,8 +84,8 @@ export interface LogStatus {
   /** RG2: the other nodes of the cluster that are stored beside the log. */
   readonly nodes?: readonly NodeId[]
   readonly placement?: Placement
-  /** SP1: the masters of a quorum have just answered this node, and will stay. So it could vote without its master. */
-  readonly quorumAnswers?: true
+  /** SP1: as master, this node could go on without its present one: a quorum answers, or it signs for an engine. */
+  readonly dropsMaster?: true
 }
 
 /** How well this node and its master could do the master's job. */
@@ -94,6 +94,9 @@ export interface Placement {
   /** Null unless the master has said, on a link that is still open, that it cannot do its job. */
   readonly master: FitnessSince | null
   readonly turn: number
+  /** The master, and when another node has lately become it. */
+  readonly led: NodeId | null
+  readonly switches: readonly Instant[]
 }
 
 export interface FitnessSince {

@@ -16,6 +16,8 @@ export interface Slowness {
   /** The fastest node in this part, and its figure. */
   readonly than: NodeId
   readonly thanFigure: number
+  /** Worse than a standby at the site of its master, with which the cluster would not survive the loss of that site. */
+  readonly isSevere: boolean
 }
 
 export interface Yardstick {
@@ -28,12 +30,18 @@ export interface Yardstick {
 
 /** Null if the node is not slow. */
 export function slownessOf(one: MeasuredNode, nodes: readonly MeasuredNode[], by: Yardstick): Slowness | null {
-  for (const part of SPEED_PARTS) {
-    const faster = nodes.filter((other) => isSlower(one, other, part, by) && costsWrites(one, other, part, by))
+  const found = SPEED_PARTS.flatMap((part): readonly Slowness[] => {
+    const faster = nodes.filter((other) => isSlower(one, other, part, by) && !isOnlyFarther(one, other, part, by))
     const [than] = faster.sort((a, b) => a.speed[part]! - b.speed[part]!)
-    if (than !== undefined) return { part, figure: one.speed[part]!, than: than.node, thanFigure: than.speed[part]! }
-  }
-  return null
+    if (than === undefined) return []
+    const figure = one.speed[part]!
+    // No write waits for the way from a standby to the other members.
+    const isSevere =
+      part === 'engine' ||
+      (figure >= Math.max(LIMITS.slowSevereMs, by.heartbeatMs) && (part !== 'members' || one.node === by.master))
+    return [{ part, figure, than: than.node, thanFigure: than.speed[part]!, isSevere }]
+  })
+  return found.find(({ isSevere }) => isSevere) ?? found[0] ?? null
 }
 
 function isSlower(one: MeasuredNode, other: MeasuredNode, part: SpeedPart, { heartbeatMs }: Yardstick): boolean {
@@ -48,12 +56,10 @@ function leastFigure(part: SpeedPart, heartbeatMs: number): number {
   return Math.max(LIMITS.slowLeastMs, part === 'members' || part === 'master' ? heartbeatMs : 0.4 * heartbeatMs)
 }
 
-/** Writes wait for the way from the master to the members, and from the master to its standby. But a standby is at another site on purpose. */
-function costsWrites(one: MeasuredNode, other: MeasuredNode, part: SpeedPart, by: Yardstick): boolean {
-  if (part === 'members') return one.node === by.master
-  if (part !== 'master') return true
-  const isOnlyFarther = other.site === by.mastersSite && one.site !== by.mastersSite
-  return !isOnlyFarther || (by.hasOthers && isSlower(one, other, 'members', by))
+/** A standby is at another site than its master on purpose. */
+function isOnlyFarther(one: MeasuredNode, other: MeasuredNode, part: SpeedPart, by: Yardstick): boolean {
+  if (part !== 'master' || other.site !== by.mastersSite || one.site === by.mastersSite) return false
+  return !by.hasOthers || !isSlower(one, other, 'members', by)
 }
 
 export function describeSlowness(node: NodeId, { part, figure, than, thanFigure }: Slowness): string {

@@ -80,7 +80,8 @@ function isRemovalOfUse(state: NodeState, keeping: Keeping, hasRelay: boolean, n
     silent.every((node) => required.syncSet.includes(node))
   )
     return false
-  if (isFirm) return true
+  // A signer's engine goes on without a quorum of this network.
+  if (isFirm || config.signs === true) return true
   // Masters that are unsure or stranded may be replaced at this moment.
   if (quorumSince !== null) return now - quorumSince >= LIMITS.splitRelinkMs
   // A move is the better remedy, so the arbiter gets time for it once the silent links have closed.

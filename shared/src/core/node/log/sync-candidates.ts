@@ -26,9 +26,9 @@ export function offerCandidates(step: CurrentStep): void {
  * would stall (RG4). A master that stalls anyway asks through other nodes (RG12).
  *
  * SP2: a master that cannot do its job wants its successor as a standby: the node that the directory has chosen, or else the fittest.
- * SP4: slow nodes come last, and a slow master wants a standby to which it can give way.
- * Otherwise nodes at another site than the master's come first, so that the loss of one site never takes both. Of these, nodes at the home site come
- * first, because a master can only go home to its standby. Then the announced coming standby (EL7), priority and name decide.
+ * SP4: severely slow nodes come last, and a slow master wants a standby to which it can give way.
+ * Otherwise nodes at another site than the master's come first, so that the loss of one site never takes both. Of these, nodes that are not slow come
+ * first, then those at the home site, because a master can only go home to its standby. Then the announced coming standby (EL7), priority and name decide.
  */
 function additionCandidates(state: NodeState, now: Instant): readonly NodeId[] {
   const { election } = state
@@ -43,12 +43,14 @@ function additionCandidates(state: NodeState, now: Instant): readonly NodeId[] {
   const rank = (node: NodeId): readonly number[] => {
     const registered = arbiterNodes.get(node)
     const away = home !== null && registered?.site !== home
+    const slow = lastingSlowness(state, node)
     return [
       node === chosen ? 0 : 1,
       isUnfit ? -FITNESS.indexOf(saidBy(state, node).fitness) : 0,
-      lastingSlowness(state, node) === null ? 0 : 1,
+      slow?.isSevere === true ? 1 : 0,
       isSlow && !wouldDoNoWorse(state, node) ? 1 : 0,
       registered?.site === election.config.site ? 1 : 0,
+      slow === null ? 0 : 1,
       away ? 1 : 0,
       node === coming ? 0 : 1,
       -(registered?.priority ?? 0),

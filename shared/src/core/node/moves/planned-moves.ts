@@ -77,10 +77,10 @@ export class PlannedMoves {
     const { node } = state.config.election
     const slow = isLeading(state) ? lastingSlowness(state, node) : null
     if (slow === null) this.#asked = null
-    // It must be slow still. An unfit master is replaced by SP2.
+    // It must be slow still. An unfit master gains nothing, unless an engine goes on without this network.
     if (slow === null || slow.seenAt !== state.peers.speeds.told.get(node)?.at) return []
-    if (isBelow(state.peers.told.fitness, 'linked') || foreseenRefusal(state, this.#sources.wallClock()) !== null)
-      return []
+    if (isBelow(state.peers.told.fitness, 'linked') && state.config.engine !== true && slow.part !== 'engine') return []
+    if (foreseenRefusal(state, this.#sources.wallClock()) !== null) return []
     const [to, asked] = [findHeir(state, null), this.#asked]
     if (to === null || (asked !== null && now - asked.at < asked.pauseMs)) return []
     this.#asked = {
@@ -126,9 +126,7 @@ export class PlannedMoves {
       cluster: config.cluster,
       clusters: presentIn(newestSet(state.chain.members)).map(({ cluster }) => cluster),
       masters: new Map([...state.peers.masterships].map(([cluster, { node }]) => [cluster, node])),
-      links: new Map(
-        [...sources.links()].filter(([node]) => atHome.has(node) && lastingSlowness(state, node) === null),
-      ),
+      links: new Map([...sources.links()].filter(([node]) => atHome.has(node) && !state.peers.speeds.slow.has(node))),
       heir: isAway ? findHeir(state, home) : null,
       obstacle: isAway ? findObstacle(state, sources.blockingAlert(), time) : null,
     }

@@ -1,9 +1,11 @@
 /** SP2: how well this node could do the job of a master, and what its peers say of themselves. */
+
 import type { ClusterId, Instant, NodeId } from '../../../base/ids.ts'
 import type { Ability, Fitness } from '../../../formats/fitness.ts'
 import type { FitnessMessage } from '../../../formats/peer-messages.ts'
 import { lasting } from '../../mastership/election/comparison.ts'
 import { isUnheard } from '../../mastership/election/detection.ts'
+import type { Placement } from '../../mastership/election/types.ts'
 import { isBelow } from '../../mastership/placement/single-move.ts'
 import type { Report } from '../../mastership/registry/messages.ts'
 import { type CurrentStep, sendTo, setPeers } from '../current-step.ts'
@@ -14,6 +16,9 @@ import { BLANK_PEERS } from './types.ts'
 
 /** Also for a node whose program is too old to say. */
 const NOTHING_SAID = BLANK_PEERS.told
+
+/** Changes of the master of this cluster. From `free` of them on, a move waits longer. */
+const SWITCHES = { free: 4, kept: 7, firstWaitMs: 6_000, forgetMs: 600_000 }
 
 export function saidBy({ peers }: NodeState, node: NodeId): Pick<FitnessMessage, 'fitness' | 'ability'> {
   return peers.fitness.get(node) ?? NOTHING_SAID
@@ -56,9 +61,22 @@ function notePlacement(step: CurrentStep, fitness: Fitness): void {
   const hadIt = before !== null && !peers.told.asMaster && isBelow(fitness, before.own.fitness)
   const own =
     before?.own.fitness === fitness ? before.own : { fitness, since: hadIt ? before.own.since : step.context.now }
+  const led = election.own?.node ?? null
+  const switches = withSwitch(before, led, step.context.now)
   const turn = Math.max(0, membersNow(step.state).indexOf(config.election.cluster))
-  if (before?.own !== own || before.master !== master || before.turn !== turn)
-    setPeers(step, { placement: { own, master, turn } })
+  if (before?.own !== own || before.master !== master || before.turn !== turn || before.led !== led)
+    setPeers(step, { placement: { own, master, turn, led, switches } })
+}
+
+function withSwitch(before: Placement | null, led: NodeId | null, now: Instant): readonly Instant[] {
+  const recent = (before?.switches ?? []).filter((at) => now - at < SWITCHES.forgetMs)
+  return before === null || before.led === null || before.led === led ? recent : [...recent, now].slice(-SWITCHES.kept)
+}
+
+/** SP3: a member whose vote is needed can make each master look cut off in turn. So after several switches, a master is ever slower to tell its arbiter. */
+function isDueToTell({ own, switches }: Placement, now: Instant): boolean {
+  const further = switches.filter((at) => now - at < SWITCHES.forgetMs).length - SWITCHES.free
+  return further < 0 || now - own.since >= SWITCHES.firstWaitMs * 2 ** further
 }
 
 /** Only this node's own links count, and what each master says of itself. So a member that lies takes only its own vote out of the count (SP3). */
@@ -98,7 +116,9 @@ export function reportedLinks(state: NodeState, now: Instant): Pick<Report, 'lin
   const masters = [...votingMasters(state), masterships.get(election.config.cluster)].flatMap((one) => one?.node ?? [])
   if (hasLeft(state) || (!isUnfit && [...masters, ...(election.view?.syncSet ?? [])].every(isReached))) return {}
   const stranded =
-    isUnfit && election.role.kind === 'master' ? { stranded: true, unfit: lasting(placement.own, now) } : {}
+    isUnfit && election.role.kind === 'master' && isDueToTell(placement, now)
+      ? { stranded: true, unfit: lasting(placement.own, now) }
+      : {}
   const unable = votingMasters(state).flatMap(({ node }) => (saidBy(state, node).ability === 'no' ? [node] : []))
   return { links: [...links.keys()], ...stranded, ...(unable.length > 0 ? { unable } : {}) }
 }

@@ -16,6 +16,7 @@ import type { NodeState } from '../state.ts'
 import { isLeading } from '../state.ts'
 import { votersNow } from '../voters.ts'
 import { saidBy } from './fitness.ts'
+import { votingMasters } from './masters.ts'
 import type { SlowNode, Speeds } from './types.ts'
 
 type Measured = Extract<NodeInput, { readonly kind: 'measured' }>
@@ -23,9 +24,9 @@ type Measured = Extract<NodeInput, { readonly kind: 'measured' }>
 /** A figure is the median of so many measurements. */
 const MEASUREMENTS = 5
 
-export function hearSpeed(step: CurrentStep, from: NodeId, { speed, links }: SpeedMessage): void {
+export function hearSpeed(step: CurrentStep, from: NodeId, { speed, masters }: SpeedMessage): void {
   const { speeds } = step.state.peers
-  const told = new Map(speeds.told).set(from, { speed, links, at: step.context.now })
+  const told = new Map(speeds.told).set(from, { speed, masters, at: step.context.now })
   setPeers(step, { speeds: { ...speeds, told } })
 }
 
@@ -35,7 +36,7 @@ export function noteMeasured(step: CurrentStep, input: Measured): void {
   const { node, cluster } = state.config.election
   const { speeds, links } = state.peers
   const measured = [...speeds.measured, speedOf(state, input)].slice(-MEASUREMENTS)
-  const own = { speed: medians(measured), links: links.size }
+  const own = { speed: medians(measured), masters: linkedMasters(state) }
   for (const [peer, of] of links) if (of === cluster) sendTo(step, peer, { t: 'speed', ...own })
   const told = new Map([...speeds.told].filter(([peer]) => links.has(peer))).set(node, { ...own, at: now })
   setPeers(step, { speeds: { measured, told, slow: findSlow(state, told, now) } })
@@ -47,11 +48,15 @@ export function lastingSlowness({ peers }: NodeState, node: NodeId): SlowNode | 
   return slow !== undefined && hasLasted(slow) ? slow : null
 }
 
-/** Whether that node, as master in place of this one, would be fit and not slow, and have as many links. */
+/** Whether that node, as master in place of this one, would be as fit, reach as many masters, and not be slow. */
 export function wouldDoNoWorse(state: NodeState, node: NodeId): boolean {
-  const { speeds, links } = state.peers
-  const hasLinks = (speeds.told.get(node)?.links ?? links.size) >= links.size
-  return hasLinks && !speeds.slow.has(node) && !isBelow(saidBy(state, node).fitness, 'linked')
+  const { speeds, told } = state.peers
+  const reaches = (speeds.told.get(node)?.masters ?? Number.POSITIVE_INFINITY) >= linkedMasters(state)
+  return reaches && !speeds.slow.has(node) && !isBelow(saidBy(state, node).fitness, told.fitness)
+}
+
+function linkedMasters(state: NodeState): number {
+  return votingMasters(state).filter(({ node }) => state.peers.links.has(node)).length
 }
 
 /** Ten missed blocks have lasted long enough. */
@@ -88,7 +93,10 @@ function findSlow(state: NodeState, told: Speeds['told'], now: Instant): Speeds[
   const slow = new Map([...before].filter(([, one]) => hasLasted(one) && now - one.seenAt < LIMITS.slowForgetMs))
   for (const one of nodes) {
     const slowness = slownessOf(one, nodes, by)
-    if (slowness !== null) slow.set(one.node, { ...slowness, since: before.get(one.node)?.since ?? now, seenAt: now })
+    if (slowness === null) continue
+    const { since = now, isSevere = false } = before.get(one.node) ?? {}
+    // A figure near the limit must not change the standby again and again.
+    slow.set(one.node, { ...slowness, isSevere: isSevere || slowness.isSevere, since, seenAt: now })
   }
   return slow
 }
