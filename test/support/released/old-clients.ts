@@ -65,7 +65,8 @@ export async function startOldClients(release: Release, network: E2eNetwork, own
       file,
       `${JSON.stringify({ pay: { to: ofCommand.publicKey, amount: 1, asset: ASSET } })}\n`.repeat(ROWS),
     )
-    const options = ['--key', owners[0]!.keyFile, '--url', urls.join()]
+    // From 0.3.0 on, the command asks before it repeats the payments of another file.
+    const options = ['--key', owners[0]!.keyFile, '--url', urls.join(), ...(release.rules >= 3 ? ['--yes'] : [])]
     expect(await commandWithin(120_000, command, 'submit', file, ...options)).toMatchObject({ status: 0 })
   })
   return {
