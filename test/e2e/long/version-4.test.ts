@@ -8,8 +8,8 @@ import { startReleasedNetwork } from '../../support/released/programs.ts'
 import { RELEASES } from '../../support/released/releases.ts'
 
 const RELEASE = RELEASES.find(({ version }) => version === '0.3.0')!
-/** Blocks between the first vote and the height. */
-const AHEAD = 200
+/** Blocks between the votes and the height. */
+const AHEAD = 100
 
 test('[LE19, LE35, LE36] a network of version 0.3.0 goes to version 4 node by node under load, and its clients go on working', async () => {
   const released = await startReleasedNetwork(RELEASE, { clusters: [2, 2] })
@@ -24,11 +24,14 @@ test('[LE19, LE35, LE36] a network of version 0.3.0 goes to version 4 node by no
     await Promise.all([load.more(10), old.more()])
   }
 
-  const start = network.timeline.height + AHEAD
-  for (const { keyFile } of owners) {
-    const options = ['--genesis', genesisFile, '--owner-key', keyFile, '--url', nodes[0]!.apiAddress, '--yes']
-    expect(await baton('rules', 'vote', '4', '--at', `${start}`, ...options)).toMatchObject({ status: 0 })
-  }
+  const options = ['--genesis', genesisFile, '--owner-key', owners[0]!.keyFile, '--url', nodes[0]!.apiAddress]
+  expect(await baton('rules', 'vote', '4', '--at', '90000', ...options)).toMatchObject({ errors: '', status: 0 })
+  // Under load, a near height could pass while a command starts.
+  const pairs = await Promise.all(owners.map(({ keyFile }) => loadKey(keyFile)))
+  const start = (await old.client.status()).height + AHEAD
+  await Promise.all(
+    pairs.map((pair, at) => old.client.execute(pair, [{ kind: 'put', key: `rules/4/c${at + 1}`, value: `${start}` }])),
+  )
   for (const { node } of nodes) {
     const rules = async () => (await network.status(node))?.rules
     await expect.poll(rules, { timeout: 120_000 }).toMatchObject({ version: 4, from: { 4: start } })
