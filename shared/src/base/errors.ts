@@ -46,7 +46,6 @@ export const ERROR_CODES = {
   PEER_SIGNATURE: { owner: 'peer', status: 403 },
   PEER_MALFORMED: { owner: 'peer', status: 400 },
   PEER_UNEXPECTED: { owner: 'peer', status: 409 },
-  CHAIN_STALLED: { owner: 'peer', status: 503 },
   PROOF_INVALID: { owner: 'peer', status: 502 },
 
   // storage: the disk of this host

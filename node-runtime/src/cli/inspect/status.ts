@@ -3,6 +3,7 @@ import { startOf } from '../../operator/status/start.ts'
 import { Surveyor } from '../../operator/status/survey.ts'
 import { type View, viewNetwork, viewNodes } from '../../operator/status/view.ts'
 import { endWithOutput, print } from '../../platform/program/command-io.ts'
+import { EXIT_STATUS } from '../../platform/program/exit-status.ts'
 import type { Options } from './commands.ts'
 
 const REFRESH_MS = 2_000
@@ -11,7 +12,7 @@ const CLEAR_SCREEN = '\x1b[H\x1b[2J'
 /**
  * Shows the whole network, which one node is enough to find; with several `--url`, only their nodes.
  * @throws BatonError UNREACHABLE after the view, when a node that was named does not answer, or no node at all; NOT_VOTING when the
- *   cluster of an asked node does not vote in the chain of its engine, or may not; with `check`, CHAIN_STALLED, and UNREACHABLE if it is unknown whether the chain moves
+ *   cluster of an asked node does not vote in the chain of its engine, or may not; with `check`, UNREACHABLE if it is unknown whether the chain moves
  */
 export async function status({ url, json = false, watch = false, check = false }: Options['status']): Promise<void> {
   const start = startOf(url)
@@ -21,7 +22,10 @@ export async function status({ url, json = false, watch = false, check = false }
   if (watch) return follow(look, json)
   const { lines, silent, absent, diagnosis } = await look()
   print(lines.join('\n'))
-  if (check && diagnosis.chain === 'stands') throw new BatonError('CHAIN_STALLED', 'the chain has stalled')
+  if (check && diagnosis.chain === 'stands') {
+    process.exitCode = EXIT_STATUS.peer
+    return
+  }
   const isAnswered = silent.length === 0 || (check && diagnosis.chain === 'moves')
   if (isAnswered && absent.length === 0) {
     if (!check || diagnosis.chain === 'moves') return

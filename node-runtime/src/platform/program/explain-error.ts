@@ -145,10 +145,6 @@ export const EXPLANATIONS: Readonly<Record<ErrorCode, Explanation>> = {
     why: 'the other node sent a message that is not allowed at this point',
     remedy: 'nothing, unless it repeats; then compare the logs of both nodes',
   },
-  CHAIN_STALLED: {
-    why: '`baton status --check` has found that the chain decides no blocks',
-    remedy: 'the first lines of `baton status` name the cause, and what to do',
-  },
   PROOF_INVALID: {
     why: 'the answer of the node does not prove what it claims',
     remedy: 'ask another node; if no node can prove it, compare your genesis.json with theirs',
