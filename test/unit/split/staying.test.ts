@@ -183,3 +183,16 @@ test.each(['c1-n1', 'c1-n2'])(
     expect(world.run(3_000, isAlone)).toBe(true)
   },
 )
+
+test.each(['c1', 'c2'])(
+  '[SP2, RG3] the cut-off master of %s is replaced although an ordinary node still hears it',
+  (cluster) => {
+    const { world, judge } = judged({ clusters: 2, nodes: 3, siteOf: (_, node) => (node === 1 ? 'y' : 'x') })
+    const half = [`${cluster}-n1`, `${cluster}-n3`]
+    judge.strike((wreck) => {
+      wreck.cutFromControlPlane([world.host(`${cluster}-n1`)], false)
+      wreck.breakLinks('closed', (a, b) => half.includes(a.node) && !half.includes(b.node))
+    })
+    expect(world.run(5_000, () => epochOf(world, cluster) === 2)).toBe(true)
+  },
+)

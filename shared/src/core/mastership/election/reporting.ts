@@ -4,9 +4,10 @@ import type { Instant, Ms } from '../../../base/ids.ts'
 import { setState, setTimer } from '../../../base/step.ts'
 import { patienceMs } from '../../../formats/genesis/waits.ts'
 import type { Heartbeat } from '../../../formats/peer-messages.ts'
+import { isBelow } from '../placement/single-move.ts'
 import { electable } from './candidates.ts'
 import type { CurrentStep } from './current-step.ts'
-import { heardAsMasterAt, heardSyncSetAt } from './detection.ts'
+import { heardAsMasterAt, heardSyncSetAt, isUnheard } from './detection.ts'
 import { latest, NO_TOKEN } from './known.ts'
 import type { ElectionState } from './types.ts'
 
@@ -21,8 +22,16 @@ export function isStalled(state: ElectionState, now: Instant): boolean {
   if (state.unsureSince !== null || isOverdue(state, now)) return true
   const limitMs = patienceMs(state.config)
   const { cannotHoldSince } = state.log
-  if (cannotHoldSince === null || now - cannotHoldSince < limitMs) return false
+  const waits = cannotHoldSince !== null && now - cannotHoldSince >= limitMs
+  if (!waits && !isCutFromStandby(state, now)) return false
   return now - latest(state.authority.answeredAt, state.awakeSince) >= limitMs
+}
+
+/** SP2: an unfit master may have nothing to write, and so never wait for a standby that it has lost. */
+function isCutFromStandby(state: ElectionState, now: Instant): boolean {
+  const { placement } = state.log
+  if (placement === undefined || !isBelow(placement.own.fitness, 'linked')) return false
+  return state.view?.syncSet.some((node) => isUnheard(state, node, now, patienceMs(state.config))) === true
 }
 
 /** RG2: whether this master has lacked a log for `patience`. A standby that is current may then take over, or else the cluster recovers. */
