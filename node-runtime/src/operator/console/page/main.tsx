@@ -7,7 +7,6 @@ import { Cluster } from './pages/cluster.tsx'
 import { Events } from './pages/events.tsx'
 import { Now } from './pages/now.tsx'
 import { SignIn } from './pages/sign-in.tsx'
-import { WhatIf } from './pages/what-if.tsx'
 import { Awaited, Mark, Refused, Said, Verdict } from './parts/elements.tsx'
 import { onDemand } from './parts/on-demand.tsx'
 import { failure, overview, paused, startPolling } from './state/live.ts'
@@ -22,7 +21,7 @@ type PageName = keyof Dictionary['pages']
 const PAGES: { readonly [Name in PageName]?: FunctionComponent<{ seen: Overview }> } = {
   now: Now,
   cluster: Cluster,
-  'what-if': WhatIf,
+  'what-if': onDemand(() => import('./pages/what-if.tsx')),
   // The control plane has no blocks, and its page may not ask nodes.
   ...(place !== 'control-plane' && {
     availability: onDemand(() => import('./availability/availability.tsx')),

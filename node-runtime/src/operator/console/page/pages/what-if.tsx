@@ -21,7 +21,7 @@ const TONES: Record<ClusterOutcome['outcome'], Tone> = {
   unknown: 'plain',
 }
 
-export function WhatIf({ seen }: { seen: Overview }) {
+export function Page({ seen }: { seen: Overview }) {
   const { whatIf, words, roles, outcomes, pages } = t()
   const { parameters } = route.value
   const loss = {
