@@ -116,6 +116,7 @@ const CALLS: Readonly<Record<string, readonly unknown[]>> = {
   blocks: [{ from: 1 }],
   provenBlocks: [{ from: 1, to: 2 }],
   subscribe: [{ from: 1 }],
+  events: [{ topic: 'a', from: 1 }],
   query: ['record/a'],
   provenQuery: ['record/a'],
   provenHistory: ['a'],
