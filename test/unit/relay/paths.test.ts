@@ -2,6 +2,7 @@ import { randomBytes } from 'node:crypto'
 import { once } from 'node:events'
 import { createServer } from 'node:http'
 import type { AddressInfo } from 'node:net'
+import { setTimeout as sleep } from 'node:timers/promises'
 import { PEER_PROTOCOL } from '@baton/shared/formats/peer-messages'
 import { expect, onTestFinished, test } from 'vitest'
 import { WebSocket } from 'ws'
@@ -203,3 +204,12 @@ test('[RL2, ID9] a twin learns through the relay that it is one, and the first p
   expect(await twin.links.askForTwins()).toMatchObject([{ twin: true }])
   expect([wayOf(a), b.events]).toEqual([address, ['+c1-a']])
 })
+
+test('[RL2] an attempt that a relay swallows ends in time, and the next one opens the link', async () => {
+  const liar = await lyingRelay()
+  liar.fault = 'swallows'
+  const { a, b } = await closedPair({ relays: [liar.address] })
+  await sleep(HANDSHAKE_MS / 2)
+  liar.fault = null
+  await expect.poll(() => [wayOf(a), wayOf(b)], { timeout: 2 * HANDSHAKE_MS }).toEqual([liar.address, liar.address])
+}, 30_000)

@@ -1,5 +1,6 @@
 /** One attempt at a link: a connection on one way → TLS → certificate check → upgrade request. The upgrade is not requested before the check. */
 
+import { once } from 'node:events'
 import type { IncomingMessage } from 'node:http'
 import type { Socket } from 'node:net'
 import { text } from 'node:stream/consumers'
@@ -128,39 +129,42 @@ function refusal({ node, way }: Target, { reason, why, by }: Pick<RefusedLink, '
 }
 
 /** Connects, checks which node answers, and only then goes on with `use`. */
-async function onChecked<Result>(
-  options: Target,
-  use: (socket: TLSSocket, certificate: NodeCertificate) => Promise<Result>,
-): Promise<Result | DialResult> {
-  const { node, peer, way, admission, signal } = options
+async function onChecked<Result>(options: Target, use: Use<Result>): Promise<Result | DialResult> {
+  const { signal } = options
   if (signal.aborted) return UNREACHABLE
   const attempt = new AbortController()
   const abandon = () => attempt.abort()
   signal.addEventListener('abort', abandon, { once: true })
   const deadline = setTimeout(abandon, HANDSHAKE_MS)
+  // A TLS socket inside another one, as through a relay, may never tell that the connection below both has been closed.
+  const abandoned = once(attempt.signal, 'abort').then(() => UNREACHABLE)
   try {
-    const connection = await way.open(attempt.signal).catch((error: Error) => error)
-    if (attempt.signal.aborted) return UNREACHABLE
-    if (connection instanceof Error) return { result: 'unreachable', why: connection.message }
-    if (connection.destroyed) return UNREACHABLE
-    const socket = beginHandshake(connection, options.tls)
-    const tlsProblem = await secured(socket)
-    if (tlsProblem !== null)
-      return isTlsError(tlsProblem)
-        ? refusal(options, { by: 'us', reason: 'tls', why: tlsProblem.message })
-        : UNREACHABLE
-    const check = await admitOutbound(socket, admission, { node, cluster: peer.cluster })
-    // The TLS socket learns only later that the connection below it has been closed.
-    if (socket.destroyed || attempt.signal.aborted) return UNREACHABLE
-    if (!check.ok) {
-      sendRefusalRequest(socket, check.reason)
-      return refusal(options, { by: 'us', ...check })
-    }
-    return await use(socket, check.value)
+    return await Promise.race([abandoned, connectAndCheck({ ...options, signal: attempt.signal }, use)])
   } finally {
     clearTimeout(deadline)
     signal.removeEventListener('abort', abandon)
   }
+}
+
+type Use<Result> = (socket: TLSSocket, certificate: NodeCertificate) => Promise<Result>
+
+async function connectAndCheck<Result>(options: Target, use: Use<Result>): Promise<Result | DialResult> {
+  const { node, peer, way, admission, signal } = options
+  const connection = await way.open(signal).catch((error: Error) => error)
+  if (signal.aborted) return UNREACHABLE
+  if (connection instanceof Error) return { result: 'unreachable', why: connection.message }
+  if (connection.destroyed) return UNREACHABLE
+  const socket = beginHandshake(connection, options.tls)
+  const tlsProblem = await secured(socket)
+  if (tlsProblem !== null)
+    return isTlsError(tlsProblem) ? refusal(options, { by: 'us', reason: 'tls', why: tlsProblem.message }) : UNREACHABLE
+  const check = await admitOutbound(socket, admission, { node, cluster: peer.cluster })
+  if (socket.destroyed || signal.aborted) return UNREACHABLE
+  if (!check.ok) {
+    sendRefusalRequest(socket, check.reason)
+    return refusal(options, { by: 'us', ...check })
+  }
+  return use(socket, check.value)
 }
 
 function beginHandshake(connection: Socket, tls: TlsIdentity): TLSSocket {
