@@ -62,7 +62,9 @@ export function tendSilent(step: CurrentStep): void {
 /** Early enough for the answers to be there when this standby claims. */
 function missesMaster({ election }: NodeState, now: Instant): boolean {
   const { own, view, config } = election
-  if (own === null || !isUnheard(election, own.node, now, config.suspectAfterMs / 2)) return false
+  if (own === null) return false
+  const isStalled = election.peers.get(own.node)?.heartbeat?.stalled === true
+  if (!isStalled && !isUnheard(election, own.node, now, config.suspectAfterMs / 2)) return false
   return view?.syncSet.includes(config.node) === true
 }
 
