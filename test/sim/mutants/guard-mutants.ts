@@ -20,8 +20,8 @@ export const GUARD_MUTANTS: readonly Mutant[] = [
     'abandoned-addition',
     'the master gives up an addition whose answer does not come, and stops waiting for the node',
     'mastership/guard/sync-set.ts',
-    'if (!askAgain && now - reshaping.at < ASK_AGAIN_MS) return nothing(role)',
-    `if (!askAgain && now - reshaping.at < ASK_AGAIN_MS) return nothing(role)
+    'if (!askAgain && now < reshaping.againAt) return nothing(role)',
+    `if (!askAgain && now < reshaping.againAt) return nothing(role)
     if (required.pending.length > 0) return nothing({ ...role, reshaping: null, required: { ...required, pending: [] } })`,
     { focus: ['whileAdding', 'resign', 'slowEdge'], network: [1, 2], safetyMs: 8_000, loadEveryMs: 60 },
   ),

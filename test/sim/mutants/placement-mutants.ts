@@ -8,7 +8,7 @@ const ALL: readonly Mutant[] = [
     'no-single-move',
     'a fitter standby never replaces an unfit master',
     SINGLE_MOVE,
-    "if (!isBelow(master.fitness, 'linked') || !isBelow(master.fitness, standby.fitness)) return null",
+    'if (!isUnfit(master.fitness) || !isBelow(master.fitness, standby.fitness)) return null',
     'if (standby.turn >= 0) return null',
   ),
   mutant(

@@ -96,7 +96,7 @@ const HOME: readonly Mutant[] = [
     'home-at-once',
     'a master goes home without waiting',
     'node/moves/way-home.ts',
-    ' || view.now - memory.calmSince < waitMs(memory, view.afterMs)',
+    ' || view.now - memory.calmSince < waitMs(view)',
     '',
     AWAY,
   ),

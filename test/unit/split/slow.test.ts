@@ -92,6 +92,7 @@ test('[SP4] a slow master does not give way to a node that lacks a link with ano
 test('[SP4] a master whose engine misses blocks gives way also without a quorum, but not to a node that has missed them too', () => {
   const world = measured({ clusters: 2, nodes: 2, policy: { settleTimeMs: 1_000 } })
   for (const { node } of world.nodesOf('c2')) world.kill(node)
+  for (const host of world.nodesOf('c1')) host.state = { ...host.state, config: { ...host.state.config, engine: true } }
   world.moves.missingBlocks.add('c1-n1')
   expect(world.run(5_000, () => world.masterOf('c1')?.node === 'c1-n2')).toBe(true)
   world.moves.missingBlocks.add('c1-n2')
@@ -161,5 +162,15 @@ test.each([
   ['a busy node whose commits are quick all the same', 12, 0, 12],
   ['a busy node whose commits are not', 30, 0, null],
 ])('[SP4] a node tells of its disk only what it can know: %s', (_, ms, waitedMs, figure) => {
-  expect(diskMsOf(Array.from({ length: 9 }, () => ({ ms, waitedMs })))).toBe(figure)
+  expect(
+    diskMsOf(
+      Array.from({ length: 9 }, () => ({ at: 0, ms, waitedMs })),
+      0,
+    ),
+  ).toBe(figure)
+})
+
+test('[SP4] a node that has not committed for two minutes tells nothing of its disk', () => {
+  const commits = Array.from({ length: 9 }, (_, at) => ({ at, ms: 400, waitedMs: 400 }))
+  expect([diskMsOf(commits, 119_000), diskMsOf(commits, 121_000)]).toEqual([400, null])
 })

@@ -32,8 +32,8 @@ export function planMoves(node: Node, arbiter: Pick<Arbiter, 'request'>): () => 
 
   function perform(step: MoveStep): void {
     if (step.kind === 'gives-way') {
-      const { kind: event, to, why } = step
-      log.warn({ event, to }, `${why}. So ${to} takes over in a planned switchover`)
+      const { kind: event, to, why, isRepeat } = step
+      if (!isRepeat) log.warn({ event, to }, `${why}. So this master asks for a planned switchover to ${to}`)
       askForSwitchover(to, why)
       return
     }
@@ -50,7 +50,7 @@ export function planMoves(node: Node, arbiter: Pick<Arbiter, 'request'>): () => 
       log.info({ event, standby: step.standby }, sentence)
     } else {
       const { to } = step
-      log.info({ event, to }, `${why}: all is well, so ${to} takes over in a planned switchover`)
+      log.info({ event, to }, `${why}: all is well, so this master asks for a planned switchover to ${to}`)
       askForSwitchover(to, why)
     }
   }

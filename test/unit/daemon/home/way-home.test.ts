@@ -1,6 +1,7 @@
 import type { ClusterId, Instant, NodeId, UnixMs } from '@baton/shared/base/ids'
 import { LIMITS } from '@baton/shared/base/limits'
 import { beginMemory, type HomeMemory, type HomeView, wayHome } from '@baton/shared/core/node/moves/way-home'
+import { switchesWithin } from '@baton/shared/core/node/peers/fitness'
 import { describe, expect, test } from 'vitest'
 
 const CLUSTERS = ['c1', 'c2', 'c3', 'c4', 'c5', 'c6', 'c7', 'c8'] as ClusterId[]
@@ -14,6 +15,7 @@ class Master {
   now = 0
   seen: Partial<HomeView> = {}
   masters = new Map(CLUSTERS.map((cluster) => [cluster, 'first' as NodeId]))
+  readonly switches: Instant[] = []
   memory: HomeMemory
 
   constructor(cluster = CLUSTERS[0]!) {
@@ -26,6 +28,7 @@ class Master {
       now: this.now as Instant,
       wallClock: this.now as UnixMs,
       afterMs: LIMITS.homeAfterMs,
+      switches: switchesWithin(this, LIMITS.homeForgetMs, this.now as Instant),
       cluster: this.cluster,
       clusters: CLUSTERS,
       masters: new Map(this.masters),
@@ -55,6 +58,7 @@ class Master {
 
   switched(cluster: ClusterId): void {
     this.masters.set(cluster, `${cluster} at ${this.now}` as NodeId)
+    if (cluster === this.cluster) this.switches.push(this.now as Instant)
     this.look()
   }
 }

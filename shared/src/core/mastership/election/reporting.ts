@@ -4,7 +4,7 @@ import type { Instant, Ms } from '../../../base/ids.ts'
 import { setState, setTimer } from '../../../base/step.ts'
 import { patienceMs } from '../../../formats/genesis/waits.ts'
 import type { Heartbeat } from '../../../formats/peer-messages.ts'
-import { isBelow } from '../placement/single-move.ts'
+import { isUnfit } from '../placement/single-move.ts'
 import { electable } from './candidates.ts'
 import type { CurrentStep } from './current-step.ts'
 import { heardAsMasterAt, heardSyncSetAt, isUnheard } from './detection.ts'
@@ -30,7 +30,7 @@ export function isStalled(state: ElectionState, now: Instant): boolean {
 /** SP2: an unfit master may have nothing to write, and so never wait for a standby that it has lost. */
 function isCutFromStandby(state: ElectionState, now: Instant): boolean {
   const { placement } = state.log
-  if (placement === undefined || !isBelow(placement.own.fitness, 'linked')) return false
+  if (placement === undefined || !isUnfit(placement.own.fitness)) return false
   return state.view?.syncSet.some((node) => isUnheard(state, node, now, patienceMs(state.config))) === true
 }
 

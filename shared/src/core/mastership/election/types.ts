@@ -94,8 +94,8 @@ export interface Placement {
   /** Null unless the master has said, on a link that is still open, that it cannot do its job. */
   readonly master: FitnessSince | null
   readonly turn: number
-  /** The master, and when another node has lately become it. */
-  readonly led: NodeId | null
+  readonly knownMaster: NodeId | null
+  /** When this node saw its cluster change its master, oldest first. */
   readonly switches: readonly Instant[]
 }
 

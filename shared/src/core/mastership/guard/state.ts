@@ -32,7 +32,12 @@ export type Reshaping =
    */
   | { readonly kind: 'adding'; readonly node: NodeId; readonly from: LogIndex }
   /** Requested from the arbiter against `version`. Only a higher version shows the outcome. */
-  | { readonly kind: 'asked'; readonly syncSet: readonly NodeId[]; readonly version: Version; readonly at: Instant }
+  | {
+      readonly kind: 'asked'
+      readonly syncSet: readonly NodeId[]
+      readonly version: Version
+      readonly againAt: Instant
+    }
 
 export type LeadingRole = Extract<GuardRole, { kind: 'leading' }>
 export type ReturningRole = Extract<GuardRole, { kind: 'returning' }>

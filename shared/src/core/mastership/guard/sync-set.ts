@@ -31,8 +31,8 @@ export function nextSyncSetChange(
   if (reshaping?.kind === 'asked') {
     // SP1: the node must allow the removal again. Then it is repeated at once.
     if (role.silent.some((node) => !reshaping.syncSet.includes(node)))
-      return nothing({ ...role, reshaping: { ...reshaping, at: (now - ASK_AGAIN_MS) as Instant } })
-    if (!askAgain && now - reshaping.at < ASK_AGAIN_MS) return nothing(role)
+      return nothing({ ...role, reshaping: { ...reshaping, againAt: now } })
+    if (!askAgain && now < reshaping.againAt) return nothing(role)
     return ask(state, role, reshaping.syncSet, now)
   }
   const leaving = required.syncSet.filter((node) => role.suspects.has(node) && node !== state.policy.self)
@@ -110,7 +110,7 @@ function withoutAddition(role: LeadingRole): LeadingRole {
 function ask(state: GuardState, role: LeadingRole, syncSet: readonly NodeId[], now: Instant): SyncSetChange {
   const version = role.required.version
   return {
-    role: { ...role, reshaping: { kind: 'asked', syncSet, version, at: now } },
+    role: { ...role, reshaping: { kind: 'asked', syncSet, version, againAt: (now + ASK_AGAIN_MS) as Instant } },
     write: [],
     send: [{ kind: 'reshape', token: state.token, syncSet, version }],
     events: [],

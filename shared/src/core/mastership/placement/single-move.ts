@@ -6,6 +6,11 @@ export function isBelow(a: Fitness, b: Fitness): boolean {
   return FITNESS.indexOf(a) < FITNESS.indexOf(b)
 }
 
+/** A master with this fitness cannot do its job. */
+export function isUnfit(fitness: Fitness): boolean {
+  return isBelow(fitness, 'linked')
+}
+
 /**
  * How much longer the standby must wait; null if the move gains nothing.
  *
@@ -16,7 +21,7 @@ export function isBelow(a: Fitness, b: Fitness): boolean {
  * @param hasJustSwitched within `settleTime`. Two harmless moves may have crossed, so the next one takes its turn.
  */
 export function moveInMs(master: LastingFitness, standby: Comparison, hasJustSwitched: boolean): number | null {
-  if (!isBelow(master.fitness, 'linked') || !isBelow(master.fitness, standby.fitness)) return null
+  if (!isUnfit(master.fitness) || !isBelow(master.fitness, standby.fitness)) return null
   const isHarmless = standby.fitness === 'settled' || (standby.fitness === 'linked' && master.fitness === 'isolated')
   const waitMs = isHarmless && !hasJustSwitched ? LIMITS.moveWaitMs : turnMs(standby.turn)
   // Links that are mended come back one after the other, and those of the master may be the last.

@@ -16,7 +16,7 @@ export interface Slowness {
   /** The fastest node in this part, and its figure. */
   readonly than: NodeId
   readonly thanFigure: number
-  /** Worse than a standby at the site of its master, with which the cluster would not survive the loss of that site. */
+  /** So slow that even a node at the master's own site is the better standby, although the cluster must then recover if that site is lost. */
   readonly isSevere: boolean
 }
 
@@ -28,6 +28,48 @@ export interface Yardstick {
   readonly hasOthers: boolean
 }
 
+/** How the figures of one part are judged. */
+interface PartRule {
+  /** Below this, a difference does not matter beside the round trips for which the timings allow. */
+  readonly least: (by: Yardstick) => number
+  readonly isSevere: (figure: number, node: NodeId, by: Yardstick) => boolean
+  /** A node that is slow for so long loses its place. */
+  readonly lastsMs: number
+  readonly describe: (node: NodeId, slowness: Slowness) => string
+}
+
+/** A part whose figures are times. It matters from so many heartbeats on. */
+function timed(heartbeats: number, what: (ms: number) => string): PartRule {
+  return {
+    least: ({ heartbeatMs }) => Math.max(LIMITS.slowLeastMs, heartbeats * heartbeatMs),
+    isSevere: (figure, _node, { heartbeatMs }) => figure >= Math.max(LIMITS.slowSevereMs, heartbeatMs),
+    lastsMs: LIMITS.slowLastsMs,
+    describe: (node, { figure, than, thanFigure }) =>
+      `${node} is slow: ${what(figure)}, against ${thanFigure} ms on ${than}`,
+  }
+}
+
+const TO_MEMBERS = timed(1, (ms) => `its round trip to other nodes takes ${ms} ms`)
+
+export const PARTS: Readonly<Record<SpeedPart, PartRule>> = {
+  disk: timed(0.4, (ms) => `a commit to its disk takes ${ms} ms`),
+  processor: timed(0.4, (ms) => `it waits ${ms} ms for a processor`),
+  // No write waits for the way from a standby to the other members.
+  members: {
+    ...TO_MEMBERS,
+    isSevere: (figure, node, by) => node === by.master && TO_MEMBERS.isSevere(figure, node, by),
+  },
+  master: timed(1, (ms) => `its round trip to the master takes ${ms} ms`),
+  engine: {
+    least: () => LIMITS.missedBlocks,
+    isSevere: () => true,
+    // To miss so many blocks has taken long enough.
+    lastsMs: 0,
+    describe: (node, { figure }) =>
+      `the chain of the engine has decided ${figure} blocks in a row without the votes from ${node}`,
+  },
+}
+
 /** Null if the node is not slow. */
 export function slownessOf(one: MeasuredNode, nodes: readonly MeasuredNode[], by: Yardstick): Slowness | null {
   const found = SPEED_PARTS.flatMap((part): readonly Slowness[] => {
@@ -35,25 +77,16 @@ export function slownessOf(one: MeasuredNode, nodes: readonly MeasuredNode[], by
     const [than] = faster.sort((a, b) => a.speed[part]! - b.speed[part]!)
     if (than === undefined) return []
     const figure = one.speed[part]!
-    // No write waits for the way from a standby to the other members.
-    const isSevere =
-      part === 'engine' ||
-      (figure >= Math.max(LIMITS.slowSevereMs, by.heartbeatMs) && (part !== 'members' || one.node === by.master))
+    const isSevere = PARTS[part].isSevere(figure, one.node, by)
     return [{ part, figure, than: than.node, thanFigure: than.speed[part]!, isSevere }]
   })
   return found.find(({ isSevere }) => isSevere) ?? found[0] ?? null
 }
 
-function isSlower(one: MeasuredNode, other: MeasuredNode, part: SpeedPart, { heartbeatMs }: Yardstick): boolean {
+function isSlower(one: MeasuredNode, other: MeasuredNode, part: SpeedPart, by: Yardstick): boolean {
   const [figure, otherFigure] = [one.speed[part], other.speed[part]]
   if (figure === null || otherFigure === null) return false
-  return figure >= leastFigure(part, heartbeatMs) && figure >= LIMITS.slowFactor * otherFigure
-}
-
-/** Below this, a difference does not matter beside the round trips for which the timings allow. */
-function leastFigure(part: SpeedPart, heartbeatMs: number): number {
-  if (part === 'engine') return LIMITS.missedBlocks
-  return Math.max(LIMITS.slowLeastMs, part === 'members' || part === 'master' ? heartbeatMs : 0.4 * heartbeatMs)
+  return figure >= PARTS[part].least(by) && figure >= LIMITS.slowFactor * otherFigure
 }
 
 /** A standby is at another site than its master on purpose. */
@@ -62,14 +95,6 @@ function isOnlyFarther(one: MeasuredNode, other: MeasuredNode, part: SpeedPart, 
   return !by.hasOthers || !isSlower(one, other, 'members', by)
 }
 
-export function describeSlowness(node: NodeId, { part, figure, than, thanFigure }: Slowness): string {
-  if (part === 'engine')
-    return `the chain of the engine has decided ${figure} blocks in a row without the votes from ${node}`
-  const what = {
-    disk: `a commit to its disk takes ${figure} ms`,
-    processor: `it waits ${figure} ms for a processor`,
-    members: `its round trip to other nodes takes ${figure} ms`,
-    master: `its round trip to the master takes ${figure} ms`,
-  }[part]
-  return `${node} is slow: ${what}, against ${thanFigure} ms on ${than}`
+export function describeSlowness(node: NodeId, slowness: Slowness): string {
+  return PARTS[slowness.part].describe(node, slowness)
 }

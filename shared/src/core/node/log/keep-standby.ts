@@ -6,7 +6,7 @@ import type { ClusterId, Instant, NodeId } from '../../../base/ids.ts'
 import { LIMITS } from '../../../base/limits.ts'
 import { patienceMs } from '../../../formats/genesis/waits.ts'
 import { isUnheard } from '../../mastership/election/detection.ts'
-import { isBelow } from '../../mastership/placement/single-move.ts'
+import { isUnfit } from '../../mastership/placement/single-move.ts'
 import { type CurrentStep, sendTo, setLog } from '../current-step.ts'
 import { saidBy } from '../peers/fitness.ts'
 import { clusterLedBy } from '../peers/masters.ts'
@@ -118,7 +118,7 @@ function countAnswers(state: NodeState, masters: Keeping['masters'], now: Instan
     if (cluster === null || ability === 'no' || now - answeredAt >= ASK_AGAIN_MS + patienceMs(state.config.election))
       continue
     able.add(cluster)
-    if (ability === 'yes' && !isBelow(fitness, 'linked')) firm.add(cluster)
+    if (ability === 'yes' && !isUnfit(fitness)) firm.add(cluster)
   }
   return { able, firm }
 }

@@ -3,7 +3,7 @@
 import type { Instant, NodeId } from '../../../base/ids.ts'
 import { FITNESS } from '../../../formats/fitness.ts'
 import { homeSite } from '../../mastership/home.ts'
-import { isBelow } from '../../mastership/placement/single-move.ts'
+import { isUnfit } from '../../mastership/placement/single-move.ts'
 import type { CurrentStep } from '../current-step.ts'
 import { saidBy } from '../peers/fitness.ts'
 import { lastingSlowness, wouldDoNoWorse } from '../peers/speed.ts'
@@ -38,7 +38,7 @@ function additionCandidates(state: NodeState, now: Instant): readonly NodeId[] {
   const home = homeSite(state.config.home ?? null, view.members)
   const coming = election.grant?.coming ?? null
   const chosen = view.switchover?.forced === true ? view.switchover.to : null
-  const isUnfit = isBelow(state.peers.told.fitness, 'linked')
+  const needsFitter = isUnfit(state.peers.told.fitness)
   const isSlow = lastingSlowness(state, election.config.node) !== null
   const rank = (node: NodeId): readonly number[] => {
     const registered = arbiterNodes.get(node)
@@ -46,7 +46,7 @@ function additionCandidates(state: NodeState, now: Instant): readonly NodeId[] {
     const slow = lastingSlowness(state, node)
     return [
       node === chosen ? 0 : 1,
-      isUnfit ? -FITNESS.indexOf(saidBy(state, node).fitness) : 0,
+      needsFitter ? -FITNESS.indexOf(saidBy(state, node).fitness) : 0,
       slow?.isSevere === true ? 1 : 0,
       isSlow && !wouldDoNoWorse(state, node) ? 1 : 0,
       registered?.site === election.config.site ? 1 : 0,

@@ -3,12 +3,15 @@
  * from home (EL9). Follows the events of one process, and says what to do at each look.
  */
 
+import { pauseAfter } from '../../../base/backoff.ts'
 import type { ClusterId, Instant, Ms, NodeId, SiteId, UnixMs } from '../../../base/ids.ts'
+import { LIMITS } from '../../../base/limits.ts'
 import { newestSet, presentIn } from '../../../formats/members/member-list.ts'
 import { type Home, homeSite } from '../../mastership/home.ts'
-import { isBelow } from '../../mastership/placement/single-move.ts'
+import { isUnfit } from '../../mastership/placement/single-move.ts'
 import { describeSlowness } from '../../mastership/placement/slow.ts'
 import type { NodeEvent } from '../io.ts'
+import { switchesWithin } from '../peers/fitness.ts'
 import { lastingSlowness } from '../peers/speed.ts'
 import { isLeading, type NodeState } from '../state.ts'
 import { findHeir, findObstacle, foreseenRefusal } from './obstacle.ts'
@@ -32,7 +35,9 @@ export interface MovesSources {
   readonly blockingAlert: () => string | null
 }
 
-export type MoveStep = HomeStep | { readonly kind: 'gives-way'; readonly to: NodeId; readonly why: string }
+export type MoveStep =
+  | HomeStep
+  | { readonly kind: 'gives-way'; readonly to: NodeId; readonly why: string; readonly isRepeat: boolean }
 
 type HomeStep = { readonly home: SiteId } & (
   | { readonly kind: 'home-empty' }
@@ -53,8 +58,8 @@ export class PlannedMoves {
   #isClaimPlanned = false
   /** The last home site without a node that was reported. */
   #emptySite: SiteId | null = null
-  /** The last request to give way, while this master is slow. */
-  #asked: { readonly at: Instant; readonly pauseMs: number } | null = null
+  /** The requests to give way, while this master is slow. */
+  #asked: { readonly at: Instant; readonly times: number } | null = null
 
   constructor(config: MovesConfig, sources: MovesSources) {
     this.#config = config
@@ -79,15 +84,12 @@ export class PlannedMoves {
     if (slow === null) this.#asked = null
     // It must be slow still. An unfit master gains nothing, unless an engine goes on without this network.
     if (slow === null || slow.seenAt !== state.peers.speeds.told.get(node)?.at) return []
-    if (isBelow(state.peers.told.fitness, 'linked') && state.config.engine !== true && slow.part !== 'engine') return []
+    if (isUnfit(state.peers.told.fitness) && state.config.engine !== true) return []
     if (foreseenRefusal(state, this.#sources.wallClock()) !== null) return []
     const [to, asked] = [findHeir(state, null), this.#asked]
-    if (to === null || (asked !== null && now - asked.at < asked.pauseMs)) return []
-    this.#asked = {
-      at: now,
-      pauseMs: asked === null ? ASK_AGAIN.firstMs : Math.min(2 * asked.pauseMs, ASK_AGAIN.mostMs),
-    }
-    return [{ kind: 'gives-way', to, why: describeSlowness(node, slow) }]
+    if (to === null || (asked !== null && now - asked.at < pauseAfter(asked.times, ASK_AGAIN))) return []
+    this.#asked = { at: now, times: (asked?.times ?? 0) + 1 }
+    return [{ kind: 'gives-way', to, why: describeSlowness(node, slow), isRepeat: asked !== null }]
   }
 
   #goHome(): readonly HomeStep[] {
@@ -103,7 +105,7 @@ export class PlannedMoves {
       steps.push({ kind: 'home-empty', home })
     }
     if (before.heir === null && memory.heir !== null) {
-      const wait = memory.sentHere ? null : waitMs(memory, view.afterMs)
+      const wait = memory.sentHere ? null : waitMs(view)
       steps.push({ kind: 'home-ready', home, standby: memory.heir, waitMs: wait })
     }
     if (goes !== null) steps.push({ kind: 'goes-home', home, to: goes })
@@ -123,6 +125,7 @@ export class PlannedMoves {
       home,
       isEmpty: nodes.length > 0 && atHome.size === 0,
       afterMs: config.homeAfterMs,
+      switches: switchesWithin(state.peers.placement, LIMITS.homeForgetMs, time.now),
       cluster: config.cluster,
       clusters: presentIn(newestSet(state.chain.members)).map(({ cluster }) => cluster),
       masters: new Map([...state.peers.masterships].map(([cluster, { node }]) => [cluster, node])),

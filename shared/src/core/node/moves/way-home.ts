@@ -3,7 +3,6 @@
  * where they fled to, and the loss of that site would stop the chain. A pure function, called at short intervals.
  */
 import type { ClusterId, Instant, Ms, NodeId, UnixMs } from '../../../base/ids.ts'
-import { LIMITS } from '../../../base/limits.ts'
 
 /** What a node sees at one moment. */
 export interface HomeView {
@@ -12,6 +11,8 @@ export interface HomeView {
   readonly wallClock: UnixMs
   /** How long there must be no obstacle before a master goes home. */
   readonly afterMs: Ms
+  /** Changes of this cluster's master within `homeForgetMs`. */
+  readonly switches: number
   readonly cluster: ClusterId
   /** Voters and observers, in the order of their admission. */
   readonly clusters: readonly ClusterId[]
@@ -29,22 +30,18 @@ export interface HomeView {
 export interface HomeMemory extends Pick<HomeView, 'masters' | 'links' | 'heir'> {
   /** Since when there was no obstacle, and this cluster and its home site were the same. */
   readonly calmSince: Instant
-  /** When this node saw its cluster change its master, oldest first. */
-  readonly switches: readonly Instant[]
-  /** When it last saw any cluster do so. */
+  /** When this node last saw any cluster change its master. */
   readonly lastSwitchAt: Instant | null
   /** A planned switch has brought the mastership here, and no node at home has been away since. */
   readonly sentHere: boolean
 }
 
-/** More changes than this do not lengthen the wait. */
-const SWITCHES_MAX = 24
 /** A slot takes a minute. A cluster asks in the first half of its slot, so its switch has ended, or was dropped, before the next slot. */
 const SLOTS_PER_WAIT = 5
 
 export function beginMemory(view: Pick<HomeView, 'now' | 'masters' | 'links' | 'heir'>): HomeMemory {
   const { now, masters, links, heir } = view
-  return { masters, links, heir, calmSince: now, switches: [], lastSwitchAt: null, sentHere: false }
+  return { masters, links, heir, calmSince: now, lastSwitchAt: null, sentHere: false }
 }
 
 /** `goes`: the node that must take over now; null: the master stays. */
@@ -54,7 +51,7 @@ export function wayHome(
 ): { readonly memory: HomeMemory; readonly goes: NodeId | null } {
   const memory = remember(before, view)
   const { heir } = view
-  if (heir === null || memory.sentHere || view.now - memory.calmSince < waitMs(memory, view.afterMs)) {
+  if (heir === null || memory.sentHere || view.now - memory.calmSince < waitMs(view)) {
     return { memory, goes: null }
   }
   if (!isItsSlot(memory, view)) return { memory, goes: null }
@@ -68,13 +65,11 @@ function remember(before: HomeMemory, view: HomeView): HomeMemory {
   const own = switched.some(([of]) => of === cluster)
   const moved = !sameLinks(before.links, links)
   const calm = obstacle === null && !own && !moved && before.heir === heir
-  const recent = before.switches.filter((at) => now - at < LIMITS.homeForgetMs)
   return {
     masters,
     links,
     heir,
     calmSince: calm ? before.calmSince : now,
-    switches: own ? [...recent, now].slice(-SWITCHES_MAX) : recent,
     lastSwitchAt: switched.length > 0 ? now : before.lastSwitchAt,
     // An operator who empties a site moves its masters away first. They return after the work there, not before it.
     sentHere: before.sentHere && !moved,
@@ -82,8 +77,8 @@ function remember(before: HomeMemory, view: HomeView): HomeMemory {
 }
 
 /** Each further change of master lengthens the wait, so that a site that fails again and again causes few switches. */
-export function waitMs({ switches }: HomeMemory, afterMs: Ms): number {
-  return afterMs * Math.max(1, switches.length)
+export function waitMs({ switches, afterMs }: HomeView): number {
+  return afterMs * Math.max(1, switches)
 }
 
 /** One cluster at a time goes home: nodes need not agree on anything for that but the time. */

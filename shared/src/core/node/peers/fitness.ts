@@ -1,24 +1,27 @@
 /** SP2: how well this node could do the job of a master, and what its peers say of themselves. */
 
+import { pauseAfter } from '../../../base/backoff.ts'
 import type { ClusterId, Instant, NodeId } from '../../../base/ids.ts'
 import type { Ability, Fitness } from '../../../formats/fitness.ts'
 import type { FitnessMessage } from '../../../formats/peer-messages.ts'
 import { lasting } from '../../mastership/election/comparison.ts'
 import { isUnheard } from '../../mastership/election/detection.ts'
 import type { Placement } from '../../mastership/election/types.ts'
-import { isBelow } from '../../mastership/placement/single-move.ts'
+import { isBelow, isUnfit } from '../../mastership/placement/single-move.ts'
 import type { Report } from '../../mastership/registry/messages.ts'
 import { type CurrentStep, sendTo, setPeers } from '../current-step.ts'
 import { isLeading, type NodeState } from '../state.ts'
 import { hasLeft, isQuorumWith, membersNow } from '../voters.ts'
-import { clusterLedBy, votingMasters } from './masters.ts'
+import { linkedMasters, votingMasters } from './masters.ts'
 import { BLANK_PEERS } from './types.ts'
 
 /** Also for a node whose program is too old to say. */
 const NOTHING_SAID = BLANK_PEERS.told
 
-/** Changes of the master of this cluster. From `free` of them on, a move waits longer. */
-const SWITCHES = { free: 4, kept: 7, firstWaitMs: 6_000, forgetMs: 600_000 }
+/** More changes of master than this lengthen no wait. */
+const SWITCHES_KEPT = 24
+/** From `free` changes of master within `withinMs` on, an unfit master waits before it tells its arbiter. */
+const TELLING = { free: 4, withinMs: 600_000, firstMs: 6_000, mostMs: 48_000 }
 
 export function saidBy({ peers }: NodeState, node: NodeId): Pick<FitnessMessage, 'fitness' | 'ability'> {
   return peers.fitness.get(node) ?? NOTHING_SAID
@@ -56,41 +59,43 @@ function notePlacement(step: CurrentStep, fitness: Fitness): void {
   const { peers, election, config } = step.state
   const before = peers.placement
   const said = election.own === null ? undefined : peers.fitness.get(election.own.node)
-  const master = said !== undefined && isBelow(said.fitness, 'linked') ? said : null
-  // A standby that loses fitness has had at least the rest of it all the time.
-  const hadIt = before !== null && !peers.told.asMaster && isBelow(fitness, before.own.fitness)
+  const master = said !== undefined && isUnfit(said.fitness) ? said : null
+  // A standby whose fitness falls has been at least this fit all the time, so its wait does not begin again.
+  const hasFallen = before !== null && !peers.told.asMaster && isBelow(fitness, before.own.fitness)
   const own =
-    before?.own.fitness === fitness ? before.own : { fitness, since: hadIt ? before.own.since : step.context.now }
-  const led = election.own?.node ?? null
-  const switches = withSwitch(before, led, step.context.now)
+    before?.own.fitness === fitness ? before.own : { fitness, since: hasFallen ? before.own.since : step.context.now }
+  const knownMaster = election.own?.node ?? null
+  const switches = withSwitch(before, knownMaster, step.context.now)
   const turn = Math.max(0, membersNow(step.state).indexOf(config.election.cluster))
-  if (before?.own !== own || before.master !== master || before.turn !== turn || before.led !== led)
-    setPeers(step, { placement: { own, master, turn, led, switches } })
+  if (before?.own !== own || before.master !== master || before.turn !== turn || before.knownMaster !== knownMaster)
+    setPeers(step, { placement: { own, master, turn, knownMaster, switches } })
 }
 
-function withSwitch(before: Placement | null, led: NodeId | null, now: Instant): readonly Instant[] {
-  const recent = (before?.switches ?? []).filter((at) => now - at < SWITCHES.forgetMs)
-  return before === null || before.led === null || before.led === led ? recent : [...recent, now].slice(-SWITCHES.kept)
+function withSwitch(before: Placement | null, master: NodeId | null, now: Instant): readonly Instant[] {
+  if (before === null) return []
+  const isSwitch = before.knownMaster !== null && before.knownMaster !== master
+  return isSwitch ? [...before.switches, now].slice(-SWITCHES_KEPT) : before.switches
+}
+
+/** How often this node has seen its cluster change its master. */
+export function switchesWithin(placement: Pick<Placement, 'switches'> | null, ms: number, now: Instant): number {
+  return placement?.switches.filter((at) => now - at < ms).length ?? 0
 }
 
 /** SP3: a member whose vote is needed can make each master look cut off in turn. So after several switches, a master is ever slower to tell its arbiter. */
-function isDueToTell({ own, switches }: Placement, now: Instant): boolean {
-  const further = switches.filter((at) => now - at < SWITCHES.forgetMs).length - SWITCHES.free
-  return further < 0 || now - own.since >= SWITCHES.firstWaitMs * 2 ** further
+function isDueToTell(placement: Placement, now: Instant): boolean {
+  const waits = switchesWithin(placement, TELLING.withinMs, now) - TELLING.free + 1
+  return waits < 1 || now - placement.own.since >= pauseAfter(waits, TELLING)
 }
 
 /** Only this node's own links count, and what each master says of itself. So a member that lies takes only its own vote out of the count (SP3). */
 function measureFitness(state: NodeState, asMaster: boolean): Fitness {
-  const able = votingMasters(state).filter(
-    ({ node }) => clusterLedBy(state, node) !== null && saidBy(state, node).ability !== 'no',
-  )
+  const able = linkedMasters(state).filter(({ node }) => saidBy(state, node).ability !== 'no')
   const isQuorum = (masters: typeof able) => isQuorumWith(state, new Set(masters.map(({ cluster }) => cluster)))
   if (hasLeft(state)) return 'linked'
   if (lacksSecond(state) || !isQuorumWith(state, new Set(state.peers.links.values()))) return 'isolated'
   if (!isQuorum(able)) return 'stranded'
-  return !asMaster && isQuorum(able.filter(({ node }) => !isBelow(saidBy(state, node).fitness, 'linked')))
-    ? 'settled'
-    : 'linked'
+  return !asMaster && isQuorum(able.filter(({ node }) => !isUnfit(saidBy(state, node).fitness))) ? 'settled' : 'linked'
 }
 
 function measureAbility(state: NodeState, now: Instant): Ability {
@@ -111,12 +116,12 @@ function lacksSecond({ guard, election }: NodeState): boolean {
 export function reportedLinks(state: NodeState, now: Instant): Pick<Report, 'links' | 'stranded' | 'unfit' | 'unable'> {
   const { election } = state
   const { masterships, links, placement } = state.peers
-  const isUnfit = placement !== null && isBelow(placement.own.fitness, 'linked')
+  const cannotLead = placement !== null && isUnfit(placement.own.fitness)
   const isReached = (node: NodeId) => node === election.config.node || links.has(node)
   const masters = [...votingMasters(state), masterships.get(election.config.cluster)].flatMap((one) => one?.node ?? [])
-  if (hasLeft(state) || (!isUnfit && [...masters, ...(election.view?.syncSet ?? [])].every(isReached))) return {}
+  if (hasLeft(state) || (!cannotLead && [...masters, ...(election.view?.syncSet ?? [])].every(isReached))) return {}
   const stranded =
-    isUnfit && election.role.kind === 'master' && isDueToTell(placement, now)
+    cannotLead && election.role.kind === 'master' && isDueToTell(placement, now)
       ? { stranded: true, unfit: lasting(placement.own, now) }
       : {}
   const unable = votingMasters(state).flatMap(({ node }) => (saidBy(state, node).ability === 'no' ? [node] : []))

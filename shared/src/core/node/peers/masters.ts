@@ -33,10 +33,14 @@ export function votingMasters(state: NodeState): readonly Mastership[] {
   return [...state.peers.masterships.values()].filter(({ cluster }) => cluster !== own && voters.includes(cluster))
 }
 
+/** Those of them with which this node has a link. */
+export function linkedMasters(state: NodeState): readonly Mastership[] {
+  return votingMasters(state).filter(({ node }) => clusterLedBy(state, node) !== null)
+}
+
 /** Whether this master and those that it is linked with are more than two thirds of the voters. */
 export function reachesQuorum(state: NodeState): boolean {
-  const linked = votingMasters(state).filter(({ node }) => clusterLedBy(state, node) !== null)
-  return isQuorumWith(state, new Set(linked.map(({ cluster }) => cluster)))
+  return isQuorumWith(state, new Set(linkedMasters(state).map(({ cluster }) => cluster)))
 }
 
 /** Asks the other masters for what they have of the current height: a claimant, and a new or waiting master, need it. */

@@ -8,7 +8,7 @@ import type { Speed, SpeedPart } from '../../../formats/speed.ts'
 import { SPEED_PARTS, UNTOLD_SPEED } from '../../../formats/speed.ts'
 import { siteOf } from '../../mastership/election/candidates.ts'
 import { isBelow } from '../../mastership/placement/single-move.ts'
-import { describeSlowness, slownessOf } from '../../mastership/placement/slow.ts'
+import { describeSlowness, PARTS, slownessOf } from '../../mastership/placement/slow.ts'
 import type { CurrentStep } from '../current-step.ts'
 import { sendTo, setPeers } from '../current-step.ts'
 import type { NodeInput } from '../io.ts'
@@ -16,7 +16,7 @@ import type { NodeState } from '../state.ts'
 import { isLeading } from '../state.ts'
 import { votersNow } from '../voters.ts'
 import { saidBy } from './fitness.ts'
-import { votingMasters } from './masters.ts'
+import { linkedMasters } from './masters.ts'
 import type { SlowNode, Speeds } from './types.ts'
 
 type Measured = Extract<NodeInput, { readonly kind: 'measured' }>
@@ -36,7 +36,7 @@ export function noteMeasured(step: CurrentStep, input: Measured): void {
   const { node, cluster } = state.config.election
   const { speeds, links } = state.peers
   const measured = [...speeds.measured, speedOf(state, input)].slice(-MEASUREMENTS)
-  const own = { speed: medians(measured), masters: linkedMasters(state) }
+  const own = { speed: medians(measured), masters: linkedMasters(state).length }
   for (const [peer, of] of links) if (of === cluster) sendTo(step, peer, { t: 'speed', ...own })
   const told = new Map([...speeds.told].filter(([peer]) => links.has(peer))).set(node, { ...own, at: now })
   setPeers(step, { speeds: { measured, told, slow: findSlow(state, told, now) } })
@@ -51,17 +51,12 @@ export function lastingSlowness({ peers }: NodeState, node: NodeId): SlowNode | 
 /** Whether that node, as master in place of this one, would be as fit, reach as many masters, and not be slow. */
 export function wouldDoNoWorse(state: NodeState, node: NodeId): boolean {
   const { speeds, told } = state.peers
-  const reaches = (speeds.told.get(node)?.masters ?? Number.POSITIVE_INFINITY) >= linkedMasters(state)
+  const reaches = (speeds.told.get(node)?.masters ?? Number.POSITIVE_INFINITY) >= linkedMasters(state).length
   return reaches && !speeds.slow.has(node) && !isBelow(saidBy(state, node).fitness, told.fitness)
 }
 
-function linkedMasters(state: NodeState): number {
-  return votingMasters(state).filter(({ node }) => state.peers.links.has(node)).length
-}
-
-/** Ten missed blocks have lasted long enough. */
 function hasLasted({ part, since, seenAt }: SlowNode): boolean {
-  return part === 'engine' || seenAt - since >= LIMITS.slowLastsMs
+  return seenAt - since >= PARTS[part].lastsMs
 }
 
 /** Of the slow nodes, an alert names this one, and on a master all. */
@@ -112,7 +107,7 @@ function speedOf(state: NodeState, { diskMs, processorMs, roundTripsMs, missedBl
   }
 }
 
-/** SP3: more voters are so near than may lie. So a liar that answers early or late cannot choose the figure. */
+/** The round trip to the nearest voter, leaving out as many near ones as may lie. So liars that answer early or late cannot choose the figure (SP3). */
 function roundTripToMembers(state: NodeState, roundTripsMs: Measured['roundTripsMs']): number | null {
   const { cluster } = state.config.election
   const voters = votersNow(state)

@@ -1,0 +1,106 @@
+/** Faults that stay and end no process, and what a cluster must do about each. The same tests run with and without a foreign engine. */
+import { readFileSync, writeFileSync } from 'node:fs'
+import { setTimeout as sleep } from 'node:timers/promises'
+import { afterEach, describe, expect, test } from 'vitest'
+import { waitFor } from '../../../node-runtime/src/trial/local-network/wait.ts'
+import { NOTHING_WRONG, SteadyLoad } from './load.ts'
+import type { E2eNetwork, E2eOptions } from './network.ts'
+import { Wiring } from './wiring.ts'
+
+const LONG = { timeout: 240_000 }
+const REPLACED_MS_MAX = 90_000
+const PER_SECOND = 10
+
+export interface Placed {
+  readonly network: E2eNetwork
+  /** Resolves when the engine of c1, if it has one, votes. */
+  readonly votes: () => Promise<void>
+}
+
+/** @param start starts a network whose cluster c1 has three nodes */
+export function testPlacement(start: (options: E2eOptions) => Promise<Placed>): void {
+  let placed: Placed
+  afterEach(() => placed?.network.stop())
+
+  /** Runs a load until the node has left a whole sync set, and returns the alert that the node has raised. */
+  async function untilReplaced(node: string): Promise<unknown> {
+    const { network, votes } = placed
+    const load = await SteadyLoad.start(network, { perSecond: PER_SECOND })
+    await waitFor(`${node} to lose its place`, REPLACED_MS_MAX, async () => {
+      const [cluster] = await network.clusters()
+      return cluster?.syncSet.length === 2 && !cluster.syncSet.some((one) => one === node)
+    })
+    await load.more(PER_SECOND)
+    expect(await load.judge()).toMatchObject(NOTHING_WRONG)
+    await votes()
+    return network.events(node).find(({ event, code }) => event === 'alert-raised' && code === 'slow-node')?.why
+  }
+
+  describe.each([
+    ['the control plane', []],
+    ['its own arbiter', ['c1']],
+  ])('a cluster with %s', (_, majorities) => {
+    const options = { clusters: [3], majorities, preset: 'metro' } as const
+
+    test('[SP4] replaces a standby whose disk is slow, and keeps its master', LONG, async () => {
+      placed = await start({
+        ...options,
+        prepare({ nodes }) {
+          const { configFile } = nodes.find(({ node }) => node === 'c1-n2')!
+          writeFileSync(configFile, readFileSync(configFile, 'utf8').replace('[debug]', '[debug]\ninjectFsyncMs = 150'))
+        },
+      })
+      const { network } = placed
+      // It is the only node at another site than the master.
+      await waitFor('c1-n2 to be a standby', REPLACED_MS_MAX, () =>
+        network.events('c1-n1').some(({ event, syncSet }) => event === 'sync-set' && String(syncSet).includes('c1-n2')),
+      )
+      expect(await untilReplaced('c1-n2')).toMatch(
+        /is slow: a commit to its disk takes \d{3} ms, against \d+ ms on c1-/,
+      )
+      expect(await network.epochs()).toEqual({ c1: 1 })
+    })
+
+    test('[SP4] replaces a master that gets a sixth of the time', LONG, async () => {
+      placed = await start(options)
+      const { network } = placed
+      const { name } = await network.master('c1')
+      let isStarved = true
+      const starving = (async () => {
+        while (isStarved) {
+          network.node(name).freeze()
+          await sleep(250)
+          network.node(name).thaw()
+          await sleep(50)
+        }
+      })()
+      try {
+        expect(await untilReplaced(name), network.electionOf('c1')).toMatch(/is slow: it waits \d+ ms for a processor/)
+      } finally {
+        isStarved = false
+        await starving
+      }
+      expect(network.events(name).filter(({ event }) => event === 'gives-way')).toHaveLength(1)
+    })
+
+    test('[SP2] replaces a master that reaches its own cluster and no other member', LONG, async () => {
+      const wiring = new Wiring()
+      placed = await start({
+        ...options,
+        clusters: [3, 1],
+        prepare: (files) => wiring.betweenNodes(files),
+        release: () => wiring.close(),
+      })
+      const { network, votes } = placed
+      const { name, epoch } = await network.master('c1')
+      await network.agreed()
+      wiring.cut(name, 'c2-n1')
+      expect((await network.master('c1', epoch + 1)).name).not.toBe(name)
+      const load = await SteadyLoad.start(network, { perSecond: PER_SECOND })
+      await load.more(PER_SECOND)
+      expect(await load.judge()).toMatchObject(NOTHING_WRONG)
+      await votes()
+      expect(await network.epochs()).toEqual({ c1: epoch + 1, c2: 1 })
+    })
+  })
+}
