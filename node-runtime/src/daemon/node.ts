@@ -164,7 +164,7 @@ export async function createNode(
   })
   const stalls = stallDetector({
     clock,
-    thresholdMs: () => driver.state.election.config.suspectAfterMs,
+    thresholdMs: () => driver.state.election.settings.suspectAfterMs,
     onStall(ms) {
       driver.enqueueFirst({ kind: 'stalled', ms })
       hooks.emit('stalled', ms)

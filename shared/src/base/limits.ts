@@ -281,6 +281,11 @@ export const LIMITS = {
   splitLateMs: 1_000 as Ms,
   /** RC4: a node that was heard within this time is not lost, and no command continues without it. */
   lostAfterMs: 10_000 as Ms,
+  /** EL10: after `busyDelays` late heartbeats within `busyForgetMs`, a node waits `busyFactor` times the shortest of them, up to `busyPatiences` times `patience`. */
+  busyDelays: 3,
+  busyForgetMs: 30_000 as Ms,
+  busyFactor: 5,
+  busyPatiences: 3,
   /** SP4: a node is slow if a figure is so many times that of another node, and at least `slowLeastMs`, or `missedBlocks`. */
   slowFactor: 5,
   slowLeastMs: 20 as Ms,

@@ -2,6 +2,7 @@
 
 import { compareTokens, formatToken } from '../../../base/ids.ts'
 import { reject, setState, setTimer } from '../../../base/step.ts'
+import { withLateness } from './busy.ts'
 import type { CurrentStep } from './current-step.ts'
 import { setPeer } from './current-step.ts'
 import type { Input } from './inputs.ts'
@@ -17,6 +18,8 @@ export function onHeartbeat(step: CurrentStep, { from, message }: Input<'heartbe
     return
   }
   const { token } = message
+  const lateness = withLateness(step.state, from, step.now)
+  if (lateness !== step.state.lateness) setState(step, { lateness })
   setPeer(step, from, { heartbeat: message, heardAt: step.now })
   const order = compareTokens(token, own?.token ?? NO_TOKEN)
   if (order < 0) {

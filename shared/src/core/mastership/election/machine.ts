@@ -34,6 +34,7 @@ export function initialElection(config: ElectionConfig): ElectionState {
   return {
     settings: config,
     config,
+    lateness: [],
     nonceSeed: '',
     role: { kind: 'starting' },
     own: null,

@@ -10,14 +10,14 @@ import { startResigning } from './resignation.ts'
 
 /** A tick that is late by more than `suspectAfter` shows a stall before the driver's own measurement does. */
 export function noticeStall(step: CurrentStep): void {
-  const { lastTickAt, config } = step.state
+  const { lastTickAt, config, settings } = step.state
   const late = step.now - lastTickAt - config.heartbeatMs
-  if (late > config.suspectAfterMs) onStalled(step, late)
+  if (late > settings.suspectAfterMs) onStalled(step, late)
 }
 
 export function onStalled(step: CurrentStep, ms: number): void {
-  const { config, role, authority, counters } = step.state
-  if (ms < config.suspectAfterMs) return
+  const { config, settings, role, authority, counters } = step.state
+  if (ms < settings.suspectAfterMs) return
   setState(step, { awakeSince: step.now, lastTickAt: step.now })
   step.events.push({ kind: 'ownStall', ms: Math.floor(ms) as Ms })
   // A shorter stall is left to the standby and the arbiter: if they have not replaced this master, a switch would only add to the pause.

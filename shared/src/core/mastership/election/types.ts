@@ -57,6 +57,12 @@ export interface PeerState {
   readonly probe: Probe
 }
 
+/** A heartbeat that came so much later than it was due. */
+export interface Lateness {
+  readonly at: Instant
+  readonly ms: number
+}
+
 /** What the guard says about the log of this node. */
 export interface LogStatus {
   /** EL2: the last index on stable storage here. */
@@ -194,8 +200,10 @@ export type RoleName = Role['kind']
 export interface ElectionState {
   /** As the driver has given them. */
   readonly settings: ElectionConfig
-  /** The settings, at the pace that suits all linked peers (PO3). */
+  /** The settings, at the pace that suits all linked peers (PO3) and their load (EL10). */
   readonly config: ElectionConfig
+  /** Recent heartbeats of the sync set that were very late, oldest first. They do not overlap, which bounds their number. */
+  readonly lateness: readonly Lateness[]
   /** Random, unique per process start: makes the claim nonces of this process its own (EL5). */
   readonly nonceSeed: string
   readonly role: Role

@@ -1,15 +1,17 @@
 /** Runs the guard: writes entries, and releases acts when their entries are held. */
 
 import { unreachable } from '../../../base/assert.ts'
-import type { LogIndex, NodeId } from '../../../base/ids.ts'
+import type { LogIndex, Ms, NodeId } from '../../../base/ids.ts'
 import { reject } from '../../../base/step.ts'
 import { decodeContent, encodeContent } from '../../../formats/log/content-codec.ts'
 import type { EntryContent } from '../../../formats/log/entry-content.ts'
 import { guardStep } from '../../mastership/guard/machine.ts'
 import type { GuardInput, GuardSend } from '../../mastership/guard/machine-types.ts'
+import type { GuardState } from '../../mastership/guard/state.ts'
 import { type CurrentStep, setLog } from '../current-step.ts'
 import { acknowledgeEpoch } from '../recovery/epoch-ack.ts'
 import { recoveryHolds, releaseSender } from '../recovery/recovery.ts'
+import type { NodeState } from '../state.ts'
 import { isLeading } from '../state.ts'
 import { noteRemovals } from './back-off.ts'
 import { catchUpToBase } from './fetch-blocks.ts'
@@ -19,7 +21,7 @@ import type { Release } from './types.ts'
 /** Runs the guard and whatever follows from it in this step. Only `keep-standby.ts` lets it remove silent nodes (SP1). */
 export function runGuard(step: CurrentStep, input: GuardInput, { removesSilent = false } = {}): void {
   const { now, hash, log } = step.context
-  const before = step.state.guard
+  const before = atPace(step.state)
   const taken = guardStep(before, input, {
     now,
     hash,
@@ -36,6 +38,12 @@ export function runGuard(step: CurrentStep, input: GuardInput, { removesSilent =
   step.timers.push(...taken.timers)
   step.events.push(...taken.events)
   for (const send of taken.send) route(step, send)
+}
+
+/** EL10: a busy cluster gives a standby as much time as its master. */
+function atPace({ guard, election, config }: NodeState): GuardState {
+  const suspectAfter = Math.max(config.guard.suspectAfter, election.config.suspectAfterMs) as Ms
+  return suspectAfter === guard.policy.suspectAfter ? guard : { ...guard, policy: { ...guard.policy, suspectAfter } }
 }
 
 /** Writes an entry into the log of this cluster; `release` leaves when the entry is held (GU2). Does nothing if this node does not lead. */
