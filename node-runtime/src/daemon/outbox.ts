@@ -9,6 +9,7 @@ import { proposedBytes } from '@baton/shared/core/node/peers/traffic'
 import { unsignedRequest } from '@baton/shared/core/node/unsigned-request'
 import { proposalSignBytes, voteSignBytes } from '@baton/shared/formats/votes/codec'
 import { signStatement } from '@baton/shared/trust/statements'
+import type { ServedBlocks } from './chain/snapshots/served-blocks.ts'
 import type { Transactions } from './chain/transactions/transactions.ts'
 import { nodeSigner } from './chain/verifier/signer.ts'
 import type { Driver } from './driver.ts'
@@ -21,6 +22,7 @@ interface Features {
   readonly transactions: Transactions
   readonly links: Links
   readonly mastership: MastershipFeature
+  readonly served: ServedBlocks
 }
 
 export class Outbox {
@@ -48,7 +50,8 @@ export class Outbox {
         return
       case 'peer':
         if (send.message.t === 'getBlocks' && !this.#fetchesBlocks()) return
-        wire.send(send.to, send.message)
+        if (send.message.t === 'blocks') this.#features.served.send(send.to, send.message)
+        else wire.send(send.to, send.message)
         return
       case 'probe':
         void links.probe(send.peer).then((result) => driver.enqueue({ kind: 'probed', peer: send.peer, result }))

@@ -15,7 +15,7 @@ import { encodeCertificate } from '@baton/shared/core/chain/codec/certificate'
 import { decodeSigned } from '@baton/shared/core/chain/codec/transaction'
 import { executeBlock } from '@baton/shared/core/chain/execution/execute-block'
 import { firstBlock, writeHistoryPlace } from '@baton/shared/core/chain/state/first-block'
-import { checkStoredBlock } from '@baton/shared/core/chain/state/stored-block'
+import { checkStoredBlock, damagedHeightIn } from '@baton/shared/core/chain/state/stored-block'
 import type { CommitCertificate } from '@baton/shared/core/chain/types'
 import { RecordsAndTransfers } from '@baton/shared/core/ledger/built-in/records-and-transfers'
 import type { Genesis } from '@baton/shared/formats/genesis/genesis'
@@ -26,6 +26,7 @@ import { afterAll, beforeAll, expect, onTestFinished, test, vi } from 'vitest'
 import { scanBlocks } from '../../../../node-runtime/src/daemon/chain/api-thread/block-scan.ts'
 import { BlockRepair } from '../../../../node-runtime/src/daemon/chain/snapshots/block-repair.ts'
 import { HistoryFetcher } from '../../../../node-runtime/src/daemon/chain/snapshots/history-fetcher.ts'
+import { ServedBlocks } from '../../../../node-runtime/src/daemon/chain/snapshots/served-blocks.ts'
 import { StateQuestions } from '../../../../node-runtime/src/daemon/chain/snapshots/state-questions.ts'
 import { StateServer } from '../../../../node-runtime/src/daemon/chain/snapshots/state-server.ts'
 import { Credentials } from '../../../../node-runtime/src/daemon/chain/verification/credentials.ts'
@@ -209,6 +210,37 @@ test.each([
   await expect.poll(() => alert(), SLOWLY).toBeNull()
   expect(finish(blocks.whole(3 as Height))).toEqual(finish(checkStoredBlock(sha256, copyOf(small), 3 as Height)))
 })
+
+test.each([0, 1])(
+  '[HI3] no changed bit of a block or its certificate reaches a peer that lags (request %i)',
+  async (request) => {
+    const store = copyOf(small)
+    const rows = [2, 3, 4].map((height) => store.block(height as Height)!)
+    const [found, send] = [new Set<unknown>(), vi.fn()]
+    const node = testNode({
+      store: { ...store, block: (height: number) => rows[height - 2] ?? null },
+      state: () => ({ chain: small.chain }),
+      send,
+    })
+    const served = new ServedBlocks(node, (error) => found.add(damagedHeightIn(error)))
+    function sent(): Promise<number> {
+      const blocks = rows.map(({ bytes, certificate }) => ({ block: bytes, certificate }))
+      return new Promise((resolve) => {
+        send.mockImplementation((_, message) => resolve(message.blocks.length))
+        served.send(PEER, { t: 'blocks', request, height: 5 as Height, blocks })
+      })
+    }
+    expect(await sent()).toBe(3)
+    for (const bytes of [rows[1]!.bytes, rows[1]!.certificate]) {
+      for (let at = 0; at < bytes.length; at += request === 0 ? 3 : 97) {
+        found.clear()
+        bytes[at]! ^= 1
+        expect([await sent(), ...found], `byte ${at} of ${bytes.length}`).toEqual([1, 3])
+        bytes[at]! ^= 1
+      }
+    }
+  },
+)
 
 test('[HI3] no changed bit in a block or its receipt changes the history of a record', () => {
   const store = copyOf(small)

@@ -3,6 +3,7 @@ import type { Node } from '../../node.ts'
 import { catchUpObstacle } from '../../status/obstacles.ts'
 import { BlockRepair } from './block-repair.ts'
 import { HistoryFetcher } from './history-fetcher.ts'
+import { ServedBlocks } from './served-blocks.ts'
 import { StateQuestions } from './state-questions.ts'
 import { StateServer } from './state-server.ts'
 import { StateTaker } from './state-taker.ts'
@@ -11,6 +12,7 @@ export interface Snapshots {
   /** While a state is taken, the node asks for no blocks. */
   isTaking(): boolean
   readonly repair: BlockRepair
+  readonly served: ServedBlocks
   start(): void
   stop(): Promise<void>
 }
@@ -27,6 +29,7 @@ export function openSnapshots(node: Node, restart: () => void): Snapshots {
   return {
     isTaking,
     repair,
+    served: new ServedBlocks(node, repair.failed),
     start() {
       server.start()
       taker.start()

@@ -11,6 +11,7 @@ import { withoutYield } from '@baton/shared/base/long-work'
 import { isSelfContained } from '@baton/shared/core/chain/execution/earlier-records'
 import { historyPage } from '@baton/shared/core/chain/state/history-pages'
 import { encodeStateHead, stateHead } from '@baton/shared/core/chain/state/state-pages'
+import { checkStoredBody } from '@baton/shared/core/chain/state/stored-block'
 import type { WantState } from '@baton/shared/formats/peer-messages'
 import { makeFolder } from '../../../platform/files/make-folder.ts'
 import type { Node } from '../../node.ts'
@@ -102,7 +103,9 @@ export class StateServer {
   #head(height: Height): Uint8Array {
     const { store, genesisState } = this.#node
     const head = stateHead(sha256, store, genesisState.tip.result, height)
-    return head === null ? NOTHING : encodeStateHead(head)
+    if (head === null) return NOTHING
+    for (const one of [height - 1, height]) checkStoredBody(sha256, store, one as Height)
+    return encodeStateHead(head)
   }
 
   #open(): readonly StateView[] {

@@ -37,7 +37,7 @@ export interface CheckedBlock extends CheckedHeader {
  * always in this one. @throws BatonError from `damagedBlock`
  */
 export function* checkStoredBlock(hash: HashFunction, reader: BlockReader, height: Height): LongWork<CheckedBlock> {
-  const checked = checkHeader(hash, reader, height, decodeBlock)
+  const checked = checkStoredBody(hash, reader, height)
   const { header, transactions } = checked.block
   /** They differ only for a repeated transaction, which has no row of its own (LE4). */
   const byRules: Record<'version1' | 'later', Uint8Array[]> = { version1: [], later: [] }
@@ -61,6 +61,11 @@ export function* checkStoredBlock(hash: HashFunction, reader: BlockReader, heigh
 function isAtItsPlace({ height, index, receipt }: NonNullable<ReturnType<ChainReader['transaction']>>): boolean {
   const decoded = decodeReceipt(receipt)
   return decoded.ok && decoded.value.height === height && decoded.value.index === index
+}
+
+/** All that travels with a block: its bytes and its certificate. @throws BatonError from `damagedBlock` */
+export function checkStoredBody(hash: HashFunction, reader: BlockReader, height: Height): CheckedHeader {
+  return checkHeader(hash, reader, height, decodeBlock)
 }
 
 /** Costs the same for a block of any size. @throws BatonError from `damagedBlock` */
