@@ -18,7 +18,7 @@ const url = pathToFileURL(join(folder, 'report.html')).href
 let browser: Browser
 beforeAll(async () => {
   const { genesis, report } = sampleDrill()
-  writeNewFiles(folder, await reportFiles(await verifyReport(toUtf8(report), { genesis }), await sampleKey()))
+  writeNewFiles(folder, await reportFiles((await verifyReport(toUtf8(report), { genesis })).report, await sampleKey()))
   browser = await launch()
 })
 afterAll(async () => {

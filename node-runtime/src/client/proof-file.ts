@@ -109,6 +109,9 @@ export async function checkProofFile(text: string, anchor: Anchor, known: readon
     throw isOfFile ? invalid(error.message) : error
   })
   if (!isPartOf(file.shows, shows)) throw invalid('the file shows something else than it proves')
+  if (Object.keys(file.evidence.transactions).some((one) => !Object.hasOwn(prover.evidence.transactions, one))) {
+    throw invalid('the file has the proof of a transaction that it leaves out of what it shows')
+  }
   return { subject: file.subject, shows }
 }
 

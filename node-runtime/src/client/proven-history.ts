@@ -10,7 +10,12 @@ import {
   spelledOut,
   writtenBy,
 } from '@baton/shared/core/chain/transactions/effects'
-import { decodeRecordEntry, queryRecord, type RecordVersion } from '@baton/shared/core/ledger/built-in/records'
+import {
+  decodeRecordEntry,
+  queryRecord,
+  type RecordEntry,
+  type RecordVersion,
+} from '@baton/shared/core/ledger/built-in/records'
 import type { FoundTransaction } from '../api/node-service.ts'
 import { notProven } from '../api/open-header.ts'
 import type { Prover } from './prover.ts'
@@ -42,20 +47,23 @@ export interface ProvenHistory {
   readonly next: Hash | null
   /** The last ones that the node finds, newest first; it can leave some out. Null on later pages, and when no node can search. */
   readonly ownerChanges: readonly OwnerChange[] | null
+  /** Who owns the record at `height`, whatever `ownerChanges` leaves out. Missing without a record, and in one of version 1 of the rules. */
+  readonly writers?: NonNullable<RecordEntry['writers']>
 }
 
 /** @param from the transaction that wrote the first version of the page. Default: the newest @throws BatonError as `Prover.query` */
 export async function proveHistory(prover: Prover, key: string, from?: Hash): Promise<ProvenHistory> {
   const { height, time, stored } = await prover.query({ query: (_, view) => queryRecord(key, view) }, `record/${key}`)
   const versions: ProvenVersion[] = []
-  let next = from ?? decodeRecordEntry(stored)?.transaction ?? null
+  const { transaction = null, writers } = decodeRecordEntry(stored) ?? {}
+  let next = from ?? transaction
   while (next !== null && versions.length < LIMITS.historyVersions) {
     const version = await proveVersion(prover, key, next, height)
     versions.push(version)
     next = version.previous
   }
   const ownerChanges = from === undefined ? await proveOwnerChanges(prover, key, height) : null
-  return { height, time, versions, next, ownerChanges }
+  return { height, time, versions, next, ownerChanges, ...(writers && { writers }) }
 }
 
 async function proveVersion(prover: Prover, key: string, id: Hash, upTo: Height): Promise<ProvenVersion> {

@@ -37,7 +37,7 @@ export async function check(input: Buffer): Promise<void> {
 
 async function isValid(bytes: Uint8Array): Promise<boolean> {
   try {
-    describeReport(await verifyReport(bytes, { genesis }))
+    describeReport((await verifyReport(bytes, { genesis })).report)
     return true
   } catch (error) {
     if (error instanceof BatonError && error.code === 'PROOF_INVALID') return false

@@ -10,6 +10,7 @@ import { afterAll, afterEach, beforeEach, expect, test, vi } from 'vitest'
 import { BatonClient } from '../../../node-runtime/src/client/baton-client.ts'
 import * as did from '../../../node-runtime/src/client/did/index.ts'
 import { emptyList, listIn, writeList } from '../../../node-runtime/src/client/did/status-list.ts'
+import { fieldChanges, someOf } from '../../support/field-changes.ts'
 import { CLUSTERS, ownerOf } from '../../support/samples/signed-chain.ts'
 import { BUYER, FIRST_DATE, HEIR, type Json, type Lie, provingNode, SELLER } from './proving-node.ts'
 
@@ -247,6 +248,28 @@ test('[DI5] jose and did-jwt verify a credential with the resolved key, and refu
   await expect(jwtVerify(changed, key)).rejects.toThrow('signature')
   await expect(verifyJWT(changed, { resolver })).rejects.toThrow('invalid_signature')
   expect(await verdict(changed, issuer)).toBe('SIGNATURE')
+})
+
+test('[DI5] its holder can change no field of a credential, with the old signature or its own', {
+  timeout: 120_000,
+}, async () => {
+  const issuer = await created()
+  const jwt = await did.issueCredential(client, SELLER, { issuer, number: 7 }, CLAIMS)
+  const parts = { header: decodeProtectedHeader(jwt), payload: decodeJwt(jwt) }
+  const encoded = (part: unknown) => Buffer.from(JSON.stringify(part ?? null)).toString('base64url')
+  for (const { name, apply } of someOf(fieldChanges(parts), 15)) {
+    const { header, payload } = apply()
+    const signed = `${encoded(header)}.${encoded(payload)}`
+    if (jwt.startsWith(signed)) continue
+    const own = Buffer.from(await crypto.subtle.sign('Ed25519', BUYER.privateKey, Buffer.from(signed))).toString(
+      'base64url',
+    )
+    for (const signature of [jwt.split('.')[2], own]) {
+      expect(await verdict(`${signed}.${signature}`, issuer), name).toMatch(
+        /^(MALFORMED|SIGNATURE|UNKNOWN_KEY|OTHER_ISSUER)$/,
+      )
+    }
+  }
 })
 
 test('[DI5] a credential of another issuer, key, form or time is refused', async () => {

@@ -4,11 +4,13 @@ import { sha256 } from '@baton/shared/base/crypto/hash-node'
 import { genesisHash } from '@baton/shared/formats/genesis/schema'
 import fc from 'fast-check'
 import { expect, test } from 'vitest'
+import { gapsIn } from '../../../node-runtime/src/cli/chain/proving.ts'
 import { type Subject, verifyProofFile } from '../../../node-runtime/src/client/index.ts'
 import { times } from '../../checks/long.ts'
 import { seedOr } from '../../checks/seed.ts'
+import { fieldChanges, someOf } from '../../support/field-changes.ts'
 import { OUTSIDER } from '../../support/samples/fixed-network.ts'
-import { type Json, provingNode, sellInvoice } from './proving-node.ts'
+import { HEIR, type Json, provingNode, sellInvoice } from './proving-node.ts'
 
 const node = await provingNode()
 const ids = await sellInvoice(node)
@@ -78,6 +80,39 @@ test('[API22] a new checksum does not help a forger', async () => {
   for (const [number, text] of forgeries.entries()) {
     await expect(verify(text), `forgery ${number}`).rejects.toMatchObject(NOT_PROVEN)
   }
+})
+
+test.each(PROOFS)(
+  '[API22] no field of the proof of $subject changes what it shows, but for a gap that is named',
+  { timeout: 600_000 },
+  async (proof) => {
+    const { checksum: _, ...file } = JSON.parse(proof.text)
+    for (const { name, apply } of someOf(fieldChanges({ ...file, shows: {} }), 40)) {
+      const { checksum: __, ...changed } = apply()
+      const text = `${JSON.stringify({ ...changed, checksum: sha256(toUtf8(JSON.stringify(changed))) }, null, 2)}\n`
+      const found = await verify(text).catch((error: unknown) => void expect(error, name).toMatchObject(NOT_PROVEN))
+      if (found === undefined) continue
+      const gaps = gapsIn(found).some((gap) => gap.includes('ownerChanges'))
+        ? { ownerChanges: expect.toBeOneOf([null, expect.any(Array)]) }
+        : {}
+      expect(found, name).toEqual({ subject: proof.subject, shows: { ...proof.shows, ...gaps } })
+    }
+  },
+)
+
+test('[API22] a history that hides its sale still shows the present owner, or is refused', async () => {
+  const { text, shows } = PROOFS[2]!
+  const hide = (file: Json) => Object.assign(file, { shows: {}, evidence: { ...file.evidence, ownerChanges: [] } })
+  await expect(verify(forged(text, hide))).rejects.toThrow('leaves out')
+  const hidden = forged(text, (file) => {
+    for (const id of [ids.move, ids.approval, ids.proposal]) delete file.evidence.transactions[id]
+    hide(file)
+  })
+  expect((await verify(hidden)).shows).toEqual({
+    ...shows,
+    ownerChanges: [],
+    writers: { parties: [HEIR.publicKey], threshold: 1 },
+  })
 })
 
 test('[API22] a proof holds only for its network', async () => {

@@ -5,19 +5,18 @@ import fc from 'fast-check'
 import { expect, test } from 'vitest'
 import type { Evidence } from '../../../node-runtime/src/operator/drill/format.ts'
 import { findingsOf } from '../../../node-runtime/src/operator/drill/report/findings.ts'
-import { openProofs } from '../../../node-runtime/src/operator/drill/report/proven.ts'
 import { reportFiles, reportOf, verifyReport } from '../../../node-runtime/src/operator/drill/report/report.ts'
-import { type Report, signedJson } from '../../../node-runtime/src/operator/drill/report/signed-file.ts'
-import { describeReport } from '../../../node-runtime/src/operator/drill/report/terminal.ts'
+import { type Report, signedJson, signedPage } from '../../../node-runtime/src/operator/drill/report/signed-file.ts'
+import { describeProven, describeReport } from '../../../node-runtime/src/operator/drill/report/terminal.ts'
 import { times } from '../../checks/long.ts'
 import { seedOr } from '../../checks/seed.ts'
+import { fieldChanges, someOf } from '../../support/field-changes.ts'
 import { sampleDrill, sampleKey } from '../../support/samples/drill.ts'
 
 const { genesis, report: text } = sampleDrill()
 const trusted = { genesis }
 const pair = await sampleKey()
-const report = await verifyReport(toUtf8(text), trusted)
-const proven = await openProofs(report, trusted)
+const { report, proven } = await verifyReport(toUtf8(text), trusted)
 const files = await reportFiles(report, pair)
 const INVALID = { code: 'PROOF_INVALID' }
 const OTHER = 'f'.repeat(64)
@@ -38,7 +37,8 @@ test('[DR6] each file of a report verifies from genesis, and from no other genes
     clusters: [{ lost: [], cause: 'planned' }],
   })
   expect(files.find(({ path }) => path === 'report.json')?.content).toBe(text)
-  for (const { content } of files) expect(await verifyReport(toUtf8(content), trusted)).toEqual(report)
+  for (const { content } of files)
+    expect(await verifyReport(toUtf8(content), trusted)).toEqual({ report, proven, hasUncheckedText: false })
   const other = { genesis: { ...genesis, createdAt: '2020-01-01T00:00:00.000Z' } }
   await expect(verifyReport(toUtf8(text), other)).rejects.toThrow('another genesis')
 })
@@ -92,6 +92,63 @@ test.each<[string, Change]>([
   await expect(verifyReport(toUtf8(await signedJson(changed(change), pair)), trusted)).rejects.toMatchObject(INVALID)
 })
 
+/** As the signer does it: with the findings derived anew. */
+async function signedAnew(evidence: Evidence) {
+  const derived = await reportOf(evidence, trusted).catch(() => ({ ...evidence, findings: report.findings }))
+  return verifyReport(toUtf8(await signedJson(derived, pair)), trusted)
+}
+
+const YEAR_MS = 365 * 86_400_000
+const later = (all: { at: number }[]) => all.map((one) => Object.assign(one, { at: one.at + YEAR_MS }))
+
+test.each<[string, Change, string]>([
+  ['is a year younger', ({ steps, records }) => later([...steps, ...records[0].probes]), 'its first block is of'],
+  ['ends a year before its last block', ({ steps }) => (steps.at(-1).at -= YEAR_MS), 'not where it says'],
+  ['leaves out a node with another result', ({ results }) => results.nodes.pop(), 'nodes in its plan'],
+  ['compares an earlier height', ({ results }) => (results.height -= 1), 'block of its last probe'],
+  [
+    'has another result than the chain',
+    ({ results }) => results.nodes.map((one: object) => Object.assign(one, { result: OTHER })),
+    'another result',
+  ],
+  [
+    'leaves out its last probes',
+    ({ records: [{ probes, proofs }], results }) => {
+      probes.splice(-2)
+      proofs.after = null
+      results.height = probes.at(-1).height
+    },
+    'the chain has',
+  ],
+  [
+    'shows the standby as the master in the end',
+    ({ records: [{ proofs }] }) => Object.assign(proofs, { after: proofs.away }),
+    'the first and the last probe',
+  ],
+])('[DR6] a report is refused if it %s, also with new findings and a new signature', async (_, change, why) => {
+  await expect(signedAnew(changed(change))).rejects.toThrow(why)
+})
+
+test('[DR6] no field changes what is printed as proven; a proof that is dropped shows', {
+  timeout: 600_000,
+}, async () => {
+  const { findings: _, ...evidence } = report
+  const facts = describeProven(report, proven)
+  for (const { name, apply } of someOf(fieldChanges(evidence), 40)) {
+    const found = await signedAnew(apply()).catch((error: unknown) => void expect(error, name).toMatchObject(INVALID))
+    if (found === undefined) continue
+    const printed = describeProven(found.report, found.proven)
+    if (/proofs\.(away|after|record)$/.test(name)) expect(printed.join(), name).toMatch(/no proof|unknown number/)
+    else expect(printed, name).toEqual(facts)
+  }
+})
+
+test('[DR6] a page whose text differs from its data is refused; that of another version is marked', async () => {
+  const page = toUtf8(await signedPage('<html><h2>Passed, with all sites lost</h2>', report, pair))
+  await expect(verifyReport(page, trusted, report.plan.version)).rejects.toThrow('shows something else')
+  expect(await verifyReport(page, trusted)).toMatchObject({ hasUncheckedText: true })
+})
+
 test('[DR3] a probe that was acknowledged and is not in the record is named as lost', async () => {
   const evidence = changed(({ records: [{ probes }] }) => probes.push({ ...probes.at(-1), id: OTHER }))
   const failed = await reportOf(evidence, trusted)
@@ -135,6 +192,6 @@ test('[DR6] the words of operators and commands stay text, on the page and in a 
   )
   const [page] = await reportFiles(said, pair)
   expect(page!.content.match(/<img|<\/?script/g)).toEqual(['<script', '</script'])
-  expect((await verifyReport(toUtf8(page!.content), trusted)).findings.gaveUp?.detail).toBe(words)
+  expect((await verifyReport(toUtf8(page!.content), trusted)).report.findings.gaveUp?.detail).toBe(words)
   expect(describeReport(said)).not.toContain('\u001b')
 })

@@ -1,6 +1,7 @@
 /** `baton did`: identities and verifiable credentials. Everything that it reads is proven from genesis. */
 
 import { BatonError, messageOf } from '@baton/shared/base/errors'
+import { isoDate } from '@baton/shared/base/iso-date'
 import type { BatonClient } from '../../client/baton-client.ts'
 import { JWT_CHARACTERS } from '../../client/did/credential-jwt.ts'
 import { readIdentifier } from '../../client/did/identifier.ts'
@@ -95,6 +96,8 @@ export async function verify(file: string, options: Options['did']['verify']): P
   print(
     `Valid: ${issuer} has signed it, and ${status}. Proven at height ${verified.provenHeight} (${verified.provenAt}).`,
   )
+  if (at !== undefined) print(`Its key and its period of validity were checked as of ${isoDate(at)}, not as of now.`)
+  print("Its claims and dates are the issuer's word:")
   print(withEscapes(JSON.stringify(verified.credential, null, 2)))
 }
 

@@ -4,6 +4,7 @@ import { resolve } from 'node:path'
 import { sha256 } from '@baton/shared/base/crypto/hash-node'
 import { BatonError } from '@baton/shared/base/errors'
 import { isoDate } from '@baton/shared/base/iso-date'
+import type { ClusterVote } from '@baton/shared/core/chain/blocks/cluster-votes'
 import type { Genesis } from '@baton/shared/formats/genesis/genesis'
 import { genesisHash } from '@baton/shared/formats/genesis/schema'
 import type { BatonClient } from '../../client/baton-client.ts'
@@ -66,9 +67,21 @@ export async function prove(subject: Subject, genesisFile: string, options: Read
     if (oldest !== null) printTime('--max-age', 'the state may date from', oldest, options)
     if (options.json !== true) {
       process.stderr.write(`proven ${whenOf(shows)}${save === undefined ? '' : `, and saved as ${save}`}\n`)
+      for (const line of gapsIn({ subject, shows })) process.stderr.write(`not checked: ${line}\n`)
     }
     return shows
   })
+}
+
+/** What a node, or the holder of a file, can leave out of a statement that still verifies. */
+export function gapsIn({ subject, shows }: Statement): readonly string[] {
+  const votes = (shows.votes ?? []) as readonly ClusterVote[]
+  const unseen = votes.filter(({ signed }) => !signed).map(({ cluster }) => cluster)
+  return [
+    'history' in subject && 'whether "ownerChanges" has all changes of the owner; "writers" is the proven owner',
+    'history' in subject && shows.next !== null && 'the older versions, which begin with the transaction "next"',
+    unseen.length > 0 && `whether ${unseen.join(', ')} also signed: a proof needs only a quorum of the votes`,
+  ].filter((line) => line !== false)
 }
 
 export function whenOf({ height, time }: Statement['shows']): string {

@@ -4,9 +4,9 @@ import { invalid } from '../../../operator/drill/report/proven.ts'
 import { verifyReport } from '../../../operator/drill/report/report.ts'
 import { scenarioLine, untestedLines } from '../../../operator/drill/report/sentences.ts'
 import { REPORT_START } from '../../../operator/drill/report/signed-file.ts'
-import { describeReport } from '../../../operator/drill/report/terminal.ts'
+import { describeProven, describeReport } from '../../../operator/drill/report/terminal.ts'
 import { print, printJson } from '../../../platform/program/command-io.ts'
-import { trustedBy, type Verifiable } from './verifiable.ts'
+import { laterChangesLine, trustedBy, type Verifiable } from './verifiable.ts'
 
 /** Above a drill of the largest network, with all its bounds used up. */
 const REPORT_BYTES_MAX = 256 * 1024 * 1024
@@ -17,13 +17,24 @@ export const DRILL_REPORT: Verifiable = {
   async verify({ path, bytes }, options) {
     if (bytes > REPORT_BYTES_MAX) throw invalid(`it has ${bytes} bytes, and a report at most ${REPORT_BYTES_MAX}`)
     const trust = await trustedBy(options)
-    const report = await verifyReport(await readFile(path), trust)
-    const { plan, key, steps, findings } = report
-    if (options.json) return printJson({ kind: 'drill', network: plan.network, key, plan, findings })
-    print(`valid: report of drill ${plan.id} in network ${plan.network}, begun ${new Date(steps[0]!.at).toISOString()}`)
-    print(scenarioLine(plan, en))
+    const { report, proven, hasUncheckedText } = await verifyReport(await readFile(path), trust)
+    const { plan, key, findings } = report
+    const facts = describeProven(report, proven)
+    const notChecked = [
+      'the steps, waits, events and result hashes, and what the commands of the plan did. The verdict rests on them',
+      ...(hasUncheckedText
+        ? ['the text of the page, which another version of Baton has written. Rely on this output']
+        : []),
+      'whether other drills were run',
+      ...laterChangesLine(options),
+    ]
+    if (options.json)
+      return printJson({ kind: 'drill', network: plan.network, key, plan, findings, proven: facts, notChecked })
+    print(`valid: report of drill ${plan.id} in network ${plan.network}`)
+    for (const line of facts) print(`proven: ${line}`)
+    for (const line of notChecked) print(`not checked: ${line}`)
+    print(`\nThe signer says: ${scenarioLine(plan, en)}`)
     print(describeReport(report))
     for (const line of untestedLines(report, en)) print(`not tested: ${line}`)
-    print('not checked: the times, events and result hashes are what the signer has recorded')
   },
 }

@@ -5,8 +5,8 @@ import { LIMITS } from '@baton/shared/base/limits'
 import { verifyProofFile } from '../../../client/anchor.ts'
 import { PROOF_FILE_START } from '../../../client/proof-file.ts'
 import { print, printJson } from '../../../platform/program/command-io.ts'
-import { whenOf } from '../proving.ts'
-import { trustedBy, type Verifiable } from './verifiable.ts'
+import { gapsIn, whenOf } from '../proving.ts'
+import { laterChangesLine, trustedBy, type Verifiable } from './verifiable.ts'
 
 export const PROOF: Verifiable = {
   name: 'a proof, as `baton query --save`, `baton block --save` or the console has saved it',
@@ -19,9 +19,18 @@ export const PROOF: Verifiable = {
     if (text === null) throw damaged(`${path} was changed or damaged after it was saved: it is not UTF-8`)
     const { subject, shows } = await verifyProofFile(text, trust)
     const { network } = trust.genesis
-    if (options.json) return printJson({ kind: 'proof', network, subject, shows })
+    const notChecked = [
+      ...gapsIn({ subject, shows }),
+      ...('query' in subject || 'history' in subject ? ['what later blocks have changed'] : []),
+      ...('query' in subject && trust.application
+        ? ['whether the module of --application was in force at that height']
+        : []),
+      ...laterChangesLine(options),
+    ]
+    if (options.json) return printJson({ kind: 'proof', network, subject, shows, notChecked })
     const [kind, which] = Object.entries(subject)[0]!
     print(`valid: ${kind} ${JSON.stringify(which)} in network ${network}, ${whenOf(shows)}`)
+    for (const line of notChecked) print(`not checked: ${line}`)
     print(JSON.stringify(shows, null, 2))
   },
 }

@@ -27,3 +27,10 @@ export async function trustedBy(options: VerifyOptions) {
   const trust = await trusted(options.genesis, options.application)
   return { ...trust, notices: (await noticesIn(trust.genesis, options.ownerChanges)).statements }
 }
+
+/** Whoever made a file chose which changes it has. A quorum of former members, or keys that were replaced, can sign another chain. */
+export function laterChangesLine({ ownerChanges }: Pick<VerifyOptions, 'ownerChanges'>): readonly string[] {
+  return ownerChanges === undefined
+    ? ['whether the members or keys that have signed it were replaced: --owner-changes tells']
+    : []
+}

@@ -1,6 +1,10 @@
 /** DR6: what the proofs in the evidence show, from genesis alone. */
+
+import { sha256 } from '@baton/shared/base/crypto/hash-node'
 import { BatonError } from '@baton/shared/base/errors'
 import * as id from '@baton/shared/base/id-schemas'
+import type { Hash } from '@baton/shared/base/ids'
+import { resultHash } from '@baton/shared/core/chain/chain'
 import { z } from 'zod'
 import { verifyProofFile } from '../../../client/anchor.ts'
 import type { Trusted } from '../access.ts'
@@ -23,9 +27,21 @@ export interface ProvenCluster {
   readonly executed: number | null
 }
 
+/** The block of a probe. */
+export interface ProbeBlock {
+  /** Of the probe, from 1. */
+  readonly number: number
+  readonly height: number
+  readonly time: number
+  readonly result: Hash
+}
+
 export interface Proven {
-  /** Those that had admitted the key when the drill began. */
+  /** Those that had admitted the key at `keyState`, which the signer has chosen. */
   readonly members: readonly string[]
+  readonly keyState: { readonly height: number; readonly time: number }
+  /** By the id of a probe. Apart from the moments, which are part of the findings in a file. */
+  readonly blocks: ReadonlyMap<string, ProbeBlock>
   /** In the order of the parts of the plan. */
   readonly clusters: readonly ProvenCluster[]
 }
@@ -34,6 +50,7 @@ const putSchema = z.object({ key: z.string(), value: z.string() })
 const probeShown = z.object({
   id: id.hash,
   height: id.count,
+  time: z.number(),
   transaction: z.object({ sender: z.string(), action: putSchema.optional(), actions: z.tuple([putSchema]).optional() }),
   receipt: z.object({ ok: z.literal(true) }),
   votes: z.array(z.object({ cluster: z.string(), node: z.string().nullable(), epoch: id.count })),
@@ -43,7 +60,12 @@ const recordShown = z.object({
   height: id.count,
   value: z.object({ version: id.count, value: z.string(), transaction: id.hash }).nullable(),
 })
-const keyShown = z.object({ path: z.string(), value: z.array(z.object({ member: z.string() })) })
+const keyShown = z.object({
+  path: z.string(),
+  height: id.count,
+  time: z.number(),
+  value: z.array(z.object({ member: z.string() })),
+})
 
 /** @throws BatonError PROOF_INVALID */
 export async function openProofs(evidence: Evidence, trusted: Trusted): Promise<Proven> {
@@ -55,9 +77,14 @@ export async function openProofs(evidence: Evidence, trusted: Trusted): Promise<
   const admitted = await shown(keyShown, evidence.keyProof, trusted)
   if (admitted.path !== `key/${key}`) throw invalid('it has the proof of another key')
   const clusters: ProvenCluster[] = []
+  const blocks = new Map<string, ProbeBlock>()
   for (const record of records) {
     const { before, away, after } = record.proofs
-    const moment = (proof: string) => momentOf(proof, evidence, record, trusted)
+    const moment = async (proof: string) => {
+      const { block, ...found } = await momentOf(proof, evidence, record, trusted)
+      blocks.set(found.probe, block)
+      return found
+    }
     clusters.push({
       before: await moment(before),
       away: away === null ? null : await moment(away),
@@ -65,7 +92,8 @@ export async function openProofs(evidence: Evidence, trusted: Trusted): Promise<
       executed: await executedOf(plan, record, trusted),
     })
   }
-  return { members: admitted.value.map(({ member }) => member), clusters }
+  const keyState = { height: admitted.height, time: admitted.time }
+  return { members: admitted.value.map(({ member }) => member), keyState, clusters, blocks }
 }
 
 /** The probe binds the plan and the key of the report to the chain: another key cannot sign a changed report again. */
@@ -74,8 +102,8 @@ async function momentOf(
   { plan, key }: Evidence,
   record: ClusterRecord,
   trusted: Trusted,
-): Promise<Moment> {
-  const { id: probe, height, transaction, votes } = await shown(probeShown, proof, trusted)
+): Promise<Moment & { readonly block: ProbeBlock }> {
+  const { id: probe, height, time, transaction, votes } = await shown(probeShown, proof, trusted)
   const put = transaction.action ?? transaction.actions?.[0]
   const number = record.probes.findIndex((one) => one.id === probe) + 1
   if (transaction.sender !== key) throw invalid('another key has signed its probes')
@@ -83,7 +111,9 @@ async function momentOf(
     throw invalid('its plan or its list of probes differs from what the chain has')
   }
   const { node: master = null, epoch = 0 } = votes.find(({ cluster }) => cluster === record.cluster) ?? {}
-  return { probe, height, master, epoch }
+  // The check of the proof has compared these parts with the header of the next block.
+  const { parts } = JSON.parse(proof.replace(/^\uFEFF/, '')).evidence.transactions[probe].proof
+  return { probe, height, master, epoch, block: { number, height, time, result: resultHash(sha256, parts) } }
 }
 
 async function executedOf(plan: Plan, record: ClusterRecord, trusted: Trusted): Promise<number | null> {

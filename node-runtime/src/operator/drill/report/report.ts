@@ -1,14 +1,16 @@
 /** DR6: makes the files of a report, and verifies one. */
 import { isDeepStrictEqual } from 'node:util'
 import type { FileToWrite } from '../../../platform/files/write-files.ts'
+import { VERSION } from '../../../platform/program/version.ts'
 import type { SigningKey } from '../../../setup/identity/signing-key.ts'
 import type { Trusted } from '../access.ts'
 import type { Evidence } from '../format.ts'
-import { en } from './en.ts'
+import { contradictionIn } from './contradictions.ts'
+import { en, type Texts } from './en.ts'
 import { findingsOf } from './findings.ts'
 import { pageOf } from './page.ts'
-import { invalid, openProofs } from './proven.ts'
-import { openSigned, type Report, signedJson, signedPage } from './signed-file.ts'
+import { invalid, openProofs, type Proven } from './proven.ts'
+import { openSigned, pageIn, type Report, signedJson, signedPage } from './signed-file.ts'
 import { zh } from './zh.ts'
 
 /** @throws BatonError PROOF_INVALID */
@@ -24,12 +26,26 @@ export async function reportFiles(report: Report, signer: SigningKey): Promise<r
   ]
 }
 
-/** Needs no node. @throws BatonError PROOF_INVALID */
-export async function verifyReport(bytes: Uint8Array, trusted: Trusted): Promise<Report> {
+export interface VerifiedReport {
+  readonly report: Report
+  readonly proven: Proven
+  /** The file is a page of another version, whose text this one cannot compare with the data. */
+  readonly hasUncheckedText: boolean
+}
+
+/** Needs no node. @param version of the program that makes pages as this one does @throws BatonError PROOF_INVALID */
+export async function verifyReport(bytes: Uint8Array, trusted: Trusted, version = VERSION): Promise<VerifiedReport> {
   const { findings: stated, ...evidence } = await openSigned(bytes)
-  const report = await reportOf(evidence, trusted)
+  const proven = await openProofs(evidence, trusted)
+  const report = { ...evidence, findings: findingsOf(evidence, proven) }
   if (!isDeepStrictEqual(stated, JSON.parse(JSON.stringify(report.findings)))) {
     throw invalid('its findings do not follow from its evidence')
   }
-  return report
+  const contradiction = contradictionIn(report, proven)
+  if (contradiction !== undefined) throw invalid(contradiction)
+  const page = pageIn(bytes)
+  const isAsDerived = (texts: Texts, other: Texts) => pageOf(report, texts, other).toWellFormed() === page
+  const hasUncheckedText = page !== null && !isAsDerived(en, zh) && !isAsDerived(zh, en)
+  if (hasUncheckedText && report.plan.version === version) throw invalid('its page shows something else than its data')
+  return { report, proven, hasUncheckedText }
 }

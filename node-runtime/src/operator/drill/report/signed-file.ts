@@ -36,6 +36,15 @@ export function signedPage(page: string, report: Report, signer: SigningKey): Pr
   return signed(PAGE_HEAD, ` -->\n${page}\n${DATA_START}${data}${DATA_END}`, signer)
 }
 
+/** What `signedPage` was given as `page`; null for a report in JSON. Call it for a file that `openSigned` has accepted. */
+export function pageIn(bytes: Uint8Array): string | null {
+  const text = fromUtf8(bytes)!
+  if (!text.startsWith(PAGE_HEAD)) return null
+  const rest = text.slice(PAGE_HEAD.length + SIGNATURE_CHARACTERS, text.lastIndexOf(DATA_START))
+  // With another beginning or end, it is no page that a version has made.
+  return rest.startsWith(' -->\n') && rest.endsWith('\n') ? rest.slice(' -->\n'.length, -1) : ''
+}
+
 async function signed(head: string, rest: string, signer: SigningKey): Promise<string> {
   const whole = rest.toWellFormed()
   return `${head}${toBase64Url(await signWith(signer, messageOf(head, toUtf8(whole))))}${whole}`

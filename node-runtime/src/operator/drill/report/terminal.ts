@@ -1,10 +1,13 @@
 /** A plan, a step and a report as the commands print them. */
+
+import { isoDate } from '@baton/shared/base/iso-date'
 import { withoutInvisible } from '../../../platform/text/invisible.ts'
 import { formatTable } from '../../../platform/text/table.ts'
 import type { Part, Step } from '../format.ts'
 import type { Planned } from '../plan.ts'
 import { span } from '../span.ts'
 import { en } from './en.ts'
+import type { Moment, Proven } from './proven.ts'
 import { scenarioLine, signerLine, stepLine, verdictLines } from './sentences.ts'
 import type { Report } from './signed-file.ts'
 
@@ -42,6 +45,23 @@ export function describeReport(report: Report): string {
     formatTable([['CLUSTER', 'PROVEN MASTERS', 'ACKNOWLEDGED', 'LOST', 'LONGEST WAIT'], ...rows]),
     `${signerLine(report, en)} ${report.key}`,
   ].join('\n')
+}
+
+/** What the chain proves of a drill, without any word of the signer. */
+export function describeProven(
+  { plan, key }: Report,
+  { clusters, blocks, members, keyState }: Proven,
+): readonly string[] {
+  const shown = (when: string, moment: Moment | null) =>
+    moment === null
+      ? `no proof ${when}`
+      : `${moment.master ?? 'no master'} ${when} (block ${moment.height}, ${isoDate(blocks.get(moment.probe)!.time)})`
+  const ofClusters = clusters.map(({ before, away, after, executed }, at) => {
+    const masters = [shown('before', before), shown('during', away), shown('after', after)].join(', ')
+    return `${plan.parts[at]!.cluster}: ${masters}; ${executed ?? 'an unknown number of'} probes in the chain`
+  })
+  const admitted = `admitted by ${members.join(', ') || 'no member'} at block ${keyState.height} (${isoDate(keyState.time)})`
+  return [`the key ${key}, ${admitted}, has put the plan on the chain`, ...ofClusters]
 }
 
 /** The detail may be anybody's text. */

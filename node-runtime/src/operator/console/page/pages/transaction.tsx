@@ -67,10 +67,7 @@ function Decided({ id, told }: { id: Hash; told: Told }) {
   const proven = checked?.proven?.shows as Proven | undefined
   const shown = proven ?? { ...told, time: told.block.header.time }
   const { height, index, transaction, receipt } = shown
-  const said = summary.value?.blocks[0]?.votes
-  // Only the node knows what became of a vote that the proof lacks.
-  const saidOf = (cluster: string) => said?.find((vote) => vote.cluster === cluster && !vote.signed)
-  const votes = proven?.votes.map((vote) => (vote.signed ? vote : (saidOf(vote.cluster) ?? vote))) ?? said
+  const votes = proven?.votes ?? summary.value?.blocks[0]?.votes
   const isRefused = receipt?.ok === false
   return (
     <>
