@@ -135,7 +135,7 @@ describe('a node that began from a snapshot and fetches no earlier blocks', () =
       const { out } = await backUp('c1-n3')
       const { results, lacks, notChecked } = await verify(out)
       expect(lacks).toEqual({ from: 1, to: expect.any(Number) })
-      expect(notChecked[0]).toContain('began from a snapshot')
+      expect(notChecked.join()).toContain('began from a snapshot')
       const whole = await verify(network.node('c1-n1').files.dataFolder, '--at', String(results[0]!.height))
       expect(whole).toMatchObject({ lacks: null, results: expect.arrayContaining([results[0]]) })
     },

@@ -84,12 +84,16 @@ test('backup.md copies a running node, verifies the copy, and restores it', asyn
   const onHost = { at: 'hosts/c1-n2', words }
   await reader.follow('docs/backup.md', [
     { ...onHost, command: 'sudo -u baton baton backup', shows: /has the data of c1-n2 at height/ },
-    { ...onHost, command: 'sudo -u baton baton verify', shows: /valid: backup of .* of c1-n2/ },
-    { ...onHost, command: 'sudo -u baton baton verify', shows: /valid: data of c1-n2[\s\S]*result at height 1: / },
+    { ...onHost, command: 'sudo -u baton baton verify', shows: /valid: backup [\s\S]*it is of c1-n2/ },
+    {
+      ...onHost,
+      command: 'sudo -u baton baton verify',
+      shows: /valid: data [\s\S]*it is of c1-n2[\s\S]*result at height 1: /,
+    },
     { ...onHost, command: 'systemctl stop' },
     { ...onHost, command: 'sudo -u baton baton rebuild', answer: 'c1-n2' },
     { ...onHost, command: 'sudo -u baton cp' },
-    { ...onHost, command: 'sudo -u baton baton verify', shows: /valid: data of c1-n2/ },
+    { ...onHost, command: 'sudo -u baton baton verify', shows: /valid: data [\s\S]*it is of c1-n2/ },
     { ...onHost, command: 'systemctl start' },
     { ...onHost, command: 'baton status', until: /c1-n2 +\w+ +(standby|ordinary) .* ok/ },
   ])

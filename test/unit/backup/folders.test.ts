@@ -35,6 +35,8 @@ test.each(RELEASED)('[BK1, BK3] $node of $version and its backup verify, and sta
   const verified = await verify(config.dataFolder, config)
   expect(verified).toMatchObject({ blocks: verified.height, lacks: null, backup: null })
   expect(verified.transactions).toBeGreaterThan(0)
+  const executed = await verifyFolder(config.dataFolder, { genesis: config.genesis, execute: true, progress: quiet })
+  expect(executed.stateProof.kind).toBe('execution')
   const out = join(fresh(), 'copy')
   const backup = await takeBackup(config.dataFolder, out, quiet)
   const written = contentOf(out)

@@ -237,6 +237,10 @@ function addVerify(program: Command) {
     .option(...APPLICATION_OPTION)
     .option('--owner-changes <file>', 'from `baton owner changes`: refuses what only former members have signed')
     .option('--at <height>', 'for a folder: also print the result at this height, to compare two nodes', wholeNumber)
+    .option(
+      '--execute',
+      'for a folder: execute every block again; runs the modules in it that the members have agreed on',
+    )
     .option('--json', 'print JSON')
   command.action(lazy(async () => (await import('./verify.ts')).verify))
   return command

@@ -27,7 +27,8 @@ async function copy(dataFolder: string, options: Options['backup']) {
   process.on('SIGTSTP', () => undefined)
   using progress = stageProgress(options)
   const megabytes = (bytes: number) => Math.ceil(bytes / 1e6)
-  return await takeBackup(dataFolder, options.out, (done, all) => progress.show('MB', megabytes(done), megabytes(all)))
+  const show = (done: number, all: number) => progress.show('MB', megabytes(done), megabytes(all))
+  return await takeBackup(dataFolder, options.out, show, options.incomplete)
 }
 
 function nodeOf(

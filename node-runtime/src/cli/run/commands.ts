@@ -110,6 +110,7 @@ function addBackup(program: Command) {
     .argument('[data]', 'data folder of the node, in place of --config')
     .requiredOption('--out <folder>', 'new folder for the copy')
     .option('--config <file>', 'the TOML file of the node')
+    .option('--incomplete', 'save what is left of a crashed node whose folder has lost its latest commits')
     .option('--json', 'print one JSON object')
   command.action(lazy(async () => (await import('./backup.ts')).backup))
   return command

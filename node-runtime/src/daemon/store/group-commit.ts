@@ -169,7 +169,7 @@ export function groupCommit(database: DatabaseSync, options: GroupCommitOptions)
 
   /** A failure loses nothing: the redo file then stays for the next start. */
   function endRedo(repeat: () => void): void {
-    if (redo?.isInUse !== true) return
+    if (redo === undefined) return
     try {
       rollback(database)
       redo.end()

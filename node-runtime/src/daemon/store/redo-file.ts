@@ -6,14 +6,19 @@
  * The salt names the state of the tables that the records continue. Records with a new salt overwrite the file from its start, so that a sync has no
  * blocks to allocate. What is left behind them has an old salt, and does not count.
  */
-import { closeSync, existsSync, openSync, readFileSync, rmSync, writevSync } from 'node:fs'
+import { randomBytes, randomInt } from 'node:crypto'
+import { closeSync, existsSync, openSync, readFileSync, rmSync, writeFileSync, writevSync } from 'node:fs'
 import { join } from 'node:path'
 import { crc32 } from 'node:zlib'
 import { syncFolder } from '../../platform/files/whole-output.ts'
 import { REDO_FILE } from './schema.ts'
 
-export const SALT_BYTES = 8
+const SALT_BYTES = 8
 const HEAD_BYTES = SALT_BYTES + 8
+/** Salts rise by random steps: two copies of a folder do not get the same ones, and the later of two salts can be told. */
+const SALT_STEP_MAX = 2 ** 16
+/** Far more than the steps between two checkpoints. An unrelated salt is so near in one case of 2^28. */
+const SALT_DISTANCE_MAX = 2n ** 36n
 
 export interface RedoRecords {
   readonly contents: readonly Uint8Array[]
@@ -24,6 +29,29 @@ export interface RedoRecords {
 export function readRedoFile(folder: string): Buffer {
   const path = join(folder, REDO_FILE)
   return existsSync(path) ? readFileSync(path) : Buffer.alloc(0)
+}
+
+/** Replaces the file by one without records. It is not empty, so an empty one was cut. */
+export function clearRedoFile(folder: string): void {
+  writeFileSync(join(folder, REDO_FILE), Buffer.alloc(HEAD_BYTES), { mode: 0o600, flush: true })
+}
+
+/** @param before null: the first of a series */
+export function saltAfter(before: Uint8Array | null): Uint8Array {
+  const salt = randomBytes(SALT_BYTES)
+  if (before !== null) salt.writeBigUInt64BE(BigInt.asUintN(64, numberOf(before) + BigInt(randomInt(1, SALT_STEP_MAX))))
+  return salt
+}
+
+/** Whether the records continue later tables than those with this salt. */
+export function isLaterThan(file: Buffer, salt: Uint8Array): boolean {
+  const first = recordAt(file, 0)
+  const distance = first === null ? 0n : BigInt.asUintN(64, numberOf(first.salt) - numberOf(salt))
+  return distance > 0n && distance < SALT_DISTANCE_MAX
+}
+
+function numberOf(salt: Uint8Array): bigint {
+  return Buffer.from(salt).readBigUInt64BE()
 }
 
 /** The records of `file` that continue the tables with this salt. */
@@ -61,7 +89,7 @@ export class RedoWriter {
   constructor(folder: string) {
     const path = join(folder, REDO_FILE)
     this.#path = path
-    this.#file = openSync(path, existsSync(path) ? 'r+' : 'wx', 0o600)
+    this.#file = openSync(path, 'r+')
     syncFolder(folder)
   }
 

@@ -5,15 +5,17 @@
  *
  * The tables alone are always a state that the node has had. Each of their commits stores a new salt, which outdates all records in the file.
  */
-import { randomBytes } from 'node:crypto'
+import { existsSync } from 'node:fs'
 import { join } from 'node:path'
 import type { DatabaseSync } from 'node:sqlite'
+import { BatonError } from '@baton/shared/base/errors'
 import type { NodeWrite } from '@baton/shared/core/node/store'
 import { storageDamaged } from '../../platform/files/storage-error.ts'
 import { JournalSync } from './journal-sync.ts'
-import { RedoWriter, readRedoFile, recordsOf, SALT_BYTES } from './redo-file.ts'
+import { promiseTable } from './promise-table.ts'
+import { clearRedoFile, isLaterThan, RedoWriter, readRedoFile, recordsOf, saltAfter } from './redo-file.ts'
 import { decodeRecord, encodeRecord, type PackedWrite, packed, type RedoWrite } from './redo-record.ts'
-import { isMarkedForRedo, markForRedo, REDO_FILE } from './schema.ts'
+import { DATABASE_FILE, isMarkedForRedo, isRedoNeverEmpty, markForRedo, REDO_FILE } from './schema.ts'
 
 /** The tables are committed when they lack more. This bounds the changed pages in memory, the pause of their commit, and the work of a start. */
 export const REDO_WRITES_MAX = 4_096
@@ -36,7 +38,7 @@ export class Redo {
   readonly #database: DatabaseSync
   readonly #writer: RedoWriter
   readonly #storeSalt: (salt: Uint8Array) => void
-  #isMarked: boolean
+  #salt: Uint8Array | null
   /** The writes since the last record. Null: the tables must take the next commit, as they must take the first. */
   #noted: PackedWrite[] | null = null
   /** Writes since the last commit of the tables. */
@@ -48,14 +50,26 @@ export class Redo {
     const replace = database.prepare('REPLACE INTO redo (only, salt) VALUES (1, ?)')
     this.#storeSalt = (salt) => void replace.run(salt)
     this.#database = database
-    this.#isMarked = isMarkedForRedo(database)
+    const isMarked = isMarkedForRedo(database)
+    if (!isMarked || readRedoFile(folder).length === 0) clearRedoFile(folder)
     this.#writer = new RedoWriter(folder)
+    this.#salt = isMarked ? saltOf(database) : null
+    try {
+      if (!isMarked) this.#mark()
+    } catch (error) {
+      this.#writer.close()
+      throw error
+    }
     this.sync = new JournalSync(join(folder, REDO_FILE), injectFsyncMs)
   }
 
-  /** False when the file is known to have nothing that the tables need. */
-  get isInUse(): boolean {
-    return this.#isMarked
+  /** The mark goes into the database file itself. Otherwise a copy of that file alone would pass for the data of a stopped node. */
+  #mark(): void {
+    this.#salt = saltAfter(null)
+    this.#database.exec('BEGIN IMMEDIATE')
+    this.#storeSalt(this.#salt)
+    markForRedo(this.#database, true)
+    this.#database.exec('COMMIT; PRAGMA wal_checkpoint(TRUNCATE)')
   }
 
   /** @param writes what has just changed the tables; null for a change that cannot be repeated from the file */
@@ -77,11 +91,10 @@ export class Redo {
 
   /** Call it as the last write of each transaction. */
   beforeCommit(): void {
-    const salt = randomBytes(SALT_BYTES)
-    this.#storeSalt(salt)
-    if (this.#isMarked === this.#isEnding) markForRedo(this.#database, !this.#isEnding)
-    this.#isMarked = !this.#isEnding
-    this.#writer.restart(salt)
+    this.#salt = saltAfter(this.#salt)
+    this.#storeSalt(this.#salt)
+    if (this.#isEnding) markForRedo(this.#database, false)
+    this.#writer.restart(this.#salt)
     this.#noted = []
     this.#count = 0
   }
@@ -110,8 +123,7 @@ export function redoWrites(
   file: Buffer = readRedoFile(folder),
 ): readonly RedoWrite[] {
   if (!isMarkedForRedo(database)) return []
-  const { salt } = database.prepare('SELECT salt FROM redo').get() as { salt: Uint8Array }
-  const { contents, hasGap } = recordsOf(file, salt)
+  const { contents, hasGap } = recordsOf(file, saltOf(database))
   const damaged = (record: number) =>
     storageDamaged(folder, `record ${record + 1} of ${REDO_FILE} is damaged`, { file: REDO_FILE, record })
   if (hasGap) throw damaged(contents.length)
@@ -120,4 +132,34 @@ export function redoWrites(
     if (writes === null) throw damaged(record)
     return writes
   })
+}
+
+/**
+ * BK7: refuses the tables of a running or crashed node if a file with later commits is missing. A log that is marked as incomplete promises nothing.
+ * @param file as for `redoWrites`; null: there is none
+ * @throws BatonError STORAGE_DAMAGED
+ */
+export function requireLatestCommits(
+  database: DatabaseSync,
+  folder: string,
+  file: Buffer | null = existsSync(join(folder, REDO_FILE)) ? readRedoFile(folder) : null,
+): void {
+  const lack = isMarkedForRedo(database) ? lackOf(database, file) : null
+  if (lack === null || promiseTable(database, folder).readAll().promises.resync?.needed === true) return
+  const why = 'The node was not stopped in order, so acknowledged transactions and votes may be missing here'
+  throw new BatonError('STORAGE_DAMAGED', `${folder} is incomplete: ${lack}. ${why}`, {
+    remedy:
+      'copy the whole folder again, while its node does not run. If the file is lost, run `baton rebuild`; if no other node has the chain, restore what `baton backup --incomplete` saves',
+    details: { folder, isIncomplete: true },
+  })
+}
+
+function lackOf(database: DatabaseSync, file: Buffer | null): string | null {
+  if (file === null) return `${REDO_FILE} is missing`
+  if (file.length === 0 && isRedoNeverEmpty(database)) return `${REDO_FILE} is empty`
+  return isLaterThan(file, saltOf(database)) ? `${DATABASE_FILE}-wal is missing, or older than ${REDO_FILE}` : null
+}
+
+function saltOf(database: DatabaseSync): Uint8Array {
+  return database.prepare('SELECT salt FROM redo').get()!.salt as Uint8Array
 }

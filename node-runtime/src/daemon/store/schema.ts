@@ -8,7 +8,7 @@ export const DATABASE_FILE = 'node.db'
 export const REDO_FILE = `${DATABASE_FILE}-redo`
 /**
  * Added to the version while the redo file may have commits that the tables lack. A program that does not know that file then refuses the database,
- * and still opens that of a node which was stopped.
+ * and still opens that of a node which was stopped. It is added twice if the file is never empty; that of 0.3.0 can be.
  */
 const REDO_MARK = 1_000
 /** "Batn" in SQLite's header: tells a database of Baton from any other. */
@@ -101,8 +101,12 @@ export function isMarkedForRedo(database: DatabaseSync): boolean {
   return pragma(database, 'user_version') >= REDO_MARK
 }
 
+export function isRedoNeverEmpty(database: DatabaseSync): boolean {
+  return pragma(database, 'user_version') >= 2 * REDO_MARK
+}
+
 export function markForRedo(database: DatabaseSync, isMarked: boolean): void {
-  database.exec(`PRAGMA user_version = ${MIGRATIONS.length + (isMarked ? REDO_MARK : 0)}`)
+  database.exec(`PRAGMA user_version = ${MIGRATIONS.length + (isMarked ? 2 * REDO_MARK : 0)}`)
 }
 
 function pragma(database: DatabaseSync, name: 'user_version' | 'application_id'): number {

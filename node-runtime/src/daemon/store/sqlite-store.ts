@@ -19,7 +19,7 @@ import { type LogTable, logTable } from './log-table.ts'
 import { openDatabase } from './open-database.ts'
 import { type OwnedDatabase, ownerTable } from './owner-table.ts'
 import { promiseTable } from './promise-table.ts'
-import { Redo, redoWrites } from './redo.ts'
+import { Redo, redoWrites, requireLatestCommits } from './redo.ts'
 import { completed, type RedoWrite } from './redo-record.ts'
 import { DATABASE_FILE } from './schema.ts'
 
@@ -67,6 +67,7 @@ function storeOver(database: DatabaseSync, options: SqliteStoreOptions, unlock: 
   const log = logTable(database)
   const chain = chainTables(database)
   const promises = promiseTable(database, folder)
+  requireLatestCommits(database, folder)
   const lacking = redoWrites(database, folder)
   const redo = new Redo(database, folder, injectFsyncMs)
   const transaction = groupCommit(database, { folder, file: DATABASE_FILE, injectFsyncMs, onCommit, redo })

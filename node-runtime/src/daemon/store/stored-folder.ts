@@ -8,8 +8,10 @@ import { storageDamaged } from '../../platform/files/storage-error.ts'
 import { chainTables } from './chain-tables.ts'
 import { loadNode } from './load-node.ts'
 import { logTable } from './log-table.ts'
+import { keptNextHeader } from './next-header.ts'
 import { type FolderOwner, readOwner } from './owner-table.ts'
 import { promiseTable } from './promise-table.ts'
+import { requireLatestCommits } from './redo.ts'
 import { DATABASE_FILE, schemaVersion } from './schema.ts'
 import { loadSeat, SEAT_FILE } from './seat-store.ts'
 
@@ -27,12 +29,17 @@ export class StoredFolder implements Disposable {
     this.#database = opening.use(openImmutable(join(folder, DATABASE_FILE)))
     this.#database.exec(`PRAGMA cache_size = -${CACHE_KIB}`)
     if (schemaVersion(this.#database, folder) === 0) throw storageDamaged(folder, `${DATABASE_FILE} is empty`)
+    requireLatestCommits(this.#database, folder)
     this.chain = chainTables(this.#database)
     opening.move()
   }
 
   owner(): FolderOwner | null {
     return this.#ownerOf(this.#database)
+  }
+
+  nextHeader(): ReturnType<typeof keptNextHeader> {
+    return keptNextHeader(this.#database)
   }
 
   /** Keys are bytes, because a damaged one is no text. */
@@ -42,9 +49,15 @@ export class StoredFolder implements Disposable {
     }
   }
 
-  rows(): { readonly blocks: number; readonly receipts: number } {
+  /** @param lacks the heights of which a node knows only the ids of transactions */
+  rows(lacks: { readonly from: number; readonly to: number } | null): {
+    readonly blocks: number
+    readonly receipts: number
+  } {
     const count = (from: string) => Number(this.#database.prepare(`SELECT count(*) AS count FROM ${from}`).get()!.count)
-    return { blocks: count('blocks'), receipts: count('transactions WHERE length(receipt) > 0') }
+    const { from, to } = lacks ?? { from: 1, to: 0 }
+    const receipts = count(`transactions WHERE length(receipt) > 0 OR height NOT BETWEEN ${from} AND ${to}`)
+    return { blocks: count('blocks'), receipts }
   }
 
   /** Checks all that is not chain: the log, the promises, the votes of an arbiter node, and SQLite's own structure with its indexes. */
@@ -68,6 +81,10 @@ export class StoredFolder implements Disposable {
   }
 
   #checkStructure(database: DatabaseSync, name: string): void {
+    // Either would let a node read or write something else than was checked.
+    if (database.prepare("SELECT 1 FROM sqlite_schema WHERE type IN ('trigger', 'view')").get() !== undefined) {
+      throw storageDamaged(this.#folder, `${name} has a trigger or a view, which no node makes`)
+    }
     const found = String(database.prepare('PRAGMA integrity_check(1)').get()!.integrity_check)
     if (found !== 'ok') throw storageDamaged(this.#folder, `${name} is damaged: ${found.replaceAll('\n', ' ')}`)
   }

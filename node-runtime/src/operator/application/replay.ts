@@ -25,7 +25,6 @@ import { memberActionOf } from '@baton/shared/core/chain/types'
 import type { Genesis } from '@baton/shared/formats/genesis/genesis'
 import { membersOfGenesis } from '@baton/shared/formats/genesis/schema'
 import { peekGrant } from '@baton/shared/trust/credential'
-import type { NodeApplications } from '../../daemon/chain/application/node-applications.ts'
 import type { SqliteStore } from '../../daemon/store/sqlite-store.ts'
 import { openSqliteStore } from '../../daemon/store/sqlite-store.ts'
 import { differences } from './differences.ts'
@@ -47,66 +46,97 @@ export interface Replayed {
   readonly shown: readonly Difference[]
 }
 
-export interface ReplayOptions {
+interface Stored {
   readonly genesis: Genesis
   readonly source: ChainReader
-  readonly applications: NodeApplications
-  readonly tried: Application
-  readonly blocks: number
   /** Gets a database as large as the state and the blocks, which is removed afterwards. */
   readonly scratch: string
   /** Called between blocks. It ends the replay by throwing. */
   readonly progress: (height: Height, of: Height) => Promise<void>
 }
 
+export interface HeightApplications {
+  /** That with which the network began. */
+  readonly application: Application
+  /** That of the block after the tip. */
+  next(chain: ChainState): Application | Promise<Application>
+}
+
+export interface ReplayOptions extends Stored {
+  readonly applications: HeightApplications
+  readonly tried: Application
+  readonly blocks: number
+}
+
+type BeforeBlock = (chain: ChainState, decided: DecidedBlock, reader: ChainReader, application: Application) => void
+
 const SHOWN = 20
 const BLOCKS_PER_COMMIT = 100
 
 /** @throws BatonError NOT_HERE without the earliest blocks; APPLICATION_INVALID when a block does not get its stored result; STORAGE_… */
 export async function replay(options: ReplayOptions): Promise<Replayed> {
-  const folder = mkdtempSync(join(options.scratch, 'baton-try-'))
-  try {
-    const store = openSqliteStore({ folder })
-    try {
-      return await replayInto(store, options)
-    } finally {
-      store.close()
-    }
-  } finally {
-    rmSync(folder, { recursive: true, force: true })
-  }
-}
-
-async function replayInto(store: SqliteStore, options: ReplayOptions): Promise<Replayed> {
-  const { genesis, source, applications, tried, blocks, progress } = options
+  const { source, applications, tried, blocks } = options
   const to = source.tip()
   const from = Math.max(1, to - blocks + 1) as Height
-  const members = membersOfGenesis(sha256, genesis)
-  let chain = genesisChain(sha256, { members, application: applications.application, rules: genesis.rules })
   const shown: Difference[] = []
   let [transactions, differing] = [0, 0]
+  const wrong = await executeAgain(options, applications, to, (chain, decided, reader, application) => {
+    if (decided.block.header.height < from) return
+    const found = compare(chain, decided, reader, [application, tried])
+    transactions += decided.transactions.length
+    differing += found.length
+    shown.push(...found.slice(0, SHOWN - shown.length))
+  })
+  if (wrong !== null) throw otherResult(wrong)
+  return { from, to, transactions, differing, shown }
+}
+
+export function otherResult(height: Height): BatonError {
+  return new BatonError('APPLICATION_INVALID', `block ${height} gets another result than this node has stored`, {
+    remedy: '`application` must name the module that has executed the first blocks',
+  })
+}
+
+/** Returns the first height that gets another result than is stored, or null. @throws BatonError NOT_HERE, APPLICATION_INVALID, STORAGE_… */
+export async function executeAgain(
+  { genesis, source, scratch, progress }: Stored,
+  applications: HeightApplications,
+  to: Height,
+  beforeBlock: BeforeBlock = () => {},
+): Promise<Height | null> {
+  using held = new DisposableStack()
+  const store = scratchStore(scratch, held)
+  const members = membersOfGenesis(sha256, genesis)
+  let chain = genesisChain(sha256, { members, application: applications.application, rules: genesis.rules })
   while (chain.tip.height < to) {
     const height = (chain.tip.height + 1) as Height
     const { decided, result } = storedAt(source, height)
-    const application = applications.next(chain)
-    if (height >= from) {
-      const found = compare(chain, decided, store, [application, tried])
-      transactions += decided.transactions.length
-      differing += found.length
-      shown.push(...found.slice(0, SHOWN - shown.length))
-    }
+    const application = await applications.next(chain)
+    beforeBlock(chain, decided, store, application)
     const executed = executeBlock(chain, decided, { hash: sha256, reader: store, application })
-    if (executed.result !== result) {
-      throw new BatonError('APPLICATION_INVALID', `block ${height} gets another result than this node has stored`, {
-        remedy: '`application` must name the module that has executed the first blocks',
-      })
-    }
+    if (executed.result !== result) return height
     store.apply(executed.writes)
     chain = executed.chain
     if (height % BLOCKS_PER_COMMIT === 0) store.commitWithoutSync()
     await progress(height, to)
   }
-  return { from, to, transactions, differing, shown }
+  return null
+}
+
+function scratchStore(scratch: string, held: DisposableStack): SqliteStore {
+  try {
+    const folder = mkdtempSync(join(scratch, 'baton-try-'))
+    const remove = () => rmSync(folder, { recursive: true, force: true })
+    process.once('exit', remove)
+    held.defer(() => void process.off('exit', remove))
+    held.defer(remove)
+    return held.adopt(openSqliteStore({ folder }), (store) => store.close())
+  } catch (cause) {
+    throw new BatonError('STORAGE_FAILED', `no database can be made in ${scratch}: ${messageOf(cause)}`, {
+      remedy: 'name a place with room for the chain with TMPDIR',
+      cause,
+    })
+  }
 }
 
 /** Each transaction is tried on the state that it really had, so one difference does not cause others. */

@@ -12,5 +12,6 @@ export function damage(what: string, height: number | null = null): BatonError {
 /** The error to throw for one that a check has met. Bytes that no node has written can make a decoder throw anything. */
 export function asDamage(error: unknown, height: number | null = null): BatonError {
   if (!(error instanceof BatonError)) return damage(messageOf(error), height)
-  return error.code !== 'STORAGE_DAMAGED' || error.remedy === REMEDY ? error : damage(error.message, height)
+  const hasRemedy = error.remedy === REMEDY || error.details.isIncomplete === true
+  return error.code !== 'STORAGE_DAMAGED' || hasRemedy ? error : damage(error.message, height)
 }

@@ -2,17 +2,25 @@
 
 import { accessSync, constants, existsSync, readFileSync, rmSync, statfsSync, statSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
+import { DatabaseSync } from 'node:sqlite'
+import { setTimeout as sleep } from 'node:timers/promises'
 import { BatonError } from '@baton/shared/base/errors'
+import type { Height } from '@baton/shared/base/ids'
 import { ENGINE_NODES_FILE } from '../../daemon/engines/engine-nodes.ts'
 import { type CopyProgress, copyClosedDatabase, copyOpenDatabase } from '../../daemon/store/copy-database.ts'
+import { committedHeader, keepNextHeader } from '../../daemon/store/next-header.ts'
+import { promiseTable } from '../../daemon/store/promise-table.ts'
+import { requireLatestCommits } from '../../daemon/store/redo.ts'
 import { readRedoFile } from '../../daemon/store/redo-file.ts'
 import { DATABASE_FILE, REDO_FILE } from '../../daemon/store/schema.ts'
 import { SEAT_FILE } from '../../daemon/store/seat-store.ts'
 import { openSqliteStore } from '../../daemon/store/sqlite-store.ts'
 import { STATE_FILE } from '../../daemon/store/state-file.ts'
+import { StoredFolder } from '../../daemon/store/stored-folder.ts'
 import { reasonOf } from '../../platform/files/file-error.ts'
 import { isFolderLocked, LOCK_FILE } from '../../platform/files/folder-lock.ts'
 import { NOTICES_FILE } from '../../setup/config/stored-notices.ts'
+import { needsNextHeader } from './check-tip.ts'
 
 const DATABASES = [DATABASE_FILE, SEAT_FILE]
 /** Copied after the databases, so they have all that the blocks need. */
@@ -30,6 +38,9 @@ const ROOM_FOR_NODE = 512e6
 const JOURNALS = [...DATABASES.map((name) => `${name}-wal`), REDO_FILE]
 /** The redo file is read until two reads agree, which they do unless the node appends in that moment. */
 const REDO_READS_MAX = 100
+/** The next block comes within a second (LE33), and an idle node commits it within ten more. */
+const NEXT_HEADER_MS = 12_000
+const LOOK_MS = 200
 
 /** @throws BatonError CONFIG_UNREADABLE */
 export function requireReadable(folder: string): void {
@@ -53,9 +64,15 @@ export function hasJournal(folder: string): boolean {
 
 /**
  * Copies `COPIED_FILES` into the empty folder `to`, and returns the names. Each database has all that was committed before the call, and no journal.
+ * @param mayBeIncomplete takes what is left of a folder that has lost its latest commits
  * @throws BatonError STORAGE_FAILED, STORAGE_DAMAGED, DATA_FOLDER_IN_USE; errors of SQLite and of the file system
  */
-export async function copyDataFolder(from: string, to: string, progress: CopyProgress): Promise<readonly string[]> {
+export async function copyDataFolder(
+  from: string,
+  to: string,
+  progress: CopyProgress,
+  mayBeIncomplete = false,
+): Promise<readonly string[]> {
   const databases = DATABASES.filter((name) => existsSync(join(from, name)))
   const isRunning = hasJournal(from) && isFolderLocked(from)
   const reserve = isRunning && statSync(from).dev === statSync(to).dev ? ROOM_FOR_NODE : 0
@@ -67,14 +84,31 @@ export async function copyDataFolder(from: string, to: string, progress: CopyPro
   }
   const copyWith = async (copy: typeof copyOpenDatabase) => {
     // Before the tables: if these are committed meanwhile, they have all of it.
-    const redo = steadyRedoFile(from)
+    const redo = existsSync(join(from, REDO_FILE)) ? steadyRedoFile(from) : null
     for (const name of databases) await copy(join(from, name), join(to, name), afterBatch)
-    if (redo.length > 0) applyRedo(to, redo)
+    if (mayBeIncomplete) markAsOld(to, 'its data has lost its latest commits')
+    requireWhole(from, to, redo)
+    if (redo !== null) applyRedo(to, redo)
   }
   await (isRunning ? copyWith(copyOpenDatabase) : whileUnchanged(from, () => copyWith(copyClosedDatabase)))
+  keepNextHeader(to, isRunning ? await nextHeaderOf(from, to) : null)
   const small = SMALL_FILES.filter((name) => existsSync(join(from, name)))
   for (const name of small) writeFileSync(join(to, name), readFileSync(join(from, name)), { mode: 0o600 })
   return [...databases, ...small]
+}
+
+/** BK8. Null when the copy needs none, or the chain does not move. */
+async function nextHeaderOf(running: string, copy: string) {
+  using stored = new StoredFolder(copy)
+  if (!needsNextHeader(stored.chain)) return null
+  const until = performance.now() + NEXT_HEADER_MS
+  while (hasJournal(running) && performance.now() < until) {
+    refuseWhileTakingState(running)
+    const header = committedHeader(running, steadyRedoFile(running), (stored.chain.tip() + 1) as Height)
+    if (header !== null) return header
+    await sleep(LOOK_MS)
+  }
+  return null
 }
 
 /** A read that the node overtakes would seem to have a gap. */
@@ -86,6 +120,17 @@ function steadyRedoFile(folder: string): Buffer {
     if (file.equals(before)) break
   }
   return file
+}
+
+/** EL6: whoever starts with the copy must not take its log for a complete one. */
+export function markAsOld(folder: string, why: string): void {
+  using database = new DatabaseSync(join(folder, DATABASE_FILE))
+  promiseTable(database, folder).set('resync', { needed: true, why })
+}
+
+function requireWhole(from: string, copy: string, redo: Buffer | null): void {
+  using database = new DatabaseSync(join(copy, DATABASE_FILE))
+  requireLatestCommits(database, from, redo)
 }
 
 /** As a node does after a crash. */

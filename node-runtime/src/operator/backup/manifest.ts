@@ -4,6 +4,7 @@ import { createReadStream, existsSync, readFileSync, statSync, writeFileSync } f
 import { join } from 'node:path'
 import { toUtf8 } from '@baton/shared/base/crypto/bytes'
 import { sha256 } from '@baton/shared/base/crypto/hash-node'
+import * as id from '@baton/shared/base/id-schemas'
 import { z } from 'zod'
 import { LOCK_FILE } from '../../platform/files/folder-lock.ts'
 import { damage } from './damage.ts'
@@ -16,10 +17,9 @@ const MANIFEST_BYTES_MAX = 65_536
 const manifestSchema = z.looseObject({
   format: z.literal(FORMAT),
   /** Null for a folder that no program from 0.2.0 on has opened. */
-  node: z.string().nullable(),
+  node: id.nodeId.nullable(),
   height: z.number(),
-  /** ISO 8601 */
-  time: z.string(),
+  time: z.iso.datetime(),
   /** SHA-256 by name. */
   files: z.record(z.string(), z.string()),
   /** Of all other fields. */

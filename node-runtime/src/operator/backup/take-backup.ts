@@ -2,19 +2,21 @@
 
 import { existsSync, realpathSync } from 'node:fs'
 import { basename, dirname, join, resolve, sep } from 'node:path'
-import { DatabaseSync } from 'node:sqlite'
 import { BatonError } from '@baton/shared/base/errors'
 import type { CopyProgress } from '../../daemon/store/copy-database.ts'
-import { promiseTable } from '../../daemon/store/promise-table.ts'
-import { DATABASE_FILE } from '../../daemon/store/schema.ts'
 import { StoredFolder } from '../../daemon/store/stored-folder.ts'
 import { isDamaged, storageError } from '../../platform/files/storage-error.ts'
 import { writeNewFolder } from '../../platform/files/write-files.ts'
-import { copyDataFolder, requireReadable } from './data-folder.ts'
+import { copyDataFolder, markAsOld, requireReadable } from './data-folder.ts'
 import { type Manifest, writeManifest } from './manifest.ts'
 
 /** @throws BatonError CONFIG_UNREADABLE; CONFIG_INVALID when `out` exists or is in `data`; STORAGE_FAILED, STORAGE_DAMAGED, DATA_FOLDER_IN_USE */
-export function takeBackup(data: string, out: string, progress: CopyProgress): Promise<Manifest> {
+export function takeBackup(
+  data: string,
+  out: string,
+  progress: CopyProgress,
+  mayBeIncomplete = false,
+): Promise<Manifest> {
   requireReadable(data)
   if (`${realPathOf(resolve(out))}${sep}`.startsWith(join(realpathSync(data), sep))) {
     throw new BatonError('CONFIG_INVALID', `${out} is in the data folder ${data}, and would be lost with it`, {
@@ -22,24 +24,19 @@ export function takeBackup(data: string, out: string, progress: CopyProgress): P
     })
   }
   return writeNewFolder(out, (folder) =>
-    fill(folder, data, progress).catch((error: unknown) => {
+    fill(folder, data, progress, mayBeIncomplete).catch((error: unknown) => {
       throw isDamaged(error) ? storageError(error, data, 'copy it') : error
     }),
   )
 }
 
-async function fill(folder: string, data: string, progress: CopyProgress): Promise<Manifest> {
-  const names = await copyDataFolder(data, folder, progress)
+async function fill(folder: string, data: string, progress: CopyProgress, mayBeIncomplete: boolean): Promise<Manifest> {
+  const names = await copyDataFolder(data, folder, progress, mayBeIncomplete)
   const time = new Date().toISOString()
-  markAsOld(folder, time)
+  // The node will promise more after this moment.
+  markAsOld(folder, `its data is a backup of ${time}`)
   using copy = new StoredFolder(folder)
   return await writeManifest(folder, { node: copy.owner()?.node ?? null, height: copy.chain.tip(), time }, names)
-}
-
-/** The node will promise more after this moment. So whoever starts with the copy must not take its log for a complete one (EL6). */
-function markAsOld(folder: string, time: string): void {
-  using database = new DatabaseSync(join(folder, DATABASE_FILE))
-  promiseTable(database, folder).set('resync', { needed: true, why: `its data is a backup of ${time}` })
 }
 
 /** Of a path that need not exist. */

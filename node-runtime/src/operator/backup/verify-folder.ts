@@ -5,9 +5,10 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { sha256 } from '@baton/shared/base/crypto/hash-node'
 import { BatonError } from '@baton/shared/base/errors'
+import * as id from '@baton/shared/base/id-schemas'
 import type { Hash, Height, Jws } from '@baton/shared/base/ids'
 import { storedChangeProofs } from '@baton/shared/core/chain/proofs/change-proof'
-import { readRoots } from '@baton/shared/core/chain/state/stored-chain'
+import { checkStoredHeader } from '@baton/shared/core/chain/state/stored-block'
 import type { ChainReader } from '@baton/shared/core/chain/store'
 import type { Genesis } from '@baton/shared/formats/genesis/genesis'
 import { genesisHash } from '@baton/shared/formats/genesis/schema'
@@ -22,16 +23,17 @@ import { reasonOf } from '../../platform/files/file-error.ts'
 import { isDamaged } from '../../platform/files/storage-error.ts'
 import { storedNotices } from '../../setup/config/stored-notices.ts'
 import { believed } from '../../setup/identity/known-notices.ts'
+import type { ModuleSources } from './agreed-applications.ts'
 import { type CheckedBlocks, checkBlocks } from './check-blocks.ts'
 import { type CheckedState, checkState } from './check-state.ts'
+import { checkTip, type StateProof } from './check-tip.ts'
 import { asDamage, damage } from './damage.ts'
 import { copyDataFolder, hasJournal, requireReadable, whileUnchanged } from './data-folder.ts'
-import { checkFiles, type Manifest, readManifest } from './manifest.ts'
+import { checkFiles, MANIFEST_FILE, type Manifest, readManifest } from './manifest.ts'
 
-export type Stage = 'copy' | 'blocks' | 'state' | 'database' | 'checksums'
+export type Stage = 'copy' | 'blocks' | 'state' | 'database' | 'execution' | 'checksums'
 
-export interface Asked {
-  readonly genesis: Genesis
+export interface Asked extends ModuleSources {
   /** Notices and changes of the members that hold, whatever the folder has. */
   readonly notices?: readonly Jws[]
   /** A further height whose result is wanted. */
@@ -41,10 +43,16 @@ export interface Asked {
 }
 
 export interface VerifiedFolder extends CheckedState, Pick<CheckedBlocks, 'blocks' | 'transactions' | 'lacks'> {
+  /** As the folder says. */
   readonly node: string | null
   readonly height: Height
-  /** False: the last block has changed the state, and only the next one certifies that. */
-  readonly isStateCertified: boolean
+  /** The date of the last block in ms; null without a block. It shows how old the folder is, and whether its end was cut off. */
+  readonly time: number | null
+  /** Of the members, up to the last block. */
+  readonly changes: number
+  readonly stateProof: StateProof
+  /** A version before 0.4.0 has made this backup, and has kept no header that certifies its state. */
+  readonly isEarlierBackup: boolean
   /** BK4: of the tip, of the height that was asked for, and of the last round heights. */
   readonly results: readonly { readonly height: number; readonly result: Hash }[]
   /** Null: the folder is no backup. */
@@ -58,13 +66,17 @@ export async function verifyFolder(folder: string, asked: Asked): Promise<Verifi
   const backup = readManifest(folder)
   const verified = await (hasJournal(folder)
     ? verifyCopy(folder, asked)
-    : whileUnchanged(folder, () => verifyDatabases(folder, asked)))
+    : whileUnchanged(folder, () => verifyDatabases(folder, folder, asked)))
   if (backup !== null) {
     // Last, because the other checks say better what is wrong.
     asked.progress('checksums', 0, 0)
     await checkFiles(folder, backup)
+    if (backup.height !== verified.height || backup.node !== verified.node) {
+      throw damage(`${MANIFEST_FILE} names another height or node than the database has`)
+    }
   }
-  return { ...verified, backup }
+  const { hasHeaderTable, ...checked } = verified
+  return { ...checked, isEarlierBackup: backup !== null && !hasHeaderTable, backup }
 }
 
 /** SQLite cannot read a journal without writing beside it, and a long read would keep a running node from its checkpoints. */
@@ -75,7 +87,7 @@ async function verifyCopy(folder: string, asked: Asked) {
   try {
     copy = mkdtempSync(join(tmpdir(), 'baton-verify-'))
     await copyDataFolder(folder, copy, (done, all) => asked.progress('copy', done, all))
-    return await verifyDatabases(copy, asked)
+    return await verifyDatabases(folder, copy, asked)
   } catch (cause) {
     if (cause instanceof BatonError || isDamaged(cause)) throw asDamage(cause)
     throw new BatonError('STORAGE_FAILED', `${folder} cannot be copied to ${tmpdir()}: ${reasonOf(cause)}`, {
@@ -89,10 +101,15 @@ async function verifyCopy(folder: string, asked: Asked) {
   }
 }
 
-async function verifyDatabases(folder: string, asked: Asked): Promise<Omit<VerifiedFolder, 'backup'>> {
+/** @param copy has the databases, and may be `folder` itself */
+async function verifyDatabases(folder: string, copy: string, asked: Asked) {
   try {
-    using stored = new StoredFolder(folder)
-    return await check(stored, await trustIn(folder, stored, asked), asked)
+    using stored = new StoredFolder(copy)
+    const trust = await trustIn(copy, stored, asked)
+    const checked = await check(stored, trust, asked)
+    const progress = (done: number, all: number) => asked.progress('execution', done, all)
+    const stateProof = await checkTip(stored, { ...asked, folder, trust, lacks: checked.lacks, progress })
+    return { ...checked, stateProof, hasHeaderTable: stored.nextHeader() !== undefined }
   } catch (error) {
     throw asDamage(error)
   }
@@ -107,7 +124,7 @@ async function check(stored: StoredFolder, trust: BookTrust, { genesis, at, prog
   const blocks = await checkBlocks(chain, trust, genesisHash(sha256, genesis), (done) =>
     progress('blocks', done, height),
   )
-  const rows = stored.rows()
+  const rows = stored.rows(blocks.lacks)
   if (rows.blocks !== blocks.blocks || rows.receipts !== blocks.transactions) {
     throw damage('the database has blocks or receipts that are not part of the chain')
   }
@@ -117,14 +134,17 @@ async function check(stored: StoredFolder, trust: BookTrust, { genesis, at, prog
   })
   progress('database', 0, 0)
   stored.checkRest()
+  const node = stored.owner()?.node ?? null
+  if (node !== null && !id.nodeId.safeParse(node).success) throw damage('the name of its node is no name')
   return {
-    node: stored.owner()?.node ?? null,
+    node,
     height,
+    time: height === 0 ? null : checkStoredHeader(sha256, chain, height).block.header.time,
+    changes,
     blocks: blocks.blocks,
     transactions: blocks.transactions,
     lacks: blocks.lacks,
     ...state,
-    isStateCertified: readRoots(chain, height)?.state === readRoots(chain, (height - 1) as Height)?.state,
     results: resultsOf(chain, at),
   }
 }

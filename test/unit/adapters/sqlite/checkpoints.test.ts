@@ -58,7 +58,7 @@ test('[GU1] a power failure during the sync loses nothing, although no copied pa
   const { folder, entries, write, before } = copying()
   for (let i = 0; i < 5; i++) write()
   const after = temporaryFolder()
-  cpSync(join(folder, 'node.db-wal'), join(after, 'node.db-wal'))
+  for (const file of ['node.db-wal', 'node.db-redo']) cpSync(join(folder, file), join(after, file))
   writeFileSync(join(after, 'node.db'), before)
   expect(storedIn(after)).toEqual(entries.map(({ hash }) => hash))
 })

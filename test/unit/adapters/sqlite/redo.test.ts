@@ -1,4 +1,4 @@
-import { cpSync, existsSync, readFileSync, statSync, writeFileSync } from 'node:fs'
+import { cpSync, existsSync, readFileSync, rmSync, statSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { DatabaseSync } from 'node:sqlite'
 import type { LogEntry } from '@baton/shared/formats/log/types'
@@ -88,12 +88,41 @@ test('[EL6] a changed byte in any record but the last is damage, and is never sk
 })
 
 test('[GU1] a redo file is applied only to the tables that it continues', () => {
+  const [one, other] = [running(), running()]
+  for (const { commit } of [one, other, other]) commit()
+  const copy = one.killed()
+  cpSync(join(other.folder, REDO_FILE), join(copy, REDO_FILE))
+  expect(entriesIn(copy)).toEqual(one.entries.slice(0, 1))
+})
+
+const remove = (folder: string, ...ends: string[]) => {
+  for (const end of ends) rmSync(join(folder, `node.db-${end}`))
+}
+
+test.each<[string, (folder: string) => void, string]>([
+  ['its redo file', (folder) => remove(folder, 'redo'), 'node.db-redo is missing'],
+  ['the content of its redo file', (folder) => writeFileSync(join(folder, REDO_FILE), ''), 'node.db-redo is empty'],
+  ['its journal', (folder) => remove(folder, 'wal', 'shm'), 'node.db-wal is missing'],
+  ['all but its database', (folder) => remove(folder, 'wal', 'shm', 'redo'), 'node.db-redo is missing'],
+])('[BK7] a crashed store without %s is refused, also at the second start', (_, lose, message) => {
+  for (const isIdle of [false, true]) {
+    const { store, entries, commit, killed } = running()
+    commit()
+    if (isIdle) {
+      store.apply(entryWrites(chainOf(1, 40, entries.at(-1))))
+      store.commitWithoutSync()
+    }
+    const copy = killed()
+    lose(copy)
+    for (const _ of [1, 2]) expect(() => entriesIn(copy)).toThrow(message)
+  }
+})
+
+test('[BK7] the database of a stopped node opens beside any redo file, and takes nothing from it', () => {
   const { folder, store, entries, commit, killed } = running()
-  for (let n = 0; n < 3; n++) commit()
-  const older = killed()
-  store.commitWithoutSync()
   commit()
-  commit()
-  cpSync(join(folder, REDO_FILE), join(older, REDO_FILE))
-  expect(entriesIn(older)).toEqual(entries.slice(0, 1))
+  const redo = join(killed(), REDO_FILE)
+  store.close()
+  cpSync(redo, join(folder, REDO_FILE))
+  expect(entriesIn(folder)).toEqual(entries)
 })

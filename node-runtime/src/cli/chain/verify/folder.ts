@@ -1,6 +1,7 @@
 import { readdirSync } from 'node:fs'
 import { basename, join, resolve } from 'node:path'
 import { BatonError } from '@baton/shared/base/errors'
+import { isoDate } from '@baton/shared/base/iso-date'
 import type { Genesis } from '@baton/shared/formats/genesis/genesis'
 import { DATABASE_FILE } from '../../../daemon/store/schema.ts'
 import { hasJournal } from '../../../operator/backup/data-folder.ts'
@@ -12,13 +13,14 @@ import { print, printJson } from '../../../platform/program/command-io.ts'
 import { limitHeapGrowth } from '../../../platform/program/heap-growth.ts'
 import { stageProgress } from '../../stage-progress.ts'
 import { exitOnSignal } from '../../stop-signal.ts'
-import { trustedBy, type Verifiable, type VerifyOptions } from './verifiable.ts'
+import { laterChangesLine, trustedBy, type Verifiable, type VerifyOptions } from './verifiable.ts'
 
 const STAGES: Readonly<Record<Stage, string>> = {
   copy: 'copying bytes',
   blocks: 'checking blocks',
   state: 'checking the state',
   database: 'checking the log and the indexes',
+  execution: 'executing blocks',
   checksums: 'checking the checksums',
 }
 
@@ -31,8 +33,14 @@ export const FOLDER: Verifiable = {
     const { genesis, notices } = await trustedBy(withoutApplication)
     limitHeapGrowth()
     const verified = await withProgress(folder, { genesis, notices }, options)
-    if (options.json) printJson(asJson(verified, genesis))
-    else print(asLines(verified, genesis).join('\n'))
+    const unknown = [...unknownAfter(verified), ...laterChangesLine(options)]
+    if (options.json) printJson(asJson(verified, genesis, unknown))
+    else print(asLines(verified, genesis, unknown).join('\n'))
+    const { stateProof, height, isEarlierBackup } = verified
+    if (stateProof.kind !== 'none' || isEarlierBackup) return
+    throw new BatonError('PROOF_INVALID', `nothing proves the state of height ${height}: ${stateProof.why}`, {
+      remedy: `add --execute or --application FILE; or take a backup while the chain moves; or compare the result of height ${height} with that of another node (--at)`,
+    })
   },
 }
 
@@ -41,26 +49,55 @@ async function withProgress(
   trust: Pick<Asked, 'genesis' | 'notices'>,
   options: VerifyOptions,
 ): Promise<VerifiedFolder> {
-  // Only then is there a copy to remove. Otherwise a signal ends the process even in the midst of SQLite's long check.
-  if (hasJournal(folder)) exitOnSignal()
+  // Only a copy or an execution leaves something to remove. Otherwise a signal ends the process even in the midst of SQLite's long check.
+  const isCopied = hasJournal(folder)
+  if (isCopied) exitOnSignal()
   using shown = stageProgress(options)
-  const progress = (stage: Stage, done: number, all: number) => shown.show(STAGES[stage], done, all)
-  return await verifyFolder(folder, { ...trust, at: options.at, progress })
+  const progress = (stage: Stage, done: number, all: number) => {
+    if (!isCopied && stage === 'execution' && done === 1) exitOnSignal()
+    shown.show(STAGES[stage], done, all)
+  }
+  const { at, application, execute } = options
+  return await verifyFolder(folder, { ...trust, at, application, execute, progress })
 }
 
-function asJson(verified: VerifiedFolder, { network }: Genesis) {
-  const { node, height, blocks, transactions, entries, lacks, results, backup } = verified
-  const checked = { blocks, transactions, entries, lacks, notChecked: notCheckedIn(verified) }
-  return { kind: 'folder', network, node, height, backup: backup?.time ?? null, ...checked, results }
+function verdictOf({ stateProof }: VerifiedFolder) {
+  return stateProof.kind === 'none' ? 'partly proven' : 'valid'
 }
 
-function asLines(verified: VerifiedFolder, { network }: Genesis): readonly string[] {
-  const { node, height, blocks, transactions, entries, results, backup } = verified
-  const [what, sums] = backup === null ? ['data', ''] : [`backup of ${backup.time}`, ', the checksum of each file']
+function asJson(verified: VerifiedFolder, { network }: Genesis, unknown: readonly string[]) {
+  const { node, height, time, blocks, transactions, entries, changes, lacks, results, backup, stateProof } = verified
+  const checked = {
+    blocks,
+    transactions,
+    entries,
+    changes,
+    lacks,
+    stateProof: stateProof.kind,
+    notChecked: notCheckedIn(verified),
+    unknown,
+  }
+  const head = { kind: 'folder', verdict: verdictOf(verified), network, node, height, time }
+  return { ...head, backup: backup?.time ?? null, ...checked, results }
+}
+
+const STATE_PROOFS = {
+  'next-header': 'the header of the next block certifies it',
+  'empty-block': 'the last block certifies it, and changes nothing',
+  execution: 'every block was executed again, and gives its result',
+}
+
+function asLines(verified: VerifiedFolder, { network }: Genesis, unknown: readonly string[]): readonly string[] {
+  const { node, height, time, blocks, transactions, entries, changes, results, backup, stateProof } = verified
+  const date = time === null ? '' : ` (${isoDate(time)})`
   return [
-    `valid: ${what} of ${node ?? 'a node'} in network ${network}, at height ${height}`,
-    `checked: ${blocks} blocks with their certificates, ${transactions} receipts, ${entries} entries of the state, the log${sums}`,
-    ...notCheckedIn(verified).map((one) => `not checked: ${one}`),
+    `${verdictOf(verified)}: ${backup === null ? 'data' : 'backup'} of network ${network}, up to height ${height}${date}`,
+    `checked: ${blocks} blocks with their certificates, ${transactions} receipts, ${changes} changes of the members`,
+    ...(stateProof.kind === 'none'
+      ? []
+      : [`checked: the state with ${entries} entries: ${STATE_PROOFS[stateProof.kind]}`]),
+    `the folder says: it is of ${node ?? 'a node'}${backup === null ? '' : `, and was copied at ${backup.time}`}`,
+    ...[...notCheckedIn(verified), ...unknown].map((one) => `not checked: ${one}`),
     ...results.map((one) => `result at height ${one.height}: ${one.result}`),
   ]
 }
@@ -86,15 +123,28 @@ function namesIn(folder: string): readonly string[] {
   }
 }
 
-function notCheckedIn({ lacks, gathered, isStateCertified, height, backup }: VerifiedFolder): readonly string[] {
+function notCheckedIn({ lacks, gathered, stateProof, height, backup }: VerifiedFolder): readonly string[] {
   return [
+    stateProof.kind === 'none' &&
+      `THE STATE, and the receipts and result of height ${height}. No header here certifies them, and the blocks cannot be executed again: ${stateProof.why}`,
     lacks !== null &&
       `the heights ${lacks.from} to ${lacks.to}: the node began from a snapshot, and has not fetched them`,
-    !isStateCertified &&
-      `whether the network agrees with the result of height ${height}: only the next block certifies it`,
+    lacks !== null &&
+      lacks.from > 1 &&
+      `the receipts and result of height ${lacks.from - 1}: only the next block certifies them`,
     gathered > 0 &&
       `${gathered} entries that the node has gathered for version 2 of the ledger rules: no block covers them yet`,
     backup === null && 'the search index, and the data of an engine',
-    'the transactions were not executed again; their results are those that the members have signed',
+    stateProof.kind !== 'execution' &&
+      'the transactions were not executed again; their results are those that the members have signed',
   ].filter((what) => what !== false)
+}
+
+/** What only later blocks or other nodes could tell. */
+function unknownAfter({ stateProof, height }: VerifiedFolder): readonly string[] {
+  const isUncertified = stateProof.kind === 'empty-block' && height > 0
+  return [
+    ...(isUncertified ? [`the result of height ${height}: only the next block certifies it`] : []),
+    'whether later blocks exist. The log and the votes of the node match their checksums, which nobody has signed',
+  ]
 }
