@@ -23,6 +23,17 @@ test('[NW3 L15-16] a proposer that knows a valid block proposes it again with it
   expect(bench.asked()).toEqual(['propose 1 a 0'])
 })
 
+test('[NW3 L15-16] a proposer proposes the block of a polka that has arrived after its round', () => {
+  const bench = new Bench(C3)
+  bench.proposal(0, A)
+  bench.votes([C1, C2], 'precommit', 1, null)
+  bench.votes([C1, C2, C4], 'prevote', 0, A)
+  expect(bench.running.valid).toBeNull()
+  bench.asked()
+  bench.votes([C1, C2], 'precommit', 2, null)
+  expect(bench.asked()).toEqual(['propose 2 a 0'])
+})
+
 test('[NW3 L20-21] a cluster that does not propose waits, longer in later rounds', () => {
   const bench = new Bench(C4)
   bench.work()

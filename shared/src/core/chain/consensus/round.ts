@@ -1,12 +1,14 @@
 /** Enters rounds, proposes, and casts votes. `rules.ts` decides when. */
+
 import type { Hash, Round } from '../../../base/ids.ts'
 import type { VoteType } from '../../../formats/votes/messages.ts'
 import { type CurrentStep, cancelTimer, cancelTimers, startTimer } from './current-step.ts'
 import { NO_ACTS, type OwnActs, withProposal, withVote } from './own-acts.ts'
+import { proposalOf } from './proposal-book.ts'
 import { proposer } from './proposer.ts'
 import type { ValueAtRound } from './resume.ts'
 import type { RunningState, WaitingState } from './types.ts'
-import { emptyKeeper, hasPolka, prevotesFor, pruneRounds } from './vote-keeper.ts'
+import { emptyKeeper, hasPolka, prevotesFor, pruneRounds, votesOfRound } from './vote-keeper.ts'
 
 /** L1–L9: the state of a height before its first round. The caller continues with `enterRound`. */
 export function blankHeight(at: Omit<WaitingState, 'kind'>): RunningState {
@@ -40,9 +42,21 @@ export function enterRound(before: RunningState, round: Round, step: CurrentStep
   startTimer(state, 'propose', step)
   step.events.push({ kind: 'roundEntered', height, round, proposer: turn })
   if (turn !== setting.self || !setting.mayVote) return state
-  if (state.valid !== null) return propose(state, shownRound(state, state.valid), state.valid.block, step)
+  const valid = newestValid(state)
+  if (valid !== null) return propose({ ...state, valid }, shownRound(state, valid), valid.block, step)
   step.send.push({ kind: 'getValue', height, round })
   return { ...state, progress: { step: 'propose', awaitsValue: true } }
+}
+
+/** A polka counts also if it became known after its round. The cluster that it has locked may get no turn, because some masters do not reach it. */
+function newestValid({ valid, votes, proposals, round: current }: RunningState): ValueAtRound | null {
+  let newest = valid
+  for (const round of proposals.keys()) {
+    const { quorum: block } = votesOfRound(votes, round).prevote
+    const isNewer = round < current && round > (newest?.round ?? -1)
+    if (isNewer && typeof block === 'string' && proposalOf(proposals, round, block)?.valid) newest = { round, block }
+  }
+  return newest
 }
 
 /**
