@@ -11,8 +11,8 @@ export const FITNESS = ['isolated', 'stranded', 'linked', 'settled'] as const
 export type Fitness = (typeof FITNESS)[number]
 
 /**
- * Whether a node can vote for its cluster. `unsure`: it hears neither the control plane nor one of its standbys, so that standby may be taking over.
- * `no`: it is no master, recovers, waits for logs, may not continue alone, or hears neither its own arbiter nor one of its standbys.
+ * Whether a node can vote for its cluster. `unsure`: the control plane has not lately heard it as master, and it does not hear one of its standbys, which may be taking over.
+ * `no`: it is no master, recovers, waits for logs, may not continue alone, or is like that with an arbiter of its own.
  */
 export const ABILITIES = ['yes', 'unsure', 'no'] as const
 export type Ability = (typeof ABILITIES)[number]

@@ -29,7 +29,7 @@ const ALL: readonly Mutant[] = [
     'grant-drops-for-nothing',
     'a grant always removes the old master',
     'mastership/registry/grants/granting.ts',
-    'input.claim.keepsMaster === true &&',
+    'wantsToKeep(state, input.claim, context) &&',
     'false &&',
   ),
   mutant(

@@ -80,7 +80,7 @@ export const claim = z.object({
   signs: z.literal(true).optional(),
   policy: z.object({ sequence: id.count, durability: clusterPolicySchema.shape.durability }).optional(),
   comparison: lastingFitness.extend({ turn: id.count, master: lastingFitness.optional() }).optional(),
-  keepsMaster: z.literal(true).optional(),
+  keepsMaster: z.enum(['yes', 'if-late']).optional(),
 })
 
 export const resignation = z.object({

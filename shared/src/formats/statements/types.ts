@@ -152,8 +152,11 @@ export interface Claim {
   readonly policy?: { readonly sequence: number; readonly durability: ClusterPolicy['durability'] } | undefined
   /** SP2: why the claimant may replace a master that runs. Arbiters before 0.4.0 ignore this field and the next. */
   readonly comparison?: Comparison | undefined
-  /** SP1: the claimant does not know yet that it can vote, so the old master stays in the sync set. */
-  readonly keepsMaster?: true | undefined
+  /**
+   * SP1: whether the old master stays in the sync set. `yes`: the claimant does not know yet that it can vote. `if-late`: a quorum has just answered it, which
+   * says nothing if the claim has long been on its way. Missing: it does not stay.
+   */
+  readonly keepsMaster?: 'yes' | 'if-late' | undefined
 }
 
 /** The registry's decision on a claim or reshape that another node has carried. Signed by the authority (RG12). */

@@ -54,6 +54,7 @@ export function onHeardByAuthority(step: CurrentStep, { report }: Input<'heardBy
       ...authority,
       roundTripMs: NEWEST_WEIGHT * tookMs + (1 - NEWEST_WEIGHT) * (authority.roundTripMs ?? tookMs),
       answeredAt: answered.sentAt,
+      wasStalled: answered.stalled,
       unanswered: authority.unanswered.filter((sent) => sent.report > report),
     },
   })

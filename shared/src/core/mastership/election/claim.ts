@@ -86,7 +86,8 @@ function againstRunningMaster(
 ): Pick<Claim, 'comparison' | 'keepsMaster'> {
   const master = state.own === null ? undefined : state.peers.get(state.own.node)
   const isUnelectable = master?.linkUp === true && master.heartbeat?.electable === false
-  const keeps = state.log.dropsMaster === true || isUnelectable ? {} : ({ keepsMaster: true } as const)
+  const keepsMaster = state.log.keepsMaster
+  const keeps = keepsMaster === undefined || isUnelectable ? {} : { keepsMaster }
   if (why.kind === 'planned') return state.view?.switchover?.forced === true ? keeps : {}
   const comparison = compareFitness(state, now)
   return (why.kind === 'silence' || why.kind === 'unfit') && comparison !== undefined ? { ...keeps, comparison } : {}

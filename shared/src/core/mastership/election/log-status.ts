@@ -33,7 +33,7 @@ export function differs(a: LogStatus, b: LogStatus): boolean {
     a.resumed !== b.resumed ||
     a.nodes !== b.nodes ||
     a.placement !== b.placement ||
-    a.dropsMaster !== b.dropsMaster ||
+    a.keepsMaster !== b.keepsMaster ||
     a.lacks?.length !== b.lacks?.length
   )
 }

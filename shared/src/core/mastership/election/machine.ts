@@ -42,7 +42,7 @@ export function initialElection(config: ElectionConfig): ElectionState {
     grant: null,
     view: null,
     peers: new Map(),
-    authority: { linkUp: false, answeredAt: null, roundTripMs: null, unanswered: [] },
+    authority: { linkUp: false, answeredAt: null, wasStalled: false, roundTripMs: null, unanswered: [] },
     revoked: new Set(),
     longest: 0 as LogIndex,
     log: { durableIndex: 0 as LogIndex, height: 0, complete: false, cannotHoldSince: null },

@@ -98,11 +98,12 @@ export function sendReport(step: CurrentStep): void {
   setTimer(step, 'report', state.role.kind === 'master' ? ((config.masterTtlMs / 3) as Ms) : FOLLOWER_REPORT_MS)
   if (!authority.linkUp) return
   const { report } = counters
+  const stalled = isStalled(state, now)
   setState(step, {
     counters: { ...counters, report: report + 1 },
     authority: {
       ...authority,
-      unanswered: [...authority.unanswered, { report, sentAt: now }].slice(-UNANSWERED_MAX),
+      unanswered: [...authority.unanswered, { report, sentAt: now, stalled }].slice(-UNANSWERED_MAX),
     },
   })
   step.send.push({
@@ -112,7 +113,7 @@ export function sendReport(step: CurrentStep): void {
       report,
       token: state.own?.token ?? NO_TOKEN,
       role: spokenRole(state),
-      stalled: isStalled(state, now),
+      stalled,
       durableIndex: state.log.durableIndex,
       height: state.log.height,
       heardMasterMs: heardMasterMs(state, now),

@@ -90,8 +90,8 @@ export interface LogStatus {
   /** RG2: the other nodes of the cluster that are stored beside the log. */
   readonly nodes?: readonly NodeId[]
   readonly placement?: Placement
-  /** SP1: as master, this node could go on without its present one: a quorum answers, or it signs for an engine. */
-  readonly dropsMaster?: true
+  /** SP1: what this node's claim says of its present master. Missing if it signs for an engine, which goes on without a quorum. */
+  readonly keepsMaster?: NonNullable<Claim['keepsMaster']>
 }
 
 /** How well this node and its master could do the master's job. */
@@ -114,10 +114,12 @@ export interface AuthorityLink {
   readonly linkUp: boolean
   /** When the newest answered report was *sent*; null before the first answer. */
   readonly answeredAt: Instant | null
+  /** That report said `stalled`, so the arbiter does not count it as a sign of a master (RG3). */
+  readonly wasStalled: boolean
   /** How long the answers to reports take in this session; null before the first one. */
   readonly roundTripMs: number | null
   /** Reports without an answer yet, oldest first; bounded. */
-  readonly unanswered: readonly { readonly report: number; readonly sentAt: Instant }[]
+  readonly unanswered: readonly { readonly report: number; readonly sentAt: Instant; readonly stalled: boolean }[]
 }
 
 /** A grant of this cluster: the mastership, and the rest of its contents. */

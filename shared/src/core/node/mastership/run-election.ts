@@ -80,7 +80,7 @@ function logStatus({ state, context }: CurrentStep): LogStatus {
     ...(lacks.length === 0 ? {} : { lacks }),
     nodes: state.restart.nodes,
     ...(state.peers.placement === null ? {} : { placement: state.peers.placement }),
-    ...(state.log.keeping?.isFirm === true || state.config.signs === true ? { dropsMaster: true } : {}),
+    ...(state.config.signs === true ? {} : { keepsMaster: state.log.keeping?.isFirm === true ? 'if-late' : 'yes' }),
   }
 }
 

@@ -101,8 +101,9 @@ function measureFitness(state: NodeState, asMaster: boolean): Fitness {
 function measureAbility(state: NodeState, now: Instant): Ability {
   const { guard, election } = state
   if (!isLeading(state) || guard.role.kind !== 'leading' || state.recovery !== null || lacksSecond(state)) return 'no'
-  const isAnswered = now - (election.authority.answeredAt ?? Number.NEGATIVE_INFINITY) < election.config.suspectAfterMs
-  if (isAnswered || !guard.role.required.syncSet.some((node) => isUnheard(election, node, now))) return 'yes'
+  const { answeredAt, wasStalled } = election.authority
+  const isBacked = !wasStalled && answeredAt !== null && now - answeredAt < election.config.suspectAfterMs
+  if (isBacked || !guard.role.required.syncSet.some((node) => isUnheard(election, node, now))) return 'yes'
   // Other nodes can carry a reshape to the control plane (RG12), but not to arbiter nodes.
   return (state.config.arbiterNodes?.length ?? 0) > 0 ? 'no' : 'unsure'
 }

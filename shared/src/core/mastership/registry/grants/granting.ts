@@ -4,7 +4,7 @@ import type { Epoch, NodeId, Version } from '../../../../base/ids.ts'
 import { stepOf } from '../../../../base/step.ts'
 import type { Claim } from '../../../../formats/statements/types.ts'
 import { acknowledgedAfterGrant } from '../eligibility/acknowledged.ts'
-import { refuseAndAsk } from '../eligibility/asking.ts'
+import { isUnanswered, refuseAndAsk } from '../eligibility/asking.ts'
 import { contradicted } from '../eligibility/freeze.ts'
 import { ordersAfter } from '../eligibility/orders.ts'
 import { pauseAt } from '../eligibility/pause.ts'
@@ -43,7 +43,7 @@ export function claim(state: Founded, input: Input<'claim'>, context: RegistryCo
     return stepOf(state, { send: [accepted(input.from)], events: [event] })
   }
   // SP1: the new master removes the old one when that lets it vote. One that is barred could not take over again.
-  const keepsMaster = input.claim.keepsMaster === true && !registry.bars.includes(registry.master)
+  const keepsMaster = wantsToKeep(state, input.claim, context) && !registry.bars.includes(registry.master)
   const heirs = registry.syncSet.filter((node) => node !== who && (keepsMaster || node !== registry.master))
   const syncSet = verdict.recovering ? [who] : [who, ...heirs]
   const recovery = verdict.recovering ? recoveryAfter(registry, state.hearing, input.claim) : registry.recovery
@@ -70,6 +70,11 @@ export function claim(state: Founded, input: Input<'claim'>, context: RegistryCo
   const step = withLogsAfter(granted(state, next, grant, verdict.why, context, evidence), input.claim)
   const planned = switchoverEvents(registry, next, verdict.why)
   return { ...step, send: [accepted(input.from), ...step.send], events: [...step.events, ...planned] }
+}
+
+/** A claim is known to be fresh only if it follows the arbiter's question to the master in time (RG3). */
+function wantsToKeep({ registry, hearing }: Founded, { keepsMaster }: Claim, { now }: RegistryContext): boolean {
+  return keepsMaster === 'yes' || (keepsMaster === 'if-late' && !isUnanswered(registry, hearing, now))
 }
 
 /** EL6: the acknowledged log lengths go on to count under the granted token. */
