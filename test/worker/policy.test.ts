@@ -40,3 +40,14 @@ test('[PO1, PO2] a policy of another owner, with a gap or beyond the limits is r
   }
   expect(await recorded(C3)).toBe(0)
 })
+
+test('[PO1] of two policies with one number that are sent at once, one is taken and the other is refused', async () => {
+  await threeNodes(C2)
+  const both = await Promise.all([policyOf(C2, 1, { syncReplicas: 2 }), policyOf(C2, 1, { settleTimeMs: 300_000 })])
+  const answers = await Promise.all(both.map(async (notice) => (await sendNotice(notice)).json()))
+  expect(answers).toEqual(
+    expect.arrayContaining([{ added: true }, expect.objectContaining({ error: 'STALE_VERSION' })]),
+  )
+  await expect.poll(() => recorded(C2)).toBe(1)
+  expect((await eventsOf(C2)).filter(({ event }) => event === 'policy-changed')).toHaveLength(1)
+})

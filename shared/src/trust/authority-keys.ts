@@ -26,6 +26,8 @@ export interface Trust extends Pick<Genesis, 'network' | 'authorityKeys'> {
   readonly formerArbiterKeys?: readonly FormerArbiterKey[]
   /** The newest change of each cluster's policy (PO1). Read it with `policyOf`. Default: none. */
   readonly policyChanges?: ReadonlyMap<ClusterId, PolicyChange>
+  /** Every change of a policy, also replaced ones. Default: none. */
+  readonly policyHistory?: readonly PolicyChange[]
 }
 
 /**

@@ -18,7 +18,7 @@ import type { ArbiterKey, AuthorityKeys, OwnerRotation, PolicyChange } from '../
 import { withArbiterKeys } from './arbiter-keys.ts'
 import { type Trust, trustAfter } from './authority-keys.ts'
 import { type ChangeNotice, isChangeNotice, peekChangeNotice } from './change-notice.ts'
-import { type Notice, peekNotice, Revocations, verifyNotice } from './notices.ts'
+import { conflictOf, type Notice, peekNotice, Revocations, verifyNotice } from './notices.ts'
 import { withLostKeys, withOwnerKeys } from './owner-keys.ts'
 import { withPolicyChange } from './policy-changes.ts'
 import { followChanges } from './verify-header.ts'
@@ -56,6 +56,7 @@ export class NoticeBook {
   readonly #changes: AuthorityKeys[] = []
   readonly #rotations: OwnerRotation[] = []
   readonly #arbiterKeys: ArbiterKey[] = []
+  readonly #policyHistory: PolicyChange[] = []
   #policyChanges: ReadonlyMap<ClusterId, PolicyChange> = new Map()
   #known: KnownMembers
   #trust!: Trust
@@ -84,6 +85,11 @@ export class NoticeBook {
     return isNextProof(this.#known, payload)
   }
 
+  /** For a notice that an owner hands in now. */
+  conflictOf(notice: AnyNotice): Failure | null {
+    return notice.kind === 'change' ? null : conflictOf(this.trust, notice)
+  }
+
   /** A live view: notices added later show up in it. */
   get trust(): BookTrust {
     const now = () => this.#trust
@@ -91,6 +97,7 @@ export class NoticeBook {
     const members = () => this.#known.longest
     return {
       network: this.#genesis.network,
+      policyHistory: this.#policyHistory,
       get members() {
         return members()
       },
@@ -128,6 +135,7 @@ export class NoticeBook {
         this.revocations.add(notice.payload)
         return
       case 'policy':
+        this.#policyHistory.push(notice.payload)
         this.#policyChanges = withPolicyChange(this.#policyChanges, notice.payload)
         return
       case 'authorityKeys':
@@ -238,6 +246,7 @@ export class NoticeBook {
     copy.#changes.push(...this.#changes)
     copy.#rotations.push(...this.#rotations)
     copy.#arbiterKeys.push(...this.#arbiterKeys)
+    copy.#policyHistory.push(...this.#policyHistory)
     copy.#policyChanges = this.#policyChanges
     copy.#known = this.#known
     copy.#trust = this.#trust

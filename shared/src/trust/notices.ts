@@ -25,7 +25,7 @@ import {
 import { arbiterKeyProblem } from './arbiter-keys.ts'
 import { knownKeys, type Trust, votersFor, whyOutdated } from './authority-keys.ts'
 import { endOfOwnerKey, rotationProblem } from './owner-keys.ts'
-import { policyChangeProblem } from './policy-changes.ts'
+import { policyChangeProblem, whyOvertaken } from './policy-changes.ts'
 import { peekStatement, typeOf, verifySigned, verifyStatement } from './statements.ts'
 
 export type Notice =
@@ -103,6 +103,22 @@ function whyLate(trust: Trust, { kind, payload }: Notice, signer: PublicKey, now
     return `the owner key that signed the notice was replaced and was valid only until ${isoDate(end)}`
   }
   return whyFormer(trust, payload.cluster) ?? (kind === 'authorityKeys' ? whyOutdated(trust, payload) : null)
+}
+
+/**
+ * Why a verified notice that an owner hands in now would undo another one, or be void beside it; null if not. Call it without a pause before the notice
+ * is stored: verification yields, so two notices with one number can both pass it.
+ */
+export function conflictOf(trust: Trust, { kind, payload }: Notice): Failure | null {
+  const why =
+    kind === 'policy'
+      ? whyOvertaken(trust, clusterOf(trust, payload.cluster)!, payload)
+      : kind === 'memberKey'
+        ? arbiterKeyProblem(trust, payload)
+        : kind === 'ownerRotation'
+          ? rotationProblem(trust, payload)
+          : null
+  return why === null ? null : failure('STALE_VERSION', `another change came first, and this one is not made: ${why}`)
 }
 
 function contentProblem(trust: Trust, cluster: GenesisCluster, { kind, payload }: Notice): string | null {

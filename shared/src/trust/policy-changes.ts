@@ -1,10 +1,19 @@
 /** The policies that follow from the owners' notices (PO1). */
 
-import type { ClusterId } from '../base/ids.ts'
+import { encodeCanonical } from '../base/codec/cbor.ts'
+import { sha256 } from '../base/crypto/hash-node.ts'
+import type { ClusterId, Hash } from '../base/ids.ts'
 import type { RegistryInput } from '../core/mastership/registry/messages.ts'
 import { recordedPolicy } from '../core/mastership/registry/policy.ts'
 import type { Registry } from '../core/mastership/registry/types.ts'
-import { firstPolicy, isNewerPolicy, type NumberedPolicy } from '../formats/genesis/cluster-policy.ts'
+import {
+  changedFields,
+  firstPolicy,
+  isNewerPolicy,
+  type NumberedPolicy,
+  POLICY_FIELDS,
+  policyValue,
+} from '../formats/genesis/cluster-policy.ts'
 import type { ClusterPolicy, GenesisCluster } from '../formats/genesis/genesis.ts'
 import { timingProblem } from '../formats/genesis/timings.ts'
 import type { PolicyChange } from '../formats/statements/types.ts'
@@ -31,6 +40,12 @@ export function policiesOf(trust: Changes & Pick<Trust, 'clusters'>): ReadonlyMa
   return new Map(trust.clusters.map((known) => [known.cluster, policyOf(trust, known)]))
 }
 
+/** What the next change names as its predecessor. */
+export function policyHash({ sequence, issuedAt, policy }: NumberedPolicy): Hash {
+  const values = POLICY_FIELDS.map((field) => policyValue(policy, field))
+  return sha256(encodeCanonical(['baton-policy/1', sequence, issuedAt, values]))
+}
+
 /** The newest change of each cluster, after a verified one has arrived. */
 export function withPolicyChange(
   changes: ReadonlyMap<ClusterId, PolicyChange>,
@@ -48,6 +63,32 @@ export function policyChangeProblem(trust: Trust, known: GenesisCluster, change:
   const next = policyOf(trust, known).sequence + 1
   if (change.sequence > next) return `it is policy ${change.sequence} of ${known.cluster}, but the next one is ${next}`
   return policyProblem(change.policy, known.policy)
+}
+
+/**
+ * PO1: why a change must not enter the network, or null: it would undo a change that its owner has not seen. A change that has entered elsewhere is
+ * taken all the same, so that all agree.
+ */
+export function whyOvertaken(trust: Trust, known: GenesisCluster, change: PolicyChange): string | null {
+  const { cluster, sequence, previous } = change
+  // A rotation of the owner key signs every change again.
+  if (withNumberOf(trust, change).some((one) => policyHash(one) === policyHash(change))) return null
+  const present = policyOf(trust, known)
+  if (sequence > present.sequence && (previous === undefined || previous === policyHash(present))) return null
+  const reason = trust.policyChanges?.get(cluster)?.reason
+  const now = `policy ${present.sequence}${reason === undefined ? '' : ` (${JSON.stringify(reason)})`}`
+  return sequence > present.sequence
+    ? `it follows another policy ${sequence - 1} than the one in force, which is ${now} of ${cluster}`
+    : `it is policy ${sequence} of ${cluster}, which already has ${now}`
+}
+
+/** PO1: the changes with the same number and other values. They have entered the network at different places, before either was known at the other. */
+export function rivalsOf(trust: Trust, change: PolicyChange): readonly PolicyChange[] {
+  return withNumberOf(trust, change).filter(({ policy }) => changedFields(policy, change.policy).length > 0)
+}
+
+function withNumberOf({ policyHistory = [] }: Trust, { cluster, sequence }: PolicyChange): readonly PolicyChange[] {
+  return policyHistory.filter((one) => one.cluster === cluster && one.sequence === sequence)
 }
 
 /** PO2: why an owner cannot change to this policy, as one line; null if it can. @param first its values are allowed even beyond the bounds */

@@ -2,9 +2,12 @@ import { appendFileSync, mkdtempSync, readFileSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import type { KeyPair } from '@baton/shared/base/crypto/keys'
-import type { UnixMs } from '@baton/shared/base/ids'
+import type { Jws, UnixMs } from '@baton/shared/base/ids'
 import { LIMITS } from '@baton/shared/base/limits'
+import type { NumberedPolicy } from '@baton/shared/formats/genesis/cluster-policy'
+import { firstPolicy } from '@baton/shared/formats/genesis/cluster-policy'
 import type { Revocation } from '@baton/shared/formats/statements/types'
+import { policyHash, rivalsOf } from '@baton/shared/trust/policy-changes'
 import { signStatement } from '@baton/shared/trust/statements'
 import { expect, onTestFinished, test } from 'vitest'
 import { NodeNotices } from '../../../node-runtime/src/setup/identity/node-notices.ts'
@@ -110,4 +113,30 @@ test('[ID1, ID8] an owner’s new key survives a restart, and notices signed wit
   expect(again.all()).toEqual([rotation, anew, old])
   expect(again.aboutKeys()).toEqual([rotation])
   expect(again.trust.ownerKeyEnds).toEqual([{ cluster, key: OWNER_C1.publicKey, at: until }])
+})
+
+const FIRST = firstPolicy(GENESIS.clusters[0]!.policy)
+
+async function policyAfter(before: NumberedPolicy, settleTimeMs: number) {
+  const place = { sequence: before.sequence + 1, previous: policyHash(before) }
+  const change = { ...PAYLOADS.policy, ...place, policy: { ...before.policy, settleTimeMs } }
+  return { change, statement: await signStatement('policy', change, OWNER_C1.privateKey) }
+}
+
+test('[PO1] a policy enters only on top of the one in force, and one that has entered elsewhere is taken all the same', async () => {
+  const { notices } = opened()
+  const handIn = async ({ statement }: { readonly statement: Jws }) =>
+    (await notices.take([statement], null, true)).refused[0]?.refusal.code ?? 'taken'
+  const [one, other] = [await policyAfter(FIRST, 2_000), await policyAfter(FIRST, 1_000)]
+  const outcomes = await Promise.all([one, other].map(handIn))
+  expect(outcomes.toSorted()).toEqual(['STALE_VERSION', 'taken'])
+  const [won, lost] = outcomes[0] === 'taken' ? [one, other] : [other, one]
+  expect(await handIn(won)).toBe('taken')
+  expect(await handIn(await policyAfter(lost.change, 3_000))).toBe('STALE_VERSION')
+  expect(await handIn(await policyAfter(won.change, 3_000))).toBe('taken')
+  expect(await handIn(lost)).toBe('STALE_VERSION')
+
+  expect(rivalsOf(notices.trust, won.change)).toEqual([])
+  expect((await notices.take([lost.statement])).fresh).toEqual([lost.statement])
+  expect(rivalsOf(notices.trust, won.change)).toEqual([lost.change])
 })

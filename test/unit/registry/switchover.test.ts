@@ -70,6 +70,17 @@ describe('a planned switchover', () => {
     expect(cluster.claim(C, planned('s-2'))).toEqual({ ok: true })
   })
 
+  test('[DR1] a drill records its return to the present master, and that record moves nothing', () => {
+    const cluster = foundedCluster()
+    cluster.operator(switchover(A, cluster.now + 1_000))
+    expect(cluster.registry.switchover).toBeNull()
+    cluster.operator(switchover(A, cluster.now + 1_000, 'drill-1'))
+    expect(cluster.registry.switchover).toMatchObject({ id: 'drill-1', to: A, due: false })
+    cluster.now += 1_000
+    cluster.send({ kind: 'tick' })
+    expect(cluster.registry).toMatchObject({ master: A, epoch: 1, switchover: null })
+  })
+
   test('[RG10] is delayed by a later pause', () => {
     const cluster = foundedCluster()
     cluster.operator(switchover(B))

@@ -59,7 +59,7 @@ export interface DirectoryApi {
   /** The members after the newest change that is proven here (MB42). */
   members(): Promise<Result<MemberSet>>
   /** Stores an owner-signed notice, or the proof of a change of the members, from any sender. Repeats are idempotent (ID8). @param source for the event when it is refused */
-  notice(statement: Jws, source: string): Promise<Result<{ readonly added: boolean }>>
+  notice(statement: Jws, source: string, isPassedOn?: boolean): Promise<Result<{ readonly added: boolean }>>
   notices(): Promise<Result<readonly Jws[]>>
   /** RG11: records the refusal, unless its source already has too many. */
   unread(request: UnreadRequest, source: string): Promise<Result<null>>

@@ -93,9 +93,9 @@ export class NetworkDirectory extends DurableObject<Env> implements DirectoryApi
     })
   }
 
-  async notice(statement: Jws, source: string): Promise<Result<{ readonly added: boolean }>> {
+  async notice(statement: Jws, source: string, isPassedOn = false): Promise<Result<{ readonly added: boolean }>> {
     return this.#with(async (config) => {
-      const taken = await this.#notices.take(statement, Date.now() as UnixMs)
+      const taken = await this.#notices.take(statement, Date.now() as UnixMs, isPassedOn)
       if (taken.ok) {
         if (taken.value.added && isChangeNotice(statement)) await this.#membersChanged(config)
         this.#pushNotices(config)

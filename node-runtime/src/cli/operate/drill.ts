@@ -3,6 +3,7 @@ import { join, resolve } from 'node:path'
 import { isDeepStrictEqual } from 'node:util'
 import { BatonError, messageOf } from '@baton/shared/base/errors'
 import { Access } from '../../operator/drill/access.ts'
+import { announce, withdraw } from '../../operator/drill/announce.ts'
 import { gatherEvidence } from '../../operator/drill/gather.ts'
 import { Journal, type Settings } from '../../operator/drill/journal.ts'
 import type { Wish } from '../../operator/drill/plan.ts'
@@ -99,7 +100,11 @@ async function run(
   options: DrillOptions,
 ): Promise<void> {
   const { beginning, probers } = await beginDrill(access, prepared, signer)
-  const journal = await Journal.create(folder, { ...beginning, settings })
+  refuse(await announce(access, prepared.plan))
+  const journal = await Journal.create(folder, { ...beginning, settings }).catch(async (error: unknown) => {
+    await withdraw(access, prepared.plan)
+    throw error
+  })
   const { interrupted, tell } = attend(journal, options)
   const dismiss = await callUnderstudy(folder, finishOptions(options, signer))
   await runDrill(access, journal, { probers, interrupted, tell })

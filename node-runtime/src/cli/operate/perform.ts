@@ -17,6 +17,8 @@ export interface Operation {
   readonly danger?: string
   /** The part of the registry that the decision depends on. If it has changed since the dry run, the operation is not done (RG1). */
   readonly seen?: (state: RegistryView) => unknown
+  /** What an operator has recorded before and this operation replaces, in words; null for nothing. It counts as `seen` too. */
+  readonly replaces?: (state: RegistryView) => string | null
 }
 
 /** The registry may also change in a part that does not matter for this operation: then the operation is repeated with the new version. */
@@ -28,10 +30,18 @@ export async function perform(
   operation: Operation,
   options: OperationOptions,
 ): Promise<OperationAnswer | null> {
-  const { name, cluster, fields = {}, danger, seen } = operation
+  const { name, cluster, fields = {}, danger, replaces } = operation
+  const seen = replaces
+    ? (state: RegistryView) => JSON.stringify([operation.seen?.(state), replaces(state)])
+    : operation.seen
   const why = options.reason ?? `baton ${name}`
   const before = seen === undefined ? null : (await client.status(cluster)).state
   const would = await client.operate(cluster, name, { ...fields, why, dryRun: true })
+  const replaced = before === null || would.state?.version === before.version ? null : (replaces?.(before) ?? null)
+  if (replaced !== null) {
+    const warning = `this replaces ${replaced}`
+    process.stderr.write(`${options.json === true ? JSON.stringify({ warning }) : `warning: ${warning}`}\n`)
+  }
   if (options.dryRun === true) {
     report(would, true, options)
     return null

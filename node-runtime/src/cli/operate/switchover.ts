@@ -1,6 +1,8 @@
 import { randomUUID } from 'node:crypto'
 import { BatonError } from '@baton/shared/base/errors'
+import { isoDate } from '@baton/shared/base/iso-date'
 import { LIMITS } from '@baton/shared/base/limits'
+import type { RegistryView } from '@baton/shared/formats/registry-view'
 import type { AuthorityClient } from '../../client/authority-client.ts'
 import { parseTime, printTime } from '../duration.ts'
 import { connected } from '../operator-connection.ts'
@@ -21,12 +23,21 @@ export async function switchover(cluster: string, options: Options['switchover']
     const fields = { id: randomUUID(), to: options.to ?? null, at, clock: now }
     if (at !== 0 && at < now - LIMITS.switchoverLateMs) await refusePast(client, cluster, fields)
     const { state: before } = await founded(client, cluster)
-    const done = await perform(client, { name: 'switchover', cluster, fields, seen: masterOf }, options)
+    const done = await perform(
+      client,
+      { name: 'switchover', cluster, fields, seen: masterOf, replaces: planned },
+      options,
+    )
     if (options.at !== undefined) printTime('--at', 'the switch is due at', at, options)
     if (done?.state?.switchover?.due === true && options.wait !== false) {
       await awaitSwitch(client, cluster, before, options)
     }
   })
+}
+
+function planned({ switchover }: RegistryView): string | null {
+  if (!switchover) return null
+  return `the switchover that ${switchover.by} has planned for ${isoDate(switchover.at)} (${JSON.stringify(switchover.why)})`
 }
 
 /**

@@ -8,7 +8,7 @@ import { LIMITS } from '@baton/shared/base/limits'
 import { clusterPolicySchema } from '@baton/shared/formats/genesis/cluster'
 import { changedFields } from '@baton/shared/formats/genesis/cluster-policy'
 import { type ClusterPolicy, type Genesis, TIMING_PRESETS } from '@baton/shared/formats/genesis/genesis'
-import { policyOf, policyProblem } from '@baton/shared/trust/policy-changes'
+import { policyHash, policyOf, policyProblem } from '@baton/shared/trust/policy-changes'
 import { writeNewFile } from '../../platform/files/write-files.ts'
 import { print, printJson } from '../../platform/program/command-io.ts'
 import { shellWord } from '../../platform/text/shell-word.ts'
@@ -48,7 +48,8 @@ async function change(
     return print(`${cluster} already has these values: nothing was changed`)
   }
   const issuedAt = Date.now() as UnixMs
-  const next = { network: genesis.network, cluster, sequence: before.sequence + 1, policy, reason, issuedAt }
+  const place = { sequence: before.sequence + 1, previous: policyHash(before) }
+  const next = { network: genesis.network, cluster, ...place, policy, reason, issuedAt }
   if (!(await mayChange(known, next, source, options))) return
   const statement = await signAsOwner(genesis, 'policy', next, await ownerSigner(options), ownerChanges)
   if (out !== undefined) writeNewFile(resolve(out), `${statement}\n`)

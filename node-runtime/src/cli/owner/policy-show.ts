@@ -1,11 +1,12 @@
 /** `baton policy show`: the policies of the clusters and of the network, and who lacks one (PO6). */
 
 import type { ClusterId } from '@baton/shared/base/ids'
-import { describeLag, describeTimings } from '@baton/shared/formats/genesis/cluster-policy'
+import { describeChanges, describeLag, describeTimings } from '@baton/shared/formats/genesis/cluster-policy'
 import type { ClusterPolicy } from '@baton/shared/formats/genesis/genesis'
 import { newestSet, presentIn } from '@baton/shared/formats/members/member-list'
+import type { PolicyChange } from '@baton/shared/formats/statements/types'
 import { lacksPolicy } from '@baton/shared/insight/overview'
-import { policyOf } from '@baton/shared/trust/policy-changes'
+import { policyOf, rivalsOf } from '@baton/shared/trust/policy-changes'
 import { networkPolicyLines } from '../../operator/network/changes/network-policy.ts'
 import { print, printJson } from '../../platform/program/command-io.ts'
 import { formatTable } from '../../platform/text/table.ts'
@@ -21,6 +22,8 @@ interface Shown {
   readonly policy: ClusterPolicy
   /** Null: a node of another cluster was asked. */
   readonly now: ClusterNow | null
+  /** Changes with the same number, which this policy has replaced (PO1). */
+  readonly lost: readonly PolicyChange[]
 }
 
 const HEADING = [
@@ -46,17 +49,21 @@ export async function policyShow(options: Options['policy']['show']): Promise<vo
     const all: Shown[] = []
     for (const listed of clusters) {
       const { sequence, policy } = policyOf(trust, listed)
-      all.push({ cluster: listed.cluster, sequence, policy, now: await source.cluster(listed.cluster) })
+      const change = trust.policyChanges?.get(listed.cluster)
+      const lost = change === undefined ? [] : rivalsOf(trust, change)
+      all.push({ cluster: listed.cluster, sequence, policy, lost, now: await source.cluster(listed.cluster) })
     }
     return { shown: all, network: options.cluster === undefined ? set.policy : null }
   })
   if (options.json === true) {
-    for (const { now, ...one } of shown) printJson({ ...one, recordedPolicy: now?.recordedPolicy, nodes: now?.nodes })
+    for (const { now, lost, ...one } of shown) {
+      printJson({ ...one, ...(lost.length > 0 && { lost }), recordedPolicy: now?.recordedPolicy, nodes: now?.nodes })
+    }
     if (network !== null) printJson({ network: genesis.network, policy: network })
     return
   }
   print(formatTable([HEADING, ...shown.map(row)]))
-  for (const line of shown.flatMap(lagLines)) print(line)
+  for (const line of [...shown.flatMap(lostLines), ...shown.flatMap(lagLines)]) print(line)
   if (network !== null) print([`\nnetwork ${genesis.network}`, ...networkPolicyLines(network)].join('\n  '))
 }
 
@@ -65,6 +72,13 @@ function row({ cluster, sequence, policy }: Shown): string[] {
   const times = [recoverAfterMs, settleTimeMs].map((ms) => `${ms / 1_000} s`)
   const values = [describeTimings(policy), durability, syncReplicas, recovery, ...times, switchesPerHour]
   return [cluster, sequence, ...values, barsEnd ?? 'verified'].map(String)
+}
+
+function lostLines({ cluster, sequence, policy, lost }: Shown): readonly string[] {
+  return lost.map(
+    (one) =>
+      `another policy ${sequence} of ${cluster} (${JSON.stringify(one.reason)}) does not count. It differs in: ${describeChanges(policy, one.policy)}`,
+  )
 }
 
 function lagLines({ cluster, sequence, now }: Shown): readonly string[] {

@@ -193,10 +193,10 @@ export class Membership {
     if (fresh.length > 0) this.#spread(fresh, from !== null)
   }
 
-  /** A notice from a client of the API. False if it was known. @throws BatonError STATEMENT_INVALID, BAD_REQUEST, BUSY */
+  /** A notice from a client of the API. False if it was known. @throws BatonError STATEMENT_INVALID, STALE_VERSION, BAD_REQUEST, BUSY */
   async takeNotice(statement: Jws): Promise<boolean> {
     if (!this.#hasStarted) throw new BatonError('BUSY', 'this node is still starting')
-    const { fresh, refused } = await this.#notices.take([statement], this.#node.clock.wallNow())
+    const { fresh, refused } = await this.#notices.take([statement], this.#node.clock.wallNow(), true)
     const [first] = refused
     if (first !== undefined) throw new BatonError(first.refusal.code, first.refusal.why)
     if (fresh.length > 0) this.#spread(fresh, true)

@@ -3,6 +3,7 @@ import { randomBytes } from 'node:crypto'
 import { BatonError } from '@baton/shared/base/errors'
 import type { NodeId } from '@baton/shared/base/ids'
 import { LIMITS } from '@baton/shared/base/limits'
+import { DRILL_MARK } from '@baton/shared/core/mastership/registry/grants/switchover'
 import type { Genesis } from '@baton/shared/formats/genesis/genesis'
 import type { Overview } from '@baton/shared/insight/overview'
 import type { NodeStatus } from '../../api/node-service.ts'
@@ -11,7 +12,6 @@ import { BatonClient } from '../../client/baton-client.ts'
 import type { ApplicationModule } from '../../setup/application-module.ts'
 import { Sources, type SourcesOptions } from '../console/local/sources.ts'
 import type { Part, Plan } from './format.ts'
-import { SWITCHOVER_MARK } from './plan.ts'
 
 export interface Trusted {
   readonly genesis: Genesis
@@ -22,6 +22,14 @@ export interface Trusted {
 export interface NodeAddress {
   readonly node: NodeId
   readonly url: string
+}
+
+interface When {
+  /** By the clock of the arbiter; 0: now. */
+  readonly at?: number
+  readonly dryRun?: boolean
+  /** Only if the registry has this version. */
+  readonly against?: number | undefined
 }
 
 const NODE_ANSWER_MS = 5_000
@@ -59,10 +67,22 @@ export class Access {
     return arbiter
   }
 
-  /** @param at by the clock of the arbiter; 0: now @throws BatonError of the arbiter */
-  async switchover(plan: Plan, { cluster }: Part, to: NodeId, { at = 0, dryRun = false } = {}): Promise<void> {
-    const id = `${SWITCHOVER_MARK}${plan.id}-${randomBytes(4).toString('hex')}`
-    await this.arbiter(cluster).operate(cluster, 'switchover', { id, to, at, why: whyOf(plan), dryRun })
+  /** @throws BatonError of the arbiter */
+  async switchover(
+    plan: Plan,
+    { cluster }: Part,
+    to: NodeId,
+    { at = 0, dryRun = false, against }: When = {},
+  ): Promise<void> {
+    const id = `${DRILL_MARK}${plan.id}-${randomBytes(4).toString('hex')}`
+    await this.arbiter(cluster).operate(cluster, 'switchover', {
+      id,
+      to,
+      at,
+      why: whyOf(plan),
+      dryRun,
+      ...(against !== undefined && { against }),
+    })
   }
 
   async cancelSwitchover(plan: Plan, { cluster }: Part, against: number): Promise<void> {

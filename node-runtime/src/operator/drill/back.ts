@@ -10,7 +10,7 @@ import type { Access } from './access.ts'
 import { type Part, stepOfKind } from './format.ts'
 import { runHostCommand } from './host-commands.ts'
 import type { Journal } from './journal.ts'
-import { masterOf, SWITCHOVER_MARK } from './plan.ts'
+import { isOfDrill, masterOf } from './plan.ts'
 import { isSpread, lacksOf } from './redundancy.ts'
 import { Arrival, factsOf, lookUntil, missingNow } from './watch.ts'
 
@@ -82,7 +82,7 @@ export class WayBack {
   async #advancePart(part: Part, facts: ClusterFacts): Promise<string | null> {
     const { plan } = this.#journal
     const { cluster, switchover, version } = facts
-    const isOurs = switchover?.id.startsWith(`${SWITCHOVER_MARK}${plan.id}`) === true
+    const isOurs = isOfDrill(facts, plan)
     if (switchover?.due) return `A switchover of ${cluster} is under way.`
     const [master, target] = [masterOf(facts)?.node, this.#targetOf(part, facts)]
     if (master === undefined || target === undefined) return `${part.home.node} is not in the sync set yet.`

@@ -2,6 +2,7 @@
 
 import { BatonError } from '@baton/shared/base/errors'
 import type { ClusterId, SiteId } from '@baton/shared/base/ids'
+import { DRILL_MARK } from '@baton/shared/core/mastership/registry/grants/switchover'
 import type { OperatorToken } from '@baton/shared/formats/statements/types'
 import { type ClusterOutcome, NO_LOSS } from '@baton/shared/insight/cluster-outcome'
 import { explainLoss } from '@baton/shared/insight/loss'
@@ -30,9 +31,6 @@ export interface Planned {
   /** Sentences. With any, the drill does not begin. */
   readonly refusals: readonly string[]
 }
-
-/** Every switchover of a drill has an id that begins so. */
-export const SWITCHOVER_MARK = 'drill-'
 
 const GOES_ON: readonly ClusterOutcome['outcome'][] = ['unaffected', 'drops-standby', 'fails-over']
 
@@ -79,7 +77,7 @@ export function planDrill(overview: Overview, wish: Wish): Planned {
 }
 
 /** From the beginning until the network is whole, if every bound is used up. */
-function longestMs({ crash, parts, holdMs, bounds }: Plan): number {
+export function longestMs({ crash, parts, holdMs, bounds }: Plan): number {
   return (crash === null ? 0 : bounds.returnMs) + parts.length * bounds.switchMs + holdMs + bounds.returnMs
 }
 
@@ -162,10 +160,14 @@ function partRefusals(facts: ClusterFacts, wish: Wish): readonly string[] {
   ].filter((refusal) => refusal !== false)
 }
 
+export function isOfDrill({ switchover }: ClusterFacts, { id }: Plan): boolean {
+  return switchover?.id.startsWith(`${DRILL_MARK}${id}`) === true
+}
+
 /** A drill plans its return at the arbiter, so two drills see each other. */
-function switchoverRefusal({ cluster, switchover }: ClusterFacts, takesPart: boolean): readonly string[] {
+export function switchoverRefusal({ cluster, switchover }: ClusterFacts, takesPart: boolean): readonly string[] {
   if (switchover === null) return []
-  if (switchover.id.startsWith(SWITCHOVER_MARK)) return [`Another drill of ${cluster} has not returned yet.`]
+  if (switchover.id.startsWith(DRILL_MARK)) return [`Another drill of ${cluster} has not returned yet.`]
   return takesPart || switchover.due ? [`A switchover of ${cluster} is planned.`] : []
 }
 

@@ -105,11 +105,16 @@ export class NodeNotices {
    * @throws BatonError STORAGE_FAILED
    * @param now rejects notices signed with an owner key that is no longer valid at this time; null: the notices come from the authority, which checks
    *   that
+   * @param isHandedIn the notice enters the network here, and is refused if another one came first (PO1)
    */
-  async take(statements: readonly Jws[], now: UnixMs | null = null): Promise<TakenNotices> {
+  async take(statements: readonly Jws[], now: UnixMs | null = null, isHandedIn = false): Promise<TakenNotices> {
     const unknown = statements.filter((statement) => !this.#known.has(statement))
     if (unknown.length === 0) return { fresh: [], changes: 0, refused: [] }
     const { verified, refused } = await this.#book.verifyAll(unknown, now)
+    for (const { statement, notice } of isHandedIn ? verified : []) {
+      const refusal = this.#known.has(statement) ? null : this.#book.conflictOf(notice)
+      if (refusal !== null) return { fresh: [], changes: 0, refused: [{ statement, refusal }] }
+    }
     const taken = this.#lacking(verified)
     // Stored first: a notice that counts as known is not taken a second time.
     if (taken.length > 0) this.#append(taken.map(({ statement }) => statement))

@@ -3,7 +3,7 @@
 import type { ClusterId, UnixMs } from '@baton/shared/base/ids'
 import { describeChanges } from '@baton/shared/formats/genesis/cluster-policy'
 import { type ClusterPolicy, TIMING_PRESETS } from '@baton/shared/formats/genesis/genesis'
-import { policiesOf } from '@baton/shared/trust/policy-changes'
+import { policiesOf, policyHash } from '@baton/shared/trust/policy-changes'
 import { IdentityClient } from '../../setup/identity/identity-client.ts'
 import { askNotices } from '../../setup/identity/known-notices.ts'
 import { signAsOwner } from '../../setup/identity/owner-signer.ts'
@@ -59,6 +59,7 @@ async function send(network: DemoNetwork, cluster: ClusterId, policy: ClusterPol
     network: genesis.network,
     cluster,
     sequence,
+    previous: policyHash(before),
     policy,
     reason: 'baton demo',
     issuedAt: Date.now() as UnixMs,

@@ -11,7 +11,7 @@ export interface NumberedPolicy {
   readonly policy: ClusterPolicy
 }
 
-const POLICY_FIELDS = [
+export const POLICY_FIELDS = [
   'heartbeatMs',
   'suspectAfterMs',
   'masterTtlMs',

@@ -278,6 +278,7 @@ export const policy = z.object({
   policy: clusterPolicySchema,
   reason: z.string().max(LIMITS.operatorTextCharacters),
   issuedAt: id.unixMs,
+  previous: id.hash.optional(),
 })
 
 export const answer = z.object({ statement: id.jws, nonce: id.count, reply: z.string() })

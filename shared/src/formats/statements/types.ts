@@ -449,6 +449,8 @@ export interface GrantVote extends Grant {
 export interface PolicyChange extends NumberedPolicy {
   readonly network: NetworkId
   readonly cluster: ClusterId
+  /** The hash of the policy that the owner has changed. Programs before 0.4.0 do not name it. */
+  readonly previous?: Hash | undefined
   readonly reason: string
 }
 

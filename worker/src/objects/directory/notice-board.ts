@@ -42,13 +42,19 @@ export class NoticeBoard {
     return this.#store.book.provenChanges
   }
 
-  /** Returns whether the notice was new; repeats succeed. Rotations of owner keys are recorded here, one for each number (ID1). */
-  async take(statement: Jws, at: UnixMs): Promise<Result<{ readonly added: boolean }>> {
+  /**
+   * Returns whether the notice was new; repeats succeed. Rotations of owner keys are recorded here, one for each number (ID1).
+   * @param isPassedOn the notice has entered the network at a node, so it is too late to refuse it for a conflict (PO1)
+   */
+  async take(statement: Jws, at: UnixMs, isPassedOn = false): Promise<Result<{ readonly added: boolean }>> {
     if (typeOf(statement) === STATEMENT_TYPES.ownerRotation) return this.#record(statement, at)
     if (this.#store.has(statement)) return success({ added: false })
     const { verified, refused } = await this.#store.book.verifyAll([statement], at)
     if (refused[0] !== undefined) return refused[0].refusal
     const [one] = verified
+    const isNew = one !== undefined && !isPassedOn && !this.#store.has(statement)
+    const conflict = isNew ? this.#store.book.conflictOf(one.notice) : null
+    if (conflict !== null) return conflict
     const added = one !== undefined && this.#store.add(one, at)
     if (added || one === undefined || one.notice.kind === 'change' || this.#store.has(statement))
       return success({ added })

@@ -2,15 +2,15 @@
 
 import { BatonError } from '@baton/shared/base/errors'
 import type { ClusterId, Jws } from '@baton/shared/base/ids'
-import { changedFields, describeLag, type NumberedPolicy } from '@baton/shared/formats/genesis/cluster-policy'
+import { describeChanges, describeLag, isNewerPolicy } from '@baton/shared/formats/genesis/cluster-policy'
 import type { Genesis, GenesisCluster } from '@baton/shared/formats/genesis/genesis'
 import { clusterOf } from '@baton/shared/formats/genesis/schema'
 import type { PolicyChange } from '@baton/shared/formats/statements/types'
 import { lacksPolicy } from '@baton/shared/insight/overview'
 import type { Trust } from '@baton/shared/trust/authority-keys'
 import { hasRoomForNotice } from '@baton/shared/trust/notice-room'
-import { peekNotice } from '@baton/shared/trust/notices'
-import { policyOf } from '@baton/shared/trust/policy-changes'
+import { conflictOf, peekNotice } from '@baton/shared/trust/notices'
+import { policyOf, rivalsOf } from '@baton/shared/trust/policy-changes'
 import { type OutputOptions, print, printJson } from '../../../platform/program/command-io.ts'
 import { askNotices, type KnownNotices } from '../../../setup/identity/known-notices.ts'
 import { lookUntil } from '../../operate/look-until.ts'
@@ -21,6 +21,7 @@ export interface DeliveryOptions extends OutputOptions {
   readonly dryRun?: boolean
 }
 
+const REPEAT = 'see `baton policy show`, and repeat the change if it is still needed'
 const IN_FORCE_MS = 20_000
 /** Places among the notices that changes of the policy leave to revocations. */
 const SPARE_NOTICES = 8
@@ -69,7 +70,7 @@ export async function deliver(
   { json }: OutputOptions,
 ): Promise<void> {
   const { cluster, sequence, policy } = change
-  await source.notice(statement)
+  await send(genesis, source, statement, change)
   const behind = ({ nodes }: ClusterNow) => nodes.filter((node) => lacksPolicy({ policyNumber: sequence }, node))
   const isThere = (now: ClusterNow) =>
     now.recordedPolicy >= sequence && behind(now).every(({ policyNumber }) => policyNumber === null)
@@ -77,7 +78,7 @@ export async function deliver(
     (await lookUntil(IN_FORCE_MS, () => seen(source, cluster).then((one) => (isThere(one) ? one : null)))) ??
     (await seen(source, cluster))
   const { trust } = await askNotices(source, genesis)
-  checkCounts(change, policyOf(trust, clusterIn(trust, cluster)))
+  checkAlone(trust, change)
   const master = now.nodes.find(({ role }) => role === 'master')
   const lacking = [
     ...(now.recordedPolicy >= sequence ? [] : ['the arbiter']),
@@ -99,16 +100,31 @@ export async function deliver(
   for (const line of lags) print(line)
 }
 
-/** Two holders of the owner key may have signed at once. */
-function checkCounts(change: PolicyChange, newest: NumberedPolicy): void {
-  if (newest.sequence !== change.sequence || changedFields(newest.policy, change.policy).length === 0) return
-  throw new BatonError(
-    'STALE_VERSION',
-    `another policy ${change.sequence} of ${change.cluster} was signed later, and counts`,
-    {
-      remedy: 'see `baton policy show`, and repeat the change if it is still needed',
-    },
-  )
+/** The signer may have taken minutes. A source of 0.3.0 does not refuse a change that another one has overtaken, so this looks first. */
+async function send(genesis: Genesis, source: PolicySource, statement: Jws, change: PolicyChange): Promise<void> {
+  const overtaken = (message: string) => new BatonError('STALE_VERSION', message, { remedy: REPEAT })
+  const conflict = conflictOf((await askNotices(source, genesis)).trust, { kind: 'policy', payload: change })
+  if (conflict !== null) throw overtaken(conflict.why)
+  await source.notice(statement).catch((error: unknown) => {
+    throw error instanceof BatonError && error.code === 'STALE_VERSION' ? overtaken(error.message) : error
+  })
+}
+
+/** Two changes that are handed to different nodes at the same moment are both taken, and one of them counts. Both commands say so. */
+function checkAlone(trust: Trust, change: PolicyChange): void {
+  const rivals = rivalsOf(trust, change)
+  const rival = rivals.find((one) => isNewerPolicy(one, change)) ?? rivals[0]
+  if (rival === undefined) return
+  const other = `another policy ${change.sequence} of ${change.cluster} (${JSON.stringify(rival.reason)})`
+  throw isNewerPolicy(rival, change)
+    ? new BatonError('STALE_VERSION', `${other} was signed later, and counts`, { remedy: REPEAT })
+    : new BatonError(
+        'STALE_VERSION',
+        `this policy counts, but has replaced ${other}, which was sent at the same time`,
+        {
+          remedy: `repeat the other change if it is still needed. It differs in: ${describeChanges(change.policy, rival.policy)}`,
+        },
+      )
 }
 
 async function seen(source: PolicySource, cluster: ClusterId): Promise<ClusterNow> {

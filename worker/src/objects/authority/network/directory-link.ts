@@ -175,7 +175,7 @@ export class DirectoryLink {
   }
 
   async notice(statement: Jws): Promise<void> {
-    await attempt(() => this.#directory().notice(statement, this.#cluster))
+    await attempt(() => this.#directory().notice(statement, this.#cluster, true))
   }
 
   /** Null when there is no move, or the directory is unreachable. */

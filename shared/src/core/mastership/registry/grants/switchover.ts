@@ -25,14 +25,19 @@ import type { FoundedRegistry, Hearing, RegistryState } from '../types.ts'
 type Founded = RegistryState & { readonly registry: FoundedRegistry }
 type Asked = Extract<OperatorAction, { readonly act: 'switchover' }>
 
+/** Every switchover of a drill has an id that begins so. */
+export const DRILL_MARK = 'drill-'
+
 /** Records a switchover. One that is due now must be possible now; a later one is checked when it is due. */
 export function askSwitchover(state: Founded, asked: Asked, by: Operator, context: RegistryContext): Ruling {
   const { registry, hearing } = state
   const { id, to } = asked
   const { wallClock } = context
   if (registry.switchover?.id === id) return { ruling: 'repeat', why: `switchover ${id} was requested before` }
-  if (to === registry.master) return { ruling: 'repeat', why: `${to} is the master` }
   const at = Math.max(asked.at, wallClock) as UnixMs
+  // DR1: a drill announces itself by planning its return while the master is still in place.
+  const isAnnouncement = at > wallClock && id.startsWith(DRILL_MARK)
+  if (to === registry.master && !isAnnouncement) return { ruling: 'repeat', why: `${to} is the master` }
   if (at - wallClock > LIMITS.switchoverAheadMs) {
     return refuse(refusal('BAD_REQUEST', `a switchover can be planned at most ${LIMITS.switchoverAheadMs} ms ahead`))
   }
@@ -105,6 +110,7 @@ export function tendSwitchover(state: Founded, context: RegistryContext): Regist
     const hasStandby = electableStandbys(registry, hearing, wallClock).length > 0
     return drop(state, switchover, `no standby took over in time${hasStandby ? '' : ', because there is none now'}`)
   }
+  if (switchover.to === registry.master) return drop(state, switchover, `${switchover.to} is the master`)
   const heir = frozenRefusal(registry) ?? heirOf(registry, hearing, switchover.to, wallClock)
   if ('code' in heir) return drop(state, switchover, heir.why, heir.code)
   const due = { ...switchover, to: heir.node, due: true }
@@ -119,7 +125,8 @@ export function tendSwitchover(state: Founded, context: RegistryContext): Regist
 /** The event for a planned switchover that a grant has ended. Any grant ends it, because it was requested under the previous token. */
 export function switchoverEvents(was: FoundedRegistry, is: FoundedRegistry, granted: string): readonly RegistryEvent[] {
   const { switchover } = was
-  if (switchover === null) return []
+  // The announcement of a drill has asked for no switch.
+  if (switchover === null || switchover.to === was.master) return []
   const evidence = { kind: 'switchover', switchover } as const
   const { by: who } = switchover
   if (switchover.due && is.master === switchover.to) {
