@@ -8,6 +8,7 @@ import type { NetworkId, Version } from '@baton/shared/base/ids'
 import { LIMITS } from '@baton/shared/base/limits'
 import type { RegistryView } from '@baton/shared/formats/registry-view'
 import type { Claim } from '@baton/shared/formats/statements/types'
+import { boundTo } from '@baton/shared/trust/binding'
 import { signStatement } from '@baton/shared/trust/statements'
 import fc from 'fast-check'
 import { afterAll, afterEach, beforeAll, describe, expect, test } from 'vitest'
@@ -138,6 +139,7 @@ describe('the control plane refuses a claim', () => {
         ...changes,
       },
       (await readKeyFile(network.node(keyOf).files.keyFile)).privateKey,
+      boundTo(network.files.genesis),
     )
     const certificate = readFileSync(certificateFile, 'utf8').trim()
     const answer = await answerTo(`${clusterUrl()}/claims`, {

@@ -1,8 +1,13 @@
 /** What a member reads from a real network, and proves from genesis alone. */
+
 import { readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
+import { sha256 } from '@baton/shared/base/crypto/hash-node'
 import { generateKeyPair } from '@baton/shared/base/crypto/keys'
+import type { Genesis } from '@baton/shared/formats/genesis/genesis'
+import { genesisHash } from '@baton/shared/formats/genesis/schema'
 import { afterAll, beforeAll, expect, test } from 'vitest'
+import { verifyProofFile } from '../../node-runtime/src/client/anchor.ts'
 import { BatonClient } from '../../node-runtime/src/client/baton-client.ts'
 import { type ReadyTransaction, type Signer, signPut, signTransfer } from '../../node-runtime/src/client/sign.ts'
 import { waitFor } from '../../node-runtime/src/trial/local-network/wait.ts'
@@ -175,4 +180,16 @@ test('[API2] a wrong range or search is refused at once, with what is possible',
   }
   const beyond = await runBaton(['export', 'blocks', '--from', '999999', '--url', apiAddress])
   expect(beyond).toMatchObject({ status: 65, stdout: '', stderr: expect.stringContaining('no block at height 999999') })
+})
+
+test('[ID10] a proof does not count under another genesis with the same name and keys', async () => {
+  const other = { ...network.files.genesis, createdAt: '2031-01-01T00:00:00Z' }
+  const { checksum: _, ...saved } = JSON.parse((await client.proof({ query: 'record/receivable/ARx1' })).text)
+  const under = (genesis: Genesis) => {
+    const content = { ...saved, genesis: genesisHash(sha256, genesis) }
+    const checksum = sha256(Buffer.from(JSON.stringify(content)))
+    return verifyProofFile(`${JSON.stringify({ ...content, checksum }, null, 2)}\n`, { genesis })
+  }
+  await under(network.files.genesis)
+  await expect(under(other)).rejects.toThrow('names another genesis')
 })

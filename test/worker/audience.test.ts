@@ -4,6 +4,7 @@ import { LIMITS } from '@baton/shared/base/limits'
 import { failure, type Result, success } from '@baton/shared/base/result'
 import type { AuditInput, Reporter } from '@baton/shared/core/mastership/audit/types'
 import type { AlertMessage } from '@baton/shared/formats/alert'
+import { NoticeBook } from '@baton/shared/trust/notice-book'
 import { afterEach, beforeEach, expect, test, vi } from 'vitest'
 import { readEvents } from '../../worker/src/adapters/event-log.ts'
 import { durableSql, type Sql } from '../../worker/src/adapters/sql.ts'
@@ -59,7 +60,7 @@ async function onStage(work: (stage: Stage) => Promise<void>, more: Partial<Audi
     const audience = new Audience({
       sql,
       genesis,
-      trust: genesis,
+      trust: new NoticeBook(genesis).trust,
       masters: new MasterList(sql),
       clock: { now: () => stage.nowMs as Instant, wallNow: () => stage.nowMs as UnixMs },
       backstop: { wakeAt: (at: number) => stage.wakes.push(at) } as never,

@@ -104,7 +104,7 @@ function spoken(master: TestNode, height: number) {
 }
 
 function signed(act: Vote | Proposal, { keys }: TestNode): Promise<Uint8Array> {
-  return signEd25519(keys.privateKey as never, signBytesOf(NETWORK, act))
+  return signEd25519(keys.privateKey as never, signBytesOf({ network: NETWORK, boundTo: null }, act))
 }
 
 export type DirectoryEvent = { readonly event: string; readonly [field: string]: unknown }

@@ -49,9 +49,13 @@ export const transactionProofSchema = z.object({
   evidence: evidenceSchema,
 })
 
-export function transactionIn(bytes: Uint8Array): AnyTransaction | null {
+/** ID10: where votes do not name genesis, a transaction of format 2 still shows whose block it is. @throws BatonError PROOF_INVALID */
+export function transactionIn({ members }: BookTrust, bytes: Uint8Array): AnyTransaction | null {
   const signed = decodeSigned(sha256, bytes)
-  return signed.ok ? signed.value.transaction : null
+  if (!signed.ok) return null
+  const { transaction } = signed.value
+  if (!('genesis' in transaction) || transaction.genesis === members.genesis) return transaction
+  throw notProven('it is from another network of this name, such as a rehearsal: its transaction names another genesis')
 }
 
 /** @throws BatonError PROOF_INVALID when the answer does not prove the transaction */
@@ -70,7 +74,7 @@ export async function verifyProof(trust: BookTrust, wanted: Hash, answer: unknow
     time,
     votes: block.votes,
     bytes: signed,
-    transaction: transactionIn(signed),
+    transaction: transactionIn(trust, signed),
   }
   if (evidence.next === null) return { ...proven, receipt: null }
   const next = await openHeader(trust, evidence.next)

@@ -83,7 +83,17 @@ async function openBlock(
   const proven = transactions.map((signed, index): ProvenTransaction => {
     const id = transactionId(sha256, signed)
     const receipt = receipts?.[index] ?? null
-    return { id, height, index, block: hash, time, votes, bytes: signed, transaction: transactionIn(signed), receipt }
+    return {
+      id,
+      height,
+      index,
+      block: hash,
+      time,
+      votes,
+      bytes: signed,
+      transaction: transactionIn(trust, signed),
+      receipt,
+    }
   })
   return { height, hash, previous, time, proposer, votes, transactions: proven }
 }

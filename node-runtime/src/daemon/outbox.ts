@@ -157,15 +157,15 @@ export class Outbox {
   /** GU2: the log entry of this act is held. The signature is made in the iteration in which the act is released. */
   #sign(token: Token, act: UnsignedAct, driver: Driver): void {
     const signer = this.#signer
-    const { network } = this.#node.config.genesis
+    const { members } = this.#node.genesisState
     const { verifier } = this.#features.links
     if (act.kind === 'vote') {
-      const vote = { ...act.vote, signature: signer.sign(voteSignBytes(network, act.vote)) }
+      const vote = { ...act.vote, signature: signer.sign(voteSignBytes(members, act.vote)) }
       if (vote.type === 'precommit') verifier.signed(vote, signer.publicKey)
       driver.enqueue({ kind: 'signed', token, signed: { kind: 'vote', vote } })
       return
     }
-    const signature = signer.sign(proposalSignBytes(network, act.proposal))
+    const signature = signer.sign(proposalSignBytes(members, act.proposal))
     driver.enqueue({ kind: 'signed', token, signed: { kind: 'proposal', proposal: { ...act.proposal, signature } } })
   }
 
@@ -173,7 +173,13 @@ export class Outbox {
     { resignation }: Extract<NodeSend, { kind: 'signResignation' }>,
     driver: Driver,
   ): Promise<void> {
-    const signed = await signStatement('resignation', resignation, this.#node.identity.keys.privateKey)
+    const { identity, genesisState } = this.#node
+    const signed = await signStatement(
+      'resignation',
+      resignation,
+      identity.keys.privateKey,
+      genesisState.members.boundTo,
+    )
     const { generation, epoch } = resignation
     driver.enqueue({ kind: 'resignationSigned', token: { generation, epoch }, resignation: signed })
   }

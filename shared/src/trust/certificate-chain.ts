@@ -12,6 +12,7 @@ import type { GenesisCluster } from '../formats/genesis/genesis.ts'
 import { clusterOf } from '../formats/genesis/schema.ts'
 import { type JoinToken, type NodeCertificate, type Renewal, STATEMENT_TYPES } from '../formats/statements/types.ts'
 import { knownKeys, type Trust } from './authority-keys.ts'
+import { verifyBound, whyForeign } from './binding.ts'
 import { endOfOwnerKey } from './owner-keys.ts'
 import { peekStatement, typeOf, verifySigned, verifyStatement } from './statements.ts'
 
@@ -118,7 +119,7 @@ async function verifyBase(trust: Trust, jws: string): Promise<Result<Certificate
   const cluster = clusterOf(trust, name)
   if (cluster === null) return invalid(whyUnknown(name))
   if (token !== undefined) return verifyDelegated(trust, cluster, jws as Jws, read.value, token)
-  const verified = await verifySigned('certificate', jws, cluster.ownerKeys)
+  const verified = await verifyBound(trust, 'certificate', jws, cluster.ownerKeys)
   if (!verified.ok) return invalid(verified.why)
   const { payload, signer } = verified
   const firstExpiresAt = payload.expiresAt
@@ -143,7 +144,7 @@ async function verifyDelegated(
   const token = await verifySigned('joinToken', tokenJws, cluster.ownerKeys)
   if (!token.ok)
     return failure('TOKEN_INVALID', `the owner of ${cluster.cluster} has not signed the join token: ${token.why}`)
-  const problem = delegationProblem(token.payload, certificate)
+  const problem = whyForeign(trust, 'joinToken', tokenJws) ?? delegationProblem(token.payload, certificate)
   if (problem !== null) return failure('TOKEN_INVALID', problem)
   const verified = await verifyStatement('certificate', jws, [token.payload.key])
   if (!verified.ok) return invalid(`the key of the join token has not signed the certificate: ${verified.why}`)

@@ -6,6 +6,7 @@ import { whyUnknown } from '../core/membership/standing.ts'
 import { clusterOf } from '../formats/genesis/schema.ts'
 import type { Grant, Mastership, NodeCertificate } from '../formats/statements/types.ts'
 import { retiredMayGrant, type Trust } from './authority-keys.ts'
+import { whyForeign } from './binding.ts'
 import { verifyCertificate } from './certificate-chain.ts'
 import { grantOfVote, isMajorityGrant, verifyMajorityGrant } from './majority-grant.ts'
 import { peekStatement, type VerifiedStatement, verifyStatement } from './statements.ts'
@@ -22,6 +23,8 @@ export async function verifyGrant(trust: Trust, jws: string): Promise<Result<Gra
   if (grant.network !== trust.network) {
     return failure('STATEMENT_INVALID', `the grant is for network ${grant.network}, not ${trust.network}`)
   }
+  const foreign = whyForeign(trust, 'grant', jws)
+  if (foreign !== null) return failure('STATEMENT_INVALID', foreign)
   const cluster = clusterOf(trust, grant.cluster)
   if (cluster === null) return failure('STATEMENT_INVALID', whyUnknown(grant.cluster))
   if (cluster.arbiter !== undefined) {

@@ -13,7 +13,8 @@ import { clusterOf } from '../formats/genesis/schema.ts'
 import { type Grant, type GrantVote, STATEMENT_TYPES } from '../formats/statements/types.ts'
 import { keysOfArbiterNode } from './arbiter-keys.ts'
 import type { Trust } from './authority-keys.ts'
-import { peekStatement, typeOf, verifyStatement } from './statements.ts'
+import { verifyBound } from './binding.ts'
+import { peekStatement, typeOf } from './statements.ts'
 
 /** The name of an arbiter node, and the signature part of its vote. */
 export type VoteSignature = readonly [node: NodeId, signature: string]
@@ -44,7 +45,7 @@ export async function verifyVote(trust: Trust, node: NodeId, vote: string): Prom
   const key = nodes.value.find((each) => each.node === node)?.key
   if (key === undefined)
     return failure('STATEMENT_INVALID', `${node} is not an arbiter node of ${read.payload.cluster}`)
-  const verified = await verifyStatement('grantVote', vote, [key])
+  const verified = await verifyBound(trust, 'grantVote', vote, [key])
   return verified.ok ? success(verified.payload) : verified
 }
 
@@ -67,7 +68,7 @@ export async function verifyMajorityGrant(trust: Trust, text: string): Promise<R
   if (problem !== null) return failure('STATEMENT_INVALID', problem)
   for (const [node, signature] of signatures) {
     const keys = keysOfArbiterNode(trust, read.payload.cluster, node)
-    const vote = await verifyStatement('grantVote', `${text.slice(0, end)}.${signature}`, keys)
+    const vote = await verifyBound(trust, 'grantVote', `${text.slice(0, end)}.${signature}`, keys)
     if (!vote.ok) return failure('STATEMENT_INVALID', `the signature of ${node}: ${vote.why}`)
   }
   return success(grantOfVote(read.payload))

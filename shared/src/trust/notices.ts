@@ -24,9 +24,10 @@ import {
 } from '../formats/statements/types.ts'
 import { arbiterKeyProblem } from './arbiter-keys.ts'
 import { knownKeys, type Trust, votersFor, whyOutdated } from './authority-keys.ts'
+import { verifyBound, whyForeign } from './binding.ts'
 import { endOfOwnerKey, rotationProblem } from './owner-keys.ts'
 import { policyChangeProblem, whyOvertaken } from './policy-changes.ts'
-import { peekStatement, typeOf, verifySigned, verifyStatement } from './statements.ts'
+import { peekStatement, typeOf, verifyStatement } from './statements.ts'
 
 export type Notice =
   | { readonly kind: 'revocation'; readonly payload: Revocation }
@@ -83,7 +84,7 @@ export async function verifyNotice(trust: Trust, jws: string, now: UnixMs | null
   const cluster = clusterOf(trust, payload.cluster)
   if (cluster === null) return invalid(whyUnknown(payload.cluster))
   if (read.value.kind === 'ownerRotation') return verifyRotation(trust, jws, read.value)
-  const verified = await verifySigned(read.value.kind, jws, cluster.ownerKeys)
+  const verified = await verifyBound(trust, read.value.kind, jws, cluster.ownerKeys)
   if (!verified.ok) return verified
   const problem = contentProblem(trust, cluster, read.value)
   if (problem !== null) return invalid(problem)
@@ -139,7 +140,7 @@ async function verifyRotation(
     return invalid('the authority recorded the rotation for another cluster')
   const signed = await verifyStatement('ownerRotation', rotation, [payload.from])
   if (!signed.ok) return invalid(`the old key has not signed the rotation: ${signed.why}`)
-  const problem = rotationProblem(trust, payload)
+  const problem = whyForeign(trust, 'ownerRotation', rotation) ?? rotationProblem(trust, payload)
   return problem === null ? success(notice) : invalid(problem)
 }
 

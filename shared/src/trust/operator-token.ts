@@ -7,8 +7,9 @@ import { whyFormer, whyUnknown } from '../core/membership/standing.ts'
 import { clusterOf } from '../formats/genesis/schema.ts'
 import { OPERATOR_ROLES, type OperatorRole, type OperatorToken } from '../formats/statements/types.ts'
 import type { Trust } from './authority-keys.ts'
+import { verifyBound } from './binding.ts'
 import { endOfOwnerKey } from './owner-keys.ts'
-import { peekStatement, verifySigned } from './statements.ts'
+import { peekStatement } from './statements.ts'
 
 /**
  * Verifies that an owner key of the named cluster has signed the token, that it is valid at `now`, and that it belongs to
@@ -29,7 +30,7 @@ export async function verifyOperatorToken(
   }
   const owned = clusterOf(trust, payload.cluster)
   if (owned === null) return failure('UNAUTHENTICATED', whyUnknown(payload.cluster))
-  const verified = await verifySigned('operatorToken', jws, owned.ownerKeys)
+  const verified = await verifyBound(trust, 'operatorToken', jws, owned.ownerKeys)
   if (!verified.ok) return failure('UNAUTHENTICATED', verified.why)
   const former = whyFormer(trust, payload.cluster)
   if (former !== null) return failure('FORMER_MEMBER', former)

@@ -1,9 +1,10 @@
 /** Signs and verifies statements: compact JWS (RFC 7515, RFC 9864) through `jose`, strict by ID6. */
+
 import { CompactSign, type CryptoKey, compactVerify } from 'jose'
 import { fromBase64Url, fromUtf8, toBase64Url, toUtf8 } from '../base/crypto/bytes.ts'
 import { importPublicKey } from '../base/crypto/ed25519.ts'
 import { signatureProblem } from '../base/crypto/strict-ed25519.ts'
-import type { Jws, PublicKey } from '../base/ids.ts'
+import type { Hash, Jws, PublicKey } from '../base/ids.ts'
 import { explainIssues } from '../base/json-text.ts'
 import { type Failure, failure } from '../base/result.ts'
 import { STATEMENT_SCHEMAS, statementLimit } from '../formats/statements/schemas.ts'
@@ -24,9 +25,9 @@ export async function signStatementWith<Kind extends StatementKind>(
   kind: Kind,
   payload: StatementPayloads[Kind],
   sign: SignBytes,
+  genesis: Hash | null = null,
 ): Promise<Jws> {
-  const header = { alg: STATEMENT_ALGORITHM, typ: STATEMENT_TYPES[kind] }
-  const texts = [header, STATEMENT_SCHEMAS[kind].parse(payload)].map((part) => JSON.stringify(part))
+  const texts = [headerOf(kind, genesis), STATEMENT_SCHEMAS[kind].parse(payload)].map((part) => JSON.stringify(part))
   const signed = texts.map((text) => toBase64Url(toUtf8(text))).join('.')
   return `${signed}.${toBase64Url(await sign(toUtf8(signed)))}` as Jws
 }
@@ -34,15 +35,21 @@ export async function signStatementWith<Kind extends StatementKind>(
 /**
  * Signs the known fields of a payload in the order of its schema, so that equal payloads give equal statements. Throws
  * when the payload does not fit its schema, because the payload is our own.
+ * @param genesis the hash that the header names (ID10)
  */
 export async function signStatement<Kind extends StatementKind>(
   kind: Kind,
   payload: StatementPayloads[Kind],
   privateKey: CryptoKey,
+  genesis: Hash | null = null,
 ): Promise<Jws> {
   const bytes = toUtf8(JSON.stringify(STATEMENT_SCHEMAS[kind].parse(payload)))
-  const header = { alg: STATEMENT_ALGORITHM, typ: STATEMENT_TYPES[kind] }
-  return (await new CompactSign(bytes).setProtectedHeader(header).sign(privateKey)) as Jws
+  return (await new CompactSign(bytes).setProtectedHeader(headerOf(kind, genesis)).sign(privateKey)) as Jws
+}
+
+/** Programs before 0.4.0 ignore `genesis`. */
+function headerOf(kind: StatementKind, genesis: Hash | null) {
+  return { alg: STATEMENT_ALGORITHM, typ: STATEMENT_TYPES[kind], ...(genesis === null ? {} : { genesis }) }
 }
 
 /**
@@ -112,9 +119,18 @@ export function peekStatement<Kind extends StatementKind>(kind: Kind, jws: strin
 
 /** The `typ` in the header, unverified. Null when the text is not a JWS. */
 export function typeOf(jws: string): string | null {
+  return textInHeader(jws, 'typ')
+}
+
+/** The hash of genesis in the header, unverified. Null when it names none. */
+export function genesisIn(jws: string): Hash | null {
+  return textInHeader(jws, 'genesis') as Hash | null
+}
+
+function textInHeader(jws: string, field: string): string | null {
   const header = fromBase64Url(jws.slice(0, Math.max(0, jws.indexOf('.'))))
-  const type = header === null ? undefined : (parseJson(header) as { readonly typ?: unknown } | null | undefined)?.typ
-  return typeof type === 'string' ? type : null
+  const value = header && (parseJson(header) as { readonly [field: string]: unknown } | null | undefined)?.[field]
+  return typeof value === 'string' ? value : null
 }
 
 /** Undefined when the bytes are not JSON. */

@@ -35,9 +35,7 @@ export async function verifyHeader(
   const opened = openDecidedHeader(hash, members, said, valuesOf(table), valuesOf(late))
   if (!opened.ok) return invalid(opened.why)
   const valid = await Promise.all(
-    opened.value.checks.map(({ key, vote }) =>
-      verifyEd25519(key, voteSignBytes(members.network, vote), vote.signature),
-    ),
+    opened.value.checks.map(({ key, vote }) => verifyEd25519(key, voteSignBytes(members, vote), vote.signature)),
   )
   return valid.includes(false) ? invalid('a signature of the certificate is wrong') : opened
 }

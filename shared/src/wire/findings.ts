@@ -1,8 +1,9 @@
 /** Converts an equivocation to its form in a statement and back. Receivers verify the two messages again (NW4). */
 
 import { fromBase64Url, toBase64Url } from '../base/crypto/bytes.ts'
-import type { Height, NetworkId, Round } from '../base/ids.ts'
+import type { Height, Round } from '../base/ids.ts'
 import type { SaidValue, StatedEquivocation } from '../formats/statements/types.ts'
+import type { SignedFor } from '../formats/votes/codec.ts'
 import { proposalSignBytes, voteSignBytes } from '../formats/votes/codec.ts'
 import type { Equivocation, Proposal, Vote } from '../formats/votes/messages.ts'
 
@@ -19,7 +20,7 @@ export function readEquivocation(stated: StatedEquivocation): { readonly first: 
   return first === null || second === null ? null : { first, second }
 }
 
-export function signBytesOf(network: NetworkId, act: Act): Uint8Array {
+export function signBytesOf(network: SignedFor, act: Act): Uint8Array {
   return 'type' in act ? voteSignBytes(network, act) : proposalSignBytes(network, act)
 }
 

@@ -1,8 +1,10 @@
 /** Drills of other kinds: with an engine, an own arbiter, a relay, other keys, and of a member that genesis does not have. */
+
 import { appendFileSync, existsSync, mkdirSync, renameSync, rmSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { exportPrivateJwk } from '@baton/shared/base/crypto/keys'
 import type { ClusterId, UnixMs } from '@baton/shared/base/ids'
+import { boundTo } from '@baton/shared/trust/binding'
 import { signStatement } from '@baton/shared/trust/statements'
 import { expect, onTestFinished, test, vi } from 'vitest'
 import type { NetworkFiles } from '../../../node-runtime/src/operator/network/init.ts'
@@ -164,7 +166,12 @@ test(
     } as const
     writeFileSync(
       host.at('c2.token'),
-      await signStatement('operatorToken', token, (await loadKey(ownerKeyFile)).privateKey),
+      await signStatement(
+        'operatorToken',
+        token,
+        (await loadKey(ownerKeyFile)).privateKey,
+        boundTo(network.files.genesis),
+      ),
     )
     const typed = async (line: string) => (await host.type(line).ended).output
     const drill = `baton drill c2 --token c2.token --key ${ownerKeyFile} --hold 1s`

@@ -141,7 +141,7 @@ async function certified(
       cluster,
       generation,
       epoch,
-      signature: await signEd25519(privateKey, voteSignBytes(genesis.network, vote)),
+      signature: await signEd25519(privateKey, voteSignBytes(membersOfGenesis(sha256, genesis), vote)),
     }
   })
   return { height, round, block: block.hash, votes: await Promise.all(votes), credentials: [] }

@@ -82,7 +82,7 @@ export class ProvenChanges {
     const header = encodeHeader({ network, height, time, proposer: voters[0]!, tokens, lastCommit: genesis, ...hashes })
     const decided = { height, round: 0 as Round, block: sha256(header) }
     const votes = masters.map(async ({ cluster, generation, epoch, node }) => {
-      const vote = voteSignBytes(network, { cluster, generation, epoch, ...decided, type: 'precommit' })
+      const vote = voteSignBytes(this.members, { cluster, generation, epoch, ...decided, type: 'precommit' })
       return {
         cluster,
         generation,
@@ -111,7 +111,7 @@ export class ProvenChanges {
     const grant = { ...holder, ...granted } as unknown as Grant
     const certificate = { ...holder, key, site: 'x', expiresAt: 4_102_444_800_000 } as NodeCertificate
     const credential = {
-      grant: await signStatement('grant', grant, (await named('authority')).privateKey),
+      grant: await signStatement('grant', grant, (await named('authority')).privateKey, this.members.boundTo),
       certificate: await signStatement('certificate', certificate, (await named(`owner ${cluster}`)).privateKey),
     }
     return { cluster, generation: grant.generation, epoch: grant.epoch, node, key, recovering: false, credential }

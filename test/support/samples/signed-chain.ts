@@ -73,7 +73,12 @@ export async function certificateOf(
       block: block.hash,
     } as const
     const { privateKey } = await signs(voter)
-    return { cluster, generation, epoch, signature: await signEd25519(privateKey, voteSignBytes(NETWORK, vote)) }
+    return {
+      cluster,
+      generation,
+      epoch,
+      signature: await signEd25519(privateKey, voteSignBytes({ network: NETWORK, boundTo: null }, vote)),
+    }
   })
   return { height, round: 0 as Round, block: block.hash, votes: await Promise.all(votes), credentials: [] }
 }

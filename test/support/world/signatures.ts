@@ -55,19 +55,27 @@ export class Ed25519Signer implements Signer {
   }
 
   vote(key: PublicKey, vote: UnsignedVote): Uint8Array {
-    return new Uint8Array(sign(null, voteSignBytes(this.#network, vote), this.#pair(key).secret))
+    return new Uint8Array(
+      sign(null, voteSignBytes({ network: this.#network, boundTo: null }, vote), this.#pair(key).secret),
+    )
   }
 
   proposal(key: PublicKey, proposal: UnsignedProposal): Uint8Array {
-    return new Uint8Array(sign(null, proposalSignBytes(this.#network, proposal), this.#pair(key).secret))
+    return new Uint8Array(
+      sign(null, proposalSignBytes({ network: this.#network, boundTo: null }, proposal), this.#pair(key).secret),
+    )
   }
 
   isVote(key: PublicKey, vote: Vote): boolean {
-    return this.isSigned(key, voteSignBytes(this.#network, vote), vote.signature)
+    return this.isSigned(key, voteSignBytes({ network: this.#network, boundTo: null }, vote), vote.signature)
   }
 
   isProposal(key: PublicKey, proposal: Proposal): boolean {
-    return this.isSigned(key, proposalSignBytes(this.#network, proposal), proposal.signature)
+    return this.isSigned(
+      key,
+      proposalSignBytes({ network: this.#network, boundTo: null }, proposal),
+      proposal.signature,
+    )
   }
 
   isSigned(key: PublicKey, message: Uint8Array, signature: Uint8Array): boolean {

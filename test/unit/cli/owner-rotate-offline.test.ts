@@ -13,6 +13,7 @@ import { RecordsAndTransfers } from '@baton/shared/core/ledger/built-in/records-
 import type { Genesis } from '@baton/shared/formats/genesis/genesis'
 import { parseGenesis } from '@baton/shared/formats/genesis/schema'
 import { type Revocation, STATEMENT_TYPES } from '@baton/shared/formats/statements/types'
+import { boundTo } from '@baton/shared/trust/binding'
 import { NoticeBook } from '@baton/shared/trust/notice-book'
 import { presentOwnerKeys } from '@baton/shared/trust/owner-keys'
 import { peekStatement, signStatement, typeOf, verifyStatement } from '@baton/shared/trust/statements'
@@ -137,7 +138,7 @@ test('[CLI3, ID1, LE13] an owner rotates its key on a machine without a network,
     ...{ network: genesis.network, cluster: C1, id: 'r-1', subject: { kind: 'token', token: 't-1' } },
     ...{ reason: 'it was lost', at: Date.now() as UnixMs },
   }
-  edge.kept.push(await signStatement('revocation', revocation, owner.privateKey))
+  edge.kept.push(await signStatement('revocation', revocation, owner.privateKey, boundTo(genesis)))
   const { url } = edge
   expect(await succeeds('owner', 'changes', '--authority-url', url, '--out', 'known.jws')).toMatch(/^1 notice/)
   const asked = edge.requests

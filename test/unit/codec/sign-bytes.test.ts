@@ -6,17 +6,19 @@ import { expect, test } from 'vitest'
 import { expectGolden } from '../../support/golden.ts'
 import { C1, HASH_A, HASH_B, NETWORK } from '../../support/samples/fixed-network.ts'
 
+const UNBOUND = { network: NETWORK, boundTo: null }
+
 const own = { cluster: C1, generation: 0 as Generation, epoch: 3 as Epoch, height: 9 as Height, round: 1 as Round }
 const vote: Omit<Vote, 'signature'> = { ...own, type: 'prevote', block: HASH_A }
 const proposal: Omit<Proposal, 'signature'> = { ...own, validRound: -1, block: HASH_A }
 
 test('[NW3] the signed bytes of votes and proposals match the stored ones', () => {
   expectGolden('sign-bytes', {
-    prevote: toHex(voteSignBytes(NETWORK, vote)),
-    precommit: toHex(voteSignBytes(NETWORK, { ...vote, type: 'precommit' })),
-    nil: toHex(voteSignBytes(NETWORK, { ...vote, block: null })),
-    proposal: toHex(proposalSignBytes(NETWORK, proposal)),
-    proposalOfValidRound: toHex(proposalSignBytes(NETWORK, { ...proposal, round: 2 as Round, validRound: 0 })),
+    prevote: toHex(voteSignBytes(UNBOUND, vote)),
+    precommit: toHex(voteSignBytes(UNBOUND, { ...vote, type: 'precommit' })),
+    nil: toHex(voteSignBytes(UNBOUND, { ...vote, block: null })),
+    proposal: toHex(proposalSignBytes(UNBOUND, proposal)),
+    proposalOfValidRound: toHex(proposalSignBytes(UNBOUND, { ...proposal, round: 2 as Round, validRound: 0 })),
   })
 })
 
@@ -35,8 +37,8 @@ test('[NW3] the signed bytes of a vote cover every field', () => {
     ...Object.entries(changes).map(([field, value]) => ({ ...vote, [field]: value })),
     { ...vote, type: 'precommit' as const },
     { ...vote, block: null },
-  ].map((candidate) => toHex(voteSignBytes(NETWORK, candidate)))
-  all.push(toHex(voteSignBytes('other' as NetworkId, vote)))
+  ].map((candidate) => toHex(voteSignBytes(UNBOUND, candidate)))
+  all.push(toHex(voteSignBytes({ ...UNBOUND, network: 'other' as NetworkId }, vote)))
   expect(new Set(all).size).toBe(all.length)
 })
 
@@ -45,7 +47,10 @@ test('[NW3] the signed bytes of a proposal cover every field, and never equal th
     proposal,
     ...Object.entries(changes).map(([field, value]) => ({ ...proposal, [field]: value })),
     { ...proposal, validRound: 0 },
-  ].map((candidate) => toHex(proposalSignBytes(NETWORK, candidate)))
-  all.push(toHex(proposalSignBytes('other' as NetworkId, proposal)), toHex(voteSignBytes(NETWORK, vote)))
+  ].map((candidate) => toHex(proposalSignBytes(UNBOUND, candidate)))
+  all.push(
+    toHex(proposalSignBytes({ ...UNBOUND, network: 'other' as NetworkId }, proposal)),
+    toHex(voteSignBytes(UNBOUND, vote)),
+  )
   expect(new Set(all).size).toBe(all.length)
 })

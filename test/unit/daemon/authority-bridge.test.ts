@@ -33,6 +33,7 @@ function bridgeTo(reply: ControlReply | Promise<ControlReply>, more: Partial<Aut
   const warned: unknown[] = []
   const sent: ControlNotice[] = []
   const ports = {
+    genesis: GENESIS,
     credentials: { verify: async () => success(GRANT) },
     shown: () => ({ credential: null, reshape: null }),
     notices: () => [],

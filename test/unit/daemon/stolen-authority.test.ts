@@ -123,7 +123,7 @@ test('[ID4, ID7, ID8] the authority’s key cannot revoke nodes, create operator
   const operator = await signStatement('operatorToken', PAYLOADS.operatorToken, privateKey)
   expect(await verifyOperatorToken(GENESIS, C1, operator, NOW)).toMatchObject({ ok: false, code: 'UNAUTHENTICATED' })
   const reshape = await signStatement('reshape', { ...PAYLOADS.reshape, syncSet: [C1A, C1B] }, privateKey)
-  expect(await runStatementChecks(verifyReshape(GENESIS, FIRST, reshape, [C1A, C1B]))).toMatchObject({
+  expect(await runStatementChecks(GENESIS, verifyReshape(GENESIS, FIRST, reshape, [C1A, C1B]))).toMatchObject({
     code: 'STATEMENT_INVALID',
   })
 })

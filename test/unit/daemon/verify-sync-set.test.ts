@@ -22,7 +22,7 @@ async function recordedSyncSet(change: Partial<RecordedSyncSet> = {}): Promise<R
 }
 
 const verify: (...given: Parameters<typeof verifySyncSet>) => unknown = (...given) =>
-  runStatementChecks(verifySyncSet(...given))
+  runStatementChecks(given[0], verifySyncSet(...given))
 
 const signed = async (change: Partial<RecordedSyncSet> = {}, by = AUTHORITY) =>
   signStatement('syncSet', await recordedSyncSet(change), by.privateKey)

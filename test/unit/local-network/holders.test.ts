@@ -26,7 +26,9 @@ const { generation, epoch } = grantVote
 /** A vote of the node that the grant names. */
 async function voteOfMaster() {
   const said = { cluster: C1, generation, epoch, height: 9 as Height, round: 0 as Round, type: 'precommit' as const }
-  const signature = nodeSigner(NODE).sign(voteSignBytes(NETWORK, { ...said, block: HASH_A }))
+  const signature = nodeSigner(NODE).sign(
+    voteSignBytes({ network: NETWORK, boundTo: null }, { ...said, block: HASH_A }),
+  )
   return { ...said, block: HASH_A, signature: Buffer.from(signature).toString('base64url'), from: C1B }
 }
 

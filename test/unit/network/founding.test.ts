@@ -17,6 +17,7 @@ import {
   foundingFiles,
   readFounding,
   requireMember,
+  reuseWarnings,
 } from '../../../node-runtime/src/operator/network/founding/founding.ts'
 import { siteLosses, warningsOf } from '../../../node-runtime/src/operator/network/founding/risks.ts'
 import { type MemberFile, memberHash, readMemberFile } from '../../../node-runtime/src/operator/network/member-file.ts'
@@ -146,6 +147,18 @@ test('[FO2] the same files give the same bytes in any order, and read back', asy
   expect(foundingFiles(founding)).toEqual(foundingFiles(assembled(FOUR)))
   expect(founding.genesis.clusters[2]!.arbiter?.members).toEqual(C3.nodes.map(({ node, key }) => ({ node, key })))
   for (const own of FOUR) requireMember(founding, { file: 'own', member: own })
+})
+
+test('[ID10] a rehearsal from the same files has another genesis, and its members are told', () => {
+  const rehearsedAt = '2031-01-01T00:00:00.000Z'
+  const [real, rehearsal] = [assembled(FOUR), assembled(FOUR, { rehearsedAt })]
+  expect(rehearsal.genesis).toEqual({ ...real.genesis, createdAt: rehearsedAt })
+  expect([real, rehearsal, assembled(FOUR, { rules: 3 })].map((one) => reuseWarnings(one).join())).toEqual([
+    '',
+    expect.stringContaining('this is a rehearsal'),
+    expect.stringContaining('Version 4 prevents that'),
+  ])
+  expect(() => assembled(FOUR, { rehearsedAt, rules: 3 })).toThrow('--rehearsal needs --rules 4')
 })
 
 test.each<[string, Changes]>([

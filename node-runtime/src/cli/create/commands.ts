@@ -119,6 +119,10 @@ function addFounding(network: Command) {
     .requiredOption('--authority-url <url>', 'address of the control plane')
     .requiredOption('--authority-public-key <key>', 'public key of the control plane, from whoever will run it')
     .option('--application <file>', "module of the network's own application; genesis gets its name and its hash")
+    .option(
+      '--rehearsal',
+      'give genesis the present time, so that nothing of this network counts in another one from the same files',
+    )
     .option('--json', 'print one JSON object')
   assemble.action(lazy(async () => (await import('./network-assemble.ts')).networkAssemble))
   const review = network

@@ -17,6 +17,7 @@ export async function networkAssemble(
   const terms = {
     ...networkTermsOf(options),
     ...(options.application === undefined ? {} : { application: await applicationIn(options.application) }),
+    ...(options.rehearsal === true && { rehearsedAt: new Date().toISOString() }),
     authorityUrl: authorityUrlOf(options.authorityUrl),
     authorityKey: publicKeyOption('--authority-public-key', options.authorityPublicKey),
   }

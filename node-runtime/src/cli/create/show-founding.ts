@@ -3,13 +3,15 @@ import { genesisHash } from '@baton/shared/formats/genesis/schema'
 import { describeFounding } from '../../operator/network/founding/describe.ts'
 import { fingerprintOf } from '../../operator/network/founding/fingerprint.ts'
 import type { Founding } from '../../operator/network/founding/founding.ts'
+import { reuseWarnings } from '../../operator/network/founding/founding.ts'
 import { siteLosses, warningsOf } from '../../operator/network/founding/risks.ts'
 import { type OutputOptions, print, printJson } from '../../platform/program/command-io.ts'
 
 /** @param next what the reader does now */
 export function showFounding(founding: Founding, next: string, { json }: OutputOptions): void {
   const { genesis, authorityUrl, controlPlaneSite, members } = founding
-  const [fingerprint, warnings] = [fingerprintOf(founding), warningsOf(members, authorityUrl, controlPlaneSite)]
+  const fingerprint = fingerprintOf(founding)
+  const warnings = [...reuseWarnings(founding), ...warningsOf(members, authorityUrl, controlPlaneSite)]
   if (json) {
     const hash = genesisHash(sha256, genesis)
     printJson({

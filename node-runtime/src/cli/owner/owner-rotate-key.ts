@@ -61,7 +61,8 @@ export async function ownerRotateKey(options: RotateOptions): Promise<void> {
       ? null
       : await minterFile(minterOut, rotation, oldSign, validityOf(genesis, options.minterUntil))
   if (options.dryRun === true) return tell(options, plan, 'dry run: nothing was sent and nothing was written')
-  const signed = finished === null ? [await signStatementWith('ownerRotation', rotation, oldSign)] : []
+  const signed =
+    finished === null ? [await signStatementWith('ownerRotation', rotation, oldSign, trust.members.genesis)] : []
   for (const statement of again) signed.push(await signedAnew(statement, newSign))
   if (client === null) {
     if (minter !== null) keepMinter(minter)

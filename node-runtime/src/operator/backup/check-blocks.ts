@@ -151,10 +151,10 @@ class Walk {
     if (check.checks.length < certificate.votes.length || masterships.length < late.length) {
       this.#requireInNextBlock(checked)
     }
-    const { network } = this.#verifier.notices.trust
+    const { members } = this.#verifier.notices.trust
     return check.checks.map(({ key, vote }) => ({
       key,
-      message: voteSignBytes(network, vote),
+      message: voteSignBytes(members, vote),
       signature: vote.signature,
     }))
   }

@@ -8,7 +8,7 @@ import type { OwnerRotation } from '@baton/shared/formats/statements/types'
 import type { Trust } from '@baton/shared/trust/authority-keys'
 import { peekNotice } from '@baton/shared/trust/notices'
 import { openWindow, presentOwnerKeys, rotationProblem, rotationsOf } from '@baton/shared/trust/owner-keys'
-import { type SignBytes, signStatementWith, verifyStatement } from '@baton/shared/trust/statements'
+import { genesisIn, type SignBytes, signStatementWith, verifyStatement } from '@baton/shared/trust/statements'
 
 /** The rotation to this key, if an earlier run has had it recorded; else null. */
 export function alreadyRecorded(
@@ -69,7 +69,7 @@ export async function signedAnew(statement: Jws, sign: SignBytes): Promise<Jws> 
   if (!read.ok || read.value.kind === 'ownerRotation')
     throw new BatonError('INTERNAL', 'a rotation cannot be signed again')
   const { kind, payload } = read.value
-  return signStatementWith<typeof kind>(kind, payload, sign)
+  return signStatementWith<typeof kind>(kind, payload, sign, genesisIn(statement))
 }
 
 /** True for this cluster's revocations, policies, new keys of arbiter nodes, and consent to other keys of the authority. */

@@ -56,7 +56,7 @@ export async function signAsOwner<Kind extends OwnerKind>(
   ownerChanges?: string,
 ): Promise<Jws> {
   const trust = await ownersOf(genesis, ownerChanges)
-  const jws = await signStatementWith(kind, payload, sign)
+  const jws = await signStatementWith(kind, payload, sign, trust.members.genesis)
   const keys = countingOwnerKeys(trust, payload.cluster)
   if ((await verifyStatement(kind, jws, keys)).ok) return jws
   throw new BatonError('IDENTITY_INVALID', `the key that signed is not an owner key of cluster ${payload.cluster}`, {

@@ -6,6 +6,8 @@ import type { Change, ExecutedChange, Motion, NetworkPolicy, Sequel } from './ch
 
 /** A change is in force this many heights after its block. The block in between announces it (MB4). */
 export const CHANGE_DELAY = 2
+/** ID10. Released programs refuse a genesis with this version, so none of them has to verify what is bound. */
+export const BOUND_SINCE_RULES = 4
 const OWNER_KEY_WAIT_MS = 7 * 86_400_000
 
 export type Standing = 'observer' | 'voter' | 'former'
@@ -42,6 +44,8 @@ export interface MemberList {
   readonly network: NetworkId
   /** Hash of the genesis document. */
   readonly genesis: Hash
+  /** ID10: the same hash if all that is signed must name it. Null: the network was founded before version 4 of the rules. */
+  readonly boundTo: Hash | null
   /** Those of genesis. No member can have one of them. */
   readonly authorityKeys: readonly PublicKey[]
   /** By number. */
@@ -52,7 +56,7 @@ export interface MemberList {
 
 export type Founding = Pick<
   Genesis,
-  'network' | 'authorityKeys' | 'clusters' | 'heartbeatBlockMs' | 'preferredSite' | 'audit'
+  'network' | 'authorityKeys' | 'clusters' | 'heartbeatBlockMs' | 'preferredSite' | 'audit' | 'rules'
 >
 
 /** The list before any change. `membersOfGenesis` computes the hash too. */
@@ -67,7 +71,8 @@ export function foundingMembers(founding: Founding, genesis: Hash): MemberList {
     ownerKeyWaitMs: OWNER_KEY_WAIT_MS,
   }
   const sets = [memberSet({ number: 0, hash: genesis, from, everyone, policy })]
-  return { network, genesis, authorityKeys, sets, changes: [] }
+  const boundTo = (founding.rules ?? 1) >= BOUND_SINCE_RULES ? genesis : null
+  return { network, genesis, boundTo, authorityKeys, sets, changes: [] }
 }
 
 export function newMember(cluster: GenesisCluster, standing: Standing, since: Height): Member {

@@ -121,7 +121,7 @@ export class Authority {
     })
     const mirror = parts.cluster.arbiter === undefined ? null : new Mirror({ ...parts, log })
     this.#decider = mirror ?? new Decider(parts.sql, parts.clock, log)
-    this.#credentials = new Credentials(parts.config.authority, mirror)
+    this.#credentials = new Credentials(parts.config, mirror)
     const [decider, credentials] = [this.#decider, this.#credentials]
     this.#directory = new DirectoryLink(parts, this.#credentials)
     const stuck = () => [...this.#alerts.stuck(), ...this.#directory.stuck()]
@@ -252,7 +252,9 @@ export class Authority {
     this.#requests += 1
     const from = { channel: `http-${this.#requests}`, request: this.#requests }
     const verify = kind === 'claim' ? claimInput : reshapeInput
-    const input = await verify(statement as Jws, from, (of) => (of === node ? key : nodes(of)))
+    const input = await verify(this.#parts.config.trust, statement as Jws, from, (of) =>
+      of === node ? key : nodes(of),
+    )
     if (!input.ok) return this.#refusals.request(input, source, node)
     const taken = this.#decider.take(input.value)
     const answer = this.#outbox.answerTo(from.channel)
@@ -390,7 +392,7 @@ export class Authority {
 
   async #statement(open: Open, request: number, verify: typeof claimInput, jws: Jws): Promise<void> {
     const { registry } = this.#decider.state
-    const input = await verify(jws, { channel: open.id, request }, nodeKeys(registry))
+    const input = await verify(this.#parts.config.trust, jws, { channel: open.id, request }, nodeKeys(registry))
     if (input.ok) return this.#decide(input.value)
     this.#refusals.statement(open, input)
     const view = registry.status === 'founded' ? await this.#credentials.view(registry) : null

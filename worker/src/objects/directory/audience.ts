@@ -8,7 +8,7 @@ import { type Result, success } from '@baton/shared/base/result'
 import type { AuditSend, AuditStep } from '@baton/shared/core/mastership/audit/types'
 import type { Genesis } from '@baton/shared/formats/genesis/genesis'
 import type { LastResult } from '@baton/shared/insight/overview'
-import type { Trust } from '@baton/shared/trust/authority-keys'
+import type { BookTrust } from '@baton/shared/trust/notice-book'
 import type { Backstop } from '../../adapters/backstop.ts'
 import { appendEvent } from '../../adapters/event-log.ts'
 import type { Sql } from '../../adapters/sql.ts'
@@ -25,7 +25,7 @@ export interface AudienceParts {
   readonly sql: Sql
   readonly genesis: Genesis
   /** Verifies the credentials in evidence; a live view. */
-  readonly trust: Trust
+  readonly trust: BookTrust
   readonly masters: MasterList
   readonly clock: Clock
   readonly backstop: Backstop

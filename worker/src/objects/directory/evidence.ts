@@ -1,11 +1,11 @@
 /** NW4: verifies two conflicting messages, which need no other proof. */
 
 import { verifyEd25519 } from '@baton/shared/base/crypto/ed25519'
-import type { NetworkId } from '@baton/shared/base/ids'
 import { sameToken } from '@baton/shared/base/ids'
 import { failure, type Result, success } from '@baton/shared/base/result'
 import type { AuditInput, Reporter } from '@baton/shared/core/mastership/audit/types'
 import type { Mastership, SaidValue, StatedEquivocation } from '@baton/shared/formats/statements/types'
+import type { SignedFor } from '@baton/shared/formats/votes/codec'
 import { readEquivocation, signBytesOf } from '@baton/shared/wire/findings'
 
 type Evidence = Extract<AuditInput, { readonly kind: 'evidence' }>
@@ -16,7 +16,7 @@ type Evidence = Extract<AuditInput, { readonly kind: 'evidence' }>
  * @param masterships verified ones, including those of the master table
  */
 export async function verifyEquivocation(
-  network: NetworkId,
+  network: SignedFor,
   stated: StatedEquivocation,
   masterships: readonly Mastership[],
 ): Promise<Result<Evidence>> {

@@ -4,8 +4,8 @@ import { type Height, type Jws, type Round, sameToken } from '@baton/shared/base
 import { failure, type Result, success } from '@baton/shared/base/result'
 import type { AuditInput, MissedRun, Reporter, ResultEntry } from '@baton/shared/core/mastership/audit/types'
 import type { Mastership, StatementKind } from '@baton/shared/formats/statements/types'
-import type { Trust } from '@baton/shared/trust/authority-keys'
 import { verifyCredential } from '@baton/shared/trust/credential'
+import type { BookTrust } from '@baton/shared/trust/notice-book'
 import { peekStatement, type VerifiedStatement, verifyStatement } from '@baton/shared/trust/statements'
 import { reporterOf, verifyEquivocation } from './evidence.ts'
 import type { MasterList } from './master-list.ts'
@@ -20,10 +20,10 @@ export interface Verified {
 type Spoken = Extract<StatementKind, 'resultReport' | 'findings'>
 
 export class Reports {
-  readonly #trust: Trust
+  readonly #trust: BookTrust
   readonly #masters: MasterList
 
-  constructor(trust: Trust, masters: MasterList) {
+  constructor(trust: BookTrust, masters: MasterList) {
     this.#trust = trust
     this.#masters = masters
   }
@@ -55,7 +55,7 @@ export class Reports {
     }
     const verified: Verified[] = []
     for (const stated of evidence) {
-      const input = await verifyEquivocation(this.#trust.network, stated, masterships)
+      const input = await verifyEquivocation(this.#trust.members, stated, masterships)
       if (!input.ok) return input
       verified.push({ input: input.value, evidence: stated })
     }

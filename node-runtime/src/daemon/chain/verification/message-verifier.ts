@@ -10,8 +10,9 @@ import type { Block } from '@baton/shared/core/chain/types'
 import type { BlockFacts } from '@baton/shared/core/node/facts'
 import { verifyProposedBlock } from '@baton/shared/core/node/inbox/blocks'
 import type { Answer, Check, MessageContext, Verification } from '@baton/shared/core/node/inbox/checks'
-import { proposalSignBytes, voteSignBytes } from '@baton/shared/formats/votes/codec'
+import { proposalSignBytes, type SignedFor, voteSignBytes } from '@baton/shared/formats/votes/codec'
 import type { Vote } from '@baton/shared/formats/votes/messages'
+import { boundTo } from '@baton/shared/trust/binding'
 import { peekStatement } from '@baton/shared/trust/statements'
 import type { Credentials } from './credentials.ts'
 import { checkStatement } from './statement-checks.ts'
@@ -31,18 +32,24 @@ export interface MessageVerifierPorts
 export class MessageVerifier {
   readonly context: MessageContext
   readonly #ports: MessageVerifierPorts
+  readonly #signedFor: SignedFor
   readonly #votes = new Set<string>()
   readonly #proposed = new Map<string, Promise<Result<BlockFacts>>>()
 
   constructor(ports: MessageVerifierPorts) {
     const { verifier, genesis } = ports
+    this.#signedFor = { network: genesis.network, boundTo: boundTo(genesis) }
     this.#ports = ports
     this.context = {
       ...ports,
       hash: sha256,
       isVoteSigned: (vote, key) => this.#isVoteSigned(vote, key),
       isProposalSigned: (proposal, key) =>
-        verifier.verify({ key, message: proposalSignBytes(genesis.network, proposal), signature: proposal.signature }),
+        verifier.verify({
+          key,
+          message: proposalSignBytes(this.#signedFor, proposal),
+          signature: proposal.signature,
+        }),
       peekSyncSet(statement) {
         const read = peekStatement('syncSet', statement)
         return read.ok ? read.payload : null
@@ -67,7 +74,7 @@ export class MessageVerifier {
       case 'credential':
         return credentials.verify(check.credential)
       case 'statement':
-        return checkStatement(check)
+        return checkStatement(this.#ports.genesis, check)
       case 'transactions':
         return verifyTransactions(sha256, verifier, check.transactions, { isUrgent: true })
       case 'proposedBlock':
@@ -78,7 +85,7 @@ export class MessageVerifier {
   #isVoteSigned(vote: Vote, key: PublicKey): boolean {
     const known = voteKey(key, vote)
     if (this.#votes.has(known)) return true
-    const message = voteSignBytes(this.#ports.genesis.network, vote)
+    const message = voteSignBytes(this.#signedFor, vote)
     if (!this.#ports.verifier.verify({ key, message, signature: vote.signature })) return false
     this.#remember(known)
     return true

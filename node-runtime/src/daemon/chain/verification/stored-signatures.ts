@@ -42,7 +42,7 @@ export function storedSignatures(
   }
 
   return ({ block, certificate: bytes }) => {
-    const { height, network } = block.header
+    const { height } = block.header
     const credentials = readOf(height, () => credentialsAt(reader, height))
     if (credentials === null) return
     const table = applyMasterships(sha256, emptyTokens(sha256, members(), height), credentials.flatMap(mastershipIn))
@@ -52,7 +52,7 @@ export function storedSignatures(
     const votes = checkCertificate(certificate.value, table.value, lookupIn(late))
     if (!votes.ok) throw damagedBlock(height, `its certificate is not valid: ${votes.why}`)
     for (const { key, vote } of votes.checks) {
-      if (verifier.verify({ key, message: voteSignBytes(network, vote), signature: vote.signature })) continue
+      if (verifier.verify({ key, message: voteSignBytes(members(), vote), signature: vote.signature })) continue
       throw damagedBlock(height, `the signature of ${vote.cluster} in its certificate is wrong`)
     }
   }

@@ -22,6 +22,7 @@ import type { NodeInput } from '@baton/shared/core/node/io'
 import type { PeerMessage } from '@baton/shared/formats/peer-messages'
 import type { RegistryView } from '@baton/shared/formats/registry-view'
 import type { Mastership } from '@baton/shared/formats/statements/types'
+import { boundTo } from '@baton/shared/trust/binding'
 import { peekGrant } from '@baton/shared/trust/credential'
 import type { Revocations } from '@baton/shared/trust/notices'
 import { policyInputs } from '@baton/shared/trust/policy-changes'
@@ -222,12 +223,12 @@ export class ArbiterNode implements Arbiter, ArbiterNodeHandler {
   }
 
   claim: Arbiter['claim'] = async (request, claim) => {
-    const resignation = await verifyResignation(claim, (node) => this.#links.presentKey(node))
+    const resignation = await verifyResignation(this.#ports.trust, claim, (node) => this.#links.presentKey(node))
     this.#ask({ kind: 'claim', from: { channel: CLAIM, request }, claim, resignation })
   }
 
   reshape: Arbiter['reshape'] = async (reshape) => {
-    const statement = await signStatement('reshape', reshape, this.#ports.privateKey)
+    const statement = await signStatement('reshape', reshape, this.#ports.privateKey, boundTo(this.#ports.trust))
     this.#ask({ kind: 'reshape', from: named('the change of the sync set'), reshape, statement })
   }
 
@@ -339,7 +340,7 @@ export class ArbiterNode implements Arbiter, ArbiterNodeHandler {
     { to, ballot, sign }: Extract<ArbiterSend, { kind: 'accepted' }>,
     key: VoteParts['privateKey'],
   ): Promise<void> {
-    const signature = sign === null ? null : await signVote(sign, key)
+    const signature = sign === null ? null : await signVote(sign, { trust: this.#ports.trust, privateKey: key })
     const message: ArbiterMessage = { m: 'accepted', ballot, signature }
     if (to === this.#node) this.#driver.feed({ kind: 'message', from: to, message })
     else this.#ports.send(to, { t: 'arbiter', message: writeArbiterMessage(message) })

@@ -6,13 +6,14 @@ import { whatToSign } from '@baton/shared/core/mastership/arbiter/acceptor'
 import { type Ballot, compareBallots } from '@baton/shared/core/mastership/arbiter/ballot'
 import type { ArbiterState, GrantAtBallot } from '@baton/shared/core/mastership/arbiter/types'
 import type { Trust } from '@baton/shared/trust/authority-keys'
+import { boundTo } from '@baton/shared/trust/binding'
 import { assembleGrant, verifyVote } from '@baton/shared/trust/majority-grant'
 import { signStatement } from '@baton/shared/trust/statements'
 
 type PrivateKey = Parameters<typeof signStatement>[2]
 
-export function signVote({ grant, ballot }: GrantAtBallot, privateKey: PrivateKey): Promise<Jws> {
-  return signStatement('grantVote', { ...grant, ballot }, privateKey)
+export function signVote({ grant, ballot }: GrantAtBallot, { trust, privateKey }: VoteParts): Promise<Jws> {
+  return signStatement('grantVote', { ...grant, ballot }, privateKey, boundTo(trust))
 }
 
 /** Combines the votes, each verified by `checkVote`, into one text that proves the grant. */
@@ -38,7 +39,7 @@ export async function checkVote(
   if (proposal?.kind !== 'accepting' || compareBallots(proposal.ballot, ballot) !== 0) return success(null)
   const sign = whatToSign({ ballot, value: proposal.value })
   if (sign === null) return success(null)
-  const own = await signVote(sign, privateKey)
+  const own = await signVote(sign, { trust, privateKey })
   if (saidIn(own) !== saidIn(vote)) return failure('PEER_SIGNATURE', `${from} has signed another grant or ballot`)
   const verified = await verifyVote(trust, from, vote)
   return verified.ok ? success(vote) : failure('PEER_SIGNATURE', `the vote of ${from}: ${verified.why}`)

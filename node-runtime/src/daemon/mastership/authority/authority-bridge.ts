@@ -10,6 +10,7 @@ import type { EngineReport } from '@baton/shared/formats/engine-report'
 import type { RegistryView } from '@baton/shared/formats/registry-view'
 import type { Claim, Reshape } from '@baton/shared/formats/statements/types'
 import type { Trust } from '@baton/shared/trust/authority-keys'
+import { boundTo } from '@baton/shared/trust/binding'
 import { peekStatement, signStatement, signStatementWith, verifyStatement } from '@baton/shared/trust/statements'
 import { type FromAuthority, noticeFrames, SWITCHOVER_SINCE } from '@baton/shared/wire/control'
 import type { ControlLink, ControlLinkHandler, ControlReply, SignedKind } from '@baton/shared/wire/control-link'
@@ -199,7 +200,12 @@ export class AuthorityBridge implements ControlLinkHandler, Arbiter {
   async claim(request: number, claim: Claim): Promise<void> {
     // On this thread: the claim then leaves in the iteration in which it was decided.
     const key = KeyObject.from(this.#ports.privateKey)
-    const statement = await signStatementWith('claim', claim, async (message) => sign(null, message, key))
+    const statement = await signStatementWith(
+      'claim',
+      claim,
+      async (message) => sign(null, message, key),
+      boundTo(this.#ports.genesis),
+    )
     const reply = await this.#orRelayed(this.#ask({ t: 'claim', claim: statement }), 'claim', statement)
     this.#next(async () => {
       if (reply.state !== null) await this.#views.learnGrant(reply.state)
@@ -209,7 +215,7 @@ export class AuthorityBridge implements ControlLinkHandler, Arbiter {
   }
 
   async reshape(reshape: Reshape): Promise<void> {
-    const statement = await signStatement('reshape', reshape, this.#ports.privateKey)
+    const statement = await signStatement('reshape', reshape, this.#ports.privateKey, boundTo(this.#ports.genesis))
     const direct = this.#ask({ t: 'reshape', reshape: statement })
     const reply = await (this.#ports.relaysReshapes() ? this.#orRelayed(direct, 'reshape', statement) : direct)
     if (!reply.ok) this.#warn('reshape-refused', reply.code, `the sync set was not changed: ${reply.why}`)

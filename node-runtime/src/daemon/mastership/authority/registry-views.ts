@@ -65,7 +65,7 @@ export class RegistryViews {
     const { credentials, genesis, log, shownBy } = this.#ports
     const master = await credentials.verify(credential)
     const recorded = master.ok
-      ? await runStatementChecks(verifyReshape(genesis, master.value.mastership, reshape, syncSet))
+      ? await runStatementChecks(genesis, verifyReshape(genesis, master.value.mastership, reshape, syncSet))
       : master
     if (recorded.ok) {
       this.#recorded = recorded.value
@@ -83,7 +83,7 @@ export class RegistryViews {
     const { credentials, genesis, log, shownBy } = this.#ports
     const master = await credentials.verify(credential)
     const known = master.ok
-      ? await runStatementChecks(verifySyncSet(genesis, master.value.mastership, recorded))
+      ? await runStatementChecks(genesis, verifySyncSet(genesis, master.value.mastership, recorded))
       : master
     if (known.ok) {
       this.#syncSet = known.value

@@ -10,8 +10,10 @@ import * as id from '@baton/shared/base/id-schemas'
 import type { PublicKey, SiteId } from '@baton/shared/base/ids'
 import { parseJson } from '@baton/shared/base/json-text'
 import { LIMITS } from '@baton/shared/base/limits'
+import { KNOWN_RULES } from '@baton/shared/core/chain/execution/rules-votes'
 import type { Genesis } from '@baton/shared/formats/genesis/genesis'
 import { parseGenesis } from '@baton/shared/formats/genesis/schema'
+import { BOUND_SINCE_RULES } from '@baton/shared/formats/members/member-list'
 import { z } from 'zod'
 import type { FileToWrite } from '../../../platform/files/write-files.ts'
 import { authorityUrlOf } from '../../../platform/http/authority-url.ts'
@@ -39,6 +41,8 @@ export interface Founding {
 export interface FoundingTerms extends NetworkTerms {
   readonly authorityUrl: string
   readonly authorityKey: PublicKey
+  /** ID10: replaces the date of genesis, so that a rehearsal has a hash of its own. */
+  readonly rehearsedAt?: string
 }
 
 export interface HandedIn {
@@ -67,12 +71,36 @@ export function assemble(files: readonly HandedIn[], terms: FoundingTerms): Foun
   if (problem !== null) {
     throw new BatonError('BAD_REQUEST', problem, { remedy: 'correct the option, or let the member make a new file' })
   }
-  const createdAt = members
+  if (terms.rehearsedAt !== undefined && (terms.rules ?? KNOWN_RULES) < BOUND_SINCE_RULES) {
+    throw new BatonError(
+      'BAD_REQUEST',
+      `--rehearsal needs --rules ${BOUND_SINCE_RULES}: earlier rules do not keep two networks apart`,
+      {
+        remedy: 'leave out --rules, or rehearse with member files for another --network',
+      },
+    )
+  }
+  const createdAt = terms.rehearsedAt ?? newestDate(members)
+  const genesis = newGenesis({ network: members[0]!.network, createdAt, authorityKey, clusters: members }, terms)
+  return { genesis, authorityUrl, controlPlaneSite: terms.controlPlaneSite as SiteId | undefined, members }
+}
+
+function newestDate(members: readonly MemberFile[]): string {
+  return members
     .map((member) => member.createdAt)
     .sort()
     .at(-1)!
-  const genesis = newGenesis({ network: members[0]!.network, createdAt, authorityKey, clusters: members }, terms)
-  return { genesis, authorityUrl, controlPlaneSite: terms.controlPlaneSite as SiteId | undefined, members }
+}
+
+/** ID10: what the members must know if they use their files for more than one network. */
+export function reuseWarnings({ genesis, members }: Founding): readonly string[] {
+  if ((genesis.rules ?? 1) < BOUND_SINCE_RULES) {
+    return [
+      `with these rules, proofs and grants of a rehearsal with the same name and keys count in this network. Version ${BOUND_SINCE_RULES} prevents that.`,
+    ]
+  }
+  if (genesis.createdAt === newestDate(members)) return []
+  return ['this is a rehearsal. For the real network, assemble the files again without --rehearsal.']
 }
 
 function checkFiles(files: readonly HandedIn[]): void {

@@ -4,8 +4,10 @@ import { appendFileSync, readFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { DatabaseSync } from 'node:sqlite'
 import { signEd25519 } from '@baton/shared/base/crypto/ed25519'
+import { sha256 } from '@baton/shared/base/crypto/hash-node'
 import { importPrivateJwk } from '@baton/shared/base/crypto/keys'
 import type { Hash } from '@baton/shared/base/ids'
+import { membersOfGenesis } from '@baton/shared/formats/genesis/schema'
 import { voteSignBytes } from '@baton/shared/formats/votes/codec'
 import type { Vote } from '@baton/shared/formats/votes/messages'
 import { readVotes, VOTE_JOURNAL } from '../../local-network/checker/read-votes.ts'
@@ -52,7 +54,7 @@ export const controlConflictingVote: DemoCase = {
     const pair = await importPrivateJwk(readFileSync(node.files.keyFile, 'utf8'))
     if (!pair.ok) throw new Error(pair.why)
     const other = { ...vote, block: 'f'.repeat(64) as Hash } as unknown as Vote
-    const bytes = voteSignBytes(network.files.genesis.network, other)
+    const bytes = voteSignBytes(membersOfGenesis(sha256, network.files.genesis), other)
     const signature = Buffer.from(await signEd25519(pair.value.privateKey, bytes)).toString('base64url')
     appendFileSync(join(receiver.dataFolder, VOTE_JOURNAL), `${JSON.stringify({ ...other, signature })}\n`)
     tell(`added a second vote of ${node.files.node} at height ${vote.height} to the journal of ${receiver.node}`)

@@ -5,8 +5,10 @@
  */
 
 import { createPublicKey, type KeyObject, verify } from 'node:crypto'
-import type { ClusterId, Credential, Epoch, Generation, Hash, Height, NetworkId, Round } from '@baton/shared/base/ids'
+import { sha256 } from '@baton/shared/base/crypto/hash-node'
+import type { ClusterId, Credential, Epoch, Generation, Hash, Height, Round } from '@baton/shared/base/ids'
 import type { Genesis } from '@baton/shared/formats/genesis/genesis'
+import { membersOfGenesis } from '@baton/shared/formats/genesis/schema'
 import type { Change } from '@baton/shared/formats/members/change'
 import type {
   Grant,
@@ -15,6 +17,7 @@ import type {
   Renewal,
   RenewedCertificate,
 } from '@baton/shared/formats/statements/types'
+import type { SignedFor } from '@baton/shared/formats/votes/codec'
 import { voteSignBytes } from '@baton/shared/formats/votes/codec'
 import type { LoggedVote } from './evidence.ts'
 
@@ -42,10 +45,11 @@ export function voteVerifier(genesis: Genesis, credentials: readonly Credential[
     const holder = verifiedHolder(genesis, credential)
     if (holder !== null) keys.set(holder.token, holder.key)
   }
+  const members = membersOfGenesis(sha256, genesis)
   return (vote) => {
     const key = keys.get(tokenName(vote))
     if (key === undefined) return null
-    return verify(null, signBytes(genesis.network, vote), key, Buffer.from(vote.signature, 'base64url'))
+    return verify(null, signBytes(members, vote), key, Buffer.from(vote.signature, 'base64url'))
   }
 }
 
@@ -121,7 +125,7 @@ function tokenName(holder: { readonly cluster: string; readonly generation: numb
   return `${holder.cluster} ${holder.generation}.${holder.epoch}`
 }
 
-function signBytes(network: NetworkId, vote: LoggedVote): Uint8Array {
+function signBytes(network: SignedFor, vote: LoggedVote): Uint8Array {
   return voteSignBytes(network, {
     cluster: vote.cluster as ClusterId,
     generation: vote.generation as Generation,

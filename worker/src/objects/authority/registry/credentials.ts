@@ -1,23 +1,26 @@
 /** Signs the recorded grant and sync set, after they were written. Ed25519 is deterministic, so repeats give the same bytes. */
 
 import type { KeyPair } from '@baton/shared/base/crypto/keys'
-import type { Credential, Jws } from '@baton/shared/base/ids'
+import type { Credential, Hash, Jws } from '@baton/shared/base/ids'
 import type { FoundedRegistry } from '@baton/shared/core/mastership/registry/types'
 import { grantOf, recordedSyncSet, viewOf } from '@baton/shared/core/mastership/registry/view'
 import type { RegistryView } from '@baton/shared/formats/registry-view'
 import { signStatement } from '@baton/shared/trust/statements'
+import type { Config } from '../../../env.ts'
 import type { Mirror } from '../arbiter-nodes/mirror.ts'
 
 export class Credentials {
   readonly #authority: KeyPair
+  readonly #genesis: Hash | null
   readonly #mirror: Pick<Mirror, 'credential'> | null
   #latest: { readonly nonce: string; readonly epoch: number; readonly credential: Credential } | undefined
 
   #recorded: { readonly registry: FoundedRegistry; readonly statement: Jws | null } | undefined
 
   /** @param mirror for a cluster with arbiter nodes, whose signatures replace the authority's (MJ1) */
-  constructor(authority: KeyPair, mirror: Pick<Mirror, 'credential'> | null) {
+  constructor({ authority, trust }: Pick<Config, 'authority' | 'trust'>, mirror: Pick<Mirror, 'credential'> | null) {
     this.#authority = authority
+    this.#genesis = trust.members.boundTo
     this.#mirror = mirror
   }
 
@@ -26,7 +29,7 @@ export class Credentials {
     const { lastGrant } = registry
     if (this.#latest?.epoch === lastGrant.epoch && this.#latest.nonce === lastGrant.nonce)
       return this.#latest.credential
-    const grant = await signStatement('grant', grantOf(registry, lastGrant), this.#authority.privateKey)
+    const grant = await signStatement('grant', grantOf(registry, lastGrant), this.#authority.privateKey, this.#genesis)
     const credential = { grant, certificate: lastGrant.certificate }
     this.#latest = { nonce: lastGrant.nonce, epoch: lastGrant.epoch, credential }
     return credential
@@ -41,7 +44,8 @@ export class Credentials {
     if (this.#recorded?.registry === registry) return this.#recorded.statement
     // The authority does not sign decisions of arbiter nodes.
     const recorded = this.#mirror === null ? recordedSyncSet(registry) : null
-    const statement = recorded === null ? null : await signStatement('syncSet', recorded, this.#authority.privateKey)
+    const statement =
+      recorded === null ? null : await signStatement('syncSet', recorded, this.#authority.privateKey, this.#genesis)
     this.#recorded = { registry, statement }
     return statement
   }

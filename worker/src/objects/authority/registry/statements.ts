@@ -6,9 +6,9 @@ import type { ToAuthority } from '@baton/shared/core/mastership/registry/node-re
 import type { Registry } from '@baton/shared/core/mastership/registry/types'
 import type { Grant, Reshape } from '@baton/shared/formats/statements/types'
 import type { Trust } from '@baton/shared/trust/authority-keys'
+import { verifyBound } from '@baton/shared/trust/binding'
 import { peekGrant, verifyCredential } from '@baton/shared/trust/credential'
 import type { KeyOf } from '@baton/shared/trust/signed-requests'
-import { verifyStatement } from '@baton/shared/trust/statements'
 
 export function nodeKeys(registry: Registry): KeyOf {
   return (node) => (registry.status === 'absent' ? undefined : registry.members.get(node)?.key)
@@ -39,7 +39,7 @@ export async function verifyShown(
   if (grant.value.cluster !== cluster)
     return failure('STATEMENT_INVALID', `the grant is for cluster ${grant.value.cluster}, not ${cluster}`)
   if (reshape === null) return success({ grant: grant.value, reshape: null })
-  const made = await verifyStatement('reshape', reshape, [master.value.key])
+  const made = await verifyBound(trust, 'reshape', reshape, [master.value.key])
   if (!made.ok) return made
   if (made.payload.node !== master.value.node || !sameToken(made.payload, master.value)) {
     return failure('STATEMENT_INVALID', 'the reshape and the grant have different masters or tokens')
