@@ -31,7 +31,11 @@ export function mainThreadOf(
     votesAt: (source: string, heights: readonly Height[]) =>
       inSlice(source, () => heights.map((height) => service.votesAt(height))),
     waits: (source: string, id: Hash) => inSlice(source, () => transactions.waits(id)),
-    query: async (source: string, path: string) => answerJson(200, await slices.run(source, service.query(path))),
+    async query(source: string, path: string) {
+      const answer = await slices.run(source, service.query(path))
+      const stale = service.stale()
+      return answerJson(200, stale === null ? answer : { ...answer, stale })
+    },
     async submit(source: string, transaction: ArrayBuffer) {
       const submitted = await inSlice(source, () => transactions.submit(new Uint8Array(transaction), source))
       return { submitted, master: service.master() }
@@ -82,7 +86,10 @@ export const STATE_PATHS = Object.keys(STATE_ANSWERS) as readonly StatePath[]
 
 function roleAnswer(service: NodeService, holds: boolean): Answer {
   const { node, role } = service.status()
-  return answerJson(holds ? 200 : 503, { node, role, cutOff: service.isCutOff() }, masterHeaders(service.master()))
+  const stale = service.stale()
+  // A node that is only behind still passes transactions on.
+  const cutOff = stale !== null && stale !== 'behind'
+  return answerJson(holds ? 200 : 503, { node, role, cutOff }, masterHeaders(service.master()))
 }
 
 /** Submits all transactions before any result is awaited. The results keep the order of the batch; none of the promises rejects. */

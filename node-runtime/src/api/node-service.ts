@@ -39,6 +39,7 @@ import type { MissingLink } from '@baton/shared/wire/peer-links'
 import type { Split } from '@baton/shared/wire/split'
 import type { Availability, AvailabilityTotals, Period, SeenVote } from './availability.ts'
 import type { OperatorService } from './operator-service.ts'
+import type { Stale } from './stale.ts'
 
 /** The master of this node's cluster as this node knows it. */
 export interface MasterAddress {
@@ -380,8 +381,8 @@ export interface NodeService {
   isMaster(): boolean
   /** True while this node is in the sync set and is not master. */
   isStandby(): boolean
-  /** True while this node reaches no master of its cluster, or too few masters for a block (API9). */
-  isCutOff(): boolean
+  /** Why this node cannot know the present state of the chain; null if it can (API25). */
+  stale(): Stale | null
   /** Prometheus text format. */
   metrics(): Promise<string>
 }

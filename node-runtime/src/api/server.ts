@@ -3,6 +3,7 @@ import type { IncomingMessage, RequestListener, ServerResponse } from 'node:http
 import type { AddressInfo, Socket } from 'node:net'
 import type { Duplex } from 'node:stream'
 import { Allowance } from '@baton/shared/base/allowance'
+import type { Hash } from '@baton/shared/base/ids'
 import { LIMITS } from '@baton/shared/base/limits'
 import { withoutYield } from '@baton/shared/base/long-work'
 import { http } from '../platform/http/node-http.ts'
@@ -20,6 +21,8 @@ import { type MainThread, STATE_PATHS } from './main-thread.ts'
 import { noRoom, OpenRequests } from './open-requests.ts'
 import { limitPipelining } from './pipelining.ts'
 import { refuseBroken } from './refuse-broken.ts'
+import type { Stale } from './stale.ts'
+import { GENESIS_HEADER, STALE_HEADER } from './stale.ts'
 import { handleSubmit, send } from './submit-handler.ts'
 import { sourceOf, TimeSlices } from './time-slices.ts'
 
@@ -42,6 +45,10 @@ export interface ApiOptions extends ApiReports {
   /** LM2. Default: `LIMITS.apiConnections`. */
   readonly connections?: number
   readonly reached?: ReportLimit
+  /** API25: asked when an answer leaves. */
+  readonly stale?: () => Stale | null
+  /** The hash of genesis, which the answers to reads name. */
+  readonly genesis?: Hash
   /** Default: those of `LIMITS`. */
   readonly streamBounds?: ApiPorts['streamBounds']
 }
@@ -113,6 +120,7 @@ export async function serveApi(
     const source = sourceOf(request)
     // Load balancers and monitoring ask every node, so their requests do not need the routes.
     const isRead = request.method === 'GET' || request.method === 'HEAD'
+    if (isRead && options.genesis !== undefined) response.setHeader(GENESIS_HEADER, options.genesis)
     const path = isRead ? STATE_PATHS.find((known) => known === request.url) : undefined
     if (path !== undefined) return send(response, await ports.mainThread.state(source, path))
     routes ??= import('./hono-listener.ts').then(({ honoListener }) => honoListener(ports))
@@ -131,6 +139,7 @@ export async function serveApi(
     connectionsCheckingInterval: Math.min(1_000, headersMs),
     maxHeaderSize: 16 * 1024,
     noDelay: true,
+    ServerResponse: sayingStale(options.stale ?? (() => null)),
   }
   const tls = access?.secrets().tls ?? null
   const server = tls === null ? http.createServer(limits, serve) : createTlsServer(limits, tls, serve)
@@ -168,6 +177,17 @@ export async function serveApi(
         server.closeIdleConnections()
       })
     },
+  }
+}
+
+/** API25. No route can forget it, and it is as new as the answer. */
+function sayingStale(stale: () => Stale | null): typeof http.ServerResponse {
+  return class<Request extends IncomingMessage> extends http.ServerResponse<Request> {
+    override writeHead(...values: readonly unknown[]): this {
+      const why = stale()
+      if (why !== null) this.setHeader(STALE_HEADER, why)
+      return Reflect.apply(super.writeHead, this, values)
+    }
   }
 }
 

@@ -5,6 +5,7 @@ import type { Hash, Jws, NetworkId } from '@baton/shared/base/ids'
 import type { UsedReference } from '@baton/shared/core/ledger/owned/references'
 import type { Genesis } from '@baton/shared/formats/genesis/genesis'
 import type { Health, MembersAnswer, NodeStatus, QueryAnswer, Search, Submitted } from '../api/node-service.ts'
+import type { Stale } from '../api/stale.ts'
 import { checked } from '../platform/text/check-input.ts'
 import type { ApplicationModule } from '../setup/application-module.ts'
 import type { SigningKey } from '../setup/identity/signing-key.ts'
@@ -22,8 +23,11 @@ import type { EmittedEvent } from './events.ts'
 import { eventsOf } from './events.ts'
 import { type Executed, execute } from './execute.ts'
 import { type Hedging, hedged } from './hedge.ts'
+import { KnowingRead, KnownBetter, OtherNetwork, type Work } from './knowing-read.ts'
 import { type KnownMaster, KnownNetwork } from './known-network.ts'
 import { normalizeUrl } from './node-url.ts'
+import { NoticeSurvey } from './notice-survey.ts'
+import { OtherNodes } from './other-nodes.ts'
 import { checkedFields } from './own-fields.ts'
 import type { ProvenTransaction } from './proof.ts'
 import type { SavedProof, Subject } from './proof-file.ts'
@@ -65,12 +69,17 @@ export interface BatonClientOptions {
   readonly attemptMs?: number
   /** Time limit of a call with all its attempts. The first attempt always has `attemptMs`. Default 30,000 ms. */
   readonly retryForMs?: number
+  /** Called when a read takes the answer of a node that cannot know the present state, because no other node knows better. */
+  readonly onStale?: (node: { readonly url: string; readonly stale: Stale }) => void
 }
 
 /** The result of one transaction of a batch. If it was refused, `error` is the error of the node. */
 export type BatchResult =
   | { readonly ok: true; readonly value: Submitted }
   | { readonly ok: false; readonly error: BatonError }
+
+/** `chain`: a read of the chain. `facts`: what a signer needs, which the ledger checks again. `node`: any node's answer will do. */
+type About = 'chain' | 'facts' | 'node'
 
 const PAUSES = { firstMs: 20, mostMs: 500 }
 const ATTEMPT_MS = 5_000
@@ -89,6 +98,9 @@ export class BatonClient {
   readonly #choice: Choice
   readonly #discovery: Discovery | null
   readonly #edge: Endpoint | null
+  readonly #others: OtherNodes
+  readonly #survey: NoticeSurvey
+  readonly #onStale: BatonClientOptions['onStale']
   readonly #proven: ProvenReads
   readonly #closed = new AbortController()
   readonly #attemptMs: number
@@ -123,13 +135,18 @@ export class BatonClient {
     const edge = this.#edge === null ? null : { endpoint: this.#edge, path: `/v1/networks/${network}` }
     const { refreshMs = REFRESH_MS } = options
     const nodes = () => this.#choice.all
-    this.#discovery = route === 'masters' ? new Discovery({ known: this.#known, nodes, edge, refreshMs }) : null
+    this.#onStale = options.onStale
+    this.#others = new OtherNodes(this.#choice)
+    const survey = new NoticeSurvey(this.#known, this.#others, refreshMs)
+    this.#survey = survey
+    this.#discovery = route === 'masters' ? new Discovery({ known: this.#known, survey, nodes, edge, refreshMs }) : null
     this.#proven = new ProvenReads(
       genesis && anchorOf(genesis, options.application),
       this.#known,
       {
         timeOf: (call) => this.#timeOf(call),
         attempt: (time, work) => this.#attempt(time, work),
+        survey,
       },
       (options.notices ?? []) as readonly Jws[],
     )
@@ -138,6 +155,7 @@ export class BatonClient {
   /** Route `masters`: the known masters, after a search if one is due. Empty when no node answers. */
   async masters(): Promise<readonly KnownMaster[]> {
     await this.#discovery?.refresh()
+    if (this.#discovery !== null) await this.#survey.refresh()
     return this.#known.masters
   }
 
@@ -198,7 +216,9 @@ export class BatonClient {
   async chainFacts(options?: CallOptions): Promise<ChainFacts> {
     takes.options(options)
     if (this.#facts === null || performance.now() - this.#facts.at > FACTS_MS) {
-      const value = this.status(options).then((status) => factsOf(status, this.#genesis))
+      const value = this.#get('/v1/status', options, 'facts').then((status) =>
+        factsOf(status as NodeStatus, this.#genesis),
+      )
       this.#facts = { value, at: performance.now() }
     }
     const facts = this.#facts
@@ -414,12 +434,12 @@ export class BatonClient {
 
   /** The status of the first node that answers. */
   async status(options?: CallOptions): Promise<NodeStatus> {
-    return (await this.#get('/v1/status', options)) as NodeStatus
+    return (await this.#get('/v1/status', options, 'node')) as NodeStatus
   }
 
   /** The nodes of the network that the answering node knows, with itself. Nothing is verified. */
   async nodes(options?: CallOptions): Promise<readonly NamedNode[]> {
-    return nodesNamedIn(await this.#get('/v1/masters', options))
+    return nodesNamedIn(await this.#get('/v1/masters', options, 'node'))
   }
 
   async health(options?: CallOptions): Promise<Health> {
@@ -436,8 +456,8 @@ export class BatonClient {
     await searched
   }
 
-  #get(path: string, options?: CallOptions): Promise<unknown> {
-    return this.#call({ method: 'GET', path }, this.#timeOf(takes.options(options)))
+  #get(path: string, options?: CallOptions, about: About = 'chain'): Promise<unknown> {
+    return this.#withNodes(this.#timeOf(takes.options(options)), about, (ask) => ask({ method: 'GET', path }))
   }
 
   #timeOf({ retryForMs = this.#retryForMs, signal }: CallOptions = {}): CallTime {
@@ -445,18 +465,15 @@ export class BatonClient {
   }
 
   #call(request: EndpointRequest, time: CallTime): Promise<unknown> {
-    return this.#withNodes(time, (ask) => ask(request))
+    return this.#withNodes(time, 'node', (ask) => ask(request))
   }
 
-  #attempt<Read>(time: CallTime, work: (get: Get) => Promise<Read>): Promise<Read> {
-    return this.#withNodes(time, (ask) => work((path) => ask({ method: 'GET', path })))
+  #attempt<Read>(time: CallTime, work: (get: Get, stale: () => Stale | null) => Promise<Read>): Promise<Read> {
+    return this.#withNodes(time, 'chain', (ask, stale) => work((path) => ask({ method: 'GET', path }), stale))
   }
 
   /** @param work asks one node, once or more often. An error that it throws counts as a failure of the node */
-  async #withNodes<Read>(
-    time: CallTime,
-    work: (ask: (request: EndpointRequest) => Promise<unknown>) => Promise<Read>,
-  ): Promise<Read> {
+  async #withNodes<Read>(time: CallTime, about: About, work: Work<Read>): Promise<Read> {
     const { signal } = time
     let mayRetry = true
     let asked = 0
@@ -464,10 +481,14 @@ export class BatonClient {
     const lacking = new Set<Endpoint>()
     const able = (chosen: Endpoint | null) =>
       chosen !== null && lacking.has(chosen) ? this.#choice.besides(lacking, asked) : chosen
+    const reader = about === 'chain' ? { genesis: this.#known.trust?.members.genesis, onStale: this.#onStale } : {}
+    const knowing = about === 'node' ? null : new KnowingRead(this.#others, reader)
     const hedging: Hedging<Read> = {
       ask: async (endpoint, watch) => {
         asked += 1
-        return work((request) => endpoint.request({ ...request, ...watch, withinMs: time.leftMs, signal }))
+        const ask = (request: EndpointRequest) =>
+          endpoint.request({ ...request, ...watch, withinMs: time.leftMs, signal })
+        return knowing === null ? work(ask, () => null) : knowing.attempt(endpoint, ask, work)
       },
       another: () => {
         this.#discovery?.doubt()
@@ -475,7 +496,9 @@ export class BatonClient {
         return other?.silence.isAvoided ? null : other
       },
       failed: (endpoint, error) => {
-        if (isNotHere(error)) mayRetry = this.#choice.besides(lacking.add(endpoint), 0) !== null
+        if (error instanceof KnownBetter) mayRetry = true
+        else if (isNotHere(error) || error instanceof OtherNetwork)
+          mayRetry = this.#choice.besides(lacking.add(endpoint), 0) !== null
         else mayRetry = signal?.aborted !== true && (!time.failed(error) || this.#noteFailure(endpoint, error))
         return mayRetry
       },
@@ -486,7 +509,7 @@ export class BatonClient {
       const searched = this.#discovery?.refresh()
       // Wait for the search only if no master is known; otherwise it runs in parallel.
       if (searched !== undefined && this.#known.masters.length === 0) await searched
-      const endpoint = able(this.#choice.next())
+      const endpoint = knowing?.takeBetter() ?? able(this.#choice.next())
       try {
         if (endpoint === null) throw nobodyKnown()
         return await hedged(endpoint, this.#choice.count > 1 ? hedging : { ...hedging, another: null })
@@ -494,7 +517,7 @@ export class BatonClient {
         signal?.throwIfAborted()
         // An earlier attempt may have brought a transaction to a node that did not reject it.
         if (!mayRetry) throw asked > 1 && error instanceof BatonError ? withDetails(error, { attempts: asked }) : error
-        if (isNotHere(error)) continue
+        if (isNotHere(error) || error instanceof OtherNetwork || error instanceof KnownBetter) continue
         this.#discovery?.doubt()
         time.failed(error)
         // When every node has failed once, pause: longer each time, and with jitter so that clients do not retry together.

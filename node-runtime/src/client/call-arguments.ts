@@ -62,6 +62,7 @@ export const CLIENT_OPTIONS = z.strictObject({
   connections: orNull(count),
   attemptMs: count.max(TIMER_MAX_MS).optional(),
   retryForMs: orNull(duration),
+  onStale: z.custom((value) => typeof value === 'function', 'must be a function').optional(),
 })
 
 export const nonce = text.max(LIMITS.nonceCharacters)

@@ -37,6 +37,13 @@ export class Choice {
     ]
   }
 
+  /** All known nodes: the given ones, then the masters, then the others. */
+  get givenFirst(): readonly Endpoint[] {
+    const { masters, urls } = this.#known
+    const given = urls.filter((url) => this.#known.isGiven(url))
+    return [...new Set([...given, ...masters.flatMap(({ url }) => url ?? []), ...urls])].map((url) => this.#at(url))
+  }
+
   /** The masters, then the given nodes: who may know of a transaction that waits. Silent nodes are left out, unless all are silent. */
   get wellInformed(): readonly Endpoint[] {
     const { masters, urls } = this.#known

@@ -1,11 +1,14 @@
 /** Finds the masters: asks nodes, and the control plane if they do not answer quickly. Only one search runs at a time. */
-import type { Endpoint } from './endpoint.ts'
+
+import type { Endpoint, SaidOfItself } from './endpoint.ts'
 import { type Hedging, hedged } from './hedge.ts'
 import type { KnownNetwork } from './known-network.ts'
+import type { NoticeSurvey } from './notice-survey.ts'
 import { askNode, noticesOf, type Said, saidByEdge } from './said-masters.ts'
 
 export interface DiscoveryOptions {
   readonly known: KnownNetwork
+  readonly survey: NoticeSurvey
   /** Nodes in the order in which to ask them. */
   readonly nodes: () => readonly Endpoint[]
   /** The control plane and the path of the network there; null without an address. */
@@ -60,15 +63,26 @@ export class Discovery {
   }
 
   async #search(): Promise<void> {
-    const { known } = this.#options
+    const { known, survey } = this.#options
     this.#doubted = false
     const said = await this.#firstAnswer()
     if (said !== null) {
-      await known.learnNotices(said.notices)
-      await known.learn(said.masters, said.addresses)
+      await known.learn([], said.addresses)
+      if (known.lacksAny(said.notices)) await survey.learn(said)
+      await known.learn(said.masters)
+      // No call waits for it: the masters of this answer serve meanwhile.
+      if (!this.#stopped) void survey.refresh()
     }
     this.#endedAt = performance.now()
     this.#answeredAt = said === null ? null : this.#endedAt
+  }
+
+  /** API25: a node that has left the chain knows no later master, so the next search asks another one. */
+  #leaveIfGone(node: Endpoint, { stale }: SaidOfItself): void {
+    const isGone = stale === 'former-member' || stale === 'other-chain'
+    if (!isGone || node.silence.isAvoided) return
+    node.silence.failed()
+    this.doubt()
   }
 
   /** Null when no source answers. */
@@ -82,7 +96,8 @@ export class Discovery {
         source === edge?.endpoint
           ? askEdge((path) => source.request({ method: 'GET', path: `${edge.path}${path}`, ...watch }), known)
           : askNode(
-              (path) => source.request({ method: 'GET', path, ...watch }),
+              (path) =>
+                source.request({ method: 'GET', path, ...watch, onSaid: (said) => this.#leaveIfGone(source, said) }),
               known.trust ? known.changes : Infinity,
             ),
       another: () => sources.shift() ?? null,

@@ -1,6 +1,8 @@
 import { addAbortListener, setMaxListeners } from 'node:events'
 import { BatonError } from '@baton/shared/base/errors'
 import { type Agent, Client, type Dispatcher, Pool, ProxyAgent } from 'undici'
+import type { Stale } from '../api/stale.ts'
+import { GENESIS_HEADER, STALE_HEADER } from '../api/stale.ts'
 import { codedErrorIn, describeAnswer } from '../platform/http/coded-answer.ts'
 import { type ForwardProxy, proxyFor } from '../platform/http/forward-proxy/proxy-for.ts'
 import { lookup } from '../platform/program/name-lookups.ts'
@@ -45,6 +47,14 @@ export interface EndpointRequest {
   readonly onTrouble?: () => void
   /** Asked when the request has waited for a connection. If false, it is not sent, and fails. */
   readonly isWanted?: () => boolean
+  /** Gets what the node says about itself with its answer, also with an error. */
+  readonly onSaid?: (said: SaidOfItself) => void
+}
+
+/** Null: the node does not say it. */
+export interface SaidOfItself {
+  readonly stale: Stale | null
+  readonly genesis: string | null
 }
 
 const CONNECT_MS = 2_000
@@ -136,7 +146,9 @@ export class Endpoint {
     const connection = new Client(this.#origin, { connect, headersTimeout: silentMs, bodyTimeout: silentMs })
     try {
       const request = { method: 'GET', path: `${this.#basePath}${path}`, headers: this.#headers, signal: ended }
-      const { statusCode, body } = await connection.request(request)
+      const { statusCode, body, headers } = await connection.request(request)
+      if (saidOfItself(headers).stale === 'other-chain')
+        throw this.#unreachable('it has another chain than the network')
       if (statusCode !== 200) throw this.#codedError(statusCode, await body.text())
       const decoder = new TextDecoder()
       for await (const bytes of body) yield decoder.decode(bytes, { stream: true })
@@ -199,6 +211,7 @@ export class Endpoint {
       // The pool ignores the signal while it connects.
       const response = await (signal === null ? sent : unlessAborted(sent, signal))
       status = response.statusCode
+      request.onSaid?.(saidOfItself(response.headers))
       text = await response.body.text()
     } catch (error) {
       throw this.#unreachable(reasonOf(error), error)
@@ -242,6 +255,15 @@ export class Endpoint {
       details: { url: this.url },
       cause,
     })
+  }
+}
+
+function saidOfItself(headers: Readonly<Record<string, unknown>>): SaidOfItself {
+  const [stale, genesis] = [headers[STALE_HEADER], headers[GENESIS_HEADER]]
+  return {
+    // A reason is shown to people.
+    stale: stale === undefined ? null : (/^[a-z-]{1,32}$/.exec(String(stale))?.[0] ?? 'unknown'),
+    genesis: genesis === undefined ? null : String(genesis),
   }
 }
 

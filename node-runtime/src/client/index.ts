@@ -66,3 +66,4 @@ export function readGenesis(text: string): Genesis {
     remedy: 'use the file genesis.json that `baton network init` wrote, unchanged',
   })
 }
+export type { Stale } from '../api/stale.ts'

@@ -48,6 +48,8 @@ export class KnownNetwork {
   /** The proofs of the changes of the members, by number. */
   readonly #changes: Jws[] = []
   readonly #masters = new Map<ClusterId, KnownMaster>()
+  /** What each of them was verified with. */
+  readonly #reports = new Map<ClusterId, SaidMaster>()
   readonly #urls = new Set<string>()
   /** The given addresses. A proxy may serve several nodes under one host and port. */
   readonly #given = new Set<string>()
@@ -102,6 +104,11 @@ export class KnownNetwork {
     return this.#changes.length
   }
 
+  /** Whether one of them is not stored. */
+  lacksAny(notices: readonly Jws[]): boolean {
+    return this.#book !== null && notices.some((notice) => !this.#notices.has(notice))
+  }
+
   /** Stores the notices that verify, from any source (ID1). Returns true if one was new. */
   async learnNotices(notices: readonly Jws[]): Promise<boolean> {
     const unknown = notices.filter((notice) => !this.#notices.has(notice))
@@ -119,7 +126,17 @@ export class KnownNetwork {
       this.#notices.set(statement, cluster)
       this.#book.add(notice)
     }
+    if (verified.some(({ notice }) => notice.kind === 'authorityKeys')) await this.#forgetFalseMasters()
     return verified.length > 0
+  }
+
+  /** API26: a node may have hidden that a key was retired, and shown a master that this key has granted since. */
+  async #forgetFalseMasters(): Promise<void> {
+    for (const [cluster, said] of [...this.#reports]) {
+      if ((await this.#isGenuine(said)) || this.#reports.get(cluster) !== said) continue
+      this.#reports.delete(cluster)
+      this.#masters.delete(cluster)
+    }
   }
 
   /** Replaces a known master only by one with a higher token, and ignores reports that do not verify (NW1). */
@@ -136,6 +153,7 @@ export class KnownNetwork {
       const latest = this.#masters.get(cluster)
       if (latest !== undefined && compareTokens(said, latest) < 0) continue
       this.#masters.set(cluster, { cluster, generation, epoch, node, url })
+      this.#reports.set(cluster, said)
     }
   }
 

@@ -18,6 +18,7 @@ import {
 } from '@baton/shared/core/ledger/built-in/records'
 import type { FoundTransaction } from '../api/node-service.ts'
 import { notProven } from '../api/open-header.ts'
+import type { Stale } from '../api/stale.ts'
 import type { Prover } from './prover.ts'
 import { isNewestFirst } from './search.ts'
 
@@ -38,6 +39,8 @@ export interface OwnerChange {
 }
 
 export interface ProvenHistory {
+  /** As in `ProvenAnswer`. */
+  readonly stale?: Stale
   /** The history is that of this height, whose state a block of this date certifies. */
   readonly height: Height
   readonly time: number

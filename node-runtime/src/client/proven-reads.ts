@@ -9,10 +9,12 @@ import { type MemberList, newestSet } from '@baton/shared/formats/members/member
 import type { BookTrust } from '@baton/shared/trust/notice-book'
 import type { Search } from '../api/node-service.ts'
 import { lacks, notProven, readSaid } from '../api/open-header.ts'
+import type { Stale } from '../api/stale.ts'
 import { areProven, requireProven } from './ask-changes.ts'
 import { type BlockPage, type BlockRange, rangePath } from './block-range.ts'
 import type { CallOptions, CallTime } from './call-time.ts'
 import type { KnownNetwork } from './known-network.ts'
+import type { NoticeSurvey } from './notice-survey.ts'
 import { type ProvenTransaction, verifyProof } from './proof.ts'
 import { type Anchor, makeProof, type SavedProof, type Subject } from './proof-file.ts'
 import { nodeSource, SEARCH_RETRY_MS } from './proof-source.ts'
@@ -45,7 +47,7 @@ export interface Freshness {
   readonly maxAgeMs?: number
 }
 
-/** The members at every height, verified from genesis. A node can hide the newest changes, but not one that this client has seen. */
+/** The members at every height, verified from genesis. A node cannot hide a change that this client has seen, or that another of its nodes knows. */
 export interface ProvenMembers extends Pick<MemberList, 'sets' | 'changes'> {
   /** What they follow from. A later client that gets these as its option `notices` refuses blocks that only former members have signed. */
   readonly notices: readonly Jws[]
@@ -58,13 +60,16 @@ export type Get = (path: string) => Promise<unknown>
 export interface Nodes {
   timeOf(options: CallOptions | undefined): CallTime
   /** Does `work` with one node after the other. An error that it throws counts as a failure of that node. */
-  attempt<Result>(time: CallTime, work: (get: Get) => Promise<Result>): Promise<Result>
+  attempt<Result>(time: CallTime, work: (get: Get, stale: () => Stale | null) => Promise<Result>): Promise<Result>
+  readonly survey: NoticeSurvey
 }
 
 interface Attempt {
   readonly get: Get
   readonly trust: BookTrust
   readonly prover: Prover
+  /** Adds what the node has said of itself, if it cannot know the present state. */
+  readonly marked: <State extends object>(state: State) => State
 }
 
 export class ProvenReads {
@@ -118,13 +123,15 @@ export class ProvenReads {
 
   history(key: string, options: CallOptions & Freshness & { readonly from?: Hash }): Promise<ProvenHistory> {
     const fresh = this.#freshness(options)
-    return this.#prove(options, async ({ prover }) => fresh(await proveHistory(prover, key, options.from)))
+    return this.#prove(options, async ({ prover, marked }) =>
+      marked(fresh(await proveHistory(prover, key, options.from))),
+    )
   }
 
   async query(path: string, options: CallOptions & Freshness = {}): Promise<ProvenAnswer> {
     const application = await this.#anchored().application()
     const fresh = this.#freshness(options)
-    return this.#prove(options, async ({ prover }) => fresh(await prover.query(application, path)))
+    return this.#prove(options, async ({ prover, marked }) => marked(fresh(await prover.query(application, path))))
   }
 
   proof(subject: Subject, options: CallOptions & Freshness = {}): Promise<SavedProof> {
@@ -152,7 +159,9 @@ export class ProvenReads {
     const { genesis } = this.#anchored()
     await this.#remembered()
     const time = this.#nodes.timeOf(options)
-    return this.#nodes.attempt(time, (get) => {
+    await this.#nodes.survey.refresh()
+    return this.#nodes.attempt(time, (get, stale) => {
+      const marked: Attempt['marked'] = (state) => (stale() === null ? state : { ...state, stale: stale() })
       const overdue = performance.now() + newestSet(this.#known.trust!.members).policy.heartbeatBlockMs + OVERDUE_MS
       const source = nodeSource({
         get,
@@ -162,7 +171,9 @@ export class ProvenReads {
           if (!(await time.pause(NEXT_BLOCK_PAUSE_MS))) throw time.failure ?? noNextBlock()
         },
       })
-      return this.#withNotices(time, (trust) => work({ get, trust, prover: new Prover(genesis, trust, source) }))
+      return this.#withNotices(time, (trust) =>
+        work({ get, trust, marked, prover: new Prover(genesis, trust, source) }),
+      )
     })
   }
 
@@ -183,11 +194,11 @@ export class ProvenReads {
 
   #learn(time: CallTime): Promise<void> {
     return this.#nodes.attempt(time, async (get) => {
-      const { notices } = await askNode(get, this.#known.changes).catch((error: unknown) => {
+      const said = await askNode(get, this.#known.changes).catch((error: unknown) => {
         throw error instanceof BatonError && error.code === 'PEER_MALFORMED' ? notProven(error.message) : error
       })
-      await this.#known.learnNotices(notices)
-      if (!areProven(notices, this.#known.changes))
+      await this.#nodes.survey.learn(said)
+      if (!areProven(said.notices, this.#known.changes))
         throw notProven(`it has no valid proof of change ${this.#known.changes + 1} of the members`)
     })
   }

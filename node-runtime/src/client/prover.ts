@@ -13,6 +13,7 @@ import { type Genesis, ownersOf } from '@baton/shared/formats/genesis/genesis'
 import type { BookTrust } from '@baton/shared/trust/notice-book'
 import { stringify } from '../api/answer.ts'
 import { lacks, notProven, readSaid } from '../api/open-header.ts'
+import type { Stale } from '../api/stale.ts'
 import { type ProvenTransaction, transactionProofSchema, verifyProof } from './proof.ts'
 import type { ProofSource } from './proof-source.ts'
 import { blockProofSchema, type ProvenBlock, verifyBlock } from './proven-block.ts'
@@ -31,6 +32,8 @@ export interface ProvenAnswer {
   readonly stored: Uint8Array | null
   /** What the application's query makes of the proven entries, as plain data; null when the path has no value. */
   readonly value: unknown
+  /** Set if no node in reach can know whether this is the present state: what the node that has answered says of itself. */
+  readonly stale?: Stale
 }
 
 /** A transaction whose result is certified. */

@@ -115,7 +115,7 @@ export function createMemoryService(node = 'c1-n1'): MemoryService {
     }),
     isMaster: () => service.role === 'master',
     isStandby: () => service.role === 'standby',
-    isCutOff: () => service.cutOff,
+    stale: () => (service.cutOff ? 'cut-off' : null),
     metrics: async () => 'baton_height 3\n',
   }
   return service

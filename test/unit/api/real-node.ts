@@ -137,7 +137,7 @@ export async function realNode() {
 
   const ofMainThread = nodeService(node, {
     // `daemon/policies.test.ts` has the notices that are stored.
-    membership: { book: { peers: () => new Map() }, takeNotice: async () => false },
+    membership: { book: { peers: () => new Map() }, takeNotice: async () => false, departure: () => null },
     greetings: new Greetings(node),
     engine: { reports: () => [] },
     chain: { otherResults: () => [] },

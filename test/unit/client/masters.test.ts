@@ -266,10 +266,25 @@ test('[ID1, API10] accepts a later key of the authority if its owners have signe
   const notices = await agreedOn(OUTSIDER)
   const masters = [await master(C1, 'c1-a', 9, a.address, OUTSIDER), b.service.known.masters[1]!]
   const epochs = async (client: BatonClient) => (await client.masters()).map(({ epoch }) => epoch)
-  tell([a], masters)
+  tell(nodes, masters)
   expect(await epochs(open({ urls: [a.address] }))).toEqual([5])
   a.service.known = { ...a.service.known, notices }
   expect(await epochs(open({ urls: [a.address] }))).toEqual([9, 5])
   expect(await epochs(open({ authorityUrl: await startEdge(masters, OUTSIDER, notices) }))).toEqual([9, 5])
   expect(await epochs(open({ authorityUrl: await startEdge(masters, OUTSIDER, notices.slice(1)) }))).toEqual([])
+})
+
+test('[API26] the first node cannot hide a change of the authority key from a client that knows a second node', async () => {
+  const [liar, honest] = await network()
+  const retired = [{ key: AUTHORITY.publicKey, upTo: liar.service.known.masters }]
+  const change = { network: NETWORK, sequence: 1, keys: [OUTSIDER.publicKey], retired }
+  const notices = [
+    await signStatement('authorityKeys', { ...change, cluster: C1 }, OWNER_C1.privateKey),
+    await signStatement('authorityKeys', { ...change, cluster: C2 }, OWNER_C2.privateKey),
+  ]
+  tell([liar], [await master(C1, 'c1-a', 99, null)])
+  honest.service.known = { ...honest.service.known, masters: [await master(C1, 'c1-b', 4, null, OUTSIDER)], notices }
+  const urls = [liar.address, honest.address]
+  expect((await open({ urls }).masters())[0]).toMatchObject({ node: 'c1-b', epoch: 4 })
+  expect((await open({ urls, route: 'first' }).provenMembers()).notices).toEqual(notices)
 })

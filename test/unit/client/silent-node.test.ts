@@ -123,7 +123,7 @@ test('[API9] while all nodes are cut off, each gets a call once, and the first a
   let probes = 0
   for (const { service } of nodes) {
     const { submit: accept } = service
-    service.isCutOff = () => ++probes > 0
+    service.stale = () => (++probes > 0 ? 'cut-off' : null)
     service.submit = (bytes) => {
       asked.push(service.status().node)
       return mended.then(() => accept(bytes))
@@ -141,9 +141,9 @@ test('[API9] a node that has failed gets no call until it has answered a probe',
   const [{ service }] = nodes
   service.failures.push(new BatonError('BUSY', 'later'))
   let callsAtProbe: number | null = null
-  service.isCutOff = () => {
+  service.stale = () => {
     if (service.failures.length === 0) callsAtProbe ??= service.submitted.length
-    return false
+    return null
   }
   await expect.poll(() => submit(1).then(() => counts()[0])).toBeGreaterThan(1)
   expect(callsAtProbe).toBe(1)

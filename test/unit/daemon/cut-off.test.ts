@@ -1,7 +1,7 @@
 import type { Instant, NodeId, UnixMs } from '@baton/shared/base/ids'
 import type { Split } from '@baton/shared/wire/split'
 import { expect, test } from 'vitest'
-import { isCutOff } from '../../../node-runtime/src/daemon/status/cut-off.ts'
+import { isCutOff, whyStale } from '../../../node-runtime/src/daemon/status/cut-off.ts'
 import { reasonsOf } from '../../../node-runtime/src/daemon/status/health.ts'
 import { NO_ALERTS } from '../../support/samples/no-alerts.ts'
 import { settledWorld } from '../../support/world/settled.ts'
@@ -60,4 +60,17 @@ test('[SP2] once the control plane has named a split, a node reports that instea
   const codesOf = (node: string) => [null, split, lost].map((told) => saidBy(world, node, told).codes)
   expect(codesOf('c1-n3')).toEqual([['no-quorum', 'not-following'], ['cut-off'], ['side-lost']])
   expect(codesOf('c2-n1')).toEqual([[], ['split'], []])
+})
+
+test('[API25] a node says why it cannot know the present state, and one lying master does not make it say so', () => {
+  const { state, clock } = settledWorld().host('c1-n3')
+  const said = (changed: object, { isHeard = true, hasDeparted = false } = {}) =>
+    whyStale({ ...state, ...changed }, { isHeard: () => isHeard }, clock.now() as Instant, hasDeparted)
+  const ahead = (...masters: string[]) => ({
+    peers: { ...state.peers, heights: new Map(masters.map((node) => [node, 1_000])) },
+  })
+  expect([said({}), said(ahead('c2-n1')), said(ahead('c2-n1', 'c3-n1'))]).toEqual([null, null, 'behind'])
+  expect(said({}, { isHeard: false })).toBe('cut-off')
+  expect(said({ results: { ...state.results, differing: { at: 1, told: 0 } } })).toBe('other-chain')
+  expect(said({}, { hasDeparted: true })).toBe('former-member')
 })

@@ -5,10 +5,15 @@ import { quorum } from '@baton/shared/base/quorum'
 import { heardAsMasterAt } from '@baton/shared/core/mastership/election/detection'
 import { latest } from '@baton/shared/core/mastership/election/known'
 import { isStalled } from '@baton/shared/core/mastership/election/reporting'
+import { decidedElsewhere } from '@baton/shared/core/node/results/results'
 import { isLeading, type NodeState, tipHeight } from '@baton/shared/core/node/state'
 import { hasLeft, votersNow } from '@baton/shared/core/node/voters'
 import { patienceMs } from '@baton/shared/formats/genesis/waits'
 import type { PeerLinks } from '@baton/shared/wire/peer-links'
+import type { Stale } from '../../api/stale.ts'
+
+/** Under load, a node that is well lacks the last few blocks. */
+const BEHIND_BLOCKS = 10
 
 export type HeardLinks = Pick<PeerLinks, 'isHeard'>
 
@@ -16,6 +21,17 @@ export type HeardLinks = Pick<PeerLinks, 'isHeard'>
 export function isCutOff(state: NodeState, links: HeardLinks, now: Instant): boolean {
   const ofCluster = isLeading(state) ? isStalled(state.election, now) : isMasterUnheard(state, now)
   return ofCluster || whyNoQuorum(state, links) !== null
+}
+
+/**
+ * API25: why this node cannot know the present state of the chain; null if it can.
+ * @param hasDeparted its member has left, which the chain of this node may not show yet (MB43)
+ */
+export function whyStale(state: NodeState, links: HeardLinks, now: Instant, hasDeparted: boolean): Stale | null {
+  if (hasDeparted || hasLeft(state)) return 'former-member'
+  if (state.results.differing !== null) return 'other-chain'
+  if (isCutOff(state, links, now)) return 'cut-off'
+  return decidedElsewhere(state) > tipHeight(state) + BEHIND_BLOCKS ? 'behind' : null
 }
 
 /** For a node that is not master. A stalled master counts as unheard. */

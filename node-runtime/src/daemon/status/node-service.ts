@@ -30,13 +30,13 @@ import type { Membership } from '../membership/membership.ts'
 import type { Node } from '../node.ts'
 import type { AvailabilityRecorder } from './availability/recorder.ts'
 import type { ChainWatch } from './chain-watch.ts'
-import { type HeardLinks, isCutOff } from './cut-off.ts'
+import { type HeardLinks, whyStale } from './cut-off.ts'
 import { healthOf, quarantineOf, syncSetOf } from './health.ts'
 import { membersStatus } from './members.ts'
 import { nodeOverview } from './node-overview.ts'
 
 export interface ServiceSources {
-  readonly membership: Pick<Membership, 'takeNotice'> & { readonly book: Pick<AddressBook, 'peers'> }
+  readonly membership: Pick<Membership, 'takeNotice' | 'departure'> & { readonly book: Pick<AddressBook, 'peers'> }
   readonly greetings: Greetings
   readonly engine: Pick<Engine, 'reports'>
   /** MJ1; null: the authority keeps the registry. */
@@ -159,7 +159,7 @@ export function nodeService(host: Node, sources: ServiceSources): NodeService {
     health: () => ({ voting: host.readStatus('voting'), ...healthOf(host.alerts.reasons(), !isLeading(state())) }),
     isMaster: () => isLeading(state()),
     isStandby,
-    isCutOff: () => isCutOff(state(), links(), clock.now()),
+    stale: () => whyStale(state(), links(), clock.now(), membership.departure() !== null),
     metrics() {
       host.emit('metrics')
       return host.metrics.render()

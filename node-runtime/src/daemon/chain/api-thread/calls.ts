@@ -6,6 +6,7 @@ import type { MemberList } from '@baton/shared/formats/members/member-list'
 import type { FilesInUse } from '../../../api/access/access.ts'
 import type { RefusedRequest } from '../../../api/answer.ts'
 import type { MainThread } from '../../../api/main-thread.ts'
+import type { Stale } from '../../../api/stale.ts'
 import type { SharedLimit } from '../../../platform/metrics/table.ts'
 import type { Address } from '../../../platform/sockets/address.ts'
 import type { ApiTexts } from '../../../setup/config/api-secrets.ts'
@@ -26,6 +27,8 @@ export interface ApiThreadSettings
 export interface ApiThreadCalls {
   /** @throws BatonError PORT_TAKEN, CONFIG_INVALID */
   open(settings: ApiThreadSettings): Promise<Address>
+  /** API25: called at each change. Until the first call the node counts as cut off. */
+  noteStale(stale: Stale | null): Promise<void>
   /** Reads certificates and tokens now. */
   readAgain(): Promise<void>
   /** Also after `open` has failed. */

@@ -12,6 +12,7 @@ import { type ApiAccess, type FilesInUse, openAccess } from '../../../api/access
 import { reportTo } from '../../../api/answer.ts'
 import type { ChainService } from '../../../api/node-service.ts'
 import { type ApiServer, serveApi } from '../../../api/server.ts'
+import type { Stale } from '../../../api/stale.ts'
 import { Jobs } from '../../../platform/jobs.ts'
 import type { ReportLimit, SharedLimit } from '../../../platform/metrics/table.ts'
 import { connectThreads } from '../../../platform/thread-calls.ts'
@@ -35,6 +36,7 @@ function runApiThread(port: NonNullable<typeof parentPort>): void {
   let access: ApiAccess | undefined
   let api: ApiServer | undefined
   let index: TransactionIndex | null = null
+  let stale: Stale | null = 'cut-off'
   const jobs = new Jobs()
   yieldToMainThread()
   const calls: ApiThreadCalls = {
@@ -51,6 +53,8 @@ function runApiThread(port: NonNullable<typeof parentPort>): void {
       api = await serveApi(mainThread, onDemand(reader, blocks, members, index), {
         listen: settings.listen.api,
         access,
+        stale: () => stale,
+        genesis: settings.founding.genesis,
         connections: settings.connections,
         reached: gathered(mainThread),
         report: reportTo(log),
@@ -60,6 +64,9 @@ function runApiThread(port: NonNullable<typeof parentPort>): void {
       scanBlocks({ reader, blocks, note: noteOf('scan') }, jobs)
       jobs.start()
       return api.address
+    },
+    async noteStale(why) {
+      stale = why
     },
     readAgain: async () => await access?.look(),
     async close() {

@@ -7,6 +7,7 @@ import { LIMITS } from '@baton/shared/base/limits'
 import { reportTo } from '../../../api/answer.ts'
 import { mainThreadOf } from '../../../api/main-thread.ts'
 import type { NodeService, TransactionService } from '../../../api/node-service.ts'
+import type { Stale } from '../../../api/stale.ts'
 import type { Address } from '../../../platform/sockets/address.ts'
 import { connectThreads } from '../../../platform/thread-calls.ts'
 import type { DiskRoomWatch } from '../../host/disk-room.ts'
@@ -28,11 +29,34 @@ interface Services {
   readonly repair: Pick<BlockRepair, 'found'>
 }
 
+/** Reads of the chain and the state ask anew. This is for all other answers. */
+const STALE_LOOK_MS = 250
+
 export function openApi(node: Node, { status, transactions, disk, repair }: Services): Api {
   const { config, log, metrics, refusals, work, carried, slices, state, fail } = node
   let used = performance.eventLoopUtilization()
+  let thread: ApiThread | null = null
+  let told: Stale | null | undefined
+  /** Messages between threads keep their order, so the API thread knows of a change before it gets the answer that was made after it. */
+  function tellStale(): Stale | null {
+    const stale = status.stale()
+    if (thread !== null && stale !== told) {
+      told = stale
+      thread.noteStale(stale)
+    }
+    return stale
+  }
+  node.job({ everyMs: STALE_LOOK_MS }, () => void tellStale())
+  const service: NodeService = {
+    ...status,
+    stale: tellStale,
+    readableTip() {
+      tellStale()
+      return status.readableTip()
+    },
+  }
   const calls: MainThreadCalls = {
-    ...mainThreadOf(status, transactions, slices, reportTo(log)),
+    ...mainThreadOf(service, transactions, slices, reportTo(log)),
     log: async (level, fields, sentence) => log[level](fields, sentence),
     refused: async (request) => refusals.refused(request),
     reached: async (limit, times) => metrics.add('baton_limit_reached_total', times, { limit }),
@@ -52,13 +76,13 @@ export function openApi(node: Node, { status, transactions, disk, repair }: Serv
       }
     },
   }
-  let thread: ApiThread | null = null
   return {
     async listen() {
       const { api, listen, advertise, dataFolder, indexTransactions } = config
       const founding = node.genesisState.members
       const settings = { api, listen, advertise, dataFolder, indexTransactions, founding, apiTexts: carried.apiTexts }
       thread = await startApiThread({ ...settings, connections: node.files.clients }, calls, fail)
+      tellStale()
       return thread.address
     },
     readAgain: () => thread?.readAgain(),
@@ -69,6 +93,7 @@ export function openApi(node: Node, { status, transactions, disk, repair }: Serv
 interface ApiThread {
   readonly address: Address
   readAgain(): void
+  noteStale(stale: Stale | null): void
   /** Answers the running requests first (API8). Afterwards the API thread has no connection to the database. */
   stop(): Promise<void>
 }
@@ -95,7 +120,12 @@ export async function startApiThread(
   try {
     const address = await Promise.race([apiThread.open(settings), broken])
     broken.catch((error: unknown) => fail(new AssertionFailure(`the API thread has ended: ${inspect(error)}`)))
-    return { address, readAgain: () => void apiThread.readAgain(), stop }
+    return {
+      address,
+      readAgain: () => void apiThread.readAgain(),
+      noteStale: (why) => void apiThread.noteStale(why),
+      stop,
+    }
   } catch (error) {
     await stop()
     throw error

@@ -50,6 +50,8 @@ export interface QueryAnswer {
   readonly proof: AnswerProof | null
   /** Missing in answers of older versions. */
   readonly reads?: QueryReads
+  /** Why the node cannot know whether this is the present state, such as `cut-off`. Missing: it can. */
+  readonly stale?: string
 }
 
 export interface QueryContext {
