@@ -10,15 +10,26 @@ const UNIT_MS: Readonly<Record<string, number>> = {
   y: 365 * 86_400_000,
 }
 
-/** In milliseconds; null when `text` is not a duration. */
+/** A longer duration would end beyond the calendar of `Date`. */
+const LONGEST_MS = 250_000 * UNIT_MS.y!
+
+/** In milliseconds; null when `text` is not a duration, or one beyond the calendar. */
 export function readDuration(text: string): number | null {
   const match = /^([1-9]\d{0,5})([smhdy])$/.exec(text)
-  return match === null ? null : Number(match[1]) * UNIT_MS[match[2]!]!
+  const ms = match === null ? null : Number(match[1]) * UNIT_MS[match[2]!]!
+  return ms === null || ms > LONGEST_MS ? null : ms
 }
+
+export function isTooLong(text: string): boolean {
+  return /^[1-9]\d*[smhdy]$/.test(text) && readDuration(text) === null
+}
+
+export const TOO_LONG = 'is too long: a duration has at most six digits, and at most 250000y'
 
 /** In milliseconds. @throws BatonError BAD_REQUEST */
 export function parseDuration(option: string, text: string): number {
   const ms = readDuration(text)
+  if (isTooLong(text)) throw new BatonError('BAD_REQUEST', `${option} "${text}" ${TOO_LONG}`)
   if (ms === null)
     throw new BatonError('BAD_REQUEST', `${option} "${text}" is not a duration such as 90s, 15m, 2h, 30d or 5y`)
   return ms

@@ -1,8 +1,9 @@
 /** Reads a join token. Any user of a host can see the arguments of its processes, so the token should come from a file or from standard input. */
-import { createInterface } from 'node:readline/promises'
+
 import { buffer } from 'node:stream/consumers'
 import { BatonError } from '@baton/shared/base/errors'
 import { reasonOf } from '../platform/files/file-error.ts'
+import { askLine } from '../platform/program/ask-line.ts'
 import { readText, textOf } from '../platform/text/read-text.ts'
 
 export interface JoinTokenOptions {
@@ -25,10 +26,5 @@ export async function joinTokenFrom(argument = '', { tokenFile }: JoinTokenOptio
 }
 
 async function ask(): Promise<string> {
-  const terminal = createInterface({ input: process.stdin, output: process.stderr })
-  try {
-    return await terminal.question('Join token: ')
-  } finally {
-    terminal.close()
-  }
+  return (await askLine('Join token: ', { output: process.stderr })) ?? ''
 }

@@ -43,7 +43,10 @@ export async function connected<Result>(
 export function operatorTokenIn(file: string): { readonly text: string; readonly operator: OperatorToken } {
   const text = readToken(file)
   const token = peekStatement('operatorToken', text)
-  if (!token.ok) throw new BatonError('UNAUTHENTICATED', `the file does not contain an operator token: ${token.why}`)
+  if (!token.ok)
+    throw new BatonError('UNAUTHENTICATED', `the file does not contain an operator token: ${token.why}`, {
+      why: 'the file is not one that `baton operator create` has written',
+    })
   return { text, operator: token.payload }
 }
 
@@ -55,10 +58,17 @@ function caOf({ tls }: ReturnType<typeof apiCredentials>): { readonly ca?: strin
 function readToken(file: string): string {
   const remedy =
     'give --token FILE or set BATON_OPERATOR_TOKEN_FILE; the owner creates a token with `baton operator create`'
-  if (file === '') throw new BatonError('UNAUTHENTICATED', 'an operator token is required', { remedy })
+  if (file === '')
+    throw new BatonError('UNAUTHENTICATED', 'an operator token is required', {
+      why: 'no file with a token was named',
+      remedy,
+    })
   try {
     return readText(file).trim()
   } catch (error) {
-    throw new BatonError('UNAUTHENTICATED', `the operator token ${file} cannot be read: ${reasonOf(error)}`, { remedy })
+    throw new BatonError('UNAUTHENTICATED', `the operator token ${file} cannot be read: ${reasonOf(error)}`, {
+      remedy,
+      cause: error,
+    })
   }
 }

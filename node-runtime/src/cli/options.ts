@@ -2,7 +2,7 @@
 import { type Command, InvalidArgumentError, Option, type OptionValues } from 'commander'
 import { collect } from '../client/node-urls.ts'
 import { guarded } from '../platform/program/command-io.ts'
-import { readDuration } from './duration.ts'
+import { isTooLong, readDuration, TOO_LONG } from './duration.ts'
 
 /**
  * The options that commander parses for the command that `Declare` returns. If `Declare` returns several commands by name, the options have the same
@@ -108,6 +108,7 @@ export function period<Flags extends string>(flags: Flags, description: string, 
 
 export function duration(text: string): number {
   const ms = readDuration(text)
+  if (isTooLong(text)) throw new InvalidArgumentError(`It ${TOO_LONG}.`)
   if (ms === null) throw new InvalidArgumentError('It must be a number and a unit, such as 30m, 1h, 2d or 5y.')
   return ms
 }

@@ -91,10 +91,12 @@ export const ERROR_CODES = {
 
 export type ErrorCode = keyof typeof ERROR_CODES
 
-/** An error for people: the message says what happened and why, the remedy what to do. */
+/** An error for people: the message says what happened, the remedy what to do. */
 export class BatonError extends Error {
   override readonly name = 'BatonError'
   readonly code: ErrorCode
+  /** The cause of this occurrence, for a code that has several. Commands print it. */
+  readonly why?: string | undefined
   /** An instruction; shown by the CLI and in API answers. */
   readonly remedy: string | undefined
   readonly details: Readonly<Record<string, unknown>>
@@ -102,10 +104,11 @@ export class BatonError extends Error {
   constructor(
     code: ErrorCode,
     message: string,
-    options: { remedy?: string; details?: Record<string, unknown>; cause?: unknown } = {},
+    options: { why?: string; remedy?: string; details?: Record<string, unknown>; cause?: unknown } = {},
   ) {
     super(message, options.cause === undefined ? undefined : { cause: options.cause })
     this.code = code
+    this.why = options.why
     this.remedy = options.remedy
     this.details = options.details ?? {}
   }

@@ -39,7 +39,7 @@ describe('the command line', { timeout: TIMEOUT_MS }, () => {
       status: 78,
       stdout: '',
       stderr: `error CONFIG_UNREADABLE: the configuration ${folder}/nothing.toml cannot be read: no such file
-  why: a file that the command or the configuration names cannot be read
+  why: the file, or a folder on its path, does not exist
   do:  name the baton.toml of a node as --help shows, or write one with \`baton network init\`
 `,
     })
@@ -69,8 +69,8 @@ describe('the command line', { timeout: TIMEOUT_MS }, () => {
 -        127.0.0.1:1  -     silent  -      -       -         no answer
 `,
       stderr: `error UNREACHABLE: no answer from http://127.0.0.1:1: the connection was refused
-  why: no answer arrived in time
-  do:  check that the process runs, that the address is right, and that no firewall blocks the connection
+  why: the connection was refused: nothing listens on that port, or a firewall rejects it
+  do:  check that the process runs, and that the address and the port are right
 `,
     })
   })

@@ -1,3 +1,4 @@
+import { mkdirSync, readFileSync } from 'node:fs'
 import { BatonError, ERROR_CODES, type ErrorCode } from '@baton/shared/base/errors'
 import { describe, expect, it } from 'vitest'
 import { EXPLANATIONS, explainError, formatError } from '../../../node-runtime/src/platform/program/explain-error.ts'
@@ -41,7 +42,39 @@ describe('explaining errors', () => {
     expect(explainError(error).remedy).toBe('npm install -g a-package-that-is-not-there')
   })
 
+  it('[CLI1] takes the cause from the error, else from the system, else from the code', () => {
+    const cause = new Error('wrapped', { cause: thrownBy(() => readFileSync(`${import.meta.filename}.missing`)) })
+    const whyOf = (options: object) => explainError(new BatonError('GENESIS_INVALID', 'no genesis', options)).why
+    expect(whyOf({ cause, why: 'its own' })).toBe('its own')
+    expect(whyOf({ cause })).toMatch(/does not exist/)
+    expect(whyOf({ cause: new Error('unknown') })).toBe(EXPLANATIONS.GENESIS_INVALID.why)
+  })
+
+  it.each([
+    [Object.assign(new Error(), { code: 'ECONNREFUSED' }), /refused/],
+    [Object.assign(new Error(), { code: 'ENOTFOUND' }), /name of the host/],
+    [Object.assign(new Error(), { code: 'DEPTH_ZERO_SELF_SIGNED_CERT' }), /TLS/],
+    [new DOMException('', 'TimeoutError'), /in time/],
+    [new SyntaxError('not JSON'), /^(?!.*in time)/],
+  ])('[CLI1] tells apart why a host is unreachable: %#', (cause, why) => {
+    expect(explainError(new BatonError('UNREACHABLE', 'no answer', { cause })).why).toMatch(why)
+  })
+
+  it('[CLI1] does not call a failed call of the system a bug', () => {
+    const explained = explainError(thrownBy(() => mkdirSync(`${import.meta.filename}/below`)))
+    expect(explained).toMatchObject({ code: 'STORAGE_FAILED', why: expect.stringContaining('needs a folder') })
+  })
+
   it('[CLI1] treats an error without a code as a bug', () => {
     expect(explainError(new TypeError('x is not a function'))).toMatchObject({ code: 'INTERNAL', exitStatus: 70 })
   })
 })
+
+function thrownBy(work: () => unknown): unknown {
+  try {
+    work()
+  } catch (error) {
+    return error
+  }
+  expect.fail('nothing was thrown')
+}

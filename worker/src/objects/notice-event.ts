@@ -1,4 +1,5 @@
 import { unreachable } from '@baton/shared/base/assert'
+import { isoDate } from '@baton/shared/base/iso-date'
 import { describeChange } from '@baton/shared/insight/describe-change'
 import type { AnyNotice } from '@baton/shared/trust/notice-book'
 import type { Notice } from '@baton/shared/trust/notices'
@@ -24,7 +25,7 @@ function whyOf({ kind, payload }: Notice): string {
     case 'authorityKeys':
       return `authority keys, change ${payload.sequence}`
     case 'ownerRotation':
-      return `owner key ${payload.from} is replaced by ${payload.to} and stays valid until ${new Date(payload.until).toISOString()}`
+      return `owner key ${payload.from} is replaced by ${payload.to} and stays valid until ${isoDate(payload.until)}`
     case 'memberKey':
       return `the key ${payload.from} of the arbiter node ${payload.node} is replaced by ${payload.to}: ${payload.reason}`
     case 'policy':

@@ -7,6 +7,7 @@ import type { BatonClient } from '../../client/baton-client.ts'
 import { admissionsAt, carryOut, guardedAt, withClient } from '../../ledger-tools/account/session.ts'
 import { print, printJson } from '../../platform/program/command-io.ts'
 import { signingKeyOf } from '../../setup/identity/key-options.ts'
+import { urlOption } from '../next-step.ts'
 import type { Options } from './commands.ts'
 
 /** @throws BatonError BAD_REQUEST, IDENTITY_INVALID, TRANSACTION_REJECTED, UNREACHABLE */
@@ -26,7 +27,7 @@ export async function accountFreeze(text: string, options: Options['account']['f
     print(`${account} is frozen (block ${height}).`)
     if (successor === undefined) return
     print(`Its successor is ${formatAccount(successor)}. What it holds moves with:`)
-    print(`  baton account move ${account} --to ${formatAccount(successor)} --key FILE`)
+    print(`  baton account move ${account} --to ${formatAccount(successor)} --key FILE ${urlOption(options)}`)
   })
 }
 

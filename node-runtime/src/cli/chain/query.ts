@@ -19,7 +19,9 @@ export async function query(kind: string, key: string, options: ReadOptions): Pr
     const answer = await (genesis === undefined ? said(client, kind, key) : proven(kind, key, genesis, options))
     if (json) printJson(answer)
     else if (answer.value === null)
-      throw new BatonError('NOT_FOUND', `there is no ${kind} ${key} at height ${answer.height}`)
+      throw new BatonError('NOT_FOUND', `there is no ${kind} ${key} at height ${answer.height}`, {
+        why: 'the ledger has no entry under that name',
+      })
     else print(JSON.stringify(answer.value, null, 2))
     if (kind === 'balance' && answer.value === 0)
       await warnOfUnknownAsset(client, key.slice(key.indexOf('/') + 1), options)

@@ -33,6 +33,7 @@ async function serve(running: ControlPlane, stopped: AbortSignal, log: Log): Pro
   await running.stop()
   if (stopped.aborted) return
   throw new BatonError('UNREACHABLE', 'the process workerd, which runs the control plane, has ended', {
+    why: 'workerd has crashed, or was killed',
     remedy: 'start the command again; if this repeats, see its last log lines and `dmesg`',
   })
 }

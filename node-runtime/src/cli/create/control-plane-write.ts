@@ -10,7 +10,7 @@ import { describePlace, OUTSIDE } from '@baton/shared/insight/control-plane-site
 import { bundledWorker } from '../../operator/control-plane/bundled-worker.ts'
 import { controlPlaneFiles, siteIn } from '../../operator/control-plane/folder.ts'
 import { GENESIS_FILE, SITE_FILE } from '../../operator/control-plane/worker-modules.ts'
-import { logsInvocations } from '../../operator/control-plane/wrangler-config.ts'
+import { lackingPlace, logsInvocations, type WranglerOptions } from '../../operator/control-plane/wrangler-config.ts'
 import { FOUNDING_FILE, readFounding } from '../../operator/network/founding/founding.ts'
 import { writeNewFiles } from '../../platform/files/write-files.ts'
 import { authorityUrlOf } from '../../platform/http/authority-url.ts'
@@ -32,6 +32,7 @@ export async function write(folder: string, options: Options['controlPlane']['wr
   const genesis = loadGenesis(file)
   if (existsSync(own) && genesisHash(sha256, loadGenesis(own)) !== genesisHash(sha256, genesis)) {
     throw new BatonError('GENESIS_INVALID', `${own} is the genesis of another network than ${file}`, {
+      why: 'a control plane serves one network',
       remedy: 'name a new folder',
     })
   }
@@ -46,10 +47,11 @@ export async function write(folder: string, options: Options['controlPlane']['wr
   }
   const site = options.site ?? siteIn(folder) ?? (await agreedSite(dirname(file), genesis))
   const replaced = site === siteIn(folder) ? REPLACED : [...REPLACED, SITE_FILE]
+  const authorityUrl = authorityUrlOf(options.authorityUrl ?? 'http://localhost')
+  const place = { network: genesis.network, authorityUrl, name: options.name }
+  if (!isNew) requirePlace(join(folder, 'wrangler.toml'), place)
   const files = controlPlaneFiles({
-    network: genesis.network,
-    authorityUrl: authorityUrlOf(options.authorityUrl ?? 'http://localhost'),
-    name: options.name,
+    ...place,
     site,
     genesisText: readText(file),
     worker: await bundledWorker(),
@@ -71,6 +73,17 @@ export async function write(folder: string, options: Options['controlPlane']['wr
         : `From its next deploy or start on, the control plane says that it runs ${describePlace(site)}.${site === OUTSIDE ? '' : ' If no node is at that site, this counts as unknown: check it with `baton network check`.'}`,
     )
   }
+}
+
+/** @throws BatonError BAD_REQUEST when --name or --authority-url would have no effect */
+function requirePlace(config: string, place: WranglerOptions): void {
+  const lacking = lackingPlace(readText(config), place)
+  if (lacking === null) return
+  throw new BatonError('BAD_REQUEST', `${config} does not have ${lacking}: nothing was written`, {
+    why: 'the command never changes an existing wrangler.toml',
+    remedy:
+      'leave out --name and --authority-url. To change the address, edit the file; a new name makes a new, empty control plane',
+  })
 }
 
 /** What the members have agreed on, if genesis lies in the folder of its founding. */

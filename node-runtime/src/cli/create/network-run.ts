@@ -3,6 +3,7 @@ import { once } from 'node:events'
 import { closeSync, existsSync, openSync } from 'node:fs'
 import { join } from 'node:path'
 import { setTimeout } from 'node:timers/promises'
+import { BatonError } from '@baton/shared/base/errors'
 import { isOnThisHost } from '../../operator/network/next-steps.ts'
 import { configsIn } from '../../operator/network/node-configs.ts'
 import { reasonOf } from '../../platform/files/file-error.ts'
@@ -31,7 +32,7 @@ const RESTART_MS = 1_000
 /** As in the systemd unit. */
 const STOP_MS_MAX = 30_000
 
-/** Runs until SIGINT, SIGTERM or SIGHUP. @throws BatonError CONFIG_UNREADABLE, CONFIG_INVALID */
+/** Runs until SIGINT, SIGTERM or SIGHUP. @throws BatonError CONFIG_UNREADABLE; CONFIG_INVALID, also when no process is left */
 export async function networkRun(folder: string, { controlPlane }: Options['network']['run']): Promise<void> {
   const nodes = configsIn(folder)
   const others = controlPlane ? controlPlaneOf(folder, nodes) : []
@@ -44,11 +45,19 @@ export async function networkRun(folder: string, { controlPlane }: Options['netw
   print(
     `\nEach node logs to ${folder}/nodes/NODE/node.log, and node.pid there names its process. Ctrl-C stops the network.`,
   )
-  await Promise.all(ended)
+  const statuses = await Promise.all(ended)
+  if (stopped.aborted || statuses.every((status) => status === 0)) return
+  throw new BatonError('CONFIG_INVALID', `no process of ${folder} runs any more`, {
+    why: 'they have ended with a status after which an operator must act',
+    remedy: 'mend what their logs name, then repeat the command',
+  })
 }
 
-/** Runs a part until `stopped`. As systemd would, it starts the part again unless an operator must act first. */
-async function keep(part: Part, stopped: AbortSignal): Promise<void> {
+/**
+ * Runs a part until `stopped`. As systemd would, it starts the part again unless an operator must act first.
+ * @returns the status with which it has ended for good; null after `stopped`
+ */
+async function keep(part: Part, stopped: AbortSignal): Promise<number | null> {
   while (!stopped.aborted) {
     const child = start(part)
     if (part.pidFile !== undefined) notePid(part.pidFile, child.pid ?? null)
@@ -60,13 +69,14 @@ async function keep(part: Part, stopped: AbortSignal): Promise<void> {
     const [status, signal] = (await once(child, 'exit')) as [number | null, string | null]
     stopped.removeEventListener('abort', stop)
     if (part.pidFile !== undefined) notePid(part.pidFile, null)
-    if (stopped.aborted) return
+    if (stopped.aborted) return null
     const isFinal = status !== null && (status === 0 || FINAL_STATUSES.includes(status))
     const end = `${part.name} has ended (${signal ?? `status ${status}`})`
     process.stderr.write(`${end}: ${isFinal ? `see ${part.logFile}` : 'starting it again'}\n`)
-    if (isFinal) return
+    if (isFinal) return status
     await setTimeout(RESTART_MS, undefined, { signal: stopped }).catch(() => undefined)
   }
+  return null
 }
 
 /** Only if the nodes expect the control plane on this machine. */

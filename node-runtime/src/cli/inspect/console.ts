@@ -24,6 +24,7 @@ export async function runConsole(options: Options['console']): Promise<void> {
       throw new BatonError(
         'GENESIS_INVALID',
         `${options.genesis} is the genesis of ${genesis.network}, not of ${network}`,
+        { why: 'the file belongs to another network' },
       )
     }
     warn(controlPlaneError)

@@ -1,6 +1,7 @@
 /** `baton events`: prints the event log of a cluster, or the part of it that an operator looks for. */
 
 import { BatonError } from '@baton/shared/base/errors'
+import { isoDate } from '@baton/shared/base/iso-date'
 import { EVENT_KINDS } from '@baton/shared/wire/event-kinds'
 import type { AuthorityClient, ToldEvent } from '../../client/authority-client.ts'
 import { endWithOutput, print, printJson } from '../../platform/program/command-io.ts'
@@ -107,5 +108,5 @@ function show(told: ToldEvent, { json }: Options['events']): void {
   }
   const { seq, at, event } = told
   const code = event.code === null ? '' : ` [${event.code}]`
-  print(`${seq}  ${new Date(at).toISOString()}  ${event.event}${code}  ${event.who}: ${event.why}`)
+  print(`${seq}  ${isoDate(at)}  ${event.event}${code}  ${event.who}: ${event.why}`)
 }

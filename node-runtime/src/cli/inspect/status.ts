@@ -1,4 +1,5 @@
 import { BatonError } from '@baton/shared/base/errors'
+import { noAnswerFrom } from '../../operator/status/ask-node.ts'
 import { startOf } from '../../operator/status/start.ts'
 import { Surveyor } from '../../operator/status/survey.ts'
 import { type View, viewNetwork, viewNodes } from '../../operator/status/view.ts'
@@ -30,13 +31,13 @@ export async function status({ url, json = false, watch = false, check = false }
   if (isAnswered && absent.length === 0) {
     if (!check || diagnosis.chain === 'moves') return
     throw new BatonError('UNREACHABLE', 'it is unknown whether the chain moves', {
+      why: 'the nodes that have answered see too little of the network',
       remedy: 'try again, also at a node of another site',
     })
   }
   if (isAnswered)
     throw new BatonError('NOT_VOTING', `the check of the votes has failed for cluster ${absent.join(', ')}`)
-  const remedy = silent.find((one) => one.remedy !== undefined)?.remedy
-  throw new BatonError('UNREACHABLE', silent.map(({ why }) => why).join('; '), remedy === undefined ? {} : { remedy })
+  throw noAnswerFrom(silent)
 }
 
 /** Runs until it is interrupted. A node that is silent now may answer the next time. */

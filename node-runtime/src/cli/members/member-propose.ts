@@ -15,6 +15,7 @@ import { shellWord } from '../../platform/text/shell-word.ts'
 import { publicKeyOption } from '../../setup/identity/public-file.ts'
 import { parseTime, printTime } from '../duration.ts'
 import { loadGenesis } from '../genesis-option.ts'
+import { genesisOption } from '../next-step.ts'
 import type { Options, ProposeOptions } from './commands.ts'
 import { askMembers, requireChangeable, withNodes } from './nodes.ts'
 import { requireHarmless, showChange } from './show-change.ts'
@@ -65,6 +66,6 @@ export async function proposeChange(
   requireHarmless(tried)
   writeNewFile(out, changeText(proposal))
   printTime('--expires', 'the change lapses at', expiresAt, options)
-  const next = `${out} written. It has no secret, and changes nothing yet. Send it to the owners, who run: baton member show ${shellWord(out)}`
+  const next = `${out} written. It has no secret, and changes nothing yet. Send it to the owners, who run: baton member show ${shellWord(out)} ${genesisOption(options)}`
   showChange(proposal, { dryRun: tried, file: resolve(out), next }, options)
 }

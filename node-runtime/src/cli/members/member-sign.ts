@@ -15,6 +15,7 @@ import { print, printJson } from '../../platform/program/command-io.ts'
 import { shellWord } from '../../platform/text/shell-word.ts'
 import { ownerSigner } from '../../setup/identity/owner-signer.ts'
 import { loadGenesis } from '../genesis-option.ts'
+import { genesisOption } from '../next-step.ts'
 import type { Options } from './commands.ts'
 import { changeJson } from './show-change.ts'
 
@@ -31,6 +32,6 @@ export async function memberSign(file: string, options: Options['sign']): Promis
   print(`${cluster} has signed change ${signed.change.number}: ${describeEffect(signed.change.what)}.`)
   print(signaturesLine(facts.needed, facts.signers))
   print(
-    `${out} written. Pass it to the next owner, or on a machine with a network: baton member submit ${shellWord(out)}`,
+    `${out} written. Pass it to the next owner, or on a machine with a network: baton member submit ${shellWord(out)} ${genesisOption(options)} --url NODE`,
   )
 }

@@ -15,9 +15,11 @@ import {
   proposalAfter,
   readCopies,
 } from '../../operator/network/changes/change-file.ts'
-import { sequelLines, signaturesLine } from '../../operator/network/changes/describe.ts'
-import { type OutputOptions, print, printJson } from '../../platform/program/command-io.ts'
+import { type SequelWords, sequelLines, signaturesLine } from '../../operator/network/changes/describe.ts'
+import { print, printJson } from '../../platform/program/command-io.ts'
+import { shellWord } from '../../platform/text/shell-word.ts'
 import { loadGenesis } from '../genesis-option.ts'
+import { genesisOption, urlOption } from '../next-step.ts'
 import type { Options } from './commands.ts'
 import { type Asked, askMembers, withNodes } from './nodes.ts'
 import { requireHarmless, showChange } from './show-change.ts'
@@ -35,7 +37,7 @@ export async function memberSubmit(files: readonly string[], options: Options['s
   const file = await readCopies(files)
   await withNodes(options, genesis, async (client) => {
     const before = await askMembers(client, genesis)
-    if (isMade(before, file)) return tell(before, file, options)
+    if (isMade(before, file)) return tell(before, file, files[0]!, options)
     const proposal = proposalAfter(before.trust, file, Date.now())
     const signatures = lacking(before, proposal)
     const tried = await tryChange(proposal, options)
@@ -47,7 +49,12 @@ export async function memberSubmit(files: readonly string[], options: Options['s
         remedy: 'name the files that `baton member sign` has written',
       })
     }
-    tell(signatures.length === 0 ? before : await send(client, genesis, { ...file, signatures }), file, options)
+    tell(
+      signatures.length === 0 ? before : await send(client, genesis, { ...file, signatures }),
+      file,
+      files[0]!,
+      options,
+    )
   })
 }
 
@@ -97,9 +104,10 @@ async function send(client: BatonClient, genesis: Genesis, file: ChangeFile): Pr
   }
 }
 
-function tell(asked: Asked, file: ChangeFile, { json }: OutputOptions): void {
-  const { facts, lines } = isMade(asked, file) ? ofMade(asked, file) : ofOpen(asked, file)
-  if (json) printJson({ number: file.change.number, hash: hashOf(file), ...facts })
+function tell(asked: Asked, file: ChangeFile, name: string, options: Options['submit']): void {
+  const said = { file: shellWord(name), network: `${genesisOption(options)} ${urlOption(options)}` }
+  const { facts, lines } = isMade(asked, file) ? ofMade(asked, file, said) : ofOpen(asked, file)
+  if (options.json) printJson({ number: file.change.number, hash: hashOf(file), ...facts })
   else print(lines.join('\n'))
 }
 
@@ -110,12 +118,12 @@ function ofOpen(asked: Asked, file: ChangeFile) {
   return { facts: { made: false, signers, needed }, lines }
 }
 
-function ofMade({ trust: { members } }: Asked, { change: { number, what } }: ChangeFile) {
+function ofMade({ trust: { members } }: Asked, { change: { number, what } }: ChangeFile, said: SequelWords) {
   const [{ height, signers }, set] = [members.changes[number - 1]!, members.sets[number]!]
   const lines = [
     `Change ${number} is made: ${describeEffect(what)}.`,
     `Signed by ${signers.join(', ')}, executed in block ${height}, in force from height ${set.from}.`,
-    ...sequelLines(what, set),
+    ...sequelLines(what, set, said),
   ]
   return { facts: { made: true, signers, height, from: set.from }, lines }
 }

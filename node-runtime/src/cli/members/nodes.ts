@@ -45,6 +45,7 @@ export async function withNodes<Done>(
     }
     if (factsOf(status, genesis).genesis !== status.genesis) {
       throw new BatonError('GENESIS_INVALID', `${status.node} runs another network than that of --genesis`, {
+        why: 'the node has another genesis',
         remedy: 'give --url of a node of this network, or --genesis of that one',
       })
     }

@@ -1,5 +1,7 @@
 /** MB62: the dry run by what the given nodes see. No other node is asked, because the member that is to be ejected could answer with lies. */
+
 import { setTimeout as pause } from 'node:timers/promises'
+import { BatonError } from '@baton/shared/base/errors'
 import * as id from '@baton/shared/base/id-schemas'
 import type { ClusterId } from '@baton/shared/base/ids'
 import { z } from 'zod'
@@ -15,9 +17,9 @@ const LATE_VOTES_MS = 6_000
 const PAUSE_MS = 200
 
 const voteSchema = z.object({ cluster: id.clusterId, signed: z.boolean(), late: z.boolean().optional() })
-const summariesSchema = z.object({ blocks: z.tuple([z.object({ height: id.count, votes: z.array(voteSchema) })]) })
+const summariesSchema = z.object({ blocks: z.array(z.object({ height: id.count, votes: z.array(voteSchema) })) })
 
-/** @throws BatonError UNREACHABLE */
+/** @throws BatonError UNREACHABLE; BAD_REQUEST for a removal before the first block */
 export async function tryChange(proposal: Proposal, { url }: Pick<NodeOptions, 'url'>): Promise<DryRun> {
   const given = { urls: nodeUrls(url), credentials: apiCredentials(), onlyGiven: true }
   const sources = new Sources({ ...given, authorityUrl: null, tokens: [] })
@@ -32,8 +34,14 @@ export async function tryChange(proposal: Proposal, { url }: Pick<NodeOptions, '
 /** The voters that are not known to have voted for the newest block. */
 async function askUnheard(sources: Sources): Promise<readonly ClusterId[]> {
   const end = performance.now() + LATE_VOTES_MS
-  const summary = async (to = '') =>
-    summariesSchema.parse(await sources.read(`/v1/blocks/summaries?limit=1${to}`)).blocks[0]
+  const summary = async (to = '') => {
+    const [block] = summariesSchema.parse(await sources.read(`/v1/blocks/summaries?limit=1${to}`)).blocks
+    if (block !== undefined) return block
+    throw new BatonError('BAD_REQUEST', 'the node has no block yet, so no member can be seen to vote', {
+      why: 'a member is removed only while the remaining members are seen to make blocks',
+      remedy: 'repeat the command after the first block; `baton status` shows which members the chain waits for',
+    })
+  }
   let block = await summary()
   while (block.votes.some(({ signed, late }) => !signed && late === undefined) && performance.now() < end) {
     await pause(PAUSE_MS)

@@ -9,28 +9,38 @@ import { lookUntil } from './look-until.ts'
 
 /**
  * @param before the registry when the switch was requested
- * @throws BatonError NOT_ELECTABLE with the reason when the switch was dropped
+ * @throws BatonError NOT_ELECTABLE with the reason when the switch was dropped, has not happened in time, or went to another node
  */
 export async function awaitSwitch(
   client: AuthorityClient,
   cluster: string,
   before: RegistryView,
-  { json }: OutputOptions,
+  { json, to }: OutputOptions & { readonly to?: string },
 ): Promise<void> {
   const began = performance.now()
   const state = await lookUntil(LIMITS.switchoverMs + 5_000, () => switched(client, cluster, before))
   if (state === null) {
-    const text = `no node can take over yet: the master continues until one can. To see what is missing: baton explain ${cluster}`
-    return json === true ? printJson({ switched: false, why: text }) : print(text)
+    const text = 'no node can take over yet: the master continues until one can'
+    if (json === true) printJson({ switched: false, why: text })
+    throw new BatonError('NOT_ELECTABLE', text, {
+      remedy: `the request stands, and need not be repeated. To see what is missing, run: baton explain ${cluster}`,
+    })
   }
   const seconds = ((performance.now() - began) / 1_000).toFixed(1)
   const token = formatToken(state)
   if (json === true) printJson({ switched: state.master !== before.master, master: state.master, token })
   else print(`${state.master} is master, epoch ${token}, after ${seconds} s`)
-  if (state.master !== before.master) return
+  if (state.master !== before.master) {
+    if (to === undefined || to === state.master) return
+    throw new BatonError('NOT_ELECTABLE', `${state.master} has taken over, and not ${to}`, {
+      why: 'another switch came first',
+      remedy: `see \`baton explain ${cluster}\`, then repeat the command`,
+    })
+  }
   throw new BatonError(
     'NOT_ELECTABLE',
     `no other node took over from ${before.master}: it is master again, with a new epoch`,
+    { why: 'the master gave up its role, and was then elected again' },
   )
 }
 

@@ -1,4 +1,5 @@
 /** `baton drill`: rehearses the loss of masters on a live network, and writes a signed report. */
+
 import { join, resolve } from 'node:path'
 import { isDeepStrictEqual } from 'node:util'
 import { BatonError, messageOf } from '@baton/shared/base/errors'
@@ -18,6 +19,7 @@ import { writeNewFiles } from '../../platform/files/write-files.ts'
 import { fail, type OutputOptions, print, printJson } from '../../platform/program/command-io.ts'
 import { confirm } from '../../platform/program/confirm.ts'
 import { exitSoon } from '../../platform/program/end-process.ts'
+import { explainError } from '../../platform/program/explain-error.ts'
 import { shieldOutput } from '../../platform/program/service-output.ts'
 import { shellWord } from '../../platform/text/shell-word.ts'
 import { KEY_OPTIONS, type KeyOptions, signingKeyOf } from '../../setup/identity/key-options.ts'
@@ -170,8 +172,8 @@ async function conclude(
     if (findings.verdict !== 'passed') fail(notPassed(report), json)
   } catch (error) {
     const remedy = `mend that, then run: baton drill --finish ${shellWord(journal.folder)}`
-    const code = error instanceof BatonError ? error.code : 'INTERNAL'
-    fail(new BatonError(code, `the drill has no report: ${messageOf(error)}`, { remedy, cause: error }), json)
+    const { code, why } = explainError(error)
+    fail(new BatonError(code, `the drill has no report: ${messageOf(error)}`, { why, remedy, cause: error }), json)
   }
 }
 
@@ -180,6 +182,7 @@ async function writeReport(access: Access, journal: Journal, signer: SigningKey)
     throw new BatonError(
       'IDENTITY_INVALID',
       `the probes were signed with the key ${journal.beginning.key}, not with ${signer.publicKey}`,
+      { why: 'a drill must end with the key with which it began', remedy: 'name that key' },
     )
   }
   const report = await reportOf(await gatherEvidence(access, journal), access.trusted)

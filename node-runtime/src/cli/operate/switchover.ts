@@ -54,7 +54,7 @@ async function refusePast(
   } catch (error) {
     if (error instanceof BatonError && error.code === 'BAD_REQUEST') throw error
   }
-  const [at, clock] = [fields.at, fields.clock].map((time) => new Date(time).toISOString())
+  const [at, clock] = [fields.at, fields.clock].map((time) => isoDate(time))
   throw new BatonError('BAD_REQUEST', `--at ${at} has passed: the clock of this host says ${clock}`, {
     remedy: 'give a time in the future, or leave out --at to switch now',
   })

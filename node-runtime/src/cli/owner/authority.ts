@@ -16,6 +16,7 @@ import { IdentityClient } from '../../setup/identity/identity-client.ts'
 import { askNotices, noticesIn } from '../../setup/identity/known-notices.ts'
 import { ownerSigner, signAsOwner } from '../../setup/identity/owner-signer.ts'
 import { loadGenesis } from '../genesis-option.ts'
+import { genesisOption } from '../next-step.ts'
 import type { Options } from './commands.ts'
 
 /** @throws BatonError BAD_REQUEST, CONFIG_INVALID when the file exists, UNREACHABLE */
@@ -41,7 +42,7 @@ export async function authorityPropose(options: Options['authority']['propose'])
   if (json) return printJson({ file, ...proposal })
   print(`${file} written. Next, the owners of more than two thirds of the clusters run:`)
   print(
-    `  baton authority sign ${shellWord(out)} --cluster NAME --owner-key FILE --genesis ${shellWord(options.genesis)} --out NAME.jws`,
+    `  baton authority sign ${shellWord(out)} --cluster NAME --owner-key FILE ${genesisOption(options)} --out NAME.jws`,
   )
 }
 
@@ -53,7 +54,7 @@ export async function authoritySign(file: string, options: Options['authority'][
   const out = resolve(options.out)
   writeNewFile(out, `${jws}\n`)
   if (options.json) return printJson({ file: out, ...proposal })
-  const command = `baton node send ${shellWord(options.out)} --genesis ${shellWord(options.genesis)} --authority-url URL`
+  const command = `baton node send ${shellWord(options.out)} ${genesisOption(options)} --authority-url URL`
   print(`${out} written. Next: ${command}`)
   const lines = proposal.members === undefined ? 'the lines of all owners' : 'the file of `baton owner changes`'
   print(`Add ${lines} to control-plane/authority-changes.txt, then deploy or restart the control plane.`)

@@ -1,3 +1,4 @@
+import { isoDate } from '@baton/shared/base/iso-date'
 import { LIMITS } from '@baton/shared/base/limits'
 import { newestSet, presentIn } from '@baton/shared/formats/members/member-list'
 import { print, printJson } from '../../platform/program/command-io.ts'
@@ -31,7 +32,7 @@ const UNKNOWN = { site: null, role: null, expiresAt: null } as const
 const HEADING = ['CLUSTER', 'NODE', 'SITE', 'ROLE', 'STATE', 'EXPIRES', 'KEY']
 
 function row(node: ListedNode): string[] {
-  const expires = new Date(node.expiresAt).toISOString().slice(0, 10)
+  const expires = isoDate(node.expiresAt).slice(0, 10)
   return [node.cluster, node.node, node.site, node.role, stateOf(node, Date.now()), expires, node.key]
 }
 

@@ -12,6 +12,7 @@ import { print } from '../../platform/program/command-io.ts'
 import { IdentityClient } from '../../setup/identity/identity-client.ts'
 import { askNotices, ownersOf } from '../../setup/identity/known-notices.ts'
 import { loadGenesis } from '../genesis-option.ts'
+import { genesisOption } from '../next-step.ts'
 import type { Options } from './commands.ts'
 import { mayEnd } from './notices/final.ts'
 import { checkNoticeOptions, nodesAt, sayAsOwner } from './notices/owner-notice.ts'
@@ -49,7 +50,7 @@ export async function nodeReplaceKey(name: string, options: Options['node']['rep
   await sayAsOwner(genesis, notice, `key ${payload.sequence + 1} of ${node}`, options)
   if (json) return
   print(
-    `Next: baton node certify --cluster ${cluster} --node ${node} --key ${key} --owner-changes FILE --out next.jws …`,
+    `Next: baton node certify --cluster ${cluster} --node ${node} --key ${key} ${genesisOption(options)} --owner-changes FILE --out next.jws …`,
   )
   const lines = [ownerChanges, out].filter((file) => file !== undefined).join(' and ')
   print(`FILE is ${out === undefined ? 'the output of `baton owner changes`' : `a file with the lines of ${lines}`}`)

@@ -84,7 +84,10 @@ async function verifiedIn(file: string, trust: Trust, statement: Jws): Promise<N
 function linesOf(file: string): readonly Jws[] {
   const lines = readStatements('the file', file)
   if (lines.length > 0) return lines
-  throw new BatonError('STATEMENT_INVALID', `${file} is empty: it contains no notice of an owner`)
+  throw new BatonError('STATEMENT_INVALID', `${file} is empty: it contains no notice of an owner`, {
+    why: 'the file has no line',
+    remedy: 'name the file that the owner has written with --out',
+  })
 }
 
 function isRotation(statement: Jws): boolean {

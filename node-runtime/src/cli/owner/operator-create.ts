@@ -3,6 +3,7 @@
 import { resolve } from 'node:path'
 import { BatonError } from '@baton/shared/base/errors'
 import { operatorName } from '@baton/shared/base/id-schemas'
+import { isoDate } from '@baton/shared/base/iso-date'
 import { OPERATOR_ROLES, type OperatorRole } from '@baton/shared/formats/statements/types'
 import { writeNewFile } from '../../platform/files/write-files.ts'
 import { print, printJson } from '../../platform/program/command-io.ts'
@@ -10,6 +11,7 @@ import { signOperatorToken } from '../../setup/identity/operator-token.ts'
 import { ownerSigner } from '../../setup/identity/owner-signer.ts'
 import { parseTime, printTime } from '../duration.ts'
 import { loadGenesis } from '../genesis-option.ts'
+import { genesisOption } from '../next-step.ts'
 import type { Options } from './commands.ts'
 
 /** @throws BatonError BAD_REQUEST, IDENTITY_INVALID, GENESIS_INVALID, PASSPHRASE_WRONG, SIGNER_FAILED, CONFIG_INVALID when the file exists */
@@ -31,9 +33,9 @@ export async function operatorCreate(options: Options['operator']['create']): Pr
   printTime('--expires', 'the token is valid until', expiresAt, options)
   if (json === true) printJson({ file, ...payload })
   else {
-    const until = new Date(expiresAt).toISOString()
+    const until = isoDate(expiresAt)
     print(
-      `${file} written (mode 0600): ${name}, ${role} of ${cluster}, until ${until}\nto revoke it: baton operator revoke ${payload.id}`,
+      `${file} written (mode 0600): ${name}, ${role} of ${cluster}, until ${until}\nto revoke it: baton operator revoke ${payload.id} --cluster ${cluster} --reason TEXT ${genesisOption(options)} --owner-key FILE --authority-url URL`,
     )
   }
 }

@@ -6,6 +6,7 @@ import { toUtf8 } from '@baton/shared/base/crypto/bytes'
 import { sha256 } from '@baton/shared/base/crypto/hash-node'
 import { BatonError } from '@baton/shared/base/errors'
 import type { ClusterId, Height, Jws, NodeId } from '@baton/shared/base/ids'
+import { isoDate } from '@baton/shared/base/iso-date'
 import type { Genesis } from '@baton/shared/formats/genesis/genesis'
 import { genesisHash } from '@baton/shared/formats/genesis/schema'
 import type { OwnerRotation } from '@baton/shared/formats/statements/types'
@@ -23,6 +24,7 @@ import { keepRecorded } from '../../setup/identity/recorded-rotations.ts'
 import { type SigningKey, signWith } from '../../setup/identity/signing-key.ts'
 import { printTime } from '../duration.ts'
 import { loadGenesis } from '../genesis-option.ts'
+import { genesisOption } from '../next-step.ts'
 import type { Options } from './commands.ts'
 
 type RotateOptions = Options['owner']['rotateKey']
@@ -140,7 +142,7 @@ function tell(options: RotateOptions, plan: Plan, outcome: string): void {
     return
   }
   const { cluster, from, to, until } = rotation
-  const end = new Date(until).toISOString()
+  const end = isoDate(until)
   print(`owner key of ${cluster}: ${to} replaces ${from}; both are valid until ${end} (${outcome})`)
   print(`${again.length} earlier notice(s) of this owner are signed again with the new key.`)
   for (const line of nextSteps(options, nodes, end)) print(line)
@@ -152,8 +154,8 @@ function nextSteps(options: RotateOptions, nodes: readonly NodeId[], end: string
   const out = shellWord(options.out)
   const newKey = newOwnerKey === undefined ? '--signer-command NEW-COMMAND' : `--owner-key ${shellWord(newOwnerKey)}`
   const changes = authorityUrl === undefined ? 'CHANGES' : out
-  const send = `  on a machine with a network: baton node send ${out} --authority-url URL --out CHANGES; the window has already started`
-  const certify = `baton node certify ${newKey} --owner-changes ${changes} --certificate FILE --out NEXT`
+  const send = `  on a machine with a network: baton node send ${out} ${genesisOption(options)} --authority-url URL --out CHANGES; the window has already started`
+  const certify = `baton node certify ${genesisOption(options)} ${newKey} --owner-changes ${changes} --certificate FILE --out NEXT`
   return [
     `Next, before ${end}:`,
     ...(authorityUrl === undefined ? [send] : []),

@@ -15,6 +15,7 @@ import { shellWord } from '../../platform/text/shell-word.ts'
 import { askNotices, noticesIn } from '../../setup/identity/known-notices.ts'
 import { ownerSigner, signAsOwner } from '../../setup/identity/owner-signer.ts'
 import { loadGenesis } from '../genesis-option.ts'
+import { genesisOption } from '../next-step.ts'
 import type { Options } from './commands.ts'
 import { clusterIn, deliver, mayChange } from './policy/deliver.ts'
 import { type PolicySource, withSource } from './policy/source.ts'
@@ -55,7 +56,9 @@ async function change(
   if (out !== undefined) writeNewFile(resolve(out), `${statement}\n`)
   if (source !== null) return deliver(genesis, source, { statement, change: next }, options)
   if (json === true) return printJson({ cluster, sequence: next.sequence, policy, file: resolve(out!) })
-  print(`${resolve(out!)} written. Next: baton policy send ${shellWord(out!)} --authority-url URL`)
+  print(
+    `${resolve(out!)} written. Next: baton policy send ${shellWord(out!)} ${genesisOption(options)} --authority-url URL`,
+  )
 }
 
 function valuesOf(options: Options['policy']['change']): Partial<ClusterPolicy> {

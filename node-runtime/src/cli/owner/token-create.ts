@@ -1,5 +1,6 @@
 import { BatonError } from '@baton/shared/base/errors'
 import { isName } from '@baton/shared/base/ids'
+import { isoDate } from '@baton/shared/base/iso-date'
 import { LIMITS } from '@baton/shared/base/limits'
 import { checkMayJoin } from '../../operator/network/fixed-arbiter-nodes.ts'
 import { makeJoinToken } from '../../operator/network/join-token.ts'
@@ -21,7 +22,7 @@ export async function tokenCreate(options: Options['token']['create']): Promise<
   const until = { issuedAt: now, expiresAt: now + expires, renewUntil: now + renewFor }
   const asked = { cluster, authorityUrl, site, node, uses, ...until }
   const { text, token } = await makeJoinToken(genesis, asked, await ownerSigner(options), options.ownerChanges)
-  const expiresAt = new Date(token.expiresAt).toISOString()
+  const expiresAt = isoDate(token.expiresAt)
   printTime('--expires', 'the token is valid until', token.expiresAt, options)
   printTime('--renew-for', 'its nodes may renew their certificates until', until.renewUntil, options)
   if (json) return printJson({ token: text, id: token.id, cluster, site, node, uses, expiresAt })

@@ -1,4 +1,5 @@
 import { BatonError } from '@baton/shared/base/errors'
+import { isoDate } from '@baton/shared/base/iso-date'
 import { readJoinToken } from '@baton/shared/trust/join-token-text'
 import { type OutputOptions, print, printJson } from '../../platform/program/command-io.ts'
 import { type JoinTokenOptions, joinTokenFrom } from '../join-token-input.ts'
@@ -12,7 +13,7 @@ export async function tokenShow(
   if (!read.ok) throw new BatonError(read.code, read.why)
   const { token, authority, genesis } = read.value
   const { network, cluster, id, uses, site = null, node = null } = token
-  const expiresAt = new Date(token.expiresAt).toISOString()
+  const expiresAt = isoDate(token.expiresAt)
   const shown = { network, cluster, site, node, id, uses, expiresAt, authority, genesis }
   if (options.json) return printJson(shown)
   for (const [name, value] of Object.entries(shown)) print(`${name.padEnd(10)} ${value ?? 'any'}`)

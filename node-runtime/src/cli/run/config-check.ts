@@ -1,5 +1,6 @@
 import { X509Certificate } from 'node:crypto'
 import { dirname } from 'node:path'
+import { isoDate } from '@baton/shared/base/iso-date'
 import type { Trust } from '@baton/shared/trust/authority-keys'
 import { NodeApplications } from '../../daemon/chain/application/node-applications.ts'
 import { engineKind } from '../../daemon/engines/kinds.ts'
@@ -45,7 +46,7 @@ export async function configCheck(file: string, { json }: OutputOptions): Promis
   }
   print(`${loaded.value.file} is valid: node ${node} of cluster ${cluster} at site ${site}, network ${genesis.network}`)
   print(`  listens on   peers ${listen.peer.host}:${listen.peer.port}, api ${listen.api.host}:${listen.api.port}`)
-  print(`  certificate  ${identity.certificateFile}, until ${new Date(identity.certificate.expiresAt).toISOString()}`)
+  print(`  certificate  ${identity.certificateFile}, until ${isoDate(identity.certificate.expiresAt)}`)
   print(`  authority    ${authorityUrl ?? 'none: the nodes decide by a majority'}`)
   for (const line of policyLines(loaded.value, trust)) print(line)
   print(`  peers        ${peers.length}`)

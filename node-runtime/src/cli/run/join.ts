@@ -1,4 +1,5 @@
 import { relative } from 'node:path'
+import { isoDate } from '@baton/shared/base/iso-date'
 import { engineSteps } from '../../daemon/engines/engine-settings.ts'
 import { joinAddresses, joinNetwork } from '../../operator/network/join.ts'
 import { print, printJson } from '../../platform/program/command-io.ts'
@@ -15,7 +16,7 @@ export async function join(argument: string | undefined, options: Options['join'
   const { node, cluster, site, configFile, expiresAt, engine } = joined
   const config = relative(process.cwd(), configFile) || configFile
   print(
-    `${node} has joined ${cluster} at site ${site}. Its certificate renews automatically; it ends ${new Date(expiresAt).toISOString()}.`,
+    `${node} has joined ${cluster} at site ${site}. Its certificate renews automatically; it ends ${isoDate(expiresAt)}.`,
   )
   if (engine === undefined)
     print(`No node of ${cluster} has told whether it has an engine. If it has, copy [engine] from its baton.toml.`)

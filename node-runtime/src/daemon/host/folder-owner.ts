@@ -55,10 +55,15 @@ function bind(
   if (owner.network !== self.network || owner.cluster !== cluster || owner.node !== node) {
     const whose = bound === null ? `cluster ${owner.cluster}` : `${owner.node} of cluster ${owner.cluster}`
     const what = `${place} belongs to ${whose} in network ${owner.network}, but this is ${node} of cluster ${cluster} in network ${self.network}`
-    throw new BatonError('DATA_FOLDER_FOREIGN', what, { remedy, details: { place, owner, self } })
+    throw new BatonError('DATA_FOLDER_FOREIGN', what, {
+      why: 'with the votes of another node, this node could contradict its own cluster',
+      remedy,
+      details: { place, owner, self },
+    })
   }
   if (owner.genesis !== self.genesis) {
     throw new BatonError('GENESIS_INVALID', `the chain in ${dataFolder} did not begin with ${genesisFile}`, {
+      why: 'the data folder and the genesis file belong to different networks',
       remedy: `copy the network's genesis.json to ${genesisFile} again, or give this node its own data folder`,
       details: { genesisFile, dataFolder },
     })

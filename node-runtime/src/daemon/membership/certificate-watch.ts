@@ -8,6 +8,7 @@ import { Backoff } from '@baton/shared/base/backoff'
 import type { KeyPair } from '@baton/shared/base/crypto/keys'
 import { BatonError } from '@baton/shared/base/errors'
 import type { ClusterId, Jws, UnixMs } from '@baton/shared/base/ids'
+import { isoDate } from '@baton/shared/base/iso-date'
 import { LIMITS } from '@baton/shared/base/limits'
 import type { Log } from '@baton/shared/base/log'
 import type { NodeCertificate } from '@baton/shared/formats/statements/types'
@@ -76,7 +77,7 @@ export class CertificateWatch {
   alert(): string | null {
     const left = this.expiresAt - this.#ports.wallNow()
     if (left > Math.min(LIMITS.expiryAlertMs, lifeOf(this.#chain) / 3)) return null
-    const at = new Date(this.expiresAt).toISOString()
+    const at = isoDate(this.expiresAt)
     if (this.#chain.ownerKeyEnds === this.expiresAt) {
       return `the owner key that signed the certificate of this node was replaced, and is valid until ${at}: ${REMEDY}`
     }
@@ -127,7 +128,7 @@ export class CertificateWatch {
     await install(renewed, chain.value.certificate)
     this.#chain = chain.value
     this.#shown = renewed
-    const at = new Date(expiresAt).toISOString()
+    const at = isoDate(expiresAt)
     log.info({ event: 'certificate-renewed', expiresAt }, `the certificate of this node was renewed until ${at}`)
   }
 }

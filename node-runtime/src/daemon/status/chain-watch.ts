@@ -1,6 +1,7 @@
 /** Notices when the chain has stalled: a block is due and does not come. An idle chain makes a block every `heartbeatBlockMs`. */
 
 import type { ClusterId, Epoch, Height, Instant, NodeId, UnixMs } from '@baton/shared/base/ids'
+import { isoDate } from '@baton/shared/base/iso-date'
 import type { NodeEvent } from '@baton/shared/core/node/io'
 import { type NodeState, tipHeight } from '@baton/shared/core/node/state'
 import { hasLeft, membersNow, setNow, votersNow } from '@baton/shared/core/node/voters'
@@ -92,7 +93,7 @@ export class ChainWatch {
   /** The reason of an alert, or null. */
   alert(): string | null {
     const { stands } = this.progress()
-    return stands === null ? null : `no block since ${new Date(stands.since).toISOString()}: ${stands.why}`
+    return stands === null ? null : `no block since ${isoDate(stands.since)}: ${stands.why}`
   }
 
   #dueSince(): number {

@@ -1,6 +1,7 @@
 /** What is wrong with the links and the mastership of a node. One of these problems often explains another, so they are judged together. */
 
 import type { ClusterId, Instant, NodeId, UnixMs } from '@baton/shared/base/ids'
+import { isoDate } from '@baton/shared/base/iso-date'
 import { unheldFor } from '@baton/shared/core/mastership/guard/held'
 import { holdsVote, waitLine } from '@baton/shared/core/mastership/registry/operators/explain-wait'
 import { isLeading, type NodeState } from '@baton/shared/core/node/state'
@@ -147,7 +148,7 @@ function explainStall(state: NodeState, now: Instant): string {
 }
 
 function explainPause({ by, why, until }: PauseView, cluster: ClusterId): string {
-  const end = `until ${new Date(until).toISOString()}, or until baton resume ${cluster}`
+  const end = `until ${isoDate(until)}, or until baton resume ${cluster}`
   return `${by} has paused switches (${why}): no other node becomes master, not even if the master is lost, ${end}`
 }
 

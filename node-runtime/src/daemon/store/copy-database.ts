@@ -121,6 +121,7 @@ class DuePages {
 
 function tooSlow(): BatonError {
   return new BatonError('STORAGE_FAILED', 'the copy does not keep up with what the node writes, and was given up', {
+    why: 'the node writes faster than the copy proceeds',
     remedy: 'copy to a faster disk, or when the network has less to do',
   })
 }

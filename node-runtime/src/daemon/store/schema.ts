@@ -82,6 +82,7 @@ export function schemaVersion(database: DatabaseSync, folder: string): number {
   }
   if (version > MIGRATIONS.length) {
     throw new BatonError('STORAGE_FAILED', `${folder} was written by a newer Baton (schema ${version})`, {
+      why: 'an older Baton cannot read the data of a newer one',
       remedy: `install a Baton that knows schema ${version}; this one knows up to ${MIGRATIONS.length}`,
       details: { folder, found: version, known: MIGRATIONS.length },
     })

@@ -1,6 +1,7 @@
 /** Asks for a confirmation before a run makes payments that were made before (CLI21). */
 
 import { BatonError } from '@baton/shared/base/errors'
+import { isoDate } from '@baton/shared/base/iso-date'
 import type { Account } from '@baton/shared/core/ledger/built-in/transfers'
 import type { Guarded } from '@baton/shared/core/ledger/owned/guardians'
 import type { BatonClient } from '../../client/baton-client.ts'
@@ -178,7 +179,7 @@ function repeatOf(
   { run, signer, file, progress, at, again, respelled }: Original,
   own: Submission,
 ): [what: string, remedy: string] {
-  const what = `this would repeat ${inWords(again)} that ${file} has sent, or may have, on ${new Date(at).toISOString().slice(0, 10)}`
+  const what = `this would repeat ${inWords(again)} that ${file} has sent, or may have, on ${isoDate(at).slice(0, 10)}`
   const toPay = 'If they are new payments, add --yes'
   if (respelled !== null)
     return [

@@ -165,6 +165,7 @@ function checkRoom(folder: string, needed: number): void {
   if (blocks === 0 || bavail * bsize >= needed) return
   const [free, more] = [bavail * bsize, needed].map((bytes) => Math.ceil(bytes / 1e6))
   throw new BatonError('STORAGE_FAILED', `the disk of ${folder} has ${free} MB free, and the copy needs ${more} MB`, {
+    why: 'the disk has too little room for the copy',
     remedy: `free space, or choose another disk. On the disk of a running node, ${ROOM_FOR_NODE / 1e6} MB are left to the node`,
   })
 }
@@ -173,6 +174,7 @@ function checkRoom(folder: string, needed: number): void {
 function refuseWhileTakingState(folder: string): void {
   if (!existsSync(join(folder, STATE_FILE))) return
   throw new BatonError('STORAGE_FAILED', `the node of ${folder} is taking the state of a peer in place of its own`, {
+    why: 'the node has no whole state at the moment',
     remedy: 'repeat the command when the node has caught up',
   })
 }

@@ -20,6 +20,7 @@ export function takeBackup(
   requireReadable(data)
   if (`${realPathOf(resolve(out))}${sep}`.startsWith(join(realpathSync(data), sep))) {
     throw new BatonError('CONFIG_INVALID', `${out} is in the data folder ${data}, and would be lost with it`, {
+      why: 'a backup must survive the loss of the data folder',
       remedy: 'name a folder on another disk with --out',
     })
   }

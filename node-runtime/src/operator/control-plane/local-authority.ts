@@ -72,6 +72,7 @@ function explained(cause: unknown, port: number): BatonError {
       remedy: 'stop the process that uses the port, or choose another port',
     })
   return new BatonError('UNREACHABLE', 'the local control plane did not start', {
+    why: 'workerd, which runs the control plane, could not be started',
     cause,
     remedy: 'see workerd.log in its folder',
   })

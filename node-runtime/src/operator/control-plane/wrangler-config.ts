@@ -19,7 +19,8 @@ export function wranglerConfig(options: WranglerOptions): string {
   const { name, domain } = placeOf(options)
   return `# The control plane of network ${network}. The account needs the plan Workers Paid. Run in this folder:
 #   npx wrangler deploy
-#   npx wrangler secret put AUTHORITY_KEY < ../authority/authority.key.json
+#   npx wrangler secret put AUTHORITY_KEY < KEY-FILE
+# KEY-FILE has the authority's key. After baton network init, it is ../authority/authority.key.json.
 
 # Keep the name: a new one makes a new, empty control plane.
 name = "${name}"
@@ -75,6 +76,14 @@ export function logsInvocations(config: string): boolean {
   } catch {
     return false
   }
+}
+
+/** The name or domain that `options` ask for and `config` lacks; null if it has both. */
+export function lackingPlace(config: string, options: WranglerOptions): string | null {
+  const { name, domain } = placeOf(options)
+  const isNamed = options.name !== undefined || new URL(options.authorityUrl).hostname.endsWith('.workers.dev')
+  if (isNamed && ![`"${name}"`, `'${name}'`].some((quoted) => config.includes(quoted))) return `the name ${name}`
+  return domain === null || config.includes(domain) ? null : `the domain ${domain}`
 }
 
 /** The first label of a workers.dev address is the name of the Worker. Any other name on the usual port is a custom domain. */

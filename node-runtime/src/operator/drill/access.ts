@@ -63,7 +63,11 @@ export class Access {
   /** @throws BatonError FORBIDDEN without a token for the cluster */
   arbiter(cluster: string): AuthorityClient {
     const arbiter = this.#arbiters.get(cluster)
-    if (arbiter === undefined) throw new BatonError('FORBIDDEN', `there is no operator token for ${cluster}`)
+    if (arbiter === undefined)
+      throw new BatonError('FORBIDDEN', `there is no operator token for ${cluster}`, {
+        why: 'each cluster needs a token of its own owner',
+        remedy: 'give it with --token',
+      })
     return arbiter
   }
 
@@ -110,7 +114,11 @@ export class Access {
   /** A client of this node alone. @throws BatonError UNREACHABLE when its address is unknown */
   clientOf(node: string, addresses: readonly NodeAddress[]): BatonClient {
     const url = addresses.find((address) => address.node === node)?.url
-    if (url === undefined) throw new BatonError('UNREACHABLE', `the address of ${node} is unknown`)
+    if (url === undefined)
+      throw new BatonError('UNREACHABLE', `the address of ${node} is unknown`, {
+        why: 'no node in reach knows the address',
+        remedy: 'give the address with --url',
+      })
     return this.client([url])
   }
 
@@ -118,7 +126,10 @@ export class Access {
   async statusOf(node: string, addresses: readonly NodeAddress[]): Promise<NodeStatus> {
     const status = await this.clientOf(node, addresses).status({ retryForMs: 0 })
     if (status.node === node) return status
-    throw new BatonError('UNREACHABLE', `another node answers at the address of ${node}`)
+    throw new BatonError('UNREACHABLE', `another node answers at the address of ${node}`, {
+      why: 'the address belongs to another node',
+      remedy: 'give the right address with --url',
+    })
   }
 
   /** A client that prefers the first of these addresses. `close` ends it. */

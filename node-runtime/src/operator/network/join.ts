@@ -2,6 +2,7 @@
  * ID3: a new host becomes a node of a running network. Every step first checks what exists, so that joining can be repeated after a crash at any
  * point: the key is made once, its certificate is made once, and the authority counts one use of the join token.
  */
+
 import { existsSync, readFileSync } from 'node:fs'
 import { isIPv6 } from 'node:net'
 import { join as joinPath, resolve } from 'node:path'
@@ -9,6 +10,7 @@ import { sha256 } from '@baton/shared/base/crypto/hash-node'
 import { exportPrivateJwk, exportPrivatePem, generateKeyPair, type KeyPair } from '@baton/shared/base/crypto/keys'
 import { BatonError } from '@baton/shared/base/errors'
 import { isName, type Jws, type NodeId, type SiteId, type UnixMs } from '@baton/shared/base/ids'
+import { isoDate } from '@baton/shared/base/iso-date'
 import { presentClusters } from '@baton/shared/core/membership/standing'
 import type { Genesis } from '@baton/shared/formats/genesis/genesis'
 import { genesisHash } from '@baton/shared/formats/genesis/schema'
@@ -195,7 +197,7 @@ async function ensureCertificate(file: string, wanted: Wanted, now: () => number
     }
   }
   if (at >= token.token.expiresAt) {
-    throw new BatonError('TOKEN_EXPIRED', `the join token expired at ${new Date(token.token.expiresAt).toISOString()}`)
+    throw new BatonError('TOKEN_EXPIRED', `the join token expired at ${isoDate(token.token.expiresAt)}`)
   }
   const { network, cluster } = token.token
   const payload = { network, cluster, node, key: keys.publicKey, site, issuedAt: at, token: token.statement }

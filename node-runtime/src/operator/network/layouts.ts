@@ -1,5 +1,6 @@
 /** The layouts of `docs/deployment.md`: which node is at which site, so that the loss of a site stalls the chain as little as possible. */
 import { BatonError } from '@baton/shared/base/errors'
+import { LIMITS } from '@baton/shared/base/limits'
 import type { ClusterPlan } from './plan.ts'
 
 export const LAYOUTS = ['two-company', 'four-company', 'custom'] as const
@@ -17,6 +18,9 @@ export interface LayoutOptions {
  * @throws BatonError BAD_REQUEST when sites or clusters do not fit the layout
  */
 export function planLayout({ layout, clusters, sites, nodesPerCluster }: LayoutOptions): ClusterPlan[] {
+  if (nodesPerCluster > LIMITS.nodesPerCluster) {
+    throw new BatonError('BAD_REQUEST', `--nodes-per-cluster ${nodesPerCluster} is more than ${LIMITS.nodesPerCluster}`)
+  }
   switch (layout) {
     case 'two-company':
       return place(names(clusters, 4, layout), names(sites, 2, layout, ['x', 'y']), nodesPerCluster)

@@ -12,6 +12,7 @@ export function configsIn(folder: string, identity: IdentityFiles = 'there'): re
   const found = files.filter((file) => existsSync(file)).sort()
   if (found.length === 0) {
     throw new BatonError('CONFIG_UNREADABLE', `${folder} has no nodes`, {
+      why: 'the folder has no nodes/NAME/baton.toml',
       remedy: 'name the folder that `baton network init` wrote with --out',
     })
   }

@@ -10,6 +10,7 @@ import { normalizeUrl } from '../../client/node-url.ts'
 import type { NamedNode } from '../../client/said-masters.ts'
 import { tlsFailure } from '../../client/tls-failure.ts'
 import { probeAddress } from '../../daemon/links/transport/probe.ts'
+import { explainError } from '../../platform/program/explain-error.ts'
 import { overviewSchema } from '../console/local/sources.ts'
 
 export interface Answer {
@@ -27,6 +28,8 @@ export interface Told {
   readonly why: string
   /** Set if the node answers, but not to this client: TLS, token or name do not fit. */
   readonly remedy?: string | undefined
+  /** What the request has failed with. */
+  readonly cause?: unknown
   /** The nodes that this one knows, with itself. */
   readonly nodes: readonly NamedNode[]
 }
@@ -54,7 +57,7 @@ export async function askNode(url: string, credentials: ApiCredentials): Promise
     return { url, answer: { status, health, overview: isOwn ? overview : null }, why: '', nodes }
   } catch (error) {
     const why = messageOf(error)
-    return { url, answer: null, why, remedy: remedyOf(error), nodes: [] }
+    return { url, answer: null, why, remedy: remedyOf(error), cause: error, nodes: [] }
   } finally {
     await Promise.all([client.close(), endpoint.close()])
   }
@@ -64,6 +67,16 @@ export async function askNode(url: string, credentials: ApiCredentials): Promise
 export async function silentHost(address: string, withinMs: number): Promise<string | null> {
   const isSilent = (await probeAddress(address, withinMs)) === 'timeout'
   return isSilent ? `the host of ${address} is out of reach` : null
+}
+
+/** The error for nodes that had to answer. It takes their cause only if all have the same one. */
+export function noAnswerFrom(silent: readonly Told[]): BatonError {
+  const [why, ...others] = new Set(silent.map(({ cause }) => explainError(cause).why))
+  const remedy = silent.find((one) => one.remedy !== undefined)?.remedy
+  return new BatonError('UNREACHABLE', silent.map((one) => one.why).join('; '), {
+    ...(remedy === undefined ? {} : { remedy }),
+    ...(why === undefined || others.length > 0 ? {} : { why, cause: silent[0]!.cause }),
+  })
 }
 
 function remedyOf(error: unknown): string | undefined {

@@ -1,5 +1,6 @@
 /** The lines of `baton status` that concern the whole network. */
 
+import { isoDate } from '@baton/shared/base/iso-date'
 import { span } from '@baton/shared/core/mastership/registry/operators/explain'
 import { describeLag, describePolicy } from '@baton/shared/formats/genesis/cluster-policy'
 import { NO_LOSS } from '@baton/shared/insight/cluster-outcome'
@@ -87,7 +88,7 @@ export function controlPlaneLines(overview: Overview): readonly string[] {
 const DAY_MS = 86_400_000
 
 function timeOf(at: number, now: number): string {
-  const [day, time] = new Date(at).toISOString().split(/[T.]/)
+  const [day, time] = isoDate(at).split(/[T.]/)
   return now - at < DAY_MS ? `${time} UTC` : `${day} ${time} UTC`
 }
 

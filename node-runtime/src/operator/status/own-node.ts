@@ -1,6 +1,8 @@
 /** The node on this host, from its configuration: where to ask without `--url`, and why it may be silent. */
+
 import { globSync, statfsSync } from 'node:fs'
 import { dirname, resolve } from 'node:path'
+import { isoDate } from '@baton/shared/base/iso-date'
 import { parse } from 'smol-toml'
 import { z } from 'zod'
 import { roomAlert } from '../../daemon/host/disk-room.ts'
@@ -93,7 +95,7 @@ function fullDisk({ dataFolder }: OwnNode): string | null {
 function expiredCertificate({ certificateFile, dataFolder }: OwnNode, now: number): string | null {
   const certificate = peekFile(laterCertificateFile(certificateFile, dataFolder))
   if (certificate === null || certificate.expiresAt > now) return null
-  const at = new Date(certificate.expiresAt).toISOString()
+  const at = isoDate(certificate.expiresAt)
   return `its certificate expired at ${at}: have the owner sign a new one (baton node certify), and install it (baton key install)`
 }
 

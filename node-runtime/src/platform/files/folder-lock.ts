@@ -74,6 +74,7 @@ export function lockFile(file: string, whenHeld: (holder: Holder | null) => Bato
 function inUse(folder: string, holder: Holder | null): BatonError {
   const { who, stop } = inWords(holder)
   return new BatonError('DATA_FOLDER_IN_USE', `${who} is using the data folder ${folder}`, {
+    why: 'two processes with one data folder could sign conflicting votes',
     remedy: `${stop}, or give this node its own data folder`,
     details: { folder, pid: holder?.pid ?? null },
   })

@@ -43,6 +43,7 @@ export function storageError(error: unknown, folder: string, action: string): un
   }
   if (primary === BUSY) {
     return new BatonError('STORAGE_FAILED', `cannot ${action} in ${folder}: another program has locked it`, {
+      why: 'another program holds a lock on the database',
       remedy: `end the program that uses ${folder}, such as a backup or sqlite3, then start the node again`,
       details,
       cause: error,

@@ -57,6 +57,7 @@ export class PartialOutput {
 export function refuseExisting(path: string, option = '--out'): void {
   if (!isTaken(path)) return
   throw new BatonError('CONFIG_INVALID', `${path} exists: nothing was written`, {
+    why: 'the command never overwrites a file',
     remedy: `choose another name with ${option}; what exists is never overwritten`,
   })
 }

@@ -78,7 +78,13 @@ export function watchOutput(json: boolean): void {
   process.on('exit', (status) => {
     if (lost === null || status !== 0) return
     const remedy = 'do not use what was written. The command has done its work: repeat it only if it just reads'
-    fail(new BatonError('STORAGE_FAILED', `standard output is not whole: ${lost.message}`, { remedy }), json)
+    fail(
+      new BatonError('STORAGE_FAILED', `standard output is not whole: ${lost.message}`, {
+        why: 'the file or device did not take all of the output',
+        remedy,
+      }),
+      json,
+    )
   })
 }
 

@@ -1,6 +1,6 @@
 /** Confirmation of a dangerous command: a person types a word, or the command has --yes. */
-import { createInterface } from 'node:readline/promises'
 import { BatonError } from '@baton/shared/base/errors'
+import { askLine } from './ask-line.ts'
 
 /** @param remedy of the error when there is no terminal @throws BatonError BAD_REQUEST when not confirmed, or without a terminal */
 export async function confirm(
@@ -14,11 +14,10 @@ export async function confirm(
       remedy,
     })
   }
-  const terminal = createInterface({ input: process.stdin, output: process.stderr })
-  try {
-    const answer = await terminal.question(`Type ${word} to continue: `)
-    if (answer.trim() !== word) throw new BatonError('BAD_REQUEST', 'not confirmed: nothing was changed')
-  } finally {
-    terminal.close()
-  }
+  const answer = await askLine(`Type ${word} to continue: `, { output: process.stderr })
+  if (answer?.trim() === word) return
+  throw new BatonError('BAD_REQUEST', 'not confirmed: nothing was changed', {
+    why: `the answer was not ${word}`,
+    remedy: 'repeat the command, if you want it',
+  })
 }

@@ -1,36 +1,35 @@
-/** The cause and the remedy of each error code. An error may carry a more exact remedy of its own. */
+/** What a command says about an error. */
 import { BatonError, ERROR_CODES, type ErrorCode, messageOf } from '@baton/shared/base/errors'
 import { EXIT_STATUS } from './exit-status.ts'
+import { type Explanation, systemCause } from './system-cause.ts'
 
-interface Explanation {
-  readonly why: string
-  readonly remedy: string
-}
-
-/** Every code needs an entry: the compiler checks it. */
+/**
+ * What is said when nothing more is known about an occurrence, so it must be true of every occurrence of its code. The compiler checks
+ * that each code has an entry.
+ */
 export const EXPLANATIONS: Readonly<Record<ErrorCode, Explanation>> = {
   CONFIG_INVALID: {
-    why: 'a setting is wrong or contradicts another setting',
-    remedy: 'correct the file, then run: baton config check FILE',
+    why: 'the command cannot work with these settings and files',
+    remedy: 'correct what the message names; `baton config check FILE` checks the configuration of a node',
   },
   CONFIG_UNREADABLE: {
-    why: 'a file that the command or the configuration names cannot be read',
-    remedy: 'check the path and the permissions',
+    why: 'the command cannot get what it needs from that file or folder',
+    remedy: 'check the path and the content',
   },
   PORT_TAKEN: {
     why: 'another process listens on the port',
     remedy: 'find the process with `ss -ltnp` and stop it, or change the address under [listen]',
   },
   IDENTITY_INVALID: {
-    why: 'the certificate of this node has expired, does not match the private key, or is not signed by the owner of the cluster',
-    remedy: 'copy the key and the certificate of this node again from the folder that `baton network init` wrote',
+    why: 'the key or certificate cannot be used for this',
+    remedy: 'name the right key or certificate; `baton key show FILE` shows the public key in a file',
   },
   GENESIS_INVALID: {
-    why: 'the genesis document is damaged or was changed',
-    remedy: 'copy genesis.json from another node: all nodes of a network have the same file',
+    why: 'the command needs the genesis that the members of this network have agreed on',
+    remedy: 'use genesis.json of this network: all its nodes have the same file',
   },
   DATA_FOLDER_IN_USE: {
-    why: 'another process uses the same data folder; two processes with one identity could sign conflicting votes',
+    why: 'another process uses the data folder, and this one needs the folder for itself',
     remedy: 'stop the other process',
   },
   RULES_UNKNOWN: {
@@ -38,17 +37,17 @@ export const EXPLANATIONS: Readonly<Record<ErrorCode, Explanation>> = {
     remedy: 'install the newest Baton on this host, then start the node again: it continues where it stopped',
   },
   DATA_FOLDER_FOREIGN: {
-    why: 'the data folder holds the votes of another node; with them, this node could contradict its own cluster',
+    why: 'the data folder belongs to another node or relay',
     remedy:
       'give the node its own data folder. If that is lost, use an empty one: the node fetches the chain from its peers',
   },
   APPLICATION_INVALID: {
-    why: 'a module cannot run as the application of this network, or the node lacks the agreed one',
+    why: 'the application of this network cannot run with these modules',
     remedy:
       'correct the module or the setting, or install the agreed module; all nodes of a network run the same application',
   },
   PASSPHRASE_WRONG: {
-    why: 'the owner key is encrypted, and the passphrase does not decrypt it',
+    why: 'an encrypted key needs its passphrase',
     remedy: 'type the passphrase on a terminal, or store it in a file and set BATON_PASSPHRASE_FILE=FILE',
   },
   NOT_VOTING: {
@@ -56,11 +55,11 @@ export const EXPLANATIONS: Readonly<Record<ErrorCode, Explanation>> = {
     remedy: 'the first line of `baton status` says why, and `baton explain CLUSTER` shows the engine of each node',
   },
   LAYOUT_FRAGILE: {
-    why: 'after one of the losses that `baton network check` goes through, the chain stops until somebody repairs it',
+    why: 'the layout is not known to survive each loss that `baton network check` goes through',
     remedy: 'add members, nodes or sites, or move nodes; `baton network check` names each loss and its cause',
   },
   DRILL_REFUSED: {
-    why: 'the drill has not begun, because the network could not bear it now or the drill could not be proven; no master was moved',
+    why: 'a condition of the drill is not met, so no master was moved',
     remedy: 'mend what the message names; `baton drill --dry-run` checks it again',
   },
   DRILL_FAILED: {
@@ -81,7 +80,7 @@ export const EXPLANATIONS: Readonly<Record<ErrorCode, Explanation>> = {
     remedy: 'send smaller batches; store large documents elsewhere and put only their hash on the chain',
   },
   NOT_FOUND: {
-    why: 'this node has no entry under that name',
+    why: 'what was asked for is not known where it was asked',
     remedy: 'check the name; a node that is still catching up may have it later: see `baton status`',
   },
   NOT_HERE: {
@@ -101,7 +100,7 @@ export const EXPLANATIONS: Readonly<Record<ErrorCode, Explanation>> = {
     remedy: 'sign it for the network that `baton status --json` shows',
   },
   TRANSACTION_REJECTED: {
-    why: 'the application rejects the transaction in the current state of the ledger',
+    why: 'the ledger does not allow this in its present state',
     remedy: 'read the current state with `baton query`, then send a new transaction',
   },
   CREDENTIAL_REFUSED: {
@@ -113,16 +112,16 @@ export const EXPLANATIONS: Readonly<Record<ErrorCode, Explanation>> = {
     remedy: 'send the transaction again later; if this repeats, lower --concurrency',
   },
   BUSY: {
-    why: 'the node has no time left for client requests: its work for the chain comes first',
+    why: 'the node cannot serve this request at the moment',
     remedy: 'retry in a second or ask another node; send bulk reads to a node that is not master',
   },
   UNAUTHENTICATED: {
-    why: 'the token is missing, expired or revoked. The control plane needs one that the owner of the cluster has signed, a node one that its operator has listed',
+    why: 'the request has no valid credential. The control plane needs a token that the owner of the cluster has signed, a node one that its operator has listed',
     remedy:
       'ask the owner for a token (`baton operator create`), and name its file in --token or $BATON_OPERATOR_TOKEN_FILE',
   },
   FORBIDDEN: {
-    why: 'the operator token is for another cluster, or its role does not allow this action',
+    why: 'the caller is not allowed to do this',
     remedy: 'ask the owner of the cluster for a token with a higher role: `baton operator create --role …`',
   },
   PEER_CERTIFICATE: {
@@ -146,24 +145,24 @@ export const EXPLANATIONS: Readonly<Record<ErrorCode, Explanation>> = {
     remedy: 'nothing, unless it repeats; then compare the logs of both nodes',
   },
   PROOF_INVALID: {
-    why: 'the answer of the node does not prove what it claims',
+    why: 'the answer or the file does not prove what it claims',
     remedy: 'ask another node; if no node can prove it, compare your genesis.json with theirs',
   },
   STORAGE_FULL: {
-    why: 'the disk is full: the node can store no votes and no blocks, so it takes no part in the chain',
+    why: 'the disk is full',
     remedy: 'free space on the disk of the data folder, then start the node again: it resumes where it stopped',
   },
   STORAGE_FAILED: {
-    why: 'the disk or its file system reported an error',
-    remedy: 'check the disk (`dmesg`), then start the node again; if the error repeats, replace the disk',
+    why: 'a file or folder cannot be used as needed',
+    remedy: 'mend what the message names, then repeat the command',
   },
   STORAGE_DAMAGED: {
-    why: 'the stored data is damaged, so the node cannot rely on it',
+    why: 'the stored data is damaged, and cannot be relied on',
     remedy:
       'stop the node, run `baton rebuild --config FILE`, and start the node: it fetches everything from its peers',
   },
   NOT_MASTER: {
-    why: 'another node of the cluster is master, or the cluster has no master at the moment',
+    why: 'this needs the master of a present member, and the node cannot reach one in its cluster',
     remedy: 'send the request to the node that the answer names, or retry in a second',
   },
   LOWER_TOKEN: {
@@ -175,7 +174,7 @@ export const EXPLANATIONS: Readonly<Record<ErrorCode, Explanation>> = {
     remedy: 'stop the cluster and compare both grants; the authority key may be stolen',
   },
   NOT_HELD: {
-    why: 'the sync set did not confirm the log entry in time, so the outcome is unknown',
+    why: 'the outcome is not confirmed yet, so it is unknown',
     remedy: 'send the same bytes again: a transaction executes only once',
   },
   IDENTITY_IN_USE: {
@@ -184,16 +183,16 @@ export const EXPLANATIONS: Readonly<Record<ErrorCode, Explanation>> = {
       'stop the copy. To move a node, stop it first, then copy its data folder. A new node needs its own name and key: baton join',
   },
   STALE_VERSION: {
-    why: 'the registry has changed since the request was made',
-    remedy: 'nothing: the node repeats the request with the current version',
+    why: 'something has changed since the request was prepared',
+    remedy: 'look at the present state, then repeat the command; nodes do that by themselves',
   },
   MASTER_ALIVE: {
     why: 'the master is alive, so no other node may take over',
     remedy: 'to replace the master on purpose, run `baton switchover CLUSTER`, or stop the master with SIGTERM',
   },
   NOT_ELECTABLE: {
-    why: 'the node is out of reach of the control plane, not in the sync set, or barred, or its log is incomplete',
-    remedy: 'let the node catch up; `baton explain CLUSTER` says what is missing',
+    why: 'a node becomes master only if the arbiter hears it, it is in the sync set and not barred, and its log is complete',
+    remedy: '`baton explain CLUSTER` says what is missing',
   },
   PAUSED: {
     why: 'an operator has paused switches of this cluster',
@@ -220,8 +219,8 @@ export const EXPLANATIONS: Readonly<Record<ErrorCode, Explanation>> = {
     remedy: 'start the node with a certificate from the owner of the cluster: it then registers automatically',
   },
   STATEMENT_INVALID: {
-    why: 'a signed statement is malformed, or its signature is not valid',
-    remedy: 'compare the versions of the node and the control plane',
+    why: 'a signed statement counts only if it is well formed, for this network, and signed by a key that may sign it',
+    remedy: 'use the statement as its signer wrote it, with genesis.json of its network',
   },
   CERTIFICATE_INVALID: {
     why: 'the certificate is not signed by the owner of the cluster, or is not for this node',
@@ -237,7 +236,7 @@ export const EXPLANATIONS: Readonly<Record<ErrorCode, Explanation>> = {
     remedy: 'check the clock of the host, and that the key matches the certificate',
   },
   PROTOCOL_VERSION: {
-    why: 'the node and the control plane have no protocol version in common',
+    why: 'the versions of the two programs do not fit',
     remedy: 'upgrade the older of the two',
   },
   CLUSTER_FROZEN: {
@@ -245,11 +244,11 @@ export const EXPLANATIONS: Readonly<Record<ErrorCode, Explanation>> = {
     remedy: 'run `baton explain CLUSTER`, which says how to continue; `baton events CLUSTER` shows the cause',
   },
   UNREACHABLE: {
-    why: 'no answer arrived in time',
+    why: 'the answer that is needed could not be had',
     remedy: 'check that the process runs, that the address is right, and that no firewall blocks the connection',
   },
   TOKEN_INVALID: {
-    why: 'the join token is damaged, is not signed by the owner, or is for another cluster or site',
+    why: 'the join token does not admit this node',
     remedy: 'copy the whole line again, or ask the owner for a new token: baton token create',
   },
   TOKEN_EXPIRED: {
@@ -296,14 +295,15 @@ export interface ExplainedError {
   readonly exitStatus: number
 }
 
-/** Every error that reaches a user goes through here. An error without a code counts as INTERNAL. */
+/** Every error that reaches a user goes through here. */
 export function explainError(error: unknown): ExplainedError {
   const coded = toCoded(error)
-  const { why, remedy } = EXPLANATIONS[coded.code]
+  // CLI1: the error's own words come first, then what the system has reported, then what holds for the whole code.
+  const { why, remedy } = (coded.code === 'INTERNAL' ? null : systemCause(coded)) ?? EXPLANATIONS[coded.code]
   return {
     code: coded.code,
     what: coded.message,
-    why,
+    why: coded.why ?? why,
     remedy: (coded.remedy ?? remedy).replace(/after `retryAfterMs`|later$/, whenOf(coded.details.retryAfterMs)),
     exitStatus: EXIT_STATUS[ERROR_CODES[coded.code].owner],
   }
@@ -319,14 +319,26 @@ export function formatError({ code, what, why, remedy }: ExplainedError): string
   return `error ${code}: ${what}\n  why: ${why}\n  do:  ${remedy}\n`
 }
 
-/** An error without a code is a missing package (CONFIG_INVALID) or a bug in Baton (INTERNAL). */
+/** An error without a code is a failed call of the system, a missing package (CONFIG_INVALID), or a bug in Baton (INTERNAL). */
 export function toCoded(error: unknown): BatonError {
   if (error instanceof BatonError) return error
   const message = messageOf(error)
+  const failed = codeOfCall(error)
+  if (failed !== null) return new BatonError(failed, message, { cause: error })
   const absent = /^Cannot find (?:package|module) '([^'./][^']*)'/.exec(message)?.[1]
   if (absent === undefined) return new BatonError('INTERNAL', message)
   return new BatonError('CONFIG_INVALID', `this command needs the package ${absent}, which is not installed`, {
+    why: 'the installation lacks an optional package',
     remedy: `npm install -g ${absent}`,
     cause: error,
   })
+}
+
+/** None of these codes ends a service for good: the cause may be gone at its next start. */
+function codeOfCall(error: unknown): ErrorCode | null {
+  if (!(error instanceof Error) || !('syscall' in error)) return null
+  const { code, syscall } = error as NodeJS.ErrnoException
+  if (code === 'ENOSPC' || code === 'EDQUOT') return 'STORAGE_FULL'
+  if (syscall === 'connect' || syscall === 'getaddrinfo' || code === 'ECONNRESET') return 'UNREACHABLE'
+  return 'path' in error || systemCause(error) !== null ? 'STORAGE_FAILED' : null
 }

@@ -5,22 +5,27 @@ import { reasonOf } from '../../platform/files/file-error.ts'
 import { readText } from '../../platform/text/read-text.ts'
 import type { ConfigResult } from './problems.ts'
 
+const WHERE = 'Every node has it, and so has the folder that `baton network init` or `assemble` wrote'
+
 /** Reads and checks a genesis document. @returns GENESIS_INVALID with the first reasons */
 export function readGenesis(file: string): ConfigResult<Genesis> {
-  const fail = (message: string, cause?: unknown): ConfigResult<Genesis> => ({
+  const fail = (message: string, options: ConstructorParameters<typeof BatonError>[2]): ConfigResult<Genesis> => ({
     ok: false,
-    error: new BatonError('GENESIS_INVALID', `genesis ${file} ${message}`, {
-      remedy:
-        'copy genesis.json from the folder that `baton network init` or `assemble` wrote; every node has the same file',
-      cause,
-    }),
+    error: new BatonError('GENESIS_INVALID', `genesis ${file} ${message}`, options),
   })
   let text: string
   try {
     text = readText(file)
   } catch (error) {
-    return fail(`cannot be read: ${reasonOf(error)}`, error)
+    return fail(`cannot be read: ${reasonOf(error)}`, {
+      remedy: `name genesis.json with --genesis, or with the setting genesis of a node. ${WHERE}`,
+      cause: error,
+    })
   }
   const parsed = parseGenesis(text)
-  return parsed.ok ? parsed : fail(`is not valid: ${parsed.why}`)
+  if (parsed.ok) return parsed
+  return fail(`is not valid: ${parsed.why}`, {
+    why: 'the file is no genesis document that this version of Baton knows',
+    remedy: `check the name of the file, or copy genesis.json again. ${WHERE}`,
+  })
 }

@@ -83,6 +83,7 @@ function invalid(file: string, problems: readonly LocatedProblem[]): ConfigResul
   return {
     ok: false,
     error: new BatonError('CONFIG_INVALID', `${file} has ${count}:\n${lines.join('\n')}`, {
+      why: 'a setting is wrong or contradicts another setting',
       remedy: `correct the file, then run: baton config check ${shellWord(file)}`,
       details: { file, problems },
     }),

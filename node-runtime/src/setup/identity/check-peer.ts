@@ -3,9 +3,11 @@
  * certificate. This check compares that key with a node certificate that verifies to the owner of a known cluster. Nothing else in the X.509
  * certificate counts, not even its issuer.
  */
+
 import { X509Certificate } from 'node:crypto'
 import type { ErrorCode } from '@baton/shared/base/errors'
 import type { NodeId, UnixMs } from '@baton/shared/base/ids'
+import { isoDate } from '@baton/shared/base/iso-date'
 import { whyUnknown } from '@baton/shared/core/membership/standing'
 import { clusterOf } from '@baton/shared/formats/genesis/schema'
 import type { NodeCertificate } from '@baton/shared/formats/statements/types'
@@ -52,8 +54,8 @@ export async function checkPeerCertificate(certificate: Uint8Array, genesis: Tru
   const verified = await verifyCertificate(genesis, jws)
   if (!verified.ok) return { ...refuse('not-signed-by-owner', verified.why, node), code: verified.code }
   if (certificateExpired(verified.value, now)) {
-    const expired = new Date(verified.value.expiresAt).toISOString()
-    const why = `it expired at ${expired}, and the clock of this host says ${new Date(now).toISOString()}`
+    const expired = isoDate(verified.value.expiresAt)
+    const why = `it expired at ${expired}, and the clock of this host says ${isoDate(now)}`
     return { ...refuse('expired', why, node), code: 'CERTIFICATE_EXPIRED' }
   }
   return verified

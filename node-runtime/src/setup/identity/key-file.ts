@@ -33,6 +33,7 @@ export function readSecret(file: string): string {
   }
   if (mode !== null) {
     throw new BatonError('IDENTITY_INVALID', `the key file ${file} has mode ${mode}: others can read or change it`, {
+      why: 'whoever can read a private key can sign with it',
       remedy: `run: chmod 600 ${shellWord(file)}. If others use this host, also make a new key`,
       details: { file, mode },
     })

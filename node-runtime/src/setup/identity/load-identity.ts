@@ -3,6 +3,7 @@
 import { exportPrivatePem, type KeyPair } from '@baton/shared/base/crypto/keys'
 import { BatonError, messageOf } from '@baton/shared/base/errors'
 import type { ClusterId, Jws, NodeId, SiteId, UnixMs } from '@baton/shared/base/ids'
+import { isoDate } from '@baton/shared/base/iso-date'
 import type { NodeCertificate } from '@baton/shared/formats/statements/types'
 import type { Trust } from '@baton/shared/trust/authority-keys'
 import { certificateExpired, verifyCertificate } from '@baton/shared/trust/certificate-chain'
@@ -95,7 +96,7 @@ export function checkExpiry({ certificate, certificateFile }: ReadIdentity, now:
   if (!certificateExpired(certificate, now)) return
   throw invalid(
     certificateFile,
-    `it expired at ${new Date(certificate.expiresAt).toISOString()}`,
+    `it expired at ${isoDate(certificate.expiresAt)}`,
     'check the clock of this host. If the data folder was emptied, start the node while the control plane is in reach: it renews the certificate. Otherwise have the owner sign a new certificate (baton node certify; the owner key may have been replaced), install it (baton key install), and start the node',
   )
 }

@@ -59,6 +59,7 @@ async function keyIn(file: string, sealed: Sealed, passphrase: string): Promise<
     pem = unseal(sealed, pkcs8, passphrase, publicKey)
   } catch (error) {
     throw new BatonError('PASSPHRASE_WRONG', `the passphrase does not open the owner key ${file}`, {
+      why: 'the key was encrypted with another passphrase, or its file was changed',
       details: { file, publicKey },
       cause: error,
     })

@@ -4,9 +4,11 @@ import { signEd25519 } from '@baton/shared/base/crypto/ed25519'
 import type { KeyPair } from '@baton/shared/base/crypto/keys'
 import { BatonError } from '@baton/shared/base/errors'
 import type { ClusterId, Jws, PublicKey } from '@baton/shared/base/ids'
+import { explainIssues } from '@baton/shared/base/json-text'
 import { whyFormer } from '@baton/shared/core/membership/standing'
 import type { Genesis } from '@baton/shared/formats/genesis/genesis'
 import { clusterOf } from '@baton/shared/formats/genesis/schema'
+import { STATEMENT_SCHEMAS } from '@baton/shared/formats/statements/schemas'
 import type { StatementKind, StatementPayloads } from '@baton/shared/formats/statements/types'
 import type { Trust } from '@baton/shared/trust/authority-keys'
 import { endOfOwnerKey } from '@baton/shared/trust/owner-keys'
@@ -46,7 +48,7 @@ type OwnerKind = Extract<
 
 /**
  * @param ownerChanges file with the rotations of owner keys since genesis, if there were any
- * @throws BatonError IDENTITY_INVALID when the key that signed is not an owner key of the cluster, BAD_REQUEST when genesis has no such cluster
+ * @throws BatonError IDENTITY_INVALID when the key that signed is not an owner key of the cluster, BAD_REQUEST for an unknown cluster or a wrong field
  */
 export async function signAsOwner<Kind extends OwnerKind>(
   genesis: Genesis,
@@ -56,8 +58,11 @@ export async function signAsOwner<Kind extends OwnerKind>(
   ownerChanges?: string,
 ): Promise<Jws> {
   const trust = await ownersOf(genesis, ownerChanges)
-  const jws = await signStatementWith(kind, payload, sign, trust.members.genesis)
   const keys = countingOwnerKeys(trust, payload.cluster)
+  // The payload has the user's input.
+  const { error } = STATEMENT_SCHEMAS[kind].safeParse(payload)
+  if (error !== undefined) throw new BatonError('BAD_REQUEST', `nothing was signed: ${explainIssues(error)}`)
+  const jws = await signStatementWith(kind, payload, sign, trust.members.genesis)
   if ((await verifyStatement(kind, jws, keys)).ok) return jws
   throw new BatonError('IDENTITY_INVALID', `the key that signed is not an owner key of cluster ${payload.cluster}`, {
     remedy: `sign with the private key of ${keys.join(', ')}. If the owner key was replaced since genesis, also give --owner-changes`,

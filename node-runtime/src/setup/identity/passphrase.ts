@@ -3,10 +3,10 @@
  * those.
  */
 import { readFileSync } from 'node:fs'
-import { createInterface } from 'node:readline/promises'
 import { Writable } from 'node:stream'
 import { BatonError } from '@baton/shared/base/errors'
 import { reasonOf } from '../../platform/files/file-error.ts'
+import { askLine } from '../../platform/program/ask-line.ts'
 import { textOf } from '../../platform/text/read-text.ts'
 
 /**
@@ -43,11 +43,18 @@ export async function readNewPassphrase(environment: NodeJS.ProcessEnv = process
   }
   const passphrase = notEmpty(await ask('Passphrase of the new key: '))
   if ((await ask('Repeat the passphrase: ')) === passphrase) return passphrase
-  throw new BatonError('PASSPHRASE_WRONG', 'the two passphrases are not the same')
+  throw new BatonError('PASSPHRASE_WRONG', 'the two passphrases are not the same', {
+    why: 'one of them has a typing error',
+    remedy: 'repeat the command',
+  })
 }
 
 function notEmpty(passphrase: string): string {
-  if (passphrase === '') throw new BatonError('PASSPHRASE_WRONG', 'the passphrase is empty')
+  if (passphrase === '')
+    throw new BatonError('PASSPHRASE_WRONG', 'the passphrase is empty', {
+      why: 'an empty passphrase protects nothing',
+      remedy: 'give a passphrase',
+    })
   return passphrase
 }
 
@@ -77,11 +84,8 @@ async function ask(prompt: string): Promise<string> {
   process.stderr.write(prompt)
   // Do not show what is typed.
   const silent = new Writable({ write: (_chunk, _encoding, done) => done() })
-  const terminal = createInterface({ input: process.stdin, output: silent, terminal: true })
-  try {
-    return await terminal.question('')
-  } finally {
-    terminal.close()
-    process.stderr.write('\n')
-  }
+  const typed = await askLine('', { output: silent, terminal: true })
+  process.stderr.write('\n')
+  if (typed !== null) return typed
+  throw new BatonError('PASSPHRASE_WRONG', 'the input has ended before a passphrase was typed')
 }

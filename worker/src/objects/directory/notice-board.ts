@@ -1,6 +1,7 @@
 /** Stores the network's owner-signed notices and proven changes of the members, from any sender, and sends them to every authority until each has confirmed them (ID8, MB42). */
 
 import type { ClusterId, Jws, UnixMs } from '@baton/shared/base/ids'
+import { isoDate } from '@baton/shared/base/iso-date'
 import { LIMITS } from '@baton/shared/base/limits'
 import { failure, type Result, success } from '@baton/shared/base/result'
 import { STATEMENT_TYPES } from '@baton/shared/formats/statements/types'
@@ -75,7 +76,7 @@ export class NoticeBoard {
     if (problem !== null) return failure('STATEMENT_INVALID', problem)
     const open = openWindow(this.trust, cluster, at)
     if (open !== null) {
-      const end = new Date(open.at).toISOString()
+      const end = isoDate(open.at)
       return failure(
         'STATEMENT_INVALID',
         `a rotation of the owner key of ${cluster} is in progress until ${end}: submit the next one after that`,

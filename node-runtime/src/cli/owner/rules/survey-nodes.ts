@@ -1,7 +1,7 @@
 /** Asks all nodes in reach, before the members agree on something that each node needs. */
 
-import { BatonError } from '@baton/shared/base/errors'
 import { nodeUrls } from '../../../client/node-urls.ts'
+import { noAnswerFrom } from '../../../operator/status/ask-node.ts'
 import { Surveyor } from '../../../operator/status/survey.ts'
 
 /** `status` is that of the node with the longest chain. @throws BatonError UNREACHABLE */
@@ -10,6 +10,5 @@ export async function surveyNodes(url: Parameters<typeof nodeUrls>[0]) {
   const { asked, nodes } = await new Surveyor(urls[0]!.startsWith('https://') ? 'https://' : '').survey(urls)
   const [status] = nodes.flatMap(({ answer }) => answer?.status ?? []).sort((a, b) => b.height - a.height)
   if (status !== undefined) return { urls, status, nodes }
-  const { why = 'no node answers', remedy } = asked[0] ?? {}
-  throw new BatonError('UNREACHABLE', why, remedy === undefined ? {} : { remedy })
+  throw noAnswerFrom(asked)
 }

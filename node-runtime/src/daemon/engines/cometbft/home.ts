@@ -161,7 +161,10 @@ function stateOf({ stateFile }: Home): z.infer<typeof stateSchema> | null {
   if (!existsSync(stateFile)) return null
   const read = readAs(stateFile, (text) => parseJson(stateSchema, text, 'CONFIG_INVALID', stateFile))
   if (read.ok) return read.value
-  throw new BatonError('CONFIG_INVALID', `${stateFile} is damaged, so the last vote of the validator is unknown`)
+  throw new BatonError('CONFIG_INVALID', `${stateFile} is damaged, so the last vote of the validator is unknown`, {
+    why: 'a validator that does not know its last vote could sign twice',
+    remedy: 'put back the file as the validator last wrote it: see docs/cometbft.md',
+  })
 }
 
 /** `laddr` is a list. */

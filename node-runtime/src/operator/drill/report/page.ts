@@ -1,4 +1,5 @@
 /** A report as one page without scripts, for the screen and for print. `html` escapes every value. */
+import { isoDate } from '@baton/shared/base/iso-date'
 import { html, raw } from 'hono/html'
 import { type ClusterRecord, type Probe, type Step, stepOfKind } from '../format.ts'
 import { probeKey } from '../probe-chain.ts'
@@ -182,10 +183,7 @@ function timeline({ steps, records }: Report, texts: Texts) {
   )
   const rows = [...ofSteps, ...ofEvents]
     .sort((a, b) => a.at - b.at)
-    .map(({ at, cells }) => [
-      html`<time datetime="${new Date(at).toISOString()}">${utc(at).slice(11)}</time>`,
-      ...cells,
-    ])
+    .map(({ at, cells }) => [html`<time datetime="${isoDate(at)}">${utc(at).slice(11)}</time>`, ...cells])
   return html`${table(words.heads, rows)}<small>${words.note}</small>`
 }
 
@@ -234,7 +232,7 @@ function name(text: string) {
 
 /** `2026-11-30 14:00:05.120`. */
 function utc(at: number): string {
-  return new Date(at).toISOString().replace('T', ' ').slice(0, -1)
+  return isoDate(at).replace('T', ' ').slice(0, -1)
 }
 
 const [WIDTH, HEIGHT] = [360, 60]

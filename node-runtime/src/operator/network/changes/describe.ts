@@ -114,18 +114,23 @@ export function describeDryRun({ before, after, sites }: DryRun, what: Motion): 
   ].join('\n')
 }
 
+/** Words of a command line: the file of the change, and the options that name the network. */
+export type SequelWords = { readonly file: string; readonly network: string }
+
 /** What happens after a change was made. @param set the one that it has made */
-export function sequelLines(what: Motion, set: MemberSet): readonly string[] {
+export function sequelLines(what: Motion, set: MemberSet, { file, network }: SequelWords): readonly string[] {
   switch (what.kind) {
     case 'admit':
-      return [`Next, on each host of ${what.member.cluster}: baton member configure`]
+      return [
+        `Next, on each host of ${what.member.cluster}: baton member configure ${file} --fingerprint FINGERPRINT --authority-url URL --data FOLDER`,
+      ]
     case 'promote':
-      return [`\`baton member list\` shows when ${what.cluster} votes.`]
+      return [`\`baton member list ${network}\` shows when ${what.cluster} votes.`]
     case 'remove':
       return [`${what.cluster} can stop its nodes.`]
     case 'claim-owner':
       return [
-        `Next, from ${isoDate(memberIn(set, what.cluster)!.claim!.notBefore)} on, with the new key: baton owner take-over`,
+        `Next, from ${isoDate(memberIn(set, what.cluster)!.claim!.notBefore)} on, with the new key: baton owner take-over --cluster ${what.cluster} ${network} --owner-key FILE`,
       ]
     case 'policy':
       return []

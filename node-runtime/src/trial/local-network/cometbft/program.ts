@@ -16,5 +16,8 @@ export function cometbftProgram(): string | null {
 export function neededCometbft(): string {
   const program = cometbftProgram()
   if (program !== null) return program
-  throw new BatonError('CONFIG_INVALID', 'CometBFT is not installed', { remedy: `run ${INSTALL_COMETBFT}` })
+  throw new BatonError('CONFIG_INVALID', 'CometBFT is not installed', {
+    why: 'the program cometbft was not found',
+    remedy: `run ${INSTALL_COMETBFT}`,
+  })
 }

@@ -11,6 +11,7 @@ import {
   type Token,
   type UnixMs,
 } from '@baton/shared/base/ids'
+import { isoDate } from '@baton/shared/base/iso-date'
 import { LIMITS } from '@baton/shared/base/limits'
 import type { Result } from '@baton/shared/base/result'
 import type { Cut, Move } from '@baton/shared/core/mastership/placement/witness'
@@ -165,7 +166,7 @@ export class DirectoryLink {
   stuck(): readonly ActiveAlert[] {
     const since = readMeta(this.#sql, FAILING)
     if (since === null || this.#clock.wallNow() - Number(since) < LIMITS.stuckAfterMs) return []
-    const why = `the directory has not taken the grant of ${this.#cluster} since ${new Date(Number(since)).toISOString()}, so the master table is outdated`
+    const why = `the directory has not taken the grant of ${this.#cluster} since ${isoDate(Number(since))}, so the master table is outdated`
     return [{ code: 'directory-stuck', why }]
   }
 

@@ -1,6 +1,7 @@
 /** Checks that a node must pass before the authority processes its messages (ID2, ID3, ID5, ID8). */
 
 import type { ClusterId, UnixMs } from '@baton/shared/base/ids'
+import { isoDate } from '@baton/shared/base/iso-date'
 import { type Failure, failure, type Result } from '@baton/shared/base/result'
 import type { Registry } from '@baton/shared/core/mastership/registry/types'
 import { replacedBy } from '@baton/shared/core/membership/links'
@@ -49,14 +50,14 @@ export function objectionTo(
   const former = whyFormer(genesis, cluster)
   if (former !== null) return failure('FORMER_MEMBER', former)
   if (ownerKeyEnds !== null && now >= ownerKeyEnds) {
-    const end = new Date(ownerKeyEnds).toISOString()
+    const end = isoDate(ownerKeyEnds)
     return failure(
       'CERTIFICATE_EXPIRED',
       `the owner key that signed the certificate of ${node} was replaced and was valid only until ${end}`,
     )
   }
   if (certificateExpired(certificate, now)) {
-    return failure('CERTIFICATE_EXPIRED', `the certificate of ${node} expired at ${new Date(expiresAt).toISOString()}`)
+    return failure('CERTIFICATE_EXPIRED', `the certificate of ${node} expired at ${isoDate(expiresAt)}`)
   }
   const stranger = strangerAmongArbiterNodes(genesis, certificate)
   if (stranger !== null) return failure('UNKNOWN_NODE', stranger)

@@ -2,6 +2,7 @@
 
 import type { Clock } from '@baton/shared/base/clock'
 import type { NodeId, PublicKey, UnixMs } from '@baton/shared/base/ids'
+import { isoDate } from '@baton/shared/base/iso-date'
 import { LIMITS } from '@baton/shared/base/limits'
 import { failure, type Result, success } from '@baton/shared/base/result'
 import type { Registry } from '@baton/shared/core/mastership/registry/types'
@@ -55,7 +56,7 @@ export class Enrolment {
       const uses = this.#sql.all('SELECT node FROM token_uses WHERE token = ?', token.id).length
       if (this.#used(token.id, node, key)) return success({ usesLeft: token.uses - uses })
       if (at >= token.expiresAt) {
-        return failure('TOKEN_EXPIRED', `the join token expired at ${new Date(token.expiresAt).toISOString()}`)
+        return failure('TOKEN_EXPIRED', `the join token expired at ${isoDate(token.expiresAt)}`)
       }
       const allowed = Math.min(token.uses, LIMITS.tokenUses)
       if (uses >= allowed) return failure('TOKEN_USED_UP', `all ${allowed} uses of the join token are taken`)

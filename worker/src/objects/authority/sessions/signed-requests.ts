@@ -3,6 +3,7 @@
 import type { Clock } from '@baton/shared/base/clock'
 import type { KeyPair } from '@baton/shared/base/crypto/keys'
 import type { Jws, NodeId, UnixMs } from '@baton/shared/base/ids'
+import { isoDate } from '@baton/shared/base/iso-date'
 import { LIMITS } from '@baton/shared/base/limits'
 import { type Failure, failure, type Result, success } from '@baton/shared/base/result'
 import { renewalProblem } from '@baton/shared/trust/certificate-chain'
@@ -97,7 +98,7 @@ export class SignedRequests {
       { network, cluster, node, renewal: request, issuedAt: now },
       authority.privateKey,
     )
-    const why = `valid until ${new Date(expiresAt).toISOString()}`
+    const why = `valid until ${isoDate(expiresAt)}`
     const event: IdentityEvent = {
       event: 'certificate-renewed',
       who: node,

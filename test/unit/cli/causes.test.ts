@@ -1,0 +1,33 @@
+import { expect, test } from 'vitest'
+import { madeNetwork } from './made-network.ts'
+import { runBaton } from './run-baton.ts'
+
+const at = madeNetwork()
+const baton = (line: string) => runBaton(line.split(' '), { cwd: at() })
+const OWNER = '--cluster c1 --owner-key owners/c1.key.pem --out new'
+
+test('[CLI1] a genesis file that is missing is not called damaged', async () => {
+  const { status, stderr } = await baton('member show change.json --genesis missing.json')
+  expect(status).toBe(78)
+  expect(stderr).toMatch(/^error GENESIS_INVALID: .*\n {2}why: .* does not exist\n {2}do: .*--genesis/)
+})
+
+test.each([
+  [`owner rotate-key ${OWNER} --new-owner-key owners/c2.key.pem --window 999999y`, 64, 'is too long'],
+  [`operator create ${OWNER} --role operator --name Ann --expires 280000y`, 65, 'is too long'],
+  [`node revoke NO_NAME ${OWNER} --key no-key --reason lost`, 65, 'nothing was signed'],
+  [
+    'network init --network n --out n --authority-url http://127.0.0.1:1 --nodes-per-cluster 999999999',
+    65,
+    'is more than',
+  ],
+])('[CLI1] wrong input is no bug: %s', async (line, status, text) => {
+  expect(await baton(line)).toMatchObject({ status, stderr: expect.stringContaining(text) })
+})
+
+test('[CLI29] the step that revokes a token has all that it needs', async () => {
+  const { stdout } = await baton(`operator create ${OWNER} --role operator --name Ann --expires 1d`)
+  const [, printed] = /to revoke it: baton (.*)/.exec(stdout)!
+  const step = printed!.replace('FILE', 'owners/c1.key.pem').replace('--authority-url URL', '--out revoked')
+  expect(await baton(step)).toMatchObject({ status: 0 })
+})
