@@ -8,7 +8,7 @@ function cellsOf(text: string, separator: string): string[] {
   while (at <= text.length) {
     let cell = ''
     if (text[at] === '"') {
-      for (at++; text[at] !== '"' || text[at + 1] === '"'; at++) {
+      for (at++; at < text.length && (text[at] !== '"' || text[at + 1] === '"'); at++) {
         if (text[at] === '"') at++
         cell += text[at]
       }
@@ -22,8 +22,8 @@ function cellsOf(text: string, separator: string): string[] {
   return cells
 }
 
-/** As docs/client.md tells. */
-const exact = (cell: string) => cell.replace(/(?<=^|[;\t\r\n])'/g, '')
+/** As docs/reading.md tells. */
+const exact = (cell: string) => cell.replace(/(?<=^|[;|\t\r\n])'/g, '')
 
 const TEXTS = [
   ...[
@@ -56,6 +56,7 @@ const TEXTS = [
     "\t\t'=",
     '{"a":[1,-2]}',
   ],
+  ...['x;"=1+1;', 'x\t""@a', 'x\n"-1', ' =1+1', 'x; " +1', 'x;\u200b=1', 'x|=1+1|', "x|'y"],
 ]
 
 test('[CLI12] every text is the same again after reading, and no cell of it begins like a formula', () => {
@@ -64,9 +65,10 @@ test('[CLI12] every text is the same again after reading, and no cell of it begi
     expect(line.endsWith(',2\r\n'), text).toBe(true)
     const [first, cell, last] = cellsOf(line, ',') as [string, string, string]
     expect([first, exact(cell), last], text).toEqual(['1', text, '2'])
-    for (const separator of [',', ';', '\t']) {
+    for (const separator of [',', ';', '\t', '|']) {
       // Only with commas the quotes protect what is inside; elsewhere the first cell begins with the number.
-      for (const one of cellsOf(line, separator)) expect(one, JSON.stringify(text)).not.toMatch(/^[=+\-@\t\r＝＋－＠]/)
+      for (const one of cellsOf(line, separator))
+        expect(one, JSON.stringify(text)).not.toMatch(/^(?:[\t\r]|[ \u200b]*[=+\-@＝＋－＠])/)
     }
   }
 })
