@@ -17,7 +17,7 @@ import type { OwnedAction } from '@baton/shared/core/chain/transactions/actions'
 import type { CommitCertificate, SignedTransaction } from '@baton/shared/core/chain/types'
 import { RecordsAndTransfers } from '@baton/shared/core/ledger/built-in/records-and-transfers'
 import { openSqliteStore, type SqliteStore } from '../../node-runtime/src/daemon/store/sqlite-store.ts'
-import { HEAVY } from '../support/heavy-transactions.ts'
+import { ageing, HEAVY } from '../support/heavy-transactions.ts'
 import {
   bundle,
   CLUSTERS,
@@ -40,8 +40,8 @@ export interface WorkFigures {
 
 const RUNS = 5
 
-export function measureWork(): readonly WorkFigures[] {
-  return Object.keys(HEAVY).map((kind) => {
+export function measureWork(kinds: readonly string[] = Object.keys(HEAVY)): readonly WorkFigures[] {
+  return kinds.map((kind) => {
     const folder = mkdtempSync(join(tmpdir(), 'baton-work-'))
     const store = openSqliteStore({ folder })
     try {
@@ -54,7 +54,7 @@ export function measureWork(): readonly WorkFigures[] {
 }
 
 function measure(kind: string, store: SqliteStore): WorkFigures {
-  const application = new RecordsAndTransfers({ ...FOUNDING, rules: 4 })
+  const { application, age } = ageing(new RecordsAndTransfers({ ...FOUNDING, rules: 4 }))
   const context = { hash: sha256, reader: store, application }
   let chain = genesisChain(sha256, { members: ORIGIN.members, application, rules: 4 })
   let lastCommit: CommitCertificate | null = null
@@ -72,6 +72,8 @@ function measure(kind: string, store: SqliteStore): WorkFigures {
   }
   const heavy = HEAVY[kind]!({
     owner: OWNERS[0]!,
+    age,
+    turns: 4 * RUNS,
     send(sender, actions) {
       const [receipt] = execute([signed(sender, actions)])
       if (!receipt!.ok) throw new Error(`${kind}: ${receipt!.why}`)

@@ -1,13 +1,35 @@
 /** The transactions that cost a node most for their work, each with the state that it needs. The bench times them, and a test pins their work. */
 import { toBase64Url } from '@baton/shared/base/crypto/bytes'
 import type { ClusterId, Hash, Height, PublicKey } from '@baton/shared/base/ids'
+import { LIMITS } from '@baton/shared/base/limits'
+import type { Application } from '@baton/shared/core/chain/application'
 import type { OwnedAction, PlainAction } from '@baton/shared/core/chain/transactions/actions'
+import { withMethods } from '../../node-runtime/src/daemon/chain/application/with-methods.ts'
 
 export interface Stage {
   /** The owner of the member `c1`. */
   readonly owner: PublicKey
   /** Executes a transaction that must succeed, and returns its id. */
   send(sender: PublicKey, actions: readonly OwnedAction[]): Hash
+  /** Lets all references expire. */
+  age(): void
+  /** How many of the heavy transactions are executed at most. */
+  readonly turns: number
+}
+
+/** A ledger for which `age` lets the time pass that references are kept, without the blocks between. */
+export function ageing(ledger: Application): { readonly application: Application; age(): void } {
+  let passed = { height: 0, time: 0 }
+  const execute: Application['execute'] = (part, context, view) => {
+    const height = (context.height + passed.height) as Height
+    return ledger.execute(part, { ...context, height, time: context.time + passed.time }, view)
+  }
+  return {
+    application: withMethods(ledger, { execute }),
+    age() {
+      passed = { height: 2 * LIMITS.transactionHeights, time: 2 * LIMITS.referenceDays * 86_400_000 }
+    },
+  }
 }
 
 export interface Heavy {
@@ -69,6 +91,8 @@ function funded(stage: Stage): PublicKey {
 
 const payment = (number: number) => ({ kind: 'pay', asset: ASSET, to: keyOf(10_000 + number), amount: 1 }) as const
 
+const referenced = (number: number) => ({ ...payment(number), reference: number.toString(36) })
+
 export const HEAVY: Readonly<Record<string, (stage: Stage) => Heavy>> = {
   'new records': ({ owner }) => ({
     sender: owner,
@@ -80,9 +104,17 @@ export const HEAVY: Readonly<Record<string, (stage: Stage) => Heavy>> = {
   }),
   'payments to new accounts, with references': (stage) => ({
     sender: funded(stage),
-    actions: (count, turn) =>
-      many(count, (at) => ({ ...payment(1_000 * turn + at), reference: (1_000 * turn + at).toString(36) })),
+    actions: (count, turn) => many(count, (at) => referenced(1_000 * turn + at)),
   }),
+  'payments to new accounts, with references that each remove two expired ones'(stage) {
+    const sender = funded(stage)
+    for (let turn = 0; turn < 2 * stage.turns; turn++) {
+      const old = many(1_000, (at) => ({ ...payment(-1), reference: `-${(1_000 * turn + at).toString(36)}` }))
+      stage.send(sender, old)
+    }
+    stage.age()
+    return { sender, actions: (count, turn) => many(count, (at) => referenced(1_000 * turn + at)) }
+  },
   'entries with the longest names'(stage) {
     const names = (turn: number, at: number) => `${'ü'.repeat(240)}${turn}/${at}`
     return { sender: stage.owner, actions: (count, turn) => many(count, (at) => put(names(turn, at))) }
@@ -124,6 +156,12 @@ export const HEAVY: Readonly<Record<string, (stage: Stage) => Heavy>> = {
     ),
   'approvals of a long proposal that waits at once': (stage) =>
     approvals(stage, [WAITS, ...many(997, (at) => payment(at))]),
+  'approvals of a long proposal with rare values': (stage) =>
+    approvals(stage, [
+      WAITS,
+      put('\ufffd'),
+      ...many(996, (at) => ({ ...payment(at), amount: at || Number.MAX_SAFE_INTEGER })),
+    ]),
   'approvals of a full proposal'(stage) {
     const { actions } = approvals(
       stage,

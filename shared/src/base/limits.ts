@@ -56,8 +56,8 @@ export const LIMITS = {
    * LE35, LE36: the work of one transaction and of one block, in the units of `core/chain/execution/work.ts`. A quota counts `workPerByte` units as one
    * byte.
    */
-  transactionWork: 1_750_000,
-  blockWork: 6_000_000,
+  transactionWork: 2_500_000,
+  blockWork: 5_000_000,
   workPerByte: 32,
   /** LE36: when its block has this much work, a proposer adds only transactions that need at most `lightActionWork` for each action. */
   proposedWork: 1_500_000,

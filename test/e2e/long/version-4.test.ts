@@ -1,7 +1,9 @@
 /** A network of version 0.3.0 is upgraded and begins version 4 of the ledger rules, while the clients of 0.3.0 go on paying. */
+import { LIMITS } from '@baton/shared/base/limits'
 import { expect, onTestFinished, test } from 'vitest'
 import { loadKey } from '../../../node-runtime/src/client/index.ts'
 import { baton } from '../../support/e2e/command.ts'
+import { joinNode } from '../../support/e2e/join.ts'
 import { NOTHING_WRONG, SteadyLoad } from '../../support/e2e/load.ts'
 import { startOldClients } from '../../support/released/old-clients.ts'
 import { startReleasedNetwork } from '../../support/released/programs.ts'
@@ -38,6 +40,11 @@ test('[LE19, LE35, LE36] a network of version 0.3.0 goes to version 4 node by no
   }
   // The first round of each may have begun under version 3.
   for (const _ of [1, 2]) await Promise.all([load.more(10), old.more()])
+
+  await old.payInvoices(LIMITS.transactionActions)
+  // It executes the blocks that 0.3.0 has made, and those of version 4.
+  await joinNode(network, 'c2-n3', 'c2')
+  await released.startUpgraded('c2-n3')
 
   await load.stop()
   await old.expectPaidOnce()

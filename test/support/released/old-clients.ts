@@ -6,6 +6,7 @@ import { expect, onTestFinished } from 'vitest'
 import { waitFor } from '../../../node-runtime/src/trial/local-network/wait.ts'
 import { commandWithin } from '../e2e/command.ts'
 import type { E2eNetwork } from '../e2e/network.ts'
+import { keyOf } from '../heavy-transactions.ts'
 import { releasedClient } from './programs.ts'
 import type { Release } from './releases.ts'
 
@@ -72,6 +73,15 @@ export async function startOldClients(release: Release, network: E2eNetwork, own
   return {
     client,
     more: () => Promise.all([calls.more(), files.more()]),
+    /** From 0.3.0 on: the command pays so many new accounts, each with a reference, in one transaction. */
+    async payInvoices(count: number) {
+      const file = join(network.folder, 'invoices.jsonl')
+      const line = (at: number) =>
+        JSON.stringify({ pay: { to: keyOf(at), amount: 1, asset: ASSET, reference: `${at}` } })
+      writeFileSync(file, Array.from({ length: count }, (_, at) => line(at)).join('\n'))
+      const options = ['--key', owners[0]!.keyFile, '--url', urls.join()]
+      expect(await commandWithin(120_000, command, 'submit', file, ...options)).toMatchObject({ status: 0 })
+    },
     async expectPaidOnce() {
       const paid = [await calls.stop(), ROWS * (await files.stop())]
       await network.agreed()

@@ -46,6 +46,11 @@ test('the fast path takes what messages consist of', () => {
   expect(decodePlain(encodeAny(message), 100)).toEqual(message)
 })
 
+test('[LE35] no text or number makes an entry of the state take the slow path', () => {
+  const rare = ['\ufffd', 'a\ufeff', Number.MAX_SAFE_INTEGER, Number.MIN_SAFE_INTEGER]
+  expect(decodePlain(encodeAny(rare), 100)).toEqual(rare)
+})
+
 test('every value has the same encoding, or the same error, with and without the fast path', () => {
   const strange = fc.anything({ withBigInt: true, withTypedArray: true, withSparseArray: true, key: text })
   fc.assert(

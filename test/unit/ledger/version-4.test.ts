@@ -20,7 +20,7 @@ import type { Genesis } from '@baton/shared/formats/genesis/genesis'
 import { nextChange } from '@baton/shared/formats/members/member-list'
 import { expect, test } from 'vitest'
 import { withMethods } from '../../../node-runtime/src/daemon/chain/application/with-methods.ts'
-import { HEAVY, keyOf } from '../../support/heavy-transactions.ts'
+import { ageing, HEAVY, keyOf, type Stage } from '../../support/heavy-transactions.ts'
 import { ownerKeyOf, Rival } from '../../support/rival.ts'
 import { Random } from '../../support/world/random.ts'
 import { ADMIT, C4, C5, CARRIER, Consortium, codeOf, ejection, O1, O2, O3, O5, signing } from '../members/consortium.ts'
@@ -32,13 +32,16 @@ const admission = (ledger: Ledger, signed: SignedTransaction) =>
   admitTransaction(sha256, ledger.chain, signed, ledger.store, ledger.application)
 const used = (ledger: Ledger, quota: string) => decodeQuota(ledger.store.stateValue(`q/${quota}`))?.[1] ?? 0
 
-function network(rules: 3 | 4, settings: Genesis['settings'] = {}, replaced: Partial<Application> = {}): Ledger {
-  return new Ledger(withMethods(new RecordsAndTransfers({ ...FOUNDING, rules, settings }), replaced), undefined, rules)
+function network(rules: 3 | 4, settings: Genesis['settings'] = {}, replaced: Partial<Application> = {}) {
+  const { application, age } = ageing(new RecordsAndTransfers({ ...FOUNDING, rules, settings }))
+  return Object.assign(new Ledger(withMethods(application, replaced), undefined, rules), { age })
 }
 
-function heavy(ledger: Ledger, kind: string) {
+function heavy(ledger: ReturnType<typeof network>, kind: string) {
   const { sender, actions } = HEAVY[kind]!({
     owner: O1,
+    age: ledger.age,
+    turns: 1,
     send(key, sent) {
       const [receipt] = ledger.run(bundle(key, sent, { until: ledger.chain.tip.height + 10 })).receipts
       expect(receipt).toMatchObject({ ok: true })
@@ -47,6 +50,7 @@ function heavy(ledger: Ledger, kind: string) {
   })
   return (count: number, key: PublicKey = sender) => bundle(key, actions(count, 0), { until: 5_000 })
 }
+const EXPIRING = 'payments to new accounts, with references that each remove two expired ones'
 const LONG = 'approvals of a long proposal'
 
 test('[LE34] a network of version 3 goes on with more open changes than its writer should have stored, also under version 4', () => {
@@ -78,12 +82,18 @@ test('[LE34] a network of version 3 goes on with more open changes than its writ
   expect(ledger.sign(ejection(C4), O3)).toMatchObject({ data: { executed: true } })
 })
 
+const storing = (key: string) => ({
+  execute: (): ExecutionOutcome => ({ ok: true, writes: [{ key, value: Uint8Array.of(1) }] }),
+})
 const SPOILS = {
   execute: (): ExecutionOutcome => ({ ok: true, writes: [{ key: 'r/a', value: encodeCanonical([1]) }] }),
 }
 
-test.each([
+test.each<readonly [string, Partial<Application>]>([
   ['an entry', SPOILS],
+  ...['', '\ufeffa', '\u{10ffff}\u{10ffff}'].map(
+    (key) => [`the key ${encodeURIComponent(key)}`, storing(key)] as const,
+  ),
   [
     'a receipt',
     { execute: (): ExecutionOutcome => ({ ok: true, writes: [], data: Array(LIMITS.cborValues).fill(0) }) },
@@ -129,26 +139,42 @@ test('[LE35] the work of these transactions never changes, because it decides re
   })
   expect(Object.fromEntries(works)).toMatchInlineSnapshot(`
     {
-      "admissions of new keys": 3957,
-      "approvals of a full proposal": 133038,
-      "approvals of a long proposal": 659621,
-      "approvals of a long proposal that waits at once": 901761,
-      "approvals that countersign full records": 843984,
-      "entries with the longest names": 2843,
-      "new records": 2663,
-      "payments to new accounts": 4480,
-      "payments to new accounts, with references": 6392,
+      "admissions of new keys": 3986,
+      "approvals of a full proposal": 183030,
+      "approvals of a long proposal": 1006222,
+      "approvals of a long proposal that waits at once": 1427425,
+      "approvals of a long proposal with rare values": 1428938,
+      "approvals that countersign full records": 1289268,
+      "entries with the longest names": 2944,
+      "new records": 2707,
+      "payments to new accounts": 4317,
+      "payments to new accounts, with references": 6359,
+      "payments to new accounts, with references that each remove two expired ones": 8960,
     }
   `)
 })
 
-test.each(['new records', 'payments to new accounts, with references', 'admissions of new keys'])(
+test.each(['new records', EXPIRING, 'admissions of new keys'])(
   '[LE35] a transaction has enough work for the most actions: %s',
   (kind) => {
     const ledger = network(4)
     expect(ledger.run(heavy(ledger, kind)(LIMITS.transactionActions)).receipts.map(codeOf)).toEqual(['ok'])
   },
 )
+
+test('[LE36] under version 3, the largest transaction of `baton submit` is admitted also when references expire', () => {
+  const ledger = network(3)
+  expect(admission(ledger, heavy(ledger, EXPIRING)(LIMITS.transactionActions)).ok).toBe(true)
+})
+
+test('[LE36] a proposer fills a block only as far as the voters take it', () => {
+  const ledger = network(4)
+  const { actions } = HEAVY['new records']!({ owner: O1 } as Stage)
+  const all = Array.from({ length: 40 }, (_, turn) => bundle(keyOf(turn), actions(500, turn)))
+  const taken = all.filter(new Selection(trialOf(ledger)).takes)
+  expect(objectionTo(trialOf(ledger), taken)).toBeNull()
+  expect(objectionTo(trialOf(ledger), all.slice(0, taken.length + 1))).toMatchObject({ fault: 'work' })
+})
 
 test('[LE35] a transaction with too much work fails, changes nothing, and pays for the work', () => {
   const ledger = network(4)

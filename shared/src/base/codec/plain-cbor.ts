@@ -1,6 +1,7 @@
 /**
  * The fast path of `cbor.ts`, for the values that nearly all encodings consist of: integers, text, bytes, booleans, null, arrays and objects. It
- * decides nothing: whatever it does not know, right or wrong, it leaves to `cborg`. A property test compares the two.
+ * decides nothing: whatever it does not know, right or wrong, it leaves to `cborg`. A property test compares the two. It must know every value
+ * that a client can put into the state, because the prices of work count with its speed (LE35).
  */
 import { copyBytes, newBytes } from './small-bytes.ts'
 
@@ -21,7 +22,7 @@ const SHORT = 64
 const NOT_ASCII = /[\u0080-\uffff]/
 
 const encoder = new TextEncoder()
-const decoder = new TextDecoder('utf-8', { fatal: false, ignoreBOM: true })
+const decoder = new TextDecoder('utf-8', { fatal: true, ignoreBOM: true })
 
 /** Null when the value is not plain. */
 export function encodePlain(value: unknown): Uint8Array | null {
@@ -139,7 +140,7 @@ function read(input: Input, depth: number): unknown {
   if (argument < 0) return undefined
   const major = first >> 5
   if (major === UNSIGNED) return argument
-  if (major === NEGATIVE) return -1 - argument
+  if (major === NEGATIVE) return argument < Number.MAX_SAFE_INTEGER ? -1 - argument : undefined
   if (argument > input.bytes.length - input.at) return undefined
   if (major === BYTES) return readBytes(input, argument)
   if (major === TEXT) return readText(input, argument)
@@ -147,14 +148,14 @@ function read(input: Input, depth: number): unknown {
   return major === MAP ? readMap(input, argument, depth) : undefined
 }
 
-/** -1 unless it is whole, in its shortest form, and below the largest safe integer. */
+/** -1 unless it is whole, in its shortest form, and a safe integer. */
 function readArgument(input: Input, short: number): number {
   if (short < 24) return short
   const length = 1 << (short - 24)
   if (short > 27 || input.at + length > input.bytes.length) return -1
   let argument = 0
   for (let i = 0; i < length; i++) argument = argument * 256 + input.bytes[input.at++]!
-  return headSize(argument) === 1 + length && argument < Number.MAX_SAFE_INTEGER ? argument : -1
+  return headSize(argument) === 1 + length && argument <= Number.MAX_SAFE_INTEGER ? argument : -1
 }
 
 function readBytes(input: Input, length: number): Uint8Array {
@@ -174,9 +175,13 @@ function readText(input: Input, length: number): string | undefined {
     for (let i = 0; i < length && bytes[at + i]! < 0x80; i++) codes.push(bytes[at + i]!)
     if (codes.length === length) return String.fromCharCode(...codes)
   }
-  const text = decoder.decode(bytes.subarray(at, at + length))
-  // U+FFFD may stand for invalid UTF-8, and `cborg` drops a byte order mark.
-  return text.includes('\ufffd') || text.startsWith('\ufeff') ? undefined : text
+  try {
+    const text = decoder.decode(bytes.subarray(at, at + length))
+    // `cborg` drops a byte order mark.
+    return text.startsWith('\ufeff') ? undefined : text
+  } catch {
+    return undefined
+  }
 }
 
 function readArray(input: Input, length: number, depth: number): unknown {

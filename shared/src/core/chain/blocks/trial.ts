@@ -137,9 +137,13 @@ export class Selection {
   readonly takes = (signed: SignedTransaction): boolean => {
     const { transaction, id } = signed
     const { work } = this.#trial
-    if (work + LIMITS.transactionWork > LIMITS.blockWork || this.#waiting.has(transaction.sender)) return false
+    const left = LIMITS.blockWork - work
+    if (left < PRICES.change || this.#waiting.has(transaction.sender)) return false
     const light = Math.min(LIMITS.transactionWork, LIMITS.lightActionWork * actionsOf(transaction).length)
-    const objection = this.#trial.take(signed, work < LIMITS.proposedWork ? LIMITS.transactionWork : light)
+    const objection = this.#trial.take(
+      signed,
+      work < LIMITS.proposedWork ? LIMITS.transactionWork : Math.min(light, left),
+    )
     if (objection?.kind === 'later') this.#waiting.add(transaction.sender)
     else if (objection !== null) this.leftOut.push({ id, objection })
     return objection === null

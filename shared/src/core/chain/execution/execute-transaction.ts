@@ -31,6 +31,8 @@ import { Draft } from './draft.ts'
 import { PRICES, TOO_MUCH_WORK, Work } from './work.ts'
 
 const CODE_PATTERN = /^[A-Z][A-Z0-9_]{0,63}$/
+/** Other keys are outside `STATE_RANGES`, or begin with a byte order mark, which CBOR does not decode: no new node could take the state. */
+const SERVED_KEY = /^[^\ufeff\u{10ffff}]/u
 /** The same text on every node, because messages of JavaScript engines differ and the receipt is part of the result hash. */
 const FAULT = { ok: false, code: 'APPLICATION_FAULT', why: 'the application failed on this transaction' } as const
 const UNREADABLE = applicationFailure('UNREADABLE', 'the transaction would store what cannot be read again')
@@ -143,7 +145,9 @@ export function runTransaction(
 
 /** LE34. */
 function areReadable(writes: readonly StateWrite[], application: Application): boolean {
-  return writes.every(({ key, value }) => value === null || (application.canRead?.(key, value) ?? true))
+  return writes.every(
+    ({ key, value }) => value === null || (SERVED_KEY.test(key) && (application.canRead?.(key, value) ?? true)),
+  )
 }
 
 /** The receipt is fixed by now, so a surcharge that fails is left out. */

@@ -1,6 +1,6 @@
 /**
- * LE35: counts the work of one transaction by its reads and writes of the state. The prices decide results, so they never change. A unit takes about
- * 30 ns.
+ * LE35: counts the work of one transaction by its reads and writes of the state. The prices decide results, so they never change.
+ * `LIMITS.transactionWork` has room for the most that `baton submit` sends: 1,000 payments whose references each remove two expired ones.
  */
 import { countValues } from '../../../base/codec/cbor-head.ts'
 import type { ClusterId, PublicKey } from '../../../base/ids.ts'
@@ -13,13 +13,13 @@ export const PRICES = {
   change: 30_000,
   /** Each read or write, each CBOR value in it after the free ones, and the bytes that cost one unit. */
   access: 20,
-  value: 20,
+  value: 32,
   freeValues: 16,
-  bytes: 16,
+  bytes: 10,
   /** In addition: the first read of an entry, and each event, and each entry that the transaction leaves changed, with the bytes that cost one unit there. */
   firstRead: 80,
   store: 200,
-  storedBytes: 4,
+  storedBytes: 3,
 } as const
 
 export const TOO_MUCH_WORK = applicationFailure(

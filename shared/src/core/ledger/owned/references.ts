@@ -2,15 +2,17 @@
  * A payer's reference executes once (LE22). The stored references form one queue, oldest first. Each new one removes expired ones from its front, so
  * that the queue needs no timer, and nobody can push another payer's reference out early (LE23).
  */
+
 import { encodeCanonical } from '../../../base/codec/cbor.ts'
 import { hashToBytes } from '../../../base/codec/hash-bytes.ts'
 import { sameBytes } from '../../../base/codec/same-bytes.ts'
+import { newBytes } from '../../../base/codec/small-bytes.ts'
 import type { ClusterId, Hash, Height, PublicKey } from '../../../base/ids.ts'
 import { LIMITS } from '../../../base/limits.ts'
 import type { StateView } from '../../chain/application.ts'
 import { encodeOwnedAction, isMember, readPlainAction } from '../../chain/codec/owned-action.ts'
 import type { ActionResult } from '../../chain/execution/all-or-none.ts'
-import { storedField } from '../../chain/state/stored-field.ts'
+import { damaged, storedField } from '../../chain/state/stored-field.ts'
 import type { OwnedAction, Party, PlainAction } from '../../chain/transactions/actions.ts'
 import type { Action } from '../../chain/types.ts'
 import { type Acting, refuse } from './acting.ts'
@@ -39,6 +41,7 @@ export const ALREADY_EXECUTED = 'ALREADY_EXECUTED'
 export const REFERENCE_USED = 'REFERENCE_USED'
 
 const QUEUE_KEY = 'j/references'
+const [NO_NEXT] = encodeCanonical(null)
 const KEPT_MS = LIMITS.referenceDays * 86_400_000
 /** More than one, so that the queue shrinks after a busy time. */
 const REMOVED_AT_ONCE = 2
@@ -100,7 +103,7 @@ function enqueue(acting: Acting, key: string, entry: Entry): void {
   const { draft } = acting
   const ends = readQueue(draft)
   draft.set(key, encodeEntry(entry))
-  if (ends !== null) draft.set(ends.newest, encodeEntry({ ...readEntry(draft, ends.newest)!, next: key }))
+  if (ends !== null) draft.set(ends.newest, withNext(draft.get(ends.newest), key))
   let oldest = ends?.oldest ?? key
   for (let removed = 0; removed < REMOVED_AT_ONCE; removed++) {
     const first = readEntry(draft, oldest)!
@@ -109,6 +112,16 @@ function enqueue(acting: Acting, key: string, entry: Entry): void {
     oldest = first.next
   }
   draft.set(QUEUE_KEY, encodeCanonical([oldest, key]))
+}
+
+/** The newest entry ends with null, which is one byte. So it need not be decoded and encoded again. */
+function withNext(newest: Uint8Array | null, key: string): Uint8Array {
+  if (newest === null || newest.at(-1) !== NO_NEXT) throw damaged('the newest reference')
+  const next = encodeCanonical(key)
+  const linked = newBytes(newest.length - 1 + next.length)
+  linked.set(newest)
+  linked.set(next, newest.length - 1)
+  return linked
 }
 
 /** Dates come from clocks, so a number of blocks must have passed as well: a leap of the date alone removes no recent reference. */
