@@ -54,7 +54,8 @@ test.each([
   expect(mempool.size).toBe(LIMITS.mempoolTransactions)
   const others = [STRANGER, ALICE, BOB, CAROL, AGENT, OWNERS[0]!].filter((key) => key !== flooder).map((key) => of(key))
   for (const signed of others) expect(mempool.add(signed)).toBe('added')
-  expect(mempool.next(2 as Height).slice(-others.length)).toEqual(others)
+  // The trial may end the block early, so they must not come last.
+  expect(mempool.next(2 as Height).slice(0, 2 * others.length)).toEqual(expect.arrayContaining(others))
   while (mempool.add(of(BOB)) === 'added');
   expect(mempool.size).toBeLessThan(LIMITS.mempoolTransactions + others.length + LIMITS.shareTransactions)
 })
@@ -67,6 +68,12 @@ test('[LE32] transactions that each fill a block delay another share by one bloc
     mempool.add(signed)
     expect([...nextBlock(mempool), ...nextBlock(mempool)].map(({ id }) => id)).toContain(signed.id)
   }
+})
+
+test('[LE32] if all transactions fit, they keep the order of their arrival', () => {
+  const [mempool, all] = [emptyMempool(), [ALICE, ALICE, ALICE, BOB].map((key) => of(key))]
+  for (const signed of all) mempool.add(signed)
+  expect(nextBlock(mempool)).toEqual(all)
 })
 
 test('[LE32] an approval fills a block as the actions of its proposal do', () => {

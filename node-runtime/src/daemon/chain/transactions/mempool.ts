@@ -64,7 +64,8 @@ export class Mempool {
   /**
    * The transactions for the next block. A larger block is valid, but every node executes a block in one iteration of its event loop, and its heartbeats
    * wait for that. An action counts like a transaction, because it takes about as long. Transactions whose last height is over are removed. If not
-   * all fit, the shares take turns. The result is in order of arrival, and counts as `proposed`.
+   * all fit, the shares take turns, and the result is in that order: the trial may end the block early (LE36). Otherwise it is in order of arrival. It counts as
+   * `proposed`.
    */
   next(height: Height, bytesMost: number = LIMITS.proposedBytes): readonly SignedTransaction[] {
     const { proposedTransactions, proposedLeast, executionMs } = LIMITS
@@ -82,7 +83,8 @@ export class Mempool {
       if (chosen.length > 0 && (actions > most || bytes > bytesMost)) break
       chosen.push(place)
     }
-    const next = chosen.sort((a, b) => a.arrival - b.arrival).map(({ signed }) => signed)
+    if (chosen.length === this.size) chosen.sort((a, b) => a.arrival - b.arrival)
+    const next = chosen.map(({ signed }) => signed)
     this.proposed(next)
     return next
   }
