@@ -5,6 +5,12 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { DatabaseSync } from 'node:sqlite'
 import { afterAll, beforeAll, describe, expect, test } from 'vitest'
+import { readModuleFile } from '../../../node-runtime/src/daemon/chain/application/module-file.ts'
+import {
+  install,
+  pathOfModule,
+  readInstalled,
+} from '../../../node-runtime/src/daemon/chain/application/module-folder.ts'
 import { openSqliteStore } from '../../../node-runtime/src/daemon/store/sqlite-store.ts'
 import { takeBackup } from '../../../node-runtime/src/operator/backup/take-backup.ts'
 import { verifyFolder } from '../../../node-runtime/src/operator/backup/verify-folder.ts'
@@ -48,6 +54,21 @@ describe.each(RELEASED.filter(({ node }) => node === 'c2-n2'))('a folder of $ver
   let config: NodeConfig
   beforeAll(() => {
     config = unpackReleased(held, fresh())
+  })
+
+  test('[BK1, LE38] its backup has the installed modules, and one that is changed or missing is found', async () => {
+    const module = readModuleFile(join(import.meta.dirname, '../../../node-runtime/samples/shipments/shipments-1.mjs'))
+    const own = unpackReleased(held, fresh())
+    install(own.dataFolder, module)
+    const out = join(fresh(), 'copy')
+    const backup = await takeBackup(own.dataFolder, out, quiet)
+    expect(readInstalled(out, module.hash).bytes).toEqual(module.bytes)
+    expect(await verify(out, own)).toMatchObject({ backup })
+    const name = pathOfModule(module.hash)
+    writeFileSync(join(out, name), '')
+    await expect(verify(out, own)).rejects.toThrow(`${name} is not the module`)
+    rmSync(join(out, name))
+    await expect(verify(out, own)).rejects.toThrow(`${name} is missing`)
   })
 
   /** Runs `change` on a copy of the database, and returns what `verify` finds. */

@@ -1,11 +1,22 @@
 /** What a data folder has, and a copy of it that leaves a running node alone. */
 
-import { accessSync, constants, existsSync, readFileSync, rmSync, statfsSync, statSync, writeFileSync } from 'node:fs'
-import { join } from 'node:path'
+import {
+  accessSync,
+  constants,
+  existsSync,
+  mkdirSync,
+  readFileSync,
+  rmSync,
+  statfsSync,
+  statSync,
+  writeFileSync,
+} from 'node:fs'
+import { dirname, join } from 'node:path'
 import { DatabaseSync } from 'node:sqlite'
 import { setTimeout as sleep } from 'node:timers/promises'
 import { BatonError } from '@baton/shared/base/errors'
 import type { Height } from '@baton/shared/base/ids'
+import { installedIn, pathOfModule } from '../../daemon/chain/application/module-folder.ts'
 import { ENGINE_NODES_FILE } from '../../daemon/engines/engine-nodes.ts'
 import { type CopyProgress, copyClosedDatabase, copyOpenDatabase } from '../../daemon/store/copy-database.ts'
 import { committedHeader, keepNextHeader } from '../../daemon/store/next-header.ts'
@@ -63,7 +74,8 @@ export function hasJournal(folder: string): boolean {
 }
 
 /**
- * Copies `COPIED_FILES` into the empty folder `to`, and returns the names. Each database has all that was committed before the call, and no journal.
+ * Copies `COPIED_FILES` and the installed modules into the empty folder `to`, and returns the names. Each database has all that was committed before the
+ * call, and no journal.
  * @param mayBeIncomplete takes what is left of a folder that has lost its latest commits
  * @throws BatonError STORAGE_FAILED, STORAGE_DAMAGED, DATA_FOLDER_IN_USE; errors of SQLite and of the file system
  */
@@ -92,8 +104,11 @@ export async function copyDataFolder(
   }
   await (isRunning ? copyWith(copyOpenDatabase) : whileUnchanged(from, () => copyWith(copyClosedDatabase)))
   keepNextHeader(to, isRunning ? await nextHeaderOf(from, to) : null)
-  const small = SMALL_FILES.filter((name) => existsSync(join(from, name)))
-  for (const name of small) writeFileSync(join(to, name), readFileSync(join(from, name)), { mode: 0o600 })
+  const small = [...SMALL_FILES.filter((name) => existsSync(join(from, name))), ...installedIn(from).map(pathOfModule)]
+  for (const name of small) {
+    mkdirSync(dirname(join(to, name)), { recursive: true, mode: 0o700 })
+    writeFileSync(join(to, name), readFileSync(join(from, name)), { mode: 0o600 })
+  }
   return [...databases, ...small]
 }
 

@@ -1,4 +1,5 @@
 /** The file that makes a copy of a data folder a backup: it says what was copied, with a checksum of each file. */
+
 import { createHash } from 'node:crypto'
 import { createReadStream, existsSync, readFileSync, statSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
@@ -6,13 +7,14 @@ import { toUtf8 } from '@baton/shared/base/crypto/bytes'
 import { sha256 } from '@baton/shared/base/crypto/hash-node'
 import * as id from '@baton/shared/base/id-schemas'
 import { z } from 'zod'
+import { installedIn, pathOfModule } from '../../daemon/chain/application/module-folder.ts'
 import { LOCK_FILE } from '../../platform/files/folder-lock.ts'
 import { damage } from './damage.ts'
 import { COPIED_FILES } from './data-folder.ts'
 
 export const MANIFEST_FILE = 'backup.json'
 const FORMAT = 'baton-backup/1'
-const MANIFEST_BYTES_MAX = 65_536
+const MANIFEST_BYTES_MAX = 1024 * 1024
 
 const manifestSchema = z.looseObject({
   format: z.literal(FORMAT),
@@ -53,6 +55,13 @@ export async function checkFiles(folder: string, { files }: Manifest): Promise<v
     const file = join(folder, name)
     const sum = existsSync(file) ? await sumOfFile(file) : undefined
     if (sum !== files[name]) throw damage(`${name} is ${sum === undefined ? 'missing' : 'not as it was written'}`)
+  }
+  // The name of a module is its checksum.
+  const installed = new Map(installedIn(folder).map((hash) => [pathOfModule(hash), hash]))
+  for (const name of Object.keys(files).filter((name) => name.endsWith('.mjs'))) {
+    if (!installed.has(name)) throw damage(`${name} is missing`)
+    if ((await sumOfFile(join(folder, name))) !== installed.get(name))
+      throw damage(`${name} is not the module of that hash`)
   }
 }
 
