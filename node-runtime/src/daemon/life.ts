@@ -126,7 +126,7 @@ async function build(
   measureSpeed(node, engine)
   watchOwnerKey(node)
   endBeforeUnknownRules(node)
-  followAgreedModules(node)
+  followAgreedModules(node, () => membership.book.peers())
   const outbox = new Outbox(node, { transactions, links, mastership, served: snapshots.served }, fetchesBlocks)
   assert(node.unhandled().length === 0, `no feature handles the messages ${node.unhandled().join(', ')}`)
   return { node, driver, stalls, membership, twins, transactions, links, engine, mastership, snapshots, status, api }

@@ -3,9 +3,10 @@
 import type { Clock } from '@baton/shared/base/clock'
 import { sha256 } from '@baton/shared/base/crypto/hash-node'
 import type { ErrorCode } from '@baton/shared/base/errors'
-import type { NodeId } from '@baton/shared/base/ids'
+import type { Hash, NodeId } from '@baton/shared/base/ids'
 import type { Log } from '@baton/shared/base/log'
 import type { ChainState } from '@baton/shared/core/chain/chain'
+import { lackedModule, nextApplication } from '@baton/shared/core/chain/execution/module-votes'
 import { openNode } from '@baton/shared/core/node/open'
 import type { NodeState } from '@baton/shared/core/node/state'
 import type { PeerMessage } from '@baton/shared/formats/peer-messages'
@@ -24,7 +25,8 @@ import type { NodeConfig } from '../setup/config/types.ts'
 import type { NodeIdentity } from '../setup/identity/load-identity.ts'
 import { NodeNotices } from '../setup/identity/node-notices.ts'
 import { withFaultLog } from './chain/application/log-faults.ts'
-import { NodeApplications } from './chain/application/node-applications.ts'
+import { fetchModule } from './chain/application/module-transfer.ts'
+import { lacksFirstModule, NodeApplications } from './chain/application/node-applications.ts'
 import { Credentials } from './chain/verification/credentials.ts'
 import { coreConfig } from './core-config.ts'
 import { Driver } from './driver.ts'
@@ -121,8 +123,11 @@ export async function createNode(
   const notices = new NodeNotices({ genesis, dataFolder, onTaken: (notice) => logNotice(log, notice) })
   carried.identity ??= await openIdentity(config, notices.trust, clock.wallNow, log)
   const { identity } = carried
-  const applications = await NodeApplications.open(config, (application, checksOutcomes) =>
-    withFaultLog(application, { log, now: clock.now, checksOutcomes }),
+  const peers = config.peers.map(({ node, ...peer }) => [node, peer] as const)
+  const fetch = (module: Hash) => fetchModule(module, { config, tls: identity.tls, trust: notices.trust, peers, log })
+  if (lacksFirstModule(config)) await fetch(genesis.module!)
+  const applications = await NodeApplications.open(config, (application, isModule) =>
+    withFaultLog(application, { log, now: clock.now, isModule }),
   )
   const { application, modules } = applications
   const clusters = notices.trust.clusters.map(({ cluster }) => cluster)
@@ -136,6 +141,10 @@ export async function createNode(
     },
   })
   const { genesisState, chain } = openChain(config, application, store)
+  if (nextApplication(chain, applications) === null) {
+    await fetch(lackedModule(chain, applications)!.module)
+    await applications.look()
+  }
   // Throws if the node lacks the module of its next block.
   applications.next(chain)
   notices.follow(chain.members)

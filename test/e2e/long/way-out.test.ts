@@ -104,3 +104,37 @@ test('[LE38] a chain that has stalled because one member changed its module goes
   await network.agreed()
   expect((await client.query('record/differs')).value).toMatchObject({ height })
 }, 480_000)
+
+/** Its promise fails for the record `fails`. It also changes each action that it is given. */
+const CARELESS = `export default { interface: 1, create({ builtIn }) {
+  const ledger = builtIn()
+  const notify = async ({ key }) => { await null; if (key === 'fails') throw new Error('nobody listens') }
+  return Object.assign(builtIn(), { execute(transaction, context, view) {
+    notify(transaction.action)
+    transaction.action.value += '!'
+    return ledger.execute(transaction, context, view)
+  } })
+} }`
+
+test('[LE36, LE39] a module with a promise that fails ends no node, and one that changes its action gets one result', async () => {
+  const module = fileWith('careless.mjs', CARELESS)
+  const network = await E2eNetwork.start({
+    clusters: [2],
+    preset: 'metro',
+    rules: 3,
+    prepare({ nodes }) {
+      for (const { configFile: config } of nodes)
+        writeFileSync(config, `application = "${module}"\n${readFileSync(config, 'utf8')}`)
+    },
+  })
+  onTestFinished(() => network.stop())
+  const [client, pair] = [network.client(), await generateKeyPair()]
+  for (const key of ['fails', 'next']) await client.execute(pair, { kind: 'put', key, value: 'a' })
+  await network.agreed()
+  expect((await client.query('record/fails')).value).toMatchObject({ value: 'a!' })
+  for (const node of ['c1-n1', 'c1-n2']) {
+    expect(network.events(node)).toContainEqual(
+      expect.objectContaining({ event: 'application-fault', method: 'a promise' }),
+    )
+  }
+}, 240_000)

@@ -4,7 +4,7 @@ import type { LogFields } from '@baton/shared/base/log'
 import { finish } from '@baton/shared/base/long-work'
 import type { Application, ExecutionContext } from '@baton/shared/core/chain/application'
 import { describe, expect, test } from 'vitest'
-import { withFaultLog } from '../../../node-runtime/src/daemon/chain/application/log-faults.ts'
+import { logRejectionOfModule, withFaultLog } from '../../../node-runtime/src/daemon/chain/application/log-faults.ts'
 import { HASH_A } from '../../support/samples/fixed-network.ts'
 
 const CONTEXT = { id: HASH_A, height: 7, index: 0, time: 0, rules: 2 } as ExecutionContext
@@ -16,7 +16,7 @@ function watched(methods: Partial<Record<keyof Application, unknown>>) {
   const application = withFaultLog(Object.freeze({ name: 'mine', ...methods }) as Application, {
     log: { error: (fields) => void lines.push(fields) },
     now: () => clock.ms as Instant,
-    checksOutcomes: true,
+    isModule: true,
   })
   return { application, lines, clock, execute: () => application.execute(NONE, CONTEXT, NONE) }
 }
@@ -32,6 +32,12 @@ describe('the log of a node', () => {
     expect(lines).toMatchObject([{ event: 'application-fault', method: 'execute', transaction: HASH_A, height: 7 }])
     expect(lines[0]!.error).toMatch(/^RangeError: no such tariff\n.*log-faults\.test\.ts/)
     expect([application.name, application.accept]).toEqual(['mine', undefined])
+  })
+
+  test('[RG11] does not take an error outside a module for one of a module', () => {
+    const error = new Error('of the node')
+    watched({ execute: () => ({ ok: true, writes: [] }) }).execute()
+    expect(() => logRejectionOfModule(error)).toThrow(error)
   })
 
   test('[RG11] says why an outcome is not valid', () => {

@@ -1,12 +1,13 @@
 /** Which modules a node runs, from its configuration and its data folder. */
 
-import { appendFileSync, mkdtempSync, rmSync } from 'node:fs'
+import { appendFileSync, copyFileSync, mkdtempSync, rmSync, truncateSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
-import type { Hash } from '@baton/shared/base/ids'
+import type { ClusterId, Hash } from '@baton/shared/base/ids'
 import { expect, onTestFinished, test } from 'vitest'
 import { readModuleFile } from '../../../node-runtime/src/daemon/chain/application/module-file.ts'
-import { install, noteFirst } from '../../../node-runtime/src/daemon/chain/application/module-folder.ts'
+import { install, noteFirst, pathOfModule } from '../../../node-runtime/src/daemon/chain/application/module-folder.ts'
+import { moduleAnswer } from '../../../node-runtime/src/daemon/chain/application/module-transfer.ts'
 import { NodeApplications } from '../../../node-runtime/src/daemon/chain/application/node-applications.ts'
 import { applicationIn, trialGenesis } from '../../../node-runtime/src/operator/application/trial-genesis.ts'
 
@@ -42,6 +43,27 @@ test('[LE38] a module that was changed in the data folder does not run', async (
   appendFileSync(join(dataFolder, 'applications', `${SECOND.hash}.mjs`), '\n')
   const { modules, failed } = await open(FIRST.file)
   expect([modules.size, failed.get(SECOND.hash)]).toEqual([0, expect.stringContaining('another hash')])
+})
+
+test('[LE38] a module that the node has found while it was being copied is loaded when it is whole', async () => {
+  const { dataFolder, open } = node()
+  install(dataFolder, SECOND)
+  const file = join(dataFolder, pathOfModule(SECOND.hash))
+  truncateSync(file, 100)
+  const applications = await open(FIRST.file)
+  expect([...applications.failed.keys()]).toEqual([SECOND.hash])
+  copyFileSync(SECOND.file, file)
+  await applications.look()
+  expect([[...applications.modules.keys()], applications.failed.size]).toEqual([[SECOND.hash], 0])
+})
+
+test('[LE38] a node gives a module only to its own cluster, and no other file', () => {
+  const { dataFolder } = node()
+  install(dataFolder, FIRST)
+  const answer = (name: string, cluster: string) =>
+    moduleAnswer({ cluster: 'c1' as ClusterId, dataFolder }, `/modules/${name}`, { cluster })
+  expect(answer(FIRST.hash, 'c1')).toBe(Buffer.from(FIRST.bytes).toString('base64'))
+  expect([answer(FIRST.hash, 'c2'), answer(SECOND.hash, 'c1'), answer(`./${FIRST.hash}`, 'c1')]).toEqual([null, '', ''])
 })
 
 test('[LE38] without a module in genesis, the configuration must go on naming that of the first blocks', async () => {

@@ -85,6 +85,14 @@ test.each([
   ['crypto.getRandomValues()', () => crypto.getRandomValues(new Uint8Array(1))],
   ['setTimeout()', () => setTimeout(() => undefined)],
   ['fetch()', () => fetch('data:,')],
+  ['the local time of getDate()', () => new Date(0).getDate()],
+  ['the local time of toString()', () => `${new Date(0)}`],
+  ['a Date without a time zone', () => new Date(2026, 0)],
+  ['a Date without a time zone', () => new Date('2026-01-01T00:00')],
+  ['a Date without a time zone', () => Date.parse('Jan 1, 2026')],
+  ['localeCompare()', () => 'a'.localeCompare('b')],
+  ['toLocaleString()', () => (1_000).toLocaleString()],
+  ['Intl.DateTimeFormat()', () => new Intl.DateTimeFormat().format()],
   ['process.getBuiltinModule()', () => process.getBuiltinModule('fs')],
 ])(
   '[LE39] %s fails during execution, also if the module catches the error, and works at other times',
@@ -105,16 +113,51 @@ test('[LE39] a module can calculate with the date of its block', async () => {
   expect(await sent(() => ({ execute }))).toMatchObject({ data: { data: 2026 } })
 })
 
+test.each(['2026-01-01', '2026-01-01T01:00:00+01:00', '2026-01-01T00:00:00.000Z'])(
+  '[LE39] a module can read the date %s',
+  async (text) => {
+    const execute = () => ({ ...writing(1), data: new Date(text).toISOString() })
+    expect(await sent(() => ({ execute }))).toMatchObject({ data: { data: '2026-01-01T00:00:00.000Z' } })
+  },
+)
+
+function fileWith(text: string): string {
+  const folder = mkdtempSync(join(tmpdir(), 'baton-module-'))
+  onTestFinished(() => rmSync(folder, { recursive: true }))
+  writeFileSync(join(folder, 'mine.mjs'), text)
+  return join(folder, 'mine.mjs')
+}
+
+test('[LE39] the test chain finds a module that draws a number while it is loaded', async () => {
+  const act = '{ arguments: {}, execute: () => ({ ok: true, writes: [], data: salt }) }'
+  const chain = await testChain(
+    fileWith(`const salt = crypto.randomUUID()
+export default { interface: 1, create: ({ builtIn }) => Object.assign(builtIn(), { actions: { act: ${act} } }) }`),
+  )
+  expect(() => chain.send(chain.key('ann'), call('act'))).toThrow('two executions of one transaction differ')
+})
+
+test('[LE36] a module that changes the action gets the same result from each execution', async () => {
+  const chain = await testChain({
+    interface: 1,
+    create({ builtIn }) {
+      const ledger = builtIn()
+      const execute: typeof ledger.execute = (part, context, view) => {
+        Object.assign(part.action, { value: `${(part.action as { value: string }).value}!` })
+        return ledger.execute(part, context, view)
+      }
+      return Object.assign(builtIn(), { execute })
+    },
+  })
+  chain.send(chain.key('ann'), { kind: 'put', key: 'a', value: 'b' })
+  expect(chain.query('record/a')).toMatchObject({ value: 'b!' })
+})
+
 test.each(['node:fs', './other.mjs'])(
   '[LE38] an agreed module cannot import %s, which its hash does not cover',
   async (other) => {
-    const folder = mkdtempSync(join(tmpdir(), 'baton-module-'))
-    onTestFinished(() => rmSync(folder, { recursive: true }))
-    writeFileSync(
-      join(folder, 'mine.mjs'),
-      `import '${other}'\nexport default { interface: 1, create: ({ builtIn }) => builtIn() }`,
-    )
-    await expect(testChain(join(folder, 'mine.mjs'))).rejects.toMatchObject({
+    const file = fileWith(`import '${other}'\nexport default { interface: 1, create: ({ builtIn }) => builtIn() }`)
+    await expect(testChain(file)).rejects.toMatchObject({
       code: 'APPLICATION_INVALID',
       message: expect.stringContaining(`it imports ${other}`),
     })

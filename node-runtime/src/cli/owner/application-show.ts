@@ -33,8 +33,10 @@ export async function applicationShow({ url, json = false }: Options['applicatio
         `  The first blocks have ${module ?? 'the built-in application'} on ${of.map(({ node }) => node).join(', ')}.`,
       )
   }
-  for (const { module, from } of agreed)
+  for (const { module, from } of agreed) {
+    if (from < (inForce?.from ?? 0)) print(`${module} was in force from height ${from} on.`)
     if (from > height + 1) print(`${module} begins at height ${from}. The chain is at ${height}.`)
+  }
   for (const [member, { module, from }] of Object.entries(votes))
     print(`${member} has voted for ${module} from height ${from} on.`)
   if (modules.length === 0) return

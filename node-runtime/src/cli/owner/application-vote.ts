@@ -38,7 +38,8 @@ export async function applicationVote(file: string, options: Options['applicatio
       },
     )
   }
-  if (!yes) checkVote(module, at, status.height, nodes)
+  // A module that no node has loaded may be one that cannot run. It would stop the chain at its height, and no later vote could replace it.
+  if (!yes || holdersOf(module, nodes).have.length === 0) checkVote(module, at, status.height, nodes)
   const action = { kind: 'vote-application', module, from: at as Height } as const
   const owners = await ownersOf(genesis, options.ownerChanges)
   const vote = await signVote(() => action, factsOf(status, genesis), owners, await ownerSigner(options))

@@ -2,7 +2,7 @@ import { X509Certificate } from 'node:crypto'
 import { dirname } from 'node:path'
 import { isoDate } from '@baton/shared/base/iso-date'
 import type { Trust } from '@baton/shared/trust/authority-keys'
-import { NodeApplications } from '../../daemon/chain/application/node-applications.ts'
+import { lacksFirstModule, NodeApplications } from '../../daemon/chain/application/node-applications.ts'
 import { engineKind } from '../../daemon/engines/kinds.ts'
 import { loadConfig } from '../../daemon/load-config.ts'
 import { systemClock } from '../../platform/clock.ts'
@@ -25,11 +25,12 @@ export async function configCheck(file: string, { json }: OutputOptions): Promis
   if (loaded.value.awaitsAdmission) return tellNewcomer(loaded.value, json)
   const { trust } = new NodeNotices({ ...loaded.value, onTaken: () => undefined })
   const identity = await checkIdentity(loaded.value, trust)
-  await checkApplication(loaded.value)
+  const moduleWarning = await checkApplication(loaded.value)
   const files = nodeFiles(loaded.value)
   const warnings = [
     identity.ignored ?? [],
     files.warning ?? [],
+    moduleWarning ?? [],
     hostWarnings(loaded.value),
     await checkEngine(loaded.value),
   ].flat()
@@ -79,9 +80,14 @@ async function checkIdentity(config: NodeConfig, trust: Trust): Promise<ReadIden
   return identity
 }
 
-async function checkApplication(config: NodeConfig): Promise<void> {
+/** Returns a warning. */
+async function checkApplication(config: NodeConfig): Promise<string | null> {
+  if (lacksFirstModule(config)) {
+    return `this node lacks the module ${config.genesis.module} of genesis. It starts only if a running node of ${config.cluster} has it, or after: baton application install FILE`
+  }
   try {
     await NodeApplications.open(config)
+    return null
   } finally {
     // The module may have left a timer or a connection, which would keep this command running.
     if (config.applicationFile !== null) setTimeout(() => process.exit(), END_MS).unref()

@@ -22,6 +22,9 @@ export function run({ config: file, wait = false }: Options['run']): Promise<voi
       async start(log) {
         const { learnMembers } = await import('../../daemon/membership/learn-members.ts')
         const { runNode } = await import('../../daemon/run-node.ts')
+        const { logRejectionOfModule } = await import('../../daemon/chain/application/log-faults.ts')
+        // This is called again while a port is taken.
+        process.off('unhandledRejection', logRejectionOfModule).on('unhandledRejection', logRejectionOfModule)
         return runNode(fitsMembers ? config : await learnMembers(config, log), log)
       },
       serve,

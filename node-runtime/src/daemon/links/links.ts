@@ -5,6 +5,7 @@ import { linkSilenceIn } from '@baton/shared/core/node/policies'
 import { patienceMs } from '@baton/shared/formats/genesis/waits'
 import { policiesOf } from '@baton/shared/trust/policy-changes'
 import { nameLookups } from '../../platform/program/name-lookups.ts'
+import { moduleAnswer } from '../chain/application/module-transfer.ts'
 import type { Transactions } from '../chain/transactions/transactions.ts'
 import { MessageVerifier } from '../chain/verification/message-verifier.ts'
 import { engineSettingsAnswer } from '../engines/engine-settings.ts'
@@ -77,7 +78,8 @@ export function openLinks(node: Node, membership: Membership, twins: TwinWatch, 
     ownAddress: () => membership.addresses.own,
     handler: linkHandler(node, { membership, twins, greetings, inbox }),
     outside,
-    answer: (path, from) => admissionAnswer(notices, path) ?? engineSettingsAnswer(config)(path, from),
+    answer: (path, from) =>
+      admissionAnswer(notices, path) ?? engineSettingsAnswer(config)(path, from) ?? moduleAnswer(config, path, from),
     objection: (certificate) => membership.objection(certificate),
     ...twins.ofLinks,
   })

@@ -6,6 +6,7 @@ import type { Application, OwnAction, StateView } from '@baton/shared/core/chain
 import { isArgumentType } from '@baton/shared/core/chain/execution/calls'
 import { CALL_NAME } from '@baton/shared/core/chain/transactions/actions'
 import { type Demands, PLAIN_DEMANDS } from '@baton/shared/core/chain/transactions/demands'
+import type { TransactionPart } from '@baton/shared/core/chain/types'
 import { RECORDS_AND_TRANSFERS, RecordsAndTransfers } from '@baton/shared/core/ledger/built-in/records-and-transfers'
 import { ownedDemands } from '@baton/shared/core/ledger/owned/demands'
 import type { Genesis } from '@baton/shared/formats/genesis/genesis'
@@ -34,7 +35,13 @@ export async function loadApplication({
 
 /** A module on which members agree. @throws BatonError APPLICATION_INVALID */
 export async function loadModule(module: ModuleFile, genesis: Genesis): Promise<Application> {
-  return ofGenesis(await sealedApplication(await exportOf(module), module.file, genesis), genesis, module.file)
+  const application = await sealedApplication(await exportOf(module), module.file, genesis)
+  return ofGenesis(
+    application,
+    genesis,
+    module.file,
+    `every module of this network must have the name "${genesis.application}"`,
+  )
 }
 
 /** @throws BatonError APPLICATION_INVALID */
@@ -48,11 +55,16 @@ export async function sealedApplication(exported: unknown, file: string, genesis
   return withEachCall(await created(exported, file, genesis, sealed), sealed)
 }
 
-function ofGenesis(application: Application, genesis: Genesis, what: string): Application {
+function ofGenesis(
+  application: Application,
+  genesis: Genesis,
+  what: string,
+  remedy = 'set `application` to the module of that application: application = "./FILE.js"',
+): Application {
   if (application.name === genesis.application) return application
   throw invalid(
     `the network runs the application "${genesis.application}", but ${what} is "${application.name}"`,
-    'set `application` to the module of that application: application = "./FILE.js"',
+    remedy,
   )
 }
 
@@ -99,7 +111,28 @@ async function created(
   }
   const wrong = shapeProblem(application)
   if (wrong !== null) throw invalid(`${file} does not create an application: ${wrong}`, 'correct the module')
-  return withLedgerReaders(application as Application, context.builtIn())
+  return withLedgerReaders(withOwnActions(application as Application), context.builtIn())
+}
+
+/**
+ * LE36: a master executes a transaction several times, and other nodes once. So each call gets its own copy of the action: a module that changes it would
+ * otherwise make their results differ.
+ */
+function withOwnActions(application: Application): Application {
+  const own = (part: TransactionPart): TransactionPart => ({ ...part, action: copyOf(part.action) })
+  return withMethods(application, {
+    check: (part, view) => application.check(own(part), view),
+    execute: (part, context, view) => application.execute(own(part), context, view),
+  })
+}
+
+/** Of arrays, plain objects and scalars. `structuredClone` is slow for small values. */
+function copyOf<Value>(value: Value): Value {
+  if (typeof value !== 'object' || value === null) return value
+  if (Array.isArray(value)) return value.map(copyOf) as Value
+  const copy = { ...value }
+  for (const name in copy) copy[name] = copyOf(copy[name])
+  return copy
 }
 
 /** LE34: a module with the layout of the built-in ledger stores nothing that this ledger cannot read, also if it does not pass `canRead` on. */

@@ -3,6 +3,7 @@
  * same on all nodes.
  */
 
+import { AsyncLocalStorage } from 'node:async_hooks'
 import { inspect } from 'node:util'
 import { AssertionFailure } from '@baton/shared/base/assert'
 import type { Clock } from '@baton/shared/base/clock'
@@ -15,24 +16,39 @@ import type { Application, CallOutcome, ExecutionContext, QueryOutcome } from '@
 import { withEvents } from '@baton/shared/core/chain/execution/calls'
 import { checkedExecution, isStoreError } from '@baton/shared/core/chain/execution/execute-transaction'
 import { OutOfWork } from '@baton/shared/core/chain/execution/work'
-import { actionsWith, withMethods } from './with-methods.ts'
+import { actionsWith, withEachCall, withMethods } from './with-methods.ts'
 
-type Method = 'check' | 'accept' | 'execute' | 'query'
+type Method = 'check' | 'accept' | 'execute' | 'query' | 'a promise'
 
 /** For each method. A client that makes the application throw can neither fill the log, nor hide the faults of another method. */
-const FAULTS = { told: 10, windowMs: 60_000 as Ms, sources: 4 }
+const FAULTS = { told: 10, windowMs: 60_000 as Ms, sources: 5 }
 const ERROR_CHARACTERS = 2_000
+
+/** Has a value in the code of a module, also after an `await`. */
+const moduleCode = new AsyncLocalStorage<(error: unknown) => void>()
+
+/**
+ * For the event `unhandledRejection`. A promise of a module that fails would otherwise end each node that executes the transaction. No result depends on it.
+ * @throws `error` unless the promise is one of a module
+ */
+export function logRejectionOfModule(error: unknown): void {
+  const report = moduleCode.getStore()
+  if (report === undefined) throw error
+  report(error)
+}
 
 export interface FaultPorts {
   readonly log: Pick<Log, 'error'>
   readonly now: Clock['now']
-  /** Costs the encoding of each receipt a second time, which the built-in application does not need. */
-  readonly checksOutcomes: boolean
+  /** The built-in application needs no check of its outcomes, which encodes each receipt a second time. */
+  readonly isModule: boolean
 }
 
 /** The same application, with the same receipts. */
-export function withFaultLog(application: Application, { log, now, checksOutcomes }: FaultPorts): Application {
+export function withFaultLog(given: Application, { log, now, isModule }: FaultPorts): Application {
   const budget = new EventBudget<Method>(FAULTS)
+  const rejected = (error: unknown) => moduleCode.exit(() => report('a promise', error))
+  const application = isModule ? withEachCall(given, (run) => moduleCode.run(rejected, run)) : given
 
   function report(method: Method, error: unknown, context?: ExecutionContext): void {
     for (const { source, events } of budget.settle(now())) {
@@ -54,7 +70,7 @@ export function withFaultLog(application: Application, { log, now, checksOutcome
       throw error
     }
     try {
-      if (checksOutcomes) checkedExecution(outcome.ok && outcome.events ? withEvents(outcome) : outcome, context)
+      if (isModule) checkedExecution(outcome.ok && outcome.events ? withEvents(outcome) : outcome, context)
     } catch (error) {
       report(method, error, context)
     }

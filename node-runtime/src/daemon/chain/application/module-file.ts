@@ -19,6 +19,7 @@ export interface ModuleFile {
 const IMPORTS = ['node:assert', 'node:assert/strict', 'node:buffer', 'node:crypto']
 const URL_START = 'data:text/javascript;module=baton;base64,'
 let areImportsChecked = false
+let imports = 0
 
 /** @throws BatonError APPLICATION_INVALID */
 export function readModuleFile(file: string): ModuleFile {
@@ -37,13 +38,13 @@ export function readModuleFile(file: string): ModuleFile {
   }
 }
 
-/** Loads the bytes that were hashed, whatever the file has by now. */
+/** Loads the bytes that were hashed, whatever the file has by now. Each call runs the file anew, as another node would. */
 export function importModule({ hash, bytes }: ModuleFile): Promise<{ readonly default?: unknown }> {
   checkImports()
   installSeal()
   // Without a name, each line of a stack would have the whole module.
   const source = Buffer.concat([bytes, Buffer.from(`\n//# sourceURL=${hash}.mjs\n`)])
-  return import(/* @vite-ignore */ URL_START + source.toString('base64'))
+  return import(/* @vite-ignore */ `${URL_START}${source.toString('base64')}#${imports++}`)
 }
 
 function checkImports(): void {

@@ -1,6 +1,6 @@
 /** LE38: the modules that an operator has installed. A node keeps them for ever, because it executes each block with the module of its height. */
 
-import { existsSync, mkdirSync, readdirSync, readFileSync, writeFileSync } from 'node:fs'
+import { existsSync, mkdirSync, readdirSync, readFileSync, statSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { fromUtf8 } from '@baton/shared/base/crypto/bytes'
 import { BatonError } from '@baton/shared/base/errors'
@@ -50,6 +50,17 @@ export function install(dataFolder: string, { file, hash, bytes }: ModuleFile): 
   return true
 }
 
+/** Changes with the content, the owner and the mode of the file. */
+export function markOf(dataFolder: string, hash: Hash): string {
+  const stats = statSync(fileOf(dataFolder, hash), { bigint: true, throwIfNoEntry: false })
+  return `${stats?.ino} ${stats?.size} ${stats?.ctimeNs}`
+}
+
+/** Where a module is, from the data folder on. */
+export function pathOfModule(hash: Hash): string {
+  return `${FOLDER}/${hash}.mjs`
+}
+
 /** Undefined: no start has noted it. Null: the built-in application. */
 export function notedFirst(dataFolder: string): Hash | null | undefined {
   const file = join(dataFolder, FIRST_FILE)
@@ -66,5 +77,5 @@ export function noteFirst(dataFolder: string, hash: Hash | null): void {
 }
 
 function fileOf(dataFolder: string, hash: Hash): string {
-  return join(dataFolder, FOLDER, `${hash}.mjs`)
+  return join(dataFolder, pathOfModule(hash))
 }

@@ -10,7 +10,7 @@ import type { NodeConfig } from '../../../setup/config/types.ts'
 import { loadApplication, loadModule } from './load.ts'
 import type { ModuleFile } from './module-file.ts'
 import { readModuleFile } from './module-file.ts'
-import { installedIn, notedFirst, readInstalled } from './module-folder.ts'
+import { installedIn, markOf, notedFirst, readInstalled } from './module-folder.ts'
 
 type Config = Pick<NodeConfig, 'genesis' | 'applicationFile' | 'dataFolder'>
 type Wrap = (application: Application, isModule: boolean) => Application
@@ -23,6 +23,8 @@ export class NodeApplications implements Applications {
   readonly configured: ModuleFile | null
   /** Why an installed module cannot run. */
   readonly failed = new Map<Hash, string>()
+  /** The state of each file when it was last loaded. One that was still being copied, or could not be read, is tried again when it changes. */
+  readonly #tried = new Map<Hash, string>()
   readonly #config: Config
   readonly #wrap: Wrap
 
@@ -56,9 +58,13 @@ export class NodeApplications implements Applications {
     const installed = installedIn(dataFolder)
     for (const hash of this.failed.keys()) if (!installed.includes(hash)) this.failed.delete(hash)
     for (const hash of installed) {
-      if (this.modules.has(hash) || this.failed.has(hash)) continue
+      if (this.modules.has(hash)) continue
+      const mark = markOf(dataFolder, hash)
+      if (this.failed.has(hash) && this.#tried.get(hash) === mark) continue
+      this.#tried.set(hash, mark)
       try {
         this.modules.set(hash, this.#wrap(await loadModule(readInstalled(dataFolder, hash), genesis), true))
+        this.failed.delete(hash)
       } catch (error) {
         this.failed.set(hash, messageOf(error))
       }
@@ -75,6 +81,12 @@ export class NodeApplications implements Applications {
   lacking({ module, from }: AgreedModule): BatonError {
     return lacking({ module, from }, this.failed.get(module) ?? 'this node does not have it')
   }
+}
+
+/** Whether genesis names a module that the node has neither in its data folder nor by its configuration. @throws BatonError APPLICATION_INVALID */
+export function lacksFirstModule({ genesis: { module }, dataFolder, applicationFile }: Config): boolean {
+  if (module === undefined || installedIn(dataFolder).includes(module)) return false
+  return applicationFile === null || readModuleFile(applicationFile).hash !== module
 }
 
 async function firstApplication(config: Config, configured: ModuleFile | null): Promise<Application> {
@@ -102,7 +114,8 @@ function lacking({ module, from }: AgreedModule, why: string): BatonError {
     'APPLICATION_INVALID',
     `the members have agreed on the module ${module} from height ${from} on, but ${why}`,
     {
-      remedy: 'get its file from another node, and run: baton application install FILE --config baton.toml',
+      remedy:
+        'start a node of this cluster that has it; or get its file from another member, and run: baton application install FILE --config baton.toml',
       details: { module, from },
     },
   )

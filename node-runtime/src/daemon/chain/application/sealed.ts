@@ -1,9 +1,18 @@
 /**
- * LE39: while an agreed module runs, the clock, chance and IO throw. This finds mistakes. It is no sandbox: a module that wants to get past it can.
+ * LE39: while an agreed module runs, the clock, chance, IO and the host's time zone and language throw. This finds mistakes. It is no sandbox: a module that wants to get past it can.
  * The functions are replaced once for the whole process, and work as before at all other times.
  */
 import crypto from 'node:crypto'
 import { syncBuiltinESMExports } from 'node:module'
+
+const PARTS = ['FullYear', 'Month', 'Date', 'Hours', 'Minutes', 'Seconds']
+const LOCAL_TIME = [
+  ...PARTS.flatMap((part) => [`get${part}`, `set${part}`]),
+  ...['getDay', 'getYear', 'setYear', 'getTimezoneOffset', 'toString', 'toDateString', 'toTimeString'],
+  ...['toLocaleString', 'toLocaleDateString', 'toLocaleTimeString'],
+]
+/** The texts that mean the same moment on every host: a day, or a time with its zone. */
+const ABSOLUTE_DATE = /^\d{4}(-\d\d){0,2}$|^\d{4}-\d\d-\d\dT[\d:.]+(Z|[+-]\d\d:\d\d)$/
 
 /** Not those that Node itself calls now and then, such as `process.nextTick`: the same module would fail on some nodes only. */
 const SEALED: readonly (readonly [name: string, owner: () => object, methods: readonly string[]])[] = [
@@ -18,7 +27,12 @@ const SEALED: readonly (readonly [name: string, owner: () => object, methods: re
     () => crypto,
     ['randomBytes', 'randomFillSync', 'randomInt', 'randomUUID', 'generateKeySync', 'generateKeyPairSync'],
   ],
-  ['', () => globalThis, ['fetch', 'setTimeout', 'setInterval', 'setImmediate']],
+  ['', () => globalThis, ['fetch', 'setTimeout', 'setInterval', 'setImmediate', 'queueMicrotask']],
+  ['the local time of ', () => Date.prototype, LOCAL_TIME],
+  ['', () => String.prototype, ['localeCompare', 'toLocaleLowerCase', 'toLocaleUpperCase']],
+  ['', () => Number.prototype, ['toLocaleString']],
+  ['', () => BigInt.prototype, ['toLocaleString']],
+  ['Intl.', () => Intl, ['Collator', 'DateTimeFormat', 'NumberFormat']],
 ]
 
 /** Null: no module runs. */
@@ -32,8 +46,10 @@ export function installSeal(): void {
   for (const [name, owner, methods] of SEALED) {
     for (const method of methods) replace(owner(), method, () => refuse(`${name}${method}()`))
   }
-  // With arguments, `new Date` reads no clock.
-  replace(globalThis, 'Date', (given, isNew) => (isNew && given.length > 0 ? undefined : refuse('the present Date')))
+  replace(Date, 'parse', ([text]) => refuseLocal([String(text)]))
+  replace(globalThis, 'Date', (given, isNew) =>
+    isNew && given.length > 0 ? refuseLocal(given) : refuse('the present Date'),
+  )
   syncBuiltinESMExports()
 }
 
@@ -48,6 +64,11 @@ export function sealed<Result>(run: () => Result): Result {
   } finally {
     running = outer
   }
+}
+
+/** @param given the arguments of a date */
+function refuseLocal([first, ...more]: readonly unknown[]): void {
+  if (more.length > 0 || (typeof first === 'string' && !ABSOLUTE_DATE.test(first))) refuse('a Date without a time zone')
 }
 
 function refuse(what: string): void {
