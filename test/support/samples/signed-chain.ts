@@ -2,12 +2,13 @@
 
 import { signEd25519 } from '@baton/shared/base/crypto/ed25519'
 import type { KeyPair } from '@baton/shared/base/crypto/keys'
-import type { ClusterId, Epoch, Generation, NodeId, Round, UnixMs, Version } from '@baton/shared/base/ids'
+import type { ClusterId, Epoch, Generation, Hash, NodeId, Round, UnixMs, Version } from '@baton/shared/base/ids'
 import type { Block, CommitCertificate } from '@baton/shared/core/chain/types'
 import type { Genesis } from '@baton/shared/formats/genesis/genesis'
 import type { Mastership } from '@baton/shared/formats/statements/types'
 import { voteSignBytes } from '@baton/shared/formats/votes/codec'
 import type { Trust } from '@baton/shared/trust/authority-keys'
+import { boundTo } from '@baton/shared/trust/binding'
 import { verifyCredential } from '@baton/shared/trust/credential'
 import { signStatement } from '@baton/shared/trust/statements'
 import { AUTHORITY, fixedKeyPair, LAN, NETWORK } from './fixed-network.ts'
@@ -47,18 +48,19 @@ export async function masterOf(
   const validity = { issuedAt: 0 as UnixMs, expiresAt: 4_102_444_800_000 as UnixMs }
   const certificate = { ...holder, key: (await keyOf(cluster, epoch)).publicKey, site: 'x' as never, ...validity }
   const verified = await verifyCredential(genesis, {
-    grant: await signStatement('grant', grant, AUTHORITY.privateKey),
+    grant: await signStatement('grant', grant, AUTHORITY.privateKey, boundTo(genesis)),
     certificate: await signStatement('certificate', certificate, (owner ?? (await ownerOf(cluster))).privateKey),
   })
   if (!verified.ok) throw new Error(verified.why)
   return verified.value
 }
 
-/** @param signs the key with which a voter signs. Default: that of its master */
+/** @param signs the key with which a voter signs. Default: that of its master @param genesis the hash that the votes are bound to */
 export async function certificateOf(
   block: Block,
   voters: readonly Mastership[],
   signs: (voter: Mastership) => KeyPair | Promise<KeyPair> = ({ cluster, epoch }) => keyOf(cluster, epoch),
+  genesis: Hash | null = null,
 ): Promise<CommitCertificate> {
   const { height } = block.header
   const votes = voters.map(async (voter) => {
@@ -77,7 +79,7 @@ export async function certificateOf(
       cluster,
       generation,
       epoch,
-      signature: await signEd25519(privateKey, voteSignBytes({ network: NETWORK, boundTo: null }, vote)),
+      signature: await signEd25519(privateKey, voteSignBytes({ network: NETWORK, boundTo: genesis }, vote)),
     }
   })
   return { height, round: 0 as Round, block: block.hash, votes: await Promise.all(votes), credentials: [] }

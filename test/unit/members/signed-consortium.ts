@@ -39,7 +39,7 @@ export class SignedConsortium {
 
   constructor(genesis: Genesis, folder: string) {
     const application = new RecordsAndTransfers(genesis)
-    this.origin = { members: membersOfGenesis(sha256, genesis), application, rules: 3 }
+    this.origin = { members: membersOfGenesis(sha256, genesis), application, rules: genesis.rules ?? 3 }
     this.chain = genesisChain(sha256, this.origin)
     this.store = openSqliteStore({ folder })
   }
@@ -60,7 +60,7 @@ export class SignedConsortium {
     const { members } = this.chain
     this.#masters.set(
       cluster,
-      await masterOf({ ...members, clusters: newestSet(members).everyone }, cluster, epoch, owner),
+      await masterOf({ ...members, members, clusters: newestSet(members).everyone }, cluster, epoch, owner),
     )
   }
 
@@ -80,7 +80,7 @@ export class SignedConsortium {
     const masterships = voters.map((voter) => this.#masters.get(voter)!)
     const input = { proposer: C1, time: 1_000 * height, transactions, masterships, lastCommit: this.#lastCommit }
     const proposal = buildProposal(this.chain, input, this.context)
-    this.#lastCommit = await certificateOf(proposal.block, masterships)
+    this.#lastCommit = await certificateOf(proposal.block, masterships, undefined, this.chain.members.boundTo)
     const certificate = encodeCertificate(this.#lastCommit)
     const { chain, writes, receipts } = executeBlock(this.chain, { ...proposal, certificate }, this.context)
     expect(receipts).toMatchObject(transactions.map(() => ({ ok: true })))
