@@ -5,7 +5,7 @@ import { BatonError } from '@baton/shared/base/errors'
 import type { Hash, Jws } from '@baton/shared/base/ids'
 import type { Genesis } from '@baton/shared/formats/genesis/genesis'
 import { genesisHash } from '@baton/shared/formats/genesis/schema'
-import { type BookTrust, NoticeBook } from '@baton/shared/trust/notice-book'
+import { type BookTrust, isOfOwner, NoticeBook } from '@baton/shared/trust/notice-book'
 import type { Notice } from '@baton/shared/trust/notices'
 import { type DeployedFiles, deployedFiles, readDeployedGenesis } from './deployed-files.ts'
 import type { ClusterAuthority } from './objects/cluster-authority.ts'
@@ -128,7 +128,7 @@ async function parseConfig({
   const config = {
     genesis: genesis.value,
     genesisHash: genesisHash(sha256, genesis.value),
-    notices: verified.flatMap(({ notice }) => (notice.kind === 'change' ? [] : [notice])),
+    notices: verified.flatMap(({ notice }) => (isOfOwner(notice) ? [notice] : [])),
     trust,
     authority: authority.value,
     webhook: webhookUrl === '' ? null : { url: webhookUrl, secret: webhookSecret },

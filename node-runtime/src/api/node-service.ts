@@ -300,6 +300,8 @@ export interface MastersAnswer {
   readonly notices?: readonly Jws[]
   /** How many changes of the members this node has executed. Missing: none. */
   readonly changes?: number
+  /** RC5: the proofs of the continuations of the chain, by height. Missing: none. */
+  readonly continuations?: readonly Jws[]
 }
 
 /** `GET /v1/members`. Nothing in it is proven: `GET /v1/members/proofs` has the proofs of the changes. */

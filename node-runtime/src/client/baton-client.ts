@@ -361,7 +361,8 @@ export class BatonClient {
   async *subscribe(range: Pick<BlockRange, 'from'>, options?: CallOptions): AsyncGenerator<ShownBlock, void> {
     const { from } = checkedFields(takes.firstHeight, range, 'range', ['to'])
     const { retryForMs = this.#retryForMs, signal } = takes.options(options)
-    const nodes = { choice: this.#choice, discovery: this.#discovery, closed: this.#closed.signal }
+    const continuations = () => this.#known.trust?.continuations ?? []
+    const nodes = { choice: this.#choice, discovery: this.#discovery, continuations, closed: this.#closed.signal }
     yield* new Subscription(nodes, from, { retryForMs, attemptMs: this.#attemptMs, signal }).blocks()
   }
 

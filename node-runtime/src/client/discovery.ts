@@ -98,7 +98,7 @@ export class Discovery {
           : askNode(
               (path) =>
                 source.request({ method: 'GET', path, ...watch, onSaid: (said) => this.#leaveIfGone(source, said) }),
-              known.trust ? known.changes : Infinity,
+              known,
             ),
       another: () => sources.shift() ?? null,
       failed: () => true,

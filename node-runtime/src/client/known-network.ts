@@ -13,9 +13,10 @@ import {
 import { LIMITS } from '@baton/shared/base/limits'
 import type { Genesis } from '@baton/shared/formats/genesis/genesis'
 import { memberIn, newestSet } from '@baton/shared/formats/members/member-list'
+import { peekContinuationNotice } from '@baton/shared/trust/continuation-notice'
 import { verifyCredential } from '@baton/shared/trust/credential'
 import type { BookTrust } from '@baton/shared/trust/notice-book'
-import { NoticeBook } from '@baton/shared/trust/notice-book'
+import { isOfOwner, NoticeBook } from '@baton/shared/trust/notice-book'
 import { hasRoomForNotice } from '@baton/shared/trust/notice-room'
 import { normalizeUrl } from './node-url.ts'
 
@@ -45,8 +46,6 @@ export class KnownNetwork {
   /** Genesis and later notices of owners. Null without genesis: then reports are trusted without verification. */
   readonly #book: NoticeBook | null
   readonly #notices = new Map<Jws, ClusterId>()
-  /** The proofs of the changes of the members, by number. */
-  readonly #changes: Jws[] = []
   readonly #masters = new Map<ClusterId, KnownMaster>()
   /** What each of them was verified with. */
   readonly #reports = new Map<ClusterId, SaidMaster>()
@@ -94,14 +93,24 @@ export class KnownNetwork {
     return this.#book?.trust ?? null
   }
 
-  /** The notices of owners and the proofs of changes that `trust` follows from. They are never forgotten. */
+  /** The notices of owners and of the chain that `trust` follows from. Only a continuation makes the client forget one (RC5). */
   get notices(): readonly Jws[] {
-    return [...this.#notices.keys(), ...this.#changes]
+    return [...this.#notices.keys(), ...(this.#book?.changes() ?? []), ...(this.#book?.continuations() ?? [])]
   }
 
   /** How many changes of the members are proven. */
   get changes(): number {
-    return this.#changes.length
+    return this.#book?.provenChanges ?? 0
+  }
+
+  /** How many proofs of changes need not be fetched from a node with these continuations. A new one may give up any of them. */
+  changesBeside(continuations: readonly Jws[]): number {
+    const book = this.#book
+    if (book === null) return Number.POSITIVE_INFINITY
+    const isNew = continuations
+      .map((line) => peekContinuationNotice(line))
+      .some((read) => read.ok && book.lacks(read.value))
+    return isNew ? 0 : this.changes
   }
 
   /** Whether one of them is not stored. */
@@ -115,9 +124,8 @@ export class KnownNetwork {
     if (this.#book === null || unknown.length === 0) return false
     const { verified } = await this.#book.verifyAll(unknown, Date.now() as UnixMs)
     for (const { statement, notice } of verified) {
-      if (notice.kind === 'change') {
+      if (!isOfOwner(notice)) {
         this.#book.add(notice)
-        if (this.#book.provenChanges > this.#changes.length) this.#changes.push(statement)
         continue
       }
       const { cluster } = notice.payload

@@ -2,7 +2,7 @@
  * API26: learns the notices of owners and the changes of the members from several nodes, so that one node cannot hide any. What the nodes say is verified
  * together: a change of the members from one node would make the earlier notices of another node late (MB44).
  */
-import { isChangeNotice } from '@baton/shared/trust/change-notice'
+import { isChainNotice, isContinuationNotice } from '@baton/shared/trust/continuation-notice'
 import type { KnownNetwork } from './known-network.ts'
 import type { OtherNodes } from './other-nodes.ts'
 import { askNode, type Said } from './said-masters.ts'
@@ -45,7 +45,7 @@ export class NoticeSurvey {
     if (this.#known.trust !== null && asked.length > 1) {
       let isOver = false
       await this.#others.each(asked, async (node) => {
-        const said = await askNode((path) => node.request({ method: 'GET', path }), this.#known.changes)
+        const said = await askNode((path) => node.request({ method: 'GET', path }), this.#known)
         if (isOver) await this.#take([said])
         else heard.push(said)
         return false
@@ -57,9 +57,11 @@ export class NoticeSurvey {
   }
 
   async #take(heard: readonly Said[]): Promise<void> {
-    await this.#known.learnNotices(heard.flatMap(({ notices }) => notices.filter((line) => !isChangeNotice(line))))
+    await this.#known.learnNotices(heard.flatMap(({ notices }) => notices.filter((line) => !isChainNotice(line))))
     // One by one: a false proof ends the series that it is in.
-    for (const { notices } of heard) await this.#known.learnNotices(notices)
+    for (const { notices } of heard) await this.#known.learnNotices(notices.filter((one) => !isContinuationNotice(one)))
+    // RC5: last, so that the newest voters of any node judge a continuation.
+    for (const { notices } of heard) if (notices.some(isContinuationNotice)) await this.#known.learnNotices(notices)
     for (const { masters } of heard) await this.#known.learn(masters)
   }
 }

@@ -5,7 +5,9 @@ import type { Hash, Height, Jws } from '@baton/shared/base/ids'
 import { isoDate } from '@baton/shared/base/iso-date'
 import { LIMITS } from '@baton/shared/base/limits'
 import { effectsOf } from '@baton/shared/core/chain/transactions/effects'
+import type { Continuation } from '@baton/shared/formats/members/continuation'
 import { type MemberList, newestSet } from '@baton/shared/formats/members/member-list'
+import { isContinuationNotice } from '@baton/shared/trust/continuation-notice'
 import type { BookTrust } from '@baton/shared/trust/notice-book'
 import type { Search } from '../api/node-service.ts'
 import { lacks, notProven, readSaid } from '../api/open-header.ts'
@@ -49,6 +51,8 @@ export interface Freshness {
 
 /** The members at every height, verified from genesis. A node cannot hide a change that this client has seen, or that another of its nodes knows. */
 export interface ProvenMembers extends Pick<MemberList, 'sets' | 'changes'> {
+  /** RC5: where the chain has continued after a loss, by height. What was decided after such a block before its `time` is given up. */
+  readonly continuations: readonly Continuation[]
   /** What they follow from. A later client that gets these as its option `notices` refuses blocks that only former members have signed. */
   readonly notices: readonly Jws[]
 }
@@ -77,7 +81,7 @@ export class ProvenReads {
   readonly #known: KnownNetwork
   readonly #nodes: Nodes
   /** No state is accepted that is older than one that was returned before. */
-  #height = 0
+  #seen = { height: 0, time: 0 }
   readonly #given: readonly Jws[]
   #earlier: Promise<void> | null = null
 
@@ -96,8 +100,8 @@ export class ProvenReads {
     this.#anchored()
     await this.#remembered()
     await this.#learn(this.#nodes.timeOf(options))
-    const { sets, changes } = this.#known.trust!.members
-    return { sets, changes, notices: this.#known.notices }
+    const { members, continuations = [] } = this.#known.trust!
+    return { sets: members.sets, changes: members.changes, continuations, notices: this.#known.notices }
   }
 
   transaction(id: Hash, options?: CallOptions): Promise<ProvenTransaction> {
@@ -137,7 +141,9 @@ export class ProvenReads {
   proof(subject: Subject, options: CallOptions & Freshness = {}): Promise<SavedProof> {
     const fresh = this.#freshness(options)
     return this.#prove(options, async ({ prover }) => {
-      const proof = await makeProof(prover, this.#anchored(), subject, this.#known.notices)
+      // The proof needs no continuation, and programs before 0.4.0 would refuse the file.
+      const notices = this.#known.notices.filter((line) => !isContinuationNotice(line))
+      const proof = await makeProof(prover, this.#anchored(), subject, notices)
       if ('query' in subject || 'history' in subject) fresh(proof.shows)
       return proof
     })
@@ -145,14 +151,21 @@ export class ProvenReads {
 
   /** Returns the check of a state. Calls that run at the same time do not raise each other's demands. */
   #freshness({ minHeight = 0, maxAgeMs = Number.POSITIVE_INFINITY }: Freshness) {
-    const least = Math.max(minHeight, this.#height)
+    const seen = this.#seen
     return <State extends { readonly height: Height; readonly time: number }>(state: State): State => {
       const { height, time } = state
+      const least = Math.max(minHeight, this.#keptOf(seen))
       if (height < least) throw tooOld(`the state of height ${height}, and height ${least} is needed`)
       if (Date.now() - time > maxAgeMs) throw tooOld(`a state of ${isoDate(time)}`)
-      this.#height = Math.max(this.#height, height)
+      if (height >= this.#keptOf(this.#seen)) this.#seen = { height, time }
       return state
     }
+  }
+
+  /** RC5: the height of a state, or of the last block that is kept of it. */
+  #keptOf({ height, time }: { readonly height: number; readonly time: number }): number {
+    const later = (this.#known.trust?.continuations ?? []).filter((one) => one.time > time)
+    return Math.min(height, ...later.map((one) => one.height))
   }
 
   async #prove<Proven>(options: CallOptions | undefined, work: (attempt: Attempt) => Promise<Proven>): Promise<Proven> {
@@ -180,21 +193,21 @@ export class ProvenReads {
   async #withNotices<Proven>(time: CallTime, verify: (trust: BookTrust) => Promise<Proven>): Promise<Proven> {
     await this.#remembered()
     const trust = this.#known.trust!
-    const before = this.#known.notices.length
+    const before = new Set(this.#known.notices)
     try {
       return await verify(trust)
     } catch (error) {
       if (!(error instanceof BatonError) || error.code !== 'PROOF_INVALID') throw error
       // Keys or members may have changed since genesis, and this client does not know it yet (ID1, MB6).
       await this.#learn(time.aside()).catch(() => null)
-      if (this.#known.notices.length === before) throw error
+      if (this.#known.notices.every((line) => before.has(line))) throw error
       return verify(trust)
     }
   }
 
   #learn(time: CallTime): Promise<void> {
     return this.#nodes.attempt(time, async (get) => {
-      const said = await askNode(get, this.#known.changes).catch((error: unknown) => {
+      const said = await askNode(get, this.#known).catch((error: unknown) => {
         throw error instanceof BatonError && error.code === 'PEER_MALFORMED' ? notProven(error.message) : error
       })
       await this.#nodes.survey.learn(said)

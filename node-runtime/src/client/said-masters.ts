@@ -6,11 +6,12 @@ import { type ClusterId, type Jws, type NodeId, sameToken, type Token } from '@b
 import { LIMITS } from '@baton/shared/base/limits'
 import { credential } from '@baton/shared/formats/statements/schemas'
 import type { Trust } from '@baton/shared/trust/authority-keys'
+import { continuationsSchema } from '@baton/shared/trust/continuation-notice'
 import { peekGrant } from '@baton/shared/trust/credential'
 import { verifyStatement } from '@baton/shared/trust/statements'
 import { z } from 'zod'
 import { askChanges } from './ask-changes.ts'
-import type { SaidMaster } from './known-network.ts'
+import type { KnownNetwork, SaidMaster } from './known-network.ts'
 
 export interface Said {
   readonly masters: readonly SaidMaster[]
@@ -34,6 +35,7 @@ const ofNode = z.object({
   nodes: z.array(z.object({ apiAddress: id.address })).max(LIMITS.clusters * LIMITS.nodesPerCluster),
   notices: z.array(id.jws).max(LIMITS.notices).default([]),
   changes: id.count.default(0),
+  continuations: continuationsSchema,
 })
 const namedNode = z.object({ cluster: id.clusterId, node: id.nodeId })
 const addressedNode = namedNode.extend({
@@ -83,17 +85,20 @@ export function nodesNamedIn(answer: unknown): readonly NamedNode[] {
   })
 }
 
-/** @throws BatonError PEER_MALFORMED */
-function saidByNode(answer: unknown): Said {
-  const { masters, nodes, notices, changes } = parsed(ofNode, answer)
-  return { masters, addresses: nodes.map(({ apiAddress }) => apiAddress), notices, changes }
-}
-
-/** What a node says about the masters. Its notices include the proofs of the changes after number `known`. @throws BatonError */
-export async function askNode(get: (path: string) => Promise<unknown>, known: number): Promise<Said> {
-  const said = saidByNode(await get('/v1/masters'))
-  if ((said.changes ?? 0) <= known) return said
-  return { ...said, notices: [...said.notices, ...(await askChanges(get, known))] }
+/** What a node says about the masters. Its notices include its continuations, and the proofs of the changes that `known` lacks. @throws BatonError */
+export async function askNode(
+  get: (path: string) => Promise<unknown>,
+  known: Pick<KnownNetwork, 'changesBeside'>,
+): Promise<Said> {
+  const { masters, nodes, notices, changes, continuations } = parsed(ofNode, await get('/v1/masters'))
+  const after = known.changesBeside(continuations)
+  const proofs = changes <= after ? [] : await askChanges(get, after)
+  return {
+    masters,
+    addresses: nodes.map(({ apiAddress }) => apiAddress),
+    notices: [...notices, ...proofs, ...continuations],
+    changes,
+  }
 }
 
 /**

@@ -3,6 +3,7 @@
 import { Backoff, jitter } from '@baton/shared/base/backoff'
 import { BatonError } from '@baton/shared/base/errors'
 import { LIMITS } from '@baton/shared/base/limits'
+import { type Continuation, describeContinuation } from '@baton/shared/formats/members/continuation'
 import { createParser, type EventSourceMessage } from 'eventsource-parser'
 import { codedErrorIn } from '../platform/http/coded-answer.ts'
 import type { ShownBlock } from './block-range.ts'
@@ -24,6 +25,8 @@ const EVENT_CHARACTERS = 64 * LIMITS.blockBytes
 export interface SubscribedNodes {
   readonly choice: Choice
   readonly discovery: Discovery | null
+  /** Those that the client has verified by now. */
+  readonly continuations: () => readonly Continuation[]
   /** Aborted when the client is closed. */
   readonly closed: AbortSignal
 }
@@ -48,6 +51,7 @@ export class Subscription {
   #next: number
   /** Of the last block that was yielded. */
   #hash: string | null = null
+  #time = Number.POSITIVE_INFINITY
   /** The nodes that cannot serve the next block, however often they are asked. */
   readonly #refusals = new Map<Endpoint, BatonError>()
   /** Null while a node serves the subscription. */
@@ -73,6 +77,7 @@ export class Subscription {
         } catch (error) {
           this.#ended.throwIfAborted()
           if (!(error instanceof BatonError)) throw error
+          this.#throwIfGivenUp()
           endpoint = await this.#after(endpoint, error)
         }
       }
@@ -89,6 +94,7 @@ export class Subscription {
     const texts = endpoint.stream(`/v1/blocks/stream?from=${this.#next}`, silentMs, this.#ended)
     for await (const event of eventsIn(texts, endpoint)) {
       if (event === 'at-tip') {
+        this.#throwIfGivenUp()
         this.#trouble = null
         void this.#nodes.discovery?.refresh()
         const ahead = lag.aheadOf(this.#next)
@@ -103,6 +109,19 @@ export class Subscription {
     throw wrong(endpoint, 'has ended the stream')
   }
 
+  /** RC5: otherwise the caller would wait unaware until the chain is as long as before. */
+  #throwIfGivenUp(): void {
+    const by = this.#nodes.continuations().find(({ height, time }) => height < this.#next - 1 && time > this.#time)
+    if (by === undefined) return
+    throw new BatonError(
+      'PROOF_INVALID',
+      `block ${this.#next - 1} of this subscription is given up: ${describeContinuation(by)}`,
+      {
+        remedy: `undo what followed from the blocks above ${by.height}, and subscribe from ${by.height + 1}`,
+      },
+    )
+  }
+
   #accepted(event: EventSourceMessage, endpoint: Endpoint): ShownBlock {
     const block = jsonIn(event, endpoint) as Partial<ShownBlock> | null
     if (block?.height !== this.#next) throw wrong(endpoint, `has sent another block than ${this.#next}`)
@@ -111,6 +130,7 @@ export class Subscription {
     }
     this.#next += 1
     this.#hash = block.hash ?? ''
+    this.#time = block.header?.time ?? Number.POSITIVE_INFINITY
     this.#trouble = null
     this.#refusals.clear()
     return block as ShownBlock

@@ -47,8 +47,8 @@ export interface Life {
 }
 
 export interface LifeOwner {
-  /** Starts this node again, with the state that it has taken from a peer. */
-  readonly restart: () => void
+  /** Starts this node again, with its own state or the one that it has taken from a peer. */
+  readonly restart: (state: 'own' | 'taken') => void
   /** Called when the node has stopped after an error that it cannot survive. */
   readonly finish: () => void
 }
@@ -93,7 +93,7 @@ async function build(
   config: NodeConfig,
   log: Log,
   carried: CarriedOver,
-  restart: () => void,
+  restart: (state: 'own' | 'taken') => void,
   fail: (error: unknown) => void,
 ) {
   const engineCode = await loadEngine(config)
@@ -107,14 +107,18 @@ async function build(
   measureMachine(node)
   measureHeartbeatGaps(node)
   logEvents(node, fetchesBlocks)
-  const membership = await Membership.open(node, (): AuthorityBridge => mastership.bridge)
+  const membership = await Membership.open(
+    node,
+    (): AuthorityBridge => mastership.bridge,
+    () => restart('own'),
+  )
   const twins = new TwinWatch(node, membership)
   const disk = new DiskRoomWatch(node)
   const transactions = acceptTransactions(node)
   const links = openLinks(node, membership, twins, transactions)
   const engine = openEngine(node, engineCode)
   const mastership = openMastership(node, membership, twins, engine)
-  const snapshots = openSnapshots(node, restart)
+  const snapshots = openSnapshots(node, () => restart('taken'))
   const status = openStatus(node, { membership, links, engine, mastership, repair: snapshots.repair })
   const api = openApi(node, {
     status: status.service,
@@ -139,6 +143,7 @@ async function start({ node, stalls, membership, twins, links, engine, mastershi
   // Checked first: a taken port is the first thing to fix, whichever process has it.
   await checkPeerAddress(config.listen.peer)
   node.enqueue({ kind: 'start', nonceSeed: randomBytes(16).toString('base64url') })
+  membership.changes.start()
   mastership.control.start()
   // ID9: another process may run with the key of this node, so the node dials no peer before it is admitted.
   await twins.admitted()

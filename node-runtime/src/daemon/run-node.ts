@@ -1,9 +1,9 @@
-/** Runs one node until it is stopped. After it has taken the state of a peer, the node starts again in the same process. */
+/** Runs one node until it is stopped. After it has taken the state of a peer, or a removal of a member was given up, the node starts again in the same process. */
 
 import type { Log } from '@baton/shared/base/log'
 import type { NodeConfig } from '../setup/config/types.ts'
 import { failStop } from './host/fail-stop.ts'
-import { startLife } from './life.ts'
+import { type Life, startLife } from './life.ts'
 import type { CarriedOver } from './node.ts'
 import { adoptStateFile } from './store/state-file.ts'
 
@@ -23,29 +23,36 @@ export async function runNode(config: NodeConfig, log: Log): Promise<RunningNode
   const { promise: ended, resolve: finish } = Promise.withResolvers<void>()
   const carried: CarriedOver = {}
   let isStopping = false
-  const restart = async (): Promise<void> => {
+  const restart = async (state: 'own' | 'taken'): Promise<void> => {
     try {
       await life.stop()
       if (isStopping) return
-      adoptStateFile(config.dataFolder)
+      if (state === 'taken') adoptStateFile(config.dataFolder)
       life = await startLife(config, log, carried, { restart: again, finish })
     } catch (error) {
       process.exitCode = failStop(log, error)
       finish()
     }
   }
-  let restarting = Promise.resolve()
-  const again = () => {
-    restarting = restart()
+  const again = (state: 'own' | 'taken') => {
+    // A node may ask for it while it still starts.
+    starting = starting.then(
+      () => restart(state),
+      () => undefined,
+    )
   }
-  let life = await startLife(config, log, carried, { restart: again, finish })
+  let life!: Life
+  let starting = startLife(config, log, carried, { restart: again, finish }).then((first) => {
+    life = first
+  })
+  await starting
   return {
     ended,
     revoked: () => life.revoked(),
     readAgain: () => life.readAgain(),
     async stop() {
       isStopping = true
-      await restarting
+      await starting
       await life.stopCleanly()
       finish()
     },

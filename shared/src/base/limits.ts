@@ -453,6 +453,8 @@ export const LIMITS = {
   /** Of such proofs in one answer or message. */
   changePageCharacters: 3_000_000,
   changesPerPage: 256,
+  /** RC5: a process keeps the newest continuations of the chain. */
+  continuations: 16,
   /** ID8: an alert is raised this long before a certificate expires. */
   expiryAlertMs: (30 * 24 * 3_600_000) as Ms,
   /** An alert is raised when the data folder's disk has less free space than the smaller of these: a fraction of its size, a number of bytes. */

@@ -9,3 +9,8 @@ export function quorum(clusters: number): number {
 export function faultsTolerated(clusters: number): number {
   return Math.floor((clusters - 1) / 3)
 }
+
+/** How many clusters two quorums have in common at least. So many must forget their votes before a height can have a second block. */
+export function quorumOverlap(clusters: number): number {
+  return 2 * quorum(clusters) - clusters
+}

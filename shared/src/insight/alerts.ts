@@ -409,6 +409,14 @@ const TABLE = {
     remedy:
       'The message says why. [Upgrade](upgrades.md#while-older-programs-run) a control plane that runs an older program.',
   },
+  'history-differs': {
+    health: 'warning',
+    notify: 'page',
+    blocksHome: false,
+    meaning:
+      'The chain of this node contradicts a change of the members that the node or the control plane has a proof of. Blocks were lost, and no [continuation](restarts.md#give-up-blocks) has given them up. Newcomers cannot start, and proofs may not verify.',
+    remedy: 'See [when the histories differ](restarts.md#when-the-histories-differ).',
+  },
   'activation-stuck': {
     ...stuck('this observer was promoted, but does not get its vote'),
     meaning:
@@ -524,8 +532,9 @@ const TABLE = {
     health: 'unhealthy',
     notify: 'page',
     blocksHome: true,
-    meaning: 'The node computed another result than the network.',
-    remedy: 'Correct its program, then [rebuild it](nodes.md#rebuild-a-node).',
+    meaning:
+      'The node computed another result than the network, or has blocks that the network has [given up](restarts.md#give-up-blocks).',
+    remedy: 'Correct its program if that is the cause, then [rebuild it](nodes.md#rebuild-a-node).',
   },
   'differs-from-master': {
     health: 'unhealthy',

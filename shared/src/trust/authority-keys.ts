@@ -6,6 +6,7 @@
 
 import { type ClusterId, compareTokens, type NodeId, type PublicKey, type Token, type UnixMs } from '../base/ids.ts'
 import type { Genesis, GenesisCluster } from '../formats/genesis/genesis.ts'
+import type { Continuation } from '../formats/members/continuation.ts'
 import { type MemberList, newestSet } from '../formats/members/member-list.ts'
 import type { AuthorityKeys, PolicyChange, RetiredKey } from '../formats/statements/types.ts'
 
@@ -18,6 +19,8 @@ export interface Trust extends Pick<Genesis, 'network' | 'authorityKeys'> {
   readonly clusters: readonly GenesisCluster[]
   /** Who votes, observes and has left. Default: the clusters vote, and nothing has changed. */
   readonly members?: MemberList
+  /** RC5: no block that one of these gives up is valid. Default: none. */
+  readonly continuations?: readonly Continuation[]
   /** Keys whose earlier statements stay valid, because the chain and its credentials are kept. Default: none. */
   readonly retired?: readonly RetiredKey[]
   /** Until when replaced owner keys are valid. Default: none was replaced. */
@@ -72,9 +75,14 @@ export function whyOutdated(trust: Trust, change: AuthorityKeys): string | null 
 }
 
 /** Empty when the set is not known. */
-export function votersFor({ clusters, members }: Trust, change: AuthorityKeys): readonly ClusterId[] {
+export function votersFor(
+  { clusters, members, continuations = [] }: Trust,
+  change: AuthorityKeys,
+): readonly ClusterId[] {
   const number = change.members ?? 0
-  if (members !== undefined) return members.sets[number]?.voters ?? []
+  // RC5: if the set is given up, a retired key must not come back, so the voters that are left stand for it.
+  const left = members !== undefined && continuations.length > 0 ? newestSet(members).voters : []
+  if (members !== undefined) return members.sets[number]?.voters ?? left
   return number === 0 ? clusters.map(({ cluster }) => cluster) : []
 }
 

@@ -1,10 +1,13 @@
 /** MB42: the proof of a change of the members as a line of text, so that it is stored and passed on with the notices of owners. */
+
 import { z } from 'zod'
 import { fromBase64Url, toBase64Url } from '../base/crypto/bytes.ts'
 import type { Jws } from '../base/ids.ts'
 import { LIMITS } from '../base/limits.ts'
 import { failure, type Result, success } from '../base/result.ts'
 import { decodeChangeProof } from '../core/chain/proofs/change-proof.ts'
+import type { TokenOf } from '../core/chain/proofs/continuation-proof.ts'
+import type { ProvenChange } from '../core/membership/known-members.ts'
 import type { ExecutedChange } from '../formats/members/change.ts'
 
 const PREFIX = 'baton-change:v1:'
@@ -38,6 +41,13 @@ export function peekChangeNotice(line: string): Result<ChangeNotice> {
   if (proof === null) return invalid('it is not base64url')
   const read = decodeChangeProof(proof)
   return read.ok ? success({ kind: 'change', payload: read.value.executed, proof }) : invalid(read.why)
+}
+
+/** What a process keeps of a notice that `peekChangeNotice` has read. */
+export function provenChange({ payload: executed, proof }: ChangeNotice, tokenOf: TokenOf): ProvenChange {
+  const read = decodeChangeProof(proof)
+  const tokens = read.ok ? read.value.announcement.credentials.flatMap((one) => tokenOf(one) ?? []) : []
+  return { line: changeNotice(proof), executed, mark: { height: executed.height + 1, tokens } }
 }
 
 function invalid(why: string) {

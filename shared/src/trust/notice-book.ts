@@ -1,36 +1,57 @@
-/** All notices that a process knows, and the members and keys that follow from genesis and these notices (ID1, ID8, MB42). */
+/** All notices that a process knows, and the members and keys that follow from genesis and these notices (ID1, ID8, MB42, RC5). */
 import { unreachable } from '../base/assert.ts'
 import { sha256 } from '../base/crypto/hash-node.ts'
 import type { ClusterId, Jws, UnixMs } from '../base/ids.ts'
 import { type Failure, failure, type Result, success } from '../base/result.ts'
+import { areEnoughSigners } from '../core/chain/proofs/continuation-proof.ts'
 import {
-  hasProof,
-  isNextProof,
+  continuationsOf,
   type KnownMembers,
   knownAtFounding,
+  lacksContinuation,
+  lacksProof,
+  whyOutvoted,
+  withContinuation,
   withList,
   withProof,
 } from '../core/membership/known-members.ts'
 import type { Genesis } from '../formats/genesis/genesis.ts'
 import { membersOfGenesis } from '../formats/genesis/schema.ts'
-import { type MemberList, newestSet } from '../formats/members/member-list.ts'
+import { listUpTo, type MemberList, newestSet } from '../formats/members/member-list.ts'
 import type { ArbiterKey, AuthorityKeys, OwnerRotation, PolicyChange } from '../formats/statements/types.ts'
 import { withArbiterKeys } from './arbiter-keys.ts'
 import { type Trust, trustAfter } from './authority-keys.ts'
-import { type ChangeNotice, isChangeNotice, peekChangeNotice } from './change-notice.ts'
+import { type ChangeNotice, peekChangeNotice, provenChange } from './change-notice.ts'
+import {
+  type ContinuationNotice,
+  isChainNotice,
+  isContinuationNotice,
+  peekContinuationNotice,
+  peekToken,
+} from './continuation-notice.ts'
 import { conflictOf, type Notice, peekNotice, Revocations, verifyNotice } from './notices.ts'
 import { withLostKeys, withOwnerKeys } from './owner-keys.ts'
 import { withPolicyChange } from './policy-changes.ts'
-import { followChanges } from './verify-header.ts'
+import { followChanges, verifyHeader } from './verify-header.ts'
 
-export type AnyNotice = Notice | ChangeNotice
+/** What the chain has made. */
+export type ChainNotice = ChangeNotice | ContinuationNotice
+export type AnyNotice = Notice | ChainNotice
+
+export function isOfOwner(notice: AnyNotice): notice is Notice {
+  return notice.kind !== 'change' && notice.kind !== 'continuation'
+}
 
 /** The trust of a process that follows the changes of the members. */
 export type BookTrust = Trust & { readonly members: MemberList }
 
 /** Verifies nothing: for the lines on a process's own disk. */
 export function peekAnyNotice(line: string): Result<AnyNotice> {
-  return isChangeNotice(line) ? peekChangeNotice(line) : peekNotice(line)
+  return isChainNotice(line) ? peekChainNotice(line) : peekNotice(line)
+}
+
+function peekChainNotice(line: string): Result<ChainNotice> {
+  return isContinuationNotice(line) ? peekContinuationNotice(line) : peekChangeNotice(line)
 }
 
 export interface VerifiedNotice {
@@ -46,7 +67,7 @@ export interface RefusedNotice {
 export interface JudgedNotices {
   /** In an order in which each can be verified: a notice may replace the key that signed the next one. */
   readonly verified: readonly VerifiedNotice[]
-  /** In neither list: another proof of a change that is proven already, and those after the first false one. */
+  /** In neither list: another proof of what is proven already, one that is given up, and those after the first false one. */
   readonly refused: readonly RefusedNotice[]
 }
 
@@ -77,17 +98,40 @@ export class NoticeBook {
     return this.#known.proven.changes.length
   }
 
-  hasProof({ payload }: ChangeNotice): boolean {
-    return hasProof(this.#known, payload)
+  /** What the chain's notices have proven, without what is given up. */
+  get known(): KnownMembers {
+    return this.#known
   }
 
-  isNextProof({ payload }: ChangeNotice): boolean {
-    return isNextProof(this.#known, payload)
+  /** The proofs of the changes of the members, by number. */
+  changes(): readonly Jws[] {
+    return this.#known.proofs.map(({ line }) => line)
+  }
+
+  /** The proofs of the continuations, by height. */
+  continuations(): readonly Jws[] {
+    return this.#known.continued.map(({ line }) => line)
+  }
+
+  /** False if the book has it, or has given it up. */
+  lacks(notice: ChainNotice): boolean {
+    if (notice.kind === 'continuation') return lacksContinuation(this.#known, notice.payload)
+    return notice.payload.change.number > this.provenChanges && lacksProof(this.#known, provenChange(notice, peekToken))
+  }
+
+  /** Those of these verified notices of the chain that `add` would take, one after the other. */
+  takes(notices: readonly ChainNotice[]): readonly ChainNotice[] {
+    let known = this.#known
+    return notices.filter((notice) => {
+      const before = known
+      known = withChainNotice(known, notice)
+      return known !== before
+    })
   }
 
   /** For a notice that an owner hands in now. */
   conflictOf(notice: AnyNotice): Failure | null {
-    return notice.kind === 'change' ? null : conflictOf(this.trust, notice)
+    return isOfOwner(notice) ? conflictOf(this.trust, notice) : null
   }
 
   /** A live view: notices added later show up in it. */
@@ -100,6 +144,9 @@ export class NoticeBook {
       policyHistory: this.#policyHistory,
       get members() {
         return members()
+      },
+      get continuations() {
+        return now().continuations ?? []
       },
       get clusters() {
         return now().clusters
@@ -129,7 +176,8 @@ export class NoticeBook {
   add(notice: AnyNotice): void {
     switch (notice.kind) {
       case 'change':
-        this.#learn(withProof(sha256, this.#known, notice.payload))
+      case 'continuation':
+        this.#learn(withChainNotice(this.#known, notice))
         return
       case 'revocation':
         this.revocations.add(notice.payload)
@@ -160,16 +208,17 @@ export class NoticeBook {
 
   /** True when the longest list has changed. */
   #learn(known: KnownMembers): boolean {
-    const isLonger = known.longest !== this.#known.longest
+    const before = this.#known
     this.#known = known
-    if (isLonger) this.#deriveTrust()
-    return isLonger
+    if (known.longest !== before.longest || known.continued !== before.continued) this.#deriveTrust()
+    return known.longest !== before.longest
   }
 
   #deriveTrust(): void {
     const { network, authorityKeys } = this.#genesis
     const members = this.#known.longest
-    const admitted = { network, authorityKeys, members, clusters: newestSet(members).everyone }
+    const continuations = continuationsOf(this.#known)
+    const admitted = { network, authorityKeys, members, continuations, clusters: newestSet(members).everyone }
     const owned = withLostKeys(withOwnerKeys(admitted, this.#rotations), this.#rotations)
     this.#trust = trustAfter(withArbiterKeys(owned, this.#arbiterKeys), this.#changes)
   }
@@ -184,21 +233,23 @@ export class NoticeBook {
     const verified: VerifiedNotice[] = []
     const lines = [...new Set(statements)]
     let left = await scratch.#addNotices(
-      lines.filter((line) => !isChangeNotice(line)),
+      lines.filter((line) => !isChainNotice(line)),
       now,
       verified,
     )
-    const changes = lines.filter(isChangeNotice).map((statement) => ({ statement, read: peekChangeNotice(statement) }))
-    const numberOf = ({ read }: (typeof changes)[number]) => (read.ok ? read.value.payload.change.number : 0)
+    const ofChain = lines.filter(isChainNotice).map((statement) => ({ statement, read: peekChainNotice(statement) }))
+    // A continuation comes after the changes that it keeps, and before all others.
+    const placeOf = ({ read }: (typeof ofChain)[number]) =>
+      read.ok ? read.value.payload.height + (read.value.kind === 'continuation' ? 0.5 : 0) : 0
     const unproven: RefusedNotice[] = []
-    for (const change of changes.sort((a, b) => numberOf(a) - numberOf(b))) {
-      const { statement, read } = change
-      if (read.ok && scratch.hasProof(read.value)) continue
-      const notice = read.ok ? await scratch.#verifyChange(read.value) : read
+    const failed = new Set<ChainNotice['kind']>()
+    for (const { statement, read } of ofChain.sort((a, b) => placeOf(a) - placeOf(b))) {
+      if (read.ok && (failed.has(read.value.kind) || !scratch.lacks(read.value))) continue
+      const notice = read.ok ? await scratch.#verifyOfChain(read.value) : read
       if (!notice.ok) {
         unproven.push({ statement, refusal: notice })
-        // No later one can follow, and each costs many signatures.
-        if (read.ok) break
+        // Each costs many signatures, and no later change can follow.
+        if (read.ok) failed.add(read.value.kind)
         continue
       }
       scratch.add(notice.value)
@@ -236,9 +287,27 @@ export class NoticeBook {
     )
   }
 
-  async #verifyChange(notice: ChangeNotice): Promise<Result<ChangeNotice>> {
+  async #verifyOfChain(notice: ChainNotice): Promise<Result<ChainNotice>> {
+    if (notice.kind === 'continuation') {
+      const why = await this.#whyNotContinued(notice)
+      return why === null
+        ? success(notice)
+        : failure(
+            'STATEMENT_INVALID',
+            `the chain is not proven to continue from block ${notice.payload.height}: ${why}`,
+          )
+    }
     const { refusal } = await followChanges(sha256, this.#known.proven, [notice.proof], () => this.trust)
     return refusal === null ? success(notice) : failure('STATEMENT_INVALID', refusal.why)
+  }
+
+  async #whyNotContinued({ payload, first }: ContinuationNotice): Promise<string | null> {
+    const kept = listUpTo(this.#known.longest, payload.height)
+    if (!areEnoughSigners(kept, payload.height, payload.signers)) return 'too few members have signed it'
+    const outvoted = whyOutvoted(this.#known, payload)
+    if (outvoted !== null) return outvoted
+    const opened = await verifyHeader(sha256, kept, this.trust, first)
+    return opened.ok ? null : opened.why
   }
 
   #copy(): NoticeBook {
@@ -252,4 +321,9 @@ export class NoticeBook {
     copy.#trust = this.#trust
     return copy
   }
+}
+
+function withChainNotice(known: KnownMembers, notice: ChainNotice): KnownMembers {
+  if (notice.kind === 'change') return withProof(sha256, known, provenChange(notice, peekToken))
+  return withContinuation(known, { line: notice.line, continuation: notice.payload })
 }

@@ -7,6 +7,7 @@ import type { HashFunction } from '../base/step.ts'
 import { decodeCertificate } from '../core/chain/codec/certificate.ts'
 import { decodeChangeProof } from '../core/chain/proofs/change-proof.ts'
 import { type DecidedHeader, type OpenedHeader, openDecidedHeader } from '../core/chain/proofs/decided-header.ts'
+import { describeContinuation, givenUpBy } from '../formats/members/continuation.ts'
 import { type MemberList, newestSet } from '../formats/members/member-list.ts'
 import { withChange } from '../formats/members/next-set.ts'
 import type { Mastership } from '../formats/statements/types.ts'
@@ -34,6 +35,9 @@ export async function verifyHeader(
   const late = await verifyAll(certificate.value.credentials)
   const opened = openDecidedHeader(hash, members, said, valuesOf(table), valuesOf(late))
   if (!opened.ok) return invalid(opened.why)
+  const { height } = opened.value.header
+  const by = givenUpBy(trust.continuations ?? [], { height, tokens: valuesOf(table) })
+  if (by !== null) return invalid(`this block ${height} is given up: ${describeContinuation(by)}`)
   const valid = await Promise.all(
     opened.value.checks.map(({ key, vote }) => verifyEd25519(key, voteSignBytes(members, vote), vote.signature)),
   )

@@ -8,7 +8,7 @@ import type { Jws, NodeId, SiteId, Version } from '../base/ids.ts'
 import { LIMITS } from '../base/limits.ts'
 import type { EdgeAsk, NoticesFrame, SilenceElsewhere } from '../core/mastership/registry/node-requests.ts'
 import type { RegistryView } from '../formats/registry-view.ts'
-import { isChangeNotice } from '../trust/change-notice.ts'
+import { isChainNotice } from '../trust/continuation-notice.ts'
 
 /**
  * 3: Baton 0.1.0.
@@ -71,9 +71,9 @@ export type FromAuthority =
   /** ID9: another process of this node asks for a session from `place`. Sent only to processes with an instance id, which answer `here` at once. */
   | { readonly t: 'twin'; readonly question: string; readonly place: string }
 
-/** Splits notices into frames of at most `LIMITS.noticesPerFrame`. Changes of the members are left out: they are too large, and go by HTTP (MB42). */
+/** Splits notices into frames of at most `LIMITS.noticesPerFrame`. Those of the chain are left out: they are too large, and go by HTTP (MB42). */
 export function noticeFrames(lines: readonly Jws[]): readonly NoticesFrame[] {
-  const notices = lines.filter((line) => !isChangeNotice(line))
+  const notices = lines.filter((line) => !isChainNotice(line))
   const frames: NoticesFrame[] = []
   for (let at = 0; at < notices.length; at += LIMITS.noticesPerFrame) {
     frames.push({ t: 'notices', notices: notices.slice(at, at + LIMITS.noticesPerFrame) })

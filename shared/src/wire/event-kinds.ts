@@ -16,6 +16,7 @@ export type IdentityEventKind =
   | 'attempts-limited'
   | 'notice'
   | 'members-changed'
+  | 'chain-continued'
 
 /** The compiler reports a missing kind. */
 const KINDS: { readonly [Kind in RegistryEventKind | IdentityEventKind]: true } = {
@@ -77,6 +78,7 @@ const KINDS: { readonly [Kind in RegistryEventKind | IdentityEventKind]: true } 
   'attempts-limited': true,
   notice: true,
   'members-changed': true,
+  'chain-continued': true,
 }
 
 export const EVENT_KINDS = Object.keys(KINDS) as readonly (keyof typeof KINDS)[]

@@ -9,7 +9,7 @@ import { operate } from '../../support/e2e/operator.ts'
 const CLUSTERS = ['c1', 'c2']
 const SLOWLY = { timeout: 60_000, interval: 500 }
 
-test('[RG6, RC4, CLI9] baton recovery continue lets the other side go on, and the lost nodes return only by a rebuild', async () => {
+test('[RG6, RC4, RC5, CLI9] baton recovery continue lets the other side go on, and the lost nodes return only by a rebuild', async () => {
   const network = await E2eNetwork.start({ clusters: [2, 2], preset: 'metro', policy: { recoverAfterMs: 5_000 } })
   onTestFinished(() => network.stop())
   const goOn = (cluster: string, ...options: string[]) =>
@@ -41,6 +41,7 @@ test('[RG6, RC4, CLI9] baton recovery continue lets the other side go on, and th
   await write(left, 'after')
   expect(await network.client(left).query('record/kept')).toMatchObject({ value: { value: 'v' } })
   expect(await network.client(left).query('record/given-up')).toMatchObject({ value: null })
+  for (const node of left) await expect.poll(() => network.logOf(node), SLOWLY).toContain('"chain-continued"')
 
   for (const node of lost) {
     network.start(node)

@@ -1,6 +1,7 @@
 import { ARBITER_MUTANTS } from './arbiter-mutants.ts'
 import { AUDIT_MUTANTS } from './audit-mutants.ts'
 import { CONSENSUS_MUTANTS } from './consensus-mutants.ts'
+import { CONTINUATION_MUTANTS } from './continuation-mutants.ts'
 import { ELECTION_MUTANTS } from './election-mutants.ts'
 import { FIRST_START_MUTANTS } from './first-start-mutants.ts'
 import { GUARD_MUTANTS } from './guard-mutants.ts'
@@ -31,6 +32,7 @@ export const MUTANTS: readonly Mutant[] = [
   ...FIRST_START_MUTANTS,
   ...POLICY_MUTANTS,
   ...MEMBER_MUTANTS,
+  ...CONTINUATION_MUTANTS,
   ...LEDGER_MUTANTS,
   ...PLACEMENT_MUTANTS,
 ]

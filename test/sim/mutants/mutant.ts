@@ -20,6 +20,8 @@ export interface Mutant {
   readonly ofArbiterNodes?: boolean
   /** A defect that shows only when the members change. Every other one is tried without such changes. */
   readonly ofChanges?: boolean
+  /** A defect that shows only when blocks are given up. */
+  readonly givingUp?: boolean
 }
 
 export interface Wanted {

@@ -14,6 +14,7 @@ import { FAULT_KINDS, type FaultKind } from '../faults/kinds.ts'
 import { WIDE_MBIT } from '../faults/narrow-wires.ts'
 import { Stage } from '../faults/stage.ts'
 import { Traitors } from '../faults/traitors.ts'
+import { giveUpAndJudge } from '../giving-up/judge.ts'
 import { strikeAndJudge } from '../staying/judge.ts'
 import { makeChanges } from './changes.ts'
 import { becomesWhole, neverFounded, type Timing } from './liveness.ts'
@@ -121,20 +122,21 @@ function runWorld(spec: RunSpec, { failsQuietly = false }: RunOptions): RunResul
   if (founded) {
     world.run(spec.calmMs, broke)
     world.vote()
-    areChangesMade = makeChanges(world, new Random(seed * 16 + 9), spec)
+    if (spec.givesUp === undefined) areChangesMade = makeChanges(world, new Random(seed * 16 + 9), spec)
     clients.start()
-    if (spec.rules4 === true) playRival(world, new Random(seed * 16 + 11), spec.safetyMs)
+    if (spec.rules4 === true && spec.givesUp === undefined) playRival(world, new Random(seed * 16 + 11), spec.safetyMs)
     engines?.start()
     engines?.confirmFencing()
     for (const [kind, rate] of Object.entries(faults)) strikeOften(stage, kind as FaultKind, rate, seed)
     world.run(spec.safetyMs, broke)
   }
   const verdict = founded && spec.staying === true ? strikeAndJudge(stage, seed, spec.strikes) : null
+  const differs = founded && spec.givesUp !== undefined ? giveUpAndJudge(stage, seed, spec.givesUp) : null
   stage.end()
-  const isRepaired = founded && spec.liveness && verdict === null && !broke()
+  const isRepaired = founded && spec.liveness && verdict === null && spec.givesUp === undefined && !broke()
   const liveness = !isRepaired ? null : becomesWhole(world, { clients, areChangesMade }, spec)
   const { excused, fallbacks } = world.watch
-  const stuck = founded ? (liveness?.stuck ?? verdict?.stuck ?? null) : neverFounded(world)
+  const stuck = founded ? (liveness?.stuck ?? verdict?.stuck ?? differs) : neverFounded(world)
   world.watch.recount()
   const violations = [...world.watch.breaches, ...(stuck?.sentences ?? [])]
   return {

@@ -1,8 +1,10 @@
 /** What one seed runs. All draws are made here, in an order in which later additions do not change older draws. */
+
 import { LIMITS } from '@baton/shared/base/limits'
 import type { PlannedChange } from '../../support/world/plan.ts'
 import { Random } from '../../support/world/random.ts'
 import { DRAWN_APART, FAULT_KINDS, type FaultKind, NEVER_DRAWN } from '../faults/kinds.ts'
+import type { GivingUp } from '../giving-up/spec.ts'
 import { aimedFaults, aimedNetwork, SIGNS_EVERY_MS } from './aim.ts'
 import { drawChanges } from './changes.ts'
 
@@ -72,6 +74,8 @@ export interface RunSpec {
   readonly staying?: boolean
   /** The kinds of faults that stay, in their order; default: drawn ones. */
   readonly strikes?: readonly string[]
+  /** The seed gives up blocks, and `giving-up/judge.ts` makes its changes and judges it. */
+  readonly givesUp?: GivingUp
   readonly layout?: 'two-company' | 'four-company'
   /** Continues after the first broken invariant, to show the consequences. */
   readonly goesOn?: boolean

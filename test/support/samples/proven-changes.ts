@@ -1,22 +1,26 @@
 /** Changes of the members with real proofs, without a chain: the voters' masters sign a header that announces each change. */
 
+import { encodeCanonical } from '@baton/shared/base/codec/cbor'
 import { signEd25519 } from '@baton/shared/base/crypto/ed25519'
 import { sha256 } from '@baton/shared/base/crypto/hash-node'
 import { type KeyPair, keyPairFromSeed } from '@baton/shared/base/crypto/keys'
 import type { ClusterId, Height, Jws, NodeId, Round } from '@baton/shared/base/ids'
 import type { Result } from '@baton/shared/base/result'
 import { applyMasterships, emptyTokens } from '@baton/shared/core/chain/blocks/tokens'
+import { credentialsHash } from '@baton/shared/core/chain/codec/block'
 import { encodeHeader } from '@baton/shared/core/chain/codec/block-header'
 import { encodeCertificate } from '@baton/shared/core/chain/codec/certificate'
 import { encodeChangeProof } from '@baton/shared/core/chain/proofs/change-proof'
+import { writeDecidedHeader } from '@baton/shared/core/chain/proofs/decided-header'
 import type { Genesis, GenesisCluster } from '@baton/shared/formats/genesis/genesis'
 import { membersOfGenesis } from '@baton/shared/formats/genesis/schema'
 import type { Change } from '@baton/shared/formats/members/change'
-import { type MemberList, newestSet, nextChange } from '@baton/shared/formats/members/member-list'
+import { listUpTo, type MemberList, newestSet, nextChange } from '@baton/shared/formats/members/member-list'
 import { withChange } from '@baton/shared/formats/members/next-set'
 import type { Grant, Mastership, NodeCertificate } from '@baton/shared/formats/statements/types'
 import { voteSignBytes } from '@baton/shared/formats/votes/codec'
 import { changeNotice } from '@baton/shared/trust/change-notice'
+import { continuationNotice } from '@baton/shared/trust/continuation-notice'
 import { signStatement } from '@baton/shared/trust/statements'
 
 /** `authority`, `owner c1`, `node c1-a`: the same name always gives the same key. */
@@ -43,6 +47,8 @@ export class ProvenChanges {
   members: MemberList
   /** Of all changes so far. */
   readonly lines: Jws[] = []
+  /** Of all masters. Those above 1 are recovering ones. */
+  #epoch = 1
 
   constructor(genesis: Genesis) {
     this.members = membersOfGenesis(sha256, genesis)
@@ -66,19 +72,47 @@ export class ProvenChanges {
     ]
   }
 
+  /** All members recover, and continue the chain from this block. Returns the proof of that. @param named the members whose tokens the block names first */
+  async continueFrom(
+    height: number,
+    deciding: Deciding & { readonly named?: readonly ClusterId[] } = {},
+  ): Promise<Jws> {
+    this.members = listUpTo(this.members, height)
+    this.lines.length = this.members.changes.length
+    this.#epoch += 1
+    const { header, named } = await this.#decided(this.members, (height + 1) as Height, deciding)
+    const pairs = named.map(({ grant, certificate }) => [grant, certificate])
+    return continuationNotice(encodeCanonical([writeDecidedHeader(header), pairs]))
+  }
+
   /** A proof for the next change, which is not executed. */
-  async draft(what: Change['what'], { by, time = 1_000, keys = {} }: Deciding = {}) {
-    const { network, genesis } = this.members
-    const { from, voters, everyone } = newestSet(this.members)
+  async draft(what: Change['what'], deciding: Deciding = {}) {
+    const { from, voters } = newestSet(this.members)
+    const { time = 1_000 } = deciding
     const executed = { change: nextChange(this.members, what), height: (from + 9) as Height, time, signers: voters }
     const after = sure(withChange(sha256, this.members, executed))
-    const height = (executed.height + 1) as Height
+    const { header: announcement } = await this.#decided(after, (executed.height + 1) as Height, deciding)
+    return { line: changeNotice(encodeChangeProof({ executed, announcement })), after }
+  }
+
+  async #decided(after: MemberList, height: Height, how: Deciding & { readonly named?: readonly ClusterId[] }) {
+    const { by, time = 1_000, keys = {} } = how
+    const { network, genesis } = this.members
+    const { voters, everyone } = newestSet(this.members)
     const named = (name: string) => keyOf(keys[name] ?? name)
     const deciding = by ?? voters.filter((voter) => !everyone.find(({ cluster }) => cluster === voter)?.arbiter)
     const masters = await Promise.all(deciding.map((cluster) => this.#founder(cluster, named)))
     const seated = masters.filter(({ cluster }) => voters.includes(cluster))
     const tokens = sure(applyMasterships(sha256, emptyTokens(sha256, after, height), seated)).hash
-    const hashes = { previous: genesis, transactionsRoot: genesis, credentials: genesis, result: genesis }
+    const first = seated
+      .filter(({ cluster }) => how.named?.includes(cluster) ?? true)
+      .map(({ credential }) => credential)
+    const hashes = {
+      previous: genesis,
+      transactionsRoot: genesis,
+      credentials: credentialsHash(sha256, first),
+      result: genesis,
+    }
     const header = encodeHeader({ network, height, time, proposer: voters[0]!, tokens, lastCommit: genesis, ...hashes })
     const decided = { height, round: 0 as Round, block: sha256(header) }
     const votes = masters.map(async ({ cluster, generation, epoch, node }) => {
@@ -91,8 +125,7 @@ export class ProvenChanges {
       }
     })
     const certificate = encodeCertificate({ ...decided, votes: await Promise.all(votes), credentials: [] })
-    const announcement = { header, certificate, credentials: seated.map(({ credential }) => credential) }
-    return { line: changeNotice(encodeChangeProof({ executed, announcement })), after }
+    return { header: { header, certificate, credentials: seated.map(({ credential }) => credential) }, named: first }
   }
 
   async #founder(cluster: ClusterId, named: (name: string) => Promise<KeyPair>): Promise<Mastership> {
@@ -101,10 +134,10 @@ export class ProvenChanges {
     const { publicKey: key } = await named(`node ${node}`)
     const granted = {
       generation: 0,
-      epoch: 1,
+      epoch: this.#epoch,
       version: 1,
       syncSet: [node],
-      recovering: false,
+      recovering: this.#epoch > 1,
       coming: null,
       nonce: 'n',
     }
@@ -114,7 +147,15 @@ export class ProvenChanges {
       grant: await signStatement('grant', grant, (await named('authority')).privateKey, this.members.boundTo),
       certificate: await signStatement('certificate', certificate, (await named(`owner ${cluster}`)).privateKey),
     }
-    return { cluster, generation: grant.generation, epoch: grant.epoch, node, key, recovering: false, credential }
+    return {
+      cluster,
+      generation: grant.generation,
+      epoch: grant.epoch,
+      node,
+      key,
+      recovering: grant.recovering,
+      credential,
+    }
   }
 }
 

@@ -3,6 +3,7 @@
 import { restoreWaits } from '@baton/shared/core/mastership/registry/eligibility/restore-best'
 import type { Registry } from '@baton/shared/core/mastership/registry/types'
 import { isLeading } from '@baton/shared/core/node/state'
+import { isChangeNotice } from '@baton/shared/trust/change-notice'
 import type { World } from './world.ts'
 
 /** All breaches so far, including those that a recount finds now, and a contradiction that a fallback excuses. */
@@ -53,7 +54,7 @@ export function unsettled(world: World): readonly string[] {
     for (const { node, alive, state, proofs } of hosts) {
       if (!alive) found.push(`${node} is down`)
       else if (state.log.resync !== null) found.push(`${node} must re-sync: ${state.log.resync}`)
-      else if (proofs.length < changes) found.push(`${node} lacks the proof of a change`)
+      else if (proofs.filter(isChangeNotice).length < changes) found.push(`${node} lacks the proof of a change`)
     }
   }
   if (world.directory.proofs.changes().length < changes) found.push('the directory lacks the proof of a change')

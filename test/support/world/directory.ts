@@ -133,7 +133,9 @@ export class WorldDirectory {
     this.#isTakingProofs = true
     schedule.after(PROOF_MS * draw() ** 4, () => {
       this.#isTakingProofs = false
+      const { continued } = this.proofs.known
       if (!up() || !this.proofs.take(lines)) return
+      if (this.proofs.known.continued !== continued) return this.restart()
       this.#step({ kind: 'members', members: this.proofs.known.longest })
       for (const master of this.#masters.values()) this.#step(master)
     })

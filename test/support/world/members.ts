@@ -6,6 +6,7 @@ import { isLeading, type NodeState, tipHeight } from '@baton/shared/core/node/st
 import type { MemberAction, Motion } from '@baton/shared/formats/members/change'
 import { type MemberList, memberIn, newestSet, nextChange } from '@baton/shared/formats/members/member-list'
 import { ownerKeyOf } from '../rival.ts'
+import type { Host } from './host.ts'
 import { ownerOf } from './network.ts'
 import { type Plan, type PlannedChange, plannedVoters, tolerates } from './plan.ts'
 import { keyOf } from './statements.ts'
@@ -18,6 +19,8 @@ const AGAIN_MS = 300
 export class WorldMembers {
   /** The voters before and after each planned change. */
   readonly plannedVoters: readonly (readonly string[])[]
+  /** Hosts whose chain the owners do not look at, because it is lost. */
+  readonly lost = new Set<Host>()
   readonly #world: World
   #sent = 0
 
@@ -97,6 +100,7 @@ export class WorldMembers {
 
   furthest(): NodeState {
     return [...this.#world.hosts.values()]
+      .filter((host) => !this.lost.has(host))
       .map(({ state }) => state)
       .reduce((a, b) => (tipHeight(b) > tipHeight(a) ? b : a))
   }

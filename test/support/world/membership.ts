@@ -3,8 +3,12 @@
  * a newcomer runs before it has the proof of its admission (MB46). Until then it has links only within its cluster.
  */
 
+import { sha256 } from '@baton/shared/base/crypto/hash-node'
 import type { Jws, NodeId } from '@baton/shared/base/ids'
-import { directoryTask, linesAfter } from '@baton/shared/core/membership/exchange'
+import { directoryTask, linesAfter, linesForDirectory } from '@baton/shared/core/membership/exchange'
+import { continuationsHash } from '@baton/shared/core/membership/history'
+import { continuationsOf, type KnownMembers } from '@baton/shared/core/membership/known-members'
+import type { NodeSend } from '@baton/shared/core/node/io'
 import { knownCredentials } from '@baton/shared/core/node/mastership/mastership'
 import { isLeading } from '@baton/shared/core/node/state'
 import type { MemberList } from '@baton/shared/formats/members/member-list'
@@ -47,6 +51,7 @@ export class WorldMembership {
     this.#processes.set(host, new NodeMembers(host, this.#founders))
     this.#world.watch.membership.began(host, this.of(host).members)
     if (this.#revokedInCluster(host).length > 0) this.#tellRevoked(host)
+    this.of(host).tellContinuations()
     const look = () => {
       this.#take(host, this.of(host).proofsInChain())
       this.#askDirectory(host)
@@ -56,12 +61,13 @@ export class WorldMembership {
     this.#later(host, LOOK_MS, look)
   }
 
-  executed(host: Host, height: number): void {
+  executed(host: Host, executed: Extract<NodeSend, { kind: 'executed' }>): void {
+    const { height } = executed.block.header
     const own = this.of(host)
     const isNew = own.executed(height)
     this.#world.watch.membership.executed(host, height)
     if (isNew) this.#changed(host)
-    this.#take(host, own.proofsInChain())
+    this.#take(host, [...own.proofsInChain(), ...own.continuationIn(executed)])
   }
 
   /**
@@ -87,7 +93,8 @@ export class WorldMembership {
   }
 
   linkOpened(host: Host, peer: Host): void {
-    for (const message of this.of(host).offers.announcement()) this.#links.send(host, peer.node, message)
+    const link = this.#links.linkOf(host, peer.node) ?? {}
+    for (const message of this.of(host).offers.announcement(link)) this.#links.send(host, peer.node, message)
   }
 
   onMembers(host: Host, from: NodeId, { changes, lines }: Members): void {
@@ -149,6 +156,13 @@ export class WorldMembership {
   #askDirectory(host: Host): void {
     const { directory } = this.#world
     if (host.session === null) return
+    const { known } = this.of(host).proofs
+    const hashOf = (one: KnownMembers) => continuationsHash(sha256, continuationsOf(one))
+    if (hashOf(known) !== hashOf(directory.proofs.known)) {
+      this.#later(host, REQUEST_MS, () => this.#take(host, directory.proofs.lines()))
+      directory.offerProofs(linesForDirectory(known, directory.proofs.changes().length))
+      return
+    }
     const task = directoryTask(this.of(host).proofs.changes(), directory.proofs.changes().length)
     if (task.kind === 'send') directory.offerProofs(task.proofs)
     else directory.fetchProofs(task.after, (lines) => this.#later(host, 0, () => this.#take(host, lines)))

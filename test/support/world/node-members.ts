@@ -5,29 +5,38 @@
 
 import { sha256 } from '@baton/shared/base/crypto/hash-node'
 import type { ClusterId, Jws } from '@baton/shared/base/ids'
+import type { Result } from '@baton/shared/base/result'
 import { storedChangeProofs } from '@baton/shared/core/chain/proofs/change-proof'
+import { areEnoughSigners, continuationProofAt, type TokenOf } from '@baton/shared/core/chain/proofs/continuation-proof'
 import { Departures } from '@baton/shared/core/membership/departures'
-import { ChangeOffers, type HeldLines } from '@baton/shared/core/membership/exchange'
+import { ChangeOffers, type HeldLines, linesForDirectory } from '@baton/shared/core/membership/exchange'
 import {
-  hasProof,
+  continuationsOf,
   type KnownMembers,
   knownAtFounding,
+  type ProvenContinuation,
+  whyOutvoted,
+  withContinuation,
   withList,
   withProof,
 } from '@baton/shared/core/membership/known-members'
 import { type LinkObjection, linkObjection } from '@baton/shared/core/membership/links'
-import { tipHeight } from '@baton/shared/core/node/state'
-import type { ExecutedChange } from '@baton/shared/formats/members/change'
+import type { NodeSend } from '@baton/shared/core/node/io'
+import { isGivenUp, tipHeight } from '@baton/shared/core/node/state'
 import { type MemberList, memberIn, newestSet } from '@baton/shared/formats/members/member-list'
 import type { NodeCertificate } from '@baton/shared/formats/statements/types'
-import { changeNotice, peekChangeNotice } from '@baton/shared/trust/change-notice'
+import { changeNotice, peekChangeNotice, provenChange } from '@baton/shared/trust/change-notice'
+import {
+  continuationNotice,
+  isContinuationNotice,
+  peekContinuationNotice,
+} from '@baton/shared/trust/continuation-notice'
 import type { Host } from './host.ts'
-import { keyOf } from './statements.ts'
+import { keyOf, openCredential } from './statements.ts'
 
 /** The proofs on the disk of a node or of the directory, and the members that follow from them. */
 export class StoredProofs implements HeldLines {
   known: KnownMembers
-  readonly #proofs: Jws[] = []
 
   constructor(founders: MemberList, lines: readonly Jws[] = []) {
     this.known = knownAtFounding(founders)
@@ -35,7 +44,16 @@ export class StoredProofs implements HeldLines {
   }
 
   changes(): readonly Jws[] {
-    return this.#proofs
+    return this.known.proofs.map(({ line }) => line)
+  }
+
+  continuations(): readonly Jws[] {
+    return this.known.continued.map(({ line }) => line)
+  }
+
+  /** All proofs, each after those that verify it. */
+  lines(): readonly Jws[] {
+    return linesForDirectory(this.known, 0)
   }
 
   /** Revocations and policies reach the nodes by their faults. */
@@ -43,17 +61,22 @@ export class StoredProofs implements HeldLines {
     return []
   }
 
-  /** True when the lines prove a further change. */
+  /** True when the lines prove something new. */
   take(lines: readonly Jws[]): boolean {
     const before = this.known
     for (const line of lines) {
-      const executed = readChange(line)
-      if (hasProof(this.known, executed)) continue
-      const known = withProof(sha256, this.known, executed)
-      if (known !== this.known) this.#proofs.push(line)
-      this.known = known
+      if (isContinuationNotice(line))
+        this.offer({ line, continuation: read(peekContinuationNotice(line, tokenOf)).payload })
+      else this.known = withProof(sha256, this.known, provenChange(read(peekChangeNotice(line)), tokenOf))
     }
     return this.known !== before
+  }
+
+  /** A continuation whose signatures are valid. */
+  offer(proven: ProvenContinuation): void {
+    const { continuation } = proven
+    const isSigned = areEnoughSigners(this.known.longest, continuation.height, continuation.signers)
+    if (isSigned && whyOutvoted(this.known, continuation) === null) this.known = withContinuation(this.known, proven)
   }
 }
 
@@ -68,7 +91,6 @@ export class NodeMembers {
     this.proofs = proofs
     this.offers = new ChangeOffers(proofs)
     this.#host = host
-    host.proofs = proofs.changes()
     proofs.known = withList(proofs.known, host.state.chain.members)
     this.#departures = new Departures({
       cluster: host.cluster,
@@ -107,7 +129,7 @@ export class NodeMembers {
   executed(height: number): boolean {
     const { proofs } = this
     const before = proofs.known
-    proofs.known = withList(before, this.#host.state.chain.members)
+    if (!isGivenUp(this.#host.state)) proofs.known = withList(before, this.#host.state.chain.members)
     this.#departures.notice(height)
     return proofs.known !== before
   }
@@ -116,19 +138,40 @@ export class NodeMembers {
   proofsInChain(): readonly Jws[] {
     const { state, store } = this.#host
     const known = this.proofs.changes().length
-    return known >= state.chain.members.changes.length ? [] : [...storedChangeProofs(store, known)].map(changeNotice)
+    return known >= state.chain.members.changes.length || isGivenUp(state)
+      ? []
+      : [...storedChangeProofs(store, known)].map(changeNotice)
   }
 
-  /** True when the lines prove a further change. */
+  /** The continuation that this executed block proves, if any. */
+  continuationIn(executed: Extract<NodeSend, { kind: 'executed' }>): readonly Jws[] {
+    const { state, store } = this.#host
+    const proof = continuationProofAt({ hash: sha256, reader: store, tokenOf }, state.chain.members, executed)
+    return proof === null ? [] : [continuationNotice(proof)]
+  }
+
+  /** True when the lines prove something new. */
   take(lines: readonly Jws[]): boolean {
-    const isNew = this.proofs.take(lines)
-    if (isNew) this.#departures.notice()
-    return isNew
+    const { continued } = this.proofs.known
+    if (!this.proofs.take(lines)) return false
+    this.#host.proofs = this.proofs.lines()
+    this.#departures.notice()
+    if (this.proofs.known.continued !== continued) this.tellContinuations()
+    return true
+  }
+
+  tellContinuations(): void {
+    const continuations = continuationsOf(this.proofs.known)
+    if (continuations.length > 0) this.#host.feed({ kind: 'continued', continuations })
   }
 }
 
-function readChange(line: Jws): ExecutedChange {
-  const read = peekChangeNotice(line)
-  if (!read.ok) throw new Error(read.why)
-  return read.value.payload
+const tokenOf: TokenOf = (credential) => {
+  const { cluster, generation, epoch, recovering } = openCredential(credential)!.mastership
+  return { cluster, generation, epoch, recovering }
+}
+
+function read<Value>(result: Result<Value>): Value {
+  if (!result.ok) throw new Error(result.why)
+  return result.value
 }

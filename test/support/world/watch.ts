@@ -81,17 +81,20 @@ export class Watch {
   /** Clusters with two copies of a node. Nothing within them is checked, only the chain of the other clusters. */
   readonly #lying = new Set<ClusterId>()
 
+  #isOneChain = true
+
   readonly #now: () => number
 
   constructor(ports: WatchPorts) {
     this.#now = ports.now
     const breach = (invariant: InvariantName, sentence: string) => {
-      if (this.excused === null) this.found.push({ at: ports.now(), invariant, sentence })
+      const holds = this.#isOneChain || invariant === 'no node stops on its own assertion'
+      if (this.excused === null && holds) this.found.push({ at: ports.now(), invariant, sentence })
     }
     this.voters = new Voters(ports.founders, breach)
     const scene: Scene = { ...ports, voters: this.voters, breach }
     const contradicts: Contradicts = (invariant, sentence, a, b) => {
-      if (this.#ends.excuses(a, b)) this.excused ??= { at: ports.now(), invariant, sentence }
+      if (this.#isOneChain && this.#ends.excuses(a, b)) this.excused ??= { at: ports.now(), invariant, sentence }
       else scene.breach(invariant, sentence)
     }
     this.membership = new Membership(scene)
@@ -145,6 +148,11 @@ export class Watch {
 
   get signatures(): number {
     return this.#acts.signatures
+  }
+
+  /** RC5: operators give up blocks. The invariants are those of one chain, so the caller judges what follows. */
+  givesUpBlocks(): void {
+    this.#isOneChain = false
   }
 
   lies(cluster: ClusterId): void {

@@ -187,7 +187,7 @@ export class World {
       perform: (host: Host, send: NodeSend) => {
         outbox.perform(host, send)
         this.engines?.take?.(host, send)
-        if (send.kind === 'executed') this.membership.executed(host, send.block.header.height)
+        if (send.kind === 'executed') this.membership.executed(host, send)
       },
       held: watch.held.bind(watch),
       stepped: (...[host, before, input, step]: Parameters<Watch['stepped']>) => {

@@ -121,7 +121,7 @@ export async function realNode() {
     send: () => false,
     clock: { now: () => world.now },
     log: { warn: (fields: unknown) => reported.push(fields) },
-    notices: { aboutKeys: () => [], all: () => [], trust },
+    notices: { aboutKeys: () => [], continuations: () => [], all: () => [], trust },
   })
   node.status('chain', chain.progress)
   node.status('split', () => undefined)

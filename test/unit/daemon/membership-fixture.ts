@@ -103,7 +103,11 @@ export async function opened() {
     orders = nodes.map((node) => ({ node }))
   }
   const authority = { tellNotices: (fresh: readonly Jws[]) => void told.push(fresh), learnAgain() {}, leave() {} }
-  const membership = await Membership.open(node, () => authority)
+  const membership = await Membership.open(
+    node,
+    () => authority,
+    () => {},
+  )
   return { node, membership, notices, dataFolder, masterships, open, terminated, sent, fed, told, refused, ordered }
 }
 

@@ -7,11 +7,11 @@ import { type Cut, hearCut, type Move, NEW_WITNESS } from '@baton/shared/core/ma
 import type { ChainedEvent } from '@baton/shared/core/mastership/registry/event-chain'
 import { formerMember, presentClusters } from '@baton/shared/core/membership/standing'
 import type { DiagnosisSummary } from '@baton/shared/formats/diagnosis-summary'
-import { type MemberSet, newestSet } from '@baton/shared/formats/members/member-list'
+import { type MemberSet, memberIn, newestSet } from '@baton/shared/formats/members/member-list'
 import { summaryOf } from '@baton/shared/insight/describe-diagnosis'
 import { diagnose } from '@baton/shared/insight/diagnosis'
 import type { LastResult, Overview } from '@baton/shared/insight/overview'
-import { isChangeNotice } from '@baton/shared/trust/change-notice'
+import { isChainNotice } from '@baton/shared/trust/continuation-notice'
 import { verifyCredential } from '@baton/shared/trust/credential'
 import { signStatement } from '@baton/shared/trust/statements'
 import { fittingMasters } from '@baton/shared/wire/master-table'
@@ -97,7 +97,7 @@ export class NetworkDirectory extends DurableObject<Env> implements DirectoryApi
     return this.#with(async (config) => {
       const taken = await this.#notices.take(statement, Date.now() as UnixMs, isPassedOn)
       if (taken.ok) {
-        if (taken.value.added && isChangeNotice(statement)) await this.#membersChanged(config)
+        if (taken.value.added && isChainNotice(statement)) await this.#membersChanged(config)
         this.#pushNotices(config)
         return taken
       }
@@ -245,14 +245,16 @@ export class NetworkDirectory extends DurableObject<Env> implements DirectoryApi
   /** Signs each version once. */
   async #table(config: Config): Promise<DirectoryTable> {
     const { version } = this.#masters
-    const { trust, count: notices, changes } = this.#notices
-    const { listed = [], left = [] } = Object.groupBy(this.#masters.listed(), ({ mastership }) =>
+    const { trust, count: notices, history } = this.#notices
+    // RC5: the admission of a cluster may be given up.
+    const admitted = this.#masters.listed().filter(({ mastership }) => memberIn(this.#members(), mastership.cluster))
+    const { listed = [], left = [] } = Object.groupBy(admitted, ({ mastership }) =>
       formerMember(trust, mastership.cluster) === null ? 'listed' : 'left',
     )
     const unsigned = { masters: listed.map(entryOf), former: left.map(entryOf), notices }
     if (this.#signed?.version === version) return { ...this.#signed, ...unsigned }
     const credentials = fittingMasters(listed.map(({ mastership }) => mastership.credential))
-    const payload = { network: config.genesis.network, version, masters: credentials, ...(changes > 0 && { changes }) }
+    const payload = { network: config.genesis.network, version, masters: credentials, ...history }
     const table = await signStatement('masterTable', payload, config.authority.privateKey)
     if (this.#signed === undefined || this.#signed.version < version) this.#signed = { version, table }
     return { version, table, ...unsigned }

@@ -1,8 +1,9 @@
 /** Joining, renewals and owners' notices. All requests are signed, so these routes need no authentication (ID3, ID8). */
 
 import * as id from '@baton/shared/base/id-schemas'
-import { pageOfChanges } from '@baton/shared/core/membership/exchange'
+import { newestLines, pageOfChanges } from '@baton/shared/core/membership/exchange'
 import { changeNoticeSchema, isChangeNotice } from '@baton/shared/trust/change-notice'
+import { continuationNoticeSchema, isChainNotice, isContinuationNotice } from '@baton/shared/trust/continuation-notice'
 import { createRoute, type OpenAPIHono, z } from '@hono/zod-openapi'
 import { sourceOf } from '../source.ts'
 import { type AppContext, answered, authorityOf, directoryOf } from './context.ts'
@@ -111,16 +112,26 @@ const change = createRoute({
   ...notice,
   path: '/v1/networks/{network}/changes',
   summary:
-    'Submit the proof that the chain has executed the next change of the members. Nodes do this by themselves (MB42).',
+    'Submit the proof that the chain has executed the next change of the members, or continues from a block. Nodes do this by themselves (MB42, RC5).',
   request: {
     params: networkPath,
-    body: { required: true, ...json('Proof', z.object({ statement: changeNoticeSchema }).openapi('ChangeProof')) },
+    body: {
+      required: true,
+      ...json(
+        'Proof',
+        z.object({ statement: z.union([changeNoticeSchema, continuationNoticeSchema]) }).openapi('ChangeProof'),
+      ),
+    },
   },
 })
 
 const noticesSchema = z.object({
   notices: z.array(z.string()),
   changes: z.array(z.string()).optional().openapi({ description: 'Proofs of changes of the members, by number.' }),
+  continuations: z
+    .array(z.string())
+    .optional()
+    .openapi({ description: 'Proofs of continuations of the chain, by height.' }),
   moreChanges: z.boolean().optional().openapi({ description: 'Ask again with a higher `after`.' }),
 })
 
@@ -164,6 +175,8 @@ export function identityRoutes(app: OpenAPIHono<AppContext>): void {
     const wanted = all.filter(isChangeNotice).slice(context.req.valid('query').after)
     const page = pageOfChanges(wanted)
     const changes = page.length === 0 ? {} : { changes: [...page], moreChanges: page.length < wanted.length }
-    return context.json({ notices: all.filter((line) => !isChangeNotice(line)), ...changes }, 200)
+    const continuations = [...newestLines(all.filter(isContinuationNotice))]
+    const continued = continuations.length === 0 ? {} : { continuations }
+    return context.json({ notices: all.filter((line) => !isChainNotice(line)), ...changes, ...continued }, 200)
   })
 }

@@ -18,7 +18,7 @@ export interface Configured {
 
 let last: { readonly genesis: Hash; readonly members: MemberSet } | undefined
 
-/** Without a call. Former members are included, and no name is ever dropped. */
+/** Without a call. Former members are included. */
 export function knownMembers({ var: { config } }: Configured): MemberSet {
   return last?.genesis === config.genesisHash ? last.members : newestSet(config.trust.members)
 }
@@ -48,9 +48,13 @@ async function learnMembers(context: Configured): Promise<void> {
   const ofAuthority = async () => {
     const { cluster } = knownMembers(context).everyone[0]!
     const owners = await clusterAuthority(env, genesis.network, cluster).owners(cluster)
-    return owners.ok ? success(newestSet(owners.value.members)) : owners
+    if (!owners.ok) return owners
+    const [said, known] = [newestSet(owners.value.members), knownMembers(context)]
+    return success(said.number > known.number ? said : known)
   }
   const answer = await networkDirectory(env, genesis.network).members().catch(ofAuthority)
   if (!answer.ok) throw codedError(answer.code, answer.why)
-  if (answer.value.number > knownMembers(context).number) last = { genesis: genesisHash, members: answer.value }
+  // RC5: the directory may have given up changes, so its word counts also with a lower number.
+  if (answer.value.number >= newestSet(context.var.config.trust.members).number)
+    last = { genesis: genesisHash, members: answer.value }
 }

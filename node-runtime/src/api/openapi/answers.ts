@@ -270,6 +270,7 @@ const members = z.object({
 const masters = z.object({
   network: text,
   changes: count.optional().describe('How many changes of the members the node has executed.'),
+  continuations: z.array(text).optional().describe('What proves that the chain continues from an earlier block.'),
   masters: z.array(
     z.object({ cluster: text, ...token, node: text, recovering: flag, apiAddress: text.nullable(), credential }),
   ),

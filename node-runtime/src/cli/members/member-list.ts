@@ -1,4 +1,5 @@
 import { isoDate } from '@baton/shared/base/iso-date'
+import { type Continuation, describeContinuation } from '@baton/shared/formats/members/continuation'
 import { keysOf, type Member } from '@baton/shared/formats/members/member-list'
 import { describeEffect } from '@baton/shared/insight/describe-change'
 import type { MembersAnswer } from '../../api/node-service.ts'
@@ -13,17 +14,26 @@ import { askMembers, withNodes } from './nodes.ts'
 /** @throws BatonError as `withNodes` and `askMembers` */
 export async function memberList(options: Options['list']): Promise<void> {
   const genesis = options.genesis === undefined ? null : loadGenesis(options.genesis)
-  const answer = await withNodes(options, genesis, async (client): Promise<MembersAnswer> => {
-    if (genesis === null) return client.members()
-    const { answer: said, trust } = await askMembers(client, genesis)
-    return { ...said, changes: trust.members.changes }
-  })
+  const answer = await withNodes(
+    options,
+    genesis,
+    async (client): Promise<MembersAnswer & { continuations?: readonly Continuation[] }> => {
+      if (genesis === null) return client.members()
+      const { answer: said, trust } = await askMembers(client, genesis)
+      return {
+        ...said,
+        changes: trust.members.changes,
+        ...(trust.continuations?.length ? { continuations: trust.continuations } : {}),
+      }
+    },
+  )
   if (options.json) return printJson({ ...answer, verified: genesis !== null })
   const source =
     genesis === null
       ? 'All this is the word of one node. --genesis verifies the members and the changes that were made.'
       : 'The members and the changes that were made are verified from genesis.'
-  const parts = [memberLines(answer), madeLines(answer), openLines(answer), [source]]
+  const continued = (answer.continuations ?? []).map((one) => `${isoDate(one.time)}: ${describeContinuation(one)}.`)
+  const parts = [memberLines(answer), madeLines(answer), continued, openLines(answer), [source]]
   print(parts.flatMap((lines) => (lines.length === 0 ? [] : lines.join('\n'))).join('\n\n'))
 }
 

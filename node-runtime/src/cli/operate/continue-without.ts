@@ -51,6 +51,7 @@ function dangerFor(cluster: string): string {
   return [
     `${cluster} will vote again without its lost nodes. If enough members do this, the chain continues from the last block that their remaining nodes`,
     'have. Later blocks, which only the lost nodes have, are given up, although clients were told that they are decided.',
+    'So are the changes of the members in those blocks.',
     'If the lost nodes can be started again, do that instead: then nothing is lost.',
   ].join(' ')
 }

@@ -77,7 +77,7 @@ export function openMastership(
     log,
     notices: () => membership.notices(),
     onNotices: (taken) => membership.takeNotices(taken, null),
-    onChanges: (changes) => membership.changes.directoryHas(changes),
+    onChanges: (table) => membership.changes.directoryHas(table),
     onClusterNodes: (nodes) => membership.onClusterNodes(nodes),
     arbiterNode,
     twins: twins.authority,

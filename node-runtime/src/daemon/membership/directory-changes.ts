@@ -1,16 +1,19 @@
-/** MB42: gives the control plane the proofs of changes that it lacks, and fetches those that this node lacks. */
+/** MB42, RC5: gives the control plane the proofs that it lacks, and fetches those that this node lacks. */
 
 import { Backoff } from '@baton/shared/base/backoff'
+import { sha256 } from '@baton/shared/base/crypto/hash-node'
 import { messageOf } from '@baton/shared/base/errors'
-import type { Jws } from '@baton/shared/base/ids'
-import { directoryTask } from '@baton/shared/core/membership/exchange'
+import type { Hash, Jws } from '@baton/shared/base/ids'
+import { directoryTask, linesForDirectory } from '@baton/shared/core/membership/exchange'
+import { continuationsHash } from '@baton/shared/core/membership/history'
+import { continuationsOf } from '@baton/shared/core/membership/known-members'
 import { isChangeNotice } from '@baton/shared/trust/change-notice'
 import type { IdentityClient } from '../../setup/identity/identity-client.ts'
 import type { NodeNotices } from '../../setup/identity/node-notices.ts'
 import type { NoteObstacle } from '../status/background-work.ts'
 
 export interface DirectoryChangesPorts {
-  readonly notices: Pick<NodeNotices, 'changes'>
+  readonly notices: Pick<NodeNotices, 'changes' | 'known'>
   readonly client: Pick<IdentityClient, 'notice' | 'notices' | 'close'>
   /** Verifies and stores lines of the control plane. */
   readonly take: (lines: readonly Jws[]) => Promise<void>
@@ -25,6 +28,8 @@ export class DirectoryChanges {
   readonly #ports: DirectoryChangesPorts
   /** How many changes the directory has, as far as is known. */
   #there: number | null = null
+  /** The hash of its continuations. */
+  #continued: Hash | undefined
   readonly #retry = new Backoff(RETRY_PAUSES)
   #notBefore = 0
   #isBusy = false
@@ -34,11 +39,13 @@ export class DirectoryChanges {
   }
 
   /** From a master table. */
-  has(changes: number): void {
-    if (changes !== this.#there) this.#notBefore = 0
+  has(changes: number, continued?: Hash): void {
+    const isOther = continued !== this.#continued
+    if (changes !== this.#there || isOther) this.#notBefore = 0
+    this.#continued = continued
     this.#there = changes
     // Only one node has to send, so that can wait for `look`.
-    if (changes > this.#ports.notices.changes().length) void this.look()
+    if (isOther || changes > this.#ports.notices.changes().length) void this.look()
   }
 
   /** Never rejects. */
@@ -58,9 +65,33 @@ export class DirectoryChanges {
     this.#ports.client.close()
   }
 
+  /** RC5: for a node without a session, which gets no master table. Never rejects. */
+  async fetch(): Promise<void> {
+    const { client, take } = this.#ports
+    await client
+      .notices()
+      .then(take)
+      .catch(() => null)
+  }
+
+  #ownContinued(): Hash | undefined {
+    return continuationsHash(sha256, continuationsOf(this.#ports.notices.known))
+  }
+
+  /** With other continuations, the same number can stand for another change. The next master table shows what the directory has made of them. */
+  async #reconcile(there: number): Promise<string | null> {
+    const { notices, client, take } = this.#ports
+    await take(await client.notices())
+    if (this.#continued === this.#ownContinued()) return null
+    for (const line of linesForDirectory(notices.known, there)) await client.notice(line)
+    if (this.#continued === this.#ownContinued()) return null
+    return 'the control plane knows other continuations of the chain than this node'
+  }
+
   /** Resolves with why the two still differ, or null. */
   async #exchange(there: number): Promise<string | null> {
     const { notices, client, take } = this.#ports
+    if (this.#continued !== this.#ownContinued()) return this.#reconcile(there)
     const task = directoryTask(notices.changes(), there)
     if (task.kind === 'fetch') {
       const lines = await client.notices(task.after)

@@ -49,9 +49,8 @@ function fits(file: string): boolean {
 /** Resolves with why it has not answered, or null. */
 async function askControlPlane({ authorityUrl, genesis }: NodeConfig, notices: NodeNotices): Promise<string | null> {
   if (authorityUrl === null) return 'there is no control plane'
-  const lines = await new IdentityClient(authorityUrl, genesis.network)
-    .notices(notices.changes().length)
-    .catch(messageOf)
+  // RC5: all proofs, because a continuation among them may give up those that this node has.
+  const lines = await new IdentityClient(authorityUrl, genesis.network).notices().catch(messageOf)
   if (typeof lines === 'string') return lines
   await notices.take(lines)
   return null

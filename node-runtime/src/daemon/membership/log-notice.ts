@@ -1,15 +1,21 @@
 import { unreachable } from '@baton/shared/base/assert'
 import { isoDate } from '@baton/shared/base/iso-date'
 import type { Log } from '@baton/shared/base/log'
+import { describeContinuation } from '@baton/shared/formats/members/continuation'
 import { describeChange } from '@baton/shared/insight/describe-change'
 import type { AnyNotice } from '@baton/shared/trust/notice-book'
 
-/** Logs a notice of an owner or a change of the members, for the operator of this host. */
+/** Logs a notice of an owner or of the chain, for the operator of this host. */
 export function logNotice(log: Log, notice: AnyNotice): void {
   if (notice.kind === 'change') {
     const { change, height, signers } = notice.payload
     const fields = { event: 'members-changed', number: change.number, kind: change.what.kind, height, signers }
     log.warn(fields, describeChange(notice.payload))
+    return
+  }
+  if (notice.kind === 'continuation') {
+    const { height, block, next } = notice.payload
+    log.warn({ event: 'chain-continued', height, block, next }, describeContinuation(notice.payload))
     return
   }
   const { kind, payload } = notice

@@ -57,7 +57,7 @@ export class Membership {
   #hasStarted = false
 
   /** @throws BatonError STORAGE_FAILED, IDENTITY_INVALID */
-  static async open(node: Node, authority: () => Authority): Promise<Membership> {
+  static async open(node: Node, authority: () => Authority, restart: () => void): Promise<Membership> {
     const { config, identity, notices, clock, work, log } = node
     let membership: Membership | undefined
     const watch = await CertificateWatch.of(
@@ -72,12 +72,12 @@ export class Membership {
       },
       identity.certificateJws,
     )
-    membership = new Membership(node, authority, watch)
+    membership = new Membership(node, authority, watch, restart)
     await membership.addresses.sign(identity.certificateJws)
     return membership
   }
 
-  private constructor(node: Node, authority: () => Authority, watch: CertificateWatch) {
+  private constructor(node: Node, authority: () => Authority, watch: CertificateWatch, restart: () => void) {
     this.#node = node
     this.#authority = authority
     this.#watch = watch
@@ -86,6 +86,7 @@ export class Membership {
     this.changes = new MemberChanges(node, {
       take: (lines, from) => this.takeNotices(lines, from),
       onChange: () => this.#membersChanged(),
+      restart,
     })
     this.addresses = new SignedAddresses(node, {
       isRefused: (certificate) => this.objection(certificate) !== null,
@@ -344,7 +345,11 @@ export class Membership {
 
   #closeRefused(): void {
     const links = this.#node.links()
-    for (const { node, certificate } of links.open()) if (this.objection(certificate) !== null) links.terminate(node)
+    for (const { node, certificate } of links.open()) {
+      // RC5: the admission of its cluster may be given up.
+      const isAdmitted = this.#notices.trust.clusters.some(({ cluster }) => cluster === certificate.cluster)
+      if (!isAdmitted || this.objection(certificate) !== null) links.terminate(node)
+    }
   }
 
   #send(to: NodeId, roster: Roster): void {

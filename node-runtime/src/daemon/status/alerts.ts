@@ -5,7 +5,7 @@
 
 import { type Instant, sameToken } from '@baton/shared/base/ids'
 import type { NodeEvent } from '@baton/shared/core/node/io'
-import { isLeading, type NodeState, tipHeight } from '@baton/shared/core/node/state'
+import { isGivenUp, isLeading, type NodeState, tipHeight } from '@baton/shared/core/node/state'
 import type { NodeAlertCode } from '@baton/shared/insight/alerts'
 import { ALERT_CODES, ALERTS, hasTrait } from '@baton/shared/insight/alerts'
 import type { Node } from '../node.ts'
@@ -137,6 +137,12 @@ function alertShownBy(event: NodeEvent, then: NodeState): RaisedAlert | null {
         code: 'differs-from-network',
         why: `this node differs from the network at height ${event.height}: ${event.why}. It cannot become master: stop it, install the right program, and run baton rebuild`,
         lasts: ({ results }) => results.differing !== null,
+      }
+    case 'chain-given-up':
+      return {
+        code: 'differs-from-network',
+        why: `the blocks of this node from height ${event.height} on are not those of the network: ${event.why}. It cannot become master: stop it, and run baton rebuild`,
+        lasts: isGivenUp,
       }
     case 'differs-from-master': {
       const { token } = then.guard

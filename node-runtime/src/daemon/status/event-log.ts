@@ -227,6 +227,11 @@ export function describe(event: NodeEvent): Line {
         `this node differs from the network at height ${height}: ${why}`,
       )
     }
+    case 'chain-given-up': {
+      const { height, why } = event
+      const sentence = `the blocks of this node from height ${height} on are not those of the network: ${why}`
+      return line('error', 'chain-given-up', { height, why }, sentence)
+    }
     case 'differs-from-master': {
       const { height, own, master } = event
       const sentence = `the master of this cluster has another result at height ${height} than this node: certificates will show which of the two is wrong`

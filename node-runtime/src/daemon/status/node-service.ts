@@ -8,6 +8,7 @@ import { answerYielding } from '@baton/shared/core/chain/proofs/queries'
 import { electable } from '@baton/shared/core/mastership/election/candidates'
 import { unheldFor } from '@baton/shared/core/mastership/guard/held'
 import { durableIndex } from '@baton/shared/core/mastership/guard/state'
+import { newestLines } from '@baton/shared/core/membership/exchange'
 import { isCurrent, isLeading, type NodeState, tipHeight } from '@baton/shared/core/node/state'
 import { hasLeft } from '@baton/shared/core/node/voters'
 import { patienceMs } from '@baton/shared/formats/genesis/waits'
@@ -133,7 +134,16 @@ export function nodeService(host: Node, sources: ServiceSources): NodeService {
   return {
     operators,
     master,
-    masters: () => knownMasters(config, state(), links(), greetings, membership.book.peers(), notices.aboutKeys()),
+    masters: () =>
+      knownMasters(
+        config,
+        state(),
+        links(),
+        greetings,
+        membership.book.peers(),
+        notices.aboutKeys(),
+        newestLines(notices.continuations()),
+      ),
     readableTip() {
       driver.commitExecuted()
       return tipHeight(state())
@@ -180,6 +190,7 @@ export function knownMasters(
   { apiAddresses, ended }: Pick<Greetings, 'apiAddresses' | 'ended'>,
   peers: ReadonlyMap<NodeId, { readonly cluster: ClusterId }>,
   notices: readonly Jws[] = [],
+  continuations: readonly Jws[] = [],
 ): MastersAnswer {
   const listed = new Map((state.election.view?.members ?? []).map(({ node, apiAddress }) => [node, apiAddress]))
   const addressOf = (node: NodeId): string | null =>
@@ -211,5 +222,6 @@ export function knownMasters(
     ...(unseen.length === 0 ? {} : { unseen }),
     ...(notices.length === 0 ? {} : { notices }),
     ...(changes === 0 ? {} : { changes }),
+    ...(continuations.length === 0 ? {} : { continuations }),
   }
 }

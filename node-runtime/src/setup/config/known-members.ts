@@ -4,8 +4,8 @@ import type { Jws } from '@baton/shared/base/ids'
 import type { Genesis } from '@baton/shared/formats/genesis/genesis'
 import type { Member } from '@baton/shared/formats/members/member-list'
 import { newestSet } from '@baton/shared/formats/members/member-list'
-import { isChangeNotice, peekChangeNotice } from '@baton/shared/trust/change-notice'
-import { NoticeBook } from '@baton/shared/trust/notice-book'
+import { isChainNotice } from '@baton/shared/trust/continuation-notice'
+import { NoticeBook, peekAnyNotice } from '@baton/shared/trust/notice-book'
 import { storedNotices } from './stored-notices.ts'
 
 export interface KnownMembers {
@@ -20,7 +20,7 @@ export interface KnownMembers {
 
 /** @param dataFolder null when the file names none */
 export function membersInFolder(genesis: Genesis, dataFolder: string | null): KnownMembers {
-  const changes = linesIn(dataFolder).filter(isChangeNotice).map(peekChangeNotice)
+  const changes = linesIn(dataFolder).filter(isChainNotice).map(peekAnyNotice)
   const { members } = new NoticeBook(
     genesis,
     changes.flatMap((read) => (read.ok ? [read.value] : [])),

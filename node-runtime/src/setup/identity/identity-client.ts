@@ -6,7 +6,8 @@ import type { ClusterId, Jws, NetworkId } from '@baton/shared/base/ids'
 import { LIMITS } from '@baton/shared/base/limits'
 import type { Genesis } from '@baton/shared/formats/genesis/genesis'
 import { parseGenesis } from '@baton/shared/formats/genesis/schema'
-import { changeNoticeSchema, isChangeNotice } from '@baton/shared/trust/change-notice'
+import { changeNoticeSchema } from '@baton/shared/trust/change-notice'
+import { continuationsSchema, isChainNotice } from '@baton/shared/trust/continuation-notice'
 import { z } from 'zod'
 import { AuthorityHttp } from '../../platform/http/authority-http.ts'
 
@@ -46,6 +47,7 @@ const nodesSchema = z.object({
 const noticesSchema = z.object({
   notices: z.array(id.jws).max(LIMITS.notices),
   changes: z.array(changeNoticeSchema).max(LIMITS.changesPerPage).default([]),
+  continuations: continuationsSchema,
   moreChanges: z.boolean().default(false),
 })
 /** Limits the memory that a control plane can take. */
@@ -102,10 +104,10 @@ export class IdentityClient {
     return (await this.#http.ask(answer, path, { body: { renewal } })).certificate
   }
 
-  /** Sends a notice of an owner, or the proof of a change of the members. True when it was new. */
+  /** Sends a notice of an owner, or one of the chain. True when it was new. */
   async notice(statement: Jws): Promise<boolean> {
     const answer = z.object({ added: z.boolean() })
-    const path = `${this.#base}/${isChangeNotice(statement) ? 'changes' : 'notices'}`
+    const path = `${this.#base}/${isChainNotice(statement) ? 'changes' : 'notices'}`
     return (await this.#http.ask(answer, path, { body: { statement } })).added
   }
 
@@ -120,13 +122,13 @@ export class IdentityClient {
     return [...masters, ...former]
   }
 
-  /** The notices of owners, and the proofs of the changes of the members after number `after`. Nothing is verified. */
+  /** The notices of owners, the continuations, and the proofs of the changes of the members after number `after`. Nothing is verified. */
   async notices(after = 0): Promise<readonly Jws[]> {
     const lines = new Set<Jws>()
     for (let page = 0, known = after; page < CHANGE_PAGES_MAX; page++) {
       const path = `${this.#base}/notices${known === 0 ? '' : `?after=${known}`}`
-      const { notices, changes, moreChanges } = await this.#http.ask(noticesSchema, path)
-      for (const line of [...notices, ...changes]) lines.add(line)
+      const { notices, changes, continuations, moreChanges } = await this.#http.ask(noticesSchema, path)
+      for (const line of [...notices, ...changes, ...continuations]) lines.add(line)
       known += changes.length
       if (!moreChanges) break
     }

@@ -2,16 +2,20 @@
  * Owner notices and proven changes of the members at a node (ID8, MB42): stored in a file of the data folder, one per line, and synced before they count. They come from the authority and
  * from peers, and each is accepted only when it verifies.
  */
+
 import { closeSync, fsyncSync, openSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import type { ClusterId, Jws, UnixMs } from '@baton/shared/base/ids'
 import { linesAfter } from '@baton/shared/core/membership/exchange'
+import type { KnownMembers } from '@baton/shared/core/membership/known-members'
 import type { Genesis } from '@baton/shared/formats/genesis/genesis'
 import type { MemberList } from '@baton/shared/formats/members/member-list'
 import { STATEMENT_TYPES } from '@baton/shared/formats/statements/types'
+import { isChainNotice } from '@baton/shared/trust/continuation-notice'
 import {
   type AnyNotice,
   type BookTrust,
+  isOfOwner,
   NoticeBook,
   peekAnyNotice,
   type RefusedNotice,
@@ -35,7 +39,7 @@ export interface NodeNoticesPorts {
 export interface TakenNotices {
   /** Notices of owners that were not known before. */
   readonly fresh: readonly Jws[]
-  /** How many changes of the members have got their proof. */
+  /** How many changes of the members and continuations have got their proof. */
   readonly changes: number
   /** Notices that do not verify to their owner. */
   readonly refused: readonly RefusedNotice[]
@@ -45,8 +49,6 @@ export class NodeNotices {
   readonly #ports: NodeNoticesPorts
   readonly #file: string
   readonly #known = new Map<Jws, ClusterId>()
-  /** By number, without gaps. */
-  readonly #changes: Jws[] = []
   readonly #lines: Jws[] = []
   readonly #book: NoticeBook
 
@@ -78,7 +80,16 @@ export class NodeNotices {
 
   /** The proofs of the changes of the members, by number. */
   changes(): readonly Jws[] {
-    return this.#changes
+    return this.#book.changes()
+  }
+
+  /** The proofs of the continuations, by height. */
+  continuations(): readonly Jws[] {
+    return this.#book.continuations()
+  }
+
+  get known(): KnownMembers {
+    return this.#book.known
   }
 
   /** The notices about keys: a client needs them to verify masters. */
@@ -91,9 +102,10 @@ export class NodeNotices {
     return linesAfter(this, known)
   }
 
-  /** Notices and proofs in the order of their arrival, in which each verifies after those before it. */
+  /** Notices and proofs in the order of their arrival, in which each verifies after those before it. Without continuations, which older peers refuse. */
   inOrder(): readonly Jws[] {
-    return this.#lines
+    const proofs = new Set(this.changes())
+    return this.#lines.filter((line) => !isChainNotice(line) || proofs.has(line))
   }
 
   /** The notices of owners. */
@@ -120,7 +132,7 @@ export class NodeNotices {
     if (taken.length > 0) this.#append(taken.map(({ statement }) => statement))
     for (const one of taken) this.#add(one)
     for (const { notice } of taken) this.#ports.onTaken(notice)
-    const fresh = taken.flatMap(({ statement, notice }) => (notice.kind === 'change' ? [] : [statement]))
+    const fresh = taken.flatMap(({ statement, notice }) => (isOfOwner(notice) ? [statement] : []))
     return { fresh, changes: taken.length - fresh.length, refused }
   }
 
@@ -128,11 +140,13 @@ export class NodeNotices {
   #lacking(verified: readonly VerifiedNotice[]): readonly VerifiedNotice[] {
     const held = [...this.#known.values()]
     let clusters = this.trust.clusters.length
+    const ofChain = this.#book.takes(verified.flatMap(({ notice }) => (isOfOwner(notice) ? [] : notice)))
     return verified.filter(({ statement, notice }) => {
+      if (notice.kind === 'continuation') return ofChain.includes(notice)
       if (notice.kind === 'change') {
         const { number, what } = notice.payload.change
         if (what.kind === 'admit' && number > this.trust.members.changes.length) clusters += 1
-        return !this.#book.hasProof(notice)
+        return ofChain.includes(notice)
       }
       const { cluster } = notice.payload
       if (this.#known.has(statement) || !hasRoomForNotice(held, cluster, clusters)) return false
@@ -144,8 +158,7 @@ export class NodeNotices {
   #add({ statement, notice }: VerifiedNotice): void {
     this.#book.add(notice)
     this.#lines.push(statement)
-    if (notice.kind !== 'change') this.#known.set(statement, notice.payload.cluster)
-    else if (this.#book.provenChanges > this.#changes.length) this.#changes.push(statement)
+    if (isOfOwner(notice)) this.#known.set(statement, notice.payload.cluster)
   }
 
   #append(statements: readonly Jws[]): void {

@@ -4,12 +4,13 @@
  */
 
 import type { CurrentStep } from './current-step.ts'
+import { compareContinuations } from './log/given-up-chain.ts'
 import { tendSilent } from './log/keep-standby.ts'
 import { excuseRemoved } from './log/passed-sync-set.ts'
 import { readOwnLog } from './log/receive-log-transfer.ts'
 import { endResync } from './log/resync.ts'
 import { offerCandidates } from './log/sync-candidates.ts'
-import { pursueRestart, tellLogStatus } from './mastership/run-election.ts'
+import { pursueRestart, stopIfGivenUp, tellLogStatus } from './mastership/run-election.ts'
 import { tendFitness } from './peers/fitness.ts'
 import { sayRecovered } from './recovery/recovery.ts'
 import { keepNodes } from './restart/known-nodes.ts'
@@ -23,6 +24,8 @@ export function afterStep(step: CurrentStep, before: NodeState): void {
   if (hasNewMembers(before, step.state)) keepNodes(step)
   excuseRemoved(step)
   pursueRestart(step)
+  compareContinuations(step)
+  stopIfGivenUp(step)
   endResync(step)
   if (hasUrgentStatus(before, step.state)) tellLogStatus(step)
 

@@ -7,6 +7,7 @@ import type { ClusterId, Credential, Hash, Height, NodeId, Round, SiteId, Token,
 import type { HashFunction, Moment } from '../../base/step.ts'
 import type { NumberedPolicy } from '../../formats/genesis/cluster-policy.ts'
 import type { SignLock, SignPlace, SignRequest } from '../../formats/log/sign-state.ts'
+import type { Continuation } from '../../formats/members/continuation.ts'
 import type { Standing } from '../../formats/members/member-list.ts'
 import type { Lane, PeerMessage } from '../../formats/peer-messages.ts'
 import type { RegistryView } from '../../formats/registry-view.ts'
@@ -90,6 +91,8 @@ export type NodeInput =
   | { readonly kind: 'start'; readonly nonceSeed: string }
   /** The driver has stored a newer policy of some cluster (PO1). */
   | ({ readonly kind: 'policies' } & KnownPolicies)
+  /** RC5: all continuations that the driver has stored. */
+  | { readonly kind: 'continued'; readonly continuations: readonly Continuation[] }
   /** `untold`: the program of this peer is too old to say which acts it has seen (`ACTS_SINCE`). */
   | {
       readonly kind: 'link'
@@ -340,6 +343,8 @@ export type NodeEvent =
       readonly fault: BlockFault
       readonly why: string
     }
+  /** RC5: the network has given up this node's blocks from this height on. */
+  | { readonly kind: 'chain-given-up'; readonly height: Height; readonly why: string }
   /** GU4: this node and the master of its cluster have different results at this height. The next certificates show which of them is wrong. */
   | { readonly kind: 'differs-from-master'; readonly height: Height; readonly own: Hash; readonly master: Hash }
   | { readonly kind: 'catching-up'; readonly from: Height; readonly to: Height; readonly peer: NodeId }

@@ -44,6 +44,7 @@ import { noteArriving, noteSending } from './progress.ts'
 import { hearWitness, tendRecovery } from './recovery/recovery.ts'
 import { storeNodes } from './restart/known-nodes.ts'
 import { runRestart } from './restart/machine.ts'
+import { noteContinuations } from './results/results.ts'
 import { noteBar } from './results/verified.ts'
 import { isLeading, type NodeState } from './state.ts'
 
@@ -64,6 +65,9 @@ function handle(step: CurrentStep, input: NodeInput): void {
       return
     case 'policies':
       takePolicies(step, input)
+      return
+    case 'continued':
+      noteContinuations(step, input.continuations)
       return
     case 'link':
       changeLink(step, input)

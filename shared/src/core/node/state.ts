@@ -59,6 +59,11 @@ export function isCurrent(state: NodeState): boolean {
   return state.restart.phase.kind === 'current'
 }
 
+/** RC5: true once this node knows that the network has given up its last blocks. What it has executed is then not the state of the network. */
+export function isGivenUp(state: NodeState): boolean {
+  return state.results.givenUpFrom !== null
+}
+
 /** Height of the last executed block. */
 export function tipHeight(state: NodeState): Height {
   return state.chain.tip.height

@@ -176,6 +176,8 @@ export const masterTable = z.object({
   version: id.count,
   masters: z.array(credential).max(LIMITS.clusters),
   changes: id.count.optional(),
+  lastChange: z.object({ number: id.count, hash: id.hash, height: id.count }).optional(),
+  continued: id.hash.optional(),
 })
 
 export const joinToken = z.object({

@@ -258,6 +258,9 @@ export interface MasterTable {
   readonly masters: readonly Credential[]
   /** MB42: how many changes of the members the directory has. Missing: none. */
   readonly changes?: number | undefined
+  /** RC5: the last of these changes, and the hash of the directory's continuations. Missing: none, or a directory before 0.4.0. */
+  readonly lastChange?: { readonly number: number; readonly hash: Hash; readonly height: number } | undefined
+  readonly continued?: Hash | undefined
 }
 
 /** A short-lived right to issue certificates for one cluster. Signed by the owner; `key` is the token's own (ID3). */

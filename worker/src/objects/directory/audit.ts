@@ -7,7 +7,7 @@ import { assert } from '@baton/shared/base/assert'
 import type { Clock } from '@baton/shared/base/clock'
 import { sha256 } from '@baton/shared/base/crypto/hash-node'
 import type { EventBudget } from '@baton/shared/base/event-budget'
-import type { ClusterId, Height, Jws } from '@baton/shared/base/ids'
+import type { ClusterId, Hash, Height, Jws } from '@baton/shared/base/ids'
 import { brokenInvariants } from '@baton/shared/core/mastership/audit/invariants'
 import { createAudit, step } from '@baton/shared/core/mastership/audit/machine'
 import { decidedHeight } from '@baton/shared/core/mastership/audit/members'
@@ -20,6 +20,7 @@ import type {
   AuditWrite,
 } from '@baton/shared/core/mastership/audit/types'
 import type { WitnessContext } from '@baton/shared/core/mastership/placement/witness'
+import { continuationsHash } from '@baton/shared/core/membership/history'
 import { formerMember } from '@baton/shared/core/membership/standing'
 import { auditPolicyOf } from '@baton/shared/formats/genesis/audit'
 import type { AuditPolicy } from '@baton/shared/formats/genesis/audit-policy'
@@ -53,10 +54,12 @@ export interface AuditParts {
 
 export class Audit {
   readonly #parts: AuditParts
-  readonly #said = new SaidResults()
+  #said = new SaidResults()
   #state: AuditState
   /** Version of the master table that the machine knows. */
   #version = -1
+  /** Hash of the continuations that the machine has begun with. */
+  #continued: Hash | undefined
   /** What the machine's policy was made from. */
   #policyFrom: Partial<Record<'policyChanges' | 'members', unknown>> = {}
 
@@ -95,6 +98,7 @@ export class Audit {
     const { masters, trust } = this.#parts
     const { version } = masters
     if (version === this.#version) return []
+    if (continuationsHash(sha256, trust.continuations ?? []) !== this.#continued) this.#beginAnew()
     const present = masters.all().filter(({ cluster }) => formerMember(trust, cluster) === null)
     const inputs: readonly AuditInput[] = [
       { kind: 'members', members: trust.members ?? this.#state.members },
@@ -112,6 +116,14 @@ export class Audit {
    */
   take(verified: Verified, notes: readonly object[] = []): readonly AuditStep[] {
     return [...this.learnMasters(), ...this.#learnPolicy(), this.#step(verified, notes)]
+  }
+
+  /** RC5: results, errors and members may be those of blocks that are given up. */
+  #beginAnew(): void {
+    const { members = this.#state.members, continuations = [] } = this.#parts.trust
+    this.#state = createAudit(members, this.#policy(), this.#state.activeOrder)
+    this.#said = new SaidResults()
+    this.#continued = continuationsHash(sha256, continuations)
   }
 
   #learnPolicy(): readonly AuditStep[] {

@@ -1,11 +1,15 @@
 /** Stores the network's owner-signed notices and proven changes of the members, from any sender, and sends them to every authority until each has confirmed them (ID8, MB42). */
 
+import { sha256 } from '@baton/shared/base/crypto/hash-node'
 import type { ClusterId, Jws, UnixMs } from '@baton/shared/base/ids'
 import { isoDate } from '@baton/shared/base/iso-date'
 import { LIMITS } from '@baton/shared/base/limits'
 import { failure, type Result, success } from '@baton/shared/base/result'
+import { continuationsHash, lastChangeOf } from '@baton/shared/core/membership/history'
+import type { MasterTable } from '@baton/shared/formats/statements/types'
 import { STATEMENT_TYPES } from '@baton/shared/formats/statements/types'
 import type { BookTrust } from '@baton/shared/trust/notice-book'
+import { isOfOwner } from '@baton/shared/trust/notice-book'
 import { openWindow, recordingProblem } from '@baton/shared/trust/owner-keys'
 import { peekStatement, signStatement, typeOf } from '@baton/shared/trust/statements'
 import { EventLog } from '../../adapters/event-log.ts'
@@ -30,7 +34,7 @@ export class NoticeBoard {
   }
 
   get count(): number {
-    return this.#store.count
+    return this.#store.kept
   }
 
   /** The members, and the keys to verify statements with: configured ones, and owner keys recorded here (ID1). A live view. */
@@ -38,9 +42,11 @@ export class NoticeBoard {
     return this.#store.book.trust
   }
 
-  /** How many changes of the members are proven here. */
-  get changes(): number {
-    return this.#store.book.provenChanges
+  /** What the master table says about the proofs that are here. */
+  get history(): Pick<MasterTable, 'changes' | 'lastChange' | 'continued'> {
+    const lastChange = lastChangeOf(this.#store.book.known.proven)
+    const continued = continuationsHash(sha256, this.trust.continuations ?? [])
+    return { changes: lastChange?.number, lastChange, continued }
   }
 
   /**
@@ -57,8 +63,7 @@ export class NoticeBoard {
     const conflict = isNew ? this.#store.book.conflictOf(one.notice) : null
     if (conflict !== null) return conflict
     const added = one !== undefined && this.#store.add(one, at)
-    if (added || one === undefined || one.notice.kind === 'change' || this.#store.has(statement))
-      return success({ added })
+    if (added || one === undefined || !isOfOwner(one.notice) || this.#store.has(statement)) return success({ added })
     return failure(
       'BAD_REQUEST',
       `${one.notice.payload.cluster} has no place left among the ${LIMITS.notices} notices of the network`,
@@ -106,12 +111,12 @@ export class NoticeBoard {
 
   /** Never rejects. Unconfirmed clusters stay `missing`. */
   async push(clusters: readonly ClusterId[], authorityOf: (cluster: ClusterId) => AuthorityApi): Promise<void> {
-    const statements = this.#store.all()
+    const [statements, { count }] = [this.#store.all(), this.#store]
     await Promise.all(
       this.missing(clusters).map(async (cluster) => {
         try {
           const answer = await authorityOf(cluster).notices(cluster, statements)
-          if (answer.ok) this.#confirmed(cluster, statements.length)
+          if (answer.ok) this.#confirmed(cluster, count)
         } catch (error) {
           console.warn('an authority could not be reached', cluster, error)
         }

@@ -8,7 +8,7 @@ import type { SilenceElsewhere, UnsignedRequest } from '@baton/shared/core/maste
 import type { NodeInput } from '@baton/shared/core/node/io'
 import type { EngineReport } from '@baton/shared/formats/engine-report'
 import type { RegistryView } from '@baton/shared/formats/registry-view'
-import type { Claim, Reshape } from '@baton/shared/formats/statements/types'
+import type { Claim, MasterTable, Reshape } from '@baton/shared/formats/statements/types'
 import type { Trust } from '@baton/shared/trust/authority-keys'
 import { boundTo } from '@baton/shared/trust/binding'
 import { peekStatement, signStatement, signStatementWith, verifyStatement } from '@baton/shared/trust/statements'
@@ -40,7 +40,7 @@ export interface AuthorityBridgePorts {
   readonly notices: () => readonly Jws[]
   readonly onNotices: (notices: readonly Jws[]) => Promise<void>
   /** MB42: how many changes of the members the control plane says it has. */
-  readonly onChanges?: (changes: number | 'more') => void
+  readonly onChanges?: (table: MasterTable | 'more') => void
   /** Called with the nodes of the cluster, at every change. */
   readonly onClusterNodes: (nodes: RegistryView['members']) => Promise<void>
   /**
@@ -270,7 +270,7 @@ export class AuthorityBridge implements ControlLinkHandler, Arbiter {
     const { genesis, credentials, enqueue, log } = this.#ports
     // Unverified, because the key that has signed the table may need these changes.
     const said = peekStatement('masterTable', jws)
-    if (said.ok) this.#ports.onChanges?.(said.payload.changes ?? 0)
+    if (said.ok) this.#ports.onChanges?.(said.payload)
     const table = await verifyStatement('masterTable', jws, genesis.authorityKeys)
     this.#unverified = table.ok ? null : jws
     if (!table.ok || table.payload.network !== genesis.network) {

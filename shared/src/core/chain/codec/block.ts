@@ -79,7 +79,7 @@ export function decodeStoredBlock(hash: HashFunction, bytes: Uint8Array): Result
   return read(bytes, (head, transactions) => readBlock(hash, head, transactions, bytes))
 }
 
-function credentialsHash(hash: HashFunction, credentials: readonly Credential[]): Hash {
+export function credentialsHash(hash: HashFunction, credentials: readonly Credential[]): Hash {
   return hash(encodeCanonical(['baton-credentials/1', pairs(credentials)]))
 }
 

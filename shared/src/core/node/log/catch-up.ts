@@ -26,7 +26,9 @@ export function serveBlocks(step: CurrentStep, to: NodeId, { request, from, to: 
 function readBlocks(step: CurrentStep, from: number, to: number, bytesMost: number): Blocks['blocks'] {
   const blocks: { block: Uint8Array; certificate: Uint8Array }[] = []
   let bytes = 0
-  const last = Math.min(to, from + LIMITS.blockRange - 1, tipHeight(step.state))
+  // RC5: a node that catches up must not get blocks that are given up.
+  const kept = (step.state.results.givenUpFrom ?? Number.POSITIVE_INFINITY) - 1
+  const last = Math.min(to, from + LIMITS.blockRange - 1, tipHeight(step.state), kept)
   for (let height = from; height <= last && bytes < bytesMost; height++) {
     const stored = step.context.chain.block(height as Height)
     if (stored === null) break

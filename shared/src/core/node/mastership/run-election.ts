@@ -21,7 +21,7 @@ import { wantCurrentHeight } from '../peers/masters.ts'
 import { knowsMoreNodes } from '../restart/known-nodes.ts'
 import { runRestart } from '../restart/machine.ts'
 import { lackedLogs } from '../restart/master.ts'
-import { isCurrent, tipHeight } from '../state.ts'
+import { isCurrent, isGivenUp, tipHeight } from '../state.ts'
 import { beginLeading, endLeading, leadAgain, resumeLeading } from './leadership.ts'
 
 /** Runs the election with the current log status, and does whatever follows from it in this step. */
@@ -52,6 +52,11 @@ export function pursueRestart(step: CurrentStep): void {
     markResync(step, verdict.why)
     runElection(step, { kind: 'logLost' })
   }
+}
+
+/** RC5: a master whose chain is given up steps down. */
+export function stopIfGivenUp(step: CurrentStep): void {
+  if (isGivenUp(step.state) && step.state.election.role.kind === 'master') runElection(step, { kind: 'logLost' })
 }
 
 export function tellLogStatus(step: CurrentStep): void {

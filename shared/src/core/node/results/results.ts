@@ -3,6 +3,7 @@
 import type { Hash, Height } from '../../../base/ids.ts'
 import { LIMITS } from '../../../base/limits.ts'
 import { faultsTolerated } from '../../../base/quorum.ts'
+import type { Continuation } from '../../../formats/members/continuation.ts'
 import { silentClusters } from '../../chain/consensus/vote-keeper.ts'
 import type { MissedRun } from '../../mastership/audit/types.ts'
 import { type CurrentStep, setResults } from '../current-step.ts'
@@ -41,9 +42,13 @@ export function noteDiffering(step: CurrentStep, height: Height): boolean {
   return true
 }
 
-/** RC4: this follower has a block at `height` that the network has given up. It has no result to report for that height. */
+/** RC5: this node has a block at `height` that the network has given up. It has no result to report for that height. */
 export function noteGivenUp(step: CurrentStep, height: Height): void {
-  setResults(step, { differing: { at: height, told: height } })
+  setResults(step, { givenUpFrom: height, differing: { at: height, told: height } })
+}
+
+export function noteContinuations(step: CurrentStep, continuations: readonly Continuation[]): void {
+  setResults(step, { continuations })
 }
 
 /** A new master finds a difference again, and has heard no cluster yet. */

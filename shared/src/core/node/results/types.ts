@@ -1,5 +1,6 @@
 /** The types of the state that a node keeps about the results of its blocks. */
 import type { ClusterId, Hash, Height, Instant } from '../../../base/ids.ts'
+import type { Continuation } from '../../../formats/members/continuation.ts'
 
 export interface Verifying {
   /** The tip when the bar became known. */
@@ -13,6 +14,10 @@ export interface ResultsState {
    * that it has no result. Null: no difference is known.
    */
   readonly differing: { readonly at: Height; readonly told: Height } | null
+  /** RC5: those that the driver has verified. */
+  readonly continuations: readonly Continuation[]
+  /** RC5: the first height at which this node has a block that the network has given up. Only a rebuild ends it. Null: none is known. */
+  readonly givenUpFrom: Height | null
   /** The result that this cluster's master has announced for a height that this node has not executed yet (GU4). */
   readonly masterResult: { readonly height: Height; readonly result: Hash } | null
   /** RG9: set while this node is barred and has yet to prove that its results match the network's. */
@@ -23,5 +28,13 @@ export interface ResultsState {
 }
 
 export function blankResults(now: Instant): ResultsState {
-  return { differing: null, masterResult: null, verifying: null, heardAt: new Map(), leadingSince: now }
+  return {
+    differing: null,
+    continuations: [],
+    givenUpFrom: null,
+    masterResult: null,
+    verifying: null,
+    heardAt: new Map(),
+    leadingSince: now,
+  }
 }

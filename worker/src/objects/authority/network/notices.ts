@@ -68,6 +68,6 @@ export class Notices {
   }
 
   get count(): number {
-    return this.#store.count
+    return this.#store.kept
   }
 }

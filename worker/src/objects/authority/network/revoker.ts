@@ -7,7 +7,7 @@ import type { RegisteredNode } from '@baton/shared/core/mastership/registry/type
 import { whyFormer } from '@baton/shared/core/membership/standing'
 import { STATEMENT_TYPES } from '@baton/shared/formats/statements/types'
 import { verifyChain } from '@baton/shared/trust/certificate-chain'
-import { isChangeNotice } from '@baton/shared/trust/change-notice'
+import { isChainNotice } from '@baton/shared/trust/continuation-notice'
 import { typeOf } from '@baton/shared/trust/statements'
 import { noticeFrames } from '@baton/shared/wire/control'
 import type { Taken } from '../registry/decider.ts'
@@ -39,7 +39,7 @@ export class Revoker {
     for (const frame of noticeFrames(taken)) sockets.broadcast(frame)
     if (taken.length > 0) this.enforce()
     const mayEndKey = (statement: Jws) =>
-      isChangeNotice(statement) || typeOf(statement) === STATEMENT_TYPES.recordedRotation
+      isChainNotice(statement) || typeOf(statement) === STATEMENT_TYPES.recordedRotation
     if (taken.some(mayEndKey)) await this.recertify()
     return { taken, refused }
   }

@@ -1,0 +1,42 @@
+/**
+ * RC5: the statement "the chain continues from this block", and what it gives up. Tokens never fall along a chain. So a later block that names a lower
+ * token than the first block after the continuation is not of the chain that continues.
+ */
+import { type ClusterId, compareTokens, type Hash, type Height, type Token } from '../../base/ids.ts'
+
+export type ClusterToken = Token & { readonly cluster: ClusterId }
+
+/** Plain JSON. */
+export interface Continuation {
+  /** The last block that is kept. */
+  readonly height: Height
+  readonly block: Hash
+  /** The hash and the date of the block after it. */
+  readonly next: Hash
+  readonly time: number
+  /** The members that have voted for `next` under a token that no earlier block names, sorted. */
+  readonly signers: readonly ClusterToken[]
+}
+
+/** Says of which chain a block is. */
+export interface BlockMark {
+  readonly height: number
+  /** Its token table. */
+  readonly tokens: readonly ClusterToken[]
+}
+
+export function givesUp({ height, signers }: Continuation, block: BlockMark): boolean {
+  const isLower = (named: ClusterToken) =>
+    signers.some((signer) => signer.cluster === named.cluster && compareTokens(named, signer) < 0)
+  return block.height > height && block.tokens.some(isLower)
+}
+
+/** The first of these continuations that gives up the block, or null. */
+export function givenUpBy(continuations: readonly Continuation[], block: BlockMark): Continuation | null {
+  return continuations.find((one) => givesUp(one, block)) ?? null
+}
+
+export function describeContinuation({ height, block, signers }: Continuation): string {
+  const who = signers.map(({ cluster }) => cluster).join(', ')
+  return `${who} continued the chain from block ${height} (${block.slice(0, 16)}), and gave up any blocks that had followed it`
+}
