@@ -18,10 +18,10 @@ import {
   signersOf,
   signProposal,
 } from '../../../node-runtime/src/operator/network/changes/change-file.ts'
-import { undisputed } from '../../../node-runtime/src/operator/network/changes/configure-newcomer.ts'
 import { describeDryRun, describeProposal } from '../../../node-runtime/src/operator/network/changes/describe.ts'
 import { dryRun } from '../../../node-runtime/src/operator/network/changes/dry-run.ts'
 import { warningsOf } from '../../../node-runtime/src/operator/network/founding/risks.ts'
+import { undisputed } from '../../../node-runtime/src/operator/network/listed-peers.ts'
 import type { MemberFile } from '../../../node-runtime/src/operator/network/member-file.ts'
 import { newGenesis } from '../../../node-runtime/src/operator/network/new-genesis.ts'
 import { believed } from '../../../node-runtime/src/setup/identity/known-notices.ts'
@@ -159,14 +159,26 @@ test('[MB64] a newcomer is not configured with a name or an address that two nod
     ['c2', 'c5-n1', 'e:1'],
     ['c2', 'c2-n2', 'c5-n1.example.org:7100'],
   ].map(([cluster, node, address]) => ({ cluster: cluster!, node: node!, address: address! }))
-  expect(undisputed(listed, C5).map(({ node }) => node)).toEqual(['c1-n3'])
+  expect(undisputed(listed, C5.nodes).map(({ node }) => node)).toEqual(['c1-n3'])
 })
 
-test('[MB62] a newcomer cannot have the name or a port of a known node', async () => {
+test('[MB62] a newcomer cannot be proposed with the name of a known node', async () => {
   const named = await member('c5', 'x', { first: { node: 'c1-n3' } })
   expect(dryRun(overviewOf(), admit(named)).refusal?.why).toBe('c5/c1-n3 and c1/c1-n3 have the same name')
+})
+
+test('[MB62] no member can stop an admission by claiming an address of the newcomer, or a name from its signed file', async () => {
   const there = overviewOf({ 'c1-n3': { apiAddress: 'c5-n1.example.org:7101' } })
-  expect(dryRun(there, admit(C5)).refusal?.why).toContain('the same port')
+  expect(dryRun(there, admit(C5))).toMatchObject({
+    refusal: null,
+    warnings: [expect.stringContaining('c5/c5-n1 and c1/c1-n3 have the same port')],
+  })
+  const named = admit(await member('c5', 'x', { first: { node: 'c1-n3' } }))
+  const signed = { ...named, signatures: [{ key: C5.ownerKey, signature: new Uint8Array(64) }] }
+  expect(dryRun(overviewOf(), signed)).toMatchObject({
+    refusal: null,
+    warnings: [expect.stringContaining('c1/c1-n3 loses its links')],
+  })
 })
 
 test('[PO7] a change of the policy names each value and its effect, and needs a node at the preferred site', () => {

@@ -108,6 +108,15 @@ test('[ID2, ID3] it creates a complete node: its own key, a certificate chain to
   expect(readFileSync(join(folder, 'baton.service'), 'utf8')).toContain('Description=Baton node c1-n9')
 })
 
+test('[ID3] a node of another member that advertises the address of the new node cannot spoil its configuration', async () => {
+  const { url } = await authority()
+  const folder = newFolder()
+  await joinNetwork(options(await tokenFor(url), folder, { addresses: joinAddresses('127.0.0.1', 7002) }))
+  const config = loadConfig(join(folder, 'baton.toml'))
+  if (!config.ok) throw config.error
+  expect(config.value.peers.map(({ address }) => address)).toEqual(['127.0.0.1:7001', `${C2A}.invalid:7100`])
+})
+
 test('[ID3] a crash at any step loses nothing: the next run continues with the same key and certificate', async () => {
   const server = await authority()
   const token = await tokenFor(server.url)

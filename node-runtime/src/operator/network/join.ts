@@ -35,6 +35,7 @@ import type { NodeAddresses } from './addresses.ts'
 import { configText, type NodeSettings } from './config-text.ts'
 import { checkMayJoin } from './fixed-arbiter-nodes.ts'
 import { hostOption } from './host-option.ts'
+import { listedPeers } from './listed-peers.ts'
 
 export interface JoinOptions {
   readonly token: string
@@ -91,7 +92,8 @@ export async function joinNetwork(options: JoinOptions): Promise<Joined> {
   )
   const { usesLeft } = await client.join(cluster, request)
   const tls = { key: await exportPrivatePem(keys), cert: await ensureX509File(certificateFile, certificate, keys) }
-  const known = (await Promise.all(presentClusters(trust).map((each) => client.nodes(each.cluster)))).flat()
+  const present = presentClusters(trust).map((each) => each.cluster)
+  const known = (await Promise.all(present.map((each) => client.nodes(each)))).flat()
   await keepNotices(genesis, joinPath(folder, 'data'), statements)
   const admission = {
     genesis: trust,
@@ -105,7 +107,7 @@ export async function joinNetwork(options: JoinOptions): Promise<Joined> {
   writeConfig(
     folder,
     { ...options, settings: { ...(engine ? { engine } : {}), ...options.settings } },
-    { genesis, token, node, site, known },
+    { genesis, token, node, site, known, present },
   )
   const read = peekCertificate(certificate)
   if (!read.ok) throw new BatonError(read.code, read.why)
@@ -219,13 +221,24 @@ function writeConfig(
     node,
     site,
     known,
-  }: Pick<Wanted, 'genesis' | 'token' | 'node' | 'site'> & { known: readonly ListedNode[] },
+    present,
+  }: Pick<Wanted, 'genesis' | 'token' | 'node' | 'site'> & { known: readonly ListedNode[]; present: readonly string[] },
 ): void {
   const { cluster } = token.token
   const others = known.filter((each) => each.node !== node && !each.revoked)
-  const peers = [
-    ...others.map((each) => ({ node: each.node, cluster: each.cluster, address: each.peerAddress })),
+  const listed = others.map((each) => ({ node: each.node, cluster: each.cluster, address: each.peerAddress }))
+  const own = [
+    ...listed.filter((each) => each.cluster === cluster),
     { node, cluster, address: addresses.advertise.peer },
+  ]
+  const founders = genesis.clusters.filter((one) => one.cluster !== cluster && present.includes(one.cluster))
+  const peers = [
+    ...own,
+    ...listedPeers(
+      listed.filter((each) => each.cluster !== cluster),
+      own,
+      founders,
+    ),
   ]
   const authorityUrl = token.authority
   const config = configText({

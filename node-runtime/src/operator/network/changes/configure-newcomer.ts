@@ -1,4 +1,5 @@
 /** MB64: makes the folder with a host's own key into that of a newcomer's node. The control plane is asked, and not trusted. */
+
 import { join } from 'node:path'
 import { sha256 } from '@baton/shared/base/crypto/hash-node'
 import { BatonError } from '@baton/shared/base/errors'
@@ -7,7 +8,7 @@ import { memberIn, newestSet, presentIn } from '@baton/shared/formats/members/me
 import { IdentityClient } from '../../../setup/identity/identity-client.ts'
 import { askNotices, keepNotices } from '../../../setup/identity/known-notices.ts'
 import { type Configured, configureHost } from '../founding/configure-host.ts'
-import type { MemberFile } from '../member-file.ts'
+import { listedPeers } from '../listed-peers.ts'
 import { type ChangeFile, hashOf } from './change-file.ts'
 
 /** A second call completes the first. @throws BatonError BAD_REQUEST unless the change was made; GENESIS_INVALID, UNREACHABLE, and as `configureHost` */
@@ -46,22 +47,12 @@ export async function configureNewcomer(file: ChangeFile, authorityUrl: string, 
   const peers = listed.flatMap(({ node, cluster, peerAddress: address, revoked }) =>
     revoked ? [] : { node, cluster, address },
   )
+  const founders = genesis.clusters.filter(({ cluster }) => others.some((one) => one.cluster === cluster))
   const configured = await configureHost(
     { genesis, authorityUrl, members: [member] },
     folder,
-    undisputed(peers, member),
+    listedPeers(peers, member.nodes, founders),
   )
   await keepNotices(genesis, join(folder, 'data'), statements)
   return configured
-}
-
-/** An owner can list any name and address, and a node does not start with one of them twice. It learns the others from signed addresses (MB40). */
-export function undisputed<Peer extends { readonly node: string; readonly address: string }>(
-  peers: readonly Peer[],
-  { nodes: own }: MemberFile,
-): readonly Peer[] {
-  const all = [...peers, ...own]
-  return peers.filter((peer) =>
-    all.every((other) => other === peer || (other.node !== peer.node && other.address !== peer.address)),
-  )
 }

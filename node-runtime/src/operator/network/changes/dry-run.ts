@@ -26,6 +26,7 @@ export interface DryRun {
   readonly after: Tolerance
   /** What the chain does when a site is lost, if all nodes have run until then. */
   readonly sites: readonly { readonly site: string; readonly before: Outcome; readonly after: Outcome }[]
+  readonly warnings: readonly string[]
   /** Null: the change can be made now. */
   readonly refusal: { readonly why: string; readonly remedy: string } | null
 }
@@ -64,17 +65,19 @@ export function dryRun(overview: Overview, proposal: Proposal, unheard: readonly
   const sites = [...new Set(all.flatMap(({ nodes }) => nodes.map(({ site }) => site)))]
     .sort()
     .map((site) => ({ site, before: outcome(before, site), after: outcome(after, site) }))
-  return { before, after, sites, refusal: refusalOf(overview, proposal, after, unheard) }
+  const warnings = change.what.kind === 'admit' ? clashWarnings(overview, member!) : []
+  return { before, after, sites, warnings, refusal: refusalOf(overview, proposal, after, unheard) }
 }
 
 function refusalOf(
   overview: Overview,
-  { change: { what }, members, member }: Proposal,
+  { change: { what }, members, member, signatures }: Proposal,
   after: Tolerance,
   unheard: readonly ClusterId[],
 ): DryRun['refusal'] {
   const set = newestSet(members)
-  if (what.kind === 'admit') return clashOf(overview, member!)
+  // Once the file goes around, a member could give one of its nodes a name from it, and stop the admission alone.
+  if (what.kind === 'admit') return signatures.length === 0 ? takenName(overview, member!) : null
   if (what.kind === 'remove') return set.voters.includes(what.cluster) ? stopOf(overview, after, unheard) : null
   const site = what.kind === 'policy' ? what.policy.preferredSite : undefined
   return site === undefined || site === set.policy.preferredSite ? null : emptySite(overview, site)
@@ -117,19 +120,33 @@ function stopOf(
   }
 }
 
+function takenName(overview: Overview, member: MemberFile): DryRun['refusal'] {
+  const clash = clashesOf(overview, member).find(({ what }) => what === 'name')
+  return clash === undefined
+    ? null
+    : { why: clash.why, remedy: `let ${member.cluster} make a member file with another name` }
+}
+
+/** Any member can advertise any address, so a port is never a reason to refuse. */
+function clashWarnings(overview: Overview, member: MemberFile): readonly string[] {
+  return clashesOf(overview, member).map(({ what, why, other }) =>
+    what === 'name'
+      ? `${why}. The admission gives the name to ${member.cluster}, and ${other} loses its links.`
+      : `${why}, if ${other} advertises its true address. Two nodes on one host need different ports.`,
+  )
+}
+
 /** The ledger does not know the nodes of its members. */
-function clashOf({ clusters }: Overview, { cluster, nodes }: MemberFile): DryRun['refusal'] {
+function clashesOf({ clusters }: Overview, { cluster, nodes }: MemberFile) {
   const others = clusters.flatMap((facts) => facts.nodes.map((node) => ({ ...node, of: facts.cluster })))
-  for (const { node, address } of nodes) {
+  return nodes.flatMap(({ node, address }) => {
     const { host, port } = parseAddress(address)!
     const ports = [address, formatAddress({ host, port: port + 1 }), formatAddress({ host, port: port + 2 })]
-    const other = others.find((one) => one.node === node || ports.includes(one.apiAddress ?? ''))
-    if (other === undefined) continue
-    const what = other.node === node ? 'name' : 'port'
-    return {
-      why: `${cluster}/${node} and ${other.of}/${other.node} have the same ${what}`,
-      remedy: `let ${cluster} make a member file with another ${what}`,
-    }
-  }
-  return null
+    return others
+      .filter((one) => one.node === node || ports.includes(one.apiAddress ?? ''))
+      .map((one) => {
+        const [what, other] = [one.node === node ? 'name' : 'port', `${one.of}/${one.node}`]
+        return { what, other, why: `${cluster}/${node} and ${other} have the same ${what}` }
+      })
+  })
 }
