@@ -1,6 +1,7 @@
 import { type Log, type LogFields, OWN_FIELDS } from '@baton/shared/base/log'
 import { type DestinationStream, type Logger, pino } from 'pino'
 import { preciseClock } from '../platform/precise-clock.ts'
+import { inert, inertLines } from '../platform/text/inert.ts'
 import type { LogLevel } from '../setup/config/types.ts'
 
 export interface LoggerOptions {
@@ -25,7 +26,10 @@ export async function createLogger({ level, base, readable, to = process.stdout 
     timestamp: () => `,"at":${preciseNow().toFixed(3)}`,
     formatters: { level: (label: string) => ({ level: label }) },
   }
-  const output = (readable ?? process.stdout.isTTY) ? await readableOutput(to) : to
+  const output =
+    (readable ?? process.stdout.isTTY)
+      ? await readableOutput(to)
+      : { write: (line: string) => to.write(inertLines(line)) }
   return toLog(pino(options, output), new Set([...OWN_FIELDS, ...Object.keys(base)]))
 }
 
@@ -66,5 +70,5 @@ async function readableOutput(to: DestinationStream): Promise<DestinationStream>
     ignore: 'node,cluster',
     colorize: true,
   })
-  return { write: (line) => to.write(readable(line)) }
+  return { write: (line) => to.write(readable(inert(JSON.parse(line)))) }
 }

@@ -1,5 +1,6 @@
 /** HTTP client for operators, who authenticate with their token (ID7). */
 
+import { BatonError } from '@baton/shared/base/errors'
 import type { ClusterId, NetworkId } from '@baton/shared/base/ids'
 import type { OperatorAction, RegistryEvent } from '@baton/shared/core/mastership/registry/messages'
 import type { Explanation } from '@baton/shared/core/mastership/registry/operators/explain'
@@ -83,12 +84,16 @@ export class AuthorityClient {
   async events(cluster: string, after: number, waitSeconds = 0): Promise<readonly ToldEvent[]> {
     const query = `after=${after}&limit=${EVENTS_PER_PAGE}&wait=${waitSeconds}`
     const question = { waitMs: waitSeconds * 1_000 }
-    return (await this.#ask<{ events: readonly ToldEvent[] }>(`${cluster}/events?${query}`, question)).events
+    const { events } = await this.#ask<{ events: readonly ToldEvent[] }>(`${cluster}/events?${query}`, question)
+    if (Array.isArray(events) && events.every((event) => event?.seq > after)) return events
+    throw wrongPage()
   }
 
   /** The last events before number `before`, oldest first. */
-  eventsBefore(cluster: string, before: number): Promise<EventPage> {
-    return this.#ask(`${cluster}/events?before=${before}&limit=${EVENTS_PER_PAGE}`)
+  async eventsBefore(cluster: string, before: number): Promise<EventPage> {
+    const page = await this.#ask<EventPage>(`${cluster}/events?before=${before}&limit=${EVENTS_PER_PAGE}`)
+    if (Array.isArray(page.events) && (page.previous == null || page.previous < before)) return page
+    throw wrongPage()
   }
 
   async close(): Promise<void> {
@@ -102,3 +107,8 @@ export class AuthorityClient {
 }
 
 const objectSchema = z.looseObject({})
+
+/** Whoever reads page after page would never end. */
+function wrongPage(): BatonError {
+  return new BatonError('PEER_MALFORMED', 'the control plane has sent other events than were asked for')
+}

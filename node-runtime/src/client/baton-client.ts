@@ -12,6 +12,7 @@ import type { SigningKey } from '../setup/identity/signing-key.ts'
 import { type AnyAction, checkedActions } from './action.ts'
 import { party, recordKey, reference as referenceText, text, transactionId } from './action-fields.ts'
 import { anchorOf } from './anchor.ts'
+import { ApiToken } from './api-token.ts'
 import { type BlockPage, type BlockRange, rangePath, type ShownBlock } from './block-range.ts'
 import * as takes from './call-arguments.ts'
 import { type CallOptions, CallTime } from './call-time.ts'
@@ -119,7 +120,8 @@ export class BatonClient {
     this.#genesis = genesis
     this.#attemptMs = attemptMs
     this.#retryForMs = options.retryForMs ?? RETRY_FOR_MS
-    const { tls, token } = options
+    const { tls } = options
+    const token = new ApiToken(options, urls)
     this.#known = new KnownNetwork(genesis, urls, tls !== undefined)
     const suspectAfterMs = Math.min(...(genesis?.clusters ?? []).map(({ policy }) => policy.suspectAfterMs))
     this.#choice = new Choice(route, this.#known, { connections, attemptMs, tls, token, suspectAfterMs })

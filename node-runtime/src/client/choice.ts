@@ -114,9 +114,7 @@ export class Choice {
   #at(url: string): Endpoint {
     const known = this.#endpoints.get(url)
     if (known !== undefined) return known
-    // A node that is only known from others must not learn the token.
-    const token = this.#known.isGiven(url) ? this.#options.token : undefined
-    const endpoint = new Endpoint(url, { ...this.#options, token })
+    const endpoint = new Endpoint(url, this.#options)
     this.#endpoints.set(url, endpoint)
     return endpoint
   }

@@ -1,13 +1,16 @@
 import { addAbortListener, setMaxListeners } from 'node:events'
 import { BatonError } from '@baton/shared/base/errors'
+import { READ_LIMITS } from '@baton/shared/base/read-limits'
 import { type Agent, Client, type Dispatcher, Pool, ProxyAgent } from 'undici'
 import type { Stale } from '../api/stale.ts'
 import { GENESIS_HEADER, STALE_HEADER } from '../api/stale.ts'
 import { codedErrorIn, describeAnswer } from '../platform/http/coded-answer.ts'
 import { type ForwardProxy, proxyFor } from '../platform/http/forward-proxy/proxy-for.ts'
+import { wholeAnswer } from '../platform/http/whole-answer.ts'
 import { lookup } from '../platform/program/name-lookups.ts'
 import { formatAddress } from '../platform/sockets/address.ts'
 import { jsonIn } from '../platform/text/json-in.ts'
+import type { ApiToken } from './api-token.ts'
 import { SilenceWatch } from './silence-watch.ts'
 import { tlsFailure } from './tls-failure.ts'
 
@@ -27,8 +30,7 @@ export interface EndpointOptions {
   /** It is asked through the company's proxy, if there is one, and gets no probes. Nodes are always asked directly. */
   readonly isControlPlane?: boolean
   readonly tls?: ClientTls | undefined
-  /** Sent with every request. */
-  readonly token?: string | undefined
+  readonly token?: ApiToken
   /** The shortest of the network, if genesis is known. */
   readonly suspectAfterMs?: number | undefined
 }
@@ -62,6 +64,8 @@ const CONNECT_MS = 2_000
 const TIMER_MAX_MS = 2 ** 31
 /** A node of any version answers it from its main thread, and without a token. */
 const PROBE_PATH = '/master'
+/** Their answers have blocks, receipts or entries of the state. */
+const LEDGER_PATH = /^\/v1\/(blocks|transactions|query)/
 
 /** The HTTP API of one node, with a pool of persistent connections. */
 export class Endpoint {
@@ -92,14 +96,16 @@ export class Endpoint {
     this.#basePath = url.slice(origin.length)
     this.#attemptMs = attemptMs
     this.silence = new SilenceWatch(() => this.#probe(), suspectAfterMs)
-    this.#headers = token === undefined ? {} : { authorization: `Bearer ${token}` }
+    const secret = token?.for(url)
+    this.#headers = secret === undefined ? {} : { authorization: `Bearer ${secret}` }
     const { ca, certificate: cert, key } = tls
     // Closing a pool does not end the sockets that still connect, and they would keep the process alive.
     const { signal } = this.#closed
     setMaxListeners(0, signal)
     const options = {
-      headersTimeout: attemptMs,
-      bodyTimeout: attemptMs,
+      // These would count only silence. Each request has a deadline for its whole answer.
+      headersTimeout: 0,
+      bodyTimeout: 0,
       connect: { timeout: CONNECT_MS, signal, lookup, ...(ca && { ca }), ...(cert && { cert }), ...(key && { key }) },
       keepAliveTimeout: 30_000,
     }
@@ -125,7 +131,7 @@ export class Endpoint {
       else await this.#awaitConnection(withinMs, signal)
       try {
         if (request.isWanted?.() === false) throw this.#unreachable('another node has answered')
-        return await this.#send(request, this.#signalOf(endsAt - performance.now(), signal))
+        return await this.#send(request, endsAt - performance.now())
       } finally {
         this.#passConnectionOn()
       }
@@ -143,18 +149,21 @@ export class Endpoint {
     const done = new AbortController()
     const ended = AbortSignal.any([signal, this.#closed.signal, done.signal])
     const connect = { ...this.#clientOptions.connect, signal: ended }
-    const connection = new Client(this.#origin, { connect, headersTimeout: silentMs, bodyTimeout: silentMs })
+    const connection = new Client(this.#origin, { connect, headersTimeout: 0, bodyTimeout: silentMs })
+    const cancelDeadline = after(silentMs, () => done.abort(tookTooLong()))
     try {
       const request = { method: 'GET', path: `${this.#basePath}${path}`, headers: this.#headers, signal: ended }
       const { statusCode, body, headers } = await connection.request(request)
       if (saidOfItself(headers).stale === 'other-chain')
         throw this.#unreachable('it has another chain than the network')
-      if (statusCode !== 200) throw this.#codedError(statusCode, await body.text())
+      if (statusCode !== 200) throw this.#codedError(statusCode, await wholeAnswer(body, READ_LIMITS.nodeAnswerBytes))
+      cancelDeadline()
       const decoder = new TextDecoder()
       for await (const bytes of body) yield decoder.decode(bytes, { stream: true })
     } catch (error) {
       throw error instanceof BatonError ? error : this.#unreachable(reasonOf(error), error)
     } finally {
+      cancelDeadline()
       await connection.destroy()
       done.abort()
     }
@@ -187,60 +196,60 @@ export class Endpoint {
 
   async #probe(): Promise<'well' | 'cut-off'> {
     if (this.#prober === null) throw this.#unreachable('it takes no probes')
-    const path = `${this.#basePath}${PROBE_PATH}`
-    const { statusCode, body } = await this.#prober.request({ method: 'GET', path, headers: this.#headers })
-    const said = jsonIn(await body.text()) as { readonly cutOff?: unknown } | null
-    const isProxyWithoutNode = said === null && statusCode >= 500
+    const { status, text } = await this.#exchange(this.#prober, { method: 'GET', path: PROBE_PATH })
+    const said = jsonIn(text) as { readonly cutOff?: unknown } | null
+    const isProxyWithoutNode = said === null && status >= 500
     return isProxyWithoutNode || said?.cutOff === true ? 'cut-off' : 'well'
   }
 
-  async #send(request: EndpointRequest, signal: AbortSignal | null): Promise<unknown> {
-    const { method, path, body, contentType, alsoGood = [] } = request
+  async #send(request: EndpointRequest, withinMs: number): Promise<unknown> {
     const sentAt = performance.now()
-    let status: number
-    let text: string
+    const { status, text } = await this.#exchange(this.#pool, request, withinMs)
+    const isSuccess = status === 200 || request.alsoGood?.includes(status) === true
+    this.silence.answered(performance.now() - sentAt, isSuccess)
+    if (!isSuccess) throw this.#codedError(status, text)
+    const answer = jsonIn(text)
+    if (answer === null) throw this.#unreachable('it answered something that is not JSON, or has too many values')
+    return answer
+  }
+
+  /** LM10: ends after `attemptMs`, however the node spreads its answer over that time. @throws BatonError UNREACHABLE */
+  async #exchange(through: Dispatcher, request: EndpointRequest, withinMs = Number.POSITIVE_INFINITY) {
+    const { method, path, body, contentType, signal } = request
+    const ended = new AbortController()
+    const cancelDeadline = after(Math.min(withinMs, this.#attemptMs), () =>
+      ended.abort(withinMs < this.#attemptMs ? timeIsOver() : tookTooLong()),
+    )
+    const listener = signal && addAbortListener(signal, () => ended.abort(signal.reason))
     try {
-      const sent = this.#pool.request({
+      signal?.throwIfAborted()
+      const sent = through.request({
         origin: this.#origin,
         method,
         path: `${this.#basePath}${path}`,
         ...(body === undefined ? {} : { body }),
-        ...(signal === null ? {} : { signal }),
+        signal: ended.signal,
         headers: contentType === undefined ? this.#headers : { ...this.#headers, 'content-type': contentType },
       })
       // The pool ignores the signal while it connects.
-      const response = await (signal === null ? sent : unlessAborted(sent, signal))
-      status = response.statusCode
+      const response = await unlessAborted(sent, ended.signal)
+      const status = response.statusCode
       request.onSaid?.(saidOfItself(response.headers))
-      text = await response.body.text()
+      const bytesMax =
+        status === 200 && LEDGER_PATH.test(path) ? READ_LIMITS.ledgerAnswerBytes : READ_LIMITS.nodeAnswerBytes
+      return { status, text: await wholeAnswer(response.body, bytesMax) }
     } catch (error) {
       throw this.#unreachable(reasonOf(error), error)
+    } finally {
+      cancelDeadline()
+      listener?.[Symbol.dispose]()
     }
-    const isSuccess = status === 200 || alsoGood.includes(status)
-    this.silence.answered(performance.now() - sentAt, isSuccess)
-    if (!isSuccess) throw this.#codedError(status, text)
-    return this.#parse(text)
   }
 
   async close(): Promise<void> {
     const destroyed = Promise.all([this.#pool.destroy(), this.#prober?.destroy()])
     this.#closed.abort()
     await destroyed
-  }
-
-  /** Null when `attemptMs` applies: the time limits of the pool are accurate to about a second, and cost nothing. */
-  #signalOf(withinMs: number, signal: AbortSignal | undefined): AbortSignal | null {
-    const limited = withinMs < this.#attemptMs ? AbortSignal.timeout(Math.ceil(Math.max(0, withinMs))) : null
-    if (limited === null || signal === undefined) return limited ?? signal ?? null
-    return AbortSignal.any([limited, signal])
-  }
-
-  #parse(text: string): unknown {
-    try {
-      return JSON.parse(text)
-    } catch (error) {
-      throw this.#unreachable('it answered something that is not JSON', error)
-    }
   }
 
   #codedError(status: number, text: string): BatonError {
@@ -277,6 +286,24 @@ function timeIsOver(): DOMException {
   return new DOMException('the time is over', 'TimeoutError')
 }
 
+/** The node has had its whole time. */
+function tookTooLong(): Error {
+  return new Error('it took too long')
+}
+
+/** Node runs timers before it reads from sockets, so an answer that came while this process was busy is read first. @returns cancels it */
+function after(ms: number, then: () => void): () => void {
+  let read: NodeJS.Immediate | undefined
+  const delay = Math.min(Math.ceil(Math.max(0, ms)), TIMER_MAX_MS - 1)
+  const timer = setTimeout(() => {
+    read = setImmediate(then)
+  }, delay)
+  return () => {
+    clearTimeout(timer)
+    clearImmediate(read)
+  }
+}
+
 function unlessAborted<Value>(work: Promise<Value>, signal: AbortSignal): Promise<Value> {
   const { promise, resolve, reject } = Promise.withResolvers<Value>()
   const listener = addAbortListener(signal, () => reject(signal.reason))
@@ -303,7 +330,6 @@ function reasonOf(error: unknown): string {
   switch (code) {
     case 'ECONNREFUSED':
       return 'the connection was refused'
-    case 'UND_ERR_HEADERS_TIMEOUT':
     case 'UND_ERR_BODY_TIMEOUT':
     case 'UND_ERR_CONNECT_TIMEOUT':
       return 'it took too long'

@@ -5,7 +5,9 @@ import { sha256 } from '@baton/shared/base/crypto/hash-node'
 import { BatonError } from '@baton/shared/base/errors'
 import * as id from '@baton/shared/base/id-schemas'
 import type { Hash, Height, Jws, UnixMs } from '@baton/shared/base/ids'
+import { isJsonTooHeavy, listOf } from '@baton/shared/base/json-text'
 import { LIMITS } from '@baton/shared/base/limits'
+import { READ_LIMITS } from '@baton/shared/base/read-limits'
 import type { Queries } from '@baton/shared/core/chain/proofs/proven-view'
 import { effectsOf, spelledOut } from '@baton/shared/core/chain/transactions/effects'
 import type { Genesis } from '@baton/shared/formats/genesis/genesis'
@@ -62,14 +64,15 @@ const fileSchema = z.strictObject({
   genesis: id.hash,
   subject: subjectSchema,
   shows: z.looseObject({}),
-  notices: z
-    .array(z.union([id.jws, changeNoticeSchema]))
-    .refine((lines) => lines.filter((line) => !isChangeNotice(line)).length <= LIMITS.notices, 'too many'),
+  notices: listOf(z.union([id.jws, changeNoticeSchema]), { max: READ_LIMITS.fileStatements }).refine(
+    (lines) => lines.filter((line) => !isChangeNotice(line)).length <= LIMITS.notices,
+    'too many',
+  ),
   evidence: z.strictObject({
     transactions: z.record(z.string(), z.unknown()),
     state: z.unknown().optional(),
     block: z.unknown().optional(),
-    ownerChanges: z.array(id.hash).nullable().optional(),
+    ownerChanges: listOf(id.hash).nullable().optional(),
   }),
 })
 
@@ -167,11 +170,11 @@ function readFile(given: string): z.infer<typeof fileSchema> {
 }
 
 function unchangedContent(text: string): object | null {
+  if (isJsonTooHeavy(text)) return null
   try {
     const { checksum: _, ...content } = JSON.parse(text)
     return textOf(content) === text ? content : null
   } catch {
-    // Not JSON, or nested too deeply.
     return null
   }
 }

@@ -3,6 +3,7 @@
 import { BatonError } from '@baton/shared/base/errors'
 import * as id from '@baton/shared/base/id-schemas'
 import type { Height } from '@baton/shared/base/ids'
+import { listOf } from '@baton/shared/base/json-text'
 import { LIMITS } from '@baton/shared/base/limits'
 import { type Effect, eventsIn, givenBy } from '@baton/shared/core/chain/transactions/effects'
 import { type Named, namedBy, namedIn } from '@baton/shared/core/chain/transactions/named'
@@ -37,7 +38,7 @@ export type ProvenPage = Omit<TransactionPage<ProvenTransaction>, 'first'>
 
 /** What a reader needs of a page, if it proves the transactions by itself. @internal */
 export const pageSchema = z.object({
-  transactions: z.array(z.object({ id: id.hash })),
+  transactions: listOf(z.object({ id: id.hash })),
   next: z
     .string()
     .regex(/^\d{1,12}\.\d{1,4}$/)

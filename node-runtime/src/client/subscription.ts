@@ -2,6 +2,7 @@
 
 import { Backoff, jitter } from '@baton/shared/base/backoff'
 import { BatonError } from '@baton/shared/base/errors'
+import { isJsonTooHeavy } from '@baton/shared/base/json-text'
 import { LIMITS } from '@baton/shared/base/limits'
 import { type Continuation, describeContinuation } from '@baton/shared/formats/members/continuation'
 import { createParser, type EventSourceMessage } from 'eventsource-parser'
@@ -92,7 +93,7 @@ export class Subscription {
     const lag = new LagWatch(() => this.#able().filter((other) => other !== endpoint), this.#ended)
     const silentMs = Math.max(SILENT_MIN_MS, this.#options.attemptMs)
     const texts = endpoint.stream(`/v1/blocks/stream?from=${this.#next}`, silentMs, this.#ended)
-    for await (const event of eventsIn(texts, endpoint)) {
+    for await (const event of eventsIn(texts, endpoint, silentMs)) {
       if (event === 'at-tip') {
         this.#throwIfGivenUp()
         this.#trouble = null
@@ -177,24 +178,32 @@ export class Subscription {
   }
 }
 
-/** A comment is `at-tip`: the node has sent all that it has. */
-async function* eventsIn(texts: AsyncIterable<string>, endpoint: Endpoint) {
+/** A comment is `at-tip`: the node has sent all that it has. @param eventMs for each whole event. The time of the caller is not counted */
+async function* eventsIn(texts: AsyncIterable<string>, endpoint: Endpoint, eventMs: number) {
   const events: (EventSourceMessage | 'at-tip')[] = []
   const parser = createParser({
     maxBufferSize: EVENT_CHARACTERS,
-    onEvent: (event) => void events.push(event),
+    onEvent: (event) => void ((event.event === 'block' || event.event === 'end') && events.push(event)),
     onComment: (comment) => void (comment.startsWith('tip ') && events.push('at-tip')),
     onError: (error) => {
       if (error.type === 'max-buffer-size-exceeded') throw wrong(endpoint, 'has sent an event that is too long')
     },
   })
+  let dueAt: number | null = null
   for await (const text of texts) {
     parser.feed(text)
-    yield* events.splice(0)
+    if (events.length > 0) {
+      yield* events.splice(0)
+      dueAt = null
+      continue
+    }
+    dueAt ??= performance.now() + eventMs
+    if (performance.now() > dueAt) throw wrong(endpoint, 'has taken too long for one event')
   }
 }
 
 function jsonIn({ data }: EventSourceMessage, endpoint: Endpoint): unknown {
+  if (isJsonTooHeavy(data)) throw wrong(endpoint, 'has sent an event with too many values')
   try {
     return JSON.parse(data)
   } catch {

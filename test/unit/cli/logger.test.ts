@@ -48,3 +48,11 @@ test('the log is readable text on a terminal', async () => {
   const lines = await written((log) => log.info({ height: 7 }, 'decided'), true)
   expect(lines.join('\n')).toMatch(/INFO.*decided[\s\S]*height/)
 })
+
+test.each([false, true])('[CLI29] a text of another party adds no line to the log; readable: %s', async (readable) => {
+  const why = 'x\nFORGED\rFORGED\u0085FORGED\u2028FORGED\u001b[2J'
+  const text = (await written((log) => log.warn({ why }, `refused: ${why}`), readable)).join('')
+  expect(text).not.toMatch(/[\n\r\u0085\u2028]\s*FORGED/)
+  expect(text).not.toContain('\u001b[2J')
+  if (!readable) expect(JSON.parse(text).why).toBe(why)
+})

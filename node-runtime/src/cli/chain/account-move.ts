@@ -15,7 +15,7 @@ import {
 } from '../../ledger-tools/account/holdings.ts'
 import { Mover, type Outcome } from '../../ledger-tools/account/mover.ts'
 import { guardedAt, withClient } from '../../ledger-tools/account/session.ts'
-import { print, printJson } from '../../platform/program/command-io.ts'
+import { print, printJson, printLines } from '../../platform/program/command-io.ts'
 import { signingKeyOf } from '../../setup/identity/key-options.ts'
 import type { Options } from './commands.ts'
 
@@ -31,10 +31,10 @@ export async function accountMove(text: string, options: Options['account']['mov
     for await (const [holding, outcome] of new Mover(client, pair, from, to).move(holdings, traces.proposals)) {
       counts[outcome.state]++
       if (options.json) printJson({ ...holding, ...outcome })
-      else print(`${outcome.state}  ${describeHolding(holding)}${detail(holding, outcome)}`)
+      else printLines(`${outcome.state}  ${describeHolding(holding)}${detail(holding, outcome)}`)
     }
     if (!options.json) {
-      print(`${counts.moved} moved, ${counts.waits} waiting, ${counts.stays} staying`)
+      printLines(`${counts.moved} moved, ${counts.waits} waiting, ${counts.stays} staying`)
       if (counts.waits > 0) print('Those whose approval is missing run the same command with their key.')
     }
     if (counts.stays > 0) {

@@ -7,6 +7,7 @@ import { stateOfVote, type VoteState } from '../../api/availability.ts'
 import type { ShownBlock } from '../../client/block-range.ts'
 import type { ProvenBlock } from '../../client/proven-block.ts'
 import { print, printJson } from '../../platform/program/command-io.ts'
+import { inert } from '../../platform/text/inert.ts'
 import { prove, type ReadOptions, withReadingClient } from './proving.ts'
 
 /** @throws BatonError BAD_REQUEST, UNREACHABLE, NOT_FOUND, PROOF_INVALID */
@@ -19,7 +20,7 @@ export async function block(text: string, options: ReadOptions): Promise<void> {
   await withReadingClient(options, async (client) => {
     if (genesis === undefined) {
       const answer = (await client.block(height)) as Answer
-      return json ? printJson(answer) : print(format(answer))
+      return json ? printJson(answer) : print(format(inert(answer)))
     }
     const wanted = height === 'latest' ? ((await client.block(height)) as Answer).height : height
     const shows = await prove({ block: wanted }, genesis, options)

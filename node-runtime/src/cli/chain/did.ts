@@ -98,7 +98,7 @@ export async function verify(file: string, options: Options['did']['verify']): P
   )
   if (at !== undefined) print(`Its key and its period of validity were checked as of ${isoDate(at)}, not as of now.`)
   print("Its claims and dates are the issuer's word:")
-  print(withEscapes(JSON.stringify(verified.credential, null, 2)))
+  print(JSON.stringify(verified.credential, null, 2))
 }
 
 export async function revoke(options: Options['did']['revoke']): Promise<void> {
@@ -170,14 +170,6 @@ function readClaims(file: string): did.Claims {
       remedy: 'see docs/identities.md, "Verifiable credentials"',
     })
   }
-}
-
-/** JSON leaves characters as they are that a terminal would hide or obey. */
-function withEscapes(json: string): string {
-  return json.replace(
-    /[\u007f-\u009f\p{Bidi_Control}]/gu,
-    (one) => `\\u${one.charCodeAt(0).toString(16).padStart(4, '0')}`,
-  )
 }
 
 function printChange(what: string, change: did.DidChange, { json }: DidOptions): void {

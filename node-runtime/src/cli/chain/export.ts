@@ -12,6 +12,7 @@ import { type Cell, CSV_START, csvLine } from '../../ledger-tools/export/csv.ts'
 import { openOutput } from '../../ledger-tools/export/output.ts'
 import { COLUMNS, type Exported, type ExportedBlock, ROWS } from '../../ledger-tools/export/rows.ts'
 import { proposalsOf } from '../../ledger-tools/said-effects.ts'
+import { inertLines } from '../../platform/text/inert.ts'
 import { stopSignal } from '../stop-signal.ts'
 import type { Options } from './commands.ts'
 import { checkNetwork, trusted } from './proving.ts'
@@ -87,7 +88,7 @@ function textIn(format: string, kind: Exported) {
   return (row: ReturnType<(typeof ROWS)[Exported]>[number]): string => {
     const cells = columns.map((column) => row[column] ?? null)
     if (format === 'csv') return csvLine(cells.map((cell) => (isObject(cell) ? stringify(cell) : cell)))
-    return `${stringify(Object.fromEntries(columns.map((column, at) => [column, cells[at]])))}\n`
+    return `${inertLines(stringify(Object.fromEntries(columns.map((column, at) => [column, cells[at]]))))}\n`
   }
 }
 

@@ -4,7 +4,7 @@ import { BatonError } from '@baton/shared/base/errors'
 import { isoDate } from '@baton/shared/base/iso-date'
 import { EVENT_KINDS } from '@baton/shared/wire/event-kinds'
 import type { AuthorityClient, ToldEvent } from '../../client/authority-client.ts'
-import { endWithOutput, print, printJson } from '../../platform/program/command-io.ts'
+import { endWithOutput, printJson, printLines } from '../../platform/program/command-io.ts'
 import { nearest } from '../../setup/config/nearest.ts'
 import { connected } from '../operator-connection.ts'
 import type { Options } from './commands.ts'
@@ -108,5 +108,5 @@ function show(told: ToldEvent, { json }: Options['events']): void {
   }
   const { seq, at, event } = told
   const code = event.code === null ? '' : ` [${event.code}]`
-  print(`${seq}  ${isoDate(at)}  ${event.event}${code}  ${event.who}: ${event.why}`)
+  printLines(`${seq}  ${isoDate(at)}  ${event.event}${code}  ${event.who}: ${event.why}`)
 }

@@ -7,6 +7,7 @@ import { isOfNetwork } from '@baton/shared/insight/problem'
 import { apiCredentials } from '../../client/api-credentials.ts'
 import { Sources } from '../../operator/console/local/sources.ts'
 import { print, printJson } from '../../platform/program/command-io.ts'
+import { inert } from '../../platform/text/inert.ts'
 import type { Connection } from '../operator-connection.ts'
 import { connected } from '../operator-connection.ts'
 import type { OperatorOptions } from '../options.ts'
@@ -20,7 +21,7 @@ export async function explain(cluster: string, options: OperatorOptions): Promis
       printJson({ ...told, diagnosis: found && summaryOf(found) })
       return
     }
-    const { lines, switchover, alerts } = told
+    const { lines, switchover, alerts } = inert(told)
     const ofCluster = [
       ...lines,
       switchover.to === null

@@ -46,7 +46,8 @@ async function follow(look: () => Promise<View>, json: boolean): Promise<never> 
   const [before, after] = json ? ['', ''] : process.stdout.isTTY ? [CLEAR_SCREEN, ''] : ['', '\n']
   for (;;) {
     const { lines } = await look()
-    print(`${before}${lines.join('\n')}${after}`)
+    process.stdout.write(before)
+    print(`${lines.join('\n')}${after}`)
     await new Promise((resolve) => setTimeout(resolve, REFRESH_MS))
   }
 }

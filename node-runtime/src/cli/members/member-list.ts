@@ -6,6 +6,7 @@ import type { MembersAnswer } from '../../api/node-service.ts'
 import { signaturesLine, votesText } from '../../operator/network/changes/describe.ts'
 import { print, printJson } from '../../platform/program/command-io.ts'
 import { fingerprintText } from '../../platform/text/fingerprint.ts'
+import { inert } from '../../platform/text/inert.ts'
 import { formatTable } from '../../platform/text/table.ts'
 import { loadGenesis } from '../genesis-option.ts'
 import type { Options } from './commands.ts'
@@ -32,8 +33,9 @@ export async function memberList(options: Options['list']): Promise<void> {
     genesis === null
       ? 'All this is the word of one node. --genesis verifies the members and the changes that were made.'
       : 'The members and the changes that were made are verified from genesis.'
-  const continued = (answer.continuations ?? []).map((one) => `${isoDate(one.time)}: ${describeContinuation(one)}.`)
-  const parts = [memberLines(answer), madeLines(answer), continued, openLines(answer), [source]]
+  const shown = inert(answer)
+  const continued = (shown.continuations ?? []).map((one) => `${isoDate(one.time)}: ${describeContinuation(one)}.`)
+  const parts = [memberLines(shown), madeLines(shown), continued, openLines(shown), [source]]
   print(parts.flatMap((lines) => (lines.length === 0 ? [] : lines.join('\n'))).join('\n\n'))
 }
 

@@ -4,12 +4,14 @@ import { setTimeout as pause } from 'node:timers/promises'
 import { BatonError } from '@baton/shared/base/errors'
 import * as id from '@baton/shared/base/id-schemas'
 import type { ClusterId } from '@baton/shared/base/ids'
+import { listOf } from '@baton/shared/base/json-text'
 import { z } from 'zod'
 import { apiCredentials } from '../../client/api-credentials.ts'
 import { nodeUrls } from '../../client/node-urls.ts'
 import { Sources } from '../../operator/console/local/sources.ts'
 import type { Proposal } from '../../operator/network/changes/change-file.ts'
 import { type DryRun, dryRun } from '../../operator/network/changes/dry-run.ts'
+import { printAside } from '../../platform/program/command-io.ts'
 import type { NodeOptions } from './nodes.ts'
 
 /** A node knows of the late votes for a block after at most five seconds (AV1, AV2). */
@@ -17,15 +19,18 @@ const LATE_VOTES_MS = 6_000
 const PAUSE_MS = 200
 
 const voteSchema = z.object({ cluster: id.clusterId, signed: z.boolean(), late: z.boolean().optional() })
-const summariesSchema = z.object({ blocks: z.array(z.object({ height: id.count, votes: z.array(voteSchema) })) })
+const summariesSchema = z.object({ blocks: listOf(z.object({ height: id.count, votes: listOf(voteSchema) })) })
 
 /** @throws BatonError UNREACHABLE; BAD_REQUEST for a removal before the first block */
-export async function tryChange(proposal: Proposal, { url }: Pick<NodeOptions, 'url'>): Promise<DryRun> {
+export async function tryChange(proposal: Proposal, { url, json }: Pick<NodeOptions, 'url' | 'json'>): Promise<DryRun> {
   const given = { urls: nodeUrls(url), credentials: apiCredentials(), onlyGiven: true }
   const sources = new Sources({ ...given, authorityUrl: null, tokens: [] })
   try {
     const unheard = proposal.change.what.kind === 'remove' ? await askUnheard(sources) : []
-    return dryRun(await sources.look(), proposal, unheard)
+    const tried = dryRun(await sources.look(), proposal, unheard)
+    for (const warning of tried.refusal === null ? tried.warnings : [])
+      printAside(json === true ? JSON.stringify({ warning }) : `warning: ${warning}`)
+    return tried
   } finally {
     await sources.close()
   }

@@ -4,7 +4,7 @@ import { formatToken } from '@baton/shared/base/ids'
 import { LIMITS } from '@baton/shared/base/limits'
 import type { RegistryView } from '@baton/shared/formats/registry-view'
 import type { AuthorityClient } from '../../client/authority-client.ts'
-import { type OutputOptions, print, printJson } from '../../platform/program/command-io.ts'
+import { type OutputOptions, printJson, printLines } from '../../platform/program/command-io.ts'
 import { lookUntil } from './look-until.ts'
 
 /**
@@ -29,7 +29,7 @@ export async function awaitSwitch(
   const seconds = ((performance.now() - began) / 1_000).toFixed(1)
   const token = formatToken(state)
   if (json === true) printJson({ switched: state.master !== before.master, master: state.master, token })
-  else print(`${state.master} is master, epoch ${token}, after ${seconds} s`)
+  else printLines(`${state.master} is master, epoch ${token}, after ${seconds} s`)
   if (state.master !== before.master) {
     if (to === undefined || to === state.master) return
     throw new BatonError('NOT_ELECTABLE', `${state.master} has taken over, and not ${to}`, {

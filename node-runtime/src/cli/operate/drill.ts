@@ -16,10 +16,11 @@ import { beginDrill, runDrill, takeOver } from '../../operator/drill/run.ts'
 import { callUnderstudy } from '../../operator/drill/understudy.ts'
 import { refuseExisting } from '../../platform/files/whole-output.ts'
 import { writeNewFiles } from '../../platform/files/write-files.ts'
-import { fail, type OutputOptions, print, printJson } from '../../platform/program/command-io.ts'
+import { fail, type OutputOptions, print, printAside, printJson } from '../../platform/program/command-io.ts'
 import { confirm } from '../../platform/program/confirm.ts'
 import { exitSoon } from '../../platform/program/end-process.ts'
 import { explainError } from '../../platform/program/explain-error.ts'
+import { ListingError } from '../../platform/program/listing-error.ts'
 import { shieldOutput } from '../../platform/program/service-output.ts'
 import { shellWord } from '../../platform/text/shell-word.ts'
 import { KEY_OPTIONS, type KeyOptions, signingKeyOf } from '../../setup/identity/key-options.ts'
@@ -79,7 +80,7 @@ function showPlan(prepared: Prepared, { json, dryRun }: DrillOptions): void {
 
 function refuse(refusals: readonly string[]): void {
   if (refusals.length === 0) return
-  throw new BatonError('DRILL_REFUSED', ['the drill cannot begin:', ...refusals].join('\n  '), {
+  throw new ListingError('DRILL_REFUSED', ['the drill cannot begin:', ...refusals.map((one) => `  ${one}`)], {
     details: { refusals },
   })
 }
@@ -146,7 +147,7 @@ async function finish(clusters: readonly string[], options: DrillOptions): Promi
 /** From now on the drill shows its steps, and outlives its terminal. */
 function attend(journal: Journal, { json }: OutputOptions) {
   shieldOutput()
-  const say = (text: string, data: object) => process.stderr.write(`${json === true ? JSON.stringify(data) : text}\n`)
+  const say = (text: string, data: object) => printAside(json === true ? JSON.stringify(data) : text)
   journal.onStep = (step) => say(describeStep(step), step)
   let toldAt = performance.now()
   const tell = (waitsFor: readonly string[]) => {

@@ -4,7 +4,7 @@ import { BatonError } from '@baton/shared/base/errors'
 import type { OperatorAction } from '@baton/shared/core/mastership/registry/messages'
 import type { RegistryView } from '@baton/shared/formats/registry-view'
 import type { AuthorityClient, OperationAnswer } from '../../client/authority-client.ts'
-import { print, printJson } from '../../platform/program/command-io.ts'
+import { printJson, printLines } from '../../platform/program/command-io.ts'
 import { confirm } from '../../platform/program/confirm.ts'
 import { connected } from '../operator-connection.ts'
 import type { OperationOptions } from './commands.ts'
@@ -82,14 +82,16 @@ function report({ state, events }: OperationAnswer, dryRun: boolean, { json }: O
     printJson({ dryRun, events, state })
     return
   }
-  for (const { event, who, why } of events) print(`${dryRun ? 'dry run: ' : ''}${event} (${who}: ${why})`)
+  for (const { event, who, why } of events) printLines(`${dryRun ? 'dry run: ' : ''}${event} (${who}: ${why})`)
   if (state === null) return
   const { cluster, master, syncSet, bars, frozen } = state
   if (typeof frozen === 'string') {
     // The recorded master and sync set are void while the registry is frozen (RG8).
-    print(`the registry is frozen, so no other node can take over: ${frozen}. What to do: baton explain ${cluster}`)
+    printLines(
+      `the registry is frozen, so no other node can take over: ${frozen}. What to do: baton explain ${cluster}`,
+    )
     return
   }
   const barred = bars.length === 0 ? '' : `, barred ${bars.join(', ')}`
-  print(`master ${master}, sync set ${syncSet.join(', ')}${barred}`)
+  printLines(`master ${master}, sync set ${syncSet.join(', ')}${barred}`)
 }

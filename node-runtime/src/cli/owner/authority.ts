@@ -3,10 +3,11 @@
 import { resolve } from 'node:path'
 import { BatonError } from '@baton/shared/base/errors'
 import type { ClusterId } from '@baton/shared/base/ids'
-import { explainIssues } from '@baton/shared/base/json-text'
+import { explainIssues, parseJson } from '@baton/shared/base/json-text'
 import { newestSet } from '@baton/shared/formats/members/member-list'
 import { authorityKeys as schema } from '@baton/shared/formats/statements/schemas'
 import type { AuthorityKeys } from '@baton/shared/formats/statements/types'
+import { z } from 'zod'
 import { reasonOf } from '../../platform/files/file-error.ts'
 import { writeNewFile } from '../../platform/files/write-files.ts'
 import { print, printJson } from '../../platform/program/command-io.ts'
@@ -62,7 +63,9 @@ export async function authoritySign(file: string, options: Options['authority'][
 
 function parse(file: string): object {
   try {
-    return JSON.parse(readText(file)) as object
+    const proposal = parseJson(z.looseObject({}), readText(file), 'CONFIG_UNREADABLE', 'it')
+    if (proposal.ok) return proposal.value
+    throw new Error(proposal.why)
   } catch (error) {
     throw new BatonError('CONFIG_UNREADABLE', `the proposal ${file} cannot be read: ${reasonOf(error)}`, {
       cause: error,

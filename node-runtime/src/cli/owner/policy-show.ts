@@ -8,7 +8,7 @@ import type { PolicyChange } from '@baton/shared/formats/statements/types'
 import { lacksPolicy } from '@baton/shared/insight/overview'
 import { policyOf, rivalsOf } from '@baton/shared/trust/policy-changes'
 import { networkPolicyLines } from '../../operator/network/changes/network-policy.ts'
-import { print, printJson } from '../../platform/program/command-io.ts'
+import { print, printJson, printLines } from '../../platform/program/command-io.ts'
 import { formatTable } from '../../platform/text/table.ts'
 import { askNotices } from '../../setup/identity/known-notices.ts'
 import { loadGenesis } from '../genesis-option.ts'
@@ -63,7 +63,7 @@ export async function policyShow(options: Options['policy']['show']): Promise<vo
     return
   }
   print(formatTable([HEADING, ...shown.map(row)]))
-  for (const line of [...shown.flatMap(lostLines), ...shown.flatMap(lagLines)]) print(line)
+  for (const line of [...shown.flatMap(lostLines), ...shown.flatMap(lagLines)]) printLines(line)
   if (network !== null) print([`\nnetwork ${genesis.network}`, ...networkPolicyLines(network)].join('\n  '))
 }
 

@@ -2,7 +2,7 @@
 
 import type { RulesStatus } from '../../api/node-service.ts'
 import { withNetwork } from '../../client/with-network.ts'
-import { print, printJson } from '../../platform/program/command-io.ts'
+import { print, printJson, printLines } from '../../platform/program/command-io.ts'
 import { formatTable } from '../../platform/text/table.ts'
 import type { Options } from './commands.ts'
 import { OLD_PROGRAM } from './rules/check-vote.ts'
@@ -12,8 +12,8 @@ export async function rulesShow({ url, json = false }: Options['rules']['show'])
   await withNetwork({ url }, async (client) => {
     const { node, height, rules = OLD_PROGRAM } = await client.status()
     if (json) return printJson({ node, height, ...rules })
-    print(`Version ${rules.version} of the ledger rules is in force at height ${height}.`)
-    print(`The program of ${node} knows version ${rules.known}.`)
+    printLines(`Version ${rules.version} of the ledger rules is in force at height ${height}.`)
+    printLines(`The program of ${node} knows version ${rules.known}.`)
     const versions = versionsIn(rules)
     if (versions.length === 0) return print('No member has voted for a newer version.')
     const rows = versions.map((version) => [version, beginOf(version, rules), votesFor(version, rules)])

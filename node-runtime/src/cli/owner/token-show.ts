@@ -1,7 +1,7 @@
 import { BatonError } from '@baton/shared/base/errors'
 import { isoDate } from '@baton/shared/base/iso-date'
 import { readJoinToken } from '@baton/shared/trust/join-token-text'
-import { type OutputOptions, print, printJson } from '../../platform/program/command-io.ts'
+import { type OutputOptions, printJson, printLines } from '../../platform/program/command-io.ts'
 import { type JoinTokenOptions, joinTokenFrom } from '../join-token-input.ts'
 
 /** Does not verify the token, because that needs genesis. @throws BatonError TOKEN_INVALID, and as `joinTokenFrom` does */
@@ -16,5 +16,5 @@ export async function tokenShow(
   const expiresAt = isoDate(token.expiresAt)
   const shown = { network, cluster, site, node, id, uses, expiresAt, authority, genesis }
   if (options.json) return printJson(shown)
-  for (const [name, value] of Object.entries(shown)) print(`${name.padEnd(10)} ${value ?? 'any'}`)
+  for (const [name, value] of Object.entries(shown)) printLines(`${name.padEnd(10)} ${value ?? 'any'}`)
 }

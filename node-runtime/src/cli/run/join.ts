@@ -2,7 +2,7 @@ import { relative } from 'node:path'
 import { isoDate } from '@baton/shared/base/iso-date'
 import { engineSteps } from '../../daemon/engines/engine-settings.ts'
 import { joinAddresses, joinNetwork } from '../../operator/network/join.ts'
-import { print, printJson } from '../../platform/program/command-io.ts'
+import { print, printJson, printLines } from '../../platform/program/command-io.ts'
 import { shellWord } from '../../platform/text/shell-word.ts'
 import { joinTokenFrom } from '../join-token-input.ts'
 import type { Options } from './commands.ts'
@@ -24,7 +24,7 @@ export async function join(argument: string | undefined, options: Options['join'
     print(
       `${cluster} has an engine, whose settings are under [engine] in ${config}. Paths there begin at that folder. First:`,
     )
-    for (const step of engineSteps(engine)) print(`  - ${step}`)
+    for (const step of engineSteps(engine)) printLines(`  - ${step}`)
     print(`Then: baton config check ${shellWord(config)}`)
   }
   print(`Next: baton run --config ${shellWord(config)}`)

@@ -1,7 +1,9 @@
 /** Tells whoever waits for transactions that the chain has stalled, and which members are missing. */
+
 import { BatonError } from '@baton/shared/base/errors'
 import type { BatonClient } from '../../client/baton-client.ts'
 import { retryableCode } from '../../client/retry.ts'
+import { oneLine } from '../../platform/text/inert.ts'
 import type { Tally } from './tally.ts'
 
 type StatusClient = Pick<BatonClient, 'status'>
@@ -23,7 +25,7 @@ export function watchChain(client: StatusClient, tally: Tally, write: (text: str
     const why = isWaiting ? await whyStalled(client) : null
     if (why === null || ended) return
     end()
-    write(`the transactions wait, because the chain has stalled: ${why}\n`)
+    write(`the transactions wait, because the chain has stalled: ${oneLine(why)}\n`)
   }
   const timer = setInterval(() => void look(), LOOK_MS)
   return end

@@ -1,10 +1,13 @@
 /** How `submit` reads its file, and the check of the whole file before anything is sent (CLI14). */
+
 import { hash } from 'node:crypto'
 import { BatonError } from '@baton/shared/base/errors'
 import type { PublicKey } from '@baton/shared/base/ids'
 import { assetName } from '../../client/action-fields.ts'
 import type { BatonClient } from '../../client/baton-client.ts'
 import { nullFor } from '../../client/proof-source.ts'
+import { printAside } from '../../platform/program/command-io.ts'
+import { ListingError } from '../../platform/program/listing-error.ts'
 import { nameOf } from '../input/input-line.ts'
 import { type InputOptions, isStream, readLines } from '../input/lines.ts'
 import { type Mapping, readMapping, recordMapping } from '../input/table/mapping.ts'
@@ -20,7 +23,7 @@ export function inputOf(options: ReadingOptions): InputOptions {
   const onLeftOut = (line: number, what: string): void => {
     leftOut += 1
     if (json) process.stderr.write(`${JSON.stringify({ line, leftOut: what })}\n`)
-    else if (leftOut <= LEFT_OUT_TOLD) process.stderr.write(`line ${line} is left out: ${what}\n`)
+    else if (leftOut <= LEFT_OUT_TOLD) printAside(`line ${line} is left out: ${what}`)
     else if (leftOut === LEFT_OUT_TOLD + 1) process.stderr.write('more lines are left out; use --json to see all\n')
   }
   const skips: InputOptions['skips'] =
@@ -62,7 +65,7 @@ export async function checkFile(
   const plan = await planOf(readLines(file, { ...input, onSheet }), signer)
   if (plan.doubted.count === 0) return { plan, sheet, input: { ...input, onLeftOut: () => undefined } }
   const told = plan.doubted.asText((line) => `${nameOf(line)}: ${line.wrong}`)
-  throw new BatonError('BAD_REQUEST', [`${file} may be misread, so nothing was sent:`, ...told].join('\n'), {
+  throw new ListingError('BAD_REQUEST', [`${file} may be misread, so nothing was sent:`, ...told], {
     remedy:
       'correct the file or the mapping; --preview shows what would be signed, and --accept signs it as it is written',
   })

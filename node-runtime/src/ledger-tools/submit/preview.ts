@@ -9,6 +9,7 @@ import { nodeUrls } from '../../client/node-urls.ts'
 import { print, printJson } from '../../platform/program/command-io.ts'
 import { EXIT_STATUS } from '../../platform/program/exit-status.ts'
 import { inDecimals } from '../../platform/text/in-decimals.ts'
+import { oneLine } from '../../platform/text/inert.ts'
 import { quoted } from '../../platform/text/invisible.ts'
 import { describeParty } from '../account/describe.ts'
 import { nameOf, placeOf } from '../input/input-line.ts'
@@ -65,7 +66,9 @@ function asText(
     ...titled('wrong', wrong, ({ line, why }) => `${nameOf(line)}: ${why}`),
     ...(doubts === 0 ? [] : ['While a line is in doubt, the whole file is refused.']),
     'Nothing was signed or sent.',
-  ].join('\n')
+  ]
+    .map(oneLine)
+    .join('\n')
 }
 
 function kindOf({ encoding, separator, sheet }: Survey): string {

@@ -3,6 +3,7 @@
 import type { BatonError } from '@baton/shared/base/errors'
 import type { Receipt } from '@baton/shared/core/chain/types'
 import { printJson } from '../../platform/program/command-io.ts'
+import { oneLine } from '../../platform/text/inert.ts'
 import { type InputLine, nameOf, placeOf } from '../input/input-line.ts'
 import type { Tally } from './tally.ts'
 
@@ -44,6 +45,6 @@ export class Report {
     const count = this.#tally.failed + this.#tally.refused
     if (count > TOLD_MAX) return
     const end = count === TOLD_MAX ? 'further lines are only counted; use --json to see all\n' : ''
-    process.stderr.write(`${CLEAR}${text}\n${end}`)
+    process.stderr.write(`${CLEAR}${oneLine(text)}\n${end}`)
   }
 }

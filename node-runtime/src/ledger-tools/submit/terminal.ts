@@ -1,6 +1,8 @@
 /** What `submit` says and asks beside the outcomes of lines. */
+
 import { BatonError } from '@baton/shared/base/errors'
 import { confirm } from '../../platform/program/confirm.ts'
+import { inertLines, oneLine } from '../../platform/text/inert.ts'
 import { CLEAR } from './report.ts'
 
 export interface Terminal {
@@ -11,13 +13,13 @@ export interface Terminal {
 
 export function terminalOf({ yes, json }: { readonly yes?: boolean; readonly json?: boolean }): Terminal {
   const tell = (text: string) =>
-    void process.stderr.write(json ? `${JSON.stringify({ note: text })}\n` : `${CLEAR}${text}\n`)
+    void process.stderr.write(json ? `${JSON.stringify({ note: text })}\n` : `${CLEAR}${inertLines(text)}\n`)
   return {
     tell,
     async confirm(what, remedy) {
       if (yes === true) return tell(`confirmed by --yes: ${what}`)
       if (!process.stdin.isTTY) throw new BatonError('BAD_REQUEST', what, { remedy })
-      tell(`warning: ${what}\n  do:  ${remedy}`)
+      tell(`warning: ${oneLine(what)}\n  do:  ${remedy}`)
       await confirm('pay', false)
     },
   }

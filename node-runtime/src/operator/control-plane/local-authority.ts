@@ -1,9 +1,11 @@
 /** The control plane on this machine: the Worker under miniflare, with its databases on disk. */
+
 import { appendFileSync, readFileSync } from 'node:fs'
 import { join, resolve } from 'node:path'
 import { BatonError } from '@baton/shared/base/errors'
 import type { Genesis } from '@baton/shared/formats/genesis/genesis'
 import { makeFolder } from '../../platform/files/make-folder.ts'
+import { oneLine } from '../../platform/text/inert.ts'
 import { bundledWorker } from './bundled-worker.ts'
 import { miniflareOptions } from './miniflare-options.ts'
 import { startWorkerd } from './workerd.ts'
@@ -58,7 +60,7 @@ export async function startLocalAuthority(options: LocalAuthorityOptions): Promi
 
 function appendLine(file: string, level: string, message: string): void {
   try {
-    appendFileSync(file, `${new Date().toISOString()} ${level} ${message}\n`)
+    appendFileSync(file, `${new Date().toISOString()} ${level} ${oneLine(message)}\n`)
   } catch {
     // The folder may be gone or its disk full. That must not end the demo.
   }

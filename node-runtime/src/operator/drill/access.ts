@@ -1,4 +1,5 @@
 /** How a drill reaches the network: the overview, the arbiter of each cluster that it has a token for, and the API of nodes. */
+
 import { randomBytes } from 'node:crypto'
 import { BatonError } from '@baton/shared/base/errors'
 import type { NodeId } from '@baton/shared/base/ids'
@@ -7,6 +8,7 @@ import { DRILL_MARK } from '@baton/shared/core/mastership/registry/grants/switch
 import type { Genesis } from '@baton/shared/formats/genesis/genesis'
 import type { Overview } from '@baton/shared/insight/overview'
 import type { NodeStatus } from '../../api/node-service.ts'
+import { ApiToken } from '../../client/api-token.ts'
 import { AuthorityClient } from '../../client/authority-client.ts'
 import { BatonClient } from '../../client/baton-client.ts'
 import type { ApplicationModule } from '../../setup/application-module.ts'
@@ -38,6 +40,7 @@ export class Access {
   readonly trusted: Trusted
   readonly #options: SourcesOptions
   readonly #sources: Sources
+  readonly #apiToken: ApiToken
   readonly #arbiters: ReadonlyMap<string, AuthorityClient>
   readonly #clients = new Map<string, BatonClient>()
 
@@ -46,6 +49,7 @@ export class Access {
     const ca = credentials.tls?.ca
     this.trusted = trusted
     this.#options = options
+    this.#apiToken = new ApiToken(credentials, options.urls)
     this.#sources = new Sources(options)
     this.#arbiters = new Map(
       tokens.map(({ text: token, operator: { network, cluster } }) => [
@@ -136,10 +140,10 @@ export class Access {
   client(urls: readonly string[]): BatonClient {
     const known = this.#clients.get(urls.join())
     if (known !== undefined) return known
-    const { token, tls } = this.#options.credentials
-    // API12: a reported address may be anybody's.
-    const isGiven = urls.every((url) => this.#options.urls.includes(url))
-    const shown = { ...(tls && { tls }), ...(isGiven && token !== undefined && { token }) }
+    const { tls } = this.#options.credentials
+    // The client takes all its addresses for given ones.
+    const [token, ...others] = urls.map((url) => this.#apiToken.for(url))
+    const shown = { ...(tls && { tls }), ...(token !== undefined && !others.includes(undefined) && { token }) }
     const client = new BatonClient({ ...this.trusted, ...shown, urls, connections: 4, attemptMs: NODE_ANSWER_MS })
     this.#clients.set(urls.join(), client)
     return client

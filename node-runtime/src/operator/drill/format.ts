@@ -1,5 +1,7 @@
 /** What a drill records, in its journal and in its report. Times are Unix ms by the clock of the operator's host; events have the arbiter's. */
+
 import * as id from '@baton/shared/base/id-schemas'
+import { listOf } from '@baton/shared/base/json-text'
 import { LIMITS } from '@baton/shared/base/limits'
 import { z } from 'zod'
 
@@ -9,6 +11,7 @@ export const EVENTS_MAX = 1_000
 const time = id.count.max(8.64e15)
 const placeSchema = z.strictObject({ node: id.nodeId, site: id.siteId.nullable() })
 const perCluster = <One extends z.ZodType>(one: One) => z.array(one).max(LIMITS.clusters)
+const perNode = <One>(one: z.ZodType<One>) => listOf(one, { max: LIMITS.clusters * LIMITS.nodesPerCluster })
 
 /** Stated before the drill: its first probes put the hash of it on the chain. */
 export const planSchema = z.strictObject({
@@ -19,7 +22,7 @@ export const planSchema = z.strictObject({
   reason: z.string().nullable(),
   site: id.siteId.nullable(),
   /** Null: the masters move by planned switchovers. */
-  crash: z.strictObject({ nodes: z.array(id.nodeId), stop: z.string(), start: z.string() }).nullable(),
+  crash: z.strictObject({ nodes: perNode(id.nodeId), stop: z.string(), start: z.string() }).nullable(),
   holdMs: id.count,
   bounds: z.strictObject({ outageMs: id.count, switchMs: id.count, returnMs: id.count }),
   /** The clusters that take part. */
@@ -41,7 +44,7 @@ export const planSchema = z.strictObject({
   /** Clusters that take no part, and may lack redundancy. */
   despite: perCluster(id.clusterId),
   /** All that run. */
-  nodes: z.array(
+  nodes: perNode(
     placeSchema.extend({ cluster: id.clusterId, role: z.enum(['master', 'standby', 'ordinary', 'follower']) }),
   ),
 })
@@ -77,7 +80,7 @@ export const stepSchema = z.strictObject({
   ]),
   cluster: id.clusterId.optional(),
   /** Of `moved` and `returned`: the new master. Of `held`: the nodes that ran although they were to be stopped. */
-  nodes: z.array(id.nodeId).optional(),
+  nodes: perNode(id.nodeId).optional(),
   ms: id.count.optional(),
   /** The words of a command, a node or the arbiter. */
   detail: z.string().optional(),
@@ -94,14 +97,14 @@ const eventSchema = z.strictObject({
   hash: id.hash,
 })
 
-export const eventsSchema = z.array(eventSchema).max(EVENTS_MAX)
+export const eventsSchema = listOf(eventSchema, { max: EVENTS_MAX })
 
 /** The text of a proof file (API22). Null: there is none. */
 const proof = z.string().nullable()
 
 const recordSchema = z.strictObject({
   cluster: id.clusterId,
-  probes: z.array(probeSchema).min(1),
+  probes: listOf(probeSchema, { min: 1 }),
   /** The last probe, if it had no answer when the drill ended. */
   unanswered: probeSchema.pick({ at: true, ms: true }).nullable(),
   /** Null: there is no event log, or it could not be read. */
@@ -115,13 +118,13 @@ export const evidenceSchema = z.strictObject({
   key: id.publicKey,
   /** Of the members that have admitted the key. */
   keyProof: z.string(),
-  steps: z.array(stepSchema).min(1),
+  steps: listOf(stepSchema, { min: 1 }),
   /** In the order of `plan.parts`. */
   records: perCluster(recordSchema),
   /** What each node says of one height. Null: no answer. */
   results: z.strictObject({
     height: id.count,
-    nodes: z.array(z.strictObject({ node: id.nodeId, version: z.string().nullable(), result: id.hash.nullable() })),
+    nodes: perNode(z.strictObject({ node: id.nodeId, version: z.string().nullable(), result: id.hash.nullable() })),
   }),
 })
 

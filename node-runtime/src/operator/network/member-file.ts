@@ -2,6 +2,7 @@
  * FO1: the one public file of a member. People can read it, and its owner key signs the hash of the content. So line ends and indentation do not
  * matter, and an HSM gets a short message however many nodes there are.
  */
+
 import { isDeepStrictEqual } from 'node:util'
 import { encodeCanonical } from '@baton/shared/base/codec/cbor'
 import { sha256 } from '@baton/shared/base/crypto/hash-node'
@@ -15,6 +16,7 @@ import { timingProblem } from '@baton/shared/formats/genesis/timings'
 import { type SignBytes, signStatementWith, verifyStatement } from '@baton/shared/trust/statements'
 import { z } from 'zod'
 import { parseAddress } from '../../platform/sockets/address.ts'
+import { jsonIn } from '../../platform/text/json-in.ts'
 import { readPublicFile } from '../../setup/identity/public-file.ts'
 import { type SigningKey, signWith } from '../../setup/identity/signing-key.ts'
 import { isHost } from './host-option.ts'
@@ -49,7 +51,7 @@ const declaredSchema = z.strictObject({
 
 const memberSchema = declaredSchema.extend({
   /** Of the nodes, in their order. */
-  certificates: z.array(id.jws),
+  certificates: z.array(id.jws).max(LIMITS.nodesPerCluster),
   signature: id.jws,
 })
 
@@ -110,12 +112,8 @@ export function memberHash(member: Omit<MemberFile, 'signature'>): Hash {
 /** @throws BatonError CONFIG_UNREADABLE, STATEMENT_INVALID, BAD_REQUEST for a private key */
 export async function readMemberFile(file: string): Promise<MemberFile> {
   const text = readPublicFile(file, MEMBER_FILE_BYTES)
-  let value: unknown
-  try {
-    value = JSON.parse(text)
-  } catch {
-    throw unusable(file, 'is not a member file, or it is cut off')
-  }
+  const value = jsonIn(text)
+  if (value === null) throw unusable(file, 'is not a member file, or it is cut off')
   return verifiedMember(file, value)
 }
 

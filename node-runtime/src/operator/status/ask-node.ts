@@ -1,16 +1,19 @@
 /** Asks one node how it is, once and without retries. */
 
 import { BatonError, messageOf } from '@baton/shared/base/errors'
+import { listOf } from '@baton/shared/base/json-text'
 import type { Overview } from '@baton/shared/insight/overview'
+import { z } from 'zod'
 import type { Health, NodeStatus } from '../../api/node-service.ts'
-import type { apiCredentials } from '../../client/api-credentials.ts'
+import type { ApiToken } from '../../client/api-token.ts'
 import { BatonClient } from '../../client/baton-client.ts'
-import { Endpoint } from '../../client/endpoint.ts'
+import { type ClientTls, Endpoint } from '../../client/endpoint.ts'
 import { normalizeUrl } from '../../client/node-url.ts'
 import type { NamedNode } from '../../client/said-masters.ts'
 import { tlsFailure } from '../../client/tls-failure.ts'
 import { probeAddress } from '../../daemon/links/transport/probe.ts'
 import { explainError } from '../../platform/program/explain-error.ts'
+import { inert, oneLine } from '../../platform/text/inert.ts'
 import { overviewSchema } from '../console/local/sources.ts'
 
 export interface Answer {
@@ -34,17 +37,29 @@ export interface Told {
   readonly nodes: readonly NamedNode[]
 }
 
-export type ApiCredentials = ReturnType<typeof apiCredentials>
-
 const ANSWER_MS = 2_000
 
-export async function askNode(url: string, credentials: ApiCredentials): Promise<Told> {
-  const client = new BatonClient({ ...credentials, urls: [url], attemptMs: ANSWER_MS, retryForMs: 0 })
-  const endpoint = new Endpoint(normalizeUrl(url, credentials.tls === undefined ? 'http' : 'https'), {
-    ...credentials,
-    connections: 1,
-    attemptMs: ANSWER_MS,
-  })
+const problemsSchema = listOf(z.object({ code: z.string(), why: z.string() }))
+/** What the row of a node needs. */
+const rowSchema = z.object({
+  status: z.object({
+    cluster: z.string(),
+    node: z.string(),
+    role: z.string(),
+    height: z.number(),
+    site: z.string().default('-'),
+    syncSet: listOf(z.string()).default([]),
+  }),
+  health: z.object({ reasons: problemsSchema, warnings: problemsSchema.optional() }),
+})
+
+/** @throws BatonError BAD_REQUEST when `url` is no address */
+export async function askNode(url: string, token: ApiToken, tls: ClientTls | undefined): Promise<Told> {
+  const secret = token.for(url)
+  const shown = { ...(tls && { tls }), ...(secret !== undefined && { token: secret }) }
+  const client = new BatonClient({ ...shown, urls: [url], attemptMs: ANSWER_MS, retryForMs: 0 })
+  const options = { tls, token, connections: 1, attemptMs: ANSWER_MS }
+  const endpoint = new Endpoint(normalizeUrl(url, tls === undefined ? 'http' : 'https'), options)
   try {
     const [status, health, nodes, seen] = await Promise.all([
       client.status(),
@@ -52,11 +67,18 @@ export async function askNode(url: string, credentials: ApiCredentials): Promise
       client.nodes().catch(() => []),
       endpoint.request({ method: 'GET', path: '/v1/overview' }).catch(() => null),
     ])
+    const row = rowSchema.safeParse({ status, health }).data
+    if (row === undefined) return { url, answer: null, why: `${url} does not answer as a node does`, nodes: [] }
     const overview = overviewSchema.safeParse(seen).data
     const isOwn = overview?.node === status.node && overview.network === status.network
-    return { url, answer: { status, health, overview: isOwn ? overview : null }, why: '', nodes }
+    return {
+      url,
+      answer: inert({ status: Object.assign(status, row.status), health, overview: isOwn ? overview : null }),
+      why: '',
+      nodes: inert(nodes),
+    }
   } catch (error) {
-    const why = messageOf(error)
+    const why = oneLine(messageOf(error))
     return { url, answer: null, why, remedy: remedyOf(error), cause: error, nodes: [] }
   } finally {
     await Promise.all([client.close(), endpoint.close()])

@@ -1,7 +1,11 @@
 /** Finds and asks all nodes of a network, beginning with the addresses of a few. */
+
 import { isErrorCode } from '@baton/shared/base/errors'
 import { compareTokens, type Token } from '@baton/shared/base/ids'
+import { LIMITS } from '@baton/shared/base/limits'
 import { apiCredentials } from '../../client/api-credentials.ts'
+import { ApiToken } from '../../client/api-token.ts'
+import { normalizeUrl } from '../../client/node-url.ts'
 import type { NamedNode } from '../../client/said-masters.ts'
 import { EXPLANATIONS } from '../../platform/program/explain-error.ts'
 import { type Answer, askNode, silentHost, type Told } from './ask-node.ts'
@@ -38,6 +42,10 @@ export interface Survey {
 /** The time for the host of a node that no other node reaches: most likely it is down. `factor` is of the time that the first answers took. */
 const UNLINKED_MS = { least: 500, factor: 2, most: 2_000 }
 
+/** The first nodes know nearly all others. What further nodes add is limited, because each address that they name could name more. */
+const HEARSAY_MAX = 32
+const ROUNDS_MAX = 4
+
 /** What a survey knows of a node before it has heard what the others say. */
 type Asked = Omit<Surveyed, 'site' | 'linked'>
 
@@ -45,38 +53,43 @@ export class Surveyor {
   /** From earlier surveys too, so that a lost node does not vanish from the next one. */
   readonly #named = new Map<string, Pick<NamedNode, 'cluster' | 'node' | 'apiAddress'>>()
   readonly #scheme: string
+  #hearsayLeft = HEARSAY_MAX
 
   /** @param scheme `https://` or empty: nodes state their addresses without one */
   constructor(scheme = '') {
     this.#scheme = scheme
   }
 
-  async survey(urls: readonly string[]): Promise<Survey> {
+  /** @param given the addresses that the operator has given, if `urls` are reported ones */
+  async survey(urls: readonly string[], given = urls): Promise<Survey> {
     const credentials = apiCredentials()
+    const token = new ApiToken(credentials, given)
+    const askAt = (url: string) => askNode(url, token, credentials.tls)
+    this.#hearsayLeft = HEARSAY_MAX
     const began = performance.now()
-    const asked = await Promise.all(urls.map((url) => askNode(url, credentials)))
+    const asked = await Promise.all(urls.map(askAt))
     const { least, factor, most } = UNLINKED_MS
     const unlinkedMs = Math.min(most, Math.max(least, factor * (performance.now() - began)))
-    const members = new Set(asked.map(({ answer }) => answer?.status.cluster))
-    const { token, ...others } = credentials
-    /** The token is a secret of the members whose nodes were named. What a node says about itself does not count. */
-    const trusted = new Set(urls)
-    const askAt = (url: string) => askNode(url, trusted.has(url) ? credentials : others)
     const told = [...asked]
     const answered = new Map<string, Asked>()
     const silent = new Map<string, Asked>()
     const learn = ({ url, answer, nodes }: Told): void => {
-      for (const named of nodes) this.#learn(named)
       if (answer === null) return
       const { cluster, node } = answer.status
+      for (const named of nodes) {
+        if (!this.#learn(named, urls.includes(url)) || named.apiAddress === null) continue
+        token.learn({ url, cluster }, { url: `${this.#scheme}${named.apiAddress}`, cluster: named.cluster })
+      }
       const key = keyOf(answer.status)
+      // Any node can call itself by the name of one that has answered.
+      if ((answered.get(key)?.url ?? url) !== url && !urls.includes(url)) return
       // A node that does not name itself, or whose list cannot be read.
       if (!this.#named.has(key)) this.#named.set(key, { cluster, node, apiAddress: url.replace(/^https?:\/\//, '') })
       answered.set(key, { cluster, node, url, answer, why: '' })
     }
     for (const one of asked) learn(one)
     const tried = new Set<string>()
-    for (;;) {
+    for (let round = 0; round < ROUNDS_MAX; round++) {
       const next = [...this.#named].filter(([key, { apiAddress }]) => {
         return apiAddress !== null && !answered.has(key) && !tried.has(apiAddress)
       })
@@ -85,7 +98,6 @@ export class Surveyor {
       const ask = async ([key, { cluster, node, apiAddress }]: (typeof next)[number]): Promise<void> => {
         tried.add(apiAddress!)
         const url = `${this.#scheme}${apiAddress}`
-        if (members.has(cluster)) trusted.add(url)
         const lost = links.has(key) ? null : await silentHost(apiAddress!, unlinkedMs)
         const one = lost === null ? await askAt(url) : { url, answer: null, why: lost, nodes: [] }
         told.push(one)
@@ -124,9 +136,25 @@ export class Surveyor {
     return { asked, nodes: nodes.sort(([a], [b]) => (a < b ? -1 : 1)).map(([, node]) => node) }
   }
 
-  #learn({ cluster, node, apiAddress }: NamedNode): void {
+  /** False if it is left out. */
+  #learn({ cluster, node, apiAddress }: NamedNode, isFirstHand: boolean): boolean {
     const key = keyOf({ cluster, node })
-    if (apiAddress !== null || !this.#named.has(key)) this.#named.set(key, { cluster, node, apiAddress })
+    const known = this.#named.get(key)
+    if (known !== undefined && (apiAddress === null || apiAddress === known.apiAddress)) return true
+    if (apiAddress !== null && !isAddress(`${this.#scheme}${apiAddress}`)) return false
+    if (known === undefined && this.#named.size >= LIMITS.clusters * LIMITS.nodesPerCluster) return false
+    if (!isFirstHand && this.#hearsayLeft-- <= 0) return false
+    this.#named.set(key, { cluster, node, apiAddress })
+    return true
+  }
+}
+
+function isAddress(url: string): boolean {
+  try {
+    normalizeUrl(url)
+    return true
+  } catch {
+    return false
   }
 }
 

@@ -7,6 +7,7 @@ import { diagnose } from '@baton/shared/insight/diagnosis'
 import type { Problem } from '@baton/shared/insight/problem'
 import type { NodeStatus } from '../../api/node-service.ts'
 import { apiCredentials } from '../../client/api-credentials.ts'
+import { ApiToken } from '../../client/api-token.ts'
 import { askNode, type Told } from './ask-node.ts'
 import { relayLines, roundTripLines, runningUnlinked, unreachedLines } from './link-lines.ts'
 import { membersLines } from './members-line.ts'
@@ -39,7 +40,8 @@ export interface View {
 /** The named nodes only. */
 export async function viewNodes(urls: readonly string[], json: boolean): Promise<View> {
   const credentials = apiCredentials()
-  const told = await Promise.all(urls.map((url) => askNode(url, credentials)))
+  const token = new ApiToken(credentials, urls)
+  const told = await Promise.all(urls.map((url) => askNode(url, token, credentials.tls)))
   const silent = told.filter(({ answer }) => answer === null)
   const statuses = told.flatMap(({ answer }) => answer?.status ?? [])
   const votings = votingsIn(statuses)
@@ -123,7 +125,7 @@ async function surveyFrom(surveyor: Surveyor, { urls, own }: Start): Promise<Sur
   if (own.length === 0 || !isAlone(survey.nodes, own)) return survey
   const masters = await mastersElsewhere(own)
   if (masters.length === 0) return survey
-  const { nodes } = await surveyor.survey(masters)
+  const { nodes } = await surveyor.survey(masters, urls)
   return { asked: survey.asked, nodes }
 }
 

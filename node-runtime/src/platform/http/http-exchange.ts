@@ -3,14 +3,17 @@
  * loaded anyway: a node sends such requests when something fails, and loading an HTTP client then would cost a master 60 to 130 ms of its event loop
  * and 7 to 28 MB (measured).
  */
+
 import { once } from 'node:events'
 import type { IncomingHttpHeaders, IncomingMessage } from 'node:http'
 import { request as httpsRequest } from 'node:https'
 import { getCACertificates } from 'node:tls'
 import { limitInPage } from '@baton/shared/base/platform-limit'
 import { lookup } from '../program/name-lookups.ts'
+import { jsonIn } from '../text/json-in.ts'
 import { tunnelAgent } from './forward-proxy/tunnel-agent.ts'
 import { http } from './node-http.ts'
+import { wholeAnswer } from './whole-answer.ts'
 
 export interface HttpQuestion {
   /** A POST with this JSON text; without it the request is a GET. */
@@ -56,23 +59,8 @@ export async function exchange(url: string, question: HttpQuestion): Promise<Htt
 
 /** Undefined when it is too long, cut short or not JSON. CP5: Cloudflare's page for an exceeded limit becomes a coded error. */
 export async function jsonOf(response: IncomingMessage, bytesMax: number): Promise<unknown> {
-  const chunks: Uint8Array[] = []
-  let bytes = 0
-  try {
-    for await (const chunk of response as AsyncIterable<Buffer>) {
-      bytes += chunk.length
-      if (bytes > bytesMax) return undefined
-      chunks.push(chunk)
-    }
-  } catch {
-    return undefined
-  }
-  const text = Buffer.concat(chunks).toString('utf8')
-  try {
-    return JSON.parse(text)
-  } catch {
-    return (response.statusCode ?? 0) >= 400 ? limitInPage(text)?.toJSON() : undefined
-  }
+  const text = await wholeAnswer(response, bytesMax).catch(() => '')
+  return jsonIn(text) ?? ((response.statusCode ?? 0) >= 400 ? limitInPage(text)?.toJSON() : undefined)
 }
 
 /** Some errors of Node have a code but no message. */

@@ -1,10 +1,13 @@
 /** CLI2: results go to standard output, everything else to standard error. */
+
 import { writeFileSync } from 'node:fs'
 import { Socket } from 'node:net'
 import type { Writable } from 'node:stream'
 import { BatonError } from '@baton/shared/base/errors'
+import { inert, inertLines, oneLine } from '../text/inert.ts'
 import { EXIT_STATUS } from './exit-status.ts'
 import { explainError, formatError, toCoded } from './explain-error.ts'
+import { ListingError } from './listing-error.ts'
 
 export interface OutputOptions {
   readonly json?: boolean
@@ -36,17 +39,30 @@ export function fail(error: unknown, json = false): void {
   const explained = explainError(error)
   process.exitCode = explained.exitStatus
   if (json) {
-    process.stderr.write(`${JSON.stringify(toCoded(error).toJSON())}\n`)
+    printAside(JSON.stringify(toCoded(error).toJSON()))
     return
   }
-  process.stderr.write(formatError(explained))
+  process.stderr.write(
+    formatError({ ...inert(explained), ...(error instanceof ListingError && { what: explained.what }) }),
+  )
   if (explained.exitStatus === EXIT_STATUS.internal && error instanceof Error && !(error instanceof BatonError)) {
-    process.stderr.write(`${error.stack}\n`)
+    process.stderr.write(`${error.stack?.replace(error.message, oneLine)}\n`)
   }
 }
 
+/** Its line breaks are kept, so text of another party in it needs `oneLine`. */
 export function print(text: string): void {
-  process.stdout.write(`${text}\n`)
+  process.stdout.write(`${inertLines(text)}\n`)
+}
+
+/** Prints each text as one line, whatever it has. */
+export function printLines(...lines: readonly string[]): void {
+  print(lines.map(oneLine).join('\n'))
+}
+
+/** One line on standard error. */
+export function printAside(line: string): void {
+  process.stderr.write(`${oneLine(line)}\n`)
 }
 
 export function printJson(value: unknown): void {

@@ -1,11 +1,32 @@
 /** Reads small files of users: configurations, keys, certificates, tokens. */
-import { readFileSync } from 'node:fs'
+import { closeSync, openSync, readSync } from 'node:fs'
+import { READ_LIMITS } from '@baton/shared/base/read-limits'
 import { Decoder } from './decoder.ts'
 import { whyNoText } from './why-no-text.ts'
 
-/** @throws Error when the file cannot be read, or is neither UTF-8 nor UTF-16 with a byte order mark */
+const PIECE_BYTES = 64 * 1024
+
+/** @throws Error when the file cannot be read, is too long, or is neither UTF-8 nor UTF-16 with a byte order mark */
 export function readText(file: string): string {
-  return textOf(readFileSync(file))
+  return textOf(bytesOf(file))
+}
+
+/** A pipe or a device has no size, and may have no end. */
+function bytesOf(file: string): Buffer {
+  const descriptor = openSync(file, 'r')
+  try {
+    const piece = Buffer.allocUnsafe(PIECE_BYTES)
+    const pieces: Buffer[] = []
+    for (let bytes = 0; bytes <= READ_LIMITS.textFileBytes; ) {
+      const length = readSync(descriptor, piece)
+      if (length === 0) return Buffer.concat(pieces)
+      pieces.push(Buffer.from(piece.subarray(0, length)))
+      bytes += length
+    }
+    throw new Error(`it has more than ${READ_LIMITS.textFileBytes} bytes`)
+  } finally {
+    closeSync(descriptor)
+  }
 }
 
 /** @throws Error when the bytes are neither UTF-8 nor UTF-16 with a byte order mark */

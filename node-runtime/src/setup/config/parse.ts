@@ -1,6 +1,6 @@
 import { dirname, resolve } from 'node:path'
-import { BatonError } from '@baton/shared/base/errors'
 import { parse, TomlError } from 'smol-toml'
+import { ListingError } from '../../platform/program/listing-error.ts'
 import { lookAlikeIn } from '../../platform/text/look-alike.ts'
 import { shellWord } from '../../platform/text/shell-word.ts'
 import { whyNoText } from '../../platform/text/why-no-text.ts'
@@ -82,7 +82,7 @@ function invalid(file: string, problems: readonly LocatedProblem[]): ConfigResul
   const count = problems.length === 1 ? 'one problem' : `${problems.length} problems`
   return {
     ok: false,
-    error: new BatonError('CONFIG_INVALID', `${file} has ${count}:\n${lines.join('\n')}`, {
+    error: new ListingError('CONFIG_INVALID', [`${file} has ${count}:`, ...lines], {
       why: 'a setting is wrong or contradicts another setting',
       remedy: `correct the file, then run: baton config check ${shellWord(file)}`,
       details: { file, problems },

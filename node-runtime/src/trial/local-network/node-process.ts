@@ -1,12 +1,14 @@
 /** One node or relay of the demo as a child process that can be started, killed and frozen. Its events come from its log. */
+
 import { type ChildProcess, spawn } from 'node:child_process'
 import { createWriteStream } from 'node:fs'
 import { createInterface } from 'node:readline'
-import { BatonError } from '@baton/shared/base/errors'
+import type { BatonError } from '@baton/shared/base/errors'
 import type { NodeFiles } from '../../operator/network/init.ts'
 import { ENTRY } from '../../platform/program/entry.ts'
 import { EXIT_WITH_PARENT } from '../../platform/program/exit-with-parent.ts'
 import { HEAP_OPTIONS } from '../../platform/program/heap-options.ts'
+import { ListingError } from '../../platform/program/listing-error.ts'
 import type { Watchdog } from './watchdog.ts'
 
 const LAST_LINES = 20
@@ -117,7 +119,7 @@ export class BatonProcess {
 
   /** The error for a process that failed to start, with its last log lines. */
   startFailure(): BatonError {
-    return new BatonError('INTERNAL', `${this.#name} did not start:\n${this.#lastLines.join('\n')}`, {
+    return new ListingError('INTERNAL', [`${this.#name} did not start:`, ...this.#lastLines], {
       remedy: `read its log: ${this.#options.logFile}`,
     })
   }

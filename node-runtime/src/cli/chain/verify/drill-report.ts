@@ -5,7 +5,7 @@ import { verifyReport } from '../../../operator/drill/report/report.ts'
 import { scenarioLine, untestedLines } from '../../../operator/drill/report/sentences.ts'
 import { REPORT_START } from '../../../operator/drill/report/signed-file.ts'
 import { describeProven, describeReport } from '../../../operator/drill/report/terminal.ts'
-import { print, printJson } from '../../../platform/program/command-io.ts'
+import { print, printJson, printLines } from '../../../platform/program/command-io.ts'
 import { laterChangesLine, trustedBy, type Verifiable } from './verifiable.ts'
 
 /** Above a drill of the largest network, with all its bounds used up. */
@@ -31,10 +31,10 @@ export const DRILL_REPORT: Verifiable = {
     if (options.json)
       return printJson({ kind: 'drill', network: plan.network, key, plan, findings, proven: facts, notChecked })
     print(`valid: report of drill ${plan.id} in network ${plan.network}`)
-    for (const line of facts) print(`proven: ${line}`)
-    for (const line of notChecked) print(`not checked: ${line}`)
+    for (const line of facts) printLines(`proven: ${line}`)
+    for (const line of notChecked) printLines(`not checked: ${line}`)
     print(`\nThe signer says: ${scenarioLine(plan, en)}`)
     print(describeReport(report))
-    for (const line of untestedLines(report, en)) print(`not tested: ${line}`)
+    for (const line of untestedLines(report, en)) printLines(`not tested: ${line}`)
   },
 }

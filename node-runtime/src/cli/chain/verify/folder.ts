@@ -9,7 +9,7 @@ import { MANIFEST_FILE } from '../../../operator/backup/manifest.ts'
 import { type Asked, type Stage, type VerifiedFolder, verifyFolder } from '../../../operator/backup/verify-folder.ts'
 import { reasonOf } from '../../../platform/files/file-error.ts'
 import { PARTIAL } from '../../../platform/files/whole-output.ts'
-import { print, printJson } from '../../../platform/program/command-io.ts'
+import { printJson, printLines } from '../../../platform/program/command-io.ts'
 import { limitHeapGrowth } from '../../../platform/program/heap-growth.ts'
 import { stageProgress } from '../../stage-progress.ts'
 import { exitOnSignal } from '../../stop-signal.ts'
@@ -35,7 +35,7 @@ export const FOLDER: Verifiable = {
     const verified = await withProgress(folder, { genesis, notices }, options)
     const unknown = [...unknownAfter(verified), ...laterChangesLine(options)]
     if (options.json) printJson(asJson(verified, genesis, unknown))
-    else print(asLines(verified, genesis, unknown).join('\n'))
+    else printLines(...asLines(verified, genesis, unknown))
     const { stateProof, height, isEarlierBackup } = verified
     if (stateProof.kind !== 'none' || isEarlierBackup) return
     throw new BatonError('PROOF_INVALID', `nothing proves the state of height ${height}: ${stateProof.why}`, {

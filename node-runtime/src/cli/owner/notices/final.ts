@@ -1,6 +1,8 @@
 /** Dry run and confirmation of what can never be undone (CLI9). */
-import { type OutputOptions, print, printJson } from '../../../platform/program/command-io.ts'
+
+import { type OutputOptions, printJson, printLines } from '../../../platform/program/command-io.ts'
 import { confirm } from '../../../platform/program/confirm.ts'
+import { oneLine } from '../../../platform/text/inert.ts'
 
 export interface FinalOptions extends OutputOptions {
   readonly dryRun?: boolean
@@ -23,11 +25,11 @@ export async function mayEnd(options: FinalOptions, look: () => Promise<Ending>)
   if (!dryRun && !asks) return true
   const { cluster, ends } = await look()
   if (!dryRun) {
-    process.stderr.write(`This is final:\n${ends.map((end) => `  ${end}\n`).join('')}`)
+    process.stderr.write(`This is final:\n${ends.map((end) => `  ${oneLine(end)}\n`).join('')}`)
     await confirm(cluster, yes)
     return true
   }
   if (json === true) printJson({ dryRun, cluster, ends })
-  else for (const end of ends) print(`dry run: ${end}`)
+  else for (const end of ends) printLines(`dry run: ${end}`)
   return false
 }

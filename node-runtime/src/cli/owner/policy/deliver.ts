@@ -11,7 +11,7 @@ import type { Trust } from '@baton/shared/trust/authority-keys'
 import { hasRoomForNotice } from '@baton/shared/trust/notice-room'
 import { conflictOf, peekNotice } from '@baton/shared/trust/notices'
 import { policyOf, rivalsOf } from '@baton/shared/trust/policy-changes'
-import { type OutputOptions, print, printJson } from '../../../platform/program/command-io.ts'
+import { type OutputOptions, printJson, printLines } from '../../../platform/program/command-io.ts'
 import { askNotices, type KnownNotices } from '../../../setup/identity/known-notices.ts'
 import { lookUntil } from '../../operate/look-until.ts'
 import { type Review, reviewChange } from './review.ts'
@@ -96,8 +96,8 @@ export async function deliver(
   }
   if (json === true)
     return printJson({ cluster, sequence, policy, inForce: true, behind: behind(now).map(({ node }) => node) })
-  print(`policy ${sequence} of ${cluster} is in force`)
-  for (const line of lags) print(line)
+  printLines(`policy ${sequence} of ${cluster} is in force`)
+  for (const line of lags) printLines(line)
 }
 
 /** The signer may have taken minutes. A source of 0.3.0 does not refuse a change that another one has overtaken, so this looks first. */
@@ -141,8 +141,8 @@ function leavesRoom({ trust, statements }: KnownNotices, cluster: ClusterId): bo
 }
 
 function printReview(title: string, { changes, effects, warnings }: Review): void {
-  print(title)
-  for (const { field, from, to } of changes) print(`  ${field}: ${from} → ${to}`)
-  for (const effect of effects) print(`  ${effect}`)
-  for (const warning of warnings) print(`  warning: ${warning}`)
+  printLines(title)
+  for (const { field, from, to } of changes) printLines(`  ${field}: ${from} → ${to}`)
+  for (const effect of effects) printLines(`  ${effect}`)
+  for (const warning of warnings) printLines(`  warning: ${warning}`)
 }

@@ -3,10 +3,12 @@
 import { BatonError } from '@baton/shared/base/errors'
 import * as id from '@baton/shared/base/id-schemas'
 import type { ClusterId, Jws } from '@baton/shared/base/ids'
+import { listOf } from '@baton/shared/base/json-text'
 import type { Genesis } from '@baton/shared/formats/genesis/genesis'
 import { knowsRegistry, type NodeFacts, type RoundTrips } from '@baton/shared/insight/overview'
 import { z } from 'zod'
 import { apiCredentials } from '../../../client/api-credentials.ts'
+import { ApiToken } from '../../../client/api-token.ts'
 import { askChanges } from '../../../client/ask-changes.ts'
 import { Endpoint, type EndpointRequest } from '../../../client/endpoint.ts'
 import { normalizeUrl } from '../../../client/node-url.ts'
@@ -42,7 +44,7 @@ export interface PolicySource {
 }
 
 const ANSWER_MS = 5_000
-const noticesSchema = z.object({ notices: z.array(id.jws) })
+const noticesSchema = z.object({ notices: listOf(id.jws) })
 
 /** Runs `work`, and closes the connections. Without options, the environment names the source. */
 export async function withSource<Result>(
@@ -56,12 +58,14 @@ export async function withSource<Result>(
   const controlPlane = url === undefined ? (authorityUrl ?? process.env.BATON_AUTHORITY_URL ?? '') : ''
   if (controlPlane !== '') return work(throughControlPlane(new IdentityClient(controlPlane, genesis.network)))
   const credentials = apiCredentials()
-  const nodes = nodeUrls(url).map(
+  const urls = nodeUrls(url)
+  const nodes = urls.map(
     (one) =>
       new Endpoint(normalizeUrl(one, credentials.tls === undefined ? 'http' : 'https'), {
         connections: 1,
         attemptMs: ANSWER_MS,
-        ...credentials,
+        tls: credentials.tls,
+        token: new ApiToken(credentials, urls),
       }),
   )
   try {

@@ -1,10 +1,12 @@
 /** Asks a CometBFT node how far it is. */
 
 import https from 'node:https'
-import { json } from 'node:stream/consumers'
+import { READ_LIMITS } from '@baton/shared/base/read-limits'
 import type { SignedChain } from '@baton/shared/core/mastership/signer/sign-gate'
 import { z } from 'zod'
 import { http } from '../../../platform/http/node-http.ts'
+import { wholeAnswer } from '../../../platform/http/whole-answer.ts'
+import { jsonIn } from '../../../platform/text/json-in.ts'
 
 const TIMEOUT_MS = 2_000
 const height = z.coerce.number().pipe(z.int().min(0))
@@ -216,6 +218,8 @@ export async function awaitsTransactions(url: string): Promise<boolean> {
 function get(url: string): Promise<unknown> {
   const client = url.startsWith('https:') ? https : http
   return new Promise((resolve, reject) => {
-    client.get(url, { signal: AbortSignal.timeout(TIMEOUT_MS) }, (answer) => resolve(json(answer))).on('error', reject)
+    const read = (answer: AsyncIterable<Uint8Array>) =>
+      resolve(wholeAnswer(answer, READ_LIMITS.ledgerAnswerBytes).then(jsonIn))
+    client.get(url, { signal: AbortSignal.timeout(TIMEOUT_MS) }, read).on('error', reject)
   })
 }

@@ -3,7 +3,6 @@
 import { once } from 'node:events'
 import type { IncomingMessage } from 'node:http'
 import type { Socket } from 'node:net'
-import { text } from 'node:stream/consumers'
 import { connect, type TLSSocket } from 'node:tls'
 import type { NodeId } from '@baton/shared/base/ids'
 import type { ProcessInstance } from '@baton/shared/formats/statements/session-proof'
@@ -12,6 +11,7 @@ import type { PeerAddress, RefusedLink } from '@baton/shared/wire/peer-links'
 import type { ProtocolRange } from '@baton/shared/wire/versions'
 import { type ClientOptions, WebSocket } from 'ws'
 import { http } from '../../../platform/http/node-http.ts'
+import { wholeAnswer } from '../../../platform/http/whole-answer.ts'
 import type { TlsIdentity } from '../../../platform/sockets/tls-options.ts'
 import { diallingContext } from '../../../platform/sockets/tls-options.ts'
 import { postStatements } from '../handed-statements.ts'
@@ -108,8 +108,7 @@ export async function askPeer(
   const answer = await onChecked({ ...target, way: wayTo(target.peer.address) }, (socket) =>
     new Promise<string | null>((resolve) => {
       const read = async (response: IncomingMessage) => {
-        const isGood = response.statusCode === 200 && Number(response.headers['content-length']) <= bytesMax
-        resolve(isGood ? await text(response).catch(() => null) : null)
+        resolve(response.statusCode === 200 ? await wholeAnswer(response, bytesMax).catch(() => null) : null)
       }
       http.get({ path, createConnection: () => socket }, read).on('error', () => resolve(null))
     }).finally(() => socket.destroy()),

@@ -1,6 +1,7 @@
 /** Makes one overview from those of the control plane and of the nodes. */
 
 import * as id from '@baton/shared/base/id-schemas'
+import { listOf } from '@baton/shared/base/json-text'
 import { LIMITS } from '@baton/shared/base/limits'
 import type { ChainFacts, ClusterFacts, NodeFacts, Overview } from '@baton/shared/insight/overview'
 import { splitOf } from '@baton/shared/insight/split'
@@ -9,7 +10,7 @@ import { chainOf } from '../../status/network-lines.ts'
 
 const SOURCES: readonly ClusterFacts['source'][] = ['control-plane', 'member', 'outside', 'nobody']
 
-const dialersSchema = z.array(z.object({ node: id.nodeId, relays: z.array(z.string()).max(LIMITS.relays) }))
+const dialersSchema = listOf(z.object({ node: id.nodeId, relays: z.array(z.string()).max(LIMITS.relays) }))
 
 /** @param seen at least one; that of the control plane first */
 export function mergeOverviews(seen: readonly Overview[]): Overview {

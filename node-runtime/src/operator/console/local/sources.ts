@@ -1,12 +1,16 @@
 /** Asks the control plane and the nodes for `baton console`, with the tokens that the browser never gets. */
+
 import { BatonError } from '@baton/shared/base/errors'
+import { listOf } from '@baton/shared/base/json-text'
 import { LIMITS } from '@baton/shared/base/limits'
 import type { Overview } from '@baton/shared/insight/overview'
 import { splitSchema } from '@baton/shared/wire/split-schema'
 import { z } from 'zod'
+import { ApiToken } from '../../../client/api-token.ts'
 import { Endpoint, type EndpointOptions } from '../../../client/endpoint.ts'
 import { KnownNetwork } from '../../../client/known-network.ts'
 import { AuthorityHttp } from '../../../platform/http/authority-http.ts'
+import { inert } from '../../../platform/text/inert.ts'
 import type { LocalOverview, Operator } from '../protocol.ts'
 import { mergeOverviews } from './merge.ts'
 
@@ -18,7 +22,7 @@ export interface SourcesOptions {
   /** More nodes are learned from the answers, unless `onlyGiven` is set. */
   readonly urls: readonly string[]
   readonly onlyGiven?: boolean
-  readonly credentials: Pick<EndpointOptions, 'token' | 'tls'>
+  readonly credentials: Pick<EndpointOptions, 'tls'> & { readonly token?: string | undefined }
 }
 
 type Look = Omit<LocalOverview, 'operators' | 'demo'>
@@ -35,19 +39,21 @@ const recordSchema = z.looseObject({ knownMs: z.number() })
 /** Enough that the answer of one wrong node cannot break the merge. */
 const nodeSchema = z.looseObject({
   node: z.string(),
-  links: z.array(z.string()).nullish(),
-  otherResults: z.array(z.string()).optional(),
-  obstacles: z.array(z.string()),
-  health: z.array(anyObject),
+  links: listOf(z.string()).nullish(),
+  otherResults: listOf(z.string()).optional(),
+  obstacles: listOf(z.string()),
+  health: listOf(anyObject),
 })
 const roundTripsSchema = z.object({
   site: z.string(),
-  sites: z.array(z.object({ site: z.string(), ms: z.number() })),
+  sites: listOf(z.object({ site: z.string(), ms: z.number() })),
   controlPlaneMs: z.number().nullable(),
 })
 export const overviewSchema = z.looseObject({
   network: z.string(),
-  clusters: z.array(z.looseObject({ nodes: z.array(nodeSchema) })).max(LIMITS.clusters),
+  clusters: z
+    .array(z.looseObject({ nodes: listOf(nodeSchema, { max: LIMITS.clusters * LIMITS.nodesPerCluster }) }))
+    .max(LIMITS.clusters),
   roundTrips: z.array(roundTripsSchema).max(1).default([]),
   split: splitSchema.nullable().default(null),
 }) as unknown as z.ZodType<Overview>
@@ -55,6 +61,7 @@ export const overviewSchema = z.looseObject({
 export class Sources {
   readonly #options: SourcesOptions
   readonly #known: KnownNetwork
+  readonly #apiToken: ApiToken
   readonly #endpoints = new Map<string, Endpoint>()
   readonly #silent = new Set<Endpoint>()
   /** Those that the control plane has not refused. Each refusal is an event in its log, so a refused token is not tried again and again. */
@@ -68,6 +75,7 @@ export class Sources {
     this.#options = options
     this.#tokens = options.tokens
     this.#network = options.tokens[0]?.operator.network
+    this.#apiToken = new ApiToken(options.credentials, options.urls)
     this.#known = new KnownNetwork(null, options.urls, options.credentials.tls !== undefined)
   }
 
@@ -199,16 +207,14 @@ export class Sources {
   #checked(answer: unknown, url: string): Overview {
     const { data } = overviewSchema.safeParse(answer)
     this.#network ??= data?.network
-    if (data !== undefined && data.network === this.#network) return data
+    if (data !== undefined && data.network === this.#network) return inert(data)
     throw new BatonError('UNREACHABLE', `${url} does not answer with an overview of ${this.#network ?? 'a network'}`)
   }
 
   #nodes(): readonly Endpoint[] {
     for (const url of this.#known.urls.slice(0, LIMITS.consoleNodes)) {
       if (this.#endpoints.has(url) || (this.#options.onlyGiven && !this.#known.isGiven(url))) continue
-      // API12: a reported address may be anybody's.
-      const { tls, token } = this.#options.credentials
-      const shown = { tls, token: this.#known.isGiven(url) ? token : undefined }
+      const shown = { tls: this.#options.credentials.tls, token: this.#apiToken }
       this.#endpoints.set(url, new Endpoint(url, { connections: 4, attemptMs: READ_MS, ...shown }))
     }
     return [...this.#endpoints.values()]

@@ -11,6 +11,7 @@ import * as id from '@baton/shared/base/id-schemas'
 import type { ClusterId, Hash, Jws, PublicKey } from '@baton/shared/base/ids'
 import { parseJson } from '@baton/shared/base/json-text'
 import { LIMITS } from '@baton/shared/base/limits'
+import { READ_LIMITS } from '@baton/shared/base/read-limits'
 import type { Genesis } from '@baton/shared/formats/genesis/genesis'
 import type { Change, Motion, SignedChange } from '@baton/shared/formats/members/change'
 import { changeHash, changeSignBytes, motionSchema } from '@baton/shared/formats/members/change-codec'
@@ -34,7 +35,7 @@ const fileSchema = z.strictObject({
   change: motionSchema,
   member: z.unknown().optional(),
   signatures: z.array(z.strictObject({ key: id.publicKey, signature: z.string() })).max(2 * LIMITS.clusters),
-  notices: z.array(z.string()),
+  notices: z.array(z.string()).max(READ_LIMITS.fileStatements),
 })
 
 /** Its signatures and its member file are verified. */

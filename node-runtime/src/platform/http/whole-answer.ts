@@ -1,0 +1,15 @@
+/** LM10: every HTTP answer of another party is read here. Its request has a signal, which ends the body at the deadline. */
+
+const DECODER = new TextDecoder()
+
+/** @throws Error when the body is longer or is cut short. Its connection is then closed */
+export async function wholeAnswer(body: AsyncIterable<Uint8Array>, bytesMax: number): Promise<string> {
+  const chunks: Uint8Array[] = []
+  let bytes = 0
+  for await (const chunk of body) {
+    bytes += chunk.length
+    if (bytes > bytesMax) throw new Error(`its answer has more than ${bytesMax} bytes`)
+    chunks.push(chunk)
+  }
+  return DECODER.decode(Buffer.concat(chunks))
+}
