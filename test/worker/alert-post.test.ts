@@ -1,16 +1,19 @@
 import { runInDurableObject } from 'cloudflare:test'
 import { env } from 'cloudflare:workers'
 import { LIMITS } from '@baton/shared/base/limits'
-import { alertOf } from '@baton/shared/core/mastership/registry/alerts'
+import { type ActiveAlert, alertOf } from '@baton/shared/core/mastership/registry/alerts'
 import type { RegistryEvent } from '@baton/shared/core/mastership/registry/messages'
 import { type AlertMessage, signAlert } from '@baton/shared/formats/alert'
 import type { DiagnosisSummary } from '@baton/shared/formats/diagnosis-summary'
 import { afterEach, expect, test, vi } from 'vitest'
 import type { Backstop } from '../../worker/src/adapters/backstop.ts'
+import { writeMeta } from '../../worker/src/adapters/meta.ts'
 import { durableSql } from '../../worker/src/adapters/sql.ts'
 import { type Env, readConfig } from '../../worker/src/env.ts'
 import { Usage } from '../../worker/src/metrics/usage.ts'
 import { AlertPost } from '../../worker/src/objects/authority/operators/alert-post.ts'
+import { LastingAlerts } from '../../worker/src/objects/authority/operators/lasting-alerts.ts'
+import { ClusterAuthority } from '../../worker/src/objects/cluster-authority.ts'
 import { CLUSTERS, NETWORK, testBindings } from './network.ts'
 import { act } from './operator-client.ts'
 import { threeNodes } from './test-node.ts'
@@ -167,4 +170,54 @@ test('a webhook without a secret, or with an invalid address, is a configuration
   ]) {
     expect(await readConfig({ ...bindings, ...wrong })).toMatchObject({ ok: false, error: { code: 'CONFIG_INVALID' } })
   }
+})
+
+test('[HI1] a state that lasts is raised once, also by the next instance of the object, and a short one is not', async () => {
+  const cluster = clusters.next().value!
+  await threeNodes(cluster)
+  await runInDurableObject(env.CLUSTER_AUTHORITY.getByName(`${NETWORK}/${cluster}`), (_, { storage }) => {
+    const [usage, wakes, raised] = [new Usage(), [] as number[], [] as string[]]
+    const [sql, world] = [durableSql(storage, usage), { now: 0, active: [] as ActiveAlert[] }]
+    const instance = () =>
+      new LastingAlerts({
+        sql,
+        backstop: { wakeAt: (at) => void wakes.push(at) },
+        now: () => world.now,
+        active: () => world.active,
+        raise: ({ code }) => void raised.push(code),
+      })
+    const after = (ms: number, ...codes: ActiveAlert['code'][]) => {
+      Object.assign(world, { now: world.now + ms, active: codes.map((code) => ({ code, why: '' })) })
+      instance().look()
+      return raised.splice(0)
+    }
+    const long = LIMITS.stuckAfterMs
+    expect([after(0, 'no-failover'), after(long - 1, 'no-failover'), after(1)]).toEqual([[], [], []])
+    expect(wakes).toContain(long)
+    expect([after(0, 'no-failover'), after(long, 'no-failover')]).toEqual([[], ['no-failover']])
+    const written = usage.rowsWritten
+    expect(after(long, 'no-failover')).toEqual([])
+    expect(usage.rowsWritten).toBe(written)
+    expect(after(0, 'directory-stuck')).toEqual(['directory-stuck'])
+    instance().raised('cluster-frozen')
+    expect([after(0, 'cluster-frozen'), after(long, 'cluster-frozen')]).toEqual([[], []])
+  })
+})
+
+test('[HI1] directory-stuck reaches the webhook', async () => {
+  const cluster = clusters.next().value!
+  await threeNodes(cluster)
+  await runInDurableObject(env.CLUSTER_AUTHORITY.getByName(`${NETWORK}/${cluster}`), async (_, state) => {
+    const posted: AlertMessage[] = []
+    vi.spyOn(globalThis, 'fetch').mockImplementation(async (_url, init) => {
+      posted.push(JSON.parse(String(init?.body)))
+      return new Response('')
+    })
+    const hook = { ALERT_WEBHOOK: 'https://alerts.test/hook', ALERT_WEBHOOK_SECRET: SECRET }
+    const object = new ClusterAuthority(state, { ...env, ...hook } as Env)
+    await vi.waitFor(async () => expect(await object.status(cluster)).toMatchObject({ ok: true }))
+    writeMeta(durableSql(state.storage, new Usage()), 'directory-fails-since', String(Date.now() - LIMITS.stuckAfterMs))
+    await object.alarm()
+    await vi.waitFor(() => expect(posted).toMatchObject([{ code: 'directory-stuck', cluster, raised: true }]), 10_000)
+  })
 })

@@ -624,7 +624,7 @@ const TABLE = {
     blocksHome: false,
     rule: 'BatonWorkStuck',
     meaning:
-      'The control plane cannot put the master of this cluster into the master table. Clients that read the table find the old master. No webhook gets this alert.',
+      'The control plane cannot put the master of this cluster into the master table. Clients that read the table find the old master.',
     remedy: 'The log of the control plane has the reason.',
   },
 } as const satisfies Record<string, AlertRow> & Record<AuthorityAlert, AlertRow>

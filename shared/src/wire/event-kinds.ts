@@ -19,7 +19,7 @@ export type IdentityEventKind =
   | 'chain-continued'
 
 /** The compiler reports a missing kind. */
-const KINDS: { readonly [Kind in RegistryEventKind | IdentityEventKind]: true } = {
+const KINDS: { readonly [Kind in RegistryEventKind | IdentityEventKind | 'alert-raised']: true } = {
   created: true,
   'member-added': true,
   'member-changed': true,
@@ -79,6 +79,7 @@ const KINDS: { readonly [Kind in RegistryEventKind | IdentityEventKind]: true } 
   notice: true,
   'members-changed': true,
   'chain-continued': true,
+  'alert-raised': true,
 }
 
 export const EVENT_KINDS = Object.keys(KINDS) as readonly (keyof typeof KINDS)[]

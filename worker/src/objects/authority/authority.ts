@@ -38,6 +38,7 @@ import { AlertPost } from './operators/alert-post.ts'
 import { EventWaiters } from './operators/event-waiters.ts'
 import { Insight } from './operators/insight.ts'
 import { knownNodes, neverStarted } from './operators/known-nodes.ts'
+import { LastingAlerts } from './operators/lasting-alerts.ts'
 import { Operators } from './operators/operators.ts'
 import { Sightings } from './operators/sightings.ts'
 import { Credentials } from './registry/credentials.ts'
@@ -90,6 +91,8 @@ export class Authority {
   readonly #lanes = new Lanes(LIMITS.controlQueueFrames)
   readonly #operators: Operators
   readonly #alerts: AlertPost
+  /** Null without a webhook. */
+  readonly #lasting: LastingAlerts | null
   readonly #waiters: EventWaiters
   readonly #sightings: Sightings
   #requests = 0
@@ -111,12 +114,16 @@ export class Authority {
     })
     this.#waiters = new EventWaiters(parts.sql, (call) => this.admit(call))
     const events = new EventLog(parts.sql, () => this.recorded())
+    this.#lasting = parts.config.webhook && this.#lastingAlerts(events)
     const sightings = new Sightings(() => this.#decider.state, parts.clock)
     this.#sightings = sightings
     const log = new RegistryLog({
       clock: parts.clock,
-      append: (event) =>
-        this.#alerts.enter(events.append(parts.clock.wallNow(), sightings.measured(event)), alertOf(event)),
+      append: (event) => {
+        const code = alertOf(event)
+        this.#alerts.enter(events.append(parts.clock.wallNow(), sightings.measured(event)), code)
+        if (code !== null) this.#lasting?.raised(code)
+      },
       note: (event) => events.append(parts.clock.wallNow(), event),
     })
     const mirror = parts.cluster.arbiter === undefined ? null : new Mirror({ ...parts, log })
@@ -187,6 +194,21 @@ export class Authority {
     void this.#witnesses.askDirectory().then(() => this.#settleDirectory())
   }
 
+  #lastingAlerts(events: EventLog): LastingAlerts {
+    const { sql, backstop, clock, cluster } = this.#parts
+    return new LastingAlerts({
+      sql,
+      backstop,
+      now: () => clock.wallNow(),
+      // An alert about the webhook would wait behind the one that it is about, and displace it.
+      active: () => this.insight.explain().alerts.filter(({ code }) => code !== 'webhook-stuck'),
+      raise: ({ code, why }) => {
+        const event = { event: 'alert-raised', who: cluster.cluster, why, code: null, evidence: { alert: code } }
+        this.#alerts.enter(events.append(clock.wallNow(), event), code)
+      },
+    })
+  }
+
   /** Runs after every recorded event, whichever part recorded it: wakes requests that wait for events, and delivers alerts. */
   recorded(): void {
     this.#waiters.wake()
@@ -221,6 +243,7 @@ export class Authority {
     // The close may have woken this object. Then the socket was not among the resumed ones.
     const unseen = !this.#decider.state.hearing.sessions.has(node)
     this.#settle(this.#decider.take(...(unseen ? [{ ...closed, kind: 'sessionOpened' } as const, closed] : [closed])))
+    this.#lasting?.look()
   }
 
   /** Checks all deadlines. Called by the alarm and after messages. */
@@ -233,6 +256,7 @@ export class Authority {
     this.#operators.tellUntold()
     this.#settle(this.#decider.take({ kind: 'tick' }))
     this.#settleDirectory()
+    this.#lasting?.look()
     void this.#alerts.deliver()
   }
 
