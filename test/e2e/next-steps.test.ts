@@ -1,5 +1,5 @@
 /** A founding with one running node, whose chain has no block yet. */
-import { mkdtempSync, rmSync, writeFileSync } from 'node:fs'
+import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { afterAll, beforeAll, expect, test, vi } from 'vitest'
@@ -87,7 +87,9 @@ test('[CLI30] control-plane write refuses a name or an address that it would not
 test('[CLI30] network run fails when all its processes have failed', async () => {
   const layout = `--layout custom --clusters c1 --sites x --nodes-per-cluster 1 --base-port ${await twoPorts()}`
   await done(`network init --network lone --out lone ${layout} --authority-url http://127.0.0.1:${await twoPorts()}`)
-  writeFileSync(join(cwd, 'lone/nodes/c1-n1/node.certificate.jws'), 'no certificate')
+  const config = join(cwd, 'lone/nodes/c1-n1/baton.toml')
+  writeFileSync(join(config, '../app.mjs'), 'export default {')
+  writeFileSync(config, `application = "app.mjs"\n${readFileSync(config, 'utf8')}`)
   const ended = await baton('network run lone --no-control-plane')
   expect(ended).toMatchObject({ status: 78, stderr: expect.stringContaining('no process of lone runs any more') })
 })

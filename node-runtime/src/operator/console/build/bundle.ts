@@ -43,6 +43,10 @@ const smallZod: Plugin = {
         .replace('core.$ZodObjectJIT.init', 'core.$ZodObject.init')
         .replace('core.config({ memoizer: core.memoizer() })', ''),
     }))
+    // Only a lying or broken node sends what fails a schema. The path and the kind of the fault are enough then.
+    onLoad({ filter: /zod.v4.locales.en\.js$/ }, () => ({
+      contents: "export default () => ({ localeError: ({ code }) => code.replaceAll('_', ' ') })",
+    }))
     onLoad({ filter: /zod.v4.core.(to-json-schema|json-schema-processors)\.js$/ }, ({ path }) => {
       const names = [...readFileSync(path, 'utf8').matchAll(/^export (?:const|function) (\w+)/gm)].map(
         ([, name]) => `absent as ${name}`,
