@@ -69,30 +69,34 @@ export class AuthorityClient {
   }
 
   status(cluster: string): Promise<ToldStatus> {
-    return this.#ask(cluster)
+    return this.#ask(cluster, 'heard')
   }
 
   explain(cluster: string): Promise<ToldExplanation> {
-    return this.#ask(`${cluster}/explain`)
+    return this.#ask(`${cluster}/explain`, 'alerts')
   }
 
   operate(cluster: string, name: OperatorAction['act'], body: OperationRequest): Promise<OperationAnswer> {
-    return this.#ask(`${cluster}/acts/${name}`, { body })
+    return this.#ask(`${cluster}/acts/${name}`, 'events', { body })
   }
 
   /** Events after number `after`, oldest first. If there is none, the answer waits up to `waitSeconds` for the next one. */
   async events(cluster: string, after: number, waitSeconds = 0): Promise<readonly ToldEvent[]> {
     const query = `after=${after}&limit=${EVENTS_PER_PAGE}&wait=${waitSeconds}`
     const question = { waitMs: waitSeconds * 1_000 }
-    const { events } = await this.#ask<{ events: readonly ToldEvent[] }>(`${cluster}/events?${query}`, question)
-    if (Array.isArray(events) && events.every((event) => event?.seq > after)) return events
+    const { events } = await this.#ask<{ events: readonly ToldEvent[] }>(
+      `${cluster}/events?${query}`,
+      'events',
+      question,
+    )
+    if (events.every((event) => event?.seq > after)) return events
     throw wrongPage()
   }
 
   /** The last events before number `before`, oldest first. */
   async eventsBefore(cluster: string, before: number): Promise<EventPage> {
-    const page = await this.#ask<EventPage>(`${cluster}/events?before=${before}&limit=${EVENTS_PER_PAGE}`)
-    if (Array.isArray(page.events) && (page.previous == null || page.previous < before)) return page
+    const page = await this.#ask<EventPage>(`${cluster}/events?before=${before}&limit=${EVENTS_PER_PAGE}`, 'events')
+    if (page.previous == null || page.previous < before) return page
     throw wrongPage()
   }
 
@@ -100,13 +104,12 @@ export class AuthorityClient {
     this.#http.close()
   }
 
-  /** The form of the answer is not checked: it is only printed, or read by the command that asked. */
-  #ask<Answer>(path: string, question: Question = {}): Promise<Answer> {
-    return this.#http.ask(objectSchema as unknown as z.ZodType<Answer>, `${this.#base}/${path}`, question)
+  /** @param list a field that is a list in every such answer. The rest is not checked: it is only printed, or read by the command that asked */
+  #ask<Answer>(path: string, list: string, question: Question = {}): Promise<Answer> {
+    const schema = z.looseObject({ [list]: z.array(z.unknown()) }) as unknown as z.ZodType<Answer>
+    return this.#http.ask(schema, `${this.#base}/${path}`, question)
   }
 }
-
-const objectSchema = z.looseObject({})
 
 /** Whoever reads page after page would never end. */
 function wrongPage(): BatonError {

@@ -139,7 +139,7 @@ export class BatonClient {
     const nodes = () => this.#choice.all
     this.#onStale = options.onStale
     this.#others = new OtherNodes(this.#choice)
-    const survey = new NoticeSurvey(this.#known, this.#others, refreshMs)
+    const survey = new NoticeSurvey(this.#known, this.#others, refreshMs, route)
     this.#survey = survey
     this.#discovery = route === 'masters' ? new Discovery({ known: this.#known, survey, nodes, edge, refreshMs }) : null
     this.#proven = new ProvenReads(
@@ -171,6 +171,7 @@ export class BatonClient {
     const request: EndpointRequest = {
       method: 'POST',
       path: '/v1/transactions',
+      field: 'id',
       body: checked(takes.signedBytes, bytes, 'bytes'),
       contentType: 'application/cbor',
     }
@@ -218,7 +219,7 @@ export class BatonClient {
   async chainFacts(options?: CallOptions): Promise<ChainFacts> {
     takes.options(options)
     if (this.#facts === null || performance.now() - this.#facts.at > FACTS_MS) {
-      const value = this.#get('/v1/status', options, 'facts').then((status) =>
+      const value = this.#get('/v1/status', 'network', options, 'facts').then((status) =>
         factsOf(status as NodeStatus, this.#genesis),
       )
       this.#facts = { value, at: performance.now() }
@@ -263,6 +264,7 @@ export class BatonClient {
     const request: EndpointRequest = {
       method: 'POST',
       path: '/v1/transactions/batch',
+      field: 'results',
       body: encodeCanonical(batch),
       contentType: 'application/cbor',
     }
@@ -350,6 +352,7 @@ export class BatonClient {
   async blocks(range: BlockRange, options?: CallOptions): Promise<BlockPage<ShownBlock>> {
     return (await this.#get(
       rangePath(checkedFields(takes.blockRange, range, 'range')),
+      'blocks',
       options,
     )) as BlockPage<ShownBlock>
   }
@@ -398,17 +401,17 @@ export class BatonClient {
   /** The answer of one node, with proof, block header and certificate. Nothing is verified. @throws BatonError NOT_FOUND, NOT_HERE */
   async transaction(id: Hash, options?: CallOptions): Promise<unknown> {
     checked(transactionId, id, 'id')
-    return this.#get(`/v1/transactions/${id}`, options)
+    return this.#get(`/v1/transactions/${id}`, 'id', options)
   }
 
   /** @throws BatonError NOT_FOUND, NOT_HERE */
   async block(height: number | 'latest', options?: CallOptions): Promise<unknown> {
-    return this.#get(`/v1/blocks/${checked(takes.heightOrLatest, height, 'height')}`, options)
+    return this.#get(`/v1/blocks/${checked(takes.heightOrLatest, height, 'height')}`, 'height', options)
   }
 
   /** The answer of one node, which names the height of its state. */
   async query(path: string, options?: CallOptions): Promise<QueryAnswer> {
-    return (await this.#get(queryPath(checked(text, path, 'path')), options)) as QueryAnswer
+    return (await this.#get(queryPath(checked(text, path, 'path')), 'height', options)) as QueryAnswer
   }
 
   /**
@@ -427,7 +430,7 @@ export class BatonClient {
 
   /** The members and the changes that lack signatures, as one node says. Nothing is verified. */
   async members(options?: CallOptions): Promise<MembersAnswer> {
-    return (await this.#get('/v1/members', options)) as MembersAnswer
+    return (await this.#get('/v1/members', 'set', options)) as MembersAnswer
   }
 
   /** The members at every height, verified from genesis. @throws BatonError BAD_REQUEST without `genesis`; PROOF_INVALID */
@@ -437,12 +440,12 @@ export class BatonClient {
 
   /** The status of the first node that answers. */
   async status(options?: CallOptions): Promise<NodeStatus> {
-    return (await this.#get('/v1/status', options, 'node')) as NodeStatus
+    return (await this.#get('/v1/status', 'network', options, 'node')) as NodeStatus
   }
 
   /** The nodes of the network that the answering node knows, with itself. Nothing is verified. */
   async nodes(options?: CallOptions): Promise<readonly NamedNode[]> {
-    return nodesNamedIn(await this.#get('/v1/masters', options, 'node'))
+    return nodesNamedIn(await this.#get('/v1/masters', 'masters', options, 'node'))
   }
 
   async health(options?: CallOptions): Promise<Health> {
@@ -459,8 +462,8 @@ export class BatonClient {
     await searched
   }
 
-  #get(path: string, options?: CallOptions, about: About = 'chain'): Promise<unknown> {
-    return this.#withNodes(this.#timeOf(takes.options(options)), about, (ask) => ask({ method: 'GET', path }))
+  #get(path: string, field: string, options?: CallOptions, about: About = 'chain'): Promise<unknown> {
+    return this.#withNodes(this.#timeOf(takes.options(options)), about, (ask) => ask({ method: 'GET', path, field }))
   }
 
   #timeOf({ retryForMs = this.#retryForMs, signal }: CallOptions = {}): CallTime {

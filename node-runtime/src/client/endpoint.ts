@@ -23,6 +23,8 @@ export interface ClientTls {
   readonly key?: string
 }
 
+const NO_NODE = ', not as a node does: another program or a proxy has its port'
+
 export interface EndpointOptions {
   readonly connections: number
   /** Time limit from the request to its complete answer. */
@@ -40,6 +42,8 @@ export interface EndpointRequest {
   readonly path: string
   readonly body?: Uint8Array
   readonly contentType?: string
+  /** For an answer that the caller does not check: a field that it has if it comes from a node. */
+  readonly field?: string
   /** HTTP statuses that count as success, besides 200. */
   readonly alsoGood?: readonly number[]
   /** The time that the caller has left, also for the wait for a connection. */
@@ -210,6 +214,8 @@ export class Endpoint {
     if (!isSuccess) throw this.#codedError(status, text)
     const answer = jsonIn(text)
     if (answer === null) throw this.#unreachable('it answered something that is not JSON, or has too many values')
+    if (request.field !== undefined && !Object.hasOwn(answer as object, request.field))
+      throw this.#unreachable(`it answered without "${request.field}"${NO_NODE}`)
     return answer
   }
 
@@ -254,7 +260,7 @@ export class Endpoint {
 
   #codedError(status: number, text: string): BatonError {
     const answer = jsonIn(text)
-    const who = answer === null ? ', not as a node does: another program or a proxy has its port' : ''
+    const who = answer === null ? NO_NODE : ''
     return codedErrorIn(answer) ?? this.#unreachable(`${describeAnswer(status, answer)}${who}`)
   }
 

@@ -3,6 +3,7 @@
  * together: a change of the members from one node would make the earlier notices of another node late (MB44).
  */
 import { isChainNotice, isContinuationNotice } from '@baton/shared/trust/continuation-notice'
+import type { Route } from './choice.ts'
 import type { KnownNetwork } from './known-network.ts'
 import type { OtherNodes } from './other-nodes.ts'
 import { askNode, type Said } from './said-masters.ts'
@@ -11,10 +12,13 @@ export class NoticeSurvey {
   readonly #known: KnownNetwork
   readonly #others: OtherNodes
   readonly #refreshMs: number
+  readonly #learnsMasters: boolean
   #running: Promise<void> | null = null
   #endedAt = Number.NEGATIVE_INFINITY
 
-  constructor(known: KnownNetwork, others: OtherNodes, refreshMs: number) {
+  /** @param route only `masters` may use other nodes than the given ones */
+  constructor(known: KnownNetwork, others: OtherNodes, refreshMs: number, route: Route) {
+    this.#learnsMasters = route === 'masters'
     this.#known = known
     this.#others = others
     this.#refreshMs = refreshMs
@@ -62,6 +66,6 @@ export class NoticeSurvey {
     for (const { notices } of heard) await this.#known.learnNotices(notices.filter((one) => !isContinuationNotice(one)))
     // RC5: last, so that the newest voters of any node judge a continuation.
     for (const { notices } of heard) if (notices.some(isContinuationNotice)) await this.#known.learnNotices(notices)
-    for (const { masters } of heard) await this.#known.learn(masters)
+    if (this.#learnsMasters) for (const { masters } of heard) await this.#known.learn(masters)
   }
 }

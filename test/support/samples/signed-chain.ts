@@ -19,7 +19,7 @@ const placeOf = (cluster: ClusterId) => Number(cluster.slice(1)) - 1
 export const ownerOf = (cluster: ClusterId) => fixedKeyPair(50 + placeOf(cluster))
 export const keyOf = (cluster: ClusterId, epoch: number) => fixedKeyPair(60 + 10 * placeOf(cluster) + epoch)
 
-export async function signedGenesis(rules?: 2 | 3): Promise<Genesis> {
+export async function signedGenesis(rules?: 2 | 3 | 4): Promise<Genesis> {
   const clusters = CLUSTERS.map(async (cluster) => {
     return { cluster, ownerKeys: [(await ownerOf(cluster)).publicKey], founder: `${cluster}-1` as NodeId, policy: LAN }
   })

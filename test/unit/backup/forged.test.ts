@@ -149,6 +149,15 @@ test('[BK8] a state that nothing proves is not called valid, and fails unless an
   expect(await baton(earlier)).toMatchObject({ status: 0, stdout })
 })
 
+test('[BK8] no backup of a network that has begun with rules 4 passes as one of an earlier version', async () => {
+  const [data, newer] = [fresh(), await signedGenesis(4)]
+  const source = new SignedConsortium(newer, data)
+  await source.decide()
+  source.store.close()
+  const disguised = await forged(await backUp(data), (database) => database.exec('DROP TABLE next_header'))
+  expect(await verify(disguised, { genesis: newer })).toMatchObject({ isEarlierBackup: false })
+})
+
 test('[BK8] an execution runs no module of the folder that the chain does not name', async () => {
   const folder = copyOf(folders.idle)
   const module = 'globalThis.hasRunFromFolder = true'

@@ -288,3 +288,12 @@ test('[API26] the first node cannot hide a change of the authority key from a cl
   expect((await open({ urls }).masters())[0]).toMatchObject({ node: 'c1-b', epoch: 4 })
   expect((await open({ urls, route: 'first' }).provenMembers()).notices).toEqual(notices)
 })
+
+test('[API26] with given nodes, a proven read teaches the client no other node to ask', async () => {
+  const [, , own, second] = await network()
+  const client = open({ urls: [own.address, second.address], route: 'turn' })
+  await client.provenMembers()
+  const answered = []
+  for (let call = 0; call < 8; call++) answered.push((await client.status()).node)
+  expect(new Set(answered)).toEqual(new Set(['c1-b', 'c2-b']))
+})

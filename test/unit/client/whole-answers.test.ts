@@ -70,3 +70,25 @@ test('[LM10] a page of events that does not lead on is refused', async () => {
   await expect(client.events('c1', 5)).rejects.toMatchObject({ code: 'PEER_MALFORMED' })
   await expect(client.eventsBefore('c1', 5)).rejects.toMatchObject({ code: 'PEER_MALFORMED' })
 })
+
+test('another program that answers 200 to everything counts as no node, and as no control plane', async () => {
+  const other: RequestListener = (_, response) => response.end('{"ok":true}')
+  const client = await clientOf(other, 1_000)
+  const calls = [
+    () => client.submit(Uint8Array.of(1)),
+    () => client.submitBatch([Uint8Array.of(1)]),
+    () => client.transaction('ab'.repeat(32) as never),
+    () => client.block(1),
+    () => client.blocks({ from: 1 }),
+    () => client.query('record/a'),
+    () => client.members(),
+    () => client.status(),
+    () => client.chainFacts(),
+  ]
+  for (const call of calls) await expect(call()).rejects.toThrow('not as a node does')
+  const authority = new AuthorityClient({ url: `http://${await serve(other)}`, network: 'trade' as never, token: 't' })
+  onTestFinished(() => authority.close())
+  const pause = () => authority.operate('c1', 'pause', { why: 'test', dryRun: false })
+  for (const call of [() => authority.status('c1'), () => authority.explain('c1'), pause])
+    await expect(call()).rejects.toThrow('not that of a control plane')
+})

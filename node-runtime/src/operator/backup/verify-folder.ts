@@ -51,7 +51,7 @@ export interface VerifiedFolder extends CheckedState, Pick<CheckedBlocks, 'block
   /** Of the members, up to the last block. */
   readonly changes: number
   readonly stateProof: StateProof
-  /** A version before 0.4.0 has made this backup, and has kept no header that certifies its state. */
+  /** The backup looks like one of a version before 0.4.0, which has kept no header that certifies its state. */
   readonly isEarlierBackup: boolean
   /** BK4: of the tip, of the height that was asked for, and of the last round heights. */
   readonly results: readonly { readonly height: number; readonly result: Hash }[]
@@ -76,7 +76,9 @@ export async function verifyFolder(folder: string, asked: Asked): Promise<Verifi
     }
   }
   const { hasHeaderTable, ...checked } = verified
-  return { ...checked, isEarlierBackup: backup !== null && !hasHeaderTable, backup }
+  // Whoever holds a backup can drop its header. No earlier program runs a network that has begun with version 4 of the rules.
+  const isEarlierBackup = backup !== null && !hasHeaderTable && (asked.genesis.rules ?? 1) < 4
+  return { ...checked, isEarlierBackup, backup }
 }
 
 /** SQLite cannot read a journal without writing beside it, and a long read would keep a running node from its checkpoints. */
