@@ -265,6 +265,8 @@ export const LIMITS = {
   linkSilentMs: 3_000 as Ms,
   /** EL1: a link opens only after so many bytes have crossed it at once, in both directions. That is more than one packet of Ethernet. */
   linkTrialBytes: 2_000,
+  /** An open link repeats that with every so many pings, of which it sends three in `linkSilentMs`. */
+  linkTrialPings: 10,
   /** RG6: `confirm-fenced` and `allow-data-loss` count at most this long. An arbiter that has restarted does not know whether the master has worked since. */
   permissionMs: 3_600_000 as Ms,
   /** SP2: the wait before a harmless move of a master, and the time between the turns of two clusters for other moves. */

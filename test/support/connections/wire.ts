@@ -12,6 +12,8 @@ export interface Wire {
   /** Nothing passes in these directions, also not on new connections. A connection that has lost bytes never passes any again. */
   cut(...directions: readonly Direction[]): void
   mend(): void
+  /** From now on, a connection on which more bytes come at once never passes any again. */
+  loseAbove(bytes: number): void
   /** Bytes take this long in each direction from now on. */
   delay(ms: number): void
   /** As a firewall that loses its table: nothing passes on the present connections, and new ones work. */
@@ -35,6 +37,7 @@ export async function layWire(port: number, bytesPerSecond = Number.POSITIVE_INF
   const lost = new Set<Socket>()
   let cut: readonly Direction[] = []
   let delayMs = 0
+  let bytesMax = Number.POSITIVE_INFINITY
 
   function carry(from: Socket, to: Socket, direction: Direction): void {
     const passes = () => !(cut.includes(direction) ? lost.add(from) : lost).has(from)
@@ -47,6 +50,7 @@ export async function layWire(port: number, bytesPerSecond = Number.POSITIVE_INF
     from.on('close', () => passes() && deliver(() => to.end()))
     from.on('end', () => passes() && deliver(() => to.end()))
     from.on('data', (bytes) => {
+      if (bytes.length > bytesMax) lost.add(from)
       if (!passes()) return
       deliver(() => to.write(bytes))
       if (bytesPerSecond === Number.POSITIVE_INFINITY) return
@@ -72,6 +76,9 @@ export async function layWire(port: number, bytesPerSecond = Number.POSITIVE_INF
     },
     mend() {
       cut = []
+    },
+    loseAbove(bytes) {
+      bytesMax = bytes
     },
     delay(ms) {
       delayMs = ms

@@ -178,7 +178,13 @@ export class Links {
   }
 
   passSmallFrames(a: Host, b: Host, path: SmallFrames): void {
-    this.#smallFrames.set(pair(a.node, b.node), path)
+    const key = pair(a.node, b.node)
+    this.#smallFrames.set(key, path)
+    // EL1: an open link repeats its trial, at the latest then.
+    this.#ports.schedule.after((LIMITS.linkTrialPings * path.silenceMs) / 3, () => {
+      const fails = this.#smallFrames.get(key) === path && !this.#passes(a, b, LIMITS.linkTrialBytes)
+      if (fails && this.flows(a.node, b.node)) this.#stall(a, b, path)
+    })
   }
 
   #passes(a: Host, b: Host, bytes: number): boolean {

@@ -34,6 +34,13 @@ test('[EL1] both sides give up a link that is cut, and link again when it is men
   await expect.poll(() => [a.events.at(-1), b.events.at(-1)]).toEqual(['+c1-b', '+c1-a'])
 })
 
+test('[EL1] an idle link ends when its path begins to lose large packets, and no other does', async () => {
+  const [broken, well] = await Promise.all([linked(), linked()])
+  broken.wire.loseAbove(1_420)
+  await expect.poll(() => [broken.a.links.open(), broken.b.links.open()], { timeout: 20_000 }).toEqual([[], []])
+  expect([well.a.events, well.b.events]).toEqual([['+c1-b'], ['+c1-a']])
+}, 30_000)
+
 test.each(['there', 'back'] as const)(
   '[EL1] a link that is cut in one direction ends on both sides: %s',
   async (way) => {

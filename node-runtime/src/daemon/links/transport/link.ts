@@ -46,6 +46,8 @@ const CLOSE_GOING_AWAY = 1_001
 const CLOSE_ABNORMAL = 1_006
 const STILL_OURS = 'baton-still-ours'
 const HOW_FAR = 'baton-how-far'
+/** As long as a pong may be. */
+const FILLER = '0'.repeat(125)
 /** RL5: a link fails after so many looks without a byte, or, through a relay, without an answer to a ping. */
 const FAILING_LOOKS = { quiet: LOOKS_PER_SILENCE / 3, unanswered: LOOKS_PER_SILENCE } as const
 
@@ -109,9 +111,11 @@ export class Link {
     webSocket.on('close', (code, said) => this.#end(code === CLOSE_ABNORMAL ? 'lost' : 'closed', said.toString()))
     // A killed process sends only a FIN. Without this, ws would first try to send its queue.
     socket.once('end', () => webSocket.terminate())
+    let pings = 0
     const ping = (isQuiet: boolean) => {
       if (isQuiet) this.#quietAt = socket.bytesRead
       void this.#ping()
+      if (++pings % LIMITS.linkTrialPings === 0) this.#fillPacket()
     }
     watchSilence(socket, { silentMs, ping, onSilent: () => this.#end('silent') })
   }
@@ -229,6 +233,13 @@ export class Link {
     })
     this.#webSocket.terminate()
     this.#handler.onClose('stopped', '')
+  }
+
+  /** EL1: on a path that has begun to lose large packets, an idle link hangs now, and not when it is needed. Pongs get no answer, in any version. */
+  #fillPacket(): void {
+    this.#socket.cork()
+    for (let sent = 0; sent < LIMITS.linkTrialBytes; sent += FILLER.length) this.#webSocket.pong(FILLER)
+    this.#socket.uncork()
   }
 
   /** One ping at a time is timed. On a new link the next follows at once, until the round trip is known. */

@@ -41,7 +41,7 @@ export function tendFitness(step: CurrentStep, links: ReadonlyMap<NodeId, Cluste
   const { now } = step.context
   const { cluster } = state.config.election
   const asMaster = state.election.role.kind === 'master'
-  const fitness = measureFitness(state, asMaster)
+  const fitness = measureFitness(state, asMaster, now)
   // Other clusters may still take this node for its master.
   const ability = asMaster ? measureAbility(state, now) : 'no'
   const { told } = state.peers
@@ -89,18 +89,19 @@ function isDueToTell(placement: Placement, now: Instant): boolean {
 }
 
 /** Only this node's own links count, and what each master says of itself. So a member that lies takes only its own vote out of the count (SP3). */
-function measureFitness(state: NodeState, asMaster: boolean): Fitness {
+function measureFitness(state: NodeState, asMaster: boolean, now: Instant): Fitness {
   const able = linkedMasters(state).filter(({ node }) => saidBy(state, node).ability !== 'no')
   const isQuorum = (masters: typeof able) => isQuorumWith(state, new Set(masters.map(({ cluster }) => cluster)))
   if (hasLeft(state)) return 'linked'
-  if (lacksSecond(state) || !isQuorumWith(state, new Set(state.peers.links.values()))) return 'isolated'
+  if (lacksSecond(state, now) || !isQuorumWith(state, new Set(state.peers.links.values()))) return 'isolated'
   if (!isQuorum(able)) return 'stranded'
   return !asMaster && isQuorum(able.filter(({ node }) => !isUnfit(saidBy(state, node).fitness))) ? 'settled' : 'linked'
 }
 
 function measureAbility(state: NodeState, now: Instant): Ability {
   const { guard, election } = state
-  if (!isLeading(state) || guard.role.kind !== 'leading' || state.recovery !== null || lacksSecond(state)) return 'no'
+  if (!isLeading(state) || guard.role.kind !== 'leading' || state.recovery !== null || lacksSecond(state, now))
+    return 'no'
   const { answeredAt, wasStalled } = election.authority
   const isBacked = !wasStalled && answeredAt !== null && now - answeredAt < election.config.suspectAfterMs
   if (isBacked || !guard.role.required.syncSet.some((node) => isUnheard(election, node, now))) return 'yes'
@@ -109,8 +110,9 @@ function measureAbility(state: NodeState, now: Instant): Ability {
 }
 
 /** RG5. */
-function lacksSecond({ guard, election }: NodeState): boolean {
-  return guard.policy.durability === 'required' && ![...election.peers.values()].some(({ linkUp }) => linkUp)
+function lacksSecond({ guard, election }: NodeState, now: Instant): boolean {
+  if (guard.policy.durability !== 'required') return false
+  return ![...election.peers].some(([node, { linkUp }]) => linkUp && !isUnheard(election, node, now))
 }
 
 /** A report names the links of this node only while it is unfit, or lacks one with a voting master, its own master or a node of its sync set. */
