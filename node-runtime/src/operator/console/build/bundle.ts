@@ -23,7 +23,7 @@ const ownCryptography: Plugin = {
   },
 }
 
-/** Leaves out what the page does not use of zod: its translations, formats of text such as `email`, its compiler, and the conversion to JSON Schema. */
+/** Leaves out what the page does not use of zod: its translations, formats of text such as `email`, some methods such as `and`, its compiler, and the conversion to JSON Schema. */
 const smallZod: Plugin = {
   name: 'small-zod',
   setup({ onLoad }) {
@@ -37,6 +37,7 @@ const smallZod: Plugin = {
     onLoad({ filter: /zod.v4.classic.schemas\.js$/ }, ({ path }) => ({
       contents: readFileSync(path, 'utf8')
         .replace(/(?<=^export const ZodString = [^}]*\}, \{\n).*?(?=^\}\);)/ms, '')
+        .replace(/^ {4}(?:async )?(?:and|prefault|safe(?:En|De)code\w*|validate\w*)\([\w, ]+\) \{\n.*\n {4}\},\n/gm, '')
         .replace('import { util } from "../core/index.js"', 'import * as util from "../core/util.js"')
         .replaceAll('core.util.', 'util.')
         // The content security policy forbids compiled parsers, and JSON has no cycles.
@@ -68,13 +69,18 @@ const noFastCbor: Plugin = {
   },
 }
 
-/** The page does not show what an alert means: the node says that. */
+/** The page does not show what an alert means: the node says that. Of `health` and `notify`, it asks only for the gravest value. */
 const shortAlerts: Plugin = {
   name: 'short-alerts',
   setup({ onLoad }) {
     const rows = Object.entries(ALERTS).map(([code, { health, notify, traits, remedy }]) => [
       code,
-      { health, notify, traits, remedy },
+      {
+        ...(health === 'unhealthy' && { health }),
+        ...(notify === 'page' && { notify }),
+        traits,
+        remedy: remedy.replaceAll('`', ''),
+      },
     ])
     onLoad({ filter: /insight.alerts\.ts$/ }, ({ path }) => ({
       loader: 'ts',
