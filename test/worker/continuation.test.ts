@@ -6,7 +6,7 @@ import { expect, test } from 'vitest'
 import { clusterNamed, ProvenChanges } from '../support/samples/proven-changes.ts'
 import { post } from './identity-fixture.ts'
 import { CLUSTERS, NETWORK, POLICY, testGenesis } from './network.ts'
-import { get, ORIGIN } from './test-node.ts'
+import { get, ORIGIN, TestNode } from './test-node.ts'
 
 const BASE = `${ORIGIN}/v1/networks/${NETWORK}`
 const send = async (statement: Jws) => (await post(`${BASE}/changes`, { statement })).json()
@@ -40,4 +40,16 @@ test('[RC5] the directory forgets the changes that a continuation gives up, also
   expect(peekStatement('masterTable', table)).toMatchObject({
     payload: { changes: 1, lastChange: lastChangeOf(chain.members), continued: expect.any(String) },
   })
+})
+
+test('[RC5] the directory refuses a continuation with a token that the registry has not granted', async () => {
+  await TestNode.online(CLUSTERS[1], 'a')
+  const masters = async () => (await read<{ masters: readonly unknown[] }>('/masters')).masters
+  await expect.poll(masters, { timeout: 10_000 }).toMatchObject([{ cluster: 'c2', epoch: 1 }])
+  const ofLab = await new ProvenChanges(await testGenesis()).continueFrom(3, { epoch: 9 })
+  expect(await send(ofLab)).toMatchObject({
+    error: 'STATEMENT_INVALID',
+    message: expect.stringContaining('may be of a copy of this network: c2 has signed it'),
+  })
+  expect(JSON.stringify(await read('/notices'))).not.toContain(ofLab)
 })

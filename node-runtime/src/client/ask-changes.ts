@@ -1,9 +1,14 @@
 /** The proofs of the changes of the members (MB6), from a node or from the caller. A `NoticeBook` verifies them. */
 
+import { sameBytes } from '@baton/shared/base/codec/same-bytes'
 import { BatonError } from '@baton/shared/base/errors'
 import type { Jws } from '@baton/shared/base/ids'
 import { LIMITS } from '@baton/shared/base/limits'
-import { changeNoticeSchema, isChangeNotice, peekChangeNotice } from '@baton/shared/trust/change-notice'
+import { encodeChange } from '@baton/shared/formats/members/change-codec'
+import { givenUpBy } from '@baton/shared/formats/members/continuation'
+import { changeNoticeSchema, isChangeNotice, peekChangeNotice, provenChange } from '@baton/shared/trust/change-notice'
+import { peekToken } from '@baton/shared/trust/continuation-notice'
+import type { BookTrust } from '@baton/shared/trust/notice-book'
 import { z } from 'zod'
 import { readSaid } from '../api/open-header.ts'
 import { nullFor } from './proof-source.ts'
@@ -33,10 +38,28 @@ export function areProven(lines: readonly Jws[], proven: number): boolean {
   })
 }
 
+/** The number of the first of these changes that `trust` neither has, in the same form and block, nor has given up. Null: none. */
+export function firstUnproven(
+  given: readonly Jws[],
+  trust: Pick<BookTrust, 'members' | 'continuations'>,
+): number | null {
+  const { members, continuations = [] } = trust
+  const numbers = given.filter(isChangeNotice).flatMap((line) => {
+    const read = peekChangeNotice(line)
+    if (!read.ok) return members.changes.length + 1
+    const { executed, mark } = provenChange(read.value, peekToken)
+    const own = members.changes[executed.change.number - 1]
+    const isSame = own !== undefined && sameBytes(encodeChange(own), encodeChange(executed))
+    return isSame || givenUpBy(continuations, mark) !== null ? [] : executed.change.number
+  })
+  return numbers.length === 0 ? null : numbers.reduce((a, b) => Math.min(a, b), members.changes.length + 1)
+}
+
 /** A caller that gives changes relies on all of them. @throws BatonError BAD_REQUEST */
-export function requireProven(given: readonly Jws[], proven: number): void {
-  if (areProven(given, proven)) return
-  throw new BatonError('BAD_REQUEST', `\`notices\` has no valid proof of change ${proven + 1} of the members`, {
+export function requireProven(given: readonly Jws[], trust: BookTrust): void {
+  const number = firstUnproven(given, trust)
+  if (number === null) return
+  throw new BatonError('BAD_REQUEST', `\`notices\` has no valid proof of change ${number} of the members`, {
     remedy: 'give all `notices` that `provenMembers` has returned for this network',
   })
 }

@@ -102,8 +102,8 @@ export async function checkProofFile(text: string, anchor: Anchor, known: readon
       remedy: 'give genesis.json of the network that the proof is from',
     })
   }
-  const { trust } = await trustWith(genesis, [...known, ...file.notices])
-  requireProven(known, trust.members.changes.length)
+  const { trust } = await trustWith(genesis, known, file.notices)
+  requireProven(known, trust)
   const prover = new Prover(genesis, trust, fileSource(file.evidence))
   // A missing application is the reader's error. A query that it refuses is the file's.
   if ('query' in file.subject) await anchor.application()
@@ -118,12 +118,10 @@ export async function checkProofFile(text: string, anchor: Anchor, known: readon
   return { subject: file.subject, shows }
 }
 
-/** Leaves out the notices that do not verify. */
-export async function trustWith(genesis: Genesis, notices: readonly Jws[]) {
+/** Leaves out the notices that do not verify. @param then as for `NoticeBook.believe` */
+export async function trustWith(genesis: Genesis, first: readonly Jws[], then: readonly Jws[] = []) {
   const book = new NoticeBook(genesis)
-  const { verified } = await book.verifyAll(notices, Date.now() as UnixMs)
-  for (const { notice } of verified) book.add(notice)
-  return { trust: book.trust, notices: verified.map(({ statement }) => statement) }
+  return { notices: await book.believe(first, then, Date.now() as UnixMs), trust: book.trust }
 }
 
 async function show(prover: Prover, { application }: Anchor, subject: Subject): Promise<Statement['shows']> {

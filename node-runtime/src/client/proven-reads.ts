@@ -5,7 +5,7 @@ import type { Hash, Height, Jws } from '@baton/shared/base/ids'
 import { isoDate } from '@baton/shared/base/iso-date'
 import { LIMITS } from '@baton/shared/base/limits'
 import { effectsOf } from '@baton/shared/core/chain/transactions/effects'
-import type { Continuation } from '@baton/shared/formats/members/continuation'
+import { type BlockMark, type Continuation, givesUp } from '@baton/shared/formats/members/continuation'
 import { type MemberList, newestSet } from '@baton/shared/formats/members/member-list'
 import { isContinuationNotice } from '@baton/shared/trust/continuation-notice'
 import type { BookTrust } from '@baton/shared/trust/notice-book'
@@ -51,7 +51,7 @@ export interface Freshness {
 
 /** The members at every height, verified from genesis. A node cannot hide a change that this client has seen, or that another of its nodes knows. */
 export interface ProvenMembers extends Pick<MemberList, 'sets' | 'changes'> {
-  /** RC5: where the chain has continued after a loss, by height. What was decided after such a block before its `time` is given up. */
+  /** RC5: where the chain has continued after a loss, by height. The blocks that had followed it are given up. */
   readonly continuations: readonly Continuation[]
   /** What they follow from. A later client that gets these as its option `notices` refuses blocks that only former members have signed. */
   readonly notices: readonly Jws[]
@@ -76,12 +76,18 @@ interface Attempt {
   readonly marked: <State extends object>(state: State) => State
 }
 
+interface SeenState {
+  readonly height: number
+  /** Of the block that certifies it. */
+  readonly mark: BlockMark
+}
+
 export class ProvenReads {
   readonly #anchor: Anchor | null
   readonly #known: KnownNetwork
   readonly #nodes: Nodes
   /** No state is accepted that is older than one that was returned before. */
-  #seen = { height: 0, time: 0 }
+  #seen: SeenState = { height: 0, mark: { height: 0, tokens: [] } }
   readonly #given: readonly Jws[]
   #earlier: Promise<void> | null = null
 
@@ -128,14 +134,16 @@ export class ProvenReads {
   history(key: string, options: CallOptions & Freshness & { readonly from?: Hash }): Promise<ProvenHistory> {
     const fresh = this.#freshness(options)
     return this.#prove(options, async ({ prover, marked }) =>
-      marked(fresh(await proveHistory(prover, key, options.from))),
+      marked(fresh(await proveHistory(prover, key, options.from), prover)),
     )
   }
 
   async query(path: string, options: CallOptions & Freshness = {}): Promise<ProvenAnswer> {
     const application = await this.#anchored().application()
     const fresh = this.#freshness(options)
-    return this.#prove(options, async ({ prover, marked }) => marked(fresh(await prover.query(application, path))))
+    return this.#prove(options, async ({ prover, marked }) =>
+      marked(fresh(await prover.query(application, path), prover)),
+    )
   }
 
   proof(subject: Subject, options: CallOptions & Freshness = {}): Promise<SavedProof> {
@@ -144,7 +152,7 @@ export class ProvenReads {
       // The proof needs no continuation, and programs before 0.4.0 would refuse the file.
       const notices = this.#known.notices.filter((line) => !isContinuationNotice(line))
       const proof = await makeProof(prover, this.#anchored(), subject, notices)
-      if ('query' in subject || 'history' in subject) fresh(proof.shows)
+      if ('query' in subject || 'history' in subject) fresh(proof.shows, prover)
       return proof
     })
   }
@@ -152,19 +160,22 @@ export class ProvenReads {
   /** Returns the check of a state. Calls that run at the same time do not raise each other's demands. */
   #freshness({ minHeight = 0, maxAgeMs = Number.POSITIVE_INFINITY }: Freshness) {
     const seen = this.#seen
-    return <State extends { readonly height: Height; readonly time: number }>(state: State): State => {
+    return <State extends { readonly height: Height; readonly time: number }>(
+      state: State,
+      { stateMark }: Prover,
+    ): State => {
       const { height, time } = state
       const least = Math.max(minHeight, this.#keptOf(seen))
       if (height < least) throw tooOld(`the state of height ${height}, and height ${least} is needed`)
       if (Date.now() - time > maxAgeMs) throw tooOld(`a state of ${isoDate(time)}`)
-      if (height >= this.#keptOf(this.#seen)) this.#seen = { height, time }
+      if (height >= this.#keptOf(this.#seen)) this.#seen = { height, mark: stateMark }
       return state
     }
   }
 
   /** RC5: the height of a state, or of the last block that is kept of it. */
-  #keptOf({ height, time }: { readonly height: number; readonly time: number }): number {
-    const later = (this.#known.trust?.continuations ?? []).filter((one) => one.time > time)
+  #keptOf({ height, mark }: SeenState): number {
+    const later = (this.#known.trust?.continuations ?? []).filter((one) => givesUp(one, mark))
     return Math.min(height, ...later.map((one) => one.height))
   }
 
@@ -218,7 +229,7 @@ export class ProvenReads {
 
   /** Takes what an earlier client has learned. @throws BatonError BAD_REQUEST */
   #remembered(): Promise<void> {
-    this.#earlier ??= this.#known.learnNotices(this.#given).then(() => requireProven(this.#given, this.#known.changes))
+    this.#earlier ??= this.#known.learnNotices(this.#given).then(() => requireProven(this.#given, this.#known.trust!))
     return this.#earlier
   }
 

@@ -7,6 +7,8 @@ import { merkleRoot } from '@baton/shared/base/merkle/merkle'
 import { areResultParts, type ResultParts, resultHash } from '@baton/shared/core/chain/chain'
 import type { EntryProof } from '@baton/shared/core/chain/proofs/queries'
 import { verifyStateProof } from '@baton/shared/core/chain/proofs/state-proof'
+import type { BlockMark } from '@baton/shared/formats/members/continuation'
+import { peekToken } from '@baton/shared/trust/continuation-notice'
 import type { BookTrust } from '@baton/shared/trust/notice-book'
 import { z } from 'zod'
 import { bytes, headerSchema, height, notProven, openHeader, partsSchema } from '../api/open-header.ts'
@@ -15,6 +17,8 @@ export interface ProvenState {
   readonly height: Height
   /** Date of the block that certifies the state. */
   readonly time: number
+  /** Of that block. */
+  readonly mark: BlockMark
   /** Null: the state has no such key. */
   readonly entries: ReadonlyMap<string, Uint8Array | null>
 }
@@ -46,7 +50,8 @@ export async function openState(trust: BookTrust, proof: z.infer<typeof statePro
   if (entries === null) throw notProven('it differs from the state that the network agreed on')
   // Only transactions change what an application can read.
   const isEmpty = header.transactionsRoot === merkleRoot(sha256, [])
-  return { height: isEmpty ? header.height : proof.result.height, time: header.time, entries }
+  const mark = { height: header.height, tokens: proof.header.credentials.flatMap((one) => peekToken(one) ?? []) }
+  return { height: isEmpty ? header.height : proof.result.height, time: header.time, mark, entries }
 }
 
 /** Null unless the state with this result hash has every one of them. */

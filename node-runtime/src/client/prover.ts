@@ -10,6 +10,7 @@ import { type ProvenFacts, type Queries, rerunQuery } from '@baton/shared/core/c
 import { executedProposals } from '@baton/shared/core/chain/transactions/effects'
 import type { AnyTransaction, Receipt } from '@baton/shared/core/chain/types'
 import { type Genesis, ownersOf } from '@baton/shared/formats/genesis/genesis'
+import type { BlockMark } from '@baton/shared/formats/members/continuation'
 import type { BookTrust } from '@baton/shared/trust/notice-book'
 import { stringify } from '../api/answer.ts'
 import { lacks, notProven, readSaid } from '../api/open-header.ts'
@@ -52,6 +53,8 @@ export interface Evidence {
 
 export class Prover {
   readonly evidence: Evidence = { transactions: {} }
+  /** Of the block that certifies the state of the last query. */
+  stateMark: BlockMark = { height: 0, tokens: [] }
   readonly #trust: BookTrust
   readonly #owners: ProvenFacts['owners']
   readonly #source: ProofSource
@@ -70,8 +73,9 @@ export class Prover {
     // A path that the application refuses without a look at the state needs no source.
     answered(rerunQuery(application, path, { ...known, entries: new Map() }))
     const proof = readSaid(stateProofSchema, await this.#source.state(path))
-    const { height, time, entries } = await openState(this.#trust, proof)
+    const { height, time, mark, entries } = await openState(this.#trust, proof)
     this.evidence.state = proof
+    this.stateMark = mark
     for (let read = 0; read <= LIMITS.provenExecutions; read++) {
       const rerun = rerunQuery(application, path, { ...known, entries })
       if (rerun.kind === 'needs-state') throw notProven(`it lacks ${rerun.what}, which the query ${path} reads`)

@@ -4,7 +4,12 @@ import { Backoff, jitter } from '@baton/shared/base/backoff'
 import { BatonError } from '@baton/shared/base/errors'
 import { isJsonTooHeavy } from '@baton/shared/base/json-text'
 import { LIMITS } from '@baton/shared/base/limits'
-import { type Continuation, describeContinuation } from '@baton/shared/formats/members/continuation'
+import {
+  type ClusterToken,
+  type Continuation,
+  describeContinuation,
+  givenUpBy,
+} from '@baton/shared/formats/members/continuation'
 import { createParser, type EventSourceMessage } from 'eventsource-parser'
 import { codedErrorIn } from '../platform/http/coded-answer.ts'
 import type { ShownBlock } from './block-range.ts'
@@ -52,7 +57,8 @@ export class Subscription {
   #next: number
   /** Of the last block that was yielded. */
   #hash: string | null = null
-  #time = Number.POSITIVE_INFINITY
+  /** Of its votes. No vote that counts has a lower token than the block names. */
+  #tokens: readonly ClusterToken[] = []
   /** The nodes that cannot serve the next block, however often they are asked. */
   readonly #refusals = new Map<Endpoint, BatonError>()
   /** Null while a node serves the subscription. */
@@ -112,8 +118,8 @@ export class Subscription {
 
   /** RC5: otherwise the caller would wait unaware until the chain is as long as before. */
   #throwIfGivenUp(): void {
-    const by = this.#nodes.continuations().find(({ height, time }) => height < this.#next - 1 && time > this.#time)
-    if (by === undefined) return
+    const by = givenUpBy(this.#nodes.continuations(), { height: this.#next - 1, tokens: this.#tokens })
+    if (by === null) return
     throw new BatonError(
       'PROOF_INVALID',
       `block ${this.#next - 1} of this subscription is given up: ${describeContinuation(by)}`,
@@ -131,7 +137,7 @@ export class Subscription {
     }
     this.#next += 1
     this.#hash = block.hash ?? ''
-    this.#time = block.header?.time ?? Number.POSITIVE_INFINITY
+    this.#tokens = Array.isArray(block.votes) ? block.votes.filter((vote) => vote?.signed) : []
     this.#trouble = null
     this.#refusals.clear()
     return block as ShownBlock

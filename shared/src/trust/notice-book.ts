@@ -263,6 +263,29 @@ export class NoticeBook {
     return { verified, refused: [...unproven, ...left] }
   }
 
+  /**
+   * Adds what verifies, and returns those lines. The chain's notices in `first` are taken before those in `then`, so their voters judge a continuation
+   * in `then`, and their changes keep their numbers.
+   */
+  async believe(first: readonly Jws[], then: readonly Jws[], now: UnixMs | null): Promise<readonly Jws[]> {
+    const taken = new Set<Jws>()
+    // A change makes earlier notices of owners late (MB44), so none of them waits.
+    for (const lines of [
+      [...first, ...then.filter((line) => !isChainNotice(line))],
+      [...first, ...then],
+    ]) {
+      const { verified } = await this.verifyAll(
+        lines.filter((line) => !taken.has(line)),
+        now,
+      )
+      for (const { statement, notice } of verified) {
+        this.add(notice)
+        taken.add(statement)
+      }
+    }
+    return [...taken]
+  }
+
   /** Adds those that verify, here and to `verified`, and returns the others. */
   async #addNotices(
     statements: readonly Jws[],

@@ -50,6 +50,12 @@ function* demands(stage: Stage, random: Random, { kept, lost, later, away }: Giv
     yield ['RC5 one member gives up nothing', () => (client.known === before ? null : 'the client believes c1')]
   }
 
+  // The line of a rehearsal, which the node has stored before it had that block.
+  const first = hosts[0]!
+  first.feed({ kind: 'continued', continuations: [lieOfFounder().continuation] })
+  world.run(LOOK_MS)
+  yield ['RC5 a continuation from another block stops no node', () => (isGivenUp(first.state) ? first.node : null)]
+
   const backups = new Map<Host, Host['disk']>()
   for (const host of hosts) {
     world.run(random.pick([0, 0, 400]))

@@ -47,6 +47,13 @@ const DEFECTS: readonly Mutant[] = [
     'if (by === undefined) markGivenUp',
   ),
   mutant(
+    'foreign-continuation-stops',
+    'a node acts on a continuation whose kept block is not its own',
+    'node/log/given-up-chain.ts',
+    'own === null || own === block ? null :',
+    'own !== undefined ? null :',
+  ),
+  mutant(
     'given-up-master-leads',
     'a master goes on although it knows that its chain is given up',
     'node/after-step.ts',

@@ -47,10 +47,13 @@ export class ProvenChanges {
   members: MemberList
   /** Of all changes so far. */
   readonly lines: Jws[] = []
-  /** Of all masters. Those above 1 are recovering ones. */
+  /** Of all masters. */
   #epoch = 1
+  #isRecovering = false
+  readonly #keyOf: typeof keyOf
 
-  constructor(genesis: Genesis) {
+  constructor(genesis: Genesis, keys = keyOf) {
+    this.#keyOf = keys
     this.members = membersOfGenesis(sha256, genesis)
   }
 
@@ -75,11 +78,12 @@ export class ProvenChanges {
   /** All members recover, and continue the chain from this block. Returns the proof of that. @param named the members whose tokens the block names first */
   async continueFrom(
     height: number,
-    deciding: Deciding & { readonly named?: readonly ClusterId[] } = {},
+    deciding: Deciding & { readonly named?: readonly ClusterId[]; readonly epoch?: number } = {},
   ): Promise<Jws> {
     this.members = listUpTo(this.members, height)
     this.lines.length = this.members.changes.length
-    this.#epoch += 1
+    this.#epoch = deciding.epoch ?? this.#epoch + 1
+    this.#isRecovering = true
     const { header, named } = await this.#decided(this.members, (height + 1) as Height, deciding)
     const pairs = named.map(({ grant, certificate }) => [grant, certificate])
     return continuationNotice(encodeCanonical([writeDecidedHeader(header), pairs]))
@@ -99,7 +103,7 @@ export class ProvenChanges {
     const { by, time = 1_000, keys = {} } = how
     const { network, genesis } = this.members
     const { voters, everyone } = newestSet(this.members)
-    const named = (name: string) => keyOf(keys[name] ?? name)
+    const named = (name: string) => this.#keyOf(keys[name] ?? name)
     const deciding = by ?? voters.filter((voter) => !everyone.find(({ cluster }) => cluster === voter)?.arbiter)
     const masters = await Promise.all(deciding.map((cluster) => this.#founder(cluster, named)))
     const seated = masters.filter(({ cluster }) => voters.includes(cluster))
@@ -137,7 +141,7 @@ export class ProvenChanges {
       epoch: this.#epoch,
       version: 1,
       syncSet: [node],
-      recovering: this.#epoch > 1,
+      recovering: this.#isRecovering,
       coming: null,
       nonce: 'n',
     }

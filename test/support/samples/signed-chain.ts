@@ -12,6 +12,7 @@ import { boundTo } from '@baton/shared/trust/binding'
 import { verifyCredential } from '@baton/shared/trust/credential'
 import { signStatement } from '@baton/shared/trust/statements'
 import { AUTHORITY, fixedKeyPair, LAN, NETWORK } from './fixed-network.ts'
+import { keyOf as keyNamed, ProvenChanges } from './proven-changes.ts'
 
 export const CLUSTERS = ['c1', 'c2', 'c3', 'c4'] as ClusterId[]
 /** Also for a newcomer `c5`. */
@@ -83,4 +84,12 @@ export async function certificateOf(
     }
   })
   return { height, round: 0 as Round, block: block.hash, votes: await Promise.all(votes), credentials: [] }
+}
+
+/** Makes proofs of changes and continuations with the keys of `signedGenesis`. */
+export function provenChangesOf(genesis: Genesis): ProvenChanges {
+  return new ProvenChanges(genesis, async (name) => {
+    if (name === 'authority') return AUTHORITY
+    return name.startsWith('owner ') ? ownerOf(name.slice('owner '.length) as ClusterId) : keyNamed(name)
+  })
 }

@@ -54,6 +54,7 @@ export class WorldMembership {
     this.of(host).tellContinuations()
     const look = () => {
       this.#take(host, this.of(host).proofsInChain())
+      this.#hear(host, [...this.of(host).heldBack])
       this.#askDirectory(host)
       this.#closeRefused(host)
       this.#later(host, LOOK_MS, look)
@@ -99,7 +100,7 @@ export class WorldMembership {
 
   onMembers(host: Host, from: NodeId, { changes, lines }: Members): void {
     this.#later(host, 0, () => {
-      if (lines.length > 0) return this.#take(host, lines as readonly Jws[])
+      if (lines.length > 0) return this.#hear(host, lines as readonly Jws[])
       const link = this.#links.linkOf(host, from)
       if (link === undefined) return
       const credentials = knownCredentials(host.state.peers.masterships)
@@ -139,6 +140,10 @@ export class WorldMembership {
     if (!from.frozen) this.#later(to, REQUEST_MS, () => this.#take(to, lines))
   }
 
+  #hear(host: Host, lines: readonly Jws[]): void {
+    this.#take(host, this.of(host).withoutForeign(lines))
+  }
+
   #take(host: Host, lines: readonly Jws[]): void {
     const own = this.of(host)
     if (!own.take(lines)) return
@@ -159,7 +164,7 @@ export class WorldMembership {
     const { known } = this.of(host).proofs
     const hashOf = (one: KnownMembers) => continuationsHash(sha256, continuationsOf(one))
     if (hashOf(known) !== hashOf(directory.proofs.known)) {
-      this.#later(host, REQUEST_MS, () => this.#take(host, directory.proofs.lines()))
+      this.#later(host, REQUEST_MS, () => this.#hear(host, directory.proofs.lines()))
       directory.offerProofs(linesForDirectory(known, directory.proofs.changes().length))
       return
     }

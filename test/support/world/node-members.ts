@@ -11,10 +11,10 @@ import { areEnoughSigners, continuationProofAt, type TokenOf } from '@baton/shar
 import { Departures } from '@baton/shared/core/membership/departures'
 import { ChangeOffers, type HeldLines, linesForDirectory } from '@baton/shared/core/membership/exchange'
 import {
-  continuationsOf,
   type KnownMembers,
   knownAtFounding,
   type ProvenContinuation,
+  stoppingContinuations,
   whyOutvoted,
   withContinuation,
   withList,
@@ -22,6 +22,7 @@ import {
 } from '@baton/shared/core/membership/known-members'
 import { type LinkObjection, linkObjection } from '@baton/shared/core/membership/links'
 import type { NodeSend } from '@baton/shared/core/node/io'
+import { whyForeign } from '@baton/shared/core/node/log/given-up-chain'
 import { isGivenUp, tipHeight } from '@baton/shared/core/node/state'
 import { type MemberList, memberIn, newestSet } from '@baton/shared/formats/members/member-list'
 import type { NodeCertificate } from '@baton/shared/formats/statements/types'
@@ -85,6 +86,8 @@ export class NodeMembers {
   readonly offers: ChangeOffers<object>
   readonly #host: Host
   readonly #departures: Departures
+  /** Continuations that `whyForeign` has refused so far. */
+  readonly heldBack = new Set<Jws>()
 
   constructor(host: Host, founders: MemberList) {
     const proofs = new StoredProofs(founders, host.proofs)
@@ -150,19 +153,30 @@ export class NodeMembers {
     return proof === null ? [] : [continuationNotice(proof)]
   }
 
+  /** For lines from another process. */
+  withoutForeign(lines: readonly Jws[]): readonly Jws[] {
+    const { state, store, cluster } = this.#host
+    return lines.filter((line) => {
+      if (!isContinuationNotice(line)) return true
+      this.heldBack.delete(line)
+      if (whyForeign(state, store, cluster, read(peekContinuationNotice(line, tokenOf)).payload) === null) return true
+      this.heldBack.add(line)
+      return false
+    })
+  }
+
   /** True when the lines prove something new. */
   take(lines: readonly Jws[]): boolean {
-    const { continued } = this.proofs.known
     if (!this.proofs.take(lines)) return false
     this.#host.proofs = this.proofs.lines()
     this.#departures.notice()
-    if (this.proofs.known.continued !== continued) this.tellContinuations()
+    this.tellContinuations()
     return true
   }
 
   tellContinuations(): void {
-    const continuations = continuationsOf(this.proofs.known)
-    if (continuations.length > 0) this.#host.feed({ kind: 'continued', continuations })
+    const { known } = this.proofs
+    if (known.continued.length > 0) this.#host.feed({ kind: 'continued', continuations: stoppingContinuations(known) })
   }
 }
 

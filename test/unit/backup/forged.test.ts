@@ -17,8 +17,9 @@ import { adoptStateFile } from '../../../node-runtime/src/daemon/store/state-fil
 import { writeManifest } from '../../../node-runtime/src/operator/backup/manifest.ts'
 import { takeBackup } from '../../../node-runtime/src/operator/backup/take-backup.ts'
 import { type Asked, verifyFolder } from '../../../node-runtime/src/operator/backup/verify-folder.ts'
+import { NOTICES_FILE } from '../../../node-runtime/src/setup/config/stored-notices.ts'
 import { fieldChanges, someOf } from '../../support/field-changes.ts'
-import { signedGenesis } from '../../support/samples/signed-chain.ts'
+import { provenChangesOf, signedGenesis } from '../../support/samples/signed-chain.ts'
 import { TIMEOUT_MS } from '../cli/made-network.ts'
 import { runBaton } from '../cli/run-baton.ts'
 import { takeState } from '../daemon/snapshots/donor.ts'
@@ -242,3 +243,21 @@ function withRows(rows: Record<string, Record<string, never>[] | null | undefine
     }
   }
 }
+
+test('[RC5] a folder whose last blocks are given up is not valid, and one that ends at the kept block is', async () => {
+  const from = async (height: number) => ({ notices: [await provenChangesOf(genesis).continueFrom(height)] })
+  await expect(verify(folders.idle, await from(2))).rejects.toMatchObject({
+    ...DAMAGED,
+    message: expect.stringContaining('the first bad height is 3: its last blocks are given up'),
+  })
+  expect(await verify(folders.idle, await from(5))).toMatchObject({ height: 5 })
+})
+
+test('[RC5] a continuation in a folder does not void a change of the auditor unnoticed', async () => {
+  const [chain, folder] = [provenChangesOf(genesis), copyOf(folders.crashed)]
+  const change = await chain.next({ kind: 'remove', cluster: genesis.clusters[3]!.cluster, reason: 'ejected' })
+  const continuation = await chain.continueFrom(7)
+  writeFileSync(join(folder, NOTICES_FILE), `${continuation}\n`)
+  await expect(verify(folder, { notices: [change] })).rejects.toThrow('does not keep change 1 of the members')
+  expect(await verify(folder, { notices: [change, continuation] })).toMatchObject({ height: 4 })
+})

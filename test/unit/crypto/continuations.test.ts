@@ -2,12 +2,14 @@ import { sha256 } from '@baton/shared/base/crypto/hash-node'
 import type { Jws } from '@baton/shared/base/ids'
 import { decodeChangeProof } from '@baton/shared/core/chain/proofs/change-proof'
 import { lastChangeOf, whyOtherHistory } from '@baton/shared/core/membership/history'
+import { stoppingContinuations } from '@baton/shared/core/membership/known-members'
 import type { Genesis } from '@baton/shared/formats/genesis/genesis'
 import { listUpTo } from '@baton/shared/formats/members/member-list'
 import { peekChangeNotice } from '@baton/shared/trust/change-notice'
 import { NoticeBook } from '@baton/shared/trust/notice-book'
 import { verifyHeader } from '@baton/shared/trust/verify-header'
 import { expect, test } from 'vitest'
+import { firstUnproven } from '../../../node-runtime/src/client/ask-changes.ts'
 import { LAN } from '../../support/samples/fixed-network.ts'
 import { C1, C2, C3, C4, ejection, FIFTH, FOUR } from '../../support/samples/four-members.ts'
 import { clusterNamed, ProvenChanges } from '../../support/samples/proven-changes.ts'
@@ -29,6 +31,8 @@ async function knowing(genesis: Genesis, make: (chain: ProvenChanges) => Promise
   return { chain, book, old: [...chain.lines] }
 }
 
+const ALONE = { ...FOUR, clusters: FOUR.clusters.slice(0, 1) }
+const grown = () => knowing(ALONE, async (one) => one.join(await clusterNamed('c2', LAN)))
 const twoChanges = () => knowing(FOUR, (chain) => chain.next(ADMISSION).then(() => chain.next(ejection(C4))))
 
 test('[RC5] a continuation voids the later changes, whatever the order in which the proofs arrive', async () => {
@@ -93,8 +97,7 @@ test.each([
 })
 
 test('[RC5] the only founder cannot give up what it has decided with a later member', async () => {
-  const alone = { ...FOUR, clusters: FOUR.clusters.slice(0, 1) }
-  const { chain, book, old } = await knowing(alone, async (one) => one.join(await clusterNamed('c2', LAN)))
+  const { chain, book, old } = await grown()
   const refused = await take(book, await chain.continueFrom(5))
   expect(refused).toEqual([expect.stringContaining('1 of the voters after change 3 have signed it, and 2 must')])
   expect(book.changes()).toEqual(old)
@@ -109,4 +112,25 @@ test('[RC5] a chain contradicts a change that it lacks at that height, or has in
   for (const other of [{ height: 25 }, { hash: members.genesis }]) {
     expect(whyOtherHistory(members, 21, { ...last, ...other })).toContain('has another change 2, in block 21')
   }
+})
+
+test('[RC5] a continuation of the only founder stops no node once others vote', async () => {
+  const [early, { book }] = [new NoticeBook(ALONE), await grown()]
+  const line = await new ProvenChanges(ALONE).continueFrom(0, { epoch: 1 })
+  for (const one of [early, book]) expect(await take(one, line)).toEqual([])
+  expect([early, book].map(({ known }) => stoppingContinuations(known).length)).toEqual([1, 0])
+})
+
+test('[RC5] the voters of trusted changes judge a continuation from another source', async () => {
+  const [{ chain, old }, book] = [await grown(), new NoticeBook(ALONE)]
+  expect(await book.believe(old, [await chain.continueFrom(5)], null)).toEqual(old)
+  expect([book.changes(), book.continuations()]).toEqual([old, []])
+})
+
+test('[RC5] a given change counts as proven by its content, or if it is given up', async () => {
+  const { chain, book, old } = await twoChanges()
+  const other = await new ProvenChanges(FOUR).next(ejection(C3))
+  expect([old, [other]].map((given) => firstUnproven(given, book.trust))).toEqual([null, 1])
+  await take(book, await chain.continueFrom(5))
+  expect([book.trust, { members: book.members }].map((trust) => firstUnproven(old, trust))).toEqual([null, 1])
 })

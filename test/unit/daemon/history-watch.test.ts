@@ -1,7 +1,8 @@
 import { mkdtempSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
-import type { ClusterId } from '@baton/shared/base/ids'
+import type { ClusterId, Hash, Height, Round } from '@baton/shared/base/ids'
+import { encodeCertificate } from '@baton/shared/core/chain/codec/certificate'
 import { lastChangeOf } from '@baton/shared/core/membership/history'
 import type { MasterTable } from '@baton/shared/formats/statements/types'
 import { expect, onTestFinished, test } from 'vitest'
@@ -9,7 +10,15 @@ import { HistoryWatch } from '../../../node-runtime/src/daemon/membership/histor
 import { NodeNotices } from '../../../node-runtime/src/setup/identity/node-notices.ts'
 import { C1, C4, C5, ejection, FIFTH, FOUR } from '../../support/samples/four-members.ts'
 import { ProvenChanges } from '../../support/samples/proven-changes.ts'
-import { testNode } from '../../support/test-node.ts'
+import { startJobs, testNode } from '../../support/test-node.ts'
+
+const OTHER_BLOCK = encodeCertificate({
+  height: 7 as Height,
+  round: 0 as Round,
+  block: '7'.repeat(64) as Hash,
+  votes: [],
+  credentials: [],
+})
 
 /** A node at height 30 whose own chain has no change. */
 function watching(cluster: ClusterId = C1) {
@@ -17,7 +26,11 @@ function watching(cluster: ClusterId = C1) {
   onTestFinished(() => rmSync(dataFolder, { recursive: true, force: true }))
   const open = () => new NodeNotices({ genesis: FOUR, dataFolder, onTaken: () => {} })
   const [notices, chain] = [open(), new ProvenChanges(FOUR)]
-  const state = { chain: { members: chain.members, tip: { height: 30 } }, results: { givenUpFrom: null } }
+  const state = {
+    chain: { members: chain.members, tip: { height: 30 } },
+    results: { givenUpFrom: null },
+    election: { view: null as object | null },
+  }
   const seen = { now: 0, restarts: 0, fed: [] as unknown[] }
   const clock = { now: () => seen.now }
   const node = testNode({
@@ -25,14 +38,20 @@ function watching(cluster: ClusterId = C1) {
     notices,
     state: () => state,
     clock,
+    store: { block: (height: number) => (height === 7 ? { certificate: OTHER_BLOCK } : null) },
     enqueue: seen.fed.push.bind(seen.fed),
   })
-  const watch = new HistoryWatch(node, { directory: null, proven: () => {}, restart: () => void seen.restarts++ })
+  const watch = new HistoryWatch(node, {
+    directory: null,
+    proven: () => {},
+    restart: () => void seen.restarts++,
+    take: async (lines) => void (await notices.take(lines)),
+  })
   const take = async (line: Promise<(typeof chain.lines)[number]>) => {
     await notices.take([await line])
     watch.look()
   }
-  return { chain, watch, seen, take, open, reasons: () => node.alerts.reasons() }
+  return { node, state, chain, watch, seen, take, open, reasons: () => node.alerts.reasons() }
 }
 
 test('[RC5] a proven change that the own chain lacks is an alert, until a continuation gives it up for good', async () => {
@@ -66,4 +85,23 @@ test('[RC5] a node starts again when a removal is given up, and ends when its ow
   expect(founder.seen.restarts).toBe(1)
   await newcomer.take(newcomer.chain.next({ kind: 'admit', member: FIFTH }))
   await expect(newcomer.take(newcomer.chain.continueFrom(5))).rejects.toThrow('given up the block that admitted c5')
+})
+
+test('[RC5] a node holds back a continuation from another block than its own, or from another genesis', async () => {
+  const { chain, watch } = watching(C5)
+  const rehearsal = new ProvenChanges({ ...FOUR, heartbeatBlockMs: FOUR.heartbeatBlockMs + 1 })
+  const lines = [await chain.continueFrom(7), await rehearsal.continueFrom(0), await chain.continueFrom(0)]
+  expect(watch.withoutForeign(lines, 'c2-a')).toEqual([lines[2]])
+})
+
+test('[RC5] a node takes a continuation of its own member only when its arbiter has granted that token', async () => {
+  const { node, state, chain, watch } = watching()
+  const line = await chain.continueFrom(5)
+  for (const view of [null, { generation: 0, epoch: 1 }]) {
+    state.election.view = view
+    expect(watch.withoutForeign([line], 'c2-a')).toEqual([])
+  }
+  state.election.view = { generation: 0, epoch: 2 }
+  startJobs(node)
+  await expect.poll(() => node.notices.continuations(), { timeout: 10_000 }).toEqual([line])
 })

@@ -67,7 +67,7 @@ export class NetworkDirectory extends DurableObject<Env> implements DirectoryApi
       migrate(this.#sql, DIRECTORY_MIGRATIONS, Date.now())
       await this.#backstop.recall()
       this.#config = await readConfig(env)
-      if (this.#config.ok) this.#notices = new NoticeBoard(this.#sql, this.#config.config)
+      if (this.#config.ok) this.#notices = new NoticeBoard(this.#sql, this.#config.config, this.#masters)
     })
   }
 

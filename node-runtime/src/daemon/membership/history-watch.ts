@@ -1,15 +1,27 @@
-/** RC5: proves the continuations of this node's own chain, acts on those that it has stored, and reports a history that still differs. */
+/** RC5: proves the continuations of this node's own chain, holds back foreign ones, acts on those that it has stored, and reports a history that still differs. */
 import { sha256 } from '@baton/shared/base/crypto/hash-node'
 import { BatonError } from '@baton/shared/base/errors'
+import type { Jws } from '@baton/shared/base/ids'
 import { continuationProofAt } from '@baton/shared/core/chain/proofs/continuation-proof'
 import { type LastChange, lastChangeOf, whyOtherHistory } from '@baton/shared/core/membership/history'
-import { continuationsOf, type KnownMembers } from '@baton/shared/core/membership/known-members'
+import {
+  type KnownMembers,
+  lacksContinuation,
+  stoppingContinuations,
+} from '@baton/shared/core/membership/known-members'
 import { formerMember } from '@baton/shared/core/membership/standing'
 import type { NodeSend } from '@baton/shared/core/node/io'
+import { whyForeign } from '@baton/shared/core/node/log/given-up-chain'
 import { isGivenUp, tipHeight } from '@baton/shared/core/node/state'
+import type { Continuation } from '@baton/shared/formats/members/continuation'
 import { memberIn, newestSet } from '@baton/shared/formats/members/member-list'
 import type { MasterTable } from '@baton/shared/formats/statements/types'
-import { continuationNotice, peekToken } from '@baton/shared/trust/continuation-notice'
+import {
+  continuationNotice,
+  isContinuationNotice,
+  peekContinuationNotice,
+  peekToken,
+} from '@baton/shared/trust/continuation-notice'
 import type { Node } from '../node.ts'
 import type { DirectoryChanges } from './directory-changes.ts'
 
@@ -19,17 +31,22 @@ interface Owner {
   /** Called when a further proof is stored. */
   readonly proven: () => void
   readonly restart: () => void
+  /** Verifies and stores lines. */
+  readonly take: (lines: readonly Jws[], from: string | null) => Promise<void>
 }
 
 /** A continuation reaches the control plane, and its next table this node, within this time. */
 const DIFFERS_AFTER_MS = 10_000
 const ASK_AS_FORMER_MS = 60_000
+const HELD_BACK_MOST = 4
 
 export class HistoryWatch {
   readonly #node: Node
   readonly #owner: Owner
   /** What was known at the last look; null before the first. */
   #known: KnownMembers | null = null
+  /** With the sender of each. A peer offers a continuation only once on a link. */
+  readonly #heldBack = new Map<Jws, { readonly continuation: Continuation; readonly from: string | null }>()
   #ofDirectory: LastChange | undefined
   #differsSince: number | null = null
   #askedAt = Number.NEGATIVE_INFINITY
@@ -41,6 +58,7 @@ export class HistoryWatch {
       if (output.kind === 'executed' && output.block.credentials.length > 0) this.#prove(output).catch(node.fail)
     })
     node.job({ everyMs: 2_000 }, () => this.#askAsFormer())
+    node.job({ everyMs: 1_000 }, () => this.#takeHeldBack())
     node.alert('history-differs', () => {
       const why = this.#difference()
       this.#differsSince = why === null ? null : (this.#differsSince ?? node.clock.now())
@@ -52,14 +70,45 @@ export class HistoryWatch {
     this.#ofDirectory = lastChange
   }
 
+  /** Leaves out the continuations that may be of a copy of this network. They are judged again later. @param from null for the control plane */
+  withoutForeign(lines: readonly Jws[], from: string | null): readonly Jws[] {
+    const { notices, refusals } = this.#node
+    return lines.filter((line) => {
+      const read = isContinuationNotice(line) ? peekContinuationNotice(line) : null
+      if (!read?.ok || !lacksContinuation(notices.known, read.value.payload)) return true
+      const continuation = read.value.payload
+      const why = this.#whyForeign(continuation)
+      if (why === null) return true
+      this.#heldBack.set(line, { continuation, from })
+      if (this.#heldBack.size > HELD_BACK_MOST) this.#heldBack.delete(this.#heldBack.keys().next().value!)
+      const source = from ?? 'the control plane'
+      const sentence = `the continuation from block ${continuation.height} that ${source} has sent is held back: ${why}`
+      refusals.refused({ event: 'notice-refused', kind: 'continuation', source, why, sentence })
+      return false
+    })
+  }
+
+  #whyForeign(continuation: Continuation): string | null {
+    const { state, store, config } = this.#node
+    return whyForeign(state(), store, config.cluster, continuation)
+  }
+
+  async #takeHeldBack(): Promise<void> {
+    for (const [line, { continuation, from }] of [...this.#heldBack]) {
+      if (this.#whyForeign(continuation) !== null) continue
+      this.#heldBack.delete(line)
+      await this.#owner.take([line], from)
+    }
+  }
+
   /** Call it at the start, and whenever a proof was stored. */
   look(): void {
     const { notices, config, enqueue, fail } = this.#node
     const [before, known] = [this.#known, notices.known]
     this.#known = known
-    if (known.continued.length === 0 || known.continued === before?.continued) return
-    enqueue({ kind: 'continued', continuations: continuationsOf(known) })
-    if (before === null) return
+    if (known.continued.length === 0 || known === before) return
+    enqueue({ kind: 'continued', continuations: stoppingContinuations(known) })
+    if (before === null || known.continued === before.continued) return
     if (memberIn(newestSet(known.longest), config.cluster) === null) {
       const why = `the network has given up the block that admitted ${config.cluster}`
       fail(

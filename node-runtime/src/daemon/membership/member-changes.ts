@@ -1,7 +1,7 @@
 /** MB42: follows the changes of the members while the node runs, from its own chain, its peers and the control plane. */
 
 import { messageOf } from '@baton/shared/base/errors'
-import type { Jws, NodeId } from '@baton/shared/base/ids'
+import type { Jws } from '@baton/shared/base/ids'
 import { storedChangeProofs } from '@baton/shared/core/chain/proofs/change-proof'
 import { Departures } from '@baton/shared/core/membership/departures'
 import { proofsBehindRefusal } from '@baton/shared/core/membership/exchange'
@@ -18,7 +18,7 @@ import { PeerChanges } from './peer-changes.ts'
 
 interface Owner {
   /** Verifies and stores lines, and calls `proven` if they prove a further change. `from` is null for the control plane. */
-  readonly take: (lines: readonly Jws[], from: NodeId | null) => Promise<void>
+  readonly take: (lines: readonly Jws[], from: string | null) => Promise<void>
   /** Called when the list has a further change. */
   readonly onChange: () => void
   /** Starts the node again in this process. */
@@ -31,7 +31,7 @@ export class MemberChanges {
   readonly directory: DirectoryChanges | null
   readonly departures: Departures
   readonly #node: Node
-  readonly #history: HistoryWatch
+  readonly history: HistoryWatch
   readonly #onChange: () => void
   /** Of the proofs of the own chain, and of the exchange with the directory. */
   readonly #obstacles: { chain: string | null; directory: string | null } = { chain: null, directory: null }
@@ -55,12 +55,12 @@ export class MemberChanges {
     const client = config.authorityUrl === null ? null : new IdentityClient(config.authorityUrl, config.genesis.network)
     const note: NoteObstacle = (why) => this.#note('directory', why)
     this.directory = client && new DirectoryChanges({ notices, client, take: (lines) => take(lines, null), now, note })
-    this.#history = new HistoryWatch(node, { directory: this.directory, proven: () => this.proven(), restart })
+    this.history = new HistoryWatch(node, { directory: this.directory, proven: () => this.proven(), restart, take })
   }
 
   /** Call it before the machine gets its first link. */
   start(): void {
-    this.#history.look()
+    this.history.look()
   }
 
   /** The next block may need the new list, so the node takes it at once, and its proof when the block after it is executed. */
@@ -78,7 +78,7 @@ export class MemberChanges {
 
   /** This node has stored a further proof. */
   proven(): void {
-    this.#history.look()
+    this.history.look()
     this.departures.notice()
     this.peers.announce()
     this.#onChange()
@@ -89,7 +89,7 @@ export class MemberChanges {
   directoryHas(table: MasterTable | 'more'): void {
     const { notices, config } = this.#node
     if (table !== 'more') {
-      this.#history.directoryHas(table)
+      this.history.directoryHas(table)
       this.directory?.has(table.changes ?? 0, table.continued)
       return
     }

@@ -183,7 +183,7 @@ export class Membership {
    */
   async takeNotices(notices: readonly Jws[], from: string | null): Promise<void> {
     const { fresh, changes, refused } = await this.#notices.take(
-      notices,
+      this.changes.history.withoutForeign(notices, from),
       from === null ? null : this.#node.clock.wallNow(),
     )
     const source = from ?? 'the control plane'

@@ -16,6 +16,7 @@ import { type CheckedHeader, checkStoredBlock, checkStoredHeader } from '@baton/
 import { readRoots } from '@baton/shared/core/chain/state/stored-chain'
 import type { ChainReader } from '@baton/shared/core/chain/store'
 import type { Block } from '@baton/shared/core/chain/types'
+import { describeContinuation, givenUpBy } from '@baton/shared/formats/members/continuation'
 import { voteSignBytes } from '@baton/shared/formats/votes/codec'
 import type { BookTrust } from '@baton/shared/trust/notice-book'
 import { accepted } from '../../daemon/chain/snapshots/accepted.ts'
@@ -61,6 +62,9 @@ export async function checkBlocks(
   }
   await signatures.end()
   const { transactions, tokens, tokenRows, lacks } = walk
+  // RC5: the last block says of which chain all are. A later continuation may keep blocks that an earlier one gave up.
+  const by = givenUpBy(trust.continuations ?? [], { height: chain.tip(), tokens: tokens?.entries ?? [] })
+  if (by !== null) throw damage(`its last blocks are given up: ${describeContinuation(by)}`, by.height + 1)
   return { blocks, transactions, tokens, tokenRows, lacks }
 }
 

@@ -14,8 +14,9 @@ import type { Genesis } from '@baton/shared/formats/genesis/genesis'
 import { genesisHash } from '@baton/shared/formats/genesis/schema'
 import { listUpTo } from '@baton/shared/formats/members/member-list'
 import { changeNotice } from '@baton/shared/trust/change-notice'
-import type { BookTrust } from '@baton/shared/trust/notice-book'
+import { type BookTrust, NoticeBook } from '@baton/shared/trust/notice-book'
 import { followChanges } from '@baton/shared/trust/verify-header'
+import { firstUnproven } from '../../client/ask-changes.ts'
 import { firstPredecessor } from '../../daemon/host/folder-owner.ts'
 import { DATABASE_FILE } from '../../daemon/store/schema.ts'
 import { StoredFolder } from '../../daemon/store/stored-folder.ts'
@@ -154,7 +155,20 @@ async function check(stored: StoredFolder, trust: BookTrust, { genesis, at, prog
 /** Genesis with the changes of keys and of members that are in the folder, as far as they verify. */
 async function trustIn(folder: string, { chain }: StoredFolder, { genesis, notices = [] }: Asked): Promise<BookTrust> {
   const proofs = [...storedChangeProofs(chain, 0)].map(changeNotice)
-  return (await believed(genesis, [...notices, ...storedNotices(folder), ...proofs])).trust
+  const book = new NoticeBook(genesis)
+  await book.believe(notices, [...storedNotices(folder), ...proofs], null)
+  // Only the caller's own continuations excuse a change that is missing.
+  const { continuations = [] } = (await believed(genesis, notices)).trust
+  const lost = firstUnproven(notices, { members: book.members, continuations })
+  if (lost === null) return book.trust
+  throw new BatonError(
+    'STATEMENT_INVALID',
+    `the folder does not keep change ${lost} of the members, which --owner-changes has`,
+    {
+      remedy:
+        'the members may have given it up: write the file again with `baton owner changes`. If it still has the change, do not rely on this folder',
+    },
+  )
 }
 
 /** The wrong genesis is no damage. A folder of 0.1.0 names its genesis only in its first block. */

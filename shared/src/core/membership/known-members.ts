@@ -74,12 +74,22 @@ export function lacksContinuation(known: KnownMembers, continuation: Continuatio
 }
 
 /**
- * The voters of an early height may be few, or gone. They must not undo what later voters have decided: unless a proven change builds on the
- * continuation, its signers must include more than f of the newest voters, and more than one. Returns why they do not, or null.
+ * The voters of an early height may be few, or gone. They must not undo what later voters have decided. So a continuation needs enough of the newest
+ * voters, unless changes above it are proven and it gives up none of them. Returns why it is refused, or null.
  */
 export function whyOutvoted({ longest, proofs }: KnownMembers, continuation: Continuation): string | null {
   const later = proofs.filter(({ mark }) => mark.height > continuation.height)
   if (later.length > 0 && !later.some(({ mark }) => givesUp(continuation, mark))) return null
+  return whyTooFew(longest, continuation)
+}
+
+/** Those that may stop a node. No proof shows that the chain has passed through any other, and a node that catches up is on early blocks for a while. */
+export function stoppingContinuations(known: KnownMembers): readonly Continuation[] {
+  return continuationsOf(known).filter((one) => whyTooFew(known.longest, one) === null)
+}
+
+/** The signers must include more than f of the newest voters, and more than one. */
+function whyTooFew(longest: MemberList, continuation: Continuation): string | null {
   const { voters, number } = newestSet(longest)
   const needed = Math.min(voters.length, Math.max(2, faultsTolerated(voters.length) + 1))
   const signed = continuation.signers.filter(({ cluster }) => voters.includes(cluster)).length

@@ -2,7 +2,7 @@
  * RC5: the statement "the chain continues from this block", and what it gives up. Tokens never fall along a chain. So a later block that names a lower
  * token than the first block after the continuation is not of the chain that continues.
  */
-import { type ClusterId, compareTokens, type Hash, type Height, type Token } from '../../base/ids.ts'
+import { type ClusterId, compareTokens, formatToken, type Hash, type Height, type Token } from '../../base/ids.ts'
 
 export type ClusterToken = Token & { readonly cluster: ClusterId }
 
@@ -34,6 +34,23 @@ export function givesUp({ height, signers }: Continuation, block: BlockMark): bo
 /** The first of these continuations that gives up the block, or null. */
 export function givenUpBy(continuations: readonly Continuation[], block: BlockMark): Continuation | null {
   return continuations.find((one) => givesUp(one, block)) ?? null
+}
+
+/**
+ * A copy of the network, such as a rehearsal or a restore in a lab, can have all its keys, but grants tokens of its own. Returns which signer has a
+ * token that the arbiter here has not reached, or null.
+ * @param grantedTo the highest token of a cluster; null: the caller cannot know it
+ */
+export function whyNotGranted(
+  { signers }: Continuation,
+  grantedTo: (cluster: ClusterId) => Token | null,
+): string | null {
+  for (const signer of signers) {
+    const granted = grantedTo(signer.cluster)
+    if (granted === null || compareTokens(signer, granted) <= 0) continue
+    return `${signer.cluster} has signed it with token ${formatToken(signer)}, but its arbiter is at ${formatToken(granted)}`
+  }
+  return null
 }
 
 export function describeContinuation({ height, block, signers }: Continuation): string {

@@ -4,8 +4,9 @@ import { sha256 } from '@baton/shared/base/crypto/hash-node'
 import type { ClusterId, Jws, UnixMs } from '@baton/shared/base/ids'
 import { isoDate } from '@baton/shared/base/iso-date'
 import { LIMITS } from '@baton/shared/base/limits'
-import { failure, type Result, success } from '@baton/shared/base/result'
+import { type Failure, failure, type Result, success } from '@baton/shared/base/result'
 import { continuationsHash, lastChangeOf } from '@baton/shared/core/membership/history'
+import { type Continuation, whyNotGranted } from '@baton/shared/formats/members/continuation'
 import type { MasterTable } from '@baton/shared/formats/statements/types'
 import { STATEMENT_TYPES } from '@baton/shared/formats/statements/types'
 import type { BookTrust } from '@baton/shared/trust/notice-book'
@@ -17,13 +18,16 @@ import type { Sql } from '../../adapters/sql.ts'
 import type { Config } from '../../env.ts'
 import type { AuthorityApi } from '../authority-api.ts'
 import { NoticeStore } from '../notice-store.ts'
+import type { MasterList } from './master-list.ts'
 
 export class NoticeBoard {
   readonly #sql: Sql
   readonly #store: NoticeStore
   readonly #authority: Config['authority']
+  readonly #masters: Pick<MasterList, 'of'>
 
-  constructor(sql: Sql, config: Config) {
+  constructor(sql: Sql, config: Config, masters: Pick<MasterList, 'of'>) {
+    this.#masters = masters
     this.#sql = sql
     this.#store = new NoticeStore(sql, new EventLog(sql, () => {}), config)
     this.#authority = config.authority
@@ -59,6 +63,8 @@ export class NoticeBoard {
     const { verified, refused } = await this.#store.book.verifyAll([statement], at)
     if (refused[0] !== undefined) return refused[0].refusal
     const [one] = verified
+    const foreign = one?.notice.kind === 'continuation' ? this.#refusalOf(one.notice.payload) : null
+    if (foreign !== null) return foreign
     const isNew = one !== undefined && !isPassedOn && !this.#store.has(statement)
     const conflict = isNew ? this.#store.book.conflictOf(one.notice) : null
     if (conflict !== null) return conflict
@@ -68,6 +74,14 @@ export class NoticeBoard {
       'BAD_REQUEST',
       `${one.notice.payload.cluster} has no place left among the ${LIMITS.notices} notices of the network`,
     )
+  }
+
+  /** RC5. If a grant has only not arrived here yet, the nodes send the continuation again. */
+  #refusalOf(continuation: Continuation): Failure | null {
+    const why = whyNotGranted(continuation, (cluster) => this.#masters.of(cluster))
+    return why === null
+      ? null
+      : failure('STATEMENT_INVALID', `the continuation may be of a copy of this network: ${why}`)
   }
 
   async #record(rotation: Jws, at: UnixMs): Promise<Result<{ readonly added: boolean }>> {

@@ -116,7 +116,16 @@ export class Sources {
     const errors: BatonError[] = []
     for (const node of this.#firstReaders()) {
       try {
-        return await node.request({ method: 'GET', path })
+        let isOtherChain = false
+        const answer = await node.request({
+          method: 'GET',
+          path,
+          onSaid: ({ stale }) => {
+            isOtherChain = stale === 'other-chain'
+          },
+        })
+        if (!isOtherChain) return answer
+        errors.push(new BatonError('PROOF_INVALID', `${node.url} has blocks or results that the network has not`))
       } catch (error) {
         if (!(error instanceof BatonError) || error.code === 'BAD_REQUEST') throw error
         errors.push(error)

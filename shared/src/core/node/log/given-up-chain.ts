@@ -3,20 +3,28 @@
  * until it is rebuilt. It learns that from the continuation, or from the log of its master.
  */
 
-import type { Height } from '../../../base/ids.ts'
+import type { ClusterId, Hash, Height } from '../../../base/ids.ts'
 import { decodeContent } from '../../../formats/log/content-codec.ts'
-import { describeContinuation, givenUpBy } from '../../../formats/members/continuation.ts'
+import {
+  type Continuation,
+  describeContinuation,
+  givenUpBy,
+  whyNotGranted,
+} from '../../../formats/members/continuation.ts'
 import { decodeCertificate } from '../../chain/codec/certificate.ts'
+import type { ChainReader } from '../../chain/store.ts'
 import type { CommitCertificate } from '../../chain/types.ts'
 import type { CurrentStep } from '../current-step.ts'
-import { noteGivenUp } from '../results/results.ts'
+import { noteContinuations, noteGivenUp } from '../results/results.ts'
+import type { NodeState } from '../state.ts'
 import { markResync } from './resync.ts'
+
+type Blocks = Pick<ChainReader, 'block'>
 
 /** The log of this cluster has a decision for a height that this node has executed. */
 export function compareDecided(step: CurrentStep, { height, block }: CommitCertificate): void {
-  const stored = step.state.results.differing === null ? step.context.chain.block(height) : null
-  const own = stored === null ? null : decodeCertificate(stored.certificate)
-  if (!own?.ok || own.value.block === block) return
+  const own = step.state.results.differing === null ? storedHash(step.context.chain, height) : null
+  if (own === null || own === block) return
   markGivenUp(step, height, 'it has another block there than its master, from a chain that the network has given up')
 }
 
@@ -33,7 +41,41 @@ export function compareContinuations(step: CurrentStep): void {
   if (givenUpFrom !== null || continuations.length === 0) return
   const { tip, tokens } = step.state.chain
   const by = givenUpBy(continuations, { height: tip.height, tokens: tokens.entries })
+  // The node may have stored it before it had the kept block.
+  if (by !== null && whyOtherBlock(step.state, step.context.chain, by) !== null) {
+    noteContinuations(
+      step,
+      continuations.filter((one) => one !== by),
+    )
+    return
+  }
   if (by !== null) markGivenUp(step, (by.height + 1) as Height, describeContinuation(by))
+}
+
+/** Why this node must not take a continuation from another process now, or null. It may be of a copy of the network that has the same keys. */
+export function whyForeign(
+  state: NodeState,
+  chain: Blocks,
+  cluster: ClusterId,
+  continuation: Continuation,
+): string | null {
+  const { view } = state.election
+  const isSigner = continuation.signers.some((signer) => signer.cluster === cluster)
+  if (isSigner && view === null) return 'this node has not heard its arbiter yet'
+  const notGranted = whyNotGranted(continuation, (signer) => (signer === cluster ? view : null))
+  return whyOtherBlock(state, chain, continuation) ?? notGranted
+}
+
+/** Null also if this node has no block at that height. */
+function whyOtherBlock(state: NodeState, chain: Blocks, { height, block }: Continuation): string | null {
+  const own = height === 0 ? state.chain.members.genesis : storedHash(chain, height)
+  return own === null || own === block ? null : `this node has another block ${height}`
+}
+
+function storedHash(chain: Blocks, height: Height): Hash | null {
+  const stored = chain.block(height)
+  const certificate = stored === null ? null : decodeCertificate(stored.certificate)
+  return certificate?.ok ? certificate.value.block : null
 }
 
 /** At the start: an earlier process may have found the difference. */

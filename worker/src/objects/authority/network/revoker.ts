@@ -7,7 +7,7 @@ import type { RegisteredNode } from '@baton/shared/core/mastership/registry/type
 import { whyFormer } from '@baton/shared/core/membership/standing'
 import { STATEMENT_TYPES } from '@baton/shared/formats/statements/types'
 import { verifyChain } from '@baton/shared/trust/certificate-chain'
-import { isChainNotice } from '@baton/shared/trust/continuation-notice'
+import { isChainNotice, isContinuationNotice } from '@baton/shared/trust/continuation-notice'
 import { typeOf } from '@baton/shared/trust/statements'
 import { noticeFrames } from '@baton/shared/wire/control'
 import type { Taken } from '../registry/decider.ts'
@@ -46,7 +46,9 @@ export class Revoker {
 
   /** Notices from a node, which may know more than a restored registry (RG8). Returns those that cannot be verified. */
   async learn(statements: readonly Jws[]): Promise<TakenNotices['refused']> {
-    const { taken, refused } = await this.take(statements, this.#parts.clock.wallNow())
+    // RC5: only the directory can judge a continuation.
+    const lines = statements.filter((line) => !isContinuationNotice(line))
+    const { taken, refused } = await this.take(lines, this.#parts.clock.wallNow())
     // Does not wait: a slow directory must not delay the node's next messages, which wait only for the notices themselves.
     void this.#tellDirectory(taken)
     return refused

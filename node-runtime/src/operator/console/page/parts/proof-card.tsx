@@ -83,12 +83,12 @@ async function check(subject: Subject, own: File | undefined): Promise<Checked> 
 /** The code that verifies, and what it begins with. @param own the user's genesis; default: that of the server */
 export async function fetchChecker(own: File | undefined) {
   if (own && own.size > GENESIS_BYTES_MAX) throw new Error(t().transaction.tooLarge)
-  const [checker, genesis, { notices = [] }] = await Promise.all([
+  const [checker, genesis, { notices = [], continuations = [] }] = await Promise.all([
     import('../proof/check.ts'),
     own?.text() ?? needed('genesis').then((value) => JSON.stringify(value)),
     needed<MastersAnswer>('masters'),
   ])
-  return { checker, genesis, notices }
+  return { checker, genesis, notices: { notices, continuations } }
 }
 
 async function needed<Value>(path: string): Promise<Value> {

@@ -1,8 +1,10 @@
 /** Where the page is served from, its credentials, and its requests. Tokens are kept in memory only. */
+
 import { fromBase64Url, fromUtf8 } from '@baton/shared/base/crypto/bytes'
 import { NAME_PATTERN } from '@baton/shared/base/ids'
 import type { ConsolePlace } from '@baton/shared/insight/console-files'
 import { signal } from '@preact/signals'
+import { STALE_HEADER, type Stale } from '../../../../api/stale.ts'
 import type { Operator } from '../../protocol.ts'
 import { t } from '../text/language.ts'
 import { stored } from './stored.ts'
@@ -26,8 +28,8 @@ export interface Refusal {
 }
 
 export type Answer<Value> =
-  | { readonly value: Value; readonly refusal?: undefined }
-  | { readonly value?: undefined; readonly refusal: Refusal }
+  | { readonly value: Value; readonly refusal?: undefined; readonly stale?: Stale | null }
+  | { readonly value?: undefined; readonly refusal: Refusal; readonly stale?: undefined }
 
 interface Question {
   /** Whose operator token it needs; default: any. */
@@ -56,7 +58,7 @@ export async function ask<Value>(
       signal: AbortSignal.timeout(withinMs),
     })
     const value = await response.json()
-    if (response.ok) return { value }
+    if (response.ok) return { value, stale: response.headers.get(STALE_HEADER) }
     // Each refusal is an event in the log of the cluster, so the token is not sent again.
     if (response.status === 401 && token !== undefined) {
       tokenEnded.value = value
