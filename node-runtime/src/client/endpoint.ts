@@ -213,8 +213,9 @@ export class Endpoint {
     this.silence.answered(performance.now() - sentAt, isSuccess)
     if (!isSuccess) throw this.#codedError(status, text)
     const answer = jsonIn(text)
-    if (answer === null) throw this.#unreachable('it answered something that is not JSON, or has too many values')
-    if (request.field !== undefined && !Object.hasOwn(answer as object, request.field))
+    if (answer === null && text !== 'null')
+      throw this.#unreachable('it answered something that is not JSON, or has too many values')
+    if (request.field !== undefined && !Object.hasOwn(answer ?? {}, request.field))
       throw this.#unreachable(`it answered without "${request.field}"${NO_NODE}`)
     return answer
   }

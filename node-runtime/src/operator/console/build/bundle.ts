@@ -2,6 +2,7 @@
 
 import { readFileSync, statSync } from 'node:fs'
 import { basename, join, relative } from 'node:path'
+import { LIMITS } from '@baton/shared/base/limits'
 import { ALERTS } from '@baton/shared/insight/alerts'
 import { build, type Plugin } from 'esbuild'
 import type { BuiltConsole } from '../../../api/console-files.ts'
@@ -27,13 +28,6 @@ const ownCryptography: Plugin = {
 const smallZod: Plugin = {
   name: 'small-zod',
   setup({ onLoad }) {
-    // esbuild drops unused members of a namespace, but not of the object `z`.
-    onLoad({ filter: /\.ts$/ }, ({ path }) => {
-      return {
-        loader: 'ts',
-        contents: readFileSync(path, 'utf8').replace("import { z } from 'zod'", "import * as z from 'zod'"),
-      }
-    })
     onLoad({ filter: /zod.v4.classic.schemas\.js$/ }, ({ path }) => ({
       contents: readFileSync(path, 'utf8')
         .replace(/(?<=^export const ZodString = [^}]*\}, \{\n).*?(?=^\}\);)/ms, '')
@@ -56,6 +50,20 @@ const smallZod: Plugin = {
         contents: `function absent() { throw new Error('the console has no JSON Schema') }\nexport { ${names} }`,
       }
     })
+  },
+}
+
+/** esbuild drops unused members of a namespace, but not of an object. So `z` becomes a namespace, and each limit that the page uses a number. */
+const usedMembers: Plugin = {
+  name: 'used-members',
+  setup({ onLoad }) {
+    const limits: Readonly<Record<string, unknown>> = LIMITS
+    onLoad({ filter: /\.tsx?$/ }, ({ path }) => ({
+      loader: path.endsWith('x') ? 'tsx' : 'ts',
+      contents: readFileSync(path, 'utf8')
+        .replace("import { z } from 'zod'", "import * as z from 'zod'")
+        .replace(/\bLIMITS\.(\w+)/g, (all, name) => (typeof limits[name] === 'number' ? String(limits[name]) : all)),
+    }))
   },
 }
 
@@ -106,7 +114,7 @@ const { outputFiles, metafile } = await build({
   write: false,
   metafile: true,
   logLevel: 'error',
-  plugins: [ownCryptography, noFastCbor, shortAlerts, smallZod],
+  plugins: [ownCryptography, noFastCbor, shortAlerts, usedMembers, smallZod],
 })
 
 const files = Object.fromEntries(outputFiles.map(({ path, text }) => [basename(path), text]))
@@ -122,6 +130,11 @@ function hashed(_: string, name: string): string {
   return bySize.splice(index, 1)[0]!
 }
 files['index.html'] = readFileSync(html, 'utf8').replace(/\{(main|chunk|style|icon)\}/g, hashed)
-const paths = [...Object.keys(metafile.inputs), relative(ROOT, html), relative(ROOT, import.meta.filename)]
+const paths = [
+  ...Object.keys(metafile.inputs),
+  'shared/src/base/limits.ts',
+  relative(ROOT, html),
+  relative(ROOT, import.meta.filename),
+]
 const sources = Object.fromEntries(paths.map((path) => [path, statSync(join(ROOT, path)).mtimeMs]))
 process.stdout.write(JSON.stringify({ files, sources } satisfies BuiltConsole))
