@@ -440,7 +440,7 @@ export class BatonClient {
 
   /** The status of the first node that answers. */
   async status(options?: CallOptions): Promise<NodeStatus> {
-    return (await this.#get('/v1/status', 'network', options, 'node')) as NodeStatus
+    return (await this.#get('/v1/status', 'node', options, 'node')) as NodeStatus
   }
 
   /** The nodes of the network that the answering node knows, with itself. Nothing is verified. */
