@@ -98,7 +98,10 @@ export function receiveAttach(state: GuardState, from: NodeId, attach: Attach, c
     // It is back with all that it had acknowledged. If its removal was not requested yet, it stays.
     else trust(step, from)
   }
-  const follower: Follower = { acked: common, sent: common.index, waitingSince: null }
+  // A node that does not hear this master attaches again and again. That is no answer to what it was sent.
+  const known = step.role.followers.get(from)
+  const isRepeat = known?.acked.index === common.index && common.index < state.last.index
+  const follower: Follower = { acked: common, sent: common.index, waitingSince: isRepeat ? silentSince(known) : null }
   const absent = new Map(step.role.absent)
   absent.delete(from)
   step.role = { ...step.role, followers: new Map(step.role.followers).set(from, follower), absent }
