@@ -152,6 +152,19 @@ test('[DR2, DR4] a stop command that fails, or that stops cleanly, is no crash',
   expect((await host.type(clean).ended).output).toMatch(/FAILED.*has handed over.*The network is whole/)
 })
 
+test('[DR1] two drills that begin at once see each other', TIMEOUT, async () => {
+  await ready()
+  const both = ['c2', 'c3'].map((cluster) => {
+    return host.type(
+      `baton drill ${cluster} --token ${cluster}.token --key ann.key.json --hold 3s --out at-once-${cluster}`,
+    )
+  })
+  const refused = (await Promise.all(both.map(({ ended }) => ended))).filter(({ status }) => status !== 0)
+  expect(refused).not.toEqual([])
+  for (const { output } of refused) expect(output).toMatch(/Another drill of c[23]|The master of c[23] has changed/)
+  await expectWhole()
+})
+
 test(
   '[DR1] a drill refuses to begin while another member lacks its standby, unless the operator accepts that',
   TIMEOUT,
@@ -166,16 +179,3 @@ test(
     expect(await dryRun('--despite c4')).toContain('could begin')
   },
 )
-
-test('[DR1] two drills that begin at once see each other', TIMEOUT, async () => {
-  await ready()
-  const both = ['c2', 'c3'].map((cluster) => {
-    return host.type(
-      `baton drill ${cluster} --token ${cluster}.token --key ann.key.json --hold 3s --out at-once-${cluster}`,
-    )
-  })
-  const refused = (await Promise.all(both.map(({ ended }) => ended))).filter(({ status }) => status !== 0)
-  expect(refused).not.toEqual([])
-  for (const { output } of refused) expect(output).toMatch(/Another drill of c[23]|The master of c[23] has changed/)
-  await expectWhole()
-})
