@@ -2,7 +2,7 @@
 
 /**
  * From the worst to the best:
- * - `isolated`: no quorum can form around the node. It has links to nodes of too few voters, or may not continue alone and hears no node of its cluster.
+ * - `isolated`: no quorum can form around the node. It has links to nodes of too few voters, or may not continue alone and has no link in its cluster.
  * - `stranded`: it has links to too few masters that can vote.
  * - `linked`: it has links to enough of them. A master never says more.
  * - `settled`: enough of them are `linked` themselves, so they will not be replaced.

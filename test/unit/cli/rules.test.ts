@@ -40,7 +40,7 @@ beforeEach(async () => {
     service.query = function* (path) {
       if (!path.startsWith('minter/')) return yield* query(path)
       yield
-      return { path, value: { mints: true, replacedBy: null } } as never
+      return { path, height: 1_000, value: { mints: true, replacedBy: null } } as never
     }
   }
 })
@@ -127,7 +127,7 @@ c3 has voted for height 7000: only votes for the same height count together.
     expect(stranger.stderr).toContain('the key that signed is not an owner key of this network')
     services[0]!.query = function* (path) {
       yield
-      return { path, value: { mints: false, replacedBy: 'another key' } } as never
+      return { path, height: 1_000, value: { mints: false, replacedBy: 'another key' } } as never
     }
     expect((await vote('--at', '9000', ...owner('c1'))).stderr).toContain('has no vote: another key has replaced it')
     expect(sent()).toEqual([])

@@ -30,7 +30,7 @@ test('[CLI1] a node behind a proxy is asked under its path', async () => {
   const asked: (string | undefined)[] = []
   const server = createServer((request, response) => {
     asked.push(request.url)
-    response.end('{}')
+    response.end('{"node":"c1-n1","height":1}')
   })
   await new Promise<void>((resolve) => server.listen(0, '127.0.0.1', resolve))
   onTestFinished(() => void server.close())

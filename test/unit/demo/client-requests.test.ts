@@ -86,7 +86,7 @@ describe('requests of clients', () => {
   })
 
   test('requests that submit nothing, or end after counting has stopped, do not count', async () => {
-    const client = await clientOf(good)
+    const client = await clientOf((_, response) => void response.end('{"node":"c1-n1"}'), good)
     const counted = counting()
     await client.status()
     await client.submit(BYTES)

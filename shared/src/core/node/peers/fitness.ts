@@ -109,10 +109,11 @@ function measureAbility(state: NodeState, now: Instant): Ability {
   return (state.config.arbiterNodes?.length ?? 0) > 0 ? 'no' : 'unsure'
 }
 
-/** RG5. */
+/** RG5. A master waits until its links have closed, because it then reports them. A standby must not take over for a link that is about to close. */
 function lacksSecond({ guard, election }: NodeState, now: Instant): boolean {
   if (guard.policy.durability !== 'required') return false
-  return ![...election.peers].some(([node, { linkUp }]) => linkUp && !isUnheard(election, node, now))
+  const counts = (node: NodeId) => election.role.kind === 'master' || !isUnheard(election, node, now)
+  return ![...election.peers].some(([node, { linkUp }]) => linkUp && counts(node))
 }
 
 /** A report names the links of this node only while it is unfit, or lacks one with a voting master, its own master or a node of its sync set. */
