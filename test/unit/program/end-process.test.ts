@@ -40,16 +40,27 @@ test('[HO3] a process ends with its status and its last line although a read nev
   expect(ended).toMatchObject({ status: 74, stdout: 'the last line\n', stderr: '' })
 })
 
-test('[HO2] a debugger that SIGUSR1 has opened before Baton ran is closed, and no later one opens it', () => {
+test('[HO2] a debugger that SIGUSR1 has opened before Baton ran is closed, also when Node opens it again', () => {
+  const ended = runScript(`
+    import { open, url } from 'node:inspector'
+    import { setTimeout as sleep } from 'node:timers/promises'
+    import { closeUnaskedDebugger } from '${PROGRAM}/signals.ts'
+    open()
+    closeUnaskedDebugger()
+    console.log(url())
+    open()
+    await sleep(1)
+    console.log(url())
+  `)
+  expect(ended).toMatchObject({ status: 0, stdout: 'undefined\nundefined\n' })
+})
+
+test('[HO2] SIGUSR1 opens no debugger once Baton runs', () => {
   const ended = runScript(`
     import { once } from 'node:events'
     import { url } from 'node:inspector'
-    import { setTimeout as sleep } from 'node:timers/promises'
-    import { closeUnaskedDebugger, ignoreSignals } from '${PROGRAM}/signals.ts'
-    process.kill(process.pid, 'SIGUSR1')
-    while (url() === undefined) await sleep(5)
+    import { ignoreSignals } from '${PROGRAM}/signals.ts'
     ignoreSignals(['submit'])
-    closeUnaskedDebugger()
     const alive = setInterval(() => {}, 1_000)
     process.kill(process.pid, 'SIGUSR1')
     await once(process, 'SIGUSR1')

@@ -23,10 +23,15 @@ export function ignoreSignals(words: readonly string[]): void {
   for (const signal of signals) process.on(signal, () => undefined)
 }
 
+/** For one signal, Node opens the debugger twice: at once, and when its event loop next runs. A busy host can delay the second time. */
+const LOOKS_AFTER_MS = [0, 100, 1_000, 10_000]
+
 /** SIGUSR1 may have come while Node itself started. A debugger that an option of Node asks for stays open. */
 export function closeUnaskedDebugger(): void {
   const options = [...process.execArgv, process.env.NODE_OPTIONS ?? ''].join(' ')
   if (!process.features.inspector || /--inspect(-brk|-wait)?(=|\s|$)/.test(options)) return
   const inspector = process.getBuiltinModule('node:inspector')
-  if (inspector.url() !== undefined) inspector.close()
+  const close = () => inspector.url() !== undefined && inspector.close()
+  close()
+  for (const ms of LOOKS_AFTER_MS) setTimeout(close, ms).unref()
 }
