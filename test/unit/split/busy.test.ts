@@ -50,6 +50,16 @@ describe.each([
     expect(failoverMs(world)).toSatisfy((ms: number) => ms > 1_400 && ms < 2_000)
   })
 
+  test('[EL10] lets a dropped standby wait no longer than any other node', () => {
+    const world = start()
+    const waitsMs = () => world.host('c1-n2').state.election.config.suspectAfterMs
+    const usual = waitsMs()
+    pause(world, 'c1-n2', [400, 400, 400])
+    expect(waitsMs()).toBeGreaterThan(usual)
+    pause(world, 'c1-n2', [3_000])
+    expect([syncSetOf(world, 'c1').join(), waitsMs()]).toEqual(['c1-n1,c1-n3', usual])
+  })
+
   test.each<[string, string, readonly number[], number]>([
     ['two pauses', 'c1-n1', [400, 400], 0],
     ['pauses of an ordinary node', 'c1-n3', [400, 400, 400], 0],

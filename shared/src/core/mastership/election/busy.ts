@@ -20,9 +20,11 @@ export function withLateness(state: ElectionState, from: NodeId, now: Instant): 
   return [...earlier, { at: now, ms }]
 }
 
-/** How long a node waits for a heartbeat after these delays; 0 if it is not busy. */
-export function busyWaitMs({ lateness, settings }: ElectionState, now: Instant): Ms {
+/** How long a node waits for a heartbeat after these delays; 0 if it is not busy. A dropped standby delays no failover. */
+export function busyWaitMs(state: ElectionState, now: Instant): Ms {
+  const { lateness, settings, config } = state
   const recent = lateness.flatMap(({ at, ms }) => (now - at < LIMITS.busyForgetMs ? [ms] : []))
-  const repeated = recent.sort((a, b) => b - a)[LIMITS.busyDelays - 1] ?? 0
+  if (recent.length < LIMITS.busyDelays || registry(state)?.syncSet.includes(config.node) === false) return 0 as Ms
+  const repeated = recent.sort((a, b) => b - a)[LIMITS.busyDelays - 1]!
   return Math.ceil(Math.min(LIMITS.busyFactor * repeated, LIMITS.busyPatiences * patienceMs(settings))) as Ms
 }
