@@ -27,7 +27,7 @@ function watching(cluster: ClusterId = C1) {
   const open = () => new NodeNotices({ genesis: FOUR, dataFolder, onTaken: () => {} })
   const [notices, chain] = [open(), new ProvenChanges(FOUR)]
   const state = {
-    chain: { members: chain.members, tip: { height: 30 } },
+    chain: { members: chain.members, tip: { height: 30 }, tokens: { entries: [] as object[] } },
     results: { givenUpFrom: null },
     election: { view: null as object | null },
   }
@@ -101,7 +101,18 @@ test('[RC5] a node takes a continuation of its own member only when its arbiter 
     state.election.view = view
     expect(watch.withoutForeign([line], 'c2-a')).toEqual([])
   }
+  for (const height of [1, 2, 3, 4]) watch.withoutForeign([await chain.continueFrom(height)], 'a-liar')
   state.election.view = { generation: 0, epoch: 2 }
   startJobs(node)
   await expect.poll(() => node.notices.continuations(), { timeout: 10_000 }).toEqual([line])
+})
+
+test('[RC5] a node holds back a continuation from a block of its chain once that chain has reached its tokens', async () => {
+  const { state, chain, watch } = watching(C5)
+  const line = await chain.continueFrom(6)
+  const takesAt = (epoch: number) => {
+    state.chain.tokens.entries = [{ cluster: C1, generation: 0, epoch }]
+    return watch.withoutForeign([line], 'c2-a').length === 1
+  }
+  expect([1, 2, 3].map(takesAt)).toEqual([true, false, false])
 })

@@ -38,15 +38,16 @@ interface Owner {
 /** A continuation reaches the control plane, and its next table this node, within this time. */
 const DIFFERS_AFTER_MS = 10_000
 const ASK_AS_FORMER_MS = 60_000
-const HELD_BACK_MOST = 4
+/** For each sender, so that a liar displaces only its own lines. */
+const HELD_BACK_MOST = 2
 
 export class HistoryWatch {
   readonly #node: Node
   readonly #owner: Owner
   /** What was known at the last look; null before the first. */
   #known: KnownMembers | null = null
-  /** With the sender of each. A peer offers a continuation only once on a link. */
-  readonly #heldBack = new Map<Jws, { readonly continuation: Continuation; readonly from: string | null }>()
+  /** By sender, and not verified. A peer offers a continuation only once on a link. */
+  readonly #heldBack = new Map<string | null, Map<Jws, Continuation>>()
   #ofDirectory: LastChange | undefined
   #differsSince: number | null = null
   #askedAt = Number.NEGATIVE_INFINITY
@@ -79,8 +80,9 @@ export class HistoryWatch {
       const continuation = read.value.payload
       const why = this.#whyForeign(continuation)
       if (why === null) return true
-      this.#heldBack.set(line, { continuation, from })
-      if (this.#heldBack.size > HELD_BACK_MOST) this.#heldBack.delete(this.#heldBack.keys().next().value!)
+      const held = this.#heldBack.get(from) ?? new Map<Jws, Continuation>()
+      this.#heldBack.set(from, held.set(line, continuation))
+      if (held.size > HELD_BACK_MOST) held.delete(held.keys().next().value!)
       const source = from ?? 'the control plane'
       const sentence = `the continuation from block ${continuation.height} that ${source} has sent is held back: ${why}`
       refusals.refused({ event: 'notice-refused', kind: 'continuation', source, why, sentence })
@@ -94,10 +96,10 @@ export class HistoryWatch {
   }
 
   async #takeHeldBack(): Promise<void> {
-    for (const [line, { continuation, from }] of [...this.#heldBack]) {
-      if (this.#whyForeign(continuation) !== null) continue
-      this.#heldBack.delete(line)
-      await this.#owner.take([line], from)
+    for (const [from, held] of this.#heldBack) {
+      const due = [...held].filter(([, continuation]) => this.#whyForeign(continuation) === null).map(([line]) => line)
+      for (const line of due) held.delete(line)
+      if (due.length > 0) await this.#owner.take(due, from)
     }
   }
 

@@ -9,6 +9,7 @@ import {
   type Continuation,
   describeContinuation,
   givenUpBy,
+  givesUp,
   whyNotGranted,
 } from '../../../formats/members/continuation.ts'
 import { decodeCertificate } from '../../chain/codec/certificate.ts'
@@ -63,7 +64,15 @@ export function whyForeign(
   const isSigner = continuation.signers.some((signer) => signer.cluster === cluster)
   if (isSigner && view === null) return 'this node has not heard its arbiter yet'
   const notGranted = whyNotGranted(continuation, (signer) => (signer === cluster ? view : null))
-  return whyOtherBlock(state, chain, continuation) ?? notGranted
+  return whyOtherBlock(state, chain, continuation) ?? whyPassed(state, chain, continuation) ?? notGranted
+}
+
+/** A chain that has other blocks after the kept one is either given up, or has gone on without the continuation. */
+function whyPassed({ chain: { tip, tokens } }: NodeState, chain: Blocks, continuation: Continuation): string | null {
+  const next = storedHash(chain, (continuation.height + 1) as Height)
+  if (next === null || next === continuation.next) return null
+  const isGivenUp = givesUp(continuation, { height: tip.height, tokens: tokens.entries })
+  return isGivenUp ? null : 'the chain of this node has gone on without it'
 }
 
 /** Null also if this node has no block at that height. */
