@@ -54,9 +54,11 @@ describe.each([
     const world = start()
     const waitsMs = () => world.host('c1-n2').state.election.config.suspectAfterMs
     const usual = waitsMs()
-    pause(world, 'c1-n2', [400, 400, 400])
+    pause(world, 'c1-n1', [400, 400, 400])
     expect(waitsMs()).toBeGreaterThan(usual)
-    pause(world, 'c1-n2', [3_000])
+    world.cut('c1-n1', 'c1-n2')
+    world.submit('c1-n1', 'without the standby')
+    world.run(5_000)
     expect([syncSetOf(world, 'c1').join(), waitsMs()]).toEqual(['c1-n1,c1-n3', usual])
   })
 
