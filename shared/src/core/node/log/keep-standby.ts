@@ -45,7 +45,7 @@ export function tendSilent(step: CurrentStep): void {
     quorumSince: isQuorumWith(step.state, answers.able) ? (known.quorumSince ?? now) : null,
     isFirm: isQuorumWith(step.state, answers.firm),
   }
-  if (asMaster && isRemovalOfUse(step.state, keeping, answers.firm.size > 0, now)) {
+  if (asMaster && isRemovalOfUse(step.state, keeping, answers, now)) {
     removeSilent(step)
     return
   }
@@ -68,8 +68,12 @@ function missesMaster({ election }: NodeState, now: Instant): boolean {
   return view?.syncSet.includes(config.node) === true
 }
 
-/** @param hasRelay a master that reaches a quorum has answered. It passes on the votes of the others. */
-function isRemovalOfUse(state: NodeState, keeping: Keeping, hasRelay: boolean, now: Instant): boolean {
+function isRemovalOfUse(
+  state: NodeState,
+  keeping: Keeping,
+  answers: ReturnType<typeof countAnswers>,
+  now: Instant,
+): boolean {
   const { guard, config } = state
   const { since, quorumSince, isFirm, notBefore } = keeping
   if (guard.role.kind !== 'leading' || now < notBefore) return false
@@ -84,10 +88,12 @@ function isRemovalOfUse(state: NodeState, keeping: Keeping, hasRelay: boolean, n
     return false
   // A signer's engine goes on without a quorum of this network.
   if (isFirm || config.signs === true) return true
-  // Masters that are unsure or stranded may be replaced at this moment.
-  if (quorumSince !== null) return now - quorumSince >= LIMITS.splitRelinkMs
-  // A move is the better remedy, so the arbiter gets time for it once the silent links have closed.
-  return hasRelay && now - since >= linkSilenceIn(config.policies) + LIMITS.splitKeepMs
+  // Masters that are unsure may be replaced at this moment.
+  if (quorumSince !== null && isQuorumWith(state, answers.fit)) return now - quorumSince >= LIMITS.splitRelinkMs
+  // Votes could travel through this master, or through one that has answered. But a move is the better remedy, so the arbiters get time for it
+  // once the silent links have closed.
+  const hasRelay = quorumSince !== null || answers.firm.size > 0
+  return hasRelay && now - Math.min(since, quorumSince ?? since) >= linkSilenceIn(config.policies) + LIMITS.splitKeepMs
 }
 
 function removeSilent(step: CurrentStep): void {
@@ -109,18 +115,20 @@ function askMasters(step: CurrentStep, known: Keeping['masters']): Keeping['mast
   return new Map([...masterships.values()].map(({ node }) => [node, ask(node)]))
 }
 
-/** The clusters whose masters have just answered and can vote, and those of them that will stay. */
+/** The clusters whose masters have just answered and can vote, those of them that can do their job, and those of these that will stay. */
 function countAnswers(state: NodeState, masters: Keeping['masters'], now: Instant) {
-  const [able, firm] = [new Set<ClusterId>(), new Set<ClusterId>()]
+  const [able, fit, firm] = [new Set<ClusterId>(), new Set<ClusterId>(), new Set<ClusterId>()]
   for (const [node, { answeredAt }] of masters) {
     const cluster = clusterLedBy(state, node)
     const { ability, fitness } = saidBy(state, node)
     if (cluster === null || ability === 'no' || now - answeredAt >= ASK_AGAIN_MS + patienceMs(state.config.election))
       continue
     able.add(cluster)
-    if (ability === 'yes' && !isUnfit(fitness)) firm.add(cluster)
+    if (isUnfit(fitness)) continue
+    fit.add(cluster)
+    if (ability === 'yes') firm.add(cluster)
   }
-  return { able, firm }
+  return { able, fit, firm }
 }
 
 /** The master of another cluster has answered. An answer that comes after the wait has ended is ignored. */

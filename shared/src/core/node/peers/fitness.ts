@@ -99,12 +99,15 @@ function measureFitness(state: NodeState, asMaster: boolean, now: Instant): Fitn
 }
 
 function measureAbility(state: NodeState, now: Instant): Ability {
-  const { guard, election } = state
+  const { guard, election, log } = state
   if (!isLeading(state) || guard.role.kind !== 'leading' || state.recovery !== null || lacksSecond(state, now))
     return 'no'
   const { answeredAt, wasStalled } = election.authority
   const isBacked = !wasStalled && answeredAt !== null && now - answeredAt < election.config.suspectAfterMs
-  if (isBacked || !guard.role.required.syncSet.some((node) => isUnheard(election, node, now))) return 'yes'
+  if (isBacked || !guard.role.required.syncSet.some((node) => isUnheard(election, node, now))) {
+    // SP1: no quorum has answered this master, although its links may not have closed yet.
+    return log.keeping?.isTold === true && log.keeping.quorumSince === null ? 'unsure' : 'yes'
+  }
   // Other nodes can carry a reshape to the control plane (RG12), but not to arbiter nodes.
   return (state.config.arbiterNodes?.length ?? 0) > 0 ? 'no' : 'unsure'
 }
