@@ -271,3 +271,23 @@ test('[SG4] a master that hangs in a block hands over as soon as its standby has
   expect((await network.master('c1', epoch + 1)).name).toBe(otherThan(name))
   expect(network.logOf(name)).toContain('hangs in a step of its consensus')
 })
+
+test('[SG6] a daemon that has halted for an upgrade is left to its supervisor', LONG, async () => {
+  await start({})
+  await chain.allVote('v2')
+  const standby = otherThan((await network.master('c1')).name)
+  const [height, old, started] = [(await chain.height('v2')) + 3, daemonOf(standby)!, counts('engine-started')]
+  writeFileSync(inHome(standby, 'data/upgrade-info.json'), JSON.stringify({ name: 'v2', height }))
+  applications.get(standby)!.haltsAt = height
+  const problem = async () => (await network.status(standby))?.engine?.problem
+  await expect.poll(problem, SOON).toContain(`halted for the upgrade "v2" at height ${height}`)
+  // Twenty blocks take several times as long as a halted daemon is otherwise left alone.
+  await chain.reaches('v2', height + 20)
+  expect([daemonOf(standby), counts('engine-started')]).toEqual([old, started])
+
+  applications.get(standby)!.haltsAt = Number.POSITIVE_INFINITY
+  writeFileSync(inHome(standby, 'upgrade'), '')
+  process.kill(old, 'SIGKILL')
+  await chain.reaches(standby, height + 20)
+  expect(counts('engine-started')).toEqual(started)
+})

@@ -24,6 +24,7 @@ import { consensusOf, decidedHeight, isAlone, isLate, type Misconduct, signedBy,
 import { cometbftSigner, type SignerPorts } from './signer.ts'
 import { StandingWatch } from './standing.ts'
 import { believedHeight, Standstill, type Symptom } from './standstill.ts'
+import { awaitedUpgrade } from './upgrade-halt.ts'
 
 export interface CometbftPorts extends Pick<SignerPorts, 'ask' | 'asked'> {
   readonly config: CometbftConfig
@@ -67,6 +68,8 @@ interface Finding {
   readonly behind: string | null
   /** Default: none. */
   readonly symptom?: Symptom
+  /** It is not started again, whatever its symptom. */
+  readonly isLeftAlone?: boolean
 }
 
 export class CometbftEngine implements Omit<ChainEngine, 'heldBack'> {
@@ -79,6 +82,8 @@ export class CometbftEngine implements Omit<ChainEngine, 'heldBack'> {
   #signer: SignerLink | null = null
   #behind: string | null = 'it has not answered yet'
   #height = 0
+  /** The height that its consensus was last seen at. */
+  #working = 0
   #earliest = 0
   #standing: StandingWatch | null = null
   #changedAt = 0
@@ -219,12 +224,13 @@ export class CometbftEngine implements Omit<ChainEngine, 'heldBack'> {
 
   #look(): void {
     this.#timer = setTimeout(async () => {
-      const { behind, symptom = 'none' } = await this.#judge().catch((error) => this.#unanswered(error))
+      const found = await this.#judge().catch((error) => this.#unanswered(error))
+      const { behind, symptom = 'none', isLeftAlone } = await this.#exceptUpgrade(found)
       if (this.#timer === null) return
       this.#standstill.shows(symptom)
       if (behind === null) this.#blockSync.inStep()
       if (behind === null || !this.#isWaking()) this.#set(behind)
-      this.#restartIfHung()
+      if (!isLeftAlone) this.#restartIfHung()
       this.#wake()
       this.#countVotes()
       this.#look()
@@ -262,6 +268,7 @@ export class CometbftEngine implements Omit<ChainEngine, 'heldBack'> {
       return this.#judgeHang('busy', stored, this.#ports.othersHeight())
     }
     const { own, claimed } = consensus
+    this.#working = own
     const peers = believedHeight(claimed, isFresh)
     // CometBFT stores a block, executes it and goes to the next height in one step. A failure in between ends its consensus, but not its RPC.
     if (own <= height) return this.#judgeHang('halted', height, peers - 1)
@@ -285,6 +292,14 @@ export class CometbftEngine implements Omit<ChainEngine, 'heldBack'> {
     this.#standstill.shows(symptom)
     const isExcused = this.#standstill.isExcused(this.#isMaster) && decided <= height
     return { behind: isExcused ? this.#behind : `it ${HANGS[symptom]} at height ${height}`, symptom }
+  }
+
+  async #exceptUpgrade(found: Finding): Promise<Finding> {
+    if ((found.symptom ?? 'none') === 'none') return found
+    const { config, dataFolder } = this.#ports
+    const process = this.#process && engineProcessOf(dataFolder)
+    const why = await awaitedUpgrade({ home: config.home, stored: this.#height, working: this.#working, process })
+    return why === null ? found : { ...found, behind: found.behind && why, isLeftAlone: true }
   }
 
   /** A process that starts has no RPC yet, but it pings its signer. */
