@@ -1,5 +1,6 @@
 # Alert rules for Prometheus. The job `baton` scrapes the nodes at their API address, path /metrics. A job whose name begins with `baton-clusters` scrapes
 # a cluster at the control plane, path /v1/networks/NETWORK/clusters/CLUSTER/metrics, with an operator token of the role viewer.
+# A network without a control plane has no such job.
 #
 # A failed scrape ends every series of its target, and a rule without its series is silent. So the group baton-scrape reports what is not seen, and a
 # rule with `for` reads last_over_time(): otherwise each failed scrape would begin its wait anew.
@@ -21,7 +22,7 @@ groups:
           summary: "Prometheus has the metrics of no node: all nodes are down, or none of their alerts is seen"
           remedy: "run baton status; if the nodes run, check the job baton on the page Targets of Prometheus: its name, its token and its certificates"
       - alert: BatonClusterNotScraped
-        expr: up{job=~"baton-clusters.*"} == 0 or (up{job=~"baton-clusters.*"} unless on (job, instance) baton_cluster_can_fail_over) or absent(up{job=~"baton-clusters.*"})
+        expr: up{job=~"baton-clusters.*"} == 0 or (up{job=~"baton-clusters.*"} unless on (job, instance) baton_cluster_can_fail_over) or (absent(up{job=~"baton-clusters.*"}) and on () last_over_time(baton_authority_connected[5m]))
         for: 1m
         labels: { severity: page }
         annotations:
@@ -66,7 +67,7 @@ groups:
         labels: { severity: warn }
         annotations:
           summary: "{{ $value }} of the last 100 blocks lack the vote of the validator of {{ $labels.instance }}"
-          remedy: "baton events CLUSTER shows switches. If there was none, check the load of the master's host, and the peers of its engine"
+          remedy: "if the master has not changed, check the load of its host, and the peers of its engine"
   - name: baton-node
     rules:
       # Made from the table of alerts (docs/alerts.md in the manual).
@@ -136,7 +137,7 @@ groups:
           summary: "{{ $labels.instance }} is master, but its sync set does not acknowledge its records: its cluster does not vote"
           remedy: "baton status names the nodes that it waits for: check their links and disks; with durability = required the cluster waits until a standby is back"
       - alert: BatonChainStands
-        expr: increase(baton_height[5m]) == 0
+        expr: increase(baton_height[5m]) == 0 unless on (job, instance) last_over_time(baton_block_due[5m]) == 0
         labels: { severity: page }
         annotations:
           summary: "{{ $labels.instance }} has executed no block for five minutes: the chain may have stopped, or this node is cut off from it"

@@ -200,7 +200,7 @@ tests:
           - exp_labels: { severity: warn, instance: "n1:7101" }
             exp_annotations:
               summary: "5 of the last 100 blocks lack the vote of the validator of n1:7101"
-              remedy: "baton events CLUSTER shows switches. If there was none, check the load of the master's host, and the peers of its engine"
+              remedy: "if the master has not changed, check the load of its host, and the peers of its engine"
       - eval_time: 2m
         alertname: BatonValidatorNotVoting
         exp_alerts:

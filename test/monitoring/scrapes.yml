@@ -57,12 +57,44 @@ tests:
     input_series:
       - { series: 'up{job="nodes",instance="n1"}', values: 1x20 }
       - { series: 'baton_height{job="nodes",instance="n1"}', values: 1+6x20 }
+      - { series: 'baton_authority_connected{job="nodes",instance="n1"}', values: 1x20 }
     promql_expr_test:
       - expr: *firing
         eval_time: 2m
         exp_samples:
           - { labels: '{alertname="BatonClusterNotScraped"}', value: 1 }
           - { labels: '{alertname="BatonNoNodeScraped"}', value: 1 }
+
+  - name: a validator without a control plane pages only when it cannot fail over, whatever Baton's own chain does
+    interval: 1m
+    input_series:
+      - { series: 'up{job="baton",instance="n1"}', values: 1x20 }
+      - { series: 'baton_height{job="baton",instance="n1"}', values: 7x20 }
+      - { series: 'baton_block_due{job="baton",instance="n1"}', values: 0x20 }
+      - { series: 'baton_cluster_can_fail_over{job="baton",instance="n1",cluster="validator"}', values: 1x10 0x9 }
+    promql_expr_test:
+      - expr: *firing
+        eval_time: 10m
+      - expr: *firing
+        eval_time: 13m
+        exp_samples:
+          - { labels: '{alertname="BatonCannotFailOver"}', value: 1 }
+
+  - name: an idle chain pages only when a block is due, and so does a node that does not tell
+    interval: 1m
+    input_series:
+      - { series: 'baton_height{job="baton",instance="n1"}', values: 7x20 }
+      - { series: 'baton_block_due{job="baton",instance="n1"}', values: 0x10 1x9 }
+      - { series: 'baton_height{job="baton",instance="n2"}', values: 7x20 }
+    promql_expr_test:
+      - expr: *firing
+        eval_time: 10m
+        exp_samples:
+          - { labels: '{alertname="BatonChainStands"}', value: 1 }
+      - expr: *firing
+        eval_time: 12m
+        exp_samples:
+          - { labels: '{alertname="BatonChainStands"}', value: 2 }
 
   - name: no node answers, which pages
     interval: 1m

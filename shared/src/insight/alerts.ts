@@ -27,6 +27,8 @@ export interface AlertRow {
 export type AlertTrait =
   /** About the chain of an engine. It also counts after the member has left Baton's own chain. */
   | 'of-engine'
+  /** Only about Baton's own chain, and without effect on a validator. A network that exists for one validator does not raise it (SG10). */
+  | 'of-ledger'
   /** Its gauge exists from the start of a node, as 0. */
   | 'starts-at-zero'
   /** Only repeats a `Voting`, which status and console show by themselves. */
@@ -40,13 +42,13 @@ export type AlertTrait =
   /** `baton status` quotes its message, because the code does not say what ends it. */
   | 'quoted'
 
-function stuck(effect: string) {
+function stuck(effect: string, ...traits: readonly AlertTrait[]) {
   return {
     health: 'warning',
     notify: 'warn',
     blocksHome: false,
     rule: 'BatonWorkStuck',
-    traits: ['starts-at-zero'],
+    traits: ['starts-at-zero', ...traits],
     effect,
   } as const
 }
@@ -122,7 +124,7 @@ const TABLE = {
     rule: 'BatonValidatorMissesBlocks',
     traits: ['of-engine', 'starts-at-zero', 'of-voting'],
     meaning: 'At least five of the last 100 blocks lack the vote of the validator.',
-    remedy: "`baton events` shows switches. If there was none, check the load of the master's host, and its line.",
+    remedy: 'If the master has not changed, check the load of its host, and its line.',
   },
 
   // The network and the mastership.
@@ -165,7 +167,7 @@ const TABLE = {
     health: 'warning',
     notify: 'page',
     blocksHome: true,
-    traits: ['own-problem'],
+    traits: ['own-problem', 'of-ledger'],
     meaning:
       'The chain has stalled: a block is due, and has not come for five seconds. The message names the members that do not vote, or have other results.',
     remedy: '[Start here](operating.md#something-is-wrong-start-here).',
@@ -174,7 +176,7 @@ const TABLE = {
     health: 'warning',
     notify: 'page',
     blocksHome: true,
-    traits: ['sign-of-cut'],
+    traits: ['sign-of-cut', 'of-ledger'],
     meaning:
       'The node hears too few masters for a block. Either the chain has stalled, or the node is cut off from it.',
     remedy: '`baton status` names the nodes and sites without a link.',
@@ -344,7 +346,7 @@ const TABLE = {
 
   // Background work (HI1).
   'history-stuck': {
-    ...stuck('the earlier blocks cannot be fetched, so this node does not serve them'),
+    ...stuck('the earlier blocks cannot be fetched, so this node does not serve them', 'of-ledger'),
     meaning:
       'No peer gives the [earlier blocks](nodes.md#how-a-new-node-gets-the-chain). The message has the reason of each peer.',
     remedy:
@@ -371,7 +373,7 @@ const TABLE = {
     remedy: 'Check the disk.',
   },
   'index-stuck': {
-    ...stuck('the index of transactions does not grow, so searches miss new transactions'),
+    ...stuck('the index of transactions does not grow, so searches miss new transactions', 'of-ledger'),
     meaning: 'The [index](reading.md#find-transactions) does not grow, so searches miss new transactions.',
     remedy: 'The message says why. Mostly: free space.',
   },
@@ -398,7 +400,7 @@ const TABLE = {
     remedy: 'The message names the file. Check the permissions of the data folder.',
   },
   'availability-stuck': {
-    ...stuck('the record of availability cannot be saved, so a restart loses its newest part'),
+    ...stuck('the record of availability cannot be saved, so a restart loses its newest part', 'of-ledger'),
     meaning: 'The [record of availability](availability.md) cannot be saved. A restart loses its newest part.',
     remedy: 'Check the space and the permissions of the data folder.',
   },
@@ -460,6 +462,7 @@ const TABLE = {
     health: 'warning',
     notify: 'page',
     blocksHome: false,
+    traits: ['of-ledger'],
     meaning:
       "The date of the chain is more than an hour ahead of the host's clock. Quotas do not begin anew, and changes of the members expire at once.",
     remedy: 'If the clock is right, see [a chain with a wrong date](upgrades.md#a-chain-with-a-wrong-date).',

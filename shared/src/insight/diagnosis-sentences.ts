@@ -9,6 +9,8 @@ export interface DiagnosisTexts {
   readonly remedies: Readonly<Record<RemedyCode, string>>
   /** `own`: beside the chain of an engine. */
   readonly chain: Readonly<Record<'moves' | 'stands' | 'unknown', (own: boolean) => string>>
+  /** Takes the place of `chain` (SG10). */
+  readonly validator: Readonly<Record<NonNullable<Diagnosis['validator']>, string>>
   readonly side: (sites: string) => string
   readonly mayMoveElsewhere: string
 }
@@ -17,7 +19,8 @@ export function problemText({ code, subject }: Problem, texts: DiagnosisTexts): 
   return texts.problems[code](subject)
 }
 
-export function effectText({ chain, side, hasEngine }: Diagnosis, texts: DiagnosisTexts): string {
+export function effectText({ chain, side, hasEngine, validator }: Diagnosis, texts: DiagnosisTexts): string {
+  if (validator !== undefined) return texts.validator[validator]
   return side.length > 0 ? texts.side(side.join(', ')) : texts.chain[chain](hasEngine)
 }
 

@@ -76,6 +76,7 @@ export const DIAGNOSIS_TEXTS: DiagnosisTexts = {
     'master-cut-off': 'Mend the network of its host. A standby that reaches the others takes over by itself.',
     'not-voting': 'Start its standby, and check that the arbiter is in reach.',
     recovering: 'Wait while the chain grows. If it has stalled, start the clusters that are down.',
+    'validator-recovering': 'Start its other nodes. baton explain CLUSTER says what else ends the recovery.',
     split: 'Mend the connection: the nodes beyond the cut run, and catch up by themselves.',
     'control-plane-down':
       'Bring it back. Until then, only clusters with their own arbiter can fail over or drop a standby.',
@@ -96,6 +97,11 @@ export const DIAGNOSIS_TEXTS: DiagnosisTexts = {
     moves: (own) => `${own ? 'Baton’s own' : 'The'} chain moves.`,
     stands: (own) => `${own ? 'Baton’s own' : 'The'} chain has stalled.`,
     unknown: (own) => `It is unknown whether ${own ? 'Baton’s own' : 'the'} chain moves.`,
+  },
+  validator: {
+    votes: 'The validator votes.',
+    absent: 'The validator does not vote.',
+    unknown: 'It is unknown whether the validator votes.',
   },
   side: (sites) => `The chain continues at ${sites}.`,
   mayMoveElsewhere:

@@ -9,9 +9,10 @@ import { hasWholeView, networkProblems } from './network-problems.ts'
 import { type ClusterFacts, type Overview, votersOf } from './overview.ts'
 import { causeFirst, type Problem, problem } from './problem.ts'
 import { mastersApart } from './split.ts'
+import { type Voting, validatorOf, votes } from './voting.ts'
 
 export interface Diagnosis {
-  /** Of Baton's own chain. It `moves` only if a node says so, and enough masters can vote. */
+  /** Of Baton's own chain, or with `validator` of that validator's chain. It `moves` only if a node says so, and enough masters can vote. */
   readonly chain: 'moves' | 'stands' | 'unknown'
   /** In a split: where the chain moves. */
   readonly side: readonly SiteId[]
@@ -21,11 +22,34 @@ export interface Diagnosis {
   readonly silent: readonly ClusterId[]
   /** A cluster has an engine, with a chain of its own. */
   readonly hasEngine: boolean
+  /** SG10: only in a network that exists for one validator. Nothing else here is then about Baton's own chain. */
+  readonly validator?: 'votes' | 'absent' | 'unknown'
   /** The first one is the cause. Without any, all is well only if the chain moves. */
   readonly problems: readonly Problem[]
 }
 
 export function diagnose(overview: Overview): Diagnosis {
+  const found = diagnoseNetwork(overview)
+  const voting = validatorOf(overview)
+  return voting === null ? found : ofValidator(found, overview.clusters[0]!.cluster, voting)
+}
+
+function ofValidator({ problems }: Diagnosis, cluster: ClusterId, voting: Voting): Diagnosis {
+  const validator = votes(voting) ? 'votes' : voting.state === 'unknown' ? 'unknown' : 'absent'
+  return {
+    chain: voting.chain === null ? 'unknown' : voting.chain.stalled ? 'stands' : 'moves',
+    side: [],
+    mayMoveElsewhere: false,
+    silent: validator === 'absent' ? [cluster] : [],
+    hasEngine: true,
+    validator,
+    problems: problems
+      .filter(({ code }) => code !== 'chain-stands')
+      .map((one) => (one.remedy === 'recovering' ? { ...one, remedy: 'validator-recovering' } : one)),
+  }
+}
+
+function diagnoseNetwork(overview: Overview): Diagnosis {
   const { clusters, split } = overview
   const now = explainLoss(overview, NO_LOSS).clusters
   const { cutOff } = mastersApart(overview)

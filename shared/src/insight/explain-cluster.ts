@@ -4,6 +4,7 @@ import type { ClusterId, NodeId } from '../base/ids.ts'
 import { type ActiveAlert, activeAlerts } from '../core/mastership/registry/alerts.ts'
 import type { RegistryContext } from '../core/mastership/registry/messages.ts'
 import { type Explanation, explain } from '../core/mastership/registry/operators/explain.ts'
+import { heardInSessionAt, silentAfterMs } from '../core/mastership/registry/operators/presence.ts'
 import type { RegistryState } from '../core/mastership/registry/types.ts'
 import type { NodeEngine } from '../formats/engine-report.ts'
 import { type Voting, votingOf } from './voting.ts'
@@ -17,20 +18,42 @@ export interface ClusterExplanation extends Explanation {
   readonly voting?: Voting
 }
 
-/** @param reported only reports that are fresh */
+/** @param reported only reports that are fresh @param arbiters null: the control plane is the arbiter */
 export function explainCluster(
   cluster: ClusterId,
   state: RegistryState,
   context: RegistryContext,
   reported: readonly NodeEngine[],
+  arbiters: readonly NodeId[] | null = null,
 ): ClusterExplanation {
-  const explanation = explain(state, context, (node) => engineObstacle(reported, node))
+  const ofEngine = (node: NodeId) => engineObstacle(reported, node)
+  const withMaster = explain(state, context, ofEngine)
+  const minority = arbiters && minorityWithoutMaster(state, arbiters, context)
+  // A switchover still has the vote of the master.
+  const explanation =
+    minority === null
+      ? withMaster
+      : { ...explain(state, context, (node) => ofEngine(node) ?? minority), switchover: withMaster.switchover }
   const told = { cluster, ...explanation, alerts: activeAlerts(state, explanation, context) }
   if (reported.length === 0) return told
   const engines = reported.toSorted((a, b) => (a.node < b.node ? -1 : 1))
   const voting = votingOf(engines, state.registry.status === 'founded' ? state.registry.master : null)
   const lines = [votingLine(cluster, voting), ...told.lines, ...engines.flatMap(engineLines)]
   return { ...told, engines, voting, lines }
+}
+
+/** MJ1: why the arbiter nodes could grant nothing after the death of the master; null if they could. */
+function minorityWithoutMaster(
+  { registry, hearing }: RegistryState,
+  arbiters: readonly NodeId[],
+  { now }: RegistryContext,
+): string | null {
+  if (registry.status !== 'founded') return null
+  const others = arbiters.filter((node) => node !== registry.master)
+  const away = others.filter((node) => now - (heardInSessionAt(hearing, node) ?? -Infinity) >= silentAfterMs(registry))
+  if (2 * (others.length - away.length) > arbiters.length) return null
+  const remedy = away.length === 0 ? '' : `: start ${away.join(', ')}`
+  return `without ${registry.master}, no majority of the arbiter nodes is left${remedy}`
 }
 
 /** SG4, SG7. */

@@ -1,4 +1,5 @@
 /** The problems that concern more than one cluster. */
+
 import type { NodeId } from '../base/ids.ts'
 import type { ClusterOutcome } from './cluster-outcome.ts'
 import { hasRunningMaster, isRetired } from './cluster-problems.ts'
@@ -6,6 +7,7 @@ import { controlPlaneSiteOf } from './control-plane-site.ts'
 import { knowsRegistry, type NodeFacts, type Overview, sitesOf } from './overview.ts'
 import { type Problem, problem } from './problem.ts'
 import { mastersApart } from './split.ts'
+import { validatorOf } from './voting.ts'
 
 const OF_SPLIT = { continues: 'split', stalls: 'split-stalls', stops: 'split-stops' } as const
 
@@ -41,9 +43,12 @@ function ofUnheard(overview: Overview, broken: boolean): readonly Problem[] {
   if (isOneMember && !isOneSite && !hasWholeView(overview)) {
     return [problem('alone', null, names(up).join(', '), { unheard: names(down) })]
   }
-  return sites.map((site) => {
+  return sites.flatMap((site) => {
     const code = !controlPlaneUp && site === controlPlaneSiteOf(overview) ? 'control-site-down' : 'site-down'
-    return problem(code, null, site, { broken, unheard: names(down.filter((node) => node.site === site)) })
+    const unheard = names(down.filter((node) => node.site === site))
+    // Each host of a validator is a site of its own, and the problem of its node says more.
+    if (code === 'site-down' && unheard.length === 1 && validatorOf(overview) !== null) return []
+    return problem(code, null, site, { broken, unheard })
   })
 }
 

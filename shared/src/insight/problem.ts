@@ -54,7 +54,7 @@ const AT_RISK = [
 const ORDER = [...OF_NETWORK, ...BROKEN, ...AT_RISK, 'chain-stands'] as const
 
 export type ProblemCode = (typeof ORDER)[number]
-export type RemedyCode = ProblemCode | 'no-majority'
+export type RemedyCode = ProblemCode | 'no-majority' | 'validator-recovering'
 
 export interface Problem {
   readonly code: ProblemCode

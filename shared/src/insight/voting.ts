@@ -1,7 +1,7 @@
 /** SG8: whether a cluster votes in the chain of its engine, from what its nodes report now. */
 import type { NodeId } from '../base/ids.ts'
 import type { ChainReport, NodeEngine, Standing } from '../formats/engine-report.ts'
-import type { ClusterFacts } from './overview.ts'
+import type { ClusterFacts, Overview } from './overview.ts'
 
 /** A takeover costs up to two blocks. */
 const MISSED_IN_ROW = 3
@@ -48,6 +48,13 @@ export function votingOf(engines: readonly NodeEngine[], master: NodeId | null):
 export function votingIn({ nodes, master }: ClusterFacts): Voting | null {
   const engines = nodes.flatMap(({ node, engine }) => (engine === undefined ? [] : [{ node, ...engine }]))
   return engines.length === 0 ? null : votingOf(engines, master?.node ?? null)
+}
+
+/** SG10: the votes of the validator, if the network exists only for it. Null for any other network. */
+export function validatorOf({ clusters }: Pick<Overview, 'clusters'>): Voting | null {
+  const [only, other] = clusters
+  if (only === undefined || other !== undefined) return null
+  return only.nodes.some(({ engine }) => engine?.kind === 'cometbft') ? votingIn(only) : null
 }
 
 function stateOf(chain: Voting['chain'], master: NodeEngine | undefined): Voting['state'] {

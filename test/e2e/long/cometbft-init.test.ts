@@ -101,8 +101,19 @@ test('[CLI27, SG3] one command writes a cluster that takes over a running valida
   await expect.poll(explained, SOON).toMatch(/^validator votes in its chain.*\nYes: .*The engine of n3 is ready/s)
   expect(await baton(...printed('baton status'))).toMatchObject({ status: 0 })
   expect(await ask(0, '/metrics')).not.toContain('baton_authority_connected')
+  // SG10
+  const ofLedger = /own chain|chain moves|Votes in the last day|ENGINE HEIGHT|directory|control plane/
+  expect((await baton(...printed('baton status'), '--check')).output + (await explained())).not.toMatch(ofLedger)
+  expect(await ask(0, '/metrics')).toMatch(
+    /^baton_block_due 0$.*^baton_cluster_can_fail_over\{cluster="validator"\} 1$/ms,
+  )
   await nodes[0]!.kill()
   await chain.allVote('v2')
+  const atSecond = access.map((word) => word.replace(`:${ports[0]! + 1}`, `:${ports[1]! + 1}`))
+  await expect
+    .poll(async () => (await baton('explain', 'validator', ...atSecond)).output, SOON)
+    .toMatch(/^NO: if n. died now.*no majority of the arbiter nodes is left: start n1/ms)
+  await expect.poll(() => ask(1, '/metrics'), SOON).toMatch(/^baton_cluster_can_fail_over\{.*\} 0$/m)
 
   nodes[0]!.start()
   await expect

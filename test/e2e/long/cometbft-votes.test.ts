@@ -68,7 +68,7 @@ describe.each(VERSIONS)('CometBFT $version', ({ program }) => {
         .poll(() => status(master), SOON)
         .toMatchObject({
           status: 0,
-          output: expect.stringMatching(/^c1 votes in its chain\. The chain \S+ is at height \d+,.*Baton’s own chain/s),
+          output: expect.stringMatching(/^c1 votes in its chain\. The chain \S+ is at height \d+,.*\n\nCLUSTER/),
         })
       await expect.poll(explained, SOON).toMatchObject({ couldFailOver: true })
       expect(await gauges(master)).toMatch(/^baton_engine_missed_blocks\{/m)

@@ -29,11 +29,14 @@ export async function explain(cluster: string, options: OperatorOptions): Promis
         : `A switchover to ${switchover.to} is possible: baton switchover ${cluster}`,
       ...alerts.map(({ code }) => `ALERT ${code}`),
     ].join('\n')
+    // SG10: the first line says already whether the validator votes.
+    const effect = found?.validator !== undefined && 'voting' in told ? [] : undefined
     const ofNetwork =
-      found === null ? 'It is unknown how the rest of the network is.' : diagnosisLines(found).join('\n')
+      found === null ? 'It is unknown how the rest of the network is.' : diagnosisLines(found, effect).join('\n')
     const [cause] = found?.problems ?? []
     // A cause outside the cluster explains its state. Otherwise the answer to the question comes first.
-    print((cause !== undefined && isOfNetwork(cause) ? [ofNetwork, ofCluster] : [ofCluster, ofNetwork]).join('\n\n'))
+    const parts = cause !== undefined && isOfNetwork(cause) ? [ofNetwork, ofCluster] : [ofCluster, ofNetwork]
+    print(parts.filter((part) => part !== '').join('\n\n'))
   })
 }
 

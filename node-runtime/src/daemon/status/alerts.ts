@@ -8,6 +8,7 @@ import type { NodeEvent } from '@baton/shared/core/node/io'
 import { isGivenUp, isLeading, type NodeState, tipHeight } from '@baton/shared/core/node/state'
 import type { NodeAlertCode } from '@baton/shared/insight/alerts'
 import { ALERT_CODES, ALERTS, hasTrait } from '@baton/shared/insight/alerts'
+import { isValidatorOnly } from '../engines/validator-only.ts'
 import type { Node } from '../node.ts'
 import { explainFallback } from './event-log.ts'
 import type { Reason } from './health.ts'
@@ -64,7 +65,10 @@ export class Alerts {
     for (const [code, { lasts, at }] of this.#byEvents) {
       if (!(lasts?.(state()) ?? clock.now() - at < OCCURRENCE_MS)) this.#byEvents.delete(code)
     }
-    const watched = this.#watched.flatMap((reasons) => reasons())
+    const hidesLedger = isValidatorOnly(state())
+    const watched = this.#watched
+      .flatMap((reasons) => reasons())
+      .filter(({ code }) => !(hidesLedger && hasTrait(code, 'of-ledger')))
     // MB43: nothing else about Baton's own chain needs an operator of a former member.
     const hasLeft = watched.some(({ code }) => code === 'former-member')
     const shown = hasLeft

@@ -6,6 +6,7 @@ import type { NodeEvent } from '@baton/shared/core/node/io'
 import { type NodeState, tipHeight } from '@baton/shared/core/node/state'
 import { hasLeft, membersNow, setNow, votersNow } from '@baton/shared/core/node/voters'
 import type { ChainProgress } from '../../api/node-service.ts'
+import { isValidatorOnly } from '../engines/validator-only.ts'
 import { explainMissing, missingVotes } from './missing-votes.ts'
 
 export interface ChainWatchPorts {
@@ -73,6 +74,13 @@ export class ChainWatch {
     ]
     const why = isAlone(state()) ? ALONE : whys.join('; ')
     return { lastBlockMsAgo, stands: { since, missing, why } }
+  }
+
+  /** Whether even an idle chain would have made a block by now. */
+  isBlockDue(): boolean {
+    const state = this.#ports.state()
+    const ageMs = this.progress().lastBlockMsAgo ?? Number.POSITIVE_INFINITY
+    return !isValidatorOnly(state) && ageMs >= setNow(state).policy.heartbeatBlockMs + LATE_MS
   }
 
   /** Only those that are still master. */

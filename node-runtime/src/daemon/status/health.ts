@@ -10,6 +10,8 @@ import type { Wait } from '@baton/shared/formats/wait'
 import type { NodeAlertCode } from '@baton/shared/insight/alerts'
 import { ALERTS, hasTrait } from '@baton/shared/insight/alerts'
 import { describeLostSide, describeSplit } from '@baton/shared/insight/describe-split'
+import type { Voting } from '@baton/shared/insight/voting'
+import { votes } from '@baton/shared/insight/voting'
 import type { Split } from '@baton/shared/wire/split'
 import type { Health } from '../../api/node-service.ts'
 import { type HeardLinks, isMasterUnheard, whyNoQuorum } from './cut-off.ts'
@@ -47,6 +49,11 @@ export function healthOf(said: readonly Reason[], isFollower = false): Health {
     ALERTS[code].health === 'warning' || (isFollower && ALERTS[code].health === 'unhealthy-master')
   const reasons = said.filter((one) => !isWarning(one))
   return { healthy: reasons.length === 0, reasons, warnings: said.filter(isWarning) }
+}
+
+/** SG10: the master of a validator is healthy exactly while the validator votes. Its other problems are then warnings. */
+export function validatorHealth(said: readonly Reason[], voting: Voting): Health {
+  return votes(voting) ? { healthy: true, reasons: [], warnings: said } : healthOf(said)
 }
 
 /** The problems that the current state shows. */

@@ -25,6 +25,7 @@ import { VERSION } from '../../platform/program/version.ts'
 import type { NodeConfig } from '../../setup/config/types.ts'
 import type { BlockRepair } from '../chain/snapshots/block-repair.ts'
 import type { Engine } from '../engines/engine.ts'
+import { isValidatorOnly } from '../engines/validator-only.ts'
 import type { Greetings } from '../links/greetings.ts'
 import type { AddressBook } from '../membership/address-book.ts'
 import type { Membership } from '../membership/membership.ts'
@@ -32,7 +33,7 @@ import type { Node } from '../node.ts'
 import type { AvailabilityRecorder } from './availability/recorder.ts'
 import type { ChainWatch } from './chain-watch.ts'
 import { type HeardLinks, whyStale } from './cut-off.ts'
-import { healthOf, quarantineOf, syncSetOf } from './health.ts'
+import { healthOf, quarantineOf, syncSetOf, validatorHealth } from './health.ts'
 import { membersStatus } from './members.ts'
 import { nodeOverview } from './node-overview.ts'
 
@@ -166,7 +167,11 @@ export function nodeService(host: Node, sources: ServiceSources): NodeService {
     genesis: () => config.genesis,
     notices: () => notices.all(),
     takeNotice: (statement) => membership.takeNotice(statement),
-    health: () => ({ voting: host.readStatus('voting'), ...healthOf(host.alerts.reasons(), !isLeading(state())) }),
+    health() {
+      const [voting, said, isMaster] = [host.readStatus('voting'), host.alerts.reasons(), isLeading(state())]
+      const isByVotes = isMaster && voting !== undefined && isValidatorOnly(state())
+      return { voting, ...(isByVotes ? validatorHealth(said, voting) : healthOf(said, !isMaster)) }
+    },
     isMaster: () => isLeading(state()),
     isStandby,
     stale: () => whyStale(state(), links(), clock.now(), membership.departure() !== null),

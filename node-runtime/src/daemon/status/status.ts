@@ -5,8 +5,10 @@ import type { Log } from '@baton/shared/base/log'
 import { isLeading } from '@baton/shared/core/node/state'
 import type { DiagnosisSummary } from '@baton/shared/formats/diagnosis-summary'
 import { patienceMs } from '@baton/shared/formats/genesis/waits'
+import { withoutMaster } from '@baton/shared/insight/cluster-outcome'
 import { summaryOf } from '@baton/shared/insight/describe-diagnosis'
 import { diagnose } from '@baton/shared/insight/diagnosis'
+import type { Overview } from '@baton/shared/insight/overview'
 import type { NodeService } from '../../api/node-service.ts'
 import type { BlockRepair } from '../chain/snapshots/block-repair.ts'
 import type { Engine } from '../engines/engine.ts'
@@ -51,6 +53,7 @@ export function openStatus(node: Node, { membership, links, engine, mastership, 
   const chain = new ChainWatch({ state, continuesBeyond, ...clock })
   node.on('event', (event) => chain.observe(event))
   node.status('chain', () => chain.progress())
+  node.on('metrics', () => node.metrics.set('baton_block_due', Number(chain.isBlockDue())))
 
   alertByEvents(node)
   node.alerts.watchAll(() => {
@@ -78,6 +81,7 @@ export function openStatus(node: Node, { membership, links, engine, mastership, 
   const availability = new AvailabilityRecorder(node, chain)
   const operators = arbiterNode?.operators ?? null
   const service = nodeService(node, { membership, greetings, engine, operators, availability, repair, chain })
+  if (config.authorityUrl === null) node.on('metrics', () => measureFailover(node, service.overview()))
   node.on('alert', (message) => webhook?.post({ ...message, diagnosis: diagnosisOf(service, log) }))
   return {
     service,
@@ -87,6 +91,13 @@ export function openStatus(node: Node, { membership, links, engine, mastership, 
       await webhook?.stop()
     },
   }
+}
+
+/** The control plane exports this gauge, so the nodes of a network without one do it themselves. */
+function measureFailover({ config: { cluster }, metrics }: Node, overview: Overview): void {
+  const own = overview.clusters.find((facts) => facts.cluster === cluster)
+  const can = own !== undefined && withoutMaster(overview, own).outcome === 'fails-over'
+  metrics.set('baton_cluster_can_fail_over', Number(can), { cluster })
 }
 
 /** An explanation that fails must cost neither the alert nor the node. */

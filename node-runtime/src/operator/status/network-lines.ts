@@ -11,7 +11,7 @@ import { DIAGNOSIS_TEXTS } from '@baton/shared/insight/diagnosis-texts'
 import { explainLoss } from '@baton/shared/insight/loss'
 import type { Overview } from '@baton/shared/insight/overview'
 import { sitesOf } from '@baton/shared/insight/overview'
-import { type Voting, votes } from '@baton/shared/insight/voting'
+import { type Voting, validatorOf, votes } from '@baton/shared/insight/voting'
 import { votingLine } from '@baton/shared/insight/voting-lines'
 import type { LostSide, Split } from '@baton/shared/wire/split'
 import { splitSchema } from '@baton/shared/wire/split-schema'
@@ -80,8 +80,9 @@ export function controlPlaneLines(overview: Overview): readonly string[] {
   }
   if (!overview.controlPlaneUp) return []
   const isFatal = sites.includes(site) && explainLoss(overview, { ...NO_LOSS, sites: [site] }).chain === 'stops'
+  const stopped = validatorOf(overview) === null ? 'the chain' : 'the votes of the validator'
   return [
-    `The control plane runs ${describePlace(site)}.${isFatal ? ' The loss of that site would stop the chain.' : ''}`,
+    `The control plane runs ${describePlace(site)}.${isFatal ? ` The loss of that site would stop ${stopped}.` : ''}`,
   ]
 }
 

@@ -1,5 +1,7 @@
 /** Tables of nodes, and what is wrong with them in sentences. */
+
 import { formatToken } from '@baton/shared/base/ids'
+import type { Diagnosis } from '@baton/shared/insight/diagnosis'
 import type { Health } from '../../api/node-service.ts'
 import { formatTable } from '../../platform/text/table.ts'
 import type { Answer, Told } from './ask-node.ts'
@@ -9,36 +11,44 @@ const HEADING = ['CLUSTER', 'NODE', 'SITE', 'ROLE', 'EPOCH', 'HEIGHT', 'SYNC SET
 /** Where `LAG` is among the columns of a network. */
 const AFTER_HEIGHT = HEADING.indexOf('HEIGHT') + 1
 
+type Found = Pick<Diagnosis, 'silent' | 'validator'>
+
 /** Nodes that were asked one by one. */
-export function nodeTable(told: readonly Told[], silent: readonly string[]): string {
-  const rows = told.map(({ url, answer }) => (answer === null ? silentRow('-', url, null) : row(answer, silent)))
-  return formatTable(withEngines([HEADING, ...rows], told))
+export function nodeTable(told: readonly Told[], found: Found): string {
+  const rows = told.map(({ url, answer }) => (answer === null ? silentRow('-', url, null) : row(answer, found)))
+  return formatTable(withEngines([HEADING, ...rows], told, found))
 }
 
-/** All nodes of a network. LAG is how many blocks a node is behind the highest height. @param running although they do not answer @param silent clusters that cannot vote */
-export function networkTable(
-  nodes: readonly Surveyed[],
-  highest: number,
-  running: readonly string[],
-  silent: readonly string[],
-): string {
+/** All nodes of a network. LAG is how many blocks a node is behind the highest height. @param running although they do not answer */
+export function networkTable(nodes: readonly Surveyed[], running: readonly string[], found: Found): string {
+  const highest = Math.max(...nodes.flatMap(({ answer }) => (answer && heightOf(answer, found)) ?? []))
   const rows = nodes.map(({ cluster, node, site, answer, linked }) => {
     if (answer === null) {
       const unlinked = running.includes(node)
         ? [cluster, node, site ?? '-', '-', '-', '-', '-', 'beyond the cut']
         : silentRow(cluster, node, site)
-      const known = linked === null ? unlinked : linkedRow(cluster, node, linked)
+      const known = linked === null ? unlinked : linkedRow(cluster, node, linked, found)
       return known.toSpliced(AFTER_HEIGHT, 0, '-')
     }
-    return row(answer, silent).toSpliced(AFTER_HEIGHT, 0, String(highest - answer.status.height))
+    const height = heightOf(answer, found)
+    return row(answer, found).toSpliced(AFTER_HEIGHT, 0, height === null ? '-' : String(highest - height))
   })
-  return formatTable(withEngines([HEADING.toSpliced(AFTER_HEIGHT, 0, 'LAG'), ...rows], nodes))
+  return formatTable(withEngines([HEADING.toSpliced(AFTER_HEIGHT, 0, 'LAG'), ...rows], nodes, found))
+}
+
+/** SG10: beside a validator, that of its chain. */
+function heightOf({ status }: Answer, { validator }: Found): number | null {
+  return validator === undefined ? status.height : (status.engine?.chain?.height ?? null)
 }
 
 /** Adds the height of each node's engine before the last column, if a node has one. */
-function withEngines(table: readonly string[][], nodes: readonly Pick<Told, 'answer'>[]): readonly string[][] {
+function withEngines(
+  table: readonly string[][],
+  nodes: readonly Pick<Told, 'answer'>[],
+  { validator }: Found,
+): readonly string[][] {
   const engines = nodes.map(({ answer }) => answer?.status.engine)
-  if (engines.every((engine) => engine === undefined)) return table
+  if (validator !== undefined || engines.every((engine) => engine === undefined)) return table
   const column = ['ENGINE HEIGHT', ...engines.map((engine) => String(engine?.chain?.height ?? '-'))]
   return table.map((cells, at) => cells.toSpliced(-1, 0, column[at]!))
 }
@@ -63,8 +73,9 @@ export function problemLines(
   return [...having].map(([line, names]) => `${names.join(', ')}  ${line}`)
 }
 
-function row({ status, health }: Answer, silent: readonly string[]): string[] {
-  const isSilent = status.role === 'master' && silent.includes(status.cluster)
+function row(answer: Answer, found: Found): string[] {
+  const { status, health } = answer
+  const isSilent = status.role === 'master' && found.silent.includes(status.cluster)
   const codes = [...(isSilent ? ['cannot-vote'] : []), ...problemsOf(health).map(({ code }) => code)]
   return [
     status.cluster,
@@ -72,7 +83,7 @@ function row({ status, health }: Answer, silent: readonly string[]): string[] {
     status.site,
     status.role,
     formatToken(status),
-    String(status.height),
+    String(heightOf(answer, found) ?? '-'),
     status.syncSet.join(','),
     codes.join(',') || 'ok',
   ]
@@ -81,9 +92,10 @@ function row({ status, health }: Answer, silent: readonly string[]): string[] {
 /** The API of a node is usually open to its own member only. */
 const CLOSED = 'nodes that answer are linked with it, but its API does not answer this host'
 
-function linkedRow(cluster: string, node: string, { token, height }: Linked): string[] {
+function linkedRow(cluster: string, node: string, { token, height }: Linked, { validator }: Found): string[] {
+  const shown = validator === undefined ? height : null
   const role = token === null ? '-' : 'master'
-  return [cluster, node, '-', role, token === null ? '-' : formatToken(token), String(height ?? '-'), '-', 'runs']
+  return [cluster, node, '-', role, token === null ? '-' : formatToken(token), String(shown ?? '-'), '-', 'runs']
 }
 
 function silentRow(cluster: string, node: string, site: string | null): string[] {

@@ -58,10 +58,10 @@ export async function viewNodes(urls: readonly string[], json: boolean): Promise
   const lines = [
     ...headLines(diagnosis, statuses),
     '',
-    nodeTable(told, diagnosis.silent),
+    nodeTable(told, diagnosis),
     ...explained,
     ...policyLines(statuses),
-    ...voteShareLines(statuses),
+    ...ownChainLines(diagnosis, statuses),
   ]
   return { lines, ...found }
 }
@@ -78,7 +78,7 @@ export async function viewNetwork(surveyor: Surveyor, start: Start, json: boolea
   const diagnosis = diagnose(overview)
   const found = { silent, absent: absentOf(votingsIn(statuses), own), diagnosis }
   if (json) return { lines: networkJson(survey, diagnosis), ...found }
-  if (statuses.length === 0) return { lines: [nodeTable(asked, []), ...members], ...found }
+  if (statuses.length === 0) return { lines: [nodeTable(asked, diagnosis), ...members], ...found }
   const { split = null } = overview
   const saidAbove = [
     ...codesWith('of-voting'),
@@ -89,11 +89,16 @@ export async function viewNetwork(surveyor: Surveyor, start: Start, json: boolea
   const running = [...beyond, ...runningUnlinked(nodes)]
   const parts = [
     [...headLines(diagnosis, statuses), ...members],
-    [networkTable(nodes, Math.max(...statuses.map(({ height }) => height)), running, diagnosis.silent)],
+    [networkTable(nodes, running, diagnosis)],
     furtherLines(diagnosis),
     [...unreachedLines(nodes, beyond), ...problemLines(nodes, saidAbove, running)],
     policyLines(statuses),
-    [...controlPlaneLines(overview), ...voteShareLines(statuses), ...relayLines(statuses), ...roundTripLines(statuses)],
+    [
+      ...controlPlaneLines(overview),
+      ...ownChainLines(diagnosis, statuses),
+      ...relayLines(statuses),
+      ...roundTripLines(statuses),
+    ],
   ].filter((part) => part.length > 0)
   return { lines: [parts.map((part) => part.join('\n')).join('\n\n')], ...found }
 }
@@ -104,9 +109,15 @@ function isOfEngine({ code }: Problem): boolean {
 }
 
 function headLines(diagnosis: Diagnosis, statuses: readonly NodeStatus[]): readonly string[] {
-  const effect = [...votingLines(votingsIn(statuses)), chainLine(diagnosis, chainOf(statuses), Date.now())]
+  const ofChain = diagnosis.validator === undefined ? [chainLine(diagnosis, chainOf(statuses), Date.now())] : []
+  const effect = [...votingLines(votingsIn(statuses)), ...ofChain]
   const [cause] = diagnosis.problems
   return cause !== undefined && isOfEngine(cause) ? effect : diagnosisLines(diagnosis, effect)
+}
+
+/** SG10: beside a validator, these votes would be taken for its own. */
+function ownChainLines({ validator }: Diagnosis, statuses: readonly NodeStatus[]): readonly string[] {
+  return validator === undefined ? voteShareLines(statuses) : []
 }
 
 /** What else costs votes, or concerns the whole network. Each remedy is said once. The lines of the nodes have the rest. */

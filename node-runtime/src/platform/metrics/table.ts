@@ -113,6 +113,16 @@ export const METRICS = {
 
   // chain
   baton_height: { type: 'gauge', help: 'Last executed height', labels: [] },
+  baton_block_due: {
+    type: 'gauge',
+    help: '1 while even an idle chain would have made a block; always 0 in a network that exists for one validator',
+    labels: [],
+  },
+  baton_cluster_can_fail_over: {
+    type: 'gauge',
+    help: '1 while a standby would take over if the master died now; only in a network without a control plane',
+    labels: ['cluster'],
+  },
   baton_first_block: { type: 'gauge', help: 'First block that this node serves', labels: [] },
   baton_damaged_blocks_total: { type: 'counter', help: 'Stored blocks that were found damaged', labels: [] },
   baton_damaged_blocks: { type: 'gauge', help: 'Stored blocks that are damaged and not replaced yet', labels: [] },

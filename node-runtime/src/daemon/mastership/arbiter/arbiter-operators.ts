@@ -80,8 +80,8 @@ export class ArbiterOperators implements OperatorService {
 
   explain(): ClusterExplanation {
     const context = this.#context()
-    const { cluster, engines } = this.#ports
-    return explainCluster(cluster, this.#known(context), context, engines())
+    const { cluster, engines, state } = this.#ports
+    return explainCluster(cluster, this.#known(context), context, engines(), state().config.nodes)
   }
 
   async operate(operator: OperatorToken, name: keyof typeof OPERATIONS, body: unknown): Promise<OperationAnswer> {

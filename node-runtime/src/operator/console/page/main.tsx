@@ -9,7 +9,7 @@ import { Now } from './pages/now.tsx'
 import { SignIn } from './pages/sign-in.tsx'
 import { Awaited, Mark, Refused, Said, Verdict } from './parts/elements.tsx'
 import { onDemand } from './parts/on-demand.tsx'
-import { failure, overview, paused, startPolling } from './state/live.ts'
+import { diagnosis, failure, overview, paused, startPolling } from './state/live.ts'
 import { href, route } from './state/route.ts'
 import { place, tokenEnded, tokens } from './state/session.ts'
 import { stored } from './state/stored.ts'
@@ -33,6 +33,14 @@ const PAGES: { readonly [Name in PageName]?: FunctionComponent<{ seen: Overview 
   ...(place === 'control-plane' && { 'sign-in': SignIn }),
 }
 const NAMES = Object.keys(PAGES) as readonly PageName[]
+
+/** SG10: these are about Baton's own chain. */
+const OF_LEDGER: readonly PageName[] = ['availability', 'members', 'ledger', 'transaction']
+
+function isOffered(name: PageName): boolean {
+  if (diagnosis.value?.validator === undefined) return true
+  return !OF_LEDGER.includes(name) && !(name === 'events' && overview.value?.noControlPlane)
+}
 
 /** Empty: as the system has it. */
 const theme = stored<string>('localStorage', 'theme', '')
@@ -61,7 +69,7 @@ function Console() {
         </span>
         <nav aria-label={shell.pages}>
           {!isLocked &&
-            NAMES.map((one) => (
+            NAMES.filter(isOffered).map((one) => (
               <a key={one} href={href(one)} aria-current={one === name && 'page'}>
                 {one === 'sign-in' ? t().signIn.tokens : pages[one]}
               </a>

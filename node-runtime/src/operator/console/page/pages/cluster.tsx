@@ -103,9 +103,11 @@ function OneCluster({ seen, facts }: Shown) {
             .join(' · ')}
         </p>
       </Card>
-      <Card title={texts.switches}>
-        {operator ? <Switches seen={seen} facts={facts} /> : <p class="soft">{needsToken[place]}</p>}
-      </Card>
+      {!seen.noControlPlane && (
+        <Card title={texts.switches}>
+          {operator ? <Switches seen={seen} facts={facts} /> : <p class="soft">{needsToken[place]}</p>}
+        </Card>
+      )}
       {intent && (
         <OperationDialog network={seen.network} facts={facts} intent={intent} closed={() => setIntent(null)} />
       )}

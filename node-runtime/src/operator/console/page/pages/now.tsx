@@ -25,7 +25,7 @@ export function Now({ seen }: { seen: Overview }) {
     <>
       {failure.value === null && <Headline seen={seen} found={found} />}
       {failure.value === null && <Votings clusters={seen.clusters} />}
-      {failure.value === null && <Figures seen={seen} found={found} />}
+      {failure.value === null && found.validator === undefined && <Figures seen={seen} found={found} />}
       {overview.value?.demo && <Demo clusters={seen.clusters.map(({ cluster }) => cluster)} />}
       <Grid seen={seen} />
       {failure.value === null && <RoundTrips seen={seen} />}
@@ -55,6 +55,12 @@ function Headline({ seen, found }: Shown) {
   const { chain, problems, mayMoveElsewhere } = found
   const [cause] = problems
   if (cause === undefined) {
+    if (found.validator === 'votes')
+      return (
+        <Verdict tone="good" says={now.fine}>
+          {effectText(found, texts)}
+        </Verdict>
+      )
     if (chain !== 'moves') return <Verdict tone="plain" says={effectText(found, texts)} />
     return (
       <Verdict tone="good" says={now.fine}>

@@ -4,6 +4,7 @@ import type { ClusterOutcome } from '@baton/shared/insight/cluster-outcome'
 import { controlPlaneSiteOf } from '@baton/shared/insight/control-plane-site'
 import { explainLoss } from '@baton/shared/insight/loss'
 import { type Overview, sitesOf } from '@baton/shared/insight/overview'
+import { validatorOf } from '@baton/shared/insight/voting'
 import { ClusterLink, placeText, whyStops } from '../parts/cluster-parts.tsx'
 import { Card, Mark, Table, type Tone, Verdict } from '../parts/elements.tsx'
 import { route, setParameters } from '../state/route.ts'
@@ -39,8 +40,11 @@ export function Page({ seen }: { seen: Overview }) {
     hasCut ||
     loss.controlPlane ||
     nodes.some(({ node, site }) => loss.nodes.includes(node) || loss.sites.includes(site ?? ''))
+  const isValidator = validatorOf(seen) !== null
+  const effects = isValidator ? whatIf.validator : whatIf
+  const dependsOnSite = needsControlPlaneSite && !isValidator
   const says =
-    chain === 'stalls' ? whatIf.stalls(span(stallMs!)) : whatIf[needsControlPlaneSite ? 'dependsOnSite' : chain]
+    chain === 'stalls' ? effects.stalls(span(stallMs!)) : dependsOnSite ? whatIf.dependsOnSite : effects[chain]
   return (
     <>
       <Verdict tone={isPicked ? CHAIN_TONES[chain] : 'plain'} says={isPicked ? says : whatIf.pick}>
@@ -48,7 +52,7 @@ export function Page({ seen }: { seen: Overview }) {
           ? needsControlPlaneSite
             ? whatIf.saySite
             : t().cluster.askElsewhere
-          : whatIf.votes(votes.atOnce, votes.after, votes.total, votes.needed)}{' '}
+          : !isValidator && whatIf.votes(votes.atOnce, votes.after, votes.total, votes.needed)}{' '}
         {hasCut && side.length > 0 && whatIf.side(side.join(', '))}
       </Verdict>
       <Card title={whatIf.lose}>
@@ -57,13 +61,15 @@ export function Page({ seen }: { seen: Overview }) {
           {sites.map((site) => (
             <Choice key={site} name="site" value={site} label={`${words.site} ${site}`} />
           ))}
-          <Choice
-            name="control-plane"
-            value="lost"
-            label={words.controlPlane}
-            note={placeText(place)}
-            implied={loss.sites.includes(place ?? '')}
-          />
+          {!(isValidator && seen.noControlPlane) && (
+            <Choice
+              name="control-plane"
+              value="lost"
+              label={words.controlPlane}
+              note={placeText(place)}
+              implied={loss.sites.includes(place ?? '')}
+            />
+          )}
         </fieldset>
         {sites.length > 1 && (
           <fieldset class="choices">

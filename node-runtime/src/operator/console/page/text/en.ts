@@ -256,6 +256,12 @@ export const en = {
     saySite:
       'Its operator says where with baton control-plane write FOLDER --site SITE, and starts or deploys it again.',
     unknown: 'What the chain does cannot be seen from here.',
+    validator: {
+      continues: 'The validator keeps voting.',
+      stalls: (length: string) => `The validator votes again after about ${length}.`,
+      stops: 'The validator does not vote until something is repaired.',
+      unknown: 'What the validator does is unknown.',
+    },
     votes: (atOnce: number, after: number, total: number, needed: number) =>
       `Votes left: ${atOnce} of ${total} at once, ${after} in the end; ${needed} are needed.`,
     each: 'What each cluster does',

@@ -184,6 +184,7 @@ export const zh: Dictionary = {
       'results-differ': '请比较它们的程序和应用。停止结果错误的节点，修正后在其上运行 baton rebuild。',
       'control-site-down':
         '请恢复该站点：故障切换需要控制平面。只有在确认其主机已关机且无法恢复后，才可在别处恢复控制平面。',
+      'validator-recovering': '请启动它的其他节点。baton explain CLUSTER 会说明还有什么能结束恢复。',
       'site-down': '请启动其节点，或修复其网络。',
       'control-plane-needed': '请恢复控制平面，各集群随后会自动继续。',
       'member-down': '请启动其节点，或修复其网络。',
@@ -226,6 +227,11 @@ export const zh: Dictionary = {
       moves: (own) => `${own ? 'Baton 自身的' : ''}链正在出块。`,
       stands: (own) => `${own ? 'Baton 自身的' : ''}链已停止出块。`,
       unknown: (own) => `无法获知${own ? ' Baton 自身的' : ''}链是否在出块。`,
+    },
+    validator: {
+      votes: '验证者正在投票。',
+      absent: '验证者没有投票。',
+      unknown: '无法获知验证者是否在投票。',
     },
     side: (sites) => `链在站点 ${sites} 继续出块。`,
     mayMoveElsewhere: '也可能只是作出应答的节点被隔离，而链仍在别处出块：请再从另一个站点查看。',
@@ -346,6 +352,12 @@ export const zh: Dictionary = {
     stalls: (length) => `链停顿约 ${length}，随后继续。`,
     stops: '链将停止，直到故障被修复。',
     unknown: '从这里无法判断链会怎样。',
+    validator: {
+      continues: '验证者继续投票。',
+      stalls: (length) => `验证者约 ${length} 不投票，随后继续。`,
+      stops: '验证者将停止投票，直到故障被修复。',
+      unknown: '无法判断验证者会怎样。',
+    },
     votes: (atOnce, after, total, needed) =>
       `剩余票数：共 ${total} 票，当即剩 ${atOnce} 票，最终为 ${after} 票；需要 ${needed} 票。`,
     each: '各集群的反应',

@@ -1,0 +1,58 @@
+import type { Standing } from '@baton/shared/formats/engine-report'
+import { diagnosisLines } from '@baton/shared/insight/describe-diagnosis'
+import { diagnose } from '@baton/shared/insight/diagnosis'
+import type { Overview } from '@baton/shared/insight/overview'
+import { votingIn } from '@baton/shared/insight/voting'
+import { expect, test } from 'vitest'
+import { validatorHealth } from '../../../node-runtime/src/daemon/status/health.ts'
+import { overviewOf } from '../console/overviews.ts'
+
+const STANDS = { chain: { height: 9, lastBlockMsAgo: 60_000, stands: true } }
+
+/** The first cluster alone, each host at a site of its own. @param change null: no daemon is in step */
+function validator(change: Partial<Standing> | null, nodes: Record<string, object> = {}, rest = {}): Overview {
+  const standing = { id: 'hub-4', height: 812, lastBlockMsAgo: 2_000, stalled: false, missedInRow: 0, membership: 'in' }
+  const read = { height: 812, result: '', signed: 813, blocks: 100, missed: 0, evidence: 0, accusedAt: null }
+  const engine = { kind: 'cometbft', problem: null, chain: change && { ...read, standing: { ...standing, ...change } } }
+  const hosts = ['c1-n1', 'c1-n2', 'c1-n3'].map((node) => [node, { site: node, engine, ...nodes[node] }])
+  const overview = overviewOf(Object.fromEntries(hosts), rest)
+  return { ...overview, clusters: overview.clusters.slice(0, 1) }
+}
+
+const said = (overview: Overview) => diagnosisLines(diagnose(overview))
+
+test('[SG10] the diagnosis of a network with one validator is about that validator, whatever Baton’s own chain does', () => {
+  expect(diagnose(validator({}, {}, STANDS))).toMatchObject({ chain: 'moves', silent: [], problems: [] })
+  expect(said(validator({}, {}, STANDS))).toEqual(['The validator votes.'])
+  expect(said(validator({ membership: 'jailed' })).slice(0, 2)).toEqual([
+    'c1 is jailed by the chain of its engine.',
+    'The validator does not vote.',
+  ])
+  expect(diagnose(validator({ stalled: true }))).toMatchObject({ chain: 'stands', validator: 'absent' })
+  expect(diagnose(validator(null))).toMatchObject({ chain: 'unknown', validator: 'unknown', silent: [] })
+})
+
+test('[SG10] a lost host of a validator is named as a node', () => {
+  expect(said(validator({}, { 'c1-n3': { up: false, engine: undefined } }))).toEqual([
+    'c1-n3 is down.',
+    'The validator votes.',
+    'To do: Start it, or check its network.',
+  ])
+})
+
+test('[SG10] a network with other members, or with another kind of engine, keeps the diagnosis of its own chain', () => {
+  const alone = validator({}, {}, STANDS)
+  const withOthers = { ...alone, clusters: [...alone.clusters, ...overviewOf().clusters.slice(1)] }
+  const exec = { engine: { kind: 'exec', problem: null, chain: null } }
+  for (const overview of [withOthers, validator({}, { 'c1-n1': exec, 'c1-n2': exec, 'c1-n3': exec }, STANDS)]) {
+    expect(said(overview)).toContain('Baton’s own chain has stalled.')
+  }
+})
+
+test('[SG10] the master of a validator is healthy exactly while it votes', () => {
+  const lone = { code: 'no-standby', why: '' } as const
+  const jailed = { code: 'out-of-set', why: '' } as const
+  const votingOf = (change: Partial<Standing>) => votingIn(validator(change).clusters[0]!)!
+  expect(validatorHealth([lone], votingOf({}))).toEqual({ healthy: true, reasons: [], warnings: [lone] })
+  expect(validatorHealth([jailed], votingOf({ membership: 'jailed' }))).toMatchObject({ healthy: false })
+})
