@@ -78,6 +78,7 @@ export function fullParts(seed: number): readonly Section[] {
       commands: [
         `node test/sim/main.ts --no-corpus --first ${seed} --seeds 60`,
         `node test/sim/main.ts --mutants --first ${seed} --sample 8 --seeds 400`,
+        `node test/sim/main.ts --validator --no-corpus --first ${seed} --seeds 60`,
         'node test/sim/main.ts --links --every 5',
       ],
     },

@@ -44,6 +44,7 @@ const OPTIONS = {
   changes: { type: 'boolean', default: false },
   staying: { type: 'boolean', default: false },
   'giving-up': { type: 'boolean', default: false },
+  validator: { type: 'boolean', default: false },
   real: { type: 'boolean', default: false },
   help: { type: 'boolean', default: false },
   'no-liveness': { type: 'boolean', default: false },
@@ -99,6 +100,7 @@ function overridesOf(values: ReturnType<typeof parsed>['values']): Overrides {
     ...(values['no-liveness'] ? { liveness: false } : {}),
     ...(values.changes ? { changes: true } : {}),
     ...(values.staying ? { staying: true } : {}),
+    ...(values.validator ? { validator: true } : {}),
     ...(values['giving-up'] ? { givingUp: true } : {}),
     ...(values.real ? { real: true } : {}),
   }

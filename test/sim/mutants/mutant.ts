@@ -22,6 +22,8 @@ export interface Mutant {
   readonly ofChanges?: boolean
   /** A defect that shows only when blocks are given up. */
   readonly givingUp?: boolean
+  /** A defect that shows only in a validator without an operator. */
+  readonly validator?: boolean
 }
 
 export interface Wanted {

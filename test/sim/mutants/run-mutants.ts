@@ -113,12 +113,27 @@ async function runMutant(defect: Mutant, baseline: Baseline, jobs: number, seeds
 
 /** Checks liveness only for defects of liveness. With other defects, a stuck network would say little. */
 function* tasks(
-  { stalls = false, ofArbiterNodes = false, ofChanges = false, givingUp = false, staying, wants }: Mutant,
+  {
+    stalls = false,
+    ofArbiterNodes = false,
+    ofChanges = false,
+    givingUp = false,
+    validator = false,
+    staying,
+    wants,
+  }: Mutant,
   seedsMax: number,
 ): Generator<Task> {
   for (let n = 0; n < seedsMax; n++) {
     const wanted = n % 2 === 1 ? wants : undefined
-    const overrides = { liveness: stalls, changes: ofChanges, givingUp, staying: staying !== undefined, ...wanted }
+    const overrides = {
+      liveness: stalls,
+      changes: ofChanges,
+      givingUp,
+      validator,
+      staying: staying !== undefined,
+      ...wanted,
+    }
     const drawn = { ...specOf(FIRST_SEED + n, overrides), ...staying }
     const nodes = { nodes: Math.max(3, drawn.nodes), majorities: drawn.clusters }
     yield { spec: ofArbiterNodes ? { ...drawn, ...nodes } : drawn, twice: false, failsQuietly: true }

@@ -4,7 +4,33 @@ import { type Mutant, mutant, type Wanted } from './mutant.ts'
 const HELD = "writeEntry(step, { kind: 'signature', state }, { kind: 'signature', request, date })\n}\n\n/** SG3"
 const OTHER_SIGNER: Wanted = { focus: ['otherSigner'], network: [2, 2], engines: true }
 
+const GATE = 'mastership/signer/sign-gate.ts'
+const OF_FENCE = [
+  mutant(
+    'no-fence',
+    'a recovering master waits for the chain before it has fenced its predecessor',
+    GATE,
+    'fence.seen === null && !hasFenced',
+    'false',
+  ),
+  mutant(
+    'no-abstention',
+    'a recovering master signs as soon as it has fenced its predecessor',
+    GATE,
+    'height < until || !(date > fence.seen.at)',
+    'false',
+  ),
+  mutant(
+    'old-blocks-end-abstention',
+    'blocks from before the fence count as a chain that has moved',
+    GATE,
+    ' || !(date > fence.seen.at)',
+    '',
+  ),
+]
+
 export const SIGNER_MUTANTS: readonly Mutant[] = [
+  ...OF_FENCE.map((defect) => ({ ...defect, validator: true })),
   mutant(
     'signs-a-place-twice',
     'another vote for the same height, round and step is signed',

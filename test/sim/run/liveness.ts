@@ -198,7 +198,7 @@ function drawAway(world: World, spec: RunSpec): Away {
   return { clusters, nodes }
 }
 
-function heal(world: World, away: Away): void {
+export function heal(world: World, away: Away): void {
   world.setLinkAdversity(null)
   world.setEdgeAdversity({ loss: 0, duplication: 0, slowness: 1 })
   world.mendEdge()
@@ -233,7 +233,7 @@ function isSwitchedOff({ watch: { voters } }: World, cluster: ClusterId): boolea
 }
 
 /** Operators keep lifting bars and pauses: an earlier operation of theirs may have found no majority. */
-function tidyUp(world: World): void {
+export function tidyUp(world: World): void {
   for (const authority of world.authorities.values()) {
     const { registry } = authority.state
     if (registry.status !== 'founded') continue

@@ -5,6 +5,7 @@ import type { PlannedChange } from '../../support/world/plan.ts'
 import { FAULT_KINDS, type FaultKind } from '../faults/kinds.ts'
 import { drawGivingUpSpec } from '../giving-up/spec.ts'
 import { drawStayingSpec, staysBroken } from '../staying/spec.ts'
+import { drawValidatorSpec } from '../validator/spec.ts'
 import { SIGNS_EVERY_MS } from './aim.ts'
 import { changesMembers, drawSpec, type RunSpec, withChanges } from './spec.ts'
 
@@ -34,11 +35,14 @@ export interface Overrides {
   readonly staying?: boolean
   /** The seed gives up blocks, and no other override applies. */
   readonly givingUp?: boolean
+  /** The seed has one validator that loses a host, and no other override applies. */
+  readonly validator?: boolean
 }
 
 export function specOf(seed: number, overrides: Overrides = {}): RunSpec {
-  const { without = [], focus, network, engines, changes, plan, staying, givingUp, ...rest } = overrides
+  const { without = [], focus, network, engines, changes, plan, staying, givingUp, validator, ...rest } = overrides
   if (givingUp === true) return drawGivingUpSpec(seed)
+  if (validator === true) return drawValidatorSpec(seed)
   if (staying ?? (staysBroken(seed) && Object.keys(overrides).length === 0)) return drawStayingSpec(seed)
   const drawn = drawSpec(seed)
   const rates =
@@ -74,13 +78,14 @@ export function specOf(seed: number, overrides: Overrides = {}): RunSpec {
 /** The command that reproduces the same run. */
 export function replayCommand(
   seed: number,
-  { without = [], safetyMs, network, liveness, changes, staying, givingUp }: Overrides,
+  { without = [], safetyMs, network, liveness, changes, staying, givingUp, validator }: Overrides,
 ): string {
   const parts = [`npm run sim -- --seed ${seed}`]
   if (network !== undefined) parts.push(`--network ${network.join('x')}`)
   if (without.length > 0) parts.push(`--without ${without.join(',')}`)
   if (staying === true) parts.push('--staying')
   if (givingUp === true) parts.push('--giving-up')
+  if (validator === true) parts.push('--validator')
   if (changes === true) parts.push('--changes')
   if (safetyMs !== undefined) parts.push(`--safety ${safetyMs}`)
   if (liveness === false) parts.push('--no-liveness')

@@ -16,6 +16,7 @@ import { Stage } from '../faults/stage.ts'
 import { Traitors } from '../faults/traitors.ts'
 import { giveUpAndJudge } from '../giving-up/judge.ts'
 import { strikeAndJudge } from '../staying/judge.ts'
+import { loseHostAndJudge, playChain } from '../validator/judge.ts'
 import { makeChanges } from './changes.ts'
 import { becomesWhole, neverFounded, type Timing } from './liveness.ts'
 import { playRival } from './rivalry.ts'
@@ -126,17 +127,20 @@ function runWorld(spec: RunSpec, { failsQuietly = false }: RunOptions): RunResul
     clients.start()
     if (spec.rules4 === true && spec.givesUp === undefined) playRival(world, new Random(seed * 16 + 11), spec.safetyMs)
     engines?.start()
-    engines?.confirmFencing()
+    if (spec.validator === true) playChain(stage, engines!, seed)
+    else engines?.confirmFencing()
     for (const [kind, rate] of Object.entries(faults)) strikeOften(stage, kind as FaultKind, rate, seed)
     world.run(spec.safetyMs, broke)
   }
   const verdict = founded && spec.staying === true ? strikeAndJudge(stage, seed, spec.strikes) : null
   const differs = founded && spec.givesUp !== undefined ? giveUpAndJudge(stage, seed, spec.givesUp) : null
+  const misses = founded && spec.validator === true && !broke() ? loseHostAndJudge(stage, engines!, seed) : null
   stage.end()
-  const isRepaired = founded && spec.liveness && verdict === null && spec.givesUp === undefined && !broke()
+  const isJudged = verdict !== null || spec.givesUp !== undefined || spec.validator === true
+  const isRepaired = founded && spec.liveness && !isJudged && !broke()
   const liveness = !isRepaired ? null : becomesWhole(world, { clients, areChangesMade }, spec)
   const { excused, fallbacks } = world.watch
-  const stuck = founded ? (liveness?.stuck ?? verdict?.stuck ?? differs) : neverFounded(world)
+  const stuck = founded ? (liveness?.stuck ?? verdict?.stuck ?? differs ?? misses) : neverFounded(world)
   world.watch.recount()
   const violations = [...world.watch.breaches, ...(stuck?.sentences ?? [])]
   return {

@@ -76,6 +76,8 @@ export interface RunSpec {
   readonly strikes?: readonly string[]
   /** The seed gives up blocks, and `giving-up/judge.ts` makes its changes and judges it. */
   readonly givesUp?: GivingUp
+  /** The seed has one validator and no operator, and `validator/judge.ts` judges it. */
+  readonly validator?: boolean
   readonly layout?: 'two-company' | 'four-company'
   /** Continues after the first broken invariant, to show the consequences. */
   readonly goesOn?: boolean

@@ -16,6 +16,7 @@ import {
 import type { NodeSend } from '@baton/shared/core/node/io'
 import { signStateOf } from '@baton/shared/core/node/log/signatures'
 import { isTakingOver } from '@baton/shared/core/node/mastership/takeover'
+import { hasFenced, neverSignsAlone } from '@baton/shared/core/node/recovery/fence'
 import { isLeading } from '@baton/shared/core/node/state'
 import { SIGN_STEPS, type SignRequest } from '@baton/shared/formats/log/sign-state'
 import type { Host } from './host.ts'
@@ -38,6 +39,8 @@ interface EngineChain {
   signedElsewhere: number
   /** How long a node takes to read it. */
   readMs: number
+  /** When each block was decided, if the chain goes on by itself. */
+  readonly dates: Map<number, number>
 }
 
 /** What a process has for its engine. */
@@ -57,6 +60,10 @@ export class Engines {
   readonly #processes = new Map<Host, SignerProcess>()
   readonly #asked = new Map<number, SignRequest>()
   #requests = 0
+  /** Hosts whose engine is not in step. */
+  readonly behind = new Set<Host>()
+  /** Hosts whose engine lacks so many blocks, and does not notice. */
+  readonly lagging = new Map<Host, number>()
 
   constructor(world: World, random: Random, everyMs: number) {
     this.#world = world
@@ -69,6 +76,17 @@ export class Engines {
   start(): void {
     this.#askAnywhere()
     this.#world.after(this.#random.between(0, 2) * this.#everyMs, () => this.start())
+  }
+
+  /** SG9: from now on the other validators decide a block this often, and each engine tells its node how it is. */
+  goOn(everyMs: number): void {
+    for (const host of this.#world.hosts.values()) {
+      if (host.alive && !host.frozen) host.feed({ kind: 'engine', ready: !this.behind.has(host), goesOn: true })
+    }
+    for (const { founder, cluster } of this.#world.clusters) {
+      this.#decide(this.#world.host(founder), this.#chain(cluster).height)
+    }
+    this.#world.after(everyMs, () => this.goOn(everyMs))
   }
 
   /** Where a master asks for it, the operator says that no other signer is left. */
@@ -130,7 +148,7 @@ export class Engines {
     const content = sha256(Buffer.from(`${step} ${block}`))
     const date = Uint8Array.of(1, this.#random.integer(200))
     const ask = { height, round: this.#random.integer(4), step, content, block, date }
-    if (asks.alive && !asks.frozen) this.#run(asks, this.#process(asks).gate.answer(ask))
+    if (asks.alive && !asks.frozen && !this.behind.has(asks)) this.#run(asks, this.#process(asks).gate.answer(ask))
   }
 
   #run(host: Host, work: SignWork<SignAnswer>, result?: unknown): void {
@@ -154,8 +172,9 @@ export class Engines {
         later(Math.max(0, host.commitsUntil - this.#world.now))
         return
       case 'readChain': {
-        const { signedElsewhere, readMs } = this.#chain(host.cluster)
-        const read: SignedChain = { height: this.#workingHeight(host.cluster) - 1, signed: signedElsewhere }
+        const { signedElsewhere, readMs, dates } = this.#chain(host.cluster)
+        const height = Math.max(0, this.#workingHeight(host.cluster) - 1 - (this.lagging.get(host) ?? 0))
+        const read: SignedChain = { height, date: dates.get(height) ?? 0, signed: signedElsewhere }
         if (readMs === 0) done(read)
         else later(readMs, read)
         return
@@ -189,7 +208,8 @@ export class Engines {
     const gate = new SignGate({
       signState: () => signStateOf(host.state),
       isTakingOver: () => isTakingOver(host.state, host.clock.now()),
-      behind: () => null,
+      hasFenced: () => (neverSignsAlone(host.state) ? hasFenced(host.state) : null),
+      behind: () => (this.behind.has(host) ? 'it is down' : null),
       // The operator's word is there only while it is true.
       order: () => (signStateOf(host.state).lost && !this.#isFenced(host) ? null : process.order),
       signedInFile: () => null,
@@ -209,6 +229,7 @@ export class Engines {
 
   #decide({ cluster }: Host, height: number): void {
     const chain = this.#chain(cluster)
+    if (height >= chain.height) chain.dates.set(height, this.#world.now)
     chain.height = Math.max(chain.height, height + 1)
   }
 
@@ -218,7 +239,7 @@ export class Engines {
   }
 
   #chain(cluster: ClusterId): EngineChain {
-    const chain = this.#chains.get(cluster) ?? { height: 1, signedElsewhere: 0, readMs: 0 }
+    const chain = this.#chains.get(cluster) ?? { height: 1, signedElsewhere: 0, readMs: 0, dates: new Map() }
     this.#chains.set(cluster, chain)
     return chain
   }

@@ -7,7 +7,7 @@ import { describe, expect, test } from 'vitest'
 import { A, B, C, grantOf, HEARTBEAT, LoneNode, MASTER_TTL, SUSPECT_AFTER, token, viewOf } from './lone-node.ts'
 
 const CURRENT: LogStatus = { durableIndex: 100 as LogIndex, height: 10, complete: true, cannotHoldSince: null }
-const RESTARTED: LogStatus = { ...CURRENT, restarted: { signs: false } }
+const RESTARTED: LogStatus = { ...CURRENT, restarted: true }
 const PATIENCE = SUSPECT_AFTER
 
 const lastClaim = (node: LoneNode) => node.claims().at(-1)!.claim
@@ -51,7 +51,7 @@ describe('a standby that is not current', () => {
   })
 
   test('[RG2 SG1] says in its claim that its cluster signs for an engine', () => {
-    expect(lastClaim(claiming({ ...CURRENT, restarted: { signs: true } }))).toMatchObject({ signs: true })
+    expect(lastClaim(claiming({ ...CURRENT, restarted: true, signer: 'waits' }))).toMatchObject({ signs: true })
   })
 
   const shows = (more: Partial<RegistryView>) =>

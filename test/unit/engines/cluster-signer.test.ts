@@ -4,7 +4,7 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import type { Hash, Instant, LogIndex } from '@baton/shared/base/ids'
 import { FENCED_FOR_MS, type SignAnswer } from '@baton/shared/core/mastership/signer/sign-gate'
-import { NOTHING_SIGNED, SIGNATURES_LOST } from '@baton/shared/core/mastership/signer/sign-rules'
+import { NOTHING_SIGNED } from '@baton/shared/core/mastership/signer/sign-rules'
 import type { NodeState } from '@baton/shared/core/node/state'
 import type { SignPlace, SignRequest, SignState } from '@baton/shared/formats/log/sign-state'
 import { afterEach, beforeEach, expect, test } from 'vitest'
@@ -34,7 +34,7 @@ class Master {
   readonly warnings: unknown[] = []
   /** What the machine answers to a request. */
   sign = async (): Promise<SignAnswer> => ({ signs: true, date: new Uint8Array() })
-  readChain = async () => this.chain
+  readChain = async () => ({ date: 0, ...this.chain })
   readonly signer: ClusterSigner
 
   constructor(state: SignState) {
@@ -42,6 +42,7 @@ class Master {
     this.signer = new ClusterSigner({
       state: () =>
         ({
+          config: {},
           election: { own: null, peers: new Map() },
           log: { signatures: [{ index: 1 as LogIndex, state: this.state }] },
         }) as unknown as NodeState,
@@ -101,7 +102,7 @@ test('[SG3] the signer’s own file counts for a validator that comes under Bato
 })
 
 test('[SG3, RG6] a cluster that has lost its log votes from the second height on, once no other signer is left', async () => {
-  const master = new Master(SIGNATURES_LOST)
+  const master = new Master({ ...NOTHING_SIGNED, lost: true })
   expect(await master.check(at(21))).toContain('confirm-fenced')
   expect(master.signer.needsOperator()).toBe(true)
   writeOrder(folder, null)
@@ -111,7 +112,7 @@ test('[SG3, RG6] a cluster that has lost its log votes from the second height on
 })
 
 test('[SG3] the word that no other signer is left counts for a while only, and never for one that the chain shows later', async () => {
-  const master = new Master(SIGNATURES_LOST)
+  const master = new Master({ ...NOTHING_SIGNED, lost: true })
   writeOrder(folder, null, Date.now() - FENCED_FOR_MS - 60_000)
   expect(await master.check(at(21))).toContain('confirm-fenced')
   expect(readOrder(folder)).toBeNull()

@@ -83,6 +83,8 @@ export async function cometbftInit(named: string, options: CometbftInitOptions):
     authorityUrl,
     ...(authorityUrl === null ? {} : { worker: await bundledWorker() }),
     preset: options.preset,
+    // SG9. Two hosts would stop voting with either of them.
+    policy: { durability: hosts.length < OWN_ARBITER_FROM ? 'preferred' : 'required' },
     settings: { engine: { kind: 'cometbft', program, ...ENGINE_FILES } },
     moreFiles: [
       ...homes.flatMap((home, at) => home.files.map((file) => inNode(at, file, ENGINE_FILES.home))),

@@ -12,6 +12,7 @@ import {
 } from '@baton/shared/core/mastership/signer/sign-gate'
 import { signStateOf } from '@baton/shared/core/node/log/signatures'
 import { isTakingOver } from '@baton/shared/core/node/mastership/takeover'
+import { hasFenced, neverSignsAlone } from '@baton/shared/core/node/recovery/fence'
 import type { NodeState } from '@baton/shared/core/node/state'
 import type { SignRequest } from '@baton/shared/formats/log/sign-state'
 import { homeAt, signedInFile } from './cometbft/home.ts'
@@ -43,6 +44,7 @@ export class ClusterSigner {
     this.#gate = new SignGate({
       signState: () => signStateOf(state()),
       isTakingOver: () => isTakingOver(state(), now()),
+      hasFenced: () => (neverSignsAlone(state()) ? hasFenced(state()) : null),
       behind,
       order: () => readOrder(dataFolder),
       signedInFile: () => signedInFile(homeAt(home)),

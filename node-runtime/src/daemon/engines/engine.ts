@@ -42,10 +42,16 @@ export function openEngine(node: Node, code: EngineModule<EngineConfig> | null):
   // A node without an engine has none to wait for at its start.
   let wasReady = settings === null
 
+  const tellMachine = () => enqueue({ kind: 'engine', ready: engine.behind() === null, goesOn: goesOn() })
+  /** SG9 */
+  const goesOn = () => {
+    const standing = engine.chain()?.standing
+    return standing !== undefined && !standing.stalled && standing.missedInRow > 0
+  }
   const changed = () => {
     const behind = engine.behind()
     const ready = behind === null
-    enqueue({ kind: 'engine', ready })
+    tellMachine()
     if (ready)
       log.info(
         { event: 'engine-ready' },
@@ -63,7 +69,10 @@ export function openEngine(node: Node, code: EngineModule<EngineConfig> | null):
     if (isLeading(state())) enqueue({ kind: 'resign', to: null, leaving: false, why })
     return RESIGN_EVERY_MS
   })
-  node.job({ everyMs: TELL_MS }, () => peers.look())
+  node.job({ everyMs: TELL_MS }, () => {
+    peers.look()
+    if (goesOn() !== (state().mastership.chainGoesOn ?? false)) tellMachine()
+  })
   const { dataFolder, cluster } = config
   const othersHeight = (): number => Math.max(0, ...peers.reports().map(({ chain }) => chain?.height ?? 0))
   const others = new EngineNodes(dataFolder, (why) => node.work.note('engine-list', why))

@@ -5,6 +5,7 @@ import { faultsTolerated } from '@baton/shared/base/quorum'
 import { requiredOthers, unheldFor } from '@baton/shared/core/mastership/guard/held'
 import { awaited } from '@baton/shared/core/mastership/guard/returning'
 import { awaitsFallback, mayFallBack, missingLogs } from '@baton/shared/core/node/recovery/ending'
+import { couldFence } from '@baton/shared/core/node/recovery/fence'
 import { unheardNodes } from '@baton/shared/core/node/restart/known-nodes'
 import { silentClusters } from '@baton/shared/core/node/restart/master'
 import type { NodeState } from '@baton/shared/core/node/state'
@@ -17,7 +18,9 @@ type Found = Omit<Wait, 'arbiter' | 'recovery'>
 export function waitOf(state: NodeState, now: Instant): Wait | null {
   const found = state.recovery === null ? ofRestart(state, now) : ofRecovery(state, state.recovery, now)
   if (found === null) return null
-  const recovery = state.config.signs === true ? 'signer' : mayFallBack(state) ? 'automatic' : 'operator'
+  const { signs = false } = state.config
+  const isAutomatic = mayFallBack(state) && (!signs || state.recovery !== null || couldFence(state))
+  const recovery = isAutomatic ? 'automatic' : signs ? 'signer' : 'operator'
   return { ...found, arbiter: hasArbiter(state), recovery }
 }
 

@@ -176,8 +176,8 @@ export type NodeInput =
       readonly place: SignPlace
       readonly lock: SignLock | null
     }
-  /** SG4: whether the foreign engine of this node is in step with its chain. */
-  | { readonly kind: 'engine'; readonly ready: boolean }
+  /** SG4: whether the foreign engine of this node is in step with its chain. SG9: whether that chain goes on without this cluster. */
+  | { readonly kind: 'engine'; readonly ready: boolean; readonly goesOn?: boolean }
   /** SP4: the figures of `Speed`, every `measureEveryMs`. */
   | {
       readonly kind: 'measured'

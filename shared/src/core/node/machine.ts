@@ -141,7 +141,7 @@ function handle(step: CurrentStep, input: NodeInput): void {
       signForEngine(step, input)
       return
     case 'engine':
-      noteEngine(step, input.ready)
+      noteEngine(step, input)
       return
     case 'measured':
       noteMeasured(step, input)

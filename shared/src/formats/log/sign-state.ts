@@ -31,6 +31,6 @@ export interface SignLock {
 export interface SignState {
   readonly last: (SignPlace & Pick<SignRequest, 'content' | 'date'>) | null
   readonly lock: SignLock | null
-  /** Nobody knows any more what the cluster has signed. It signs nothing until an operator says what it has signed at most (SG3). */
+  /** The cluster may have signed more than `last`. It signs nothing until an operator (SG3) or the chain (SG9) shows what it has signed at most. */
   readonly lost: boolean
 }

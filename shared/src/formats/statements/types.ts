@@ -148,6 +148,8 @@ export interface Claim {
   readonly recover?: true | undefined
   /** With `restarted`: the cluster signs for a foreign engine, so only an operator lets it recover. */
   readonly signs?: true | undefined
+  /** SG9: a signer that needs no operator, because it can fence its earlier masters and its engine's chain goes on. */
+  readonly fences?: true | undefined
   /** PO4: the newest policy that the claimant has. Missing: it knows no change. */
   readonly policy?: { readonly sequence: number; readonly durability: ClusterPolicy['durability'] } | undefined
   /** SP2: why the claimant may replace a master that runs. Arbiters before 0.4.0 ignore this field and the next. */

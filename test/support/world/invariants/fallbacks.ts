@@ -1,4 +1,4 @@
-/** RG2, RC3: a fallback excuses a contradiction, so it must be the last resort. A cluster that signs for an engine has none, and recovers only on an operator's word. */
+/** RG2, RC3: a fallback excuses a contradiction, so it must be the last resort. A cluster that may sign alone for an engine has none, and recovers only on an operator's word. */
 
 import type { ClusterId, NodeId } from '@baton/shared/base/ids'
 import type { RegistryInput, RegistryStep } from '@baton/shared/core/mastership/registry/messages'
@@ -44,12 +44,13 @@ export class Fallbacks {
     if (before.status !== 'founded' || before.recovery !== null || before.fenced !== null) return
     const { node } = input.claim
     const recovers = write.some((one) => one.kind === 'grant' && one.grant.recovering)
-    if (!recovers || this.#scene.hosts.get(node)!.state.config.signs !== true) return
+    if (!recovers || !maySignAlone(this.#scene.hosts.get(node)!.state)) return
     this.#scene.breach('RG2 a signer recovers only when an operator says so', `${node} is granted as recovering`)
   }
 
-  #objection(host: Host, { config, chain }: NodeState): string | null {
-    if (config.signs === true) return 'but its cluster signs for an engine'
+  #objection(host: Host, state: NodeState): string | null {
+    const { config, chain } = state
+    if (maySignAlone(state)) return 'but its cluster signs for an engine'
     const stillMs = this.#scene.now() - (this.#movedAt.get(host) ?? 0)
     if (stillMs * CLOCK_RATE_MAX < config.election.recoverAfterMs) {
       return `but its chain has stood still for only ${stillMs.toFixed(0)} ms`
@@ -58,4 +59,8 @@ export class Fallbacks {
     const isQuorum = this.#scene.voters.areQuorum(reached, chain.tip.height + 1)
     return isQuorum ? null : `but has links to only ${reached.size - 1} other clusters`
   }
+}
+
+function maySignAlone({ config, guard }: NodeState): boolean {
+  return config.signs === true && guard.policy.durability !== 'required'
 }

@@ -151,11 +151,14 @@ export function isLate(error: unknown): boolean {
  * @throws Error when the node does not answer
  */
 export async function signedBy(url: string, address: string, earliest: number): Promise<SignedChain> {
+  // First, so that the date is of no later block than `height`.
+  const stored = await statusOf(url)
   const { height } = await resultOf(url)
+  const date = stored.height <= height ? stored.date : 0
   for (let at = height; at > Math.max(0, earliest - 1, height - LOOK_BACK); at--) {
-    if ((await commitAt(url, at)).signers.includes(address)) return { height, signed: at }
+    if ((await commitAt(url, at)).signers.includes(address)) return { height, date, signed: at }
   }
-  return { height, signed: 0 }
+  return { height, date, signed: 0 }
 }
 
 /** `signers`: addresses of the validators whose votes are in the commit of this block. @throws Error when the node does not answer */

@@ -67,12 +67,21 @@ export function barToCandidacy(state: ElectionState, why: Suspicion['kind']): st
   // RG9: a barred master stays master until another node can take over. For that it may have to claim again, with or without its log.
   const goesOn = why === 'own' || (why === 'lost' && known.master === config.node)
   if (known.bars.includes(config.node) && !goesOn) return 'this node is barred'
-  if (log.engineBehind === true && why !== 'own') return 'the engine of this node is not in step with its chain'
+  if (log.engineBehind === true && why !== 'own' && !passesLogOn(state, why))
+    return 'the engine of this node is not in step with its chain'
   if (log.lacksModule === true && !goesOn) return 'this node lacks the agreed module of the application'
   if (why === 'lost') return log.lags ? 'this node has not executed the chain yet' : null
   if (!log.complete) return 'the log of this node is not complete'
   if (isRefused(state)) return 'the arbiter refused this node at this version of the registry'
   return null
+}
+
+/** SG4: no ready node has the log of a lost master, and one outside the sync set could get it. This node takes over, in order to hand over. */
+function passesLogOn(state: ElectionState, why: Suspicion['kind']): boolean {
+  if (state.log.signer === undefined || (why !== 'silence' && why !== 'refused')) return false
+  const others = [...state.peers].filter(([node, { linkUp }]) => linkUp && node !== state.own?.node)
+  const standbys = others.filter(([node]) => registry(state)?.syncSet.includes(node))
+  return others.length > standbys.length && !standbys.some(([, { heartbeat }]) => heartbeat?.electable === true)
 }
 
 export function ownCandidate(state: ElectionState): Candidate {

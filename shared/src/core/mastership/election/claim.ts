@@ -57,7 +57,7 @@ export function makeClaim(
   drops: boolean,
 ): Claim {
   const { network, cluster, node, change } = state.config
-  const { durableIndex, restarted } = state.log
+  const { durableIndex, restarted, signer } = state.log
   const token = nextToken(known.token)
   const recover = restarted !== undefined && drops
   return {
@@ -72,7 +72,8 @@ export function makeClaim(
     coming: comingStandby(state, now),
     ...(restarted === undefined ? {} : { restarted: true }),
     ...(recover ? { recover } : {}),
-    ...(restarted?.signs ? { signs: true } : {}),
+    ...(restarted && signer ? { signs: true } : {}),
+    ...(signer === 'fences' ? { fences: true } : {}),
     ...(change === undefined ? {} : { policy: { sequence: change.sequence, durability: change.durability } }),
     ...(restarted === undefined && drops ? againstRunningMaster(state, why, now) : {}),
   }

@@ -29,7 +29,8 @@ export function differs(a: LogStatus, b: LogStatus): boolean {
     a.lacksModule !== b.lacksModule ||
     a.barrierHeld !== b.barrierHeld ||
     a.cannotHoldSince !== b.cannotHoldSince ||
-    a.restarted?.signs !== b.restarted?.signs ||
+    a.restarted !== b.restarted ||
+    a.signer !== b.signer ||
     a.resumed !== b.resumed ||
     a.nodes !== b.nodes ||
     a.placement !== b.placement ||

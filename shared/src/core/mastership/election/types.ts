@@ -81,8 +81,10 @@ export interface LogStatus {
   readonly barrierHeld?: true
   /** On a master: since when entries cannot be held; null while they can. */
   readonly cannotHoldSince: Instant | null
-  /** RG2: set until this process is current. `signs`: its cluster signs for a foreign engine. */
-  readonly restarted?: { readonly signs: boolean }
+  /** RG2: set until this process is current. */
+  readonly restarted?: true
+  /** The cluster signs for a foreign engine. `fences`: it could recover with no operator (SG9). */
+  readonly signer?: 'waits' | 'fences'
   /** RG2: this master acts under the token of an earlier process, and so needs every node. */
   readonly resumed?: true
   /** RG2: the nodes whose logs this master has waited for since `cannotHoldSince`; missing if there is none. */

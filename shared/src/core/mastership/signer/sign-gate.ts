@@ -27,6 +27,8 @@ export interface SignedUpTo {
 /** What the engine's chain shows of a validator. */
 export interface SignedChain {
   readonly height: number
+  /** Of that block or an earlier one, in Unix ms. */
+  readonly date: number
   /** The highest of the last heights whose commit has its vote; 0 for none. */
   readonly signed: number
 }
@@ -37,6 +39,8 @@ export type SignObjection =
   /** The log has not recorded the place from an operator's order, or from the earlier signer's file. */
   | { readonly kind: 'not-recorded'; readonly why: string }
   | { readonly kind: 'log-lost' }
+  /** SG9: the log is lost, and the cluster waits for its nodes, or for this block of the chain. */
+  | { readonly kind: 'abstains'; readonly until: number | null }
   /** `isFirst`: the cluster knows of no signature at all. */
   | { readonly kind: 'signed-elsewhere'; readonly height: number; readonly isFirst: boolean }
 
@@ -45,6 +49,8 @@ export interface SignerView {
   readonly signState: () => SignState
   /** This node is the standby of a dead master. */
   readonly isTakingOver: () => boolean
+  /** SG9: whether no earlier master can get a further signature; null if the cluster may sign alone, so that no node can know. */
+  readonly hasFenced: () => boolean | null
   /** Why the engine is not in step with its chain; null when it is. */
   readonly behind: () => string | null
   /** May throw. */
@@ -70,6 +76,15 @@ export type SignTask =
 
 export type SignWork<Result> = Generator<SignTask, Result, unknown>
 
+/** SG9: when a master has first found its predecessors fenced, and the last block that its engine had afterwards. */
+interface Fence {
+  seen: { readonly at: number; readonly height: number } | null
+  /** Another mastership has begun, and needs a fence of its own. */
+  isOver?: true
+}
+
+/** The block after the last one may be signed already. One more shows that the engine is not just catching up. */
+const BLOCKS_AFTER_FENCE = 2
 const TAKEOVER_LOOK_MS = 10
 const REMEDY = 'stop every other signer of this validator, then run baton cometbft confirm-fenced'
 
@@ -80,6 +95,7 @@ export class SignGate {
   #isMaster = false
   #isPastKnown = false
   #objection: SignObjection | null = null
+  #fence: Fence = { seen: null }
 
   constructor(view: SignerView) {
     this.#view = view
@@ -90,9 +106,10 @@ export class SignGate {
     return this.#objection
   }
 
-  /** Only an order of an operator ends the objection. */
+  /** While the chain stands, only an order of an operator ends the objection. */
   get needsOperator(): boolean {
-    return this.#objection?.kind === 'log-lost' || this.#objection?.kind === 'signed-elsewhere'
+    const kind = this.#objection?.kind
+    return kind === 'log-lost' || kind === 'abstains' || kind === 'signed-elsewhere'
   }
 
   /** A new master looks into the chain again: its log may be from an old disk. */
@@ -101,6 +118,8 @@ export class SignGate {
     this.#isMaster = true
     this.#isPastKnown = false
     this.#objection = null
+    this.#fence.isOver = true
+    this.#fence = { seen: null }
   }
 
   mastershipEnded(): void {
@@ -134,7 +153,7 @@ export class SignGate {
     const mastership = this.#masterships
     let objection: SignObjection | null
     try {
-      objection = yield* findObjection(this.#view)
+      objection = yield* findObjection(this.#view, this.#fence)
     } catch (error) {
       objection = { kind: 'unreadable', why: (error as Error).message }
     }
@@ -155,6 +174,10 @@ export function describeObjection(objection: SignObjection): string {
       return objection.why
     case 'log-lost':
       return `the cluster has lost the log of what it signed: ${REMEDY}`
+    case 'abstains': {
+      const end = objection.until === null ? 'all nodes but one follow this master' : `block ${objection.until}`
+      return `a lost master may have signed more than the log has, so the cluster abstains until ${end}. If the chain has stalled: ${REMEDY} --signed-up-to HEIGHT/ROUND`
+    }
     case 'signed-elsewhere': {
       const remedy = objection.isFirst ? `run baton cometbft adopt, or ${REMEDY}` : REMEDY
       return `the validator has signed height ${objection.height} without this cluster: ${remedy}`
@@ -162,13 +185,13 @@ export function describeObjection(objection: SignObjection): string {
   }
 }
 
-function* findObjection(view: SignerView): SignWork<SignObjection | null> {
+function* findObjection(view: SignerView, fence: Fence): SignWork<SignObjection | null> {
   const behind = view.behind()
   if (behind !== null) return { kind: 'engine-behind', why: behind }
   const unapplied = yield* applyOrder(view)
   if (unapplied !== null) return unapplied
   const { last, lost } = view.signState()
-  if (lost) return { kind: 'log-lost' }
+  if (lost) return yield* outwait(view, fence)
   const inFile = last === null ? view.signedInFile() : null
   const unrecorded = inFile === null ? null : yield* record(inFile)
   if (unrecorded !== null) return unrecorded
@@ -177,15 +200,31 @@ function* findObjection(view: SignerView): SignWork<SignObjection | null> {
   return { kind: 'signed-elsewhere', height: signed, isFirst: last === null && inFile === null }
 }
 
+/** SG9: ends the loss when the chain has passed every height that can have been signed before the fence. */
+function* outwait(view: SignerView, fence: Fence): SignWork<SignObjection | null> {
+  const hasFenced = view.hasFenced()
+  // A cluster that has never signed may stand beside a validator that it has not adopted.
+  if (hasFenced === null || view.signState().last === null) return { kind: 'log-lost' }
+  if (fence.seen === null && !hasFenced) return { kind: 'abstains', until: null }
+  const at = view.wallClock()
+  const { height, date, signed } = yield* readChain()
+  fence.seen ??= { at, height }
+  const until = Math.max(fence.seen.height + BLOCKS_AFTER_FENCE, lastHeight(view) + 1)
+  if (fence.isOver || height < until || !(date > fence.seen.at))
+    return { kind: 'abstains', until: Math.max(until, height + 1) }
+  if (signed >= until) return { kind: 'signed-elsewhere', height: signed, isFirst: false }
+  return yield* record({ height, round: LAST_ROUND, step: 'precommit' })
+}
+
 function* applyOrder(view: SignerView): SignWork<SignObjection | null> {
   const order = view.order()
   if (order === null) return null
   const isOutdated = order.place === null && Math.abs(view.wallClock() - order.at) > FENCED_FOR_MS
   if (!isOutdated) {
-    const { last } = view.signState()
+    const { last, lost } = view.signState()
     const place = order.place ?? { height: (yield* readChain()).height + 1, round: LAST_ROUND, step: 'precommit' }
     // A node that is killed before it deletes the order finds it again when the cluster has signed more.
-    const isOld = last !== null && comparePlaces(place, last) <= 0
+    const isOld = !lost && last !== null && comparePlaces(place, last) <= 0
     const unrecorded = isOld ? null : yield* record(place)
     if (unrecorded !== null) return unrecorded
   }

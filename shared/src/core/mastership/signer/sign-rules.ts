@@ -11,7 +11,6 @@ import {
 } from '../../../formats/log/sign-state.ts'
 
 export const NOTHING_SIGNED: SignState = { last: null, lock: null, lost: false }
-export const SIGNATURES_LOST: SignState = { last: null, lock: null, lost: true }
 
 export type SignDecision =
   /** To be signed when `state` is held. */

@@ -1,6 +1,6 @@
 /** SG1: what this cluster signs for a foreign engine. The entry of a signature is held before the signature leaves (GU2). */
 import type { LogIndex } from '../../../base/ids.ts'
-import { comparePlaces, SIGNATURES_LOST, signRules } from '../../mastership/signer/sign-rules.ts'
+import { comparePlaces, signRules } from '../../mastership/signer/sign-rules.ts'
 import type { CurrentStep } from '../current-step.ts'
 import type { NodeInput } from '../io.ts'
 import { isLeading } from '../state.ts'
@@ -31,11 +31,12 @@ export function signedBefore(
   step: CurrentStep,
   { request, place, lock }: Extract<NodeInput, { kind: 'signedBefore' }>,
 ): void {
-  const { last } = signStateOf(step.state)
+  const known = signStateOf(step.state)
+  const later = known.last !== null && comparePlaces(place, known.last) <= 0 ? known.last : null
   if (!isLeading(step.state)) refuse(step, request, 'this node is not master')
-  else if (last !== null && comparePlaces(place, last) <= 0) refuse(step, request, 'the cluster has signed more since')
+  else if (later !== null && !known.lost) refuse(step, request, 'the cluster has signed more since')
   else {
-    const state = { last: { ...place, ...UNKNOWN }, lock, lost: false }
+    const state = { last: later ?? { ...place, ...UNKNOWN }, lock: lock ?? known.lock, lost: false }
     writeEntry(step, { kind: 'signature', state }, { kind: 'signature', request, date: UNKNOWN.date })
   }
 }
@@ -46,7 +47,8 @@ function refuse(step: CurrentStep, request: number, why: string): void {
 
 /** RG6: the log of a recovering master may lack signatures of its predecessors. */
 export function loseSignatures(step: CurrentStep): void {
-  if (step.state.config.signs === true) writeEntry(step, { kind: 'signature', state: SIGNATURES_LOST }, null)
+  const state = { ...signStateOf(step.state), lost: true }
+  if (step.state.config.signs === true) writeEntry(step, { kind: 'signature', state }, null)
 }
 
 /** GU6: writes the newest signature again before heights above it are compacted, so that an idle engine does not hold up compaction. */

@@ -25,6 +25,7 @@ export function offerCandidates(step: CurrentStep): void {
  * waits (EL8). None without a session: if a node died after its addition was requested but before the answer, the cluster
  * would stall (RG4). A master that stalls anyway asks through other nodes (RG12).
  *
+ * SG4: a signer takes any other node as a last choice. Holding the log needs no engine, and engines often fail together.
  * SP2: a master that cannot do its job wants its successor as a standby: the node that the directory has chosen, or else the fittest.
  * SP4: severely slow nodes come last, and a slow master wants a standby to which it can give way.
  * Otherwise nodes at another site than the master's come first, so that the loss of one site never takes both. Of these, nodes that are not slow come
@@ -40,11 +41,13 @@ function additionCandidates(state: NodeState, now: Instant): readonly NodeId[] {
   const chosen = view.switchover?.forced === true ? view.switchover.to : null
   const needsFitter = isUnfit(state.peers.told.fitness)
   const isSlow = lastingSlowness(state, election.config.node) !== null
+  const isElectable = (node: NodeId) => election.peers.get(node)?.heartbeat?.electable === true
   const rank = (node: NodeId): readonly number[] => {
     const registered = arbiterNodes.get(node)
     const away = home !== null && registered?.site !== home
     const slow = lastingSlowness(state, node)
     return [
+      isElectable(node) ? 0 : 1,
       node === chosen ? 0 : 1,
       needsFitter ? -FITNESS.indexOf(saidBy(state, node).fitness) : 0,
       slow?.isSevere === true ? 1 : 0,
@@ -62,7 +65,7 @@ function additionCandidates(state: NodeState, now: Instant): readonly NodeId[] {
       if (registered === undefined || registered.noFailover || view.bars.includes(node)) return false
       if (election.revoked.has(node)) return false
       if (!stallsAlone(state) && node !== chosen && waits(state.log.backOffs, node, now)) return false
-      return peer.linkUp && peer.heartbeat?.electable === true
+      return peer.linkUp && (isElectable(node) || (state.config.signs === true && peer.heartbeat !== null))
     })
     .map(([node]) => node)
     .sort((a, b) => compareRanks(rank(a), rank(b)) || (a < b ? -1 : 1))

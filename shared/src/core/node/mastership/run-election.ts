@@ -12,12 +12,14 @@ import type { LogStatus } from '../../mastership/election/types.ts'
 import { cannotHoldSince, holdsBarrier } from '../../mastership/guard/held.ts'
 import { durableIndex } from '../../mastership/guard/state.ts'
 import { type CurrentStep, sendTo } from '../current-step.ts'
+import type { NodeInput } from '../io.ts'
 import { markResync } from '../log/resync.ts'
 import { followMaster } from '../log/send-log-transfer.ts'
 import { lagsBehind } from '../peers/chain-elsewhere.ts'
 import { isClaiming } from '../peers/claimants.ts'
 import { reportedLinks } from '../peers/fitness.ts'
 import { wantCurrentHeight } from '../peers/masters.ts'
+import { couldFence } from '../recovery/fence.ts'
 import { knowsMoreNodes } from '../restart/known-nodes.ts'
 import { runRestart } from '../restart/machine.ts'
 import { lackedLogs } from '../restart/master.ts'
@@ -64,8 +66,9 @@ export function tellLogStatus(step: CurrentStep): void {
   if (differs(log, step.state.election.log)) runElection(step, { kind: 'logStatus', log })
 }
 
-export function noteEngine(step: CurrentStep, engineReady: boolean): void {
-  step.state = { ...step.state, mastership: { engineReady } }
+export function noteEngine(step: CurrentStep, { ready, goesOn }: Extract<NodeInput, { kind: 'engine' }>): void {
+  const mastership = { engineReady: ready, chainGoesOn: goesOn === true }
+  step.state = { ...step.state, mastership }
 }
 
 function logStatus({ state, context }: CurrentStep): LogStatus {
@@ -80,7 +83,8 @@ function logStatus({ state, context }: CurrentStep): LogStatus {
     ...(lackedModule(state.chain, context) === null ? {} : { lacksModule: true }),
     ...(holdsBarrier(state.guard) ? { barrierHeld: true } : {}),
     cannotHoldSince: cannotHoldSince(state.guard),
-    ...(isCurrent(state) ? {} : { restarted: { signs: state.config.signs === true } }),
+    ...(isCurrent(state) ? {} : { restarted: true }),
+    ...(state.config.signs === true ? { signer: couldFence(state) ? 'fences' : 'waits' } : {}),
     ...('required' in role && role.required.everyNode ? { resumed: true } : {}),
     ...(lacks.length === 0 ? {} : { lacks }),
     nodes: state.restart.nodes,

@@ -2,4 +2,6 @@
 export interface MastershipState {
   /** SG4: the foreign engine of this node is in step with its chain. True without such an engine. */
   readonly engineReady: boolean
+  /** SG9: the chain of that engine goes on without the votes of this cluster. */
+  readonly chainGoesOn?: boolean
 }

@@ -10,6 +10,7 @@ import { policyIn } from '../policies.ts'
 import { decidedElsewhere } from '../results/results.ts'
 import { type NodeState, tipHeight } from '../state.ts'
 import { bindingActs, isLogged, logsRead } from './binding-acts.ts'
+import { neverSignsAlone } from './fence.ts'
 import type { Recovery } from './types.ts'
 
 /** Null while the recovery lasts. */
@@ -77,9 +78,11 @@ function witnessedLog(state: NodeState, now: Instant): TransferMark | null {
   return lacksNone ? heldLog(state) : null
 }
 
-/** Whether the cluster may end a recovery with some logs missing. A validator of a foreign engine pays for a second signature. */
-export function mayFallBack({ config }: NodeState): boolean {
-  return config.signs !== true && policyIn(config, config.election.cluster)?.recovery === 'automatic'
+/** Whether the cluster may end a recovery with some logs missing. A signer that cannot fence (SG9) has an operator at hand anyway. */
+export function mayFallBack(state: NodeState): boolean {
+  const { config } = state
+  if (config.signs === true && !neverSignsAlone(state)) return false
+  return policyIn(config, config.election.cluster)?.recovery === 'automatic'
 }
 
 /** Whether the time for the fallback runs: a log is at hand, and this master would see it if the chain went on. */

@@ -12,6 +12,8 @@ import { permissionsInForce } from './permissions.ts'
 export interface Claimant {
   readonly node: NodeId
   readonly whole: boolean
+  /** SG9: all nodes but one are with it. Then no master can act, and other clusters need not say so. */
+  readonly fences?: boolean
 }
 
 /** Why the cluster may not be recovered yet, by `claimant` or, if that is null, by any node. Null: it may. */
@@ -29,6 +31,7 @@ export function recoveryRefusal(
   if (ageMs < recoverAfterMs) {
     return notYet(`the authority started ${Math.round(ageMs)} ms ago`, recoverAfterMs - ageMs)
   }
+  if (claimant?.fences === true) return lifeRefusal(registry, hearing, context, claimant)
   return lifeRefusal(registry, hearing, context, claimant) ?? foreignRefusal(registry, hearing, context.now)
 }
 

@@ -31,6 +31,7 @@ export function restartRefusal(
   })
   const waits = (why: string) => refusal('NOT_ELECTABLE', `${claim.node} has restarted, and ${why}`, policy.masterTtlMs)
   if (heir !== undefined) return waits(`${heir} can take over without a recovery`)
-  if (fenced !== null || (policy.recovery === 'automatic' && claim.signs !== true)) return null
+  const needsWord = policy.recovery === 'operator' || (claim.signs === true && claim.fences !== true)
+  if (fenced !== null || !needsWord) return null
   return waits('waits for the rest of the sync set, or for an operator to confirm that those hosts are fenced')
 }

@@ -66,9 +66,9 @@ function judgeCase(
   context: RegistryContext,
 ): Grounds | Refusal {
   if (claim.evidence.kind === 'lost') {
-    const claimant = { node: claim.node, whole: hasWholeLog(registry, hearing, claim) }
+    const claimant = { node: claim.node, whole: hasWholeLog(registry, hearing, claim), fences: claim.fences === true }
     const silent = claimant.whole ? 'no node of the sync set' : 'no node with a complete log'
-    const why = `${silent} and no vote of the cluster was heard for recoverAfter`
+    const why = `${silent}${claimant.fences ? '' : ' and no vote of the cluster'} was heard for recoverAfter`
     return recoveryRefusal(registry, hearing, context, claimant) ?? { recovering: true, why }
   }
   const recovering = needsRecovery(registry, hearing, claim)
