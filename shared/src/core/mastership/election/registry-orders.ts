@@ -1,16 +1,24 @@
 /** What a node does when the registry asks for it: a master resigns on an order (RG9), and a standby carries out a planned switch. */
 
 import { sameToken } from '../../../base/ids.ts'
+import { isUnfit } from '../placement/single-move.ts'
 import { successor } from './candidates.ts'
 import type { CurrentStep } from './current-step.ts'
 import { registry, viewToken } from './known.ts'
 import { startResigning } from './resignation.ts'
 import type { ElectionState } from './types.ts'
 
-/** RG9: the active order against the current master, as far as this node knows; the oldest of several. */
+/**
+ * RG9: the active order against the current master, as far as this node knows; the oldest of several. An order for missed votes bars no node. An
+ * unfit node (SP2) does not act on it, or the nodes of a member that is cut off would replace each other for good.
+ */
 export function activeOrder(state: ElectionState): string | null {
   const known = registry(state)
-  return known?.orders.find(({ node }) => node === known.master)?.id ?? null
+  const order = known?.orders.find(({ node }) => node === known.master)
+  if (known === null || order === undefined) return null
+  const fitness = state.log.placement?.own.fitness
+  const gainsNothing = order.cause === 'threshold' && !known.bars.includes(known.master) && fitness && isUnfit(fitness)
+  return gainsNothing ? null : order.id
 }
 
 /**

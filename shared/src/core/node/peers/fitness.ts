@@ -102,6 +102,10 @@ function measureAbility(state: NodeState, now: Instant): Ability {
   const { guard, election, log } = state
   if (!isLeading(state) || guard.role.kind !== 'leading' || state.recovery !== null || lacksSecond(state, now))
     return 'no'
+  // RG5: an open link does not show that the second node gets entries.
+  const { followers, barrier } = guard.role
+  const hasSecond = [...followers.values()].some(({ acked }) => acked.index >= barrier)
+  if (guard.policy.durability === 'required' && !hasSecond) return 'no'
   const { answeredAt, wasStalled } = election.authority
   const isBacked = !wasStalled && answeredAt !== null && now - answeredAt < election.config.suspectAfterMs
   if (isBacked || !guard.role.required.syncSet.some((node) => isUnheard(election, node, now))) {
