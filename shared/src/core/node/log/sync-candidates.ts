@@ -71,10 +71,11 @@ function additionCandidates(state: NodeState, now: Instant): readonly NodeId[] {
     .sort((a, b) => compareRanks(rank(a), rank(b)) || (a < b ? -1 : 1))
 }
 
-/** RG5: a master that can complete nothing alone does not wait before it adds a node again. */
+/** RG5: a master that has no standby, or only silent ones, can complete nothing. It does not wait before it adds a node again. */
 function stallsAlone({ guard }: NodeState): boolean {
   const { role, policy } = guard
-  return policy.durability === 'required' && role.kind === 'leading' && role.required.syncSet.length === 1
+  if (policy.durability !== 'required' || role.kind !== 'leading') return false
+  return role.required.syncSet.every((node) => node === policy.self || role.silent.includes(node))
 }
 
 function compareRanks(a: readonly number[], b: readonly number[]): number {
