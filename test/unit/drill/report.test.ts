@@ -4,10 +4,13 @@ import { generateKeyPair, type KeyPair } from '@baton/shared/base/crypto/keys'
 import fc from 'fast-check'
 import { expect, test } from 'vitest'
 import type { Evidence } from '../../../node-runtime/src/operator/drill/format.ts'
+import { en } from '../../../node-runtime/src/operator/drill/report/en.ts'
 import { findingsOf } from '../../../node-runtime/src/operator/drill/report/findings.ts'
+import { pageOf } from '../../../node-runtime/src/operator/drill/report/page.ts'
 import { reportFiles, reportOf, verifyReport } from '../../../node-runtime/src/operator/drill/report/report.ts'
 import { type Report, signedJson, signedPage } from '../../../node-runtime/src/operator/drill/report/signed-file.ts'
 import { describeProven, describeReport } from '../../../node-runtime/src/operator/drill/report/terminal.ts'
+import { zh } from '../../../node-runtime/src/operator/drill/report/zh.ts'
 import { times } from '../../checks/long.ts'
 import { seedOr } from '../../checks/seed.ts'
 import { fieldChanges, someOf } from '../../support/field-changes.ts'
@@ -93,9 +96,10 @@ test.each<[string, Change]>([
 })
 
 /** As the signer does it: with the findings derived anew. */
-async function signedAnew(evidence: Evidence) {
+async function signedAnew(evidence: Evidence, form: 'data' | 'page' = 'data') {
   const derived = await reportOf(evidence, trusted).catch(() => ({ ...evidence, findings: report.findings }))
-  return verifyReport(toUtf8(await signedJson(derived, pair)), trusted)
+  const signing = form === 'data' ? signedJson(derived, pair) : signedPage(pageOf(report, en, zh), derived, pair)
+  return verifyReport(toUtf8(await signing), trusted)
 }
 
 const YEAR_MS = 365 * 86_400_000
@@ -129,19 +133,25 @@ test.each<[string, Change, string]>([
   await expect(signedAnew(changed(change))).rejects.toThrow(why)
 })
 
-test('[DR6] no field changes what is printed as proven; a proof that is dropped shows', {
-  timeout: 600_000,
-}, async () => {
-  const { findings: _, ...evidence } = report
-  const facts = describeProven(report, proven)
-  for (const { name, apply } of someOf(fieldChanges(evidence), 40)) {
-    const found = await signedAnew(apply()).catch((error: unknown) => void expect(error, name).toMatchObject(INVALID))
-    if (found === undefined) continue
-    const printed = describeProven(found.report, found.proven)
-    if (/proofs\.(away|after|record)$/.test(name)) expect(printed.join(), name).toMatch(/no proof|unknown number/)
-    else expect(printed, name).toEqual(facts)
-  }
-})
+test.each(['data', 'page'] as const)(
+  '[DR6] no field of the %s changes what is printed as proven; a proof that is dropped shows',
+  {
+    timeout: 600_000,
+  },
+  async (form) => {
+    const { findings: _, ...evidence } = report
+    const facts = describeProven(report, proven)
+    for (const { name, apply } of someOf(fieldChanges(evidence), 40)) {
+      const found = await signedAnew(apply(), form).catch(
+        (error: unknown) => void expect(error, name).toMatchObject(INVALID),
+      )
+      if (found === undefined) continue
+      const printed = describeProven(found.report, found.proven)
+      if (/proofs\.(away|after|record)$/.test(name)) expect(printed.join(), name).toMatch(/no proof|unknown number/)
+      else expect(printed, name).toEqual(facts)
+    }
+  },
+)
 
 test('[DR6] a page whose text differs from its data is refused; that of another version is marked', async () => {
   const page = toUtf8(await signedPage('<html><h2>Passed, with all sites lost</h2>', report, pair))
@@ -167,6 +177,14 @@ test.each<[string, Change]>([
   ['no-crash', ({ plan }) => (plan.crash = { nodes: [], stop: '', start: '' })],
 ])('[DR6] a drill has failed by the deviation %s', (code, change) => {
   expect(findingsOf(changed(change), proven)).toMatchObject({ verdict: 'failed', deviations: [{ code }] })
+})
+
+test('[DR6] a drill whose last block proves the standby as master has failed, although the signer calls the network whole', () => {
+  const clusters = proven.clusters.map((one) => ({ ...one, after: one.away }))
+  expect(findingsOf(report, { ...proven, clusters })).toMatchObject({
+    verdict: 'failed',
+    deviations: [{ code: 'not-back', names: ['c1'] }],
+  })
 })
 
 test('[DR6] a grant with evidence of an unknown form has no cause', () => {

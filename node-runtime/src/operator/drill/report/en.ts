@@ -42,6 +42,7 @@ const deviations: Readonly<Record<Deviation, (names: string) => string>> = {
   unanswered: (names) => `The last probe of ${names} was not acknowledged.`,
   unproven: (names) => `No node has proven that the probes of ${names} are in the chain.`,
   'move-unproven': (names) => `No block proves that ${names} ran with another master.`,
+  'not-back': (names) => `The last block of the drill proves that the master of ${names} was not back at its site.`,
   'no-crash': (names) => `The master of ${names} has handed over, so the stop command has caused no crash.`,
   'no-result': (names) => `There is no result hash of ${names}.`,
   'events-broken': (names) => `The hashes of the events of ${names} do not form a chain.`,

@@ -103,6 +103,9 @@ function deviationsOf({ plan, steps, records, results }: Evidence, clusters: rea
     'move-unproven': where(
       ({ before: { master }, away }, at) => moved(at) && master !== null && (away?.master ?? master) === master,
     ),
+    'not-back': where(({ after }, at) =>
+      plan.nodes.some(({ node, site }) => node === after?.master && site !== plan.parts[at]!.home.site),
+    ),
     'no-crash': where(
       ({ cause }, at) => plan.crash !== null && moved(at) && (cause === 'resigned' || cause === 'planned'),
     ),

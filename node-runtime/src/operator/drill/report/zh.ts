@@ -39,6 +39,7 @@ export const zh: Texts = {
     unanswered: (names) => `${names} 的最后一笔探测交易未获确认。`,
     unproven: (names) => `没有节点证明 ${names} 的探测交易在链上。`,
     'move-unproven': (names) => `没有区块证明 ${names} 曾以其他主节点运行。`,
+    'not-back': (names) => `演练的最后一个区块证明 ${names} 的主节点没有回到原站点。`,
     'no-crash': (names) => `${names} 的主节点主动交接，停机命令并未造成宕机。`,
     'no-result': (names) => `缺少 ${names} 的结果哈希。`,
     'events-broken': (names) => `${names} 的事件哈希不构成哈希链。`,
