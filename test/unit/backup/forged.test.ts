@@ -1,5 +1,16 @@
 /** The holder of a folder changes it, and computes all hashes anew that no member has signed. */
-import { cpSync, globSync, mkdirSync, mkdtempSync, readFileSync, rmSync, statSync, writeFileSync } from 'node:fs'
+import { execFileSync } from 'node:child_process'
+import {
+  cpSync,
+  globSync,
+  mkdirSync,
+  mkdtempSync,
+  readFileSync,
+  rmSync,
+  statSync,
+  truncateSync,
+  writeFileSync,
+} from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { DatabaseSync } from 'node:sqlite'
@@ -7,6 +18,7 @@ import { isDeepStrictEqual } from 'node:util'
 import { encodeCanonical } from '@baton/shared/base/codec/cbor'
 import { sha256 } from '@baton/shared/base/crypto/hash-node'
 import type { Height } from '@baton/shared/base/ids'
+import { READ_LIMITS } from '@baton/shared/base/read-limits'
 import { resultHash } from '@baton/shared/core/chain/chain'
 import { changeState, createStateTree, DEFAULT_BUCKETS, stateRoot } from '@baton/shared/core/chain/state/state-tree'
 import { readResultParts, readRoots, writeRoots } from '@baton/shared/core/chain/state/stored-chain'
@@ -125,6 +137,19 @@ test.each([
   },
 )
 
+test('[BK8] a next header proves nothing if the holder has put its own result into it', async () => {
+  const folder = await forged(folders.running, (database) => {
+    const result = () => Buffer.from(chainTables(database).block(4 as Height)!.result, 'hex')
+    const header = Buffer.from(database.prepare('SELECT header FROM next_header').get()!.header as Uint8Array)
+    const at = header.indexOf(result())
+    expect(at).toBeGreaterThan(0)
+    raiseBalance(database)
+    result().copy(header, at)
+    database.prepare('UPDATE next_header SET header = ?').run(header)
+  })
+  await expect(verify(folder)).rejects.toThrow('not what the execution')
+})
+
 test('[BK8] the state of the block before does not pass for that of a block with a transaction', async () => {
   const undone = await forged(folders.stopped, (database) => {
     const chain = chainTables(database)
@@ -194,6 +219,21 @@ test('[BK7] a crashed folder without its redo file is neither valid nor copied, 
   for (const end of ['wal', 'shm']) rmSync(join(folder, `node.db-${end}`))
   await expect(verify(folder)).rejects.toMatchObject(incomplete)
 })
+
+test.each(['backup.json', NOTICES_FILE, 'node.db-redo', `applications/${'a'.repeat(64)}.mjs`])(
+  '[LM10] a folder is refused unread if %s is a pipe, or very long',
+  async (name) => {
+    const folder = copyOf(folders.idle)
+    const file = join(folder, name)
+    mkdirSync(join(folder, 'applications'), { recursive: true })
+    writeFileSync(file, '')
+    truncateSync(file, READ_LIMITS.textFileBytes + 1)
+    await expect(verify(folder)).rejects.toThrow(`${file} cannot be read: it has more than`)
+    rmSync(file)
+    execFileSync('mkfifo', [file])
+    await expect(verify(folder)).rejects.toThrow(`${file} cannot be read: it is not a file`)
+  },
+)
 
 const TABLES = ['blocks', 'transactions', 'state', 'buckets', 'next_header']
 

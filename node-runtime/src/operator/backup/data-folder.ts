@@ -16,6 +16,7 @@ import { DatabaseSync } from 'node:sqlite'
 import { setTimeout as sleep } from 'node:timers/promises'
 import { BatonError } from '@baton/shared/base/errors'
 import type { Height } from '@baton/shared/base/ids'
+import { READ_LIMITS } from '@baton/shared/base/read-limits'
 import { installedIn, pathOfModule } from '../../daemon/chain/application/module-folder.ts'
 import { ENGINE_NODES_FILE } from '../../daemon/engines/engine-nodes.ts'
 import { type CopyProgress, copyClosedDatabase, copyOpenDatabase } from '../../daemon/store/copy-database.ts'
@@ -33,6 +34,7 @@ import { isFolderLocked, LOCK_FILE } from '../../platform/files/folder-lock.ts'
 import { NOTICES_FILE } from '../../setup/config/stored-notices.ts'
 import { needsNextHeader } from './check-tip.ts'
 
+export const MANIFEST_FILE = 'backup.json'
 const DATABASES = [DATABASE_FILE, SEAT_FILE]
 /** Copied after the databases, so they have all that the blocks need. */
 const SMALL_FILES = [NOTICES_FILE, 'node.certificate.jws', ENGINE_NODES_FILE]
@@ -53,12 +55,17 @@ const REDO_READS_MAX = 100
 const NEXT_HEADER_MS = 12_000
 const LOOK_MS = 200
 
-/** @throws BatonError CONFIG_UNREADABLE */
+/** LM10: the folder may be another party's. A pipe or a device in it could be silent, or endless. @throws BatonError CONFIG_UNREADABLE */
 export function requireReadable(folder: string): void {
-  for (const name of [...COPIED_FILES, ...JOURNALS]) {
+  const readWhole = [...SMALL_FILES, REDO_FILE, MANIFEST_FILE, ...installedIn(folder).map(pathOfModule)]
+  for (const name of new Set([...DATABASES, ...JOURNALS, ...readWhole])) {
     const file = join(folder, name)
     try {
       accessSync(file, constants.R_OK)
+      const stats = statSync(file)
+      if (!stats.isFile()) throw new Error('it is not a file')
+      if (stats.size > READ_LIMITS.textFileBytes && readWhole.includes(name))
+        throw new Error(`it has more than ${READ_LIMITS.textFileBytes} bytes`)
     } catch (cause) {
       if ((cause as NodeJS.ErrnoException).code === 'ENOENT' && name !== DATABASE_FILE) continue
       throw new BatonError('CONFIG_UNREADABLE', `${file} cannot be read: ${reasonOf(cause)}`, {

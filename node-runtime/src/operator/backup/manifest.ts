@@ -10,9 +10,8 @@ import { z } from 'zod'
 import { installedIn, pathOfModule } from '../../daemon/chain/application/module-folder.ts'
 import { LOCK_FILE } from '../../platform/files/folder-lock.ts'
 import { damage } from './damage.ts'
-import { COPIED_FILES } from './data-folder.ts'
+import { COPIED_FILES, MANIFEST_FILE } from './data-folder.ts'
 
-export const MANIFEST_FILE = 'backup.json'
 const FORMAT = 'baton-backup/1'
 const MANIFEST_BYTES_MAX = 1024 * 1024
 

@@ -29,8 +29,8 @@ import { type CheckedBlocks, checkBlocks } from './check-blocks.ts'
 import { type CheckedState, checkState } from './check-state.ts'
 import { checkTip, type StateProof } from './check-tip.ts'
 import { asDamage, damage } from './damage.ts'
-import { copyDataFolder, hasJournal, requireReadable, whileUnchanged } from './data-folder.ts'
-import { checkFiles, MANIFEST_FILE, type Manifest, readManifest } from './manifest.ts'
+import { copyDataFolder, hasJournal, MANIFEST_FILE, requireReadable, whileUnchanged } from './data-folder.ts'
+import { checkFiles, type Manifest, readManifest } from './manifest.ts'
 
 export type Stage = 'copy' | 'blocks' | 'state' | 'database' | 'execution' | 'checksums'
 
