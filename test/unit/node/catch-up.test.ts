@@ -1,6 +1,7 @@
 import type { Height, Instant, LogIndex, NodeId } from '@baton/shared/base/ids'
 import { beginStep } from '@baton/shared/core/node/current-step'
 import { forgetAfter } from '@baton/shared/core/node/log/interpret'
+import { logFetched } from '@baton/shared/core/node/log/promotion'
 import { nodeStep } from '@baton/shared/core/node/machine'
 import type { NodeState } from '@baton/shared/core/node/state'
 import type { Blocks } from '@baton/shared/formats/peer-messages'
@@ -115,6 +116,26 @@ test('[GU5] peers that lack a block are asked again after a while, not in a busy
   expect(step.timers).toContainEqual({ name: 'blocks', after: 50 })
   const again = nodeStep(step.state, { kind: 'timer', name: 'blocks' }, contextOf(world, host))
   expect(again.send).toMatchObject([{ kind: 'peer', to: peer, message: { t: 'getBlocks', from: 1, to: 10 } }])
+})
+
+test.each(['bytes', 'certificate'] as const)('[HI3] a master does not log a stored block with damaged %s', (part) => {
+  const world = settledWorld()
+  submitsUntilAcknowledged(world, 3)
+  const host = world.host('c1-n1')
+  const { store, state } = host
+  const { height } = state.chain.tip
+  const whole = store.block(height)!
+  function logged(stored: typeof whole) {
+    const chain = Object.create(store, { block: { value: () => stored } })
+    const lacking = { ...state, log: { ...state.log, executedAt: state.log.executedAt.slice(0, -1) } }
+    const step = beginStep(lacking, { ...contextOf(world, host), chain })
+    logFetched(step)
+    return step.state.log.executedAt.at(-1)?.height
+  }
+  expect(logged(whole)).toBe(height)
+  expect(() => logged({ ...whole, [part]: whole[part].subarray(0, -1) })).toThrow(
+    expect.objectContaining({ code: 'STORAGE_DAMAGED', details: { height } }),
+  )
 })
 
 test('[GU3 GU6] the log is not compacted up to a decision that was truncated', () => {

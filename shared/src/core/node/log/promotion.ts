@@ -1,8 +1,8 @@
 /** What the log needs when this node becomes master, ends its recovery, or steps down. */
 
-import { assert } from '../../../base/assert.ts'
 import type { Height, LogIndex, Token } from '../../../base/ids.ts'
 import { LIMITS } from '../../../base/limits.ts'
+import { checkStoredBody } from '../../chain/state/stored-block.ts'
 import { type CurrentStep, setLog } from '../current-step.ts'
 import { type NodeState, tipHeight } from '../state.ts'
 import { logDecided } from './log-entries.ts'
@@ -41,12 +41,12 @@ function loggedHeight({ log: { executedAt }, guard }: NodeState): number | null 
   return executedAt.at(-1)?.height ?? (guard.base.index === 0 ? 0 : null)
 }
 
+/** HI3: a damaged block ends the node. In the log it would reach the standbys, and keep this node from starting again. */
 function logExecuted(step: CurrentStep, height: Height): void {
-  const stored = step.context.chain.block(height)
-  assert(stored !== null, `block ${height} is on the chain`)
-  writeEntry(step, { kind: 'body', block: stored.bytes }, null)
+  const { block, certificate } = checkStoredBody(step.context.hash, step.context.chain, height)
+  writeEntry(step, { kind: 'body', block: block.bytes }, null)
   const index = (step.state.guard.last.index + 1) as LogIndex
-  writeEntry(step, { kind: 'decided', certificate: stored.certificate }, { kind: 'height', height })
+  writeEntry(step, { kind: 'decided', certificate }, { kind: 'height', height })
   setLog(step, { executedAt: [...step.state.log.executedAt, { height, index }] })
 }
 
