@@ -12,9 +12,10 @@ const OPERATIONS = '/v1/networks/trade/clusters/c1/acts'
 let asked: string[]
 let url: URL
 
-async function behind(name: string, answer: object): Promise<string> {
+async function behind(name: string, answer: object, stale?: string): Promise<string> {
   const server = createServer((request, response) => {
     asked.push(`${name} ${request.headers.authorization}`)
+    if (stale !== undefined) response.setHeader('x-baton-stale', stale)
     response.end(JSON.stringify(answer))
   })
   onTestFinished(() => void server.close())
@@ -91,6 +92,21 @@ test('[API12] the token of the API goes only to given nodes, and a node with a w
   await expect
     .poll(() => new Set(asked))
     .toEqual(new Set(['authority Bearer operator', 'given Bearer api', 'learned undefined']))
+})
+
+test.each([
+  [['former-member', undefined], undefined],
+  [['former-member', 'cut-off'], 'cut-off'],
+])('[API25] of nodes that say %j, the better one is read, and the page is told %s', async (said, told) => {
+  const urls = await Promise.all(said.map((stale, at) => behind(`node-${at}`, overviewOf({}), stale)))
+  const sources = new Sources({ authorityUrl: null, tokens: [], urls, onlyGiven: true, credentials: {} })
+  const server = await startLocalConsole({ port: 0, sources, genesis: null, report: () => undefined })
+  onTestFinished(() => server.stop())
+  url = new URL(server.url)
+  expect((await ask('/v1/overview')).headers['x-baton-stale']).toBe(told)
+  asked = []
+  await ask('/v1/query?path=x')
+  expect(asked).toEqual(['node-1 undefined'])
 })
 
 test('the page comes with a strict content security policy', async () => {

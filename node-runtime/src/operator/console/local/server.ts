@@ -14,6 +14,7 @@ import { listen } from '../../../api/listen.ts'
 import type { NodeRequest } from '../../../api/operator-routes.ts'
 import { readBody } from '../../../api/read-body.ts'
 import { serveConsole } from '../../../api/serve-console.ts'
+import { STALE_HEADER } from '../../../api/stale.ts'
 import { CONSOLE_OPERATIONS, DEMO_FAULTS, type DemoFault, type LocalOverview } from '../protocol.ts'
 import { ownPageOnly, withKey } from './guard.ts'
 import type { Sources } from './sources.ts'
@@ -72,11 +73,13 @@ function routes({ sources, genesis, steer, report }: LocalConsoleOptions, key: s
   const app = new Hono<NodeRequest>()
   app.use(ownPageOnly, serveConsole('local'), withKey(key))
   app.get('/v1/overview', async () => {
-    return json({
+    const answer = json({
       ...(await sources.look()),
       operators: sources.operators,
       demo: steer !== undefined,
     } satisfies LocalOverview)
+    if (sources.stale !== null) answer.headers.set(STALE_HEADER, sources.stale)
+    return answer
   })
   if (genesis !== null) app.get('/v1/genesis', () => json(genesis))
   app.get('/v1/availability/:period{hour|day}', async (context) => json(await sources.longestRecord(pathOf(context))))

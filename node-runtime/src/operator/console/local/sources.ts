@@ -6,6 +6,7 @@ import { LIMITS } from '@baton/shared/base/limits'
 import type { Overview } from '@baton/shared/insight/overview'
 import { splitSchema } from '@baton/shared/wire/split-schema'
 import { z } from 'zod'
+import { rankOf, type Stale } from '../../../api/stale.ts'
 import { ApiToken } from '../../../client/api-token.ts'
 import { Endpoint, type EndpointOptions } from '../../../client/endpoint.ts'
 import { KnownNetwork } from '../../../client/known-network.ts'
@@ -64,10 +65,12 @@ export class Sources {
   readonly #apiToken: ApiToken
   readonly #endpoints = new Map<string, Endpoint>()
   readonly #silent = new Set<Endpoint>()
+  /** API25: what each node has said of itself with its last overview. */
+  readonly #stale = new Map<Endpoint | undefined, Stale | null>()
   /** Those that the control plane has not refused. Each refusal is an event in its log, so a refused token is not tried again and again. */
   #tokens: SourcesOptions['tokens']
   #refusal: BatonError | null = null
-  /** The nodes that answered last time; those that follow the chain first. */
+  /** The nodes that answered last time; those that know the present state first. */
   #readers: readonly Endpoint[] = []
   #network: string | undefined
 
@@ -81,6 +84,11 @@ export class Sources {
 
   get operators(): LocalOverview['operators'] {
     return this.#tokens.map(({ operator: { network, cluster, name, role } }) => ({ network, cluster, name, role }))
+  }
+
+  /** API25: why even the best node of the last look cannot know the present state. */
+  get stale(): Stale | null {
+    return this.#stale.get(this.#readers[0]) ?? null
   }
 
   /** @throws BatonError when nobody answers */
@@ -98,7 +106,8 @@ export class Sources {
       one.status === 'fulfilled' ? { node: asked[index]!, height: one.value.chain?.height ?? 0 } : [],
     )
     const isBehind = ({ height }: { height: number }) => Number(height < (merged.chain?.height ?? 0) - LIMITS.lagBlocks)
-    this.#readers = heights.sort((a, b) => isBehind(a) - isBehind(b)).map(({ node }) => node)
+    const rank = ({ node }: { node: Endpoint }) => rankOf(this.#stale.get(node) ?? null)
+    this.#readers = heights.sort((a, b) => rank(a) - rank(b) || isBehind(a) - isBehind(b)).map(({ node }) => node)
     // Masters first, so that every cluster is among the nodes that are asked.
     const nodes = merged.clusters
       .flatMap((facts) => facts.nodes)
@@ -194,7 +203,12 @@ export class Sources {
   async #overviewOf(node: Endpoint): Promise<Overview> {
     try {
       const overview = this.#checked(
-        await node.request({ method: 'GET', path: '/v1/overview', withinMs: NODE_LOOK_MS }),
+        await node.request({
+          method: 'GET',
+          path: '/v1/overview',
+          withinMs: NODE_LOOK_MS,
+          onSaid: ({ stale }) => this.#stale.set(node, stale),
+        }),
         node.url,
       )
       this.#silent.delete(node)

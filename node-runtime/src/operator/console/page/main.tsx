@@ -9,7 +9,7 @@ import { Now } from './pages/now.tsx'
 import { SignIn } from './pages/sign-in.tsx'
 import { Awaited, Mark, Refused, Said, Verdict } from './parts/elements.tsx'
 import { onDemand } from './parts/on-demand.tsx'
-import { diagnosis, failure, overview, paused, startPolling } from './state/live.ts'
+import { diagnosis, failure, overview, paused, startPolling, whyStale } from './state/live.ts'
 import { href, route } from './state/route.ts'
 import { place, tokenEnded, tokens } from './state/session.ts'
 import { stored } from './state/stored.ts'
@@ -119,14 +119,25 @@ function Freshness() {
         {stale} {!paused.value && shell.retries}
       </Verdict>
     )
-  const note = paused.value ? stale : seen?.controlPlaneUp && seen.controlPlaneError
-  return note ? (
-    <p>
-      <Mark tone="warn">
-        <Said text={note} />
-      </Mark>
-    </p>
-  ) : null
+  const why = whyStale.value
+  const notes = [
+    why && `${shell.mayBeOld} ${shell.whyOld[why as keyof typeof shell.whyOld] ?? why}`,
+    paused.value ? stale : seen?.controlPlaneUp && seen.controlPlaneError,
+  ]
+  return (
+    <>
+      {notes.map(
+        (note) =>
+          note && (
+            <p key={note}>
+              <Mark tone="warn">
+                <Said text={note} />
+              </Mark>
+            </p>
+          ),
+      )}
+    </>
+  )
 }
 
 function Settings() {

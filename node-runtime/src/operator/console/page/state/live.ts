@@ -3,6 +3,7 @@
 import { diagnose } from '@baton/shared/insight/diagnosis'
 import type { Overview } from '@baton/shared/insight/overview'
 import { batch, computed, effect, signal, untracked } from '@preact/signals'
+import type { Stale } from '../../../../api/stale.ts'
 import type { LocalOverview, Operator } from '../../protocol.ts'
 import { POLL_MS, pollAfterMs } from './pace.ts'
 import { type Answer, ask, key, place, type Refusal, tokens } from './session.ts'
@@ -13,6 +14,8 @@ type Seen = Overview & Partial<LocalOverview>
 export const overview = signal<Seen | null>(null)
 /** Why it is out of date. */
 export const failure = signal<Refusal | null>(null)
+/** API25: why the node behind it cannot know the present state. */
+export const whyStale = signal<Stale | null>(null)
 export const paused = signal(false)
 export const operators = computed<readonly Operator[]>(() => overview.value?.operators ?? tokens.value)
 export const diagnosis = computed(() => overview.value && diagnose(overview.value))
@@ -57,7 +60,9 @@ export async function refresh(): Promise<Answer<Seen> | null> {
   if (request !== requests) return answer
   batch(() => {
     failure.value = answer.refusal ?? null
-    if (answer.value) overview.value = answer.value
+    if (!answer.value) return
+    overview.value = answer.value
+    whyStale.value = answer.stale ?? null
   })
   failures = answer.refusal ? failures + 1 : 0
   if (answer.refusal?.error === 'UNAUTHENTICATED') return answer

@@ -2,6 +2,7 @@
 
 import { fromBase64Url, fromUtf8 } from '@baton/shared/base/crypto/bytes'
 import { NAME_PATTERN } from '@baton/shared/base/ids'
+import { READ_LIMITS } from '@baton/shared/base/read-limits'
 import type { ConsolePlace } from '@baton/shared/insight/console-files'
 import { signal } from '@preact/signals'
 import { STALE_HEADER, type Stale } from '../../../../api/stale.ts'
@@ -57,7 +58,7 @@ export async function ask<Value>(
       cache: 'no-store',
       signal: AbortSignal.timeout(withinMs),
     })
-    const value = await response.json()
+    const value = await jsonOf(response)
     if (response.ok) return { value, stale: response.headers.get(STALE_HEADER) }
     // Each refusal is an event in the log of the cluster, so the token is not sent again.
     if (response.status === 401 && token !== undefined) {
@@ -69,6 +70,19 @@ export async function ask<Value>(
     // No answer, or that of a proxy.
   }
   return { refusal: { error: 'UNREACHABLE', message: t().noAnswer[place] } }
+}
+
+/** LM10. @throws when the answer is too long, cut short, or no JSON */
+function jsonOf({ body }: Response) {
+  let room = READ_LIMITS.ledgerAnswerBytes
+  const bounded = new TransformStream<Uint8Array>({
+    transform(chunk, next) {
+      room -= chunk.length
+      if (room < 0) next.error()
+      else next.enqueue(chunk)
+    },
+  })
+  return new Response(body?.pipeThrough(bounded)).json()
 }
 
 /** Null when the token was accepted. */

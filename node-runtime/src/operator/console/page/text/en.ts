@@ -31,6 +31,13 @@ export const en = {
     noPage: 'There is no such page here.',
     asOf: (at: string, zone: string) => `As of ${at}. Times are in ${zone}.`,
     stale: (at: string) => `What you see is from ${at}.`,
+    mayBeOld: 'What you see may be old.',
+    whyOld: {
+      'cut-off': 'The node is cut off, or the chain has stalled.',
+      behind: 'The node lacks blocks that other members have decided.',
+      'other-chain': 'The node has blocks or results that the network has not.',
+      'former-member': 'The node belongs to a former member, and gets no more blocks.',
+    },
     retries: 'The page keeps trying.',
     seenFrom: (node: string) => `Read-only, as ${node} sees it.`,
   },

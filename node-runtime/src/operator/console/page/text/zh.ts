@@ -31,6 +31,13 @@ export const zh: Dictionary = {
     noPage: '此处没有这个页面。',
     asOf: (at, zone) => `截至 ${at}。时区：${zone}。`,
     stale: (at) => `当前显示的是 ${at} 的状态。`,
+    mayBeOld: '显示的内容可能已过时。',
+    whyOld: {
+      'cut-off': '该节点已被隔离，或链已停滞。',
+      behind: '该节点缺少其他成员已确定的区块。',
+      'other-chain': '该节点有网络中没有的区块或结果。',
+      'former-member': '该节点属于已退出的成员，不再收到区块。',
+    },
     retries: '页面会继续重试。',
     seenFrom: (node) => `只读，来自节点 ${node} 的视角。`,
   },
