@@ -26,7 +26,7 @@ const STALE_TEXTS: Readonly<Record<string, string>> = {
 }
 
 /** API25: warns once. */
-function staleWarning(): NonNullable<BatonClientOptions['onStale']> {
+export function staleWarning(): NonNullable<BatonClientOptions['onStale']> {
   let hasWarned = false
   return ({ url, stale }) => {
     if (hasWarned) return

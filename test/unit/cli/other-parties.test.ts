@@ -115,6 +115,29 @@ describe('text of another party', { timeout: 60_000 }, () => {
   })
 })
 
+describe('blocks of another party', { timeout: 60_000 }, () => {
+  const block = (height: number) => ({ height, hash: '', header: { time: 0 }, votes: [], executed: [] })
+  const EXPORT = ['export', 'blocks', '--to', '2']
+
+  test.each([
+    ['a block without its fields', ['block', '1'], { height: 1 }],
+    ['a page of blocks without their fields', EXPORT, { blocks: [1, 2], next: null }],
+    ['a page that leads to itself', EXPORT, { blocks: [block(1)], next: 1 }],
+    ['a page that leaves out a block', EXPORT, { blocks: [block(1)], next: null }],
+  ])('[LM10] %s is the fault of the node', async (_, command, answer) => {
+    const address = await serve((_request, response) => response.end(JSON.stringify(answer)))
+    const { status, stderr } = await runBaton([...command, '--url', address])
+    expect([status, stderr]).toEqual([76, expect.stringContaining('error PEER_MALFORMED')])
+  })
+
+  test('[API25] an export from a former member comes with a warning', async () => {
+    const page = JSON.stringify({ blocks: [block(1), block(2)], next: null })
+    const address = await serve((_, response) => response.setHeader('x-baton-stale', 'former-member').end(page))
+    const { status, stderr } = await runBaton([...EXPORT, '--url', address])
+    expect([status, stderr]).toEqual([0, expect.stringContaining('belongs to a former member')])
+  })
+})
+
 describe('a file of another party', { timeout: 60_000 }, () => {
   const many = (item: string, bytes: number) => `[${Array(Math.floor(bytes / (item.length + 1))).fill(item)}]`
   const report = (fields: string) => `{\n  "format": "baton-drill/1",\n  "signature": "${'A'.repeat(86)}", ${fields}}`

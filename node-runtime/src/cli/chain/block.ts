@@ -8,6 +8,7 @@ import type { ShownBlock } from '../../client/block-range.ts'
 import type { ProvenBlock } from '../../client/proven-block.ts'
 import { print, printJson } from '../../platform/program/command-io.ts'
 import { inert } from '../../platform/text/inert.ts'
+import { asSaid } from './as-said.ts'
 import { prove, type ReadOptions, withReadingClient } from './proving.ts'
 
 /** @throws BatonError BAD_REQUEST, UNREACHABLE, NOT_FOUND, PROOF_INVALID */
@@ -20,7 +21,7 @@ export async function block(text: string, options: ReadOptions): Promise<void> {
   await withReadingClient(options, async (client) => {
     if (genesis === undefined) {
       const answer = (await client.block(height)) as Answer
-      return json ? printJson(answer) : print(format(inert(answer)))
+      return json ? printJson(answer) : print(asSaid(() => format(inert(answer))))
     }
     const wanted = height === 'latest' ? ((await client.block(height)) as Answer).height : height
     const shows = await prove({ block: wanted }, genesis, options)

@@ -8,12 +8,14 @@ import { apiCredentials } from '../../client/api-credentials.ts'
 import { BatonClient } from '../../client/baton-client.ts'
 import type { BlockPage } from '../../client/block-range.ts'
 import { nodeUrls } from '../../client/node-urls.ts'
+import { staleWarning } from '../../client/with-network.ts'
 import { type Cell, CSV_START, csvLine } from '../../ledger-tools/export/csv.ts'
 import { openOutput } from '../../ledger-tools/export/output.ts'
 import { COLUMNS, type Exported, type ExportedBlock, ROWS } from '../../ledger-tools/export/rows.ts'
 import { proposalsOf } from '../../ledger-tools/said-effects.ts'
 import { inertLines } from '../../platform/text/inert.ts'
 import { stopSignal } from '../stop-signal.ts'
+import { asSaid, malformed } from './as-said.ts'
 import type { Options } from './commands.ts'
 import { checkNetwork, trusted } from './proving.ts'
 
@@ -39,6 +41,7 @@ export async function exportChain(what: string, options: Options['export']): Pro
     ...trust,
     urls: nodeUrls(url),
     retryForMs: RETRY_MS,
+    onStale: staleWarning(),
   })
   const stopped = stopSignal()
   let next = from
@@ -98,13 +101,17 @@ function isObject(cell: Cell | object): cell is object {
 
 async function shown(client: BatonClient, from: number, to: number): Promise<BlockPage<ExportedBlock>> {
   const { blocks, next } = await client.blocks({ from, to })
-  return {
-    blocks: blocks.map(({ height, hash, header, votes, executed }) => {
+  const read = asSaid(() =>
+    blocks.map(({ height, hash, header, votes, executed }) => {
       const { previous, time, proposer } = header
       return { height, hash, previous, time, proposer, votes, transactions: executed }
     }),
-    next,
-  }
+  )
+  // Otherwise a node could repeat a page for ever, or end the export early as if it were whole.
+  const end = from + read.length
+  if (read.length === 0 || read.some(({ height }, at) => height !== from + at) || (next ?? to + 1) !== end)
+    throw malformed(`it has other blocks than those from ${from} on`)
+  return { blocks: read, next }
 }
 
 /** Waits for the block above the page, which certifies the results of its last one. */

@@ -45,6 +45,12 @@ async function change(
   const before = policyOf(known.trust, listed)
   const policy = checked(changed(before.policy, values), listed.policy)
   if (changedFields(before.policy, policy).length === 0) {
+    if (source === null && ownerChanges === undefined) {
+      throw new BatonError('BAD_REQUEST', `${cluster} has these values in genesis, so no change was written`, {
+        why: 'without --owner-changes, an offline machine does not know the policy in force',
+        remedy: 'if the policy was changed since, give the file of `baton owner changes` with --owner-changes',
+      })
+    }
     if (json === true) return printJson({ cluster, sequence: before.sequence, policy, changes: [] })
     return print(`${cluster} already has these values: nothing was changed`)
   }

@@ -2,6 +2,8 @@
 
 import { BatonError } from '@baton/shared/base/errors'
 import type { SiteId } from '@baton/shared/base/ids'
+import { explainIssues } from '@baton/shared/base/json-text'
+import { genesisAuditSchema } from '@baton/shared/formats/genesis/audit'
 import type { NetworkPolicy } from '@baton/shared/formats/members/change'
 import { newestSet } from '@baton/shared/formats/members/member-list'
 import { networkChangeLines } from '../../operator/network/changes/network-policy.ts'
@@ -14,7 +16,7 @@ export async function policyPropose(options: Options['policy']['propose']): Prom
   const { heartbeatBlock, preferredSite, audit, ownerKeyWait } = options
   const values = {
     ...(heartbeatBlock === undefined ? {} : { heartbeatBlockMs: heartbeatBlock }),
-    ...(audit === undefined ? {} : { audit: readPart('--audit', audit) }),
+    ...(audit === undefined ? {} : { audit: auditIn(audit) }),
     ...(ownerKeyWait === undefined ? {} : { ownerKeyWaitMs: ownerKeyWait }),
   }
   await proposeChange((members) => {
@@ -27,4 +29,12 @@ export async function policyPropose(options: Options['policy']['propose']): Prom
       remedy: 'name a new value, such as --heartbeat-block 30s: `baton policy show` has the present ones',
     })
   }, options)
+}
+
+/** A misspelt field would otherwise look like a change that changes nothing. */
+function auditIn(file: string): object {
+  const audit = readPart('--audit', file)
+  const { error } = genesisAuditSchema.safeParse(audit)
+  if (error === undefined) return audit
+  throw new BatonError('BAD_REQUEST', `--audit ${file} is not valid: ${explainIssues(error)}`)
 }

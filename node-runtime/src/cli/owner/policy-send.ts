@@ -8,7 +8,7 @@ import { askNotices } from '../../setup/identity/known-notices.ts'
 import { readStatements } from '../../setup/identity/statements-file.ts'
 import { loadGenesis } from '../genesis-option.ts'
 import type { Options } from './commands.ts'
-import { clusterIn, deliver, mayChange } from './policy/deliver.ts'
+import { clusterIn, deliver, mayChange, requireNext } from './policy/deliver.ts'
 import { withSource } from './policy/source.ts'
 
 /** A repeat of the newest policy only waits for it again. @throws BatonError */
@@ -38,6 +38,7 @@ export async function policySend(file: string, options: Options['policy']['send'
         },
       )
     }
+    requireNext(known, change)
     if (await mayChange(known, change, source, options)) await deliver(genesis, source, { statement, change }, options)
   })
 }

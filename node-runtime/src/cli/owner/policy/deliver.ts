@@ -102,12 +102,20 @@ export async function deliver(
 
 /** The signer may have taken minutes. A source of 0.3.0 does not refuse a change that another one has overtaken, so this looks first. */
 async function send(genesis: Genesis, source: PolicySource, statement: Jws, change: PolicyChange): Promise<void> {
-  const overtaken = (message: string) => new BatonError('STALE_VERSION', message, { remedy: REPEAT })
-  const conflict = conflictOf((await askNotices(source, genesis)).trust, { kind: 'policy', payload: change })
-  if (conflict !== null) throw overtaken(conflict.why)
+  requireNext(await askNotices(source, genesis), change)
   await source.notice(statement).catch((error: unknown) => {
     throw error instanceof BatonError && error.code === 'STALE_VERSION' ? overtaken(error.message) : error
   })
+}
+
+/** @throws BatonError STALE_VERSION if another change has overtaken this one */
+export function requireNext({ trust }: KnownNotices, change: PolicyChange): void {
+  const conflict = conflictOf(trust, { kind: 'policy', payload: change })
+  if (conflict !== null) throw overtaken(conflict.why)
+}
+
+function overtaken(message: string): BatonError {
+  return new BatonError('STALE_VERSION', message, { remedy: REPEAT })
 }
 
 /** Two changes that are handed to different nodes at the same moment are both taken, and one of them counts. Both commands say so. */

@@ -10,9 +10,10 @@ import { z } from 'zod'
 import { apiCredentials } from '../../../client/api-credentials.ts'
 import { ApiToken } from '../../../client/api-token.ts'
 import { askChanges } from '../../../client/ask-changes.ts'
-import { Endpoint, type EndpointRequest } from '../../../client/endpoint.ts'
+import { Endpoint, type EndpointRequest, type SaidOfItself } from '../../../client/endpoint.ts'
 import { normalizeUrl } from '../../../client/node-url.ts'
 import { nodeUrls } from '../../../client/node-urls.ts'
+import { staleWarning } from '../../../client/with-network.ts'
 import { overviewSchema } from '../../../operator/console/local/sources.ts'
 import { IdentityClient } from '../../../setup/identity/identity-client.ts'
 
@@ -96,15 +97,18 @@ function throughControlPlane(client: IdentityClient): PolicySource {
 function throughNodes(nodes: readonly Endpoint[], { network }: Genesis): PolicySource {
   /** The first node that answers is asked from then on. */
   let asked = nodes
+  const warn = staleWarning()
   async function ask<T>(schema: z.ZodType<T>, request: EndpointRequest): Promise<T> {
     const [node, ...others] = asked as [Endpoint, ...Endpoint[]]
     try {
-      const answer = schema.safeParse(await node.request(request))
+      const onSaid = ({ stale }: SaidOfItself) => stale !== null && warn({ url: node.url, stale })
+      const answer = schema.safeParse(await node.request({ ...request, onSaid }))
       if (answer.success) return answer.data
       throw new BatonError('UNREACHABLE', `the answer of ${node.url} is not that of a node`)
     } catch (error) {
-      if (others.length === 0)
-        throw error instanceof BatonError && error.code === 'NOT_FOUND' ? tooOld(node.url) : error
+      const code = error instanceof BatonError && error.code
+      // PO1: the next node may lack the change that came first, and would take this one.
+      if (others.length === 0 || code === 'STALE_VERSION') throw code === 'NOT_FOUND' ? tooOld(node.url) : error
       asked = others
       return ask(schema, request)
     }
