@@ -108,7 +108,7 @@ async function plainRates(): Promise<ChainRates> {
 }
 
 /** When a block from this height on first has the vote of the validator, and how many before it have not. */
-async function nextVote(chain: CometbftChain, from: number): Promise<readonly [at: number, missed: number]> {
+export async function nextVote(chain: CometbftChain, from: number): Promise<readonly [at: number, missed: number]> {
   for (let height = from; ; height++) {
     await chain.reaches('v2', height)
     const at = performance.now()

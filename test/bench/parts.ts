@@ -7,6 +7,7 @@ import { measureBusyHost } from './busy-host.ts'
 import { measureClientOutages } from './client-outage.ts'
 import { measureCometbft } from './cometbft.ts'
 import { measureCometbftFaults } from './cometbft-faults.ts'
+import { measureShares } from './cometbft-shares.ts'
 import { measureCost } from './cost.ts'
 import { measureFootprint } from './footprint.ts'
 import { measureGrowth } from './growth.ts'
@@ -107,6 +108,7 @@ export const ONCE: Readonly<Record<string, Part>> = {
 /** They need programs that have to be installed first, and run once, when they are named. */
 export const FOREIGN: Readonly<Record<string, Part>> = {
   cometbft: part(({ runs }) => measureCometbft(runs), rows.cometbftRows),
+  'cometbft-shares': part(({ runs }) => measureShares(runs), rows.sharesRows),
   'cometbft-faults': part(
     ({ faultMinutes, faultPreset }) => measureCometbftFaults(faultMinutes, faultPreset),
     rows.cometbftFaultRows,

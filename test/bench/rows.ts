@@ -6,6 +6,7 @@ import type { BusyHostFigures } from './busy-host.ts'
 import { type ClientOutageFigures, MASTER_FAULTS } from './client-outage.ts'
 import type { CometbftFigures } from './cometbft.ts'
 import type { CometbftFaultsFigures } from './cometbft-faults.ts'
+import type { SharesFigures } from './cometbft-shares.ts'
 import type { CostFigures } from './cost.ts'
 import type { FootprintFigures } from './footprint.ts'
 import type { GrowthFigures } from './growth.ts'
@@ -175,6 +176,15 @@ export function withoutControlPlaneRows({ up, down }: WithoutControlPlaneFigures
   return [
     plain('latency with and without the control plane, p99', `${up.latencyMs} ms, ${down.latencyMs} ms`),
     plain('longest time without a block, with and without the control plane', `${up.gapMs} ms, ${down.gapMs} ms`),
+  ]
+}
+
+export function sharesRows({ signatureMs, missed }: SharesFigures): Row[] {
+  return [
+    ...Object.entries(signatureMs).map(([key, { runs, median, p99 }]) =>
+      plain(`${runs} signatures on three hosts, ${key}: median, 99th percentile`, `${median} ms, ${p99} ms`),
+    ),
+    plain('blocks of 1 s that a lost master costs with shares, median and most', `${missed.median}, ${missed.max}`),
   ]
 }
 

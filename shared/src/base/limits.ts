@@ -338,6 +338,8 @@ export const LIMITS = {
   whyCharacters: 1_024,
   /** File with the key of a foreign engine. */
   engineKeyCharacters: 4_096,
+  /** A message between holders of shares. It can have a vote extension of 1 MiB, in base64. */
+  shareMessageCharacters: 2 * 1024 * 1024,
   /** What a node tells its cluster about its engine, as JSON. */
   engineReportCharacters: 16_384,
   /** Runs of heights in one `attendance`. */

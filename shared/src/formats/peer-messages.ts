@@ -13,7 +13,7 @@ import type { Proposal, Vote } from './votes/messages.ts'
  * 5: Baton 0.1.0.
  * 6: adds `showLog`, `logShown`, `wantActs`, `acts`, `wantState`, `statePage`, `wantEngineKey` and `engineKey`.
  * 7: Baton 0.3.0. Frames travel in the packets of `flow.ts`; adds `addresses`, `members`, `attendance`, `delayed`, `engineReport`, the page `piece`, two fields of `wantHeight`, and `nodes` and `policy` in `heartbeat`.
- * 8: Baton 0.4.0. Adds `fitness` and `speed`, and continuations in `members`.
+ * 8: Baton 0.4.0. Adds `fitness`, `speed` and `shares`, and continuations in `members`.
  */
 export const PEER_PROTOCOL = { min: 5, max: 8 } as const
 /** The first version that reads continuations (RC5). */
@@ -316,6 +316,13 @@ export interface EngineKey {
   readonly key: string
 }
 
+/** SH: between the holders of the shares of a validator's key. */
+export interface SharesMessage {
+  readonly t: 'shares'
+  /** A `ShareMessage` as JSON. */
+  readonly message: string
+}
+
 /** SG7, SG8: between the nodes of a cluster. Sent when a link opens, and every second while the cluster has an engine. */
 export interface EngineReportMessage {
   readonly t: 'engineReport'
@@ -379,6 +386,7 @@ export type PeerMessage =
   | WantEngineKey
   | EngineKey
   | EngineReportMessage
+  | SharesMessage
   | Attendance
   | Executed
 

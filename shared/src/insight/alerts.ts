@@ -569,6 +569,15 @@ const TABLE = {
     remedy:
       'Stop the copy; the message says where it runs. If nobody made a copy, the key is stolen: [revoke it](keys.md#revoke).',
   },
+  'key-shares': {
+    health: 'warning',
+    notify: 'warn',
+    blocksHome: false,
+    meaning:
+      "A holder of a share of the validator's key is silent, lacks its share, or lies. Or this node cannot use a share.",
+    remedy:
+      'Start the named node, or add its share. If it lies, replace its host and [renew the shares](shares.md#renew-the-shares).',
+  },
   'signed-twice': {
     health: 'warning',
     notify: 'page',

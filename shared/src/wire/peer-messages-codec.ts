@@ -414,6 +414,11 @@ export const PEER_MESSAGES: PeerFormats = {
       absent: f.list(LIMITS.clusters, (names) => names.cluster()),
     }),
   },
+  shares: {
+    number: 49,
+    write: (m) => [m.message],
+    read: (f) => ({ t: 'shares', message: f.text(LIMITS.shareMessageCharacters) }),
+  },
   wantEngineKey: { number: 35, write: () => [], read: () => ({ t: 'wantEngineKey' }) },
   engineKey: {
     number: 36,

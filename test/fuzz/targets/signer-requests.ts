@@ -35,7 +35,8 @@ export function check(input: Buffer): void {
     if (ask?.ask !== 'sign') continue
     const { height, round, date } = ask.request
     assert.ok([height, round].every((count) => Number.isSafeInteger(count) && count >= 0))
-    for (const answer of [ask.signed(KEY, date), ask.refused('no')]) assert.equal(fieldsOf(answer).length, 1)
+    for (const answer of [ask.signed(ask.texts(date).map(KEY.sign), date), ask.refused('no')])
+      assert.equal(fieldsOf(answer).length, 1)
   }
 }
 

@@ -29,8 +29,36 @@ const OF_FENCE = [
   ),
 ]
 
+const ofShares = (name: string, what: string, file: string, find: string, replace: string) =>
+  mutant(name, what, `mastership/signer/shares/${file}.ts`, find, replace)
+const OF_SHARES = [
+  ofShares('nonce-used-twice', 'a holder keeps a nonce that has signed', 'giver', 'this.#nonces.delete(split)', ''),
+  ofShares(
+    'holder-trusts-master',
+    'a holder gives its part for whatever its master asks',
+    'giver',
+    'if (objection !== null) return objection',
+    '',
+  ),
+  ofShares(
+    'no-echo',
+    'a holder does not ask the other holders',
+    'giver',
+    '(node) => node !== self && node !== from',
+    '() => false',
+  ),
+  ofShares('echo-believed', 'a holder takes an entry on the word of one node', 'record', 'vouched.by !== from && ', ''),
+  ofShares(
+    'earlier-master-not-awaited',
+    'a new master signs before the earlier one has ended',
+    'collector',
+    'if (this.#awaitsHolders(job)) return',
+    '',
+  ),
+]
+
 export const SIGNER_MUTANTS: readonly Mutant[] = [
-  ...OF_FENCE.map((defect) => ({ ...defect, validator: true })),
+  ...[...OF_FENCE, ...OF_SHARES].map((defect) => ({ ...defect, validator: true })),
   mutant(
     'signs-a-place-twice',
     'another vote for the same height, round and step is signed',

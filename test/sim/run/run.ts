@@ -17,6 +17,7 @@ import { Traitors } from '../faults/traitors.ts'
 import { giveUpAndJudge } from '../giving-up/judge.ts'
 import { strikeAndJudge } from '../staying/judge.ts'
 import { loseHostAndJudge, playChain } from '../validator/judge.ts'
+import { playHolders } from '../validator/liar.ts'
 import { makeChanges } from './changes.ts'
 import { becomesWhole, neverFounded, type Timing } from './liveness.ts'
 import { playRival } from './rivalry.ts'
@@ -142,11 +143,13 @@ function runWorld(spec: RunSpec, { failsQuietly = false }: RunOptions): RunResul
   const { excused, fallbacks } = world.watch
   const stuck = founded ? (liveness?.stuck ?? verdict?.stuck ?? differs ?? misses) : neverFounded(world)
   world.watch.recount()
-  const violations = [...world.watch.breaches, ...(stuck?.sentences ?? [])]
+  const ofHolders = spec.validator === true ? playHolders(seed) : []
+  const violations = [...world.watch.breaches, ...(stuck?.sentences ?? []), ...ofHolders]
   return {
     seed,
     violations,
-    broken: (world.watch.found[0] as Breach | undefined)?.invariant ?? stuck?.cause ?? null,
+    broken:
+      (world.watch.found[0] as Breach | undefined)?.invariant ?? stuck?.cause ?? ofHolders[0]?.split(':')[0] ?? null,
     aimed: spec.aimed === true,
     fallbacks,
     excused: excused === null ? null : `${excused.at.toFixed(1)}: ${excused.invariant}: ${excused.sentence}`,

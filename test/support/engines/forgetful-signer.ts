@@ -5,7 +5,7 @@ import type { SignRequest } from '@baton/shared/formats/log/sign-state'
 import { readValidatorKey } from '../../../node-runtime/src/daemon/engines/cometbft/key.ts'
 import { KeyFile } from '../../../node-runtime/src/daemon/engines/cometbft/key-file.ts'
 import { SignerLink } from '../../../node-runtime/src/daemon/engines/cometbft/link/signer-link.ts'
-import { cometbftSigner } from '../../../node-runtime/src/daemon/engines/cometbft/signer.ts'
+import { cometbftSigner, signWithKey } from '../../../node-runtime/src/daemon/engines/cometbft/signer.ts'
 import type { ChainHome } from '../../../node-runtime/src/trial/local-network/cometbft/chain.ts'
 
 export class ForgetfulSigner {
@@ -19,10 +19,12 @@ export class ForgetfulSigner {
     rmSync(path, { force: true })
     this.options = ['--priv_validator_laddr', `unix://${path}`]
     const keyFile = join(folder, 'config/priv_validator_key.json')
+    const key = readValidatorKey(new KeyFile({ keyFile, passphraseFile: null }))
     this.#link = new SignerLink({
       address: { path },
       answer: cometbftSigner({
-        key: readValidatorKey(new KeyFile({ keyFile, passphraseFile: null })),
+        key,
+        signing: signWithKey(key),
         ask: async (request) =>
           allows(request) ? { signs: true, date: request.date } : { signs: false, why: 'not now', last: null },
         asked: () => undefined,

@@ -102,6 +102,7 @@ export const PEER_SAMPLES: { readonly [T in PeerMessage['t']]: Extract<PeerMessa
     absent: ['c3' as never],
   },
   members: { t: 'members', changes: 2, lines: ['baton-change:v1:YQ'] },
+  shares: { t: 'shares', message: '{}' },
   engineReport: { t: 'engineReport', report: '{}' },
   wantEngineKey: { t: 'wantEngineKey' },
   engineKey: { t: 'engineKey', key: '{}' },

@@ -183,6 +183,7 @@ export const PEER_ARBITRARIES: { readonly [T in PeerMessage['t']]: Arbitrary<Of<
     chain: fc.constantFrom('unseen', 'moves', 'stalled'),
     absent: fc.array(fc.constantFrom('c1', 'c2'), { maxLength: 3 }),
   }),
+  shares: any<Of<'shares'>>({ t: fc.constant('shares'), message: fc.string({ maxLength: 40 }) }),
   engineReport: any<Of<'engineReport'>>({ t: fc.constant('engineReport'), report: fc.string({ maxLength: 40 }) }),
   wantEngineKey: any<Of<'wantEngineKey'>>({ t: fc.constant('wantEngineKey') }),
   engineKey: any<Of<'engineKey'>>({ t: fc.constant('engineKey'), key: fc.string({ maxLength: 40 }) }),

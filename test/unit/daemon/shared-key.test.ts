@@ -24,10 +24,11 @@ beforeEach(() => {
 })
 afterEach(() => rmSync(folder, { recursive: true }))
 
-function sharedKey(file: string) {
+function sharedKey(file: string, hasShare = false) {
   const sent: (readonly [NodeId, PeerMessage])[] = []
   const key = new SharedKey({
     file: new KeyFile({ keyFile: join(folder, file), passphraseFile: null }),
+    hasShare: () => hasShare,
     cluster: OWN,
     links: () => LINKS,
     send: (to, message) => sent.push([to, message]),
@@ -64,4 +65,13 @@ test('a node that stops no longer waits for the key', async () => {
   const there = key.there()
   key.stop()
   expect(await there).toBe(false)
+})
+
+test('[SH5] a node with a share neither gives the whole key nor takes it', async () => {
+  writeFileSync(join(folder, 'whole'), 'the key')
+  const [giving, taking] = [sharedKey('whole', true), sharedKey('missing', true)]
+  giving.key.onPeer(A, { t: 'wantEngineKey' })
+  taking.key.onPeer(A, { t: 'engineKey', key: 'the key' })
+  expect([await taking.key.there(), giving.sent, taking.sent]).toEqual([true, [], []])
+  expect(() => statSync(join(folder, 'missing'))).toThrow('ENOENT')
 })

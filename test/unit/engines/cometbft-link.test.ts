@@ -59,7 +59,8 @@ test.each([
 test('[SG1] the cluster is not asked for another chain, a height far above the chain, or a place that does not exist', async () => {
   const heights: number[] = []
   const signer = cometbftSigner({
-    key: { publicKey: new Uint8Array(32), address: '', sign: () => Buffer.from('SIGNED'), verify: () => false },
+    key: { publicKey: new Uint8Array(32), address: '' },
+    signing: () => ({ finish: () => [Buffer.from('SIGNED')] }),
     screen: (ask) => screen({ chain: 'ours', knownHeight: () => 5, readHeight: async () => 50 }, ask),
     async ask({ height, date }) {
       heights.push(height)

@@ -18,7 +18,7 @@ import { KeyFile } from '../../../node-runtime/src/daemon/engines/cometbft/key-f
 import { SignerLink } from '../../../node-runtime/src/daemon/engines/cometbft/link/signer-link.ts'
 import { readAsk } from '../../../node-runtime/src/daemon/engines/cometbft/privval.ts'
 import { extensionSignBytes } from '../../../node-runtime/src/daemon/engines/cometbft/sign-bytes.ts'
-import { cometbftSigner } from '../../../node-runtime/src/daemon/engines/cometbft/signer.ts'
+import { cometbftSigner, signWithKey } from '../../../node-runtime/src/daemon/engines/cometbft/signer.ts'
 
 const folder = mkdtempSync(join(tmpdir(), 'baton-signer-'))
 afterAll(() => rmSync(folder, { recursive: true }))
@@ -30,7 +30,12 @@ const recorded = JSON.parse(readFileSync(join(import.meta.dirname, '../../golden
 const keyFile = join(folder, 'key.json')
 writeFileSync(keyFile, JSON.stringify(recorded.key))
 const key = readValidatorKey(new KeyFile({ keyFile, passphraseFile: null }))
-const signs = cometbftSigner({ key, ask: async ({ date }) => ({ signs: true, date }), asked: () => undefined })
+const signs = cometbftSigner({
+  key,
+  signing: signWithKey(key),
+  ask: async ({ date }) => ({ signs: true, date }),
+  asked: () => undefined,
+})
 const requestOf = (what: string) => fromHex(recorded.messages.find((each) => each.what === what)!.request)!
 
 const answerTo = (what: string) => recorded.messages.find((each) => each.what === what)!.answer
@@ -73,7 +78,7 @@ test('[SG1] a vote that differs only in its date has the same content, and gets 
   expect(other.request.content).not.toBe(first.request.content)
   expect(other.request.block).toBe(first.request.block)
   const date = Uint8Array.of(8, 1)
-  const redated = toHex(first.signed(key, date))
+  const redated = toHex(first.signed(first.texts(date).map(key.sign), date))
   expect(redated).toContain('2a020801')
   expect(redated).not.toContain(toHex(first.request.date))
 })
@@ -83,7 +88,7 @@ test('[SG1] a vote extension of 1 MiB is signed, and no answer is longer than Co
   const vote = messageOf([...new Message(request.bytes(1)).fields, bytesField(9, new Uint8Array(2 ** 20))])
   const ask = readAsk(messageOf([bytesField(3, messageOf([...request.fields, bytesField(1, vote)]))]))
   if (ask.ask !== 'sign') throw new Error('it asks to sign')
-  const signed = ask.signed(key, ask.request.date)
+  const signed = ask.signed(ask.texts(ask.request.date).map(key.sign), ask.request.date)
   const signature = new Message(new Message(new Message(signed).bytes(4)).bytes(1)).bytes(10)
   expect(key.verify(extensionSignBytes(new Message(vote), ask.chain), signature)).toBe(true)
   expect(Math.max(signed.length, ask.refused('no').length)).toBeLessThan(10 * 1_024)
@@ -93,6 +98,7 @@ test('a refusal names the last signature, and CometBFT reads it as an error', as
   const last = { height: 9, round: 0, step: 'prevote' } as const
   const refuses = cometbftSigner({
     key,
+    signing: signWithKey(key),
     ask: async () => ({ signs: false, why: 'this node is not master', last }),
     asked: () => undefined,
   })

@@ -198,7 +198,7 @@ function startOf(engine: CometbftConfig, home: Home): string {
     : `clear priv_validator_laddr in the node's config.toml, then ${start}`
 }
 
-function withEngine(file: string): NodeConfig & { readonly engine: CometbftConfig } {
+export function withEngine(file: string): NodeConfig & { readonly engine: CometbftConfig } {
   const loaded = loadConfig(file)
   if (!loaded.ok) throw loaded.error
   const { engine } = loaded.value

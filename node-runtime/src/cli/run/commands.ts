@@ -164,6 +164,22 @@ function addCometbft(program: Command) {
     .requiredOption('--config <file>', 'the TOML file of the node')
     .option('--json', 'print one JSON object')
     .action(lazy(async () => (await import('./cometbft.ts')).restart))
+  const split = group
+    .command('split')
+    .description("split a validator's key into shares, one file for each node; run it where the backup of the key is")
+    .argument('<key>', 'the file with the whole key, such as priv_validator_key.json; it is only read')
+    .requiredOption('--nodes <names>', 'all nodes of the cluster, separated by commas', listOf)
+    .option('--threshold <n>', 'how many must sign (default: the smallest majority)', wholeNumber)
+    .option('--out <folder>', 'folder to write into', 'shares')
+    .option('--json', 'print one JSON object')
+  split.action(lazy(async () => (await import('./cometbft-shares.ts')).split))
+  const addShare = group
+    .command('add-share')
+    .description('give a node its share of the key, also while it runs; the file is then deleted')
+    .argument('<file>', 'the file that split has written for this node')
+    .requiredOption('--config <file>', 'the TOML file of the node')
+    .option('--json', 'print one JSON object')
+  addShare.action(lazy(async () => (await import('./cometbft-shares.ts')).addShare))
   const release = shared(group.command('release'))
     .description('give the key back to the CometBFT node; stop all nodes of the cluster first')
     .option(
@@ -183,5 +199,5 @@ function addCometbft(program: Command) {
       'the last place that the validator can have signed, for a chain that has stalled',
     )
     .action(lazy(async () => (await import('./cometbft.ts')).confirmFenced))
-  return { init, release }
+  return { split, addShare, init, release }
 }

@@ -1,5 +1,7 @@
+import type { NodeId } from '@baton/shared/base/ids'
 import type { NodeSend } from '@baton/shared/core/node/io'
 import type { ChainReport } from '@baton/shared/formats/engine-report'
+import type { SharesMessage } from '@baton/shared/formats/peer-messages'
 import type { Node } from '../node.ts'
 import type { SharedKey } from './shared-key.ts'
 
@@ -26,6 +28,8 @@ export interface ChainEngine {
     take(send: Extract<NodeSend, { kind: 'signature' | 'notSigned' }>): void
     /** SG7: a message about the key of the validator. */
     readonly onKey: SharedKey['onPeer']
+    /** SH: a message of another holder of a share of that key. */
+    readonly onShares: (from: NodeId, message: SharesMessage) => void
   }
 }
 

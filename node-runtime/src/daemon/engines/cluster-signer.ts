@@ -72,10 +72,12 @@ export class ClusterSigner {
     this.#ports.requests.refuseAll()
   }
 
-  async ask(request: SignRequest): Promise<SignAnswer> {
+  /** @param logging called when the request has passed the gate, and goes to the log */
+  async ask(request: SignRequest, logging = () => {}): Promise<SignAnswer> {
     const work = this.#gate.answer(request)
     let next = work.next()
     while (next.done !== true) {
+      if (next.value.kind === 'sign') logging()
       next = await this.#perform(next.value).then(
         (result) => work.next(result),
         (error: unknown) => work.throw(error),

@@ -103,6 +103,7 @@ export function openEngine(node: Node, code: EngineModule<EngineConfig> | null):
   node.onPeer('engineReport', (from, message) => peers.onPeer(from, message))
   node.onPeer('wantEngineKey', (from, message) => signing?.onKey(from, message))
   node.onPeer('engineKey', (from, message) => signing?.onKey(from, message))
+  node.onPeer('shares', (from, message) => signing?.onShares(from, message))
   node.on('linkOpened', (peer) => peers.linkOpened(peer))
   node.on('output', (output) => {
     if (output.kind === 'signature' || output.kind === 'notSigned') signing?.take(output)

@@ -11,6 +11,8 @@ import type { KeyFile } from './cometbft/key-file.ts'
 
 export interface SharedKeyPorts {
   readonly file: Pick<KeyFile, 'exists' | 'read' | 'write'>
+  /** SH5: such a node neither wants nor gives the whole key. */
+  readonly hasShare: () => boolean
   readonly cluster: ClusterId
   readonly links: () => readonly LinkedPeer[]
   readonly send: (to: NodeId, message: PeerMessage) => void
@@ -29,11 +31,11 @@ export class SharedKey {
     this.#ports = ports
   }
 
-  /** Resolves with true when the file is there, and with false when the node stops before. */
+  /** Resolves with true when the file or a share is there, and with false when the node stops before. */
   async there(): Promise<boolean> {
-    const { file, send } = this.#ports
+    const { file, hasShare, send } = this.#ports
     const { signal } = this.#stopped
-    while (!file.exists() && !signal.aborted) {
+    while (!file.exists() && !hasShare() && !signal.aborted) {
       for (const { node, protocol } of this.#own()) if (protocol >= ENGINE_KEY_SINCE) send(node, { t: 'wantEngineKey' })
       await sleep(ASK_MS, undefined, { signal }).catch(() => undefined)
     }
@@ -41,8 +43,8 @@ export class SharedKey {
   }
 
   onPeer(from: NodeId, message: Extract<PeerMessage, { t: 'wantEngineKey' | 'engineKey' }>): void {
-    const { file, send, objection, log } = this.#ports
-    if (!this.#own().some(({ node }) => node === from)) return
+    const { file, hasShare, send, objection, log } = this.#ports
+    if (hasShare() || !this.#own().some(({ node }) => node === from)) return
     if (message.t === 'wantEngineKey') {
       if (!file.exists()) return
       log.warn({ event: 'engine-key-given', peer: from }, `${from} gets the key of the validator`)

@@ -2,7 +2,7 @@
  * A node whose validator has a third of the power takes it that the chain cannot have gone on without it. So it leaves block sync at once, and gets the
  * blocks by the slow way of consensus. In a cluster, the chain does go on. Such a node is started again, and told another key for that decision.
  */
-import { standInKey, type ValidatorKey, validatorKeyOf } from './key.ts'
+import { standInKey, type Validator, validatorKeyOf } from './key.ts'
 
 /** Fewer blocks are not worth a restart. */
 const FAR = 100
@@ -41,7 +41,7 @@ export class BlockSync {
   }
 
   /** The key to answer a request for it with. */
-  shown(key: ValidatorKey): ValidatorKey {
+  shown(key: Validator): Validator {
     if (this.#asksLeft === 0) return key
     this.#asksLeft -= 1
     return validatorKeyOf(standInKey(), 'a new key')

@@ -11,8 +11,7 @@ import type { ChainEngine } from '../chain-engine.ts'
 import { BlockSync } from './block-sync.ts'
 import { CountedVotes } from './counted-votes.ts'
 import { homeAt, rpcOf } from './home.ts'
-import { readValidatorKey, type ValidatorKey } from './key.ts'
-import type { KeyFile } from './key-file.ts'
+import type { Validator } from './key.ts'
 import type { CometbftConfig } from './kind.ts'
 import { screen } from './link/screen.ts'
 import { SignerLink, type SignerLinkPorts } from './link/signer-link.ts'
@@ -26,9 +25,10 @@ import { StandingWatch } from './standing.ts'
 import { believedHeight, Standstill, type Symptom } from './standstill.ts'
 import { awaitedUpgrade } from './upgrade-halt.ts'
 
-export interface CometbftPorts extends Pick<SignerPorts, 'ask' | 'asked'> {
+export interface CometbftPorts extends Pick<SignerPorts, 'ask' | 'asked' | 'signing'> {
   readonly config: CometbftConfig
-  readonly keyFile: KeyFile
+  /** Asked at the start. */
+  readonly validator: () => Validator
   readonly dataFolder: string
   /** `behind()` may have another answer now. */
   readonly changed: () => void
@@ -78,7 +78,7 @@ export class CometbftEngine implements Omit<ChainEngine, 'heldBack'> {
   readonly #address: SignerLinkPorts['address']
   /** Null when something else runs the process. */
   readonly #process: EngineProcess | null = null
-  #key: ValidatorKey | null = null
+  #key: Validator | null = null
   #signer: SignerLink | null = null
   #behind: string | null = 'it has not answered yet'
   #height = 0
@@ -140,13 +140,14 @@ export class CometbftEngine implements Omit<ChainEngine, 'heldBack'> {
   start(): void {
     const {
       config: { remote },
-      keyFile,
+      validator,
+      signing,
       ask,
       asked,
       evidence,
       log,
     } = this.#ports
-    const key = readValidatorKey(keyFile)
+    const key = validator()
     this.#key = key
     this.#standing = new StandingWatch({
       url: this.#url,
@@ -161,6 +162,7 @@ export class CometbftEngine implements Omit<ChainEngine, 'heldBack'> {
       address: this.#address,
       answer: cometbftSigner({
         key,
+        signing,
         shown: () => this.#blockSync.shown(key),
         ask,
         screen: (message) => remote && screen({ chain: remote.chain, ...heights }, message),

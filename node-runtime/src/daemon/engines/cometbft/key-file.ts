@@ -31,7 +31,9 @@ export class KeyFile {
   }
 
   exists(): boolean {
-    return existsSync(this.path)
+    if (existsSync(this.path)) return true
+    this.#read = null
+    return false
   }
 
   /** The key as CometBFT writes it. @throws BatonError CONFIG_INVALID */

@@ -5,10 +5,13 @@ import { parseJson } from '@baton/shared/base/json-text'
 import { z } from 'zod'
 import type { KeyFile } from './key-file.ts'
 
-export interface ValidatorKey {
+export interface Validator {
   readonly publicKey: Uint8Array
   /** As it appears in commits. */
   readonly address: string
+}
+
+export interface ValidatorKey extends Validator {
   sign(bytes: Uint8Array): Uint8Array
   verify(bytes: Uint8Array, signature: Uint8Array): boolean
 }
@@ -24,7 +27,8 @@ export const keySchema = z.object({
 /** @throws BatonError CONFIG_INVALID */
 export function readValidatorKey(file: KeyFile): ValidatorKey {
   if (!file.exists()) {
-    const remedy = 'start another node of the cluster that has it, or run baton cometbft adopt'
+    const remedy =
+      'start another node of the cluster that has it, or run baton cometbft adopt. In a cluster with shares, copy it there from your backup'
     throw new BatonError('CONFIG_INVALID', `there is no key of the validator at ${file.path}`, { remedy })
   }
   return validatorKeyOf(file.read(), file.path)
@@ -65,6 +69,6 @@ export function standInKey(): string {
   return `${JSON.stringify(file, null, 2)}\n`
 }
 
-function addressOf(publicKey: Uint8Array): string {
+export function addressOf(publicKey: Uint8Array): string {
   return createHash('sha256').update(publicKey).digest().subarray(0, ADDRESS_BYTES).toString('hex').toUpperCase()
 }

@@ -5,19 +5,17 @@ import { isLeading } from '@baton/shared/core/node/state'
 import type { Node } from '../../node.ts'
 import type { ChainEngine, EngineContext } from '../chain-engine.ts'
 import { ClusterSigner } from '../cluster-signer.ts'
-import { SharedKey } from '../shared-key.ts'
 import { SignRequests } from '../sign-requests.ts'
 import { CometbftEngine } from './engine.ts'
-import { readValidatorKey, validatorKeyOf } from './key.ts'
-import { KeyFile } from './key-file.ts'
 import type { CometbftConfig } from './kind.ts'
+import { ValidatorKeys } from './validator-keys.ts'
 
 /** SG6: CometBFT follows no blocks while it waits for a signature. Shorter than the time after which it counts as hung. */
 const SIGN_MS_MAX = 15_000
 
 export function open(config: CometbftConfig, node: Node, { changed, othersHeight }: EngineContext): ChainEngine {
   const { state, enqueue, metrics, log } = node
-  const { dataFolder, cluster } = node.config
+  const { dataFolder } = node.config
   // A chain that needs a refused vote waits for a restart of the process, which Baton can do only for its own.
   const requests = new SignRequests(enqueue, config.remote === null ? SIGN_MS_MAX : null)
   const signer = new ClusterSigner({
@@ -31,12 +29,12 @@ export function open(config: CometbftConfig, node: Node, { changed, othersHeight
     now: node.clock.now,
     log,
   })
-  const file = new KeyFile(config)
-  const engine = new CometbftEngine({
+  const engine: CometbftEngine = new CometbftEngine({
     config,
-    keyFile: file,
+    validator: () => keys.validator(),
+    signing: (ask, bytes) => keys.signing(ask, bytes),
     dataFolder,
-    ask: (request) => signer.ask(request),
+    ask: (request, logging) => signer.ask(request, logging),
     asked(_request, answer, ms) {
       metrics.add('baton_signatures_total', 1, { outcome: answer.signs ? 'signed' : 'refused' })
       if (answer.signs) metrics.observe('baton_signature_seconds', ms / 1_000)
@@ -55,21 +53,10 @@ export function open(config: CometbftConfig, node: Node, { changed, othersHeight
     },
     log,
   })
-  const key = new SharedKey({
-    file,
-    cluster,
-    links: () => node.links().open(),
-    send: node.send,
-    objection: objectionToKey,
-    log,
-  })
-  // A wrong file is told at once.
-  if (file.exists()) readValidatorKey(file)
-  const plain = file.seal()
-  if (plain !== null) log.warn({ event: 'engine-key-plain' }, plain)
+  const keys = new ValidatorKeys(config, node, () => engine.chain()?.standing ?? null)
   return {
     start() {
-      void key
+      void keys.whole
         .there()
         .then((there) => there && engine.start())
         .catch(node.fail)
@@ -86,20 +73,14 @@ export function open(config: CometbftConfig, node: Node, { changed, othersHeight
       engine.demote()
     },
     async stop() {
-      key.stop()
       signer.mastershipEnded()
-      await engine.stop()
+      await Promise.all([keys.stop(), engine.stop()])
     },
-    heldBack: () => (isLeading(state()) ? signer.objection : null),
-    signing: { take: (send) => requests.take(send), onKey: (from, message) => key.onPeer(from, message) },
-  }
-}
-
-function objectionToKey(text: string): string | null {
-  try {
-    validatorKeyOf(text, 'this')
-    return null
-  } catch (error) {
-    return (error as Error).message
+    heldBack: () => (isLeading(state()) ? (signer.objection ?? keys.shares.failure) : null),
+    signing: {
+      take: (send) => requests.take(send),
+      onKey: (from, message) => keys.whole.onPeer(from, message),
+      onShares: (from, message) => keys.shares.onPeer(from, message),
+    },
   }
 }

@@ -7,7 +7,7 @@ import { sha256 } from '@baton/shared/base/crypto/hash-node'
 import { LIMITS } from '@baton/shared/base/limits'
 import { SIGN_STEPS, type SignRequest, type SignStep } from '@baton/shared/formats/log/sign-state'
 import { bytesField, delimited, type Field, Message, messageOf, textField, varintField } from './fields.ts'
-import type { ValidatorKey } from './key.ts'
+import type { Validator } from './key.ts'
 import {
   blockOf,
   canonicalProposal,
@@ -31,8 +31,10 @@ const FIELD_BYTES_MAX = 8 * 1_024
 export interface SignAsk {
   readonly chain: string
   readonly request: SignRequest
-  /** @param date as it was signed first */
-  signed(key: ValidatorKey, date: Uint8Array): Uint8Array
+  /** What must be signed: the vote or proposal, then any extension. @param date as it was signed first */
+  texts(date: Uint8Array): readonly Uint8Array[]
+  /** @param signatures one for each text */
+  signed(signatures: readonly Uint8Array[], date: Uint8Array): Uint8Array
   refused(why: string): Uint8Array
 }
 
@@ -66,7 +68,7 @@ export function pong(): Uint8Array {
 }
 
 /** Each version reads its own fields, and skips the others. */
-export function publicKeyAnswer({ publicKey }: ValidatorKey): Uint8Array {
+export function publicKeyAnswer({ publicKey }: Validator): Uint8Array {
   const before1 = bytesField(1, messageOf([bytesField(ED25519, publicKey)]))
   const since1 = [bytesField(3, publicKey), textField(4, 'ed25519')]
   return messageOf([bytesField(ANSWER.publicKey, messageOf([before1, ...since1]))])
@@ -92,13 +94,10 @@ function voteAsk(bytes: Uint8Array, chain: string): SignAsk {
       block,
       date: vote.bytes(VOTE.date),
     },
-    signed(key, date) {
-      const signature = key.sign(delimited(canonicalVote(vote, chain, date)))
-      const signatures = [
-        bytesField(VOTE.signature, signature),
-        ...(extension === null ? [] : [bytesField(VOTE.extensionSignature, key.sign(extension))]),
-      ]
-      return answer('vote', [...dated(vote, VOTE, date), ...signatures])
+    texts: (date) => [delimited(canonicalVote(vote, chain, date)), ...(extension === null ? [] : [extension])],
+    signed(signatures, date) {
+      const fields = signatures.map((one, at) => bytesField(at === 0 ? VOTE.signature : VOTE.extensionSignature, one))
+      return answer('vote', [...dated(vote, VOTE, date), ...fields])
     },
     refused: (why) => refusal('vote', vote, why),
   }
@@ -116,10 +115,9 @@ function proposalAsk(bytes: Uint8Array, chain: string): SignAsk {
       block: blockOf(proposal.bytes(PROPOSAL.block)),
       date: proposal.bytes(PROPOSAL.date),
     },
-    signed(key, date) {
-      const signature = key.sign(delimited(canonicalProposal(proposal, chain, date)))
-      return answer('proposal', [...dated(proposal, PROPOSAL, date), bytesField(PROPOSAL.signature, signature)])
-    },
+    texts: (date) => [delimited(canonicalProposal(proposal, chain, date))],
+    signed: ([signature], date) =>
+      answer('proposal', [...dated(proposal, PROPOSAL, date), bytesField(PROPOSAL.signature, signature!)]),
     refused: (why) => refusal('proposal', proposal, why),
   }
 }

@@ -36,6 +36,7 @@ export const FEATURE_MESSAGES = [
   'wantEngineKey',
   'engineKey',
   'engineReport',
+  'shares',
   'attendance',
 ] as const
 

@@ -1,0 +1,168 @@
+/** SH: runs the `Holder` of the core with this node's shares, links and disk. SH5: deletes what the newest share replaces. */
+import { rmSync } from 'node:fs'
+import type { NodeId } from '@baton/shared/base/ids'
+import { isUnheard } from '@baton/shared/core/mastership/election/detection'
+import type { Collected } from '@baton/shared/core/mastership/signer/shares/collector'
+import { HOLDER_LOOK_MS, HOLDER_TELL_MS, Holder } from '@baton/shared/core/mastership/signer/shares/holder'
+import type { SharePorts } from '@baton/shared/core/mastership/signer/shares/ports'
+import { patienceMs } from '@baton/shared/formats/genesis/waits'
+import type { SharesMessage } from '@baton/shared/formats/peer-messages'
+import type { EngineAsk } from '@baton/shared/formats/share-messages'
+import { readShareMessage } from '@baton/shared/wire/share-messages'
+import { canReplace } from '../../../platform/files/writable.ts'
+import type { Node } from '../../node.ts'
+import { KeyFile } from '../cometbft/key-file.ts'
+import { RecordFiles } from './record-files.ts'
+import { deleteShare, openShare, type StoredShare, sharePaths, sharesFolder } from './share-folder.ts'
+
+export interface KeySharesPorts extends Pick<SharePorts, 'read'> {
+  readonly whole: Pick<KeyFile, 'exists' | 'path'>
+  readonly passphraseFile: string | null
+  /** Of the validator, if this node knows it. */
+  readonly publicKey: () => Uint8Array | null
+  /** The id of the chain for which the node's engine is set up. */
+  readonly chain: () => string | null
+}
+
+/** A holder stays named for so long. */
+const BLAMED_MS = 10 * 60_000
+const FAILURES_TOLD = 3
+
+export class KeyShares {
+  readonly #node: Node
+  readonly #ports: KeySharesPorts
+  readonly #disk: RecordFiles
+  #holder: Holder | null = null
+  /** Newest first. */
+  #stored: readonly StoredShare[] = []
+  /** Files that cannot be used, with the reason. */
+  readonly #unusable = new Map<string, string>()
+  readonly #blamed = new Map<NodeId, { readonly why: string; readonly at: number }>()
+  /** The last requests of this master that got no signature. */
+  #failures: { readonly why: string; readonly count: number } | null = null
+
+  constructor(node: Node, ports: KeySharesPorts) {
+    this.#node = node
+    this.#ports = ports
+    this.#disk = new RecordFiles(sharesFolder(node.config.dataFolder), (chain) => chain === ports.chain(), node.fail)
+    const look = node.job({ everyMs: HOLDER_LOOK_MS, firstMs: 'rest' }, () => this.#holder?.look())
+    node.job({ everyMs: HOLDER_TELL_MS }, () => {
+      this.#load()
+      if (this.#holder === null) return
+      look.wake(0)
+      this.#holder.tell()
+      this.#retire()
+    })
+    node.on('linkOpened', (peer) => this.#holder?.linkOpened(peer.node))
+    // A new master needs the commitments at once.
+    node.on('event', ({ kind }) => kind === 'tokenSeen' && this.#holder?.look())
+    node.alert('key-shares', () => this.#troubles().join('. ') || null)
+    this.#load()
+  }
+
+  /** Null without a share. */
+  get publicKey(): Uint8Array | null {
+    return this.#stored[0]?.publicKey ?? null
+  }
+
+  /** Why this master gets no signatures. Holders rightly refuse the rest of a height after a switch. */
+  get failure(): string | null {
+    return this.#failures !== null && this.#failures.count >= FAILURES_TOLD ? this.#failures.why : null
+  }
+
+  async sign(ask: EngineAsk): Promise<Collected> {
+    const collected = await new Promise<Collected>((resolve) =>
+      this.#holder === null ? resolve('this node has no share of the key') : this.#holder.collector.sign(ask, resolve),
+    )
+    this.#failures = typeof collected === 'string' ? { why: collected, count: (this.#failures?.count ?? 0) + 1 } : null
+    return collected
+  }
+
+  onPeer(from: NodeId, { message: text }: SharesMessage): void {
+    const message = readShareMessage(text)
+    if (message === null) this.#node.refused(from, 'PEER_MALFORMED', 'a message about shares that cannot be read')
+    else this.#holder?.take(from, message)
+  }
+
+  stop(): Promise<void> {
+    return this.#disk.close()
+  }
+
+  #load(): void {
+    const { config, log } = this.#node
+    const paths = sharePaths(config.dataFolder)
+    this.#stored = this.#stored.filter(({ path }) => paths.includes(path))
+    for (const path of this.#unusable.keys()) if (!paths.includes(path)) this.#unusable.delete(path)
+    for (const path of paths) {
+      if (this.#unusable.has(path) || this.#stored.some((one) => one.path === path)) continue
+      try {
+        const added = this.#open(path)
+        this.#stored = [...this.#stored, added].sort((a, b) => b.createdAt.localeCompare(a.createdAt))
+        log.info({ event: 'share-taken', split: added.share.split }, `this node has a share of ${added.share.split}`)
+      } catch (error) {
+        this.#unusable.set(path, (error as Error).message)
+      }
+    }
+    if (this.#stored.length > 0) this.#holder ??= new Holder(this.#holderPorts(), this.#ports.chain())
+  }
+
+  #open(path: string): StoredShare {
+    const { passphraseFile, publicKey } = this.#ports
+    const stored = openShare(path, this.#node.config.node, passphraseFile)
+    if (Buffer.compare(stored.publicKey, publicKey() ?? this.publicKey ?? stored.publicKey) !== 0)
+      throw new Error(`${path} is a share of another validator's key: delete it`)
+    new KeyFile({ keyFile: path, passphraseFile }).seal()
+    return stored
+  }
+
+  #holderPorts(): SharePorts {
+    const { config, state, clock, send, log } = this.#node
+    return {
+      self: config.node,
+      shares: () => this.#stored.map(({ share }) => share),
+      master: () => state().election.own,
+      hears: (node) => state().peers.links.has(node) && !isUnheard(state().election, node, clock.now()),
+      patienceMs: () => patienceMs(state().election.config),
+      now: clock.now,
+      read: this.#ports.read,
+      send: (to, message) => void send(to, { t: 'shares', message: JSON.stringify(message) }),
+      disk: this.#disk,
+      blame: (peer, why) => {
+        if (this.#blamed.get(peer)?.why !== why) log.warn({ event: 'holder-blamed', peer, why }, `${peer}: ${why}`)
+        this.#blamed.set(peer, { why, at: clock.now() })
+      },
+    }
+  }
+
+  #retire(): void {
+    const { log } = this.#node
+    const { whole } = this.#ports
+    const [newest, ...older] = this.#stored
+    if (newest === undefined || this.#holder!.collector.without(newest.share).length > 0) return
+    for (const stored of older) {
+      deleteShare(stored)
+      log.info({ event: 'share-deleted', split: stored.share.split }, `the share of ${stored.share.split} is deleted`)
+    }
+    this.#stored = [newest]
+    if (!whole.exists() || !canReplace(whole.path)) return
+    rmSync(whole.path)
+    log.info({ event: 'engine-key-deleted' }, 'every holder has its share, so the whole key is deleted')
+  }
+
+  #troubles(): readonly string[] {
+    const { whole } = this.#ports
+    const now = this.#node.clock.now()
+    for (const [node, { at }] of this.#blamed) if (now - at >= BLAMED_MS) this.#blamed.delete(node)
+    const newest = this.#stored[0]?.share
+    const without = newest === undefined ? [] : this.#holder!.collector.without(newest)
+    const kept = whole.exists() ? 'the whole key' : this.#stored.length > 1 ? 'an older share' : null
+    const keeps = kept === null ? '' : `, so this node keeps ${kept}`
+    const isStuck = newest !== undefined && whole.exists() && !canReplace(whole.path)
+    return [
+      ...[...this.#blamed].map(([node, { why }]) => `${node} may be taken or broken: ${why}`),
+      ...(without.length > 0 ? [`${without.join(', ')}: silent, or without a share of ${newest!.split}${keeps}`] : []),
+      ...(isStuck ? [`${whole.path} is read-only: delete the whole key yourself`] : []),
+      ...this.#unusable.values(),
+    ]
+  }
+}

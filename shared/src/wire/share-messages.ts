@@ -1,0 +1,54 @@
+/** The JSON of a `ShareMessage`. */
+
+import { z } from 'zod'
+import * as id from '../base/id-schemas.ts'
+import { SIGN_STEPS } from '../formats/log/sign-state.ts'
+import { type ShareMessage, SPLITS_MOST, TEXTS_MOST } from '../formats/share-messages.ts'
+
+const short = z.string().max(256)
+const texts = z.array(short).max(TEXTS_MOST)
+const numbered = <Kind extends string>(k: Kind) => z.object({ k: z.literal(k), id: id.count })
+
+export const vouchedSchema = z.object({
+  entry: z.object({
+    chain: short,
+    height: id.count,
+    round: id.count,
+    step: z.enum(SIGN_STEPS),
+    content: id.hash,
+    block: id.hash.nullable(),
+    token: id.token,
+  }),
+  split: short,
+  by: id.nodeId,
+  voucher: short,
+})
+
+const schema: z.ZodType<ShareMessage> = z.discriminatedUnion('k', [
+  z.object({
+    k: z.literal('offer'),
+    token: id.token.nullable(),
+    splits: z.array(z.object({ split: short, commitments: texts.length(TEXTS_MOST).nullable() })).max(SPLITS_MOST),
+    last: vouchedSchema.nullable(),
+  }),
+  numbered('ask').extend({
+    split: short,
+    token: id.token,
+    ask: z.object({ bytes: z.string(), date: short }),
+    voucher: short,
+    commitments: z.record(id.nodeId, texts),
+  }),
+  numbered('parts').extend({ parts: texts, voucher: short }),
+  numbered('refusal').extend({ why: id.why }),
+  numbered('echo').extend({ vouched: vouchedSchema }),
+  numbered('echoed').extend({ last: vouchedSchema.nullable() }),
+])
+
+/** Null if the text is no such message. */
+export function readShareMessage(text: string): ShareMessage | null {
+  try {
+    return schema.parse(JSON.parse(text))
+  } catch {
+    return null
+  }
+}

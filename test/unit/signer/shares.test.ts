@@ -1,0 +1,86 @@
+/** SH: what the holders of shares do when their master lies. */
+import type { NodeId, Token } from '@baton/shared/base/ids'
+import type { ShareMessage } from '@baton/shared/formats/share-messages'
+import { expect, test } from 'vitest'
+import { askOf, Holders, read, SPLIT, voucherOf } from '../../sim/validator/holders.ts'
+import { playHolders } from '../../sim/validator/liar.ts'
+import { Random } from '../../support/world/random.ts'
+
+function underLiar() {
+  const world = new Holders(new Random(1), 3, 2, true)
+  const liar = world.liar!
+  const [b, c] = world.honest.map(({ node }) => node) as [NodeId, NodeId]
+  const offers = new Map<NodeId, readonly string[]>()
+  const answers: ShareMessage[] = []
+  let token: Token
+  world.onLiar = (from, message) => {
+    if (message.k !== 'offer') answers.push(message)
+    else if (message.splits[0]!.commitments !== null) offers.set(from, message.splits[0]!.commitments)
+  }
+  const run = (ms = 1_500) => world.schedule.run(ms, () => false)
+  const elect = (epoch: number) => {
+    token = { generation: 0, epoch } as Token
+    for (const host of world.honest) host.master = { node: liar, token }
+    run(4_000)
+  }
+  const send = (to: NodeId, text: string, under = token, offered = offers.get(to)!) => {
+    const voucher = voucherOf(liar, { ...read(askOf(text)).request, token: under })
+    const commitments = { [to]: offered, [liar]: ['own'] }
+    world.send(liar, to, { k: 'ask', id: 1, split: SPLIT, token: under, ask: askOf(text), voucher, commitments })
+  }
+  /** `parts`, or the reason of the refusal. */
+  const ask = (...request: Parameters<typeof send>) => {
+    send(...request)
+    run()
+    const answer = answers.at(-1)!
+    return answer.k === 'refusal' ? answer.why : answer.k
+  }
+  elect(1)
+  return { world, b, c, offers, answers, run, elect, send, ask }
+}
+
+test('[SH2] a holder checks place, lock and epoch by itself', () => {
+  const { b, elect, ask } = underLiar()
+  expect(ask(b, 'precommit 5/0 a')).toBe('parts')
+  expect(ask(b, 'precommit 5/0 a')).toBe('parts')
+  expect(ask(b, 'precommit 5/0 b')).toContain('is not after')
+  expect(ask(b, 'prevote 4/3 a')).toContain('is not after')
+  elect(2)
+  expect(ask(b, 'prevote 5/1 b')).toContain('precommitted another block')
+  expect(ask(b, 'prevote 6/0 b', { generation: 0, epoch: 1 } as Token)).toContain('as its master')
+})
+
+test('[SH1] a holder refuses a commitment that it has used, or has offered under an earlier token', () => {
+  const { b, offers, elect, ask } = underLiar()
+  const used = offers.get(b)
+  expect([ask(b, 'prevote 5/0 a'), ask(b, 'prevote 6/0 a', undefined, used)]).toEqual([
+    'parts',
+    'its commitment is used up',
+  ])
+  const earlier = offers.get(b)
+  elect(2)
+  expect(ask(b, 'prevote 7/0 a', undefined, earlier)).toBe('its commitment is used up')
+})
+
+test('[SH3] a master that asks two holders for two contents at once gets at most one signed', () => {
+  const { world, b, c, answers, send, run } = underLiar()
+  send(b, 'prevote 5/0 a')
+  send(c, 'prevote 5/0 b')
+  run()
+  expect(answers).toHaveLength(2)
+  expect(answers.filter(({ k }) => k === 'parts').length).toBeLessThan(2)
+  expect(world.breaches).toEqual([])
+})
+
+test('[SH3] a holder that was down learns what the other one has agreed to meanwhile', () => {
+  const { world, b, c, ask, run } = underLiar()
+  world.honest[1]!.holder = null
+  expect(ask(b, 'prevote 5/0 a')).toBe('parts')
+  world.start(world.honest[1]!)
+  run(200)
+  expect(ask(c, 'prevote 5/0 b')).not.toBe('parts')
+})
+
+test('[SH2, SH3, SH4] no liar gets two contents signed, or stops the others, in 30 seeds', () => {
+  expect(Array.from({ length: 30 }, (_, seed) => playHolders(seed + 1)).flat()).toEqual([])
+})
