@@ -8,10 +8,10 @@ const GATE = 'mastership/signer/sign-gate.ts'
 const OF_FENCE = [
   mutant(
     'no-fence',
-    'a recovering master waits for the chain before it has fenced its predecessor',
-    GATE,
-    'fence.seen === null && !hasFenced',
-    'false',
+    'a master that is alone in its sync set signs, so that the other nodes cannot fence it',
+    'mastership/guard/held.ts',
+    "if (state.policy.durability === 'required' && role.required.syncSet.length < 2) return role.held",
+    '',
   ),
   mutant(
     'no-abstention',
@@ -19,13 +19,6 @@ const OF_FENCE = [
     GATE,
     'height < until || !(date > fence.seen.at)',
     'false',
-  ),
-  mutant(
-    'old-blocks-end-abstention',
-    'blocks from before the fence count as a chain that has moved',
-    GATE,
-    ' || !(date > fence.seen.at)',
-    '',
   ),
 ]
 

@@ -1,5 +1,6 @@
 /** SG9: one host is lost for good, in any role and at a bad moment. The validator must vote again with no operator. */
 
+import type { FoundedRegistry } from '@baton/shared/core/mastership/registry/types'
 import { describeWorld } from '../../support/world/checks.ts'
 import type { Engines } from '../../support/world/engines.ts'
 import type { Host } from '../../support/world/host.ts'
@@ -39,6 +40,7 @@ export function loseHostAndJudge(stage: Stage, engines: Engines, seed: number): 
     )
   }
   const stuck = (cause: string): Stuck => ({ cause, sentences: [cause], world: describeWorld(world) })
+  const recorded = () => (world.authorities.get(hosts[0]!.cluster)!.state.registry as FoundedRegistry).syncSet
   const restart = (host: Host) => {
     world.kill(host.node)
     world.after(random.between(0, 1_500), () => world.start(host.node))
@@ -53,13 +55,24 @@ export function loseHostAndJudge(stage: Stage, engines: Engines, seed: number): 
   world.run(random.pick([0, 5_000]))
 
   const master = world.masterOf('c1') ?? hosts[0]!
-  const moment = random.pick(['calm', 'after a switch', 'in a restart of all', 'with one engine', 'with an old disk'])
+  const moment = random.pick([
+    'calm',
+    'after a switch',
+    'in a restart of all',
+    'with one engine',
+    'with an old disk',
+    'with an old disk',
+  ])
   let lost = random.pick([master, random.pick(hosts)])
   if (moment === 'after a switch') {
     restart(master)
     world.run(3_000, () => (world.masterOf('c1') ?? master) !== master)
-    world.run(random.pick([0, 5, 50, 500]))
-    lost = random.pick([world.masterOf('c1') ?? lost, random.pick(hosts.filter((host) => host !== master))])
+    world.run(random.pick([0, 0, 5, 50, 500]))
+    lost = random.pick([
+      world.masterOf('c1') ?? lost,
+      world.masterOf('c1') ?? lost,
+      random.pick(hosts.filter((host) => host !== master)),
+    ])
   }
   const left = hosts.filter((host) => host !== lost)
   if (moment === 'in a restart of all') for (const host of left) restart(host)
@@ -69,13 +82,18 @@ export function loseHostAndJudge(stage: Stage, engines: Engines, seed: number): 
     world.after(random.between(0, 3_000), () => engines.behind.clear())
   }
   if (moment === 'with an old disk') {
-    const host = random.pick(left)
+    const host = random.pick([...left.filter(({ node }) => recorded().includes(node)), random.pick(left)])
     const copy = host.disk.copy()
-    world.run(random.between(50, 3_000))
+    const ageMs = random.between(50, 3_000)
+    // The missing signatures are then of the height that is still open.
+    engines.standsUntil = world.now + ageMs + random.pick([0, 8_000, 8_000])
+    world.run(ageMs)
     restart(host)
     host.putBack(copy)
+    for (const one of left) engines.lagging.set(one, random.pick([0, 3]))
+    world.after(random.between(2_000, 7_000), () => engines.lagging.clear())
   }
-  const isCutOff = random.chance(0.3)
+  const isCutOff = random.chance(0.5)
   if (!isCutOff) world.kill(lost.node)
   else {
     for (const { node } of left) world.swallow(lost.node, node)

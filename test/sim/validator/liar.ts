@@ -33,9 +33,15 @@ export function playHolders(seed: number): readonly string[] {
   const elect = (node: NodeId) => {
     const master = { node, token: { generation: 0, epoch: ++game.epoch } as Token }
     game.master = master
+    liar?.greets(master)
+    const place = `prevote ${++game.height}/0`
+    const race = (host: HolderHost, block: string) =>
+      host.master?.node === host.node && !game.isCalm && asks(host, `${place} ${block}`)
     for (const host of world.honest) {
+      world.after(random.between(0, 300), () => race(host, 'a'))
       world.after(random.pick([0, 10, 300]), () => {
         if ((host.master?.token.epoch ?? 0) < master.token.epoch) host.master = master
+        race(host, 'b')
       })
     }
   }
@@ -134,6 +140,12 @@ class Liar {
     const far = this.#own({ ...read(askOf('precommit 999999/0 a')).request, token })
     const vouched = random.pick([far, ...this.#seen.slice(-5)])
     this.#send(random.pick(this.#world.honest).node, { k: 'echo', id: 0, vouched })
+  }
+
+  /** It offers to a new master before anybody has told it the token. */
+  greets({ node, token }: Master): void {
+    const splits = [{ split: SPLIT, commitments: [`own-${++this.#ids}`, ''] }]
+    if (node !== this.#self) this.#send(node, { k: 'offer', token, splits, last: null })
   }
 
   #hear(from: NodeId, message: ShareMessage): void {

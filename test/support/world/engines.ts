@@ -62,6 +62,8 @@ export class Engines {
   #requests = 0
   /** Hosts whose engine is not in step. */
   readonly behind = new Set<Host>()
+  /** The chain stands until then, and no engine has noticed. */
+  standsUntil = 0
   /** Hosts whose engine lacks so many blocks, and does not notice. */
   readonly lagging = new Map<Host, number>()
 
@@ -228,6 +230,7 @@ export class Engines {
   }
 
   #decide({ cluster }: Host, height: number): void {
+    if (this.#world.now < this.standsUntil) return
     const chain = this.#chain(cluster)
     if (height >= chain.height) chain.dates.set(height, this.#world.now)
     chain.height = Math.max(chain.height, height + 1)
