@@ -146,7 +146,10 @@ export class Links {
     link.open = false
     this.#links.delete(key)
     for (const [host, peer] of [link.ends, [link.ends[1], link.ends[0]]] as const) {
-      if (host.alive) this.#ports.closed(host, peer)
+      if (!host.alive) continue
+      this.#ports.closed(host, peer)
+      // EL1: it tries its other links with the next ping.
+      if (this.#smallFrames.size > 0) for (const other of this.peersOf(host)) this.#tryAfter(1, host, other)
     }
   }
 
@@ -181,9 +184,16 @@ export class Links {
     const key = pair(a.node, b.node)
     this.#smallFrames.set(key, path)
     // EL1: an open link repeats its trial, at the latest then.
-    this.#ports.schedule.after((LIMITS.linkTrialPings * path.silenceMs) / 3, () => {
+    this.#tryAfter(LIMITS.linkTrialPings, a, b)
+  }
+
+  #tryAfter(pings: number, a: Host, b: Host): void {
+    const key = pair(a.node, b.node)
+    const path = this.#smallFrames.get(key)
+    if (path === undefined) return
+    this.#ports.schedule.after((pings * path.silenceMs) / 3, () => {
       const fails = this.#smallFrames.get(key) === path && !this.#passes(a, b, LIMITS.linkTrialBytes)
-      if (fails && this.flows(a.node, b.node)) this.#stall(a, b, path)
+      if (fails && this.isOpen(a.node, b.node)) this.#stall(a, b, path)
     })
   }
 

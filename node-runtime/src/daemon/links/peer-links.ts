@@ -300,6 +300,8 @@ class TlsPeerLinks implements TlsLinks {
     const { node } = link.peer
     if (this.#links.get(node) === link) this.#links.delete(node)
     this.#dialing.linkClosed(link, reason)
+    // Paths fail together, and masters are about to count on the links that are left (SP1).
+    for (const other of this.#links.values()) other.trySoon()
     this.#options.handler.onClose(node, reason, said)
     if (reason !== 'replaced') this.#dialing.dial(node)
   }

@@ -61,6 +61,7 @@ export class Link {
   readonly #socket: TLSSocket
   readonly #handler: LinkHandler
   readonly #silentMs: () => number
+  #pingsToTrial: number = LIMITS.linkTrialPings
   /** Null: in this version of the protocol, each frame is one WebSocket message. */
   readonly #flow: Flow | null
   readonly #roundTrip = new RoundTrip()
@@ -111,13 +112,19 @@ export class Link {
     webSocket.on('close', (code, said) => this.#end(code === CLOSE_ABNORMAL ? 'lost' : 'closed', said.toString()))
     // A killed process sends only a FIN. Without this, ws would first try to send its queue.
     socket.once('end', () => webSocket.terminate())
-    let pings = 0
     const ping = (isQuiet: boolean) => {
       if (isQuiet) this.#quietAt = socket.bytesRead
       void this.#ping()
-      if (++pings % LIMITS.linkTrialPings === 0) this.#fillPacket()
+      if (--this.#pingsToTrial > 0) return
+      this.#pingsToTrial = LIMITS.linkTrialPings
+      this.#fillPacket()
     }
     watchSilence(socket, { silentMs, ping, onSilent: () => this.#end('silent') })
+  }
+
+  /** EL1: the next ping fills a packet. */
+  trySoon(): void {
+    this.#pingsToTrial = 1
   }
 
   /** Delivers frames from now on; until then the socket of an outbound link is paused. */

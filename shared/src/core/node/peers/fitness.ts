@@ -108,7 +108,11 @@ function measureAbility(state: NodeState, now: Instant): Ability {
   if (guard.policy.durability === 'required' && !hasSecond) return 'no'
   const { answeredAt, wasStalled } = election.authority
   const isBacked = !wasStalled && answeredAt !== null && now - answeredAt < election.config.suspectAfterMs
-  if (isBacked || !guard.role.required.syncSet.some((node) => isUnheard(election, node, now))) {
+  // A link can fail in one direction.
+  const isMissing = (node: NodeId) =>
+    isUnheard(election, node, now) ||
+    (election.peers.get(node)?.heartbeat?.heardMasterMs ?? 0) >= election.config.suspectAfterMs
+  if (isBacked || !guard.role.required.syncSet.some(isMissing)) {
     // SP1: no quorum has answered this master, although its links may not have closed yet.
     return log.keeping?.isTold === true && log.keeping.quorumSince === null ? 'unsure' : 'yes'
   }
