@@ -11,10 +11,9 @@ export interface ShareEntry extends SignPlace {
   readonly token: Token
 }
 
-/** A holder has signed the entry with a key of its own, so a third holder need not believe the node that passes it on. */
+/** A holder has signed the entry with a key of its own, so a third holder need not believe the node that passes it on. That key is the same in every split. */
 export interface Vouched {
   readonly entry: ShareEntry
-  readonly split: string
   readonly by: NodeId
   readonly voucher: string
 }

@@ -19,7 +19,6 @@ export const vouchedSchema = z.object({
     block: id.hash.nullable(),
     token: id.token,
   }),
-  split: short,
   by: id.nodeId,
   voucher: short,
 })

@@ -58,6 +58,8 @@ export class Holders {
   /** What the liar does with a message. */
   onLiar: (from: NodeId, message: ShareMessage) => void = () => {}
   readonly liar: NodeId | null
+  /** Of the chain. Null: no engine is in step. */
+  height: number | null = 1
   readonly #random: Random
   readonly #delayMs: number
   readonly #arrivals = new Map<string, number>()
@@ -95,6 +97,7 @@ export class Holders {
         patienceMs: () => PATIENCE_MS,
         now: () => this.schedule.now as Instant,
         read,
+        decided: () => this.height,
         send: (to, message) => this.send(host.node, to, message),
         disk: {
           read: () => recorded,

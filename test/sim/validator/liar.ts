@@ -60,6 +60,7 @@ export function playHolders(seed: number): readonly string[] {
     () => game.isCalm || elect(random.chance(0.4) ? (world.liar ?? ('n1' as NodeId)) : random.pick(world.nodes)),
   )
   often(700, () => game.height++)
+  often(100, () => Object.assign(world, { height: game.height }))
   often(random.pick([30, 300]), () => {
     if (game.isCalm) return
     for (const host of world.honest) if (host.master?.node === host.node && random.chance(0.5)) asks(host, someText())
@@ -137,7 +138,7 @@ class Liar {
       } as const
       for (const [node] of session) this.#world.after(random.pick([0, 0, 200]), () => this.#send(node, message))
     }
-    const far = this.#own({ ...read(askOf('precommit 999999/0 a')).request, token })
+    const far = this.#own({ ...read(askOf(`precommit ${this.#world.height! + 90}/0 a`)).request, token })
     const vouched = random.pick([far, ...this.#seen.slice(-5)])
     this.#send(random.pick(this.#world.honest).node, { k: 'echo', id: 0, vouched })
   }
@@ -161,21 +162,21 @@ class Liar {
       offer(message.token)
     }
     if (message.k === 'echo' && random.chance(0.7)) {
-      const far = this.#own({ ...message.vouched.entry, height: 999_999 })
+      const far = this.#own({ ...message.vouched.entry, height: message.vouched.entry.height + 90 })
       later({ k: 'echoed', id: message.id, last: random.pick([null, far]) })
     }
     if (message.k !== 'ask') return
     const { id, ask, token, commitments, voucher } = message
     const { request, texts } = read(ask)
     const entry = { ...request, token }
-    this.#seen.push({ entry, split: SPLIT, by: from, voucher })
+    this.#seen.push({ entry, by: from, voucher })
     const part = random.chance(0.8) ? partOf(this.#self, signersOf(commitments, 0), texts[0]!) : 'false'
     if (random.chance(0.9)) later({ k: 'parts', id, parts: [part], voucher: this.#own(entry).voucher })
     offer(token)
   }
 
   #own(entry: Vouched['entry']): Vouched {
-    return { entry, split: SPLIT, by: this.#self, voucher: voucherOf(this.#self, entry) }
+    return { entry, by: this.#self, voucher: voucherOf(this.#self, entry) }
   }
 
   #send(to: NodeId, message: ShareMessage): void {

@@ -34,7 +34,7 @@ export async function threeHosts(blockMs: number, preset: 'lan' | 'metro') {
   const keyFile = join(chain.home(nodes[0]!.node).folder, 'config/priv_validator_key.json')
   const run = async (...words: string[]) => {
     const { status, output, errors } = await baton('cometbft', ...words, '--json')
-    if (status !== 0) throw new Error(errors || output)
+    if (status !== 0) throw new Error(`${words[0]} ended with ${status}: ${errors}${output}`)
     return JSON.parse(output)
   }
   return {

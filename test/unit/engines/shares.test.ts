@@ -1,9 +1,11 @@
 /** SH: the cryptography of shares, their files, and the commands that make them. */
+
 import { createHash, randomBytes } from 'node:crypto'
 import { existsSync, readdirSync, readFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import type { NodeId } from '@baton/shared/base/ids'
 import type { Recorded, Share } from '@baton/shared/core/mastership/signer/shares/ports'
+import type { ShareEntry } from '@baton/shared/formats/share-messages'
 import { ed25519, ed25519_FROST } from '@noble/curves/ed25519.js'
 import { expect, test } from 'vitest'
 import { split } from '../../../node-runtime/src/cli/run/cometbft-shares.ts'
@@ -49,6 +51,22 @@ test.each([
 
 test('[SH5] a share of an earlier split is useless beside a renewed one', () => {
   expect(signWith({ n1: sharesOf(3, 2)[0]!, n2: sharesOf(3, 2)[1]! })).toEqual({ liars: ['n2'] })
+})
+
+test('[SH3] a holder can check a voucher of any split of its key, and of no other key', () => {
+  const entry = { chain: 'c', height: 1, round: 0, step: 'prevote', content: '', block: null, token: {} } as ShareEntry
+  const vouched = { entry, by: NODES[0]!, voucher: sharesOf(3, 2)[0]!.vouch(entry) }
+  const foreign = shareOf(splitKey(randomBytes(32), NODES, 3)[1]!)
+  const later = sharesOf(5, 3)[1]!
+  const changed = [
+    { ...vouched, by: NODES[2]! },
+    { ...vouched, entry: { ...entry, height: 2 } },
+  ]
+  expect([later.isVouched(vouched), foreign.isVouched(vouched), changed.some(later.isVouched)]).toEqual([
+    true,
+    false,
+    false,
+  ])
 })
 
 test('[SH1] a nonce signs once, and not alone or with a point outside the group', () => {

@@ -2,7 +2,7 @@
 import type { NodeId, Token } from '@baton/shared/base/ids'
 import type { ShareMessage } from '@baton/shared/formats/share-messages'
 import { expect, test } from 'vitest'
-import { askOf, Holders, read, SPLIT, voucherOf } from '../../sim/validator/holders.ts'
+import { askOf, Holders, PATIENCE_MS, read, SPLIT, voucherOf } from '../../sim/validator/holders.ts'
 import { playHolders } from '../../sim/validator/liar.ts'
 import { Random } from '../../support/world/random.ts'
 
@@ -79,6 +79,42 @@ test('[SH3] a holder that was down learns what the other one has agreed to meanw
   world.start(world.honest[1]!)
   run(200)
   expect(ask(c, 'prevote 5/0 b')).not.toBe('parts')
+})
+
+test('[SH2] a holder agrees to no far height, also while its engine is not in step', () => {
+  const { world, b, ask } = underLiar()
+  expect(ask(b, 'prevote 5000/0 a')).toContain('far below')
+  world.height = null
+  expect([ask(b, 'prevote 5000/0 a'), ask(b, 'prevote 9/0 a')]).toEqual([expect.stringContaining('far below'), 'parts'])
+})
+
+test('[SH3, SH4] a holder that answers just in time delays few signatures by much', () => {
+  const { world, b, run } = underLiar()
+  const slow = (from: NodeId, { id }: { id: number }) => world.send(world.liar!, from, { k: 'echoed', id, last: null })
+  world.onLiar = (from, message) => message.k === 'echo' && world.after(0.9 * PATIENCE_MS, () => slow(from, message))
+  const token = { generation: 0, epoch: 2 } as Token
+  for (const host of world.honest) host.master = { node: b, token }
+  world.send(world.liar!, b, { k: 'offer', token, splits: [], last: null })
+  run()
+  let [asked, signed] = [0, 0]
+  const goOn = () =>
+    world.honest[0]!.holder!.collector.sign(askOf(`prevote 5/${asked++} a`), (collected) => {
+      signed += Number(typeof collected !== 'string')
+      world.after(1, goOn)
+    })
+  goOn()
+  run(40 * PATIENCE_MS)
+  expect(signed).toBeGreaterThan(60)
+})
+
+test('[SH4] a node is left behind when the other holders have only a later split, and not on the word of one', () => {
+  const { world, c } = underLiar()
+  const { holder } = world.honest[0]!
+  const renews = (node: NodeId) => {
+    holder!.take(node, { k: 'offer', token: null, splits: [{ split: 'later', commitments: null }], last: null })
+    return holder!.collector.isLeftBehind()
+  }
+  expect([renews(world.liar!), renews(c)]).toEqual([false, true])
 })
 
 test('[SH2, SH3, SH4] no liar gets two contents signed, or stops the others, in 30 seeds', () => {

@@ -10,6 +10,7 @@ import {
   SignGate,
   type SignTask,
 } from '@baton/shared/core/mastership/signer/sign-gate'
+import { signRules } from '@baton/shared/core/mastership/signer/sign-rules'
 import { signStateOf } from '@baton/shared/core/node/log/signatures'
 import { isTakingOver } from '@baton/shared/core/node/mastership/takeover'
 import { hasFenced, neverSignsAlone } from '@baton/shared/core/node/recovery/fence'
@@ -72,18 +73,23 @@ export class ClusterSigner {
     this.#ports.requests.refuseAll()
   }
 
-  /** @param logging called when the request has passed the gate, and goes to the log */
-  async ask(request: SignRequest, logging = () => {}): Promise<SignAnswer> {
+  /** @param logging called when the request has passed the gate, and the log is about to take it */
+  async ask(request: SignRequest, logging?: () => void): Promise<SignAnswer> {
     const work = this.#gate.answer(request)
     let next = work.next()
     while (next.done !== true) {
-      if (next.value.kind === 'sign') logging()
+      if (next.value.kind === 'sign' && logging !== undefined && this.#logTakes(request)) logging()
       next = await this.#perform(next.value).then(
         (result) => work.next(result),
         (error: unknown) => work.throw(error),
       )
     }
     return next.value
+  }
+
+  #logTakes(request: SignRequest): boolean {
+    const state = this.#ports.state()
+    return !('why' in signRules(signStateOf(state), request, state.guard.token))
   }
 
   async #perform(task: SignTask): Promise<unknown> {

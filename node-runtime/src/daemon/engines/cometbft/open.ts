@@ -53,7 +53,7 @@ export function open(config: CometbftConfig, node: Node, { changed, othersHeight
     },
     log,
   })
-  const keys = new ValidatorKeys(config, node, () => engine.chain()?.standing ?? null)
+  const keys = new ValidatorKeys(config, node, () => engine.chain()?.standing ?? null, changed)
   return {
     start() {
       void keys.whole
@@ -61,7 +61,7 @@ export function open(config: CometbftConfig, node: Node, { changed, othersHeight
         .then((there) => there && engine.start())
         .catch(node.fail)
     },
-    behind: () => engine.behind(),
+    behind: () => engine.behind() ?? keys.lack(),
     chain: () => engine.chain(),
     missedBlocks: () => engine.missedBlocks(),
     promote() {

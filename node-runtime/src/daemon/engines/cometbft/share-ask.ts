@@ -5,22 +5,16 @@ import type { ReadAsk } from '@baton/shared/core/mastership/signer/shares/ports'
 import type { EngineAsk } from '@baton/shared/formats/share-messages'
 import { readAsk } from './privval.ts'
 
-/** A signature for a far height would silence the validator until then. The node learns the height of a fast chain only every second. */
-const HEIGHTS_AHEAD = 100
-
 export function engineAskOf(request: Uint8Array, date: Uint8Array): EngineAsk {
   return { bytes: Buffer.from(request).toString('base64'), date: Buffer.from(date).toString('base64') }
 }
 
-/** @param decided the last block of this node's own engine; null while that is not in step */
-export function readEngineAsk(ask: EngineAsk, decided: number | null): ReadAsk | string {
+export function readEngineAsk(ask: EngineAsk): ReadAsk | string {
   const date = Buffer.from(ask.date, 'base64')
   try {
     const read = readAsk(Buffer.from(ask.bytes, 'base64'))
     if (read.ask !== 'sign' || date.length > LIMITS.signDateBytes) return 'that is no vote or proposal'
     const { date: _, ...request } = read.request
-    if (decided !== null && decided > 0 && request.height > decided + HEIGHTS_AHEAD)
-      return `its own engine is only at height ${decided}`
     return { request: { ...request, chain: read.chain }, texts: read.texts(date) }
   } catch (error) {
     return `the request cannot be read: ${(error as Error).message}`

@@ -19,7 +19,7 @@ export class ValidatorKeys {
   #key: ValidatorKey | null = null
 
   /** @throws BatonError CONFIG_INVALID, STORAGE_FAILED */
-  constructor(config: CometbftConfig, node: Node, seen: Seen) {
+  constructor(config: CometbftConfig, node: Node, seen: Seen, changed: () => void) {
     const { log, send } = node
     this.#file = new KeyFile(config)
     // A wrong file is told at once.
@@ -30,12 +30,14 @@ export class ValidatorKeys {
     this.shares = new KeyShares(node, {
       whole: this.#file,
       passphraseFile: config.passphraseFile,
-      publicKey: () => this.#key?.publicKey ?? null,
+      changed,
+      publicKey: () => (this.#file.exists() ? publicKeyIn(this.#file) : null),
       chain() {
         if (configured === undefined) configured = config.remote?.chain ?? chainOf(homeAt(config.home))
         return seen()?.id ?? configured
       },
-      read: (ask) => readEngineAsk(ask, seen()?.height ?? null),
+      read: readEngineAsk,
+      decided: (chain) => (seen()?.id === chain ? seen()!.height : null),
     })
     this.whole = new SharedKey({
       file: this.#file,
@@ -46,6 +48,11 @@ export class ValidatorKeys {
       objection: objectionToKey,
       log,
     })
+  }
+
+  /** Why this node could not sign as master; null when it could. */
+  lack(): string | null {
+    return this.shares.isLeftBehind ? 'it has no share of the split that the other holders have' : null
   }
 
   /** Call it when `whole.there()` has resolved. @throws BatonError CONFIG_INVALID */
@@ -76,6 +83,14 @@ export class ValidatorKeys {
   #wholeKey(): ValidatorKey | null {
     if (this.#file.exists()) this.#key ??= readValidatorKey(this.#file)
     return this.#key
+  }
+}
+
+function publicKeyIn(file: KeyFile): Uint8Array | null {
+  try {
+    return readValidatorKey(file).publicKey
+  } catch {
+    return null
   }
 }
 

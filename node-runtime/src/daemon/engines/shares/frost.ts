@@ -1,5 +1,5 @@
 /** The cryptography of shares: FROST(Ed25519, SHA-512) of RFC 9591, by `@noble/curves`. The signatures are ordinary ones of Ed25519. */
-import { createHash, createPrivateKey, createPublicKey, generateKeyPairSync, sign, verify } from 'node:crypto'
+import { createHash, createPrivateKey, createPublicKey, hkdfSync, sign, verify } from 'node:crypto'
 import { sha256 } from '@baton/shared/base/crypto/hash-node'
 import type { NodeId } from '@baton/shared/base/ids'
 import type { Share, Signers } from '@baton/shared/core/mastership/signer/shares/ports'
@@ -30,22 +30,22 @@ export const frost: FROST =
 export function splitKey(seed: Uint8Array, nodes: readonly NodeId[], threshold: number): readonly ShareFile[] {
   const scalar = ed25519.Point.Fn.toBytes(ed25519.utils.getExtendedPublicKey(seed).scalar)
   const dealt = frost.trustedDealer({ min: threshold, max: nodes.length }, undefined, scalar)
-  const voucherKeys = nodes.map(() => generateKeyPairSync('ed25519').privateKey.export({ format: 'jwk' }))
-  const ofJwk = (text?: string) => Buffer.from(text!, 'base64url').toString('hex')
+  // The same in every split, so that holders can check each other's entries during a renewal.
+  const voucherKeys = nodes.map((node) => new Uint8Array(hkdfSync('sha512', seed, '', `baton voucher ${node}`, 32)))
   const shared = {
     createdAt: new Date().toISOString(),
     commitments: dealt.public.commitments.map(hex),
     holders: nodes.map((node, at) => ({
       node,
       publicShare: hex(dealt.public.verifyingShares[identifierAt(at)]!),
-      voucherKey: ofJwk(voucherKeys[at]!.x),
+      voucherKey: hex(ed25519.getPublicKey(voucherKeys[at]!)),
     })),
   }
   return nodes.map((node, at) => ({
     format: SHARE_FORMAT,
     node,
     ...shared,
-    secret: { share: hex(dealt.secretShares[identifierAt(at)]!.signingShare), voucherKey: ofJwk(voucherKeys[at]!.d) },
+    secret: { share: hex(dealt.secretShares[identifierAt(at)]!.signingShare), voucherKey: hex(voucherKeys[at]!) },
   }))
 }
 
@@ -83,7 +83,7 @@ export function shareOf(file: ShareFile): Share {
       return { identifier: idOf(node), hiding, binding }
     }) as Parameters<FROST['aggregate']>[1]
   const textOf = ({ chain, height, round, step, content, block, token }: ShareEntry) =>
-    Buffer.from(JSON.stringify([split, chain, height, round, step, content, block, token.generation, token.epoch]))
+    Buffer.from(JSON.stringify([chain, height, round, step, content, block, token.generation, token.epoch]))
 
   const share: Share = {
     split,

@@ -1,5 +1,5 @@
 /** SH: runs the `Holder` of the core with this node's shares, links and disk. SH5: deletes what the newest share replaces. */
-import { rmSync } from 'node:fs'
+import { rmSync, statSync } from 'node:fs'
 import type { NodeId } from '@baton/shared/base/ids'
 import { isUnheard } from '@baton/shared/core/mastership/election/detection'
 import type { Collected } from '@baton/shared/core/mastership/signer/shares/collector'
@@ -7,7 +7,7 @@ import { HOLDER_LOOK_MS, HOLDER_TELL_MS, Holder } from '@baton/shared/core/maste
 import type { SharePorts } from '@baton/shared/core/mastership/signer/shares/ports'
 import { patienceMs } from '@baton/shared/formats/genesis/waits'
 import type { SharesMessage } from '@baton/shared/formats/peer-messages'
-import type { EngineAsk } from '@baton/shared/formats/share-messages'
+import type { EngineAsk, ShareMessage } from '@baton/shared/formats/share-messages'
 import { readShareMessage } from '@baton/shared/wire/share-messages'
 import { canReplace } from '../../../platform/files/writable.ts'
 import type { Node } from '../../node.ts'
@@ -15,10 +15,12 @@ import { KeyFile } from '../cometbft/key-file.ts'
 import { RecordFiles } from './record-files.ts'
 import { deleteShare, openShare, type StoredShare, sharePaths, sharesFolder } from './share-folder.ts'
 
-export interface KeySharesPorts extends Pick<SharePorts, 'read'> {
+export interface KeySharesPorts extends Pick<SharePorts, 'read' | 'decided'> {
   readonly whole: Pick<KeyFile, 'exists' | 'path'>
   readonly passphraseFile: string | null
-  /** Of the validator, if this node knows it. */
+  /** `isLeftBehind` may have another answer. */
+  readonly changed: () => void
+  /** Of the whole key, if its file can be read. */
   readonly publicKey: () => Uint8Array | null
   /** The id of the chain for which the node's engine is set up. */
   readonly chain: () => string | null
@@ -35,8 +37,9 @@ export class KeyShares {
   #holder: Holder | null = null
   /** Newest first. */
   #stored: readonly StoredShare[] = []
-  /** Files that cannot be used, with the reason. */
-  readonly #unusable = new Map<string, string>()
+  /** Files that cannot be used. Each is tried again when it, or its owner, has changed. */
+  readonly #unusable = new Map<string, { readonly why: string; readonly changedAt: number | undefined }>()
+  #isLeftBehind = false
   readonly #blamed = new Map<NodeId, { readonly why: string; readonly at: number }>()
   /** The last requests of this master that got no signature. */
   #failures: { readonly why: string; readonly count: number } | null = null
@@ -52,6 +55,10 @@ export class KeyShares {
       look.wake(0)
       this.#holder.tell()
       this.#retire()
+      const isLeftBehind = !ports.whole.exists() && this.#holder.collector.isLeftBehind()
+      if (isLeftBehind === this.#isLeftBehind) return
+      this.#isLeftBehind = isLeftBehind
+      ports.changed()
     })
     node.on('linkOpened', (peer) => this.#holder?.linkOpened(peer.node))
     // A new master needs the commitments at once.
@@ -63,6 +70,11 @@ export class KeyShares {
   /** Null without a share. */
   get publicKey(): Uint8Array | null {
     return this.#stored[0]?.publicKey ?? null
+  }
+
+  /** SH4: this node has no share that enough other holders have too. */
+  get isLeftBehind(): boolean {
+    return this.#isLeftBehind
   }
 
   /** Why this master gets no signatures. Holders rightly refuse the rest of a height after a switch. */
@@ -81,7 +93,9 @@ export class KeyShares {
   onPeer(from: NodeId, { message: text }: SharesMessage): void {
     const message = readShareMessage(text)
     if (message === null) this.#node.refused(from, 'PEER_MALFORMED', 'a message about shares that cannot be read')
-    else this.#holder?.take(from, message)
+    else if (this.#holder !== null) this.#holder.take(from, message)
+    // A node without a share has agreed to nothing.
+    else if (message.k === 'echo') this.#send(from, { k: 'echoed', id: message.id, last: null })
   }
 
   stop(): Promise<void> {
@@ -92,15 +106,17 @@ export class KeyShares {
     const { config, log } = this.#node
     const paths = sharePaths(config.dataFolder)
     this.#stored = this.#stored.filter(({ path }) => paths.includes(path))
-    for (const path of this.#unusable.keys()) if (!paths.includes(path)) this.#unusable.delete(path)
+    const changedAt = (path: string) => statSync(path, { throwIfNoEntry: false })?.ctimeMs
+    for (const [path, tried] of this.#unusable) if (tried.changedAt !== changedAt(path)) this.#unusable.delete(path)
     for (const path of paths) {
       if (this.#unusable.has(path) || this.#stored.some((one) => one.path === path)) continue
+      const tried = changedAt(path)
       try {
         const added = this.#open(path)
         this.#stored = [...this.#stored, added].sort((a, b) => b.createdAt.localeCompare(a.createdAt))
         log.info({ event: 'share-taken', split: added.share.split }, `this node has a share of ${added.share.split}`)
       } catch (error) {
-        this.#unusable.set(path, (error as Error).message)
+        this.#unusable.set(path, { why: (error as Error).message, changedAt: tried })
       }
     }
     if (this.#stored.length > 0) this.#holder ??= new Holder(this.#holderPorts(), this.#ports.chain())
@@ -115,8 +131,12 @@ export class KeyShares {
     return stored
   }
 
+  #send(to: NodeId, message: ShareMessage): void {
+    this.#node.send(to, { t: 'shares', message: JSON.stringify(message) })
+  }
+
   #holderPorts(): SharePorts {
-    const { config, state, clock, send, log } = this.#node
+    const { config, state, clock, log } = this.#node
     return {
       self: config.node,
       shares: () => this.#stored.map(({ share }) => share),
@@ -125,7 +145,8 @@ export class KeyShares {
       patienceMs: () => patienceMs(state().election.config),
       now: clock.now,
       read: this.#ports.read,
-      send: (to, message) => void send(to, { t: 'shares', message: JSON.stringify(message) }),
+      decided: this.#ports.decided,
+      send: (to, message) => this.#send(to, message),
       disk: this.#disk,
       blame: (peer, why) => {
         if (this.#blamed.get(peer)?.why !== why) log.warn({ event: 'holder-blamed', peer, why }, `${peer}: ${why}`)
@@ -144,9 +165,14 @@ export class KeyShares {
       log.info({ event: 'share-deleted', split: stored.share.split }, `the share of ${stored.share.split} is deleted`)
     }
     this.#stored = [newest]
-    if (!whole.exists() || !canReplace(whole.path)) return
+    if (!whole.exists() || !this.#mayDeleteWholeKey()) return
     rmSync(whole.path)
     log.info({ event: 'engine-key-deleted' }, 'every holder has its share, so the whole key is deleted')
+  }
+
+  #mayDeleteWholeKey(): boolean {
+    const { whole, publicKey } = this.#ports
+    return canReplace(whole.path) && Buffer.compare(publicKey() ?? Buffer.of(), this.publicKey!) === 0
   }
 
   #troubles(): readonly string[] {
@@ -157,12 +183,12 @@ export class KeyShares {
     const without = newest === undefined ? [] : this.#holder!.collector.without(newest)
     const kept = whole.exists() ? 'the whole key' : this.#stored.length > 1 ? 'an older share' : null
     const keeps = kept === null ? '' : `, so this node keeps ${kept}`
-    const isStuck = newest !== undefined && whole.exists() && !canReplace(whole.path)
+    const isStuck = newest !== undefined && whole.exists() && !this.#mayDeleteWholeKey()
     return [
       ...[...this.#blamed].map(([node, { why }]) => `${node} may be taken or broken: ${why}`),
       ...(without.length > 0 ? [`${without.join(', ')}: silent, or without a share of ${newest!.split}${keeps}`] : []),
-      ...(isStuck ? [`${whole.path} is read-only: delete the whole key yourself`] : []),
-      ...this.#unusable.values(),
+      ...(isStuck ? [`${whole.path} is read-only, or not the key of these shares: remove it yourself`] : []),
+      ...[...this.#unusable.values()].map(({ why }) => why),
     ]
   }
 }

@@ -70,6 +70,15 @@ export class Collector {
     return holders.filter((node) => node !== self && !has(this.#offers.get(node)))
   }
 
+  /** Whether so many holders say that they lack each of this node's splits that it could not sign as master. */
+  isLeftBehind(): boolean {
+    const lacks = (node: NodeId, { split }: Share) =>
+      this.#offers.get(node)?.splits.some((one) => one.split === split) === false
+    const isUseless = (share: Share) =>
+      share.holders.filter((node) => lacks(node, share)).length > share.holders.length - share.threshold
+    return this.#ports.shares().every(isUseless)
+  }
+
   /** Ends the request before. */
   sign(ask: EngineAsk, done: Job['done']): void {
     const { self, shares, master, read, now } = this.#ports
@@ -180,7 +189,7 @@ export class Collector {
   #finish(job: Job, { commitments, nonces, parts }: Session): void {
     const { self, disk } = this.#ports
     const { share, entry, texts } = job
-    const vouched = [...parts].map(([by, { voucher }]) => ({ entry, split: share.split, by, voucher }))
+    const vouched = [...parts].map(([by, { voucher }]) => ({ entry, by, voucher }))
     const liars = new Set(vouched.filter((one) => !share.isVouched(one)).map(({ by }) => by))
     if (liars.size === 0) {
       // Another holder may have shown something else since the request began. Until now, nothing of this node has left it.

@@ -10,8 +10,11 @@ import { rulesOut, type ShareRecord } from './record.ts'
 
 /** A node that has just started does not know yet whom it hears. */
 const LINKS_OPEN_MS = 3_000
-/** A holder that was late is awaited again after so many answers in time. Otherwise a liar could delay every signature. */
-const ANSWERS_OWED = 16
+/**
+ * In units of `patience`. Each holder gets `always` for every answer, and more from a reserve that fills again slowly. So an honest one may stall now and
+ * then, and a liar cannot hold up every signature for long.
+ */
+const WAIT = { always: 0.2, reserve: 2, refillMs: 60_000 } as const
 
 interface Round {
   readonly id: number
@@ -25,7 +28,8 @@ export class Echoes {
   readonly #ports: SharePorts
   readonly #record: ShareRecord
   readonly #startedAt: Instant
-  readonly #owed = new Map<NodeId, number>()
+  /** When the reserve of each holder is full again. */
+  readonly #fullAt = new Map<NodeId, number>()
   #round: Round | null = null
 
   constructor(ports: SharePorts, record: ShareRecord) {
@@ -44,7 +48,6 @@ export class Echoes {
 
   linkOpened(node: NodeId): void {
     const round = this.#round
-    this.#owed.delete(node)
     if (round?.done && round.open.has(node)) this.#ports.send(node, { k: 'echo', id: round.id, vouched: round.vouched })
   }
 
@@ -56,7 +59,7 @@ export class Echoes {
   onEchoed(from: NodeId, { id, last }: ShareMessageOf<'echoed'>): void {
     const round = this.#round
     if (round?.id !== id || !round.open.delete(from)) return
-    if (!this.#isLate(round.at)) this.#owed.set(from, Math.max(0, (this.#owed.get(from) ?? 0) - 1))
+    if (round.done !== null) this.#charge(from, round.at)
     if (last !== null && rulesOut(last.entry, round.vouched.entry) && this.#record.isProven(from, last)) {
       this.#record.hear(from, last)
       this.#end(round, `${from} has agreed to something else at height ${last.entry.height}`)
@@ -69,10 +72,9 @@ export class Echoes {
     const { hears, blame } = this.#ports
     const round = this.#round
     if (!round?.done) return
-    const awaited = [...round.open].filter((node) => !this.#owed.get(node))
-    if (this.waitsFor(awaited, round.at)) return
-    for (const node of awaited.filter(hears)) {
-      this.#owed.set(node, ANSWERS_OWED)
+    if (this.waitsFor([...round.open], round.at)) return
+    for (const node of [...round.open].filter(hears)) {
+      this.#charge(node, round.at)
       blame(node, 'it runs, and does not say in time what it has agreed to')
     }
     this.#end(round, null)
@@ -80,12 +82,25 @@ export class Echoes {
 
   /** Whether one of these holders may still answer what it was asked at that time. */
   waitsFor(nodes: readonly NodeId[], since: Instant): boolean {
-    if (this.#ports.now() - this.#startedAt < LINKS_OPEN_MS) return nodes.length > 0
-    return nodes.some(this.#ports.hears) && !this.#isLate(since)
+    const { hears, now } = this.#ports
+    if (now() - this.#startedAt < LINKS_OPEN_MS) return nodes.length > 0
+    return nodes.some((node) => hears(node) && this.#overdraft(since) < this.#reserve(node))
   }
 
-  #isLate(since: Instant): boolean {
-    return this.#ports.now() - since >= this.#ports.patienceMs()
+  /** The share of the reserve that a wait has taken. */
+  #overdraft(since: Instant): number {
+    const { now, patienceMs } = this.#ports
+    return ((now() - since) / patienceMs() - WAIT.always) / WAIT.reserve
+  }
+
+  /** The share that is left. */
+  #reserve(node: NodeId): number {
+    return 1 - Math.max(0, (this.#fullAt.get(node) ?? 0) - this.#ports.now()) / WAIT.refillMs
+  }
+
+  #charge(node: NodeId, since: Instant): void {
+    const left = Math.max(0, this.#reserve(node) - Math.max(0, this.#overdraft(since)))
+    this.#fullAt.set(node, this.#ports.now() + (1 - left) * WAIT.refillMs)
   }
 
   #end(round: Round, objection: string | null): void {

@@ -71,7 +71,7 @@ export class Giver {
     const found = read(ask.ask)
     if (typeof found === 'string') return found
     const entry = { ...found.request, token }
-    const vouched = { entry, split, by: from, voucher }
+    const vouched = { entry, by: from, voucher }
     if (!share.isVouched(vouched)) return 'the master has not vouched for this request'
     const objection = this.#record.objection(entry)
     this.#record.take(vouched)

@@ -36,6 +36,7 @@ export class Holder {
   }
 
   tell(): void {
+    this.#record.ceiling()
     for (const node of this.#others()) this.#giver.offer(node)
   }
 

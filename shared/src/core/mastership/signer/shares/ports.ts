@@ -52,6 +52,8 @@ export interface SharePorts {
   readonly hears: (node: NodeId) => boolean
   readonly patienceMs: () => number
   readonly now: () => Instant
+  /** The last block of this chain that the node's own engine has; null while it is not in step. */
+  readonly decided: (chain: string) => number | null
   /** A text says why this node helps with no such request. */
   readonly read: (ask: EngineAsk) => ReadAsk | string
   readonly send: (to: NodeId, message: ShareMessage) => void

@@ -1,17 +1,21 @@
 /** SH2: what one holder has agreed to. It follows the rules of the cluster's log (SG1, SG2), but trusts neither that log nor its master. */
 
-import { type NodeId, sameToken } from '../../../../base/ids.ts'
+import { type Instant, type NodeId, sameToken } from '../../../../base/ids.ts'
 import type { ShareEntry, Vouched } from '../../../../formats/share-messages.ts'
 import { comparePlaces, signRules } from '../sign-rules.ts'
 import type { Recorded, SharePorts } from './ports.ts'
 
 /** Two votes that differ only in their dates are no offence. */
 const NO_DATE = new Uint8Array(0)
+/** An entry for a far height would silence the validator until then. No chain is taken to be faster than this. */
+const AHEAD = { heights: 100, blockMsLeast: 100 } as const
 
 export class ShareRecord {
   readonly #ports: SharePorts
   /** Of the entry that was taken last. */
   #chain: string | null
+  /** By chain: the last height that this process has known it to have. */
+  readonly #reached = new Map<string, { readonly height: number; readonly at: Instant }>()
 
   constructor(ports: SharePorts, chain: string | null) {
     this.#ports = ports
@@ -22,10 +26,24 @@ export class ShareRecord {
     return chain === null ? null : (this.#ports.disk.read(chain)?.last ?? null)
   }
 
+  /** The highest height that the chain can be at. Call it regularly, so that it knows when the engine was last in step. */
+  ceiling(chain = this.#chain): number {
+    if (chain === null) return 0
+    const { decided, now } = this.#ports
+    const seen = decided(chain)
+    // A chain need not begin at 1.
+    if (seen === 0) return Number.POSITIVE_INFINITY
+    const height = seen ?? (this.#reached.has(chain) ? undefined : this.last(chain)?.entry.height)
+    if (height !== undefined) this.#reached.set(chain, { height, at: now() })
+    const reached = this.#reached.get(chain)
+    return reached === undefined ? 0 : reached.height + AHEAD.heights + (now() - reached.at) / AHEAD.blockMsLeast
+  }
+
   /** Why this holder must not help to sign the entry; null if it may. */
   objection(entry: ShareEntry): string | null {
     const recorded = this.#ports.disk.read(entry.chain)
     if (recorded === null) return 'its engine is not set up for that chain'
+    if (entry.height > this.ceiling(entry.chain)) return `its own engine is far below height ${entry.height}`
     const ruling = judge(recorded, entry)
     return 'why' in ruling ? ruling.why : null
   }
@@ -35,7 +53,7 @@ export class ShareRecord {
     const { disk, blame } = this.#ports
     const { entry } = vouched
     const recorded = disk.read(entry.chain)
-    if (recorded === null) return
+    if (recorded === null || entry.height > this.ceiling(entry.chain)) return
     this.#chain = entry.chain
     const { last } = recorded
     if (last?.by === vouched.by && isTwin(last.entry, entry))
@@ -54,8 +72,7 @@ export class ShareRecord {
   }
 
   isProven(from: NodeId, vouched: Vouched): boolean {
-    const share = this.#ports.shares().find(({ split }) => split === vouched.split)
-    return vouched.by !== from && share?.isVouched(vouched) === true
+    return vouched.by !== from && this.#ports.shares().some((share) => share.isVouched(vouched))
   }
 }
 
