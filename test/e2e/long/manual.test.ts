@@ -21,7 +21,10 @@ const ELSEWHERE = [
   'docs/founding.md',
   'docs/members.md',
   'docs/one-machine.md',
+  'docs/remote-signers.md',
+  'docs/signers-apart.md',
   'docs/splits.md',
+  'docs/validator-hosts.md',
 ]
 /** Of `baton explain`. */
 const CAN_FAIL_OVER = /^Yes: /m

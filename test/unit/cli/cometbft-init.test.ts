@@ -1,16 +1,23 @@
 /** CLI27: what `baton cometbft init` writes and refuses. `e2e/long/cometbft-init.test.ts` runs the result. */
+import { once } from 'node:events'
 import { existsSync, globSync, mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
+import { createServer } from 'node:http'
+import type { AddressInfo } from 'node:net'
 import { tmpdir } from 'node:os'
 import { dirname, join } from 'node:path'
 import { BatonError } from '@baton/shared/base/errors'
 import { parse } from 'smol-toml'
-import { afterEach, beforeEach, expect, test } from 'vitest'
+import { afterEach, beforeEach, expect, onTestFinished, test } from 'vitest'
 import { type CometbftInitOptions, cometbftInit } from '../../../node-runtime/src/cli/run/cometbft-init.ts'
+import { replaceHost } from '../../../node-runtime/src/cli/run/cometbft-replace-host.ts'
 import { configCheck } from '../../../node-runtime/src/cli/run/config-check.ts'
+import { homeAt, nodeIdOf } from '../../../node-runtime/src/daemon/engines/cometbft/home.ts'
 import { standInKey } from '../../../node-runtime/src/daemon/engines/cometbft/key.ts'
+import { homeInPlaceOf } from '../../../node-runtime/src/daemon/engines/cometbft/new-home.ts'
 import { explainError } from '../../../node-runtime/src/platform/program/explain-error.ts'
 import { systemdUnit } from '../../../node-runtime/src/platform/program/systemd-unit.ts'
 import { outOfReach } from '../../../node-runtime/src/platform/program/unit-reach.ts'
+import { freePorts } from '../../../node-runtime/src/trial/local-network/free-ports.ts'
 
 const KEY = standInKey()
 let path: string
@@ -62,7 +69,60 @@ test('[CLI27] each host gets the settings and peers of the validator, with keys 
   await expect(init()).rejects.toThrow('nothing was written')
 })
 
+/** The old daemon has a remote signer, and its RPC shows this validator; null: it does not answer. */
+async function signsRemotely(validator: string | null): Promise<string> {
+  const sync_info = { earliest_block_height: 1, latest_block_height: 9, latest_block_time: '', catching_up: false }
+  const result = { node_info: { network: 'main' }, sync_info, validator_info: { address: validator } }
+  const server = createServer((request, answer) =>
+    validator === null ? request.destroy() : answer.end(JSON.stringify({ result })),
+  ).listen(0, '127.0.0.1')
+  onTestFinished(() => void server.close())
+  await once(server, 'listening')
+  const rpc = `tcp://127.0.0.1:${(server.address() as AddressInfo).port}`
+  write('old/config/config.toml', `priv_validator_laddr = "tcp://0.0.0.0:1234"\n[rpc]\nladdr = "${rpc}"`)
+  write('softsign.key', Buffer.from(JSON.parse(KEY).priv_key.value, 'base64').toString('base64', 0, 32))
+  return join(path, 'softsign.key')
+}
+
+test.each([
+  ['shows it', JSON.parse(KEY).address],
+  ['does not answer', null],
+])('[CLI27] the key of a remote signer is taken if the daemon %s', async (_what, shown) => {
+  await init({ key: await signsRemotely(shown) })
+  expect(read('out/nodes/n1/validator.key.json')).toBe(KEY)
+  expect(parse(read('out/nodes/n1/engine/config/config.toml')).priv_validator_laddr).toBe('')
+})
+
+test('[CLI27] signers apart from their daemons: each reaches its own, and no daemon gets the key', async () => {
+  await init({ daemons: ['10.0.0.1', '10.0.0.2:26656', 'fd00::3'], trustNetwork: true })
+  const engine = { signer: '10.0.0.2:26659', rpc: 'http://10.0.0.2:26657', chain: 'main', trustNetwork: true }
+  expect(parse(read('out/nodes/n2/baton.toml'))).toMatchObject({ engine })
+  expect(parse(read('out/daemons/n2/config/config.toml'))).toMatchObject({
+    priv_validator_laddr: 'tcp://10.0.0.2:26659',
+    rpc: { laddr: 'tcp://10.0.0.2:26657', unsafe: false },
+    p2p: { laddr: 'tcp://0.0.0.0:26656', persistent_peers: expect.stringContaining('@[fd00::3]:7102') },
+  })
+  expect(read('out/daemons/n2/chain.service')).toContain(`ExecStart="${path}/simd" start --home /var/lib/chain/n2`)
+  expect(globSync('out/**/*.json', { cwd: path }).filter((file) => read(file) === KEY)).toEqual([
+    'out/nodes/n1/validator.key.json',
+  ])
+  for (const node of ['n1', 'n3']) await configCheck(join(path, `out/nodes/${node}/baton.toml`), { json: true })
+})
+
+test('[CLI27] without a control plane, certificates and token end together, after five years', async () => {
+  await init()
+  const payloadOf = (file: string) => JSON.parse(Buffer.from(read(file).split('.')[1]!, 'base64url').toString())
+  const { issuedAt, expiresAt } = payloadOf('out/nodes/n3/node.certificate.jws')
+  expect((expiresAt - issuedAt) / 86_400_000).toBe(5 * 365)
+  expect(payloadOf('out/owners/operator.token').expiresAt).toBe(expiresAt)
+})
+
 test.each<readonly [string, () => Promise<void>]>([
+  ['has a remote signer', () => signsRemotely(null).then(() => init())],
+  ['votes as AB12', async () => init({ key: await signsRemotely('AB12') })],
+  ['would get votes signed', () => init({ daemons: ['d1', 'd2', 'd3'] })],
+  ['and --daemons 2', () => init({ daemons: ['d1', 'd2'], trustNetwork: true })],
+  ['the same ports of b.example.org', () => init({ daemons: ['d1', 'b.example.org:7101', 'd3'], trustNetwork: true })],
   ['cannot be run', () => init({ program: join(path, 'missing') })],
   ['does not show --priv_validator_laddr', () => init({ program: 'true' })],
   [
@@ -90,6 +150,31 @@ test.each([
   await check()
   remove(file)
   await expect(check()).rejects.toThrow(why)
+})
+
+test.each([
+  ['has no node n4', 'n4', {}],
+  ['is that of n1', 'n1', {}],
+  ['each node starts its own daemon', 'n2', { daemon: 'd2' }],
+  ['neither a host name', 'n2', { host: 'c d' }],
+  ['only 0 of the 3 nodes answer', 'n2', {}],
+])('[MJ1] `replace-host` writes nothing, and the error says: %s', async (why, node, options) => {
+  await init()
+  const url = (await freePorts(2)).map((port) => `127.0.0.1:${port}`)
+  const usual = { config: join(path, 'out/nodes/n1/baton.toml'), host: 'd.example.org', out: join(path, 'next'), url }
+  await expect(replaceHost(node, { ...usual, ...options, yes: true })).rejects.toThrow(why)
+  expect(existsSync(join(path, 'next'))).toBe(false)
+})
+
+test('[MJ1] the daemon of a new host has the peers of one that remains, without the lost one', async () => {
+  await init()
+  const home = (node: string) => homeAt(join(path, 'out/nodes', node, 'engine'))
+  const next = { name: 'n2', peer: { host: 'd.example.org', port: 7102 }, listenHost: '0.0.0.0' }
+  const { id, lostId, files } = homeInPlaceOf({ host: 'b.example.org', port: 7102 }, home('n1'), 'a.example.org', next)
+  const { content } = files[0] as { content: string }
+  expect(lostId).toBe(nodeIdOf(home('n2')))
+  for (const kept of [id, 's@sentry:1', `${nodeIdOf(home('n1'))}@a.example.org:7102`]) expect(content).toContain(kept)
+  expect(content).not.toContain(lostId)
 })
 
 test('[CLI27] what the unit cannot reach is named, with the setting that hides it', () => {

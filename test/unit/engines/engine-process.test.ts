@@ -8,6 +8,8 @@ import { beforeEach, expect, onTestFinished, test } from 'vitest'
 import { engineProcessOf, programOf } from '../../../node-runtime/src/daemon/engines/cometbft/engine.ts'
 import type { CometbftConfig } from '../../../node-runtime/src/daemon/engines/cometbft/kind.ts'
 import { EngineProcess, endProcessesWith } from '../../../node-runtime/src/daemon/engines/cometbft/process.ts'
+import { pidIn } from '../../../node-runtime/src/platform/program/pid-file.ts'
+import { commandLine } from '../../../node-runtime/src/platform/program/process-of.ts'
 import { killEngine } from '../../../node-runtime/src/trial/local-network/cometbft/chain.ts'
 
 let folder: string
@@ -73,6 +75,19 @@ test('[SG6] a command ends all processes of its node, also through a symbolic li
   symlinkSync('n1', join(folder, 'link'))
   await endProcessesWith(engineProcessOf(join(folder, 'link')).mark)
   expect(await Promise.all(engines.map(signalOf))).toEqual(['SIGTERM', 'SIGTERM', null])
+})
+
+test('[SG6] a process that an operator has stopped stays so, also under the next node, until the operator starts it', async () => {
+  const { stopFile, pidFile } = engineProcessOf(folder)
+  const first = await toldOf('sleep', '60')
+  const pid = pidIn(pidFile)!
+  stopFile.write()
+  await expect.poll(() => stopFile.isConfirmed(), { timeout: 10_000 }).toBe(true)
+  expect([commandLine(pid), pidIn(pidFile), first]).toEqual([[], null, ['started']])
+  const next = await toldOf('sleep', '60')
+  expect(next).toEqual([])
+  stopFile.remove()
+  await expect.poll(() => next, { timeout: 10_000 }).toEqual(['started'])
 })
 
 test('killEngine spares a process that only has the id of an earlier engine', async () => {

@@ -376,6 +376,7 @@ function announcing(command: Command, what: string) {
     .requiredOption('--cluster <name>', 'cluster of the owner')
     .requiredOption('--reason <text>', 'reason, visible to all members')
     .option('--authority-url <url>', `address of the control plane, to send ${what} at once`)
+    .option('--url <address>', `API address of a node, to send ${what} without a control plane`, collect)
     .option('--out <file>', `file for ${what}, to be sent later with \`baton node send\``)
     .option(...DRY_RUN)
     .option(...YES)

@@ -2,6 +2,7 @@ import { resolve } from 'node:path'
 import { BatonError } from '@baton/shared/base/errors'
 import { explainIssues } from '@baton/shared/base/json-text'
 import { LIMITS } from '@baton/shared/base/limits'
+import { clusterOf } from '@baton/shared/formats/genesis/schema'
 import { certificate as certificateSchema } from '@baton/shared/formats/statements/schemas'
 import { peekCertificate } from '@baton/shared/trust/certificate-chain'
 import { checkArbiterKey } from '../../operator/network/fixed-arbiter-nodes.ts'
@@ -31,9 +32,6 @@ export async function nodeCertify(options: NodeCertifyOptions): Promise<void> {
   const said = Object.fromEntries(
     Object.entries({ cluster, node, site, key }).filter(([, value]) => value !== undefined),
   )
-  if (options.validFor > LIMITS.certificateMs) {
-    throw new BatonError('BAD_REQUEST', '--valid-for exceeds one year: the node renews its certificate automatically')
-  }
   const payload = certificateSchema.safeParse({
     ...before,
     ...said,
@@ -48,7 +46,12 @@ export async function nodeCertify(options: NodeCertifyOptions): Promise<void> {
       remedy: 'give its current certificate with --certificate, or all of --cluster, --node, --site and --key',
     })
   }
-  checkArbiterKey(await ownersOf(genesis, options.ownerChanges), payload.data)
+  const trust = await ownersOf(genesis, options.ownerChanges)
+  // Arbiter nodes may have no control plane, which alone renews.
+  if (options.validFor > LIMITS.certificateMs && clusterOf(trust, payload.data.cluster)?.arbiter === undefined) {
+    throw new BatonError('BAD_REQUEST', '--valid-for exceeds one year: the node renews its certificate automatically')
+  }
+  checkArbiterKey(trust, payload.data)
   const jws = await signAsOwner(genesis, 'certificate', payload.data, await ownerSigner(options), options.ownerChanges)
   const file = resolve(options.out)
   writeNewFile(file, jws)

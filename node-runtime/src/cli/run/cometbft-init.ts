@@ -3,40 +3,64 @@
 import { existsSync } from 'node:fs'
 import { join, relative, resolve } from 'node:path'
 import { BatonError } from '@baton/shared/base/errors'
-import { LIMITS } from '@baton/shared/base/limits'
+import { isoDate } from '@baton/shared/base/iso-date'
 import { checkProgram } from '../../daemon/engines/cometbft/check-setup.ts'
-import { homeAt } from '../../daemon/engines/cometbft/home.ts'
+import { DAEMON_UNIT, daemonUnit } from '../../daemon/engines/cometbft/daemon-unit.ts'
+import { chainOf, type Home, homeAt } from '../../daemon/engines/cometbft/home.ts'
+import { validatorKeyOf } from '../../daemon/engines/cometbft/key.ts'
+import { wholeKeyIn } from '../../daemon/engines/cometbft/key-formats.ts'
 import { ENGINE_FILES } from '../../daemon/engines/cometbft/kind.ts'
-import { type NewHome, newHomes } from '../../daemon/engines/cometbft/new-home.ts'
+import { CONFIG_PATH, type NewHome, type NewNode, newHomes } from '../../daemon/engines/cometbft/new-home.ts'
 import { ownKeyIn } from '../../daemon/engines/cometbft/own-signer.ts'
+import { statusOf } from '../../daemon/engines/cometbft/rpc.ts'
 import { bundledWorker } from '../../operator/control-plane/bundled-worker.ts'
-import { hostOption } from '../../operator/network/host-option.ts'
 import { createNetwork, type NetworkFiles } from '../../operator/network/init.ts'
+import { UNATTENDED_MS } from '../../operator/network/node-folder.ts'
 import { type NewFile, writeNewFiles } from '../../platform/files/write-files.ts'
 import { authorityUrlOf } from '../../platform/http/authority-url.ts'
 import { print, printJson } from '../../platform/program/command-io.ts'
 import { outOfReach } from '../../platform/program/unit-reach.ts'
-import type { Address } from '../../platform/sockets/address.ts'
-import { formatAddress, isLoopback, parseAddress } from '../../platform/sockets/address.ts'
 import { shellWord } from '../../platform/text/shell-word.ts'
 import { formatTable } from '../../platform/text/table.ts'
 import { signOperatorToken } from '../../setup/identity/operator-token.ts'
 import { ownerSigner } from '../../setup/identity/owner-signer.ts'
+import {
+  checkTrusted,
+  daemonApart,
+  daemonBeside,
+  type Host,
+  hostsOf,
+  nodeAddressesOn,
+  PORTS,
+  wayTo,
+} from './cometbft-hosts.ts'
 import type { Options } from './commands.ts'
 
 export type CometbftInitOptions = Options['cometbft']['init']
 
 const CLUSTER = 'validator'
 const TOKEN = 'operator.token'
-const FIRST_PORT = 7100
-/** Baton's peers and API, then the peers, RPC and application of CometBFT. */
-const PORTS = 5
+const DAEMONS = 'daemons'
 /** MJ1 */
 const OWN_ARBITER_FROM = 3
 
+/** What the next steps depend on. */
+interface Written {
+  readonly files: NetworkFiles
+  readonly homes: readonly NewHome[]
+  readonly old: Home
+  readonly program: string
+  readonly authorityUrl: string | null
+  readonly isApart: boolean
+  readonly validUntil: number
+  readonly tokenId: string
+  readonly warnings: readonly string[]
+}
+
 /** @param named folder of the validator @throws BatonError BAD_REQUEST, CONFIG_INVALID, STORAGE_FAILED */
 export async function cometbftInit(named: string, options: CometbftInitOptions): Promise<void> {
-  const hosts = hostsOf(options.hosts)
+  const { hosts, daemons } = layoutOf(options)
+  const isApart = options.daemons !== undefined
   const authorityUrl = options.authorityUrl === undefined ? null : authorityUrlOf(options.authorityUrl)
   if (authorityUrl === null && hosts.length < OWN_ARBITER_FROM) {
     throw new BatonError('BAD_REQUEST', `${hosts.length} hosts cannot decide by a majority which of them votes`, {
@@ -44,7 +68,7 @@ export async function cometbftInit(named: string, options: CometbftInitOptions):
     })
   }
   const old = homeAt(resolve(named))
-  const key = ownKeyIn(old)
+  const key = options.key === undefined ? ownKeyIn(old) : wholeKeyIn(options.key)
   const missing = [old.configFile, old.genesisFile].find((file) => !existsSync(file))
   if (missing !== undefined)
     throw new BatonError('BAD_REQUEST', `there is no ${missing}`, {
@@ -52,123 +76,174 @@ export async function cometbftInit(named: string, options: CometbftInitOptions):
     })
   const program = options.program.includes('/') ? resolve(options.program) : options.program
   checkProgram(program)
+  const doubts = options.key === undefined ? [] : await compareKey(old, key, options.key)
+  const chain = isApart ? await chainIdOf(old) : null
 
-  const nodes = hosts.map(({ host, port }, at) => {
-    const listenHost = isLoopback(host) ? host : host.includes(':') ? '::' : '0.0.0.0'
-    return { name: `n${at + 1}`, host, port, listenHost, peer: { host, port: port + 2 } }
-  })
-  const homes = newHomes(old, hosts[0]!.host, nodes)
-  const inNode = (at: number, file: NewFile, folder = '') => ({
-    ...file,
-    path: join('nodes', nodes[at]!.name, folder, file.path),
-  })
+  const homes = newHomes(old, daemons[0]!.peer.host, daemons)
+  const engineOf = (node: string) => {
+    const { peer } = daemons.find(({ name }) => name === node)!
+    return { kind: 'cometbft', ...(chain === null ? { program } : { ...wayTo(peer), chain }), ...ENGINE_FILES }
+  }
+  const now = Date.now()
   const files = await createNetwork({
     network: CLUSTER,
     out: options.out,
     clusters: [
       {
         cluster: CLUSTER,
-        nodes: nodes.map(({ name }, at) => ({ node: name, site: name, priority: nodes.length - at })),
+        nodes: daemons.map(({ name }, at) => ({ node: name, site: name, priority: hosts.length - at })),
         arbiter: hosts.length < OWN_ARBITER_FROM ? 'edge' : 'majority',
       },
     ],
-    addressOf(_, at) {
-      const { host, listenHost, port } = nodes[at]!
-      const on = (name: string) => ({
-        peer: formatAddress({ host: name, port }),
-        api: formatAddress({ host: name, port: port + 1 }),
-      })
-      return { listen: on(listenHost), advertise: on(host) }
-    },
+    addressOf: (_, at) => nodeAddressesOn(hosts[at]!),
     authorityUrl,
     ...(authorityUrl === null ? {} : { worker: await bundledWorker() }),
     preset: options.preset,
     // SG9. Two hosts would stop voting with either of them.
     policy: { durability: hosts.length < OWN_ARBITER_FROM ? 'preferred' : 'required' },
-    settings: { engine: { kind: 'cometbft', program, ...ENGINE_FILES } },
+    settings: (node) => ({ engine: engineOf(node) }),
     moreFiles: [
-      ...homes.flatMap((home, at) => home.files.map((file) => inNode(at, file, ENGINE_FILES.home))),
-      inNode(0, { path: ENGINE_FILES.key, content: key, secret: true }),
+      ...homes.flatMap((home, at) => placed(home, daemons[at]!, program)),
+      { path: join('nodes', daemons[0]!.name, ENGINE_FILES.key), content: key, secret: true },
     ],
+    now,
   })
-  await writeToken(files)
+  const validUntil = now + UNATTENDED_MS
+  const tokenId = await writeToken(files, now, validUntil)
   const { folder } = files.nodes[0]!
-  const warnings = outOfReach(folder, { program, folder: join(folder, ENGINE_FILES.home) })
-  if (options.json !== true) return print(nextSteps(files, homes, old.folder, program, authorityUrl, warnings))
+  const warnings = [
+    ...doubts,
+    ...(isApart ? [] : outOfReach(folder, { program, folder: join(folder, ENGINE_FILES.home) })),
+  ]
+  if (options.json !== true)
+    return print(nextSteps({ files, homes, old, program, authorityUrl, isApart, validUntil, tokenId, warnings }))
   printJson({
     folder: files.folder,
     token: join(files.folder, 'owners', TOKEN),
+    tokenId,
     nodes: files.nodes.map(({ node, configFile, peerAddress, apiAddress }, at) => {
-      return { node, config: configFile, peer: peerAddress, api: apiAddress, engineId: homes[at]!.id }
+      const daemon = isApart && { daemon: join(files.folder, DAEMONS, node) }
+      return { node, config: configFile, peer: peerAddress, api: apiAddress, engineId: homes[at]!.id, ...daemon }
     }),
+    validUntil,
     warnings,
   })
 }
 
-function hostsOf(typed: readonly string[]): readonly Address[] {
-  const refuse = (why: string) =>
-    new BatonError('BAD_REQUEST', `--hosts ${why}`, {
-      remedy: `name the validator's host first. Each node needs ${PORTS} ports, from ${FIRST_PORT} on, or from that of HOST:PORT`,
-    })
-  if (typed.length < 2) throw refuse('needs at least two hosts')
-  const hosts = typed.map((text) => {
-    const { host, port } = parseAddress(text) ?? { host: text, port: FIRST_PORT }
-    if (port < 1 || port + PORTS > 65_536) throw refuse(`has the port ${port}`)
-    return { host: hostOption(host), port }
-  })
-  for (const [at, { host, port }] of hosts.entries()) {
-    const overlaps = hosts.slice(0, at).some((other) => other.host === host && Math.abs(other.port - port) < PORTS)
-    if (overlaps) throw refuse(`names the same ports of ${host} twice`)
+function layoutOf(options: CometbftInitOptions): { hosts: readonly Host[]; daemons: readonly NewNode[] } {
+  const refuse = (why: string, remedy: string) => new BatonError('BAD_REQUEST', why, { remedy })
+  const nameOf = (at: number) => `n${at + 1}`
+  if (options.hosts.length < 2) throw refuse('--hosts needs at least two hosts', "name the validator's host first")
+  if (options.daemons === undefined) {
+    const hosts = hostsOf('--hosts', options.hosts, PORTS.withDaemon)
+    return { hosts, daemons: hosts.map((host, at) => daemonBeside(nameOf(at), host)) }
   }
-  return hosts
+  const hosts = hostsOf('--hosts', options.hosts, PORTS.signer)
+  const apart = hostsOf('--daemons', options.daemons, PORTS.daemon, hosts)
+  if (apart.length !== hosts.length)
+    throw refuse(`--hosts names ${hosts.length}, and --daemons ${apart.length}`, 'name one daemon for each signer')
+  checkTrusted(apart, options.trustNetwork)
+  return { hosts, daemons: apart.map((host, at) => daemonApart(nameOf(at), host)) }
 }
 
-async function writeToken({ folder, genesis, owners }: NetworkFiles): Promise<void> {
-  const issuedAt = Date.now()
-  const asked = {
-    cluster: CLUSTER,
-    name: 'operator',
-    role: 'operator',
-    issuedAt,
-    expiresAt: issuedAt + LIMITS.certificateMs,
-  } as const
-  const { token } = await signOperatorToken(
+/** Any 32 bytes are a key of tmkms, also those with which it identifies itself. Returns a warning if the daemon cannot tell. */
+async function compareKey({ folder, rpc }: Home, key: string, file: string): Promise<readonly string[]> {
+  const { address } = validatorKeyOf(key, file)
+  const status = rpc === null ? null : await statusOf(rpc).catch(() => null)
+  if (status === null)
+    return [`the daemon of ${folder} does not answer, so check yourself that your validator has the address ${address}`]
+  if (status.validator === address) return []
+  throw new BatonError(
+    'BAD_REQUEST',
+    `${file} is the key of ${address}, and the daemon at ${rpc} votes as ${status.validator}: nothing was written`,
+    { remedy: 'name the consensus key of the validator, and the folder of a daemon that its signer serves' },
+  )
+}
+
+/** The daemon also knows it when the genesis is too large to be read. */
+async function chainIdOf(old: Home): Promise<string> {
+  const chain = chainOf(old) ?? (old.rpc === null ? null : await statusOf(old.rpc).catch(() => null))?.chain
+  if (chain !== undefined) return chain
+  throw new BatonError('BAD_REQUEST', `the id of the chain cannot be read from ${old.genesisFile}`, {
+    remedy: 'repeat the command while the daemon of that folder runs',
+  })
+}
+
+function placed({ files }: NewHome, { name, isApart }: NewNode, program: string): readonly NewFile[] {
+  const within = (folder: string) => (file: NewFile) => ({ ...file, path: join(folder, file.path) })
+  const inNode = within(join('nodes', name, ENGINE_FILES.home))
+  if (isApart !== true) return files.map(inNode)
+  const unit = { path: DAEMON_UNIT, content: daemonUnit(program, name) }
+  // The signer reads the timeouts of the chain from its copy of the settings.
+  const settings = files.filter(({ path }) => path === CONFIG_PATH)
+  return [...[...files, unit].map(within(join(DAEMONS, name))), ...settings.map(inNode)]
+}
+
+/** It ends with the certificates, so their alert also stands for the token. Returns its id. */
+async function writeToken(
+  { folder, genesis, owners }: NetworkFiles,
+  issuedAt: number,
+  expiresAt: number,
+): Promise<string> {
+  const asked = { cluster: CLUSTER, name: 'operator', role: 'operator', issuedAt, expiresAt } as const
+  const { token, payload } = await signOperatorToken(
     genesis,
     asked,
     await ownerSigner({ ownerKey: owners[0]!.keyFile }),
     undefined,
   )
   writeNewFiles(join(folder, 'owners'), [{ path: TOKEN, content: `${token}\n`, secret: true }])
+  return payload.id
 }
 
-function nextSteps(
-  { folder: absolute, nodes }: NetworkFiles,
-  homes: readonly NewHome[],
-  old: string,
-  program: string,
-  authorityUrl: string | null,
-  warnings: readonly string[],
-): string {
+function nextSteps({
+  files,
+  homes,
+  old,
+  program,
+  authorityUrl,
+  isApart,
+  validUntil,
+  tokenId,
+  warnings,
+}: Written): string {
+  const { folder: absolute, nodes } = files
   const folder = relative(process.cwd(), absolute) || '.'
   const inFolder = (path: string) => shellWord(`${folder}/${path}`)
   const first = nodes[0]!
   const applications = homes.flatMap(({ application }, at) =>
     application === null ? [] : `${nodes[at]!.node} at ${application}`,
   )
+  const config = `--config /var/lib/baton/${first.node}/baton.toml`
+  const switchover = `baton switchover ${CLUSTER} --to ${first.node} --authority-url ${shellWord(authorityUrl ?? `http://${first.apiAddress}`)} --token ${inFolder(`owners/${TOKEN}`)}`
+  const adoption =
+    isApart || old.signer !== ''
+      ? [
+          `If another node than ${first.node} is master:\n  ${switchover}`,
+          `Stop ${old.signer === '' ? 'the old validator' : 'the old signer on all its hosts'}, and disable its service. Then copy each file with its sign state to the host of ${first.node}. There, as root:\n  baton cometbft adopt --sign-state FILE ${config}`,
+        ]
+      : [
+          `On the host of ${first.node}, as root:\n  baton cometbft adopt ${shellWord(old.folder)} ${config}\nIf another node is master, first:\n  ${switchover}`,
+          'Disable the service of the old validator.',
+        ]
   const steps = [
     authorityUrl !== null &&
       `Start the control plane, here or at Cloudflare:\n  baton control-plane run ${inFolder('control-plane')} --authority-key ${inFolder('authority/authority.key.json')}`,
-    `Install ${program} on every host.${warnings.map((warning) => `\n  warning: ${warning}`).join('')}`,
-    applications.length > 0 && `Run an application of its own beside each node: ${applications.join(', ')}.`,
+    `Install ${program} on ${isApart ? 'the host of every daemon' : 'every host'}.`,
+    applications.length > 0 && `Run an application of its own beside each daemon: ${applications.join(', ')}.`,
     'If the validator has sentries, add the ids above to their private_peer_ids and unconditional_peer_ids, and set allow_duplicate_ip.',
-    `Copy each folder of ${folder}/nodes/ to its host, and start it as its baton.service says. That of ${first.node} has the validator's key.\nOn a long chain, first unpack a snapshot into its ${ENGINE_FILES.home}/data.`,
+    `Copy each folder of ${folder}/nodes/ to its host, and start it as its baton.service says. That of ${first.node} has the validator's key.${isApart ? '' : `\nOn a long chain, first unpack a snapshot into its ${ENGINE_FILES.home}/data.`}`,
+    isApart &&
+      `Copy each folder of ${folder}/${DAEMONS}/ to its host, and start it as its ${DAEMON_UNIT} says.\nOn a long chain, first unpack a snapshot into its data.`,
     `Wait until this reports no engine-behind. It reports signs-nothing as long as the old validator votes.\n  baton status --url ${first.apiAddress}`,
-    `On the host of ${first.node}, as root:\n  baton cometbft adopt ${shellWord(old)} --config /var/lib/baton/${first.node}/baton.toml\nIf another node is master, first:\n  baton switchover ${CLUSTER} --to ${first.node} --authority-url ${shellWord(authorityUrl ?? `http://${first.apiAddress}`)} --token ${inFolder(`owners/${TOKEN}`)}`,
-    `Disable the service of the old validator. Keep ${folder}/owners/ offline, and delete ${folder}/nodes/.`,
+    ...adoption,
+    `Keep ${folder}/owners/ offline, and delete ${folder}/nodes/${isApart ? ` and ${folder}/${DAEMONS}/` : ''}.`,
   ].filter((step) => step !== false)
   const rows = nodes.map(({ node, peerAddress }, at) => [node, peerAddress, homes[at]!.id])
   return [
-    `A cluster for the validator of ${old} is written to ${folder}/. The validator is unchanged.`,
+    `A cluster for the validator of ${old.folder} is written to ${folder}/. The validator is unchanged.`,
+    `Its certificates and the operator's token (id ${tokenId}) end on ${isoDate(validUntil).slice(0, 10)}. The alert certificate-expires pages 30 days before.`,
+    ...warnings.map((warning) => `warning: ${warning}`),
     '',
     formatTable([['NODE', 'ADDRESS', 'COMETBFT ID'], ...rows]),
     '',

@@ -1,32 +1,29 @@
-/** `baton cometbft`: a validator comes under Baton, leaves it, or signs again after its log was lost; its process starts again. */
+/** `baton cometbft`: a validator comes under Baton, leaves it, or signs again after its log was lost. */
 
+import { existsSync } from 'node:fs'
 import { resolve } from 'node:path'
-import { setTimeout as sleep } from 'node:timers/promises'
 import { isDeepStrictEqual } from 'node:util'
 import { BatonError } from '@baton/shared/base/errors'
 import { FENCED_FOR_MS, LAST_ROUND } from '@baton/shared/core/mastership/signer/sign-gate'
 import type { SignPlace } from '@baton/shared/formats/log/sign-state'
-import {
-  engineProcessOf,
-  NO_DOUBLE_SIGN_CHECK,
-  programOf,
-  startArguments,
-} from '../../daemon/engines/cometbft/engine.ts'
+import { engineProcessOf, NO_DOUBLE_SIGN_CHECK, startArguments } from '../../daemon/engines/cometbft/engine.ts'
 import { giveToOwnerOfFolder } from '../../daemon/engines/cometbft/file-owner.ts'
 import { type Home, homeAt, rpcOf, signedInFile } from '../../daemon/engines/cometbft/home.ts'
+import { keyCopies } from '../../daemon/engines/cometbft/key-copies.ts'
 import { KeyFile } from '../../daemon/engines/cometbft/key-file.ts'
 import { type CometbftConfig, isCometbft } from '../../daemon/engines/cometbft/kind.ts'
 import { lastSigned } from '../../daemon/engines/cometbft/last-signed.ts'
 import { writeOrder } from '../../daemon/engines/cometbft/order-file.ts'
+import { outwaitSigner, ownAddress, signedInFiles } from '../../daemon/engines/cometbft/other-signer.ts'
 import { checkOthersStopped } from '../../daemon/engines/cometbft/others-stopped.ts'
-import { giveKey, takeKey } from '../../daemon/engines/cometbft/own-signer.ts'
+import { checkSameChain, giveKey, takeKey } from '../../daemon/engines/cometbft/own-signer.ts'
 import { endProcessesWith } from '../../daemon/engines/cometbft/process.ts'
+import { refusal } from '../../daemon/engines/cometbft/refusal.ts'
 import {
+  checkIsMaster,
   checkStopped,
   checkSuccessor,
   hasNoOwnPeer,
-  masterIn,
-  maySignal,
   orderTaken,
   runningIn,
   stopBetweenBlocks,
@@ -35,19 +32,22 @@ import { loadConfig } from '../../daemon/load-config.ts'
 import { makeFolder } from '../../platform/files/make-folder.ts'
 import { print, printJson } from '../../platform/program/command-io.ts'
 import { confirm } from '../../platform/program/confirm.ts'
-import { pidIn } from '../../platform/program/pid-file.ts'
 import { shellWord } from '../../platform/text/shell-word.ts'
+import type { IdentityFiles } from '../../setup/config/check-files.ts'
 import type { NodeConfig } from '../../setup/config/types.ts'
 import type { Options } from './commands.ts'
-
-/** The longest pause between two starts, and the end of a daemon that has outlived its supervisor. */
-const RESTARTED = { lookMs: 100, msMax: 30_000 } as const
 
 type CometbftOptions = Options['cometbft']['release']
 
 /** @param named folder of the CometBFT node that has signed so far @throws BatonError CONFIG_INVALID, BAD_REQUEST, STORAGE_FAILED */
-export async function adopt(named: string, options: CometbftOptions): Promise<void> {
-  const { config: file, yes, json } = options
+export async function adopt(named: string | undefined, options: Options['cometbft']['adopt']): Promise<void> {
+  const { config: file, yes, json, signState } = options
+  if (signState !== undefined) return adoptFromSigner(named, signState, options)
+  if (named === undefined) {
+    throw new BatonError('BAD_REQUEST', 'nothing says what the validator has signed', {
+      remedy: 'name its folder, or the sign state of its remote signer with --sign-state',
+    })
+  }
   const home = homeAt(resolve(named))
   const config = withEngine(file)
   const { node, cluster, dataFolder, engine } = config
@@ -102,6 +102,32 @@ async function adoptRunning(
   else print(`Process ${pid} has ended, and ${node} continues. Next: disable the service that has started it.`)
 }
 
+async function adoptFromSigner(
+  named: string | undefined,
+  files: readonly string[],
+  { config: file, yes, json }: CometbftOptions,
+): Promise<void> {
+  const config = withEngine(file)
+  const { node, cluster, dataFolder, engine } = config
+  if (named !== undefined) checkSameChain(homeAt(resolve(named)), engine)
+  const address = ownAddress(config)
+  const place = signedInFiles(files)
+  checkIsMaster(config)
+  if (json !== true) {
+    print(`The cluster ${cluster} will sign for the validator ${address}, and continue after ${nameOf(place)}.`)
+    print('The old signer must be off on all its hosts, also after a reboot: otherwise the validator signs twice.')
+  }
+  await confirm(cluster, yes, 'repeat the command with --yes')
+  await outwaitSigner(engine, address, place)
+  if (!isDeepStrictEqual(signedInFiles(files), place))
+    throw refusal('the sign state has changed, so the old signer still runs', 'stop it, then repeat the command')
+  checkIsMaster(config)
+  writeOrder(dataFolder, place)
+  await orderTaken(config)
+  if (json === true) printJson({ node, cluster, signedUpTo: place })
+  else print(`${node} continues. Next: move the key, or its shards, from the hosts of the old signer to your backup.`)
+}
+
 /** @throws BatonError CONFIG_INVALID, BAD_REQUEST, DATA_FOLDER_IN_USE, STORAGE_FAILED */
 export async function release(options: CometbftOptions): Promise<void> {
   const { config: file, yes, json, signedUpTo, fenced = [] } = options
@@ -126,8 +152,12 @@ export async function release(options: CometbftOptions): Promise<void> {
   await endProcessesWith(engineProcessOf(config.dataFolder).mark)
   const place = lastSigned(config, said)
   giveKey(home, new KeyFile(engine), place)
-  if (json === true) printJson({ cluster, home: home.folder, signedUpTo: place })
-  else print(`Next: ${startOf(engine, home)}`)
+  const copies = keyCopies(config, home)
+  if (json === true) return printJson({ cluster, home: home.folder, signedUpTo: place, copies })
+  print(`The key is in ${home.keyFile}. These copies remain. Delete them when the validator votes again:`)
+  for (const { host, file } of copies) print(`  ${host}: ${file}`)
+  print('Snapshots and lost disks of these hosts have the key too. The copies of baton backup do not.')
+  print(`Next: ${startOf(engine, home)}`)
 }
 
 /** @throws BatonError CONFIG_INVALID, BAD_REQUEST, STORAGE_FAILED */
@@ -146,33 +176,6 @@ export async function confirmFenced({ config: file, yes, json, signedUpTo }: Com
   else print(`${node} does this if it is master within the next ${FENCED_FOR_MS / 60_000} minutes.`)
 }
 
-/** @throws BatonError CONFIG_INVALID, BAD_REQUEST */
-export async function restart({ config: file, json }: CometbftOptions): Promise<void> {
-  const { node, dataFolder, engine } = withEngine(file)
-  const refuse = (why: string, remedy: string) => new BatonError('BAD_REQUEST', why, { remedy })
-  if (engine.remote !== null)
-    throw refuse(`${node} does not run its CometBFT process, because of engine.signer`, 'restart it by its supervisor')
-  if (masterIn(dataFolder) === null)
-    throw refuse(
-      `${node} does not run, or not in sight of this user`,
-      'start it, or run the command on its host as root',
-    )
-  const { pidFile, mark } = engineProcessOf(dataFolder)
-  const before = pidIn(pidFile)
-  if (before !== null && !maySignal(before))
-    throw refuse(`process ${before} belongs to another user`, 'repeat the command as root')
-  await endProcessesWith(mark)
-  for (const end = performance.now() + RESTARTED.msMax; performance.now() < end; await sleep(RESTARTED.lookMs)) {
-    const pid = pidIn(pidFile)
-    if (pid === null || pid === before) continue
-    if (json === true) return printJson({ node, pid })
-    return print(
-      `${node} has started ${programOf(engine)} as process ${pid}. Next: wait until baton status shows no engine-behind.`,
-    )
-  }
-  throw refuse(`${node} has not started ${programOf(engine)} again`, 'see the alert engine-behind in baton status')
-}
-
 function withoutPeers(node: string, { configFile }: Home): string {
   return `${node} has no peer besides the old validator and its own cluster, so it may lose the chain when that validator stops. Add other nodes of the chain to p2p.persistent_peers in ${configFile}, and run baton cometbft restart.`
 }
@@ -188,6 +191,8 @@ function placeOf(said: string | undefined): SignPlace | null {
 
 function startOf(engine: CometbftConfig, home: Home): string {
   const { program, remote } = engine
+  if (remote !== null && !existsSync(home.genesisFile))
+    return `stop the daemon at ${remote.signer.host}, move ${home.keyFile} and ${home.stateFile} into its folder, clear priv_validator_laddr in its config.toml, and start it`
   const check = home.checksDoubleSign ? ` ${NO_DOUBLE_SIGN_CHECK}` : ''
   const start =
     remote === null
@@ -198,8 +203,12 @@ function startOf(engine: CometbftConfig, home: Home): string {
     : `clear priv_validator_laddr in the node's config.toml, then ${start}`
 }
 
-export function withEngine(file: string): NodeConfig & { readonly engine: CometbftConfig } {
-  const loaded = loadConfig(file)
+/** @throws BatonError CONFIG_UNREADABLE, CONFIG_INVALID */
+export function withEngine(
+  file: string,
+  identity: IdentityFiles = 'there',
+): NodeConfig & { readonly engine: CometbftConfig } {
+  const loaded = loadConfig(file, identity)
   if (!loaded.ok) throw loaded.error
   const { engine } = loaded.value
   if (!isCometbft(engine)) {

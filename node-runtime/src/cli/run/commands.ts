@@ -1,6 +1,7 @@
 /** Commands that are typed on the host of a node. */
 import { type Command, Option } from 'commander'
-import { lazy, type ParsedOptions, takingJoinToken, wholeNumber } from '../options.ts'
+import { collect } from '../../client/node-urls.ts'
+import { lazy, OWNER_KEY_OPTION, type ParsedOptions, signerHelp, takingJoinToken, wholeNumber } from '../options.ts'
 
 export const HEADING = 'Run a node:'
 
@@ -145,6 +146,19 @@ function addCometbft(program: Command) {
       "hosts, separated by commas, the validator's first; HOST:PORT for other ports than 7100 to 7104",
       listOf,
     )
+    .option(
+      '--key <file>',
+      'for a validator with a remote signer: its priv_validator_key.json, or the softsign key of tmkms',
+    )
+    .option(
+      '--daemons <names>',
+      'run the daemons on these hosts, one for each of --hosts, which then only sign; HOST:PORT for other ports than 7102 to 7105',
+      listOf,
+    )
+    .option(
+      '--trust-network',
+      'with --daemons: only the signers can reach these addresses, and only the daemons can answer there',
+    )
     .option('--out <folder>', 'folder to write into', 'cluster')
     .option('--authority-url <url>', 'address of a control plane; needed only with two hosts')
     .addOption(
@@ -154,16 +168,53 @@ function addCometbft(program: Command) {
     )
     .option('--json', 'print one JSON object')
   init.action(lazy(async () => (await import('./cometbft-init.ts')).cometbftInit))
-  shared(group.command('adopt'))
-    .description('stop a validator between two blocks, and let the cluster sign for it')
-    .argument('<home>', 'folder of the CometBFT node that has signed so far')
-    .action(lazy(async () => (await import('./cometbft.ts')).adopt))
-  group
-    .command('restart')
+  const adopt = shared(group.command('adopt'))
+    .description('stop a validator between two blocks, or take over from its stopped signer, and let the cluster sign')
+    .argument('[home]', 'folder of the CometBFT node that has signed so far; not needed with --sign-state')
+    .option(
+      '--sign-state <file>',
+      'state file of a stopped signer: Horcrux, tmkms or CometBFT; repeat it for each file of each cosigner',
+      collect,
+    )
+  adopt.action(lazy(async () => (await import('./cometbft.ts')).adopt))
+  const onNode = (name: string) =>
+    group
+      .command(name)
+      .requiredOption('--config <file>', 'the TOML file of the node')
+      .option('--json', 'print one JSON object')
+  const stop = onNode('stop')
+    .description('stop the CometBFT process of a node until `start`, as for a snapshot; the node runs on')
+    .option('--force', 'also on the master, whose validator then misses blocks')
+  stop.action(lazy(async () => (await import('./cometbft-process.ts')).stop))
+  onNode('start')
+    .description('let a node start its CometBFT process again after `stop`')
+    .action(lazy(async () => (await import('./cometbft-process.ts')).start))
+  onNode('restart')
     .description('end the CometBFT process of a running node, which starts it again; a master hands over if it can')
-    .requiredOption('--config <file>', 'the TOML file of the node')
+    .action(lazy(async () => (await import('./cometbft-process.ts')).restart))
+  const replaceHost = group
+    .command('replace-host')
+    .description('write the folder for a host that takes the place of a lost one, and end the key of the lost host')
+    .argument('<node>', 'name of the lost node; the new host keeps it')
+    .requiredOption('--host <name>', 'the new host; HOST:PORT for other ports than those from 7100 on')
+    .requiredOption('--config <file>', 'the TOML file of a node that remains, in its folder or a copy of it')
+    .option(...OWNER_KEY_OPTION)
+    .option('--signer-command <command>', signerHelp('--owner-key'))
+    .option(
+      '--owner-changes <file>',
+      'file written by `baton owner rotate-key`; needed if the owner key is newer than genesis',
+    )
+    .option('--daemon <name>', 'where daemons run apart: that of the lost node, as in `init --daemons`')
+    .option('--site <name>', 'site of the new host (default: the name of the node)')
+    .option(
+      '--url <address>',
+      'API address of a node that remains; repeat it for each (default: from the TOML file)',
+      collect,
+    )
+    .option('--out <folder>', 'new folder to write (default: the name of the node)')
+    .option('--yes', 'do not ask for confirmation')
     .option('--json', 'print one JSON object')
-    .action(lazy(async () => (await import('./cometbft.ts')).restart))
+  replaceHost.action(lazy(async () => (await import('./cometbft-replace-host.ts')).replaceHost))
   const split = group
     .command('split')
     .description("split a validator's key into shares, one file for each node; run it where the backup of the key is")
@@ -199,5 +250,5 @@ function addCometbft(program: Command) {
       'the last place that the validator can have signed, for a chain that has stalled',
     )
     .action(lazy(async () => (await import('./cometbft.ts')).confirmFenced))
-  return { split, addShare, init, release }
+  return { init, adopt, stop, replaceHost, split, addShare, release }
 }

@@ -38,6 +38,7 @@ const LOOKS_PER_LIFE = 30
 const RETRY_PAUSES = { firstMs: 10_000, mostMs: LOOK_MS }
 
 const REMEDY = 'have the owner sign a new one (baton node certify), and install it (baton key install)'
+const WITHOUT_RENEWAL = 'No control plane renews it, so give --valid-for 5y. Check the operator token too'
 
 export class CertificateWatch {
   readonly #ports: CertificateWatchPorts
@@ -82,7 +83,8 @@ export class CertificateWatch {
       return `the owner key that signed the certificate of this node was replaced, and is valid until ${at}: ${REMEDY}`
     }
     const expires = left > 0 ? 'expires' : 'expired'
-    return `the certificate of this node ${expires} at ${at}. Without a valid one, this node can open no new links and not become master: ${REMEDY}`
+    const unrenewed = this.#ports.renew === null ? `. ${WITHOUT_RENEWAL}` : ''
+    return `the certificate of this node ${expires} at ${at}. Without a valid one, this node can open no new links and not become master: ${REMEDY}${unrenewed}`
   }
 
   /** Renews the certificate when it is due. Never rejects: a failure is logged, and the next check tries again. */

@@ -33,7 +33,8 @@ export interface NetworkOptions extends NetworkTerms, ClusterTerms {
   /** Null: the network has no control plane. */
   readonly authorityUrl: string | null
   readonly links?: LinksPlan
-  readonly settings?: NodeSettings
+  /** For all nodes, or by the name of each. */
+  readonly settings?: NodeSettings | ((node: string) => NodeSettings)
   /** Text of the bundled Worker: also writes the folder that `wrangler deploy` takes. */
   readonly worker?: string
   /** Written with the others, or not at all. */
@@ -69,7 +70,7 @@ export interface NodeFiles {
 }
 
 /**
- * Creates a network: genesis, authority key, one owner key per cluster, and for every node a folder with key, certificate (one year), configuration
+ * Creates a network: genesis, authority key, one owner key per cluster, and for every node a folder with key, certificate, configuration
  * and systemd unit that can be copied to its host. Private keys have mode 0600.
  * @throws BatonError BAD_REQUEST for an invalid plan, GENESIS_INVALID for invalid timings, CONFIG_INVALID when a file exists, STORAGE_FAILED
  */
@@ -206,8 +207,9 @@ async function nodeFiles(
   known: readonly ListedPeer[],
   { owner, genesisText, now }: { owner: KeyPair; genesisText: string; now: number },
 ): Promise<FileToWrite[]> {
-  const { network, authorityUrl, settings = {}, links: plan = {} } = options
-  const payload = firstCertificate({ ...place, network, key: place.keys.publicKey }, now)
+  const { network, authorityUrl, settings: given = {}, links: plan = {} } = options
+  const settings = typeof given === 'function' ? given(place.node) : given
+  const payload = firstCertificate({ ...place, network, key: place.keys.publicKey }, now, authorityUrl !== null)
   const certificate = await signStatement('certificate', payload, owner.privateKey)
   const peers = known.map(({ node, cluster, peerAddress }) => ({
     node,

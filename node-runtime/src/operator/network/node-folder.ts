@@ -12,7 +12,7 @@ export const CONFIG_FILE = 'baton.toml'
 
 const YEAR_MS = 365 * 24 * 60 * 60 * 1_000
 /** ID8: how long node and authority may renew a certificate without the owner. */
-const RENEWAL_YEARS = 5
+export const UNATTENDED_MS = 5 * YEAR_MS
 
 interface Certified {
   readonly network: string
@@ -22,8 +22,12 @@ interface Certified {
   readonly key: PublicKey
 }
 
-/** Valid for a year. */
-export function firstCertificate({ network, cluster, node, site, key }: Certified, now: number): NodeCertificate {
+/** Valid for a year. @param isRenewed false without a control plane: it is then valid as long as renewals would have kept it */
+export function firstCertificate(
+  { network, cluster, node, site, key }: Certified,
+  now: number,
+  isRenewed = true,
+): NodeCertificate {
   return {
     network: network as NetworkId,
     cluster: cluster as ClusterId,
@@ -31,8 +35,8 @@ export function firstCertificate({ network, cluster, node, site, key }: Certifie
     key,
     site: site as SiteId,
     issuedAt: now as UnixMs,
-    expiresAt: (now + YEAR_MS) as UnixMs,
-    renewUntil: (now + RENEWAL_YEARS * YEAR_MS) as UnixMs,
+    expiresAt: (now + (isRenewed ? YEAR_MS : UNATTENDED_MS)) as UnixMs,
+    renewUntil: (now + UNATTENDED_MS) as UnixMs,
   }
 }
 

@@ -11,13 +11,16 @@ import { print, printJson } from '../../../platform/program/command-io.ts'
 import { IdentityClient, type ListedNodes } from '../../../setup/identity/identity-client.ts'
 import { ownerSigner, signAsOwner } from '../../../setup/identity/owner-signer.ts'
 import type { NoticeOptions } from '../commands.ts'
+import { withSource } from '../policy/source.ts'
 
 type Said = Exclude<Notice, { readonly kind: 'ownerRotation' }>
 
 /** Runs before any request or signature. @throws BatonError BAD_REQUEST */
-export function checkNoticeOptions({ authorityUrl, out, reason }: NoticeOptions): void {
-  if (authorityUrl === undefined && out === undefined) {
-    throw new BatonError('BAD_REQUEST', 'give --authority-url to send the notice, or --out to write it to a file')
+export function checkNoticeOptions({ authorityUrl, url, out, reason }: NoticeOptions): void {
+  if (authorityUrl === undefined && url === undefined && out === undefined) {
+    throw new BatonError('BAD_REQUEST', 'give --authority-url to send the notice, or --out to write it to a file', {
+      remedy: 'without a control plane, give the address of a node as --url',
+    })
   }
   if (reason.length > LIMITS.operatorTextCharacters) {
     throw new BatonError('BAD_REQUEST', `--reason is longer than ${LIMITS.operatorTextCharacters} characters`)
@@ -35,12 +38,13 @@ export async function sayAsOwner(
   name: string,
   options: NoticeOptions,
 ): Promise<void> {
-  const { authorityUrl, out, json } = options
+  const { authorityUrl, url, out, json } = options
   const statement = await signAsOwner(genesis, kind, payload, await ownerSigner(options), options.ownerChanges)
   const file = out === undefined ? null : resolve(out)
   if (file !== null) writeNewFile(file, statement)
-  const sent = authorityUrl !== undefined
-  if (sent) await new IdentityClient(authorityUrl, genesis.network).notice(statement)
+  const sent = authorityUrl !== undefined || url !== undefined
+  if (authorityUrl !== undefined) await new IdentityClient(authorityUrl, genesis.network).notice(statement)
+  if (url !== undefined) await withSource(genesis, { url }, (node) => node.notice(statement))
   if (json) printJson({ ...payload, sent, file })
   else {
     const done = [...(sent ? ['sent'] : []), ...(file === null ? [] : [`written to ${file}`])]

@@ -23,6 +23,7 @@ import { consensusOf, decidedHeight, isAlone, isLate, type Misconduct, signedBy,
 import { cometbftSigner, type SignerPorts } from './signer.ts'
 import { StandingWatch } from './standing.ts'
 import { believedHeight, Standstill, type Symptom } from './standstill.ts'
+import { StopFile } from './stop-file.ts'
 import { awaitedUpgrade } from './upgrade-halt.ts'
 
 export interface CometbftPorts extends Pick<SignerPorts, 'ask' | 'asked' | 'signing'> {
@@ -241,6 +242,7 @@ export class CometbftEngine implements Omit<ChainEngine, 'heldBack'> {
 
   async #judge(): Promise<Finding> {
     const { remote } = this.#ports.config
+    if (this.#process?.isStopped) return { behind: 'an operator has stopped it, until baton cometbft start' }
     if (remote !== null && !this.#signer?.isUp)
       return { behind: `it asks for no signatures at ${formatAddress(remote.signer)}` }
     const { chain, earliest, height, date, catchingUp } = await statusOf(this.#url)
@@ -376,5 +378,9 @@ export function startArguments({ args = [], home }: CometbftConfig): readonly st
 
 /** How to find the process of an engine that this node has started. */
 export function engineProcessOf(dataFolder: string) {
-  return { pidFile: join(dataFolder, 'engine.pid'), mark: `unix://${socketPath(dataFolder)}` }
+  return {
+    pidFile: join(dataFolder, 'engine.pid'),
+    mark: `unix://${socketPath(dataFolder)}`,
+    stopFile: new StopFile(dataFolder),
+  }
 }

@@ -158,7 +158,11 @@ export function chainOf({ genesisFile }: Home): string | null {
 }
 
 function stateOf({ stateFile }: Home): z.infer<typeof stateSchema> | null {
-  if (!existsSync(stateFile)) return null
+  return existsSync(stateFile) ? stateIn(stateFile) : null
+}
+
+/** Reads a sign state of CometBFT, Horcrux or tmkms. @throws BatonError CONFIG_INVALID */
+export function stateIn(stateFile: string): z.infer<typeof stateSchema> {
   const read = readAs(stateFile, (text) => parseJson(stateSchema, text, 'CONFIG_INVALID', stateFile))
   if (read.ok) return read.value
   throw new BatonError('CONFIG_INVALID', `${stateFile} is damaged, so the last vote of the validator is unknown`, {

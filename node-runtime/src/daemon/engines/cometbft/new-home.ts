@@ -11,10 +11,17 @@ import { standInKey, validatorKeyOf } from './key.ts'
 
 export interface NewNode {
   readonly name: string
-  /** Where its peers reach it. Its RPC has the next port, and an application of its own the one after. */
+  /** Where its peers reach it. Its other ports follow: `PORT_OF`. */
   readonly peer: Address
   readonly listenHost: string
+  /** Set when Baton does not start the process: it then listens for its signer, and has its RPC, on the host of `peer`. */
+  readonly isApart?: boolean
 }
+
+export const CONFIG_PATH = 'config/config.toml'
+
+/** After the port for its peers. */
+export const PORT_OF = { rpc: 1, application: 2, signer: 3 } as const
 
 export interface NewHome {
   readonly id: string
@@ -37,17 +44,21 @@ export function newHomes(old: Home, host: string, nodes: readonly NewNode[]): re
   const ids = keys.map((key) => validatorKeyOf(key, 'a new key').address.toLowerCase())
   const addresses = nodes.map(({ peer }, at) => `${ids[at]}@${formatAddress(peer)}`)
   const { peers, privatePeers } = old.p2p
-  return nodes.map(({ name, peer: { port }, listenHost }, at) => {
-    const application = isSdk || !old.application.includes(':') ? null : `tcp://127.0.0.1:${port + 2}`
-    const rpc = `tcp://127.0.0.1:${port + 1}`
+  return nodes.map(({ name, peer, listenHost, isApart = false }, at) => {
+    const { port } = peer
+    const on = (after: number, name = '127.0.0.1') => `tcp://${formatAddress({ host: name, port: port + after })}`
+    const application = isSdk || !old.application.includes(':') ? null : on(PORT_OF.application)
+    const rpc = isApart ? on(PORT_OF.rpc, peer.host) : on(PORT_OF.rpc)
     const settings: Settings = {
       '': {
         ...DEFAULT_FILES,
         moniker: name,
+        priv_validator_laddr: isApart ? on(PORT_OF.signer, peer.host) : '',
         ...(application === null ? {} : { proxy_app: application }),
       },
       rpc: {
         laddr: rpc,
+        ...(isApart ? { unsafe: false } : {}),
         grpc_laddr: '',
         pprof_laddr: '',
         tls_cert_file: '',
@@ -71,7 +82,7 @@ export function newHomes(old: Home, host: string, nodes: readonly NewNode[]): re
       instrumentation: { prometheus: false },
     }
     const files: NewFile[] = [
-      { path: 'config/config.toml', content: changed(old.configFile, settings), secret: true },
+      { path: CONFIG_PATH, content: changed(old.configFile, settings), secret: true },
       ...(isSdk
         ? [{ path: 'config/app.toml', content: changed(beside('app.toml'), SDK_SERVERS_OFF), secret: true }]
         : []),
@@ -87,6 +98,20 @@ export function newHomes(old: Home, host: string, nodes: readonly NewNode[]): re
     ]
     return { id: ids[at]!, application, files }
   })
+}
+
+/**
+ * The folder for a node that takes the place of a lost one, with the settings of a node that remains.
+ * @param lost where the peers of the lost node reached it @param host of the node that remains @throws BatonError CONFIG_INVALID
+ */
+export function homeInPlaceOf(lost: Address | null, sibling: Home, host: string, node: NewNode) {
+  const entriesOf = (list: string) => list.split(',').map((entry) => entry.trim())
+  const { laddr, peers, privatePeers } = sibling.p2p
+  const lostId =
+    (lost && entriesOf(peers).find((entry) => entry.endsWith(`@${formatAddress(lost)}`)))?.split('@')[0] ?? null
+  const without = (list: string) => listOf(...entriesOf(list).filter((entry) => entry.split('@')[0] !== lostId))
+  const p2p = { laddr, peers: without(peers), privatePeers: without(privatePeers) }
+  return { ...newHomes({ ...sibling, p2p }, host, [node])[0]!, lostId }
 }
 
 /** In a chain with one validator, the old node may be the only one with the blocks. Empty when it is not known. */

@@ -16,9 +16,10 @@ import { KeyFile } from './key-file.ts'
 import type { CometbftConfig } from './kind.ts'
 import { refusal } from './refusal.ts'
 
-const TAKEN = '.under-baton'
+export const TAKEN = '.under-baton'
 const REPLACED = '.before-release'
 const OTHER_FOLDER = 'name the folder in which the validator of this cluster has signed so far'
+const WITH_ITS_STATE = 'stop that signer, and name the file with its sign state as --sign-state'
 const WITHOUT_STATE =
   'stop every other signer of the validator, put its key at engine.key, and run baton cometbft confirm-fenced on the master'
 
@@ -26,7 +27,7 @@ const WITHOUT_STATE =
 export function validatorIn(home: Home, engine: CometbftConfig): ValidatorKey {
   const { folder, keyFile, stateFile, signer } = home
   if (signer !== '' && (engine.remote === null || !signer.endsWith(formatAddress(engine.remote.signer)))) {
-    throw refusal(`${folder} has a remote signer at ${signer}, which alone knows the last vote`, WITHOUT_STATE)
+    throw refusal(`${folder} has a remote signer at ${signer}, which alone knows the last vote`, WITH_ITS_STATE)
   }
   const own = new KeyFile(engine)
   const wanted = own.exists() ? readValidatorKey(own).address : null
@@ -37,10 +38,7 @@ export function validatorIn(home: Home, engine: CometbftConfig): ValidatorKey {
   if (own.exists() && existsSync(keyFile) && realpathSync(own.path) === realpathSync(keyFile)) {
     throw refusal(`engine.key is ${keyFile}, which must lose the key`, 'set engine.key to a file outside that folder')
   }
-  const [chain, ownChain] = [chainOf(home), engine.remote?.chain ?? chainOf(homeAt(engine.home))]
-  if (chain !== null && ownChain !== null && chain !== ownChain) {
-    throw refusal(`${folder} is for the chain ${chain}, and this cluster for ${ownChain}`, OTHER_FOLDER)
-  }
+  checkSameChain(home, engine)
   if (!existsSync(stateFile)) throw refusal(`there is no ${stateFile}, so the last vote is unknown`, WITHOUT_STATE)
   if (!fitsState(home, key)) {
     throw refusal(`${stateFile} has the signature of another key, so the last vote is unknown`, WITHOUT_STATE)
@@ -56,15 +54,23 @@ export function validatorIn(home: Home, engine: CometbftConfig): ValidatorKey {
   return key
 }
 
+/** @throws BatonError BAD_REQUEST, CONFIG_INVALID */
+export function checkSameChain(home: Home, engine: CometbftConfig): void {
+  const [chain, ownChain] = [chainOf(home), engine.remote?.chain ?? chainOf(homeAt(engine.home))]
+  if (chain === null || ownChain === null || chain === ownChain) return
+  throw refusal(`${home.folder} is for the chain ${chain}, and this cluster for ${ownChain}`, OTHER_FOLDER)
+}
+
 /** The text of the key with which this folder signs now. @throws BatonError BAD_REQUEST, CONFIG_INVALID */
 export function ownKeyIn(home: Home): string {
   const { folder, keyFile, signer } = home
-  const refuse = (why: string) =>
-    new BatonError('BAD_REQUEST', `${why}: nothing was written`, {
-      remedy: 'name the folder of a validator that signs with its own key file',
-    })
+  const refuse = (why: string, remedy = 'name the folder of the validator, or the file with its key as --key') =>
+    new BatonError('BAD_REQUEST', `${why}: nothing was written`, { remedy })
+  if (signer !== '') {
+    const remedy = 'give --key with the backup of priv_validator_key.json, or with the softsign key of tmkms'
+    throw refuse(`${folder} has a remote signer at ${signer}, which has the key`, remedy)
+  }
   if (!existsSync(keyFile)) throw refuse(`${folder} has no validator, since there is no ${keyFile}`)
-  if (signer !== '') throw refuse(`${folder} has a remote signer at ${signer}`)
   const key = keyAt(keyFile)
   if (!fitsState(home, key)) throw refuse(`${keyFile} is not the key that has signed last in ${folder}`)
   return readText(keyFile)

@@ -1,9 +1,10 @@
-/** Keeps a CometBFT process running. It is started again when it ends. */
+/** Keeps a CometBFT process running. It is started again when it ends, unless an operator has stopped it. */
 import { type ChildProcess, spawn } from 'node:child_process'
 import { setTimeout as sleep } from 'node:timers/promises'
 import { notePid } from '../../../platform/program/pid-file.ts'
 import { commandLine, processesWhere } from '../../../platform/program/process-of.ts'
 import { watchLastLine } from '../last-line.ts'
+import type { StopFile } from './stop-file.ts'
 
 export interface ProcessPorts {
   readonly program: string
@@ -14,6 +15,7 @@ export interface ProcessPorts {
   readonly pidFile: string
   /** One of `args`, which only the daemon of this node has. A supervisor such as Cosmovisor passes it on to its child. */
   readonly mark: string
+  readonly stopFile: Pick<StopFile, 'exists' | 'confirm'>
   readonly environment: NodeJS.ProcessEnv
   /** Called before each start. */
   readonly prepare: () => void
@@ -26,11 +28,15 @@ const AGAIN_MS = { first: 100, most: 5_000 } as const
 const STEADY_MS = 10_000
 const STOP_MS = 10_000
 const LOOK_MS = 20
+const STOP_FILE_LOOK_MS = 250
 
 export class EngineProcess {
   readonly #ports: ProcessPorts
   #child: ChildProcess | null = null
   #again: NodeJS.Timeout | null = null
+  #looks: NodeJS.Timeout | null = null
+  /** By an operator. */
+  #isStopped = false
   #pauseMs: number = AGAIN_MS.first
   #begun = 0
   #stopping = false
@@ -40,10 +46,19 @@ export class EngineProcess {
     this.#ports = ports
   }
 
+  /** An operator keeps the process stopped. */
+  get isStopped(): boolean {
+    return this.#isStopped
+  }
+
   /** First ends a daemon that has outlived its node or its supervisor: it still has the ports and the database. */
   async start(): Promise<void> {
     await this.#end()
     if (this.#stopping) return
+    const { stopFile } = this.#ports
+    this.#isStopped = stopFile.exists()
+    if (this.#isStopped) return this.#stayStopped()
+    this.#looks ??= setInterval(() => stopFile.exists() && this.#stopForOperator(), STOP_FILE_LOOK_MS)
     this.#begun = performance.now()
     const child = this.#spawn()
     if (child !== null) this.#watch(child)
@@ -57,8 +72,25 @@ export class EngineProcess {
   async stop(): Promise<void> {
     this.#stopping = true
     if (this.#again !== null) clearTimeout(this.#again)
+    if (this.#looks !== null) clearInterval(this.#looks)
     await this.#end()
     notePid(this.#ports.pidFile, null)
+  }
+
+  #stopForOperator(): void {
+    this.#isStopped = true
+    this.restart()
+  }
+
+  #stayStopped(): void {
+    const { stopFile, pidFile } = this.#ports
+    notePid(pidFile, null)
+    const look = () => {
+      if (!stopFile.exists()) return void this.start()
+      stopFile.confirm()
+      this.#again = setTimeout(look, STOP_FILE_LOOK_MS)
+    }
+    look()
   }
 
   #end(): Promise<void> {
@@ -111,6 +143,7 @@ export class EngineProcess {
   }
 
   #startLater(why: string): void {
+    if (this.#isStopped) return void this.start()
     this.#ports.ended(why)
     const wasSteady = performance.now() - this.#begun >= STEADY_MS
     this.#pauseMs = wasSteady ? AGAIN_MS.first : Math.min(this.#pauseMs * 2, AGAIN_MS.most)

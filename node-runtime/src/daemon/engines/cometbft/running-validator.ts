@@ -53,19 +53,17 @@ export async function checkSuccessor(
   home: Home,
   pid: number,
 ): Promise<void> {
-  const { node, dataFolder, engine } = config
+  const { node, engine } = config
   if (runningIn(homeAt(engine.home)) === pid)
     throw refusal(`process ${pid} runs in ${home.folder}, the folder of ${node}`, 'stop it first')
   if (!maySignal(pid)) throw refusal(`process ${pid} belongs to another user`, 'stop it, then repeat the command')
-  const master = masterIn(dataFolder)
-  if (master === null) throw refusal(`${node} does not run`, 'start it')
-  if (master !== node) throw refusal(`${master} is master`, `switch over to ${node}`)
+  checkIsMaster(config)
   const { address } = validatorIn(home, engine)
   const url = rpcOf(engine)
   if (url === home.rpc) {
     throw refusal(`${home.folder} and the engine of ${node} both use ${url}`, `give ${engine.home} ports of its own`)
   }
-  const inChain = await whenInStep(url, address, home)
+  const inChain = await whenInStep(url, address, () => signedInFile(home)?.height ?? 0)
   if (inChain === null) {
     throw refusal(`the CometBFT process of ${node} is not in step with the chain`, 'wait until it has all blocks')
   }
@@ -78,10 +76,21 @@ export async function checkSuccessor(
   }
 }
 
+/** @throws BatonError BAD_REQUEST */
+export function checkIsMaster({ node, dataFolder }: NodeConfig): void {
+  const master = masterIn(dataFolder)
+  if (master === null) throw refusal(`${node} does not run`, 'start it')
+  if (master !== node) throw refusal(`${master} is master`, `switch over to ${node}`)
+}
+
 /** What the engine at `url` shows of the validator, once it has the last blocks. Null when it does not get them soon. */
-async function whenInStep(url: string, address: string, home: Home): Promise<SignedChain | null> {
+export async function whenInStep(
+  url: string,
+  address: string,
+  signedHeight: () => number,
+): Promise<SignedChain | null> {
   for (const end = performance.now() + IN_STEP.msMax; performance.now() < end; await sleep(IN_STEP.lookMs)) {
-    const signed = signedInFile(home)?.height ?? 0
+    const signed = signedHeight()
     const status = await statusOf(url).catch(() => null)
     if (status === null || status.catchingUp || status.height < signed - IN_STEP.blocksBehindMax) continue
     const inChain = await signedBy(url, address, status.earliest).catch(() => null)
@@ -135,7 +144,7 @@ export async function orderTaken({ node, dataFolder }: NodeConfig): Promise<void
   if (masterIn(dataFolder) === node) return
   throw new BatonError(
     'BAD_REQUEST',
-    `the old process has ended, but ${node} is master no more: the validator does not vote`,
+    `the old signer has ended, but ${node} is master no more: the validator does not vote`,
     {
       remedy: `switch over to ${node}, or run baton cometbft confirm-fenced on the master`,
     },
