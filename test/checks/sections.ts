@@ -70,6 +70,7 @@ export const LANDING: readonly Section[] = [
 export function fullParts(seed: number): readonly Section[] {
   const landing = filesOf(LANDING)
   const [hangs, votes] = [long('cometbft-hangs'), long('cometbft-votes', 'cometbft-results')]
+  const hosts = long('cometbft-shares', 'cometbft-move')
   const versions = ['cometbft-0.38', 'cometbft-0.39', 'cometbft-1.0'] as const
   const named: readonly Omit<Section, 'minutesMax'>[] = [
     { name: 'properties', files: [...new Set([...RARE, ...without(RANDOM, files('tidy/**/*'))])] },
@@ -90,7 +91,12 @@ export function fullParts(seed: number): readonly Section[] {
       needs: [...versions, 'etcd', 'curl', 'jq'],
       files: long('engines', 'exec-engine', 'scripts'),
     },
-    { name: 'validators', needs: versions, files: without(long('*cometbft*'), [...landing, ...hangs, ...votes]) },
+    {
+      name: 'validators',
+      needs: versions,
+      files: without(long('*cometbft*'), [...landing, ...hangs, ...votes, ...hosts]),
+    },
+    { name: 'hosts', needs: versions, files: hosts },
     { name: 'hangs', needs: versions, files: hangs },
     { name: 'votes', needs: versions, files: votes },
     {

@@ -1,11 +1,13 @@
 /** SG3: `adopt` and `release` act only on what they know. `e2e/long/cometbft-settings.test.ts` has real folders. */
+
 import { once } from 'node:events'
 import { existsSync, globSync, mkdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { createServer } from 'node:net'
 import { dirname, join } from 'node:path'
 import type { NodeId } from '@baton/shared/base/ids'
 import { afterEach, beforeEach, expect, onTestFinished, test } from 'vitest'
-import { adopt, confirmFenced, release } from '../../../node-runtime/src/cli/run/cometbft.ts'
+import { adopt, confirmFenced, release, withEngine } from '../../../node-runtime/src/cli/run/cometbft.ts'
+import { addShare, split } from '../../../node-runtime/src/cli/run/cometbft-shares.ts'
 import { homeAt, signedInFile } from '../../../node-runtime/src/daemon/engines/cometbft/home.ts'
 import { standInKey, validatorKeyOf } from '../../../node-runtime/src/daemon/engines/cometbft/key.ts'
 import { readOrder } from '../../../node-runtime/src/daemon/engines/cometbft/order-file.ts'
@@ -176,4 +178,23 @@ test.each([
 ])('the RPC of a node with %j is at %s', (settings, url) => {
   write('new/config/config.toml', `[rpc]\n${settings}`)
   expect(homeAt(join(path, 'new')).rpc).toBe(url)
+})
+
+test('[SH5] a node with a share adopts no validator with another key, and takes no share of another key', async () => {
+  const { node } = withEngine(options.config)
+  const shareOf = async (key: string, out: string) => {
+    write('whole.json', key)
+    await split(join(path, 'whole.json'), { nodes: [node, 'x', 'y'], out: join(path, out), json: true })
+    return join(path, out, `${node}.share.json`)
+  }
+  await expect(addShare(await shareOf(standInKey(), 'foreign'), options)).rejects.toThrow('a share of another key')
+  const own = await shareOf(KEY, 'own')
+  await addShare(own, options)
+  expect(existsSync(own)).toBe(false)
+  remove('validator.json')
+  const other = standInKey()
+  write(KEY_FILE, other)
+  write(STATE_FILE, stateAt(12, other))
+  await expect(adoptOld()).rejects.toThrow('has a share of another key')
+  expect(read(KEY_FILE)).toBe(other)
 })

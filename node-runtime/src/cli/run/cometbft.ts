@@ -16,7 +16,7 @@ import { lastSigned } from '../../daemon/engines/cometbft/last-signed.ts'
 import { writeOrder } from '../../daemon/engines/cometbft/order-file.ts'
 import { outwaitSigner, ownAddress, signedInFiles } from '../../daemon/engines/cometbft/other-signer.ts'
 import { checkOthersStopped } from '../../daemon/engines/cometbft/others-stopped.ts'
-import { checkSameChain, giveKey, takeKey } from '../../daemon/engines/cometbft/own-signer.ts'
+import { checkSameChain, giveKey, takeKey, validatorIn } from '../../daemon/engines/cometbft/own-signer.ts'
 import { endProcessesWith } from '../../daemon/engines/cometbft/process.ts'
 import { refusal } from '../../daemon/engines/cometbft/refusal.ts'
 import {
@@ -28,6 +28,7 @@ import {
   runningIn,
   stopBetweenBlocks,
 } from '../../daemon/engines/cometbft/running-validator.ts'
+import { sharePaths } from '../../daemon/engines/shares/share-folder.ts'
 import { loadConfig } from '../../daemon/load-config.ts'
 import { makeFolder } from '../../platform/files/make-folder.ts'
 import { print, printJson } from '../../platform/program/command-io.ts'
@@ -51,6 +52,11 @@ export async function adopt(named: string | undefined, options: Options['cometbf
   const home = homeAt(resolve(named))
   const config = withEngine(file)
   const { node, cluster, dataFolder, engine } = config
+  if (sharePaths(dataFolder).length > 0 && validatorIn(home, engine).address !== ownAddress(config)) {
+    throw new BatonError('BAD_REQUEST', `${node} has a share of another key than the one in ${home.folder}`, {
+      remedy: 'name the folder in which the validator of this cluster has signed so far',
+    })
+  }
   const pid = runningIn(home)
   if (pid !== null) return adoptRunning(config, home, pid, options)
   await checkStopped(config, home)
