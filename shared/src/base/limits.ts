@@ -346,6 +346,10 @@ export const LIMITS = {
   voteRuns: 256,
   /** The date of a vote or proposal as a foreign engine encodes it, in bytes. */
   signDateBytes: 32,
+  /** The id of an engine's chain. CometBFT allows 50. */
+  signChainCharacters: 64,
+  /** Chains that a validator has left, and whose sign state it keeps (SG11). */
+  formerChains: 8,
   /** Transactions in one batch request to a node's HTTP API, and the batch in bytes. */
   batchTransactions: 1_000,
   batchBytes: 4 * 1024 * 1024,

@@ -13,11 +13,13 @@ import type { Proposal, Vote } from './votes/messages.ts'
  * 5: Baton 0.1.0.
  * 6: adds `showLog`, `logShown`, `wantActs`, `acts`, `wantState`, `statePage`, `wantEngineKey` and `engineKey`.
  * 7: Baton 0.3.0. Frames travel in the packets of `flow.ts`; adds `addresses`, `members`, `attendance`, `delayed`, `engineReport`, the page `piece`, two fields of `wantHeight`, and `nodes` and `policy` in `heartbeat`.
- * 8: Baton 0.4.0. Adds `fitness`, `speed` and `shares`, and continuations in `members`.
+ * 8: Baton 0.4.0. Adds `fitness`, `speed` and `shares`, continuations in `members`, and chain ids in log entries.
  */
 export const PEER_PROTOCOL = { min: 5, max: 8 } as const
 /** The first version that reads continuations (RC5). */
 export const CONTINUATIONS_SINCE = 8
+/** The first version that reads the chain id of a `signature` entry (SG11). */
+export const SIGN_CHAINS_SINCE = 8
 /** The first version with `acts` (RG2). */
 export const ACTS_SINCE = 6
 /** The first version with `wantState` (LE20). */

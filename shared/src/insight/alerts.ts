@@ -114,8 +114,9 @@ const TABLE = {
     notify: 'page',
     blocksHome: true,
     traits: ['of-engine'],
-    meaning: 'The master does not know all that its CometBFT validator has signed, so it does not vote there.',
-    remedy: '[Operate it](cometbft.md#operate-it).',
+    meaning:
+      'The master refuses the requests of its CometBFT process: it does not know all that the validator has signed, the process runs another chain, or the refusals have lasted for ten seconds.',
+    remedy: 'The message says why, and names the command: [refused requests](sign-state.md#refused-requests).',
   },
   'missed-blocks': {
     health: 'warning',

@@ -37,8 +37,11 @@ export function votingOf(engines: readonly NodeEngine[], master: NodeId | null):
     chain?.standing === undefined ? [] : [{ ...chain.standing, blocks: chain.blocks, missed: chain.missed }],
   )
   // A node that is cut off from the chain takes it for stalled.
-  const [chain = null] = seen.sort((a, b) => b.height - a.height)
+  seen.sort((a, b) => b.height - a.height)
   const own = engines.find(({ node }) => node === master)
+  // During a fork, a node may still have the old chain, which is longer.
+  const present = own?.chain?.standing?.id
+  const chain = seen.find(({ id }) => id === (present ?? id)) ?? null
   const why =
     own === undefined || own.problem === null ? null : `the engine of ${master} cannot take part: ${own.problem}`
   return { state: stateOf(chain, own), why, chain }

@@ -5,7 +5,8 @@ import { encodeCanonical } from '../base/codec/cbor.ts'
 import { decodeFields } from '../base/codec/decode-fields.ts'
 import { type FieldReader, MalformedField } from '../base/codec/field-reader.ts'
 import { LIMITS } from '../base/limits.ts'
-import { PEER_PROTOCOL, type PeerMessage } from '../formats/peer-messages.ts'
+import { decodeContent } from '../formats/log/content-codec.ts'
+import { PEER_PROTOCOL, type PeerMessage, SIGN_CHAINS_SINCE } from '../formats/peer-messages.ts'
 import { type FormatsBefore, PEER_MESSAGES_BEFORE } from './peer-messages-before.ts'
 import { type MessageFormat, PEER_MESSAGES, type PeerFormats } from './peer-messages-codec.ts'
 
@@ -68,7 +69,16 @@ const CODEC = peerCodec(PEER_PROTOCOL, PEER_MESSAGES, PEER_MESSAGES_BEFORE)
 
 /** Encodes in the agreed version. Null when that version lacks the message (PV2). */
 export function encodePeerAs(version: number, message: PeerMessage): Uint8Array | null {
-  return CODEC.encode(version, message)
+  return version < SIGN_CHAINS_SINCE && namesChain(message) ? null : CODEC.encode(version, message)
+}
+
+/** SG11: an older node would store and acknowledge an entry that it cannot read, and as master go on from the signature before it. */
+function namesChain(message: PeerMessage): boolean {
+  if (message.t !== 'append' && message.t !== 'logShown' && message.t !== 'legacy') return false
+  return message.entries.some(({ kind, body }) => {
+    const content = kind === 'signature' ? decodeContent(kind, body) : null
+    return content?.ok === true && content.value.kind === 'signature' && content.value.state.chain !== undefined
+  })
 }
 
 /** Checks every field of a peer's frame, but neither signatures nor meaning. Never throws. */

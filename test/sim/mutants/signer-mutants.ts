@@ -78,8 +78,8 @@ export const SIGNER_MUTANTS: readonly Mutant[] = [
     'chain-read-once',
     'a master looks for another signer only before its first signature',
     'mastership/signer/sign-gate.ts',
-    'if (this.#isPastKnown && height <= lastHeight(this.#view) + 1) return null',
-    'if (this.#isPastKnown) return null',
+    'this.#isPastKnown && isNext && ',
+    'this.#isPastKnown && ',
     OTHER_SIGNER,
   ),
   mutant(

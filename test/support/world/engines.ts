@@ -214,6 +214,8 @@ export class Engines {
       behind: () => (this.behind.has(host) ? 'it is down' : null),
       // The operator's word is there only while it is true.
       order: () => (signStateOf(host.state).lost && !this.#isFenced(host) ? null : process.order),
+      fork: () => null,
+      unreadBy: () => ({ older: [], away: [] }),
       signedInFile: () => null,
       wallClock: () => this.#world.now,
     })

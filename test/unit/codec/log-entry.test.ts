@@ -5,6 +5,7 @@ import { decodeContent, encodeContent } from '@baton/shared/formats/log/content-
 import { ENTRY_KINDS, isIntactEntry, logEntryHash } from '@baton/shared/formats/log/entry-codec'
 import type { EntryContent } from '@baton/shared/formats/log/entry-content'
 import type { LogEntry } from '@baton/shared/formats/log/types'
+import { encodePeerAs } from '@baton/shared/wire/peer-codec'
 import fc from 'fast-check'
 import { expect, test } from 'vitest'
 import { seedOr } from '../../checks/seed.ts'
@@ -94,4 +95,18 @@ test('[GU3] an entry of one kind is never read as another', () => {
   expect(decodeContent('proposal', encodeContent(CONTENTS.vote))).toMatchObject({ ok: false })
   expect(decodeContent('vote', encodeContent(CONTENTS.proposal))).toMatchObject({ ok: false })
   expect(decodeContent('token', encodeContent(CONTENTS.barrier))).toMatchObject({ ok: false })
+})
+
+test('[SG11, PV2] a sign state with a chain id has stored bytes, and is sent to no node that cannot read it', () => {
+  const { state } = CONTENTS.signature as Extract<EntryContent, { kind: 'signature' }>
+  const named = { kind: 'signature', state: { ...state, chain: 'b', former: [{ ...state, chain: 'a' }] } } as const
+  expectGolden('sign-state-chains', { body: toHex(encodeContent(named)) })
+  expect(decodeContent('signature', encodeContent(named))).toEqual({ ok: true, value: named })
+  const after = { index: 41 as LogIndex, hash: HASH_B }
+  const isSent = (version: number, content: EntryContent) => {
+    const entries = [{ ...entryOf(content), hash: HASH_A }]
+    return encodePeerAs(version, { t: 'append', token, after, entries, held: after.index }) !== null
+  }
+  expect([isSent(6, named), isSent(7, named), isSent(8, named)]).toEqual([false, false, true])
+  expect([isSent(6, CONTENTS.signature), isSent(7, CONTENTS.signature)]).toEqual([true, true])
 })

@@ -48,6 +48,7 @@ class Master {
         }) as unknown as NodeState,
       requests: {
         sign: () => this.sign(),
+        fork: () => this.sign(),
         refuseAll() {},
         signedBefore: async (place) => {
           this.told.push(place)
@@ -62,6 +63,7 @@ class Master {
       behind: () => this.behind,
       chain: () => this.readChain(),
       committed: async () => {},
+      protocolOf: () => null,
       now: () => 0 as Instant,
       log: { warn: (fields) => void this.warnings.push(fields) },
     })

@@ -8,9 +8,13 @@ import type { NodeId } from '@baton/shared/base/ids'
 import { afterEach, beforeEach, expect, onTestFinished, test } from 'vitest'
 import { adopt, confirmFenced, release, withEngine } from '../../../node-runtime/src/cli/run/cometbft.ts'
 import { addShare, split } from '../../../node-runtime/src/cli/run/cometbft-shares.ts'
+import { fork } from '../../../node-runtime/src/cli/run/cometbft-chains.ts'
+import { delimited, Message, messageOf, varintField } from '../../../node-runtime/src/daemon/engines/cometbft/fields.ts'
+import { readFork } from '../../../node-runtime/src/daemon/engines/cometbft/fork-file.ts'
 import { homeAt, signedInFile } from '../../../node-runtime/src/daemon/engines/cometbft/home.ts'
 import { standInKey, validatorKeyOf } from '../../../node-runtime/src/daemon/engines/cometbft/key.ts'
 import { readOrder } from '../../../node-runtime/src/daemon/engines/cometbft/order-file.ts'
+import { canonicalVote } from '../../../node-runtime/src/daemon/engines/cometbft/sign-bytes.ts'
 import { openSqliteStore } from '../../../node-runtime/src/daemon/store/sqlite-store.ts'
 import { freePorts } from '../../../node-runtime/src/trial/local-network/free-ports.ts'
 import { folder, GOOD } from '../config/fixture.ts'
@@ -198,3 +202,34 @@ test('[SH5] a node with a share adopts no validator with another key, and takes 
   await expect(adoptOld()).rejects.toThrow('has a share of another key')
   expect(read(KEY_FILE)).toBe(other)
 })
+
+test('[SG11] a fork is ordered only to the chain that the node is set up for', async () => {
+  mkdirSync(join(path, 'data'))
+  await expect(fork({ ...options, from: 'main', to: 'next' })).rejects.toThrow(
+    'set up for the chain main, not for next',
+  )
+  await expect(fork({ ...options, from: 'main', to: 'main' })).rejects.toThrow('are the same chain')
+  await expect(fork({ ...options, from: 'x'.repeat(65), to: 'main' })).rejects.toThrow('--from is no id of a chain')
+  expect(readFork(join(path, 'data'))).toBeNull()
+  await confirmFenced({ ...options, signedUpTo: '7000' })
+  await fork({ ...options, from: 'test', to: 'main' })
+  expect([readFork(join(path, 'data')), readOrder(join(path, 'data'))]).toEqual([{ from: 'test', to: 'main' }, null])
+})
+
+test.each([
+  ['main', 900],
+  ['test', 5],
+])(
+  '[SG11] after a release for the chain main, a higher sign state of the chain %s has the height %d',
+  async (chain, height) => {
+    const signbytes = Buffer.from(
+      delimited(canonicalVote(new Message(messageOf([varintField(1, 1)])), chain, null)),
+    ).toString('hex')
+    write(
+      'new/data/priv_validator_state.json',
+      JSON.stringify({ height: '900', round: 0, step: 2, signature: 'AA==', signbytes }),
+    )
+    await release({ ...options, signedUpTo: '5' })
+    expect(signedInFile(homeAt(join(path, 'new')))?.height).toBe(height)
+  },
+)

@@ -11,14 +11,23 @@ const NO_EVIDENCE = 'E3B0C44298FC1C149AFBF4C8996FB92427AE41E4649B934CA495991B785
 
 /** The validator has voted up to height 6, and the last block is an hour old. */
 async function watched() {
-  const chain = { height: 10, page: 2, jailed: 0, step: '11/0/2', answers: true, isInStep: true }
+  const chain = {
+    id: 'hub',
+    votedUpTo: 6,
+    height: 10,
+    page: 2,
+    jailed: 0,
+    step: '11/0/2',
+    answers: true,
+    isInStep: true,
+  }
   const store = (): Record<string, Uint8Array> => ({
     [`0x2214${ADDRESS.toLowerCase()}`]: Buffer.from(OPERATOR, 'hex'),
     [`0x2114${OPERATOR}`]: messageOf([textField(1, 'operator'), varintField(3, chain.jailed)]),
   })
   const results: Record<string, (query: URLSearchParams) => object> = {
     '/status': () => ({
-      node_info: { network: 'hub' },
+      node_info: { network: chain.id },
       validator_info: { address: ADDRESS },
       sync_info: {
         ...{ earliest_block_height: 1, latest_block_height: chain.height, catching_up: false },
@@ -27,7 +36,8 @@ async function watched() {
     }),
     '/abci_info': () => ({ response: { last_block_height: chain.height } }),
     '/commit': (query) => {
-      const signatures = Number(query.get('height')) > 6 ? [] : [{ block_id_flag: 2, validator_address: ADDRESS }]
+      const signatures =
+        Number(query.get('height')) > chain.votedUpTo ? [] : [{ block_id_flag: 2, validator_address: ADDRESS }]
       return { signed_header: { header: { evidence_hash: NO_EVIDENCE }, commit: { signatures } } }
     },
     '/validators': (query) => ({
@@ -80,4 +90,14 @@ test('[SG8] a process that is behind tells no count, and one that does not answe
   const behind = await look({ isInStep: false })
   expect([behind?.height, behind?.blocks, behind?.missed, behind?.standing]).toEqual([10, 0, 0, undefined])
   expect(await look({ isInStep: true, answers: false })).toBeNull()
+})
+
+test.each([
+  ['a fork to a lower height', { id: 'hub-2', height: 5 }, 4],
+  ['a fork to the same height', { id: 'hub-2' }, 9],
+  ['a rollback', { height: 5 }, 4],
+])('[SG8, SG11] after %s, no vote of the earlier blocks counts', async (_, change, blocks) => {
+  const look = await watched()
+  expect(await look({ votedUpTo: 10 })).toMatchObject({ blocks: 9, missed: 0 })
+  expect(await look({ votedUpTo: 0, ...change })).toMatchObject({ blocks, missed: blocks })
 })

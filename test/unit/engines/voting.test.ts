@@ -31,6 +31,11 @@ test.each([
     [inStep(MASTER, { height: 700, stalled: true }), inStep(STANDBY, { missedInRow: 9 })],
   ],
   ['votes', 'a standby is cut off', [inStep(STANDBY, { height: 700, stalled: true }), inStep(MASTER)]],
+  [
+    'misses',
+    'a standby still has the old chain',
+    [inStep(MASTER, { id: 'hub-5', height: 9, missedInRow: 8 }), inStep(STANDBY)],
+  ],
   ['stalled', 'no engine gets a block', [inStep(MASTER, { stalled: true }), behind(STANDBY)]],
   ['held-back', 'the last blocks are good, and the master is behind', [behind(MASTER), inStep(STANDBY)]],
   ['jailed', 'that comes before all else', [behind(MASTER), inStep(STANDBY, { membership: 'jailed', missedInRow: 9 })]],

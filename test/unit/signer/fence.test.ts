@@ -25,6 +25,8 @@ function recovering(last: SignState['last'] = LAST) {
     hasFenced: () => seen.hasFenced,
     behind: () => null,
     order: () => null,
+    fork: () => null,
+    unreadBy: () => ({ older: [], away: [] }),
     signedInFile: () => null,
     wallClock: () => NOW,
   })

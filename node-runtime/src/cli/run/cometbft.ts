@@ -7,6 +7,7 @@ import { BatonError } from '@baton/shared/base/errors'
 import { FENCED_FOR_MS, LAST_ROUND } from '@baton/shared/core/mastership/signer/sign-gate'
 import type { SignPlace } from '@baton/shared/formats/log/sign-state'
 import { engineProcessOf, NO_DOUBLE_SIGN_CHECK, startArguments } from '../../daemon/engines/cometbft/engine.ts'
+import { checkReached, configuredChain } from '../../daemon/engines/cometbft/engine-chain.ts'
 import { giveToOwnerOfFolder } from '../../daemon/engines/cometbft/file-owner.ts'
 import { type Home, homeAt, rpcOf, signedInFile } from '../../daemon/engines/cometbft/home.ts'
 import { keyCopies } from '../../daemon/engines/cometbft/key-copies.ts'
@@ -143,7 +144,8 @@ export async function release(options: CometbftOptions): Promise<void> {
   rpcOf(engine)
   const home = homeAt(engine.home)
   const said = placeOf(signedUpTo)
-  const before = lastSigned(config, said)
+  const chain = configuredChain(engine)
+  const before = lastSigned(config, said, chain)
   await checkOthersStopped(config, fenced)
   if (json !== true) {
     print(`The CometBFT node in ${home.folder} gets the key back, and continues after ${nameOf(before)}.`)
@@ -156,8 +158,8 @@ export async function release(options: CometbftOptions): Promise<void> {
   await checkOthersStopped(config, fenced)
   // A killed node leaves its process running.
   await endProcessesWith(engineProcessOf(config.dataFolder).mark)
-  const place = lastSigned(config, said)
-  giveKey(home, new KeyFile(engine), place)
+  const place = lastSigned(config, said, chain)
+  giveKey(home, new KeyFile(engine), place, chain)
   const copies = keyCopies(config, home)
   if (json === true) return printJson({ cluster, home: home.folder, signedUpTo: place, copies })
   print(`The key is in ${home.keyFile}. These copies remain. Delete them when the validator votes again:`)
@@ -168,8 +170,9 @@ export async function release(options: CometbftOptions): Promise<void> {
 
 /** @throws BatonError CONFIG_INVALID, BAD_REQUEST, STORAGE_FAILED */
 export async function confirmFenced({ config: file, yes, json, signedUpTo }: CometbftOptions): Promise<void> {
-  const { node, cluster, dataFolder } = withEngine(file)
+  const { node, cluster, dataFolder, engine } = withEngine(file)
   const place = placeOf(signedUpTo)
+  await checkReached(engine, place)
   if (json !== true) {
     const when = place === null ? 'from the second height after the present one on' : `after ${nameOf(place)}`
     print(`The cluster ${cluster} will sign again, ${when}.`)

@@ -250,5 +250,20 @@ function addCometbft(program: Command) {
       'the last place that the validator can have signed, for a chain that has stalled',
     )
     .action(lazy(async () => (await import('./cometbft.ts')).confirmFenced))
-  return { init, adopt, stop, replaceHost, split, addShare, release }
+  const state = group
+    .command('state')
+    .description('show what the validator has signed in each chain; the node may run, or be stopped')
+    .requiredOption('--config <file>', 'the TOML file of the node')
+    .option('--json', 'print one JSON object')
+  state.action(lazy(async () => (await import('./cometbft-chains.ts')).state))
+  const fork = group
+    .command('fork')
+    .description('let the validator sign in a chain with a new id, and keep the sign state of the old one')
+    .requiredOption('--config <file>', 'the TOML file of the node')
+    .requiredOption('--from <id>', 'the chain in which it has signed so far')
+    .requiredOption('--to <id>', 'the chain whose genesis the daemon of this node has now')
+    .option('--yes', 'do not ask for confirmation')
+    .option('--json', 'print one JSON object')
+  fork.action(lazy(async () => (await import('./cometbft-chains.ts')).fork))
+  return { init, adopt, stop, replaceHost, split, addShare, release, state, fork }
 }

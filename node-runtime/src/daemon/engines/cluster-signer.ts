@@ -1,8 +1,10 @@
 /** Answers the engine's requests to sign: runs the `SignGate` of the core, with the files, the chain and the machine of this node (SG3). */
 
 import { setTimeout as sleep } from 'node:timers/promises'
-import type { Instant } from '@baton/shared/base/ids'
+import type { Instant, NodeId } from '@baton/shared/base/ids'
 import type { Log } from '@baton/shared/base/log'
+import { stateInChain } from '@baton/shared/core/mastership/signer/sign-chains'
+import type { SignerView } from '@baton/shared/core/mastership/signer/sign-gate'
 import {
   describeObjection,
   type SignAnswer,
@@ -15,14 +17,16 @@ import { signStateOf } from '@baton/shared/core/node/log/signatures'
 import { isTakingOver } from '@baton/shared/core/node/mastership/takeover'
 import { hasFenced, neverSignsAlone } from '@baton/shared/core/node/recovery/fence'
 import type { NodeState } from '@baton/shared/core/node/state'
-import type { SignRequest } from '@baton/shared/formats/log/sign-state'
+import type { Fork, SignRequest } from '@baton/shared/formats/log/sign-state'
+import { SIGN_CHAINS_SINCE } from '@baton/shared/formats/peer-messages'
+import { deleteFork, readFork } from './cometbft/fork-file.ts'
 import { homeAt, signedInFile } from './cometbft/home.ts'
 import { deleteOrder, hasOrder, readOrder } from './cometbft/order-file.ts'
 import type { SignRequests } from './sign-requests.ts'
 
 export interface ClusterSignerPorts {
   readonly state: () => NodeState
-  readonly requests: Pick<SignRequests, 'sign' | 'signedBefore' | 'refuseAll'>
+  readonly requests: Pick<SignRequests, 'sign' | 'signedBefore' | 'fork' | 'refuseAll'>
   /** Resolves when the running commit of the machine has ended. */
   readonly committed: () => Promise<void>
   /** Of the CometBFT node. */
@@ -31,6 +35,8 @@ export interface ClusterSignerPorts {
   /** Why the engine is not in step with its chain; null when it is. */
   readonly behind: () => string | null
   readonly chain: () => Promise<SignedChain>
+  /** The version of the link with a node; null without a link. */
+  readonly protocolOf: (node: NodeId) => number | null
   readonly now: () => Instant
   readonly log: Pick<Log, 'warn'>
 }
@@ -48,6 +54,8 @@ export class ClusterSigner {
       hasFenced: () => (neverSignsAlone(state()) ? hasFenced(state()) : null),
       behind,
       order: () => readOrder(dataFolder),
+      fork: () => readFork(dataFolder),
+      unreadBy: () => this.#unreadBy(),
       signedInFile: () => signedInFile(homeAt(home)),
       wallClock: () => Date.now(),
     })
@@ -61,7 +69,29 @@ export class ClusterSigner {
 
   /** Nothing is signed before an operator has given an order. */
   needsOperator(): boolean {
-    return this.#gate.needsOperator && !hasOrder(this.#ports.dataFolder)
+    const { objection, needsOperator } = this.#gate
+    if (objection?.kind === 'other-chain') return this.#ordered()?.to !== objection.fork.to
+    return needsOperator && !hasOrder(this.#ports.dataFolder) && this.#ordered() === null
+  }
+
+  /** SG11: why this node could not take over with an engine in this chain; null if it could. A master says it when it refuses. */
+  objectionToChain(to: string): string | null {
+    const state = this.#ports.state()
+    const { chain: from = to } = signStateOf(state)
+    if (from === to || state.election.own?.node === state.config.election.node) return null
+    const ordered = this.#ordered()
+    if (ordered?.from === from && ordered.to === to) return null
+    const hasLeft = stateInChain(signStateOf(state), to) !== null
+    return hasLeft
+      ? `it runs the chain ${to}, which the cluster has left for ${from}. Give it the new genesis and data`
+      : describeObjection({ kind: 'other-chain', fork: { from, to } })
+  }
+
+  /** Call it often. Another node may have applied the fork as master. */
+  forgetDoneFork(): void {
+    const { state, dataFolder } = this.#ports
+    const ordered = this.#ordered()
+    if (ordered !== null && ordered.to === signStateOf(state()).chain) deleteFork(dataFolder)
   }
 
   mastershipBegan(): void {
@@ -92,6 +122,27 @@ export class ClusterSigner {
     return !('why' in signRules(signStateOf(state), request, state.guard.token))
   }
 
+  /** The gate tells of a file that cannot be read. */
+  #ordered(): Fork | null {
+    try {
+      return readFork(this.#ports.dataFolder)
+    } catch {
+      return null
+    }
+  }
+
+  #unreadBy(): ReturnType<SignerView['unreadBy']> {
+    const { protocolOf } = this.#ports
+    const { restart, election, config } = this.#ports.state()
+    const nodes = [...new Set([...restart.nodes, ...election.peers.keys()])].filter(
+      (node) => node !== config.election.node && !election.revoked.has(node),
+    )
+    return {
+      older: nodes.filter((node) => (protocolOf(node) ?? SIGN_CHAINS_SINCE) < SIGN_CHAINS_SINCE),
+      away: nodes.filter((node) => protocolOf(node) === null),
+    }
+  }
+
   async #perform(task: SignTask): Promise<unknown> {
     const { requests, committed, chain, dataFolder, log } = this.#ports
     switch (task.kind) {
@@ -106,7 +157,9 @@ export class ClusterSigner {
       case 'warn':
         return log.warn({ event: 'signs-nothing', why: task.why }, `nothing is signed for the engine: ${task.why}`)
       case 'signedBefore':
-        return requests.signedBefore(task.place, null)
+        return requests.signedBefore(task.place, null, task.corrects)
+      case 'fork':
+        return requests.fork(task.fork)
       case 'sign':
         return requests.sign(task.request)
     }

@@ -2,7 +2,7 @@
 
 import type { SignAnswer } from '@baton/shared/core/mastership/signer/sign-gate'
 import type { NodeInput, NodeSend } from '@baton/shared/core/node/io'
-import type { SignLock, SignPlace, SignRequest } from '@baton/shared/formats/log/sign-state'
+import type { Fork, SignLock, SignPlace, SignRequest } from '@baton/shared/formats/log/sign-state'
 import { type Deadline, Pending } from '../../platform/pending.ts'
 
 const NOT_HELD: SignAnswer = { signs: false, why: 'the sync set does not confirm log entries', last: null }
@@ -31,8 +31,13 @@ export class SignRequests {
   }
 
   /** SG3: says what the cluster has signed at most. */
-  signedBefore(place: SignPlace, lock: SignLock | null): Promise<SignAnswer> {
-    return this.#ask((request) => ({ kind: 'signedBefore', request, place, lock }))
+  signedBefore(place: SignPlace, lock: SignLock | null, corrects = false): Promise<SignAnswer> {
+    return this.#ask((request) => ({ kind: 'signedBefore', request, place, lock, corrects }))
+  }
+
+  /** SG11 */
+  fork(fork: Fork): Promise<SignAnswer> {
+    return this.#ask((request) => ({ kind: 'fork', request, fork }))
   }
 
   take(send: Extract<NodeSend, { kind: 'signature' | 'notSigned' }>): void {

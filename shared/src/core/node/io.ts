@@ -6,7 +6,7 @@
 import type { ClusterId, Credential, Hash, Height, NodeId, Round, SiteId, Token, Version } from '../../base/ids.ts'
 import type { HashFunction, Moment } from '../../base/step.ts'
 import type { NumberedPolicy } from '../../formats/genesis/cluster-policy.ts'
-import type { SignLock, SignPlace, SignRequest } from '../../formats/log/sign-state.ts'
+import type { Fork, SignLock, SignPlace, SignRequest } from '../../formats/log/sign-state.ts'
 import type { Continuation } from '../../formats/members/continuation.ts'
 import type { Standing } from '../../formats/members/member-list.ts'
 import type { Lane, PeerMessage } from '../../formats/peer-messages.ts'
@@ -175,7 +175,11 @@ export type NodeInput =
       readonly request: number
       readonly place: SignPlace
       readonly lock: SignLock | null
+      /** It replaces a higher place that was only named, too. */
+      readonly corrects?: boolean
     }
+  /** SG11: the validator goes to another chain. Answered as a `signRequest`. */
+  | { readonly kind: 'fork'; readonly request: number; readonly fork: Fork }
   /** SG4: whether the foreign engine of this node is in step with its chain. SG9: whether that chain goes on without this cluster. */
   | { readonly kind: 'engine'; readonly ready: boolean; readonly goesOn?: boolean }
   /** SP4: the figures of `Speed`, every `measureEveryMs`. */

@@ -31,7 +31,7 @@ import { heardRegistry, learnSyncSet, sessionOpened } from './log/passed-sync-se
 import { followSyncSet, keepReshape } from './log/recorded-reshape.ts'
 import { runGuard } from './log/run-guard.ts'
 import { offerLog } from './log/send-log-transfer.ts'
-import { signedBefore, signForEngine } from './log/sign-for-engine.ts'
+import { forkSignState, signedBefore, signForEngine } from './log/sign-for-engine.ts'
 import { endRecovery } from './mastership/leadership.ts'
 import { learnGrants } from './mastership/mastership.ts'
 import { noteEngine, runElection, startElection } from './mastership/run-election.ts'
@@ -148,6 +148,9 @@ function handle(step: CurrentStep, input: NodeInput): void {
       return
     case 'signedBefore':
       signedBefore(step, input)
+      return
+    case 'fork':
+      forkSignState(step, input)
       return
     case 'certified':
       receiveCertified(step, input)

@@ -33,6 +33,8 @@ export interface CometbftPorts extends Pick<SignerPorts, 'ask' | 'asked' | 'sign
   readonly dataFolder: string
   /** `behind()` may have another answer now. */
   readonly changed: () => void
+  /** SG11: why the node could not take over in this chain; null if it could. */
+  readonly objectionToChain: (chain: string) => string | null
   /** A request would be refused again, so a restart is of no use. */
   readonly wouldRefuse: () => boolean
   /** Told for each decided block for which a vote was signed. */
@@ -206,6 +208,11 @@ export class CometbftEngine implements Omit<ChainEngine, 'heldBack'> {
     return this.#behind
   }
 
+  /** Its last block. */
+  get height(): number {
+    return this.#height
+  }
+
   chain(): ChainReport | null {
     const report = this.#standing?.report() ?? null
     return report && { ...report, signed: this.#ports.signedHeight() }
@@ -251,6 +258,8 @@ export class CometbftEngine implements Omit<ChainEngine, 'heldBack'> {
     if (this.#signer?.isSilent) return { behind: `${this.#url} answers, but no process asks for signatures` }
     if (remote !== null && chain !== remote.chain)
       return { behind: `it runs the chain ${chain}, and engine.chain is ${remote.chain}` }
+    const objection = this.#ports.objectionToChain(chain)
+    if (objection !== null) return { behind: objection }
     this.#earliest = earliest
     if (height !== this.#height) {
       this.#changedAt = performance.now()
@@ -334,7 +343,9 @@ export class CometbftEngine implements Omit<ChainEngine, 'heldBack'> {
 
   /** A chain that needs this validator stalls after a refused signature, until its process starts again. */
   #wake(): void {
-    if (!this.#isMaster || this.#refusedAt !== this.#height + 1) return
+    // A chain without blocks need not begin at 1.
+    const isRefused = this.#height === 0 ? this.#refusedAt > 0 : this.#refusedAt === this.#height + 1
+    if (!this.#isMaster || !isRefused) return
     if (this.#behind !== null || !this.#standstill.hasStalled) return
     if (performance.now() - this.#wokenAt < WAKE_MS || this.#ports.wouldRefuse()) return
     this.#restartSo('asks again for the vote without which the chain has stalled')

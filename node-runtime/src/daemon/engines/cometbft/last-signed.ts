@@ -3,13 +3,15 @@
 import { existsSync } from 'node:fs'
 import { join } from 'node:path'
 import type { NodeId } from '@baton/shared/base/ids'
-import { comparePlaces } from '@baton/shared/core/mastership/signer/sign-rules'
+import { afterFork, stateInChain } from '@baton/shared/core/mastership/signer/sign-chains'
+import { comparePlaces, NOTHING_SIGNED } from '@baton/shared/core/mastership/signer/sign-rules'
 import { signStateOf } from '@baton/shared/core/node/log/signatures'
 import { decodeContent } from '@baton/shared/formats/log/content-codec'
-import type { SignPlace } from '@baton/shared/formats/log/sign-state'
+import type { SignPlace, SignState } from '@baton/shared/formats/log/sign-state'
 import type { NodeConfig } from '../../../setup/config/types.ts'
 import { DATABASE_FILE } from '../../store/schema.ts'
 import { openSqliteStore } from '../../store/sqlite-store.ts'
+import { readFork } from './fork-file.ts'
 import { readOrder } from './order-file.ts'
 import { refusal } from './refusal.ts'
 
@@ -19,19 +21,26 @@ const SAY_IT = 'name the last height that the validator can have signed, with --
 
 /**
  * @param said by an operator, for a node that does not know. A higher place in the log counts all the same.
+ * @param chain SG11: in which; null: in the present one
  * @throws BatonError DATA_FOLDER_IN_USE, BAD_REQUEST when the node does not know
  */
-export function lastSigned({ dataFolder, node }: Node, said: SignPlace | null): SignPlace {
-  const { master, last, lost } = logIn(dataFolder)
+export function lastSigned({ dataFolder, node }: Node, said: SignPlace | null, chain: string | null = null): SignPlace {
+  const { master, state: logged } = logIn(dataFolder)
+  const fork = readFork(dataFolder)
+  const state = (fork && afterFork(logged, fork)) ?? logged
+  const inChain = chain === null ? state : stateInChain(state, chain)
+  const { last, lost } = inChain ?? { last: null, lost: state.lost }
   // An adoption that the node has not taken into its log yet.
-  const adopted = readOrder(dataFolder)?.place ?? null
+  const adopted = inChain === state ? (readOrder(dataFolder)?.place ?? null) : null
   const places = [last, adopted, said].filter((place) => place !== null)
   if (said === null) {
     const elsewhere = `run this command on the host of ${master ?? 'the last master'}. If that is lost, ${SAY_IT}`
     if (master === null) throw refusal(`${dataFolder} has no log of what the cluster has signed`, elsewhere)
     if (master !== node) throw refusal(`${master} was the last master, and knows best what was signed`, elsewhere)
     if (lost) throw refusal('the cluster has lost the log of what it signed', SAY_IT)
-    if (places.length === 0) throw refusal('the cluster has never signed, so it does not know the last vote', SAY_IT)
+    const where = chain === null ? '' : ` in the chain ${chain}`
+    if (places.length === 0)
+      throw refusal(`the cluster has never signed${where}, so it does not know the last vote`, SAY_IT)
   }
   const { height, round, step } = places.toSorted(comparePlaces).at(-1)!
   return { height, round, step }
@@ -45,12 +54,11 @@ export function storedNodes(dataFolder: string): readonly NodeId[] {
 interface Stored {
   readonly master: string | null
   readonly nodes: readonly NodeId[]
-  readonly last: SignPlace | null
-  readonly lost: boolean
+  readonly state: SignState
 }
 
 function logIn(folder: string): Stored {
-  if (!existsSync(join(folder, DATABASE_FILE))) return { master: null, nodes: [], last: null, lost: false }
+  if (!existsSync(join(folder, DATABASE_FILE))) return { master: null, nodes: [], state: NOTHING_SIGNED }
   const store = openSqliteStore({ folder })
   try {
     const { own, nodes, entries } = store.load()
@@ -60,7 +68,7 @@ function logIn(folder: string): Stored {
         const entry = decodeContent(kind, body)
         return entry.ok && entry.value.kind === 'signature' ? [{ index, state: entry.value.state }] : []
       })
-    return { master: own?.node ?? null, nodes: nodes ?? [], ...signStateOf({ log: { signatures } }) }
+    return { master: own?.node ?? null, nodes: nodes ?? [], state: signStateOf({ log: { signatures } }) }
   } finally {
     store.close()
   }

@@ -5,6 +5,7 @@ import { isLeading } from '@baton/shared/core/node/state'
 import type { Node } from '../../node.ts'
 import type { ChainEngine, EngineContext } from '../chain-engine.ts'
 import { ClusterSigner } from '../cluster-signer.ts'
+import { LastingRefusal } from '../lasting-refusal.ts'
 import { SignRequests } from '../sign-requests.ts'
 import { CometbftEngine } from './engine.ts'
 import type { CometbftConfig } from './kind.ts'
@@ -12,6 +13,7 @@ import { ValidatorKeys } from './validator-keys.ts'
 
 /** SG6: CometBFT follows no blocks while it waits for a signature. Shorter than the time after which it counts as hung. */
 const SIGN_MS_MAX = 15_000
+const FORK_LOOK_MS = 1_000
 
 export function open(config: CometbftConfig, node: Node, { changed, othersHeight }: EngineContext): ChainEngine {
   const { state, enqueue, metrics, log } = node
@@ -26,16 +28,21 @@ export function open(config: CometbftConfig, node: Node, { changed, othersHeight
     dataFolder,
     behind: () => engine.behind(),
     chain: () => engine.signed(),
+    protocolOf: (peer) => node.links().protocolOf(peer),
     now: node.clock.now,
     log,
   })
+  node.job({ everyMs: FORK_LOOK_MS }, () => signer.forgetDoneFork())
+  const refusal = new LastingRefusal(node.clock.now)
   const engine: CometbftEngine = new CometbftEngine({
     config,
     validator: () => keys.validator(),
     signing: (ask, bytes) => keys.signing(ask, bytes),
     dataFolder,
     ask: (request, logging) => signer.ask(request, logging),
-    asked(_request, answer, ms) {
+    objectionToChain: (chain) => signer.objectionToChain(chain),
+    asked({ height }, answer, ms) {
+      refusal.answered(height, answer)
       metrics.add('baton_signatures_total', 1, { outcome: answer.signs ? 'signed' : 'refused' })
       if (answer.signs) metrics.observe('baton_signature_seconds', ms / 1_000)
     },
@@ -66,6 +73,7 @@ export function open(config: CometbftConfig, node: Node, { changed, othersHeight
     missedBlocks: () => engine.missedBlocks(),
     promote() {
       signer.mastershipBegan()
+      refusal.forget()
       engine.promote()
     },
     demote() {
@@ -76,7 +84,8 @@ export function open(config: CometbftConfig, node: Node, { changed, othersHeight
       signer.mastershipEnded()
       await Promise.all([keys.stop(), engine.stop()])
     },
-    heldBack: () => (isLeading(state()) ? (signer.objection ?? keys.shares.failure) : null),
+    heldBack: () =>
+      isLeading(state()) ? (signer.objection ?? keys.shares.failure ?? refusal.why(engine.height)) : null,
     signing: {
       take: (send) => requests.take(send),
       onKey: (from, message) => keys.whole.onPeer(from, message),

@@ -15,6 +15,7 @@ import { keySchema, readValidatorKey, standInKey, type ValidatorKey, validatorKe
 import { KeyFile } from './key-file.ts'
 import type { CometbftConfig } from './kind.ts'
 import { refusal } from './refusal.ts'
+import { chainSignedIn } from './sign-bytes.ts'
 
 export const TAKEN = '.under-baton'
 const REPLACED = '.before-release'
@@ -95,10 +96,13 @@ export function keepSignState({ keyFile, stateFile }: Home): void {
   if (!existsSync(keyFile) && existsSync(stateFile)) writeSecret(keyFile, standInKey())
 }
 
-/** Gives the key and what was signed back to CometBFT's own signer. A higher place in its file stays. @throws BatonError CONFIG_INVALID, STORAGE_FAILED */
-export function giveKey(home: Home, own: KeyFile, last: SignPlace): void {
+/** Gives the key and what was signed back to CometBFT's own signer. A higher place in its file stays, unless it is of another chain. @throws BatonError CONFIG_INVALID, STORAGE_FAILED */
+export function giveKey(home: Home, own: KeyFile, last: SignPlace, chain: string | null): void {
   const key = readValidatorKey(own)
-  const inFile = signedInFile(home)
+  const signed = signatureInFile(home)
+  const chainInFile = signed && chainSignedIn(signed.bytes)
+  const isOfOtherChain = chain !== null && chainInFile !== null && chainInFile !== chain
+  const inFile = isOfOtherChain ? null : signedInFile(home)
   if (inFile === null || comparePlaces(last, inFile) > 0) {
     const state = { height: String(last.height), round: last.round, step: SIGN_STEPS.indexOf(last.step) + 1 }
     writeSecret(home.stateFile, `${JSON.stringify(state, null, 2)}\n`)

@@ -58,6 +58,7 @@ export function readAsk(bytes: Uint8Array): Ask {
   const ask = act === 'vote' ? voteAsk(signed, chain) : proposalAsk(signed, chain)
   // The log of the cluster would refuse it.
   if (ask.request.date.length > LIMITS.signDateBytes) throw new Error('the date is too long')
+  if (chain.length > LIMITS.signChainCharacters) throw new Error('the id of the chain is too long')
   const { height, round } = ask.request
   if (height < 0 || round < 0 || round >= 2 ** 31) throw new Error(`there is no height ${height}, round ${round}`)
   return { ask: 'sign', ...ask }
@@ -87,6 +88,7 @@ function voteAsk(bytes: Uint8Array, chain: string): SignAsk {
   return {
     chain,
     request: {
+      chain,
       height: vote.integer(VOTE.height),
       round: vote.integer(VOTE.round),
       step,
@@ -108,6 +110,7 @@ function proposalAsk(bytes: Uint8Array, chain: string): SignAsk {
   return {
     chain,
     request: {
+      chain,
       height: proposal.integer(PROPOSAL.height),
       round: proposal.integer(PROPOSAL.round),
       step: 'proposal',

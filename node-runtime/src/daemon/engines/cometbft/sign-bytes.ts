@@ -1,7 +1,18 @@
 /** What a CometBFT validator signs: the canonical form of a vote, a proposal or a vote extension. */
+
 import { sha256 } from '@baton/shared/base/crypto/hash-node'
 import type { Hash } from '@baton/shared/base/ids'
-import { bytesField, delimited, type Field, fixedField, Message, messageOf, textField, varintField } from './fields.ts'
+import {
+  bytesField,
+  delimited,
+  type Field,
+  firstFrame,
+  fixedField,
+  Message,
+  messageOf,
+  textField,
+  varintField,
+} from './fields.ts'
 
 /** Numbers of the fields of `Vote` and `Proposal` in `tendermint.types`. */
 export const VOTE = {
@@ -56,6 +67,17 @@ export function extensionSignBytes(vote: Message, chain: string): Uint8Array {
       ...chainField(4, chain),
     ]),
   )
+}
+
+/** The chain that the signed bytes of a vote or proposal name; null if they are malformed. */
+export function chainSignedIn(bytes: Uint8Array): string | null {
+  try {
+    const frame = firstFrame(bytes, bytes.length)
+    const signed = frame && new Message(frame.message)
+    return signed?.text(signed.integer(1) === PROPOSAL_TYPE ? 7 : 6) ?? null
+  } catch {
+    return null
+  }
 }
 
 /** Names the block of a vote or proposal; null for none. */

@@ -42,7 +42,9 @@ const STAKING = { validator: 0x21, operatorByConsensusAddress: 0x22, jailedField
 
 export class StandingWatch {
   readonly #ports: StandingPorts
-  readonly #blocks: RecentBlocks
+  #blocks: RecentBlocks
+  /** What the node last told. */
+  #told: ChainStatus | null = null
   #timer: NodeJS.Timeout | null = null
   /** When the node last told its height. */
   #answeredAt = Number.NEGATIVE_INFINITY
@@ -87,12 +89,24 @@ export class StandingWatch {
     const { url, isInStep } = this.#ports
     const askedAt = performance.now()
     const status = await statusOf(url).catch(() => null)
+    if (status !== null) this.#follow(status)
     this.#seen = status !== null && isInStep() ? await this.#read(status).catch(() => null) : null
     this.#answeredAt = status === null ? Number.NEGATIVE_INFINITY : askedAt
     if (status === null || this.#executed?.height === status.height) return
     // The application does not answer while it executes a block. Its last result is then still the last.
     const executed = await resultOf(url).catch(() => this.#executed)
     this.#executed = executed && { ...executed, result: executed.result.slice(0, RESULT_CHARACTERS) }
+  }
+
+  /** SG11: the blocks of another chain say nothing about this one. Neither do those from before a rollback. */
+  #follow(status: ChainStatus): void {
+    const { url, address, evidence } = this.#ports
+    const before = this.#told ?? status
+    this.#told = status
+    if (status.chain === before.chain && status.height >= before.height) return
+    this.#blocks = new RecentBlocks(url, address, evidence)
+    this.#seen = null
+    this.#executed = null
   }
 
   async #read({ chain, earliest, height, date }: ChainStatus) {

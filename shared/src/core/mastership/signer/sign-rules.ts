@@ -1,6 +1,7 @@
 /** Decides whether a cluster may sign what a foreign consensus engine asks for (SG1, SG2). */
 
 import { compareTokens, type Hash, type Token } from '../../../base/ids.ts'
+import type { ChainSignState } from '../../../formats/log/sign-state.ts'
 import {
   SIGN_STEPS,
   type SignLock,
@@ -12,6 +13,14 @@ import {
 
 export const NOTHING_SIGNED: SignState = { last: null, lock: null, lost: false }
 
+/** Of a place that only an operator, a file or the chain has named: no request can repeat it. */
+export const NOT_SIGNED_HERE = { content: '0'.repeat(64) as Hash, date: new Uint8Array(0) } as const
+
+/** Whether `last` is such a place, and no signature of this cluster. */
+export function isOnlyNamed({ last }: ChainSignState): boolean {
+  return last?.content === NOT_SIGNED_HERE.content
+}
+
 export type SignDecision =
   /** To be signed when `state` is held. */
   | { readonly kind: 'sign'; readonly state: SignState }
@@ -22,8 +31,11 @@ export type SignDecision =
   | { readonly kind: 'refuse'; readonly why: string }
 
 /** @param token of the master that signs */
-export function signRules({ last, lock, lost }: SignState, request: SignRequest, token: Token): SignDecision {
+export function signRules(known: SignState, request: SignRequest, token: Token): SignDecision {
+  const { last, lock, lost, chain } = known
   const { height, round, step, content, block, date } = request
+  if (chain !== undefined && request.chain !== chain)
+    return { kind: 'refuse', why: `the cluster signs for the chain ${chain}` }
   if (lost) return { kind: 'refuse', why: 'the cluster has lost the log entry of what it signed' }
   const order = last === null ? 1 : comparePlaces(request, last)
   if (last !== null && order === 0 && content === last.content) return { kind: 'repeat', date: last.date }
@@ -37,7 +49,7 @@ export function signRules({ last, lock, lost }: SignState, request: SignRequest,
   // A master that precommits the block of an earlier one again stays bound by it: its own precommit may never leave.
   const locks = step === 'precommit' && block !== null && binding === null
   const next = locks ? { height, block, token } : lock?.height === height ? lock : null
-  return { kind: 'sign', state: { last: { height, round, step, content, date }, lock: next, lost: false } }
+  return { kind: 'sign', state: { ...known, last: { height, round, step, content, date }, lock: next } }
 }
 
 /** A proposal binds nobody, and a precommit for no block only lets the round end. */

@@ -1,14 +1,13 @@
 /** SG1: what this cluster signs for a foreign engine. The entry of a signature is held before the signature leaves (GU2). */
+
 import type { LogIndex } from '../../../base/ids.ts'
-import { comparePlaces, signRules } from '../../mastership/signer/sign-rules.ts'
+import { afterFork, afterLoss } from '../../mastership/signer/sign-chains.ts'
+import { comparePlaces, isOnlyNamed, NOT_SIGNED_HERE, signRules } from '../../mastership/signer/sign-rules.ts'
 import type { CurrentStep } from '../current-step.ts'
 import type { NodeInput } from '../io.ts'
 import { isLeading } from '../state.ts'
 import { writeEntry } from './run-guard.ts'
 import { signStateOf } from './signatures.ts'
-
-/** Of a place that only an operator or a file has named: no request can repeat it. */
-const UNKNOWN = { content: '0'.repeat(64) as never, date: new Uint8Array(0) } as const
 
 export function signForEngine(step: CurrentStep, { request, ask }: Extract<NodeInput, { kind: 'signRequest' }>): void {
   if (!isLeading(step.state)) {
@@ -29,16 +28,25 @@ export function signForEngine(step: CurrentStep, { request, ask }: Extract<NodeI
 /** SG3: an operator, or the file of an earlier signer, says what the cluster has signed at most. */
 export function signedBefore(
   step: CurrentStep,
-  { request, place, lock }: Extract<NodeInput, { kind: 'signedBefore' }>,
+  { request, place, lock, corrects }: Extract<NodeInput, { kind: 'signedBefore' }>,
 ): void {
   const known = signStateOf(step.state)
-  const later = known.last !== null && comparePlaces(place, known.last) <= 0 ? known.last : null
+  const binding = corrects === true && isOnlyNamed(known) ? null : known.last
+  const later = binding !== null && comparePlaces(place, binding) <= 0 ? binding : null
   if (!isLeading(step.state)) refuse(step, request, 'this node is not master')
   else if (later !== null && !known.lost) refuse(step, request, 'the cluster has signed more since')
   else {
-    const state = { last: later ?? { ...place, ...UNKNOWN }, lock: lock ?? known.lock, lost: false }
-    writeEntry(step, { kind: 'signature', state }, { kind: 'signature', request, date: UNKNOWN.date })
+    const state = { ...known, last: later ?? { ...place, ...NOT_SIGNED_HERE }, lock: lock ?? known.lock, lost: false }
+    writeEntry(step, { kind: 'signature', state }, { kind: 'signature', request, date: NOT_SIGNED_HERE.date })
   }
+}
+
+/** SG11 */
+export function forkSignState(step: CurrentStep, { request, fork }: Extract<NodeInput, { kind: 'fork' }>): void {
+  const state = afterFork(signStateOf(step.state), fork)
+  if (!isLeading(step.state)) refuse(step, request, 'this node is not master')
+  else if (state === null) refuse(step, request, `the cluster does not sign for the chain ${fork.from}`)
+  else writeEntry(step, { kind: 'signature', state }, { kind: 'signature', request, date: NOT_SIGNED_HERE.date })
 }
 
 function refuse(step: CurrentStep, request: number, why: string): void {
@@ -47,7 +55,7 @@ function refuse(step: CurrentStep, request: number, why: string): void {
 
 /** RG6: the log of a recovering master may lack signatures of its predecessors. */
 export function loseSignatures(step: CurrentStep): void {
-  const state = { ...signStateOf(step.state), lost: true }
+  const state = afterLoss(signStateOf(step.state))
   if (step.state.config.signs === true) writeEntry(step, { kind: 'signature', state }, null)
 }
 

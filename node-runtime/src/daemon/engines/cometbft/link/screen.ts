@@ -2,10 +2,8 @@
  * Limits what a process can get signed that Baton knows only by its address. A vote for another chain could count there, and one for a far height would
  * silence the validator until that height (SG1).
  */
+import { HEIGHTS_AHEAD } from '@baton/shared/core/mastership/signer/sign-gate'
 import type { SignAsk } from '../privval.ts'
-
-/** Above the last block that the RPC has shown. More than one, so that few signatures wait for the RPC. */
-const HEIGHTS_AHEAD = 10
 
 export interface ScreenPorts {
   readonly chain: string

@@ -1,0 +1,33 @@
+/** Which chain the daemon of a node is set up for, and how far that chain is. For commands. */
+import { HEIGHTS_AHEAD } from '@baton/shared/core/mastership/signer/sign-gate'
+import type { SignPlace } from '@baton/shared/formats/log/sign-state'
+import { chainOf, homeAt, rpcOf } from './home.ts'
+import type { CometbftConfig } from './kind.ts'
+import { refusal } from './refusal.ts'
+import { type ChainStatus, statusOf } from './rpc.ts'
+
+/** Null when its genesis is missing, or too large to read. @throws BatonError CONFIG_INVALID */
+export function configuredChain({ remote, home }: CometbftConfig): string | null {
+  return remote?.chain ?? chainOf(homeAt(home))
+}
+
+/** Null when the daemon does not answer. */
+export async function runningChain(engine: CometbftConfig): Promise<ChainStatus | null> {
+  try {
+    return await statusOf(rpcOf(engine))
+  } catch {
+    return null
+  }
+}
+
+/** SG11: the node checks this too, but only when it is master. @throws BatonError BAD_REQUEST */
+export async function checkReached(engine: CometbftConfig, place: SignPlace | null): Promise<void> {
+  const status = place && (await runningChain(engine))
+  // A chain without blocks need not begin at 1.
+  if (place === null || status === null || status.catchingUp || status.height === 0) return
+  if (place.height <= status.height + 1 + HEIGHTS_AHEAD) return
+  throw refusal(
+    `the chain ${status.chain} is only at height ${status.height}, so the validator cannot have signed ${place.height}`,
+    'correct the height. If the daemon of this node lacks blocks, wait until it has them',
+  )
+}
