@@ -1,11 +1,13 @@
 import type { Standing } from '@baton/shared/formats/engine-report'
 import { diagnosisLines } from '@baton/shared/insight/describe-diagnosis'
 import { diagnose } from '@baton/shared/insight/diagnosis'
+import { explainCluster } from '@baton/shared/insight/explain-cluster'
 import type { Overview } from '@baton/shared/insight/overview'
 import { votingIn } from '@baton/shared/insight/voting'
 import { expect, test } from 'vitest'
 import { validatorHealth } from '../../../node-runtime/src/daemon/status/health.ts'
 import { overviewOf } from '../console/overviews.ts'
+import { A, B, foundedCluster, POLICY } from '../registry/fixture.ts'
 
 const STANDS = { chain: { height: 9, lastBlockMsAgo: 60_000, stands: true } }
 
@@ -55,4 +57,23 @@ test('[SG10] the master of a validator is healthy exactly while it votes', () =>
   const votingOf = (change: Partial<Standing>) => votingIn(validator(change).clusters[0]!)!
   expect(validatorHealth([lone], votingOf({}))).toEqual({ healthy: true, reasons: [], warnings: [lone] })
   expect(validatorHealth([jailed], votingOf({ membership: 'jailed' }))).toMatchObject({ healthy: false })
+})
+
+test('[SG10] the explanation of a lost validator waits for no other cluster', () => {
+  const cluster = foundedCluster()
+  cluster.reshape([A])
+  const later = (cluster.now + 10 * POLICY.recoverAfterMs) as never
+  const engines = [{ node: B, kind: 'cometbft', problem: null, chain: null }] as const
+  const told = (isOnlyMember: boolean) =>
+    explainCluster(
+      'c1' as never,
+      cluster.state,
+      { now: later, wallClock: later },
+      engines,
+      null,
+      isOnlyMember,
+    ).lines.join('\n')
+  expect(told(false)).toContain('the directory has not said')
+  expect(told(true)).not.toContain('directory')
+  expect(told(true)).toContain('Only an operator can begin the recovery')
 })

@@ -80,8 +80,9 @@ export class ArbiterOperators implements OperatorService {
 
   explain(): ClusterExplanation {
     const context = this.#context()
-    const { cluster, engines, state } = this.#ports
-    return explainCluster(cluster, this.#known(context), context, engines(), state().config.nodes)
+    const { cluster, engines, state, trust } = this.#ports
+    const isOnlyMember = trust.clusters.length === 1
+    return explainCluster(cluster, this.#known(context), context, engines(), state().config.nodes, isOnlyMember)
   }
 
   async operate(operator: OperatorToken, name: keyof typeof OPERATIONS, body: unknown): Promise<OperationAnswer> {

@@ -32,7 +32,7 @@ export function explainWait(wait: Wait, who: string, cluster: string): WaitWords
       return { what, ends: wait.away.length === 0 ? [`It gets that log while ${on} leads.`] : without(wait, cluster) }
     }
     case 'grant': {
-      const ends = wait.arbiter ? `If this lasts, baton events ${cluster} shows why its claim is refused.` : null
+      const ends = wait.arbiter ? 'If this lasts, its log shows why its claim is refused.' : null
       return { what: `${silent}: it needs a new epoch.`, ends: [ends ?? startOr(wait, ARBITER)] }
     }
     case 'logs':
