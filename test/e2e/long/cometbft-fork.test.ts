@@ -9,8 +9,8 @@ import { baton } from '../../support/e2e/command.ts'
 import { E2eNetwork } from '../../support/e2e/network.ts'
 import { operate } from '../../support/e2e/operator.ts'
 import { enginesReady } from '../../support/engines/ready.ts'
-import { startReleasedNetwork } from '../../support/released/programs.ts'
 import { LATER } from '../../support/released/folders.ts'
+import { startReleasedNetwork } from '../../support/released/programs.ts'
 import { page, shellBlocksOf } from '../../tidy/markdown.ts'
 
 const SOON = { timeout: 90_000, interval: 500 }
