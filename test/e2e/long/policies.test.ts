@@ -170,7 +170,9 @@ test(
     expect((await baton('policy', 'show', ...genesis(), ...controlPlane())).output).toMatch(
       /c1 +3 +wan +required[\s\S]*c1-n3 is not heard/,
     )
-    expect(await baton('node', 'send', kept, ...genesis(), ...controlPlane())).toMatchObject({ status: 0 })
+    expect((await baton('node', 'send', kept, ...genesis(), ...controlPlane())).errors).toContain(
+      'another change came first',
+    )
     network.start('c1-n3')
     await expect
       .poll(() => policyAt('c1-n3'), SOON)
