@@ -210,6 +210,15 @@ test('[SG11] a fresh order corrects a far height that was only named, and never 
   expect(signed.state.last?.height).toBe(12_000)
 })
 
+test('[SG11] no order takes back a named height that stands for signatures, when the chain begins anew under its id', () => {
+  const validator = new Validator()
+  validator.ask('a', 8_000)
+  validator.record(at(8_002), false)
+  validator.order = { place: null, at: NOW }
+  expect(validator.ask('a', 5)).not.toContain('mistyped')
+  expect(validator.state.last?.height).toBe(8_002)
+})
+
 test('[SG1, SG11] whatever the forks and failovers, no height of a chain gets two contents', () => {
   const chain = fc.constantFrom('a', 'b', 'c')
   const move = fc.record({

@@ -1,7 +1,12 @@
 /** SG9: a cluster that has lost its log signs again with no operator. */
 
 import type { Hash } from '@baton/shared/base/ids'
-import { type SignedChain, SignGate } from '@baton/shared/core/mastership/signer/sign-gate'
+import {
+  FENCED_FOR_MS,
+  type SignedChain,
+  type SignedUpTo,
+  SignGate,
+} from '@baton/shared/core/mastership/signer/sign-gate'
 import type { SignPlace, SignRequest, SignState } from '@baton/shared/formats/log/sign-state'
 import { expect, test } from 'vitest'
 import { run } from '../../sim/run/run.ts'
@@ -17,14 +22,14 @@ const LAST = {
   date: Uint8Array.of(1),
 } as const
 
-function recovering(last: SignState['last'] = LAST) {
+function recovering(last: SignState['last'] = LAST, more: Partial<SignState> = {}, order: SignedUpTo | null = null) {
   const seen = { hasFenced: true as boolean | null, recorded: null as SignPlace | null }
   const gate = new SignGate({
-    signState: () => ({ last, lock: null, lost: seen.recorded === null }),
+    signState: () => ({ last, lock: null, lost: seen.recorded === null, ...more }),
     isTakingOver: () => false,
     hasFenced: () => seen.hasFenced,
     behind: () => null,
-    order: () => null,
+    order: () => order,
     fork: () => null,
     unreadBy: () => ({ older: [], away: [] }),
     signedInFile: () => null,
@@ -74,6 +79,16 @@ test('[SG9] only an operator ends the loss in a cluster that may sign alone, or 
   alone.seen.hasFenced = null
   for (const { ask } of [alone, unadopted])
     expect([ask(20), ask(30)]).toEqual([{ kind: 'log-lost' }, { kind: 'log-lost' }])
+})
+
+test('[SG9] an order that has long waited on this host does not end the loss', () => {
+  const { seen, ask } = recovering(LAST, {}, { place: LAST, at: NOW - 2 * FENCED_FOR_MS })
+  expect([ask(20), seen.recorded]).toMatchObject([{ kind: 'abstains' }, null])
+})
+
+test('[SG9] the chain ends a loss also before the first signature after a fork', () => {
+  const { ask } = recovering(null, { former: [{ chain: 'old', last: LAST, lock: null, lost: true }] })
+  expect([ask(20), ask(22)]).toMatchObject([{ kind: 'abstains' }, null])
 })
 
 const validator = () => settledWorld({ clusters: 1, nodes: 3, majorities: 1, durability: 'required', signs: true })

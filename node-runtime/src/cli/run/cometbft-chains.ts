@@ -8,7 +8,7 @@ import { LAST_ROUND } from '@baton/shared/core/mastership/signer/sign-gate'
 import { isOnlyNamed, NOTHING_SIGNED } from '@baton/shared/core/mastership/signer/sign-rules'
 import type { ChainSignState, Fork, SignPlace, SignState } from '@baton/shared/formats/log/sign-state'
 import { configuredChain, runningChain } from '../../daemon/engines/cometbft/engine-chain.ts'
-import { readFork, writeFork } from '../../daemon/engines/cometbft/fork-file.ts'
+import { deleteFork, readFork, writeFork } from '../../daemon/engines/cometbft/fork-file.ts'
 import { deleteOrder, readOrder } from '../../daemon/engines/cometbft/order-file.ts'
 import { refusal } from '../../daemon/engines/cometbft/refusal.ts'
 import { DATABASE_FILE } from '../../daemon/store/schema.ts'
@@ -57,6 +57,8 @@ export async function fork({ config: file, from, to, yes, json }: Options['comet
   const logged = loggedIn(dataFolder)
   checkFork({ from, to }, configuredChain(engine))
   if (logged.chain === to) {
+    // A fork that is called off before it was applied.
+    deleteFork(dataFolder)
     if (json === true) return printJson({ node, cluster, from, to })
     return printLines(`The cluster ${cluster} signs for ${to} already.`)
   }

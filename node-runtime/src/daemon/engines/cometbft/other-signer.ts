@@ -51,6 +51,8 @@ function placeIn(file: string): SignPlace {
 export async function outwaitSigner(engine: CometbftConfig, address: string, place: SignPlace): Promise<void> {
   const url = rpcOf(engine)
   const stalledMs = Math.max(STALLED_AFTER.msMin, STALLED_AFTER.rounds * roundTimeIn(engine.home).firstMs)
+  // The copy may be old, and the last votes of its signer may be missing in the blocks.
+  let first: number | undefined
   for (let seen = { height: -1, at: 0 }; ; await sleep(LOOK_MS)) {
     const inChain = await whenInStep(url, address, () => place.height)
     if (inChain === null) {
@@ -60,7 +62,8 @@ export async function outwaitSigner(engine: CometbftConfig, address: string, pla
     const { height, signed } = inChain
     if (signed > place.height)
       throw refusal(`the validator has signed height ${signed}, and the sign state ends at ${place.height}`, COPY_AGAIN)
-    if (height >= place.height + BLOCKS_WITHOUT_VOTE) return
+    first ??= Math.max(place.height, height)
+    if (height >= first + BLOCKS_WITHOUT_VOTE) return
     if (height > seen.height) seen = { height, at: performance.now() }
     else if (performance.now() - seen.at >= stalledMs) return
   }

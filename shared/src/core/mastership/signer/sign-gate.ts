@@ -202,7 +202,7 @@ export function describeObjection(objection: SignObjection): string {
       const remedies = [
         `the sign state is at height ${state.last?.height}, and the chain is only at ${request.height}`,
         state.chain === undefined ? fork : 'A chain that begins anew needs another id',
-        ...(isOnlyNamed(state) ? [`If that height was mistyped, ${REMEDY}`] : []),
+        ...(mayBeMistyped(state) ? [`If that height was mistyped, ${REMEDY}`] : []),
       ]
       return remedies.join('. ')
     }
@@ -248,6 +248,11 @@ function fitsState(view: SignerView, request: SignRequest): boolean {
   return chain === request.chain && !isFarAbove(last, request) && chainToName(view, request) === null
 }
 
+/** Only earlier versions have recorded a far height. With a chain id, a named height was near the chain, and stands for signatures. */
+function mayBeMistyped(state: SignState): boolean {
+  return isOnlyNamed(state) && state.chain === undefined
+}
+
 function isFarAbove(place: SignPlace | null, request: SignPlace): boolean {
   return place !== null && place.height > request.height + HEIGHTS_AHEAD
 }
@@ -284,7 +289,8 @@ function* applyFork(view: SignerView, fence: Fence, request: SignRequest): SignW
 function* outwait(view: SignerView, fence: Fence): SignWork<SignObjection | null> {
   const hasFenced = view.hasFenced()
   // A cluster that has never signed may stand beside a validator that it has not adopted.
-  if (hasFenced === null || view.signState().last === null) return { kind: 'log-lost' }
+  const { last, former } = view.signState()
+  if (hasFenced === null || (last === null && former === undefined)) return { kind: 'log-lost' }
   if (fence.seen === null && !hasFenced) return { kind: 'abstains', until: null }
   const at = view.wallClock()
   const { height, date, signed } = yield* readChain()
@@ -300,12 +306,13 @@ function* applyOrder(view: SignerView, request: SignRequest): SignWork<SignObjec
   const order = view.order()
   if (order === null) return null
   const isFresh = Math.abs(view.wallClock() - order.at) <= FENCED_FOR_MS
-  if (isFarAbove(order.place, request)) return { kind: 'named-ahead', height: order.place!.height, request }
-  if (isFresh || order.place !== null) {
-    const state = view.signState()
-    const { last, lost } = state
+  const state = view.signState()
+  const { last, lost } = state
+  // An old order says nothing of what the cluster has signed since, so it must not end a later loss of the log.
+  if (isFresh || (order.place !== null && !(lost && last !== null))) {
+    if (isFarAbove(order.place, request)) return { kind: 'named-ahead', height: order.place!.height, request }
     const place = order.place ?? (yield* presentPlace(request))
-    const corrects = isFresh && isOnlyNamed(state) && isFarAbove(last, request)
+    const corrects = isFresh && mayBeMistyped(state) && isFarAbove(last, request)
     // A node that is killed before it deletes the order finds it again when the cluster has signed more.
     const isOld = !lost && !corrects && last !== null && comparePlaces(place, last) <= 0
     const unrecorded = isOld ? null : yield* record(place, corrects)
