@@ -574,6 +574,7 @@ const TABLE = {
     health: 'warning',
     notify: 'warn',
     blocksHome: false,
+    traits: ['starts-at-zero', 'quoted'],
     meaning:
       "A holder of a share of the validator's key is silent, lacks its share, or lies. Or this node cannot use a share.",
     remedy:

@@ -4,6 +4,7 @@ import type { NodeId } from '@baton/shared/base/ids'
 import { LIMITS } from '@baton/shared/base/limits'
 import { isLeading, type NodeState } from '@baton/shared/core/node/state'
 import type { EngineReport, NodeEngine } from '@baton/shared/formats/engine-report'
+import { hasTrait } from '@baton/shared/insight/alerts'
 import { votingOf } from '@baton/shared/insight/voting'
 import type { EngineConfig } from '../../setup/config/engine-table.ts'
 import type { NodeConfig } from '../../setup/config/types.ts'
@@ -13,6 +14,7 @@ import { EngineNodes } from './engine-nodes.ts'
 import { watchEngine } from './engine-status.ts'
 import { engineKind } from './kinds.ts'
 import { PeerEngines, TELL_MS } from './peer-engines.ts'
+import { isValidatorOnly } from './validator-only.ts'
 
 export interface Engine extends Pick<ChainEngine, 'start' | 'stop'> {
   /** Undefined while this node knows of no engine in its cluster. */
@@ -100,6 +102,7 @@ export function openEngine(node: Node, code: EngineModule<EngineConfig> | null):
   }
   const signsNothing = () => (signing === undefined ? null : engine.heldBack())
   watchEngine(node, { behind: () => engine.behind(), signsNothing, report, voting })
+  node.alerts.hide((code) => hasTrait(code, 'of-ledger') && isValidatorOnly(state()))
   node.onPeer('engineReport', (from, message) => peers.onPeer(from, message))
   node.onPeer('wantEngineKey', (from, message) => signing?.onKey(from, message))
   node.onPeer('engineKey', (from, message) => signing?.onKey(from, message))

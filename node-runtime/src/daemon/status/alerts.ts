@@ -8,7 +8,6 @@ import type { NodeEvent } from '@baton/shared/core/node/io'
 import { isGivenUp, isLeading, type NodeState, tipHeight } from '@baton/shared/core/node/state'
 import type { NodeAlertCode } from '@baton/shared/insight/alerts'
 import { ALERT_CODES, ALERTS, hasTrait } from '@baton/shared/insight/alerts'
-import { isValidatorOnly } from '../engines/validator-only.ts'
 import type { Node } from '../node.ts'
 import { explainFallback } from './event-log.ts'
 import type { Reason } from './health.ts'
@@ -33,6 +32,7 @@ export class Alerts {
   readonly #byEvents = new Map<NodeAlertCode, RaisedAlert & { readonly at: Instant }>()
   readonly #since = new Map<NodeAlertCode, Instant>()
   readonly #raised = new Map<NodeAlertCode, string>()
+  #isHidden: (code: NodeAlertCode) => boolean = () => false
   #count = 0
 
   constructor(node: Host) {
@@ -53,6 +53,11 @@ export class Alerts {
     this.#watched.push(reasons)
   }
 
+  /** Watched problems with these codes are of no concern to this node's operator. */
+  hide(isHidden: (code: NodeAlertCode) => boolean): void {
+    this.#isHidden = isHidden
+  }
+
   /** Raises an alert at once. */
   raise(alert: RaisedAlert): void {
     this.#byEvents.set(alert.code, { ...alert, at: this.#node.clock.now() })
@@ -65,10 +70,7 @@ export class Alerts {
     for (const [code, { lasts, at }] of this.#byEvents) {
       if (!(lasts?.(state()) ?? clock.now() - at < OCCURRENCE_MS)) this.#byEvents.delete(code)
     }
-    const hidesLedger = isValidatorOnly(state())
-    const watched = this.#watched
-      .flatMap((reasons) => reasons())
-      .filter(({ code }) => !(hidesLedger && hasTrait(code, 'of-ledger')))
+    const watched = this.#watched.flatMap((reasons) => reasons()).filter(({ code }) => !this.#isHidden(code))
     // MB43: nothing else about Baton's own chain needs an operator of a former member.
     const hasLeft = watched.some(({ code }) => code === 'former-member')
     const shown = hasLeft
