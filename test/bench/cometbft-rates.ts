@@ -24,8 +24,8 @@ export async function measureRates(chain: CometbftChain, at: string, lose: () =>
 }
 
 /** Transactions per second under full load. */
-export async function loadedRate(chain: CometbftChain, at: string): Promise<number> {
-  return (await during(LOAD_MS, chain, at, true)).transactions
+export async function loadedRate(chain: CometbftChain, at: string, ms = LOAD_MS): Promise<number> {
+  return (await during(ms, chain, at, true)).transactions
 }
 
 /** Rates per second. */
@@ -48,8 +48,11 @@ async function send(rpc: string, name: string, end: number): Promise<void> {
       const tx = Buffer.from(`${name}-${round}-${id}=${'v'.repeat(200)}`).toString('base64')
       return { jsonrpc: '2.0', id, method: 'broadcast_tx_async', params: { tx } }
     })
+    // An overloaded node closes a connection whose answer is late. What counts is in the blocks.
     const answer = await fetch(rpc, { method: 'POST', body: JSON.stringify(calls) })
+      .then((response) => response.text())
+      .catch(() => null)
     // A full mempool refuses the rest of the batch.
-    if ((await answer.text()).includes('mempool is full')) await sleep(50)
+    if (answer === null || answer.includes('mempool is full')) await sleep(50)
   }
 }

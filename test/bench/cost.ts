@@ -1,8 +1,8 @@
 /** What a node costs at a steady rate, by its role: processor time, memory and writes to its disk. */
-import { readFileSync } from 'node:fs'
 import { setTimeout as sleep } from 'node:timers/promises'
 import { residentMB } from '../../node-runtime/src/trial/local-network/resident-memory.ts'
 import { type BenchNetwork, steadyLoad, withNetwork } from './bench-network.ts'
+import { writtenBytes } from './process-cost.ts'
 import { processorMs } from './processor-time.ts'
 import { median } from './statistics.ts'
 
@@ -76,10 +76,4 @@ function medianCost(costs: readonly NodeCost[]): NodeCost {
     blockMs: of('blockMs'),
     writtenKB: of('writtenKB'),
   }
-}
-
-/** NaN on other systems than Linux. */
-function writtenBytes(pid: number): number {
-  if (process.platform !== 'linux') return Number.NaN
-  return Number(/^write_bytes: (\d+)/m.exec(readFileSync(`/proc/${pid}/io`, 'utf8'))![1])
 }

@@ -10,7 +10,8 @@
  *     npm run bench -- --only backup --blocks 200000 --records 1000000
  *     npm run bench -- --only cometbft --runs 10
  *     npm run bench -- --only cometbft-faults --fault-minutes 60 --fault-preset metro
- *     npm run bench -- --only peers --runs 20
+ *     npm run bench -- --only beside-cometbft,beside-cometbft-16,beside-etcd --runs 5
+ *     npm run bench -- --only rate --members 16 --cluster-nodes 1 --preset metro --requests 96 --keys 64 --seconds 30
  *     npm run bench -- --only registry --nodes 1000 --count-seconds 120
  */
 import { mkdirSync, writeFileSync } from 'node:fs'
@@ -19,6 +20,7 @@ import { parseArgs } from 'node:util'
 import { TIMING_PRESETS, type TimingPreset } from '@baton/shared/formats/genesis/genesis'
 import { measureMachine } from './machine.ts'
 import { FOREIGN, ON_EACH_DISK, ONCE } from './parts.ts'
+import { SATURATING } from './throughput.ts'
 
 const PARTS = { ...ON_EACH_DISK, ...ONCE, ...FOREIGN }
 
@@ -34,27 +36,43 @@ const { values } = parseArgs({
     'count-seconds': { type: 'string', default: '120' },
     blocks: { type: 'string', default: '200000' },
     records: { type: 'string', default: '1000000' },
+    members: { type: 'string', default: '4' },
+    'cluster-nodes': { type: 'string', default: '1' },
+    preset: { type: 'string', default: 'lan' },
+    requests: { type: 'string', default: String(SATURATING.requests) },
+    keys: { type: 'string', default: String(SATURATING.keys) },
+    seconds: { type: 'string', default: '10' },
   },
 })
 const parts = values.only.split(',')
 const unknown = parts.filter((part) => !Object.hasOwn(PARTS, part))
-if (unknown.length > 0) {
-  console.error(`no part ${unknown.join(', ')}; there are: ${Object.keys(PARTS).join(', ')}`)
+if (unknown.length > 0) refuse(`no part ${unknown.join(', ')}; there are: ${Object.keys(PARTS).join(', ')}`)
+
+function refuse(problem: string): never {
+  console.error(problem)
   process.exit(2)
 }
 
-const faultPreset = values['fault-preset'] as TimingPreset
-if (!Object.hasOwn(TIMING_PRESETS, faultPreset)) {
-  console.error(`no preset ${faultPreset}; there are: ${Object.keys(TIMING_PRESETS).join(', ')}`)
-  process.exit(2)
+function preset(option: 'preset' | 'fault-preset'): TimingPreset {
+  const name = values[option]
+  if (!Object.hasOwn(TIMING_PRESETS, name))
+    refuse(`no preset ${name}; there are: ${Object.keys(TIMING_PRESETS).join(', ')}`)
+  return name as TimingPreset
 }
 
-const chain = { blocks: Number(values.blocks), records: Number(values.records) }
-const registry = { nodes: Number(values.nodes), seconds: Number(values['count-seconds']) }
-const numbers = [...Object.values(registry), ...Object.values(chain)]
-if (!numbers.every((value) => Number.isSafeInteger(value) && value > 0)) {
-  console.error('--nodes, --count-seconds, --blocks and --records must be whole numbers above 0')
-  process.exit(2)
+function count(option: keyof typeof values): number {
+  const value = Number(values[option])
+  if (!Number.isSafeInteger(value) || value <= 0) refuse(`--${option} must be a whole number above 0`)
+  return value
+}
+
+const runs = count('runs')
+const faultPreset = preset('fault-preset')
+const chain = { blocks: count('blocks'), records: count('records') }
+const registry = { nodes: count('nodes'), seconds: count('count-seconds') }
+const rate = {
+  network: { clusters: count('members'), nodesPerCluster: count('cluster-nodes'), preset: preset('preset') },
+  load: { requests: count('requests'), keys: count('keys'), seconds: count('seconds') },
 }
 
 const machine = measureMachine()
@@ -63,12 +81,8 @@ console.log(
   `Ed25519 verify ${machine.verifyPerSecond}/s per core, fsync p50 ${machine.fsyncMs.p50} ms, p99 ${machine.fsyncMs.p99} ms`,
 )
 
-const [runs, loadMinutes, faultMinutes] = [
-  Number(values.runs),
-  Number(values['load-minutes']),
-  Number(values['fault-minutes']),
-]
-const settings = { runs, loadMinutes, faultMinutes, faultPreset, chain, registry, machine }
+const [loadMinutes, faultMinutes] = [Number(values['load-minutes']), Number(values['fault-minutes'])]
+const settings = { runs, loadMinutes, faultMinutes, faultPreset, chain, registry, rate, machine }
 const folder = join(import.meta.dirname, '../../bench-results')
 mkdirSync(folder, { recursive: true })
 const file = join(folder, `${new Date().toISOString().replaceAll(':', '-').slice(0, 19)}.json`)

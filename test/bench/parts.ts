@@ -2,6 +2,7 @@
 
 import type { TimingPreset } from '@baton/shared/formats/genesis/genesis'
 import { measureBackup } from './backup.ts'
+import type { BenchOptions } from './bench-network.ts'
 import { measureBulk } from './bulk.ts'
 import { measureBusyHost } from './busy-host.ts'
 import { measureClientOutages } from './client-outage.ts'
@@ -16,7 +17,7 @@ import type { Machine } from './machine.ts'
 import { measureMemberChanges } from './member-changes.ts'
 import { measureNarrowLinks } from './narrow-link.ts'
 import { measureOutage, type OutageKind } from './outage.ts'
-import { measurePeers } from './peers.ts'
+import { measureBesideCometbft, measureBesideEtcd, measureBesideManyCometbft } from './peers.ts'
 import { measurePressure } from './pressure.ts'
 import { measureProvenReads } from './proven-reads.ts'
 import { measureRegistry } from './registry/measure.ts'
@@ -25,7 +26,7 @@ import * as rows from './rows.ts'
 import { measureStages } from './stages.ts'
 import { measureStandby } from './standby.ts'
 import { measureSteady } from './steady.ts'
-import { measureBundles, measureRate, measureThroughput } from './throughput.ts'
+import { type FullLoad, measureBundles, measureRate, measureThroughput } from './throughput.ts'
 import { measureWithoutControlPlane } from './without-control-plane.ts'
 import { measureWork } from './work.ts'
 
@@ -37,6 +38,8 @@ export interface Settings {
   readonly faultPreset: TimingPreset
   readonly chain: JoinOptions
   readonly registry: { readonly nodes: number; readonly seconds: number }
+  /** Of the part `rate`. */
+  readonly rate: { readonly network: Omit<BenchOptions, 'injectFsyncMs'>; readonly load: FullLoad }
   readonly machine: Machine
 }
 
@@ -81,6 +84,10 @@ export const ONCE: Readonly<Record<string, Part>> = {
     ({ runs }) => measureClientOutages(runs),
     (all) => all.flatMap(rows.clientRows),
   ),
+  rate: part(
+    ({ rate }) => measureRate({ ...rate.network, injectFsyncMs: 0 }, rate.load),
+    (figures) => rows.rateRows('full load', [figures]),
+  ),
   steady: part(({ loadMinutes }) => measureSteady(loadMinutes), rows.steadyRows),
   relay: part(measureRelay, rows.relayRows),
   'member-changes': part(measureMemberChanges, rows.memberChangeRows),
@@ -114,7 +121,9 @@ export const FOREIGN: Readonly<Record<string, Part>> = {
     rows.cometbftFaultRows,
   ),
   'narrow-link': part(measureNarrowLinks, (all) => all.flatMap(rows.narrowLinkRows)),
-  peers: part(({ runs }) => measurePeers(runs), rows.peersRows),
+  'beside-cometbft': part(({ runs }) => measureBesideCometbft(runs), rows.besideCometbftRows),
+  'beside-cometbft-16': part(({ runs }) => measureBesideManyCometbft(runs), rows.besideManyCometbftRows),
+  'beside-etcd': part(({ runs }) => measureBesideEtcd(runs), rows.besideEtcdRows),
 }
 
 function part<Figures>(

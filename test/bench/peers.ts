@@ -11,53 +11,84 @@ import { loadedRate } from './cometbft-rates.ts'
 import { EtcdCluster } from './etcd-cluster.ts'
 import { LOAD_PER_SECOND } from './outage.ts'
 import { median } from './statistics.ts'
-import { measureRate, type RateFigures } from './throughput.ts'
+import { measureRate, type RateFigures, SATURATING } from './throughput.ts'
 
-/** Medians. */
-export interface PeersFigures {
-  readonly turns: number
-  /**
-   * From the fault of a master or leader until a write succeeds, with three processes on each side and the preset `fast`. Baton's client must find the
-   * new master itself, while the writes to etcd go to the living members.
-   */
-  readonly outageMs: Record<MasterFault, { readonly baton: number; readonly etcd: number }>
-  /** Four members with one node each, and Baton also with two. Baton verifies a signature of each transaction, and `kvstore` none. */
-  readonly perSecond: { readonly baton: number; readonly withStandby: number; readonly cometbft: number }
-  /** Of a master under that load. */
-  readonly residentMB: number
+/**
+ * Medians, from the fault of a master or leader until a write succeeds, with three processes on each side and the preset `fast`. Baton's client must
+ * find the new master itself, while the writes to etcd go to the living members.
+ */
+export type BesideEtcd = Record<MasterFault, { readonly baton: number; readonly etcd: number }>
+
+/** Each list has one entry for each turn. Baton verifies a signature of each transaction, and `kvstore` none. */
+export interface BesideCometbft {
+  /** Four members with one node each. */
+  readonly baton: RateFigures[]
+  readonly cometbft: number[]
+  readonly withStandby: RateFigures[]
+  /** As `baton`, with `OVERLOAD` times the requests in flight. */
+  readonly overloaded: RateFigures[]
 }
 
+export interface BesideManyCometbft {
+  readonly baton: RateFigures[]
+  readonly cometbft: Record<keyof typeof TIMEOUTS, number[]>
+}
+
+export const OVERLOAD = 4
+export const MANY_MEMBERS = 16
+/** A block of so many members takes seconds on shared cores. */
+const MANY_SECONDS = 45
 const FAULTS_IN_A_TURN = 5
 const LIKE_ETCD = { clusters: 1, preset: 'fast', majority: false } as const
-const PLAIN = ['p1', 'p2', 'p3', 'p4'] as const
+const ONE_NODE = { nodesPerCluster: 1, injectFsyncMs: 0 } as const
 
-/** @param runs faults of each kind on each side @throws BatonError CONFIG_INVALID without CometBFT and etcd */
-export async function measurePeers(runs: number): Promise<PeersFigures> {
-  neededCometbft()
+/** Settings of CometBFT: those of `CometbftChain`, and the program's own defaults. */
+const TIMEOUTS = {
+  short: {},
+  default: { timeout_propose: '3s', timeout_prevote: '1s', timeout_precommit: '1s', timeout_commit: '1s' },
+} as const
+
+/** @throws BatonError CONFIG_INVALID without etcd */
+export async function measureBesideEtcd(turns: number): Promise<BesideEtcd> {
   if (spawnSync('etcd', ['--version']).error !== undefined)
     throw new BatonError('CONFIG_INVALID', 'etcd is not installed')
-  const turns = Math.max(1, Math.round(runs / FAULTS_IN_A_TURN))
   const outages = () => ({ baton: [] as number[], etcd: [] as number[] })
   const outage = { kill: outages(), freeze: outages() }
-  const rates = { baton: [] as RateFigures[], withStandby: [] as RateFigures[], cometbft: [] as number[] }
   for (let turn = 0; turn < turns; turn++) {
     const baton = await clientOutages(LIKE_ETCD, FAULTS_IN_A_TURN, LOAD_PER_SECOND)
     for (const fault of MASTER_FAULTS) {
       outage[fault].baton.push(...baton[fault].map(({ firstWriteMs }) => firstWriteMs))
       outage[fault].etcd.push(...(await etcdOutages(fault)))
     }
-    rates.baton.push(await measureRate({ nodesPerCluster: 1, injectFsyncMs: 0 }))
-    rates.withStandby.push(await measureRate({ nodesPerCluster: 2, injectFsyncMs: 0 }))
-    rates.cometbft.push(await cometbftRate())
   }
   const medians = ({ baton, etcd }: typeof outage.kill) => ({ baton: median(baton), etcd: median(etcd) })
-  const rateOf = (all: readonly RateFigures[]) => median(all.map(({ perSecond }) => perSecond))
-  return {
-    turns,
-    outageMs: { kill: medians(outage.kill), freeze: medians(outage.freeze) },
-    perSecond: { baton: rateOf(rates.baton), withStandby: rateOf(rates.withStandby), cometbft: median(rates.cometbft) },
-    residentMB: median(rates.baton.map(({ residentMB }) => residentMB)),
+  return { kill: medians(outage.kill), freeze: medians(outage.freeze) }
+}
+
+/** @throws BatonError CONFIG_INVALID without CometBFT */
+export async function measureBesideCometbft(turns: number): Promise<BesideCometbft> {
+  neededCometbft()
+  const all: BesideCometbft = { baton: [], cometbft: [], withStandby: [], overloaded: [] }
+  for (let turn = 0; turn < turns; turn++) {
+    all.baton.push(await measureRate(ONE_NODE))
+    all.cometbft.push(await cometbftRate(4, 'short'))
+    all.withStandby.push(await measureRate({ ...ONE_NODE, nodesPerCluster: 2 }))
+    all.overloaded.push(await measureRate(ONE_NODE, { ...SATURATING, requests: OVERLOAD * SATURATING.requests }))
   }
+  return all
+}
+
+/** @throws BatonError CONFIG_INVALID without CometBFT */
+export async function measureBesideManyCometbft(turns: number): Promise<BesideManyCometbft> {
+  neededCometbft()
+  const all: BesideManyCometbft = { baton: [], cometbft: { short: [], default: [] } }
+  const network = { ...ONE_NODE, clusters: MANY_MEMBERS, preset: 'metro' } as const
+  for (let turn = 0; turn < turns; turn++) {
+    all.baton.push(await measureRate(network, { ...SATURATING, seconds: MANY_SECONDS }))
+    for (const timeouts of ['short', 'default'] as const)
+      all.cometbft[timeouts].push(await cometbftRate(MANY_MEMBERS, timeouts, MANY_SECONDS * 1_000))
+  }
+  return all
 }
 
 async function etcdOutages(fault: MasterFault): Promise<readonly number[]> {
@@ -74,13 +105,15 @@ async function etcdOutages(fault: MasterFault): Promise<readonly number[]> {
   })
 }
 
-async function cometbftRate(): Promise<number> {
+async function cometbftRate(validators: number, timeouts: keyof typeof TIMEOUTS, ms?: number): Promise<number> {
+  const names = Array.from({ length: validators }, (_, at) => `p${at + 1}`)
   return inFolder(async (folder) => {
-    const chain = await CometbftChain.create(folder, Object.fromEntries(PLAIN.map((name) => [name, [name]])))
+    const chain = await CometbftChain.create(folder, Object.fromEntries(names.map((name) => [name, [name]])))
     try {
-      for (const name of PLAIN) chain.start(name)
-      await chain.allVote('p1')
-      return await loadedRate(chain, 'p1')
+      for (const home of chain.homes) chain.configure(home, TIMEOUTS[timeouts])
+      for (const name of names) chain.start(name)
+      for (const name of names) await chain.reaches(name, 3)
+      return Math.round(await loadedRate(chain, 'p1', ms))
     } finally {
       chain.stop()
     }

@@ -16,7 +16,7 @@ import type { MemberChangeFigures } from './member-changes.ts'
 import { ALERT_MS_MAX, isSilent, STRETCH_BLOCKS } from './missed-stretches.ts'
 import type { NarrowLinkFigures } from './narrow-link.ts'
 import type { OutageFigures } from './outage.ts'
-import type { PeersFigures } from './peers.ts'
+import { type BesideCometbft, type BesideEtcd, type BesideManyCometbft, MANY_MEMBERS, OVERLOAD } from './peers.ts'
 import type { PressureFigures } from './pressure.ts'
 import type { ProcessCost } from './process-cost.ts'
 import type { ProvenReadFigures } from './proven-reads.ts'
@@ -24,7 +24,7 @@ import type { RegistryFigures } from './registry/measure.ts'
 import type { RelayFigures } from './relay.ts'
 import type { StageFigures } from './stages.ts'
 import type { BlockRates, Span, StandbyFigures } from './standby.ts'
-import { round, summarize } from './statistics.ts'
+import { median, round, summarize } from './statistics.ts'
 import type { SteadyFigures } from './steady.ts'
 import type { RateFigures, ThroughputFigures } from './throughput.ts'
 import type { WithoutControlPlaneFigures } from './without-control-plane.ts'
@@ -277,21 +277,71 @@ export function provenReadRows({ afterWriteMs, laterMs, blocksPerWrite }: Proven
   ]
 }
 
-export function peersRows({ turns, outageMs, perSecond, residentMB }: PeersFigures): Row[] {
-  const rate = round(perSecond.baton / perSecond.cometbft, 2)
+export function besideEtcdRows(outageMs: BesideEtcd): Row[] {
+  return Object.entries(outageMs).flatMap(([fault, { baton, etcd }]) => [
+    plain(`${fault} → a write, Baton with fast; etcd`, `${baton} ms; ${etcd} ms`),
+    amount('… Baton against etcd', round(baton / etcd, 2), 'times'),
+  ])
+}
+
+export function besideCometbftRows({ baton, cometbft, withStandby, overloaded }: BesideCometbft): Row[] {
   return [
-    ...Object.entries(outageMs).flatMap(([fault, { baton, etcd }]) => [
-      plain(`${fault} → a write, Baton with fast; etcd; ${turns} turns`, `${baton} ms; ${etcd} ms`),
-      amount('… Baton against etcd', round(baton / etcd, 2), 'times'),
-    ]),
-    plain('transactions of 4 × 1 nodes, Baton; CometBFT', `${perSecond.baton} /s; ${perSecond.cometbft} /s`),
-    amount('… Baton against CometBFT', rate, 'times'),
-    amount('… memory of a master', residentMB, 'MB'),
-    plain(
-      '… Baton with standbys',
-      `${perSecond.withStandby} /s: ${round(perSecond.withStandby / perSecond.baton, 2)} times`,
+    rateRow('CometBFT, 4 validators', cometbft),
+    ...rateRows('4 × 1 nodes', baton),
+    against('CometBFT', baton, cometbft),
+    ...rateRows('4 × 2 nodes', withStandby),
+    against('4 × 1', withStandby, ratesOf(baton)),
+    ...rateRows(`4 × 1 nodes at ${OVERLOAD} times the load`, overloaded),
+    against('the load that saturates', overloaded, ratesOf(baton)),
+  ]
+}
+
+export function besideManyCometbftRows({ baton, cometbft }: BesideManyCometbft): Row[] {
+  const [better] = Object.values(cometbft).sort((a, b) => median(b) - median(a))
+  return [
+    ...Object.entries(cometbft).map(([timeouts, rates]) =>
+      rateRow(`CometBFT, ${MANY_MEMBERS} validators, ${timeouts} timeouts`, rates),
+    ),
+    ...rateRows(`${MANY_MEMBERS} × 1 nodes`, baton),
+    against('CometBFT at its better setting', baton, better!),
+  ]
+}
+
+/** Medians of the runs; of memory the most, and of switches the sum. */
+export function rateRows(what: string, runs: readonly RateFigures[]): Row[] {
+  const middle = (figure: (run: RateFigures) => number) => median(runs.map(figure))
+  const [all, main] = [middle((run) => run.mainThreadUs + run.otherThreadsUs), middle((run) => run.mainThreadUs)]
+  return [
+    rateRow(what, ratesOf(runs)),
+    plain('… processor time of a master for a transaction; of its main thread', `${all} µs; ${main} µs`),
+    amount(
+      '… written to its disk for a transaction',
+      middle((run) => run.writtenKB),
+      'kB',
+    ),
+    amount(
+      '… time for a block',
+      middle((run) => run.blockMs.p50),
+      'ms',
+    ),
+    amount('… memory of a node, at most', Math.max(...runs.map((run) => run.peakMB)), 'MB'),
+    amount(
+      '… switches',
+      runs.reduce((sum, run) => sum + run.switches, 0),
     ),
   ]
+}
+
+function rateRow(what: string, rates: readonly number[]): Row {
+  return plain(`${what}: transactions`, `${median(rates)} /s${rates.length > 1 ? ` (${rates.join(', ')})` : ''}`)
+}
+
+function against(what: string, runs: readonly RateFigures[], rates: readonly number[]): Row {
+  return amount(`… against ${what}`, round(median(ratesOf(runs)) / median(rates), 2), 'times')
+}
+
+function ratesOf(runs: readonly RateFigures[]): readonly number[] {
+  return runs.map(({ perSecond }) => perSecond)
 }
 
 export function joinRows(figures: JoinFigures): Row[] {
