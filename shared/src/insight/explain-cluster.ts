@@ -28,33 +28,20 @@ export function explainCluster(
   isOnlyMember = state.hearing.foreignSilence?.clusters === 1,
 ): ClusterExplanation {
   const ofEngine = (node: NodeId) => engineObstacle(reported, node)
-  const withMaster = explain(state, context, ofEngine)
+  const asked = { ...context, isValidator: isOnlyMember && reported.some(({ kind }) => kind === 'cometbft') }
+  const withMaster = explain(state, asked, ofEngine)
   const minority = arbiters && minorityWithoutMaster(state, arbiters, context)
   // A switchover still has the vote of the master.
   const explanation =
     minority === null
       ? withMaster
-      : { ...explain(state, context, (node) => ofEngine(node) ?? minority), switchover: withMaster.switchover }
+      : { ...explain(state, asked, (node) => ofEngine(node) ?? minority), switchover: withMaster.switchover }
   const told = { cluster, ...explanation, alerts: activeAlerts(state, explanation, context) }
   if (reported.length === 0) return told
   const engines = reported.toSorted((a, b) => (a.node < b.node ? -1 : 1))
   const voting = votingOf(engines, state.registry.status === 'founded' ? state.registry.master : null)
-  const isValidator = isOnlyMember && engines.some(({ kind }) => kind === 'cometbft')
-  const ofRegistry = isValidator ? told.lines.map((line) => withoutOtherClusters(line, state)) : told.lines
-  const lines = [votingLine(cluster, voting), ...ofRegistry, ...engines.flatMap(engineLines)]
+  const lines = [votingLine(cluster, voting), ...told.lines, ...engines.flatMap(engineLines)]
   return { ...told, engines, voting, lines }
-}
-
-/** The last condition of a recovery (RG6), which no network of one member can meet. */
-const OF_OTHER_CLUSTERS = /Now the cluster may not be recovered yet: (the directory|\d+ other clusters)[^.]*\./
-
-/** SG10: a validator recovers by its fence (SG9), or by an operator. */
-function withoutOtherClusters(line: string, { registry }: RegistryState): string {
-  const canFence = registry.status === 'founded' && registry.policy.durability === 'required'
-  const way = canFence
-    ? 'The recovery begins when all nodes but one are linked, and the chain of the validator goes on.'
-    : 'Only an operator can begin the recovery: baton recovery allow-data-loss NODE.'
-  return line.replace(OF_OTHER_CLUSTERS, way)
 }
 
 /** MJ1: why the arbiter nodes could grant nothing after the death of the master; null if they could. */

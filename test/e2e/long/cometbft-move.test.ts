@@ -191,12 +191,13 @@ test('[CLI27, SG3, SG6, MJ1] from Horcrux, in a chain that needs the vote: a sna
   expect(await onDaemon('start', other)).toMatchObject(OK)
   await allReady(other)
 
-  await lose(other)
   const remaining = first.filter((host) => host !== other)
   const nameOf = (host: Host) => NAMES[first.indexOf(host)]!
   for (const path of ['baton.toml', 'genesis.json', 'engine/config'])
     cpSync(join(master.folder, path), at('copy', path), { recursive: true })
   const next = await address()
+  expect((await replace(nameOf(other), next, at('copy/baton.toml'))).errors).toContain('still runs')
+  await lose(other)
   const mistyped = await replace(nameOf(remaining.find((host) => host !== master)!), next, at('copy/baton.toml'))
   expect([mistyped.errors, existsSync(at('new'))]).toEqual([expect.stringContaining('only 1 of the 3'), false])
   const replaced = await replace(nameOf(other), next, at('copy/baton.toml'))

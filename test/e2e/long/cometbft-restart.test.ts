@@ -4,7 +4,7 @@ import { afterAll, beforeAll, expect, test } from 'vitest'
 import { CometbftChain, killEngine } from '../../../node-runtime/src/trial/local-network/cometbft/chain.ts'
 import { baton } from '../../support/e2e/command.ts'
 import { E2eNetwork } from '../../support/e2e/network.ts'
-import { askArbiter, operate } from '../../support/e2e/operator.ts'
+import { askArbiter } from '../../support/e2e/operator.ts'
 import { rolesIn } from '../../support/e2e/roles.ts'
 import { enginesReady } from '../../support/engines/ready.ts'
 
@@ -59,13 +59,9 @@ async function bootsAlone(role: 'master' | 'standby'): Promise<{ alone: string; 
 }
 
 test.each(['master', 'standby'] as const)(
-  '[RG2, RC4, SG3] if only the %s comes back, the cluster signs nothing until an operator lets it',
+  '[RG2, RC4, SG3] if only the %s comes back, the cluster signs nothing until an operator gives one command',
   async (role) => {
     const { alone, away } = await bootsAlone(role)
-    expect(await operate(network, 'c1', 'recovery', 'confirm-fenced', 'c1', '--yes')).toMatchObject({ status: 0 })
-    const state = () => askArbiter(network, 'c1', async (arbiter) => (await arbiter.status('c1')).state)
-    await expect.poll(state, SOON).toMatchObject({ recovering: true, master: alone })
-    expect(await operate(network, 'c1', 'recovery', 'end', 'c1', '--yes')).toMatchObject({ status: 0 })
     const { configFile } = network.node(alone).files
     expect(await baton('cometbft', 'confirm-fenced', '--config', configFile, '--yes')).toMatchObject({ status: 0 })
     await chain.allVote(WATCH)

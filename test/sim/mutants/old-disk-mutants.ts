@@ -274,7 +274,7 @@ const FALLBACK: readonly Mutant[] = [
     'signer-falls-back',
     'a cluster that signs for an engine falls back',
     ENDING,
-    'if (config.signs === true && !neverSignsAlone(state)) return false',
+    'if (config.signs === true && !neverSignsAlone(state) && membersNow(state).length > 1) return false',
     '',
     under('putBackUnseen', 2, { focus: ['putBackUnseen', 'confirmFenced'], safetyMs: 12_000, engines: true }),
   ),

@@ -47,8 +47,8 @@ export const RECOVERY_MUTANTS: readonly Mutant[] = [
     'recovery-without-silence',
     'recovery does not wait until the sync set is silent',
     'mastership/registry/eligibility/recovery.ts',
-    'return lifeRefusal(registry, hearing, context, claimant) ?? foreignRefusal(registry, hearing, context.now)',
-    'return foreignRefusal(registry, hearing, context.now)',
+    'return lifeRefusal(registry, hearing, context, claimant)',
+    'return null',
     { focus: ['leaveOneDisk'], network: [4, 3], safetyMs: 15_000, loadEveryMs: 1_000 },
   ),
   mutant(
@@ -65,8 +65,8 @@ export const RECOVERY_MUTANTS: readonly Mutant[] = [
     patches: [
       {
         file: 'shared/src/core/mastership/registry/eligibility/recovery.ts',
-        find: 'return lifeRefusal(registry, hearing, context, claimant) ??',
-        replace: 'return (claimant?.whole === false ? null : lifeRefusal(registry, hearing, context, claimant)) ??',
+        find: 'return lifeRefusal(registry, hearing, context, claimant)',
+        replace: 'return claimant?.whole === false ? null : lifeRefusal(registry, hearing, context, claimant)',
       },
       {
         file: 'shared/src/core/mastership/election/detection.ts',

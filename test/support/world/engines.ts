@@ -8,11 +8,11 @@ import type { ClusterId, Hash } from '@baton/shared/base/ids'
 import {
   type SignAnswer,
   type SignedChain,
-  type SignedUpTo,
   SignGate,
   type SignTask,
   type SignWork,
 } from '@baton/shared/core/mastership/signer/sign-gate'
+import type { SignedUpTo } from '@baton/shared/core/mastership/signer/sign-orders'
 import type { NodeSend } from '@baton/shared/core/node/io'
 import { signStateOf } from '@baton/shared/core/node/log/signatures'
 import { isTakingOver } from '@baton/shared/core/node/mastership/takeover'

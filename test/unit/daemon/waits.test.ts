@@ -103,20 +103,17 @@ test('[RG2] a resumed master warns that it needs every node, names the ordinary 
   expect(world.run(10_000, () => Object.keys(health(world, 'c1-n1')).length === 0)).toBe(true)
 })
 
-test('[RG2] the master of a signer names its standby, not the ordinary node, and the three commands, in their order, and so does the arbiter', () => {
+test('[RG2] the master of a signer names its standby, not the ordinary node, and one command, and so does the arbiter', () => {
   const world = restarted(['c1-n1'], { signs: true, clusters: 1 })
-  const words =
-    /log of c1-n2\.\sStart c1-n2.*baton recovery confirm-fenced c1.*baton recovery end c1.*baton cometbft confirm-fenced/s
+  const words = /log of c1-n2\.\sStart c1-n2.*on the host of (c1-n1|this master): baton cometbft confirm-fenced/s
   expect(health(world, 'c1-n1').returning).toMatch(words)
   expect(told(world).text).toMatch(words)
   expect(told(world).lines[0]).toMatch(/^NO: c1 does not vote now/)
   operate(world, 'c1', { act: 'confirm-fenced' })
   recovers(world, 'c1-n1')
   world.run(1_000)
-  expect(told(world).text).toMatch(
-    /The chain needs this vote.*baton recovery end c1; then, on the master, baton cometbft/,
-  )
-  expect(told(world).text).not.toMatch(/by itself|recovery-fallback/)
+  expect(told(world).text).toMatch(/the master goes on with the logs that it has/)
+  expect(told(world).text).not.toMatch(/baton recovery/)
 })
 
 test('[RG2] a restarted standby whose claim is refused names its master, and is not counted on', () => {

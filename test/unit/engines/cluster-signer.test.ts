@@ -3,7 +3,8 @@ import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import type { Hash, Instant, LogIndex } from '@baton/shared/base/ids'
-import { FENCED_FOR_MS, type SignAnswer } from '@baton/shared/core/mastership/signer/sign-gate'
+import type { SignAnswer } from '@baton/shared/core/mastership/signer/sign-gate'
+import { FENCED_FOR_MS } from '@baton/shared/core/mastership/signer/sign-orders'
 import { NOTHING_SIGNED } from '@baton/shared/core/mastership/signer/sign-rules'
 import type { NodeState } from '@baton/shared/core/node/state'
 import type { SignPlace, SignRequest, SignState } from '@baton/shared/formats/log/sign-state'
@@ -37,13 +38,14 @@ class Master {
   readChain = async () => ({ date: 0, ...this.chain })
   readonly signer: ClusterSigner
 
-  constructor(state: SignState) {
+  constructor(state: SignState, awaitsAdoption = false) {
     this.state = state
     this.signer = new ClusterSigner({
       state: () =>
         ({
           config: {},
-          election: { own: null, peers: new Map() },
+          election: { own: null, peers: new Map(), role: { kind: 'follower' } },
+          guard: { role: { kind: 'following' } },
           log: { signatures: [{ index: 1 as LogIndex, state: this.state }] },
         }) as unknown as NodeState,
       requests: {
@@ -58,6 +60,7 @@ class Master {
           return { signs: true, date: new Uint8Array() }
         },
       },
+      awaitsAdoption,
       home: folder,
       dataFolder: folder,
       behind: () => this.behind,
@@ -71,7 +74,7 @@ class Master {
   }
 
   /** Why the request is refused, or null. */
-  async check(place: SignPlace): Promise<string | null> {
+  async check(place: SignPlace & { readonly chain?: string }): Promise<string | null> {
     const answer = await this.signer.ask(place as SignRequest)
     return answer.signs ? null : answer.why
   }
@@ -115,12 +118,12 @@ test('[SG3, RG6] a cluster that has lost its log votes from the second height on
 
 test('[SG3] the word that no other signer is left counts for a while only, and never for one that the chain shows later', async () => {
   const master = new Master({ ...NOTHING_SIGNED, lost: true })
-  writeOrder(folder, null, Date.now() - FENCED_FOR_MS - 60_000)
+  writeOrder(folder, null, null, Date.now() - FENCED_FOR_MS - 60_000)
   expect(await master.check(at(21))).toContain('confirm-fenced')
   expect(readOrder(folder)).toBeNull()
   expect(master.told).toEqual([])
   // What an old signer's file says stays true, and what the chain shows counts as well.
-  writeOrder(folder, at(20), Date.now() - 7 * 24 * FENCED_FOR_MS)
+  writeOrder(folder, at(20), null, Date.now() - 7 * 24 * FENCED_FOR_MS)
   master.chain = { height: 30, signed: 29 }
   expect(await master.check(at(31))).toContain('has signed height 29')
   expect(master.told).toEqual([at(20)])
@@ -169,4 +172,40 @@ test('[SG3] a chain that cannot be read stops the signatures with one warning, a
   master.readChain = () => Promise.reject(new Error('no answer'))
   for (const _ of [1, 2]) expect(await master.check(at(21))).toBe('the chain cannot be read: no answer')
   expect([master.warnings.length, master.signer.needsOperator()]).toEqual([1, false])
+})
+
+test('[SG3] a cluster that awaits adoption signs nothing without an order, although the chain shows no vote of the validator', async () => {
+  writeFileSync(join(folder, 'data/priv_validator_state.json'), '{"height":"3","round":1,"step":3}')
+  const master = new Master(NOTHING_SIGNED, true)
+  expect(await master.check(at(21))).toContain('has not taken over from the old signer: run baton cometbft adopt')
+  expect([master.told, master.signer.needsOperator()]).toEqual([[], true])
+  writeOrder(folder, at(0))
+  expect(await master.check(at(21))).toBeNull()
+})
+
+test('[SG11] an order of another chain neither silences the validator nor ends a loss', async () => {
+  writeOrder(folder, at(9_000), 'old')
+  const master = new Master({ ...signedAt(20), chain: 'new' })
+  expect(await master.check({ ...at(21), chain: 'new' })).toBeNull()
+  writeOrder(folder, null, 'old')
+  const lost = new Master({ ...signedAt(20), chain: 'new', lost: true })
+  expect(await lost.check({ ...at(21), chain: 'new' })).toContain('has lost the log')
+  expect([lost.signer.isConfirmed(), lost.signer.needsOperator()]).toEqual([false, true])
+})
+
+test('[SG9] a confirmation ends when it is old, or when another master has signed since', () => {
+  const follower = new Master(signedAt(20))
+  writeOrder(folder, null, null, Date.now() - FENCED_FOR_MS - 60_000)
+  expect(follower.signer.isConfirmed()).toBe(false)
+  const confirmedAfter = (...states: readonly SignState[]) =>
+    states.map((state) => {
+      follower.state = state
+      follower.signer.forgetDoneOrders()
+      return follower.signer.isConfirmed()
+    })
+  writeOrder(folder, null)
+  expect(confirmedAfter(signedAt(20), { ...signedAt(21), lost: true }, signedAt(22))).toEqual([true, true, false])
+  // The height of an order binds until the log has passed it.
+  writeOrder(folder, at(25), null, Date.now() + 1)
+  expect(confirmedAfter(signedAt(22), signedAt(25), signedAt(26))).toEqual([true, true, false])
 })

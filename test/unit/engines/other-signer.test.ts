@@ -98,3 +98,12 @@ test('[SG3] the cluster continues only when the chain has passed what the old si
 test('[SG3] a sign state is refused when its signer still votes, or has voted after the copy', async () => {
   await expect(outwaitIn(71)).rejects.toThrow('has signed height 71, and the sign state ends at 70')
 })
+
+test('[SG11] a sign state with a vote in another chain is refused', () => {
+  // A precommit of height 70 in the chain "a", as CometBFT signs it.
+  const signbytes = '0e0802114600000000000000320161'
+  const file = join(folder, 'chain.json')
+  writeFileSync(file, JSON.stringify({ ...horcrux(70, 3), signbytes }))
+  expect(signedInFiles([file], 'a').height).toBe(70)
+  expect(() => signedInFiles([file], 'b')).toThrow('has a vote in the chain a')
+})

@@ -112,7 +112,7 @@ test('[RC3 EL6] a log that seems short is missed until it is read, but ends no r
 })
 
 test.each([
-  ['signs for an engine', { signs: true }],
+  ['signs for an engine beside another member', { signs: true, clusters: 2 }],
   ['recovers by operator', { policy: { recovery: 'operator' } }],
 ] as const)('[RC3 RG2 SG1] a cluster that %s recovers only when told to, and never falls back', (_, options) => {
   const world = withoutStandby({ clusters: 1, ...options })

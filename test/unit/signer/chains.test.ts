@@ -3,13 +3,8 @@
 import { sha256 } from '@baton/shared/base/crypto/hash-node'
 import { LIMITS } from '@baton/shared/base/limits'
 import { afterFork, afterLoss } from '@baton/shared/core/mastership/signer/sign-chains'
-import {
-  FENCED_FOR_MS,
-  type SignAnswer,
-  type SignedUpTo,
-  SignGate,
-  type SignTask,
-} from '@baton/shared/core/mastership/signer/sign-gate'
+import { type SignAnswer, SignGate, type SignTask } from '@baton/shared/core/mastership/signer/sign-gate'
+import { FENCED_FOR_MS, type SignedUpTo } from '@baton/shared/core/mastership/signer/sign-orders'
 import { NOTHING_SIGNED } from '@baton/shared/core/mastership/signer/sign-rules'
 import type { NodeInput } from '@baton/shared/core/node/io'
 import { signStateOf } from '@baton/shared/core/node/log/signatures'

@@ -1,12 +1,9 @@
 /** SG9: a cluster that has lost its log signs again with no operator. */
 
 import type { Hash } from '@baton/shared/base/ids'
-import {
-  FENCED_FOR_MS,
-  type SignedChain,
-  type SignedUpTo,
-  SignGate,
-} from '@baton/shared/core/mastership/signer/sign-gate'
+import { type SignedChain, SignGate } from '@baton/shared/core/mastership/signer/sign-gate'
+import { FENCED_FOR_MS, type SignedUpTo } from '@baton/shared/core/mastership/signer/sign-orders'
+import { isLeading } from '@baton/shared/core/node/state'
 import type { SignPlace, SignRequest, SignState } from '@baton/shared/formats/log/sign-state'
 import { expect, test } from 'vitest'
 import { run } from '../../sim/run/run.ts'
@@ -112,6 +109,33 @@ test('[SG9] restarted hosts wait for the missing log while the chain stands, and
   expect(world.masterOf('c1')).toBeNull()
   world.host('c1-n2').feed({ kind: 'engine', ready: true, goesOn: true })
   expect(world.run(10_000, () => epochOf(world, 'c1') === 2)).toBe(true)
+})
+
+test.each(['required', 'preferred'] as const)(
+  '[SG9] with durability %s, the node on which an operator confirms takes over while the chain stands',
+  (durability) => {
+    const world = settledWorld({ clusters: 1, nodes: 3, majorities: 1, durability, signs: true })
+    for (const node of ['c1-n1', 'c1-n2', 'c1-n3']) world.kill(node)
+    for (const node of ['c1-n2', 'c1-n3']) world.start(node)
+    world.run(10_000)
+    expect(world.masterOf('c1')).toBeNull()
+    const confirming = world.host('c1-n2')
+    confirming.feed({ kind: 'engine', ready: true, isConfirmed: true })
+    expect(world.run(10_000, () => epochOf(world, 'c1') === 2)).toBe(true)
+    expect(world.run(60_000, () => isLeading(confirming.state) && confirming.state.recovery === null)).toBe(true)
+  },
+)
+
+test('[SG9] a node outside the sync set takes over with a confirmation, when the master was alone in it', () => {
+  const world = validator()
+  world.kill('c1-n1')
+  expect(world.run(10_000, () => syncSetOf(world, 'c1').join() === 'c1-n2')).toBe(true)
+  world.kill('c1-n2')
+  world.start('c1-n1')
+  const confirming = world.host('c1-n3')
+  expect(world.run(70_000, () => isLeading(confirming.state))).toBe(false)
+  confirming.feed({ kind: 'engine', ready: true, isConfirmed: true })
+  expect(world.run(10_000, () => isLeading(confirming.state))).toBe(true)
 })
 
 test.each([1, 2, 3, 4])('[SG9] the validator of seed %i votes again after the loss of a host', (seed) => {

@@ -46,7 +46,7 @@ export async function state({ config: file, json }: Options['cometbft']['state']
     ...(order === null
       ? []
       : [
-          `Ordered on this host, and not applied yet: to continue after ${order.place === null ? 'the present height' : nameOf(order.place)}.`,
+          `Ordered on this host, and not applied yet: to continue after ${order.place === null ? 'the present height' : nameOf(order.place)}${order.chain === undefined ? '' : ` in ${order.chain}`}.`,
         ]),
   )
 }
@@ -60,10 +60,13 @@ export async function fork({ config: file, from, to, yes, json }: Options['comet
     // A fork that is called off before it was applied.
     deleteFork(dataFolder)
     if (json === true) return printJson({ node, cluster, from, to })
-    return printLines(`The cluster ${cluster} signs for ${to} already.`)
+    return printLines(`The cluster ${cluster} signs for ${to} already, as the log of ${node} has it.`)
   }
   const opened = afterFork(logged, { from, to })
-  if (opened === null) throw refusal(`the cluster signs for ${logged.chain}, not for ${from}`, 'correct --from')
+  if (opened === null) {
+    const remedy = `correct --from. If ${node} was down during the last fork, start it first`
+    throw refusal(`the cluster signs for ${logged.chain}, not for ${from}`, remedy)
+  }
   if (json !== true) {
     const isBack = logged.chain !== undefined && stateInChain(logged, to) !== null
     printLines(

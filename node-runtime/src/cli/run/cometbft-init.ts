@@ -82,7 +82,8 @@ export async function cometbftInit(named: string, options: CometbftInitOptions):
   const homes = newHomes(old, daemons[0]!.peer.host, daemons)
   const engineOf = (node: string) => {
     const { peer } = daemons.find(({ name }) => name === node)!
-    return { kind: 'cometbft', ...(chain === null ? { program } : { ...wayTo(peer), chain }), ...ENGINE_FILES }
+    const daemon = chain === null ? { program } : { ...wayTo(peer), chain }
+    return { kind: 'cometbft', ...daemon, ...ENGINE_FILES, awaitAdoption: true }
   }
   const now = Date.now()
   const files = await createNetwork({
@@ -235,7 +236,7 @@ function nextSteps({
     `Copy each folder of ${folder}/nodes/ to its host, and start it as its baton.service says. That of ${first.node} has the validator's key.${isApart ? '' : `\nOn a long chain, first unpack a snapshot into its ${ENGINE_FILES.home}/data.`}`,
     isApart &&
       `Copy each folder of ${folder}/${DAEMONS}/ to its host, and start it as its ${DAEMON_UNIT} says.\nOn a long chain, first unpack a snapshot into its data.`,
-    `Wait until this reports no engine-behind. It reports signs-nothing as long as the old validator votes.\n  baton status --url ${first.apiAddress}`,
+    `Wait until this reports no engine-behind. It reports signs-nothing until the cluster has adopted the validator.\n  baton status --url ${first.apiAddress}`,
     ...adoption,
     `Keep ${folder}/owners/ offline, and delete ${folder}/nodes/${isApart ? ` and ${folder}/${DAEMONS}/` : ''}.`,
   ].filter((step) => step !== false)

@@ -52,6 +52,7 @@ export async function replaceHost(name: string, options: ReplaceOptions): Promis
   const site = options.site ?? node
 
   const { urls, notices } = await askRemaining(sibling, node, names.length, options.url)
+  if (options.force !== true) await checkIsAway(sibling, node, urls)
   const known = await believed(genesis, [
     ...new Set([...(await noticesIn(genesis, options.ownerChanges)).statements, ...notices]),
   ])
@@ -152,6 +153,17 @@ async function askRemaining(
     `beside ${lost}, only ${urls.length} of the ${size} nodes answer${failures.join('')}: nothing was changed`,
     { remedy: `check that ${lost} is the lost node. Start the others, or give the address of each API with --url` },
   )
+}
+
+async function checkIsAway({ genesis, cluster }: Sibling, lost: NodeId, urls: readonly string[]): Promise<void> {
+  for (const url of urls) {
+    const seen = await withSource(genesis, { url: [url] }, (node) => node.cluster(cluster))
+    if (seen?.nodes.some(({ node, up }) => node === lost && up) !== true) continue
+    throw refusal(
+      `${lost} still runs, as the node at ${url} hears it: nothing was changed`,
+      'check the name, and stop that node. For a host that you cannot stop, add --force',
+    )
+  }
 }
 
 /** The new key ends the old one as an arbiter. Only the revocation also closes its links, over which it could ask for the validator's key. */

@@ -4,7 +4,8 @@ import { existsSync } from 'node:fs'
 import { resolve } from 'node:path'
 import { isDeepStrictEqual } from 'node:util'
 import { BatonError } from '@baton/shared/base/errors'
-import { FENCED_FOR_MS, LAST_ROUND } from '@baton/shared/core/mastership/signer/sign-gate'
+import { LAST_ROUND } from '@baton/shared/core/mastership/signer/sign-gate'
+import { FENCED_FOR_MS } from '@baton/shared/core/mastership/signer/sign-orders'
 import type { SignPlace } from '@baton/shared/formats/log/sign-state'
 import { engineProcessOf, NO_DOUBLE_SIGN_CHECK, startArguments } from '../../daemon/engines/cometbft/engine.ts'
 import { checkReached, configuredChain } from '../../daemon/engines/cometbft/engine-chain.ts'
@@ -41,6 +42,8 @@ import type { Options } from './commands.ts'
 
 type CometbftOptions = Options['cometbft']['release']
 
+const BEFORE_FIRST_VOTE: SignPlace = { height: 0, round: 0, step: 'precommit' }
+
 /** @param named folder of the CometBFT node that has signed so far @throws BatonError CONFIG_INVALID, BAD_REQUEST, STORAGE_FAILED */
 export async function adopt(named: string | undefined, options: Options['cometbft']['adopt']): Promise<void> {
   const { config: file, yes, json, signState } = options
@@ -74,7 +77,7 @@ export async function adopt(named: string | undefined, options: Options['cometbf
   }
   if (makeFolder(dataFolder, 0o700)) giveToOwnerOfFolder(dataFolder)
   takeKey(home, engine)
-  if (place !== null) writeOrder(dataFolder, place)
+  writeOrder(dataFolder, place ?? BEFORE_FIRST_VOTE, configuredChain(engine))
   if (json === true) printJson({ node, cluster, signedUpTo: place })
   else print(`${node} signs as soon as it runs and is master.`)
 }
@@ -103,7 +106,7 @@ async function adoptRunning(
   if (runningIn(home) !== pid)
     throw new BatonError('BAD_REQUEST', `process ${pid} has ended meanwhile`, { remedy: 'repeat the command' })
   const place = await stopBetweenBlocks(engine, home, pid)
-  writeOrder(dataFolder, place)
+  writeOrder(dataFolder, place, configuredChain(engine))
   await orderTaken(config)
   if (json === true) printJson({ node, cluster, signedUpTo: place, stopped: pid, warnings })
   else print(`Process ${pid} has ended, and ${node} continues. Next: disable the service that has started it.`)
@@ -117,8 +120,8 @@ async function adoptFromSigner(
   const config = withEngine(file)
   const { node, cluster, dataFolder, engine } = config
   if (named !== undefined) checkSameChain(homeAt(resolve(named)), engine)
-  const address = ownAddress(config)
-  const place = signedInFiles(files)
+  const [address, chain] = [ownAddress(config), configuredChain(engine)]
+  const place = signedInFiles(files, chain)
   checkIsMaster(config)
   if (json !== true) {
     print(`The cluster ${cluster} will sign for the validator ${address}, and continue after ${nameOf(place)}.`)
@@ -126,10 +129,10 @@ async function adoptFromSigner(
   }
   await confirm(cluster, yes, 'repeat the command with --yes')
   await outwaitSigner(engine, address, place)
-  if (!isDeepStrictEqual(signedInFiles(files), place))
+  if (!isDeepStrictEqual(signedInFiles(files, chain), place))
     throw refusal('the sign state has changed, so the old signer still runs', 'stop it, then repeat the command')
   checkIsMaster(config)
-  writeOrder(dataFolder, place)
+  writeOrder(dataFolder, place, chain)
   await orderTaken(config)
   if (json === true) printJson({ node, cluster, signedUpTo: place })
   else print(`${node} continues. Next: move the key, or its shards, from the hosts of the old signer to your backup.`)
@@ -176,13 +179,19 @@ export async function confirmFenced({ config: file, yes, json, signedUpTo }: Com
   if (json !== true) {
     const when = place === null ? 'from the second height after the present one on' : `after ${nameOf(place)}`
     print(`The cluster ${cluster} will sign again, ${when}.`)
-    print('Every other signer of this validator must be switched off for good: otherwise it signs twice.')
+    print(
+      'Every other signer of this validator, and every lost host of the cluster, must be off for good: otherwise it signs twice.',
+    )
   }
   await confirm(cluster, yes, 'repeat the command with --yes')
-  writeOrder(dataFolder, place)
-  if (json === true) printJson({ node, cluster })
-  else if (place !== null) print(`${node} does this as soon as it is master.`)
-  else print(`${node} does this if it is master within the next ${FENCED_FOR_MS / 60_000} minutes.`)
+  writeOrder(dataFolder, place, configuredChain(engine))
+  if (json === true) return printJson({ node, cluster })
+  print(
+    `For ${FENCED_FOR_MS / 60_000} minutes, ${node} may also take over without the logs of lost hosts. It signs when it is master.`,
+  )
+  print(
+    'Next: watch baton status. If another node is master and reports signs-nothing, repeat this command on its host.',
+  )
 }
 
 function withoutPeers(node: string, { configFile }: Home): string {

@@ -19,6 +19,8 @@ export interface ChainEngine {
   heldBack(): string | null
   /** Its last result, and what the chain shows of the member. Null when the engine does not tell. */
   chain(): ChainReport | null
+  /** SG9: an operator has just said on this host that no other signer runs. */
+  isConfirmed?(): boolean
   /** SP4: how many blocks in a row lack the votes that this node has signed. Missing if the engine does not tell. */
   missedBlocks?(): number
   stop(): Promise<void>

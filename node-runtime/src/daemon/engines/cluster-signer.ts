@@ -12,16 +12,17 @@ import {
   SignGate,
   type SignTask,
 } from '@baton/shared/core/mastership/signer/sign-gate'
+import { isForChain, isFresh, isOvertaken, type SignedUpTo } from '@baton/shared/core/mastership/signer/sign-orders'
 import { signRules } from '@baton/shared/core/mastership/signer/sign-rules'
 import { signStateOf } from '@baton/shared/core/node/log/signatures'
 import { isTakingOver } from '@baton/shared/core/node/mastership/takeover'
 import { hasFenced, neverSignsAlone } from '@baton/shared/core/node/recovery/fence'
-import type { NodeState } from '@baton/shared/core/node/state'
-import type { Fork, SignRequest } from '@baton/shared/formats/log/sign-state'
+import { isLeading, type NodeState } from '@baton/shared/core/node/state'
+import type { Fork, SignPlace, SignRequest } from '@baton/shared/formats/log/sign-state'
 import { SIGN_CHAINS_SINCE } from '@baton/shared/formats/peer-messages'
 import { deleteFork, readFork } from './cometbft/fork-file.ts'
 import { homeAt, signedInFile } from './cometbft/home.ts'
-import { deleteOrder, hasOrder, readOrder } from './cometbft/order-file.ts'
+import { deleteOrder, readOrder } from './cometbft/order-file.ts'
 import type { SignRequests } from './sign-requests.ts'
 
 export interface ClusterSignerPorts {
@@ -32,6 +33,7 @@ export interface ClusterSignerPorts {
   /** Of the CometBFT node. */
   readonly home: string
   readonly dataFolder: string
+  readonly awaitsAdoption?: boolean
   /** Why the engine is not in step with its chain; null when it is. */
   readonly behind: () => string | null
   readonly chain: () => Promise<SignedChain>
@@ -44,11 +46,14 @@ export interface ClusterSignerPorts {
 export class ClusterSigner {
   readonly #ports: ClusterSignerPorts
   readonly #gate: SignGate
+  /** The date of the order on this host, and the last signature in the log when the node found that order. */
+  #found: { readonly at: number; readonly last: SignPlace | null } | null = null
 
   constructor(ports: ClusterSignerPorts) {
-    const { state, home, dataFolder, behind, now } = ports
+    const { state, home, dataFolder, behind, now, awaitsAdoption = false } = ports
     this.#ports = ports
     this.#gate = new SignGate({
+      awaitsAdoption,
       signState: () => signStateOf(state()),
       isTakingOver: () => isTakingOver(state(), now()),
       hasFenced: () => (neverSignsAlone(state()) ? hasFenced(state()) : null),
@@ -71,7 +76,7 @@ export class ClusterSigner {
   needsOperator(): boolean {
     const { objection, needsOperator } = this.#gate
     if (objection?.kind === 'other-chain') return this.#ordered()?.to !== objection.fork.to
-    return needsOperator && !hasOrder(this.#ports.dataFolder) && this.#ordered() === null
+    return needsOperator && this.#order() === null && this.#ordered() === null
   }
 
   /** SG11: why this node could not take over with an engine in this chain; null if it could. A master says it when it refuses. */
@@ -87,11 +92,22 @@ export class ClusterSigner {
       : describeObjection({ kind: 'other-chain', fork: { from, to } })
   }
 
-  /** Call it often. Another node may have applied the fork as master. */
-  forgetDoneFork(): void {
+  /** SG9: an operator has just said on this host that no other signer runs. */
+  isConfirmed(): boolean {
+    const order = this.#order()
+    return order !== null && isFresh(order, Date.now())
+  }
+
+  /** Call it often. Another node may have applied the fork as master, or may sign in spite of the order. */
+  forgetDoneOrders(): void {
     const { state, dataFolder } = this.#ports
+    const signState = signStateOf(state())
     const ordered = this.#ordered()
-    if (ordered !== null && ordered.to === signStateOf(state()).chain) deleteFork(dataFolder)
+    if (ordered !== null && ordered.to === signState.chain) deleteFork(dataFolder)
+    const order = this.#order()
+    if (order === null || isLeading(state())) return
+    if (this.#found?.at !== order.at) this.#found = { at: order.at, last: signState.last }
+    if (isOvertaken(order, this.#found.last, signState)) deleteOrder(dataFolder)
   }
 
   mastershipBegan(): void {
@@ -122,13 +138,15 @@ export class ClusterSigner {
     return !('why' in signRules(signStateOf(state), request, state.guard.token))
   }
 
-  /** The gate tells of a file that cannot be read. */
   #ordered(): Fork | null {
-    try {
-      return readFork(this.#ports.dataFolder)
-    } catch {
-      return null
-    }
+    return ifReadable(() => readFork(this.#ports.dataFolder))
+  }
+
+  #order(): SignedUpTo | null {
+    const order = ifReadable(() => readOrder(this.#ports.dataFolder))
+    return order !== null && isForChain(order, this.#ordered()?.to ?? signStateOf(this.#ports.state()).chain)
+      ? order
+      : null
   }
 
   #unreadBy(): ReturnType<SignerView['unreadBy']> {
@@ -163,5 +181,14 @@ export class ClusterSigner {
       case 'sign':
         return requests.sign(task.request)
     }
+  }
+}
+
+/** The gate tells of a file that cannot be read. */
+function ifReadable<T>(read: () => T | null): T | null {
+  try {
+    return read()
+  } catch {
+    return null
   }
 }

@@ -44,7 +44,9 @@ export function openEngine(node: Node, code: EngineModule<EngineConfig> | null):
   // A node without an engine has none to wait for at its start.
   let wasReady = settings === null
 
-  const tellMachine = () => enqueue({ kind: 'engine', ready: engine.behind() === null, goesOn: goesOn() })
+  const tellMachine = () =>
+    enqueue({ kind: 'engine', ready: engine.behind() === null, goesOn: goesOn(), isConfirmed: isConfirmed() })
+  const isConfirmed = () => engine.isConfirmed?.() ?? false
   /** SG9 */
   const goesOn = () => {
     const standing = engine.chain()?.standing
@@ -73,7 +75,8 @@ export function openEngine(node: Node, code: EngineModule<EngineConfig> | null):
   })
   node.job({ everyMs: TELL_MS }, () => {
     peers.look()
-    if (goesOn() !== (state().mastership.chainGoesOn ?? false)) tellMachine()
+    const { chainGoesOn = false, isConfirmed: wasConfirmed = false } = state().mastership
+    if (goesOn() !== chainGoesOn || isConfirmed() !== wasConfirmed) tellMachine()
   })
   const { dataFolder, cluster } = config
   const othersHeight = (): number => Math.max(0, ...peers.reports().map(({ chain }) => chain?.height ?? 0))

@@ -4,6 +4,7 @@ import type { Instant, NodeId } from '@baton/shared/base/ids'
 import { faultsTolerated } from '@baton/shared/base/quorum'
 import { requiredOthers, unheldFor } from '@baton/shared/core/mastership/guard/held'
 import { awaited } from '@baton/shared/core/mastership/guard/returning'
+import { policyIn } from '@baton/shared/core/node/policies'
 import { awaitsFallback, mayFallBack, missingLogs } from '@baton/shared/core/node/recovery/ending'
 import { couldFence } from '@baton/shared/core/node/recovery/fence'
 import { unheardNodes } from '@baton/shared/core/node/restart/known-nodes'
@@ -18,10 +19,15 @@ type Found = Omit<Wait, 'arbiter' | 'recovery'>
 export function waitOf(state: NodeState, now: Instant): Wait | null {
   const found = state.recovery === null ? ofRestart(state, now) : ofRecovery(state, state.recovery, now)
   if (found === null) return null
-  const { signs = false } = state.config
-  const isAutomatic = mayFallBack(state) && (!signs || state.recovery !== null || couldFence(state))
-  const recovery = isAutomatic ? 'automatic' : signs ? 'signer' : 'operator'
-  return { ...found, arbiter: hasArbiter(state), recovery }
+  return { ...found, arbiter: hasArbiter(state), recovery: recoveryOf(state) }
+}
+
+/** Who begins the recovery, or ends the one that has begun. */
+function recoveryOf(state: NodeState): Wait['recovery'] {
+  const { config, recovery } = state
+  if (policyIn(config, config.election.cluster)?.recovery !== 'automatic') return 'operator'
+  const isAutomatic = recovery === null ? config.signs !== true || couldFence(state) : mayFallBack(state)
+  return isAutomatic ? 'automatic' : 'signer'
 }
 
 /** Whether this master leads under the token of an earlier process. Its required set is then not the recorded sync set. */

@@ -181,7 +181,7 @@ export type NodeInput =
   /** SG11: the validator goes to another chain. Answered as a `signRequest`. */
   | { readonly kind: 'fork'; readonly request: number; readonly fork: Fork }
   /** SG4: whether the foreign engine of this node is in step with its chain. SG9: whether that chain goes on without this cluster. */
-  | { readonly kind: 'engine'; readonly ready: boolean; readonly goesOn?: boolean }
+  | { readonly kind: 'engine'; readonly ready: boolean; readonly goesOn?: boolean; readonly isConfirmed?: boolean }
   /** SP4: the figures of `Speed`, every `measureEveryMs`. */
   | {
       readonly kind: 'measured'

@@ -5,6 +5,7 @@ import type { NumberedPolicy } from '../../formats/genesis/cluster-policy.ts'
 import type { ChainState } from '../chain/chain.ts'
 import type { ConsensusTimeouts } from '../chain/consensus/timeouts.ts'
 import type { ConsensusState } from '../chain/consensus/types.ts'
+import { heardOf } from '../mastership/election/known.ts'
 import type { ElectionConfig, ElectionState } from '../mastership/election/types.ts'
 import type { GuardPolicy, GuardState } from '../mastership/guard/state.ts'
 import type { Home } from '../mastership/home.ts'
@@ -67,4 +68,9 @@ export function isGivenUp(state: NodeState): boolean {
 /** Height of the last executed block. */
 export function tipHeight(state: NodeState): Height {
   return state.chain.tip.height
+}
+
+/** The other nodes of the cluster. An old disk lacks those that have joined since, but they or their peers say so. */
+export function knownNodes({ restart, election }: NodeState): readonly NodeId[] {
+  return [...restart.nodes, ...heardOf(election)]
 }

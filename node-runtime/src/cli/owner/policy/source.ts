@@ -26,6 +26,8 @@ export interface SourceOptions {
 export interface PolicyNode extends Pick<NodeFacts, 'node' | 'role' | 'policyNumber'> {
   /** False if it is revoked, barred or has `noFailover`. */
   readonly mayStandBy: boolean
+  /** Whether it is heard now. Only a node tells. */
+  readonly up?: boolean
 }
 
 export interface ClusterNow {
@@ -130,9 +132,10 @@ function throughNodes(nodes: readonly Endpoint[], { network }: Genesis): PolicyS
       }
       const facts = overview.clusters.find((one) => one.cluster === cluster)
       if (facts === undefined || !knowsRegistry(facts)) return null
-      const seen = facts.nodes.map(({ node, role, policyNumber, obstacles }) => ({
+      const seen = facts.nodes.map(({ node, role, policyNumber, obstacles, up }) => ({
         node,
         role,
+        up,
         ...(policyNumber === undefined ? {} : { policyNumber }),
         mayStandBy: !obstacles.some((one) => one === 'revoked' || one === 'barred' || one === 'no-failover'),
       }))

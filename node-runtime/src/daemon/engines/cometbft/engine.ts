@@ -169,11 +169,12 @@ export class CometbftEngine implements Omit<ChainEngine, 'heldBack'> {
         shown: () => this.#blockSync.shown(key),
         ask,
         screen: (message) => remote && screen({ chain: remote.chain, ...heights }, message),
-        asked: (request, said, ms) => {
+        asked: (request, said, ms, isLogged) => {
           this.#standstill.asked(request.round)
-          if (said.signs) this.#votes.signed(request)
-          else this.#refusedAt = request.height
-          asked(request, said, ms)
+          // SP4: a master that gets no parts of signatures gives way like one whose votes do not arrive.
+          if (isLogged) this.#votes.signed(request)
+          if (!said.signs) this.#refusedAt = request.height
+          asked(request, said, ms, isLogged)
         },
       }),
       lost: () => {

@@ -26,6 +26,7 @@ const schema = z.object({
   rpc: url.optional(),
   chain: z.string('must be the id of the chain in quotes').min(1, 'must not be empty').optional(),
   trustNetwork: flag.optional(),
+  awaitAdoption: flag.optional(),
 })
 type Table = z.output<typeof schema>
 
@@ -37,6 +38,8 @@ export interface CometbftConfig {
   readonly keyFile: string
   /** Null: the key is not encrypted. */
   readonly passphraseFile: string | null
+  /** SG3: an empty sign state signs nothing without an order. */
+  readonly awaitsAdoption?: true
   readonly program: string
   /** Before those that Baton adds. */
   readonly args?: readonly string[]
@@ -49,13 +52,15 @@ export const cometbft: EngineKind<Table, CometbftConfig> = {
   schema,
   check,
   checkFiles,
-  resolve({ home, key, passphrase, program: written = 'cometbft', signer, rpc, chain }, { folder, dataFolder }) {
+  resolve(table, { folder, dataFolder }) {
+    const { home, key, passphrase, program: written = 'cometbft', signer, rpc, chain, awaitAdoption } = table
     const [program, ...args] = [written].flat()
     return {
       kind: 'cometbft',
       home: resolve(folder, home),
       keyFile: placeOf(resolve(folder, key), resolve(dataFolder, ENGINE_FILES.key)),
       passphraseFile: passphrase === undefined ? null : resolve(folder, passphrase),
+      ...(awaitAdoption === true && { awaitsAdoption: true }),
       program: resolveProgram(folder, program!),
       ...(args.length === 0 ? {} : { args }),
       remote:
@@ -105,10 +110,11 @@ function checkSigner(table: Partial<Table>): readonly Problem[] {
 }
 
 function tableForJoiner(config: CometbftConfig, portable: PortablePaths): Table {
-  const { home, passphraseFile, program, args = [], remote } = config
+  const { home, passphraseFile, program, args = [], remote, awaitsAdoption } = config
   const withNewHome = args.map((argument) => replaceFolder(argument, home, `${NODE_FOLDER}/${ENGINE_FILES.home}`))
   return {
     ...ENGINE_FILES,
+    ...(awaitsAdoption && { awaitAdoption: true }),
     ...(passphraseFile === null ? {} : { passphrase: portable.file(passphraseFile) }),
     ...(remote === null ? { program: portable.command([program, ...withNewHome]) } : onOwnHost(remote)),
   }

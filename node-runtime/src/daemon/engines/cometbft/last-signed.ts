@@ -4,6 +4,7 @@ import { existsSync } from 'node:fs'
 import { join } from 'node:path'
 import type { NodeId } from '@baton/shared/base/ids'
 import { afterFork, stateInChain } from '@baton/shared/core/mastership/signer/sign-chains'
+import { isForChain } from '@baton/shared/core/mastership/signer/sign-orders'
 import { comparePlaces, NOTHING_SIGNED } from '@baton/shared/core/mastership/signer/sign-rules'
 import { signStateOf } from '@baton/shared/core/node/log/signatures'
 import { decodeContent } from '@baton/shared/formats/log/content-codec'
@@ -31,7 +32,9 @@ export function lastSigned({ dataFolder, node }: Node, said: SignPlace | null, c
   const inChain = chain === null ? state : stateInChain(state, chain)
   const { last, lost } = inChain ?? { last: null, lost: state.lost }
   // An adoption that the node has not taken into its log yet.
-  const adopted = inChain === state ? (readOrder(dataFolder)?.place ?? null) : null
+  const order = readOrder(dataFolder)
+  const isOwn = order?.chain === undefined ? inChain === state : isForChain(order, chain ?? state.chain)
+  const adopted = isOwn ? (order?.place ?? null) : null
   const places = [last, adopted, said].filter((place) => place !== null)
   if (said === null) {
     const elsewhere = `run this command on the host of ${master ?? 'the last master'}. If that is lost, ${SAY_IT}`

@@ -13,7 +13,7 @@ import { ValidatorKeys } from './validator-keys.ts'
 
 /** SG6: CometBFT follows no blocks while it waits for a signature. Shorter than the time after which it counts as hung. */
 const SIGN_MS_MAX = 15_000
-const FORK_LOOK_MS = 1_000
+const ORDER_LOOK_MS = 1_000
 
 export function open(config: CometbftConfig, node: Node, { changed, othersHeight }: EngineContext): ChainEngine {
   const { state, enqueue, metrics, log } = node
@@ -25,6 +25,7 @@ export function open(config: CometbftConfig, node: Node, { changed, othersHeight
     requests,
     committed: () => node.driver.committed,
     home: config.home,
+    awaitsAdoption: config.awaitsAdoption === true,
     dataFolder,
     behind: () => engine.behind(),
     chain: () => engine.signed(),
@@ -32,7 +33,7 @@ export function open(config: CometbftConfig, node: Node, { changed, othersHeight
     now: node.clock.now,
     log,
   })
-  node.job({ everyMs: FORK_LOOK_MS }, () => signer.forgetDoneFork())
+  node.job({ everyMs: ORDER_LOOK_MS }, () => signer.forgetDoneOrders())
   const refusal = new LastingRefusal(node.clock.now)
   const engine: CometbftEngine = new CometbftEngine({
     config,
@@ -68,12 +69,14 @@ export function open(config: CometbftConfig, node: Node, { changed, othersHeight
         .then((there) => there && engine.start())
         .catch(node.fail)
     },
-    behind: () => engine.behind() ?? keys.lack(),
+    behind: () => engine.behind() ?? keys.shares.lack,
     chain: () => engine.chain(),
+    isConfirmed: () => signer.isConfirmed(),
     missedBlocks: () => engine.missedBlocks(),
     promote() {
       signer.mastershipBegan()
       refusal.forget()
+      keys.shares.forgetFailures()
       engine.promote()
     },
     demote() {

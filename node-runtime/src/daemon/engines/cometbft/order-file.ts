@@ -2,7 +2,7 @@
 
 import { existsSync, rmSync } from 'node:fs'
 import { join } from 'node:path'
-import type { SignedUpTo } from '@baton/shared/core/mastership/signer/sign-gate'
+import type { SignedUpTo } from '@baton/shared/core/mastership/signer/sign-orders'
 import { SIGN_STEPS, type SignPlace } from '@baton/shared/formats/log/sign-state'
 import { z } from 'zod'
 import { readText } from '../../../platform/text/read-text.ts'
@@ -13,10 +13,18 @@ const schema = z.object({
   format: z.literal('baton-signed-up-to/1'),
   place: z.object({ height: z.int().min(0), round: z.int().min(0), step: z.enum(SIGN_STEPS) }).nullable(),
   at: z.int().min(0),
+  chain: z.string().optional(),
 })
 
-export function writeOrder(dataFolder: string, place: SignPlace | null, at = Date.now()): void {
-  replaceFile(fileIn(dataFolder), `${JSON.stringify({ format: 'baton-signed-up-to/1', place, at })}\n`)
+/** @param chain null if it is not known */
+export function writeOrder(
+  dataFolder: string,
+  place: SignPlace | null,
+  chain: string | null = null,
+  at = Date.now(),
+): void {
+  const order = { format: 'baton-signed-up-to/1', place, at, ...(chain !== null && { chain }) }
+  replaceFile(fileIn(dataFolder), `${JSON.stringify(order)}\n`)
   giveToOwnerOfFolder(fileIn(dataFolder))
 }
 
@@ -24,10 +32,6 @@ export function writeOrder(dataFolder: string, place: SignPlace | null, at = Dat
 export function readOrder(dataFolder: string): SignedUpTo | null {
   const file = fileIn(dataFolder)
   return existsSync(file) ? schema.parse(JSON.parse(readText(file))) : null
-}
-
-export function hasOrder(dataFolder: string): boolean {
-  return existsSync(fileIn(dataFolder))
 }
 
 export function deleteOrder(dataFolder: string): void {

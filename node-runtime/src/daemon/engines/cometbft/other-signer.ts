@@ -12,6 +12,7 @@ import type { CometbftConfig } from './kind.ts'
 import { refusal } from './refusal.ts'
 import { roundTimeIn } from './round-time.ts'
 import { whenInStep } from './running-validator.ts'
+import { chainSignedIn } from './sign-bytes.ts'
 
 const LOOK_MS = 100
 /** The commit of the last block may still lack a vote, so one block does not show that a signer is off. */
@@ -28,8 +29,11 @@ export function ownAddress({ node, dataFolder, engine }: NodeConfig & { readonly
 }
 
 /** The highest place in these files: each cosigner of Horcrux has two. @throws BatonError BAD_REQUEST, CONFIG_INVALID */
-export function signedInFiles(files: readonly string[]): SignPlace {
-  const last = files.map(placeIn).toSorted(comparePlaces).at(-1)!
+export function signedInFiles(files: readonly string[], chain: string | null = null): SignPlace {
+  const last = files
+    .map((file) => placeIn(file, chain))
+    .toSorted(comparePlaces)
+    .at(-1)!
   if (last.height > 0) return last
   throw refusal(`${files.join(', ')}: the sign state names no vote`, 'name the file that the old signer has written')
 }
@@ -38,8 +42,11 @@ export function signedInFiles(files: readonly string[]): SignPlace {
  * CometBFT and Horcrux count the steps from 1, and store the signed bytes. tmkms counts from 0. A file without the bytes is read as that of tmkms, which
  * errs to the later step.
  */
-function placeIn(file: string): SignPlace {
+function placeIn(file: string, chain: string | null): SignPlace {
   const { height, round, step, signbytes } = stateIn(file)
+  const signedIn = signbytes ? chainSignedIn(Buffer.from(signbytes, 'hex')) : null
+  if (chain !== null && signedIn !== null && signedIn !== chain)
+    throw refusal(`${file} has a vote in the chain ${signedIn}`, `name the sign state for ${chain}`)
   return { height, round, step: SIGN_STEPS[signbytes ? step - 1 : step] ?? 'precommit' }
 }
 

@@ -26,8 +26,8 @@ export interface SignerPorts {
   readonly ask: (request: SignRequest, logging?: () => void) => Promise<SignAnswer>
   /** Why the cluster is not even asked; null when it is. */
   readonly screen?: (ask: SignAsk) => Promise<string | null> | null
-  /** Told after each request to sign. */
-  readonly asked: (request: SignRequest, answer: SignAnswer, ms: number) => void
+  /** Told after each request to sign. `isLogged`: the log has taken it, even if the holders of shares have not signed. */
+  readonly asked: (request: SignRequest, answer: SignAnswer, ms: number, isLogged: boolean) => void
 }
 
 export function cometbftSigner({
@@ -55,7 +55,7 @@ export function cometbftSigner({
         const logged = why === null ? await ask(message.request, begin) : refusal(why)
         const signatures = logged.signs ? await finish(logged.date) : []
         const answer = typeof signatures === 'string' ? refusal(signatures) : logged
-        asked(message.request, answer, performance.now() - begun)
+        asked(message.request, answer, performance.now() - begun, logged.signs)
         return answer.signs ? message.signed(signatures as Uint8Array[], answer.date) : message.refused(whyNot(answer))
       }
     }

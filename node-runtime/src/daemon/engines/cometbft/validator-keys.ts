@@ -31,6 +31,7 @@ export class ValidatorKeys {
       whole: this.#file,
       passphraseFile: config.passphraseFile,
       changed,
+      retired: () => this.#forgetDeletedKey(),
       publicKey: () => (this.#file.exists() ? publicKeyIn(this.#file) : null),
       chain() {
         if (configured === undefined) configured = config.remote?.chain ?? chainOf(homeAt(config.home))
@@ -50,11 +51,6 @@ export class ValidatorKeys {
     })
   }
 
-  /** Why this node could not sign as master; null when it could. */
-  lack(): string | null {
-    return this.shares.isLeftBehind ? 'it has no share of the split that the other holders have' : null
-  }
-
   /** Call it when `whole.there()` has resolved. @throws BatonError CONFIG_INVALID */
   validator(): Validator {
     const publicKey = (this.#wholeKey()?.publicKey ?? this.shares.publicKey)!
@@ -62,7 +58,7 @@ export class ValidatorKeys {
   }
 
   readonly signing: SignerPorts['signing'] = (ask, bytes) => {
-    if (this.#key !== null && this.shares.publicKey !== null && !this.#file.exists()) this.#key = null
+    this.#forgetDeletedKey()
     if (this.#key !== null) return signWithKey(this.#key)(ask, bytes)
     const collect = (date: Uint8Array) => this.shares.sign(engineAskOf(bytes, date))
     let early: ReturnType<typeof collect> | null = null
@@ -78,6 +74,10 @@ export class ValidatorKeys {
   async stop(): Promise<void> {
     this.whole.stop()
     await this.shares.stop()
+  }
+
+  #forgetDeletedKey(): void {
+    if (this.#key !== null && this.shares.publicKey !== null && !this.#file.exists()) this.#key = null
   }
 
   #wholeKey(): ValidatorKey | null {

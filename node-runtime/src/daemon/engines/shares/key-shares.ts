@@ -18,8 +18,10 @@ import { deleteShare, openShare, type StoredShare, sharePaths, sharesFolder } fr
 export interface KeySharesPorts extends Pick<SharePorts, 'read' | 'decided'> {
   readonly whole: Pick<KeyFile, 'exists' | 'path'>
   readonly passphraseFile: string | null
-  /** `isLeftBehind` may have another answer. */
+  /** `lack` has another answer. */
   readonly changed: () => void
+  /** SH5: the file with the whole key is deleted. */
+  readonly retired: () => void
   /** Of the whole key, if its file can be read. */
   readonly publicKey: () => Uint8Array | null
   /** The id of the chain for which the node's engine is set up. */
@@ -39,7 +41,7 @@ export class KeyShares {
   #stored: readonly StoredShare[] = []
   /** Files that cannot be used. Each is tried again when it, or its owner, has changed. */
   readonly #unusable = new Map<string, { readonly why: string; readonly changedAt: number | undefined }>()
-  #isLeftBehind = false
+  #lack: string | null = null
   readonly #blamed = new Map<NodeId, { readonly why: string; readonly at: number }>()
   /** The last requests of this master that got no signature. */
   #failures: { readonly why: string; readonly count: number } | null = null
@@ -55,9 +57,9 @@ export class KeyShares {
       look.wake(0)
       this.#holder.tell()
       this.#retire()
-      const isLeftBehind = !ports.whole.exists() && this.#holder.collector.isLeftBehind()
-      if (isLeftBehind === this.#isLeftBehind) return
-      this.#isLeftBehind = isLeftBehind
+      const lack = this.#findLack()
+      if (lack === this.#lack) return
+      this.#lack = lack
       ports.changed()
     })
     node.on('linkOpened', (peer) => this.#holder?.linkOpened(peer.node))
@@ -72,14 +74,18 @@ export class KeyShares {
     return this.#stored[0]?.publicKey ?? null
   }
 
-  /** SH4: this node has no share that enough other holders have too. */
-  get isLeftBehind(): boolean {
-    return this.#isLeftBehind
+  /** SH4: why this node could not sign as master with its shares; null when it could. */
+  get lack(): string | null {
+    return this.#lack
   }
 
   /** Why this master gets no signatures. Holders rightly refuse the rest of a height after a switch. */
   get failure(): string | null {
     return this.#failures !== null && this.#failures.count >= FAILURES_TOLD ? this.#failures.why : null
+  }
+
+  forgetFailures(): void {
+    this.#failures = null
   }
 
   async sign(ask: EngineAsk): Promise<Collected> {
@@ -100,6 +106,13 @@ export class KeyShares {
 
   stop(): Promise<void> {
     return this.#disk.close()
+  }
+
+  #findLack(): string | null {
+    if (this.#ports.whole.exists()) return null
+    if (this.#stored.length === 0)
+      return `its share is missing in ${sharesFolder(this.#node.config.dataFolder)}: renew the shares (baton cometbft split)`
+    return this.#holder!.collector.isLeftBehind() ? 'it has no share of the split that the other holders have' : null
   }
 
   #load(): void {
@@ -167,6 +180,7 @@ export class KeyShares {
     this.#stored = [newest]
     if (!whole.exists() || !this.#mayDeleteWholeKey()) return
     rmSync(whole.path)
+    this.#ports.retired()
     log.info({ event: 'engine-key-deleted' }, 'every holder has its share, so the whole key is deleted')
   }
 

@@ -5,10 +5,9 @@
 
 import type { Fork, SignPlace, SignRequest, SignState } from '../../../formats/log/sign-state.ts'
 import { afterFork } from './sign-chains.ts'
+import { isForChain, isFresh, type SignedUpTo } from './sign-orders.ts'
 import { comparePlaces, isOnlyNamed } from './sign-rules.ts'
 
-/** "No other signer runs any more" holds only for this time: another signer may be started later. */
-export const FENCED_FOR_MS = 15 * 60_000
 /** No round is higher. */
 export const LAST_ROUND = 2 ** 31 - 1
 /** A validator signs at most one height above its chain. A place further above the engine's request is a mistake, or of another chain. */
@@ -18,14 +17,6 @@ export const HEIGHTS_AHEAD = 10
 export type SignAnswer =
   | { readonly signs: true; readonly date: Uint8Array }
   | { readonly signs: false; readonly why: string; readonly last: SignPlace | null }
-
-/** What an operator says about the validator. */
-export interface SignedUpTo {
-  /** What it has signed at most. Null: no other signer runs any more, so that is at most the height that the chain works on. */
-  readonly place: SignPlace | null
-  /** When the operator said it, in Unix ms. */
-  readonly at: number
-}
 
 /** What the engine's chain shows of a validator. */
 export interface SignedChain {
@@ -42,6 +33,7 @@ export type SignObjection =
   /** The log has not recorded the place from an operator's order, or from the earlier signer's file. */
   | { readonly kind: 'not-recorded'; readonly why: string }
   | { readonly kind: 'log-lost' }
+  | { readonly kind: 'not-adopted' }
   /** SG9: the log is lost, and the cluster waits for its nodes, or for this block of the chain. */
   | { readonly kind: 'abstains'; readonly until: number | null }
   /** SG11: the engine runs another chain than the one that the cluster signs for. */
@@ -54,6 +46,8 @@ export type SignObjection =
 
 /** What the gate reads of its node. Each may have changed after a task. */
 export interface SignerView {
+  /** The validator has another signer until an order says otherwise, even if the chain shows no vote of it. */
+  readonly awaitsAdoption?: boolean
   readonly signState: () => SignState
   /** This node is the standby of a dead master. */
   readonly isTakingOver: () => boolean
@@ -188,6 +182,8 @@ export function describeObjection(objection: SignObjection): string {
       return objection.why
     case 'log-lost':
       return `the cluster has lost the log of what it signed: ${REMEDY}`
+    case 'not-adopted':
+      return `the cluster has not taken over from the old signer: run baton cometbft adopt, or ${REMEDY}`
     case 'abstains': {
       const end = objection.until === null ? 'all nodes but one follow this master' : `block ${objection.until}`
       return `a lost master may have signed more than the log has, so the cluster abstains until ${end}. If the chain has stalled: ${REMEDY} --signed-up-to HEIGHT/ROUND`
@@ -226,18 +222,17 @@ function* findObjection(view: SignerView, fence: Fence, request: SignRequest): S
   const { last, lost, former } = state
   if (isFarAbove(last, request)) return { kind: 'log-ahead', state, request }
   if (lost) return yield* outwait(view, fence)
+  const isEmpty = last === null && former === undefined
+  const isWaiting = isEmpty && view.awaitsAdoption === true
   // After a fork, the file can only be of an earlier chain: its folder has had no key since.
-  const inFile = last === null && former === undefined ? view.signedInFile() : null
+  const inFile = isEmpty && !isWaiting ? view.signedInFile() : null
   if (isFarAbove(inFile, request)) return { kind: 'named-ahead', height: inFile!.height, request }
   const unrecorded = inFile === null ? null : yield* record(inFile)
   if (unrecorded !== null) return unrecorded
   const { signed } = yield* readChain()
   if (signed > lastHeight(view))
-    return {
-      kind: 'signed-elsewhere',
-      height: signed,
-      isFirst: last === null && inFile === null && former === undefined,
-    }
+    return { kind: 'signed-elsewhere', height: signed, isFirst: isEmpty && inFile === null }
+  if (isWaiting) return { kind: 'not-adopted' }
   const chain = chainToName(view, request)
   return chain === null ? null : yield* recorded({ kind: 'fork', fork: { from: chain, to: chain } })
 }
@@ -304,15 +299,15 @@ function* outwait(view: SignerView, fence: Fence): SignWork<SignObjection | null
 
 function* applyOrder(view: SignerView, request: SignRequest): SignWork<SignObjection | null> {
   const order = view.order()
-  if (order === null) return null
-  const isFresh = Math.abs(view.wallClock() - order.at) <= FENCED_FOR_MS
+  if (order === null || !isForChain(order, request.chain)) return null
+  const isNew = isFresh(order, view.wallClock())
   const state = view.signState()
   const { last, lost } = state
   // An old order says nothing of what the cluster has signed since, so it must not end a later loss of the log.
-  if (isFresh || (order.place !== null && !(lost && last !== null))) {
+  if (isNew || (order.place !== null && !(lost && last !== null))) {
     if (isFarAbove(order.place, request)) return { kind: 'named-ahead', height: order.place!.height, request }
     const place = order.place ?? (yield* presentPlace(request))
-    const corrects = isFresh && mayBeMistyped(state) && isFarAbove(last, request)
+    const corrects = isNew && mayBeMistyped(state) && isFarAbove(last, request)
     // A node that is killed before it deletes the order finds it again when the cluster has signed more.
     const isOld = !lost && !corrects && last !== null && comparePlaces(place, last) <= 0
     const unrecorded = isOld ? null : yield* record(place, corrects)

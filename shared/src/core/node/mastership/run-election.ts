@@ -66,8 +66,11 @@ export function tellLogStatus(step: CurrentStep): void {
   if (differs(log, step.state.election.log)) runElection(step, { kind: 'logStatus', log })
 }
 
-export function noteEngine(step: CurrentStep, { ready, goesOn }: Extract<NodeInput, { kind: 'engine' }>): void {
-  const mastership = { engineReady: ready, chainGoesOn: goesOn === true }
+export function noteEngine(
+  step: CurrentStep,
+  { ready, goesOn, isConfirmed }: Extract<NodeInput, { kind: 'engine' }>,
+): void {
+  const mastership = { engineReady: ready, chainGoesOn: goesOn === true, isConfirmed: isConfirmed === true }
   step.state = { ...step.state, mastership }
 }
 

@@ -4,4 +4,6 @@ export interface MastershipState {
   readonly engineReady: boolean
   /** SG9: the chain of that engine goes on without the votes of this cluster. */
   readonly chainGoesOn?: boolean
+  /** SG9: an operator has said on this host that no other signer runs. */
+  readonly isConfirmed?: boolean
 }

@@ -104,8 +104,8 @@ function measureAbility(state: NodeState, now: Instant): Ability {
     return 'no'
   // RG5: an open link does not show that the second node gets entries.
   const { followers, barrier } = guard.role
-  const hasSecond = [...followers.values()].some(({ acked }) => acked.index >= barrier)
-  if (guard.policy.durability === 'required' && !hasSecond) return 'no'
+  const holds = ({ acked }: { readonly acked: { readonly index: number } }) => acked.index >= barrier
+  if (guard.policy.durability === 'required' && ![...followers.values()].some(holds)) return 'no'
   const { answeredAt, wasStalled } = election.authority
   const isBacked = !wasStalled && answeredAt !== null && now - answeredAt < election.config.suspectAfterMs
   // A link can fail in one direction.

@@ -9,6 +9,7 @@ import { reachesQuorum } from '../peers/masters.ts'
 import { policyIn } from '../policies.ts'
 import { decidedElsewhere } from '../results/results.ts'
 import { type NodeState, tipHeight } from '../state.ts'
+import { membersNow } from '../voters.ts'
 import { bindingActs, isLogged, logsRead } from './binding-acts.ts'
 import { neverSignsAlone } from './fence.ts'
 import type { Recovery } from './types.ts'
@@ -78,10 +79,10 @@ function witnessedLog(state: NodeState, now: Instant): TransferMark | null {
   return lacksNone ? heldLog(state) : null
 }
 
-/** Whether the cluster may end a recovery with some logs missing. A signer that cannot fence (SG9) has an operator at hand anyway. */
+/** Whether the cluster may end a recovery with some logs missing. A signer that cannot fence (SG9) leaves that to its operator, unless no other member has its votes. */
 export function mayFallBack(state: NodeState): boolean {
   const { config } = state
-  if (config.signs === true && !neverSignsAlone(state)) return false
+  if (config.signs === true && !neverSignsAlone(state) && membersNow(state).length > 1) return false
   return policyIn(config, config.election.cluster)?.recovery === 'automatic'
 }
 

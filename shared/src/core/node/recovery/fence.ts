@@ -1,8 +1,7 @@
 /** SG9: a signer that never signs alone can be fenced by all its nodes but one, so it needs no operator after a loss. */
 
 import type { NodeId } from '../../../base/ids.ts'
-import { heardOf } from '../../mastership/election/known.ts'
-import type { NodeState } from '../state.ts'
+import { knownNodes, type NodeState } from '../state.ts'
 
 /** RG5: each signature needs the disk of a second node. */
 export function neverSignsAlone({ config, guard }: NodeState): boolean {
@@ -10,11 +9,12 @@ export function neverSignsAlone({ config, guard }: NodeState): boolean {
 }
 
 /**
- * Whether a recovery would let the validator vote again with no operator. While its chain stands it would not, and the cluster had better wait for the
- * missing log.
+ * Whether a recovery would let the validator vote again: an operator has fenced the lost hosts, or this node can. While the chain stands it cannot, and
+ * the cluster had better wait for the missing log.
  */
 export function couldFence(state: NodeState): boolean {
   const isLinked = (node: NodeId) => state.peers.links.has(node)
+  if (state.mastership.isConfirmed === true) return true
   return neverSignsAlone(state) && state.mastership.chainGoesOn === true && isAllButOne(state, isLinked)
 }
 
@@ -24,6 +24,6 @@ export function hasFenced(state: NodeState): boolean {
   return role.kind === 'leading' && isAllButOne(state, (node) => role.followers.has(node))
 }
 
-function isAllButOne({ restart, election }: NodeState, counts: (node: NodeId) => boolean): boolean {
-  return new Set([...restart.nodes, ...heardOf(election)].filter((node) => !counts(node))).size <= 1
+function isAllButOne(state: NodeState, counts: (node: NodeId) => boolean): boolean {
+  return new Set(knownNodes(state).filter((node) => !counts(node))).size <= 1
 }

@@ -2,9 +2,8 @@
 
 import { compareTokens, type NodeId } from '../../../base/ids.ts'
 import type { RequiredSet } from '../../../formats/log/types.ts'
-import { heardOf } from '../../mastership/election/known.ts'
 import { type CurrentStep, setRestart } from '../current-step.ts'
-import type { CoreNodeConfig, NodeState } from '../state.ts'
+import { type CoreNodeConfig, knownNodes, type NodeState } from '../state.ts'
 import type { StoredNode } from '../store.ts'
 
 /**
@@ -37,11 +36,6 @@ export function keepNodes(step: CurrentStep): void {
 export function storeNodes(step: CurrentStep, nodes = step.state.restart.nodes): void {
   setRestart(step, { nodes })
   step.write.push({ kind: 'nodes', nodes })
-}
-
-/** An old disk lacks the nodes that have joined since, but they or their peers say so. */
-function knownNodes({ restart, election }: NodeState): readonly NodeId[] {
-  return [...restart.nodes, ...heardOf(election)]
 }
 
 /** The required set of a master that resumes by its disk. It contains the sync set, unless all that were asked have forgotten a node. */

@@ -12,7 +12,7 @@ import { permissionsInForce } from './permissions.ts'
 export interface Claimant {
   readonly node: NodeId
   readonly whole: boolean
-  /** SG9: all nodes but one are with it. Then no master can act, and other clusters need not say so. */
+  /** SG9: all nodes but one are with it, or an operator has fenced the others. Then no master can act, and other clusters need not say so. */
   readonly fences?: boolean
 }
 
@@ -23,6 +23,17 @@ export function recoveryRefusal(
   context: RegistryContext,
   claimant: Claimant | null = null,
 ): Refusal | null {
+  const own = ownRefusal(registry, hearing, context, claimant)
+  return own ?? (claimant?.fences === true ? null : foreignRefusal(registry, hearing, context.now))
+}
+
+/** The conditions of a recovery that do not depend on other clusters. */
+export function ownRefusal(
+  registry: FoundedRegistry,
+  hearing: Hearing,
+  context: RegistryContext,
+  claimant: Claimant | null,
+): Refusal | null {
   const { recoverAfterMs } = registry.policy
   if (registry.policy.recovery === 'operator' && permissionsInForce(registry, hearing, context).fenced === null) {
     return notYet('an operator must first confirm that the hosts of the previous master are fenced')
@@ -31,8 +42,7 @@ export function recoveryRefusal(
   if (ageMs < recoverAfterMs) {
     return notYet(`the authority started ${Math.round(ageMs)} ms ago`, recoverAfterMs - ageMs)
   }
-  if (claimant?.fences === true) return lifeRefusal(registry, hearing, context, claimant)
-  return lifeRefusal(registry, hearing, context, claimant) ?? foreignRefusal(registry, hearing, context.now)
+  return lifeRefusal(registry, hearing, context, claimant)
 }
 
 /**

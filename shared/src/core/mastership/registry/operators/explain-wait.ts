@@ -9,7 +9,7 @@ export interface WaitWords {
 }
 
 const ARBITER = 'bring the arbiter back (if its registry is frozen, end the freeze)'
-const SIGNER = 'baton cometbft confirm-fenced --config baton.toml'
+export const CONFIRM_SIGNER = 'baton cometbft confirm-fenced --config baton.toml'
 
 /** Whether the cluster does not vote because its master waits for this. */
 export function holdsVote({ kind, on }: Wait): boolean {
@@ -29,7 +29,10 @@ export function explainWait(wait: Wait, who: string, cluster: string): WaitWords
     }
     case 'master': {
       const what = `${restarted}, and cannot take over cleanly until it has the whole log of its master ${on}.`
-      return { what, ends: wait.away.length === 0 ? [`It gets that log while ${on} leads.`] : without(wait, cluster) }
+      return {
+        what,
+        ends: wait.away.length === 0 ? [`It gets that log while ${on} leads.`] : without(wait, who, cluster),
+      }
     }
     case 'grant': {
       const ends = wait.arbiter ? 'If this lasts, its log shows why its claim is refused.' : null
@@ -37,7 +40,7 @@ export function explainWait(wait: Wait, who: string, cluster: string): WaitWords
     }
     case 'logs':
       if (on === '') return { what: `${silent}: it executes the blocks of its log.`, ends: [] }
-      return { what: `${silent}: it waits for the log of ${on}.`, ends: without(wait, cluster) }
+      return { what: `${silent}: it waits for the log of ${on}.`, ends: without(wait, who, cluster) }
     case 'answers':
       return {
         what: `${silent}: more than two thirds of the clusters must say which of its votes they have seen.`,
@@ -78,19 +81,18 @@ function linked({ on, away }: Wait): readonly string[] {
 }
 
 /** RG2: how the cluster goes on if the awaited nodes stay away. */
-function without(wait: Wait, cluster: string): readonly string[] {
+function without(wait: Wait, who: string, cluster: string): readonly string[] {
   const start = wait.away.length === 0 ? [] : [`Start ${wait.away.join(', ')}: then nothing is lost.`]
   if (!wait.arbiter) return [...linked(wait), startOr(wait, ARBITER)]
   if (wait.recovery === 'automatic') {
     return [...linked(wait), ...start, 'Otherwise the cluster goes on by itself, if need be by a recovery.']
   }
-  const commands = [
-    `baton recovery confirm-fenced ${cluster}`,
-    `then, if the recovery does not end, baton recovery end ${cluster}`,
-    ...(wait.recovery === 'signer' ? [`then, on the master, ${SIGNER}`] : []),
-  ]
+  const commands =
+    wait.recovery === 'signer'
+      ? `run this on the host of ${who}: ${CONFIRM_SIGNER}`
+      : `run: baton recovery confirm-fenced ${cluster}; then, if the recovery does not end, baton recovery end ${cluster}`
   const off = `To go on without ${wait.on.join(', ')}, make sure that no process runs there any more`
-  return [...linked(wait), ...start, `${off}, and run: ${commands.join('; ')}`]
+  return [...linked(wait), ...start, `${off}, and ${commands}`]
 }
 
 function recoveryEnds(wait: Wait, cluster: string): readonly string[] {
@@ -109,7 +111,6 @@ function recoveryEnds(wait: Wait, cluster: string): readonly string[] {
   const stalled = isNeeded
     ? 'The chain needs this vote. As a last resort'
     : 'If the chain has stalled, start the clusters that are down. If that is impossible'
-  const signer = wait.recovery === 'signer' ? `; then, on the master, ${SIGNER}` : ''
   const off = `switch off every old host and disk of ${cluster} that could still vote`
-  return [...soon, `${stalled}, ${off}, and run: baton recovery end ${cluster}${signer}`]
+  return [...soon, `${stalled}, ${off}, and run: baton recovery end ${cluster}`]
 }

@@ -8,12 +8,11 @@ import { whyFrozen } from '../eligibility/freeze.ts'
 import { masterLastHeard } from '../eligibility/hearing.ts'
 import { pauseAt } from '../eligibility/pause.ts'
 import { permissionsInForce } from '../eligibility/permissions.ts'
-import { recoveryRefusal } from '../eligibility/recovery.ts'
 import { heirOf } from '../grants/switchover.ts'
 import type { RegistryContext } from '../messages.ts'
 import { freshReport } from '../nodes/cut.ts'
 import { type Created, type FoundedRegistry, type Hearing, type RegistryState, tokenOf } from '../types.ts'
-import { lostLogLines, waitLines } from './explain-recovery.ts'
+import { type ExplainContext, lostLogLines, recoveryLine, waitLines } from './explain-recovery.ts'
 import { holdsVote } from './explain-wait.ts'
 import { heardInSessionAt, reportedWait, silentAfterMs, standbyLastHeard } from './presence.ts'
 
@@ -47,7 +46,7 @@ type EngineObstacle = (node: NodeId) => string | null
 
 export function explain(
   { registry, hearing }: RegistryState,
-  context: RegistryContext,
+  context: ExplainContext,
   ofEngine: EngineObstacle = () => null,
 ): Explanation {
   const listenedMs = Math.round(context.now - hearing.startedAt)
@@ -262,7 +261,7 @@ function candidateLine(candidate: CandidateView): string {
 }
 
 /** Orders, bars, planned switchovers and other operations that still have an effect, and what ends each. */
-function activeOperations(registry: FoundedRegistry, hearing: Hearing, context: RegistryContext): readonly string[] {
+function activeOperations(registry: FoundedRegistry, hearing: Hearing, context: ExplainContext): readonly string[] {
   const { orders, quarantine, switchover, master, syncSet } = registry
   const { dataLoss, fenced } = permissionsInForce(registry, hearing, context)
   const lines = orders.map(
@@ -285,15 +284,13 @@ function activeOperations(registry: FoundedRegistry, hearing: Hearing, context: 
   if (dataLoss !== null) lines.push(`${dataLoss.by} has allowed ${dataLoss.node} to take over even if data is lost.`)
   if (fenced !== null) lines.push(`${fenced.by} has confirmed that the lost hosts of the sync set are fenced.`)
   if (syncSet.length === 1 && !logIsShort(hearing, master)) {
-    const missing = recoveryRefusal(registry, hearing, context)
-    const now = missing === null ? ' The cluster may be recovered now.' : ` Now ${missing.why}.`
     const isLost = absenceOf(registry, hearing, master, context.now) !== null
     const remedy =
       beyondCut(registry, hearing, context).length > 0
         ? 'The master adds a node again when the cut is mended.'
         : 'Start another node or mend its link, so that the master adds it to the sync set.'
     lines.push(
-      `${master} is alone in the sync set: if it is lost for good, another node can take over only by a recovery. ${remedy}${isLost ? now : ''}`,
+      `${master} is alone in the sync set: if it is lost for good, another node can take over only by a recovery. ${remedy}${isLost ? ` ${recoveryLine(registry, hearing, context)}` : ''}`,
     )
   }
   return lines
