@@ -1,5 +1,5 @@
 /** A chain begins anew under another id, and older clusters get their chain id. The chain needs the vote of the cluster, so each block proves it. */
-import { mkdirSync, readFileSync, renameSync, writeFileSync } from 'node:fs'
+import { copyFileSync, mkdirSync, readFileSync, renameSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { expect, onTestFinished, test } from 'vitest'
 import type { Health } from '../../../node-runtime/src/api/node-service.ts'
@@ -9,8 +9,9 @@ import { baton } from '../../support/e2e/command.ts'
 import { E2eNetwork } from '../../support/e2e/network.ts'
 import { operate } from '../../support/e2e/operator.ts'
 import { enginesReady } from '../../support/engines/ready.ts'
-import { LATER } from '../../support/released/folders.ts'
+import { giveShares } from '../../support/engines/three-hosts.ts'
 import { startReleasedNetwork } from '../../support/released/programs.ts'
+import { RELEASES } from '../../support/released/releases.ts'
 import { page, shellBlocksOf } from '../../tidy/markdown.ts'
 
 const SOON = { timeout: 90_000, interval: 500 }
@@ -51,7 +52,7 @@ function beginAnew(folder: string): void {
 }
 
 test(
-  '[SG11] after a fork to a lower height, status names the command, the validator votes, and release writes the new state',
+  '[SG11, SH2] after a fork to a lower height, status names the command, the validator votes with its shares, and release writes the new state',
   LONG,
   async () => {
     network = await E2eNetwork.start({
@@ -64,6 +65,9 @@ test(
     onTestFinished(() => network.stop())
     const names = network.nodes.map(({ files }) => files.node)
     await enginesReady(network)
+    const backup = join(network.files.folder, 'backup.key.json')
+    copyFileSync(join(chain.home(names[0]!).folder, 'config/priv_validator_key.json'), backup)
+    await giveShares(network, backup)
     await chain.reaches('v2', 30)
     const { name: before } = await network.master('c1')
     expect(await on(before, 'confirm-fenced', '--signed-up-to', '3000', '--yes')).toMatchObject({
@@ -106,13 +110,16 @@ test(
 
     await killAll()
     const last = (await stateAt(master)).signedUpTo
+    expect((await on(master, 'release', '--yes')).errors).toContain('backup')
+    copyFileSync(backup, join(network.node(master).files.folder, 'validator.key.json'))
     expect(await on(master, 'release', '--yes')).toMatchObject({ status: 0 })
     const written = JSON.parse(readFileSync(join(chain.home(master).folder, 'data/priv_validator_state.json'), 'utf8'))
     expect(written.height).toBe(String(last.height))
   },
 )
 
-test.each(LATER)(
+// The first release has no engines.
+test.each(RELEASES.slice(1))(
   '[SG11, PV2] a cluster of $version is upgraded while it votes, and its state gets the chain id with the last node',
   LONG,
   async (release) => {

@@ -30,13 +30,8 @@ export async function threeHosts(blockMs: number, preset: 'lan' | 'metro') {
       for (const name of PLAIN) chain.start(name)
     },
   })
-  const { nodes, folder } = network.files
+  const { nodes } = network.files
   const keyFile = join(chain.home(nodes[0]!.node).folder, 'config/priv_validator_key.json')
-  const run = async (...words: string[]) => {
-    const { status, output, errors } = await baton('cometbft', ...words, '--json')
-    if (status !== 0) throw new Error(`${words[0]} ended with ${status}: ${errors}${output}`)
-    return JSON.parse(output)
-  }
   return {
     network,
     chain,
@@ -52,14 +47,21 @@ export async function threeHosts(blockMs: number, preset: 'lan' | 'metro') {
       await network.node(name).kill()
       killEngine(network.node(name).files.dataFolder)
     },
-    /** By the steps of docs/shares.md. Resolves when no node has anything older. */
-    async giveShares(): Promise<void> {
-      const names = nodes.map(({ node }) => node).join(',')
-      const { files } = await run('split', keyFile, '--nodes', names, '--out', join(folder, `shares-${Date.now()}`))
-      for (const [at, { configFile }] of nodes.entries()) await run('add-share', files[at], '--config', configFile)
-      const isDone = (node: (typeof nodes)[number]) =>
-        sharePaths(node.dataFolder).length === 1 && !existsSync(join(node.folder, 'validator.key.json'))
-      await waitFor('only the new shares', BOUND_MS, () => nodes.every(isDone))
-    },
+    giveShares: () => giveShares(network, keyFile),
   }
+}
+
+/** By the steps of docs/shares.md. Resolves when no node has anything older. */
+export async function giveShares({ files: { nodes, folder } }: E2eNetwork, keyFile: string): Promise<void> {
+  const run = async (...words: string[]) => {
+    const { status, output, errors } = await baton('cometbft', ...words, '--json')
+    if (status !== 0) throw new Error(`${words[0]} ended with ${status}: ${errors}${output}`)
+    return JSON.parse(output)
+  }
+  const names = nodes.map(({ node }) => node).join(',')
+  const { files } = await run('split', keyFile, '--nodes', names, '--out', join(folder, `shares-${Date.now()}`))
+  for (const [at, { configFile }] of nodes.entries()) await run('add-share', files[at], '--config', configFile)
+  const isDone = (node: (typeof nodes)[number]) =>
+    sharePaths(node.dataFolder).length === 1 && !existsSync(join(node.folder, 'validator.key.json'))
+  await waitFor('only the new shares', BOUND_MS, () => nodes.every(isDone))
 }

@@ -146,6 +146,11 @@ export async function release(options: CometbftOptions): Promise<void> {
   // Refuses a folder in which the engine cannot have run.
   rpcOf(engine)
   const home = homeAt(engine.home)
+  if (!existsSync(engine.keyFile) && sharePaths(config.dataFolder).length > 0)
+    throw refusal(
+      'this node has only a share of the key',
+      `copy the key from your backup to ${engine.keyFile}, with mode 0600`,
+    )
   const said = placeOf(signedUpTo)
   const chain = configuredChain(engine)
   const before = lastSigned(config, said, chain)

@@ -74,7 +74,7 @@ export function chainSignedIn(bytes: Uint8Array): string | null {
   try {
     const frame = firstFrame(bytes, bytes.length)
     const signed = frame && new Message(frame.message)
-    return signed?.text(signed.integer(1) === PROPOSAL_TYPE ? 7 : 6) ?? null
+    return signed?.text(signed.integer(1) === PROPOSAL_TYPE ? 7 : 6) || null
   } catch {
     return null
   }
