@@ -1,6 +1,6 @@
 /**
  * Builds the published package in `node-runtime/dist`: the command, each library entry with its types, the
- * authentication node, the console, the sample input and the licenses of the bundled packages. `npm pack -w node-runtime` runs it
+ * authentication node, the console, the native verifier, the sample input and the licenses of the bundled packages. `npm pack -w node-runtime` runs it
  * (prepack).
  */
 
@@ -18,7 +18,9 @@ import {
 import { basename, join, relative } from 'node:path'
 import { type BuildOptions, build, type Plugin } from 'esbuild'
 import { builtConsole } from '../src/api/console-files.ts'
+import { DALEK_FILE } from '../src/daemon/chain/verifier/libraries.ts'
 import { withConsole } from '../src/operator/control-plane/bundled-worker.ts'
+import { buildVerifier } from './build-verifier.ts'
 import { bundleTypes } from './bundle-types.ts'
 import { packageReadme } from './package-readme.ts'
 
@@ -92,9 +94,24 @@ async function bundlePackage(dist: string = join(PACKAGE, 'dist')): Promise<stri
   }
   writeFileSync(
     join(dist, 'THIRD-PARTY-LICENSES.txt'),
-    licences([...program, ...[worker, ...libraries].map(({ metafile }) => metafile!.inputs)]),
+    licences([...program, ...[worker, ...libraries].map(({ metafile }) => metafile!.inputs)]) + addVerifier(dist),
   )
   return dist
+}
+
+/** Puts the native verifier beside the bundled program, if cargo can build it, and says so. Returns the licenses of its crates. */
+export function addVerifier(folder: string): string {
+  const built = buildVerifier()
+  // The standard output of `npm pack` is the name of the package.
+  if (typeof built === 'string') {
+    console.error(
+      `baton: no curve25519-dalek, because ${built}. Nodes verify signatures with libsodium, which is slower.`,
+    )
+    return ''
+  }
+  copyFileSync(built.file, join(folder, DALEK_FILE))
+  console.error(`baton: built curve25519-dalek for ${process.platform} on ${process.arch}`)
+  return `\n${built.licences}`
 }
 
 /** Writes `main.js` and the files that a node loads beside it. Returns the sources of each. */

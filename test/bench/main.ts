@@ -20,12 +20,16 @@ import { parseArgs } from 'node:util'
 import { TIMING_PRESETS, type TimingPreset } from '@baton/shared/formats/genesis/genesis'
 import { measureMachine } from './machine.ts'
 import { FOREIGN, ON_EACH_DISK, ONCE } from './parts.ts'
+import { publishedProgram } from './program.ts'
 import { SATURATING } from './throughput.ts'
 
 const PARTS = { ...ON_EACH_DISK, ...ONCE, ...FOREIGN }
 
-const { values } = parseArgs({
+const {
+  values: { 'without-dalek': withoutDalek, ...values },
+} = parseArgs({
   options: {
+    'without-dalek': { type: 'boolean', default: false },
     runs: { type: 'string', default: '20' },
     only: { type: 'string', default: Object.keys({ ...ON_EACH_DISK, ...ONCE }).join(',') },
     'load-minutes': { type: 'string', default: '10' },
@@ -75,10 +79,10 @@ const rate = {
   load: { requests: count('requests'), keys: count('keys'), seconds: count('seconds') },
 }
 
-const machine = measureMachine()
+const machine = measureMachine(await publishedProgram(!withoutDalek))
 console.log(`${machine.cores} × ${machine.model}, ${machine.memoryMB} MB, Node ${machine.node}`)
 console.log(
-  `Ed25519 verify ${machine.verifyPerSecond}/s per core, fsync p50 ${machine.fsyncMs.p50} ms, p99 ${machine.fsyncMs.p99} ms`,
+  `${machine.verifier} verifies ${machine.verifyPerSecond} signatures of one key a second on a core, fsync p50 ${machine.fsyncMs.p50} ms, p99 ${machine.fsyncMs.p99} ms`,
 )
 
 const [loadMinutes, faultMinutes] = [Number(values['load-minutes']), Number(values['fault-minutes'])]

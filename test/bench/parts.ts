@@ -27,6 +27,7 @@ import { measureStages } from './stages.ts'
 import { measureStandby } from './standby.ts'
 import { measureSteady } from './steady.ts'
 import { type FullLoad, measureBundles, measureRate, measureThroughput } from './throughput.ts'
+import { measureVerifiers } from './verifier.ts'
 import { measureWithoutControlPlane } from './without-control-plane.ts'
 import { measureWork } from './work.ts'
 
@@ -121,6 +122,10 @@ export const FOREIGN: Readonly<Record<string, Part>> = {
     rows.cometbftFaultRows,
   ),
   'narrow-link': part(measureNarrowLinks, (all) => all.flatMap(rows.narrowLinkRows)),
+  verifier: part(
+    async () => measureVerifiers(),
+    (all) => all.map(rows.verifierRow),
+  ),
   'beside-cometbft': part(({ runs }) => measureBesideCometbft(runs), rows.besideCometbftRows),
   'beside-cometbft-16': part(({ runs }) => measureBesideManyCometbft(runs), rows.besideManyCometbftRows),
   'beside-etcd': part(({ runs }) => measureBesideEtcd(runs), rows.besideEtcdRows),

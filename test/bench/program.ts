@@ -1,17 +1,17 @@
 /** The command as it is published. From the sources a node needs about 25 MB more memory. */
 import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
-import { bundleCommand, bundleThreads, ROOT } from '../../node-runtime/scripts/bundle.ts'
+import { addVerifier, bundleCommand, bundleThreads, ROOT } from '../../node-runtime/scripts/bundle.ts'
 
 let bundled: Promise<string> | undefined
 
-/** @returns its path */
-export function publishedProgram(): Promise<string> {
-  bundled ??= bundle()
+/** @param withDalek only the first call decides @returns its path */
+export function publishedProgram(withDalek = true): Promise<string> {
+  bundled ??= bundle(withDalek)
   return bundled
 }
 
-async function bundle(): Promise<string> {
+async function bundle(withDalek: boolean): Promise<string> {
   // Below `node_modules`, so that it finds libsodium.
   const parent = join(ROOT, 'node_modules/.cache')
   mkdirSync(parent, { recursive: true })
@@ -20,5 +20,6 @@ async function bundle(): Promise<string> {
   writeFileSync(join(folder, 'package.json'), '{ "type": "module" }')
   const program = join(folder, 'main.js')
   await Promise.all([bundleCommand(program), bundleThreads(folder)])
+  if (withDalek) addVerifier(folder)
   return program
 }

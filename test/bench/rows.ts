@@ -27,6 +27,7 @@ import type { BlockRates, Span, StandbyFigures } from './standby.ts'
 import { median, round, summarize } from './statistics.ts'
 import type { SteadyFigures } from './steady.ts'
 import type { RateFigures, ThroughputFigures } from './throughput.ts'
+import type { VerifierFigures } from './verifier.ts'
 import type { WithoutControlPlaneFigures } from './without-control-plane.ts'
 import type { WorkFigures } from './work.ts'
 
@@ -54,7 +55,7 @@ export function killRows({ outageMs, detectMs, grantMs }: OutageFigures): Row[] 
 export function throughputRows({ perSecond, latencyMs }: ThroughputFigures, machine: Machine): Row[] {
   return [
     amount('signed 256 B transactions, 4 clusters × 2 nodes', perSecond, '/s'),
-    plain('this machine verifies, per core', `${machine.verifyPerSecond}/s`),
+    plain(`${machine.verifier} verifies, per core`, `${machine.verifyPerSecond}/s`),
     amount('latency at 100/s, median', latencyMs.p50, 'ms'),
     plain('latency at 100/s, p99', `${latencyMs.p99} ms`),
   ]
@@ -313,6 +314,7 @@ export function rateRows(what: string, runs: readonly RateFigures[]): Row[] {
   const [all, main] = [middle((run) => run.mainThreadUs + run.otherThreadsUs), middle((run) => run.mainThreadUs)]
   return [
     rateRow(what, ratesOf(runs)),
+    plain('… verifier', [...new Set(runs.flatMap((run) => run.verifiers))].join(', ')),
     plain('… processor time of a master for a transaction; of its main thread', `${all} µs; ${main} µs`),
     amount(
       '… written to its disk for a transaction',
@@ -421,5 +423,12 @@ export function workRow({ kind, actions, transactionMs, blockMs, trialMs }: Work
   return plain(
     `${kind} (${actions}): transaction, block, its trial`,
     `${transactionMs} ms, ${blockMs} ms, ${trialMs} ms`,
+  )
+}
+
+export function verifierRow({ load, dalekUs, sodiumUs }: VerifierFigures): Row {
+  return plain(
+    `${load}: curve25519-dalek; libsodium`,
+    `${dalekUs} µs; ${sodiumUs} µs: ${round(dalekUs / sodiumUs, 2)} times`,
   )
 }

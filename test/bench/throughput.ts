@@ -37,6 +37,8 @@ export interface RateFigures {
   readonly peakMB: number
   /** New masters under the load, also during the warm-up. */
   readonly switches: number
+  /** What the nodes say at the end. */
+  readonly verifiers: readonly string[]
   /** Time from one decision to the next. */
   readonly blockMs: { readonly p50: number; readonly p90: number }
 }
@@ -106,14 +108,16 @@ async function saturate(bench: BenchNetwork, sign: SignRequest, load: FullLoad):
   const needed = load.requests + (2 * warm.perSecond * load.seconds) / BATCH
   while (signed.length < needed) signed.push(await sign())
   const figures = await underLoad(bench, async () => signed.shift() ?? sign(), load)
-  return { ...figures, switches: bench.network.timeline.promotions(since).length }
+  const switches = bench.network.timeline.promotions(since).length
+  const statuses = [...(await bench.network.statuses()).values()]
+  return { ...figures, switches, verifiers: [...new Set(statuses.flatMap((status) => status?.verifier ?? []))] }
 }
 
 async function underLoad(
   { client, network }: BenchNetwork,
   next: SignRequest,
   { requests, seconds }: FullLoad,
-): Promise<Omit<RateFigures, 'switches'>> {
+): Promise<Omit<RateFigures, 'switches' | 'verifiers'>> {
   const { timeline } = network
   const clusters = new Set(network.nodes.map(({ files }) => files.cluster))
   const masters = await Promise.all([...clusters].map(async (cluster) => (await network.master(cluster)).node.pid!))

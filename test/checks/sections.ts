@@ -57,7 +57,14 @@ export const LANDING: readonly Section[] = [
   { name: 'test', minutesMax: 20, commands: ['npm test'] },
   { name: 'more-unit', minutesMax: 15, files: without(UNIT, filesOf(NPM_TEST)) },
   { name: 'more-worker', minutesMax: 10, files: without(WORKER, filesOf(NPM_TEST)) },
-  { name: 'more-e2e', minutesMax: 15, files: without(E2E, filesOf(NPM_TEST)) },
+  {
+    name: 'verifier',
+    minutesMax: 8,
+    needs: ['cargo'],
+    commands: ['node test/verifier/main.ts --seed 1 --cases 30000'],
+    files: long('verifier'),
+  },
+  { name: 'more-e2e', minutesMax: 15, needs: ['cargo'], files: without(E2E, filesOf(NPM_TEST)) },
   { name: 'shellcheck', minutesMax: 2, needs: ['shellcheck'], commands: [`shellcheck ${SCRIPTS.join(' ')}`] },
   { name: 'corpus', minutesMax: 10, commands: ['node test/sim/main.ts --first 1 --seeds 20'] },
   { name: 'traces', minutesMax: 5, files: files('model/*') },
@@ -84,6 +91,7 @@ export function fullParts(seed: number): readonly Section[] {
       ],
     },
     { name: 'fuzz', commands: [`node test/fuzz/main.ts --seed ${seed}`] },
+    { name: 'signatures', needs: ['cargo'], commands: [`node test/verifier/main.ts --seed ${seed} --cases 1000000`] },
     { name: 'model', commands: [`node test/model/main.ts --seed ${seed}`] },
     { name: 'console', needs: ['chromium'], files: without(files('console/*'), landing) },
     {

@@ -1,4 +1,4 @@
-/** Tests the published package: packed, installed without scripts and without a registry, and run from there. */
+/** Tests the published package: packed, installed without scripts and without a registry, and run from there. It needs cargo. */
 
 import { isAscii } from 'node:buffer'
 import { spawn } from 'node:child_process'
@@ -28,7 +28,7 @@ beforeAll(async () => {
 afterAll(() => rmSync(folder, { recursive: true, force: true }))
 
 describe('the package', () => {
-  it('[PKG1] contains only bundled JavaScript: no install scripts, and no dependency that must be there', () => {
+  it('[PKG1] contains bundled JavaScript and the native verifier: no install scripts, and no dependency that must be there', () => {
     const installed = join(folder, 'prefix/lib/node_modules/@baton/node')
     const packed = JSON.parse(readFileSync(join(installed, 'package.json'), 'utf8')) as Record<string, unknown>
     expect(packed).toMatchObject({ name: '@baton/node', engines: { node: '>=24' } })
@@ -53,7 +53,11 @@ describe('the package', () => {
       'main.js',
       'receivables.jsonl',
       'types',
+      'verifier.node',
     ])
+    expect(readFileSync(join(installed, 'dist/THIRD-PARTY-LICENSES.txt'), 'utf8')).toMatch(
+      /^==== curve25519-dalek.*\n\nCopyright/m,
+    )
   })
 
   it('contains every page and file that one of its pages links to', () => {
@@ -124,6 +128,7 @@ describe('the package', () => {
     try {
       const status = await untilAnswered(`http://127.0.0.1:${port + 1}/v1/status`, exited, () => output)
       expect(status).toMatchObject({ network: 'trade', cluster: 'c1', node: 'c1-n1', version: manifest.version })
+      expect(status).toMatchObject({ verifier: 'curve25519-dalek' })
       expect(await runProgram(join(folder, 'net/genesis.json'), `127.0.0.1:${port + 1}`)).toEqual({
         node: 'c1-n1',
         masters: [],

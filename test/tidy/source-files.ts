@@ -3,7 +3,7 @@ import { readdirSync, readFileSync } from 'node:fs'
 import { join, posix, relative, sep } from 'node:path'
 
 export const ROOT = join(import.meta.dirname, '..', '..')
-const GENERATED = new Set(['node_modules', 'dist', '.git', '.wrangler', 'coverage', 'bench-results', 'data'])
+const GENERATED = new Set(['node_modules', 'dist', '.git', '.wrangler', 'coverage', 'bench-results', 'data', 'target'])
 
 export interface SourceFile {
   /** Relative to the root, with forward slashes. */

@@ -249,6 +249,8 @@ export interface NodeStatus {
   /** The votes of each member. Missing in answers of older versions. */
   readonly lastDay?: AvailabilityTotals
   readonly mempool: number
+  /** The library that verifies signatures: `curve25519-dalek`, `libsodium` or `OpenSSL`. Missing in answers of older versions. */
+  readonly verifier?: string
   readonly uptimeMs: number
   readonly residentBytes: number
 }

@@ -6,10 +6,10 @@ import type { PublicKey } from '@baton/shared/base/ids'
 import fc from 'fast-check'
 import { describe, expect, test } from 'vitest'
 import { KnownKeys } from '../../../node-runtime/src/daemon/chain/verifier/keys.ts'
+import { agreesWithOpenssl, chooseLibrary } from '../../../node-runtime/src/daemon/chain/verifier/libraries.ts'
+import { libraryPool } from '../../../node-runtime/src/daemon/chain/verifier/library-pool.ts'
 import type { Pool } from '../../../node-runtime/src/daemon/chain/verifier/pool.ts'
 import { nodeSigner } from '../../../node-runtime/src/daemon/chain/verifier/signer.ts'
-import { agreesWithOpenssl, loadSodium } from '../../../node-runtime/src/daemon/chain/verifier/sodium.ts'
-import { sodiumPool } from '../../../node-runtime/src/daemon/chain/verifier/sodium-pool.ts'
 import { ed25519Verifier } from '../../../node-runtime/src/daemon/chain/verifier/verifier.ts'
 import { times } from '../../checks/long.ts'
 import { seedOr } from '../../checks/seed.ts'
@@ -17,10 +17,11 @@ import { bytesOf, expectOnlyWholeSignatures, SIGNATURE_VECTORS } from '../../sup
 import { NODE } from '../../support/samples/fixed-network.ts'
 
 const openssl = ed25519Verifier(null)
-const VERIFIERS = [
-  ['OpenSSL', openssl] as const,
-  ...(loadSodium() === null ? [] : [['libsodium', ed25519Verifier()] as const]),
-]
+/** `e2e/long/verifier.test.ts` has curve25519-dalek, which needs cargo. */
+const INSTALLED = [chooseLibrary().library].filter((sodium) => sodium !== null)
+const VERIFIERS = [openssl, ...INSTALLED.map((sodium) => ed25519Verifier(sodium))].map(
+  (verifier) => [verifier.name(), verifier] as const,
+)
 
 describe.each(VERIFIERS)('%s', (_name, verifier) => {
   test('[ID6] accepts exactly the valid ones of the golden signatures, alone and in bulk', async () => {
@@ -78,8 +79,6 @@ describe.each(VERIFIERS)('%s', (_name, verifier) => {
   })
 })
 
-const INSTALLED = [loadSodium()].filter((sodium) => sodium !== null)
-
 /** Gives a pool full batches until it takes another number at once: its threads are ready, or have failed. Then it gets one more. */
 async function roomUnderLoad(pool: Pool): Promise<number> {
   const signer = nodeSigner(NODE)
@@ -99,7 +98,7 @@ async function roomUnderLoad(pool: Pool): Promise<number> {
 test.each(INSTALLED)(
   '[ID6] under load threads take over, and no signature waits for their start',
   async (sodium) => {
-    expect(await roomUnderLoad(sodiumPool(sodium))).toBe(64)
+    expect(await roomUnderLoad(libraryPool(sodium))).toBe(64)
   },
   30_000,
 )
@@ -107,7 +106,7 @@ test.each(INSTALLED)(
 test.each(INSTALLED)(
   '[ID6] the threads accept exactly the valid ones of the golden signatures',
   async (sodium) => {
-    const pool = sodiumPool(sodium)
+    const pool = libraryPool(sodium)
     await roomUnderLoad(pool)
     const keys = new KnownKeys()
     const admitted = SIGNATURE_VECTORS.flatMap(({ key, message, signature, valid }) => {
@@ -128,12 +127,28 @@ test.each(INSTALLED)(
 test.each(INSTALLED)(
   '[ID6] when the threads cannot start, OpenSSL takes over',
   async (sodium) => {
-    expect(await roomUnderLoad(sodiumPool({ ...sodium, path: 'no-such-module' }))).toBe(1)
+    const pool = libraryPool({ ...sodium, path: 'no-such-module' })
+    expect([await roomUnderLoad(pool), pool.name()]).toEqual([1, 'OpenSSL'])
   },
   30_000,
 )
 
-test('[ID6] a libsodium that verifies with the cofactor is not used', () => {
-  expect(agreesWithOpenssl(() => true)).toBe(false)
-  expect(agreesWithOpenssl(() => false)).toBe(false)
+test.each(['alone', 'in bulk'])('[ID6] when a library throws %s, OpenSSL gives the answer', async (how) => {
+  const verifier = ed25519Verifier({
+    name: 'curve25519-dalek',
+    path: 'no-such-module',
+    verifyAll() {
+      throw new Error('a defect')
+    },
+  })
+  const signer = nodeSigner(NODE)
+  const good = { key: signer.publicKey, message: Uint8Array.of(1), signature: signer.sign(Uint8Array.of(1)) }
+  const all = [good, { ...good, message: Uint8Array.of(2) }]
+  expect(verifier.name()).toBe('curve25519-dalek')
+  expect(how === 'alone' ? all.map(verifier.verify) : await verifier.verifyAll(all)).toEqual([true, false])
+  expect(verifier.name()).toBe('OpenSSL')
+})
+
+test('[ID6] a library that accepts both kinds of signatures of mixed order, or none, is not used', () => {
+  for (const valid of [true, false]) expect(agreesWithOpenssl((all) => all.map(() => valid))).toBe(false)
 })

@@ -132,6 +132,7 @@ export async function realNode() {
   node.status('links', () => ({ dialOnly: false, relays: [], relayed: [] }))
   node.status('roundTrips', () => ({ sites: [], controlPlaneMs: null }))
   node.status('mempool', () => mempool.size)
+  node.status('verifier', ed25519Verifier().name)
   const availability = new AvailabilityRecorder(node, chain)
   availability.tick()
 

@@ -158,6 +158,18 @@ c1-n1  no link with site y (c1-n2): check`)
     )
   })
 
+  it('names the verifier of signatures, and the nodes where they differ', async () => {
+    const said = async (...verifiers: readonly (string | undefined)[]) => {
+      for (const [at, verifier] of verifiers.entries())
+        services[at]!.status = () => statusOf(`c1-n${at + 1}`, { verifier } as never)
+      return /^Verifier.*/m.exec((await runBaton(['status', '--url', url(0)])).stdout)?.[0]
+    }
+    expect(await said(undefined, undefined)).toBeUndefined()
+    expect(await said('libsodium', 'libsodium')).toBe('Verifier of signatures: libsodium.')
+    expect(await said('libsodium', undefined)).toBe('Verifier of signatures: libsodium on c1-n1.')
+    expect(await said('libsodium', 'OpenSSL')).toBe('Verifier of signatures: libsodium on c1-n1; OpenSSL on c1-n2.')
+  })
+
   it('[RL7] names a closed port and the relays, and advises to start no node that has shown that it runs', async () => {
     const unreached = ['c2-n1', 'c2-n2'].map((node) => ({ node, site: null, runs: true, why: 'open its port' }))
     const tells = (node: string, other: string, problem: string | null) => () => {

@@ -233,6 +233,9 @@ const status = z.object({
   split: splitSchema.nullable().optional(),
   lastDay: totals,
   mempool: count,
+  verifier: text
+    .optional()
+    .describe('The library that verifies signatures: `curve25519-dalek`, `libsodium` or `OpenSSL`.'),
   uptimeMs: count,
   residentBytes: count,
 })

@@ -62,6 +62,7 @@ export async function viewNodes(urls: readonly string[], json: boolean): Promise
     ...explained,
     ...policyLines(statuses),
     ...ownChainLines(diagnosis, statuses),
+    ...verifierLines(statuses),
   ]
   return { lines, ...found }
 }
@@ -98,6 +99,7 @@ export async function viewNetwork(surveyor: Surveyor, start: Start, json: boolea
       ...ownChainLines(diagnosis, statuses),
       ...relayLines(statuses),
       ...roundTripLines(statuses),
+      ...verifierLines(statuses),
     ],
   ].filter((part) => part.length > 0)
   return { lines: [parts.map((part) => part.join('\n')).join('\n\n')], ...found }
@@ -118,6 +120,16 @@ function headLines(diagnosis: Diagnosis, statuses: readonly NodeStatus[]): reado
 /** SG10: beside a validator, these votes would be taken for its own. */
 function ownChainLines({ validator }: Diagnosis, statuses: readonly NodeStatus[]): readonly string[] {
   return validator === undefined ? voteShareLines(statuses) : []
+}
+
+/** Names the nodes only if they differ. Older versions do not say. */
+function verifierLines(statuses: readonly NodeStatus[]): readonly string[] {
+  const groups = Map.groupBy(statuses, ({ verifier }) => verifier)
+  const said = [...groups].flatMap(([verifier, same]) => {
+    if (verifier === undefined) return []
+    return groups.size === 1 ? verifier : `${verifier} on ${same.map(({ node }) => node).join(', ')}`
+  })
+  return said.length === 0 ? [] : [`Verifier of signatures: ${said.join('; ')}.`]
 }
 
 /** What else costs votes, or concerns the whole network. Each remedy is said once. The lines of the nodes have the rest. */

@@ -8,7 +8,7 @@ import { votingMasters } from '@baton/shared/core/node/peers/masters'
 import type { TransactionService } from '../../../api/node-service.ts'
 import type { Node } from '../../node.ts'
 import { mempoolDemands } from '../application/load.ts'
-import { ed25519Verifier } from '../verifier/verifier.ts'
+import { ed25519Verifier, installedLibrary } from '../verifier/verifier.ts'
 import { askForVote } from './activation.ts'
 import { BlockFiller } from './block-filler.ts'
 import { CertifyingBlock } from './certifying-block.ts'
@@ -40,6 +40,8 @@ export function acceptTransactions(node: Node): Transactions {
     () => enqueue({ kind: 'work' }),
   )
   const verifier = ed25519Verifier()
+  for (const why of installedLibrary().refusals)
+    node.log.warn({ event: 'verifier-refused' }, `${why}; ${verifier.name()} verifies signatures, which is slower`)
   const gossip = new Gossip({
     masters: () => votingMasters(state()).map((master) => master.node),
     proposer: () => nextProposer(state()),
@@ -88,6 +90,7 @@ export function acceptTransactions(node: Node): Transactions {
   // A silent master never answers what was forwarded to it.
   node.onEvent('tokenSeen', () => submissions.mastershipChanged())
   node.status('mempool', () => mempool.size)
+  node.status('verifier', verifier.name)
   node.on('metrics', () => {
     metrics.set('baton_mempool_transactions', mempool.size)
     metrics.set('baton_mempool_bytes', mempool.bytes)

@@ -1,4 +1,4 @@
-/** Who verifies signatures off the event loop. */
+/** Who verifies signatures: one at once, or many off the event loop. */
 import { verify } from 'node:crypto'
 import type { KnownKey } from './keys.ts'
 
@@ -10,6 +10,10 @@ export interface Admitted {
 }
 
 export interface Pool {
+  /** Of the library that verifies now. */
+  name(): string
+  /** On this thread. */
+  verify(signed: Admitted): boolean
   /** How many signatures it takes now; 0 when it is busy. */
   room(): number
   /** At most `room()` of them. Calls `done` later, with an answer for each. */
@@ -23,6 +27,11 @@ const IN_FLIGHT = 16
 export function opensslPool(): Pool {
   let inFlight = 0
   return {
+    name: () => 'OpenSSL',
+    verify({ key, message, signature }) {
+      const parsed = key.parsed()
+      return parsed !== null && verify(null, message, parsed, signature)
+    },
     room: () => (inFlight < IN_FLIGHT ? 1 : 0),
     check(batch, done) {
       const valid: boolean[] = []

@@ -1,11 +1,10 @@
 /** Ed25519 verification: single votes on this thread, transactions in bulk on others (GU4). */
-import { verify } from 'node:crypto'
 import type { BulkOptions, SignedMessage, Verifier } from '@baton/shared/base/crypto/signing'
 import { signatureProblem } from '@baton/shared/base/crypto/strict-ed25519'
 import { KnownKeys } from './keys.ts'
+import { type Choice, chooseLibrary } from './libraries.ts'
+import { libraryPool } from './library-pool.ts'
 import { type Admitted, opensslPool, type Pool } from './pool.ts'
-import { loadSodium, type Sodium } from './sodium.ts'
-import { sodiumPool } from './sodium-pool.ts'
 
 /** Wrong keys and signatures answered in one go. More of them wait for the next iteration of the event loop. */
 const REFUSED_AT_ONCE = 16
@@ -51,13 +50,16 @@ class Queue {
   }
 }
 
-let installed: Sodium | null | undefined
+let installed: Choice | undefined
 
-/** @param sodium null: OpenSSL verifies. Default: libsodium, if it is installed. */
-export function ed25519Verifier(sodium: Sodium | null | undefined = undefined): Verifier {
-  installed ??= loadSodium()
-  const native = sodium === undefined ? installed : sodium
-  const pool: Pool = native === null ? opensslPool() : sodiumPool(native)
+export function installedLibrary(): Choice {
+  installed ??= chooseLibrary()
+  return installed
+}
+
+/** @param library null: OpenSSL verifies */
+export function ed25519Verifier(library = installedLibrary().library): Verifier & Pick<Pool, 'name'> {
+  const pool = library === null ? opensslPool() : libraryPool(library)
   const keys = new KnownKeys()
   /** A block that a vote waits for is verified before any transactions of clients. */
   const urgent = new Queue()
@@ -116,13 +118,10 @@ export function ed25519Verifier(sodium: Sodium | null | undefined = undefined): 
   }
 
   return {
+    name: pool.name,
     verify(signed) {
       const admitted = admit(signed)
-      if (admitted === null) return false
-      const { key, message, signature } = admitted
-      if (native !== null) return native.verify(signature, message, key.bytes)
-      const parsed = key.parsed()
-      return parsed !== null && verify(null, message, parsed, signature)
+      return admitted !== null && pool.verify(admitted)
     },
     verifyAll(all, { isUrgent = false, isWanted } = {}) {
       if (all.length === 0) return Promise.resolve([])

@@ -1,8 +1,8 @@
-/** libsodium on threads of its own. Each message to a thread carries many signatures, because a message costs as much as one of them. */
+/** A native library on threads of its own. Each message to a thread carries many signatures, because a message costs as much as one of them. */
 import { availableParallelism } from 'node:os'
 import { Worker } from 'node:worker_threads'
+import { ENTRY, type Library, packed } from './libraries.ts'
 import { type Admitted, opensslPool, type Pool } from './pool.ts'
-import type { Sodium } from './sodium.ts'
 
 /** A block that a vote waits for comes behind the batches that a thread has, so they take a few ms each. */
 const BATCH = 64
@@ -13,24 +13,22 @@ const FEW = 16
 /** The threads start when the event loop had more to verify in so many iterations in a row. A node under light load saves their memory. */
 const FULL_ITERATIONS = 16
 const THREADS_MAX = 4
-const KEY_BYTES = 32
-const SIGNATURE_BYTES = 64
 
-/** Plain JavaScript, so that it also runs from the bundled program. `ends` says where each signed message ends in `bytes`. */
+/** Plain JavaScript, so that it also runs from the bundled program. libsodium takes no batches. */
 const SCRIPT = `
 const { parentPort, workerData } = require('node:worker_threads')
-const { crypto_sign_verify_detached: verify } = require(workerData)
-parentPort.on('message', ({ bytes, ends }) => {
-  const valid = new Uint8Array(ends.length)
-  let start = 0
-  for (let at = 0; at < ends.length; at++) {
-    const message = start + ${KEY_BYTES + SIGNATURE_BYTES}
-    const key = bytes.subarray(start, start + ${KEY_BYTES})
-    if (verify(bytes.subarray(start + ${KEY_BYTES}, message), bytes.subarray(message, ends[at]), key)) valid[at] = 1
-    start = ends[at]
+const { verifyAll = oneByOne, crypto_sign_verify_detached: verify } = require(workerData)
+function oneByOne(batch) {
+  const lengths = new DataView(batch.buffer)
+  const valid = []
+  for (let start = 0; start < batch.length; ) {
+    const [key, signature, message] = [start + ${ENTRY.key}, start + ${ENTRY.signature}, start + ${ENTRY.message}]
+    start = message + lengths.getUint32(start, true)
+    valid.push(verify(batch.subarray(signature, message), batch.subarray(message, start), batch.subarray(key, signature)))
   }
-  parentPort.postMessage(valid)
-})
+  return Uint8Array.from(valid)
+}
+parentPort.on('message', (batch) => parentPort.postMessage(verifyAll(batch)))
 `
 
 interface Batch {
@@ -38,10 +36,10 @@ interface Batch {
   readonly done: (valid: readonly boolean[]) => void
 }
 
-export function sodiumPool({ path, verify }: Sodium): Pool {
+export function libraryPool({ name, path, verifyAll }: Library): Pool {
   /** Those that have answered once. */
   const threads: Thread[] = []
-  /** Does the work when a thread has failed. */
+  /** Does the work when a thread or the library has failed. To call such signatures invalid would fork the chain. */
   let openssl: Pool | null = null
   let isIterationUsed = false
   let fullIterations = 0
@@ -61,11 +59,21 @@ export function sodiumPool({ path, verify }: Sodium): Pool {
     }
   }
 
+  function verifyHere(signed: readonly Admitted[]): readonly boolean[] {
+    if (openssl !== null) return signed.map(openssl.verify)
+    try {
+      return verifyAll(signed)
+    } catch {
+      openssl = opensslPool()
+      return verifyHere(signed)
+    }
+  }
+
   function checkHere({ signed, done }: Batch): void {
     isIterationUsed = true
     fullIterations = signed.length < FEW ? 0 : fullIterations + 1
     if (fullIterations >= FULL_ITERATIONS && !hasStarted) startThreads()
-    const valid = signed.map(({ key, message, signature }) => verify(signature, message, key.bytes))
+    const valid = verifyHere(signed)
     setImmediate(() => {
       isIterationUsed = false
       done(valid)
@@ -73,6 +81,8 @@ export function sodiumPool({ path, verify }: Sodium): Pool {
   }
 
   return {
+    name: () => openssl?.name() ?? name,
+    verify: (signed) => verifyHere([signed])[0] === true,
     room() {
       if (openssl !== null) return openssl.room()
       if (isIterationUsed) return 0
@@ -111,28 +121,7 @@ class Thread {
   check(batch: Batch): void {
     this.#worker.ref()
     this.#batches.push(batch)
-    const { bytes, ends } = packed(batch.signed)
-    this.#worker.postMessage({ bytes, ends }, [bytes.buffer, ends.buffer])
+    const bytes = packed(batch.signed)
+    this.#worker.postMessage(bytes, [bytes.buffer])
   }
-}
-
-function packed(signed: readonly Admitted[]): {
-  readonly bytes: Uint8Array<ArrayBuffer>
-  readonly ends: Uint32Array<ArrayBuffer>
-} {
-  const ends = new Uint32Array(signed.length)
-  let size = 0
-  for (const [at, { message }] of signed.entries()) {
-    size += KEY_BYTES + SIGNATURE_BYTES + message.length
-    ends[at] = size
-  }
-  const bytes = new Uint8Array(size)
-  let start = 0
-  for (const [at, { key, signature, message }] of signed.entries()) {
-    bytes.set(key.bytes, start)
-    bytes.set(signature, start + KEY_BYTES)
-    bytes.set(message, start + KEY_BYTES + SIGNATURE_BYTES)
-    start = ends[at]!
-  }
-  return { bytes, ends }
 }
