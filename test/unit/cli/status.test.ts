@@ -9,6 +9,7 @@ import type { ApiServer } from '../../../node-runtime/src/api/server.ts'
 import { chainLine, chainOf } from '../../../node-runtime/src/operator/status/network-lines.ts'
 import type { Surveyed } from '../../../node-runtime/src/operator/status/survey.ts'
 import { overviewOfSurvey } from '../../../node-runtime/src/operator/status/survey-overview.ts'
+import { viewNodes } from '../../../node-runtime/src/operator/status/view.ts'
 import { createMemoryService, type MemoryService } from '../api/memory-service.ts'
 import { startApi } from '../api/start-api.ts'
 import { runBaton } from './run-baton.ts'
@@ -162,12 +163,15 @@ c1-n1  no link with site y (c1-n2): check`)
     const said = async (...verifiers: readonly (string | undefined)[]) => {
       for (const [at, verifier] of verifiers.entries())
         services[at]!.status = () => statusOf(`c1-n${at + 1}`, { verifier } as never)
-      return /^Verifier.*/m.exec((await runBaton(['status', '--url', url(0)])).stdout)?.[0]
+      return (await viewNodes([url(0), url(1)], false)).lines.find((line) => line.startsWith('Verifier'))
     }
     expect(await said(undefined, undefined)).toBeUndefined()
     expect(await said('libsodium', 'libsodium')).toBe('Verifier of signatures: libsodium.')
     expect(await said('libsodium', undefined)).toBe('Verifier of signatures: libsodium on c1-n1.')
     expect(await said('libsodium', 'OpenSSL')).toBe('Verifier of signatures: libsodium on c1-n1; OpenSSL on c1-n2.')
+    expect((await runBaton(['status', '--url', url(0)])).stdout).toMatch(
+      /^Verifier of signatures: libsodium on c1-n1;/m,
+    )
   })
 
   it('[RL7] names a closed port and the relays, and advises to start no node that has shown that it runs', async () => {
