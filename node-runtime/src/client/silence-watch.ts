@@ -75,6 +75,8 @@ export class SilenceWatch {
 
   /** The node has answered a call, `ms` after it was sent. */
   answered(ms: number, isSuccess: boolean): void {
+    // A write waits for its block, so its time says little about the way. That matters where a standby takes over within a few such times.
+    if (this.#fastestMs === null && this.#suspectAfterMs < TIMING_PRESETS.lan.suspectAfterMs) this.#sendProbe()
     // The time of an answer that ends a silence says nothing about the next one.
     if (!this.isLost || this.#usualMs === null) this.#usualMs = WEIGHT * ms + (1 - WEIGHT) * (this.#usualMs ?? ms)
     this.#fastestMs = Math.min(this.#fastestMs ?? ms, ms)
@@ -125,8 +127,10 @@ export class SilenceWatch {
   #sendProbe(): void {
     if (this.#isProbing) return
     this.#isProbing = true
-    this.#probedAt = performance.now()
+    const sentAt = performance.now()
+    this.#probedAt = sentAt
     const answered = (condition: Condition) => {
+      if (this.#fastestMs !== null) this.#fastestMs = Math.min(this.#fastestMs, performance.now() - sentAt)
       this.#answeredProbes += 1
       this.#hasFailed = false
       this.#heard(condition)
