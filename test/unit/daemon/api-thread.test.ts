@@ -90,7 +90,7 @@ test('[API16] the API thread speaks HTTP while the main thread is blocked, but n
   )
 }, 30_000)
 
-test('[API16] on Linux the API thread has a lower priority than the main thread', async () => {
+test('[API16] the API thread has the priority of the main thread, so that the sockets of a killed node close soon', async () => {
   const before = getPriority()
   await running()
   expect(getPriority()).toBe(before)
@@ -99,7 +99,7 @@ test('[API16] on Linux the API thread has a lower priority than the main thread'
   const priorities = readdirSync('/proc/self/task')
     .filter(isApiThread)
     .map((thread) => getPriority(Number(thread)))
-  expect(priorities).toEqual([Math.min(before + 5, 19)])
+  expect(priorities).toEqual([before])
 }, 30_000)
 
 test('[API7] a taken port is reported with its code and remedy', async () => {

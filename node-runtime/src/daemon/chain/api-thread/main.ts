@@ -1,6 +1,5 @@
 /** The API thread: it speaks HTTP with clients, and reads the chain for them (API16). */
 
-import { constants, getPriority, setPriority } from 'node:os'
 import { parentPort } from 'node:worker_threads'
 import { sha256 } from '@baton/shared/base/crypto/hash-node'
 import type { LogMethod } from '@baton/shared/base/log'
@@ -25,8 +24,6 @@ import type { ApiThreadCalls, ApiThreadSettings, MainThreadCalls } from './calls
 import { StoredBlocks } from './stored-blocks.ts'
 import { TransactionIndex, type TransactionIndexPorts } from './transaction-index.ts'
 
-/** Steps of `nice` below the main thread: about a third of its share of a busy core. */
-const NICE = 5
 const GATHER_MS = 100
 
 if (parentPort !== null) runApiThread(parentPort)
@@ -38,7 +35,6 @@ function runApiThread(port: NonNullable<typeof parentPort>): void {
   let index: TransactionIndex | null = null
   let stale: Stale | null = 'cut-off'
   const jobs = new Jobs()
-  yieldToMainThread()
   const calls: ApiThreadCalls = {
     async open(settings) {
       const log = { info: logAs('info'), warn: logAs('warn'), error: logAs('error') }
@@ -108,16 +104,6 @@ function gathered(mainThread: MainThreadCalls): ReportLimit {
   return (limit) => {
     if (counts.size === 0) setTimeout(tell, GATHER_MS)
     counts.set(limit, (counts.get(limit) ?? 0) + 1)
-  }
-}
-
-/** Only Linux has a priority for each thread. Elsewhere this would lower the whole process. */
-function yieldToMainThread(): void {
-  if (process.platform !== 'linux') return
-  try {
-    setPriority(Math.min(constants.priority.PRIORITY_LOW, getPriority() + NICE))
-  } catch {
-    // A filter of system calls may forbid it. The API thread then has the priority of the main thread.
   }
 }
 
