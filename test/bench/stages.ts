@@ -6,9 +6,9 @@ import { join } from 'node:path'
 import { toBase64Url } from '@baton/shared/base/crypto/bytes'
 import { sha256 } from '@baton/shared/base/crypto/hash-node'
 import type { ClusterId, Epoch, Generation, Jws, NetworkId, NodeId, PublicKey, Round } from '@baton/shared/base/ids'
+import { finish } from '@baton/shared/base/long-work'
 import type { Result } from '@baton/shared/base/result'
 import { admitTransaction } from '@baton/shared/core/chain/blocks/admit-transaction'
-import { buildProposal } from '@baton/shared/core/chain/blocks/build-proposal'
 import { lookupIn } from '@baton/shared/core/chain/blocks/check-certificate'
 import { openTransactions } from '@baton/shared/core/chain/blocks/open-transactions'
 import { objectionTo, Trial } from '@baton/shared/core/chain/blocks/trial'
@@ -24,6 +24,7 @@ import { RecordsAndTransfers } from '@baton/shared/core/ledger/built-in/records-
 import { foundingMembers } from '@baton/shared/formats/members/member-list'
 import type { Mastership } from '@baton/shared/formats/statements/types'
 import { openSqliteStore, type SqliteStore } from '../../node-runtime/src/daemon/store/sqlite-store.ts'
+import { buildProposal } from '../support/unpaused.ts'
 import { encodeSigned } from '../support/whole-forms.ts'
 import { FOUNDING } from '../unit/ledger/ledger-network.ts'
 import { round } from './statistics.ts'
@@ -122,7 +123,7 @@ function run(workload: string, store: SqliteStore): StageFigures[string] {
     }
     const judged = timed('validate', () => validateBlock(chain, verified, context))
     if (!judged.ok) throw new Error(judged.why)
-    timed('try', () => objectionTo(Trial.of(chain, 0, context)!, opened))
+    timed('try', () => finish(objectionTo(Trial.of(chain, 0, context)!, opened)))
     lastCommit = commit(block)
     const certificate = encodeCertificate(lastCommit)
     const executed = timed('execute', () => executeBlock(chain, { ...verified, certificate }, context))

@@ -2,13 +2,14 @@
  * Searches for the transaction and the block that cost a node most: for each kind of heavy transaction, the largest that the limit of work allows. The
  * times are those of the main thread, with the real database.
  */
+
 import { mkdtempSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { sha256 } from '@baton/shared/base/crypto/hash-node'
 import type { Height, PublicKey } from '@baton/shared/base/ids'
 import { LIMITS } from '@baton/shared/base/limits'
-import { buildProposal } from '@baton/shared/core/chain/blocks/build-proposal'
+import { finish } from '@baton/shared/base/long-work'
 import { objectionTo, Trial } from '@baton/shared/core/chain/blocks/trial'
 import { genesisChain } from '@baton/shared/core/chain/chain'
 import { encodeCertificate } from '@baton/shared/core/chain/codec/certificate'
@@ -18,6 +19,7 @@ import type { CommitCertificate, SignedTransaction } from '@baton/shared/core/ch
 import { RecordsAndTransfers } from '@baton/shared/core/ledger/built-in/records-and-transfers'
 import { openSqliteStore, type SqliteStore } from '../../node-runtime/src/daemon/store/sqlite-store.ts'
 import { ageing, HEAVY } from '../support/heavy-transactions.ts'
+import { buildProposal } from '../support/unpaused.ts'
 import {
   bundle,
   CLUSTERS,
@@ -109,7 +111,7 @@ function measure(kind: string, store: SqliteStore): WorkFigures {
     work,
     transactionMs: medianMs(() => [next(actions)], execute),
     blockMs: medianMs(fullBlock, execute),
-    trialMs: medianMs(fullBlock, (block) => objectionTo(trial(), block)),
+    trialMs: medianMs(fullBlock, (block) => finish(objectionTo(trial(), block))),
   }
 }
 

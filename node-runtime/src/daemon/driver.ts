@@ -3,6 +3,7 @@
  * with one fsync (group commit), and only then sends anything (base/step.ts): stream → write → fsync → send → timers → events.
  *
  * While the disk syncs, the event loop decodes, verifies and serves clients, but the machine takes no step: it counts its own earlier entries as durable.
+ * A master's heartbeats go on all the same (EL11).
  */
 
 import { AssertionFailure } from '@baton/shared/base/assert'
@@ -11,10 +12,10 @@ import { LIMITS } from '@baton/shared/base/limits'
 import type { HashFunction, Rejection } from '@baton/shared/base/step'
 import type { Timers } from '@baton/shared/base/timers'
 import type { Applications } from '@baton/shared/core/chain/execution/module-votes'
-import type { ElectionState } from '@baton/shared/core/mastership/election/types'
 import type { NodeStep } from '@baton/shared/core/node/current-step'
 import type { NodeContext, NodeEvent, NodeInput, NodeSend, NodeTimer } from '@baton/shared/core/node/io'
 import { nodeStep } from '@baton/shared/core/node/machine'
+import { LastWords } from '@baton/shared/core/node/mastership/last-words'
 import type { NodeState } from '@baton/shared/core/node/state'
 import type { NodeWrite } from '@baton/shared/core/node/store'
 import { namedTimers } from '../platform/timers.ts'
@@ -30,8 +31,6 @@ export interface DriverPorts extends Applications {
   readonly checkStall: () => void
   /** Sends what `perform` has queued, before the commit that follows delays it. */
   readonly flush: () => void
-  /** Called when a block with this many transactions was executed and applied in one iteration of this length. */
-  readonly executed: (transactions: number, ms: number) => void
   readonly observe: (event: NodeEvent) => void
   readonly rejected: (rejection: Rejection, input: NodeInput) => void
   /** Called after a broken invariant or a failed disk: nothing may be sent after that. Must end the process. */
@@ -51,7 +50,7 @@ export class Driver {
   /** The number of inputs at the front of the queue that have passed the others. */
   #ahead = 0
   readonly #timers: Timers<NodeTimer>
-  readonly #pace = new HeartbeatPace()
+  readonly #lastWords = new LastWords()
   #scheduled = false
   #hasWork = false
   #tablesDue: NodeJS.Timeout | null = null
@@ -96,8 +95,9 @@ export class Driver {
       if (this.#hasWork) return
       this.#hasWork = true
     }
-    // Other clusters wait for a signed act, so it leaves before this node reads on.
-    if (input.kind === 'signed') this.#queue.splice(this.#ahead++, 0, input)
+    // Other clusters wait for a signed act, and the arbiter for a master's report. So these leave before this node reads on.
+    if (input.kind === 'signed' || (input.kind === 'wantReport' && this.#isMaster))
+      this.#queue.splice(this.#ahead++, 0, input)
     else this.#queue.push(input)
     this.#schedule()
   }
@@ -108,6 +108,10 @@ export class Driver {
     this.#queue.unshift(input)
     this.#ahead++
     this.#schedule()
+  }
+
+  get #isMaster(): boolean {
+    return this.#state.election.role.kind === 'master'
   }
 
   #schedule(): void {
@@ -152,7 +156,8 @@ export class Driver {
     const { now } = this.#ports
     const until = now() + LIMITS.iterationMs
     const waiting: NodeStep[] = []
-    if (this.#pace.isDue(this.#state.election, now())) this.#tickFirst()
+    const { lastTickAt, config } = this.#state.election
+    if (this.#isMaster && now() - lastTickAt >= config.heartbeatMs) this.#tickFirst()
     for (let stepped = 0; stepped < BATCH_MAX && this.#queue.length > 0 && !this.#stopped; stepped++) {
       this.#ahead = Math.max(0, this.#ahead - 1)
       const input = this.#queue.shift()!
@@ -163,10 +168,7 @@ export class Driver {
         if (input === TICK) this.#ports.flush()
       }
       // Inputs that arrive on the links meanwhile, such as a heartbeat, wait for one long step at most.
-      if (now() >= until) {
-        this.#pace.iterationWasLong(now())
-        break
-      }
+      if (now() >= until) break
     }
     return waiting
   }
@@ -180,15 +182,16 @@ export class Driver {
   }
 
   #step(input: NodeInput): NodeStep {
-    const { store, application, modules, hash, now, perform, executed, rejected } = this.#ports
-    const context: NodeContext = { now: now(), hash, log: store, chain: store, application, modules }
+    const { store, application, modules, hash, now, perform, rejected } = this.#ports
+    const began = now()
+    const isSliceOver = () => now() - began >= LIMITS.blockSliceMs
+    const context: NodeContext = { now: began, hash, log: store, chain: store, application, modules, isSliceOver }
     if (input.kind === 'work') this.#hasWork = false
     const step = nodeStep(this.#state, input, context)
     this.#state = step.state
     for (const send of step.stream ?? []) perform(send, this)
     store.apply(step.write)
     if (step.write.length > 0) this.#tablesDue ??= setTimeout(this.commitExecuted, TABLES_COMMIT_MS)
-    for (const send of step.send) if (send.kind === 'executed') executed(send.receipts.length, now() - context.now)
     if (step.rejected !== undefined) rejected(step.rejected, input)
     const taken = this.#awaited.get(input)
     if (taken !== undefined) {
@@ -201,6 +204,7 @@ export class Driver {
   #carryOut({ send: sends, timers, events }: NodeStep): void {
     if (this.#stopped) return
     for (const send of sends) {
+      this.#lastWords.note(send)
       if (send.kind === 'self') this.enqueue(send.input)
       else this.#ports.perform(send, this)
     }
@@ -219,10 +223,29 @@ export class Driver {
   async #commit(waiting: readonly NodeStep[]): Promise<void> {
     this.#isCommitting = true
     this.#ports.flush()
-    await this.#ports.store.commitInBackground()
+    const repeats = this.#isMaster ? this.#repeatLastWords() : undefined
+    try {
+      await this.#ports.store.commitInBackground()
+    } finally {
+      clearInterval(repeats)
+    }
     for (const step of waiting) this.#carryOut(step)
     this.#isCommitting = false
     this.#schedule()
+  }
+
+  #repeatLastWords(): NodeJS.Timeout {
+    const { now, perform } = this.#ports
+    const since = now()
+    return setInterval(() => {
+      if (this.#stopped) return
+      const isAsked = this.#queue.some(({ kind }) => kind === 'wantReport')
+      try {
+        for (const send of this.#lastWords.again(this.#state, now(), { since, isAsked })) perform(send, this)
+      } catch (error) {
+        this.#fail(error)
+      }
+    }, this.#state.election.config.heartbeatMs).unref()
   }
 
   /** Lets other connections to the database see the executed blocks. Nothing depends on these writes, so the next promise syncs them. */
@@ -249,22 +272,5 @@ function isPromise(write: NodeWrite): boolean {
       return false
     default:
       return true
-  }
-}
-
-/**
- * EL1: when a master's next heartbeat is due. A long iteration of the event loop holds heartbeats up, and would come on top of the time since the last
- * one. So a master that has had a long iteration sends them more often.
- */
-class HeartbeatPace {
-  #busyUntil = Number.NEGATIVE_INFINITY
-
-  iterationWasLong(now: Instant): void {
-    this.#busyUntil = now + LIMITS.busyMs
-  }
-
-  isDue({ role, lastTickAt, config }: ElectionState, now: Instant): boolean {
-    const beats = now < this.#busyUntil ? LIMITS.busyHeartbeats : 1
-    return role.kind === 'master' && now - lastTickAt >= config.heartbeatMs / beats
   }
 }

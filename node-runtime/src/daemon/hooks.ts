@@ -31,8 +31,6 @@ interface Signals {
   linkRefused: [link: RefusedLink]
   /** FL3: a large message is on its way. */
   arriving: [peer: NodeId, lane: Lane]
-  /** A block with so many transactions took this long to execute and apply. */
-  blockApplied: [transactions: number, ms: number]
   /** A commit with an fsync took `ms`, of which this thread was idle for `waitedMs`. */
   committed: [ms: number, waitedMs: number]
   /** A client has got its receipt after this time, or has waited for it in vain. */

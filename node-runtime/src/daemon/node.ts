@@ -166,7 +166,6 @@ export async function createNode(
     },
     checkStall: () => void stalls.check(),
     flush: () => links().flush(),
-    executed: (transactions, ms) => hooks.emit('blockApplied', transactions, ms),
     observe: (event) => hooks.emit('event', event),
     rejected: (rejection, input) => tellRejected({ metrics, refusals, log }, rejection, input),
     fail,

@@ -33,15 +33,9 @@ export const LIMITS = {
   blockTransactions: 2_000,
   /** An encoded block, in bytes. */
   blockBytes: 4 * 1024 * 1024,
-  /**
-   * What a proposer puts into one block. Every node executes a block in one iteration of its event loop, and heartbeats wait
-   * for that iteration. A proposer takes fewer transactions when execution would take longer than `executionMs`, but never
-   * fewer than `proposedLeast`.
-   */
+  /** What a proposer puts into one block. */
   proposedTransactions: 1_000,
-  proposedLeast: 100,
   proposedBytes: 1024 * 1024,
-  executionMs: 35 as Ms,
   /**
    * While transactions come often, a proposer waits until the oldest one has waited this long or the block has this many bytes, because every block
    * takes more than a kilobyte of its own. It waits for at most a fifth of `consensus.proposeMs`, so that no round times out.
@@ -496,11 +490,10 @@ export const LIMITS = {
   arbiterRecallMs: 500 as Ms,
   /** Longest iteration of the event loop with cryptography in it. */
   iterationMs: 10 as Ms,
-  /** For so long after an iteration of `iterationMs` or more, a master sends up to `busyHeartbeats` heartbeats in each interval. */
-  busyMs: 1_000 as Ms,
-  busyHeartbeats: 4,
-  /** The event loop runs for this long while the disk syncs. Then it waits too. */
-  backgroundSyncMs: 50 as Ms,
+  /** EL11: a step works on a block for this long. Then the inputs that wait have their turn. */
+  blockSliceMs: 5 as Ms,
+  /** EL11: the event loop runs for this long while the disk syncs, and a master repeats its heartbeat. Then the loop waits too. Below every `patience`. */
+  backgroundSyncMs: 200 as Ms,
   /** Keys of each table that the store remembers as absent, and their length. */
   absentKeys: 8_192,
   absentKeyCharacters: 128,

@@ -18,7 +18,7 @@ function fileWith(name: string, text: string): string {
 
 /** Gives the program a defect that the trial of a block does not find. */
 const DEFECT = `import { registerHooks } from 'node:module'
-const [found, planted] = ['  const buckets = changeState(', "  assert(!changes.has('r/poison'), 'a defect')\\n"]
+const [found, planted] = ['  const buckets = yield* changingState(', "  assert(!changes.has('r/poison'), 'a defect')\\n"]
 registerHooks({
   load(url, context, next) {
     const loaded = next(url, context)

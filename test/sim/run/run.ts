@@ -93,6 +93,7 @@ function runWorld(spec: RunSpec, { failsQuietly = false }: RunOptions): RunResul
     majorities: spec.majorities ?? 0,
     gatherMs: spec.gatherMs ?? 0,
     checkMs: spec.checkMs ?? 0,
+    sliceMs: spec.sliceMs ?? 0,
     holdsBack: spec.holdsBack ?? false,
     ...(spec.rules2From === undefined ? {} : { rules2From: spec.rules2From }),
     ...(spec.faults.narrowBurst === undefined ? {} : { wire: { mbit: WIDE_MBIT, delayMs: 1 } }),

@@ -51,6 +51,8 @@ export interface RunSpec {
   readonly gatherMs?: number
   /** The longest check of a credential, a statement or a proposed block; default: checks take no time. */
   readonly checkMs?: number
+  /** The time between two slices of the work on a block; default: that work is one step. */
+  readonly sliceMs?: number
   /** Masters hold back log entries for ordinary nodes, and results; default: they leave at once. */
   readonly holdsBack?: boolean
   /** Version 2 of the rules begins with the first block, or at this height; default: never. */
@@ -97,6 +99,7 @@ const STREAM = {
   changing: 1_013,
   changes: 1_019,
   checks: 1_021,
+  slices: 1_022,
 } as const
 const CALM = [20, 500, 3_000] as const
 
@@ -173,6 +176,7 @@ function drawOn(seed: number, network: Partial<Pick<RunSpec, 'clusters' | 'nodes
     ...drawMajorities(seed, clusters, nodes),
     gatherMs: new Random(seed * 1_024 + STREAM.gathering).pick([0, LIMITS.gatherMs]),
     checkMs: new Random(seed * 1_024 + STREAM.checks).pick([0, 1, 1, 20]),
+    sliceMs: new Random(seed * 1_024 + STREAM.slices).pick([0, 0, 0.1, 2]),
     holdsBack: true,
     ...drawRules(seed, clusters),
     ...new Random(seed * 1_024 + STREAM.engines).pick([{}, {}, { signsEveryMs: SIGNS_EVERY_MS }]),

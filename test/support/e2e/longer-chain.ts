@@ -10,7 +10,6 @@ import { sha256 } from '@baton/shared/base/crypto/hash-node'
 import { generateKeyPair, importPrivateJwk, type KeyPair } from '@baton/shared/base/crypto/keys'
 import type { ClusterId, Height, Round } from '@baton/shared/base/ids'
 import { LIMITS } from '@baton/shared/base/limits'
-import { buildProposal } from '@baton/shared/core/chain/blocks/build-proposal'
 import type { ChainState } from '@baton/shared/core/chain/chain'
 import { decodeCertificate, encodeCertificate } from '@baton/shared/core/chain/codec/certificate'
 import { decodeSigned, encodeTransaction, joinSignature } from '@baton/shared/core/chain/codec/transaction'
@@ -26,6 +25,7 @@ import { DATABASE_FILE } from '../../../node-runtime/src/daemon/store/schema.ts'
 import { openSqliteStore, type SqliteStore } from '../../../node-runtime/src/daemon/store/sqlite-store.ts'
 import { adoptStateFile, STATE_FILE } from '../../../node-runtime/src/daemon/store/state-file.ts'
 import type { NodeFiles } from '../../../node-runtime/src/operator/network/init.ts'
+import { buildProposal } from '../unpaused.ts'
 
 export interface Longer {
   readonly blocks: number

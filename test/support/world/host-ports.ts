@@ -13,6 +13,9 @@ export interface HostPorts {
   readonly application: () => Application
   /** Duration of one commit. */
   readonly commitMs: () => number
+  /** EL11: whether work on a block pauses here, and how long it then takes until its next slice. */
+  readonly isSliceOver: () => boolean
+  readonly sliceMs: number
   readonly perform: (host: Host, send: NodeSend) => void
   readonly held: (host: Host, held: HeldClaim) => void
   readonly stepped: (host: Host, before: NodeState, input: NodeInput, step: NodeStep) => void

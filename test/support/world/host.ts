@@ -17,12 +17,14 @@ import {
   sameToken,
   type Token,
 } from '@baton/shared/base/ids'
+import { LIMITS } from '@baton/shared/base/limits'
 import type { Application } from '@baton/shared/core/chain/application'
 import type { SignedTransaction } from '@baton/shared/core/chain/types'
 import { NO_TOKEN } from '@baton/shared/core/mastership/election/known'
 import type { NodeStep } from '@baton/shared/core/node/current-step'
-import type { NodeEvent, NodeInput } from '@baton/shared/core/node/io'
+import type { NodeEvent, NodeInput, NodeSend } from '@baton/shared/core/node/io'
 import { nodeStep } from '@baton/shared/core/node/machine'
+import { LastWords } from '@baton/shared/core/node/mastership/last-words'
 import type { NodeState } from '@baton/shared/core/node/state'
 import type { NodeWrite } from '@baton/shared/core/node/store'
 import type { NumberedPolicy } from '@baton/shared/formats/genesis/cluster-policy'
@@ -74,8 +76,12 @@ export class Host {
   commitsUntil = 0
   /** Factor by which commits take longer. */
   diskSlowness = 1
-  /** SP4: added to each commit, before each batch, and to the way of each message. */
-  slowness = { diskMs: 0, processorMs: 0, linkMs: 0 }
+  /** SP4: added to each commit, before each batch, and to the way of each message. EL11: before each further slice of a block. */
+  slowness: { diskMs: number; processorMs: number; linkMs: number; sliceMs?: number } = {
+    diskMs: 0,
+    processorMs: 0,
+    linkMs: 0,
+  }
   /** ID8: nodes whose key is revoked, as stored on its disk. After a wipe the host is told again. */
   revoked: ReadonlySet<NodeId> = new Set()
   /** MB42: the proofs of changes on its disk. A disk that is replaced has none. */
@@ -113,6 +119,7 @@ export class Host {
   #claimed: HeldClaim | null = null
   readonly #timers = new Map<string, number>()
   #timerId = 0
+  #lastWords = new LastWords()
   readonly #ports: HostPorts
 
   constructor(node: NodeId, cluster: ClusterId, site: SiteId, ports: HostPorts, place: string = node) {
@@ -152,6 +159,7 @@ export class Host {
     this.#lazyCommitDue = false
     this.#afterThaw = null
     this.#claimed = null
+    this.#lastWords = new LastWords()
     this.store.close()
     this.droppedDecisions.clear()
     this.durableTip = this.disk.tip
@@ -306,6 +314,7 @@ export class Host {
         chain: this.store,
         application,
         modules: modulesBeside(application),
+        isSliceOver: this.#ports.isSliceOver,
       })
       this.state = step.state
       this.#ports.stepped(this, before, input, step)
@@ -321,13 +330,19 @@ export class Host {
     const acts: (() => void)[] = []
     const held = this.#heldClaim(step)
     if (held !== null) acts.push(() => this.#ports.held(this, held))
-    for (const send of step.send) {
-      acts.push(send.kind === 'self' ? () => this.feed(send.input) : () => this.#ports.perform(this, send))
-    }
+    for (const send of step.send) acts.push(() => this.#send(send))
     for (const { name, after } of step.timers) acts.push(() => this.#setTimer(name, after))
     const at = this.#ports.schedule.now
     for (const event of step.events) this.events.push({ at, event })
     return acts
+  }
+
+  #send(send: NodeSend): void {
+    this.#lastWords.note(send)
+    if (send.kind !== 'self') this.#ports.perform(this, send)
+    else if (send.input.kind === 'goOn')
+      this.after(this.#ports.sliceMs + (this.slowness.sliceMs ?? 0), () => this.feed(send.input))
+    else this.feed(send.input)
   }
 
   /** The position that this step newly considers held, with the hash of its entry. */
@@ -387,6 +402,18 @@ export class Host {
     this.#committing = true
     this.commitsUntil = Math.max(this.commitsUntil, this.#ports.schedule.now + ms)
     this.after(ms, finish)
+    if (this.state.election.role.kind === 'master') this.#repeatLastWords(this.clock.now(), ms)
+  }
+
+  #repeatLastWords(since: Instant, leftMs: number): void {
+    const everyMs = this.clock.inTrueMs(this.state.election.config.heartbeatMs)
+    if (leftMs <= everyMs) return
+    this.after(everyMs, () => {
+      const isAsked = this.#queue.some(({ input }) => input.kind === 'wantReport')
+      const sends = this.frozen ? [] : this.#lastWords.again(this.state, this.clock.now(), { since, isAsked })
+      for (const send of sends) this.#ports.perform(this, send)
+      if (this.clock.now() - since < LIMITS.backgroundSyncMs) this.#repeatLastWords(since, leftMs - everyMs)
+    })
   }
 
   /** Storage cannot be trusted after a failed commit: the process stops, and its last writes are lost. */

@@ -48,6 +48,8 @@ export interface WorldOptions extends Plan {
   readonly gatherMs?: number
   /** The longest check of a credential, a statement or a proposed block. Default: checks take no time. */
   readonly checkMs?: number
+  /** EL11: work on a block pauses at every other chance, for this long. Default: it never pauses. */
+  readonly sliceMs?: number
   /** Masters hold back log entries for ordinary nodes, and results, as the daemon does. Default: they leave at once. */
   readonly holdsBack?: boolean
   /** The largest extra delay of a message. Most messages have a much shorter one. */

@@ -180,10 +180,13 @@ export class World {
       failed: (host, error) => ports.failed(host, error),
       stopped: (host, why) => ports.stopped(host, why),
     })
+    const [slices, sliceMs] = [stream(15), options.sliceMs ?? 0]
     const ports = {
       schedule,
       application: () => this.application,
       commitMs: () => (options.commitMs ?? 0) * disk.next() ** 2,
+      isSliceOver: () => sliceMs > 0 && slices.chance(0.5),
+      sliceMs,
       perform: (host: Host, send: NodeSend) => {
         outbox.perform(host, send)
         this.engines?.take?.(host, send)

@@ -7,28 +7,29 @@ import type { NodeInput, NodeSend } from '@baton/shared/core/node/io'
 import type { NodeState } from '@baton/shared/core/node/state'
 import type { Proposal } from '@baton/shared/formats/votes/messages'
 import { expect, onTestFinished, test } from 'vitest'
+import { withMethods } from '../../../node-runtime/src/daemon/chain/application/with-methods.ts'
 import { Driver, type DriverPorts } from '../../../node-runtime/src/daemon/driver.ts'
 import { PEER_SAMPLES } from '../../support/samples/peer-samples.ts'
 import { World } from '../../support/world/world.ts'
 import { testInbox } from './test-inbox.ts'
 
 /** It has written its proposal, and the disk syncs. */
-async function proposing() {
-  const world = new World({ clusters: 1, nodes: 1 })
+async function proposing(transactions = 0) {
+  const world = new World({ clusters: 1, nodes: 1, rules2From: 1 })
   expect(world.run(10_000, () => world.masterOf('c1')?.state.consensus.kind === 'waiting')).toBe(true)
   const host = world.masterOf('c1')!
   const syncs: PromiseWithResolvers<void>[] = []
   const sent: NodeSend['kind'][] = []
   const flushedAt: NodeState[] = []
   const failures: unknown[] = []
-  /** Time passes only when the test says so, or by `stepMs` in each step. */
-  const time = { passedMs: 0, stepMs: 0 }
-  const apply = host.store.apply.bind(host.store)
+  /** Time passes only when the test says so, and a millisecond for each transaction. */
+  const time = { passedMs: 0 }
+  const execute: typeof world.application.execute = (...given) => {
+    time.passedMs++
+    return world.application.execute(...given)
+  }
+  const waiting = Array.from({ length: transactions }, (_, at) => world.submit(host.node, `key-${at}`))
   const store: DriverPorts['store'] = Object.assign(host.store, {
-    apply(writes: Parameters<typeof apply>[0]) {
-      time.passedMs += time.stepMs
-      apply(writes)
-    },
     commitWithoutSync() {},
     commitInBackground: () => syncs[syncs.push(Promise.withResolvers()) - 1]!.promise,
   })
@@ -36,15 +37,20 @@ async function proposing() {
     now: () => (host.clock.now() + time.passedMs) as Instant,
     hash: sha256,
     store,
-    application: world.application,
+    application: withMethods(world.application, { execute }),
     perform(send, to) {
       sent.push(send.kind)
       if (send.kind !== 'getTransactions') return
-      to.enqueue({ kind: 'transactions', height: send.height, round: send.round, transactions: [], time: 1 as UnixMs })
+      to.enqueue({
+        kind: 'transactions',
+        height: send.height,
+        round: send.round,
+        transactions: waiting,
+        time: 1 as UnixMs,
+      })
     },
     checkStall() {},
     flush: () => void flushedAt.push(driver.state),
-    executed() {},
     observe() {},
     rejected() {},
     fail: (error) => failures.push(error),
@@ -149,24 +155,28 @@ test('[EL1] a heartbeat that is due leaves before the inputs that wait', async (
   })
 })
 
-test('[EL1] after a long iteration a master sends its heartbeats earlier, for a while', async () => {
-  const { driver, sync, time } = await proposing()
-  const { heartbeatMs } = driver.state.election.config
+test('[EL11] a master beats in time while it works on a block for several heartbeat intervals', async () => {
+  const { flushedAt, time, driver } = await proposing(90)
+  const ticks = [...new Set(flushedAt.map(({ election }) => election.lastTickAt))]
+  const gaps = ticks.slice(1).map((at, before) => at - ticks[before]!)
+  expect(time.passedMs).toBeGreaterThan(2 * driver.state.election.config.heartbeatMs)
+  expect(gaps).not.toEqual([])
+  expect(Math.max(...gaps)).toBeLessThanOrEqual(driver.state.election.config.heartbeatMs + LIMITS.iterationMs)
+})
+
+test('[EL11] a master repeats its report while the disk syncs, if the arbiter asks', async () => {
+  const { driver, sync, syncs, sent } = await proposing()
+  const reports = () => sent.filter((kind) => kind === 'report').length
+  const { cluster } = driver.state.config.election
+  const { token } = driver.state.guard
+  const proposal = { ...driver.state.log.acts.at(-1)!.content, ...token, cluster } as unknown as Proposal
+  driver.enqueue({ kind: 'wantReport' })
+  driver.enqueue({ kind: 'signed', token, signed: { kind: 'proposal', proposal } })
   sync.resolve()
-  const beatsAfter = async (ms: number) => {
-    const before = driver.state.election.lastTickAt
-    time.passedMs += ms
-    await take(driver, { kind: 'execute' })
-    return driver.state.election.lastTickAt > before
-  }
-  const early = heartbeatMs / LIMITS.busyHeartbeats + 1
-  expect([await beatsAfter(heartbeatMs), await beatsAfter(early)]).toEqual([true, false])
-  time.stepMs = LIMITS.iterationMs
-  await beatsAfter(0)
-  time.stepMs = 0
-  expect([await beatsAfter(early), await beatsAfter(1), await beatsAfter(early)]).toEqual([true, false, true])
-  for (let ms = 0; ms < LIMITS.busyMs; ms += heartbeatMs + 1) await beatsAfter(heartbeatMs + 1)
-  expect(await beatsAfter(early)).toBe(false)
+  await expect.poll(() => syncs.length).toBe(2)
+  const before = reports()
+  driver.enqueue({ kind: 'wantReport' })
+  await expect.poll(reports).toBeGreaterThan(before)
 })
 
 test('[LM5] while the disk syncs, a peer that floods has only its share of the queue, and none of its messages is lost', async () => {

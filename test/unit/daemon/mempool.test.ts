@@ -12,7 +12,7 @@ function filled(count: number, bytes: number): Mempool {
   return mempool
 }
 
-test('[LE9] a block takes the oldest transactions, limited in number and bytes so that it fits into one iteration of the event loop', () => {
+test('[LE9] a block takes the oldest transactions, limited in number and bytes', () => {
   const many = filled(LIMITS.proposedTransactions + 5, 1)
   expect(many.next(1 as Height).map(({ id }) => id)).toEqual(
     Array.from({ length: LIMITS.proposedTransactions }, (_, n) => `${n}`),
@@ -24,17 +24,6 @@ test('[LE9] a block takes the oldest transactions, limited in number and bytes s
   expect(filled(3, 10).next(1 as Height)).toHaveLength(3)
 })
 
-test('[LE9] a block takes fewer transactions when execution is slow, and more again when it is fast', () => {
-  const mempool = filled(LIMITS.proposedTransactions, 1)
-  const sizes = [0.25, 10, 1_000, 0.01, 0.01].map((eachMs) => {
-    for (let block = 0; block < 20; block++) mempool.executed(200, 200 * eachMs)
-    mempool.executed(1, 60_000)
-    return mempool.next(1 as Height).length
-  })
-  const { executionMs, proposedLeast, proposedTransactions } = LIMITS
-  expect(sizes).toEqual([4 * executionMs, proposedLeast, proposedLeast, proposedTransactions, proposedTransactions])
-})
-
 test('[LE9] a block takes as many actions as single transactions, and at least one transaction', () => {
   const mempool = new Mempool()
   const bundles = [LIMITS.transactionActions, 400, 400, 400].map((count, at) => {
@@ -42,7 +31,6 @@ test('[LE9] a block takes as many actions as single transactions, and at least o
     return { id: `${at}` as Hash, bytes: new Uint8Array(10), transaction } as unknown as SignedTransaction
   })
   for (const signed of bundles) mempool.add(signed)
-  for (let block = 0; block < 20; block++) mempool.executed(200, (200 * LIMITS.executionMs) / 900)
   expect(mempool.next(1 as Height).map(({ id }) => id)).toEqual(['0'])
   mempool.remove(['0' as Hash])
   expect(mempool.next(1 as Height).map(({ id }) => id)).toEqual(['1', '2'])

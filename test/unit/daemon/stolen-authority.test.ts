@@ -7,7 +7,6 @@ import { join } from 'node:path'
 import { sha256 } from '@baton/shared/base/crypto/hash-node'
 import type { KeyPair } from '@baton/shared/base/crypto/keys'
 import type { ClusterId, Credential, Jws, NodeId, UnixMs } from '@baton/shared/base/ids'
-import { buildProposal } from '@baton/shared/core/chain/blocks/build-proposal'
 import { genesisChain } from '@baton/shared/core/chain/chain'
 import type { Block } from '@baton/shared/core/chain/types'
 import { RecordsAndTransfers } from '@baton/shared/core/ledger/built-in/records-and-transfers'
@@ -39,6 +38,7 @@ import {
   PAYLOADS,
 } from '../../support/samples/fixed-network.ts'
 import { certificateOf } from '../../support/samples/signed-chain.ts'
+import { buildProposal } from '../../support/unpaused.ts'
 import { testInbox } from './test-inbox.ts'
 
 const NOW = PAYLOADS.certificate.issuedAt

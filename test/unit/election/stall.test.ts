@@ -21,6 +21,26 @@ describe('stalls of this node', () => {
     expect(node.messages('preVoteAnswer')[0]?.message).toMatchObject({ granted: true })
   })
 
+  it('[EL11] a standby that is late reads what has waited before it finds its master silent', () => {
+    const node = new LoneNode().following().pass(2 * HEARTBEAT)
+    node.now += SUSPECT_AFTER - HEARTBEAT
+    node.hear(C)
+    node.feed({ kind: 'timer', name: 'tick' })
+    expect(node.messages('preVote')).toEqual([])
+    node.pass(HEARTBEAT)
+    expect(node.role()).toBe('preVoting')
+  })
+
+  it('[EL11] a standby whose ticks are all late suspects a silent master one tick later', () => {
+    const node = new LoneNode().following()
+    const roles = [1, 2, 3, 4].map(() => {
+      node.now += 4 * HEARTBEAT
+      node.feed({ kind: 'timer', name: 'tick' })
+      return node.role()
+    })
+    expect(roles).toEqual(['follower', 'follower', 'follower', 'preVoting'])
+  })
+
   it('[EL2] a shorter stall changes nothing', () => {
     const node = new LoneNode().leading()
     node.feed({ kind: 'stalled', ms: SUSPECT_AFTER - 1 })

@@ -15,7 +15,6 @@ import type {
   Round,
 } from '@baton/shared/base/ids'
 import type { Application } from '@baton/shared/core/chain/application'
-import { buildProposal } from '@baton/shared/core/chain/blocks/build-proposal'
 import { lookupIn } from '@baton/shared/core/chain/blocks/check-certificate'
 import type { VerifiedBlock } from '@baton/shared/core/chain/blocks/validate-block'
 import { type ChainState, genesisChain } from '@baton/shared/core/chain/chain'
@@ -31,6 +30,7 @@ import { type GenesisCluster, POLICY_DEFAULTS } from '@baton/shared/formats/gene
 import { foundingMembers } from '@baton/shared/formats/members/member-list'
 import type { Mastership } from '@baton/shared/formats/statements/types'
 import { MemoryDisk, MemoryStore } from '../../support/memory-store.ts'
+import { buildProposal } from '../../support/unpaused.ts'
 import { encodeSigned } from '../../support/whole-forms.ts'
 
 export const NETWORK = 'receivables' as NetworkId

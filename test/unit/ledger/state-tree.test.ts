@@ -3,17 +3,12 @@ import { sha256 } from '@baton/shared/base/crypto/hash-node'
 import type { Hash } from '@baton/shared/base/ids'
 import type { HashFunction } from '@baton/shared/base/step'
 import { proveState, verifyStateProof } from '@baton/shared/core/chain/proofs/state-proof'
-import {
-  changeState,
-  createStateTree,
-  DEFAULT_BUCKETS,
-  hashKey,
-  stateRoot,
-} from '@baton/shared/core/chain/state/state-tree'
+import { createStateTree, DEFAULT_BUCKETS, hashKey, stateRoot } from '@baton/shared/core/chain/state/state-tree'
 import fc from 'fast-check'
 import { expect, test } from 'vitest'
 import { seedOr } from '../../checks/seed.ts'
 import { MemoryStore } from '../../support/memory-store.ts'
+import { changeState } from '../../support/unpaused.ts'
 
 const BUCKETS = 256
 

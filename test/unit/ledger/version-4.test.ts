@@ -5,6 +5,7 @@ import { sha256 } from '@baton/shared/base/crypto/hash-node'
 import { BatonError } from '@baton/shared/base/errors'
 import type { PublicKey, UnixMs } from '@baton/shared/base/ids'
 import { LIMITS } from '@baton/shared/base/limits'
+import { finish } from '@baton/shared/base/long-work'
 import type { Application, ExecutionOutcome, StateView } from '@baton/shared/core/chain/application'
 import { admitTransaction } from '@baton/shared/core/chain/blocks/admit-transaction'
 import { objectionTo, Selection, Trial } from '@baton/shared/core/chain/blocks/trial'
@@ -72,7 +73,7 @@ test('[LE34] a network of version 3 goes on with more open changes than its writ
   const leaves = { ...change, what: { kind: 'remove', cluster: C5, reason: 'leaves' } } as const
   const another = bundle(CARRIER, [signing(leaves, [ownerKeyOf(ledger.chain, C4), O5])])
   expect(admission(ledger, another)).toMatchObject({ why: expect.stringMatching(/^TOO_MANY/) })
-  expect(objectionTo(trialOf(ledger), [another])).toMatchObject({ fault: 'work' })
+  expect(finish(objectionTo(trialOf(ledger), [another]))).toMatchObject({ fault: 'work' })
   expect(admission(ledger, more).ok).toBe(true)
 
   const from = `${ledger.chain.tip.height + 2}`
@@ -114,7 +115,7 @@ test('[LE36] under version 3, a transaction that would end every node is not adm
     why: expect.stringMatching(/^UNREADABLE/),
   })
   expect([reads, other].filter(new Selection(trialOf(ledger)).takes)).toEqual([other])
-  expect(objectionTo(trialOf(ledger), [other, reads])).toMatchObject({ fault: 'work' })
+  expect(finish(objectionTo(trialOf(ledger), [other, reads]))).toMatchObject({ fault: 'work' })
   expect(() => ledger.run(reads)).toThrow('damaged')
 })
 
@@ -172,8 +173,8 @@ test('[LE36] a proposer fills a block only as far as the voters take it', () => 
   const { actions } = HEAVY['new records']!({ owner: O1 } as Stage)
   const all = Array.from({ length: 40 }, (_, turn) => bundle(keyOf(turn), actions(500, turn)))
   const taken = all.filter(new Selection(trialOf(ledger)).takes)
-  expect(objectionTo(trialOf(ledger), taken)).toBeNull()
-  expect(objectionTo(trialOf(ledger), all.slice(0, taken.length + 1))).toMatchObject({ fault: 'work' })
+  expect(finish(objectionTo(trialOf(ledger), taken))).toBeNull()
+  expect(finish(objectionTo(trialOf(ledger), all.slice(0, taken.length + 1)))).toMatchObject({ fault: 'work' })
 })
 
 test('[LE35] a transaction with too much work fails, changes nothing, and pays for the work', () => {
@@ -214,7 +215,7 @@ test('[LE36] under version 3, a transaction with too much work keeps its result,
   const signed = heavy(ledger, LONG)(10)
   expect(admission(ledger, signed)).toMatchObject({ why: expect.stringMatching(/^TOO_MUCH_WORK/) })
   expect(new Selection(trialOf(ledger)).takes(signed)).toBe(false)
-  expect(objectionTo(trialOf(ledger), [signed])).toMatchObject({ fault: 'work' })
+  expect(finish(objectionTo(trialOf(ledger), [signed]))).toMatchObject({ fault: 'work' })
   expect(ledger.run(signed).receipts.map(codeOf)).toEqual(['ok'])
 })
 
@@ -227,8 +228,8 @@ test('[LE36] a proposer takes light transactions past heavy ones, and nobody pre
   const selection = new Selection(trialOf(ledger))
   const taken = [...heavies, behind, light, change].filter(selection.takes)
   expect([taken, selection.leftOut]).toEqual([[heavies[0], light, change], []])
-  expect(objectionTo(trialOf(ledger), taken)).toBeNull()
-  expect(objectionTo(trialOf(ledger), heavies)).toMatchObject({
+  expect(finish(objectionTo(trialOf(ledger), taken))).toBeNull()
+  expect(finish(objectionTo(trialOf(ledger), heavies))).toMatchObject({
     why: expect.stringContaining('more work than a block'),
   })
 })
@@ -241,7 +242,7 @@ test.each([3, 4] as const)('[LE36] under version %i, a proposer leaves out what 
   expect(all.filter(selection.takes)).toEqual(all.slice(0, 2))
   expect(selection.leftOut.map(({ objection }) => objection.code)).toEqual(Array(3).fill('QUOTA_EXCEEDED'))
   // Programs that know only version 3 propose such blocks.
-  expect(objectionTo(trialOf(ledger), all)?.fault).toBe(rules === 4 ? 'work' : undefined)
+  expect(finish(objectionTo(trialOf(ledger), all))?.fault).toBe(rules === 4 ? 'work' : undefined)
 })
 
 test.each([3, 4] as const)('[NW6] a date before the last one is valid only from version 4 on: %i', (rules) => {

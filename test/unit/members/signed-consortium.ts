@@ -4,7 +4,6 @@ import { signEd25519 } from '@baton/shared/base/crypto/ed25519'
 import { sha256 } from '@baton/shared/base/crypto/hash-node'
 import type { KeyPair } from '@baton/shared/base/crypto/keys'
 import type { ClusterId, Hash, Height, NodeId } from '@baton/shared/base/ids'
-import { buildProposal } from '@baton/shared/core/chain/blocks/build-proposal'
 import { type ChainOrigin, type ChainState, genesisChain } from '@baton/shared/core/chain/chain'
 import { encodeCertificate } from '@baton/shared/core/chain/codec/certificate'
 import { decodeSigned } from '@baton/shared/core/chain/codec/transaction'
@@ -25,6 +24,7 @@ import { signTransaction } from '../../../node-runtime/src/client/sign.ts'
 import { openSqliteStore, type SqliteStore } from '../../../node-runtime/src/daemon/store/sqlite-store.ts'
 import { fixedKeyPair, LAN, OUTSIDER } from '../../support/samples/fixed-network.ts'
 import { CLUSTERS, certificateOf, keyOf, masterOf, ownerOf } from '../../support/samples/signed-chain.ts'
+import { buildProposal } from '../../support/unpaused.ts'
 
 export const [C1, C2, C3, C4] = CLUSTERS as [ClusterId, ClusterId, ClusterId, ClusterId]
 export const C5 = 'c5' as ClusterId

@@ -2,11 +2,11 @@
 
 import { sha256 } from '@baton/shared/base/crypto/hash-node'
 import type { ClusterId, Height, Round } from '@baton/shared/base/ids'
-import { buildProposal } from '@baton/shared/core/chain/blocks/build-proposal'
 import { verifyProposedBlock } from '@baton/shared/core/node/inbox/blocks'
 import { isLeading, tipHeight } from '@baton/shared/core/node/state'
 import { hasLeft } from '@baton/shared/core/node/voters'
 import { expect, test } from 'vitest'
+import { buildProposal } from '../../support/unpaused.ts'
 import { changingWorld, executes, makes, reaches } from '../../support/world/changing.ts'
 import { describeWorld, violations } from '../../support/world/checks.ts'
 import { blockOf, certificateIn } from '../../support/world/decoded.ts'

@@ -10,6 +10,7 @@ import { excuseRemoved } from './log/passed-sync-set.ts'
 import { readOwnLog } from './log/receive-log-transfer.ts'
 import { endResync } from './log/resync.ts'
 import { offerCandidates } from './log/sync-candidates.ts'
+import { releaseAck } from './log/withheld-ack.ts'
 import { pursueRestart, stopIfGivenUp, tellLogStatus } from './mastership/run-election.ts'
 import { tendFitness } from './peers/fitness.ts'
 import { sayRecovered } from './recovery/recovery.ts'
@@ -37,6 +38,7 @@ export function afterStep(step: CurrentStep, before: NodeState): void {
   tendSilent(step)
 
   // Last the reports, which describe the state that the step leaves.
+  releaseAck(step)
   sayRecovered(step)
   sayVerified(step)
   sayDiffering(step)

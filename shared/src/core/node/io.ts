@@ -208,6 +208,8 @@ export type NodeInput =
     }
   /** Self-input: execute the next decided block. */
   | { readonly kind: 'execute' }
+  /** Self-input: the next slice of the work that is paused (EL11). */
+  | { readonly kind: 'goOn' }
   | { readonly kind: 'timer'; readonly name: NodeTimer }
 
 export type ClaimOutcome = Extract<ElectionInput, { readonly kind: 'claimReply' }>['outcome']
@@ -357,4 +359,6 @@ export interface NodeContext extends Moment, Applications {
   readonly hash: HashFunction
   readonly log: LogReader
   readonly chain: ChainReader
+  /** EL11: whether this step has taken so long that its work on a block must pause. Default: never. */
+  readonly isSliceOver?: () => boolean
 }

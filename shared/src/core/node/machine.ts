@@ -17,9 +17,11 @@ import {
   receiveSigned,
   receiveTransactions,
   receiveVote,
+  replayAfterWork,
   suspectCluster,
 } from './heights/height.ts'
 import { fetchIfBehind, repairHeight } from './heights/repair.ts'
+import { postponesTimer, takePaused } from './heights/slices.ts'
 import { timeOut } from './heights/timeouts.ts'
 import { brokenNode } from './invariants.ts'
 import type { NodeContext, NodeInput } from './io.ts'
@@ -163,6 +165,9 @@ function handle(step: CurrentStep, input: NodeInput): void {
     case 'execute':
       executeNext(step)
       return
+    case 'goOn':
+      goOn(step)
+      return
     case 'challenged':
     case 'heardByAuthority':
     case 'wantReport':
@@ -175,7 +180,7 @@ function handle(step: CurrentStep, input: NodeInput): void {
       runElection(step, input)
       return
     case 'timer':
-      timer(step, input.name)
+      if (!postponesTimer(step, input.name)) timer(step, input.name)
       return
     default:
       unreachable(input)
@@ -189,6 +194,15 @@ function start(step: CurrentStep, nonceSeed: string): void {
   const credentials = [...step.state.log.unverified.values()]
   if (credentials.length > 0) step.send.push({ kind: 'verifyCredentials', credentials })
   executeNext(step)
+}
+
+function goOn(step: CurrentStep): void {
+  const paused = takePaused(step)
+  if (paused === null) return
+  if (paused.kind === 'building') receiveTransactions(step, paused.input, paused)
+  if (paused.kind === 'trying') receiveProposal(step, paused.input, paused)
+  if (paused.kind === 'executing') executeNext(step, paused)
+  replayAfterWork(step)
 }
 
 function showRegistry(step: CurrentStep, view: RegistryView): void {

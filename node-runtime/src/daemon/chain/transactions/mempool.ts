@@ -17,8 +17,6 @@ export class Mempool {
   #bytes = 0
   /** The transactions of the last two proposals. */
   #proposed: readonly ReadonlySet<Hash>[] = []
-  /** Recent execution time of one transaction on this thread. It is higher on a busy host. */
-  #executionMs = 0
 
   constructor(demands: Demands = PLAIN_DEMANDS) {
     this.#shares = new Shares(demands)
@@ -62,14 +60,11 @@ export class Mempool {
   }
 
   /**
-   * The transactions for the next block. A larger block is valid, but every node executes a block in one iteration of its event loop, and its heartbeats
-   * wait for that. An action counts like a transaction, because it takes about as long. Transactions whose last height is over are removed. If not
-   * all fit, the shares take turns, and the result is in that order: the trial may end the block early (LE36). Otherwise it is in order of arrival. It counts as
-   * `proposed`.
+   * The transactions for the next block. An action counts like a transaction, because it takes about as long. Transactions whose last height is over
+   * are removed. If not all fit, the shares take turns, and the result is in that order: the trial may end the block early (LE36). Otherwise it is in
+   * order of arrival. It counts as `proposed`.
    */
   next(height: Height, bytesMost: number = LIMITS.proposedBytes): readonly SignedTransaction[] {
-    const { proposedTransactions, proposedLeast, executionMs } = LIMITS
-    const most = Math.min(proposedTransactions, Math.max(proposedLeast, executionMs / this.#executionMs))
     const chosen: Place[] = []
     let [bytes, actions] = [0, 0]
     for (const place of this.#shares.inTurn()) {
@@ -80,7 +75,7 @@ export class Mempool {
       }
       bytes += signed.bytes.length
       actions += work
-      if (chosen.length > 0 && (actions > most || bytes > bytesMost)) break
+      if (chosen.length > 0 && (actions > LIMITS.proposedTransactions || bytes > bytesMost)) break
       chosen.push(place)
     }
     if (chosen.length === this.size) chosen.sort((a, b) => a.arrival - b.arrival)
@@ -96,14 +91,6 @@ export class Mempool {
 
   isProposed(id: Hash): boolean {
     return this.#proposed.some((ids) => ids.has(id))
-  }
-
-  /** Records how long a block with this many transactions took to execute. */
-  executed(transactions: number, ms: number): void {
-    // In a small block, most of the time is not spent on its transactions.
-    if (transactions < LIMITS.proposedLeast) return
-    const each = ms / transactions
-    this.#executionMs = this.#executionMs === 0 ? each : (this.#executionMs + each) / 2
   }
 
   remove(ids: Iterable<Hash>): void {

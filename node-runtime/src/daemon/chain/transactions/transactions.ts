@@ -77,7 +77,6 @@ export function acceptTransactions(node: Node): Transactions {
   node.onPeer('submit', (from, message) => submissions.onPeer(from, message))
   node.onPeer('submitResult', (from, message) => submissions.onPeer(from, message))
   node.on('heard', (from, { t }) => t === 'wantHeight' && gossip.offer(from, mempool.transactions()))
-  node.on('blockApplied', (transactions, ms) => mempool.executed(transactions, ms))
   node.on('linkClosed', (peer) => {
     submissions.linkClosed(peer)
     gossip.forget(peer)

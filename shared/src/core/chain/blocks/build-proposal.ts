@@ -3,6 +3,7 @@
 import { assert } from '../../../base/assert.ts'
 import type { ClusterId, Height } from '../../../base/ids.ts'
 import { LIMITS } from '../../../base/limits.ts'
+import type { LongWork } from '../../../base/long-work.ts'
 import type { HashFunction } from '../../../base/step.ts'
 import type { Mastership } from '../../../formats/statements/types.ts'
 import type { ChainState } from '../chain.ts'
@@ -39,11 +40,11 @@ export interface BlockProposal {
   readonly masterships: readonly Mastership[]
 }
 
-export function buildProposal(
+export function* buildingProposal(
   chain: ChainState,
   input: ProposalInput,
   context: { readonly hash: HashFunction; readonly reader: Pick<ChainReader, 'transaction'> },
-): BlockProposal {
+): LongWork<BlockProposal> {
   const { tip } = chain
   assert((input.lastCommit === null) === (tip.height === 0), 'a block has the certificate of the previous one')
   const masterships = newMasterships(chain.nextTokens, input.masterships)
@@ -51,7 +52,7 @@ export function buildProposal(
   assert(tokens.ok, 'new masterships raise the table')
   const credentials = masterships.map(({ credential }) => credential)
   const { proposer, lastCommit } = input
-  const transactions = select(chain, input, context.reader, room(credentials, lastCommit))
+  const transactions = yield* select(chain, input, context.reader, room(credentials, lastCommit))
   const header: BlockFields['header'] = {
     network: chain.network,
     height: (tip.height + 1) as Height,
@@ -76,12 +77,12 @@ function room(credentials: BlockFields['credentials'], lastCommit: CommitCertifi
   return LIMITS.blockBytes - HEAD_BYTES - statements - commit
 }
 
-function select(
+function* select(
   chain: ChainState,
   input: ProposalInput,
   reader: Pick<ChainReader, 'transaction'>,
   bytes: number,
-): readonly SignedTransaction[] {
+): LongWork<readonly SignedTransaction[]> {
   const chosen = new Map<string, SignedTransaction>()
   const height = (chain.tip.height + 1) as Height
   let left = bytes
@@ -93,6 +94,7 @@ function select(
     // MB2: it waits for the next block, when the change before it is in force.
     if (chain.nextTokens.announces !== null && memberActionOf(signed.transaction) !== null) continue
     if (!fits || reader.transaction(signed.id) !== null) continue
+    yield
     if (input.takes?.(signed) === false) continue
     chosen.set(signed.id, signed)
     left -= size

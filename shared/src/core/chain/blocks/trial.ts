@@ -6,6 +6,7 @@
 import { messageOf } from '../../../base/errors.ts'
 import type { Hash, Height, PublicKey } from '../../../base/ids.ts'
 import { LIMITS } from '../../../base/limits.ts'
+import type { LongWork } from '../../../base/long-work.ts'
 import type { HashFunction } from '../../../base/step.ts'
 import type { MemberAction } from '../../../formats/members/change.ts'
 import type { Application, ExecutionContext } from '../application.ts'
@@ -151,12 +152,13 @@ export class Selection {
 }
 
 /** Why a cluster does not prevote a valid block; null if it may. Programs that know only version 3 propose `unpaid` transactions. */
-export function objectionTo(trial: Trial, transactions: readonly SignedTransaction[]): BlockRefusal | null {
+export function* objectionTo(trial: Trial, transactions: readonly SignedTransaction[]): LongWork<BlockRefusal | null> {
   for (const signed of transactions) {
     const objection = trial.take(signed)
     if (objection?.kind === 'unpaid' && trial.rules < 4) trial.skip()
     else if (objection !== null) return refuse('work', `${signed.id}: ${objection.code}: ${objection.why}`)
     if (trial.work > LIMITS.blockWork) return refuse('work', 'its transactions need more work than a block may have')
+    yield
   }
   return null
 }

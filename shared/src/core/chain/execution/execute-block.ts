@@ -2,6 +2,7 @@
 
 import { assert } from '../../../base/assert.ts'
 import type { Hash } from '../../../base/ids.ts'
+import { finish, type LongWork } from '../../../base/long-work.ts'
 import { merkleRoot } from '../../../base/merkle/merkle.ts'
 import type { HashFunction } from '../../../base/step.ts'
 import type { ExecutedChange } from '../../../formats/members/change.ts'
@@ -15,7 +16,7 @@ import { encodeHeader } from '../codec/block-header.ts'
 import { decodeReceipt, encodeReceipt } from '../codec/receipt.ts'
 import { chainInvariants } from '../invariants.ts'
 import { encodeChangeProof, writeChangeProof } from '../proofs/change-proof.ts'
-import { changeState, stateRoot } from '../state/state-tree.ts'
+import { changingState, stateRoot } from '../state/state-tree.ts'
 import { writeRoots, writeTokens } from '../state/stored-chain.ts'
 import { damaged } from '../state/stored-field.ts'
 import type { ChainReader, LedgerWrite } from '../store.ts'
@@ -64,8 +65,20 @@ interface Executions {
   readonly executed: readonly SignedTransaction[]
 }
 
-/** Deterministic. Throws only when this node fails: because of its store (`STORAGE_*`) or a programming error. */
+/** `executingBlock` without a pause. */
 export function executeBlock(chain: ChainState, decided: DecidedBlock, context: ExecuteContext): ExecutedBlock {
+  return finish(executingBlock(chain, decided, context))
+}
+
+/**
+ * Deterministic. Throws only when this node fails: because of its store (`STORAGE_*`) or a programming error. `chain` stays as it is until after the last
+ * pause.
+ */
+export function* executingBlock(
+  chain: ChainState,
+  decided: DecidedBlock,
+  context: ExecuteContext,
+): LongWork<ExecutedBlock> {
   const { block, certificate } = decided
   const { header } = block
   const { hash, reader } = context
@@ -79,7 +92,7 @@ export function executeBlock(chain: ChainState, decided: DecidedBlock, context: 
   const earlier = earlierRecords(chain, hash, reader)
   const state = new BlockState(reader, chain, earlier.found)
   const changing = new MemberChanges(hash, chain, reader, rules >= 4)
-  const executions = executeAll(decided, rules, { state, changing }, context)
+  const executions = yield* executeAll(decided, rules, { state, changing }, context)
   const { members, modules } = changing
   const counted = countVotes(
     modules === null ? chain.votes : { ...chain.votes, modules },
@@ -98,11 +111,12 @@ export function executeBlock(chain: ChainState, decided: DecidedBlock, context: 
     ]
     for (const [key, value] of own) changes.set(key, value)
   }
-  const buckets = changeState(hash, chain.tree, changes, reader)
+  const receiptsRoot = merkleRoot(hash, executions.encoded)
+  const buckets = yield* changingState(hash, chain.tree, changes, reader)
   const parts: ResultParts = {
     previous: chain.tip.result,
     state: stateRoot(chain.tree),
-    receipts: merkleRoot(hash, executions.encoded),
+    receipts: receiptsRoot,
     height: header.height,
   }
   const result = resultHash(hash, parts)
@@ -132,12 +146,12 @@ function proofWrite(executed: ExecutedChange, { block, certificate }: DecidedBlo
   return writeChangeProof(executed.change.number, encodeChangeProof({ executed, announcement }))
 }
 
-function executeAll(
+function* executeAll(
   decided: DecidedBlock,
   rules: number,
   { state, changing }: { readonly state: BlockState; readonly changing: MemberChanges },
   context: ExecuteContext,
-): Executions {
+): LongWork<Executions> {
   const { height, time } = decided.block.header
   const receipts: Receipt[] = []
   const encoded: Uint8Array[] = []
@@ -167,6 +181,7 @@ function executeAll(
     receipts.push(execution.receipt)
     encoded.push(execution.encoded)
     writes.push({ kind: 'transaction', id, height, index, receipt: execution.encoded })
+    yield
   }
   return { receipts, encoded, writes, executed }
 }

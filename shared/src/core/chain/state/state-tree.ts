@@ -5,8 +5,8 @@
 import { assert } from '../../../base/assert.ts'
 import { hashFromBytes, hashToBytes } from '../../../base/codec/hash-bytes.ts'
 import { sameBytes } from '../../../base/codec/same-bytes.ts'
-import { copyBytes } from '../../../base/codec/small-bytes.ts'
 import type { Hash } from '../../../base/ids.ts'
+import type { LongWork } from '../../../base/long-work.ts'
 import { repeatSlot, SLOT_BYTES, slots, writeSlot } from '../../../base/merkle/hash-slots.ts'
 import type { HashFunction } from '../../../base/step.ts'
 import type { ChainReader, LeafChange, LedgerWrite } from '../store.ts'
@@ -57,13 +57,16 @@ export function stateRoot(tree: StateTree): Hash {
   return hashFromBytes(slots(tree.nodes, 0, 1))
 }
 
-/** Applies `changes` to the tree, and returns the buckets to store. A null value removes the key. */
-export function changeState(
+/**
+ * Applies `changes` to the tree, and returns the buckets to store. A null value removes the key. The tree changes only after the last pause, so it can be
+ * read meanwhile, and the work can be given up.
+ */
+export function* changingState(
   hash: HashFunction,
   tree: StateTree,
   changes: Iterable<readonly [key: string, value: Uint8Array | null]>,
   reader: Pick<ChainReader, 'bucketLeaves'>,
-): readonly BucketWrite[] {
+): LongWork<readonly BucketWrite[]> {
   const touched = new Map<number, LeafChange[]>()
   for (const [key, value] of changes) {
     const keyHash = hashKey(hash, key)
@@ -72,15 +75,18 @@ export function changeState(
     const others = touched.get(bucket)
     if (others === undefined) touched.set(bucket, [change])
     else others.push(change)
+    yield
   }
   const order = [...Uint32Array.from(touched.keys()).sort()]
-  const first = levelStart(tree.depth)
-  const writes = order.map((bucket): BucketWrite => {
+  const writes: BucketWrite[] = []
+  for (const bucket of order) {
     const changes = touched.get(bucket)!
     const leaves = changeLeaves(leavesOf(tree, bucket, reader), changes)
-    writeSlot(tree.nodes, first + bucket, bucketHash(hash, leaves))
-    return { kind: 'bucket', bucket, leaves, hash: copyBytes(slots(tree.nodes, first + bucket, 1)), changes }
-  })
+    writes.push({ kind: 'bucket', bucket, leaves, hash: hashToBytes(bucketHash(hash, leaves)), changes })
+    yield
+  }
+  const first = levelStart(tree.depth)
+  for (const write of writes) tree.nodes.set(write.hash, (first + write.bucket) * SLOT_BYTES)
   rehash(hash, tree, order)
   tree.version++
   return writes

@@ -25,6 +25,14 @@ export function hearsMaster(state: ElectionState, now: Instant): boolean {
   return peer !== undefined && (peer.linkUp || peer.probe === 'open')
 }
 
+/**
+ * EL11: up to when this node has read what its peers have sent. A tick waits behind the messages that came before it, so a late tick shows how far the
+ * reading lags.
+ */
+export function readUntil({ lastTickAt, tickLateMs, config }: ElectionState, now: Instant): Instant {
+  return (Math.min(now, lastTickAt + config.heartbeatMs) - tickLateMs) as Instant
+}
+
 /** Whether a node of the cluster that was heard before has sent no heartbeat for `ms`. A stall of this process does not count. */
 export function isUnheard(
   state: ElectionState,
@@ -79,7 +87,7 @@ function noticed(state: ElectionState, master: OwnToken, now: Instant): Suspicio
   const peer = state.peers.get(master.node)
   if (peer !== undefined && !peer.linkUp && peer.probe === 'refused') return { kind: 'refused' }
   const since = latest(heardAsMasterAt(state), state.awakeSince, state.ownSince)
-  return now - since >= state.config.suspectAfterMs ? { kind: 'silence', since } : null
+  return readUntil(state, now) - since >= state.config.suspectAfterMs ? { kind: 'silence', since } : null
 }
 
 /** When any electable node of the sync set besides this one was last heard, the master included (RG6); null if never. */

@@ -39,8 +39,12 @@ export function onHeartbeat(step: CurrentStep, { from, message }: Input<'heartbe
 }
 
 export function onTick(step: CurrentStep): void {
+  const { lastTickAt, config } = step.state
+  const sinceMs = step.now - lastTickAt
+  // The tick that has waited during a stall comes right after the stall was noticed, and before the messages of that time.
+  if (sinceMs >= config.heartbeatMs / 2) setState(step, { tickLateMs: Math.max(0, sinceMs - config.heartbeatMs) })
   setState(step, { lastTickAt: step.now })
-  setTimer(step, 'tick', step.state.config.heartbeatMs)
+  setTimer(step, 'tick', config.heartbeatMs)
   sendHeartbeats(step)
   sendHandover(step)
 }

@@ -55,6 +55,7 @@ export function initialElection(config: ElectionConfig): ElectionState {
     handedOver: null,
     awakeSince: never,
     lastTickAt: never,
+    tickLateMs: 0,
     unsureSince: null,
     renewal: null,
     counters: { report: 1, request: 1, attempt: 1 },

@@ -18,7 +18,7 @@ export function noticeStall(step: CurrentStep): void {
 export function onStalled(step: CurrentStep, ms: number): void {
   const { config, settings, role, authority, counters } = step.state
   if (ms < settings.suspectAfterMs) return
-  setState(step, { awakeSince: step.now, lastTickAt: step.now })
+  setState(step, { awakeSince: step.now, lastTickAt: step.now, tickLateMs: ms })
   step.events.push({ kind: 'ownStall', ms: Math.floor(ms) as Ms })
   // A shorter stall is left to the standby and the arbiter: if they have not replaced this master, a switch would only add to the pause.
   if (role.kind !== 'master' || ms < patienceMs(config)) return

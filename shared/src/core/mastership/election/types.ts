@@ -250,6 +250,8 @@ export interface ElectionState {
   /** Silence counts from here at the earliest: the start of this process, or the end of its last stall (EL2). */
   readonly awakeSince: Instant
   readonly lastTickAt: Instant
+  /** By how much that tick was late, or the length of the stall that has just ended. */
+  readonly tickLateMs: number
   /** EL2: when the last stall ended, if this master has not looked for a higher token since; else null. */
   readonly unsureSince: Instant | null
   /** The last claim of this master for its own next token. */

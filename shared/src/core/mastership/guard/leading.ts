@@ -42,7 +42,8 @@ export function startLeading(
   }
   const followers = returnedTo(state)
   const others = requiredOthers(state.policy, blank).filter((node) => !followers.has(node))
-  const since = (node: NodeId) => (context.now - (unheard.includes(node) ? state.policy.suspectAfter : 0)) as Instant
+  const overdueSince = ((context.readUntil ?? context.now) - state.policy.suspectAfter) as Instant
+  const since = (node: NodeId) => (unheard.includes(node) ? overdueSince : context.now)
   const absent = new Map(others.map((node) => [node, since(node)] as const))
   const step = begin({
     ...state,
@@ -248,8 +249,8 @@ function suspectSilent(step: CurrentStep, context: GuardContext): void {
   if (silent.length + step.role.silent.length > 0) step.role = { ...step.role, silent }
 }
 
-function isOverdue({ state, role }: CurrentStep, node: NodeId, { now }: GuardContext): boolean {
-  return now - (unansweredSince(role, node) ?? now) >= state.policy.suspectAfter
+function isOverdue({ state, role }: CurrentStep, node: NodeId, { now, readUntil = now }: GuardContext): boolean {
+  return (unansweredSince(role, node) ?? now) <= readUntil - state.policy.suspectAfter
 }
 
 function unansweredSince({ absent, followers }: LeadingRole, node: NodeId): Instant | null {

@@ -1,5 +1,5 @@
 /** Inputs and outputs of the guard. */
-import type { Height, LogIndex, NodeId, Token, Version } from '../../../base/ids.ts'
+import type { Height, Instant, LogIndex, NodeId, Token, Version } from '../../../base/ids.ts'
 import type { HashFunction, Moment, MutableStep, Step } from '../../../base/step.ts'
 import type { EntryKind, GuardMessage, LogBase, LogEntry, RequiredSet } from '../../../formats/log/types.ts'
 import type { LogReader, PromiseWrite } from '../store.ts'
@@ -81,6 +81,8 @@ export type GuardEvent =
 export interface GuardContext extends Moment {
   /** SP1: silent nodes are only noted in this step, not removed from the sync set. */
   readonly keepsSilent?: boolean
+  /** EL11: answers that have arrived after this time may be unread, so silence counts only up to it. Default: `now`. */
+  readonly readUntil?: Instant
   readonly hash: HashFunction
   readonly log: LogReader
   /** Height of the last executed block. */

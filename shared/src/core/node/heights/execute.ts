@@ -7,7 +7,7 @@ import type { Standing } from '../../../formats/members/member-list.ts'
 import { openTransactions } from '../../chain/blocks/open-transactions.ts'
 import { continuesChain } from '../../chain/blocks/validate-block.ts'
 import { encodeCertificate } from '../../chain/codec/certificate.ts'
-import { executeBlock } from '../../chain/execution/execute-block.ts'
+import { executingBlock } from '../../chain/execution/execute-block.ts'
 import { nextApplication } from '../../chain/execution/module-votes.ts'
 import { isBeyondRules } from '../../chain/execution/rules-votes.ts'
 import type { Block, SignedTransaction } from '../../chain/types.ts'
@@ -24,9 +24,12 @@ import { noteDiffering, sayResult } from '../results/results.ts'
 import { tipHeight } from '../state.ts'
 import { standingNow } from '../voters.ts'
 import { dropEarly, restOfConsensus, startHeight } from './height.ts'
+import { PAUSED, runSlice } from './slices.ts'
+import type { Executing } from './types.ts'
 
 /** Executes the block after the tip if it is decided, its body is here and its certificate is verified. Otherwise requests what is missing. */
-export function executeNext(step: CurrentStep): void {
+export function executeNext(step: CurrentStep, begun?: Executing): void {
+  if (step.state.heights.paused?.kind === 'executing') return
   const application = nextApplication(step.state.chain, step.context)
   if (isBeyondRules(step.state.chain) || application === null) return
   const height = (tipHeight(step.state) + 1) as Height
@@ -57,13 +60,18 @@ export function executeNext(step: CurrentStep): void {
     if (noteDiffering(step, height)) step.events.push({ kind: 'differs-from-certificate', height, fault, why })
     return
   }
-  const transactions = facts.transactions ?? openDecided(hash, block)
-  const certificate = encodeCertificate(decided.certificate)
-  const done = executeBlock(
-    step.state.chain,
-    { block, transactions, masterships: facts.masterships, certificate },
-    { hash, reader, application },
-  )
+  const begin = (): Executing => {
+    const transactions = facts.transactions ?? openDecided(hash, block)
+    const { certificate } = decided
+    const given = { block, transactions, masterships: facts.masterships, certificate: encodeCertificate(certificate) }
+    return {
+      kind: 'executing',
+      certificate,
+      steps: executingBlock(step.state.chain, given, { hash, reader, application }),
+    }
+  }
+  const done = runSlice(step, begun?.certificate === decided.certificate ? begun : begin())
+  if (done === PAUSED) return
   step.write.push(...done.writes)
   learnFrom(step, block)
   const stood = standingNow(step.state)

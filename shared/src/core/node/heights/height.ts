@@ -6,7 +6,7 @@ import { LIMITS } from '../../../base/limits.ts'
 import { setTimer } from '../../../base/step.ts'
 import type { Mastership } from '../../../formats/statements/types.ts'
 import type { Proposal, Vote } from '../../../formats/votes/messages.ts'
-import { buildProposal } from '../../chain/blocks/build-proposal.ts'
+import { buildingProposal } from '../../chain/blocks/build-proposal.ts'
 import { type BlockRefusal, refuse } from '../../chain/blocks/judgement.ts'
 import { applyMasterships, entryOf } from '../../chain/blocks/tokens.ts'
 import { objectionTo, Selection, Trial } from '../../chain/blocks/trial.ts'
@@ -34,6 +34,8 @@ import { hasLeft, isVoter, mayVoteAt, membersNow, setNow, votersNow } from '../v
 import { dateOf, isAhead, noteDated } from './block-date.ts'
 import { noteActing, noteLeaderless } from './lost-turns.ts'
 import { runConsensus } from './run-consensus.ts'
+import { PAUSED, runSlice } from './slices.ts'
+import type { Building, Trying } from './types.ts'
 
 /** If a height takes longer, this master asks the other masters for what they have of it. */
 export const REPAIR_MS = 250 as Ms
@@ -74,6 +76,12 @@ function isReplaced({ chain, guard, config }: NodeState): boolean {
   return named !== undefined && compareTokens(named, guard.token) > 0
 }
 
+/** EL11: votes and proposals that came while work was paused follow it, as if the work had been one step. */
+export function replayAfterWork(step: CurrentStep): void {
+  const height = (tipHeight(step.state) + 1) as Height
+  if (step.state.heights.early.has(height) && placeOfArrival(step, height) === 'current') replayEarly(step, height)
+}
+
 function replayEarly(step: CurrentStep, height: Height): void {
   const messages = step.state.heights.early.get(height) ?? []
   dropEarly(step, height)
@@ -100,29 +108,35 @@ export function receiveVote(step: CurrentStep, input: Extract<NodeInput, { kind:
   if (!screenVote(step, from, vote, verified)) return
   noteHeight(step, from, vote.height - 1)
   noteActing(step, vote.cluster, from)
-  const place = placeOf(step, vote.height)
+  // A master that floods must not cost the others their votes.
+  const place = hasEarlyRoom(step.state, vote.height) ? placeOfArrival(step, vote.height) : placeOf(step, vote.height)
   const before = step.state.consensus
   if (place === 'current') runConsensus(step, { kind: 'vote', vote })
   noteHeard(step, vote.cluster, from, step.state.consensus !== before)
   if (place === 'early') keepEarly(step, vote, input)
 }
 
-export function receiveProposal(step: CurrentStep, input: Extract<NodeInput, { kind: 'proposal' }>): void {
+export function receiveProposal(
+  step: CurrentStep,
+  input: Extract<NodeInput, { kind: 'proposal' }>,
+  begun?: Trying,
+): void {
   const { from, proposal, block, facts, clock } = input
   if (isClaiming(step.state)) keepEarly(step, proposal, input)
   if (!screenProposal(step, from, proposal)) return
   noteHeight(step, from, proposal.height - 1)
   noteActing(step, proposal.cluster, from)
   noteHeard(step, proposal.cluster, from, false)
-  const place = placeOf(step, proposal.height)
+  const place = placeOfArrival(step, proposal.height)
   if (place === 'early') keepEarly(step, proposal, input)
   if (place !== 'current') return
-  const judged = judge(step, block, facts)
+  const judged = begun?.judged ?? judge(step, block, facts)
   const refusal = judged.ok
     ? (knowsLess(step.state, judged.tokens.entries, block.header.height) ??
       isAhead(step.state, proposal, block, clock) ??
-      tried(step, proposal, block, facts))
+      tried(step, input, judged, begun))
     : judged
+  if (refusal === PAUSED) return
   if (refusal !== null) {
     const { fault, why } = refusal
     const { cluster, generation, epoch, height, round } = proposal
@@ -144,10 +158,12 @@ export function receiveProposal(step: CurrentStep, input: Extract<NodeInput, { k
  */
 function tried(
   step: CurrentStep,
-  { round, validRound }: Proposal,
-  block: Block,
-  facts: BlockFacts,
-): BlockRefusal | null {
+  input: Trying['input'],
+  judged: BlockJudgement,
+  begun: Trying | undefined,
+): BlockRefusal | null | typeof PAUSED {
+  const { proposal, block, facts } = input
+  const { round, validRound } = proposal
   const { state } = step
   const { consensus } = state
   if (block.transactions.length === 0 || validRound >= 0 || !isVoter(state) || consensus.kind === 'decided') return null
@@ -155,8 +171,10 @@ function tried(
   if (round < current || (consensus.kind === 'running' && consensus.proposals.has(round))) return null
   if (round > current + votersNow(state).length)
     return refuse('work', `round ${round} is too far ahead to try its block`)
+  if (begun !== undefined) return runSlice(step, begun)
   const trial = trialOf(step, block.header.time)
-  return trial === null ? null : objectionTo(trial, facts.transactions ?? [])
+  if (trial === null) return null
+  return runSlice(step, { kind: 'trying', input, judged, steps: objectionTo(trial, facts.transactions ?? []) })
 }
 
 function trialOf({ state, context }: CurrentStep, time: number): Trial | null {
@@ -212,28 +230,56 @@ function placeOf(step: CurrentStep, height: Height): 'past' | 'current' | 'early
   return 'early'
 }
 
+function placeOfArrival(step: CurrentStep, height: Height): ReturnType<typeof placeOf> {
+  const place = placeOf(step, height)
+  return place === 'current' && step.state.heights.paused !== null ? 'early' : place
+}
+
 /** Keeps messages of the next heights, no more than one height can have. They are screened when their height starts, with its voters (MB20). */
 function keepEarly(step: CurrentStep, { cluster, height }: Vote | Proposal, message: NodeInput): void {
   const tip = tipHeight(step.state)
   if (height <= tip || height > tip + LIMITS.heightsAhead || !mayVoteAt(step.state, cluster, height)) return
+  if (!hasEarlyRoom(step.state, height)) return
   const kept = step.state.heights.early.get(height) ?? []
-  if (kept.length >= membersNow(step.state).length * 8) return
   setHeights(step, { early: new Map(step.state.heights.early).set(height, [...kept, message]) })
 }
 
+function hasEarlyRoom(state: NodeState, height: Height): boolean {
+  return (state.heights.early.get(height)?.length ?? 0) < membersNow(state).length * 8
+}
+
 /** It is this cluster's turn: builds a block from the transactions and proposes it. */
-export function receiveTransactions(step: CurrentStep, input: Extract<NodeInput, { kind: 'transactions' }>): void {
+export function receiveTransactions(step: CurrentStep, input: Building['input'], begun?: Building): void {
   const { consensus } = step.state
   if (consensus.kind !== 'running' || consensus.height !== input.height || consensus.round !== input.round) return
+  const { paused } = step.state.heights
+  // The height is decided.
+  if (paused?.kind === 'executing') return
+  if (paused?.kind === 'trying') keepEarly(step, paused.input.proposal, paused.input)
+  const building = begun ?? beginBuilding(step, input)
+  if (step.context.now >= building.closesAt) building.close()
+  const built = runSlice(step, building)
+  if (built === PAUSED) return
+  const { block, transactions, masterships } = built
+  if (building.leftOut.length > 0) step.send.push({ kind: 'leftOut', transactions: building.leftOut })
+  noteDated(step, block)
+  keepBody(step, { block, facts: { ...NO_FACTS, transactions, masterships, commitVerified: true }, logged: null })
+  runConsensus(step, { kind: 'value', height: input.height, round: input.round, block: block.hash })
+  if (paused !== null) replayAfterWork(step)
+}
+
+/** EL11: the other masters wait for the proposal, and then need as long for its trial. So a slow application or host gets smaller blocks. */
+function beginBuilding(step: CurrentStep, input: Building['input']): Building {
   const time = dateOf(step, input.time)
   const { state } = step
   const trial = trialOf(step, time)
   const selection = trial === null ? null : new Selection(trial)
-  const built = buildProposal(
+  const offered = [...input.transactions]
+  const steps = buildingProposal(
     state.chain,
     {
       proposer: state.config.election.cluster,
-      transactions: input.transactions,
+      transactions: offered,
       takes: selection?.takes,
       masterships: state.peers.masterships.values(),
       lastCommit: commitOfTip(step),
@@ -241,12 +287,8 @@ export function receiveTransactions(step: CurrentStep, input: Extract<NodeInput,
     },
     { hash: step.context.hash, reader: step.context.chain },
   )
-  const { block, transactions, masterships } = built
-  if (selection !== null && selection.leftOut.length > 0)
-    step.send.push({ kind: 'leftOut', transactions: selection.leftOut })
-  noteDated(step, block)
-  keepBody(step, { block, facts: { ...NO_FACTS, transactions, masterships, commitVerified: true }, logged: null })
-  runConsensus(step, { kind: 'value', height: input.height, round: input.round, block: block.hash })
+  const closesAt = step.context.now + state.config.timeouts.proposeMs / 2
+  return { kind: 'building', input, steps, leftOut: selection?.leftOut ?? [], closesAt, close: () => offered.splice(0) }
 }
 
 /** The certificate of the tip; null before the first block. */

@@ -1,6 +1,13 @@
 /** The types of the state that a node keeps about the running height. */
 import type { ClusterId, Hash, Height, Instant, Round } from '../../../base/ids.ts'
+import type { LongWork } from '../../../base/long-work.ts'
+import type { BlockProposal } from '../../chain/blocks/build-proposal.ts'
+import type { BlockRefusal } from '../../chain/blocks/judgement.ts'
+import type { LeftOut } from '../../chain/blocks/trial.ts'
+import type { BlockJudgement } from '../../chain/blocks/validate-block.ts'
 import type { TimeoutKind } from '../../chain/consensus/timeouts.ts'
+import type { ExecutedBlock } from '../../chain/execution/execute-block.ts'
+import type { CommitCertificate } from '../../chain/types.ts'
 import type { NodeInput } from '../io.ts'
 
 /** How the others have received the dates that this master took from its own clock. */
@@ -15,10 +22,39 @@ export interface Dating {
 
 export const UNDATED: Dating = { tried: null, refused: 0, resting: 0 }
 
+/** EL11: work on the block after the tip, with what it was begun for. */
+export type BlockWork = Building | Trying | Executing
+
+export interface Building {
+  readonly kind: 'building'
+  readonly input: Extract<NodeInput, { kind: 'transactions' }>
+  readonly steps: LongWork<BlockProposal>
+  /** Grows with the steps. */
+  readonly leftOut: readonly LeftOut[]
+  /** From then on, `close` ends the block with the transactions that it has. */
+  readonly closesAt: number
+  readonly close: () => void
+}
+
+export interface Trying {
+  readonly kind: 'trying'
+  readonly input: Extract<NodeInput, { kind: 'proposal' }>
+  readonly judged: BlockJudgement
+  readonly steps: LongWork<BlockRefusal | null>
+}
+
+export interface Executing {
+  readonly kind: 'executing'
+  readonly certificate: CommitCertificate
+  readonly steps: LongWork<ExecutedBlock>
+}
+
 export interface HeightsState {
+  /** The work that goes on with the input `goOn`. */
+  readonly paused: BlockWork | null
   /** When the current height began on this master. */
   readonly heightSince: Instant
-  /** Votes and proposals of heights that do not run here yet, bounded (LIMITS.heightsAhead). */
+  /** Votes and proposals of heights that do not run here yet, and those that wait for paused work; bounded (LIMITS.heightsAhead). */
   readonly early: ReadonlyMap<number, readonly NodeInput[]>
   /** For which height and round, and when, each consensus timer was set. */
   readonly consensusTimers: ReadonlyMap<
@@ -31,5 +67,12 @@ export interface HeightsState {
 }
 
 export function blankHeights(now: Instant): HeightsState {
-  return { heightSince: now, early: new Map(), consensusTimers: new Map(), leaderless: new Set(), dating: UNDATED }
+  return {
+    paused: null,
+    heightSince: now,
+    early: new Map(),
+    consensusTimers: new Map(),
+    leaderless: new Set(),
+    dating: UNDATED,
+  }
 }

@@ -5,6 +5,7 @@ import type { LogIndex, Ms, NodeId } from '../../../base/ids.ts'
 import { reject } from '../../../base/step.ts'
 import { decodeContent, encodeContent } from '../../../formats/log/content-codec.ts'
 import type { EntryContent } from '../../../formats/log/entry-content.ts'
+import { readUntil } from '../../mastership/election/detection.ts'
 import { guardStep } from '../../mastership/guard/machine.ts'
 import type { GuardInput, GuardSend } from '../../mastership/guard/machine-types.ts'
 import type { GuardState } from '../../mastership/guard/state.ts'
@@ -17,6 +18,7 @@ import { noteRemovals } from './back-off.ts'
 import { catchUpToBase } from './fetch-blocks.ts'
 import { forgetAfter, interpret } from './interpret.ts'
 import type { Release } from './types.ts'
+import { withholdsAck } from './withheld-ack.ts'
 
 /** Runs the guard and whatever follows from it in this step. Only `keep-standby.ts` lets it remove silent nodes (SP1). */
 export function runGuard(step: CurrentStep, input: GuardInput, { removesSilent = false } = {}): void {
@@ -24,6 +26,7 @@ export function runGuard(step: CurrentStep, input: GuardInput, { removesSilent =
   const before = atPace(step.state)
   const taken = guardStep(before, input, {
     now,
+    readUntil: readUntil(step.state.election, now),
     hash,
     log,
     tip: step.state.chain.tip.height,
@@ -58,6 +61,7 @@ export function writeEntry(step: CurrentStep, content: EntryContent, release: Re
 function route(step: CurrentStep, send: GuardSend): void {
   switch (send.kind) {
     case 'peer':
+      if (send.message.t === 'appendAck' && withholdsAck(step, send.message)) return
       // RG2: this node may not be allowed to attach yet. The guard repeats the attach until the master answers.
       if (send.message.t !== 'attach' || step.state.restart.phase.kind !== 'asking') step.send.push(send)
       return

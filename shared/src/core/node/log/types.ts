@@ -3,7 +3,7 @@
 import type { ClusterId, Credential, Hash, Height, Instant, Jws, LogIndex, NodeId, Token } from '../../../base/ids.ts'
 import type { EntryContent, PolkaContent } from '../../../formats/log/entry-content.ts'
 import type { SignState } from '../../../formats/log/sign-state.ts'
-import type { LogBase, LogPosition, RequiredSet } from '../../../formats/log/types.ts'
+import type { AppendAck, LogBase, LogPosition, RequiredSet } from '../../../formats/log/types.ts'
 import type { KnownSyncSet, RecordedReshape } from '../../../formats/statements/recorded-sync-set.ts'
 import type { ActContent } from '../../chain/consensus/resume.ts'
 import type { Block, CommitCertificate } from '../../chain/types.ts'
@@ -158,6 +158,8 @@ export interface LogState {
   readonly catchUp: CatchUp | null
   /** The highest height whose block was fetched. */
   readonly fetchedUpTo: number
+  /** EL11: the newest acknowledgement, while it waits for the end of a block. */
+  readonly withheldAck: AppendAck | null
   /** The number of the last request for blocks. */
   readonly requests: number
   /** RC3, on disk: the token whose recovery has ended. */
@@ -178,6 +180,7 @@ export const BLANK_LOG = {
   backOffs: new Map(),
   catchUp: null,
   fetchedUpTo: 0,
+  withheldAck: null,
   requests: 0,
   outgoingTransfer: null,
 } satisfies Partial<LogState>
