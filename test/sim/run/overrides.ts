@@ -35,21 +35,22 @@ export interface Overrides {
   readonly staying?: boolean
   /** The seed gives up blocks, and no other override applies. */
   readonly givingUp?: boolean
-  /** The seed has one validator that loses a host, and no other override applies. */
+  /** The seed has one validator that loses a host. Only `without` and `safetyMs` apply as well. */
   readonly validator?: boolean
 }
 
 export function specOf(seed: number, overrides: Overrides = {}): RunSpec {
   const { without = [], focus, network, engines, changes, plan, staying, givingUp, validator, ...rest } = overrides
   if (givingUp === true) return drawGivingUpSpec(seed)
-  if (validator === true) return drawValidatorSpec(seed)
+  if (validator === true) {
+    const spec = drawValidatorSpec(seed)
+    return { ...spec, faults: ratesWithout(spec.faults, without), safetyMs: overrides.safetyMs ?? spec.safetyMs }
+  }
   if (staying ?? (staysBroken(seed) && Object.keys(overrides).length === 0)) return drawStayingSpec(seed)
   const drawn = drawSpec(seed)
   const rates =
     focus === undefined ? drawn.faults : Object.fromEntries(focus.map((kind) => [kind, FAULT_KINDS[kind].weight * 6]))
-  const faults = Object.fromEntries(Object.entries(rates).filter(([kind]) => !without.includes(kind))) as Partial<
-    Record<FaultKind, number>
-  >
+  const faults = ratesWithout(rates, without)
   const { majorities, signsEveryMs, ...others } = drawn
   const signing = (engines ?? signsEveryMs !== undefined) ? { signsEveryMs: SIGNS_EVERY_MS } : {}
   const arbiters = majorities === undefined || without.includes(MAJORITIES) ? {} : { majorities }
@@ -73,6 +74,10 @@ export function specOf(seed: number, overrides: Overrides = {}): RunSpec {
   }
   const isChanging = changes ?? (focus === undefined && changesMembers(seed))
   return isChanging && !without.includes(CHANGES) ? withChanges(spec, plan) : spec
+}
+
+function ratesWithout(rates: RunSpec['faults'], without: readonly string[]): RunSpec['faults'] {
+  return Object.fromEntries(Object.entries(rates).filter(([kind]) => !without.includes(kind)))
 }
 
 /** The command that reproduces the same run. */

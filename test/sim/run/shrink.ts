@@ -24,8 +24,8 @@ export async function shrink(seed: number, start: Overrides, failed: RunResult, 
   for (const kind of [...Object.keys(specOf(seed, start).faults), ...FEATURES]) {
     await tries({ ...best.overrides, without: [...(best.overrides.without ?? []), kind] })
   }
-  for (;;) {
-    const { safetyMs } = specOf(seed, best.overrides)
-    if (safetyMs <= 500 || !(await tries({ ...best.overrides, safetyMs: Math.floor(safetyMs / 2) }))) return best
+  for (let { safetyMs } = specOf(seed, best.overrides); safetyMs > 500; safetyMs = Math.floor(safetyMs / 2)) {
+    if (!(await tries({ ...best.overrides, safetyMs: Math.floor(safetyMs / 2) }))) break
   }
+  return best
 }

@@ -98,10 +98,11 @@ export class Rulings {
   }
 
   /** The settle time applies only while the master runs: not after it has resigned and left, or is no longer heard as master. */
-  #settled(registry: FoundedRegistry, { claim }: Claiming, wall: number): void {
+  #settled(registry: FoundedRegistry, { claim, resignation }: Claiming, wall: number): void {
     const { node, evidence } = claim
     const last = this.#switched.get(registry.cluster)
-    const unforced = (evidence.kind === 'resigned' || evidence.kind === 'planned') && registry.orders.length === 0
+    const isForced = registry.orders.length > 0 || resignation?.unable === true
+    const unforced = (evidence.kind === 'resigned' || evidence.kind === 'planned') && !isForced
     const back = unforced && last?.from === node && this.#planned.get(registry.cluster)?.bySplit !== true
     if (!back || wall < last.at || wall - last.at >= registry.policy.settleTimeMs) return
     this.#scene.breach(
