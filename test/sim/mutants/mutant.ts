@@ -1,4 +1,5 @@
 import { posix } from 'node:path'
+import type { InvariantName } from '../../support/world/invariants/scene.ts'
 import type { PlannedChange } from '../../support/world/plan.ts'
 import type { FaultKind } from '../faults/kinds.ts'
 import type { Patch } from '../jobs/bundle.ts'
@@ -24,6 +25,8 @@ export interface Mutant {
   readonly givingUp?: boolean
   /** A defect that shows only in a validator without an operator. */
   readonly validator?: boolean
+  /** Only this invariant counts as catching it. The run goes on when another one breaks. */
+  readonly by?: InvariantName
 }
 
 export interface Wanted {

@@ -93,7 +93,8 @@ async function runMutant(defect: Mutant, baseline: Baseline, jobs: number, seeds
     assertion ??= answer.assertion
     const { seed, events: ran, broken, violations } = answer.result
     events += ran
-    if (broken !== null) found = { by: broken, sentence: violations[0] ?? null, seed }
+    const sentence = violations.find((one) => one.includes(defect.by ?? ''))
+    if (sentence !== undefined) found = { by: defect.by ?? broken, sentence, seed }
   }
   try {
     const left = tasks(defect, seedsMax)
@@ -121,6 +122,7 @@ function* tasks(
     validator = false,
     staying,
     wants,
+    by,
   }: Mutant,
   seedsMax: number,
 ): Generator<Task> {
@@ -134,7 +136,7 @@ function* tasks(
       staying: staying !== undefined,
       ...wanted,
     }
-    const drawn = { ...specOf(FIRST_SEED + n, overrides), ...staying }
+    const drawn = { ...specOf(FIRST_SEED + n, overrides), ...staying, ...(by && { goesOn: true }) }
     const nodes = { nodes: Math.max(3, drawn.nodes), majorities: drawn.clusters }
     yield { spec: ofArbiterNodes ? { ...drawn, ...nodes } : drawn, twice: false, failsQuietly: true }
   }

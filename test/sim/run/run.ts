@@ -110,7 +110,9 @@ function runWorld(spec: RunSpec, { failsQuietly = false }: RunOptions): RunResul
   const clients = new Clients(world, new Random(seed * 16 + 4), spec.loadEveryMs)
   const { signsEveryMs } = spec
   const engines = signsEveryMs === undefined ? null : new Engines(world, new Random(seed * 16 + 7), signsEveryMs)
-  const broke = () => world.watch.hasVerdict && spec.goesOn !== true
+  // A fallback excuses nothing that a validator does.
+  const hasVerdict = () => (spec.validator === true ? world.watch.found.length > 0 : world.watch.hasVerdict)
+  const broke = () => hasVerdict() && spec.goesOn !== true
 
   const { firstStart, ...faults } = spec.faults
   if (firstStart !== undefined) {
@@ -136,7 +138,7 @@ function runWorld(spec: RunSpec, { failsQuietly = false }: RunOptions): RunResul
   }
   const verdict = founded && spec.staying === true ? strikeAndJudge(stage, seed, spec.strikes) : null
   const differs = founded && spec.givesUp !== undefined ? giveUpAndJudge(stage, seed, spec.givesUp) : null
-  const misses = founded && spec.validator === true && !broke() ? loseHostAndJudge(stage, engines!, seed) : null
+  const misses = founded && spec.validator === true && !broke() ? loseHostAndJudge(stage, engines!, seed, broke) : null
   stage.end()
   const isJudged = verdict !== null || spec.givesUp !== undefined || spec.validator === true
   const isRepaired = founded && spec.liveness && !isJudged && !broke()

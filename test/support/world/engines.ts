@@ -66,6 +66,8 @@ export class Engines {
   standsUntil = 0
   /** Hosts whose engine lacks so many blocks, and does not notice. */
   readonly lagging = new Map<Host, number>()
+  /** The highest height at which each host has signed. */
+  readonly signedHeights = new Map<Host, number>()
 
   constructor(world: World, random: Random, everyMs: number) {
     this.#world = world
@@ -89,6 +91,15 @@ export class Engines {
       this.#decide(this.#world.host(founder), this.#chain(cluster).height)
     }
     this.#world.after(everyMs, () => this.goOn(everyMs))
+  }
+
+  /** The engine of a master that has not heard of its successor goes on asking, too. */
+  askEarlierMasters(): void {
+    for (const host of this.#world.hosts.values()) {
+      const isEarlier = host.alive && isLeading(host.state) && host !== this.#world.masterOf(host.cluster)
+      if (isEarlier) this.ask(host, this.#chain(host.cluster).height)
+    }
+    this.#world.after(this.#everyMs, () => this.askEarlierMasters())
   }
 
   /** Where a master asks for it, the operator says that no other signer is left. */
@@ -117,7 +128,9 @@ export class Engines {
     const ask = this.#asked.get(request)
     if (ask === undefined) return null
     if (ask.step === 'precommit' && ask.block !== null && this.#random.chance(0.5)) this.#decide(host, ask.height)
-    return date.length === 0 ? null : ask
+    if (date.length === 0) return null
+    this.signedHeights.set(host, Math.max(ask.height, this.signedHeights.get(host) ?? 0))
+    return ask
   }
 
   /** Call with everything that a machine sends. */

@@ -49,7 +49,7 @@ export class Watch {
   readonly votedAt = new Map<ClusterId, number>()
   /** All breaches, in order. */
   readonly found: Breach[] = []
-  /** The first contradiction that a fallback excuses. Its member counts as faulty from then on, so nothing after it is judged. */
+  /** The first contradiction that a fallback excuses. Its member counts as faulty from then on, so only what it signs for an engine is still judged. */
   excused: Breach | null = null
   readonly assumption: Assumption
   readonly voters: Voters
@@ -89,7 +89,8 @@ export class Watch {
     this.#now = ports.now
     const breach = (invariant: InvariantName, sentence: string) => {
       const holds = this.#isOneChain || invariant === 'no node stops on its own assertion'
-      if (this.excused === null && holds) this.found.push({ at: ports.now(), invariant, sentence })
+      const isExcused = this.excused !== null && !invariant.startsWith('SG')
+      if (!isExcused && holds) this.found.push({ at: ports.now(), invariant, sentence })
     }
     this.voters = new Voters(ports.founders, breach)
     const scene: Scene = { ...ports, voters: this.voters, breach }
