@@ -34,6 +34,8 @@ export type ShareMessage =
       readonly token: Token | null
       readonly splits: readonly { readonly split: string; readonly commitments: readonly string[] | null }[]
       readonly last: Vouched | null
+      /** Something else than `last` may be signed in its place. */
+      readonly isContested?: boolean | undefined
     }
   | {
       readonly k: 'ask'

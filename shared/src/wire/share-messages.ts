@@ -29,6 +29,7 @@ const schema: z.ZodType<ShareMessage> = z.discriminatedUnion('k', [
     token: id.token.nullable(),
     splits: z.array(z.object({ split: short, commitments: texts.length(TEXTS_MOST).nullable() })).max(SPLITS_MOST),
     last: vouchedSchema.nullable(),
+    isContested: z.boolean().optional(),
   }),
   numbered('ask').extend({
     split: short,

@@ -20,19 +20,35 @@ const OF_FENCE = [
     'height < until || !(date > fence.seen.at)',
     'false',
   ),
-]
+  mutant(
+    'fence-not-awaited',
+    'a recovering master waits for the chain before it has fenced its predecessor',
+    GATE,
+    'fence.seen === null && !hasFenced',
+    'false',
+  ),
+  mutant(
+    'old-blocks-end-abstention',
+    'blocks from before the fence count as a chain that has moved',
+    GATE,
+    ' || !(date > fence.seen.at)',
+    '',
+  ),
+].map((defect): Mutant => ({ ...defect, by: 'SG1 one signature for each height, round and step' }))
 
 const ofShares = (name: string, what: string, file: string, find: string, replace: string) =>
   mutant(name, what, `mastership/signer/shares/${file}.ts`, find, replace)
 const OF_SHARES = [
   ofShares('nonce-used-twice', 'a holder keeps a nonce that has signed', 'giver', 'this.#nonces.delete(split)', ''),
-  ofShares(
-    'holder-trusts-master',
-    'a holder gives its part for whatever its master asks',
-    'giver',
-    'if (objection !== null) return objection',
-    '',
-  ),
+  {
+    name: 'holder-trusts-master',
+    what: 'a holder gives its part for whatever its master asks',
+    patches: ['if (objection !== null) return objection', ' ?? this.#record.objection(entry)'].map((find) => ({
+      file: 'shared/src/core/mastership/signer/shares/giver.ts',
+      find,
+      replace: '',
+    })),
+  },
   ofShares(
     'no-echo',
     'a holder does not ask the other holders',

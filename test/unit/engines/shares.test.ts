@@ -118,6 +118,7 @@ test('[SH2] a record survives a restart, and a torn write leaves the one before'
   const at = (height: number) => ({
     last: null,
     lock: { height, block: 'a'.repeat(64), token: { generation: 0, epoch: 1 } },
+    closed: { height: 1, round: 0, step: 'prevote', except: null },
   })
   const files = open()
   for (const height of [1, 2]) {

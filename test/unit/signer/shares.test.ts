@@ -81,6 +81,18 @@ test('[SH3] a holder that was down learns what the other one has agreed to meanw
   expect(ask(c, 'prevote 5/0 b')).not.toBe('parts')
 })
 
+test('[SH3] holders that have all restarted repeat the last vote, also one that had not stored it', () => {
+  const { world, b, c, ask, run } = underLiar()
+  const [, second] = world.honest
+  const { disk } = second!
+  expect(ask(b, 'prevote 5/0 a')).toBe('parts')
+  for (const host of world.honest) host.holder = null
+  second!.disk = disk
+  for (const host of world.honest) world.start(host)
+  run(4_000)
+  expect([ask(c, 'prevote 5/0 a'), ask(b, 'prevote 5/0 a')]).toEqual(['parts', 'parts'])
+})
+
 test('[SH2] a holder agrees to no far height, also while its engine is not in step', () => {
   const { world, b, ask } = underLiar()
   expect(ask(b, 'prevote 5000/0 a')).toContain('far below')

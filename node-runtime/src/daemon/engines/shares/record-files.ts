@@ -18,6 +18,10 @@ const slotSchema = z.object({
   number: id.count,
   last: vouchedSchema.nullable(),
   lock: z.object({ height: id.count, block: id.hash, token: id.token }).nullable(),
+  closed: vouchedSchema.shape.entry
+    .pick({ height: true, round: true, step: true })
+    .extend({ except: id.hash.nullable() })
+    .optional(),
 })
 
 interface OfChain {

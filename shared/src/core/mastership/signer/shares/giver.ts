@@ -50,7 +50,7 @@ export class Giver {
       this.#nonces.set(split, nonces)
       return { split, commitments: nonces.map(({ commitment }) => commitment) }
     })
-    send(to, { k: 'offer', token: this.#token, splits, last: this.#record.last() })
+    send(to, { k: 'offer', token: this.#token, splits, ...this.#record.shown() })
   }
 
   onAsk(from: NodeId, ask: Ask): void {
@@ -80,9 +80,11 @@ export class Giver {
     this.#working = ask
     let waitsFor = 3
     const parts: string[] = []
-    const goOn = (why: string | null = null) => {
-      if (this.#working !== ask || (why === null && --waitsFor > 0)) return
+    const goOn = (failure: string | null = null) => {
+      if (this.#working !== ask || (failure === null && --waitsFor > 0)) return
       this.#working = null
+      // Another holder may have shown something else since the request began.
+      const why = failure ?? this.#record.objection(entry)
       const given = () => ({ k: 'parts', id, parts, voucher: share.vouch(entry) }) as const
       this.#answer(from, why === null ? given() : { k: 'refusal', id, why })
     }

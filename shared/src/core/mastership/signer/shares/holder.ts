@@ -51,7 +51,7 @@ export class Holder {
     this.#giver.look()
     switch (message.k) {
       case 'offer':
-        this.#record.hear(from, message.last)
+        this.#record.hearOffer(from, message)
         this.collector.onOffer(from, message)
         return
       case 'ask':

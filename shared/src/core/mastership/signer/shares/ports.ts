@@ -1,7 +1,7 @@
 /** What the holder of a share needs of its node, and of the cryptography. */
 
-import type { Instant, NodeId, Token } from '../../../../base/ids.ts'
-import type { SignLock } from '../../../../formats/log/sign-state.ts'
+import type { Hash, Instant, NodeId, Token } from '../../../../base/ids.ts'
+import type { SignLock, SignPlace } from '../../../../formats/log/sign-state.ts'
 import type { EngineAsk, ShareEntry, ShareMessage, Vouched } from '../../../../formats/share-messages.ts'
 
 /** The commitment of each holder that takes part, for one text. */
@@ -35,6 +35,8 @@ export interface Share {
 export interface Recorded {
   readonly last: Vouched | null
   readonly lock: SignLock | null
+  /** Something else may be signed up to this place. Only the content `except` in that very place is known to be safe. */
+  readonly closed?: (SignPlace & { readonly except: Hash | null }) | undefined
 }
 
 export interface ReadAsk {

@@ -1,7 +1,7 @@
 /** SH2: what one holder has agreed to. It follows the rules of the cluster's log (SG1, SG2), but trusts neither that log nor its master. */
 
-import { type Instant, type NodeId, sameToken } from '../../../../base/ids.ts'
-import type { ShareEntry, Vouched } from '../../../../formats/share-messages.ts'
+import { type Hash, type Instant, type NodeId, sameToken } from '../../../../base/ids.ts'
+import type { ShareEntry, ShareMessageOf, Vouched } from '../../../../formats/share-messages.ts'
 import { comparePlaces, signRules } from '../sign-rules.ts'
 import type { Recorded, SharePorts } from './ports.ts'
 
@@ -16,6 +16,8 @@ export class ShareRecord {
   #chain: string | null
   /** By chain: the last height that this process has known it to have. */
   readonly #reached = new Map<string, { readonly height: number; readonly at: Instant }>()
+  /** The holders from which this process has had an offer. */
+  readonly #met = new Set<NodeId>()
 
   constructor(ports: SharePorts, chain: string | null) {
     this.#ports = ports
@@ -44,11 +46,12 @@ export class ShareRecord {
     const recorded = this.#ports.disk.read(entry.chain)
     if (recorded === null) return 'its engine is not set up for that chain'
     if (entry.height > this.ceiling(entry.chain)) return `its own engine is far below height ${entry.height}`
+    if (isClosed(recorded, entry)) return `something else may be signed already at height ${entry.height}`
     const ruling = judge(recorded, entry)
     return 'why' in ruling ? ruling.why : null
   }
 
-  /** Keeps the entry if it is above the last one, also against the lock: another holder may have signed it. */
+  /** Keeps the entry if it is above the last one, also against the lock: another holder may have signed it. The last one gets the newer voucher. */
   take(vouched: Vouched): void {
     const { disk, blame } = this.#ports
     const { entry } = vouched
@@ -58,22 +61,54 @@ export class ShareRecord {
     const { last } = recorded
     if (last?.by === vouched.by && isTwin(last.entry, entry))
       blame(last.by, 'it has asked for two contents in one step')
-    if (last !== null && comparePlaces(entry, last.entry) <= 0) return
+    if (last !== null && (rulesOut(last.entry, entry) || (last.by === vouched.by && !rulesOut(entry, last.entry))))
+      return
     const ruling = judge(recorded, entry)
-    disk.write(entry.chain, { last: vouched, lock: ruling.kind === 'sign' ? ruling.state.lock : recorded.lock })
+    const lock = ruling.kind === 'sign' ? ruling.state.lock : recorded.lock
+    disk.write(entry.chain, { ...recorded, last: vouched, lock })
   }
 
   /** An entry that a node passes on. It counts only on the word of a third node, so that no liar can fill this record. */
   hear(from: NodeId, vouched: Vouched | null): void {
     if (vouched === null || vouched.by === this.#ports.self) return
     const last = this.last(vouched.entry.chain)?.entry
-    const isNews = last === undefined || comparePlaces(vouched.entry, last) > 0 || isTwin(last, vouched.entry)
-    if (isNews && this.isProven(from, vouched)) this.take(vouched)
+    if ((last !== undefined && !rulesOut(vouched.entry, last)) || !this.isProven(from, vouched)) return
+    if (last !== undefined && rulesOut(last, vouched.entry)) this.#close(vouched.entry, null)
+    this.take(vouched)
+  }
+
+  /** This process may have an old disk, so the first offer of a holder also counts with the voucher of this node, and at any height. */
+  hearOffer(from: NodeId, { last, isContested }: ShareMessageOf<'offer'>): void {
+    if (!this.#met.has(from) && last !== null && this.isProven(from, last))
+      this.#close(last.entry, isContested === true ? null : last.entry.content)
+    this.#met.add(from)
+    this.hear(from, last)
+  }
+
+  /** What an offer says of this record. */
+  shown(): Pick<ShareMessageOf<'offer'>, 'last' | 'isContested'> {
+    const last = this.last()
+    return { last, isContested: last !== null && isClosed(this.#ports.disk.read(last.entry.chain)!, last.entry) }
   }
 
   isProven(from: NodeId, vouched: Vouched): boolean {
     return vouched.by !== from && this.#ports.shares().some((share) => share.isVouched(vouched))
   }
+
+  #close(entry: ShareEntry, except: Hash | null): void {
+    const { chain, height, round, step } = entry
+    const recorded = this.#ports.disk.read(chain)
+    if (recorded === null) return
+    const { closed } = recorded
+    const order = closed === undefined ? 1 : comparePlaces(entry, closed)
+    if (order < 0 || (order === 0 && [null, except].includes(closed!.except))) return
+    this.#ports.disk.write(chain, { ...recorded, closed: { height, round, step, except: order > 0 ? except : null } })
+  }
+}
+
+function isClosed({ closed }: Recorded, entry: ShareEntry): boolean {
+  const order = closed === undefined ? 1 : comparePlaces(entry, closed)
+  return order < 0 || (order === 0 && entry.content !== closed!.except)
 }
 
 /** Whether a holder whose last entry is `known` may have signed something else in the place of `wanted`. */
