@@ -1,8 +1,9 @@
 /**
  * `npm run model`: runs the Quint specs with their invariants, witnesses and mutants; replays their traces on the real
  * machines; and searches through everything that the real machines can do. Each part covers a cluster with an authority
- * and the register of arbiter nodes. The last line is `N passed, N failed`. Parts can be named:
- * `npm run model -- spec replay search`. Flags: `--json`, `--seed N`, `--samples N` (per run), `--depth N` (of the
+ * and the register of arbiter nodes. A fourth part searches the fence and the shares of a validator. The last line is
+ * `N passed, N failed`. Parts can be named: `npm run model -- spec replay search validator`.
+ * Flags: `--json`, `--seed N`, `--samples N` (per run), `--depth N` (of the
  * search: each level takes about three times as much time and memory as the one before), `--keep FOLDER` (writes the
  * traces there; `traces/` is a selection of them).
  */
@@ -22,6 +23,7 @@ import { search } from './search/search.ts'
 import { type Simulated, type Spec, simulate } from './spec/quint.ts'
 import { REGISTER_INVARIANTS, REGISTER_MUTANTS, REGISTER_RUNS, REGISTER_WITNESSES } from './spec/register-runs.ts'
 import { INVARIANTS, MUTANT_SAMPLES, MUTANTS, type Mutant, RUNS, type SpecRun, WITNESSES } from './spec/runs.ts'
+import { checkValidator, VALIDATOR_SEARCHES } from './validator/checks.ts'
 
 interface Model {
   readonly spec: Spec
@@ -55,7 +57,7 @@ const MODELS: readonly Model[] = [
 /** Some defects show in one sample of hundreds, so another seed may miss them without anything being wrong. */
 const MUTANT_SEED = 1
 
-const PARTS = ['spec', 'replay', 'search'] as const
+const PARTS = ['spec', 'replay', 'search', 'validator'] as const
 
 const { values, positionals } = parseArgs({
   allowPositionals: true,
@@ -91,6 +93,10 @@ if (wanted('spec') || wanted('replay')) {
   }
 }
 if (wanted('search')) runSearches()
+for (const search of wanted('validator') ? VALIDATOR_SEARCHES : []) {
+  const { name, passed, detail } = await checkValidator(search)
+  reporter.check(name, passed, detail)
+}
 process.exitCode = reporter.end()
 
 async function runSpec({ runs, invariants, witnesses }: Model): Promise<readonly Simulated[]> {

@@ -19,12 +19,15 @@ export interface Bundle {
 }
 
 /** Throws when a patch does not match exactly once: a defect that is not planted would never be caught. */
-export async function bundle(patches: readonly Patch[] = []): Promise<Bundle> {
+export async function bundle(
+  patches: readonly Patch[] = [],
+  entry = join(import.meta.dirname, 'worker.ts'),
+): Promise<Bundle> {
   const folder = mkdtempSync(join(tmpdir(), 'baton-sim-'))
   const path = join(folder, 'worker.mjs')
   const applied = new Set<Patch>()
   await build({
-    entryPoints: [join(import.meta.dirname, 'worker.ts')],
+    entryPoints: [entry],
     outfile: path,
     bundle: true,
     platform: 'node',

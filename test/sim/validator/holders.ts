@@ -14,7 +14,7 @@ import { Schedule } from '../../support/world/schedule.ts'
 export const CHAIN = 'chain'
 export const SPLIT = 'split'
 export const PATIENCE_MS = 500
-const NOTHING: Recorded = { last: null, lock: null }
+export const NOTHING: Recorded = { last: null, lock: null }
 
 export interface Master {
   readonly node: NodeId
@@ -87,7 +87,8 @@ export class Holders {
   start(host: HolderHost): void {
     let [recorded, syncedAt] = [host.disk, 0]
     const whileUp = (run: () => void) => () => void (host.holder === holder && run())
-    const share = this.#shareOf(host.node)
+    const fresh = () => `nonce-${++this.#nonces}`
+    const share = symbolicShare(host.node, this, fresh, (what) => this.breaches.push(what))
     const holder: Holder = new Holder(
       {
         self: host.node,
@@ -162,31 +163,39 @@ export class Holders {
   #hostOf(node: NodeId): HolderHost | undefined {
     return this.honest.find((host) => host.node === node)
   }
+}
 
-  #shareOf(self: NodeId): Share {
-    return {
-      split: SPLIT,
-      threshold: this.threshold,
-      holders: this.nodes,
-      nonce: () => {
-        const commitment = `nonce-${++this.#nonces}`
-        let isUsed = false
-        const sign = (signers: Signers, text: Uint8Array) => {
-          if (signers[self] !== commitment) return null
-          if (isUsed) this.breaches.push(`SH1 a nonce signs once: ${self} uses ${commitment} again`)
-          isUsed = true
+/** @param fresh names a new nonce @param breach is told of a nonce that signs again */
+export function symbolicShare(
+  self: NodeId,
+  { nodes, threshold }: Pick<Holders, 'nodes' | 'threshold'>,
+  fresh: () => string,
+  breach: (what: string) => void,
+): Share {
+  return {
+    split: SPLIT,
+    threshold,
+    holders: nodes,
+    nonce: () => {
+      const nonce = {
+        commitment: fresh(),
+        isUsed: false,
+        sign(signers: Signers, text: Uint8Array) {
+          if (signers[self] !== nonce.commitment) return null
+          if (nonce.isUsed) breach(`SH1 a nonce signs once: ${self} uses ${nonce.commitment} again`)
+          nonce.isUsed = true
           return partOf(self, signers, text)
-        }
-        return { commitment, sign }
-      },
-      isCommitment: () => true,
-      combine(signers, text, parts) {
-        const liars = (Object.keys(signers) as NodeId[]).filter((node) => parts[node] !== partOf(node, signers, text))
-        return liars.length === 0 ? { signature: text } : { liars }
-      },
-      vouch: (entry) => voucherOf(self, entry),
-      isVouched: ({ entry, by, voucher }) => voucher === voucherOf(by, entry),
-    }
+        },
+      }
+      return nonce
+    },
+    isCommitment: () => true,
+    combine(signers, text, parts) {
+      const liars = (Object.keys(signers) as NodeId[]).filter((node) => parts[node] !== partOf(node, signers, text))
+      return liars.length === 0 ? { signature: text } : { liars }
+    },
+    vouch: (entry) => voucherOf(self, entry),
+    isVouched: ({ entry, by, voucher }) => voucher === voucherOf(by, entry),
   }
 }
 
