@@ -13,6 +13,7 @@ import type { PeerMessage } from '@baton/shared/formats/peer-messages'
 import type { NodeAlertCode } from '@baton/shared/insight/alerts'
 import { TimeSlices } from '../api/time-slices.ts'
 import { systemClock } from '../platform/clock.ts'
+import { Lateness } from '../platform/lateness.ts'
 import type { Metrics } from '../platform/metrics/metrics.ts'
 import type { ReportLimit } from '../platform/metrics/table.ts'
 import { VERSION } from '../platform/program/version.ts'
@@ -64,6 +65,8 @@ export interface Node extends Hooks {
   readonly clock: Clock
   /** The share of the thread that clients and other long work get. */
   readonly slices: TimeSlices
+  /** `measureSpeed` probes it. */
+  readonly lateness: Lateness
 
   /** The state of the machine. */
   readonly state: () => NodeState
@@ -195,6 +198,7 @@ export async function createNode(
     carried,
     clock,
     slices: new TimeSlices(reached),
+    lateness: new Lateness(),
     state,
     enqueue: (input, taken) => driver.enqueue(input, taken),
     driver,

@@ -92,7 +92,7 @@ export class Outbox {
             round,
             transactions: mempool.next(
               height,
-              proposedBytes(state(), (node) => links.windowBytes(node)),
+              proposedBytes(state(), (node) => links.width(node)),
             ),
             time: clocks.blockTime(),
           }),

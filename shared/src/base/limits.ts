@@ -107,7 +107,7 @@ export const LIMITS = {
   gossipBytes: 16 * 1024 * 1024,
   /** FL2: a link that has had no room for a transaction for this long is too narrow to carry it twice, as gossip and in a block. */
   gossipWaitMs: 1_000 as Ms,
-  /** All masters get a transaction, not only the next proposer, when it has waited this long, or when this many bytes wait. */
+  /** FL6: under a light load, all masters get a transaction when it has waited this long. */
   spreadAfterMs: 100 as Ms,
   spreadBytes: 8 * 1024,
   /** Values in one CBOR encoding: enough for any receipt. Values in a signed transaction. */
@@ -203,6 +203,10 @@ export const LIMITS = {
   driverInputs: 300_000,
   /** FL3: a step of consensus waits at most this long for a block that is on its way, and as much longer in each later round. */
   delayedStepMs: 5_000 as Ms,
+  /** FL5: the bytes of transactions from which a block counts as load, the longest round time, and the shortest wait for work that ends a load. */
+  loadedBytes: 8 * 1024,
+  roundTimeMs: 3_000 as Ms,
+  loadEndsMs: 250 as Ms,
   /** FL3: a peer is passed over when its answer with blocks or a page has been arriving for this long. */
   fetchMs: 30_000 as Ms,
   /** FL2: acts that a master names when it asks for the running height, and the decided blocks that it then gets unasked, in bytes. */

@@ -13,13 +13,15 @@ import type { Proposal, Vote } from './votes/messages.ts'
  * 5: Baton 0.1.0.
  * 6: adds `showLog`, `logShown`, `wantActs`, `acts`, `wantState`, `statePage`, `wantEngineKey` and `engineKey`.
  * 7: Baton 0.3.0. Frames travel in the packets of `flow.ts`; adds `addresses`, `members`, `attendance`, `delayed`, `engineReport`, the page `piece`, two fields of `wantHeight`, and `nodes` and `policy` in `heartbeat`.
- * 8: Baton 0.4.0. Adds `fitness`, `speed` and `shares`, continuations in `members`, and chain ids in log entries.
+ * 8: Baton 0.4.0. Adds `fitness`, `speed` and `shares`, continuations in `members`, chain ids in log entries, and lateness in receipts.
  */
 export const PEER_PROTOCOL = { min: 5, max: 8 } as const
 /** The first version that reads continuations (RC5). */
 export const CONTINUATIONS_SINCE = 8
 /** The first version that reads the chain id of a `signature` entry (SG11). */
 export const SIGN_CHAINS_SINCE = 8
+/** The first version whose receipts say how late their sender is (FL1). */
+export const LATENESS_SINCE = 8
 /** The first version with `acts` (RG2). */
 export const ACTS_SINCE = 6
 /** The first version with `wantState` (LE20). */
@@ -405,4 +407,12 @@ export interface Traffic {
   readonly repeated?: boolean
   /** Called now and then while this frame takes long, and its lane moves. Only the first such frame of a lane is told. */
   readonly onProgress?: () => void
+}
+
+/** FL4: what flow control has found out about a link. */
+export interface LinkWidth {
+  /** How many bytes it may have on their way. */
+  readonly windowBytes: number
+  /** The same when it was last used. A window is forgotten after some seconds, and a master's turns may lie further apart. */
+  readonly lastUsedBytes: number
 }

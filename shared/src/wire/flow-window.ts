@@ -1,6 +1,7 @@
 /**
  * FL1: how many bytes one link may have on their way. TCP fills every queue on its path, and the socket's buffer too, and a heartbeat waits behind
- * all of that. This window grows only while receipts come back about as fast as on an empty link, and shrinks when they are later.
+ * all of that. This window grows only while receipts come back about as fast as on an empty link, and shrinks when they are later. The time
+ * that a receipt may have waited for one of the two hosts says nothing about the link.
  */
 
 /** `first`: on a link that has carried little lately. Several links may share a narrow wire, and begin at the same moment. */
@@ -12,7 +13,7 @@ export interface WindowPolicy {
   readonly late: { readonly roundTrips: number; readonly ms: number }
 }
 
-/** A busy process answers late too. So the window keeps what the link has lately carried in this time. */
+/** A process also answers late for moments too short to measure. So the window keeps what the link has lately carried in this time. */
 const KEPT_MS = 10
 /** A measurement counts for one to two such periods. */
 const PERIOD_MS = 10_000
@@ -23,6 +24,8 @@ export interface Receipt {
   /** The bytes that were on their way when the last of them left. */
   readonly inFlight: number
   readonly roundTripMs: number
+  /** How much of the round trip the two hosts may have caused. */
+  readonly hostsMs: number
 }
 
 /** The best measurements of one period. */
@@ -38,6 +41,7 @@ const nothingMeasured = (): Best => ({ roundTripMs: Number.POSITIVE_INFINITY, by
 export class FlowWindow {
   readonly #policy: WindowPolicy
   #bytes: number = WINDOW_BYTES.first
+  #lastUsed: number = WINDOW_BYTES.first
   #shortestMs = Number.POSITIVE_INFINITY
   #period = 0
   #current = nothingMeasured()
@@ -52,8 +56,18 @@ export class FlowWindow {
     return this.#bytes
   }
 
-  measure({ bytes, inFlight, roundTripMs }: Receipt, now: number): void {
-    this.#age(now)
+  /** FL4: the window as it was when it was last at least half full, however long ago. */
+  get lastUsed(): number {
+    return this.#lastUsed
+  }
+
+  measure(receipt: Receipt, now: number): void {
+    const isUsed = 2 * receipt.inFlight >= this.bytes(now)
+    this.#resize(receipt)
+    if (isUsed) this.#lastUsed = this.#bytes
+  }
+
+  #resize({ bytes, inFlight, roundTripMs, hostsMs }: Receipt): void {
     const { leastBytes, late } = this.#policy
     const [current, previous] = [this.#current, this.#previous]
     const bytesPerMs = inFlight / Math.max(roundTripMs, 0.1)
@@ -61,7 +75,7 @@ export class FlowWindow {
     if (inFlight <= WINDOW_BYTES.first) current.roundTripMs = Math.min(current.roundTripMs, roundTripMs)
     current.bytesPerMs = Math.max(current.bytesPerMs, bytesPerMs)
     current.inFlight = Math.max(current.inFlight, inFlight)
-    const allowedMs = this.#shortestMs * late.roundTrips + late.ms
+    const allowedMs = this.#shortestMs * late.roundTrips + late.ms + hostsMs
     if (roundTripMs <= allowedMs) {
       this.#bytes = Math.max(this.#bytes, Math.min(bytesPerMs * allowedMs, 2 * inFlight, WINDOW_BYTES.most))
       return

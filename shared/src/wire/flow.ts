@@ -2,18 +2,23 @@
  * FL1: flow control of one peer link, from version 7 on. Large frames travel in pieces, and only a window of bytes is on its way, so that urgent frames
  * pass them. `Flow` has no timer and no socket: the node and the simulator both run it.
  *
- * A packet is one WebSocket message: a byte of flags, then a frame or a piece of one. A packet that asks for a receipt gets the packet `RECEIPT`.
+ * A packet is one WebSocket message: a byte of flags, then a frame or a piece of one. A packet that asks for a receipt gets the packet `RECEIPT`,
+ * in which a slow host also says how late it is.
  */
 
 import { sameBytes } from '../base/codec/same-bytes.ts'
 import { LIMITS } from '../base/limits.ts'
-import { LANES, type Lane, type Traffic } from '../formats/peer-messages.ts'
+import { LANES, type Lane, type LinkWidth, type Traffic } from '../formats/peer-messages.ts'
 import { FlowWindow, type WindowPolicy } from './flow-window.ts'
 
 export interface FlowPorts {
   readonly now: () => number
   /** Progress is reported of frames that take longer than this, and at most this often. */
   readonly progressMs: number
+  /** How long a packet may have waited for this process lately. */
+  readonly lateMs: () => number
+  /** Whether receipts on this link may say that (PV2). */
+  readonly tellsLateness: boolean
   readonly write: (packet: Uint8Array) => void
   readonly onFrame: (frame: Uint8Array) => void
   /** Pieces of a frame keep arriving. */
@@ -27,6 +32,11 @@ const PIECE_BYTES = { least: 2 * 1024, most: 16 * 1024 } as const
 const PIECES_PER_WINDOW = 4
 const USUAL: WindowPolicy = { leastBytes: 2 * PIECE_BYTES.least, late: { roundTrips: 1.5, ms: 20 } }
 const YIELDING: WindowPolicy = { leastBytes: PIECE_BYTES.least, late: { roundTrips: 1.25, ms: 5 } }
+/**
+ * A receipt names lateness in units of `unitMs`. A window that allows for it may fill a queue of that length, in which heartbeats wait, and a peer may
+ * lie. So the lateness of each host counts for at most `mostIntervals` times `progressMs`, which is the interval of heartbeats.
+ */
+const LATENESS = { unitMs: 4, mostIntervals: 4 } as const
 /** A link is congested while a receipt has been awaited for this long. */
 const CONGESTED_MS = 500
 
@@ -92,8 +102,8 @@ export class Flow {
     return (this.#awaited.at(-1)?.end ?? this.#receipted) - this.#receipted
   }
 
-  get windowBytes(): number {
-    return this.#window.bytes(this.#ports.now())
+  get width(): LinkWidth {
+    return { windowBytes: this.#window.bytes(this.#ports.now()), lastUsedBytes: this.#window.lastUsed }
   }
 
   /** FL2: a large frame is left out if the same one is still on its way. */
@@ -118,7 +128,10 @@ export class Flow {
   /** False if the packet breaks the protocol. */
   receive(packet: Uint8Array): boolean {
     const flags = packet[0]
-    if (flags === RECEIPT) return packet.length === 1 && this.#takeReceipt()
+    if (flags === RECEIPT) {
+      const fits = packet.length <= (this.#ports.tellsLateness ? 2 : 1)
+      return fits && this.#takeReceipt((packet[1] ?? 0) * LATENESS.unitMs)
+    }
     if (flags === undefined || flags > RECEIPT) return false
     const [lane, incoming] = [LANES[flags & FLAGS.lane], this.#incoming[flags & FLAGS.lane]]
     const piece = packet.subarray(1)
@@ -126,10 +139,16 @@ export class Flow {
     if (lane === undefined || incoming === undefined || incoming.bytes + piece.length > LIMITS.peerFrameBytes)
       return false
     if (hasMore && (lane === 'urgent' || piece.length < PIECE_BYTES.least)) return false
-    if ((flags & FLAGS.wantsReceipt) !== 0) this.#ports.write(Uint8Array.of(RECEIPT))
+    if ((flags & FLAGS.wantsReceipt) !== 0) this.#ports.write(this.#receipt())
     if (hasMore) this.#keep(lane, incoming, piece)
     else this.#ports.onFrame(complete(incoming, piece))
     return true
+  }
+
+  #receipt(): Uint8Array {
+    const { tellsLateness, lateMs } = this.#ports
+    const units = tellsLateness ? Math.min(0xff, Math.floor(lateMs() / LATENESS.unitMs)) : 0
+    return units === 0 ? Uint8Array.of(RECEIPT) : Uint8Array.of(RECEIPT, units)
   }
 
   #isCongested(): boolean {
@@ -147,13 +166,15 @@ export class Flow {
     this.#ports.onArriving(lane)
   }
 
-  #takeReceipt(): boolean {
+  #takeReceipt(peerLateMs: number): boolean {
     const awaited = this.#awaited.shift()
     if (awaited === undefined) return false
     const { end, inFlight, at, traffic } = awaited
     const now = this.#ports.now()
     const window = traffic.yields === true ? this.#yielding.window : this.#window
-    window.measure({ bytes: end - this.#receipted, inFlight, roundTripMs: now - at }, now)
+    const mostMs = LATENESS.mostIntervals * this.#ports.progressMs
+    const hostsMs = Math.min(this.#ports.lateMs(), mostMs) + Math.min(peerLateMs, mostMs)
+    window.measure({ bytes: end - this.#receipted, inFlight, roundTripMs: now - at, hostsMs }, now)
     this.#receipted = end
     if (traffic.yields === true) this.#yielding.receipts--
     for (const lane of Object.values(this.#outgoing)) {

@@ -4,7 +4,7 @@
  */
 
 import type { ClusterId, NodeId } from '../base/ids.ts'
-import type { Lane, Traffic } from '../formats/peer-messages.ts'
+import type { Lane, LinkWidth, Traffic } from '../formats/peer-messages.ts'
 import type { NodeCertificate } from '../formats/statements/types.ts'
 
 /** Where a node listens, and the cluster it must belong to. */
@@ -137,8 +137,8 @@ export interface PeerLinks {
   bufferedBytes(to: NodeId): number
   /** Whether the link is open, and no frames wait for it. */
   hasRoom(to: NodeId): boolean
-  /** FL1: how many bytes the link may have on their way. Null without a link, or without flow control. */
-  windowBytes(to: NodeId): number | null
+  /** Null without a link, or without flow control. */
+  width(to: NodeId): LinkWidth | null
   /** The round trip of the open link, without the time in queues. Null without a link, and until its first pings are answered. */
   roundTripMs(to: NodeId, pings?: number): number | null
   isOpen(to: NodeId): boolean

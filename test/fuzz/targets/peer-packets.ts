@@ -27,7 +27,15 @@ export function check(input: Buffer): void {
 
 function flow(write: (packet: Uint8Array) => void, onFrame: (frame: Uint8Array) => void): Flow {
   let now = 0
-  return new Flow({ now: () => now++, progressMs: 5, write, onFrame, onArriving: () => undefined })
+  return new Flow({
+    now: () => now++,
+    progressMs: 5,
+    lateMs: () => now % 8,
+    tellsLateness: true,
+    write,
+    onFrame,
+    onArriving: () => undefined,
+  })
 }
 
 /** The highest lengths stand for megabytes. No lane keeps or delivers more than one frame may have. */

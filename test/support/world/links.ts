@@ -8,7 +8,7 @@
 import type { NodeId } from '@baton/shared/base/ids'
 import { LIMITS } from '@baton/shared/base/limits'
 import { trafficOf } from '@baton/shared/core/node/peers/traffic'
-import type { PeerMessage } from '@baton/shared/formats/peer-messages'
+import type { LinkWidth, PeerMessage } from '@baton/shared/formats/peer-messages'
 import { Flow } from '@baton/shared/wire/flow'
 import { decodePeer } from '@baton/shared/wire/peer-codec'
 import { encodePeer } from '../whole-forms.ts'
@@ -255,9 +255,9 @@ export class Links {
     return this.linkOf(from, to) !== undefined
   }
 
-  windowBytes(from: Host, to: NodeId): number | null {
+  width(from: Host, to: NodeId): LinkWidth | null {
     const link = this.linkOf(from, to)
-    return link?.flows[link.ends.indexOf(from)]?.windowBytes ?? null
+    return link?.flows[link.ends.indexOf(from)]?.width ?? null
   }
 
   /** Carries something that is not a peer message, under the same faults but without the codec. */
@@ -275,8 +275,11 @@ export class Links {
     return new Flow({
       now: () => schedule.now,
       progressMs: host.state.config.election.heartbeatMs,
+      lateMs: () => host.slowness.processorMs,
+      tellsLateness: true,
       write: (packet) => {
-        link.arrival[end] = Math.max(link.arrival[end], wire.cross(host, peer, packet.length, schedule.now))
+        const readAt = wire.cross(host, peer, packet.length, schedule.now) + peer.slowness.processorMs
+        link.arrival[end] = Math.max(link.arrival[end], readAt)
         this.#carryOver(link, host, () => receive(packet), false)
       },
       onFrame: (frame) => arrived(host, peer.node, decoded(frame)),

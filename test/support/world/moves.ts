@@ -40,7 +40,7 @@ export class WorldMoves {
       const { diskMs, processorMs } = host.slowness
       const missedBlocks = this.missingBlocks.has(host.node) ? LIMITS.missedBlocks : 0
       const figures = { diskMs: diskMs + 1, processorMs, roundTripsMs: new Map(roundTrips), missedBlocks }
-      host.feed({ kind: 'measured', ...figures }, () => this.look(host))
+      host.feed({ kind: 'measured', ...figures, lateMs: host.slowness.processorMs }, () => this.look(host))
     }
     world.after(LIMITS.measureEveryMs, () => this.measure())
   }

@@ -152,7 +152,7 @@ export class Outbox {
     const { life } = host
     const provide = () => {
       if (host.life !== life) return
-      let room = proposedBytes(host.state, (node) => links.windowBytes(host, node))
+      let room = proposedBytes(host.state, (node) => links.width(host, node))
       const transactions = [...host.mempool.values()].filter(({ bytes }, at) => {
         room -= bytes.length
         return room >= 0 || at === 0

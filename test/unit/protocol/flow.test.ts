@@ -11,28 +11,35 @@ const CHAIN: Traffic = { lane: 'chain' }
 const BACKGROUND: Traffic = { lane: 'background', yields: true }
 const filled = (length: number, byte: number) => new Uint8Array(length).fill(byte)
 
+/** A host reads packets `readsMs` after they have arrived, and says that it is `saysMs` late. */
+const quickHost = () => ({ readsMs: 0, saysMs: 0 })
+
 /** Two ends over a wire whose queue has no limit, like the buffer of a socket. */
-function linked(bytesPerMs: number, delayMs = 15) {
+function linked(bytesPerMs: number, delayMs = 15, tellsLateness = true) {
+  const hosts = { sender: quickHost(), receiver: quickHost() }
   const schedule = new Schedule()
   const wire = { bytesPerMs, written: 0 }
   const arrived: { readonly frame: Uint8Array; readonly at: number }[] = []
   const arriving: Lane[] = []
-  const endOf = (other: () => Flow) => {
+  const endOf = (own: keyof typeof hosts, other: () => Flow) => {
     let freeAt = 0
     return new Flow({
       now: () => schedule.now,
       progressMs: 50,
+      lateMs: () => hosts[own].saysMs,
+      tellsLateness,
       write(packet) {
         wire.written += packet.length
         freeAt = Math.max(freeAt, schedule.now) + packet.length / wire.bytesPerMs
-        schedule.after(freeAt + delayMs - schedule.now, () => expect(other().receive(packet)).toBe(true))
+        const { readsMs } = hosts[own === 'sender' ? 'receiver' : 'sender']
+        schedule.after(freeAt + delayMs + readsMs - schedule.now, () => expect(other().receive(packet)).toBe(true))
       },
       onFrame: (frame) => arrived.push({ frame, at: schedule.now }),
       onArriving: (lane) => arriving.push(lane),
     })
   }
-  const sender: Flow = endOf(() => receiver)
-  const receiver: Flow = endOf(() => sender)
+  const sender: Flow = endOf('sender', () => receiver)
+  const receiver: Flow = endOf('receiver', () => sender)
   const run = (ms: number) => schedule.run(ms, () => false)
   /** How long this frame takes. */
   function timeOf(frame: Uint8Array, traffic: Traffic): number {
@@ -42,7 +49,7 @@ function linked(bytesPerMs: number, delayMs = 15) {
     expect(schedule.run(600_000, isThere)).toBe(true)
     return schedule.now - since
   }
-  return { sender, receiver, wire, arrived, arriving, run, timeOf }
+  return { sender, receiver, hosts, wire, arrived, arriving, run, timeOf }
 }
 
 test('[FL1] every frame arrives whole and once, and those of a lane in order', () => {
@@ -88,16 +95,62 @@ test('[FL1] a frame of the chain passes one in the background, which takes only 
 
 test('[FL1] the window grows on a wide link, shrinks when the link narrows, and is forgotten when it is not used', () => {
   const { sender, wire, run, timeOf } = linked(100_000, 40)
-  const first = sender.windowBytes
+  const first = sender.width.windowBytes
   timeOf(filled(4_000_000, 1), CHAIN)
   run(100)
   expect(timeOf(filled(1_000_000, 2), CHAIN)).toBeLessThan(60)
   run(20_000)
-  expect(sender.windowBytes).toBe(first)
+  expect(sender.width.windowBytes).toBe(first)
   timeOf(filled(1_000_000, 3), CHAIN)
   wire.bytesPerMs = 250
   timeOf(filled(8_000_000, 4), CHAIN)
-  expect(sender.windowBytes / wire.bytesPerMs).toBeLessThan(250)
+  expect(sender.width.windowBytes / wire.bytesPerMs).toBeLessThan(250)
+})
+
+test.each(['sender', 'receiver'] as const)('[FL1] a wide link keeps a large window when its %s is slow', (host) => {
+  const windowIf = (saysMs: number) => {
+    const { sender, hosts, timeOf } = linked(100_000, 1)
+    timeOf(filled(4_000, 1), CHAIN)
+    timeOf(filled(10_000, 2), CHAIN)
+    hosts[host] = { readsMs: 150, saysMs }
+    timeOf(filled(200_000, 3), CHAIN)
+    return sender.width.windowBytes
+  }
+  expect(windowIf(150)).toBeGreaterThan(50_000)
+  expect(windowIf(0), 'without its lateness').toBeLessThan(25_000)
+})
+
+test('[FL1] a peer that pretends to be slow lengthens the queue by four heartbeats at most, and only while it pretends', () => {
+  const { sender, hosts, run, timeOf } = linked(250)
+  hosts.receiver.saysMs = 1e9
+  sender.send(filled(8_000_000, 1), CHAIN)
+  run(15_000)
+  expect(timeOf(filled(50, 2), URGENT)).toBeLessThan(150 + 4 * 50)
+  hosts.receiver.saysMs = 0
+  run(2_000)
+  expect(timeOf(filled(51, 3), URGENT)).toBeLessThan(150)
+})
+
+test('[PV2] on a link of version 7, a slow host sends plain receipts, and takes no others', () => {
+  const { sender, hosts, timeOf } = linked(250, 15, false)
+  hosts.receiver.saysMs = 100
+  timeOf(filled(100_000, 1), CHAIN)
+  sender.send(filled(10_000, 2), CHAIN)
+  expect(sender.receive(Uint8Array.of(0b1_0000, 1))).toBe(false)
+})
+
+test('[FL4] a link remembers the window of its last use beside small frames, until it has narrowed', () => {
+  const { sender, wire, run, timeOf } = linked(100_000, 40)
+  timeOf(filled(1_000_000, 1), CHAIN)
+  for (let second = 0; second < 60; second++) {
+    run(1_000)
+    sender.send(filled(500, 2), URGENT)
+  }
+  expect(sender.width.windowBytes).toBeLessThan(10_000)
+  expect(sender.width.lastUsedBytes).toBeGreaterThan(500_000)
+  wire.bytesPerMs = 60
+  timeOf(filled(50_000, 3), CHAIN)
+  expect(sender.width.lastUsedBytes).toBeLessThan(10_000)
 })
 
 test('[FL2] a frame that is still on its way is not sent again, and one that has arrived is', () => {

@@ -117,7 +117,7 @@ test('[SP3] one member that answers late moves no master of another member', () 
   const roundTripsMs = new Map(others.map((node) => [node, node.startsWith('c4') ? 5_000 : 1]))
   for (let second = 0; second < 15; second++) {
     world.inject(world.host('c1-n2'), host.node, { t: 'speed', speed, masters: 3 })
-    host.feed({ kind: 'measured', diskMs: 1, processorMs: 0, roundTripsMs, missedBlocks: 0 })
+    host.feed({ kind: 'measured', diskMs: 1, processorMs: 0, lateMs: 0, roundTripsMs, missedBlocks: 0 })
     world.run(1_000)
   }
   expect(alertOf(world, 'c1-n1')).toBeNull()

@@ -73,6 +73,7 @@ export function openLinks(node: Node, membership: Membership, twins: TwinWatch, 
     get answerMs() {
       return patienceMs(node.timing())
     },
+    lateMs: () => node.lateness.ms(clock.now()),
     peers: membership.book.peers(),
     statements: () => notices.after(0),
     ownAddress: () => membership.addresses.own,

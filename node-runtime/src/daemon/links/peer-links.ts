@@ -4,7 +4,7 @@ import type { Clock } from '@baton/shared/base/clock'
 import type { NodeId } from '@baton/shared/base/ids'
 import { LIMITS } from '@baton/shared/base/limits'
 import type { LinkObjection } from '@baton/shared/core/membership/links'
-import type { Traffic } from '@baton/shared/formats/peer-messages'
+import type { LinkWidth, Traffic } from '@baton/shared/formats/peer-messages'
 import { PEER_PROTOCOL } from '@baton/shared/formats/peer-messages'
 import type { ProcessInstance } from '@baton/shared/formats/statements/session-proof'
 import type { NodeCertificate } from '@baton/shared/formats/statements/types'
@@ -62,6 +62,8 @@ export interface PeerLinksOptions {
   readonly silentMs?: number
   /** FL3: how often the progress of a slow frame is reported. Default 50 ms. */
   readonly progressMs?: number
+  /** FL1: how long a packet may have waited for this process lately. Default 0. */
+  readonly lateMs?: () => number
 }
 
 /** Links that can show a renewed certificate and distinguish the processes of a node. */
@@ -209,8 +211,8 @@ class TlsPeerLinks implements TlsLinks {
     return this.#links.get(to)?.hasRoom() ?? false
   }
 
-  windowBytes(to: NodeId): number | null {
-    return this.#links.get(to)?.windowBytes() ?? null
+  width(to: NodeId): LinkWidth | null {
+    return this.#links.get(to)?.width() ?? null
   }
 
   roundTripMs(to: NodeId, pings?: number): number | null {
@@ -288,8 +290,8 @@ class TlsPeerLinks implements TlsLinks {
       onClose: (reason, said) => this.#closed(link, reason, said),
       onTwin: (place) => this.#options.handler.onTwin?.(node, place),
     }
-    const { progressMs = PROGRESS_MS } = this.#options
-    const link = new Link(opened, handler, { silentMs: () => this.#silentMs(), progressMs })
+    const { progressMs = PROGRESS_MS, lateMs = () => 0 } = this.#options
+    const link = new Link(opened, handler, { silentMs: () => this.#silentMs(), progressMs, lateMs })
     this.#links.set(node, link)
     this.#dialing.routeTo(node)?.opened(link)
     this.#options.handler.onOpen(opened.peer)

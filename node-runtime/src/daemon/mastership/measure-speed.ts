@@ -1,4 +1,4 @@
-/** SP4: measures how fast this node is, for the machine. */
+/** SP4, FL5: measures how fast this node is, for the machine. */
 
 import { LIMITS } from '@baton/shared/base/limits'
 import { explainSlow } from '@baton/shared/core/node/peers/speed'
@@ -24,7 +24,10 @@ export function measureSpeed(node: Node, engine: Pick<Engine, 'missedBlocks'>): 
   node.on('committed', (ms, waitedMs) => {
     if (commits.push({ at: node.clock.now(), ms, waitedMs }) > COMMITS.kept) commits.shift()
   })
-  node.job({ everyMs: PROBE_MS }, () => processor.probe(node.clock.now()))
+  node.job({ everyMs: PROBE_MS }, () => {
+    processor.probe(node.clock.now())
+    node.lateness.probe(node.clock.now())
+  })
   node.job({ everyMs: LIMITS.measureEveryMs }, () => {
     const links = node.links()
     const roundTrips = links.open().flatMap(({ node: peer }) => {
@@ -35,6 +38,7 @@ export function measureSpeed(node: Node, engine: Pick<Engine, 'missedBlocks'>): 
       kind: 'measured',
       diskMs: diskMsOf(commits, node.clock.now()),
       processorMs: processor.takeMs(),
+      lateMs: node.lateness.ms(node.clock.now()),
       roundTripsMs: new Map(roundTrips),
       missedBlocks: engine.missedBlocks(),
     })

@@ -187,6 +187,8 @@ export type NodeInput =
       readonly kind: 'measured'
       readonly diskMs: number | null
       readonly processorMs: number | null
+      /** FL5: how long an input may have waited for this process lately, also for its own work. */
+      readonly lateMs: number
       readonly roundTripsMs: ReadonlyMap<NodeId, number>
       readonly missedBlocks: number
     }

@@ -21,6 +21,7 @@ import {
   suspectCluster,
 } from './heights/height.ts'
 import { fetchIfBehind, repairHeight } from './heights/repair.ts'
+import { noteLateness } from './heights/round-time.ts'
 import { postponesTimer, takePaused } from './heights/slices.ts'
 import { timeOut } from './heights/timeouts.ts'
 import { brokenNode } from './invariants.ts'
@@ -147,6 +148,7 @@ function handle(step: CurrentStep, input: NodeInput): void {
       return
     case 'measured':
       noteMeasured(step, input)
+      noteLateness(step, input.lateMs)
       return
     case 'signedBefore':
       signedBefore(step, input)

@@ -1,4 +1,5 @@
-import { expect, test } from 'vitest'
+import { Flow } from '@baton/shared/wire/flow'
+import { expect, onTestFinished, test, vi } from 'vitest'
 import { openWire } from '../../../support/connections/wire.ts'
 import { untilTrue } from '../../../support/until-true.ts'
 import { peerAt, peersOf, startNode } from './mesh.ts'
@@ -7,9 +8,9 @@ const LARGE = Uint8Array.from({ length: 300_000 }, (_, at) => at % 251)
 const SMALL = Uint8Array.of(1)
 
 /** `a` dials `b` over a wire with a delay. */
-async function linked(version: number) {
+async function linked(version: number, lateMs = 0) {
   const a = await startNode('c1-a')
-  const b = await startNode('c1-b', { protocol: { min: 5, max: version } })
+  const b = await startNode('c1-b', { protocol: { min: 5, max: version }, lateMs: () => lateMs })
   const wire = await openWire(b.links.port())
   wire.delay(20)
   b.links.setPeers(peersOf([a]))
@@ -45,5 +46,17 @@ test('[PV2] a link of version 6 carries whole frames, in the order in which they
   a.links.send(b.id, LARGE, { lane: 'chain' })
   a.links.send(b.id, SMALL)
   expect(await received(2)).toEqual([0, 1])
-  expect(a.links.windowBytes(b.id)).toBeNull()
+  expect(a.links.width(b.id)).toBeNull()
+})
+
+test.each([
+  [7, [16]],
+  [8, [16, 25]],
+])('[FL1 PV2] on a link of version %i, a host that is 100 ms late sends the receipt %j', async (version, receipt) => {
+  const { a, b, received } = await linked(version, 100)
+  const packets = vi.spyOn(Flow.prototype, 'receive')
+  onTestFinished(() => packets.mockRestore())
+  a.links.send(b.id, LARGE, { lane: 'chain' })
+  expect(await received(1)).toEqual([0])
+  expect([...packets.mock.calls.find(([packet]) => packet[0] === 16)![0]]).toEqual(receipt)
 })

@@ -70,6 +70,7 @@ export interface TestNodeOptions {
   /** ID9: the id of this process; its place is `at ID`. If it is missing, the program does not identify its process. */
   readonly instance?: string
   readonly answerMs?: number
+  readonly lateMs?: () => number
   readonly silentMs?: number
   readonly outside?: Outside
 }
@@ -80,10 +81,11 @@ export async function startNode(id: string, options: TestNodeOptions = {}): Prom
   const events: string[] = []
   const frames: TestNode['frames'] = []
   const refused: RefusedLink[] = []
-  const { instance, answerMs, silentMs } = options
+  const { instance, answerMs, silentMs, lateMs } = options
   const links = peerLinks({
     ...(instance === undefined ? {} : { instance: () => ({ id: instance, place: `127.0.0.1 at ${instance}` }) }),
     ...(answerMs === undefined ? {} : { answerMs }),
+    ...(lateMs === undefined ? {} : { lateMs }),
     ...(silentMs === undefined ? {} : { silentMs }),
     ...(options.outside === undefined ? {} : { outside: options.outside }),
     self: id as NodeId,

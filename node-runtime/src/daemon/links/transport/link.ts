@@ -2,8 +2,8 @@
 import type { TLSSocket } from 'node:tls'
 import { assert } from '@baton/shared/base/assert'
 import { LIMITS } from '@baton/shared/base/limits'
-import type { Lane, Traffic } from '@baton/shared/formats/peer-messages'
-import { FLOW_SINCE } from '@baton/shared/formats/peer-messages'
+import type { Lane, LinkWidth, Traffic } from '@baton/shared/formats/peer-messages'
+import { FLOW_SINCE, LATENESS_SINCE } from '@baton/shared/formats/peer-messages'
 import type { ProcessInstance } from '@baton/shared/formats/statements/session-proof'
 import { Flow } from '@baton/shared/wire/flow'
 import type { LinkCloseReason, LinkedPeer } from '@baton/shared/wire/peer-links'
@@ -39,6 +39,7 @@ export interface LinkHandler {
 export interface LinkTimes {
   readonly silentMs: () => number
   readonly progressMs: number
+  readonly lateMs: () => number
 }
 
 const SEND_OPTIONS = { binary: true, compress: false } as const
@@ -79,7 +80,7 @@ export class Link {
   constructor(
     { peer, instance, attempt = null, webSocket, socket }: OpenedSocket,
     handler: LinkHandler,
-    { silentMs, progressMs }: LinkTimes,
+    { silentMs, progressMs, lateMs }: LinkTimes,
   ) {
     this.peer = peer
     this.instance = instance
@@ -94,6 +95,8 @@ export class Link {
         : new Flow({
             now: () => performance.now(),
             progressMs,
+            lateMs,
+            tellsLateness: peer.protocol >= LATENESS_SINCE,
             write: (packet) => this.#write(packet),
             onFrame: (frame) => handler.onMessage(frame),
             onArriving: (lane) => handler.onArriving(lane),
@@ -154,8 +157,8 @@ export class Link {
     return (this.#flow?.waitingBytes ?? 0) === 0 && this.bufferedBytes() < LIMITS.gossipBytes
   }
 
-  windowBytes(): number | null {
-    return this.#flow?.windowBytes ?? null
+  width(): LinkWidth | null {
+    return this.#flow?.width ?? null
   }
 
   roundTripMs(pings?: number): number | null {

@@ -24,6 +24,7 @@ import { noteDiffering, sayResult } from '../results/results.ts'
 import { tipHeight } from '../state.ts'
 import { standingNow } from '../voters.ts'
 import { dropEarly, restOfConsensus, startHeight } from './height.ts'
+import { noteExecuted } from './round-time.ts'
 import { PAUSED, runSlice } from './slices.ts'
 import type { Executing } from './types.ts'
 
@@ -74,6 +75,7 @@ export function executeNext(step: CurrentStep, begun?: Executing): void {
   if (done === PAUSED) return
   step.write.push(...done.writes)
   learnFrom(step, block)
+  noteExecuted(step, block)
   const stood = standingNow(step.state)
   step.state = { ...step.state, chain: done.chain }
   forgetExecuted(step, height, decided.index)

@@ -30,15 +30,25 @@ import { showSuperseded } from '../peers/superseded.ts'
 import { bindingActs } from '../recovery/binding-acts.ts'
 import { noteHeard } from '../results/heard.ts'
 import { isLeading, type NodeState, tipHeight } from '../state.ts'
+import { underLoadMs } from '../under-load.ts'
 import { hasLeft, isVoter, mayVoteAt, membersNow, setNow, votersNow } from '../voters.ts'
 import { dateOf, isAhead, noteDated } from './block-date.ts'
 import { noteActing, noteLeaderless } from './lost-turns.ts'
 import { runConsensus } from './run-consensus.ts'
 import { PAUSED, runSlice } from './slices.ts'
-import type { Building, Trying } from './types.ts'
+import { type Building, NO_ROUND_TIME, type Trying } from './types.ts'
 
 /** If a height takes longer, this master asks the other masters for what they have of it. */
 export const REPAIR_MS = 250 as Ms
+/** RG6: while a height stalls, the others hear this cluster only in answer to that question. So it is asked this often within `recoverAfter`. */
+const REPAIRS_LEAST = 5
+
+/** FL5: the same time under the present load. */
+export function repairMs(state: NodeState, wait: 'repair' | 'repairAgain'): Ms {
+  const mostMs = Math.max(REPAIR_MS, state.config.election.recoverAfterMs / REPAIRS_LEAST)
+  return Math.min(underLoadMs(state, wait, REPAIR_MS), mostMs) as Ms
+}
+
 /**
  * Starts the height after the tip, if this node leads and has executed every decided height: a height that the log has as decided is never
  * voted on. Consensus resumes from the acts in the log, so the lock travels (GU7).
@@ -52,7 +62,7 @@ export function startHeight(step: CurrentStep): void {
   const entries = bindingActs(state)
     .filter((act) => act.content.height === height)
     .map((act) => act.content)
-  setHeights(step, { heightSince: step.context.now })
+  setHeights(step, { heightSince: step.context.now, roundSince: null })
   runConsensus(step, {
     kind: 'start',
     height,
@@ -63,7 +73,7 @@ export function startHeight(step: CurrentStep): void {
     timeouts: state.config.timeouts,
   })
   setTimer(step, 'heartbeatBlock', setNow(state).policy.heartbeatBlockMs as Ms)
-  setTimer(step, 'repair', REPAIR_MS)
+  setTimer(step, 'repair', repairMs(state, 'repair'))
   step.send.push({ kind: 'heightStarted', height })
   replayEarly(step, height)
   // During a catch-up, messages of this height may have been too far ahead to be kept.
@@ -98,7 +108,7 @@ export function dropEarly(step: CurrentStep, upTo: number): void {
 /** Stops consensus and its timers. */
 export function restOfConsensus(step: CurrentStep): void {
   step.state = { ...step.state, consensus: { kind: 'idle' } }
-  setHeights(step, { consensusTimers: new Map() })
+  setHeights(step, { consensusTimers: new Map(), roundSince: null, roundTime: NO_ROUND_TIME })
   for (const kind of ['propose', 'prevote', 'precommit']) setTimer(step, `consensus:${kind}`, null)
 }
 
@@ -287,7 +297,7 @@ function beginBuilding(step: CurrentStep, input: Building['input']): Building {
     },
     { hash: step.context.hash, reader: step.context.chain },
   )
-  const closesAt = step.context.now + state.config.timeouts.proposeMs / 2
+  const closesAt = step.context.now + underLoadMs(state, 'building', state.config.timeouts.proposeMs / 2)
   return { kind: 'building', input, steps, leftOut: selection?.leftOut ?? [], closesAt, close: () => offered.splice(0) }
 }
 

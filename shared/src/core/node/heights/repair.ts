@@ -10,7 +10,7 @@ import { wantCurrentHeight } from '../peers/masters.ts'
 import { highestPeerHeight } from '../peers/peer-heights.ts'
 import { isLeading, tipHeight } from '../state.ts'
 import { hasLeft } from '../voters.ts'
-import { REPAIR_MS } from './height.ts'
+import { REPAIR_MS, repairMs } from './height.ts'
 
 const IDLE_REPAIR_MS = 1_000 as Ms
 /** How long this master waits for blocks that a peer claims to have decided, before it asks the others. The peer may be lying. */
@@ -21,7 +21,7 @@ export function repairHeight(step: CurrentStep): void {
   const { consensus, heights } = step.state
   if (!isLeading(step.state) || hasLeft(step.state)) return
   // An idle master also asks, but less often. Otherwise it would notice a missed decision only with the next block.
-  setTimer(step, 'repair', consensus.kind === 'waiting' ? IDLE_REPAIR_MS : REPAIR_MS)
+  setTimer(step, 'repair', consensus.kind === 'waiting' ? IDLE_REPAIR_MS : repairMs(step.state, 'repairAgain'))
   const patience = fetchIfBehind(step) ? FETCH_MS : REPAIR_MS
   if (step.context.now - heights.heightSince >= patience) wantCurrentHeight(step)
 }

@@ -18,11 +18,13 @@ import { wantCurrentHeight } from '../peers/masters.ts'
 import { isLeading } from '../state.ts'
 import { votersOf } from '../voters.ts'
 import { noteLeaderless } from './lost-turns.ts'
+import { noteRoundEntered } from './round-time.ts'
 
 export function runConsensus(step: CurrentStep, input: ConsensusInput): void {
   const taken = consensusStep(step.state.consensus, input, { now: step.context.now })
   step.state = { ...step.state, consensus: taken.state }
   reject(step, taken.rejected)
+  if (taken.events.some(({ kind }) => kind === 'roundEntered')) noteRoundEntered(step)
   for (const timer of taken.timers)
     setConsensusTimer(step, timer.name.slice('consensus.'.length) as TimeoutKind, timer.after)
   step.events.push(...taken.events)

@@ -1,5 +1,6 @@
-/** FL3: the timeouts of consensus wait for a block that is still on its way. */
+/** FL3, FL5: the timeouts of consensus wait for a block that is still on its way, and for hosts under load. */
 import type { ClusterId, Ms } from '../../../base/ids.ts'
+import { LIMITS } from '../../../base/limits.ts'
 import { setTimer } from '../../../base/step.ts'
 import { proposer } from '../../chain/consensus/proposer.ts'
 import type { TimeoutKind } from '../../chain/consensus/timeouts.ts'
@@ -7,6 +8,7 @@ import type { RunningState } from '../../chain/consensus/types.ts'
 import { votesOfRound } from '../../chain/consensus/vote-keeper.ts'
 import type { CurrentStep } from '../current-step.ts'
 import { extensionMs, lastMoved } from '../peers/extension.ts'
+import { underLoadMs } from '../under-load.ts'
 import { runConsensus } from './run-consensus.ts'
 
 /** The timer of a step has fired. */
@@ -16,7 +18,9 @@ export function timeOut(step: CurrentStep, timeout: TimeoutKind): void {
   if (set === undefined) return
   const { height, round, since } = set
   const awaited = consensus.kind === 'running' ? awaitedClusters(consensus, timeout) : []
-  const leftMs = extensionMs(step, since, lastMoved(step.state, awaited))
+  // The next measurement may show that the load is gone.
+  const loadedMs = Math.min(since + underLoadMs(step.state, timeout, 0) - step.context.now, LIMITS.measureEveryMs)
+  const leftMs = Math.max(loadedMs, extensionMs(step, since, lastMoved(step.state, awaited)))
   if (leftMs > 0) setTimer(step, `consensus:${timeout}`, Math.ceil(leftMs) as Ms)
   else runConsensus(step, { kind: 'timeout', timeout, height, round })
 }

@@ -1,5 +1,5 @@
 /** The types of the state that a node keeps about the running height. */
-import type { ClusterId, Hash, Height, Instant, Round } from '../../../base/ids.ts'
+import type { ClusterId, Hash, Height, Instant, Ms, Round } from '../../../base/ids.ts'
 import type { LongWork } from '../../../base/long-work.ts'
 import type { BlockProposal } from '../../chain/blocks/build-proposal.ts'
 import type { BlockRefusal } from '../../chain/blocks/judgement.ts'
@@ -49,11 +49,26 @@ export interface Executing {
   readonly steps: LongWork<ExecutedBlock>
 }
 
+/** FL5: what the last heights have taken on this master. */
+export interface RoundTime {
+  /** The time of the last round, or 0 for a small block; and the bytes of the transactions. The oldest first. */
+  readonly recent: readonly { readonly ms: number; readonly bytes: number }[]
+  /** The median of the times. A height that is missing counts as 0. */
+  readonly ms: Ms
+}
+
+export const NO_ROUND_TIME: RoundTime = { recent: [], ms: 0 as Ms }
+
 export interface HeightsState {
   /** The work that goes on with the input `goOn`. */
   readonly paused: BlockWork | null
   /** When the current height began on this master. */
   readonly heightSince: Instant
+  /** When its current round began; null while it waits for work. */
+  readonly roundSince: Instant | null
+  readonly roundTime: RoundTime
+  /** How late this process was when that was last measured. */
+  readonly lateMs: number
   /** Votes and proposals of heights that do not run here yet, and those that wait for paused work; bounded (LIMITS.heightsAhead). */
   readonly early: ReadonlyMap<number, readonly NodeInput[]>
   /** For which height and round, and when, each consensus timer was set. */
@@ -70,6 +85,9 @@ export function blankHeights(now: Instant): HeightsState {
   return {
     paused: null,
     heightSince: now,
+    roundSince: null,
+    roundTime: NO_ROUND_TIME,
+    lateMs: 0,
     early: new Map(),
     consensusTimers: new Map(),
     leaderless: new Set(),

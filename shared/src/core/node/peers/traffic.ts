@@ -2,7 +2,7 @@
 import type { NodeId } from '../../../base/ids.ts'
 import { LIMITS } from '../../../base/limits.ts'
 import { quorum } from '../../../base/quorum.ts'
-import type { PeerMessage, Traffic } from '../../../formats/peer-messages.ts'
+import type { LinkWidth, PeerMessage, Traffic } from '../../../formats/peer-messages.ts'
 import { requiredOthers } from '../../mastership/guard/held.ts'
 import type { GuardState } from '../../mastership/guard/state.ts'
 import type { NodeInput } from '../io.ts'
@@ -56,10 +56,16 @@ export function trafficOf(
  * The most bytes of transactions that this master puts into a block. It follows the narrowest link that the block must cross: those to the standbys,
  * and those to the fastest masters that make a quorum. So f slow or lying masters do not make blocks small.
  *
- * @param windowOf the window of the link with a node; null without a link or without flow control
+ * A forgotten window still counts for a block of up to twice the recent size. Otherwise each of many members would begin every turn with a small block.
+ *
+ * @param widthOf of the link with a node; null without a link or without flow control
  */
-export function proposedBytes(state: NodeState, windowOf: (node: NodeId) => number | null): number {
-  const windows = (nodes: readonly NodeId[]) => nodes.map((node) => windowOf(node) ?? LIMITS.proposedBytes)
+export function proposedBytes(state: NodeState, widthOf: (node: NodeId) => LinkWidth | null): number {
+  const recentBytes = Math.max(0, ...state.heights.roundTime.recent.map(({ bytes }) => bytes))
+  const recentWindow = (2 * recentBytes) / WINDOWS_PER_BLOCK
+  const windowOf = (width: LinkWidth | null) =>
+    width === null ? LIMITS.proposedBytes : Math.max(width.windowBytes, Math.min(width.lastUsedBytes, recentWindow))
+  const windows = (nodes: readonly NodeId[]) => nodes.map((node) => windowOf(widthOf(node)))
   const fastest = windows(votingMasters(state).map(({ node }) => node)).sort((a, b) => b - a)
   const needed = [...windows(standbysOf(state.guard)), ...fastest.slice(0, quorum(votersNow(state).length) - 1)]
   return Math.min(LIMITS.proposedBytes, WINDOWS_PER_BLOCK * Math.min(...needed))
