@@ -109,7 +109,6 @@ export const LIMITS = {
   gossipWaitMs: 1_000 as Ms,
   /** FL6: under a light load, all masters get a transaction when it has waited this long. */
   spreadAfterMs: 100 as Ms,
-  spreadBytes: 8 * 1024,
   /** Values in one CBOR encoding: enough for any receipt. Values in a signed transaction. */
   cborValues: 64 * 1024,
   transactionValues: 16,

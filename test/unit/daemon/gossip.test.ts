@@ -1,7 +1,8 @@
 import type { NodeId } from '@baton/shared/base/ids'
 import { LIMITS } from '@baton/shared/base/limits'
+import { PLAIN_DEMANDS } from '@baton/shared/core/chain/transactions/demands'
 import type { SignedTransaction } from '@baton/shared/core/chain/types'
-import { afterEach, beforeEach, expect, test, vi } from 'vitest'
+import { afterEach, beforeEach, describe, expect, test, vi } from 'vitest'
 import { Gossip, nextProposer } from '../../../node-runtime/src/daemon/chain/transactions/gossip.ts'
 import { Mempool } from '../../../node-runtime/src/daemon/chain/transactions/mempool.ts'
 import { settledWorld } from '../../support/world/settled.ts'
@@ -10,30 +11,59 @@ beforeEach(() => void vi.useFakeTimers())
 afterEach(() => void vi.useRealTimers())
 
 const [SELF, SECOND, THIRD] = ['c1-a', 'c2-a', 'c3-a'] as [NodeId, NodeId, NodeId]
+/** A block has room for 60 transactions of this size. */
+const [BYTES, BLOCK_BYTES] = [1_025, 60 * 1_024]
 let made = 0
-const transaction = { sender: 'a key', action: { kind: 'put' } }
-const ofBytes = (length: number) =>
-  ({ id: `${made++}`, bytes: new Uint8Array(length), transaction }) as SignedTransaction
+const ofBytes = (length: number, sender = 'a key') =>
+  ({
+    id: `${made++}`,
+    bytes: new Uint8Array(length),
+    transaction: { sender, action: { kind: 'put' } },
+  }) as SignedTransaction
 
 function gossiping(proposer: NodeId | null = SECOND) {
   const frames: string[] = []
-  const mempool = new Mempool()
-  const next = { proposer }
+  const sent: { to: NodeId; transactions: readonly Uint8Array[] }[] = []
+  const mempool = new Mempool({ ...PLAIN_DEMANDS, sharesOf: (key) => [key] })
+  const next = { proposer, blockMs: 0 }
   const full = new Set<NodeId>()
   const gossip = new Gossip({
     masters: () => [SECOND, THIRD],
     proposer: () => next.proposer,
     mempool,
+    blockBytes: () => BLOCK_BYTES,
+    blockMs: () => next.blockMs,
     hasRoom: (to) => !full.has(to),
-    send: (to, message) => frames.push(`${to}: ${message.t === 'transactions' && message.transactions.length}`),
+    send(to, message) {
+      if (message.t !== 'transactions') return
+      sent.push({ to, transactions: message.transactions })
+      frames.push(`${to}: ${message.transactions.length}`)
+    },
   })
-  function submit(bytes = 100): SignedTransaction {
-    const signed = ofBytes(bytes)
+  function submit(bytes = 100, sender?: string): SignedTransaction {
+    const signed = ofBytes(bytes, sender)
     mempool.add(signed)
     gossip.spread(signed)
     return signed
   }
-  return { gossip, frames, mempool, next, full, submit }
+  function burst(count: number): readonly SignedTransaction[] {
+    const all = Array.from({ length: count }, () => submit(BYTES))
+    vi.advanceTimersByTime(5)
+    return all
+  }
+  function execute(block: readonly SignedTransaction[], then: NodeId, isOwn = false): void {
+    mempool.remove(block.map(({ id }) => id))
+    mempool.heightEnded()
+    gossip.executed(
+      block.map(({ bytes }) => bytes),
+      block,
+      isOwn,
+    )
+    next.proposer = then
+    gossip.flush()
+  }
+  const sentTo = (master: NodeId) => sent.flatMap(({ to, transactions }) => (to === master ? transactions : []))
+  return { gossip, frames, mempool, next, full, submit, burst, execute, sentTo }
 }
 
 test('the next proposer gets the first transaction at once, and those right after it in one frame', () => {
@@ -66,13 +96,120 @@ test('what has missed a proposal goes to the proposer after it, and all get what
   expect(frames).toEqual(['c2-a: 1', 'c2-a: 1', 'c3-a: 2'])
 })
 
-test.each([
-  ['the proposer is out of reach', null, 100],
-  ['much waits', SECOND, LIMITS.spreadBytes],
-])('all masters get a transaction at once when %s', (_, proposer, bytes) => {
-  const { frames, submit } = gossiping(proposer)
-  submit(bytes)
+test('[FL6] all masters get a transaction at once when the proposer is out of reach', () => {
+  const { frames, submit } = gossiping(null)
+  submit()
   expect(frames).toEqual(['c2-a: 1', 'c3-a: 1'])
+})
+
+test('[MB21] a transaction that is spread again reaches the proposer again, also if it fills a block', () => {
+  const { gossip, submit, sentTo } = gossiping()
+  const signed = submit(BLOCK_BYTES)
+  vi.advanceTimersByTime(LIMITS.gossipWaitMs)
+  gossip.spread(signed)
+  expect(sentTo(SECOND)).toHaveLength(2)
+})
+
+describe('under load', () => {
+  const BLOCK_MS = 1_000
+  const ofOthers = (count: number) => Array.from({ length: count }, () => ofBytes(BYTES))
+
+  /** The last block had so many transactions of the clients of other members. */
+  function loaded(others: number) {
+    const all = gossiping()
+    all.next.blockMs = BLOCK_MS
+    all.execute(ofOthers(others), SECOND)
+    const counts = () => [SECOND, THIRD].map((master) => all.sentTo(master).length)
+    return { ...all, counts }
+  }
+
+  test('[FL6] with all clients at one member, each proposer gets one block, and no transaction goes to two', () => {
+    const { burst, execute, counts, sentTo } = loaded(0)
+    const waiting = burst(200)
+    vi.advanceTimersByTime(BLOCK_MS / 2)
+    expect(counts()).toEqual([60, 0])
+    execute(waiting.slice(0, 60), THIRD)
+    expect(counts()).toEqual([60, 60])
+    expect(new Set([...sentTo(SECOND), ...sentTo(THIRD)]).size).toBe(120)
+  })
+
+  test.each([
+    { others: 30, given: 30 },
+    { others: 60, given: 20 },
+  ])('[FL6] the proposer gets the room that $others of others have left, or an equal part', ({ others, given }) => {
+    const { burst, counts } = loaded(others)
+    burst(200)
+    expect(counts()).toEqual([given, 0])
+  })
+
+  test('[FL6] what a failed proposal had goes to the first proposer of the next height', () => {
+    const { burst, execute, mempool, counts } = loaded(0)
+    mempool.proposed(burst(10))
+    mempool.proposed([])
+    execute([], THIRD)
+    expect(counts()).toEqual([10, 10])
+  })
+
+  test('[FL6] what the block of this master could not take goes to the next proposer', () => {
+    const { burst, execute, mempool, counts } = loaded(0)
+    execute([], SELF)
+    const offered = burst(10)
+    mempool.proposed(offered)
+    execute(offered.slice(0, 4), SECOND, true)
+    expect(counts()).toEqual([6, 0])
+  })
+
+  test('[FL6 LE32] a flood of one key does not keep the transaction of another key from the next proposer', () => {
+    const { burst, submit, execute, sentTo } = loaded(0)
+    burst(200)
+    const { bytes } = submit(100, 'another key')
+    execute([], THIRD)
+    expect(sentTo(THIRD)).toContain(bytes)
+  })
+
+  test('[FL6] when no block comes in time, all masters get an equal part of a block, and no more', () => {
+    const { burst, counts } = loaded(60)
+    burst(200)
+    vi.advanceTimersByTime(10 * BLOCK_MS)
+    expect(counts()).toEqual([20, 20])
+  })
+
+  test('[FL6] all masters get what has waited a whole rotation in which no block of this cluster was decided', () => {
+    const { burst, execute, counts } = loaded(60)
+    burst(100)
+    for (const _ of [1, 2, 3]) execute(ofOthers(60), SELF)
+    expect(counts()).toEqual([20, 0])
+    execute(ofOthers(60), SELF)
+    expect(counts()).toEqual([20, 20])
+    for (const _ of [1, 2, 3, 4]) execute(ofOthers(60), SELF)
+    expect(counts()).toEqual([100, 100])
+  })
+
+  test('[FL6] a long queue that moves with the blocks of this cluster does not go to all masters', () => {
+    const { burst, execute, counts } = loaded(60)
+    const waiting = [...burst(600)]
+    for (let rotation = 0; rotation < 5; rotation++) {
+      execute(ofOthers(60), THIRD)
+      execute(ofOthers(60), SELF)
+      execute(waiting.splice(0, 60), SECOND, true)
+    }
+    expect(counts()).toEqual([6 * 20, 5 * 20])
+  })
+
+  test.each(['found no room', 'lost its link'])('[FL6] what has %s is sent again in a later turn', (fate) => {
+    const { gossip, burst, execute, full, counts } = loaded(0)
+    if (fate === 'found no room') full.add(SECOND)
+    burst(10)
+    execute([], SELF)
+    vi.advanceTimersByTime(BLOCK_MS / 2)
+    execute([], SELF)
+    vi.advanceTimersByTime(BLOCK_MS / 2 + 20)
+    full.clear()
+    if (fate === 'lost its link') gossip.forget(SECOND)
+    const [before] = counts()
+    execute([], SECOND)
+    expect(counts()).toEqual([before! + 10, 0])
+  })
 })
 
 test('only a master is offered waiting transactions: a few small ones, or one of any size', () => {

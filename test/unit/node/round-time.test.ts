@@ -93,6 +93,22 @@ describe('slow hosts under load', () => {
     expect(stateOf(world).chain.tip.height - before).toBeLessThan(6)
   })
 
+  test('[FL5 EL11] give a proposer more time to build its block', () => {
+    const takenBy = (world: World) => {
+      for (const { slowness } of world.hosts.values()) slowness.sliceMs = 20
+      const height = stateOf(world).chain.tip.height + 1
+      for (let n = 0; n < 40; n++) world.submit('c1-n1', `k${n}`)
+      expect(world.run(60_000, () => stateOf(world).chain.tip.height >= height)).toBe(true)
+      return 40 - world.host('c1-n1').mempool.size
+    }
+    const options = { rules2From: 1, sliceMs: 0.01 }
+    const loaded = masters(options)
+    slowDown(loaded, 300)
+    blocks(loaded, 5)
+    slowDown(loaded, 0)
+    expect(takenBy(loaded)).toBeGreaterThan(1.5 * takenBy(masters(options)))
+  })
+
   test('[FL5] lengthen no wait beyond its bound', () => {
     const world = masters({ policy: { recoverAfterMs: 10_000, suspectAfterMs: 5_000, masterTtlMs: 10_000 } })
     slowDown(world, 800)

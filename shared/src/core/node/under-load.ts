@@ -12,7 +12,16 @@ import type { NodeState } from './state.ts'
  * How many times the round time each wait lasts at least. A proposer first executes the block before, and its receivers verify the new one. A block
  * is built, tried and executed within its round, so more than a third for building would lengthen itself.
  */
-const ROUNDS = { building: 0.25, propose: 3, prevote: 1, precommit: 1, repair: 2, repairAgain: 1, lag: 1, gossip: 3 } as const
+const ROUNDS = {
+  building: 0.25,
+  propose: 3,
+  prevote: 1,
+  precommit: 1,
+  repair: 2,
+  repairAgain: 1,
+  lag: 1,
+  gossip: 3,
+} as const
 /** A round has about so many steps, each of which waits for the host. */
 const STEPS = 4
 

@@ -1,168 +1,222 @@
 /**
- * Sends clients' transactions to the other masters. Under a light load only the next proposer gets them at once: the others then see them for the
- * first time in its block. All get a transaction that has waited for a moment, and all get many at once, so that they can verify them ahead of the block.
+ * FL6: sends the transactions of this cluster's clients to other masters. Only the next proposer gets them, and no more than its block has room for: the
+ * others see them for the first time in that block. All masters get a transaction that is overdue.
  */
 
-import type { Height, NodeId, Round } from '@baton/shared/base/ids'
+import type { Hash, Height, NodeId, Round } from '@baton/shared/base/ids'
 import { LIMITS } from '@baton/shared/base/limits'
 import { proposer } from '@baton/shared/core/chain/consensus/proposer'
 import type { SignedTransaction } from '@baton/shared/core/chain/types'
 import { type NodeState, tipHeight } from '@baton/shared/core/node/state'
 import { votersOf } from '@baton/shared/core/node/voters'
-import type { PeerMessage } from '@baton/shared/formats/peer-messages'
+import { type FramePorts, type Gossiped, GossipFrames } from './gossip-frames.ts'
 import type { Mempool } from './mempool.ts'
 
 /** Transactions that follow another one within this time share a frame. */
 const GATHER_MS = 3
-/** A frame ends after the transaction that reaches this many bytes. A link without room is looked at again after this time. */
-const FRAME_BYTES = 16 * 1024
-const ROOM_MS = 10
 
-export interface GossipPorts {
-  /** The masters of the other voters. */
-  readonly masters: () => readonly NodeId[]
+export interface GossipPorts extends FramePorts {
   /** See `nextProposer`. */
   readonly proposer: () => NodeId | null
-  readonly mempool: Pick<Mempool, 'get' | 'isProposed'>
-  readonly send: (to: NodeId, message: PeerMessage) => void
-  readonly hasRoom: (to: NodeId) => boolean
+  readonly mempool: Pick<Mempool, 'get' | 'isProposed' | 'workOf' | 'inTurn'>
+  /** FL4: the size of a full block. */
+  readonly blockBytes: () => number
+  /** FL5: how long the next block may take under the present load; 0 under a light load. */
+  readonly blockMs: () => number
 }
 
-interface Waiting {
-  readonly signed: SignedTransaction
+/** A transaction of a client of this cluster. */
+interface Own extends Gossiped {
+  /** In actions. */
+  readonly work: number
   readonly since: number
+  /** The count of blocks when it came. */
+  readonly block: number
 }
 
-interface Unspread extends Waiting {
-  readonly sentTo: NodeId[]
+/** Amounts are parts of a full block. */
+interface Turn {
+  readonly proposer: NodeId | null
+  readonly blockBytes: number
+  room: number
 }
 
 export class Gossip {
   readonly #ports: GossipPorts
-  /** Not sent to all masters yet, oldest first. */
-  #unspread: Unspread[] = []
-  #bytes = 0
+  readonly #frames: GossipFrames
+  /** What waits, the oldest first; of that, what has come since the last flush, and what all masters have not been sent. */
+  readonly #own = new Map<Hash, Own>()
+  #fresh: Own[] = []
+  readonly #unspread = new Set<Own>()
+  /** Null: the next flush looks at everything that waits. */
+  #turn: Turn | null = null
+  /** How much has gone to all masters since the last block. */
+  #spread = 0
+  /** Counts of executed blocks: now, and with the last one that this cluster has proposed. */
+  #blocks = 0
+  #ownBlock = 0
+  #executedAt = Number.NEGATIVE_INFINITY
+  /** What the last block of another proposer had that this master had not sent. */
+  #others = { bytes: 0, transactions: 0 }
   #flushedAt = Number.NEGATIVE_INFINITY
-  #isGathering = false
   #timer: NodeJS.Timeout | undefined
-  /** FL2: what waits for room on the link to each master. */
-  readonly #backlogs = new Map<NodeId, readonly Waiting[]>()
-  #backlogTimer: NodeJS.Timeout | undefined
   /** Masters that have had their `offer`. */
   readonly #offered = new Set<NodeId>()
 
   constructor(ports: GossipPorts) {
     this.#ports = ports
+    this.#frames = new GossipFrames(ports)
   }
 
+  /** MB21: a transaction that is spread again counts as sent to nobody, and as taking no room at the proposer. */
   spread(signed: SignedTransaction): void {
     const since = performance.now()
-    this.#unspread.push({ signed, since, sentTo: [] })
-    this.#bytes += signed.bytes.length
-    const isFull = this.#unspread.length >= LIMITS.blockTransactions || this.#bytes >= LIMITS.appendBytes / 4
-    if (isFull || since - this.#flushedAt >= GATHER_MS) this.flush()
-    else if (!this.#isGathering) {
-      this.#isGathering = true
-      this.#flushIn(GATHER_MS)
-    }
+    const work = this.#ports.mempool.workOf(signed.id)
+    const own = { signed, work, since, block: this.#blocks, sentTo: new Set<NodeId>() }
+    if (this.#own.has(signed.id)) this.#turn = null
+    this.#drop(signed.id)
+    this.#own.set(signed.id, own)
+    this.#unspread.add(own)
+    this.#fresh.push(own)
+    if (since - this.#flushedAt >= GATHER_MS) this.flush()
+    else if (this.#fresh.length === 1) this.#flushIn(GATHER_MS)
   }
 
   /** Sends what is due. Call it when the next proposer may have changed. */
   flush(): void {
-    if (this.#unspread.length === 0) return
-    const { masters, proposer, mempool } = this.#ports
+    clearTimeout(this.#timer)
+    const fresh = this.#fresh
+    this.#fresh = []
+    if (this.#own.size === 0) return
     const now = performance.now()
-    const waiting = this.#unspread.filter(({ signed }) => mempool.get(signed.id) !== undefined)
-    this.#clear()
-    this.#flushedAt = now
-    if (waiting.length === 0) return
-    const next = proposer()
-    const leftMs = waiting[0]!.since + LIMITS.spreadAfterMs - now
-    const bytes = waiting.reduce((sum, { signed }) => sum + signed.bytes.length, 0)
-    if (next === null || leftMs <= 0 || bytes >= LIMITS.spreadBytes) {
-      for (const master of masters()) this.#sendNew(master, waiting)
-      return
-    }
-    const unproposed = waiting.filter(({ signed }) => !mempool.isProposed(signed.id))
-    if (masters().includes(next)) this.#sendNew(next, unproposed)
-    this.#unspread = waiting
-    this.#bytes = bytes
-    this.#flushIn(leftMs)
+    const next = this.#ports.proposer()
+    const isNewTurn = this.#turn?.proposer !== next
+    if (this.#turn === null || isNewTurn) this.#turn = this.#newTurn(next)
+    if (fresh.length > 0) this.#flushedAt = now
+    this.#sendToProposer(this.#turn, isNewTurn ? this.#inTurn(this.#turn) : fresh)
+    this.#spreadOverdue(this.#turn, now)
+  }
+
+  /** @param isOwn this cluster has proposed the block */
+  executed(transactions: readonly Uint8Array[], receipts: readonly { readonly id: Hash }[], isOwn: boolean): void {
+    const others = transactions.filter((_, at) => !this.#own.get(receipts[at]!.id)?.sentTo.size)
+    this.#blocks++
+    if (isOwn) this.#ownBlock = this.#blocks
+    else this.#others = { bytes: others.reduce((sum, { length }) => sum + length, 0), transactions: others.length }
+    for (const { id } of receipts) this.#drop(id)
+    this.#executedAt = performance.now()
+    this.#spread = 0
+    this.#turn = null
   }
 
   /** A new master has missed what was spread before, and proposes nothing while it has no transaction. So it gets the oldest ones that wait, once. */
   offer(master: NodeId, waiting: Iterable<SignedTransaction>): void {
     if (this.#offered.has(master) || !this.#ports.masters().includes(master)) return
     this.#offered.add(master)
-    const oldest: Waiting[] = []
+    const oldest: Gossiped[] = []
     let size = 0
     for (const signed of waiting) {
-      oldest.push({ signed, since: performance.now() })
+      oldest.push({ signed, sentTo: new Set() })
       size += signed.bytes.length
       if (size >= LIMITS.offeredBytes) break
     }
-    this.#send(master, oldest)
+    this.#frames.send(master, oldest)
   }
 
   /** The link with this node has closed, or the node has a new mastership: it may lack what it was sent. */
   forget(node: NodeId): void {
     this.#offered.delete(node)
-    this.#backlogs.delete(node)
+    this.#frames.forget(node)
+    for (const { sentTo } of this.#own.values()) sentTo.delete(node)
+    this.#turn = null
   }
 
+  /** Forgets all transactions. */
   stop(): void {
-    clearTimeout(this.#backlogTimer)
-    this.#backlogTimer = undefined
-    this.#backlogs.clear()
-    this.#clear()
+    clearTimeout(this.#timer)
+    this.#turn = null
+    this.#frames.stop()
+    this.#own.clear()
+    this.#unspread.clear()
+    this.#fresh = []
   }
 
-  #clear(): void {
-    clearTimeout(this.#timer)
-    this.#isGathering = false
-    this.#unspread = []
-    this.#bytes = 0
+  /** The proposer's block has room for what the clients of others have left in the last one, and for this member's equal part at least. */
+  #newTurn(next: NodeId | null): Turn {
+    const { mempool, masters } = this.#ports
+    for (const id of this.#own.keys()) if (mempool.get(id) === undefined) this.#drop(id)
+    const blockBytes = this.#ports.blockBytes()
+    const left = 1 - partOf(this.#others.bytes, this.#others.transactions, blockBytes)
+    return { proposer: next, blockBytes, room: Math.max(left, 1 / (masters().length + 1)) }
+  }
+
+  /** In order of arrival if all fit. Otherwise the shares take turns, as in a block (LE32). */
+  *#inTurn({ room, blockBytes }: Turn): Iterable<Own> {
+    const { mempool } = this.#ports
+    let part = 0
+    for (const { signed, work } of this.#own.values()) {
+      if (!mempool.isProposed(signed.id)) part += partOf(signed.bytes.length, work, blockBytes)
+      if (part > room) break
+    }
+    if (part <= room) return yield* this.#own.values()
+    for (const { id } of mempool.inTurn()) {
+      const own = this.#own.get(id)
+      if (own !== undefined) yield own
+    }
+  }
+
+  /** What the proposer has from earlier turns takes room too. */
+  #sendToProposer(turn: Turn, waiting: Iterable<Own>): void {
+    const { mempool, masters } = this.#ports
+    if (turn.proposer === null || turn.room <= 0 || !masters().includes(turn.proposer)) return
+    const chosen: Own[] = []
+    for (const own of waiting) {
+      const { id, bytes } = own.signed
+      if (mempool.get(id) === undefined || mempool.isProposed(id)) continue
+      chosen.push(own)
+      turn.room -= partOf(bytes.length, own.work, turn.blockBytes)
+      if (turn.room <= 0) break
+    }
+    this.#frames.send(turn.proposer, chosen)
+  }
+
+  #spreadOverdue(turn: Turn, now: number): void {
+    const { mempool, masters, blockMs } = this.#ports
+    const rotation = masters().length + 1
+    const stalledAt = this.#executedAt + blockMs()
+    const overdue: Own[] = []
+    for (const own of this.#unspread) {
+      // On overloaded hosts everything is overdue at every member. Together they then send each master one block, and no more.
+      if (this.#spread >= 1 / rotation) break
+      // Behind this cluster's own blocks, a transaction only waits for its place: other masters would not be faster.
+      const hasNoTurn = turn.proposer === null || this.#blocks - Math.max(own.block, this.#ownBlock) > rotation
+      const leftMs = hasNoTurn ? 0 : Math.max(own.since + LIMITS.spreadAfterMs, stalledAt) - now
+      if (leftMs > 0) {
+        this.#flushIn(leftMs)
+        break
+      }
+      this.#unspread.delete(own)
+      if (mempool.get(own.signed.id) === undefined) continue
+      overdue.push(own)
+      this.#spread += partOf(own.signed.bytes.length, own.work, turn.blockBytes)
+    }
+    if (overdue.length > 0) for (const master of masters()) this.#frames.send(master, overdue)
+  }
+
+  #drop(id: Hash): void {
+    const own = this.#own.get(id)
+    if (own !== undefined) this.#unspread.delete(own)
+    this.#own.delete(id)
   }
 
   #flushIn(ms: number): void {
     clearTimeout(this.#timer)
     this.#timer = setTimeout(() => this.flush(), Math.ceil(ms))
   }
+}
 
-  #sendNew(master: NodeId, waiting: readonly Unspread[]): void {
-    const unsent = waiting.filter(({ sentTo }) => !sentTo.includes(master))
-    if (unsent.length === 0) return
-    for (const { sentTo } of unsent) sentTo.push(master)
-    this.#send(master, unsent)
-  }
-
-  #send(master: NodeId, transactions: readonly Waiting[]): void {
-    const { send, hasRoom } = this.#ports
-    const backlog = this.#backlogs.get(master)
-    let next = 0
-    while (backlog === undefined && next < transactions.length && hasRoom(master)) {
-      const frame: Uint8Array[] = []
-      for (let size = 0; size < FRAME_BYTES && next < transactions.length; next++) {
-        frame.push(transactions[next]!.signed.bytes)
-        size += frame.at(-1)!.length
-      }
-      send(master, { t: 'transactions', transactions: frame })
-    }
-    if (next === transactions.length) return
-    this.#backlogs.set(master, (backlog ?? []).concat(transactions.slice(next)).slice(0, LIMITS.blockTransactions))
-    this.#backlogTimer ??= setTimeout(() => this.#sendBacklogs(), ROOM_MS)
-  }
-
-  #sendBacklogs(): void {
-    const { masters, mempool } = this.#ports
-    const backlogs = [...this.#backlogs].filter(([master]) => masters().includes(master))
-    const oldest = performance.now() - LIMITS.gossipWaitMs
-    const waits = ({ signed: { id }, since }: Waiting) =>
-      since > oldest && mempool.get(id) !== undefined && !mempool.isProposed(id)
-    this.#backlogTimer = undefined
-    this.#backlogs.clear()
-    for (const [master, backlog] of backlogs) this.#send(master, backlog.filter(waits))
-  }
+function partOf(bytes: number, actions: number, blockBytes: number): number {
+  return Math.max(bytes / blockBytes, actions / LIMITS.proposedTransactions)
 }
 
 /** The master that builds the next block, which may be this node. Null if there is no link to it, or its turn is not awaited. */

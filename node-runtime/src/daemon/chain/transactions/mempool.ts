@@ -35,6 +35,16 @@ export class Mempool {
     return this.#waiting.get(id)?.place.signed
   }
 
+  /** In actions; 0 if it does not wait here. */
+  workOf(id: Hash): number {
+    return this.#waiting.get(id)?.place.work ?? 0
+  }
+
+  /** In the order in which the shares take turns. */
+  *inTurn(): Iterable<SignedTransaction> {
+    for (const { signed } of this.#shares.inTurn()) yield signed
+  }
+
   /** When the oldest waiting transaction arrived (`performance.now()`); null: none waits. */
   get oldestSince(): Instant | null {
     for (const { since } of this.#waiting.values()) return since
@@ -87,6 +97,11 @@ export class Mempool {
   /** A block with these transactions is proposed, so they need no gossip for now. This does not say that they are verified. */
   proposed(transactions: readonly SignedTransaction[]): void {
     this.#proposed = [new Set(transactions.map(({ id }) => id)), ...this.#proposed.slice(0, 1)]
+  }
+
+  /** What still waits was in a failed proposal, or the block was closed before it (EL11). It needs gossip again. */
+  heightEnded(): void {
+    this.#proposed = []
   }
 
   isProposed(id: Hash): boolean {

@@ -5,6 +5,8 @@ import { BatonError } from '@baton/shared/base/errors'
 import { storedState } from '@baton/shared/core/chain/execution/block-state'
 import { certifiedParts } from '@baton/shared/core/chain/proofs/queries'
 import { votingMasters } from '@baton/shared/core/node/peers/masters'
+import { proposedBytes } from '@baton/shared/core/node/peers/traffic'
+import { underLoadMs } from '@baton/shared/core/node/under-load'
 import type { TransactionService } from '../../../api/node-service.ts'
 import type { Node } from '../../node.ts'
 import { mempoolDemands } from '../application/load.ts'
@@ -47,6 +49,8 @@ export function acceptTransactions(node: Node): Transactions {
     proposer: () => nextProposer(state()),
     mempool,
     send,
+    blockBytes: () => proposedBytes(state(), (to) => node.links().width(to)),
+    blockMs: () => underLoadMs(state(), 'gossip', 0),
     hasRoom: (to) => node.links().hasRoom(to),
   })
   const submissions = new Submissions({
@@ -77,6 +81,14 @@ export function acceptTransactions(node: Node): Transactions {
   node.onPeer('submit', (from, message) => submissions.onPeer(from, message))
   node.onPeer('submitResult', (from, message) => submissions.onPeer(from, message))
   node.on('heard', (from, { t }) => t === 'wantHeight' && gossip.offer(from, mempool.transactions()))
+  node.on('output', (output) => {
+    if (output.kind !== 'executed') return
+    const { block, receipts } = output
+    mempool.heightEnded()
+    gossip.executed(block.transactions, receipts, block.header.proposer === config.cluster)
+  })
+  node.onEvent('roundEntered', () => gossip.flush())
+  node.onEvent('stepped-down', () => gossip.stop())
   node.on('linkClosed', (peer) => {
     submissions.linkClosed(peer)
     gossip.forget(peer)
