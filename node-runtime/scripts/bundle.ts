@@ -144,6 +144,7 @@ export function bundleThreads(folder: string): Promise<Awaited<ReturnType<typeof
   return Promise.all([
     bundleThread('node-runtime/src/daemon/chain/api-thread/main.ts', join(folder, 'api-thread.js'), []),
     bundleThread('node-runtime/src/daemon/chain/snapshots/copy-thread.ts', join(folder, 'copy-thread.js'), []),
+    bundleThread('node-runtime/src/daemon/store/flush-thread.ts', join(folder, 'flush-thread.js'), []),
   ])
 }
 

@@ -9,7 +9,6 @@ import { generateKeyPair } from '@baton/shared/base/crypto/keys'
 import { LIMITS } from '@baton/shared/base/limits'
 import type { BatonClient } from '../../node-runtime/src/client/baton-client.ts'
 import { signActions, signPut } from '../../node-runtime/src/client/sign.ts'
-import { REDO_WRITES_MAX } from '../../node-runtime/src/daemon/store/redo.ts'
 import { readCommitted } from '../../node-runtime/src/trial/local-network/read-committed.ts'
 import { waitFor } from '../../node-runtime/src/trial/local-network/wait.ts'
 import { lengthen } from '../support/e2e/longer-chain.ts'
@@ -52,6 +51,8 @@ const ELECTABLE_MS_MAX = 3_600_000
 const START_MS_MAX = 120_000
 const BEFORE_MS = 10_000
 const RECORDS_AT_ONCE = 200
+/** Nearly a segment of the redo files. */
+const REDO_RECORDS = 15_000
 
 export async function measureJoin({ blocks, records }: JoinOptions): Promise<JoinFigures> {
   const program = await publishedProgram()
@@ -105,7 +106,6 @@ export async function measureJoin({ blocks, records }: JoinOptions): Promise<Joi
   }
 }
 
-/** A status commits the tables, and each record is two writes. */
 async function fillRedoFile(network: E2eNetwork): Promise<void> {
   const client = network.client([RESTARTED])
   const { network: id, genesis, height } = await client.status()
@@ -114,9 +114,7 @@ async function fillRedoFile(network: E2eNetwork): Promise<void> {
     const puts = Array.from({ length: count }, (_, at) => putNumber(from + at, 100))
     await client.submit((await signActions(signer, puts, height + LIMITS.transactionHeights)).bytes)
   }
-  await write(0, 1)
-  await network.status(RESTARTED)
-  for (let from = 1; from < 0.4 * REDO_WRITES_MAX; from += RECORDS_AT_ONCE) await write(from, RECORDS_AT_ONCE)
+  for (let from = 0; from < REDO_RECORDS; from += RECORDS_AT_ONCE) await write(from, RECORDS_AT_ONCE)
 }
 
 async function restart(network: E2eNetwork): Promise<Start> {

@@ -55,7 +55,7 @@ export const NPM_TEST: readonly Section[] = [
 
 export const LANDING: readonly Section[] = [
   { name: 'test', minutesMax: 20, commands: ['npm test'] },
-  { name: 'more-unit', minutesMax: 15, files: without(UNIT, filesOf(NPM_TEST)) },
+  { name: 'more-unit', minutesMax: 15, needs: ['strace'], files: without(UNIT, filesOf(NPM_TEST)) },
   { name: 'more-worker', minutesMax: 10, files: without(WORKER, filesOf(NPM_TEST)) },
   {
     name: 'verifier',
@@ -80,7 +80,7 @@ export function fullParts(seed: number): readonly Section[] {
   const hosts = long('cometbft-shares', 'cometbft-move')
   const versions = ['cometbft-0.38', 'cometbft-0.39', 'cometbft-1.0'] as const
   const named: readonly Omit<Section, 'minutesMax'>[] = [
-    { name: 'properties', files: [...new Set([...RARE, ...without(RANDOM, files('tidy/**/*'))])] },
+    { name: 'properties', needs: ['strace'], files: [...new Set([...RARE, ...without(RANDOM, files('tidy/**/*'))])] },
     {
       name: 'simulator',
       commands: [

@@ -37,6 +37,7 @@ const TOOLS = {
   'python-cryptography': pythonPackage('cryptography'),
   softhsm: installed('softhsm2-util', 'softhsm2'),
   opensc: installed('pkcs11-tool', 'opensc'),
+  strace: installed('strace', 'strace'),
   socat: installed('socat', 'socat'),
   'systemd-analyze': installed('systemd-analyze', 'systemd'),
 } satisfies Record<string, Tool>

@@ -50,6 +50,7 @@ describe('the package', () => {
       'copy-thread.js',
       'end-command.js',
       'faulty-application.mjs',
+      'flush-thread.js',
       'main.js',
       'receivables.jsonl',
       'types',

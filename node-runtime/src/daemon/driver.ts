@@ -24,7 +24,7 @@ import type { SqliteStore } from './store/sqlite-store.ts'
 export interface DriverPorts extends Applications {
   readonly now: () => Instant
   readonly hash: HashFunction
-  readonly store: Omit<SqliteStore, 'owner' | 'bind' | 'replace'>
+  readonly store: Omit<SqliteStore, 'owner' | 'bind' | 'replace' | 'flush'>
   /** Carries out one output; called in order, after the commit (or before it, for `stream`). */
   readonly perform: (send: NodeSend, driver: Driver) => void
   /** Checks whether this process has stood still; if so, it calls `enqueueFirst` (EL2). */
@@ -39,8 +39,6 @@ export interface DriverPorts extends Applications {
 
 /** Inputs that are processed before their writes are committed. */
 const BATCH_MAX = 256
-/** Other connections to the database see a write after this time, unless one of them asks for it earlier. The longer, the fewer pages are written. */
-const TABLES_COMMIT_MS = 10_000
 const TICK = { kind: 'timer', name: 'election:tick' } as const satisfies NodeInput
 
 export class Driver {
@@ -53,7 +51,6 @@ export class Driver {
   readonly #lastWords = new LastWords()
   #scheduled = false
   #hasWork = false
-  #tablesDue: NodeJS.Timeout | null = null
   #stopped = false
   #isCommitting = false
   #committed = Promise.resolve()
@@ -120,14 +117,11 @@ export class Driver {
     setImmediate(this.#run)
   }
 
-  /** Commits pending writes; nothing is processed or sent after this. */
+  /** Nothing is processed or sent after this. */
   stop(): void {
     if (this.#stopped) return
     this.#stopped = true
     this.#timers.stop()
-    if (this.#tablesDue === null) return
-    clearTimeout(this.#tablesDue)
-    if (!this.#isCommitting) this.#ports.store.commit()
   }
 
   readonly #run = (): void => {
@@ -136,8 +130,10 @@ export class Driver {
     try {
       this.#ports.checkStall()
       const waiting = this.#batch()
-      if (waiting.length > 0) this.#committed = this.#commit(waiting).catch(this.#fail)
-      else this.#schedule()
+      if (waiting.length > 0 || this.#ports.store.isFlushDue())
+        this.#committed = this.#commit(waiting).catch(this.#fail)
+      else this.commitExecuted()
+      this.#schedule()
       for (const taken of this.#taken) if (!this.#stopped) taken()
       this.#taken.length = 0
     } catch (error) {
@@ -191,7 +187,6 @@ export class Driver {
     this.#state = step.state
     for (const send of step.stream ?? []) perform(send, this)
     store.apply(step.write)
-    if (step.write.length > 0) this.#tablesDue ??= setTimeout(this.commitExecuted, TABLES_COMMIT_MS)
     if (step.rejected !== undefined) rejected(step.rejected, input)
     const taken = this.#awaited.get(input)
     if (taken !== undefined) {
@@ -248,10 +243,8 @@ export class Driver {
     }, this.#state.election.config.heartbeatMs).unref()
   }
 
-  /** Lets other connections to the database see the executed blocks. Nothing depends on these writes, so the next promise syncs them. */
+  /** Lets other readers of the folder see the executed blocks. Nothing depends on these writes, so the next promise syncs them. Ends the node after a failed flush. */
   readonly commitExecuted = (): void => {
-    if (this.#tablesDue !== null) clearTimeout(this.#tablesDue)
-    this.#tablesDue = null
     if (this.#stopped) return
     try {
       this.#ports.store.commitWithoutSync()

@@ -138,6 +138,7 @@ export async function createNode(
   const store = openSqliteStore({
     folder: dataFolder,
     injectFsyncMs: config.injectFsyncMs,
+    hasThread: true,
     onCommit(ms, waitedMs) {
       metrics.observe('baton_commit_seconds', ms / 1_000)
       hooks.emit('committed', ms, waitedMs)

@@ -85,7 +85,7 @@ export const LIMITS = {
   indexBusyPart: 0.6,
   /** It looks for new blocks this often, and writes what it has to disk after this time at most. After a failure it waits longer. */
   indexLookMs: 500 as Ms,
-  indexCommitMs: 1_000 as Ms,
+  indexCommitMs: 5_000 as Ms,
   indexRetryMs: 10_000 as Ms,
   /** Slices that a search spends on the blocks that the index does not have yet. */
   indexSearchSlices: 50,

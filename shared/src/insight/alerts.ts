@@ -391,7 +391,7 @@ const TABLE = {
   },
   'checkpoint-stuck': {
     ...stuck('the journal of the database is not emptied, so it grows and commits become slower'),
-    meaning: 'The journal of the database stays above 64 MiB. It grows, and commits become slower.',
+    meaning: 'The journal of the database stays above 256 MiB. It grows, and commits become slower.',
     remedy: 'End the program that reads `node.db`.',
   },
   'engine-list-stuck': {

@@ -7,6 +7,7 @@ import type { Hash } from '@baton/shared/base/ids'
 import { LIMITS } from '@baton/shared/base/limits'
 import { afterAll, beforeAll, expect, onTestFinished, test, vi } from 'vitest'
 import { BatonClient } from '../../../node-runtime/src/client/baton-client.ts'
+import { openSqliteStore } from '../../../node-runtime/src/daemon/store/sqlite-store.ts'
 import { baton } from '../../support/e2e/command.ts'
 import { FAR_AHEAD, lengthen } from '../../support/e2e/longer-chain.ts'
 import { E2eNetwork } from '../../support/e2e/network.ts'
@@ -118,7 +119,10 @@ test('[HI1, HI2, HI4] history is stuck while its sources are down; then it arriv
 
 test('[HI3] a damaged block is not served, is reported, and is fetched again', async () => {
   await network.node(SHORT).kill()
-  const database = new DatabaseSync(join(network.node(SHORT).files.dataFolder, 'node.db'))
+  const folder = network.node(SHORT).files.dataFolder
+  // Flushes the redo files.
+  openSqliteStore({ folder }).close()
+  const database = new DatabaseSync(join(folder, 'node.db'))
   const bytes = Buffer.from(
     database.prepare('SELECT bytes FROM blocks WHERE height = ?').get(early.height)!.bytes as Uint8Array,
   )

@@ -2,6 +2,7 @@ import { existsSync, renameSync } from 'node:fs'
 import { join } from 'node:path'
 import { DatabaseSync } from 'node:sqlite'
 import { afterAll, afterEach, beforeAll, describe, expect, test } from 'vitest'
+import { openSqliteStore } from '../../../node-runtime/src/daemon/store/sqlite-store.ts'
 import { waitFor } from '../../../node-runtime/src/trial/local-network/wait.ts'
 import { NOTHING_WRONG, SteadyLoad } from '../../support/e2e/load.ts'
 import { E2eNetwork } from '../../support/e2e/network.ts'
@@ -133,6 +134,8 @@ describe('a log that is damaged or gone', () => {
 
 /** Changes a byte in the body of an entry in the middle of the log. */
 function flipByteInLog(folder: string): void {
+  // Flushes the redo files.
+  openSqliteStore({ folder }).close()
   const database = new DatabaseSync(join(folder, 'node.db'))
   const { position, body } = database
     .prepare('SELECT position, body FROM log ORDER BY position LIMIT 1 OFFSET (SELECT count(*) / 2 FROM log)')

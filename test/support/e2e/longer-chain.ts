@@ -42,7 +42,6 @@ export interface Longer {
  * be far behind then.
  */
 export const FAR_AHEAD = 2 * LIMITS.stateAheadMin
-/** A running node commits its tables about as often. */
 const COMMIT_EVERY_RECORDS = 1_500
 
 /** Returns the last transaction. The network needs version 2 of the ledger rules, and its nodes must have executed all that they had decided. */

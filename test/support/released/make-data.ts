@@ -360,7 +360,7 @@ async function killWithBlocksInRedoFile(): Promise<void> {
     const copy = mkdtempSync(at('frozen-'))
     cpSync(node.files.dataFolder, copy, { recursive: true, filter: (path) => !NOT_KEPT.test(path) })
     using tables = new DatabaseSync(join(copy, 'node.db'))
-    return redoWrites(tables, copy).some(({ kind }) => kind === 'transaction')
+    return [...redoWrites(tables, copy)].some(({ kind }) => kind === 'transaction')
   })
   await node.kill()
 }

@@ -10,10 +10,11 @@ import { writePacked } from './packed.ts'
 import { buildPublishedTypes } from './published-types.ts'
 
 const ROOT = join(import.meta.dirname, '../../..')
-/** All threads of the node run this one file. Only the thread that copies the state is started with data. */
+/** All threads of the node run this one file. The data with which a thread is started tells which one it is. */
 const RUN = `import { isMainThread, workerData } from 'node:worker_threads'
 import { run } from './node-runtime/src/cli/run/run.ts'
 if (isMainThread) await run({ config: process.argv.at(-1) })
+else if (workerData?.answers) await import('./node-runtime/src/daemon/store/flush-thread.ts')
 else if (workerData) await import('./node-runtime/src/daemon/chain/snapshots/copy-thread.ts')
 else await import('./node-runtime/src/daemon/chain/api-thread/main.ts')`
 

@@ -5,7 +5,7 @@ import { brotliCompressSync, brotliDecompressSync, constants } from 'node:zlib'
 
 const PACKED = '.br'
 /** Databases with their journals, and a `.gitignore`, which would hide the files beside it. */
-const TO_PACK = /(\.db|\.sqlite)(-wal|-redo)?$|\.gitignore$/
+const TO_PACK = /(\.db|\.sqlite)(-wal|-redo2?)?$|\.gitignore$/
 const PLAIN_BYTES_MAX = 8_192
 
 /** A journal repeats whole pages, which only a compression window as large as the journal can use. */

@@ -103,8 +103,8 @@ function unpack(folder: string): void {
   for (const release of RELEASES) {
     const own = dirname(programIn(folder, release))
     mkdirSync(own)
-    // A node looks for this thread beside its program.
-    symlinkSync('run.mjs', join(own, 'copy-thread.js'))
+    // A node looks for these threads beside its program.
+    for (const thread of ['copy-thread.js', 'flush-thread.js']) symlinkSync('run.mjs', join(own, thread))
     writeFileSync(clientIn(folder, release), readPacked(releasedPath(release, 'client.js')))
     writeFileSync(programIn(folder, release), readPacked(releasedPath(release, 'run.js')))
     const worker = readPacked(releasedPath(release, 'worker.js'))

@@ -113,8 +113,8 @@ const withEntries =
     const tree = createStateTree(sha256, DEFAULT_BUCKETS, chain.bucketHashes())
     const buckets = changeState(sha256, tree, new Map(entries), chain)
     const parts = { ...readResultParts(chain, '' as never, chain.tip()), state: stateRoot(tree) }
-    for (const [key, value] of entries) chain.write({ kind: 'state', key, value })
-    for (const write of [...buckets, writeRoots(parts)]) if (write.kind !== 'compact') chain.write(write)
+    for (const [key, value] of entries) chain.replace({ kind: 'state', key, value })
+    for (const write of [...buckets, writeRoots(parts)]) if (write.kind !== 'compact') chain.replace(write)
     database.prepare('UPDATE blocks SET result = ? WHERE height = ?').run(resultHash(sha256, parts), chain.tip())
   }
 const raiseBalance = withEntries(['b/holder/c1/eur', encodeCanonical([999_999_999])])
@@ -207,16 +207,16 @@ test.each<[string, string, object?]>([
   await expect(verify(folder)).rejects.toMatchObject(DAMAGED)
 })
 
-test('[BK7] a crashed folder without its redo file is neither valid nor copied, unless what is left is asked for', async () => {
+test('[BK7] a crashed folder without its redo files is neither valid nor copied, unless what is left is asked for', async () => {
   const folder = copyOf(folders.crashed)
-  rmSync(join(folder, 'node.db-redo'))
+  for (const end of ['redo', 'redo2']) rmSync(join(folder, `node.db-${end}`))
   const incomplete = {
     ...DAMAGED,
     message: expect.stringContaining(`${folder} is incomplete: node.db-redo is missing`),
   }
   await expect(verify(folder)).rejects.toMatchObject(incomplete)
   await expect(backUp(folder)).rejects.toMatchObject(incomplete)
-  expect(await verify(await backUp(folder, fresh(), true))).toMatchObject({ height: 4 })
+  expect(await verify(await backUp(folder, fresh(), true))).toMatchObject({ height: 3 })
   for (const end of ['wal', 'shm']) rmSync(join(folder, `node.db-${end}`))
   await expect(verify(folder)).rejects.toMatchObject(incomplete)
 })

@@ -4,7 +4,7 @@ import { LIMITS } from '@baton/shared/base/limits'
 import type { NodeState } from '@baton/shared/core/node/state'
 import { expect, test } from 'vitest'
 import { catchUpObstacle, checkpointObstacle } from '../../../node-runtime/src/daemon/status/obstacles.ts'
-import { JOURNAL_BYTES_MAX } from '../../../node-runtime/src/daemon/store/checkpoints.ts'
+import { JOURNAL_BYTES_MAX } from '../../../node-runtime/src/daemon/store/flush.ts'
 import { testNode } from '../../support/test-node.ts'
 import { temporaryFolder } from '../adapters/sqlite/temporary-folder.ts'
 
@@ -42,5 +42,5 @@ test('[HI1] checkpoints have an obstacle while the journal is longer than a node
   writeFileSync(journal, '')
   expect(checkpointObstacle(folder)).toBeNull()
   truncateSync(journal, JOURNAL_BYTES_MAX + 1)
-  expect(checkpointObstacle(folder)).toContain(`${journal} has 67 MB`)
+  expect(checkpointObstacle(folder)).toContain(`${journal} has 268 MB`)
 })

@@ -6,7 +6,7 @@ import { LIMITS } from '@baton/shared/base/limits'
 import type { NodeInput, NodeSend } from '@baton/shared/core/node/io'
 import type { NodeState } from '@baton/shared/core/node/state'
 import type { Proposal } from '@baton/shared/formats/votes/messages'
-import { expect, onTestFinished, test } from 'vitest'
+import { expect, onTestFinished, test, vi } from 'vitest'
 import { withMethods } from '../../../node-runtime/src/daemon/chain/application/with-methods.ts'
 import { Driver, type DriverPorts } from '../../../node-runtime/src/daemon/driver.ts'
 import { PEER_SAMPLES } from '../../support/samples/peer-samples.ts'
@@ -30,7 +30,8 @@ async function proposing(transactions = 0) {
   }
   const waiting = Array.from({ length: transactions }, (_, at) => world.submit(host.node, `key-${at}`))
   const store: DriverPorts['store'] = Object.assign(host.store, {
-    commitWithoutSync() {},
+    commitWithoutSync: vi.fn(),
+    isFlushDue: vi.fn(() => false),
     commitInBackground: () => syncs[syncs.push(Promise.withResolvers()) - 1]!.promise,
   })
   const driver: Driver = new Driver(host.state, {
@@ -58,7 +59,7 @@ async function proposing(transactions = 0) {
   onTestFinished(() => driver.stop())
   driver.enqueue({ kind: 'work' })
   await expect.poll(() => syncs.length).toBe(1)
-  return { driver, sync: syncs[0]!, syncs, sent, failures, time, flushedAt }
+  return { driver, sync: syncs[0]!, syncs, sent, failures, time, flushedAt, store }
 }
 
 const take = (driver: Driver, input: NodeInput) => new Promise<void>((resolve) => driver.enqueue(input, resolve))
@@ -87,6 +88,19 @@ test('[GU1] after a failed sync nothing is signed, and the node ends', async () 
   sync.reject(new Error('EIO'))
   await expect.poll(() => failures).toEqual([new Error('EIO')])
   expect(sent).not.toContain('sign')
+})
+
+test('[API16] a batch without a promise is shown to readers of the folder at once, and is synced only if a flush is due', async () => {
+  const { driver, sync, syncs, store } = await proposing()
+  sync.resolve()
+  await driver.committed
+  vi.mocked(store.commitWithoutSync).mockClear()
+  await take(driver, { kind: 'engine', ready: true })
+  expect(store.commitWithoutSync).toHaveBeenCalled()
+  expect(syncs).toHaveLength(1)
+  vi.mocked(store.isFlushDue).mockReturnValue(true)
+  await take(driver, { kind: 'engine', ready: true })
+  expect(syncs).toHaveLength(2)
 })
 
 test('[GU2] a node that has stopped during a sync signs nothing after it', async () => {

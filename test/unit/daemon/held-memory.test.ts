@@ -76,6 +76,7 @@ function daemon() {
       return { id: transactionId(sha256, bytes), height: height as Height, index, ok: true }
     })
     store.apply(receipts.map((each) => ({ kind: 'transaction', ...each, receipt: encodeReceipt(each) })))
+    store.flush()
     mempool.remove(receipts.map(({ id }) => id))
     submissions.executed(height as Height, receipts)
     return receipts

@@ -84,7 +84,7 @@ export class SignedConsortium {
     const certificate = encodeCertificate(this.#lastCommit)
     const { chain, writes, receipts } = executeBlock(this.chain, { ...proposal, certificate }, this.context)
     expect(receipts).toMatchObject(transactions.map(() => ({ ok: true })))
-    this.store.commitWithoutSync()
+    this.store.flush()
     this.store.apply(writes)
     this.chain = chain
   }

@@ -55,7 +55,7 @@ describe.each(LATER)('version $version', (release) => {
     {
       using tables = new DatabaseSync(join(dataFolder, 'node.db'))
       expect(tables.prepare('SELECT max(height) AS tip FROM blocks').get()!.tip).toBeLessThan(height)
-      const kinds = new Set(redoWrites(tables, dataFolder).map(({ kind }) => kind))
+      const kinds = new Set(Array.from(redoWrites(tables, dataFolder), ({ kind }) => kind))
       expect([...kinds]).toEqual(expect.arrayContaining(['entry', 'block', 'transaction', 'state', 'bucketChange']))
     }
     const store = openSqliteStore({ folder: dataFolder })

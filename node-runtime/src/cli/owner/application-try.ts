@@ -29,6 +29,7 @@ export async function applicationTry(
   const applications = await NodeApplications.open(loaded.value)
   requireReadable(dataFolder)
   const source = openReadOnlyChain(dataFolder)
+  source.catchUp()
   let [toldAt, isStopped] = [performance.now(), false]
   for (const signal of ['SIGINT', 'SIGTERM']) {
     process.once(signal, () => {

@@ -49,7 +49,7 @@ export interface ServiceSources {
 }
 
 export function nodeService(host: Node, sources: ServiceSources): NodeService {
-  const { state, store, applications, config, clock, driver, notices, links } = host
+  const { state, store, applications, config, clock, notices, links } = host
   const { membership, greetings, operators, availability, repair } = sources
   const startedAt = clock.now()
 
@@ -83,8 +83,6 @@ export function nodeService(host: Node, sources: ServiceSources): NodeService {
   }
 
   function status(): NodeStatus {
-    // Whoever has seen a height finds it in the database, also if this process is killed now.
-    driver.commitExecuted()
     const { election, guard, chain } = state()
     const token = election.own?.token
     const { tip } = chain
@@ -145,10 +143,7 @@ export function nodeService(host: Node, sources: ServiceSources): NodeService {
         notices.aboutKeys(),
         newestLines(notices.continuations()),
       ),
-    readableTip() {
-      driver.commitExecuted()
-      return tipHeight(state())
-    },
+    readableTip: () => tipHeight(state()),
     *query(path) {
       try {
         const application = applications.next(state().chain)

@@ -2,7 +2,7 @@
 import { statSync } from 'node:fs'
 import { join } from 'node:path'
 import { type NodeState, tipHeight } from '@baton/shared/core/node/state'
-import { JOURNAL_BYTES_MAX } from '../store/checkpoints.ts'
+import { JOURNAL_BYTES_MAX } from '../store/flush.ts'
 import { DATABASE_FILE } from '../store/schema.ts'
 
 /** The node asks for blocks, and its height is that of the look before. */
@@ -18,7 +18,7 @@ export function catchUpObstacle(state: () => NodeState, isTakingState: () => boo
   }
 }
 
-/** SQLite shortens the file when it begins the journal anew, which any reader of an earlier commit prevents. */
+/** A checkpoint empties the file, which any reader of an earlier commit prevents. */
 export function checkpointObstacle(folder: string): string | null {
   const path = join(folder, `${DATABASE_FILE}-wal`)
   try {

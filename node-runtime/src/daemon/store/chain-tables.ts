@@ -2,13 +2,13 @@
 import type { DatabaseSync } from 'node:sqlite'
 import type { Hash, Height } from '@baton/shared/base/ids'
 import type { ChainReader, LedgerWrite } from '@baton/shared/core/chain/store'
+import type { NodeWrite } from '@baton/shared/core/node/store'
 
 type ChainWrite = Exclude<LedgerWrite, { readonly kind: 'compact' }>
 
 export interface ChainTables extends ChainReader {
-  write(write: ChainWrite): void
-  /** Removes the row that this write would meet. */
-  makeRoom(write: LedgerWrite): void
+  /** Takes the place of any row with the same key. */
+  replace(write: ChainWrite): void
 }
 
 interface BlockRow {
@@ -18,13 +18,23 @@ interface BlockRow {
   readonly bytes: Uint8Array
 }
 
+/**
+ * What is stored for a write; null: nothing. The first row of a transaction stays (LE4), but a node may know an id before it has its block (LE20).
+ * Only the id and the height are known then.
+ */
+export function rowOf<Write extends NodeWrite>(write: Write, stored: Pick<ChainReader, 'transaction'>): Write | null {
+  const known = write.kind === 'transaction' ? stored.transaction(write.id) : null
+  if (known === null) return write
+  return known.receipt.length === 0 ? { ...write, height: known.height } : null
+}
+
 export function chainTables(database: DatabaseSync): ChainTables {
   const blocks = blockTable(database)
   const transactions = transactionTable(database)
   const state = stateTable(database)
   const buckets = bucketTable(database)
   return {
-    write(write) {
+    replace(write) {
       switch (write.kind) {
         case 'block':
           return blocks.insert(write)
@@ -35,10 +45,6 @@ export function chainTables(database: DatabaseSync): ChainTables {
         case 'bucket':
           return buckets.set(write.bucket, write.leaves, write.hash)
       }
-    },
-    makeRoom(write) {
-      if (write.kind === 'block') blocks.remove(write.height)
-      if (write.kind === 'transaction') transactions.remove(write.id)
     },
     block: blocks.get,
     tip: blocks.tip,
@@ -52,13 +58,11 @@ export function chainTables(database: DatabaseSync): ChainTables {
 
 function blockTable(database: DatabaseSync) {
   const insert = database.prepare(
-    'INSERT INTO blocks (height, hash, result, certificate, bytes) VALUES (?, ?, ?, ?, ?)',
+    'REPLACE INTO blocks (height, hash, result, certificate, bytes) VALUES (?, ?, ?, ?, ?)',
   )
   const select = database.prepare('SELECT hash, result, certificate, bytes FROM blocks WHERE height = ?')
   const highest = database.prepare('SELECT max(height) AS height FROM blocks')
-  const remove = database.prepare('DELETE FROM blocks WHERE height = ?')
   return {
-    remove: (height: Height) => void remove.run(height),
     insert(block: Extract<ChainWrite, { kind: 'block' }>): void {
       insert.run(block.height, block.hash, block.result, block.certificate, block.bytes)
     },
@@ -72,15 +76,12 @@ function blockTable(database: DatabaseSync) {
 }
 
 function transactionTable(database: DatabaseSync) {
-  // LE20: a node may know the id of a transaction before it has its block.
   const insert = database.prepare(`
     INSERT INTO transactions (id, height, position, receipt) VALUES (unhex(?), ?, ?, ?)
-    ON CONFLICT (id) DO UPDATE SET position = excluded.position, receipt = excluded.receipt WHERE length(receipt) = 0
+    ON CONFLICT (id) DO UPDATE SET height = excluded.height, position = excluded.position, receipt = excluded.receipt
   `)
   const select = database.prepare('SELECT height, position, receipt FROM transactions WHERE id = unhex(?)')
-  const remove = database.prepare('DELETE FROM transactions WHERE id = unhex(?)')
   return {
-    remove: (id: Hash) => void remove.run(id),
     insert(write: Extract<ChainWrite, { kind: 'transaction' }>): void {
       insert.run(write.id, write.height, write.index, write.receipt)
     },

@@ -8,22 +8,18 @@ import { BatonError } from '@baton/shared/base/errors'
 
 /**
  * Call it once the database has its journal.
- * @returns a check to run after each commit. It looks up each file, which takes some microseconds beside an fsync. It returns the size of
- *   the journal, or throws BatonError STORAGE_FAILED.
+ * @returns a check to run after each commit. It looks up each file, which takes some microseconds beside an fsync. It throws BatonError STORAGE_FAILED.
  */
-export function filesInPlace(folder: string, file: string, others: readonly string[]): () => number {
+export function filesInPlace(folder: string, file: string, others: readonly string[]): () => void {
   const files = [...others, file, `${file}-wal`].map((name) => {
     const path = join(folder, name)
     return { path, opened: statSync(path) }
   })
   return () => {
-    let size = 0
     for (const { path, opened } of files) {
       const found = statSync(path, { throwIfNoEntry: false })
       if (found === undefined || !sameFile(found, opened)) throw gone(folder, path, found !== undefined)
-      size = found.size
     }
-    return size
   }
 }
 

@@ -1,212 +1,250 @@
-/** One open transaction that collects writes until one commit, with one fsync, makes them all durable: in the tables, or in the redo file. */
+/**
+ * The write path of a node. A transaction changes pages all over the database, and SQLite writes each changed page twice. So no commit touches the
+ * tables. All writes go, in their order, into the current segment: in memory for reads, and at the end of its redo file, where one fsync makes them
+ * durable. A full segment is flushed to the tables while the next one fills.
+ *
+ * After a power cut, the folder has all writes up to some point, and at least those of the last commit. Three rules keep that true:
+ *
+ * 1. A segment ends on stable storage before the next one is written, and before its flush begins.
+ * 2. A flush is on stable storage before its segment leaves the memory, and before its file is written again.
+ * 3. After the first failure nothing is written: after a failed fsync, a later one that succeeds proves nothing.
+ */
+import { closeSync, openSync } from 'node:fs'
 import { join } from 'node:path'
 import { performance } from 'node:perf_hooks'
 import type { DatabaseSync } from 'node:sqlite'
 import { AssertionFailure, assert } from '@baton/shared/base/assert'
-import type { NodeWrite } from '@baton/shared/core/node/store'
 import { storageError } from '../../platform/files/storage-error.ts'
-import { Checkpoints } from './checkpoints.ts'
 import { filesInPlace } from './files-in-place.ts'
-import { closeWithJournal } from './journal.ts'
-import { JournalSync } from './journal-sync.ts'
-import type { Redo } from './redo.ts'
-import { REDO_FILE } from './schema.ts'
+import { beginRedo, endRedo, type FlushSettings, flushSegment, JOURNAL_BYTES } from './flush.ts'
+import { type Flusher, FlushThread } from './flusher.ts'
+import { fileOf, RedoWriter } from './redo-file.ts'
+import { RedoSync } from './redo-sync.ts'
+import { DATABASE_FILE, REDO_FILES } from './schema.ts'
+import { Segment } from './segment.ts'
+import { Snapshot, type StoredView, tablesView, viewOver } from './stored-view.ts'
 
-export interface GroupCommit {
-  /**
-   * Call it before a read. It opens a transaction if there is none, and the writes that follow use it too. Outside a transaction, each read locks and
-   * unlocks the file, which takes twice as long as the read. No other process writes here, so the data is never outdated.
-   */
-  read(): void
-  /**
-   * Runs `work` inside the open transaction, opening one if there is none.
-   * @param writes all that `work` does. Without them, the next commit is one of the tables.
-   */
-  write(work: () => void, writes?: readonly NodeWrite[]): void
-  /** Does nothing, not even an fsync, when everything is durable. */
-  commit(): void
-  /** `commit` that leaves the thread free while the disk works. No other sync may begin before it has ended. */
-  commitInBackground(): Promise<void>
-  /** Commits the tables, so that other connections see all writes. They then survive the process, and after the next sync also the host. */
-  commitWithoutSync(): void
-  /** Writes and commits at once. */
-  durably(work: () => void): void
-  /**
-   * Discards what is not committed, and closes the database.
-   * @param repeat applies the redo file to the tables, which can then be used without it
-   */
-  close(repeat?: () => void): void
-}
+/** A segment of this size ends. More means fewer pages written, but more memory and a longer start after a crash. */
+const SEGMENT_BYTES = 16 * 1024 * 1024
+/** While the flush before it runs, a segment grows to this multiple. Then the node has outrun its disk, and stands still like a frozen process. */
+const OVERRUN = 1.5
+/** A segment of a running node ends at this age, so that its tables alone are never much older. */
+const SEGMENT_MS = 10_000
 
 export interface GroupCommitOptions {
   readonly folder: string
-  /** Name of the database in that folder. */
-  readonly file: string
-  /** Added to every fsync, to imitate a slower disk (bench only). */
-  readonly injectFsyncMs: number
+  /** Added to every commit, to imitate a slower disk (bench only). Default 0. */
+  readonly injectFsyncMs?: number
   /** Called for every commit with an fsync. `waitedMs` leaves out the time in which this thread had other work. */
-  readonly onCommit: (durationMs: number, waitedMs: number) => void
-  /** Without it, every commit is one of the tables. */
-  readonly redo?: Redo
+  readonly onCommit?: (durationMs: number, waitedMs: number) => void
+  /** A thread makes the flushes, and the next commit throws its error. Otherwise a flush is part of the commit that fills a segment. */
+  readonly hasThread?: boolean
+  /** Defaults: `SEGMENT_BYTES`, `JOURNAL_BYTES`. */
+  readonly segmentBytes?: number
+  readonly journalBytes?: number
 }
 
-export function groupCommit(database: DatabaseSync, options: GroupCommitOptions): GroupCommit {
-  const { folder, file, injectFsyncMs, onCommit, redo } = options
-  const checkFiles = filesInPlace(folder, file, redo === undefined ? [] : [REDO_FILE])
-  const beginReading = database.prepare('BEGIN')
-  const begin = database.prepare('BEGIN IMMEDIATE')
-  const commit = database.prepare('COMMIT')
-  let failed: unknown = null
-  /** The open transaction has writes. */
-  let written = false
-  /** All writes are on stable storage, or their sync has begun. */
-  let isDurable = true
-  /** The same for the last commit of the tables. Only then may the redo file continue it. */
-  let isJournalSynced = true
-  const journal = new JournalSync(join(folder, `${file}-wal`), injectFsyncMs)
-  const isSyncing = () => journal.isRunning || redo?.sync.isRunning === true
-  const checkpoints = new Checkpoints(database, join(folder, file))
-  // SQLite still syncs around its checkpoints, which keeps the database whole.
-  database.exec('PRAGMA synchronous = NORMAL')
+export class GroupCommit {
+  readonly #database: DatabaseSync
+  readonly #options: GroupCommitOptions
+  readonly #snapshot: Snapshot
+  readonly #tables: StoredView
+  readonly #settings: FlushSettings
+  readonly #syncs: readonly RedoSync[]
+  readonly #checkFiles: () => void
+  readonly #flusher: Flusher
+  #view: StoredView
+  #writer: RedoWriter
+  #current = new Segment()
+  /** Bytes of the current segment that its file has. */
+  #appended = 0
+  /** From its end until its flush has ended. */
+  #flushing: Segment | null = null
+  /** The file that a commit is syncing. It is not that of `#writer` if the commit ends a segment. */
+  #syncing: RedoWriter | null = null
+  /** The current segment is to end, however small it is. */
+  #isDue = false
+  #age: NodeJS.Timeout | undefined
+  #failed: unknown = null
 
-  /**
-   * After an error, SQLite may have rolled back by itself, so the stored state may differ from what the machines assume. After a failed fsync, a
-   * later one that succeeds proves nothing. So nothing is written after the first failure until the node is started again.
-   */
-  function fail(error: unknown, action: string): never {
-    failed = storageError(error, folder, action)
-    rollback(database)
-    throw failed
+  /** Flushes what a crash has left. @throws as `beginRedo` */
+  constructor(database: DatabaseSync, options: GroupCommitOptions) {
+    const { folder, injectFsyncMs = 0, hasThread = false, journalBytes = JOURNAL_BYTES } = options
+    const salt = beginRedo(database, folder)
+    this.#database = database
+    this.#options = options
+    this.#snapshot = new Snapshot(database)
+    this.#tables = tablesView(database, folder)
+    this.#view = viewOver(this.#tables, [this.#current])
+    this.#settings = { folder, files: REDO_FILES.map((name) => openSync(join(folder, name), 'r+')), journalBytes }
+    this.#syncs = REDO_FILES.map((name) => new RedoSync(join(folder, name), injectFsyncMs))
+    this.#checkFiles = filesInPlace(folder, DATABASE_FILE, REDO_FILES)
+    this.#writer = new RedoWriter(this.#settings.files, salt)
+    this.#flusher = hasThread ? new FlushThread(this.#settings, this.#flushed) : this.#ownFlusher()
   }
 
-  function write(work: () => void, writes?: readonly NodeWrite[]): void {
-    if (failed !== null) throw failed
-    try {
-      if (!database.isTransaction) begin.run()
-      written = true
-      isDurable = false
+  /** Has all writes, committed or not. Do not keep it. */
+  view(): StoredView {
+    this.#snapshot.hold()
+    return this.#view
+  }
+
+  write(work: (segment: Segment) => void): void {
+    this.#guarded('write', () => work(this.#current))
+    if (this.#options.hasThread !== true || this.#current.length === 0) return
+    this.#age ??= setTimeout(() => this.flush(), SEGMENT_MS).unref()
+  }
+
+  /** For a table that is in no segment. On stable storage when it returns. */
+  writeTable(work: () => void): void {
+    this.#snapshot.release()
+    this.#guarded('write', () => {
       work()
-      redo?.note(writes ?? null)
-    } catch (error) {
-      fail(error, 'write')
-    }
+      this.#checkFiles()
+    })
   }
 
-  function commitTables(): void {
-    if (!written) return
-    redo?.beforeCommit()
-    commit.run()
-    written = false
-    isJournalSynced = false
+  /** The writes then survive the process, and other readers of the folder find them. After the next sync they also survive the host. */
+  commitWithoutSync(): void {
+    this.#guarded('commit', () => this.#append())
+    if (this.#syncing === null && this.#isOverrun) this.commit()
   }
 
-  /** Throws like a commit. During a sync in the background, a transaction may have been opened again, or the store closed. */
-  function afterCommit(): void {
-    const journalBytes = checkFiles()
-    if (written || failed !== null) return
-    if (database.isTransaction) commit.run()
-    checkpoints.advance(journalBytes)
-  }
-
-  function commitWithoutSync(): void {
-    if (failed !== null) throw failed
-    if (!written) return
-    try {
-      commitTables()
-      if (!isSyncing()) afterCommit()
-    } catch (error) {
-      fail(error, 'commit')
-    }
-  }
-
-  /** Writes to one of the two files, and returns it for its sync. Null when everything is durable. */
-  function commitForSync(): JournalSync | null {
-    assert(!isSyncing(), 'one sync at a time')
-    if (failed !== null) throw failed
-    if (isDurable) return null
-    isDurable = true
-    try {
-      if (isJournalSynced && !checkpoints.isUnderWay && redo?.append() === true) return redo.sync
-      commitTables()
-    } catch (error) {
-      fail(error, 'commit')
-    }
-    isJournalSynced = true
-    return journal
-  }
-
-  function commitAll(): void {
-    const started = performance.now()
-    const sync = commitForSync()
-    if (sync === null) return
-    try {
-      sync.blocking()
-      afterCommit()
-    } catch (error) {
-      fail(error, 'commit')
-    }
+  /** Does nothing, not even an fsync, when everything is durable and no flush is due. */
+  commit(): void {
+    const [started, begun] = [performance.now(), this.#beginCommit()]
+    if (begun === null) return
+    this.#guarded('commit', () => begun.sync.blocking())
     const ms = performance.now() - started
-    onCommit(ms, ms)
+    begun.end()
+    this.#options.onCommit?.(ms, ms)
   }
 
-  async function commitInBackground(): Promise<void> {
-    const [started, idleBefore] = [performance.now(), performance.nodeTiming.idleTime]
-    const sync = commitForSync()
-    if (sync === null) return
+  /** `commit` that leaves the thread free while the disk works. No other commit may begin before it has ended. */
+  async commitInBackground(): Promise<void> {
+    const [started, idleBefore, begun] = [performance.now(), performance.nodeTiming.idleTime, this.#beginCommit()]
+    if (begun === null) return
+    await begun.sync.inBackground().catch((error: unknown) => this.#fail(error, 'commit'))
+    if (!this.#database.isOpen) return
+    begun.end()
+    this.#options.onCommit?.(performance.now() - started, performance.nodeTiming.idleTime - idleBefore)
+  }
+
+  /** A commit would end the current segment. So one is wanted, also if nothing waits for it. */
+  isFlushDue(): boolean {
+    const isFull = this.#current.size >= (this.#options.segmentBytes ?? SEGMENT_BYTES)
+    return this.#isOverrun || ((isFull || this.#isDue) && this.#flushing === null)
+  }
+
+  /** Makes a flush due. Without a thread, it commits and flushes at once. */
+  flush(): void {
+    this.#isDue = this.#current.length > 0
+    if (this.#options.hasThread !== true) this.commit()
+  }
+
+  /** Discards what is not committed. Returns whether the tables have all the rest; otherwise journal and redo files must stay for the next start. */
+  close(): boolean {
+    clearTimeout(this.#age)
+    this.#snapshot.release()
+    this.#flusher.close()
+    // A sync that still runs may fail.
+    const isWhole = this.#failed === null && this.#syncing === null && this.#end()
+    this.#failed ??= new AssertionFailure('the store is closed')
+    for (const sync of this.#syncs) sync.close()
+    for (const file of this.#settings.files) closeSync(file)
+    for (const segment of [this.#flushing, this.#current]) segment?.free()
+    this.#view = this.#tables
+    return isWhole
+  }
+
+  /** A failure loses nothing. */
+  #end(): boolean {
     try {
-      await sync.inBackground()
-      afterCommit()
-    } catch (error) {
-      fail(error, 'commit')
+      this.#checkFiles()
+      endRedo(this.#database, this.#settings, this.#writer)
+      return true
+    } catch {
+      return false
     }
-    onCommit(performance.now() - started, performance.nodeTiming.idleTime - idleBefore)
   }
 
-  function durably(work: () => void): void {
-    write(work)
-    commitAll()
+  get #isOverrun(): boolean {
+    return this.#current.size >= OVERRUN * (this.#options.segmentBytes ?? SEGMENT_BYTES)
   }
 
-  /** A failure loses nothing: the redo file then stays for the next start. */
-  function endRedo(repeat: () => void): void {
-    if (redo === undefined) return
+  #append(): void {
+    const isEndSyncing = this.#syncing !== null && this.#syncing !== this.#writer
+    if (isEndSyncing || this.#appended === this.#current.length) return
+    this.#writer.append(this.#current.bytesFrom(this.#appended))
+    this.#appended = this.#current.length
+  }
+
+  /** Returns the file to sync, and what to call after that. Null when there is nothing to sync. */
+  #beginCommit(): { readonly sync: RedoSync; readonly end: () => void } | null {
+    const writer = this.#writer
+    this.#guarded('commit', () => {
+      assert(this.#syncing === null, 'one sync at a time')
+      this.#append()
+      if (this.isFlushDue()) this.#endSegment()
+    })
+    const { written, salt } = writer
+    if (writer.synced === written) return null
+    this.#syncing = writer
+    const end = () => {
+      this.#syncing = null
+      writer.synced = written
+      this.#checkFiles()
+      if (writer === this.#writer) return
+      this.#snapshot.release()
+      this.#flusher.start(salt)
+    }
+    return { sync: this.#syncs[fileOf(salt)]!, end: () => this.#guarded('commit', end) }
+  }
+
+  #endSegment(): void {
+    // The flush before may be waiting for this reader.
+    this.#snapshot.release()
+    this.#flusher.wait()
+    if (this.#failed !== null) throw this.#failed
+    this.#writer = new RedoWriter(this.#settings.files, this.#writer.end())
+    this.#flushing = this.#current
+    this.#current = new Segment()
+    this.#view = viewOver(this.#tables, [this.#flushing, this.#current])
+    this.#appended = 0
+    this.#isDue = false
+    clearTimeout(this.#age)
+    this.#age = undefined
+  }
+
+  readonly #flushed = (failure: unknown): void => {
+    this.#failed ??= failure
+    if (failure !== null) return
+    // An open snapshot has the tables without the segment.
+    this.#snapshot.release()
+    this.#view = viewOver(this.#tables, [this.#current])
+    this.#flushing?.free()
+    this.#flushing = null
+  }
+
+  #ownFlusher(): Flusher {
+    const start: Flusher['start'] = (salt) => {
+      flushSegment(this.#database, this.#settings, salt)
+      this.#flushed(null)
+    }
+    return { start, wait() {}, close() {} }
+  }
+
+  #guarded(action: string, work: () => void): void {
+    if (this.#failed !== null) throw this.#failed
     try {
-      rollback(database)
-      redo.end()
-      durably(repeat)
+      work()
     } catch (error) {
-      failed ??= error
+      this.#fail(error, action)
     }
   }
 
-  return {
-    read() {
-      if (!database.isTransaction) beginReading.run()
-    },
-    write,
-    commit: commitAll,
-    commitInBackground,
-    commitWithoutSync,
-    durably,
-    close(repeat = () => {}) {
-      // A sync that still runs may fail.
-      const mayHaveFailed = () => failed !== null || isSyncing() || checkpoints.hasFailed
-      if (!mayHaveFailed()) endRedo(repeat)
-      const hasFailed = mayHaveFailed()
-      journal.close()
-      redo?.close(hasFailed)
-      failed ??= new AssertionFailure('the store is closed')
-      rollback(database)
-      checkpoints.close(() => (hasFailed ? closeWithJournal(database, join(folder, file)) : database.close()))
-    },
-  }
-}
-
-function rollback(database: DatabaseSync): void {
-  if (!database.isOpen || !database.isTransaction) return
-  try {
-    database.exec('ROLLBACK')
-  } catch {
-    // The connection is unusable. Closing it rolls back, and so does the next start.
+  #fail(error: unknown, action: string): never {
+    this.#failed ??= storageError(error, this.#options.folder, action)
+    throw this.#failed
   }
 }

@@ -10,7 +10,7 @@
  * was sent that depended on it.
  *
  * The database itself needs no repair. SQLite removes pages from the journal only when they are in the database and its fsync has succeeded, and a
- * new process copies the whole journal again. A failed sync of `checkpoints.ts` ends the store before that.
+ * new process copies the whole journal again.
  */
 import { closeSync, existsSync, fsyncSync, openSync, readSync, writeSync } from 'node:fs'
 import { DatabaseSync } from 'node:sqlite'

@@ -1,20 +1,18 @@
 /** Loads and checks everything that a starting node needs. An altered row or a break in the hash chain is damage and never skipped (EL6, GU3). */
 
 import { sha256 } from '@baton/shared/base/crypto/hash-node'
-import { compareTokens, HASH_PATTERN, type LogIndex } from '@baton/shared/base/ids'
+import { compareTokens, HASH_PATTERN } from '@baton/shared/base/ids'
 import { EMPTY_BASE } from '@baton/shared/core/mastership/guard/state'
 import type { StoredNode } from '@baton/shared/core/node/store'
 import { ENTRY_KINDS, isIntactEntry } from '@baton/shared/formats/log/entry-codec'
 import type { LogBase, LogEntry } from '@baton/shared/formats/log/types'
 import { storageDamaged } from '../../platform/files/storage-error.ts'
-import type { LogTable } from './log-table.ts'
-import type { PromiseTable } from './promise-table.ts'
-
-const LAST_INDEX = Number.MAX_SAFE_INTEGER as LogIndex
+import { promisesIn } from './promise-table.ts'
+import type { StoredView } from './stored-view.ts'
 
 /** @throws BatonError STORAGE_DAMAGED with the table, the row and what is wrong with it */
-export function loadNode(folder: string, log: LogTable, promiseTable: PromiseTable): StoredNode {
-  const { promises, masterships } = promiseTable.readAll()
+export function loadNode(folder: string, stored: StoredView): StoredNode {
+  const promises = promisesIn(stored.promises())
   const base = promises.base ?? EMPTY_BASE
   return {
     own: promises.own ?? null,
@@ -22,8 +20,8 @@ export function loadNode(folder: string, log: LogTable, promiseTable: PromiseTab
     nodes: promises.nodes ?? null,
     required: promises.required ?? null,
     base,
-    entries: checkedEntries(folder, log, base),
-    masterships,
+    entries: checkedEntries(folder, stored, base),
+    masterships: promises.masterships,
     reshape: promises.reshape ?? null,
     recovered: promises.recovered ?? null,
     crossed: promises.crossed ?? null,
@@ -32,11 +30,11 @@ export function loadNode(folder: string, log: LogTable, promiseTable: PromiseTab
   }
 }
 
-function checkedEntries(folder: string, log: LogTable, base: LogBase): readonly LogEntry[] {
+function checkedEntries(folder: string, stored: StoredView, base: LogBase): readonly LogEntry[] {
   const entries: LogEntry[] = []
   let last = base
   // From 0, not from the base: an entry below the base is damage too.
-  for (const entry of log.rows(0 as LogIndex, LAST_INDEX)) {
+  for (const entry of stored.entries(0, Number.MAX_SAFE_INTEGER)) {
     const problem = entryProblem(last, entry)
     if (problem !== null) {
       const details = { table: 'log', index: entry.index, after: last.index }

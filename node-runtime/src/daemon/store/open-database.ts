@@ -1,6 +1,7 @@
 /** The database of one data folder, opened so that a commit is on stable storage when it returns. */
 import { join } from 'node:path'
 import { DatabaseSync } from 'node:sqlite'
+import { pathToFileURL } from 'node:url'
 import { BatonError, messageOf } from '@baton/shared/base/errors'
 import { type FolderLock, lockFolder } from '../../platform/files/folder-lock.ts'
 import { makeFolder } from '../../platform/files/make-folder.ts'
@@ -13,6 +14,10 @@ import { DATABASE_FILE, migrate } from './schema.ts'
 export const LOCKED_MS = 5_000
 /** KiB of page cache; SQLite allocates only what it uses. */
 const CACHE_KIB = 16_384
+/** fullfsync: macOS's plain fsync leaves data in the drive's cache. */
+const DURABLE = 'PRAGMA journal_mode = WAL; PRAGMA synchronous = FULL; PRAGMA fullfsync = ON;'
+/** A flush makes the checkpoints. */
+const FOR_NODE = `PRAGMA cache_size = -${CACHE_KIB}; PRAGMA wal_autocheckpoint = 0;`
 
 export interface OpenDatabase {
   readonly database: DatabaseSync
@@ -25,7 +30,7 @@ export function openDatabase(folder: string): OpenDatabase {
   const lock = lockFolder(folder)
   try {
     const database = openDurable(folder, DATABASE_FILE, (opened) => {
-      opened.exec(`PRAGMA cache_size = -${CACHE_KIB}`)
+      opened.exec(FOR_NODE)
       migrate(opened, folder)
     })
     return { database, lock }
@@ -44,11 +49,22 @@ export function openDurable(folder: string, file: string, prepare: (database: Da
   rewriteJournal(path)
   const database = new DatabaseSync(path, { timeout: LOCKED_MS })
   try {
-    // fullfsync: macOS's plain fsync leaves data in the drive's cache.
-    database.exec('PRAGMA journal_mode = WAL; PRAGMA synchronous = FULL; PRAGMA fullfsync = ON;')
+    database.exec(DURABLE)
     prepare(database)
     // SQLite syncs the folder for its journals, but not for a database that it has just created.
     syncFolder(folder)
+    return database
+  } catch (error) {
+    database.close()
+    throw error
+  }
+}
+
+/** A second connection to a database that `openDatabase` has opened. It makes no file in place of one that is gone. */
+export function openForFlushes(path: string): DatabaseSync {
+  const database = new DatabaseSync(`${pathToFileURL(path).href}?mode=rw`, { timeout: LOCKED_MS })
+  try {
+    database.exec(DURABLE + FOR_NODE)
     return database
   } catch (error) {
     database.close()

@@ -7,7 +7,8 @@ import { decodeCanonical, encodeCanonical } from '@baton/shared/base/codec/cbor'
 import { toUtf8 } from '@baton/shared/base/crypto/bytes'
 import { sha256 } from '@baton/shared/base/crypto/hash-node'
 import type { NodeId, Token } from '@baton/shared/base/ids'
-import type { OwnToken } from '@baton/shared/core/mastership/store'
+import type { LedgerWrite } from '@baton/shared/core/chain/store'
+import type { OwnToken, PromiseWrite } from '@baton/shared/core/mastership/store'
 import type { LogBase, RequiredSet } from '@baton/shared/formats/log/types'
 import type { RecordedReshape } from '@baton/shared/formats/statements/recorded-sync-set'
 import type { Mastership } from '@baton/shared/formats/statements/types'
@@ -28,11 +29,49 @@ export interface Promises {
 
 const MASTERSHIP = 'mastership/'
 
+/** A write that sets one value. */
+export type PromisedWrite =
+  | Exclude<PromiseWrite, { readonly kind: 'entry' | 'truncate' }>
+  | Extract<LedgerWrite, { readonly kind: 'compact' }>
+
+export function promiseOf(write: PromisedWrite): readonly [name: string, value: unknown] {
+  const named = <Name extends keyof Promises>(name: Name, value: Promises[Name]) => [name, value] as const
+  switch (write.kind) {
+    case 'ownToken':
+      return named('own', write.own)
+    case 'challenges':
+      return named('challenges', write.challenges)
+    case 'nodes':
+      return named('nodes', write.nodes)
+    case 'required':
+      return named('required', write.required)
+    case 'reshape':
+      return named('reshape', write.reshape)
+    case 'recovered':
+    case 'crossed':
+      return named(write.kind, write.token)
+    case 'resync':
+      return named('resync', { needed: write.needed, why: write.why })
+    case 'resetLog':
+    case 'compact':
+      return named('base', write.base)
+    case 'mastership':
+      return [MASTERSHIP + write.mastership.cluster, write.mastership]
+  }
+}
+
+/** @param values by name */
+export function promisesIn(
+  values: ReadonlyMap<string, unknown>,
+): Partial<Promises> & { readonly masterships: readonly Mastership[] } {
+  const names = [...values.keys()].filter((name) => name.startsWith(MASTERSHIP)).sort()
+  return { ...Object.fromEntries(values), masterships: names.map((name) => values.get(name) as Mastership) }
+}
+
 export interface PromiseTable {
-  set<Name extends keyof Promises>(name: Name, value: Promises[Name]): void
-  setMastership(mastership: Mastership): void
-  /** Reads everything and checks each value against its checksum. @throws BatonError STORAGE_DAMAGED */
-  readAll(): { readonly promises: Partial<Promises>; readonly masterships: readonly Mastership[] }
+  set(write: PromisedWrite): void
+  /** Reads all values by name, and checks each against its checksum. @throws BatonError STORAGE_DAMAGED */
+  readAll(): ReadonlyMap<string, unknown>
 }
 
 export function promiseTable(database: DatabaseSync, folder: string): PromiseTable {
@@ -40,23 +79,15 @@ export function promiseTable(database: DatabaseSync, folder: string): PromiseTab
     'INSERT INTO promises (name, value, sum) VALUES (?, ?, ?) ON CONFLICT (name) DO UPDATE SET value = excluded.value, sum = excluded.sum',
   )
   const select = database.prepare('SELECT name, value, sum FROM promises ORDER BY name')
-  function write(name: string, value: unknown): void {
-    const bytes = encodeCanonical(value)
-    upsert.run(name, bytes, sumOf(name, bytes))
-  }
   return {
-    set: write,
-    setMastership: (mastership) => write(`${MASTERSHIP}${mastership.cluster}`, mastership),
+    set(write) {
+      const [name, value] = promiseOf(write)
+      const bytes = encodeCanonical(value)
+      upsert.run(name, bytes, sumOf(name, bytes))
+    },
     readAll() {
-      const promises: Record<string, unknown> = {}
-      const masterships: Mastership[] = []
-      for (const row of select.all()) {
-        const name = String(row.name)
-        const value = checkedValue(folder, name, row.value as Uint8Array, row.sum)
-        if (name.startsWith(MASTERSHIP)) masterships.push(value as Mastership)
-        else promises[name] = value
-      }
-      return { promises, masterships }
+      const rows = select.all() as { name: string; value: Uint8Array; sum: unknown }[]
+      return new Map(rows.map(({ name, value, sum }) => [name, checkedValue(folder, name, value, sum)]))
     },
   }
 }

@@ -1,126 +1,223 @@
 /**
- * The file of the commits that the tables of a node do not have yet. Each commit is one record, which is synced before the next is written:
+ * The two redo files. Each holds one segment, as records that are appended one after the other:
  *
  *     salt (8 bytes) | length of the content (4) | CRC-32 of salt and content (4) | content
+ *     content: bytes of the file that were synced before this record (4) | 0 and rows, or 1 and the salt of the next segment
  *
- * The salt names the state of the tables that the records continue. Records with a new salt overwrite the file from its start, so that a sync has no
- * blocks to allocate. What is left behind them has an old salt, and does not count.
+ * The salt names the state of the tables that the segment continues, and its last bit names the file. A new segment overwrites its file from the
+ * start, so that a sync has no blocks to allocate. What is left behind it has an old salt, and does not count.
  */
 import { randomBytes, randomInt } from 'node:crypto'
-import { closeSync, existsSync, openSync, readFileSync, rmSync, writeFileSync, writevSync } from 'node:fs'
+import {
+  closeSync,
+  constants,
+  existsSync,
+  fdatasyncSync,
+  fstatSync,
+  openSync,
+  readFileSync,
+  readSync,
+  writeSync,
+  writevSync,
+} from 'node:fs'
 import { join } from 'node:path'
 import { crc32 } from 'node:zlib'
 import { syncFolder } from '../../platform/files/whole-output.ts'
-import { REDO_FILE } from './schema.ts'
+import { REDO_FILES } from './schema.ts'
+
+export type Salt = bigint
+/** The content of each of `REDO_FILES`; null: it is missing. */
+export type RedoFiles = readonly (Buffer | null)[]
 
 const SALT_BYTES = 8
 const HEAD_BYTES = SALT_BYTES + 8
+const PREFIX_BYTES = 5
 /** Salts rise by random steps: two copies of a folder do not get the same ones, and the later of two salts can be told. */
 const SALT_STEP_MAX = 2 ** 16
 /** Far more than the steps between two checkpoints. An unrelated salt is so near in one case of 2^28. */
 const SALT_DISTANCE_MAX = 2n ** 36n
-
-export interface RedoRecords {
-  readonly contents: readonly Uint8Array[]
-  /** A record that cannot be read is followed by another one. A crash can tear only the last. */
-  readonly hasGap: boolean
-}
-
-export function readRedoFile(folder: string): Buffer {
-  const path = join(folder, REDO_FILE)
-  return existsSync(path) ? readFileSync(path) : Buffer.alloc(0)
-}
-
-/** Replaces the file by one without records. It is not empty, so an empty one was cut. */
-export function clearRedoFile(folder: string): void {
-  writeFileSync(join(folder, REDO_FILE), Buffer.alloc(HEAD_BYTES), { mode: 0o600, flush: true })
-}
+/** The files of a running node are read again if the node has overtaken the reader. Real damage stays. */
+const READS_MAX = 10
 
 /** @param before null: the first of a series */
-export function saltAfter(before: Uint8Array | null): Uint8Array {
-  const salt = randomBytes(SALT_BYTES)
-  if (before !== null) salt.writeBigUInt64BE(BigInt.asUintN(64, numberOf(before) + BigInt(randomInt(1, SALT_STEP_MAX))))
-  return salt
+export function saltAfter(before: Salt | null): Salt {
+  if (before === null) return randomBytes(SALT_BYTES).readBigUInt64BE()
+  return BigInt.asUintN(64, before + BigInt(randomInt(SALT_STEP_MAX) | 1))
 }
 
-/** Whether the records continue later tables than those with this salt. */
-export function isLaterThan(file: Buffer, salt: Uint8Array): boolean {
+export function saltBytes(salt: Salt): Buffer {
+  const bytes = Buffer.alloc(SALT_BYTES)
+  bytes.writeBigUInt64BE(salt)
+  return bytes
+}
+
+/** The index in `REDO_FILES`. */
+export function fileOf(salt: Salt): number {
+  return Number(salt & 1n)
+}
+
+/** Whether the file continues later tables than those with this salt. */
+export function isLaterThan(file: Buffer, salt: Salt): boolean {
   const first = recordAt(file, 0)
-  const distance = first === null ? 0n : BigInt.asUintN(64, numberOf(first.salt) - numberOf(salt))
+  const distance = first === null ? 0n : BigInt.asUintN(64, first.salt - salt)
   return distance > 0n && distance < SALT_DISTANCE_MAX
 }
 
-function numberOf(salt: Uint8Array): bigint {
-  return Buffer.from(salt).readBigUInt64BE()
+export interface SegmentRecords {
+  /** Of each record. With `isReleased`, the whole content. */
+  readonly rows: readonly Buffer[]
+  /** Null: the segment has not ended. */
+  readonly next: Salt | null
+  /** A record cannot be read, although it was synced. A crash can tear only what was not. */
+  readonly hasGap: boolean
 }
 
-/** The records of `file` that continue the tables with this salt. */
-export function recordsOf(file: Buffer, salt: Uint8Array): RedoRecords {
-  const contents: Uint8Array[] = []
-  let at = 0
-  for (let record = recordAt(file, at); record !== null; record = recordAt(file, at)) {
-    if (!record.salt.equals(salt)) return { contents, hasGap: false }
-    contents.push(record.content)
-    at += HEAD_BYTES + record.content.length
+/** @param isReleased 0.3.0 has written the file. It had no segments, and synced each record before the next. */
+export function recordsOf(file: Buffer, salt: Salt, isReleased = false): SegmentRecords {
+  const rows: Buffer[] = []
+  let end = 0
+  for (let record = recordAt(file, end); record !== null; record = recordAt(file, end)) {
+    if (record.salt !== salt) return { rows, next: null, hasGap: false }
+    const read = isReleased ? record.content : contentOf(record.content)
+    if (typeof read === 'bigint') return { rows, next: read, hasGap: false }
+    rows.push(read)
+    end += HEAD_BYTES + record.content.length
   }
-  return { contents, hasGap: file.includes(Buffer.from(salt), at + 1) }
+  const sought = saltBytes(salt)
+  for (let at = file.indexOf(sought, end + 1); at !== -1; at = file.indexOf(sought, at + 1)) {
+    if (isReleased || (recordAt(file, at)?.content.readUInt32BE() ?? 0) > end) return { rows, next: null, hasGap: true }
+  }
+  return { rows, next: null, hasGap: false }
 }
 
-function recordAt(file: Buffer, at: number): { readonly salt: Buffer; readonly content: Uint8Array } | null {
+/** The rows of a record, or the salt of the next segment. */
+function contentOf(content: Buffer): Buffer | Salt {
+  return content[PREFIX_BYTES - 1] === 0 ? content.subarray(PREFIX_BYTES) : content.readBigUInt64BE(PREFIX_BYTES)
+}
+
+function recordAt(file: Buffer, at: number): { readonly salt: Salt; readonly content: Buffer } | null {
   if (at + HEAD_BYTES > file.length) return null
   const end = at + HEAD_BYTES + file.readUInt32BE(at + SALT_BYTES)
-  if (end > file.length) return null
-  const salt = file.subarray(at, at + SALT_BYTES)
-  const content = new Uint8Array(file.buffer, file.byteOffset + at + HEAD_BYTES, end - at - HEAD_BYTES)
-  return sumOf(salt, content) === file.readUInt32BE(at + SALT_BYTES + 4) ? { salt, content } : null
+  if (end > file.length || end === at + HEAD_BYTES) return null
+  const content = file.subarray(at + HEAD_BYTES, end)
+  const isWhole = crc32(content, crc32(file.subarray(at, at + SALT_BYTES))) === file.readUInt32BE(at + SALT_BYTES + 4)
+  return isWhole ? { salt: file.readBigUInt64BE(at), content } : null
 }
 
-function sumOf(salt: Uint8Array, content: Uint8Array): number {
-  return crc32(content, crc32(salt))
+export function readRedoFiles(folder: string): RedoFiles {
+  return REDO_FILES.map((name) => (existsSync(join(folder, name)) ? readFileSync(join(folder, name)) : null))
 }
 
-export class RedoWriter {
-  readonly #path: string
-  readonly #file: number
-  readonly #head = Buffer.alloc(HEAD_BYTES)
-  #bytes = 0
-
-  /** Keeps the records that the file has. */
-  constructor(folder: string) {
-    const path = join(folder, REDO_FILE)
-    this.#path = path
-    this.#file = openSync(path, 'r+')
-    syncFolder(folder)
+/** The same for a node that may run. They have all that was written before the call, unless the tables have it by now. */
+export function steadyRedoFiles(folder: string): RedoFiles {
+  for (let reads = 1; ; reads++) {
+    const files = readRedoFiles(folder)
+    if (reads === READS_MAX || files.every((file) => file === null || isSteady(file, files))) return files
   }
+}
 
-  /** Of the records with the present salt. */
-  get bytes(): number {
-    return this.#bytes
-  }
+function isSteady(file: Buffer, files: RedoFiles): boolean {
+  if (file.length < HEAD_BYTES || file.readBigUInt64BE() === 0n) return true
+  const salt = file.readBigUInt64BE()
+  const { rows, next, hasGap } = recordsOf(file, salt, files.includes(null))
+  return !hasGap && rows.length > 0 && !files.some((other) => other !== null && isLaterThan(other, next ?? salt))
+}
 
-  /** Writes nothing. The old records are overwritten by the next `append`, so the tables must be on stable storage before that. */
-  restart(salt: Uint8Array): void {
-    this.#head.set(salt)
-    this.#bytes = 0
-  }
-
-  append(content: Uint8Array): void {
-    const head = this.#head
-    head.writeUInt32BE(content.length, SALT_BYTES)
-    head.writeUInt32BE(sumOf(head.subarray(0, SALT_BYTES), content), SALT_BYTES + 4)
-    // On a disk that is getting full, a call writes a part and succeeds. The next call fails.
-    for (let done = 0; done < HEAD_BYTES + content.length; ) {
-      const rest = [head.subarray(done), content.subarray(Math.max(0, done - HEAD_BYTES))]
-      done += writevSync(this.#file, rest, this.#bytes + done)
+/** Makes the files that are missing. They are never empty, so an empty one was cut. @param isCleared also takes all records out of them */
+export function prepareRedoFiles(folder: string, isCleared: boolean): void {
+  for (const name of REDO_FILES) {
+    const file = openSync(join(folder, name), constants.O_RDWR | constants.O_CREAT, 0o600)
+    try {
+      if (!isCleared && fstatSync(file).size > 0) continue
+      writeSync(file, Buffer.alloc(HEAD_BYTES), 0, HEAD_BYTES, 0)
+      fdatasyncSync(file)
+    } finally {
+      closeSync(file)
     }
-    this.#bytes += HEAD_BYTES + content.length
+  }
+  syncFolder(folder)
+}
+
+/** Reads one segment while it is written. */
+export class RedoReader {
+  readonly salt: Salt
+  /** Null until the segment has ended. */
+  next: Salt | null = null
+  /** Bytes of the file that are read. */
+  end = 0
+  readonly #file: number
+  #record = Buffer.alloc(HEAD_BYTES)
+
+  /** @param files descriptors of `REDO_FILES` */
+  constructor(files: readonly number[], salt: Salt) {
+    this.salt = salt
+    this.#file = files[fileOf(salt)]!
   }
 
-  close(): void {
-    closeSync(this.#file)
+  /** The rows of the records that have come since the last call. Each is valid until the next one is taken. */
+  *newRows(): Iterable<Buffer> {
+    while (this.next === null) {
+      const content = this.#nextContent()
+      if (content === null) return
+      this.end += HEAD_BYTES + content.length
+      const read = contentOf(content)
+      if (typeof read === 'bigint') this.next = read
+      else yield read
+    }
   }
 
-  remove(): void {
-    rmSync(this.#path, { force: true })
+  #nextContent(): Buffer | null {
+    if (readSync(this.#file, this.#record, 0, HEAD_BYTES, this.end) < HEAD_BYTES) return null
+    if (this.#record.readBigUInt64BE() !== this.salt) return null
+    const length = HEAD_BYTES + this.#record.readUInt32BE(SALT_BYTES)
+    if (length > this.#record.length) {
+      if (this.end + length > fstatSync(this.#file).size) return null
+      this.#record = Buffer.allocUnsafe(2 * length)
+    }
+    const record = recordAt(this.#record.subarray(0, readSync(this.#file, this.#record, 0, length, this.end)), 0)
+    return record?.salt === this.salt ? record.content : null
+  }
+}
+
+/** Writes one segment. It overwrites the one before the last, so the tables must have that on stable storage. */
+export class RedoWriter {
+  readonly salt: Salt
+  readonly #file: number
+  readonly #head = Buffer.alloc(HEAD_BYTES + PREFIX_BYTES)
+  /** Bytes of the file that are written, and that a sync has put on stable storage. */
+  written = 0
+  synced = 0
+
+  /** @param files as for `RedoReader` */
+  constructor(files: readonly number[], salt: Salt) {
+    this.salt = salt
+    this.#file = files[fileOf(salt)]!
+    this.#head.writeBigUInt64BE(salt)
+  }
+
+  append(rows: Uint8Array): void {
+    this.#write(0, rows)
+  }
+
+  /** Returns the salt of the next segment. */
+  end(): Salt {
+    const next = saltAfter(this.salt)
+    this.#write(1, saltBytes(next))
+    return next
+  }
+
+  #write(kind: 0 | 1, rest: Uint8Array): void {
+    const head = this.#head
+    head.writeUInt32BE(PREFIX_BYTES + rest.length, SALT_BYTES)
+    head.writeUInt32BE(this.synced, HEAD_BYTES)
+    head[head.length - 1] = kind
+    const sum = crc32(rest, crc32(head.subarray(HEAD_BYTES), crc32(head.subarray(0, SALT_BYTES))))
+    head.writeUInt32BE(sum, SALT_BYTES + 4)
+    // On a disk that is getting full, a call writes a part and succeeds. The next call fails.
+    for (let done = 0; done < head.length + rest.length; ) {
+      const left = [head.subarray(done), rest.subarray(Math.max(0, done - head.length))]
+      done += writevSync(this.#file, left, this.written + done)
+    }
+    this.written += head.length + rest.length
   }
 }

@@ -1,16 +1,17 @@
-/** The tables of a node, by version. Never edit a released version: add a new one at the end. A new one must keep `REDO_MARK`. */
+/** The tables of a node, by version. Never edit a released version: add a new one at the end. A new one must keep `REDO_MARKS`. */
 import type { DatabaseSync } from 'node:sqlite'
 import { BatonError } from '@baton/shared/base/errors'
 import { storageDamaged } from '../../platform/files/storage-error.ts'
 
 export const DATABASE_FILE = 'node.db'
-/** The latest commits of a node that runs or has crashed (`redo.ts`). */
-export const REDO_FILE = `${DATABASE_FILE}-redo`
+/** The latest commits of a node that runs or has crashed (`group-commit.ts`). */
+export const REDO_FILES = [`${DATABASE_FILE}-redo`, `${DATABASE_FILE}-redo2`] as const
 /**
- * Added to the version while the redo file may have commits that the tables lack. A program that does not know that file then refuses the database,
- * and still opens that of a node which was stopped. It is added twice if the file is never empty; that of 0.3.0 can be.
+ * Added to the version while the redo files may have commits that the tables lack. A program that cannot read them then refuses the database, and
+ * still opens that of a node which was stopped. 0.3.0 has one file of another format, and takes the last three digits for the version.
  */
-const REDO_MARK = 1_000
+const REDO_MARKS = { released: 1_000, segments: 1_100 } as const
+const VERSIONS = 100
 /** "Batn" in SQLite's header: tells a database of Baton from any other. */
 const APPLICATION_ID = 0x4261746e
 
@@ -75,7 +76,7 @@ const MIGRATIONS: readonly string[] = [
 
 /** @throws BatonError when it is not a database of Baton, or newer than this program */
 export function schemaVersion(database: DatabaseSync, folder: string): number {
-  const version = pragma(database, 'user_version') % REDO_MARK
+  const version = pragma(database, 'user_version') % VERSIONS
   const owner = pragma(database, 'application_id')
   if (owner !== APPLICATION_ID && (owner !== 0 || version !== 0 || hasTables(database))) {
     throw storageDamaged(folder, `${DATABASE_FILE} in ${folder} is not a database of Baton`, { owner, version })
@@ -98,16 +99,15 @@ export function migrate(database: DatabaseSync, folder: string): void {
   }
 }
 
-export function isMarkedForRedo(database: DatabaseSync): boolean {
-  return pragma(database, 'user_version') >= REDO_MARK
-}
-
-export function isRedoNeverEmpty(database: DatabaseSync): boolean {
-  return pragma(database, 'user_version') >= 2 * REDO_MARK
+/** The format of the redo files; null: the tables need none. */
+export function redoMark(database: DatabaseSync): keyof typeof REDO_MARKS | null {
+  const version = pragma(database, 'user_version')
+  if (version < REDO_MARKS.released) return null
+  return version - (version % VERSIONS) === REDO_MARKS.segments ? 'segments' : 'released'
 }
 
 export function markForRedo(database: DatabaseSync, isMarked: boolean): void {
-  database.exec(`PRAGMA user_version = ${MIGRATIONS.length + (isMarked ? 2 * REDO_MARK : 0)}`)
+  database.exec(`PRAGMA user_version = ${MIGRATIONS.length + (isMarked ? REDO_MARKS.segments : 0)}`)
 }
 
 function pragma(database: DatabaseSync, name: 'user_version' | 'application_id'): number {

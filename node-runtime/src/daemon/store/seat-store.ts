@@ -4,6 +4,7 @@
  */
 import { join } from 'node:path'
 import type { DatabaseSync } from 'node:sqlite'
+import { AssertionFailure } from '@baton/shared/base/assert'
 import { toUtf8 } from '@baton/shared/base/crypto/bytes'
 import { sha256 } from '@baton/shared/base/crypto/hash-node'
 import { BatonError } from '@baton/shared/base/errors'
@@ -11,7 +12,8 @@ import { NO_SEAT } from '@baton/shared/core/mastership/arbiter/machine'
 import type { Seat } from '@baton/shared/core/mastership/arbiter/types'
 import { readSeat, writeSeat } from '@baton/shared/wire/arbiter/messages'
 import { storageError } from '../../platform/files/storage-error.ts'
-import { groupCommit } from './group-commit.ts'
+import { filesInPlace } from './files-in-place.ts'
+import { closeWithJournal } from './journal.ts'
 import { openDurable } from './open-database.ts'
 import { type OwnedDatabase, ownerTable } from './owner-table.ts'
 
@@ -66,16 +68,34 @@ function storeOver(
   onCommit: (durationMs: number) => void,
 ): SeatStore & OwnedDatabase {
   const replace = database.prepare('INSERT OR REPLACE INTO seat (only, seat, hash) VALUES (1, ?, ?)')
-  const transaction = groupCommit(database, { folder, file: SEAT_FILE, injectFsyncMs, onCommit })
+  const checkFiles = filesInPlace(folder, SEAT_FILE, [])
+  let failed: unknown = null
+  /** After a failed fsync, a later one that succeeds proves nothing. */
+  function durably(work: () => void): void {
+    if (failed !== null) throw failed
+    const started = performance.now()
+    try {
+      work()
+      checkFiles()
+    } catch (error) {
+      failed = storageError(error, folder, 'commit')
+      throw failed
+    }
+    if (injectFsyncMs > 0) Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, injectFsyncMs)
+    onCommit(performance.now() - started)
+  }
   return {
-    ...ownerTable(database, transaction.durably, (why) => seatDamaged(folder, why)),
+    ...ownerTable(database, durably, (why) => seatDamaged(folder, why)),
     load: () => loadSeat(database, folder),
     keep(seat) {
       const text = writeSeat(seat)
-      transaction.durably(() => replace.run(text, hashOf(text)))
+      durably(() => replace.run(text, hashOf(text)))
     },
     close() {
-      transaction.close()
+      if (!database.isOpen) return
+      if (failed === null) database.close()
+      else closeWithJournal(database, join(folder, SEAT_FILE))
+      failed ??= new AssertionFailure('the store is closed')
     },
   }
 }

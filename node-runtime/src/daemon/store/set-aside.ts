@@ -20,7 +20,7 @@ export function setDatabaseAside(folder: string, now: Date): string {
     const aside = join(folder, `aside-${now.toISOString().replaceAll(':', '-')}`)
     mkdirSync(aside, { mode: 0o700 })
     // The database first: without its journal it would open without its latest log entries, while a journal without a database is ignored.
-    for (const end of ['', '-wal', '-shm', '-redo']) {
+    for (const end of ['', '-wal', '-shm', '-redo', '-redo2']) {
       const file = `${DATABASE_FILE}${end}`
       if (existsSync(join(folder, file))) renameSync(join(folder, file), join(aside, file))
       syncFolder(folder)

@@ -1,9 +1,11 @@
 /**
- * The data of a node on disk, in `node:sqlite`: one database per data folder, with a redo file for its latest commits, and one fsync per commit. Its
- * reads see all applied writes, committed or not, because they use the same connection. Only the fsync can run in the background.
+ * The data of a node on disk: one database of `node:sqlite` per data folder, and two redo files with the latest writes (`group-commit.ts`). Its reads
+ * see all applied writes, committed or not.
  */
 
+import { join } from 'node:path'
 import type { DatabaseSync } from 'node:sqlite'
+import { assert } from '@baton/shared/base/assert'
 import type { ClusterId, Hash, LogIndex } from '@baton/shared/base/ids'
 import { LIMITS } from '@baton/shared/base/limits'
 import type { LedgerWrite } from '@baton/shared/core/chain/store'
@@ -11,79 +13,72 @@ import type { NodeStore, NodeWrite } from '@baton/shared/core/node/store'
 import type { LogEntry } from '@baton/shared/formats/log/types'
 import type { Mastership } from '@baton/shared/formats/statements/types'
 import { storageDamaged, storageError } from '../../platform/files/storage-error.ts'
-import { chainTables } from './chain-tables.ts'
-import type { GroupCommitOptions } from './group-commit.ts'
-import { type GroupCommit, groupCommit } from './group-commit.ts'
+import { rowOf } from './chain-tables.ts'
+import { checkpoint } from './flush.ts'
+import { GroupCommit, type GroupCommitOptions } from './group-commit.ts'
+import { closeWithJournal } from './journal.ts'
 import { loadNode } from './load-node.ts'
-import { type LogTable, logTable } from './log-table.ts'
 import { openDatabase } from './open-database.ts'
 import { type OwnedDatabase, ownerTable } from './owner-table.ts'
-import { promiseTable } from './promise-table.ts'
-import { Redo, redoWrites, requireLatestCommits } from './redo.ts'
-import { completed, type RedoWrite } from './redo-record.ts'
+import { promisesIn } from './promise-table.ts'
 import { DATABASE_FILE } from './schema.ts'
+import type { Segment } from './segment.ts'
+import type { StoredView } from './stored-view.ts'
 
-export interface SqliteStoreOptions {
-  /** Created with mode 0700 when missing. One process at a time. */
-  readonly folder: string
-  /** Added to every fsync, to imitate a slower disk (bench only). Default 0. */
-  readonly injectFsyncMs?: number
-  /** Called with the duration in ms of every commit that wrote something. */
-  readonly onCommit?: GroupCommitOptions['onCommit']
-  /** Pages of 4 KiB the database may take; default unlimited. Reaching it is STORAGE_FULL. */
-  readonly pagesMax?: number
-}
+const LAST_INDEX = Number.MAX_SAFE_INTEGER as LogIndex
 
 export type SqliteStore = NodeStore &
   OwnedDatabase &
-  Pick<GroupCommit, 'commitInBackground' | 'commitWithoutSync'> & {
+  Pick<GroupCommit, 'commitInBackground' | 'commitWithoutSync' | 'flush' | 'isFlushDue'> & {
     /** HI3: applies the writes of a block in place of its damaged rows. */
     replace(writes: readonly LedgerWrite[]): void
   }
 
-/** One writer for every kind of write: the compiler reports a missing one. */
-type Writers = { readonly [Kind in NodeWrite['kind']]: (write: Extract<NodeWrite, { readonly kind: Kind }>) => void }
-
 /**
- * Opens or creates the store. After a failed write or commit, the store rejects every further write with the same error. Open it again to continue
- * from what is committed.
+ * Opens or creates the store, and its folder with mode 0700. One process at a time. After a failed write, commit or flush, the store rejects every
+ * further write with the same error. Open it again to continue from what is committed.
  * @throws BatonError DATA_FOLDER_IN_USE, STORAGE_FULL, STORAGE_FAILED, STORAGE_DAMAGED
  */
-export function openSqliteStore(options: SqliteStoreOptions): SqliteStore {
+export function openSqliteStore(options: GroupCommitOptions): SqliteStore {
   const { folder } = options
   const { database, lock } = openDatabase(folder)
-  try {
-    if (options.pagesMax !== undefined) database.exec(`PRAGMA max_page_count = ${options.pagesMax}`)
-    return storeOver(database, options, () => lock.release())
-  } catch (error) {
-    if (database.isOpen) database.close()
+  function close(isWhole: boolean): void {
+    if (isWhole) database.close()
+    else closeWithJournal(database, join(folder, DATABASE_FILE))
     lock.release()
+  }
+  try {
+    return storeOver(database, options, close)
+  } catch (error) {
+    close(false)
     throw storageError(error, folder, 'prepare the database')
   }
 }
 
-function storeOver(database: DatabaseSync, options: SqliteStoreOptions, unlock: () => void): SqliteStore {
-  const { folder, injectFsyncMs = 0, onCommit = () => {} } = options
-  const log = logTable(database)
-  const chain = chainTables(database)
-  const promises = promiseTable(database, folder)
-  requireLatestCommits(database, folder)
-  const lacking = redoWrites(database, folder)
-  const redo = new Redo(database, folder, injectFsyncMs)
-  const transaction = groupCommit(database, { folder, file: DATABASE_FILE, injectFsyncMs, onCommit, redo })
-  const { owner, bind } = ownerTable(database, transaction.durably, (why) =>
-    storageDamaged(folder, why, { table: 'owner' }),
+function storeOver(
+  database: DatabaseSync,
+  options: GroupCommitOptions,
+  close: (isWhole: boolean) => void,
+): SqliteStore {
+  const { folder } = options
+  const { owner, bind } = ownerTable(
+    database,
+    (work) =>
+      commits.writeTable(() => {
+        work()
+        checkpoint(database)
+      }),
+    (why) => storageDamaged(folder, why, { table: 'owner' }),
   )
+  const commits = new GroupCommit(database, options)
   let known: Map<ClusterId, Mastership> | null = null
-  let open = true
   const absent = { transactions: new AbsentKeys<Hash>(), state: new AbsentKeys<string>() }
-  const readTransaction = (id: Hash) => read('read a transaction', () => chain.transaction(id))
-  const readState = (key: string) => read('read the state', () => chain.stateValue(key))
+  const readTransaction = (id: Hash) => read('read a transaction', (stored) => stored.transaction(id))
+  const readState = (key: string) => read('read the state', (stored) => stored.stateValue(key))
 
-  function read<T>(what: string, query: () => T): T {
+  function read<T>(what: string, query: (stored: StoredView) => T): T {
     try {
-      transaction.read()
-      return query()
+      return query(commits.view())
     } catch (error) {
       throw storageError(error, folder, what)
     }
@@ -91,101 +86,68 @@ function storeOver(database: DatabaseSync, options: SqliteStoreOptions, unlock: 
 
   /** Read once, then cached. */
   function masterships(): Map<ClusterId, Mastership> {
-    known ??= new Map(
-      read('read the masterships', () => promises.readAll().masterships).map((one) => [one.cluster, one]),
-    )
+    const all = (stored: StoredView) => promisesIn(stored.promises()).masterships
+    known ??= new Map(read('read the masterships', all).map((one) => [one.cluster, one]))
     return known
   }
 
-  const writers: Writers = {
-    ownToken: ({ own }) => promises.set('own', own),
-    challenges: ({ challenges }) => promises.set('challenges', challenges),
-    nodes: ({ nodes }) => promises.set('nodes', nodes),
-    required: ({ required }) => promises.set('required', required),
-    reshape: ({ reshape }) => promises.set('reshape', reshape),
-    recovered: ({ token }) => promises.set('recovered', token),
-    crossed: ({ token }) => promises.set('crossed', token),
-    resync: ({ needed, why }) => promises.set('resync', { needed, why }),
-    mastership({ mastership }) {
-      promises.setMastership(mastership)
-      masterships().set(mastership.cluster, mastership)
-    },
-    entry: ({ entry }) => log.insert(entry),
-    truncate: ({ after }) => log.deleteAbove(after),
-    resetLog({ base }) {
-      log.deleteAbove(-1 as LogIndex)
-      promises.set('base', base)
-    },
-    compact({ base }) {
-      log.deleteUpTo(base.index)
-      promises.set('base', base)
-    },
-    block: chain.write,
-    transaction(write) {
-      absent.transactions.written(write.id)
-      chain.write(write)
-    },
-    state(write) {
-      absent.state.written(write.key)
-      chain.write(write)
-    },
-    bucket: chain.write,
+  function add(segment: Segment, write: NodeWrite): void {
+    if (write.kind === 'transaction') absent.transactions.written(write.id)
+    else if (write.kind === 'state') absent.state.written(write.key.toWellFormed())
+    else if (write.kind === 'mastership') known?.set(write.mastership.cluster, write.mastership)
+    segment.add(write)
   }
 
-  function store(write: NodeWrite): void {
-    ;(writers[write.kind] as (write: NodeWrite) => void)(write)
+  /** A flush refuses no row, because that would fail again at each start. */
+  function addNew(segment: Segment, write: NodeWrite): void {
+    if (write.kind === 'block') assert(store.block(write.height) === null, 'a block is stored once')
+    if (write.kind === 'entry') {
+      assert(store.entries(write.entry.index, LAST_INDEX, 0).length === 0, 'an entry is added at the end of the log')
+    }
+    const row = rowOf(write, store)
+    if (row !== null) add(segment, row)
   }
 
-  function repeat(writes: readonly RedoWrite[]): void {
-    for (const write of writes) store(completed(write, chain))
-  }
-
-  const close = () => transaction.close(() => repeat(redoWrites(database, folder)))
-  try {
-    if (lacking.length > 0) transaction.durably(() => repeat(lacking))
-  } catch (error) {
-    close()
-    throw error
-  }
-  return {
+  const store: SqliteStore = {
     owner: () => read('read the owner', owner),
     bind,
-    load: () => read('load the log', () => loadNode(folder, log, promises)),
+    load: () => read('load the log', (stored) => loadNode(folder, stored)),
     apply(writes) {
       if (writes.length === 0) return
-      transaction.write(() => writes.forEach(store), writes)
-    },
-    replace(writes) {
-      transaction.write(() => {
-        for (const write of writes) chain.makeRoom(write)
-        writes.forEach(store)
+      commits.write((segment) => {
+        for (const write of writes) addNew(segment, write)
       })
     },
-    commit: transaction.commit,
-    commitInBackground: transaction.commitInBackground,
-    commitWithoutSync: transaction.commitWithoutSync,
-    entries: (from, to, maxBytes) => read('read the log', () => takeEntries(log, from, to, maxBytes)),
+    replace(writes) {
+      commits.write((segment) => {
+        for (const write of writes) add(segment, write)
+      })
+    },
+    commit: () => commits.commit(),
+    commitInBackground: () => commits.commitInBackground(),
+    commitWithoutSync: () => commits.commitWithoutSync(),
+    isFlushDue: () => commits.isFlushDue(),
+    flush: () => commits.flush(),
+    entries: (from, to, maxBytes) => read('read the log', (stored) => takeEntries(stored.entries(from, to), maxBytes)),
     masterships,
-    block: (height) => read('read a block', () => chain.block(height)),
-    tip: () => read('read the tip', chain.tip),
+    block: (height) => read('read a block', (stored) => stored.block(height)),
+    tip: () => read('read the tip', (stored) => stored.tip()),
     transaction: (id) => absent.transactions.find(id, readTransaction),
     stateValue: (key) => absent.state.find(key, readState),
-    statesBetween: (after, end, limit) => read('read the state', () => chain.statesBetween(after, end, limit)),
-    bucketLeaves: (bucket) => read('read the state', () => chain.bucketLeaves(bucket)),
-    bucketHashes: () => read('read the state', () => [...chain.bucketHashes()]),
+    statesBetween: (after, end, limit) => read('read the state', (stored) => stored.statesBetween(after, end, limit)),
+    bucketLeaves: (bucket) => read('read the state', (stored) => stored.bucketLeaves(bucket)),
+    bucketHashes: () => read('read the state', (stored) => [...stored.bucketHashes()]),
     close() {
-      if (!open) return
-      open = false
-      close()
-      unlock()
+      if (database.isOpen) close(commits.close())
     },
   }
+  return store
 }
 
-function takeEntries(log: LogTable, from: LogIndex, to: LogIndex, maxBytes: number): readonly LogEntry[] {
+function takeEntries(entries: Iterable<LogEntry>, maxBytes: number): readonly LogEntry[] {
   const taken: LogEntry[] = []
   let bytes = 0
-  for (const entry of log.rows(from, to)) {
+  for (const entry of entries) {
     bytes += entry.body.length
     if (taken.length > 0 && bytes > maxBytes) break
     taken.push(entry)
@@ -195,7 +157,7 @@ function takeEntries(log: LogTable, from: LogIndex, to: LogIndex, maxBytes: numb
 
 /**
  * Remembers keys that a table does not have. On its way into a block a transaction is looked up five times, and so are settings that nobody has set.
- * Only this connection writes, so it knows when an answer ends.
+ * Only this store writes, so it knows when an answer ends.
  */
 class AbsentKeys<Key extends string> {
   readonly #keys = new Set<Key>()

@@ -10,11 +10,11 @@ import type { ChainReader, LedgerWrite } from '@baton/shared/core/chain/store'
 import { lockFolder } from '../../platform/files/folder-lock.ts'
 import { storageError } from '../../platform/files/storage-error.ts'
 import { syncFolder } from '../../platform/files/whole-output.ts'
-import { type ChainTables, chainTables } from './chain-tables.ts'
+import { type ChainTables, chainTables, rowOf } from './chain-tables.ts'
 import { DATABASE_FILE, migrate } from './schema.ts'
 
 export const STATE_FILE = 'state.db'
-const JOURNALS = ['-wal', '-shm', '-journal', '-redo']
+const JOURNALS = ['-wal', '-shm', '-journal', '-redo', '-redo2']
 /** What a node keeps when it takes over another state. */
 const KEPT = ['promises', 'log', 'owner']
 
@@ -41,7 +41,10 @@ export class StateFile {
   write(writes: Iterable<LedgerWrite>): void {
     try {
       this.#database.exec('BEGIN')
-      for (const write of writes) if (write.kind !== 'compact') this.#tables.write(write)
+      for (const write of writes) {
+        const row = rowOf(write, this.#tables)
+        if (row !== null && row.kind !== 'compact') this.#tables.replace(row)
+      }
       this.#database.exec('COMMIT')
     } catch (error) {
       throw storageError(error, this.#folder, 'store the state')

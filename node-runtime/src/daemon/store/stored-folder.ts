@@ -7,13 +7,12 @@ import type { ChainReader } from '@baton/shared/core/chain/store'
 import { storageDamaged } from '../../platform/files/storage-error.ts'
 import { chainTables } from './chain-tables.ts'
 import { loadNode } from './load-node.ts'
-import { logTable } from './log-table.ts'
 import { keptNextHeader } from './next-header.ts'
 import { type FolderOwner, readOwner } from './owner-table.ts'
-import { promiseTable } from './promise-table.ts'
 import { requireLatestCommits } from './redo.ts'
 import { DATABASE_FILE, schemaVersion } from './schema.ts'
 import { loadSeat, SEAT_FILE } from './seat-store.ts'
+import { tablesView } from './stored-view.ts'
 
 const CACHE_KIB = 32_768
 
@@ -63,7 +62,7 @@ export class StoredFolder implements Disposable {
   /** Checks all that is not chain: the log, the promises, the votes of an arbiter node, and SQLite's own structure with its indexes. */
   checkRest(): void {
     this.#checkStructure(this.#database, DATABASE_FILE)
-    loadNode(this.#folder, logTable(this.#database), promiseTable(this.#database, this.#folder))
+    loadNode(this.#folder, tablesView(this.#database, this.#folder))
     const file = join(this.#folder, SEAT_FILE)
     if (!existsSync(file)) return
     using seat = openImmutable(file)

@@ -14,17 +14,20 @@ import {
 import { dirname, join } from 'node:path'
 import { DatabaseSync } from 'node:sqlite'
 import { setTimeout as sleep } from 'node:timers/promises'
+import { sha256 } from '@baton/shared/base/crypto/hash-node'
 import { BatonError } from '@baton/shared/base/errors'
 import type { Height } from '@baton/shared/base/ids'
 import { READ_LIMITS } from '@baton/shared/base/read-limits'
+import { type DecidedHeader, decidedHeader } from '@baton/shared/core/chain/proofs/decided-header'
 import { installedIn, pathOfModule } from '../../daemon/chain/application/module-folder.ts'
 import { ENGINE_NODES_FILE } from '../../daemon/engines/engine-nodes.ts'
 import { type CopyProgress, copyClosedDatabase, copyOpenDatabase } from '../../daemon/store/copy-database.ts'
-import { committedHeader, keepNextHeader } from '../../daemon/store/next-header.ts'
+import { keepNextHeader } from '../../daemon/store/next-header.ts'
 import { promiseTable } from '../../daemon/store/promise-table.ts'
+import { openReadOnlyChain } from '../../daemon/store/read-only-chain.ts'
 import { requireLatestCommits } from '../../daemon/store/redo.ts'
-import { readRedoFile } from '../../daemon/store/redo-file.ts'
-import { DATABASE_FILE, REDO_FILE } from '../../daemon/store/schema.ts'
+import { type RedoFiles, readRedoFiles, steadyRedoFiles } from '../../daemon/store/redo-file.ts'
+import { DATABASE_FILE, REDO_FILES } from '../../daemon/store/schema.ts'
 import { SEAT_FILE } from '../../daemon/store/seat-store.ts'
 import { openSqliteStore } from '../../daemon/store/sqlite-store.ts'
 import { STATE_FILE } from '../../daemon/store/state-file.ts'
@@ -48,16 +51,14 @@ export const COPIED_FILES: readonly string[] = [...DATABASES, ...SMALL_FILES]
 const ROOM_FOR_NODE = 512e6
 
 /** Beside the databases of a node that runs or has crashed. They have its latest commits. */
-const JOURNALS = [...DATABASES.map((name) => `${name}-wal`), REDO_FILE]
-/** The redo file is read until two reads agree, which they do unless the node appends in that moment. */
-const REDO_READS_MAX = 100
-/** The next block comes within a second (LE33), and an idle node commits it within ten more. */
+const JOURNALS = [...DATABASES.map((name) => `${name}-wal`), ...REDO_FILES]
+/** The next block comes within a second (LE33), unless the chain is slow. */
 const NEXT_HEADER_MS = 12_000
 const LOOK_MS = 200
 
 /** LM10: the folder may be another party's. A pipe or a device in it could be silent, or endless. @throws BatonError CONFIG_UNREADABLE */
 export function requireReadable(folder: string): void {
-  const readWhole = [...SMALL_FILES, REDO_FILE, MANIFEST_FILE, ...installedIn(folder).map(pathOfModule)]
+  const readWhole = [...SMALL_FILES, ...REDO_FILES, MANIFEST_FILE, ...installedIn(folder).map(pathOfModule)]
   for (const name of new Set([...DATABASES, ...JOURNALS, ...readWhole])) {
     const file = join(folder, name)
     try {
@@ -102,12 +103,12 @@ export async function copyDataFolder(
     progress(copied, all)
   }
   const copyWith = async (copy: typeof copyOpenDatabase) => {
-    // Before the tables: if these are committed meanwhile, they have all of it.
-    const redo = existsSync(join(from, REDO_FILE)) ? steadyRedoFile(from) : null
+    // Before the tables: if a flush ends meanwhile, the tables have what it took.
+    const redo = isRunning ? steadyRedoFiles(from) : readRedoFiles(from)
     for (const name of databases) await copy(join(from, name), join(to, name), afterBatch)
     if (mayBeIncomplete) markAsOld(to, 'its data has lost its latest commits')
     requireWhole(from, to, redo)
-    if (redo !== null) applyRedo(to, redo)
+    if (redo.some((file) => file !== null)) applyRedo(to, redo)
   }
   await (isRunning ? copyWith(copyOpenDatabase) : whileUnchanged(from, () => copyWith(copyClosedDatabase)))
   keepNextHeader(to, isRunning ? await nextHeaderOf(from, to) : null)
@@ -126,38 +127,34 @@ async function nextHeaderOf(running: string, copy: string) {
   const until = performance.now() + NEXT_HEADER_MS
   while (hasJournal(running) && performance.now() < until) {
     refuseWhileTakingState(running)
-    const header = committedHeader(running, steadyRedoFile(running), (stored.chain.tip() + 1) as Height)
+    const header = committedHeader(running, (stored.chain.tip() + 1) as Height)
     if (header !== null) return header
     await sleep(LOOK_MS)
   }
   return null
 }
 
-/** A read that the node overtakes would seem to have a gap. */
-function steadyRedoFile(folder: string): Buffer {
-  let file = readRedoFile(folder)
-  for (let reads = 1; reads < REDO_READS_MAX; reads++) {
-    const before = file
-    file = readRedoFile(folder)
-    if (file.equals(before)) break
-  }
-  return file
+/** Null while the running node lacks the block. */
+function committedHeader(running: string, height: Height): DecidedHeader | null {
+  using chain = openReadOnlyChain(running)
+  chain.catchUp()
+  return decidedHeader(sha256, chain, height)
 }
 
 /** EL6: whoever starts with the copy must not take its log for a complete one. */
 export function markAsOld(folder: string, why: string): void {
   using database = new DatabaseSync(join(folder, DATABASE_FILE))
-  promiseTable(database, folder).set('resync', { needed: true, why })
+  promiseTable(database, folder).set({ kind: 'resync', needed: true, why })
 }
 
-function requireWhole(from: string, copy: string, redo: Buffer | null): void {
+function requireWhole(from: string, copy: string, redo: RedoFiles): void {
   using database = new DatabaseSync(join(copy, DATABASE_FILE))
   requireLatestCommits(database, from, redo)
 }
 
 /** As a node does after a crash. */
-function applyRedo(folder: string, redo: Buffer): void {
-  writeFileSync(join(folder, REDO_FILE), redo)
+function applyRedo(folder: string, redo: RedoFiles): void {
+  for (const [index, file] of redo.entries()) if (file !== null) writeFileSync(join(folder, REDO_FILES[index]!), file)
   openSqliteStore({ folder }).close()
   if (hasJournal(folder)) throw new Error('the latest commits of the node could not be stored')
   rmSync(join(folder, LOCK_FILE))

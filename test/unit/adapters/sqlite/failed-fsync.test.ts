@@ -11,16 +11,18 @@ const START = join(import.meta.dirname, 'start-on-lost-pages.ts')
 
 type Ranges = readonly (readonly [from: number, to: number])[]
 
-/** A folder as left by a process whose last fsync failed: the kernel shows four entries, but the disk has only three. */
+/** A folder as left by a process whose last fsync failed: the kernel shows four entries, but the disk has only three. A fifth is in a redo file. */
 function lostPages(): { readonly folder: string; readonly onDisk: Buffer; readonly shown: Buffer } {
   const folder = join(temporaryFolder(), 'data')
   const store = openSqliteStore({ folder: `${folder}-before` })
-  const entries = chainOf(4)
+  const entries = chainOf(5)
   store.apply(entryWrites(entries.slice(0, 3)))
-  store.commit()
+  store.flush()
   const onDisk = readFileSync(join(`${folder}-before`, 'node.db-wal'))
-  store.apply(entryWrites(entries.slice(3)))
-  store.commitWithoutSync()
+  store.apply(entryWrites(entries.slice(3, 4)))
+  store.flush()
+  store.apply(entryWrites(entries.slice(4)))
+  store.commit()
   cpSync(`${folder}-before`, folder, { recursive: true })
   store.close()
   return { folder, onDisk, shown: readFileSync(join(folder, 'node.db-wal')) }

@@ -55,11 +55,14 @@ test.each(LOSSES)('[GU1] no commit succeeds after the data folder %s', (_, left,
   again.close()
 })
 
-test.each(['node.db', 'node.db-wal', 'node.db-redo'])('[GU1] no commit succeeds after %s was deleted', (file) => {
-  const folder = temporaryFolder()
-  const store = openSqliteStore({ folder })
-  rmSync(join(folder, file))
-  store.apply(entryWrites(chainOf(1)))
-  expect(() => store.commit()).toThrow(expect.objectContaining(GONE))
-  store.close()
-})
+test.each(['node.db', 'node.db-wal', 'node.db-redo', 'node.db-redo2'])(
+  '[GU1] no commit succeeds after %s was deleted',
+  (file) => {
+    const folder = temporaryFolder()
+    const store = openSqliteStore({ folder })
+    rmSync(join(folder, file))
+    store.apply(entryWrites(chainOf(1)))
+    expect(() => store.commit()).toThrow(expect.objectContaining(GONE))
+    store.close()
+  },
+)

@@ -1,18 +1,25 @@
 import { spawnSync } from 'node:child_process'
 import { mkdirSync } from 'node:fs'
 import { join } from 'node:path'
+import { DatabaseSync } from 'node:sqlite'
 import type { NodeStore } from '@baton/shared/core/node/store'
-import { expect, onTestFinished, test } from 'vitest'
+import { expect, onTestFinished, test, vi } from 'vitest'
 import { openSqliteStore } from '../../../../node-runtime/src/daemon/store/sqlite-store.ts'
 import { blockWrites, chainOf, entryWrites } from './sample-writes.ts'
 import { temporaryFolder } from './temporary-folder.ts'
 
 /** A real file system of 1 MB if this user may mount one, otherwise a database that cannot grow above 1 MB. */
-function smallDisk(): { folder: string; pagesMax?: number; grow: () => void } {
+function smallDisk(): { folder: string; grow: () => void } {
   const folder = join(temporaryFolder(), 'disk')
   mkdirSync(folder)
   const mounted = spawnSync('mount', ['-t', 'tmpfs', '-o', 'size=1m', 'tmpfs', folder]).status === 0
-  if (!mounted) return { folder, pagesMax: 256, grow: () => {} }
+  if (!mounted) {
+    const { exec } = DatabaseSync.prototype
+    const limited = vi.spyOn(DatabaseSync.prototype, 'exec').mockImplementation(function (this: DatabaseSync, sql) {
+      exec.call(this, sql.includes('journal_mode') ? `${sql}; PRAGMA max_page_count = 256` : sql)
+    })
+    return { folder, grow: () => limited.mockRestore() }
+  }
   onTestFinished(() => void spawnSync('umount', [folder]))
   return { folder, grow: () => void spawnSync('mount', ['-o', 'remount,size=16m', folder]) }
 }
@@ -37,7 +44,7 @@ function fill(store: NodeStore): { error: unknown; index: number; height: number
 
 test('a full disk is STORAGE_FULL with a remedy, and loses nothing that was committed', () => {
   const { grow, ...disk } = smallDisk()
-  const store = openSqliteStore(disk)
+  const store = openSqliteStore({ ...disk, segmentBytes: 100_000 })
   const { error, index, height } = fill(store)
   expect(error).toMatchObject({ code: 'STORAGE_FULL', remedy: expect.stringContaining('free space') })
   expect(index).toBeGreaterThan(10)
@@ -50,10 +57,14 @@ test('a full disk is STORAGE_FULL with a remedy, and loses nothing that was comm
   grow()
   const again = openSqliteStore({ folder: disk.folder })
   const { entries } = again.load()
-  expect(entries.at(-1)?.index).toBe(index)
-  expect(again.tip()).toBe(height)
+  // The commit that has failed is there too if only its flush has failed.
+  const found = [entries.at(-1)!.index, again.tip()] as const
+  expect([
+    [index, height],
+    [index + 2, height + 1],
+  ]).toContainEqual(found)
   again.apply(entryWrites(chainOf(1, 40, entries.at(-1)!)))
   again.commit()
-  expect(again.load().entries.at(-1)?.index).toBe(index + 1)
+  expect(again.load().entries.at(-1)?.index).toBe(found[0] + 1)
   again.close()
 })

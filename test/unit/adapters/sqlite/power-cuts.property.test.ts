@@ -1,110 +1,79 @@
-/** Cuts the power of a store during and after every commit. Of what was not synced, each sector has then reached the disk or not. */
-import { mkdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
+/**
+ * Cuts the power at random points of two processes that write the same folder one after the other, each with its flush thread. Of what was not synced,
+ * each sector has then reached the disk or not. The first process is killed, or meets a fault.
+ */
 import { join } from 'node:path'
-import { sha256 } from '@baton/shared/base/crypto/hash-node'
-import type { NodeId } from '@baton/shared/base/ids'
-import { createStateTree } from '@baton/shared/core/chain/state/state-tree'
-import type { NodeStore, NodeWrite } from '@baton/shared/core/node/store'
-import fc from 'fast-check'
 import { expect, test } from 'vitest'
-import { openSqliteStore, type SqliteStore } from '../../../../node-runtime/src/daemon/store/sqlite-store.ts'
+import { openSqliteStore } from '../../../../node-runtime/src/daemon/store/sqlite-store.ts'
 import { times } from '../../../checks/long.ts'
 import { seedOr } from '../../../checks/seed.ts'
-import { changeState } from '../../../support/unpaused.ts'
-import { blockWrites, chainOf, entryWrites, token } from './sample-writes.ts'
+import { Random } from '../../../support/world/random.ts'
+import { chainIn, logIn, randomSteps, stepIn } from './random-writes.ts'
 import { temporaryFolder } from './temporary-folder.ts'
+import { type Call, TracedDisk, traceCalls } from './traced-disk.ts'
 
-const FILES = ['node.db', 'node.db-wal', 'node.db-redo']
-const SECTOR = 512
-const BUCKETS = 16
-const STEPS = [
-  'entry',
-  'entry',
-  'block',
-  'block',
-  'block',
-  'compact',
-  'token',
-  'commit',
-  'commit',
-  'commit',
-  'show',
-] as const
+const PROGRAM = join(import.meta.dirname, 'stepping-process.ts')
+const STEPS = { first: 200, all: 260 }
+const CUTS = times(150, 60)
 
-function contentOf(store: NodeStore): string {
-  const leaves = Array.from({ length: BUCKETS }, (_, bucket) => store.bucketLeaves(bucket))
-  const state = [store.statesBetween('', '~', 100), leaves, [...store.bucketHashes()]]
-  return sha256(Buffer.from(JSON.stringify([store.load(), store.tip(), state])))
+/** SQLite calls fsync, and the redo files get fdatasync. A start makes fewer than 20 calls of the first, so the flush thread gets the fault. */
+const FAULTS: Record<string, (random: Random) => string | null> = {
+  'a kill': () => null,
+  'slow flushes': () => 'fsync:delay_enter=20ms:when=2+',
+  'a failed sync of a flush': (random) => `fsync:error=EIO:when=${20 + random.integer(10)}`,
+  'a failed sync of a redo file': (random) => `fdatasync:error=EIO:when=${10 + random.integer(20)}`,
+  'a disk that is full for a flush': (random) => `pwrite64:error=ENOSPC:when=${150 + random.integer(200)}`,
 }
 
-/** Makes the writes of a node, one kind at a time. */
-function writer(store: SqliteStore) {
-  const tree = createStateTree(sha256, BUCKETS)
-  let last = chainOf(1)[0]!
-  store.apply(entryWrites([last]))
-  return {
-    entry(size: number): NodeWrite[] {
-      last = chainOf(1, size, last)[0]!
-      return entryWrites([last])
-    },
-    block(size: number): NodeWrite[] {
-      const changes = [size % 7, 7 + (size % 5)].map((n) => [`k${n}`, size % 8 ? Uint8Array.of(size) : null] as const)
-      const state = changes.map(([key, value]): NodeWrite => ({ kind: 'state', key, value }))
-      return [...blockWrites(store.tip() + 1), ...state, ...changeState(sha256, tree, changes, store)]
-    },
-    compact: (): NodeWrite[] => [{ kind: 'compact', base: { index: last.index, hash: last.hash, token: last.token } }],
-    token: (size: number): NodeWrite[] => [{ kind: 'ownToken', own: { token: token(size), node: 'c1-a' as NodeId } }],
-  }
-}
+const RUNS = Object.keys(FAULTS).flatMap((fault, at) =>
+  Array.from({ length: times(4, 1) }, (_, run) => [fault, seedOr(1) + 10 * run + at] as const),
+)
 
-function torn(synced: Buffer, now: Buffer, arrives: () => boolean): Buffer {
-  const left = Buffer.concat([synced], Math.max(synced.length, now.length))
-  for (let at = 0; at < now.length; at += SECTOR) if (arrives()) now.copy(left, at, at, at + SECTOR)
-  return left
-}
+const isSaid = ({ file, result }: Call) => file === 'stdout' && result === null
 
-test('[GU1] after a power cut a store has a state that it has had, and at least that of its last commit', () => {
-  const step = fc.tuple(fc.constantFrom(...STEPS), fc.integer({ min: 1, max: 1_500 }))
-  const sectors = fc.infiniteStream(fc.boolean())
-  fc.assert(
-    fc.property(fc.array(step, { minLength: 20, maxLength: 30 }), sectors, (steps, chance) => {
-      const [folder, after] = [temporaryFolder(), join(temporaryFolder(), 'after')]
+test.each(RUNS)(
+  '[GU1] after %s, a power cut at any point leaves a state that the store has had, with all that it has acknowledged (seed %i)',
+  { timeout: 240_000 },
+  (fault, seed) => {
+    const [random, steps, scratch] = [new Random(seed), randomSteps(seed, STEPS.all), temporaryFolder()]
+    const injected = FAULTS[fault]!(random)
+    const run = (last: number, end: string, inject: string | null) => {
+      const command = [process.execPath, PROGRAM, join(scratch, 'data'), String(seed), String(last), end]
+      return traceCalls(command, join(scratch, 'trace'), inject)
+    }
+    const isFailure = injected?.includes('error') === true
+    const [first, second] = [
+      run(STEPS.first, injected === null ? 'kill' : 'close', injected),
+      run(STEPS.all, 'close', null),
+    ]
+    const lastLine = (calls: readonly Call[]) => calls.findLast(isSaid)!.bytes.toString().trim()
+    expect(lastLine(first)).toMatch(isFailure ? /^STORAGE_(FAILED|FULL)$/ : /^(ack|closing)/)
+    expect(lastLine(second)).toBe('closing')
+
+    const calls = [...first, ...second]
+    // The most is at stake when a sync is about to end, and when a commit has just been acknowledged.
+    const isPoint = (call: Call) => isSaid(call) || (call.name.endsWith('sync') && call.result !== null)
+    const part = CUTS / calls.filter(isPoint).length
+    const disk = new TracedDisk()
+    let acknowledged = 0
+    function cut(): void {
+      const folder = join(scratch, 'after')
+      disk.cutInto(folder, () => {
+        const arrives = random.pick([0, 0, 0.5, 0.9, 1])
+        return () => random.chance(arrives)
+      })
       const store = openSqliteStore({ folder })
-      const read = (file: string) => readFileSync(join(folder, file))
-      const synced = new Map(FILES.map((file) => [file, read(file)]))
-      let allowed = [contentOf(store)]
-      const make = writer(store)
-      allowed.push(contentOf(store))
-
-      function cut(arrives: () => boolean): void {
-        rmSync(after, { recursive: true, force: true })
-        mkdirSync(after)
-        for (const file of FILES) writeFileSync(join(after, file), torn(synced.get(file)!, read(file), arrives))
-        const again = openSqliteStore({ folder: after })
-        const found = contentOf(again)
-        again.close()
-        expect(allowed).toContain(found)
-      }
-      function commit(): void {
-        store.commit()
-        cut(() => chance.next().value)
-        cut(() => true)
-        // A commit syncs one file. `journal-sync.test.ts` shows that it is the one with its writes.
-        const file = read('node.db-redo').equals(synced.get('node.db-redo')!) ? 'node.db-wal' : 'node.db-redo'
-        synced.set(file, read(file))
-        allowed = allowed.slice(-1)
-        cut(() => false)
-      }
-      for (const [kind, size] of steps) {
-        if (kind === 'show') store.commitWithoutSync()
-        else if (kind === 'commit') commit()
-        else {
-          store.apply(make[kind](size))
-          allowed.push(contentOf(store))
-        }
-      }
+      const [step, chain, log] = [stepIn(store), chainIn(store), logIn(store)]
       store.close()
-    }),
-    { seed: seedOr(1), numRuns: times(80, 10), endOnFailure: true },
-  )
-}, 120_000)
+      expect(step).toBeGreaterThanOrEqual(acknowledged)
+      expect({ chain, log }).toEqual({ chain: steps[step]!.chain, log: steps[step]!.log })
+    }
+    for (const call of calls) {
+      if (isSaid(call)) acknowledged = Number(/^ack (\d+)/.exec(call.bytes.toString())?.[1] ?? acknowledged)
+      if (isPoint(call) && random.chance(part)) cut()
+      if (call.file !== 'stdout') disk.take(call)
+    }
+    expect(acknowledged).toBe(STEPS.all)
+    cut()
+  },
+)

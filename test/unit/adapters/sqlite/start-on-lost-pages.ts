@@ -1,10 +1,11 @@
 /**
- * A process that starts on a database whose journal has pages that never reached the disk, commits one more entry and
- * dies. Prints which bytes of the journal it wrote again and synced before that commit. Argument: the folder.
+ * A process that starts on a database whose journal has pages that never reached the disk, flushes its redo file and
+ * dies before its checkpoint. Prints which bytes of the journal it wrote again and synced. Argument: the folder.
  */
 import fs from 'node:fs'
 import { syncBuiltinESMExports } from 'node:module'
 import { join } from 'node:path'
+import { DatabaseSync } from 'node:sqlite'
 
 const folder = process.argv[2]!
 const journal = join(folder, 'node.db-wal')
@@ -29,10 +30,12 @@ fs.fsyncSync = (file) => {
 }
 syncBuiltinESMExports()
 
+const { exec } = DatabaseSync.prototype
+DatabaseSync.prototype.exec = function (this: DatabaseSync, sql: string): void {
+  if (sql.startsWith('CREATE TABLE IF NOT EXISTS redo')) writeSync(1, JSON.stringify(synced))
+  if (sql.includes('busy_timeout')) process.kill(process.pid, 'SIGKILL')
+  exec.call(this, sql)
+}
+
 const { openSqliteStore } = await import('../../../../node-runtime/src/daemon/store/sqlite-store.ts')
-const { chainOf, entryWrites } = await import('./sample-writes.ts')
-const store = openSqliteStore({ folder })
-store.apply(entryWrites(chainOf(1, 40, store.load().entries.at(-1)!)))
-writeSync(1, JSON.stringify(synced))
-store.commit()
-process.kill(process.pid, 'SIGKILL')
+openSqliteStore({ folder })

@@ -1,8 +1,9 @@
-import { statSync, writeFileSync } from 'node:fs'
+import { readFileSync, statSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { DatabaseSync } from 'node:sqlite'
 import { describe, expect, test } from 'vitest'
 import { openDatabase } from '../../../../node-runtime/src/daemon/store/open-database.ts'
+import { openReadOnlyChain } from '../../../../node-runtime/src/daemon/store/read-only-chain.ts'
 import { openSqliteStore } from '../../../../node-runtime/src/daemon/store/sqlite-store.ts'
 import { blockWrites, chainOf, entryWrites, hashOf, mastership } from './sample-writes.ts'
 import { temporaryFolder } from './temporary-folder.ts'
@@ -48,25 +49,22 @@ describe('the SQLite store', () => {
     again.close()
   })
 
-  test('needs no commit for reads; later writes become durable with the next commit, and visible to other readers with one of the tables', () => {
+  test('[API16] a read commits nothing, and a reader of the folder finds what was committed without a sync', () => {
     const folder = temporaryFolder()
     const commits: number[] = []
     const store = openSqliteStore({ folder, onCommit: (ms) => commits.push(ms) })
-    const other = new DatabaseSync(join(folder, 'node.db'), { readOnly: true })
-    const rows = () => other.prepare('SELECT count(*) AS rows FROM log').get()?.rows
-    const entries = chainOf(2)
-    expect(store.tip()).toBe(0)
-    store.commit()
-    expect(commits).toHaveLength(0)
-    for (const [at, entry] of entries.entries()) {
-      store.apply([{ kind: 'entry', entry }])
-      expect(rows()).toBe(at)
-      store.commit()
-      store.commitWithoutSync()
-      expect([rows(), commits.length]).toEqual([at + 1, at + 1])
-      expect(store.entries(entry.index, entry.index, 1)).toEqual([entry])
+    const reader = openReadOnlyChain(folder)
+    const journal = readFileSync(join(folder, 'node.db-wal'))
+    const found = () => {
+      reader.catchUp()
+      return [store.tip(), reader.tip(), reader.transaction(hashOf('transaction 1/0'))?.height]
     }
-    other.close()
+    store.apply(blockWrites(1))
+    expect(found()).toEqual([1, 0, undefined])
+    store.commitWithoutSync()
+    expect(found()).toEqual([1, 1, 1])
+    expect([commits, readFileSync(join(folder, 'node.db-wal'))]).toEqual([[], journal])
+    reader.close()
     store.close()
   })
 
@@ -88,15 +86,16 @@ describe('the SQLite store', () => {
     again.close()
   })
 
-  test('a checker may read the database at the same time, and sees exactly what the tables have committed', () => {
+  test('a checker may read the database at the same time, and sees exactly what was flushed', () => {
     const folder = temporaryFolder()
     const store = openSqliteStore({ folder })
     store.apply(blockWrites(1))
-    store.commit()
+    store.flush()
     store.apply(blockWrites(2))
+    store.commit()
     const reader = new DatabaseSync(join(folder, 'node.db'), { readOnly: true })
     expect(reader.prepare('SELECT max(height) AS tip FROM blocks').get()?.tip).toBe(1)
-    store.commitWithoutSync()
+    store.flush()
     expect(reader.prepare('SELECT max(height) AS tip FROM blocks').get()?.tip).toBe(2)
     reader.close()
     store.close()
@@ -150,5 +149,37 @@ test('[LE4] a transaction or key that was looked up in vain is found once it is 
   expect(read()).toEqual([undefined, undefined])
   store.apply([...blockWrites(1), { kind: 'state', key: 'key', value: Uint8Array.of(7) }])
   expect(read()).toEqual([1, 7])
+  store.close()
+})
+
+test.each([false, true])(
+  '[LE4, LE20] the first receipt of a transaction stays, and an id gets its receipt later (flushed: %s)',
+  (isFlushed) => {
+    const store = openSqliteStore({ folder: temporaryFolder() })
+    const id = hashOf('once')
+    const afterWrite = (height: number, ...receipt: number[]) => {
+      store.apply([
+        { kind: 'transaction', id, height: height as never, index: height, receipt: Uint8Array.from(receipt) },
+      ])
+      if (isFlushed) store.flush()
+      return store.transaction(id)
+    }
+    const stored = { height: 1, index: 2, receipt: Uint8Array.of(7) }
+    expect([afterWrite(1)?.height, afterWrite(2, 7), afterWrite(3, 8)]).toEqual([1, stored, stored])
+    store.close()
+  },
+)
+
+test('a key with a lone surrogate is the same key before and after its flush', () => {
+  const store = openSqliteStore({ folder: temporaryFolder() })
+  const read = () => [
+    ...['a\ud800', 'a\ufffd'].map((key) => store.stateValue(key)?.[0]),
+    store.statesBetween('a', 'b', 9),
+  ]
+  read()
+  store.apply([{ kind: 'state', key: 'a\udc00', value: Uint8Array.of(7) }])
+  const before = read()
+  store.flush()
+  expect([before, before.slice(0, 2)]).toEqual([read(), [7, 7]])
   store.close()
 })

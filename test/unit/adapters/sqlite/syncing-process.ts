@@ -1,30 +1,23 @@
 /**
- * A process that commits three times on a disk on which one sync fails. Prints what it has synced, and how each commit ended. Arguments: the folder, the
- * method of the store, the error, and the file whose first sync has it. The error is `none`, a code, or `hangs`, where only a second sync beside the
- * first one is told of the failure.
+ * A process that commits three times on a disk on which the second sync fails. Prints what it has synced, and how each commit ended. Arguments: the
+ * folder, the method of the store, and the error. The error is `none`, a code, or `hangs`, where only another sync beside that one is told of the failure.
  */
 import fs from 'node:fs'
 import { syncBuiltinESMExports } from 'node:module'
-import { join } from 'node:path'
 
-const [folder, method, fault, faulty] = process.argv.slice(2) as [
-  string,
-  'commit' | 'commitInBackground',
-  string,
-  string,
-]
+const [folder, method, fault] = process.argv.slice(2) as [string, 'commit' | 'commitInBackground', string]
 const { fdatasyncSync } = fs
 const seen: string[] = []
 let hanging: fs.NoParamCallback | undefined
 
-const nameOf = (file: number) =>
-  ['wal', 'redo'].find((end) => fs.fstatSync(file).ino === fs.statSync(join(folder, `node.db-${end}`)).ino)
+let isOpen = false
+const isFaulty = () => fault !== 'none' && seen.length === 2
 
 function sync(file: number): Error | null {
   fdatasyncSync(file)
-  const name = nameOf(file) ?? 'another file'
-  const fails = fault !== 'none' && name === faulty && !seen.includes(name)
-  seen.push(name)
+  if (!isOpen) return null
+  const fails = isFaulty()
+  seen.push('synced')
   if (!fails) return null
   return Object.assign(new Error(fault), { code: fault, syscall: 'fdatasync' })
 }
@@ -35,7 +28,7 @@ fs.fdatasyncSync = (file) => {
   if (error !== null) throw error
 }
 fs.fdatasync = ((file: number, done: fs.NoParamCallback) => {
-  if (fault === 'hangs' && nameOf(file) === faulty) hanging = done
+  if (fault === 'hangs' && isFaulty()) hanging = done
   else queueMicrotask(() => done(sync(file)))
 }) as typeof fs.fdatasync
 syncBuiltinESMExports()
@@ -43,6 +36,7 @@ syncBuiltinESMExports()
 const { openSqliteStore } = await import('../../../../node-runtime/src/daemon/store/sqlite-store.ts')
 const { chainOf } = await import('./sample-writes.ts')
 const store = openSqliteStore({ folder })
+isOpen = true
 for (const entry of chainOf(3)) {
   try {
     store.apply([{ kind: 'entry', entry }])

@@ -7,16 +7,17 @@ import { LIMITS } from '@baton/shared/base/limits'
 import { expect, onTestFinished, test, vi } from 'vitest'
 import { readEntries } from '../../../../node-runtime/src/daemon/chain/snapshots/page-rows.ts'
 import { StateView } from '../../../../node-runtime/src/daemon/chain/snapshots/state-view.ts'
-import { JOURNAL_BYTES } from '../../../../node-runtime/src/daemon/store/checkpoints.ts'
 import { openSqliteStore } from '../../../../node-runtime/src/daemon/store/sqlite-store.ts'
 import { waitFor } from '../../../../node-runtime/src/trial/local-network/wait.ts'
 
 /** On both sides of the keys that are not part of the state, and more than one step of the copy. */
 const KEYS = ['r/', 'z/'].flatMap((prefix) => Array.from({ length: 1_500 }, (_, at) => `${prefix}${1_000 + at}`))
 
+const JOURNAL_BYTES = 8e6
+
 function viewOf(journalBytesMax: number, valueBytes = 1_000) {
   const folder = mkdtempSync(join(tmpdir(), 'baton-view-'))
-  const store = openSqliteStore({ folder })
+  const store = openSqliteStore({ folder, segmentBytes: 1, journalBytes: JOURNAL_BYTES })
   const write = (byte: number) => {
     const value = new Uint8Array(valueBytes).fill(byte)
     store.apply([...KEYS, 'sys/own'].map((key) => ({ kind: 'state', key, value })))
@@ -45,7 +46,7 @@ test('[LM4] a reader that takes its time gets the state of one height, and the j
   await waitFor('the journal shrinks', 20_000, () => {
     write(2 + (longest % 251))
     longest = Math.max(longest, journalBytes())
-    return longest > JOURNAL_BYTES && journalBytes() < longest
+    return journalBytes() < longest
   })
   for (let last = ''; last !== entries.at(-1)![0]; ) {
     last = entries.at(-1)![0]

@@ -78,8 +78,8 @@ beforeAll(async () => {
     const proposal = buildProposal(chain, input, context)
     lastCommit = await certificateOf(proposal.block, masters)
     const executed = executeBlock(chain, { ...proposal, certificate: encodeCertificate(lastCommit) }, context)
-    // The last block is executed, but not on disk yet: the one before it is the newest that can be taken.
-    if (number === BLOCKS - 1) donor.commit()
+    // The last block is executed, but not in the tables yet: the one before it is the newest that can be taken.
+    if (number === BLOCKS - 1) donor.flush()
     donor.apply(executed.writes)
     chain = executed.chain
   }

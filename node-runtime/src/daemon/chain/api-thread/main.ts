@@ -2,6 +2,7 @@
 
 import { parentPort } from 'node:worker_threads'
 import { sha256 } from '@baton/shared/base/crypto/hash-node'
+import type { Height } from '@baton/shared/base/ids'
 import type { LogMethod } from '@baton/shared/base/log'
 import { damagedHeightIn } from '@baton/shared/core/chain/state/stored-block'
 import { followStored } from '@baton/shared/core/chain/state/stored-members'
@@ -17,7 +18,7 @@ import type { ReportLimit, SharedLimit } from '../../../platform/metrics/table.t
 import { connectThreads } from '../../../platform/thread-calls.ts'
 import type { NoteObstacle, Work } from '../../status/background-work.ts'
 import { deleteIndexFiles } from '../../store/index-file.ts'
-import { openReadOnlyChain } from '../../store/read-only-chain.ts'
+import { openReadOnlyChain, type ReadOnlyChain } from '../../store/read-only-chain.ts'
 import { storedSignatures } from '../verification/stored-signatures.ts'
 import { scanBlocks } from './block-scan.ts'
 import type { ApiThreadCalls, ApiThreadSettings, MainThreadCalls } from './calls.ts'
@@ -29,7 +30,7 @@ const GATHER_MS = 100
 if (parentPort !== null) runApiThread(parentPort)
 
 function runApiThread(port: NonNullable<typeof parentPort>): void {
-  let reader: ReturnType<typeof openReadOnlyChain> | undefined
+  let reader: ReadOnlyChain | undefined
   let access: ApiAccess | undefined
   let api: ApiServer | undefined
   let index: TransactionIndex | null = null
@@ -46,7 +47,7 @@ function runApiThread(port: NonNullable<typeof parentPort>): void {
       const members = followStored(sha256, settings.founding, reader)
       const checkSignatures = storedSignatures(reader, members)
       const blocks = new StoredBlocks({ hash: sha256, reader, checkSignatures, failed })
-      api = await serveApi(mainThread, onDemand(reader, blocks, members, index), {
+      api = await serveApi(catchingUp(mainThread, reader), onDemand(reader, blocks, members, index), {
         listen: settings.listen.api,
         access,
         stale: () => stale,
@@ -94,6 +95,18 @@ function runApiThread(port: NonNullable<typeof parentPort>): void {
   }
 }
 
+/** The main thread has written each block to a redo file before it names its height. */
+function catchingUp(mainThread: MainThreadCalls, reader: ReadOnlyChain): MainThreadCalls {
+  async function readableTip(): Promise<Height> {
+    const tip = await mainThread.readableTip()
+    reader.catchUp()
+    return tip
+  }
+  return new Proxy(mainThread, {
+    get: (calls, name) => (name === 'readableTip' ? readableTip : Reflect.get(calls, name)),
+  })
+}
+
 /** A flood of refusals must not become a flood of calls to the main thread. */
 function gathered(mainThread: MainThreadCalls): ReportLimit {
   const counts = new Map<SharedLimit, number>()
@@ -123,7 +136,7 @@ function onDemand(
 /** Null, and no file, if the configuration says so. */
 function openIndex(
   { dataFolder: folder, indexTransactions }: ApiThreadSettings,
-  reader: ChainReader,
+  reader: ReadOnlyChain,
   ports: Pick<TransactionIndexPorts, 'load' | 'log' | 'note' | 'failed'>,
 ): TransactionIndex | null {
   if (indexTransactions === false) {

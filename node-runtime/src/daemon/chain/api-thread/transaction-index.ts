@@ -46,7 +46,7 @@ export interface NodeLoad {
 
 export interface TransactionIndexPorts {
   readonly folder: string
-  readonly reader: BlockReader & Pick<ChainReader, 'tip'>
+  readonly reader: BlockReader & Pick<ChainReader, 'tip'> & { catchUp?(): void }
   readonly hash: HashFunction
   readonly log: Pick<Log, 'warn'>
   readonly load: () => Promise<NodeLoad>
@@ -182,18 +182,19 @@ export class TransactionIndex {
     if (!this.#isWanted) return LIMITS.indexRetryMs
     if (!this.#mayGrow) this.#ports.note('its disk has too little free space')
     // Blocks come first. One slice is made all the same, so that the index never stalls.
-    const hasMore = this.#grow()
+    const hasMore = this.#grow(!isBusy)
     if (!this.#mayGrow) return LIMITS.indexRetryMs
     // Only what is on disk counts as going on: a full disk shows at the commit.
     if (!hasMore && this.#open?.changedAt === null) this.#ports.note(null)
     return hasMore ? (isBusy ? LIMITS.indexBusyMs : LIMITS.indexPauseMs) : LIMITS.indexLookMs
   }
 
-  /** One slice. False when there is nothing more to do for now. */
-  #grow(): boolean {
+  /** One slice. False when there is nothing more to do for now. @param isEager does not wait until the tables have a block */
+  #grow(isEager = false): boolean {
     try {
       this.#open ??= this.#opened('current')
       if (!this.#mayGrow) return false
+      if (isEager) this.#ports.reader.catchUp?.()
       return this.#slice(this.#open) || this.#fill(this.#open)
     } catch (error) {
       this.#mayGrow = false

@@ -124,6 +124,7 @@ export class BlockRepair {
       }
       if (jobs.isStopped) return
       store.replace(writes)
+      store.flush()
       driver.commitExecuted()
       yield* this.#check(height)
     } catch (error) {

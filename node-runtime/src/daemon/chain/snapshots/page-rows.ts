@@ -2,6 +2,7 @@
 import { decodeFields } from '@baton/shared/base/codec/decode-fields'
 import type { FieldReader } from '@baton/shared/base/codec/field-reader'
 import { LIMITS } from '@baton/shared/base/limits'
+import { compareKeys } from '../../store/stored-view.ts'
 
 /**
  * Buckets with their hashes or leaves. All rows must rise, over all pages: otherwise one that is sent twice could take the place of another.
@@ -19,11 +20,6 @@ export function readEntries(page: Uint8Array, last: string): readonly (readonly 
   const rows = read(page, (row) => [row.text(LIMITS.stateKeyCharacters), row.bytes(LIMITS.peerFrameBytes)] as const)
   if (!rows.every(([key], at) => compareKeys(key, rows[at - 1]?.[0] ?? last) > 0)) throw outOfOrder()
   return rows
-}
-
-/** In the order of the database: by the bytes of UTF-8. */
-export function compareKeys(a: string, b: string): number {
-  return Buffer.compare(Buffer.from(a), Buffer.from(b))
 }
 
 function outOfOrder(): Error {

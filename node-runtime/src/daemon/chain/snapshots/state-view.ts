@@ -9,8 +9,8 @@ import { LIMITS } from '@baton/shared/base/limits'
 import { STATE_RANGES } from '@baton/shared/core/chain/state/state-pages'
 import { connectThreads } from '../../../platform/thread-calls.ts'
 import type { CopySettings, KeyRange } from '../../store/state-copy.ts'
+import { compareKeys } from '../../store/stored-view.ts'
 import type { CopyCalls } from './copy-thread.ts'
-import { compareKeys } from './page-rows.ts'
 
 /** Its source in a checkout, and a bundle of its own in the package. */
 const THREAD_FILE = join(

@@ -2,7 +2,6 @@
 
 import { readFileSync, statSync } from 'node:fs'
 import { join } from 'node:path'
-import { DatabaseSync } from 'node:sqlite'
 import { setTimeout as sleep } from 'node:timers/promises'
 import { BatonError } from '@baton/shared/base/errors'
 import type { SignedChain } from '@baton/shared/core/mastership/signer/sign-gate'
@@ -10,7 +9,8 @@ import { comparePlaces } from '@baton/shared/core/mastership/signer/sign-rules'
 import type { SignPlace } from '@baton/shared/formats/log/sign-state'
 import { commandLine, openFilesOf } from '../../../platform/program/process-of.ts'
 import type { NodeConfig } from '../../../setup/config/types.ts'
-import { promiseTable } from '../../store/promise-table.ts'
+import { promisesIn } from '../../store/promise-table.ts'
+import { openReadOnlyChain } from '../../store/read-only-chain.ts'
 import { DATABASE_FILE } from '../../store/schema.ts'
 import { type Home, homeAt, nodeIdOf, rpcOf, signedInFile } from './home.ts'
 import type { CometbftConfig } from './kind.ts'
@@ -155,12 +155,9 @@ export async function orderTaken({ node, dataFolder }: NodeConfig): Promise<void
 export function masterIn(dataFolder: string): string | null {
   const file = join(dataFolder, DATABASE_FILE)
   if (lockHolder(file) === null) return null
-  const database = new DatabaseSync(file, { readOnly: true })
-  try {
-    return promiseTable(database, dataFolder).readAll().promises.own?.node ?? null
-  } finally {
-    database.close()
-  }
+  using stored = openReadOnlyChain(dataFolder)
+  stored.catchUp()
+  return promisesIn(stored.promises()).own?.node ?? null
 }
 
 function lockHolder(file: string): number | null {

@@ -22,12 +22,12 @@ export const controlLostRow: DemoCase = {
   async run({ network, load, tell }) {
     const { id } = load.acknowledged.at(-1)!
     const files = network.files.nodes.at(-1)!
-    // The timeout waits for a commit of the node.
+    // The timeout waits for a flush of the node.
     const database = new DatabaseSync(join(files.dataFolder, 'node.db'), { timeout: 5_000 })
     try {
       const find = database.prepare('SELECT 1 FROM transactions WHERE id = unhex(?)')
-      // A node that follows may store the last block after the client has its answer.
-      await waitFor('the last block', 10_000, () => find.get(id) !== undefined)
+      // The tables get the last block up to ten seconds after the client has its answer.
+      await waitFor('the last block', 30_000, () => find.get(id) !== undefined)
       // The node would notice the loss and store the row again (HI3), perhaps before the checker looks.
       database.exec(`
         CREATE TRIGGER stays_lost BEFORE INSERT ON transactions WHEN NEW.id = x'${id}'

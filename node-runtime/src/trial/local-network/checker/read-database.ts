@@ -10,7 +10,7 @@ import { decodeCertificate } from '@baton/shared/core/chain/codec/certificate'
 import { transactionId } from '@baton/shared/core/chain/codec/transaction'
 import type { Change } from '@baton/shared/formats/members/change'
 import { executedChangeSchema, readChange } from '@baton/shared/formats/members/change-codec'
-import type { RedoWrite } from '../../../daemon/store/redo-record.ts'
+import type { RedoWrite } from '../../../daemon/store/rows.ts'
 import { readCommitted } from '../read-committed.ts'
 import type { ChainCopy, CopiedBlock, Position } from './evidence.ts'
 

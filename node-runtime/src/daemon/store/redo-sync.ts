@@ -1,12 +1,9 @@
-/**
- * Puts the journal or the redo file of a database on stable storage. SQLite's own sync would block the thread. SQLite takes no locks on its journal, so a
- * second descriptor does not disturb it. Linux reports a failed write to every descriptor, so this one also learns of a failure that SQLite has seen first.
- */
+/** Puts a redo file on stable storage. Of two syncs at once, only one is told of a failure, so the caller begins one at a time. */
 import { closeSync, fdatasync, fdatasyncSync, openSync } from 'node:fs'
 import { setTimeout as sleep } from 'node:timers/promises'
 import { LIMITS } from '@baton/shared/base/limits'
 
-export class JournalSync {
+export class RedoSync {
   readonly #file: number
   readonly #injectMs: number
   #isRunning = false
@@ -16,11 +13,6 @@ export class JournalSync {
   constructor(path: string, injectMs: number) {
     this.#file = openSync(path, 'r+')
     this.#injectMs = injectMs
-  }
-
-  /** Of two syncs at once, only one is told of a failure. So none may begin while this is true. */
-  get isRunning(): boolean {
-    return this.#isRunning
   }
 
   blocking(): void {

@@ -6,29 +6,26 @@ import { openSqliteStore } from '../../../../node-runtime/src/daemon/store/sqlit
 import { chainOf, entryWrites } from './sample-writes.ts'
 import { temporaryFolder } from './temporary-folder.ts'
 
-function commitThrice(method: string, fault: string, faulty = ''): string {
+function commitThrice(method: string, fault: string): string {
   const program = join(import.meta.dirname, 'syncing-process.ts')
-  return execFileSync(process.execPath, [program, temporaryFolder(), method, fault, faulty], { encoding: 'utf8' })
+  return execFileSync(process.execPath, [program, temporaryFolder(), method, fault], { encoding: 'utf8' })
 }
 
 describe.each(['commit', 'commitInBackground'])('%s', (method) => {
-  test('[GU1] ends after a sync of the file that has its writes, also when they were committed without one', () => {
-    expect(commitThrice(method, 'none')).toBe('wal, committed, redo, committed, wal, committed')
+  test('[GU1] ends after a sync, also when its writes were committed without one', () => {
+    expect(commitThrice(method, 'none')).toBe('synced, committed, synced, committed, synced, committed')
   })
 
   test.each([
     ['EIO', 'STORAGE_FAILED'],
     ['ENOSPC', 'STORAGE_FULL'],
   ])('[GU1] after %s nothing is committed, although the next sync would succeed', (fault, code) => {
-    expect(commitThrice(method, fault, 'wal')).toBe(`wal, ${code}, ${code}, ${code}`)
-    expect(commitThrice(method, fault, 'redo')).toBe(`wal, committed, redo, ${code}, ${code}`)
+    expect(commitThrice(method, fault)).toBe(`synced, committed, synced, ${code}, ${code}`)
   })
 })
 
 test('[GU1, EL2] the thread joins a sync that hangs, and a failure counts whichever of the two is told of it', () => {
-  expect(commitThrice('commitInBackground', 'hangs', 'redo')).toBe(
-    'wal, committed, redo, STORAGE_FAILED, STORAGE_FAILED',
-  )
+  expect(commitThrice('commitInBackground', 'hangs')).toBe('synced, committed, synced, STORAGE_FAILED, STORAGE_FAILED')
 })
 
 function written() {
