@@ -22,7 +22,7 @@ import type { Application } from '@baton/shared/core/chain/application'
 import type { SignedTransaction } from '@baton/shared/core/chain/types'
 import { NO_TOKEN } from '@baton/shared/core/mastership/election/known'
 import type { NodeStep } from '@baton/shared/core/node/current-step'
-import type { NodeEvent, NodeInput, NodeSend } from '@baton/shared/core/node/io'
+import type { NodeContext, NodeEvent, NodeInput, NodeSend } from '@baton/shared/core/node/io'
 import { nodeStep } from '@baton/shared/core/node/machine'
 import { LastWords } from '@baton/shared/core/node/mastership/last-words'
 import type { NodeState } from '@baton/shared/core/node/state'
@@ -305,23 +305,29 @@ export class Host {
 
   #step(input: NodeInput): NodeStep | null {
     const before = this.state
-    const application = this.ownApplication ?? this.#ports.application()
     try {
-      const step = nodeStep(before, input, {
-        now: this.clock.now(),
-        hash: sha256,
-        log: this.store,
-        chain: this.store,
-        application,
-        modules: modulesBeside(application),
-        isSliceOver: this.#ports.isSliceOver,
-      })
+      const step = nodeStep(before, input, this.context())
       this.state = step.state
       this.#ports.stepped(this, before, input, step)
       return step
     } catch (error) {
       this.#ports.failed(this, error)
       return null
+    }
+  }
+
+  context(): NodeContext {
+    const application = this.ownApplication ?? this.#ports.application()
+    const { isSliceOver } = this.#ports
+    const { store } = this
+    return {
+      now: this.clock.now(),
+      hash: sha256,
+      log: store,
+      chain: store,
+      application,
+      modules: modulesBeside(application),
+      isSliceOver,
     }
   }
 

@@ -1,15 +1,21 @@
 /** Nodes whose blocks or commits take longer than a heartbeat may be late. */
 
-import type { Instant, LogIndex } from '@baton/shared/base/ids'
+import type { Instant, LogIndex, Round } from '@baton/shared/base/ids'
 import { LIMITS } from '@baton/shared/base/limits'
+import { proposer } from '@baton/shared/core/chain/consensus/proposer'
 import { stateRoot } from '@baton/shared/core/chain/state/state-tree'
 import { heartbeatOf } from '@baton/shared/core/mastership/election/reporting'
 import type { ElectionState } from '@baton/shared/core/mastership/election/types'
 import { beginStep } from '@baton/shared/core/node/current-step'
+import { receiveProposal } from '@baton/shared/core/node/heights/height'
+import { postponesTimer } from '@baton/shared/core/node/heights/slices'
+import type { Trying } from '@baton/shared/core/node/heights/types'
 import { releaseAck } from '@baton/shared/core/node/log/withheld-ack'
 import { LastWords } from '@baton/shared/core/node/mastership/last-words'
+import { votersNow } from '@baton/shared/core/node/voters'
 import { TIMING_PRESETS } from '@baton/shared/formats/genesis/genesis'
 import type { AppendAck } from '@baton/shared/formats/log/types'
+import type { Proposal } from '@baton/shared/formats/votes/messages'
 import { expect, test } from 'vitest'
 import { epochOf, settledWorld, submitsUntilAcknowledged, syncSetOf } from '../../support/world/settled.ts'
 import type { World } from '../../support/world/world.ts'
@@ -77,6 +83,35 @@ test('[EL11] a master that tries a block for long neither times out nor fetches 
     slow.state.config.timeouts.proposeMs,
   )
   expect(events.map(({ event }) => event.kind).filter((kind) => TROUBLE.includes(kind))).toEqual([])
+})
+
+/** A master in the middle of a trial, and the proposal that it tries. */
+function inTrial() {
+  const world = settledWorld({ nodes: 2, rules2From: 1, sliceMs: 0.01 })
+  submit(world, 20)
+  const trying = () => [...world.hosts.values()].find(({ state }) => state.heights.paused?.kind === 'trying')
+  expect(world.run(1_000, () => trying() !== undefined)).toBe(true)
+  const host = trying()!
+  const { input } = host.state.heights.paused as Trying
+  /** What is paused after this proposal alone, and whether the timers of the height wait for it. */
+  const after = (change: Partial<Proposal>) => {
+    const proposal = { ...input.proposal, ...change }
+    const from = world.masterOf(proposal.cluster)!.node
+    const state = { ...host.state, heights: { ...host.state.heights, paused: null } }
+    const step = beginStep(state, { ...host.context(), isSliceOver: () => true })
+    receiveProposal(step, { ...input, from, proposal })
+    return [step.state.heights.paused?.kind, postponesTimer(step, 'consensus:propose')]
+  }
+  const turnAt = (round: number) => proposer(votersNow(host.state), input.proposal.height, round as Round)
+  const round = ([1, 2] as Round[]).find((one) => turnAt(one) !== host.state.config.election.cluster)!
+  return { after, later: { round, cluster: turnAt(round) } }
+}
+
+test('[EL11 LE36] a proposal out of turn is not tried, and one of a later round holds up no timeout', () => {
+  const { after, later } = inTrial()
+  expect(after({})).toEqual(['trying', true])
+  expect(after({ cluster: later.cluster })).toEqual([undefined, false])
+  expect(after(later)).toEqual(['trying', false])
 })
 
 test('[EL11] a master that freezes between two slices is replaced as fast as an idle one', () => {

@@ -13,6 +13,7 @@ import { objectionTo, Selection, Trial } from '../../chain/blocks/trial.ts'
 import { type BlockJudgement, validateBlock } from '../../chain/blocks/validate-block.ts'
 import { decodeCertificate } from '../../chain/codec/certificate.ts'
 import { withoutTable } from '../../chain/consensus/proposal-book.ts'
+import { proposer } from '../../chain/consensus/proposer.ts'
 import { resumeFrom } from '../../chain/consensus/resume.ts'
 import { prevotesFor } from '../../chain/consensus/vote-keeper.ts'
 import { nextApplication } from '../../chain/execution/module-votes.ts'
@@ -177,6 +178,8 @@ function tried(
   const { state } = step
   const { consensus } = state
   if (block.transactions.length === 0 || validRound >= 0 || !isVoter(state) || consensus.kind === 'decided') return null
+  // Consensus refuses it without keeping it, so each copy would be tried anew.
+  if (proposal.cluster !== proposer(votersNow(state), proposal.height, round)) return null
   const current = consensus.kind === 'running' ? consensus.round : 0
   if (round < current || (consensus.kind === 'running' && consensus.proposals.has(round))) return null
   if (round > current + votersNow(state).length)

@@ -17,13 +17,16 @@ export function noteLateness(step: CurrentStep, lateMs: number): void {
   setHeights(step, { lateMs: Math.ceil(lateMs) })
 }
 
-/** A height that has had to wait for work shows that the load is gone. */
-export function noteRoundEntered(step: CurrentStep): void {
+/**
+ * A height that has had to wait for work shows that the load is gone.
+ * @param byWork not by a proposal or a vote: a master without transactions of its own also waits while the block is built and sent
+ */
+export function noteRoundEntered(step: CurrentStep, byWork: boolean): void {
   const { heightSince, roundSince, roundTime } = step.state.heights
   const { now } = step.context
   // The wait includes the execution of the last block, which counts also before there is a round time.
   const busyMs = IDLE_ROUNDS * Math.max(roundTime.ms, roundTime.recent.at(-1)?.ms ?? 0)
-  const wasIdle = roundSince === null && now - heightSince > Math.max(busyMs, LIMITS.loadEndsMs)
+  const wasIdle = byWork && roundSince === null && now - heightSince > Math.max(busyMs, LIMITS.loadEndsMs)
   setHeights(step, { roundSince: now, roundTime: wasIdle ? NO_ROUND_TIME : roundTime })
 }
 

@@ -24,7 +24,7 @@ export function runConsensus(step: CurrentStep, input: ConsensusInput): void {
   const taken = consensusStep(step.state.consensus, input, { now: step.context.now })
   step.state = { ...step.state, consensus: taken.state }
   reject(step, taken.rejected)
-  if (taken.events.some(({ kind }) => kind === 'roundEntered')) noteRoundEntered(step)
+  if (taken.events.some(({ kind }) => kind === 'roundEntered')) noteRoundEntered(step, input.kind === 'work')
   for (const timer of taken.timers)
     setConsensusTimer(step, timer.name.slice('consensus.'.length) as TimeoutKind, timer.after)
   step.events.push(...taken.events)

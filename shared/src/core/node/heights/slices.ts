@@ -35,10 +35,16 @@ export function takePaused(step: CurrentStep): BlockWork | null {
   return paused
 }
 
-/** The time limits of a height do not expire in the middle of this node's own work on it. True if the timer was set again. */
+/**
+ * The time limits of a height do not expire in the middle of this node's own work on it. True if the timer was set again. The trial of a later round's
+ * block does not count: a faulty proposer can send many of them.
+ */
 export function postponesTimer(step: CurrentStep, name: NodeTimer): boolean {
   const isOfHeight = name.startsWith('consensus:') || name === 'repair' || name === 'lag'
-  if (!isOfHeight || step.state.heights.paused === null) return false
+  const { heights, consensus } = step.state
+  if (!isOfHeight || heights.paused === null) return false
+  const round = consensus.kind === 'running' ? consensus.round : 0
+  if (heights.paused.kind === 'trying' && heights.paused.input.proposal.round > round) return false
   setTimer(step, name, LIMITS.blockSliceMs)
   return true
 }
