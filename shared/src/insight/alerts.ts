@@ -528,7 +528,7 @@ const TABLE = {
     notify: 'page',
     blocksHome: true,
     rule: 'BatonRecoveryFallback',
-    traits: ['starts-at-zero'],
+    traits: ['starts-at-zero', 'of-ledger'],
     meaning: 'A master went on without some logs. With an old disk, the member may contradict a vote.',
     remedy: '[Check the disks](restarts.md#a-fallback).',
   },

@@ -44,7 +44,8 @@ function ofValidator({ problems }: Diagnosis, cluster: ClusterId, voting: Voting
     hasEngine: true,
     validator,
     problems: problems
-      .filter(({ code }) => code !== 'chain-stands')
+      // The master describes a recovery only if that waits for an operator.
+      .filter(({ code, detail }) => code !== 'chain-stands' && (code !== 'recovering' || detail !== null))
       .map((one) => (one.remedy === 'recovering' ? { ...one, remedy: 'validator-recovering' } : one)),
   }
 }

@@ -4,6 +4,7 @@ import type { ClusterId, NodeId } from '../base/ids.ts'
 import { type ActiveAlert, activeAlerts } from '../core/mastership/registry/alerts.ts'
 import type { RegistryContext } from '../core/mastership/registry/messages.ts'
 import { type Explanation, explain } from '../core/mastership/registry/operators/explain.ts'
+import { recoversUnseen } from '../core/mastership/registry/operators/explain-recovery.ts'
 import { heardInSessionAt, silentAfterMs } from '../core/mastership/registry/operators/presence.ts'
 import type { RegistryState } from '../core/mastership/registry/types.ts'
 import type { NodeEngine } from '../formats/engine-report.ts'
@@ -36,7 +37,9 @@ export function explainCluster(
     minority === null
       ? withMaster
       : { ...explain(state, asked, (node) => ofEngine(node) ?? minority), switchover: withMaster.switchover }
-  const told = { cluster, ...explanation, alerts: activeAlerts(state, explanation, context) }
+  const isQuiet = state.registry.status === 'founded' && recoversUnseen(state.registry, asked)
+  const alerts = activeAlerts(state, explanation, context).filter(({ code }) => !isQuiet || code !== 'recovering')
+  const told = { cluster, ...explanation, alerts }
   if (reported.length === 0) return told
   const engines = reported.toSorted((a, b) => (a.node < b.node ? -1 : 1))
   const voting = votingOf(engines, state.registry.status === 'founded' ? state.registry.master : null)

@@ -10,6 +10,7 @@ export function votingLine(cluster: string, voting: Voting): string {
   const head = `${verdict}${cluster} ${votingPhrase(voting)}.`
   if (chain === null) return head
   const { id, height, lastBlockMsAgo, missed, blocks } = chain
+  if (height === 0) return `${head} The chain ${plain(id)} has no block yet.`
   const last = `its last block came ${span(lastBlockMsAgo)} ago`
   return `${head} The chain ${plain(id)} is at height ${height}, ${last}, and ${missed} of its last ${blocks} blocks lack the vote.`
 }

@@ -92,6 +92,17 @@ describe('baton status', { timeout: TIMEOUT_MS }, () => {
     expect(await runBaton(['status', '--url', url(0)])).toEqual({ status: 0, stdout: NETWORK, stderr: '' })
   })
 
+  it('[SG10] says first whether a validator votes, and then what else is wrong', async () => {
+    const standing = { id: 'hub', height: 9, lastBlockMsAgo: 0, stalled: false, missedInRow: 0, membership: 'in' }
+    const chain = { height: 9, result: '', signed: 9, blocks: 8, missed: 0, evidence: 0, accusedAt: null, standing }
+    const voting = { state: 'votes', why: null, chain: { ...standing, blocks: 8, missed: 0 } }
+    const status = statusOf('c1-n1', { engine: { kind: 'cometbft', problem: null, chain }, voting } as never)
+    services[0]!.status = () => status
+    known = { ...known, nodes: known.nodes.slice(0, 2), unseen: [] }
+    const { stdout } = await runBaton(['status', '--url', url(0)])
+    expect(stdout).toMatch(/^c1 votes in its chain\..*\nc1-n2 reports a problem\..*\nTo do: /)
+  })
+
   it('finds the node of this host by its configuration', async () => {
     const lines = [
       'node = "c1-n1"',

@@ -1,5 +1,6 @@
 import type { NodeEvent } from '@baton/shared/core/node/io'
 import type { AlertMessage } from '@baton/shared/formats/alert'
+import { hasTrait } from '@baton/shared/insight/alerts'
 import { describe, expect, test } from 'vitest'
 import type { Node } from '../../../node-runtime/src/daemon/node.ts'
 import { type Alerts, alertByEvents } from '../../../node-runtime/src/daemon/status/alerts.ts'
@@ -48,6 +49,13 @@ class Stage {
 }
 
 describe('an alert', () => {
+  test('[SG10] that is hidden is not raised by an event either', () => {
+    const stage = new Stage()
+    stage.alerts.hide((code) => hasTrait(code, 'of-ledger'))
+    stage.alerts.raise({ code: 'recovery-fallback', why: '' })
+    expect([stage.alerts.reasons(), stage.posted]).toEqual([[], []])
+  })
+
   test('[RG9] is an event, a metric, a reason in /health and a message, once, until it ends', async () => {
     const stage = new Stage()
     stage.reasons = [QUARANTINED]

@@ -4,6 +4,7 @@ import type { ClusterId, Instant, UnixMs } from '@baton/shared/base/ids'
 import { activeAlerts, alertOf } from '@baton/shared/core/mastership/registry/alerts'
 import type { RegistryEvent } from '@baton/shared/core/mastership/registry/messages'
 import { explain } from '@baton/shared/core/mastership/registry/operators/explain'
+import { explainCluster } from '@baton/shared/insight/explain-cluster'
 import { switchesIn } from '@baton/shared/insight/switches'
 import { reportSchema } from '@baton/shared/wire/control-schemas'
 import { expect, test } from 'vitest'
@@ -112,8 +113,17 @@ test('[RG2] the master of a signer names its standby, not the ordinary node, and
   operate(world, 'c1', { act: 'confirm-fenced' })
   recovers(world, 'c1-n1')
   world.run(1_000)
-  expect(told(world).text).toMatch(/the master goes on with the logs that it has/)
-  expect(told(world).text).not.toMatch(/baton recovery/)
+  // SG10: the validator does not wait for the recovery of Baton's own chain.
+  const { state, clock } = world.authorities.get(C1)!
+  const engines = [
+    { node: world.host('c1-n1').state.config.election.node, kind: 'cometbft', problem: null, chain: null },
+  ] as const
+  const context = { now: clock.now(), wallClock: clock.wall() as UnixMs }
+  const { lines, alerts } = explainCluster(C1, state, context, engines, null, true)
+  expect(world.host('c1-n1').state.recovery).not.toBeNull()
+  expect([...lines, ...alerts.map(({ code }) => code), ...Object.keys(health(world, 'c1-n1'))].join()).not.toMatch(
+    /recovering|baton recovery/,
+  )
 })
 
 test('[RG2] a restarted standby whose claim is refused names its master, and is not counted on', () => {

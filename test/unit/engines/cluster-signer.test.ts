@@ -3,7 +3,7 @@ import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import type { Hash, Instant, LogIndex } from '@baton/shared/base/ids'
-import type { SignAnswer } from '@baton/shared/core/mastership/signer/sign-gate'
+import { LAST_ROUND, type SignAnswer } from '@baton/shared/core/mastership/signer/sign-gate'
 import { FENCED_FOR_MS } from '@baton/shared/core/mastership/signer/sign-orders'
 import { NOTHING_SIGNED } from '@baton/shared/core/mastership/signer/sign-rules'
 import type { NodeState } from '@baton/shared/core/node/state'
@@ -31,6 +31,7 @@ class Master {
   state: SignState
   chain = { height: 20, signed: 0 }
   behind: string | null = null
+  role: 'following' | 'leading' = 'following'
   readonly told: SignPlace[] = []
   readonly warnings: unknown[] = []
   /** What the machine answers to a request. */
@@ -45,7 +46,7 @@ class Master {
         ({
           config: {},
           election: { own: null, peers: new Map(), role: { kind: 'follower' } },
-          guard: { role: { kind: 'following' } },
+          guard: { role: { kind: this.role } },
           log: { signatures: [{ index: 1 as LogIndex, state: this.state }] },
         }) as unknown as NodeState,
       requests: {
@@ -208,4 +209,25 @@ test('[SG9] a confirmation ends when it is old, or when another master has signe
   // The height of an order binds until the log has passed it.
   writeOrder(folder, at(25), null, Date.now() + 1)
   expect(confirmedAfter(signedAt(22), signedAt(25), signedAt(26))).toEqual([true, true, false])
+})
+
+test('[SG9] a confirmation on a master that signs already cannot end a later loss of the log', async () => {
+  const master = new Master(signedAt(20))
+  master.role = 'leading'
+  expect(await master.check(at(21))).toBeNull()
+  writeOrder(folder, at(20))
+  for (const height of [21, 22]) {
+    master.state = signedAt(height)
+    master.signer.forgetDoneOrders()
+  }
+  const restarted = new Master({ ...signedAt(22), lost: true })
+  expect(restarted.signer.isConfirmed()).toBe(false)
+  expect(await restarted.check(at(23))).toContain('has lost the log')
+})
+
+test('[SG6] only a height that counts as signed to its end is closed', () => {
+  const master = new Master(signedAt(20))
+  expect(master.signer.hasClosed(20)).toBe(false)
+  master.state = { ...master.state, last: { ...master.state.last!, round: LAST_ROUND } }
+  expect([20, 21].map((height) => master.signer.hasClosed(height))).toEqual([true, false])
 })

@@ -1,3 +1,4 @@
+import { LAST_ROUND } from '@baton/shared/core/mastership/signer/sign-gate'
 import { expect, test } from 'vitest'
 import { LastingRefusal } from '../../../node-runtime/src/daemon/engines/lasting-refusal.ts'
 
@@ -25,4 +26,11 @@ test('[SG8] one refusal lasts while the chain stays at its height, and not in a 
   refusal.answered(8, REFUSED)
   clock.now = 3_600_000
   expect([refusal.why(7), refusal.why(8)]).toEqual(['its requests are refused: no', null])
+})
+
+test('[SG8] a height that only counts as signed is told as that, with the end of the wait', () => {
+  const { clock, refusal } = watched()
+  refusal.answered(8, { ...REFUSED, last: { height: 8, round: LAST_ROUND, step: 'precommit' } })
+  clock.now = 10_000
+  expect(refusal.why(7)).toMatch(/: height 8 counts as signed, .* from height 9$/)
 })

@@ -2,7 +2,9 @@
 import { createServer } from 'node:http'
 import type { AddressInfo } from 'node:net'
 import { expect, onTestFinished, test } from 'vitest'
+import { checkOthersSuffice } from '../../../node-runtime/src/daemon/engines/cometbft/engine-chain.ts'
 import { messageOf, textField, varintField } from '../../../node-runtime/src/daemon/engines/cometbft/fields.ts'
+import type { CometbftConfig } from '../../../node-runtime/src/daemon/engines/cometbft/kind.ts'
 import { StandingWatch } from '../../../node-runtime/src/daemon/engines/cometbft/standing.ts'
 
 const ADDRESS = 'AB'.repeat(20)
@@ -10,13 +12,14 @@ const OPERATOR = 'cd'.repeat(20)
 const NO_EVIDENCE = 'E3B0C44298FC1C149AFBF4C8996FB92427AE41E4649B934CA495991B7852B855'
 
 /** The validator has voted up to height 6, and the last block is an hour old. */
-async function watched() {
+async function served() {
   const chain = {
     id: 'hub',
     votedUpTo: 6,
     height: 10,
     page: 2,
     jailed: 0,
+    power: 1,
     step: '11/0/2',
     answers: true,
     isInStep: true,
@@ -42,7 +45,11 @@ async function watched() {
     },
     '/validators': (query) => ({
       total: 180,
-      validators: Number(query.get('page')) === chain.page ? [{ address: ADDRESS }] : [],
+      validators: [
+        Number(query.get('page')) === chain.page
+          ? { address: ADDRESS, voting_power: `${chain.power}` }
+          : { address: 'other', voting_power: '20' },
+      ],
     }),
     '/abci_query': (query) => ({
       response: { value: Buffer.from(store()[query.get('data')!] ?? []).toString('base64') },
@@ -56,7 +63,11 @@ async function watched() {
   })
   await new Promise<void>((resolve) => server.listen(0, '127.0.0.1', resolve))
   onTestFinished(() => void server.close())
-  const url = `http://127.0.0.1:${(server.address() as AddressInfo).port}`
+  return { chain, url: `http://127.0.0.1:${(server.address() as AddressInfo).port}` }
+}
+
+async function watched() {
+  const { chain, url } = await served()
   const watch = new StandingWatch({
     url,
     address: ADDRESS,
@@ -82,6 +93,27 @@ test('[SG8] a chain that waits for transactions has not stalled, and one that wa
   const look = await watched()
   expect(await look()).toMatchObject({ standing: { stalled: false } })
   expect(await look({ step: '11/0/4' })).toMatchObject({ standing: { stalled: true } })
+})
+
+test('[SG8] a process that starts again in a stalled chain does not take it for a chain that moves', async () => {
+  const look = await watched()
+  expect((await look({ step: '11/0/1' }))?.standing).toBeUndefined()
+  expect(await look({ step: '11/0/3' })).toMatchObject({ standing: { stalled: true } })
+})
+
+test('[SG8] a chain without blocks is as old as the first look at it', async () => {
+  const look = await watched()
+  expect((await look({ height: 0 }))?.standing?.lastBlockMsAgo).toBeLessThan(3_600_000)
+})
+
+test('[SG3] a confirmation without a height is refused if no block can be decided without the validator', async () => {
+  const { chain, url } = await served()
+  const check = (power: number) => {
+    chain.power = power
+    return checkOthersSuffice({ remote: { rpc: url } } as CometbftConfig)
+  }
+  await check(9)
+  await expect(check(10)).rejects.toThrow('would stay at height 10 for good')
 })
 
 test('[SG8] a process that is behind tells no count, and one that does not answer tells nothing', async () => {

@@ -99,3 +99,12 @@ test('[SG4] a few peers that claim a far height do not count against a process w
   expect([11_000, 20_000, -HOUR_MS].map(after)).toEqual([101, 9_000, 9_000])
   expect([believedHeight([100, 140], true), believedHeight([], true)]).toEqual([140, 0])
 })
+
+test('[SG6] a refused vote is a reason for a restart only until the process has got a signature', () => {
+  const standstill = new Standstill({ firstMs: 10_000, growthMs: 0 }, () => 0)
+  standstill.asked(0, 8)
+  standstill.newBlock()
+  expect([7, 8].map((decided) => standstill.lacksSignature(decided))).toEqual([true, false])
+  standstill.asked(0, null)
+  expect(standstill.lacksSignature(7)).toBe(false)
+})

@@ -42,6 +42,12 @@ test('[SG10] a lost host of a validator is named as a node', () => {
   ])
 })
 
+test('[SG10] a recovery of Baton’s own chain that ends by itself is no problem of a validator that votes', () => {
+  const overview = validator({})
+  const recovering = { ...overview, clusters: [{ ...overview.clusters[0]!, recovering: true }] }
+  expect(said(recovering)).toEqual(['The validator votes.'])
+})
+
 test('[SG10] a network with other members, or with another kind of engine, keeps the diagnosis of its own chain', () => {
   const alone = validator({}, {}, STANDS)
   const withOthers = { ...alone, clusters: [...alone.clusters, ...overviewOf().clusters.slice(1)] }

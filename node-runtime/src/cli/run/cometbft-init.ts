@@ -233,9 +233,9 @@ function nextSteps({
     `Install ${program} on ${isApart ? 'the host of every daemon' : 'every host'}.`,
     applications.length > 0 && `Run an application of its own beside each daemon: ${applications.join(', ')}.`,
     'If the validator has sentries, add the ids above to their private_peer_ids and unconditional_peer_ids, and set allow_duplicate_ip.',
-    `Copy each folder of ${folder}/nodes/ to its host, and start it as its baton.service says. That of ${first.node} has the validator's key.${isApart ? '' : `\nOn a long chain, first unpack a snapshot into its ${ENGINE_FILES.home}/data.`}`,
+    `Copy each folder of ${folder}/nodes/ to its host, and start it as its baton.service says. That of ${first.node} has the validator's key.${isApart ? '' : `\nOn a long or upgraded chain, first unpack a snapshot into its ${ENGINE_FILES.home}/data.`}`,
     isApart &&
-      `Copy each folder of ${folder}/${DAEMONS}/ to its host, and start it as its ${DAEMON_UNIT} says.\nOn a long chain, first unpack a snapshot into its data.`,
+      `Copy each folder of ${folder}/${DAEMONS}/ to its host, and start it as its ${DAEMON_UNIT} says.\nOn a long or upgraded chain, first unpack a snapshot into its data.`,
     `Wait until this reports no engine-behind. It reports signs-nothing until the cluster has adopted the validator.\n  baton status --url ${first.apiAddress}`,
     ...adoption,
     `Keep ${folder}/owners/ offline, and delete ${folder}/nodes/${isApart ? ` and ${folder}/${DAEMONS}/` : ''}.`,

@@ -218,7 +218,7 @@ function nextSteps(
     daemon !== null &&
       `If the validator has sentries, put ${daemon.id} in place of ${lostId} in their private_peer_ids and unconditional_peer_ids, and restart one after the other.`,
     daemon !== null &&
-      `Install ${programOf(engine)} on the new host, as on the others. On a long chain, unpack a snapshot into ${ENGINE_FILES.home}/data.`,
+      `Install ${programOf(engine)} on the new host, as on the others. On a long or upgraded chain, unpack a snapshot into ${ENGINE_FILES.home}/data.`,
     engine.passphraseFile !== null && 'Give the new host a passphrase, in the file that engine.passphrase names.',
     `Move the folder to the new host. Run baton config check baton.toml there, and start it as its baton.service says.`,
     'If the cluster has shares, split the key again, and add the new share on every host: baton cometbft split. That also ends the share of the lost host.',

@@ -8,7 +8,7 @@ import { LAST_ROUND } from '@baton/shared/core/mastership/signer/sign-gate'
 import { FENCED_FOR_MS } from '@baton/shared/core/mastership/signer/sign-orders'
 import type { SignPlace } from '@baton/shared/formats/log/sign-state'
 import { engineProcessOf, NO_DOUBLE_SIGN_CHECK, startArguments } from '../../daemon/engines/cometbft/engine.ts'
-import { checkReached, configuredChain } from '../../daemon/engines/cometbft/engine-chain.ts'
+import { checkOthersSuffice, checkReached, configuredChain } from '../../daemon/engines/cometbft/engine-chain.ts'
 import { giveToOwnerOfFolder } from '../../daemon/engines/cometbft/file-owner.ts'
 import { type Home, homeAt, rpcOf, signedInFile } from '../../daemon/engines/cometbft/home.ts'
 import { keyCopies } from '../../daemon/engines/cometbft/key-copies.ts'
@@ -43,6 +43,8 @@ import type { Options } from './commands.ts'
 type CometbftOptions = Options['cometbft']['release']
 
 const BEFORE_FIRST_VOTE: SignPlace = { height: 0, round: 0, step: 'precommit' }
+const WITHOUT_VOTE =
+  'The other validators must decide the next block alone, and that cannot be taken back. If they are too few, use --signed-up-to instead.'
 
 /** @param named folder of the CometBFT node that has signed so far @throws BatonError CONFIG_INVALID, BAD_REQUEST, STORAGE_FAILED */
 export async function adopt(named: string | undefined, options: Options['cometbft']['adopt']): Promise<void> {
@@ -180,10 +182,11 @@ export async function release(options: CometbftOptions): Promise<void> {
 export async function confirmFenced({ config: file, yes, json, signedUpTo }: CometbftOptions): Promise<void> {
   const { node, cluster, dataFolder, engine } = withEngine(file)
   const place = placeOf(signedUpTo)
-  await checkReached(engine, place)
+  await (place === null ? checkOthersSuffice(engine) : checkReached(engine, place))
   if (json !== true) {
     const when = place === null ? 'from the second height after the present one on' : `after ${nameOf(place)}`
     print(`The cluster ${cluster} will sign again, ${when}.`)
+    if (place === null) print(WITHOUT_VOTE)
     print(
       'Every other signer of this validator, and every lost host of the cluster, must be off for good: otherwise it signs twice.',
     )

@@ -7,6 +7,7 @@ import { stateInChain } from '@baton/shared/core/mastership/signer/sign-chains'
 import type { SignerView } from '@baton/shared/core/mastership/signer/sign-gate'
 import {
   describeObjection,
+  LAST_ROUND,
   type SignAnswer,
   type SignedChain,
   SignGate,
@@ -17,7 +18,7 @@ import { signRules } from '@baton/shared/core/mastership/signer/sign-rules'
 import { signStateOf } from '@baton/shared/core/node/log/signatures'
 import { isTakingOver } from '@baton/shared/core/node/mastership/takeover'
 import { hasFenced, neverSignsAlone } from '@baton/shared/core/node/recovery/fence'
-import { isLeading, type NodeState } from '@baton/shared/core/node/state'
+import type { NodeState } from '@baton/shared/core/node/state'
 import type { Fork, SignPlace, SignRequest } from '@baton/shared/formats/log/sign-state'
 import { SIGN_CHAINS_SINCE } from '@baton/shared/formats/peer-messages'
 import { deleteFork, readFork } from './cometbft/fork-file.ts'
@@ -79,6 +80,12 @@ export class ClusterSigner {
     return needsOperator && this.#order() === null && this.#ordered() === null
   }
 
+  /** No request of this height can be signed any more. */
+  hasClosed(height: number): boolean {
+    const { last } = signStateOf(this.#ports.state())
+    return last?.height === height && last.round === LAST_ROUND
+  }
+
   /** SG11: why this node could not take over with an engine in this chain; null if it could. A master says it when it refuses. */
   objectionToChain(to: string): string | null {
     const state = this.#ports.state()
@@ -98,14 +105,14 @@ export class ClusterSigner {
     return order !== null && isFresh(order, Date.now())
   }
 
-  /** Call it often. Another node may have applied the fork as master, or may sign in spite of the order. */
+  /** Call it often. Another node may have applied the fork as master. A master that signs has no use for the order, also if it is this node. */
   forgetDoneOrders(): void {
     const { state, dataFolder } = this.#ports
     const signState = signStateOf(state())
     const ordered = this.#ordered()
     if (ordered !== null && ordered.to === signState.chain) deleteFork(dataFolder)
     const order = this.#order()
-    if (order === null || isLeading(state())) return
+    if (order === null) return
     if (this.#found?.at !== order.at) this.#found = { at: order.at, last: signState.last }
     if (isOvertaken(order, this.#found.last, signState)) deleteOrder(dataFolder)
   }

@@ -1,5 +1,5 @@
 /** SG8: a refused signature is usual around a switch. One that lasts is an alert, whatever its reason. */
-import type { SignAnswer } from '@baton/shared/core/mastership/signer/sign-gate'
+import { LAST_ROUND, type SignAnswer } from '@baton/shared/core/mastership/signer/sign-gate'
 
 const LASTS_MS = 10_000
 /** An engine whose chain goes on asks again within this time, as long as its validator is in the set. */
@@ -17,7 +17,7 @@ export class LastingRefusal {
   answered(height: number, answer: SignAnswer): void {
     const at = this.#now()
     const since = this.#refused !== null && at - this.#refused.at < ASKS_AGAIN_MS ? this.#refused.since : at
-    this.#refused = answer.signs ? null : { since, at, height, why: answer.why }
+    this.#refused = answer.signs ? null : { since, at, height, why: reasonIn(answer, height) }
   }
 
   forget(): void {
@@ -32,4 +32,9 @@ export class LastingRefusal {
     const until = height > decided ? this.#now() : at
     return until - since >= LASTS_MS && this.#now() - until < ASKS_AGAIN_MS ? `its requests are refused: ${why}` : null
   }
+}
+
+function reasonIn({ why, last }: Extract<SignAnswer, { signs: false }>, height: number): string {
+  if (last?.round !== LAST_ROUND || last.height < height) return why
+  return `height ${last.height} counts as signed, so the other validators must decide it. The cluster votes again from height ${last.height + 1}`
 }

@@ -26,9 +26,15 @@ const ASK_MS = 1_000
 export class SharedKey {
   readonly #ports: SharedKeyPorts
   readonly #stopped = new AbortController()
+  #isAwaited = false
 
   constructor(ports: SharedKeyPorts) {
     this.#ports = ports
+  }
+
+  /** The other nodes were asked, and this one still has neither key nor share. */
+  get isAwaited(): boolean {
+    return this.#isAwaited
   }
 
   /** Resolves with true when the file or a share is there, and with false when the node stops before. */
@@ -36,9 +42,11 @@ export class SharedKey {
     const { file, hasShare, send } = this.#ports
     const { signal } = this.#stopped
     while (!file.exists() && !hasShare() && !signal.aborted) {
+      this.#isAwaited = true
       for (const { node, protocol } of this.#own()) if (protocol >= ENGINE_KEY_SINCE) send(node, { t: 'wantEngineKey' })
       await sleep(ASK_MS, undefined, { signal }).catch(() => undefined)
     }
+    this.#isAwaited = false
     return !signal.aborted
   }
 

@@ -53,13 +53,14 @@ export class Alerts {
     this.#watched.push(reasons)
   }
 
-  /** Watched problems with these codes are of no concern to this node's operator. */
+  /** Problems with these codes are of no concern to this node's operator. */
   hide(isHidden: (code: NodeAlertCode) => boolean): void {
     this.#isHidden = isHidden
   }
 
   /** Raises an alert at once. */
   raise(alert: RaisedAlert): void {
+    if (this.#isHidden(alert.code)) return
     this.#byEvents.set(alert.code, { ...alert, at: this.#node.clock.now() })
     this.#raise(alert)
   }

@@ -13,10 +13,13 @@ import type { NodeState } from '@baton/shared/core/node/state'
 import { isVoter, votersNow } from '@baton/shared/core/node/voters'
 import { patienceMs } from '@baton/shared/formats/genesis/waits'
 import type { Wait } from '@baton/shared/formats/wait'
+import { isValidatorOnly } from '../engines/validator-only.ts'
 
 type Found = Omit<Wait, 'arbiter' | 'recovery'>
 
 export function waitOf(state: NodeState, now: Instant): Wait | null {
+  // SG10: the validator votes again by its sign state, often long before this recovery ends by itself.
+  if (state.recovery !== null && isValidatorOnly(state) && mayFallBack(state)) return null
   const found = state.recovery === null ? ofRestart(state, now) : ofRecovery(state, state.recovery, now)
   if (found === null) return null
   return { ...found, arbiter: hasArbiter(state), recovery: recoveryOf(state) }

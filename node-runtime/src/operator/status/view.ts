@@ -114,7 +114,11 @@ function headLines(diagnosis: Diagnosis, statuses: readonly NodeStatus[]): reado
   const ofChain = diagnosis.validator === undefined ? [chainLine(diagnosis, chainOf(statuses), Date.now())] : []
   const effect = [...votingLines(votingsIn(statuses)), ...ofChain]
   const [cause] = diagnosis.problems
-  return cause !== undefined && isOfEngine(cause) ? effect : diagnosisLines(diagnosis, effect)
+  if (cause !== undefined && isOfEngine(cause)) return effect
+  // SG10: whether the validator votes comes first, whatever else is wrong.
+  return diagnosis.validator === undefined
+    ? diagnosisLines(diagnosis, effect)
+    : [...effect, ...diagnosisLines(diagnosis, [])]
 }
 
 /** SG10: beside a validator, these votes would be taken for its own. */

@@ -4,7 +4,7 @@ import type { SignPlace } from '@baton/shared/formats/log/sign-state'
 import { chainOf, homeAt, rpcOf } from './home.ts'
 import type { CometbftConfig } from './kind.ts'
 import { refusal } from './refusal.ts'
-import { type ChainStatus, statusOf } from './rpc.ts'
+import { type ChainStatus, isIndispensable, statusOf } from './rpc.ts'
 
 /** Null when its genesis is missing, or too large to read. @throws BatonError CONFIG_INVALID */
 export function configuredChain({ remote, home }: CometbftConfig): string | null {
@@ -29,5 +29,15 @@ export async function checkReached(engine: CometbftConfig, place: SignPlace | nu
   throw refusal(
     `the chain ${status.chain} is only at height ${status.height}, so the validator cannot have signed ${place.height}`,
     'correct the height. If the daemon of this node lacks blocks, wait until it has them',
+  )
+}
+
+/** SG3: an order without a height leaves the next block to the other validators, and cannot be taken back. @throws BatonError BAD_REQUEST */
+export async function checkOthersSuffice(engine: CometbftConfig): Promise<void> {
+  const status = await runningChain(engine)
+  if (status === null || !(await isIndispensable(rpcOf(engine), status.validator).catch(() => false))) return
+  throw refusal(
+    `the validator has a third of the power or more, so without its vote the chain would stay at height ${status.height} for good`,
+    'start the lost host, or add --signed-up-to: see docs/restarts.md#if-the-chain-needs-the-validator',
   )
 }

@@ -95,8 +95,6 @@ export class CometbftEngine implements Omit<ChainEngine, 'heldBack'> {
   #ended: { readonly why: string; readonly at: number } | null = null
   readonly #standstill: Standstill
   #timer: NodeJS.Timeout | null = null
-  /** The height at which signatures were refused. CometBFT does not ask again before the next round or height. */
-  #refusedAt = -1
   /** This process of the engine has been compared with its peers. */
   #compared = false
   #isMaster = false
@@ -170,10 +168,9 @@ export class CometbftEngine implements Omit<ChainEngine, 'heldBack'> {
         ask,
         screen: (message) => remote && screen({ chain: remote.chain, ...heights }, message),
         asked: (request, said, ms, isLogged) => {
-          this.#standstill.asked(request.round)
+          this.#standstill.asked(request.round, said.signs ? null : request.height)
           // SP4: a master that gets no parts of signatures gives way like one whose votes do not arrive.
           if (isLogged) this.#votes.signed(request)
-          if (!said.signs) this.#refusedAt = request.height
           asked(request, said, ms, isLogged)
         },
       }),
@@ -344,9 +341,7 @@ export class CometbftEngine implements Omit<ChainEngine, 'heldBack'> {
 
   /** A chain that needs this validator stalls after a refused signature, until its process starts again. */
   #wake(): void {
-    // A chain without blocks need not begin at 1.
-    const isRefused = this.#height === 0 ? this.#refusedAt > 0 : this.#refusedAt === this.#height + 1
-    if (!this.#isMaster || !isRefused) return
+    if (!this.#isMaster || !this.#standstill.lacksSignature(this.#height)) return
     if (this.#behind !== null || !this.#standstill.hasStalled) return
     if (performance.now() - this.#wokenAt < WAKE_MS || this.#ports.wouldRefuse()) return
     this.#restartSo('asks again for the vote without which the chain has stalled')

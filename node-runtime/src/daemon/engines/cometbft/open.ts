@@ -14,6 +14,8 @@ import { ValidatorKeys } from './validator-keys.ts'
 /** SG6: CometBFT follows no blocks while it waits for a signature. Shorter than the time after which it counts as hung. */
 const SIGN_MS_MAX = 15_000
 const ORDER_LOOK_MS = 1_000
+const NO_KEY =
+  'it starts when this node has the key of the validator. Start a node that has the key, or add a share: baton cometbft add-share'
 
 export function open(config: CometbftConfig, node: Node, { changed, othersHeight }: EngineContext): ChainEngine {
   const { state, enqueue, metrics, log } = node
@@ -43,14 +45,16 @@ export function open(config: CometbftConfig, node: Node, { changed, othersHeight
     ask: (request, logging) => signer.ask(request, logging),
     objectionToChain: (chain) => signer.objectionToChain(chain),
     asked({ height }, answer, ms) {
-      refusal.answered(height, answer)
+      // The state shows a mastership before `promote`, and the refusals of a standby are no news.
+      if (isLeading(state())) refusal.answered(height, answer)
+      else refusal.forget()
       metrics.add('baton_signatures_total', 1, { outcome: answer.signs ? 'signed' : 'refused' })
       if (answer.signs) metrics.observe('baton_signature_seconds', ms / 1_000)
     },
     changed,
     // A process that waits for a signature is not at fault.
     othersHeight: () => (requests.isWaiting ? 0 : othersHeight()),
-    wouldRefuse: () => signer.needsOperator() || requests.isWaiting,
+    wouldRefuse: () => signer.needsOperator() || signer.hasClosed(engine.height + 1) || requests.isWaiting,
     voted: (counted) => metrics.add('baton_engine_votes_total', 1, { outcome: counted ? 'counted' : 'missed' }),
     signedHeight: () => signStateOf(state()).last?.height ?? 0,
     evidence(misconduct, isOwn) {
@@ -69,7 +73,7 @@ export function open(config: CometbftConfig, node: Node, { changed, othersHeight
         .then((there) => there && engine.start())
         .catch(node.fail)
     },
-    behind: () => engine.behind() ?? keys.shares.lack,
+    behind: () => (keys.whole.isAwaited ? NO_KEY : (engine.behind() ?? keys.shares.lack)),
     chain: () => engine.chain(),
     isConfirmed: () => signer.isConfirmed(),
     missedBlocks: () => engine.missedBlocks(),

@@ -65,16 +65,15 @@ const genesisSchema = z.object({ result: z.object({ genesis: z.object({ initial_
 /** The SHA-256 of nothing. */
 const NO_EVIDENCE = 'E3B0C44298FC1C149AFBF4C8996FB92427AE41E4649B934CA495991B7852B855'
 const validatorsSchema = z.object({ result: z.object({ total: z.coerce.number() }) })
-const setSchema = z.object({
-  result: z.object({ total: z.coerce.number(), validators: z.array(z.object({ address: z.string() })) }),
-})
+const validatorSchema = z.object({ address: z.string(), voting_power: z.coerce.number().default(0) })
+const setSchema = z.object({ result: z.object({ total: z.coerce.number(), validators: z.array(validatorSchema) }) })
 /** CometBFT's limits: 100 validators on a page, and 10,000 in a set. */
 const SET_PAGE = 100
 const SET_PAGES_MAX = 100
 const querySchema = z.object({ result: z.object({ response: z.object({ value: z.string().nullish() }) }) })
 const stepSchema = z.object({ result: z.object({ round_state: z.object({ 'height/round/step': z.string() }) }) })
-/** Round 0, and the steps NewHeight or NewRound. */
-const BEFORE_PROPOSAL = /\/0\/[12]$/
+/** Round 0, and the step NewHeight or NewRound. */
+const BEFORE_PROPOSAL = /\/0\/([12])$/
 /** Of a validator without a vote in the commit. */
 const ABSENT = 1
 /** A validator that has signed nothing in so many blocks counts as one that does not sign. */
@@ -197,12 +196,26 @@ export async function isAlone(url: string): Promise<boolean> {
 
 /** Whether the validator is in the set for the next block. @throws Error when the node does not answer */
 export async function isInSet(url: string, address: string): Promise<boolean> {
+  for await (const one of validatorsOf(url)) if (one.address === address) return true
+  return false
+}
+
+/** Whether the validator has a third of the power or more, so that no block is decided without it. @throws Error when the node does not answer */
+export async function isIndispensable(url: string, address: string): Promise<boolean> {
+  const power = { own: 0, all: 0 }
+  for await (const one of validatorsOf(url)) {
+    power.all += one.voting_power
+    if (one.address === address) power.own = one.voting_power
+  }
+  return power.own > 0 && 3 * power.own >= power.all
+}
+
+async function* validatorsOf(url: string): AsyncGenerator<z.output<typeof validatorSchema>> {
   for (let page = 1; page <= SET_PAGES_MAX; page++) {
     const { result } = setSchema.parse(await get(`${url}/validators?page=${page}&per_page=${SET_PAGE}`))
-    if (result.validators.some((one) => one.address === address)) return true
-    if (page * SET_PAGE >= result.total) break
+    yield* result.validators
+    if (page * SET_PAGE >= result.total) return
   }
-  return false
 }
 
 /** A value in the store of a module of the Cosmos SDK. Empty when there is none, as in other applications. @throws Error when the node does not answer */
@@ -211,10 +224,15 @@ export async function storedValue(url: string, module: string, key: Buffer): Pro
   return Buffer.from(querySchema.parse(answer).result.response.value ?? '', 'base64')
 }
 
-/** Whether the node has not begun to vote on the next block, as with `create_empty_blocks = false`. @throws Error when the node does not answer */
-export async function awaitsTransactions(url: string): Promise<boolean> {
+/**
+ * Whether the node waits to begin the next block, as with `create_empty_blocks = false`. Null during `timeout_commit`, which also follows each start of
+ * the process: only the step after it tells.
+ * @throws Error when the node does not answer
+ */
+export async function awaitsTransactions(url: string): Promise<boolean | null> {
   const { round_state } = stepSchema.parse(await get(`${url}/consensus_state`)).result
-  return BEFORE_PROPOSAL.test(round_state['height/round/step'])
+  const step = BEFORE_PROPOSAL.exec(round_state['height/round/step'])?.[1]
+  return step === '1' ? null : step === '2'
 }
 
 /** `fetch` takes more CPU time, for which a signature may have to wait. */

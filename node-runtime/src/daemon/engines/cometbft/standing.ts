@@ -112,8 +112,8 @@ export class StandingWatch {
   async #read({ chain, earliest, height, date }: ChainStatus) {
     const before = this.#seen
     const isSame = before?.height === height
-    // The date of a block comes from other clocks, so it counts only for a block that was there before the first look.
-    const ageMs = before === null ? Math.max(0, Date.now() - date) || 0 : 0
+    // The date of a block comes from other clocks, so it counts only for a block that was there before the first look. Without a block, it is 1970.
+    const ageMs = before === null && height > 0 ? Math.max(0, Date.now() - date) || 0 : 0
     const movedAt = isSame ? before.movedAt : performance.now() - ageMs
     // The last block may still get votes.
     await this.#blocks.read(earliest, height - 1)
@@ -121,6 +121,7 @@ export class StandingWatch {
     const missedInRow = this.#blocks.missedInRow()
     const membership = isSame ? before.membership : missedInRow === 0 ? 'in' : await this.#membership()
     const stalled = await this.#hasStalled(performance.now() - movedAt)
+    if (stalled === null) return null
     return {
       id: chain.slice(0, CHAIN_ID_CHARACTERS),
       height,
@@ -133,10 +134,12 @@ export class StandingWatch {
     }
   }
 
-  async #hasStalled(stillMs: number): Promise<boolean> {
+  /** Null when the process cannot tell yet. */
+  async #hasStalled(stillMs: number): Promise<boolean | null> {
     const { url, roundMs } = this.#ports
     if (stillMs < Math.max(STALLED.msMin, STALLED.rounds * roundMs())) return false
-    return !(await awaitsTransactions(url).catch(() => false))
+    const isIdle = await awaitsTransactions(url).catch(() => false)
+    return isIdle === null ? null : !isIdle
   }
 
   async #membership(): Promise<Standing['membership']> {

@@ -33,6 +33,8 @@ export class Standstill {
   /** The last new block, or request for a signature. */
   #activeAt: number
   #round = 0
+  /** The height of the last request, if that was refused. CometBFT does not ask again before the next round or height. */
+  #refusedAt: number | null = null
   /** Since the last new block. */
   #restarts = 0
   /** The process was started again because it was busy. It may hang at the same place again. */
@@ -49,16 +51,22 @@ export class Standstill {
   }
 
   newBlock(): void {
-    this.asked(0)
+    this.asked(0, this.#refusedAt)
     this.#restarts = 0
     this.#isSuspect = false
   }
 
   /** The process has asked for a signature, so its consensus runs. */
-  asked(round: number): void {
+  asked(round: number, refusedAt: number | null = null): void {
+    this.#refusedAt = refusedAt
     this.#round = round
     this.#activeAt = this.#now()
     this.#since = this.#now()
+  }
+
+  /** Whether the last request for the block after this one was refused. A chain without blocks need not begin at 1. */
+  lacksSignature(decided: number): boolean {
+    return this.#refusedAt !== null && (decided === 0 || this.#refusedAt === decided + 1)
   }
 
   shows(symptom: Symptom): void {

@@ -12,6 +12,11 @@ export interface ExplainContext extends RegistryContext {
   readonly isValidator?: boolean
 }
 
+/** SG10: a recovery that has begun concerns only Baton's own chain, and ends by itself. The sign state says when the validator votes again. */
+export function recoversUnseen({ policy }: FoundedRegistry, { isValidator }: ExplainContext): boolean {
+  return isValidator === true && policy.recovery === 'automatic'
+}
+
 /** What a recovery lacks now, as a sentence. */
 export function recoveryLine(
   registry: FoundedRegistry,
@@ -52,9 +57,11 @@ export function lostLogLines(registry: FoundedRegistry, hearing: Hearing, contex
 }
 
 /** What the master waits for, then what its standbys do. An ordinary node matters only while it holds the master up. */
-export function waitLines(registry: FoundedRegistry, hearing: Hearing, { now }: RegistryContext): readonly string[] {
+export function waitLines(registry: FoundedRegistry, hearing: Hearing, context: ExplainContext): readonly string[] {
   const { cluster, master, syncSet } = registry
-  const ofMaster = reportedWait(registry, hearing, master, now) ?? recordedRecovery(registry)
+  const { now } = context
+  const recorded = recoversUnseen(registry, context) ? null : recordedRecovery(registry)
+  const ofMaster = reportedWait(registry, hearing, master, now) ?? recorded
   const others = [...registry.members.keys()].filter((node) => {
     return node !== master && (syncSet.includes(node) || ofMaster?.on.includes(node))
   })
