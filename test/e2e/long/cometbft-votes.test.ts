@@ -111,7 +111,7 @@ describe.each(VERSIONS)('CometBFT $version', ({ program }) => {
     expect(await status(standby)).toMatchObject({
       status: NOT_VOTING,
       output: expect.stringMatching(
-        /^(The master of c1 is not heard|Site \w is down: none of its nodes is heard)\.\nNOT VOTING: c1 has no vote in the last \d+ blocks/,
+        /^NOT VOTING: c1 has no vote in the last \d+ blocks.*\n(The master of c1 is not heard|Site \w is down: none of its nodes is heard)\./,
       ),
     })
     await chain.end('v4')
