@@ -231,3 +231,8 @@ test('[SG6] only a height that counts as signed to its end is closed', () => {
   master.state = { ...master.state, last: { ...master.state.last!, round: LAST_ROUND } }
   expect([20, 21].map((height) => master.signer.hasClosed(height))).toEqual([true, false])
 })
+
+test('[SG3, SG11] a fork is no adoption', async () => {
+  const master = new Master({ ...NOTHING_SIGNED, chain: 'new', former: [{ ...NOTHING_SIGNED, chain: 'old' }] }, true)
+  expect(await master.check({ ...at(21), chain: 'new' })).toContain('has not taken over from the old signer')
+})

@@ -31,7 +31,13 @@ export function writeOrder(
 /** Null when there is none. @throws Error when it cannot be read */
 export function readOrder(dataFolder: string): SignedUpTo | null {
   const file = fileIn(dataFolder)
-  return existsSync(file) ? schema.parse(JSON.parse(readText(file))) : null
+  try {
+    return existsSync(file) ? schema.parse(JSON.parse(readText(file))) : null
+  } catch (error) {
+    // The node deletes it while a command waits for that.
+    if (existsSync(file)) throw error
+    return null
+  }
 }
 
 export function deleteOrder(dataFolder: string): void {

@@ -222,10 +222,10 @@ function* findObjection(view: SignerView, fence: Fence, request: SignRequest): S
   const { last, lost, former } = state
   if (isFarAbove(last, request)) return { kind: 'log-ahead', state, request }
   if (lost) return yield* outwait(view, fence)
-  const isEmpty = last === null && former === undefined
+  const isEmpty = hasNeverSigned(state)
   const isWaiting = isEmpty && view.awaitsAdoption === true
   // After a fork, the file can only be of an earlier chain: its folder has had no key since.
-  const inFile = isEmpty && !isWaiting ? view.signedInFile() : null
+  const inFile = isEmpty && former === undefined && !isWaiting ? view.signedInFile() : null
   if (isFarAbove(inFile, request)) return { kind: 'named-ahead', height: inFile!.height, request }
   const unrecorded = inFile === null ? null : yield* record(inFile)
   if (unrecorded !== null) return unrecorded
@@ -246,6 +246,10 @@ function fitsState(view: SignerView, request: SignRequest): boolean {
 /** Only earlier versions have recorded a far height. With a chain id, a named height was near the chain, and stands for signatures. */
 function mayBeMistyped(state: SignState): boolean {
   return isOnlyNamed(state) && state.chain === undefined
+}
+
+function hasNeverSigned({ last, former = [] }: SignState): boolean {
+  return last === null && former.every((one) => one.last === null)
 }
 
 function isFarAbove(place: SignPlace | null, request: SignPlace): boolean {
@@ -284,8 +288,7 @@ function* applyFork(view: SignerView, fence: Fence, request: SignRequest): SignW
 function* outwait(view: SignerView, fence: Fence): SignWork<SignObjection | null> {
   const hasFenced = view.hasFenced()
   // A cluster that has never signed may stand beside a validator that it has not adopted.
-  const { last, former } = view.signState()
-  if (hasFenced === null || (last === null && former === undefined)) return { kind: 'log-lost' }
+  if (hasFenced === null || hasNeverSigned(view.signState())) return { kind: 'log-lost' }
   if (fence.seen === null && !hasFenced) return { kind: 'abstains', until: null }
   const at = view.wallClock()
   const { height, date, signed } = yield* readChain()
