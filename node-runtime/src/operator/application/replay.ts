@@ -71,7 +71,6 @@ export interface ReplayOptions extends Stored {
 type BeforeBlock = (chain: ChainState, decided: DecidedBlock, reader: ChainReader, application: Application) => void
 
 const SHOWN = 20
-const BLOCKS_PER_COMMIT = 100
 
 /** @throws BatonError NOT_HERE without the earliest blocks; APPLICATION_INVALID when a block does not get its stored result; STORAGE_… */
 export async function replay(options: ReplayOptions): Promise<Replayed> {
@@ -117,7 +116,7 @@ export async function executeAgain(
     if (executed.result !== result) return height
     store.apply(executed.writes)
     chain = executed.chain
-    if (height % BLOCKS_PER_COMMIT === 0) store.commitWithoutSync()
+    store.commitWithoutSync()
     await progress(height, to)
   }
   return null
