@@ -4,14 +4,14 @@ import { chmod, copyFile, type FileHandle, open } from 'node:fs/promises'
 import { DatabaseSync } from 'node:sqlite'
 import { setTimeout as sleep } from 'node:timers/promises'
 import { BatonError } from '@baton/shared/base/errors'
+import { LIMITS } from '@baton/shared/base/limits'
 import { FollowedDatabase } from './followed-database.ts'
 
 /** Each batch is synced by itself. A flood of unsynced pages would hold up the syncs of a node on the same disk. */
 const BATCH_PAGES = 1_024
 /** A checkpoint can end the journal if this process has seen the last commit by then, which is one fsync later. */
 const FOLLOW_MS = 1
-/** The copy gives up when the journal has grown by so much, or when it has written all pages so many times. */
-const JOURNAL_GROWTH_MAX = 256 * 1024 * 1024
+/** The copy gives up when it has written all pages so many times. */
 const PASSES_MAX = 10
 const PAGES_ALWAYS_ALLOWED = 100_000
 
@@ -59,7 +59,7 @@ async function copyPages(source: FollowedDatabase, due: DuePages, target: FileHa
     const began = performance.now()
     while (!source.follow()) await sleep(FOLLOW_MS)
     const { pages, journalBytes } = source
-    journalMax ??= journalBytes + JOURNAL_GROWTH_MAX
+    journalMax ??= journalBytes + LIMITS.journalGrowthBytes
     if (journalBytes > journalMax || written > PASSES_MAX * pages + PAGES_ALWAYS_ALLOWED) throw tooSlow()
     const batch = readBatch(source, due)
     // Nothing has waited since `follow`: if no page is due now, the copy will have the database of that moment.

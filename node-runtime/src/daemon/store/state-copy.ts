@@ -21,8 +21,8 @@ export interface CopySettings {
   readonly file: string
   /** Of the entries that belong to the state, in rising order. */
   readonly ranges: readonly KeyRange[]
-  /** The copy is given up when the journal of the node is longer. */
-  readonly journalBytesMax: number
+  /** The copy is given up when the journal of the node has grown by more. */
+  readonly journalGrowthMax: number
 }
 
 /** Rows that are copied between two looks at the journal, the disk and the questions of readers. */
@@ -39,6 +39,7 @@ export class StateCopy {
   readonly height: Height
   readonly #settings: CopySettings
   readonly #database: DatabaseSync
+  readonly #journalBytesMax: number
   #tables = OF_NODE
 
   constructor(settings: CopySettings) {
@@ -53,6 +54,7 @@ export class StateCopy {
     this.#database.prepare('ATTACH ? AS node').run(`${pathToFileURL(settings.database)}?mode=ro`)
     this.#database.exec('BEGIN')
     this.height = Number(this.#database.prepare('SELECT max(height) AS tip FROM node.blocks').get()?.tip) as Height
+    this.#journalBytesMax = statSync(`${settings.database}-wal`).size + settings.journalGrowthMax
   }
 
   /** Copies the state, and lets go of the node's database. @throws Error when the journal or the disk has no room for that */
@@ -89,8 +91,8 @@ export class StateCopy {
   }
 
   #checkRoom(): void {
-    const { database, file, journalBytesMax } = this.#settings
-    if (statSync(`${database}-wal`).size > journalBytesMax) {
+    const { database, file } = this.#settings
+    if (statSync(`${database}-wal`).size > this.#journalBytesMax) {
       throw new Error('the journal of the database has grown too long before the state was copied')
     }
     const { bavail, blocks, bsize } = statfsSync(dirname(file))

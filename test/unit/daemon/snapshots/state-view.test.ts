@@ -8,6 +8,7 @@ import { expect, onTestFinished, test, vi } from 'vitest'
 import { readEntries } from '../../../../node-runtime/src/daemon/chain/snapshots/page-rows.ts'
 import { StateView } from '../../../../node-runtime/src/daemon/chain/snapshots/state-view.ts'
 import { openSqliteStore } from '../../../../node-runtime/src/daemon/store/sqlite-store.ts'
+import { StateCopy } from '../../../../node-runtime/src/daemon/store/state-copy.ts'
 import { waitFor } from '../../../../node-runtime/src/trial/local-network/wait.ts'
 
 /** On both sides of the keys that are not part of the state, and more than one step of the copy. */
@@ -15,7 +16,7 @@ const KEYS = ['r/', 'z/'].flatMap((prefix) => Array.from({ length: 1_500 }, (_, 
 
 const JOURNAL_BYTES = 8e6
 
-function viewOf(journalBytesMax: number, valueBytes = 1_000) {
+function viewOf(journalGrowthMax: number, valueBytes = 1_000) {
   const folder = mkdtempSync(join(tmpdir(), 'baton-view-'))
   const store = openSqliteStore({ folder, segmentBytes: 1, journalBytes: JOURNAL_BYTES })
   const write = (byte: number) => {
@@ -27,18 +28,18 @@ function viewOf(journalBytesMax: number, valueBytes = 1_000) {
   store.apply([{ kind: 'block', height: 2 as Height, hash, result: hash, certificate: bytes, bytes }])
   write(1)
   const [database, file] = [join(folder, 'node.db'), join(folder, 'copy.db')]
-  const view = new StateView('c2-n1' as NodeId, { database, file, journalBytesMax })
+  const view = new StateView('c2-n1' as NodeId, { database, file, journalGrowthMax })
   onTestFinished(async () => {
     view.close()
     await view.closed
     store.close()
     rmSync(folder, { recursive: true })
   })
-  return { view, file, write, journalBytes: () => statSync(`${database}-wal`).size }
+  return { view, database, file, write, journalBytes: () => statSync(`${database}-wal`).size }
 }
 
 test('[LM4] a reader that takes its time gets the state of one height, and the journal is reused meanwhile', async () => {
-  const { view, file, write, journalBytes } = viewOf(LIMITS.stateJournalBytes)
+  const { view, file, write, journalBytes } = viewOf(LIMITS.journalGrowthBytes)
   await view.opened
   expect(view.height).toBe(2)
   const entries = [...readEntries((await view.page('entries', ''))!, '')]
@@ -57,16 +58,26 @@ test('[LM4] a reader that takes its time gets the state of one height, and the j
   expect([await view.closed, existsSync(file), await view.page('entries', '')]).toEqual([null, false, null])
 })
 
-test('[LM4] a copy is given up and deleted when the journal is too long', async () => {
-  const { view, file } = viewOf(1_000)
+test('[LM4] a copy is given up and deleted when the journal has grown too much', async () => {
+  const { view, file } = viewOf(-1)
   expect((await view.closed)?.message).toContain('the journal of the database has grown too long')
   expect([view.isOpen, existsSync(file)]).toEqual([false, false])
+})
+
+test('[LM4] only the growth of the journal since a copy began counts against it', async () => {
+  const { database, file, write, journalBytes } = viewOf(LIMITS.journalGrowthBytes)
+  const begin = (end: string) => new StateCopy({ database, file: file + end, ranges: [], journalGrowthMax: 1_000 })
+  expect(journalBytes()).toBeGreaterThan(1_000)
+  await begin('1').fill()
+  const overtaken = begin('2')
+  write(2)
+  await expect(overtaken.fill()).rejects.toThrow('has grown too long')
 })
 
 test('[LM4] a view that is in use lasts 30 minutes and ten seconds for each megabyte, and then ends', async () => {
   vi.useFakeTimers({ toFake: ['setTimeout', 'clearTimeout', 'performance'] })
   onTestFinished(() => void vi.useRealTimers())
-  const { view, file } = viewOf(LIMITS.stateJournalBytes, 4_000)
+  const { view, file } = viewOf(LIMITS.journalGrowthBytes, 4_000)
   await view.opened
   while (view.isOpen && statSync(file).size < 12e6) await view.page('hashes', '-1')
   let seconds = 0

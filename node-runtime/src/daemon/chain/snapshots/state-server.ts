@@ -28,7 +28,6 @@ const OPEN_PAGES = 32
 export class StateServer {
   readonly #node: Node
   readonly #readFailed: (error: unknown) => void
-  readonly #journalBytesMax: number
   /** Oldest first, until their threads have ended. */
   readonly #views = new Set<StateView>()
   readonly #openPages = new Allowance(OPEN_PAGES)
@@ -37,10 +36,9 @@ export class StateServer {
   readonly #large = new LargePages()
 
   /** @param readFailed gets every error of a read of the chain */
-  constructor(node: Node, readFailed: (error: unknown) => void, journalBytesMax: number = LIMITS.stateJournalBytes) {
+  constructor(node: Node, readFailed: (error: unknown) => void) {
     this.#node = node
     this.#readFailed = readFailed
-    this.#journalBytesMax = journalBytesMax
     node.onPeer('wantState', (from, message) => void this.#serve(from, message))
   }
 
@@ -135,7 +133,7 @@ export class StateServer {
     const view = new StateView(peer, {
       database: join(folder, DATABASE_FILE),
       file,
-      journalBytesMax: this.#journalBytesMax,
+      journalGrowthMax: LIMITS.journalGrowthBytes,
     })
     this.#views.add(view)
     void view.closed.then((failure) => {
