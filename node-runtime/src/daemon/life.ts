@@ -62,7 +62,7 @@ export async function startLife(config: NodeConfig, log: Log, carried: CarriedOv
   const parts: Parts = await build(config, log, carried, owner.restart, (error) => {
     process.exitCode = failStop(log, error)
     // Nothing may be sent after this. The links close at once, so that the standby takes over.
-    void stopOnce(toCoded(error).code).then(owner.finish)
+    void stopOnce(toCoded(error).code).then(owner.finish, owner.finish)
   })
   try {
     await start(parts)
@@ -162,7 +162,7 @@ async function start({ node, stalls, membership, twins, links, engine, mastershi
   log.info({ event: 'started', ...addresses, height, openFiles: files.limit }, sentence)
 }
 
-/** The machine stops first, so that nothing more is signed. The database closes last. */
+/** The machine stops first, so that nothing more is signed. The database closes last, and throws if a write to it hangs. */
 async function stop(parts: Parts, why?: ErrorCode): Promise<void> {
   const { node, driver, stalls, membership, twins, transactions, links, engine, mastership, snapshots, status, api } =
     parts

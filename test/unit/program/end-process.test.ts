@@ -40,6 +40,22 @@ test('[HO3] a process ends with its status and its last line although a read nev
   expect(ended).toMatchObject({ status: 74, stdout: 'the last line\n', stderr: '' })
 })
 
+test('[HO3] a process ends with its status although a worker never returns from the system', () => {
+  const never = join(temporaryFolder(), 'never')
+  execFileSync('mkfifo', [never])
+  const ended = runScript(`
+    import { openSync } from 'node:fs'
+    import { Worker } from 'node:worker_threads'
+    import { exitNow, noteHangingThread } from '${PROGRAM}/end-process.ts'
+    new Worker("process.getBuiltinModule('fs').readFileSync('${never}')", { eval: true })
+    // Returns when the worker has opened the pipe.
+    openSync('${never}', 'w')
+    noteHangingThread()
+    exitNow(74)
+  `)
+  expect(ended).toMatchObject({ status: 74, stderr: '' })
+})
+
 test('[HO2] a debugger that SIGUSR1 has opened before Baton ran is closed, also when Node opens it again', () => {
   const ended = runScript(`
     import { open, url } from 'node:inspector'

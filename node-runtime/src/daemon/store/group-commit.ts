@@ -142,7 +142,10 @@ export class GroupCommit {
     if (this.#options.hasThread !== true) this.commit()
   }
 
-  /** Discards what is not committed. Returns whether the tables have all the rest; otherwise journal and redo files must stay for the next start. */
+  /**
+   * Discards what is not committed. Returns whether the tables have all the rest; otherwise journal and redo files must stay for the next start.
+   * @throws as `Flusher.close`; the files then stay open
+   */
   close(): boolean {
     clearTimeout(this.#age)
     this.#snapshot.release()

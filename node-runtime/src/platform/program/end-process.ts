@@ -12,6 +12,13 @@ const SHELL = '/bin/sh'
 /** Requests to the thread pool that a disk or a name server can hold up. */
 const MAY_HANG = /^(FSReq|CloseReq|FileHandleCloseReq|GetAddrInfoReq|GetNameInfoReq)/
 
+let hasHangingThread = false
+
+/** A worker thread does not return from a call of the system. */
+export function noteHangingThread(): void {
+  hasHangingThread = true
+}
+
 /** One step of a stop. Never rejects: after a failure or after `ms`, the stop goes on without it. */
 export async function stopStep(what: string, ms: number, log: Log, step: () => unknown): Promise<void> {
   const late = Promise.withResolvers<never>()
@@ -33,9 +40,9 @@ export async function exitSoon(): Promise<never> {
   return exitNow()
 }
 
-/** `process.exit` waits for the thread pool, also for a read that never returns. A new program in the same process ends all threads at once. */
+/** `process.exit` waits for the thread pool and for workers, also for a read that never returns. A new program in the same process ends all threads at once. */
 export function exitNow(status = Number(process.exitCode ?? 0)): never {
-  if (poolMayHang() && existsSync(SHELL)) {
+  if ((hasHangingThread || poolMayHang()) && existsSync(SHELL)) {
     process.emit('exit', status)
     process.execve?.(SHELL, ['sh', '-c', `exit ${status}`], {})
   }

@@ -100,6 +100,29 @@ test('[GU1] while a flush hangs, commits go on up to a bound, and then the node 
   await flushed()
 })
 
+test('[GU1] a flush that takes two minutes fails an idle store, which keeps its folder locked while the thread may write', async () => {
+  vi.useFakeTimers({ toFake: ['setInterval', 'clearInterval'] })
+  onTestFinished(() => void vi.useRealTimers())
+  const { folder, store, entries, commit, flushed } = running({ hasThread: true })
+  await flushed()
+  // The time of a flush that has ended does not run on.
+  await vi.waitUntil(() => vi.getTimerCount() === 0)
+  using other = new DatabaseSync(join(folder, 'node.db'))
+  other.exec('BEGIN IMMEDIATE')
+  commit()
+  store.flush()
+  store.commit()
+  vi.advanceTimersByTime(119_000)
+  store.commitWithoutSync()
+  vi.advanceTimersByTime(1_000)
+  expect(() => store.commitWithoutSync()).toThrow('has not ended within 120 s')
+  expect(() => store.close()).toThrow('has not ended within 120 s')
+  expect(() => entriesIn(folder)).toThrow(expect.objectContaining({ code: 'DATA_FOLDER_IN_USE' }))
+  other.close()
+  await vi.waitFor(() => store.close(), 20_000)
+  expect(entriesIn(folder)).toEqual(entries)
+}, 30_000)
+
 test('[GU1] after its flush thread has died, a store commits nothing more, and has lost nothing', async () => {
   const started = once(process, 'worker')
   const { folder, store, entries, commit } = running({ hasThread: true })
