@@ -22,6 +22,7 @@ import {
   type Salt,
   saltAfter,
   saltBytes,
+  usingRecords,
 } from './redo-file.ts'
 import { leavesAfter, type RedoWrite, writesIn } from './rows.ts'
 import { DATABASE_FILE, markForRedo, REDO_FILES } from './schema.ts'
@@ -67,7 +68,7 @@ export function beginRedo(database: DatabaseSync, folder: string): Salt {
   prepareRedoFiles(folder, false)
   inTransaction(database, () => {
     database.exec(TABLE)
-    store(database, folder, redoWrites(database, folder, files))
+    usingRecords(folder, () => store(database, folder, redoWrites(database, folder, files)))
     storeSalt(database, first)
     markForRedo(database, true)
   })

@@ -9,7 +9,7 @@ import type { ChainReader } from '@baton/shared/core/chain/store'
 import { storageError } from '../../platform/files/storage-error.ts'
 import { LOCKED_MS } from './open-database.ts'
 import { saltOf } from './redo.ts'
-import { RedoReader, type Salt } from './redo-file.ts'
+import { RedoReader, type Salt, usingRecords } from './redo-file.ts'
 import { DATABASE_FILE, REDO_FILES, redoMark } from './schema.ts'
 import { Segment } from './segment.ts'
 import { Snapshot, type StoredView, tablesView, viewOver } from './stored-view.ts'
@@ -41,7 +41,7 @@ export function openReadOnlyChain(folder: string): ReadOnlyChain {
     bucketLeaves: coded((bucket) => followed.view().bucketLeaves(bucket)),
     bucketHashes: coded(() => [...followed.view().bucketHashes()]),
     promises: coded(() => followed.view().promises()),
-    catchUp: coded(() => followed.catchUp()),
+    catchUp: () => usingRecords(folder, () => followed.catchUp()),
     close: () => followed.close(),
     [Symbol.dispose]: () => followed.close(),
   }

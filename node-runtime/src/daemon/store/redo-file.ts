@@ -22,6 +22,8 @@ import {
 } from 'node:fs'
 import { join } from 'node:path'
 import { crc32 } from 'node:zlib'
+import { BatonError, messageOf } from '@baton/shared/base/errors'
+import { storageDamaged, storageError } from '../../platform/files/storage-error.ts'
 import { syncFolder } from '../../platform/files/whole-output.ts'
 import { REDO_FILES } from './schema.ts'
 
@@ -59,8 +61,23 @@ export function fileOf(salt: Salt): number {
 /** Whether the file continues later tables than those with this salt. */
 export function isLaterThan(file: Buffer, salt: Salt): boolean {
   const first = recordAt(file, 0)
-  const distance = first === null ? 0n : BigInt.asUintN(64, first.salt - salt)
+  return first !== null && follows(first.salt, salt)
+}
+
+function follows(later: Salt, salt: Salt): boolean {
+  const distance = BigInt.asUintN(64, later - salt)
   return distance > 0n && distance < SALT_DISTANCE_MAX
+}
+
+/** Anybody can compute a checksum, and a record that no node has written can make its reader throw anything. @throws BatonError STORAGE_… */
+export function usingRecords<Result>(folder: string, work: () => Result): Result {
+  try {
+    return work()
+  } catch (cause) {
+    const error = storageError(cause, folder, 'take the latest commits')
+    if (error instanceof BatonError) throw error
+    throw storageDamaged(folder, `a redo file has a malformed record: ${messageOf(cause)}`, {}, cause)
+  }
 }
 
 export interface SegmentRecords {
@@ -78,7 +95,7 @@ export function recordsOf(file: Buffer, salt: Salt, isReleased = false): Segment
   let end = 0
   for (let record = recordAt(file, end); record !== null; record = recordAt(file, end)) {
     if (record.salt !== salt) return { rows, next: null, hasGap: false }
-    const read = isReleased ? record.content : contentOf(record.content)
+    const read = isReleased ? record.content : contentOf(record.content, salt)
     if (typeof read === 'bigint') return { rows, next: read, hasGap: false }
     rows.push(read)
     end += HEAD_BYTES + record.content.length
@@ -90,9 +107,12 @@ export function recordsOf(file: Buffer, salt: Salt, isReleased = false): Segment
   return { rows, next: null, hasGap: false }
 }
 
-/** The rows of a record, or the salt of the next segment. */
-function contentOf(content: Buffer): Buffer | Salt {
-  return content[PREFIX_BYTES - 1] === 0 ? content.subarray(PREFIX_BYTES) : content.readBigUInt64BE(PREFIX_BYTES)
+/** The rows of a record, or the salt of the next segment. That is a later one, so no segments form a circle. */
+function contentOf(content: Buffer, salt: Salt): Buffer | Salt {
+  if (content[PREFIX_BYTES - 1] === 0) return content.subarray(PREFIX_BYTES)
+  const next = content.readBigUInt64BE(PREFIX_BYTES)
+  if (!follows(next, salt)) throw new Error('the end of a segment names no later one')
+  return next
 }
 
 function recordAt(file: Buffer, at: number): { readonly salt: Salt; readonly content: Buffer } | null {
@@ -112,7 +132,8 @@ export function readRedoFiles(folder: string): RedoFiles {
 export function steadyRedoFiles(folder: string): RedoFiles {
   for (let reads = 1; ; reads++) {
     const files = readRedoFiles(folder)
-    if (reads === READS_MAX || files.every((file) => file === null || isSteady(file, files))) return files
+    const areSteady = () => files.every((file) => file === null || isSteady(file, files))
+    if (reads === READS_MAX || usingRecords(folder, areSteady)) return files
   }
 }
 
@@ -159,10 +180,11 @@ export class RedoReader {
     while (this.next === null) {
       const content = this.#nextContent()
       if (content === null) return
-      this.end += HEAD_BYTES + content.length
-      const read = contentOf(content)
+      const read = contentOf(content, this.salt)
       if (typeof read === 'bigint') this.next = read
       else yield read
+      // Only now, so that no later call skips a record that was refused.
+      this.end += HEAD_BYTES + content.length
     }
   }
 

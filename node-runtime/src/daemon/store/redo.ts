@@ -3,7 +3,7 @@ import type { DatabaseSync } from 'node:sqlite'
 import { BatonError } from '@baton/shared/base/errors'
 import { storageDamaged } from '../../platform/files/storage-error.ts'
 import { promisesIn, promiseTable } from './promise-table.ts'
-import { fileOf, isLaterThan, type RedoFiles, readRedoFiles, recordsOf, type Salt } from './redo-file.ts'
+import { fileOf, isLaterThan, type RedoFiles, readRedoFiles, recordsOf, type Salt, usingRecords } from './redo-file.ts'
 import { releasedWrites } from './released-redo.ts'
 import { type RedoWrite, writesIn } from './rows.ts'
 import { DATABASE_FILE, REDO_FILES, redoMark } from './schema.ts'
@@ -34,7 +34,7 @@ export function lastSalt(database: DatabaseSync, files: RedoFiles): Salt | null 
 /**
  * The committed writes that the tables lack, in order.
  * @param files If the node runs, read them before the transaction of `database` begins: newer tables then have all of them.
- * @throws BatonError STORAGE_DAMAGED
+ * @throws BatonError STORAGE_DAMAGED; anything for a malformed record, unless it runs in `usingRecords`
  */
 export function* redoWrites(
   database: DatabaseSync,
@@ -61,7 +61,7 @@ export function* redoWrites(
  * @throws BatonError STORAGE_DAMAGED
  */
 export function requireLatestCommits(database: DatabaseSync, folder: string, files = readRedoFiles(folder)): void {
-  const lack = redoMark(database) === null ? null : lackOf(database, files)
+  const lack = redoMark(database) === null ? null : usingRecords(folder, () => lackOf(database, files))
   if (lack === null || promisesIn(promiseTable(database, folder).readAll()).resync?.needed === true) return
   const why = 'The node was not stopped in order, so acknowledged transactions and votes may be missing here'
   throw new BatonError('STORAGE_DAMAGED', `${folder} is incomplete: ${lack}. ${why}`, {

@@ -4,7 +4,6 @@
  */
 import type { Hash, Height } from '@baton/shared/base/ids'
 import type { ChainReader } from '@baton/shared/core/chain/store'
-import type { NodeWrite } from '@baton/shared/core/node/store'
 import type { LogBase, LogEntry } from '@baton/shared/formats/log/types'
 import { type PromisedWrite, promiseOf } from './promise-table.ts'
 import { type BucketChange, type BucketWrite, leavesAfter, type RedoWrite, Rows } from './rows.ts'
@@ -46,7 +45,7 @@ export class Segment {
   }
 
   /** A row replaces any earlier one with its key. */
-  add(write: NodeWrite): void {
+  add(write: RedoWrite): void {
     this.#note(write, this.#rows.add(write))
   }
 

@@ -9,7 +9,7 @@ import { assert } from '@baton/shared/base/assert'
 import type { ClusterId, Hash, LogIndex } from '@baton/shared/base/ids'
 import { LIMITS } from '@baton/shared/base/limits'
 import type { LedgerWrite } from '@baton/shared/core/chain/store'
-import type { NodeStore, NodeWrite } from '@baton/shared/core/node/store'
+import type { NodeStore, NodeWrite, StoredNode } from '@baton/shared/core/node/store'
 import type { LogEntry } from '@baton/shared/formats/log/types'
 import type { Mastership } from '@baton/shared/formats/statements/types'
 import { storageDamaged, storageError } from '../../platform/files/storage-error.ts'
@@ -21,9 +21,11 @@ import { loadNode } from './load-node.ts'
 import { openDatabase } from './open-database.ts'
 import { type OwnedDatabase, ownerTable } from './owner-table.ts'
 import { promisesIn } from './promise-table.ts'
+import { redoWrites, requireLatestCommits } from './redo.ts'
+import { usingRecords } from './redo-file.ts'
 import { DATABASE_FILE } from './schema.ts'
-import type { Segment } from './segment.ts'
-import type { StoredView } from './stored-view.ts'
+import { Segment } from './segment.ts'
+import { type StoredView, tablesView, viewOver } from './stored-view.ts'
 
 const LAST_INDEX = Number.MAX_SAFE_INTEGER as LogIndex
 
@@ -36,7 +38,7 @@ export type SqliteStore = NodeStore &
 
 /**
  * Opens or creates the store, and its folder with mode 0700. One process at a time. After a failed write, commit or flush, the store rejects every
- * further write with the same error. Open it again to continue from what is committed.
+ * further write with the same error. Open it again to continue from what is committed. While a flush hangs, `close` throws and keeps the folder locked.
  * @throws BatonError DATA_FOLDER_IN_USE, STORAGE_FULL, STORAGE_FAILED, STORAGE_DAMAGED
  */
 export function openSqliteStore(options: GroupCommitOptions): SqliteStore {
@@ -52,6 +54,27 @@ export function openSqliteStore(options: GroupCommitOptions): SqliteStore {
   } catch (error) {
     close(false)
     throw storageError(error, folder, 'prepare the database')
+  }
+}
+
+/**
+ * What `load` would return, without the flush of what a crash has left. So a damaged page of the chain does not hide the log.
+ * @throws as `openSqliteStore`
+ */
+export function readStoredNode(folder: string): StoredNode {
+  const { database, lock } = openDatabase(folder)
+  try {
+    requireLatestCommits(database, folder)
+    return usingRecords(folder, () => {
+      const latest = new Segment()
+      for (const write of redoWrites(database, folder)) latest.add(write)
+      return loadNode(folder, viewOver(tablesView(database, folder), [latest]))
+    })
+  } catch (error) {
+    throw storageError(error, folder, 'load the log')
+  } finally {
+    database.close()
+    lock.release()
   }
 }
 

@@ -84,7 +84,7 @@ export function hasJournal(folder: string): boolean {
 /**
  * Copies `COPIED_FILES` and the installed modules into the empty folder `to`, and returns the names. Each database has all that was committed before the
  * call, and no journal.
- * @param mayBeIncomplete takes what is left of a folder that has lost its latest commits
+ * @param mayBeIncomplete takes what is left of a folder that has lost its latest commits, or cannot store them
  * @throws BatonError STORAGE_FAILED, STORAGE_DAMAGED, DATA_FOLDER_IN_USE; errors of SQLite and of the file system
  */
 export async function copyDataFolder(
@@ -107,8 +107,15 @@ export async function copyDataFolder(
     const redo = isRunning ? steadyRedoFiles(from) : readRedoFiles(from)
     for (const name of databases) await copy(join(from, name), join(to, name), afterBatch)
     if (mayBeIncomplete) markAsOld(to, 'its data has lost its latest commits')
-    requireWhole(from, to, redo)
-    if (redo.some((file) => file !== null)) applyRedo(to, redo)
+    else requireWhole(from, to, redo)
+    try {
+      if (redo.some((file) => file !== null)) applyRedo(to, redo)
+    } catch (error) {
+      if (!mayBeIncomplete || !(error instanceof BatonError) || error.code !== 'STORAGE_DAMAGED') throw error
+      // The tables alone are an earlier state of the node.
+      for (const name of REDO_FILES) rmSync(join(to, name), { force: true })
+      applyRedo(to, [])
+    }
   }
   await (isRunning ? copyWith(copyOpenDatabase) : whileUnchanged(from, () => copyWith(copyClosedDatabase)))
   keepNextHeader(to, isRunning ? await nextHeaderOf(from, to) : null)

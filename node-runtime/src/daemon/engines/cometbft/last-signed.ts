@@ -11,7 +11,7 @@ import { decodeContent } from '@baton/shared/formats/log/content-codec'
 import type { SignPlace, SignState } from '@baton/shared/formats/log/sign-state'
 import type { NodeConfig } from '../../../setup/config/types.ts'
 import { DATABASE_FILE } from '../../store/schema.ts'
-import { openSqliteStore } from '../../store/sqlite-store.ts'
+import { readStoredNode } from '../../store/sqlite-store.ts'
 import { readFork } from './fork-file.ts'
 import { readOrder } from './order-file.ts'
 import { refusal } from './refusal.ts'
@@ -62,17 +62,12 @@ interface Stored {
 
 function logIn(folder: string): Stored {
   if (!existsSync(join(folder, DATABASE_FILE))) return { master: null, nodes: [], state: NOTHING_SIGNED }
-  const store = openSqliteStore({ folder })
-  try {
-    const { own, nodes, entries } = store.load()
-    const signatures = entries
-      .filter(({ kind }) => kind === 'signature')
-      .flatMap(({ index, kind, body }) => {
-        const entry = decodeContent(kind, body)
-        return entry.ok && entry.value.kind === 'signature' ? [{ index, state: entry.value.state }] : []
-      })
-    return { master: own?.node ?? null, nodes: nodes ?? [], state: signStateOf({ log: { signatures } }) }
-  } finally {
-    store.close()
-  }
+  const { own, nodes, entries } = readStoredNode(folder)
+  const signatures = entries
+    .filter(({ kind }) => kind === 'signature')
+    .flatMap(({ index, kind, body }) => {
+      const entry = decodeContent(kind, body)
+      return entry.ok && entry.value.kind === 'signature' ? [{ index, state: entry.value.state }] : []
+    })
+  return { master: own?.node ?? null, nodes: nodes ?? [], state: signStateOf({ log: { signatures } }) }
 }
