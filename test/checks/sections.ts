@@ -77,7 +77,7 @@ export const LANDING: readonly Section[] = [
 export function fullParts(seed: number): readonly Section[] {
   const landing = filesOf(LANDING)
   const [hangs, votes] = [long('cometbft-hangs'), long('cometbft-votes', 'cometbft-results')]
-  const hosts = long('cometbft-shares', 'cometbft-move')
+  const hosts = long('cometbft-shares', 'cometbft-move', 'cometbft-fork')
   const versions = ['cometbft-0.38', 'cometbft-0.39', 'cometbft-1.0'] as const
   const named: readonly Omit<Section, 'minutesMax'>[] = [
     { name: 'properties', needs: ['strace'], files: [...new Set([...RARE, ...without(RANDOM, files('tidy/**/*'))])] },
