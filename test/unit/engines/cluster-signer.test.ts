@@ -194,7 +194,7 @@ test('[SG11] an order of another chain neither silences the validator nor ends a
   expect([lost.signer.isConfirmed(), lost.signer.needsOperator()]).toEqual([false, true])
 })
 
-test('[SG9] a confirmation ends when it is old, or when another master has signed since', () => {
+test('[SG9] a confirmation ends when it is old, or when the cluster has signed since', () => {
   const follower = new Master(signedAt(20))
   writeOrder(folder, null, null, Date.now() - FENCED_FOR_MS - 60_000)
   expect(follower.signer.isConfirmed()).toBe(false)

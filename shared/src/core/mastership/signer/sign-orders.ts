@@ -24,7 +24,7 @@ export function isForChain({ chain }: SignedUpTo, other: string | undefined): bo
 }
 
 /**
- * Whether another master has signed since this node found the order. Then "no other signer runs" is false, and must not decide a later loss.
+ * Whether the cluster has signed since this node found the order. The order says nothing of those signatures, so it must not decide a later loss.
  * @param found the last signature in the log at that time
  */
 export function isOvertaken(order: SignedUpTo, found: SignPlace | null, state: SignState): boolean {
