@@ -12,11 +12,8 @@ export interface Sodium {
   crypto_scalarmult_ed25519_base_noclamp(product: Uint8Array, scalar: Uint8Array): void
 }
 
-type Term = readonly [point: Uint8Array, factor: bigint]
-
 const { Fn, Fp, BASE, ZERO } = ed25519.Point
 const [BASE_BYTES, ZERO_BYTES] = [BASE.toBytes(), ZERO.toBytes()]
-const REMEMBERED_MAX = 256
 
 /** Null when the optional package `sodium-native` cannot be loaded. */
 export function sodiumPoint(): typeof ed25519.Point | null {
@@ -27,19 +24,7 @@ export function sodiumPoint(): typeof ed25519.Point | null {
   }
 }
 
-/** The library reads the same points and computes the same sum for a part, and again for the signature. Only public values come here. */
-function remembered<Value>(): (key: string, compute: () => Value) => Value {
-  const known = new Map<string, Value>()
-  return (key, compute) => {
-    if (known.size >= REMEMBERED_MAX) known.clear()
-    if (!known.has(key)) known.set(key, compute())
-    return known.get(key)!
-  }
-}
-
 function pointOf(sodium: Sodium) {
-  const [validity, products] = [remembered<boolean>(), remembered<Uint8Array>()]
-  const textOf = (point: Uint8Array) => Buffer.from(point).toString('latin1')
   const times = (point: Uint8Array, factor: bigint) => {
     if (factor === 1n) return point
     const product = new Uint8Array(BASE_BYTES.length)
@@ -66,34 +51,21 @@ function pointOf(sodium: Sodium) {
 
     /** Only points of the subgroup of prime order, so that factors count modulo that order. */
     static fromBytes(bytes: Uint8Array): Point {
-      const isValid = validity(textOf(bytes), () => sodium.crypto_core_ed25519_is_valid_point(bytes))
-      if (!isValid) throw new RangeError('no point of the subgroup')
+      if (!sodium.crypto_core_ed25519_is_valid_point(bytes)) throw new RangeError('no point of the subgroup')
       return new Point([[bytes.slice(), 1n]])
     }
 
-    readonly #terms: readonly Term[]
-    /** Doublings that the factors do not show yet. */
-    readonly #doublings: number
+    readonly terms: readonly (readonly [point: Uint8Array, factor: bigint])[]
     #bytes: Uint8Array | null = null
 
-    constructor(terms: readonly Term[], doublings = 0) {
-      this.#terms = terms
-      this.#doublings = doublings
-    }
-
-    get terms(): readonly Term[] {
-      const by = BigInt(this.#doublings)
-      return by === 0n ? this.#terms : this.#terms.map(([point, factor]) => [point, factor << by])
+    constructor(terms: Point['terms']) {
+      this.terms = terms
     }
 
     add({ terms }: Point): Point {
-      const sum = [...this.terms]
-      for (const term of terms) {
-        const at = sum.findIndex(([point]) => point === term[0])
-        if (at < 0) sum.push(term)
-        else sum[at] = [term[0], sum[at]![1] + term[1]]
-      }
-      return new Point(sum)
+      const sum = new Map(this.terms)
+      for (const [point, factor] of terms) sum.set(point, (sum.get(point) ?? 0n) + factor)
+      return new Point([...sum])
     }
 
     /** For secret factors: libsodium multiplies at once, in constant time. */
@@ -106,7 +78,7 @@ function pointOf(sodium: Sodium) {
     }
 
     double(): Point {
-      return new Point(this.#terms, this.#doublings + 1)
+      return this.multiplyUnsafe(2n)
     }
 
     negate(): Point {
@@ -120,11 +92,7 @@ function pointOf(sodium: Sodium) {
     toBytes(): Uint8Array {
       if (this.#bytes === null) {
         const terms = this.terms.map(([point, factor]) => [point, Fn.create(factor)] as const)
-        const [first = ZERO_BYTES, ...rest] = terms
-          .filter(([, factor]) => factor !== 0n)
-          .map(([point, factor]) =>
-            factor === 1n ? point : products(textOf(point) + factor.toString(16), () => times(point, factor)),
-          )
+        const [first = ZERO_BYTES, ...rest] = terms.filter(([, factor]) => factor !== 0n).map((term) => times(...term))
         this.#bytes = rest.reduce(plus, first)
       }
       return this.#bytes.slice()
