@@ -28,7 +28,8 @@ impl<const BITS: usize> Table<BITS> {
     pub fn times(&self, factor: &Scalar) -> EdwardsPoint {
         let byte = |at: usize| usize::from(*factor.as_bytes().get(at).unwrap_or(&0));
         let radix = 1 << BITS;
-        let mut sum = EdwardsPoint::identity();
+        // The tables of many keys are larger than the processor's cache. Copied first, the multiples are fetched together, and not one for each addition.
+        let mut terms = Vec::with_capacity(Self::ROWS);
         let mut carry = 0;
         for (row, multiples) in self.0.chunks_exact(Self::COLUMNS).enumerate() {
             let bit = row * BITS;
@@ -36,11 +37,11 @@ impl<const BITS: usize> Table<BITS> {
             // A large digit counts as digit − radix, and the next row adds the radix.
             carry = usize::from(digit > Self::COLUMNS);
             if carry == 0 && digit > 0 {
-                sum += &multiples[digit - 1];
+                terms.push((multiples[digit - 1], true));
             } else if carry == 1 && digit < radix {
-                sum -= &multiples[radix - digit - 1];
+                terms.push((multiples[radix - digit - 1], false));
             }
         }
-        sum
+        terms.iter().fold(EdwardsPoint::identity(), |sum, (term, adds)| if *adds { sum + term } else { sum - term })
     }
 }
