@@ -19,7 +19,7 @@ import { RecordsAndTransfers } from '@baton/shared/core/ledger/built-in/records-
 import { decodeQuota } from '@baton/shared/core/ledger/owned/quotas'
 import type { Genesis } from '@baton/shared/formats/genesis/genesis'
 import { nextChange } from '@baton/shared/formats/members/member-list'
-import { expect, test } from 'vitest'
+import { expect, test, vi } from 'vitest'
 import { withMethods } from '../../../node-runtime/src/daemon/chain/application/with-methods.ts'
 import { ageing, HEAVY, keyOf, type Stage } from '../../support/heavy-transactions.ts'
 import { ownerKeyOf, Rival } from '../../support/rival.ts'
@@ -243,6 +243,37 @@ test.each([3, 4] as const)('[LE36] under version %i, a proposer leaves out what 
   expect(selection.leftOut.map(({ objection }) => objection.code)).toEqual(Array(3).fill('QUOTA_EXCEEDED'))
   // Programs that know only version 3 propose such blocks.
   expect(finish(objectionTo(trialOf(ledger), all))?.fault).toBe(rules === 4 ? 'work' : undefined)
+})
+
+const [FIRST, SECOND, THIRD] = [1, 2, 3].map((value) => bundle(ALICE, [put('a', `${value}`)])) as [
+  SignedTransaction,
+  SignedTransaction,
+  SignedTransaction,
+]
+const EARLIER = bundle(BOB, [put('b')])
+
+test.each([
+  { what: 'the block that was tried', tried: [FIRST, SECOND, THIRD], again: 0 },
+  { what: 'a block whose trial was cut short', tried: [FIRST], again: 2 },
+  { what: 'a block that differs from its second transaction on', tried: [FIRST, EARLIER, THIRD], again: 2 },
+  { what: 'a block with a repeat', tried: [FIRST, EARLIER, THIRD], block: [FIRST, EARLIER, THIRD], again: 1 },
+  { what: 'a block of another date', tried: [FIRST, SECOND, THIRD], time: 999, again: 3 },
+  { what: 'a later block', tried: [FIRST, SECOND, THIRD], isLater: true, again: 3 },
+  { what: 'a block under version 3', tried: [FIRST, SECOND, THIRD], rules: 3 as const, again: 3 },
+])('[LE36] $what has the writes that it has without a trial, and $again transactions run again', (sample) => {
+  const { tried, block = [FIRST, SECOND, THIRD], time = 1_000, isLater = false, rules = 4, again } = sample
+  const plain = network(rules)
+  const executes = vi.fn<Application['execute']>((...given) => plain.application.execute(...given))
+  const ledger = network(rules, {}, { execute: executes })
+  for (const each of [plain, ledger]) each.run(EARLIER)
+  const trial = Trial.of(ledger.chain, time, ledger.context)!
+  expect(finish(objectionTo(trial, tried))).toBeNull()
+  const between = bundle(ALICE, [put('a')])
+  if (isLater) for (const each of [plain, ledger]) each.run(between)
+  executes.mockClear()
+  const decided = { ...ledger.blockOf(block), tried: trial.runsOf(ledger.chain.tip, 1_000, block) }
+  expect(ledger.execute(decided).writes).toEqual(plain.execute(plain.blockOf(block)).writes)
+  expect(executes).toHaveBeenCalledTimes(again)
 })
 
 test.each([3, 4] as const)('[NW6] a date before the last one is valid only from version 4 on: %i', (rules) => {

@@ -1,6 +1,6 @@
 /**
  * LE36: executes transactions on a copy of the state before anybody votes for them. A proposer learns what to leave out, and a voter whether to prevote.
- * No result depends on it, so it protects networks of earlier versions of the rules too.
+ * It changes no result, so it protects networks of earlier versions of the rules too.
  */
 
 import { messageOf } from '../../../base/errors.ts'
@@ -12,7 +12,7 @@ import type { MemberAction } from '../../../formats/members/change.ts'
 import type { Application, ExecutionContext } from '../application.ts'
 import type { ChainState } from '../chain.ts'
 import { BlockState } from '../execution/block-state.ts'
-import { isStoreError, runTransaction } from '../execution/execute-transaction.ts'
+import { isStoreError, type Run, runTransaction } from '../execution/execute-transaction.ts'
 import { MemberChanges, NO_PLACE } from '../execution/member-actions.ts'
 import { rulesAt } from '../execution/rules-votes.ts'
 import { PRICES, TOO_MUCH_WORK } from '../execution/work.ts'
@@ -53,6 +53,9 @@ export class Trial {
   readonly #state: BlockState
   readonly #changing: MemberChanges
   readonly #application: Application
+  readonly #tip: Chain['tip']
+  /** What was taken, in order. An action about members has no run. */
+  readonly #taken: { readonly id: Hash; readonly run: Run | null }[] = []
   #index = 0
 
   /** Null: version 1 has no quotas, and the first block of version 2 can be executed only with all that `earlierRecords` finds. */
@@ -67,6 +70,7 @@ export class Trial {
     this.#state = new BlockState(reader, chain)
     this.#changing = new MemberChanges(hash, chain, reader, true)
     this.#application = application
+    this.#tip = chain.tip
   }
 
   /**
@@ -74,13 +78,18 @@ export class Trial {
    * @param workLimit with less than a transaction may use, one that needs more is `later`
    */
   take(signed: SignedTransaction, workLimit: number = LIMITS.transactionWork): Objection | null {
-    const context = { id: signed.id, index: this.#index, ...this.#place }
-    const action = memberActionOf(signed.transaction)
+    const { height, time, rules } = this.#place
+    const { id, transaction } = signed
+    const action = memberActionOf(transaction)
     try {
-      const objection =
-        action === null ? this.#run(signed, context, workLimit) : this.#change(signed.transaction.sender, action)
-      if (objection === null) this.#index++
-      return objection
+      const outcome =
+        action === null
+          ? this.#run(signed, { id, height, index: this.#index, time, rules }, workLimit)
+          : this.#change(transaction.sender, action)
+      if (outcome !== null && 'kind' in outcome) return outcome
+      this.#taken.push({ id, run: outcome })
+      this.#index++
+      return null
     } catch (error) {
       if (this.#state.storeFailure !== null || !isStoreError(error)) throw error
       // The entry was read, and cannot be decoded. If that is so on all nodes, the block would end them all.
@@ -94,20 +103,25 @@ export class Trial {
     this.#index++
   }
 
-  #run(signed: SignedTransaction, context: ExecutionContext, workLimit: number): Objection | null {
-    const { receipt, writes, isAccepted, work } = runTransaction(
-      signed,
-      context,
-      this.#state,
-      this.#application,
-      workLimit,
-    )
+  /**
+   * The runs that the execution of a block would only repeat: those of its first transactions, as far as they are the ones of this trial. Before version 4
+   * of the rules, a trial counts work and an execution does not.
+   */
+  runsOf(tip: Chain['tip'], time: number, transactions: readonly SignedTransaction[]): readonly (Run | null)[] {
+    if (this.rules < 4 || tip !== this.#tip || time !== this.#place.time) return []
+    const differs = this.#taken.findIndex(({ id }, index) => id !== transactions[index]?.id)
+    return this.#taken.slice(0, differs === -1 ? undefined : differs).map(({ run }) => run)
+  }
+
+  #run(signed: SignedTransaction, context: ExecutionContext, workLimit: number): Objection | Run {
+    const run = runTransaction(signed, context, this.#state, this.#application, workLimit)
+    const { receipt, writes, isAccepted, work } = run
     this.work += Math.min(work, workLimit)
     if (work > workLimit && workLimit < LIMITS.transactionWork) return LATER
     if (work > workLimit && this.rules < 4) return { ...TOO_MUCH_WORK, kind: 'harmful' }
     if (!receipt.ok && !isAccepted) return { kind: 'unpaid', code: receipt.code, why: receipt.why }
     this.#state.apply(writes)
-    return null
+    return run
   }
 
   #change(sender: PublicKey, action: MemberAction): Objection | null {

@@ -23,7 +23,7 @@ import type { ChainReader, LedgerWrite } from '../store.ts'
 import { type Block, memberActionOf, type Receipt, type SignedTransaction } from '../types.ts'
 import { BlockState } from './block-state.ts'
 import { earlierRecords } from './earlier-records.ts'
-import { checkedExecution, executeTransaction } from './execute-transaction.ts'
+import { checkedExecution, executeTransaction, type Run } from './execute-transaction.ts'
 import { idChanges, repeatedReceipt } from './executed-ids.ts'
 import { MemberChanges } from './member-actions.ts'
 import { countVotes, rulesAt, voteChanges, votesAfterChange, writeVotes } from './rules-votes.ts'
@@ -37,6 +37,8 @@ export interface DecidedBlock {
   readonly masterships: readonly Mastership[]
   /** The encoded certificate that decided it. */
   readonly certificate: Uint8Array
+  /** From `Trial.runsOf`. */
+  readonly tried?: readonly (Run | null)[]
 }
 
 export interface ExecuteContext {
@@ -158,12 +160,14 @@ function* executeAll(
   const writes: LedgerWrite[] = []
   const executed: SignedTransaction[] = []
   const first = new Map<Hash, number>()
+  let { tried = [] } = decided
   for (const [index, signed] of decided.transactions.entries()) {
     const { id } = signed
     const before = first.get(id)
     const stored = before === undefined ? context.reader.transaction(id)?.receipt : encoded[before]
     if (stored !== undefined) {
-      // A transaction executes only once. A repeat changes nothing.
+      // A transaction executes only once. A repeat changes nothing, which a trial does not know.
+      tried = []
       const again = repeatedReceipt(id, height, index)
       const firstReceipt = () => (before === undefined ? storedReceipt(stored) : receipts[before]!)
       receipts.push(rules >= 2 ? again : firstReceipt())
@@ -174,7 +178,7 @@ function* executeAll(
     const action = memberActionOf(signed.transaction)
     const execution =
       action === null
-        ? executeTransaction(signed, place, state, context.application)
+        ? executeTransaction(signed, place, state, context.application, tried[index])
         : checkedExecution(changing.execute(signed.transaction.sender, action, place), place)
     first.set(id, index)
     executed.push(signed)

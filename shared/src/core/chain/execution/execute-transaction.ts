@@ -55,14 +55,16 @@ export interface Run extends Execution {
   readonly fault: { readonly error: unknown } | undefined
 }
 
-/** Applies the writes to `state`. */
+/** Applies the writes to `state`. @param tried its run on the same state and in the same context, which is then not made again */
 export function executeTransaction(
   signed: SignedTransaction,
   context: ExecutionContext,
   state: BlockState,
   application: Application,
+  tried: Run | null = null,
 ): Execution {
-  const run = runTransaction(signed, context, state, application, rulesOf(context) >= 4 ? LIMITS.transactionWork : null)
+  const workLimit = rulesOf(context) >= 4 ? LIMITS.transactionWork : null
+  const run = tried ?? runTransaction(signed, context, state, application, workLimit)
   state.apply(run.writes)
   return run
 }

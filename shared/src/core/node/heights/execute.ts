@@ -11,7 +11,7 @@ import { executingBlock } from '../../chain/execution/execute-block.ts'
 import { nextApplication } from '../../chain/execution/module-votes.ts'
 import { isBeyondRules } from '../../chain/execution/rules-votes.ts'
 import type { Block, SignedTransaction } from '../../chain/types.ts'
-import { type CurrentStep, later } from '../current-step.ts'
+import { type CurrentStep, later, setHeights } from '../current-step.ts'
 import type { NodeInput } from '../io.ts'
 import { catchUpAfterBlock } from '../log/catch-up.ts'
 import { compactLog } from '../log/compaction.ts'
@@ -64,11 +64,19 @@ export function executeNext(step: CurrentStep, begun?: Executing): void {
   const begin = (): Executing => {
     const transactions = facts.transactions ?? openDecided(hash, block)
     const { certificate } = decided
-    const given = { block, transactions, masterships: facts.masterships, certificate: encodeCertificate(certificate) }
+    const { chain, heights } = step.state
+    const tried = heights.trial?.runsOf(chain.tip, block.header.time, transactions) ?? []
+    const given = {
+      block,
+      transactions,
+      masterships: facts.masterships,
+      certificate: encodeCertificate(certificate),
+      tried,
+    }
     return {
       kind: 'executing',
       certificate,
-      steps: executingBlock(step.state.chain, given, { hash, reader, application }),
+      steps: executingBlock(chain, given, { hash, reader, application }),
     }
   }
   const done = runSlice(step, begun?.certificate === decided.certificate ? begun : begin())
@@ -78,6 +86,7 @@ export function executeNext(step: CurrentStep, begun?: Executing): void {
   noteExecuted(step, block)
   const stood = standingNow(step.state)
   step.state = { ...step.state, chain: done.chain }
+  setHeights(step, { trial: null })
   forgetExecuted(step, height, decided.index)
   dropEarly(step, height)
   dropNamed(step)

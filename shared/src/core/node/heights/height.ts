@@ -185,15 +185,18 @@ function tried(
   if (round > current + votersNow(state).length)
     return refuse('work', `round ${round} is too far ahead to try its block`)
   if (begun !== undefined) return runSlice(step, begun)
-  const trial = trialOf(step, block.header.time)
+  const trial = beginTrial(step, block.header.time)
   if (trial === null) return null
   return runSlice(step, { kind: 'trying', input, judged, steps: objectionTo(trial, facts.transactions ?? []) })
 }
 
-function trialOf({ state, context }: CurrentStep, time: number): Trial | null {
+function beginTrial(step: CurrentStep, time: number): Trial | null {
+  const { state, context } = step
   const application = nextApplication(state.chain, context)
   assert(application !== null, 'a height starts only with its application')
-  return Trial.of(state.chain, time, { hash: context.hash, reader: context.chain, application })
+  const trial = Trial.of(state.chain, time, { hash: context.hash, reader: context.chain, application })
+  setHeights(step, { trial })
+  return trial
 }
 
 /** Whether the block is valid on top of the tip. */
@@ -285,7 +288,7 @@ export function receiveTransactions(step: CurrentStep, input: Building['input'],
 function beginBuilding(step: CurrentStep, input: Building['input']): Building {
   const time = dateOf(step, input.time)
   const { state } = step
-  const trial = trialOf(step, time)
+  const trial = beginTrial(step, time)
   const selection = trial === null ? null : new Selection(trial)
   const offered = [...input.transactions]
   const steps = buildingProposal(

@@ -3,7 +3,7 @@ import type { ClusterId, Hash, Height, Instant, Ms, Round } from '../../../base/
 import type { LongWork } from '../../../base/long-work.ts'
 import type { BlockProposal } from '../../chain/blocks/build-proposal.ts'
 import type { BlockRefusal } from '../../chain/blocks/judgement.ts'
-import type { LeftOut } from '../../chain/blocks/trial.ts'
+import type { LeftOut, Trial } from '../../chain/blocks/trial.ts'
 import type { BlockJudgement } from '../../chain/blocks/validate-block.ts'
 import type { TimeoutKind } from '../../chain/consensus/timeouts.ts'
 import type { ExecutedBlock } from '../../chain/execution/execute-block.ts'
@@ -62,6 +62,8 @@ export const NO_ROUND_TIME: RoundTime = { recent: [], ms: 0 as Ms }
 export interface HeightsState {
   /** The work that goes on with the input `goOn`. */
   readonly paused: BlockWork | null
+  /** LE36: the last trial of a block after the tip, whether this cluster's or another's. */
+  readonly trial: Trial | null
   /** When the current height began on this master. */
   readonly heightSince: Instant
   /** When its current round began; null while it waits for work. */
@@ -84,6 +86,7 @@ export interface HeightsState {
 export function blankHeights(now: Instant): HeightsState {
   return {
     paused: null,
+    trial: null,
     heightSince: now,
     roundSince: null,
     roundTime: NO_ROUND_TIME,
