@@ -24,6 +24,8 @@ export interface BesideCometbft {
   /** Four members with one node each. */
   readonly baton: RateFigures[]
   readonly cometbft: number[]
+  /** During its warm-up. It slows down as its chain grows. */
+  readonly freshCometbft: number[]
   readonly withStandby: RateFigures[]
   /** As `baton`, with `OVERLOAD` times the requests in flight. */
   readonly overloaded: RateFigures[]
@@ -68,10 +70,12 @@ export async function measureBesideEtcd(turns: number): Promise<BesideEtcd> {
 /** @throws BatonError CONFIG_INVALID without CometBFT */
 export async function measureBesideCometbft(turns: number): Promise<BesideCometbft> {
   neededCometbft()
-  const all: BesideCometbft = { baton: [], cometbft: [], withStandby: [], overloaded: [] }
+  const all: BesideCometbft = { baton: [], cometbft: [], freshCometbft: [], withStandby: [], overloaded: [] }
   for (let turn = 0; turn < turns; turn++) {
     all.baton.push(await measureRate(ONE_NODE))
-    all.cometbft.push(await cometbftRate(4, 'short'))
+    const { fresh, warm } = await cometbftRate(4, 'short', SATURATING.seconds)
+    all.cometbft.push(warm)
+    all.freshCometbft.push(fresh)
     all.withStandby.push(await measureRate({ ...ONE_NODE, nodesPerCluster: 2 }))
     all.overloaded.push(await measureRate(ONE_NODE, { ...SATURATING, requests: OVERLOAD * SATURATING.requests }))
   }
@@ -86,7 +90,7 @@ export async function measureBesideManyCometbft(turns: number): Promise<BesideMa
   for (let turn = 0; turn < turns; turn++) {
     all.baton.push(await measureRate(network, { ...SATURATING, seconds: MANY_SECONDS }))
     for (const timeouts of ['short', 'default'] as const)
-      all.cometbft[timeouts].push(await cometbftRate(MANY_MEMBERS, timeouts, MANY_SECONDS * 1_000))
+      all.cometbft[timeouts].push((await cometbftRate(MANY_MEMBERS, timeouts, MANY_SECONDS)).warm)
   }
   return all
 }
@@ -105,7 +109,8 @@ async function etcdOutages(fault: MasterFault): Promise<readonly number[]> {
   })
 }
 
-async function cometbftRate(validators: number, timeouts: keyof typeof TIMEOUTS, ms?: number): Promise<number> {
+/** As for Baton, a warm-up of the same length comes first. */
+async function cometbftRate(validators: number, timeouts: keyof typeof TIMEOUTS, seconds: number) {
   const names = Array.from({ length: validators }, (_, at) => `p${at + 1}`)
   return inFolder(async (folder) => {
     const chain = await CometbftChain.create(folder, Object.fromEntries(names.map((name) => [name, [name]])))
@@ -113,7 +118,8 @@ async function cometbftRate(validators: number, timeouts: keyof typeof TIMEOUTS,
       for (const home of chain.homes) chain.configure(home, TIMEOUTS[timeouts])
       for (const name of names) chain.start(name)
       for (const name of names) await chain.reaches(name, 3)
-      return Math.round(await loadedRate(chain, 'p1', ms))
+      const rate = async () => Math.round(await loadedRate(chain, 'p1', seconds * 1_000))
+      return { fresh: await rate(), warm: await rate() }
     } finally {
       chain.stop()
     }

@@ -285,9 +285,11 @@ export function besideEtcdRows(outageMs: BesideEtcd): Row[] {
   ])
 }
 
-export function besideCometbftRows({ baton, cometbft, withStandby, overloaded }: BesideCometbft): Row[] {
+export function besideCometbftRows(figures: BesideCometbft): Row[] {
+  const { baton, cometbft, freshCometbft, withStandby, overloaded } = figures
   return [
     rateRow('CometBFT, 4 validators', cometbft),
+    rateRow('CometBFT, 4 validators, during its warm-up', freshCometbft),
     ...rateRows('4 × 1 nodes', baton),
     against('CometBFT', baton, cometbft),
     ...rateRows('4 × 2 nodes', withStandby),
