@@ -1,7 +1,11 @@
 /** Timeouts and blocks follow what recent heights have taken under load, and nothing else. */
+import type { NodeId } from '@baton/shared/base/ids'
 import { LIMITS } from '@baton/shared/base/limits'
 import { LAN_TIMEOUTS } from '@baton/shared/core/chain/consensus/timeouts'
+import type { CurrentStep } from '@baton/shared/core/node/current-step'
 import { repairMs } from '@baton/shared/core/node/heights/height'
+import { noteRoundEntered } from '@baton/shared/core/node/heights/round-time'
+import { endLag, noteHeight } from '@baton/shared/core/node/peers/peer-heights'
 import { proposedBytes } from '@baton/shared/core/node/peers/traffic'
 import { underLoadMs } from '@baton/shared/core/node/under-load'
 import { describe, expect, onTestFinished, test, vi } from 'vitest'
@@ -107,6 +111,28 @@ describe('slow hosts under load', () => {
     blocks(loaded, 5)
     slowDown(loaded, 0)
     expect(takenBy(loaded)).toBeGreaterThan(1.5 * takenBy(masters(options)))
+  })
+
+  test.each([
+    { cause: 'a proposal or a vote', byWork: false },
+    { cause: 'its own work', byWork: true },
+  ])('[FL5] a master that has waited long until $cause takes the load for gone: $byWork', ({ byWork }) => {
+    const world = afterLoad()
+    world.run(4 * roundTimeOf(world))
+    const step = { state: stateOf(world), context: { now: world.now } } as CurrentStep
+    noteRoundEntered(step, byWork)
+    expect(step.state.heights.roundTime.ms).toBe(byWork ? 0 : roundTimeOf(world))
+  })
+
+  test.each([
+    { ahead: 1, waits: 'a round' },
+    { ahead: 2, waits: 'a moment' },
+  ])('[FL5] wait $waits before they fetch blocks from a peer that is $ahead ahead', ({ ahead }) => {
+    const world = afterLoad()
+    const step = { state: stateOf(world), timers: [] } as unknown as CurrentStep
+    endLag(step)
+    noteHeight(step, 'c2-n1' as NodeId, step.state.chain.tip.height + ahead)
+    expect(step.timers).toEqual([{ name: 'lag', after: ahead === 1 ? roundTimeOf(world) : 20 }])
   })
 
   test('[FL5] lengthen no wait beyond its bound', () => {
