@@ -9,7 +9,7 @@ import { expect, test } from 'vitest'
 import { storedNodes } from '../../../node-runtime/src/daemon/engines/cometbft/last-signed.ts'
 import { openReadOnlyChain } from '../../../node-runtime/src/daemon/store/read-only-chain.ts'
 import { saltOf } from '../../../node-runtime/src/daemon/store/redo.ts'
-import { fileOf, type Salt, saltBytes } from '../../../node-runtime/src/daemon/store/redo-file.ts'
+import { fileOf, recordsOf, type Salt, saltBytes } from '../../../node-runtime/src/daemon/store/redo-file.ts'
 import { REDO_FILES } from '../../../node-runtime/src/daemon/store/schema.ts'
 import { openSqliteStore, readStoredNode } from '../../../node-runtime/src/daemon/store/sqlite-store.ts'
 import { takeBackup } from '../../../node-runtime/src/operator/backup/take-backup.ts'
@@ -116,4 +116,10 @@ test.each<[string, (folder: string, salt: Salt) => void]>([
   expect(() => storedNodes(folder)).toThrow(DAMAGED)
   using chain = openReadOnlyChain(folder)
   for (const _ of [1, 2]) expect(() => chain.catchUp()).toThrow(DAMAGED)
+})
+
+test('[LM10] a redo file with many heads whose records overlap is damaged', () => {
+  const salt = 7n as Salt
+  const head = Buffer.concat([saltBytes(salt), word(8e6), word(0)])
+  expect(recordsOf(Buffer.alloc(16e6, head), salt)).toEqual({ rows: [], next: null, hasGap: true })
 })

@@ -101,7 +101,12 @@ export function recordsOf(file: Buffer, salt: Salt, isReleased = false): Segment
     end += HEAD_BYTES + record.content.length
   }
   const sought = saltBytes(salt)
+  let unread = file.length
   for (let at = file.indexOf(sought, end + 1); at !== -1; at = file.indexOf(sought, at + 1)) {
+    // The records of a node do not overlap. The checksums of others could take hours.
+    const length = at + HEAD_BYTES > file.length ? 0 : file.readUInt32BE(at + SALT_BYTES)
+    if (at + length <= file.length) unread -= length
+    if (unread < -file.length) return { rows, next: null, hasGap: true }
     if (isReleased || (recordAt(file, at)?.content.readUInt32BE() ?? 0) > end) return { rows, next: null, hasGap: true }
   }
   return { rows, next: null, hasGap: false }
