@@ -17,6 +17,8 @@ export async function backup(data: string | undefined, options: Options['backup'
   const { node, height, time, files } = await copy(dataFolder, options)
   if (json) return printJson({ out, node, height, time, files })
   print(`${out} has the data of ${node ?? dataFolder} at height ${height} (${time}): ${Object.keys(files).join(', ')}`)
+  if (options.incomplete)
+    print(`The node may have had later blocks, with acknowledged transactions. They are not in it.`)
   print(`Not in it: private keys, the configuration${engine ? ", the engine's own data" : ''} and the search index.`)
   print(`Next: baton verify ${shellWord(out)} --genesis ${shellWord(genesisFile)}`)
 }

@@ -195,8 +195,9 @@ export async function confirmFenced({ config: file, yes, json, signedUpTo }: Com
   writeOrder(dataFolder, place, configuredChain(engine))
   if (json === true) return printJson({ node, cluster })
   print(
-    `For ${FENCED_FOR_MS / 60_000} minutes, ${node} may also take over without the logs of lost hosts. It signs when it is master.`,
+    `For ${FENCED_FOR_MS / 60_000} minutes, ${node} asks to take over without the logs of lost hosts. It signs when it is master.`,
   )
+  print('If the arbiter needs a confirmation too, baton status names its command.')
   print(
     'Next: watch baton status. If another node is master and reports signs-nothing, repeat this command on its host.',
   )
