@@ -1,13 +1,19 @@
 /** Builds `node-runtime/verifier` for this host with cargo. Nothing depends on success: without the result, nodes verify with libsodium. */
 import { spawnSync } from 'node:child_process'
-import { readdirSync, readFileSync } from 'node:fs'
-import { basename, dirname, join } from 'node:path'
+import { dirname, join } from 'node:path'
+import { type Component, crateComponent } from './components.ts'
 
 export interface BuiltVerifier {
   /** The shared library. Node loads it only under a name that ends in `.node`. */
   readonly file: string
-  /** The license texts of the crates. */
-  readonly licences: string
+  readonly components: readonly Component[]
+}
+
+/** A release builds with a compiler of its own, also for another processor. */
+interface Toolchain {
+  readonly cargo: string
+  readonly flags: readonly string[]
+  readonly target?: string
 }
 
 /** A line of cargo's output. */
@@ -17,7 +23,7 @@ interface Artifact {
   readonly filenames: readonly string[]
 }
 
-const CRATE = join(import.meta.dirname, '../verifier')
+export const CRATE = join(import.meta.dirname, '../verifier')
 const BUILD_MS_MAX = 300_000
 
 /**
@@ -27,10 +33,20 @@ const BUILD_MS_MAX = 300_000
 const FLAGS = process.platform === 'darwin' ? ['-Clink-arg=-undefined', '-Clink-arg=dynamic_lookup'] : []
 
 /** @returns why it could not be built, if so */
-export function buildVerifier(env = process.env): BuiltVerifier | string {
+export function buildVerifier(
+  env = process.env,
+  { cargo, flags, target }: Toolchain = { cargo: 'cargo', flags: FLAGS },
+): BuiltVerifier | string {
   const { error, status, stdout, stderr } = spawnSync(
-    'cargo',
-    ['build', '--release', '--locked', '--color=never', '--message-format=json-render-diagnostics'],
+    cargo,
+    [
+      'build',
+      '--release',
+      '--locked',
+      '--color=never',
+      '--message-format=json-render-diagnostics',
+      ...(target === undefined ? [] : ['--target', target]),
+    ],
     {
       cwd: CRATE,
       encoding: 'utf8',
@@ -42,7 +58,7 @@ export function buildVerifier(env = process.env): BuiltVerifier | string {
         CARGO_NET_RETRY: '1',
         RUSTUP_AUTO_INSTALL: '0',
         ...env,
-        CARGO_ENCODED_RUSTFLAGS: FLAGS.join('\x1f'),
+        CARGO_ENCODED_RUSTFLAGS: flags.join('\x1f'),
       },
     },
   )
@@ -60,13 +76,5 @@ export function buildVerifier(env = process.env): BuiltVerifier | string {
   const file = own?.filenames.find((name) => /\.(so|dylib)$/.test(name))
   if (file === undefined) return 'cargo made no shared library'
   const crates = new Set(artifacts.map(({ manifest_path }) => dirname(manifest_path)))
-  return { file, licences: [...crates].sort().map(licenceOf).join('\n') }
-}
-
-function licenceOf(folder: string): string {
-  const files = readdirSync(folder).filter((entry) => /^licen[cs]e/i.test(entry))
-  // Where a crate offers a choice, the shorter one.
-  const chosen = files.includes('LICENSE-MIT') ? ['LICENSE-MIT'] : files
-  const texts = chosen.map((file) => `\n${readFileSync(join(folder, file), 'utf8').trim()}\n`)
-  return `==== ${basename(folder)} (crate) ====\n${texts.join('')}`
+  return { file, components: [...crates].map(crateComponent) }
 }

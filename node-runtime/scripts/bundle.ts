@@ -4,25 +4,16 @@
  * (prepack).
  */
 
-import {
-  copyFileSync,
-  cpSync,
-  globSync,
-  mkdirSync,
-  readdirSync,
-  readFileSync,
-  rmSync,
-  symlinkSync,
-  writeFileSync,
-} from 'node:fs'
-import { basename, join, relative } from 'node:path'
+import { copyFileSync, cpSync, globSync, mkdirSync, readFileSync, rmSync, symlinkSync, writeFileSync } from 'node:fs'
+import { basename, join } from 'node:path'
 import { type BuildOptions, build, type Plugin } from 'esbuild'
 import { builtConsole } from '../src/api/console-files.ts'
 import { DALEK_FILE } from '../src/daemon/chain/verifier/libraries.ts'
 import { withConsole } from '../src/operator/control-plane/bundled-worker.ts'
 import { buildVerifier } from './build-verifier.ts'
 import { bundleTypes } from './bundle-types.ts'
-import { packageReadme } from './package-readme.ts'
+import { bundledComponents, type Component, licenceTexts } from './components.ts'
+import { packagedPage } from './package-readme.ts'
 
 export const ROOT = join(import.meta.dirname, '../..')
 const PACKAGE = join(ROOT, 'node-runtime')
@@ -61,8 +52,12 @@ const LIBRARIES = {
   'node-runtime/src/operator/application/index.ts': 'application.js',
 } as const
 
-/** @returns the output folder */
-async function bundlePackage(dist: string = join(PACKAGE, 'dist')): Promise<string> {
+/** Only the demo reads these. */
+export const DEMO_FILES = ['trial/local-network/load/receivables.jsonl', 'trial/local-network/faulty-application.mjs']
+export const LICENCES_FILE = 'THIRD-PARTY-LICENSES.txt'
+
+/** Writes all of `dist` that is the same on every host. @returns the packages that are bundled in it */
+export async function bundlePackage(dist: string): Promise<Component[]> {
   rmSync(dist, { recursive: true, force: true })
   mkdirSync(dist, { recursive: true })
   const program = await bundleProgram(dist)
@@ -89,41 +84,42 @@ async function bundlePackage(dist: string = join(PACKAGE, 'dist')): Promise<stri
     outfile: join(dist, 'authentication-node.js'),
     plugins: [withConsole],
   })
-  for (const file of ['trial/local-network/load/receivables.jsonl', 'trial/local-network/faulty-application.mjs']) {
-    copyFileSync(join(PACKAGE, 'src', file), join(dist, basename(file)))
+  for (const file of DEMO_FILES) copyFileSync(join(PACKAGE, 'src', file), join(dist, basename(file)))
+  const components = bundledComponents([...program, ...[worker, ...libraries].map(({ metafile }) => metafile!.inputs)])
+  // A scanner knows an npm package by its manifest, and cannot look into a bundle.
+  for (const { name, version, license } of components) {
+    const folder = join(dist, 'bundled', `${name.replace('/', '+')}@${version}`)
+    mkdirSync(folder, { recursive: true })
+    writeFileSync(join(folder, 'package.json'), `${JSON.stringify({ name, version, license })}\n`)
   }
-  writeFileSync(
-    join(dist, 'THIRD-PARTY-LICENSES.txt'),
-    licences([...program, ...[worker, ...libraries].map(({ metafile }) => metafile!.inputs)]) + addVerifier(dist),
-  )
-  return dist
+  return components
 }
 
-/** Puts the native verifier beside the bundled program, if cargo can build it, and says so. Returns the licenses of its crates. */
-export function addVerifier(folder: string): string {
+/** Puts the native verifier beside the bundled program, if cargo can build it, and says so. Returns its crates. */
+export function addVerifier(folder: string): readonly Component[] {
   const built = buildVerifier()
   // The standard output of `npm pack` is the name of the package.
   if (typeof built === 'string') {
     console.error(
       `baton: no curve25519-dalek, because ${built}. Nodes verify signatures with libsodium, which is slower.`,
     )
-    return ''
+    return []
   }
   copyFileSync(built.file, join(folder, DALEK_FILE))
   console.error(`baton: built curve25519-dalek for ${process.platform} on ${process.arch}`)
-  return `\n${built.licences}`
+  return built.components
 }
 
 /** Writes `main.js` and the files that a node loads beside it. Returns the sources of each. */
 async function bundleProgram(folder: string): Promise<Readonly<Record<string, unknown>>[]> {
-  const [{ files, sources }, command, threads] = await Promise.all([
+  const [{ files, sources }, command, threads, ending] = await Promise.all([
     builtConsole(),
     bundleCommand(join(folder, 'main.js')),
     bundleThreads(folder),
     bundleThread('node-runtime/src/daemon/engines/exec/end-command.ts', join(folder, 'end-command.js'), []),
   ])
   writeFileSync(join(folder, 'console.json'), JSON.stringify(files))
-  return [sources, ...[command, ...threads].map(({ metafile }) => metafile!.inputs)]
+  return [sources, ...[command, ...threads, ending].map(({ metafile }) => metafile!.inputs)]
 }
 
 /** The program for the nodes of the demo, in a folder outside the checkout. It finds libsodium through a link. */
@@ -164,39 +160,13 @@ async function bundleThread(entry: string, outfile: string, external: string[]):
   return built
 }
 
-/** The license texts of all packages that have code in the bundles. */
-function licences(bundles: readonly Readonly<Record<string, unknown>>[]): string {
-  const folders = new Set<string>()
-  for (const inputs of bundles) {
-    for (const input of Object.keys(inputs)) {
-      const match = /^(.*node_modules\/(?:@[^/]+\/)?[^/]+)\//.exec(relative(ROOT, join(ROOT, input)))
-      if (match !== null) folders.add(match[1]!)
-    }
-  }
-  return [...folders].sort().map(licenceOf).join('\n')
-}
-
-function licenceOf(folder: string): string {
-  const path = join(ROOT, folder)
-  const { name, version, license } = JSON.parse(readFileSync(join(path, 'package.json'), 'utf8')) as Record<
-    string,
-    string
-  >
-  const file = readdirSync(path).find((entry) => /^licen[cs]e/i.test(entry))
-  const text = file === undefined ? '' : `\n${readFileSync(join(path, file), 'utf8').trim()}\n`
-  return `==== ${name} ${version} (${license}) ====\n${text}`
-}
-
 /** npm packs only files of the package's own folder, so these are copied there while it packs. */
-const COPIED = ['README.md', 'LICENSE', 'SECURITY.md', 'CHANGELOG.md', 'docs']
+export const COPIED = ['README.md', 'LICENSE', 'SECURITY.md', 'CHANGELOG.md', 'docs']
 
 function copyManual(): void {
   for (const file of COPIED) cpSync(join(ROOT, file), join(PACKAGE, file), { recursive: true })
-  writeFileSync(join(PACKAGE, 'README.md'), packageReadme(readFileSync(join(ROOT, 'README.md'), 'utf8')))
-  // In the package, the files of `node-runtime` lie beside `docs`.
-  for (const page of globSync(['*.md', 'docs/**/*.md'], { cwd: PACKAGE }).map((file) => join(PACKAGE, file))) {
-    writeFileSync(page, readFileSync(page, 'utf8').replace(/(\]\((?:\.\.\/)*)node-runtime\//g, '$1'))
-  }
+  for (const page of globSync(['*.md', 'docs/**/*.md'], { cwd: PACKAGE }))
+    writeFileSync(join(PACKAGE, page), packagedPage(page, readFileSync(join(PACKAGE, page), 'utf8')))
 }
 
 if (import.meta.main) {
@@ -204,7 +174,9 @@ if (import.meta.main) {
     for (const file of COPIED) rmSync(join(PACKAGE, file), { recursive: true, force: true })
   else if (process.argv[2] === '--program') await bundleForDemo(process.argv[3]!)
   else {
-    await bundlePackage()
+    const dist = join(PACKAGE, 'dist')
+    const components = [...(await bundlePackage(dist)), ...addVerifier(dist)]
+    writeFileSync(join(dist, LICENCES_FILE), licenceTexts(components))
     copyManual()
   }
 }

@@ -45,6 +45,7 @@ describe('the package', () => {
       'application.js',
       'authentication-node.js',
       'baton.js',
+      'bundled',
       'client.js',
       'console.json',
       'copy-thread.js',

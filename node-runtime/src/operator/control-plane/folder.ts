@@ -27,19 +27,21 @@ export function controlPlaneFiles({ genesisText, worker, site, ...options }: Con
   return [
     { path: 'wrangler.toml', content: wranglerConfig(options) },
     { path: '.gitignore', content: IGNORED },
-    { path: `${UNIT}.service`, content: unitOf(options.network) },
+    { path: `${UNIT}.service`, content: controlPlaneUnit(options.network) },
     ...Object.entries(modules).map(([path, { contents }]) => ({ path, content: contents })),
   ]
 }
 
-/** For `baton control-plane run` on a host of its own. */
-function unitOf(network: string): string {
+/** For `baton control-plane run` on a host of its own. @param network null for the unit of the deb and the rpm */
+export function controlPlaneUnit(network: string | null): string {
   const folder = `/var/lib/${UNIT}`
+  const isPackaged = network === null
   return unitText({
     name: UNIT,
     user: UNIT,
-    description: `Baton control plane of network ${network}`,
-    start: `baton control-plane run ${folder} --authority-key ${folder}/authority.key.json --listen 0.0.0.0:8787`,
+    description: `Baton control plane${isPackaged ? '' : ` of network ${network}`}`,
+    needs: isPackaged ? `${folder}/authority.key.json` : undefined,
+    start: `${isPackaged ? '/usr/bin/' : ''}baton control-plane run ${folder} --authority-key ${folder}/authority.key.json --listen 0.0.0.0:8787`,
     folder,
     stop: 'Registries are written before they are answered, so a stop loses nothing.',
   })

@@ -2,6 +2,8 @@
 import { AsyncLocalStorage } from 'node:async_hooks'
 import type { ChildProcess } from 'node:child_process'
 import { subscribe, unsubscribe } from 'node:diagnostics_channel'
+import { existsSync } from 'node:fs'
+import { createRequire } from 'node:module'
 import { assert } from '@baton/shared/base/assert'
 import { BatonError } from '@baton/shared/base/errors'
 import type { Miniflare, MiniflareOptions } from 'miniflare'
@@ -80,11 +82,11 @@ async function watchingSpawns<Result>(work: (spawned: readonly ChildProcess[]) =
 
 /**
  * HO2: a signal for the whole process group or service also reaches workerd. Node starts each child with the default for all signals, so a shell
- * ignores them, and then becomes the program.
+ * ignores them, and then becomes the program. The image has no shell, and a container's signals reach only its first process.
  * @param child not started yet
  */
 function ignoreSignalsIn(child: ChildProcess): void {
-  if (process.platform === 'win32') return
+  if (process.platform === 'win32' || !existsSync('/bin/sh')) return
   const unstarted = child as ChildProcess & { spawn(options: { file: string; args: readonly string[] }): unknown }
   const start = unstarted.spawn.bind(child)
   const shell = ['sh', '-c', 'trap "" HUP USR1 USR2; exec "$@"', 'sh']
@@ -95,7 +97,8 @@ function ignoreSignalsIn(child: ChildProcess): void {
   }
 }
 
-async function importMiniflare(): Promise<typeof import('miniflare')> {
+/** @throws BatonError CONFIG_INVALID when this host or this installation cannot run a control plane */
+export function needWorkerd(): void {
   // First: on such a host npm may have left miniflare out, and to install it again would not help.
   const why = whyNoWorkerd()
   if (why !== null) {
@@ -105,9 +108,18 @@ async function importMiniflare(): Promise<typeof import('miniflare')> {
     })
   }
   try {
-    return await import('miniflare')
+    createRequire(import.meta.url).resolve('miniflare')
   } catch (cause) {
     throw notInstalled('the package miniflare, which is not installed', cause)
+  }
+}
+
+async function importMiniflare(): Promise<typeof import('miniflare')> {
+  needWorkerd()
+  try {
+    return await import('miniflare')
+  } catch (cause) {
+    throw notInstalled('the package miniflare, which cannot be loaded', cause)
   }
 }
 
@@ -127,7 +139,7 @@ function construct(Class: typeof Miniflare, options: MiniflareOptions): Miniflar
 }
 
 function notInstalled(what: string, cause: unknown): BatonError {
-  const remedy = `install Baton again where npm can reach the package registry, or add it: npm install -g ${MINIFLARE}`
+  const remedy = `install baton-control-plane, which a release has as deb, rpm, archive and image. If npm has installed Baton: npm install -g ${MINIFLARE}`
   return new BatonError('CONFIG_INVALID', `this command needs ${what}`, { remedy, cause })
 }
 

@@ -13,37 +13,48 @@ export interface UnitOptions {
   readonly stop: string
   /** Those on which it listens, as far as they are known. */
   readonly ports?: readonly number[]
+  /** Only for a unit that a deb or rpm installs: a pattern for the file without which it does not start. */
+  readonly needs?: string | undefined
 }
 
 /** The folder below which systemd keeps the state of services. */
 const STATE = '/var/lib/'
 
+const NODE = {
+  name: 'baton',
+  user: 'baton',
+  stop: 'On SIGTERM, a master switches to its standby before the process ends.',
+} as const
+
 /** A systemd unit for one node whose folder is under /var/lib/baton. */
 export function systemdUnit(network: string, node: string): string {
   const folder = `${STATE}baton/${node}`
-  return unitText({
-    name: 'baton',
-    user: 'baton',
-    description: `Baton node ${node} of network ${network}`,
-    start: `baton run --config ${folder}/baton.toml`,
-    folder,
-    stop: 'On SIGTERM, a master switches to its standby before the process ends.',
-  })
+  const description = `Baton node ${node} of network ${network}`
+  return unitText({ ...NODE, description, start: `baton run --config ${folder}/baton.toml`, folder })
+}
+
+/** The unit of the deb and the rpm. It runs the one node whose folder is under /var/lib/baton, and gives that folder to its user at the first start. */
+export function packagedUnit(): string {
+  const needs = `${STATE}baton/*/baton.toml`
+  const start = `/bin/sh -c 'exec /usr/bin/baton run --config ${needs}'`
+  return unitText({ ...NODE, description: 'Baton node', start, folder: `${STATE}baton`, needs })
 }
 
 /** A systemd unit for a command of Baton that runs until it is stopped. It ends with the statuses of `EXIT_STATUS`. */
-export function unitText({ name, user, description, start, folder, stop, ports = [] }: UnitOptions): string {
+export function unitText({ name, user, description, start, folder, stop, ports = [], needs }: UnitOptions): string {
   const capabilities = ports.some((port) => port < 1_024)
     ? 'CAP_NET_BIND_SERVICE\nAmbientCapabilities=CAP_NET_BIND_SERVICE'
     : ''
-  return `# systemd looks for \`node\` and \`baton\` in /usr/local/bin and /usr/bin. If they are elsewhere, link them there.
+  const byHand = `# systemd looks for \`node\` and \`baton\` in /usr/local/bin and /usr/bin. If they are elsewhere, link them there.
 # Copy the folder of this file to ${folder}, then run there, as root:
 #   systemd-sysusers --inline 'u ${user} - "Baton"'
 #   chown -R ${user}: ${folder}
 #   cp ${folder}/${name}.service /etc/systemd/system/
-#   systemctl daemon-reload && systemctl enable --now ${name}
+#   systemctl daemon-reload && systemctl enable --now ${name}`
+  const packaged = `# An upgrade replaces this file. Change it with: systemctl edit ${name}`
+  return `${needs === undefined ? byHand : packaged}
 [Unit]
-Description=${description}
+Description=${description}${needs === undefined ? '' : `\nAssertPathExistsGlob=${needs}`}
 Wants=network-online.target
 After=network-online.target
 # No limit on restarts: the cause of a failure may be gone at the next start.
@@ -59,6 +70,8 @@ ExecReload=/bin/sh -c 'kill -HUP $MAINPID'
 Environment=BATON_WAIT=1
 # ${stop}
 TimeoutStopSec=30
+# Only the main process gets SIGTERM. It ends the processes that it has started, in their order.
+KillMode=mixed
 Restart=on-failure
 RestartSec=1
 # SIGHUP can end Node before Baton runs, and systemd calls that a clean end.

@@ -4,6 +4,7 @@ import { mkdtempSync, readdirSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { BatonClient } from '../../client/baton-client.ts'
+import { needWorkerd } from '../../operator/control-plane/workerd.ts'
 import { print, printJson } from '../../platform/program/command-io.ts'
 import { neededCometbft } from '../local-network/cometbft/program.ts'
 import { type Input, openInput, repeatInput, SAMPLE_FILE } from '../local-network/load/input.ts'
@@ -45,6 +46,7 @@ const LIVE_PER_SECOND = 100
 export async function runDemo(options: DemoOptions): Promise<void> {
   const { engine = null } = options
   const cases = selectCases(options.case ?? [], engine)
+  needWorkerd()
   if (engine !== null) neededCometbft()
   const began = nowMs()
   const folder = mkdtempSync(join(tmpdir(), 'baton-demo-'))

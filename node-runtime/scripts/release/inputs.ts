@@ -1,0 +1,144 @@
+/** What a release takes from outside the checkout. Each input is pinned with its hash, fetched once, and kept in a cache. */
+import { createHash } from 'node:crypto'
+import { existsSync, mkdirSync, mkdtempSync, readFileSync, renameSync, rmSync } from 'node:fs'
+import { homedir } from 'node:os'
+import { join } from 'node:path'
+import lock from '../../../package-lock.json' with { type: 'json' }
+import { needTools, ReleaseError, run, type Tool } from './run.ts'
+
+const CACHE = join(process.env.XDG_CACHE_HOME ?? join(homedir(), '.cache'), 'baton-release')
+const LOCKED: Readonly<Record<string, { readonly version?: string; readonly integrity?: string } | object>> =
+  lock.packages
+
+/** `name=version=build` at conda-forge → SHA-256. */
+type CondaPins = Readonly<Record<string, string>>
+
+export const RUST_VERSION = '1.94.0'
+export const GCC_VERSION = '15.2.0'
+/** The package of AlmaLinux from which conda-forge has made `imageLibraries`. */
+export const IMAGE_GLIBC_VERSION = '2.34-125.el9_5.8.alma.1'
+const NFPM = 'github.com/goreleaser/nfpm/v2/cmd/nfpm@v2.48.0'
+
+const RUST: CondaPins = {
+  [`rust=${RUST_VERSION}=h53717f1_1`]: 'be1a6c99d1b9b03d6154a1de8580c8368753c8cd857f90f92298447bc206cff3',
+  [`rust-std-x86_64-unknown-linux-gnu=${RUST_VERSION}=h2c6d0dc_1`]:
+    'd8a988a8d49c4f3c769ef9871e500512c3a8103003e632b683a35031da5d7e36',
+  [`rust-std-aarch64-unknown-linux-gnu=${RUST_VERSION}=hbe8e118_0`]:
+    'b3b9f6624c01d34377742a44db9b8a2edbb849ea8285dd50361f76d6ef979203',
+}
+
+/** By the names of Debian and OCI. */
+export const ARCHITECTURES = {
+  amd64: {
+    name: 'amd64',
+    machine: 'x86_64',
+    ofNode: 'x64',
+    ofConda: 'linux-64',
+    loader: 'lib64/ld-linux-x86-64.so.2',
+    workerd: '@cloudflare/workerd-linux-64',
+    // The lockfile has only the installer of Node.
+    nodeIntegrity: 'sha512-3nULszZ5X0fciYpG0t6TrdApJzAn8+FlINP6OiMX7V8HrvpATPN936U1LlReOJriLRa4e8yEqQBYCnLyPNAs7Q==',
+    oldestGlibc: {
+      'sysroot_linux-64=2.28=h4ee821c_9': 'c47299fe37aebb0fcf674b3be588e67e4afb86225be4b0d452c7eb75c086b851',
+    },
+    imageLibraries: {
+      'sysroot_linux-64=2.34=h087de78_3': '08c50c314b331730eeb8f87c39a45e5426a5463e078392ab283e2552d753443e',
+      [`libgcc=${GCC_VERSION}=he0feb66_20`]: 'e3b7bb287d1685b15781a6d9e3408d6ddaff23f5a1d0d6c0140619dd3950fe72',
+      [`libstdcxx=${GCC_VERSION}=h934c35e_20`]: 'b5eadda8fb0df262f0d424c4a0c8c1c8d65d904ce622f07936c793ea1b8a39d9',
+    },
+  },
+  arm64: {
+    name: 'arm64',
+    machine: 'aarch64',
+    ofNode: 'arm64',
+    ofConda: 'linux-aarch64',
+    loader: 'lib/ld-linux-aarch64.so.1',
+    workerd: '@cloudflare/workerd-linux-arm64',
+    nodeIntegrity: 'sha512-FpJRPEz2OvvTLfjIOlNGFY9JLPMKgl5m+d4oGYBLg24kJ1mmvN1Zl/HPJgF4HDaJ51ISev1l1cRZ/DM+keXW5g==',
+    oldestGlibc: {
+      'sysroot_linux-aarch64=2.28=h585391f_9': '1bd2db6b2e451247bab103e4a0128cf6c7595dd72cb26d70f7fadd9edd1d1bc3',
+    },
+    imageLibraries: {
+      'sysroot_linux-aarch64=2.34=h96c1060_3': '5a7bd6d0e34aa517aef68f902659f65090c7a022cb194114cca858efa6faacd0',
+      [`libgcc=${GCC_VERSION}=h8acb6b2_18`]: '43df385bedc1cab11993c4369e1f3b04b4ca5d0ea16cba6a0e7f18dbc129fcc9',
+      [`libstdcxx=${GCC_VERSION}=hef695bb_18`]: '31fdb9ffafad106a213192d8319b9f810e05abca9c5436b60e507afb35a6bc40',
+    },
+  },
+} as const
+
+export type Architecture = (typeof ARCHITECTURES)[keyof typeof ARCHITECTURES]
+
+export const NODE_VERSION = lock.packages['node_modules/node'].version
+
+/** Each of these returns a folder. */
+export const rust = () => conda('linux-64', RUST)
+export const imageLibraries = (arch: Architecture) => conda(arch.ofConda, arch.imageLibraries)
+export const oldestGlibc = (arch: Architecture) => sysrootIn(conda(arch.ofConda, arch.oldestGlibc), arch)
+export const node = (arch: Architecture) => npm(`node-linux-${arch.ofNode}@${NODE_VERSION}`, arch.nodeIntegrity)
+
+export function workerd({ workerd: name }: Architecture): string {
+  const { version, integrity } = LOCKED[`node_modules/${name}`] as Record<'version' | 'integrity', string>
+  return npm(`${name}@${version}`, integrity)
+}
+
+export function sysrootIn(folder: string, { machine }: Architecture): string {
+  return join(folder, `${machine}-conda-linux-gnu/sysroot`)
+}
+
+/** Go checks the modules against its database of checksums. @returns the program */
+export function nfpm(): string {
+  return cached('go', 'nfpm', NFPM, (work) => {
+    run('go', ['install', '-trimpath', NFPM], { cwd: work, env: { ...process.env, GOBIN: work, CGO_ENABLED: '0' } })
+    return join(work, 'nfpm')
+  })
+}
+
+function npm(spec: string, integrity: string): string {
+  return cached('npm', spec, integrity, (work) => {
+    const file = join(work, run('npm', ['pack', '--loglevel=error', spec], { cwd: work }).trim())
+    expectHash(spec, `sha512-${createHash('sha512').update(readFileSync(file)).digest('base64')}`, integrity)
+    run('tar', ['--no-same-owner', '-xf', file, '-C', work])
+    return join(work, 'package')
+  })
+}
+
+function conda(platform: string, pins: CondaPins): string {
+  return cached('micromamba', Object.keys(pins)[0]!, JSON.stringify(pins), (work) => {
+    const prefix = join(work, 'prefix')
+    const options = ['--yes', '--no-deps', '--override-channels', '--channel=conda-forge', `--platform=${platform}`]
+    // No library of these runs on this host, so its own glibc does not matter.
+    const env = { ...process.env, MAMBA_ROOT_PREFIX: join(work, 'root'), CONDA_OVERRIDE_GLIBC: '2.39' }
+    run('micromamba', ['create', ...options, '--prefix', prefix, ...Object.keys(pins)], { env })
+    for (const [spec, sha256] of Object.entries(pins)) {
+      const record = readFileSync(join(prefix, `conda-meta/${spec.replaceAll('=', '-')}.json`), 'utf8')
+      expectHash(spec, (JSON.parse(record) as { sha256: string }).sha256, sha256)
+    }
+    return prefix
+  })
+}
+
+function expectHash(spec: string, found: string, pinned: string): void {
+  if (found === pinned) return
+  throw new ReleaseError(
+    `${spec} has the hash ${found}, and ${pinned} is pinned. After a change of its version, pin the new hash in node-runtime/scripts/release/inputs.ts`,
+  )
+}
+
+/** @param fetch gets an empty folder, and returns what is to be kept of it */
+function cached(tool: Tool, name: string, pin: string, fetch: (work: string) => string): string {
+  const key = createHash('sha256').update(pin).digest('hex').slice(0, 12)
+  const kept = join(CACHE, `${name.replace(/[^\w.-]+/g, '-').replace(/^-/, '')}-${key}`)
+  if (existsSync(kept)) return kept
+  needTools([tool])
+  console.error(`fetching ${name}`)
+  mkdirSync(CACHE, { recursive: true })
+  // An interrupted fetch must not look like a finished one.
+  const work = mkdtempSync(join(CACHE, 'unfinished-'))
+  try {
+    const fetched = fetch(work)
+    if (!existsSync(kept)) renameSync(fetched, kept)
+    return kept
+  } finally {
+    rmSync(work, { recursive: true, force: true })
+  }
+}
