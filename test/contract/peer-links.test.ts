@@ -4,6 +4,7 @@ import { once } from 'node:events'
 import { join } from 'node:path'
 import { LIMITS } from '@baton/shared/base/limits'
 import { describe, expect, test } from 'vitest'
+import { DEFAULT_LIMITS } from '../../node-runtime/src/platform/memory-budget.ts'
 import { untilTrue } from '../support/until-true.ts'
 import { certify, introduce, peerAt, peersOf, startNode } from '../unit/adapters/peer-links/mesh.ts'
 
@@ -185,8 +186,8 @@ describe('links between nodes', () => {
         await new Promise((resolve) => setImmediate(resolve))
       }
       expect(a.events.at(-1)).toBe('-c1-b queue-full')
-      expect(highest).toBeLessThanOrEqual(LIMITS.peerQueueBytes)
-      expect(highest).toBeGreaterThan(LIMITS.peerQueueBytes / 2)
+      expect(highest).toBeLessThanOrEqual(LIMITS.peerQueueBytes + DEFAULT_LIMITS.linkBytes)
+      expect(highest).toBeGreaterThan(LIMITS.peerQueueBytes)
     } finally {
       child.kill('SIGKILL')
     }

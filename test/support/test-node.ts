@@ -10,6 +10,7 @@ import type { Node } from '../../node-runtime/src/daemon/node.ts'
 import { Alerts } from '../../node-runtime/src/daemon/status/alerts.ts'
 import { BackgroundWork } from '../../node-runtime/src/daemon/status/background-work.ts'
 import { systemClock } from '../../node-runtime/src/platform/clock.ts'
+import { BUDGET_MIB, memoryBudget } from '../../node-runtime/src/platform/memory-budget.ts'
 import { createMetrics } from '../../node-runtime/src/platform/metrics/metrics.ts'
 
 export function testNode(given: { readonly [Name in keyof Node]?: unknown } = {}): Node {
@@ -22,6 +23,7 @@ export function testNode(given: { readonly [Name in keyof Node]?: unknown } = {}
   const own = {
     config: {},
     carried: {},
+    memory: memoryBudget(BUDGET_MIB.default),
     metrics: createMetrics('test'),
     reached: silent,
     slices: new TimeSlices(),

@@ -10,6 +10,7 @@ import { SETTINGS } from '@baton/shared/formats/genesis/setting-names'
 import { describe, expect, test } from 'vitest'
 import { ROUTES } from '../../node-runtime/src/api/route-table.ts'
 import { ENGINE_KINDS } from '../../node-runtime/src/daemon/engines/kinds.ts'
+import { BUDGET_MIB, SHARES } from '../../node-runtime/src/platform/memory-budget.ts'
 import { EXIT_STATUS, EXIT_USAGE, FINAL_STATUSES } from '../../node-runtime/src/platform/program/exit-status.ts'
 import { engineSchema } from '../../node-runtime/src/setup/config/engine-table.ts'
 import { configSchema, knownKeys } from '../../node-runtime/src/setup/config/schema.ts'
@@ -94,9 +95,15 @@ describe('docs/api.md', () => {
       LIMITS.clientWaitMs / 1_000,
       LIMITS.apiConnections,
       LIMITS.subscribers,
-      LIMITS.subscriberBytes / MiB,
     ])
   })
+})
+
+test('docs/memory.md has every share of the budget', () => {
+  const page = readFileSync(new URL('../../docs/memory.md', import.meta.url), 'utf8')
+  const rows = [...page.matchAll(/^\| `?(\w+)`? \| (\d+) \| (\d+) \| (\d+) \|/gm)]
+  const table = Object.fromEntries(rows.map(([, name, ...columns]) => [name, columns.map(Number)]))
+  expect(table).toEqual({ ...SHARES, budget: Object.values(BUDGET_MIB) })
 })
 
 test('docs/commands.md has every exit status, and says after which systemd starts a node again', () => {

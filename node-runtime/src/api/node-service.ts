@@ -253,6 +253,8 @@ export interface NodeStatus {
   readonly verifier?: string
   readonly uptimeMs: number
   readonly residentBytes: number
+  /** LM6. Missing in answers of older versions. */
+  readonly memory?: { readonly budgetBytes: number; readonly source: 'setting' | 'container' | 'default' }
 }
 
 /** `/health`: `reasons` is empty exactly when healthy. A warning needs an operator, but the node can still serve clients. */

@@ -4,6 +4,7 @@ import type { Socket } from 'node:net'
 import { Allowance, isAllowed } from '@baton/shared/base/allowance'
 import { BatonError } from '@baton/shared/base/errors'
 import { LIMITS } from '@baton/shared/base/limits'
+import { DEFAULT_LIMITS, type MemoryLimits } from '../platform/memory-budget.ts'
 import type { ReportLimit } from '../platform/metrics/table.ts'
 import { sourceOf } from './time-slices.ts'
 
@@ -12,6 +13,8 @@ const COUNT_EVERY_MS = 20
 
 /** The body of one request. */
 export interface BodyRoom {
+  /** Whether so many bytes would fit now. It reserves nothing, because a client may announce a body and not send it. */
+  fits(bytes: number): boolean
   /** Reserves memory. Returns false when not enough is left. */
   take(bytes: number): boolean
   /** Frees the memory, once the request is answered. */
@@ -30,12 +33,18 @@ export class OpenRequests {
   readonly #answers = new Map<ServerResponse, number>()
   readonly #unanswered = new WeakMap<Socket, number>()
   readonly #bodies = new Set<Body>()
-  readonly #bodyBytes = new Allowance(LIMITS.apiBodyBytes)
+  readonly #bodyBytes: Allowance
+  readonly #answerBytes: number
   #unsent = { total: 0, bySource: new Map<string, number>() }
   #countAgainAt = 0
 
-  constructor(reached: ReportLimit = () => undefined) {
+  constructor(
+    reached: ReportLimit = () => undefined,
+    { bodyBytes, answerBytes }: Pick<MemoryLimits, 'bodyBytes' | 'answerBytes'> = DEFAULT_LIMITS,
+  ) {
     this.#reached = reached
+    this.#bodyBytes = new Allowance(bodyBytes)
+    this.#answerBytes = answerBytes
   }
 
   get size(): number {
@@ -68,7 +77,11 @@ export class OpenRequests {
 
   body(request: IncomingMessage): BodyRoom {
     const body = { request, source: sourceOf(request), taken: 0 }
-    return { take: (bytes) => this.#take(body, bytes), release: () => this.#release(body) }
+    return {
+      fits: (bytes) => this.#fits(body, bytes),
+      take: (bytes) => this.#take(body, bytes),
+      release: () => this.#release(body),
+    }
   }
 
   /**
@@ -81,31 +94,37 @@ export class OpenRequests {
       this.#countUnsent(now)
       this.#countAgainAt = now + COUNT_EVERY_MS
     }
-    const { total, bySource } = this.#unsent
-    if (isAllowed(LIMITS.apiAnswerBytes, total, bySource.get(source) ?? 0)) return
+    const own = this.#unsent.bySource.get(source) ?? 0
+    if (own <= this.#answerBytes && isAllowed(this.#answerBytes, this.#unsent.total, own)) return
     this.#reached('api-answers')
     throw noRoom('answers: clients have not read earlier ones yet')
   }
 
+  #fits(body: Body, bytes: number): boolean {
+    if (this.#bodyBytes.has(body.source, bytes)) return true
+    this.#reached('api-bodies')
+    while (this.#cutLargerThan(body)) if (this.#bodyBytes.has(body.source, bytes)) return true
+    return false
+  }
+
   #take(body: Body, bytes: number): boolean {
-    if (!this.#bodyBytes.has(body.source, bytes)) {
-      this.#reached('api-bodies')
-      this.#cutLargerThan(body)
-      if (!this.#bodyBytes.has(body.source, bytes)) return false
-    }
+    if (!this.#fits(body, bytes)) return false
     this.#bodyBytes.take(body.source, bytes)
     this.#bodies.add(body)
     body.taken += bytes
     return true
   }
 
-  /** Behind a proxy all clients have one address. So a body that is still arriving also gives way to a smaller one. */
-  #cutLargerThan({ request }: Body): void {
+  /** A body that is still arriving gives way to an address that has less. Behind a proxy all clients have one address, so it also gives way to a smaller body. */
+  #cutLargerThan({ request, source }: Body): boolean {
     const whole = Number(request.headers['content-length'] ?? Number.POSITIVE_INFINITY)
-    const larger = [...this.#bodies].find((other) => !other.request.complete && other.taken > whole)
-    if (larger === undefined) return
+    const held = (of: string) => this.#bodyBytes.heldBy(of)
+    const isLarger = (other: Body) => other.taken > whole || held(other.source) > held(source) + whole
+    const larger = [...this.#bodies].find((other) => !other.request.complete && isLarger(other))
+    if (larger === undefined) return false
     this.#release(larger)
     larger.request.destroy()
+    return true
   }
 
   #release(body: Body): void {
@@ -116,7 +135,7 @@ export class OpenRequests {
 
   /** While the memory is used up, a client has as little time to read as a subscriber. */
   #countUnsent(now: number): void {
-    const readMs = this.#unsent.total > LIMITS.apiAnswerBytes ? LIMITS.subscriberHoldMs : LIMITS.apiAnswerMs
+    const readMs = this.#unsent.total >= this.#answerBytes ? LIMITS.subscriberHoldMs : LIMITS.apiAnswerMs
     const unsent = { total: 0, bySource: new Map<string, number>() }
     for (const [response, since] of this.#answers) {
       const bytes = response.writableLength
@@ -124,10 +143,11 @@ export class OpenRequests {
       if (now - since > readMs) response.destroy()
       else {
         const source = sourceOf(response.req)
-        unsent.total += bytes
         unsent.bySource.set(source, (unsent.bySource.get(source) ?? 0) + bytes)
       }
     }
+    // One answer can be larger than the whole share, and must not take the reserve of other addresses.
+    for (const bytes of unsent.bySource.values()) unsent.total += Math.min(bytes, this.#answerBytes)
     this.#unsent = unsent
   }
 }

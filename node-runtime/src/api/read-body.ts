@@ -19,6 +19,13 @@ export function joined(chunks: readonly Buffer[]): Uint8Array {
   return chunks.length === 1 ? chunks[0]! : Buffer.concat(chunks)
 }
 
+/** Returns the memory of these pieces now. The collector lets up to 64 MiB of dead buffers gather. */
+export function free(pieces: readonly Uint8Array[]): void {
+  for (const { buffer, length } of pieces) {
+    if (buffer instanceof ArrayBuffer && length > 0 && buffer.byteLength === length) buffer.transfer(0)
+  }
+}
+
 /** Like `readBody`, but returns the pieces as they arrived. @throws BatonError also BUSY when `room` has no memory left */
 export function readChunks(
   request: IncomingMessage,
@@ -42,12 +49,13 @@ export function readChunks(
     let isRefused = false
     const refuse = (error: BatonError) => {
       isRefused = true
-      chunks.length = 0
+      free(chunks.splice(0))
       room?.release()
       reject(error)
     }
+    if (room?.fits(announced) === false) refuse(noRoom('more request bodies'))
     request.on('data', (chunk: Buffer) => {
-      if (isRefused) return
+      if (isRefused) return free([chunk])
       size += chunk.length
       if (chunks.length >= LIMITS.apiPieces && size < chunks.length * LIMITS.apiPieceBytes) {
         // A tiny piece costs as much as a kilobyte, and the rest would probably arrive in tiny pieces too.

@@ -7,6 +7,7 @@ import type { Hash } from '@baton/shared/base/ids'
 import { LIMITS } from '@baton/shared/base/limits'
 import { withoutYield } from '@baton/shared/base/long-work'
 import { http } from '../platform/http/node-http.ts'
+import { DEFAULT_LIMITS, type MemoryLimits } from '../platform/memory-budget.ts'
 import type { ReportLimit } from '../platform/metrics/table.ts'
 import type { Address } from '../platform/sockets/address.ts'
 import { ConnectionPlaces } from '../platform/sockets/connection-places.ts'
@@ -42,8 +43,9 @@ export interface ApiOptions extends ApiReports {
   /** Time limits for a whole request and for its headers to arrive. Default: `LIMITS.apiRequestMs`, `LIMITS.apiHeadersMs`. */
   readonly requestMs?: number
   readonly headersMs?: number
-  /** LM2. Default: `LIMITS.apiConnections`. */
+  /** LM2: what the open files allow. */
   readonly connections?: number
+  readonly memory?: MemoryLimits
   readonly reached?: ReportLimit
   /** API25: asked when an answer leaves. */
   readonly stale?: () => Stale | null
@@ -63,22 +65,24 @@ export async function serveApi(
   options: ApiOptions,
 ): Promise<ApiServer> {
   const { listen: address, report, refused, requestMs = LIMITS.apiRequestMs, headersMs = LIMITS.apiHeadersMs } = options
-  const { access, connections = LIMITS.apiConnections, reached = () => undefined } = options
+  const { access, memory = DEFAULT_LIMITS, reached = () => undefined } = options
+  const connections = Math.min(options.connections ?? LIMITS.apiConnections, memory.connections)
   // A subscriber is always busy, and must leave connections to requests.
   const streamBounds = {
     subscribers: Math.min(LIMITS.subscribers, Math.floor(connections / 2)),
+    bytes: memory.subscriberBytes,
     ...options.streamBounds,
   }
   const places = new ConnectionPlaces(connections, () => reached('api-connections'))
   const slices = new TimeSlices(reached)
-  const open = new OpenRequests(reached)
+  const open = new OpenRequests(reached, memory)
   const admitted = new AdmittedConnections()
   const stop = new AbortController()
   const { signal: stopping } = stop
   setMaxListeners(0, stopping)
   const refusal = (request: IncomingMessage) => (access === undefined ? null : refuseAccess(access, request, refused))
   const ports = {
-    mainThread: limitCalls(mainThread, LIMITS.mainThreadCalls, reached),
+    mainThread: limitCalls(mainThread, memory.calls, reached),
     chain,
     slices,
     open,
@@ -197,7 +201,7 @@ function sayingStale(stale: () => Stale | null): typeof http.ServerResponse {
  */
 export function limitCalls(
   mainThread: MainThread,
-  most: number = LIMITS.mainThreadCalls,
+  most: number = DEFAULT_LIMITS.calls,
   reached: ReportLimit = () => undefined,
 ): MainThread {
   const open = new Allowance(most)

@@ -7,7 +7,7 @@ import { type LongWork, withoutYield } from '@baton/shared/base/long-work'
 import { type Answer, answerError, answerJson, masterHeaders } from './answer.ts'
 import type { ApiPorts } from './api-ports.ts'
 import type { BodyRoom } from './open-requests.ts'
-import { joined, readChunks } from './read-body.ts'
+import { free, joined, readChunks } from './read-body.ts'
 import { BATCH_BODY_BYTES, type BodyFormat, bodyFormat, SINGLE_BODY_BYTES, sized } from './submit-body.ts'
 import { sourceOf } from './time-slices.ts'
 
@@ -70,6 +70,8 @@ function* packed(
     bytes.set(transaction, start)
     ends.push(start + transaction.length)
   }
+  free(body)
+  free([whole])
   return { buffer: bytes.buffer, ends }
 }
 

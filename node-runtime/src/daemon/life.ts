@@ -17,6 +17,7 @@ import { loadEngine, openEngine } from './engines/engine.ts'
 import { DiskRoomWatch } from './host/disk-room.ts'
 import { failStop } from './host/fail-stop.ts'
 import { endBeforeUnknownRules } from './host/known-rules.ts'
+import { watchMemory } from './host/memory-watch.ts'
 import { openLinks } from './links/links.ts'
 import type { TlsLinks } from './links/peer-links.ts'
 import { checkPeerAddress } from './links/transport/listen-for-peers.ts'
@@ -128,6 +129,7 @@ async function build(
   })
   planMoves(node, mastership.arbiter)
   measureSpeed(node, engine)
+  watchMemory(node)
   watchOwnerKey(node)
   endBeforeUnknownRules(node)
   followAgreedModules(node, () => membership.book.peers())
@@ -159,7 +161,10 @@ async function start({ node, stalls, membership, twins, links, engine, mastershi
     peer: `${config.listen.peer.host}:${links.transport.port()}`,
   }
   const sentence = `node ${config.node} of ${config.cluster} runs at height ${height}`
-  log.info({ event: 'started', ...addresses, height, openFiles: files.limit }, sentence)
+  log.info(
+    { event: 'started', ...addresses, height, openFiles: files.limit, budgetMiB: node.memory.budgetMiB },
+    sentence,
+  )
 }
 
 /** The machine stops first, so that nothing more is signed. The database closes last, and throws if a write to it hangs. */

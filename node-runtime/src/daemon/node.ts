@@ -14,6 +14,7 @@ import type { NodeAlertCode } from '@baton/shared/insight/alerts'
 import { TimeSlices } from '../api/time-slices.ts'
 import { systemClock } from '../platform/clock.ts'
 import { Lateness } from '../platform/lateness.ts'
+import { type MemoryBudget, memoryBudget } from '../platform/memory-budget.ts'
 import type { Metrics } from '../platform/metrics/metrics.ts'
 import type { ReportLimit } from '../platform/metrics/table.ts'
 import { VERSION } from '../platform/program/version.ts'
@@ -61,6 +62,7 @@ export interface Node extends Hooks {
   /** The chain before its first block. */
   readonly genesisState: ChainState
   readonly files: NodeFiles
+  readonly memory: MemoryBudget
   readonly carried: CarriedOver
   readonly clock: Clock
   /** The share of the thread that clients and other long work get. */
@@ -121,6 +123,7 @@ export async function createNode(
   { links, send, fail, outbox }: LaterParts,
 ): Promise<OpenedNode> {
   const { genesis, dataFolder } = config
+  const memory = memoryBudget(config.memory.budgetMiB)
   const clock = systemClock
   const hooks = createHooks(clock, fail)
   const notices = new NodeNotices({ genesis, dataFolder, onTaken: (notice) => logNotice(log, notice) })
@@ -139,6 +142,8 @@ export async function createNode(
     folder: dataFolder,
     injectFsyncMs: config.injectFsyncMs,
     hasThread: true,
+    segmentBytes: memory.segmentBytes,
+    cacheKiB: memory.cacheKiB,
     onCommit(ms, waitedMs) {
       metrics.observe('baton_commit_seconds', ms / 1_000)
       hooks.emit('committed', ms, waitedMs)
@@ -196,6 +201,7 @@ export async function createNode(
     store,
     genesisState,
     files,
+    memory,
     carried,
     clock,
     slices: new TimeSlices(reached),

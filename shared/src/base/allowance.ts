@@ -22,12 +22,16 @@ export class Allowance {
     return this.#total
   }
 
+  heldBy(source: string): number {
+    return this.#held.get(source) ?? 0
+  }
+
   has(source: string, amount: number): boolean {
-    return isAllowed(this.#most, this.#total + amount, (this.#held.get(source) ?? 0) + amount)
+    return isAllowed(this.#most, this.#total + amount, this.heldBy(source) + amount)
   }
 
   take(source: string, amount: number): void {
-    const held = (this.#held.get(source) ?? 0) + amount
+    const held = this.heldBy(source) + amount
     this.#total += amount
     if (held === 0) this.#held.delete(source)
     else this.#held.set(source, held)

@@ -1,4 +1,4 @@
-/** Every bound of the system, by name. A queue, batch or message without a bound here is a bug. */
+/** Every bound of the system, by name, except those that follow a node's budget of memory (LM6). A queue, batch or message without a bound is a bug. */
 import type { Ms } from './ids.ts'
 
 export const LIMITS = {
@@ -94,17 +94,13 @@ export const LIMITS = {
   indexFreeBytes: 1e9,
   /** Transactions that wait in one node for a block. */
   mempoolTransactions: 20_000,
-  mempoolBytes: 64 * 1024 * 1024,
   /** LE32: what each share of a mempool may hold also when the mempool is full. */
   shareTransactions: 100,
   shareBytes: 128 * 1024,
-  /** Submissions that one node has not answered yet, because their block is not decided or not held. */
-  submissions: 40_000,
-  submissionBytes: 128 * 1024 * 1024,
   /** Submissions that a node has forwarded to its master without an answer yet. Fewer than the master queues. */
   submissionsForwarded: 1_000,
-  /** Bytes of other masters' transactions that wait for verification. A peer with this much unread is sent no transactions. */
-  gossipBytes: 16 * 1024 * 1024,
+  /** A peer with this much unread is sent no transactions. */
+  gossipUnreadBytes: 4 * 1024 * 1024,
   /** FL2: a link that has had no room for a transaction for this long is too narrow to carry it twice, as gossip and in a block. */
   gossipWaitMs: 1_000 as Ms,
   /** FL6: under a light load, all masters get a transaction when it has waited this long. */
@@ -136,8 +132,7 @@ export const LIMITS = {
   scanRestMs: 10_000 as Ms,
   /** Damaged blocks that wait to be fetched again. */
   damagedBlocks: 1_024,
-  /** Heights whose state a node keeps readable for others: how many, how long after the last page, how long at most, and how much longer for each MB. */
-  stateViews: 2,
+  /** Heights whose state a node keeps readable for others: how long after the last page, how long at most, and how much longer for each MB. */
   stateIdleMs: 30_000 as Ms,
   stateViewMs: 1_800_000 as Ms,
   stateMegabyteMs: 10_000 as Ms,
@@ -193,8 +188,8 @@ export const LIMITS = {
   assetCharacters: 128,
   /** One frame on a peer link, in bytes: a block and its envelope. */
   peerFrameBytes: 8 * 1024 * 1024,
-  /** Bytes queued for one peer, or from one peer. Above this the link is closed; the peer connects again and catches up. */
-  peerQueueBytes: 64 * 1024 * 1024,
+  /** Bytes that can always be queued for one peer, or from one peer: more than any frame. Links share room beyond that, and one that finds none is closed. */
+  peerQueueBytes: 9 * 1024 * 1024,
   /** LM5: the share of one link in the driver's queue, in inputs and in bytes. Further messages wait in the inbox. */
   linkInputs: 64,
   linkInputBytes: 8 * 1024 * 1024,
@@ -367,10 +362,9 @@ export const LIMITS = {
   jsonMarks: 8 * 1024,
   /** Open connections to a node's HTTP API. */
   apiConnections: 2_048,
-  /** Subscribers to the blocks of a node, and the bytes of the events that they are reading (API19). */
+  /** Subscribers to the blocks of a node (API19). */
   subscribers: 256,
-  subscriberBytes: 64 * 1024 * 1024,
-  /** When these bytes are used up, a subscriber that has been reading one event for this long is cut. */
+  /** When the memory for events is used up, a subscriber that has been reading one event for this long is cut. */
   subscriberHoldMs: 2_000 as Ms,
   /** How often a node looks for new blocks for its subscribers, and how often it tells them that it has none. */
   subscriberLookMs: 25 as Ms,
@@ -382,13 +376,9 @@ export const LIMITS = {
   /** Client requests that wait for a time slice, and how long they wait: less than a client waits for an answer. */
   clientRequests: 2_048,
   clientWaitMs: 3_000 as Ms,
-  /** Questions of the API thread that the main thread has not answered, also those of clients that have left. More are refused. */
-  mainThreadCalls: 48_000,
   /** Unanswered requests of one connection. Baton's clients do not pipeline more. */
   apiPipelined: 64,
-  /** Bytes of request bodies being processed, bytes of answers that clients have not read yet, and the time they have to read one. */
-  apiBodyBytes: 128 * 1024 * 1024,
-  apiAnswerBytes: 128 * 1024 * 1024,
+  /** The time that a client has to read an answer. */
   apiAnswerMs: 30_000 as Ms,
   /** A body may arrive in this many pieces of any size. With more pieces, their average size must be at least `apiPieceBytes`. */
   apiPieces: 1_000,

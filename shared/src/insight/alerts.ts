@@ -451,6 +451,14 @@ const TABLE = {
     meaning: 'A tenth of the disk is free, or 16 GB of a large one. The node ends when the disk is full.',
     remedy: 'Free space, or use a larger disk.',
   },
+  'memory-short': {
+    health: 'warning',
+    notify: 'warn',
+    blocksHome: false,
+    meaning:
+      'The process has nearly all of its [budget of memory](memory.md). In a container, the system kills it at the limit.',
+    remedy: 'Give it more memory. If it has an application of your own, check what that keeps.',
+  },
   'clock-off': {
     health: 'warning',
     notify: 'page',

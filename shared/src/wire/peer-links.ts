@@ -126,7 +126,7 @@ export interface PeerLinks {
   port(): number
   /**
    * Queues a frame, which the caller must not change afterwards. Returns false when there is no open link. A link with
-   * more than `LIMITS.peerQueueBytes` queued is closed. Frames of one iteration of the event loop are sent together at its
+   * no room left in its queue (LM6) is closed. Frames of one iteration of the event loop are sent together at its
    * end.
    * @param traffic default: urgent. A link without flow control (`FLOW_SINCE`) treats every frame as urgent.
    */

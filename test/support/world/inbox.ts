@@ -10,6 +10,7 @@ import { Inbox } from '@baton/shared/core/node/inbox/inbox'
 import { judgeBlocks } from '@baton/shared/core/node/inbox/verdicts'
 import type { CertifiedBlock } from '@baton/shared/core/node/io'
 import type { Blocks, Members } from '@baton/shared/formats/peer-messages'
+import { BUDGET_MIB, limitsOf } from '../../../node-runtime/src/platform/memory-budget.ts'
 import type { Host } from './host.ts'
 import type { Signer } from './signatures.ts'
 import { openCredential, openStatement, openSyncSet } from './statements.ts'
@@ -41,6 +42,7 @@ export class Inboxes {
   open(host: Host): void {
     const { onMembers, refused, endLink } = this.#ports
     const inbox = new Inbox({
+      sharedBytes: limitsOf(BUDGET_MIB.least).linkBytes,
       context: this.context(host),
       verify: (work, done) => this.verify(host, work, done),
       // Of the features of the daemon, a world has only the exchange of proofs.

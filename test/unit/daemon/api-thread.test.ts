@@ -19,6 +19,7 @@ import type { ApiThreadSettings, MainThreadCalls } from '../../../node-runtime/s
 import { startApiThread } from '../../../node-runtime/src/daemon/chain/api-thread/open-api.ts'
 import { DATABASE_FILE } from '../../../node-runtime/src/daemon/store/schema.ts'
 import { openSqliteStore } from '../../../node-runtime/src/daemon/store/sqlite-store.ts'
+import { DEFAULT_LIMITS } from '../../../node-runtime/src/platform/memory-budget.ts'
 import { GENESIS_HASH } from '../../support/world/network.ts'
 import { settledWorld, submitsUntilAcknowledged } from '../../support/world/settled.ts'
 import { createMemoryService } from '../api/memory-service.ts'
@@ -52,6 +53,7 @@ async function running(
     dataFolder,
     indexTransactions: true,
     connections: 64,
+    memory: DEFAULT_LIMITS,
     founding: foundingMembers(world.genesis, GENESIS_HASH),
   }
   const load = async () => ({ isBusy: false, room: null, isMaster: true })

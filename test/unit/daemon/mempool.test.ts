@@ -3,6 +3,7 @@ import { LIMITS } from '@baton/shared/base/limits'
 import type { SignedTransaction } from '@baton/shared/core/chain/types'
 import { expect, test } from 'vitest'
 import { Mempool } from '../../../node-runtime/src/daemon/chain/transactions/mempool.ts'
+import { weightOf } from '../../../node-runtime/src/platform/memory-budget.ts'
 
 function filled(count: number, bytes: number): Mempool {
   const mempool = new Mempool()
@@ -43,4 +44,13 @@ test('[LE9] a transaction leaves the mempool when its last height is over', () =
   expect(mempool.next(7 as Height)).toHaveLength(3)
   expect(mempool.next(8 as Height)).toHaveLength(2)
   expect(mempool.size).toBe(2)
+})
+
+test('[LM6] a mempool is full when its transactions weigh its share, and has room again after a block', () => {
+  const mempool = new Mempool(undefined, 10 * weightOf(LIMITS.transactionBytes))
+  const large = (n: number) =>
+    ({ id: `${n}` as Hash, bytes: new Uint8Array(LIMITS.transactionBytes), transaction: {} }) as SignedTransaction
+  expect(Array.from({ length: 11 }, (_, n) => mempool.add(large(n)))).toEqual([...Array(10).fill('added'), 'full'])
+  mempool.remove(['0' as Hash])
+  expect(mempool.add(large(10))).toBe('added')
 })

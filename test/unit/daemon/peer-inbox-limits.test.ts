@@ -1,6 +1,7 @@
 import type { NodeId } from '@baton/shared/base/ids'
 import { LIMITS } from '@baton/shared/base/limits'
 import { expect, test } from 'vitest'
+import { DEFAULT_LIMITS } from '../../../node-runtime/src/platform/memory-budget.ts'
 import { NODE, OUTSIDER } from '../../support/samples/fixed-network.ts'
 import { PEER_SAMPLES } from '../../support/samples/peer-samples.ts'
 import { World } from '../../support/world/world.ts'
@@ -37,10 +38,21 @@ test('[LM5] a link that brings more than can be verified is closed, and other li
   })
   send(LOUD, { t: 'arbiter', message: '{}' })
   const transactions = Array.from({ length: 16 }, () => new Uint8Array(LIMITS.transactionBytes))
-  for (let sent = 0; sent < LIMITS.peerQueueBytes; sent += 16 * LIMITS.transactionBytes)
+  for (let sent = 0; sent < LIMITS.peerQueueBytes + DEFAULT_LIMITS.linkBytes; sent += 16 * LIMITS.transactionBytes)
     send(LOUD, { t: 'transactions', transactions })
   send(QUIET, { t: 'transactions', transactions })
   expect([ended, refused, heard]).toEqual([[LOUD], [{ from: LOUD, code: 'BUSY' }], [QUIET]])
+})
+
+test('[LM6] links share their room, and one that has used it up takes the largest frame from no other', () => {
+  const { inbox, ended } = testInbox({ deliver: () => new Promise(() => {}) })
+  const waits = (from: NodeId, bytes: number) => inbox.receive(from, { t: 'arbiter', message: '{}' }, bytes)
+  for (const from of [LOUD, QUIET]) waits(from, 0)
+  waits(LOUD, LIMITS.peerQueueBytes + DEFAULT_LIMITS.linkBytes - 1_024)
+  waits(QUIET, LIMITS.peerFrameBytes)
+  expect(ended).toEqual([])
+  waits(QUIET, LIMITS.peerFrameBytes)
+  expect(ended).toEqual([QUIET])
 })
 
 test('[LM5] large messages use up the share of a link by their bytes', () => {

@@ -14,6 +14,7 @@ import { withMethods } from '../../../node-runtime/src/daemon/chain/application/
 import { Mempool } from '../../../node-runtime/src/daemon/chain/transactions/mempool.ts'
 import { Submissions } from '../../../node-runtime/src/daemon/chain/transactions/submissions.ts'
 import { ed25519Verifier } from '../../../node-runtime/src/daemon/chain/verifier/verifier.ts'
+import { DEFAULT_LIMITS, weightOf } from '../../../node-runtime/src/platform/memory-budget.ts'
 import { MemoryStore } from '../../support/memory-store.ts'
 import { OUTSIDER } from '../../support/samples/fixed-network.ts'
 import { changingWorld, makes } from '../../support/world/changing.ts'
@@ -128,7 +129,7 @@ test('[API3] a copy with an invalid signature does not cause a refusal of the sa
 test('[API3] the number of waiting submissions is limited, and each answer makes room', async () => {
   const { submissions, sent } = submissionsOf(standby)
   const { bytes } = await put('again and again', 'v'.repeat(LIMITS.recordValueBytes))
-  const most = Math.floor(LIMITS.submissionBytes / bytes.length)
+  const most = Math.floor(DEFAULT_LIMITS.submissionWeight / weightOf(bytes.length))
   const answers = Array.from({ length: most }, () => submissions.submit(bytes))
   await expect(submissions.submit(bytes)).rejects.toMatchObject({ code: 'MEMPOOL_FULL' })
   const { request } = asked(sent[0])
@@ -168,7 +169,7 @@ test('[LM3] the gossip of one member leaves room for that of another', async () 
   const { submissions, mempool } = submissionsOf(master)
   const [first, second] = await Promise.all([put('first'), put('second')])
   await Promise.all([
-    submissions.receive([new Uint8Array(LIMITS.gossipBytes)], 'c2'),
+    submissions.receive([new Uint8Array(DEFAULT_LIMITS.gossipBytes)], 'c2'),
     submissions.receive([first.bytes], 'c2'),
     submissions.receive([second.bytes], 'c3'),
   ])
@@ -179,7 +180,7 @@ test('[LM3] the open submissions of one address leave room for those of another'
   const { submissions } = submissionsOf(standby)
   const { bytes } = await put('large', 'v'.repeat(LIMITS.recordValueBytes))
   const submit = (source: string) => submissions.submit(bytes, source).catch(({ code }) => code)
-  const most = Math.floor(LIMITS.submissionBytes / bytes.length)
+  const most = Math.floor(DEFAULT_LIMITS.submissionWeight / weightOf(bytes.length))
   for (let count = 0; count < most; count++) void submit('a')
   expect(await submit('a')).toBe('MEMPOOL_FULL')
   void submit('b')

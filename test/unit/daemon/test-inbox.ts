@@ -11,6 +11,7 @@ import {
 import { ed25519Verifier } from '../../../node-runtime/src/daemon/chain/verifier/verifier.ts'
 import { PeerInbox } from '../../../node-runtime/src/daemon/links/peer-inbox.ts'
 import type { Node } from '../../../node-runtime/src/daemon/node.ts'
+import { DEFAULT_LIMITS } from '../../../node-runtime/src/platform/memory-budget.ts'
 import { GENESIS } from '../../support/samples/fixed-network.ts'
 import { encodePeer } from '../../support/whole-forms.ts'
 
@@ -34,6 +35,7 @@ export function testInbox(given: Given = {}) {
       queueMicrotask(taken)
     },
     deliver: () => undefined,
+    memory: DEFAULT_LIMITS,
     reached() {},
     emit() {},
     refused: (from: NodeId, code: string) => refused.push({ from, code }),

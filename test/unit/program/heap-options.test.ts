@@ -3,7 +3,7 @@ import { cpSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:f
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { afterAll, beforeAll, expect, test } from 'vitest'
-import { HEAP_OPTIONS } from '../../../node-runtime/src/platform/program/heap-options.ts'
+import { HEAP_OPTIONS, smallerHeapOptions } from '../../../node-runtime/src/platform/program/heap-options.ts'
 
 const SOURCES = join(import.meta.dirname, '../../../node-runtime/src')
 
@@ -45,4 +45,12 @@ test('`baton run` keeps the heap options that the operator has chosen', () => {
 
 test('other commands start Node once', () => {
   expect(launch(['status'])).toMatchObject({ options: [], words: ['status'] })
+})
+
+test('[LM6] a small budget replaces the usual young generation once, and not one that the operator has chosen', () => {
+  const smaller = smallerHeapOptions(['--trace-gc', ...HEAP_OPTIONS], 8)!
+  expect(smaller).toEqual(['--trace-gc', '--max-semi-space-size=8'])
+  expect(smallerHeapOptions(smaller, 8)).toBeNull()
+  expect(smallerHeapOptions(HEAP_OPTIONS, 32)).toBeNull()
+  expect(smallerHeapOptions(['--max-semi-space-size=64'], 8)).toBeNull()
 })

@@ -2,6 +2,7 @@
 
 import type { Credential, Height, Jws, NodeId } from '@baton/shared/base/ids'
 import { LIMITS } from '@baton/shared/base/limits'
+import { READ_LIMITS } from '@baton/shared/base/read-limits'
 import { encodeReceipt } from '@baton/shared/core/chain/codec/receipt'
 import type { LogEntry } from '@baton/shared/formats/log/types'
 import type { PeerMessage } from '@baton/shared/formats/peer-messages'
@@ -12,9 +13,11 @@ import { fitsWelcome, fittingMasters } from '@baton/shared/wire/master-table'
 import { decodePeer } from '@baton/shared/wire/peer-codec'
 import { expect, test } from 'vitest'
 import { LARGE_PAGE_BYTES, LargePages } from '../../../node-runtime/src/daemon/chain/snapshots/large-pages.ts'
+import { BUDGET_MIB, limitsOf, weightOf } from '../../../node-runtime/src/platform/memory-budget.ts'
 import { AUTHORITY, HASH_A, PAYLOADS } from '../../support/samples/fixed-network.ts'
 import { encodePeer } from '../../support/whole-forms.ts'
 
+const LEAST = limitsOf(BUDGET_MIB.least)
 const NAME = 'n'.repeat(63)
 const NAMES = { network: NAME, cluster: NAME, node: NAME }
 const bytes = (length: number) => new Uint8Array(length)
@@ -129,11 +132,20 @@ test.each<readonly [string, number, number]>([
   [
     'a page of a search',
     asJson(LIMITS.pageBytes + LIMITS.transactionBytes + LIMITS.receiptBytes),
-    LIMITS.apiAnswerBytes,
+    READ_LIMITS.ledgerAnswerBytes,
   ],
-  ['the transactions of a page of blocks', asJson(LIMITS.pageBytes + LIMITS.blockBytes), LIMITS.apiAnswerBytes],
+  ['the transactions of a page of blocks', asJson(LIMITS.pageBytes + LIMITS.blockBytes), READ_LIMITS.ledgerAnswerBytes],
+  ['the largest frame in the queue of any link', LIMITS.peerFrameBytes + 1_024, LIMITS.peerQueueBytes],
+  ['the largest batch in the least budget', LIMITS.batchBytes, LEAST.bodyBytes],
+  [
+    'its transactions in the submissions',
+    weightOf(LIMITS.batchBytes, LIMITS.batchTransactions),
+    LEAST.submissionWeight,
+  ],
+  ['its transactions in the mempool', weightOf(LIMITS.batchBytes, LIMITS.batchTransactions), LEAST.mempoolWeight],
+  ['the gossip for one block in the least budget', LIMITS.proposedBytes + LIMITS.transactionBytes, LEAST.gossipBytes],
   ['the transactions of a block in a saved proof', asJson(LIMITS.blockBytes), LIMITS.proofFileBytes],
-  ['the transactions of a block in a stream', asJson(LIMITS.blockBytes), LIMITS.subscriberBytes],
+  ['the transactions of a block in a stream', asJson(LIMITS.blockBytes), READ_LIMITS.ledgerAnswerBytes],
 ])('[HI5] there is room for %s', (_, largest, limit) => {
   expect(largest).toBeLessThanOrEqual(limit)
 })

@@ -5,6 +5,7 @@ import { setTimeout as sleep } from 'node:timers/promises'
 import { BatonError } from '@baton/shared/base/errors'
 import type { Height } from '@baton/shared/base/ids'
 import { LIMITS } from '@baton/shared/base/limits'
+import { DEFAULT_LIMITS } from '../../platform/memory-budget.ts'
 import { stringify, toBatonError } from '../answer.ts'
 import type { ApiPorts } from '../api-ports.ts'
 import { sourceOf } from '../time-slices.ts'
@@ -19,7 +20,7 @@ export interface StreamBounds extends EventBounds {
 
 const BOUNDS: StreamBounds = {
   subscribers: LIMITS.subscribers,
-  bytes: LIMITS.subscriberBytes,
+  bytes: DEFAULT_LIMITS.subscriberBytes,
   holdMs: LIMITS.subscriberHoldMs,
   aliveMs: LIMITS.subscriberAliveMs,
 }

@@ -238,6 +238,7 @@ const status = z.object({
     .describe('The library that verifies signatures: `curve25519-dalek`, `libsodium` or `OpenSSL`.'),
   uptimeMs: count,
   residentBytes: count,
+  memory: z.object({ budgetBytes: count, source: z.enum(['setting', 'container', 'default']) }).optional(),
 })
 const change = named(
   'Change',

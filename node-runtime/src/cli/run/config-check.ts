@@ -7,6 +7,7 @@ import { engineKind } from '../../daemon/engines/kinds.ts'
 import { loadConfig } from '../../daemon/load-config.ts'
 import { systemClock } from '../../platform/clock.ts'
 import { whyNotWritable } from '../../platform/files/writable.ts'
+import { memoryBudget } from '../../platform/memory-budget.ts'
 import { type OutputOptions, print, printJson } from '../../platform/program/command-io.ts'
 import { nodeFiles } from '../../platform/sockets/open-files.ts'
 import { readText } from '../../platform/text/read-text.ts'
@@ -27,9 +28,11 @@ export async function configCheck(file: string, { json }: OutputOptions): Promis
   const identity = await checkIdentity(loaded.value, trust)
   const moduleWarning = await checkApplication(loaded.value)
   const files = nodeFiles(loaded.value)
+  const memory = memoryBudget(loaded.value.memory.budgetMiB)
   const warnings = [
     identity.ignored ?? [],
     files.warning ?? [],
+    memory.warning ?? [],
     moduleWarning ?? [],
     hostWarnings(loaded.value),
     await checkEngine(loaded.value),
@@ -51,7 +54,10 @@ export async function configCheck(file: string, { json }: OutputOptions): Promis
   print(`  authority    ${authorityUrl ?? 'none: the nodes decide by a majority'}`)
   for (const line of policyLines(loaded.value, trust)) print(line)
   print(`  peers        ${peers.length}`)
-  print(`  open files   ${files.limit ?? 'no limit'} in this shell: ${files.clients} connections of clients at once`)
+  print(
+    `  open files   ${files.limit ?? 'no limit'} in this shell: ${Math.min(files.clients, memory.connections)} connections of clients at once`,
+  )
+  print(`  memory       a budget of ${memory.budgetMiB} MiB (${memory.source})`)
   for (const warning of warnings) print(`warning: ${warning}`)
 }
 

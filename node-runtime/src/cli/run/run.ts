@@ -1,7 +1,9 @@
 import type { Log } from '@baton/shared/base/log'
 import { loadConfig } from '../../daemon/load-config.ts'
 import type { RunningNode } from '../../daemon/run-node.ts'
+import { memoryBudget } from '../../platform/memory-budget.ts'
 import { limitHeapGrowth } from '../../platform/program/heap-growth.ts'
+import { smallerHeapOptions } from '../../platform/program/heap-options.ts'
 import type { NodeConfig } from '../../setup/config/types.ts'
 import { runService } from '../service.ts'
 import { aborted } from '../stop-signal.ts'
@@ -15,6 +17,7 @@ export function run({ config: file, wait = false }: Options['run']): Promise<voi
   return runService(() => {
     const loaded = loadConfig(file)
     const config = loaded.ok ? loaded.value : provisionalConfig(file, loaded.error)
+    fitHeap(config)
     const fitsMembers = loaded.ok && !config.awaitsAdmission
     return {
       log: { level: config.log.level, base: { node: config.node, cluster: config.cluster } },
@@ -30,6 +33,13 @@ export function run({ config: file, wait = false }: Options['run']): Promise<voi
       serve,
     }
   })
+}
+
+/** V8 reads the size of the young generation before any code runs. So with a small budget, Node starts once more in the same process. */
+function fitHeap({ memory }: NodeConfig): void {
+  const options = smallerHeapOptions(process.execArgv, memoryBudget(memory.budgetMiB).semiSpaceMiB)
+  if (options === null || process.platform === 'win32') return
+  process.execve?.(process.execPath, [process.execPath, ...options, ...process.argv.slice(1)], process.env)
 }
 
 /** MB46: the file may fit changes of the members that the data folder does not have. @throws `error` if it has other problems */

@@ -62,7 +62,8 @@ export function openLinks(node: Node, membership: Membership, twins: TwinWatch, 
     tls: identity.tls,
     clock,
     listen: config.listen.peer,
-    strangers: node.files.strangers,
+    strangers: Math.min(node.files.strangers, Math.floor(node.memory.connections / 2)),
+    sharedBytes: node.memory.linkBytes,
     // These follow the policies (PO1).
     get silentMs() {
       return linkSilenceIn(policiesOf(notices.trust))

@@ -13,13 +13,16 @@ export class PeerInbox extends Inbox {
   readonly #refused: Node['refused']
 
   constructor(
-    node: Pick<Node, 'enqueue' | 'deliver' | 'emit' | 'refused' | 'reached'>,
+    node: Pick<Node, 'enqueue' | 'deliver' | 'emit' | 'refused' | 'reached'> & {
+      readonly memory: Pick<Node['memory'], 'linkBytes'>
+    },
     verifier: MessageVerifier,
     endLink: (peer: NodeId) => void,
   ) {
     const { enqueue, deliver, emit, refused, reached } = node
     super({
       context: verifier.context,
+      sharedBytes: node.memory.linkBytes,
       verify: (work, done) =>
         void verifier.run(work).then(done, (error: unknown) => done(refuse(failure('INTERNAL', String(error))))),
       deliver(from, message, done) {

@@ -3,6 +3,7 @@
 import type { Clock } from '@baton/shared/base/clock'
 import type { NodeId } from '@baton/shared/base/ids'
 import { LIMITS } from '@baton/shared/base/limits'
+import { beyondOwnQueues } from '@baton/shared/base/peer-queues'
 import type { LinkObjection } from '@baton/shared/core/membership/links'
 import type { LinkWidth, Traffic } from '@baton/shared/formats/peer-messages'
 import { PEER_PROTOCOL } from '@baton/shared/formats/peer-messages'
@@ -20,6 +21,7 @@ import type {
 } from '@baton/shared/wire/peer-links'
 import type { ProtocolRange } from '@baton/shared/wire/versions'
 import { Jobs } from '../../platform/jobs.ts'
+import { DEFAULT_LIMITS } from '../../platform/memory-budget.ts'
 import { STRANGERS_MAX } from '../../platform/sockets/open-files.ts'
 import type { TlsIdentity } from '../../platform/sockets/tls-options.ts'
 import type { Admission } from './transport/admission.ts'
@@ -47,6 +49,8 @@ export interface PeerLinksOptions {
   readonly handshakeMs?: number
   /** LM2: connections that are not links yet. Default 1,024. */
   readonly strangers?: number
+  /** LM6: what all links together may queue beyond `LIMITS.peerQueueBytes` for each. */
+  readonly sharedBytes?: number
   /** ID2, ID8: why a certificate is refused although it verifies, or null. Default: never refused. */
   readonly objection?: (certificate: NodeCertificate) => LinkObjection | null
   readonly answer?: InboundOptions['answer']
@@ -289,6 +293,10 @@ class TlsPeerLinks implements TlsLinks {
       onArriving: (lane) => this.#options.handler.onArriving?.(node, lane),
       onClose: (reason, said) => this.#closed(link, reason, said),
       onTwin: (place) => this.#options.handler.onTwin?.(node, place),
+      mayKeep: (bytes) => {
+        const queues = [...this.#links.values()].map((one) => (one === link ? bytes : one.keptBytes()))
+        return beyondOwnQueues(queues) <= (this.#options.sharedBytes ?? DEFAULT_LIMITS.linkBytes)
+      },
     }
     const { progressMs = PROGRESS_MS, lateMs = () => 0 } = this.#options
     const link = new Link(opened, handler, { silentMs: () => this.#silentMs(), progressMs, lateMs })

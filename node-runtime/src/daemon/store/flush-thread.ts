@@ -12,6 +12,7 @@ import { DATABASE_FILE } from './schema.ts'
 
 export interface FlushThreadData {
   readonly settings: FlushSettings
+  readonly cacheKiB: number | undefined
   readonly port: MessagePort
   /** Counts the answers, for a main thread that waits without its event loop. */
   readonly answers: Int32Array
@@ -23,14 +24,14 @@ export type FlushAnswer = null | ReturnType<BatonError['toJSON']> | string
 
 if (workerData !== null) runFlushThread(workerData as FlushThreadData)
 
-function runFlushThread({ settings, port, answers }: FlushThreadData): void {
+function runFlushThread({ settings, cacheKiB, port, answers }: FlushThreadData): void {
   const { folder } = settings
   let database: DatabaseSync | undefined
   function carryOut(request: FlushRequest): FlushAnswer {
     try {
       if (request === 'close') database?.close()
       else {
-        database ??= openForFlushes(join(folder, DATABASE_FILE))
+        database ??= openForFlushes(join(folder, DATABASE_FILE), cacheKiB)
         flushSegment(database, settings, request)
       }
       return null

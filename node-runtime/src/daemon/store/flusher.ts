@@ -5,6 +5,7 @@ import { MessageChannel, type MessagePort, receiveMessageOnPort, Worker } from '
 import { AssertionFailure } from '@baton/shared/base/assert'
 import { BatonError } from '@baton/shared/base/errors'
 import { noteHangingThread } from '../../platform/program/end-process.ts'
+import { threadHeap } from '../../platform/program/thread-heap.ts'
 import type { FlushSettings } from './flush.ts'
 import type { FlushAnswer, FlushRequest, FlushThreadData } from './flush-thread.ts'
 import type { Salt } from './redo-file.ts'
@@ -40,12 +41,17 @@ export class FlushThread implements Flusher {
   #isGone = false
 
   /** @param ended called with null after each flush, and with the error when a flush or the thread has failed, or a flush takes too long */
-  constructor(settings: FlushSettings, ended: (failure: unknown) => void) {
+  constructor(settings: FlushSettings, ended: (failure: unknown) => void, cacheKiB?: number) {
     const { port1, port2: port } = new MessageChannel()
-    const workerData: FlushThreadData = { settings, port, answers: this.#answers }
+    const workerData: FlushThreadData = { settings, cacheKiB, port, answers: this.#answers }
     this.#folder = settings.folder
     this.#ended = ended
-    this.#worker = new Worker(THREAD_FILE, { name: 'flush', workerData, transferList: [port] })
+    this.#worker = new Worker(THREAD_FILE, {
+      name: 'flush',
+      workerData,
+      transferList: [port],
+      resourceLimits: threadHeap(),
+    })
     this.#worker.on('error', (error) =>
       this.#gone(new AssertionFailure(`the flush thread has ended: ${inspect(error)}`)),
     )

@@ -15,6 +15,7 @@ import { performance } from 'node:perf_hooks'
 import type { DatabaseSync } from 'node:sqlite'
 import { AssertionFailure, assert } from '@baton/shared/base/assert'
 import { storageError } from '../../platform/files/storage-error.ts'
+import { DEFAULT_LIMITS } from '../../platform/memory-budget.ts'
 import { filesInPlace } from './files-in-place.ts'
 import { beginRedo, endRedo, type FlushSettings, flushSegment, JOURNAL_BYTES } from './flush.ts'
 import { type Flusher, FlushThread } from './flusher.ts'
@@ -25,7 +26,7 @@ import { Segment } from './segment.ts'
 import { Snapshot, type StoredView, tablesView, viewOver } from './stored-view.ts'
 
 /** A segment of this size ends. More means fewer pages written, but more memory and a longer start after a crash. */
-const SEGMENT_BYTES = 16 * 1024 * 1024
+const SEGMENT_BYTES = DEFAULT_LIMITS.segmentBytes
 /** While the flush before it runs, a segment grows to this multiple. Then the node has outrun its disk, and stands still like a frozen process. */
 const OVERRUN = 1.5
 /** A segment of a running node ends at this age, so that its tables alone are never much older. */
@@ -42,6 +43,8 @@ export interface GroupCommitOptions {
   /** Defaults: `SEGMENT_BYTES`, `JOURNAL_BYTES`. */
   readonly segmentBytes?: number
   readonly journalBytes?: number
+  /** SQLite's page cache in each thread. */
+  readonly cacheKiB?: number
 }
 
 export class GroupCommit {
@@ -80,7 +83,7 @@ export class GroupCommit {
     this.#syncs = REDO_FILES.map((name) => new RedoSync(join(folder, name), injectFsyncMs))
     this.#checkFiles = filesInPlace(folder, DATABASE_FILE, REDO_FILES)
     this.#writer = new RedoWriter(this.#settings.files, salt)
-    this.#flusher = hasThread ? new FlushThread(this.#settings, this.#flushed) : this.#ownFlusher()
+    this.#flusher = hasThread ? new FlushThread(this.#settings, this.#flushed, options.cacheKiB) : this.#ownFlusher()
   }
 
   /** Has all writes, committed or not. Do not keep it. */

@@ -7,17 +7,17 @@ import { type FolderLock, lockFolder } from '../../platform/files/folder-lock.ts
 import { makeFolder } from '../../platform/files/make-folder.ts'
 import { storageError } from '../../platform/files/storage-error.ts'
 import { syncFolder } from '../../platform/files/whole-output.ts'
+import { DEFAULT_LIMITS } from '../../platform/memory-budget.ts'
 import { rewriteJournal } from './journal.ts'
 import { DATABASE_FILE, migrate } from './schema.ts'
 
 /** How long to wait for another program that has locked the database, such as a backup or `sqlite3`. After a crash, every reader locks it for a moment. */
 export const LOCKED_MS = 5_000
-/** KiB of page cache; SQLite allocates only what it uses. */
-const CACHE_KIB = 16_384
 /** fullfsync: macOS's plain fsync leaves data in the drive's cache. */
 const DURABLE = 'PRAGMA journal_mode = WAL; PRAGMA synchronous = FULL; PRAGMA fullfsync = ON;'
-/** A flush makes the checkpoints. */
-const FOR_NODE = `PRAGMA cache_size = -${CACHE_KIB}; PRAGMA wal_autocheckpoint = 0;`
+/** A flush makes the checkpoints. Of the page cache, SQLite allocates only what it uses. */
+const forNode = (cacheKiB = DEFAULT_LIMITS.cacheKiB) =>
+  `PRAGMA cache_size = -${cacheKiB}; PRAGMA wal_autocheckpoint = 0;`
 
 export interface OpenDatabase {
   readonly database: DatabaseSync
@@ -25,12 +25,12 @@ export interface OpenDatabase {
 }
 
 /** @throws BatonError DATA_FOLDER_IN_USE, STORAGE_FULL, STORAGE_FAILED, STORAGE_DAMAGED */
-export function openDatabase(folder: string): OpenDatabase {
+export function openDatabase(folder: string, cacheKiB?: number): OpenDatabase {
   createFolder(folder)
   const lock = lockFolder(folder)
   try {
     const database = openDurable(folder, DATABASE_FILE, (opened) => {
-      opened.exec(FOR_NODE)
+      opened.exec(forNode(cacheKiB))
       migrate(opened, folder)
     })
     return { database, lock }
@@ -61,10 +61,10 @@ export function openDurable(folder: string, file: string, prepare: (database: Da
 }
 
 /** A second connection to a database that `openDatabase` has opened. It makes no file in place of one that is gone. */
-export function openForFlushes(path: string): DatabaseSync {
+export function openForFlushes(path: string, cacheKiB?: number): DatabaseSync {
   const database = new DatabaseSync(`${pathToFileURL(path).href}?mode=rw`, { timeout: LOCKED_MS })
   try {
-    database.exec(DURABLE + FOR_NODE)
+    database.exec(DURABLE + forNode(cacheKiB))
     return database
   } catch (error) {
     database.close()

@@ -43,7 +43,7 @@ export type SqliteStore = NodeStore &
  */
 export function openSqliteStore(options: GroupCommitOptions): SqliteStore {
   const { folder } = options
-  const { database, lock } = openDatabase(folder)
+  const { database, lock } = openDatabase(folder, options.cacheKiB)
   function close(isWhole: boolean): void {
     if (isWhole) database.close()
     else closeWithJournal(database, join(folder, DATABASE_FILE))

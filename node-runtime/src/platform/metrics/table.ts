@@ -109,6 +109,11 @@ export const METRICS = {
     help: '0 while the validator is jailed or out of the set; absent while unknown',
     labels: ['engine'],
   },
+  baton_memory_budget_bytes: {
+    type: 'gauge',
+    help: 'The memory from which queues and caches take their shares',
+    labels: [],
+  },
   baton_disk_free_bytes: { type: 'gauge', help: 'Free space on the disk of the data folder', labels: [] },
 
   // chain

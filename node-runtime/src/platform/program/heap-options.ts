@@ -11,6 +11,14 @@ export function missingHeapOptions(given: readonly string[], environment = ''): 
   return HEAP_OPTIONS.filter((option) => !all.includes(nameOf(option)))
 }
 
+/** LM6: the options for a smaller young generation. Null if this process has no larger one, or one that the operator has chosen. */
+export function smallerHeapOptions(given: readonly string[], semiSpaceMiB: number): readonly string[] | null {
+  const [usual] = HEAP_OPTIONS
+  const smaller = `${nameOf(usual!)}=${semiSpaceMiB}`
+  if (smaller === usual || !given.includes(usual!)) return null
+  return given.map((option) => (option === usual ? smaller : option))
+}
+
 /** V8 accepts `_` for `-`. */
 function nameOf(option: string): string {
   return option.split('=')[0]!.replaceAll('_', '-')

@@ -6,6 +6,7 @@ import { resolve } from 'node:path'
 import { type ClusterId, type Ms, NAME_PATTERN, type NodeId, type SiteId } from '@baton/shared/base/ids'
 import { LIMITS } from '@baton/shared/base/limits'
 import { z } from 'zod'
+import { BUDGET_MIB } from '../../platform/memory-budget.ts'
 import { parseAddress } from '../../platform/sockets/address.ts'
 import type { EngineTable } from './engine-table.ts'
 import { address, count, flag, ms, name, oneOf, pathText, url, withoutEndSlash } from './values.ts'
@@ -24,6 +25,7 @@ const hostName = z
   .regex(/^[A-Za-z0-9_](?:[A-Za-z0-9_.-]{0,252})$/, 'must be a host name without a port, such as "ledger.example.org"')
 const listenAddress = address.transform((text) => parseAddress(text)!)
 const timeout = ms(1, 600_000)
+const BUDGET_MIB_MAX = 2 ** 20
 
 /** A table that may be left out: its keys then have their defaults. */
 function table<Shape extends z.ZodRawShape>(shape: Shape) {
@@ -110,6 +112,14 @@ export function configSchema(folder: string, engine: z.ZodType<EngineTable>) {
     history: table({
       /** Fetches the blocks before a state that was taken from a peer (LE20). */
       fetch: flag.default(true),
+    }),
+    memory: table({
+      /** LM6. Default: the limit of the container, if there is one. */
+      budgetMiB: z
+        .int('must be a whole number of MiB')
+        .min(BUDGET_MIB.least, `must be at least ${BUDGET_MIB.least}: a node needs so many MiB`)
+        .max(BUDGET_MIB_MAX, `must be at most ${BUDGET_MIB_MAX}: it counts MiB, not bytes`)
+        .optional(),
     }),
     log: table({ level: oneOf(['trace', 'debug', 'info', 'warn', 'error', 'fatal', 'silent']).default('info') }),
     /** Where alerts are posted, and the file with the secret that signs them. */

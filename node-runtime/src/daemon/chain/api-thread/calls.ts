@@ -7,6 +7,7 @@ import type { FilesInUse } from '../../../api/access/access.ts'
 import type { RefusedRequest } from '../../../api/answer.ts'
 import type { MainThread } from '../../../api/main-thread.ts'
 import type { Stale } from '../../../api/stale.ts'
+import type { MemoryLimits } from '../../../platform/memory-budget.ts'
 import type { SharedLimit } from '../../../platform/metrics/table.ts'
 import type { Address } from '../../../platform/sockets/address.ts'
 import type { ApiTexts } from '../../../setup/config/api-secrets.ts'
@@ -20,6 +21,7 @@ export interface ApiThreadSettings
   readonly founding: MemberList
   /** LM2. */
   readonly connections: number
+  readonly memory: MemoryLimits
   /** What the files under `[api]` contained for the API thread before this one. */
   readonly apiTexts?: ApiTexts | undefined
 }

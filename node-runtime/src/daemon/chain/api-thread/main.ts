@@ -15,6 +15,7 @@ import { type ApiServer, serveApi } from '../../../api/server.ts'
 import type { Stale } from '../../../api/stale.ts'
 import { Jobs } from '../../../platform/jobs.ts'
 import type { ReportLimit, SharedLimit } from '../../../platform/metrics/table.ts'
+import { collectDeadBuffers } from '../../../platform/program/dead-buffers.ts'
 import { connectThreads } from '../../../platform/thread-calls.ts'
 import type { NoteObstacle, Work } from '../../status/background-work.ts'
 import { deleteIndexFiles } from '../../store/index-file.ts'
@@ -53,12 +54,14 @@ function runApiThread(port: NonNullable<typeof parentPort>): void {
         stale: () => stale,
         genesis: settings.founding.genesis,
         connections: settings.connections,
+        memory: settings.memory,
         reached: gathered(mainThread),
         report: reportTo(log),
         refused: (request) => void mainThread.refused(request),
       })
       index?.start()
       scanBlocks({ reader, blocks, note: noteOf('scan') }, jobs)
+      collectDeadBuffers((options, run) => jobs.add(options, run))
       jobs.start()
       return api.address
     },

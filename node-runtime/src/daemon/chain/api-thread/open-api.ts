@@ -8,6 +8,7 @@ import { reportTo } from '../../../api/answer.ts'
 import { mainThreadOf } from '../../../api/main-thread.ts'
 import type { NodeService, TransactionService } from '../../../api/node-service.ts'
 import type { Stale } from '../../../api/stale.ts'
+import { threadHeap } from '../../../platform/program/thread-heap.ts'
 import type { Address } from '../../../platform/sockets/address.ts'
 import { connectThreads } from '../../../platform/thread-calls.ts'
 import type { DiskRoomWatch } from '../../host/disk-room.ts'
@@ -81,7 +82,7 @@ export function openApi(node: Node, { status, transactions, disk, repair }: Serv
       const { api, listen, advertise, dataFolder, indexTransactions } = config
       const founding = node.genesisState.members
       const settings = { api, listen, advertise, dataFolder, indexTransactions, founding, apiTexts: carried.apiTexts }
-      thread = await startApiThread({ ...settings, connections: node.files.clients }, calls, fail)
+      thread = await startApiThread({ ...settings, connections: node.files.clients, memory: node.memory }, calls, fail)
       tellStale()
       return thread.address
     },
@@ -108,7 +109,10 @@ export async function startApiThread(
   mainThread: MainThreadCalls,
   fail: (error: unknown) => void,
 ): Promise<ApiThread> {
-  const worker = new Worker(API_THREAD_FILE, { name: 'api' })
+  const worker = new Worker(API_THREAD_FILE, {
+    name: 'api',
+    resourceLimits: threadHeap(settings.memory.apiSemiSpaceMiB),
+  })
   const apiThread = connectThreads<ApiThreadCalls>(worker, mainThread)
   const broken = new Promise<never>((_, reject) => worker.on('error', reject))
   const ended = new Promise((resolve) => worker.once('exit', resolve))

@@ -120,7 +120,7 @@ export class StateServer {
     const isRecent =
       newest !== undefined && (newest.height === 0 || chain.tip.height - newest.height < LIMITS.stateAheadMin / 2)
     const mayOpen =
-      open.length < LIMITS.stateViews &&
+      open.length < this.#node.memory.stateViews &&
       performance.now() >= this.#pausedUntil &&
       open.every(({ openedFor }) => openedFor !== from)
     return isRecent || !mayOpen ? newest : this.#openFor(from)

@@ -7,6 +7,7 @@ import { encodeCanonical } from '@baton/shared/base/codec/cbor'
 import type { Height, NodeId } from '@baton/shared/base/ids'
 import { LIMITS } from '@baton/shared/base/limits'
 import { STATE_RANGES } from '@baton/shared/core/chain/state/state-pages'
+import { threadHeap } from '../../../platform/program/thread-heap.ts'
 import { connectThreads } from '../../../platform/thread-calls.ts'
 import type { CopySettings, KeyRange } from '../../store/state-copy.ts'
 import { compareKeys } from '../../store/stored-view.ts'
@@ -40,7 +41,7 @@ export class StateView {
     this.openedFor = openedFor
     this.#file = settings.file
     const workerData: CopySettings = { ...settings, ranges: STATE_RANGES }
-    this.#worker = new Worker(THREAD_FILE, { name: 'state-copy', workerData })
+    this.#worker = new Worker(THREAD_FILE, { name: 'state-copy', workerData, resourceLimits: threadHeap() })
     this.#calls = connectThreads<CopyCalls>(this.#worker, {})
     this.#worker.on('error', (error: Error) => this.close(error))
     this.closed = new Promise((resolve) => this.#worker.once('exit', resolve)).then(async () => {

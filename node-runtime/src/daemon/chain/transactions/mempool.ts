@@ -4,6 +4,7 @@ import type { Hash, Height, Instant } from '@baton/shared/base/ids'
 import { LIMITS } from '@baton/shared/base/limits'
 import { type Demands, PLAIN_DEMANDS } from '@baton/shared/core/chain/transactions/demands'
 import { isBundle, type SignedTransaction } from '@baton/shared/core/chain/types'
+import { DEFAULT_LIMITS, weightOf } from '../../../platform/memory-budget.ts'
 import { type Place, Shares } from './shares.ts'
 
 interface Waiting {
@@ -14,11 +15,13 @@ interface Waiting {
 export class Mempool {
   readonly #waiting = new Map<Hash, Waiting>()
   readonly #shares: Shares
+  readonly #weightMax: number
   #bytes = 0
   /** The transactions of the last two proposals. */
   #proposed: readonly ReadonlySet<Hash>[] = []
 
-  constructor(demands: Demands = PLAIN_DEMANDS) {
+  constructor(demands: Demands = PLAIN_DEMANDS, weightMax = DEFAULT_LIMITS.mempoolWeight) {
+    this.#weightMax = weightMax
     this.#shares = new Shares(demands)
   }
 
@@ -60,7 +63,7 @@ export class Mempool {
   }
 
   hasRoomFor({ transaction }: SignedTransaction): boolean {
-    const isFull = this.#waiting.size >= LIMITS.mempoolTransactions || this.#bytes >= LIMITS.mempoolBytes
+    const isFull = this.size >= LIMITS.mempoolTransactions || weightOf(this.#bytes, this.size) >= this.#weightMax
     return !isFull || this.#shares.hasRoom(transaction.sender)
   }
 

@@ -23,6 +23,7 @@ import { hasLeft, isVoter } from '@baton/shared/core/node/voters'
 import type { PeerMessage, Submit, SubmitResult } from '@baton/shared/formats/peer-messages'
 import type { Submitted } from '../../../api/node-service.ts'
 import { TimeSlices } from '../../../api/time-slices.ts'
+import { DEFAULT_LIMITS, type MemoryLimits, weightOf } from '../../../platform/memory-budget.ts'
 import type { ReportLimit } from '../../../platform/metrics/table.ts'
 import { verifyTransactions } from '../verification/transaction-signatures.ts'
 import type { Mempool } from './mempool.ts'
@@ -46,23 +47,24 @@ export interface SubmissionPorts {
   /** Shared with the API. Default: its own slices. */
   readonly slices?: TimeSlices
   readonly reached?: ReportLimit
+  readonly memory?: Pick<MemoryLimits, 'submissionWeight' | 'gossipBytes'>
 }
 
 /** A client waits this long; a switch takes about a second. */
 const WAIT_MS = 20_000
 const SWEEP_MS = 250
-/** A message of gossip counts as at least this, so that small ones cannot take all places in the queue of the time slices. */
-const GOSSIP_LEAST_BYTES = (2 * LIMITS.gossipBytes) / LIMITS.clientRequests
 
 export class Submissions {
   readonly #ports: SubmissionPorts
   readonly #slices: TimeSlices
   readonly #waiting = new WaitingSubmissions()
-  /** Submissions that are not answered yet. */
-  readonly #open = new Allowance(LIMITS.submissions)
-  readonly #openBytes = new Allowance(LIMITS.submissionBytes)
+  /** Submissions that are not answered yet, and their memory. */
+  #open = 0
+  readonly #openWeight: Allowance
   /** Bytes of transactions from other masters that are not verified yet. */
-  readonly #receivedBytes = new Allowance(LIMITS.gossipBytes)
+  readonly #receivedBytes: Allowance
+  /** A message of gossip counts as at least this, so that small ones cannot take all places in the queue of the time slices. */
+  readonly #gossipLeastBytes: number
   #held = 0
   /** The master has as many forwarded submissions as it accepts at once. The others wait for its answers. */
   #isMasterFull = false
@@ -75,10 +77,14 @@ export class Submissions {
   constructor(ports: SubmissionPorts) {
     this.#ports = ports
     this.#slices = ports.slices ?? new TimeSlices()
+    const { submissionWeight, gossipBytes } = ports.memory ?? DEFAULT_LIMITS
+    this.#openWeight = new Allowance(submissionWeight)
+    this.#receivedBytes = new Allowance(gossipBytes)
+    this.#gossipLeastBytes = Math.ceil((2 * gossipBytes) / LIMITS.clientRequests)
   }
 
   get open(): number {
-    return this.#open.total
+    return this.#open
   }
 
   /** The last height that the required set has on disk. */
@@ -108,17 +114,18 @@ export class Submissions {
       const most = `a transaction can have at most ${LIMITS.transactionBytes} bytes, but this one has ${length}`
       throw submissionError('BODY_TOO_LARGE', most)
     }
-    if (!this.#open.has(source, 1) || !this.#openBytes.has(source, length)) {
+    const weight = weightOf(length)
+    if (!this.#openWeight.has(source, weight)) {
       throw submissionError('MEMPOOL_FULL', `${this.open} transactions are already waiting`)
     }
-    this.#open.take(source, 1)
-    this.#openBytes.take(source, length)
+    this.#open++
+    this.#openWeight.take(source, weight)
     this.#sweeper ??= setInterval(() => this.#sweep(), SWEEP_MS).unref()
     try {
       return await this.#submit(bytes)
     } finally {
-      this.#open.giveBack(source, 1)
-      this.#openBytes.giveBack(source, length)
+      this.#open--
+      this.#openWeight.giveBack(source, weight)
     }
   }
 
@@ -150,7 +157,7 @@ export class Submissions {
   async receive(transactions: readonly Uint8Array[], source = ''): Promise<void> {
     if (!isLeading(this.#ports.state())) return
     const bytes = Math.max(
-      GOSSIP_LEAST_BYTES,
+      this.#gossipLeastBytes,
       transactions.reduce((sum, { length }) => sum + length, 0),
     )
     if (!this.#receivedBytes.has(source, bytes)) return this.#ports.reached?.('gossip')

@@ -31,9 +31,10 @@ export interface Transactions {
 }
 
 export function acceptTransactions(node: Node): Transactions {
-  const { store, applications, config, metrics, state, enqueue, send, slices, reached } = node
+  const { store, applications, config, metrics, state, enqueue, send, slices, reached, memory } = node
   const mempool = new Mempool(
     mempoolDemands(applications.application, config.genesis, () => storedState(store, state().chain)),
+    memory.mempoolWeight,
   )
   const filler = new BlockFiller(mempool, () => state().config.timeouts.proposeMs, config.gatherMs)
   const certifying = new CertifyingBlock(
@@ -41,7 +42,7 @@ export function acceptTransactions(node: Node): Transactions {
     () => state().chain.nextTokens.announces !== null,
     () => enqueue({ kind: 'work' }),
   )
-  const verifier = ed25519Verifier()
+  const verifier = ed25519Verifier(installedLibrary().library, memory.verifierThreads)
   for (const why of installedLibrary().refusals)
     node.log.warn({ event: 'verifier-refused' }, `${why}; ${verifier.name()} verifies signatures, which is slower`)
   const gossip = new Gossip({
@@ -55,6 +56,7 @@ export function acceptTransactions(node: Node): Transactions {
   })
   const submissions = new Submissions({
     reached,
+    memory,
     state,
     reader: store,
     get application() {

@@ -1,6 +1,8 @@
 /** A native library on threads of its own. Each message to a thread carries many signatures, because a message costs as much as one of them. */
 import { availableParallelism } from 'node:os'
 import { Worker } from 'node:worker_threads'
+import { DEFAULT_LIMITS } from '../../../platform/memory-budget.ts'
+import { threadHeap } from '../../../platform/program/thread-heap.ts'
 import { ENTRY, type Library, packed } from './libraries.ts'
 import { type Admitted, opensslPool, type Pool } from './pool.ts'
 
@@ -12,7 +14,6 @@ const BATCHES = 2
 const FEW = 16
 /** The threads start when the event loop had more to verify in so many iterations in a row. A node under light load saves their memory. */
 const FULL_ITERATIONS = 16
-const THREADS_MAX = 4
 
 /** Plain JavaScript, so that it also runs from the bundled program. libsodium takes no batches. */
 const SCRIPT = `
@@ -36,7 +37,7 @@ interface Batch {
   readonly done: (valid: readonly boolean[]) => void
 }
 
-export function libraryPool({ name, path, verifyAll }: Library): Pool {
+export function libraryPool({ name, path, verifyAll }: Library, threadsMax = DEFAULT_LIMITS.verifierThreads): Pool {
   /** Those that have answered once. */
   const threads: Thread[] = []
   /** Does the work when a thread or the library has failed. To call such signatures invalid would fork the chain. */
@@ -52,7 +53,7 @@ export function libraryPool({ name, path, verifyAll }: Library): Pool {
 
   function startThreads(): void {
     hasStarted = true
-    const count = Math.min(THREADS_MAX, Math.max(1, availableParallelism() - 1))
+    const count = Math.min(threadsMax, Math.max(1, availableParallelism() - 1))
     for (let started = 0; started < count; started++) {
       const thread = new Thread(path, failed)
       thread.check({ signed: [], done: () => threads.push(thread) })
@@ -102,7 +103,7 @@ class Thread {
   readonly #batches: Batch[] = []
 
   constructor(path: string, failed: (left: readonly Batch[]) => void) {
-    const worker = new Worker(SCRIPT, { eval: true, workerData: path })
+    const worker = new Worker(SCRIPT, { eval: true, workerData: path, resourceLimits: threadHeap() })
     this.#worker = worker
     worker.on('message', (valid: Uint8Array) => {
       const batch = this.#batches.shift()

@@ -58,8 +58,11 @@ export function installedLibrary(): Choice {
 }
 
 /** @param library null: OpenSSL verifies */
-export function ed25519Verifier(library = installedLibrary().library): Verifier & Pick<Pool, 'name'> {
-  const pool = library === null ? opensslPool() : libraryPool(library)
+export function ed25519Verifier(
+  library = installedLibrary().library,
+  threadsMax?: number,
+): Verifier & Pick<Pool, 'name'> {
+  const pool = library === null ? opensslPool() : libraryPool(library, threadsMax)
   const keys = new KnownKeys()
   /** A block that a vote waits for is verified before any transactions of clients. */
   const urgent = new Queue()

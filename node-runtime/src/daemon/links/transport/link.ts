@@ -32,6 +32,8 @@ export interface LinkHandler {
   onArriving(lane: Lane): void
   /** Called once, as the last call. `said`: the reason that the other side gave; empty if none. */
   onClose(reason: LinkCloseReason, said: string): void
+  /** LM6: whether the link may keep so many bytes, which are more than `LIMITS.peerQueueBytes`. */
+  mayKeep(bytes: number): boolean
   /** ID9: the other side has heard of a twin of this process, at `place`. */
   onTwin(place: string): void
 }
@@ -140,7 +142,7 @@ export class Link {
   send(frame: Uint8Array, traffic: Traffic): boolean {
     assert(frame.length <= LIMITS.peerFrameBytes, `a frame of ${frame.length} bytes for ${this.peer.node}`)
     if (this.#ended) return false
-    if (this.#keptBytes() + frame.length > LIMITS.peerQueueBytes) {
+    if (!this.#mayKeep(this.keptBytes() + frame.length)) {
       this.#end('queue-full')
       return false
     }
@@ -153,8 +155,13 @@ export class Link {
     return this.#ended ? 0 : this.#webSocket.bufferedAmount + this.#withheldBytes + (this.#flow?.waitingBytes ?? 0)
   }
 
+  /** A peer that reads and sends no receipts fills the queue too. */
+  keptBytes(): number {
+    return Math.max(this.bufferedBytes(), this.#flow?.awaitedBytes ?? 0)
+  }
+
   hasRoom(): boolean {
-    return (this.#flow?.waitingBytes ?? 0) === 0 && this.bufferedBytes() < LIMITS.gossipBytes
+    return (this.#flow?.waitingBytes ?? 0) === 0 && this.bufferedBytes() < LIMITS.gossipUnreadBytes
   }
 
   width(): LinkWidth | null {
@@ -265,9 +272,8 @@ export class Link {
     this.#isTiming = false
   }
 
-  /** A peer that reads and sends no receipts fills the queue too. */
-  #keptBytes(): number {
-    return Math.max(this.bufferedBytes(), this.#flow?.awaitedBytes ?? 0)
+  #mayKeep(bytes: number): boolean {
+    return bytes <= LIMITS.peerQueueBytes || this.#handler.mayKeep(bytes)
   }
 
   #write(packet: Uint8Array): void {
@@ -299,7 +305,7 @@ export class Link {
     if (this.#flow === null) this.#handler.onMessage(packet)
     else if (!this.#flow.receive(packet)) this.#end('protocol')
     // A peer may ask for receipts and read none.
-    else if (this.bufferedBytes() > LIMITS.peerQueueBytes) this.#end('queue-full')
+    else if (!this.#mayKeep(this.bufferedBytes())) this.#end('queue-full')
   }
 
   #end(reason: LinkCloseReason, said = ''): void {

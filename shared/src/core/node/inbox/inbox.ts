@@ -6,6 +6,7 @@ import { Crowd } from '../../../base/crowd.ts'
 import type { ErrorCode } from '../../../base/errors.ts'
 import type { NodeId } from '../../../base/ids.ts'
 import { LIMITS } from '../../../base/limits.ts'
+import { beyondOwnQueues } from '../../../base/peer-queues.ts'
 import type { PeerMessage } from '../../../formats/peer-messages.ts'
 import type { NodeInput } from '../io.ts'
 import type { MessageContext, Verification } from './checks.ts'
@@ -47,6 +48,8 @@ export type HeardMessage = Extract<PeerMessage, { t: 'hello' | 'heartbeat' | 'wa
 /** `done` of `verify` and `deliver` may be called at once. */
 export interface InboxPorts {
   readonly context: MessageContext
+  /** LM6: what may wait in all lines together, beyond `LIMITS.peerQueueBytes` in each. */
+  readonly sharedBytes: number
   /** Answers the checks of the verification. */
   readonly verify: (work: Verification<Verdict>, done: (verdict: Verdict) => void) => void
   /** Later messages of the link wait for `done`. */
@@ -117,7 +120,7 @@ export class Inbox {
     const line = this.#line(isUrgent ? this.#urgent : this.#ordinary, from)
     const bytes = frameBytes + MESSAGE_BYTES
     line.isClosed = false
-    if (line.waitingBytes + bytes <= LIMITS.peerQueueBytes) {
+    if (this.#hasRoom(line, line.waitingBytes + bytes)) {
       this.#add(line, message, bytes)
       return
     }
@@ -146,6 +149,12 @@ export class Inbox {
     const early = this.#early.all()
     this.#early = new Crowd()
     for (const { from, message, bytes } of early) this.#add(this.#line(this.#ordinary, from), message, bytes)
+  }
+
+  #hasRoom(line: Line, bytes: number): boolean {
+    if (bytes <= LIMITS.peerQueueBytes) return true
+    const lines = [...this.#urgent.values(), ...this.#ordinary.values()]
+    return beyondOwnQueues(lines.map((one) => (one === line ? bytes : one.waitingBytes))) <= this.#ports.sharedBytes
   }
 
   #line(lines: Map<NodeId, Line>, from: NodeId): Line {

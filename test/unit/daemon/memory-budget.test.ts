@@ -1,0 +1,52 @@
+import { describe, expect, test } from 'vitest'
+import { watchMemory } from '../../../node-runtime/src/daemon/host/memory-watch.ts'
+import { BUDGET_MIB, limitsOf, MIB, memoryBudget, sharesOf } from '../../../node-runtime/src/platform/memory-budget.ts'
+import { testNode } from '../../support/test-node.ts'
+
+const HOST = 16_384 * MIB
+
+test('[LM6] the shares of every budget add up to it at most, and no limit falls when the budget rises', () => {
+  for (let budget: number = BUDGET_MIB.least; budget < 2 * BUDGET_MIB.most; budget += 7) {
+    const sum = Object.values(sharesOf(budget)).reduce((all, share) => all + share)
+    expect(sum).toBeCloseTo(Math.min(budget, BUDGET_MIB.most))
+    const more: Record<string, number> = limitsOf(budget + 7)
+    expect(Object.entries(limitsOf(budget)).filter(([name, limit]) => !(limit >= 1 && limit <= more[name]!))).toEqual(
+      [],
+    )
+  }
+})
+
+describe('[LM6] the budget', () => {
+  test.each([
+    ['no cgroup', 0],
+    ['cgroup v1 without a limit', 2 ** 63 - 4_096],
+    ['cgroup v2 without a limit', 2 ** 64],
+  ])('is the default with %s', (_, limit) => {
+    expect(memoryBudget(undefined, { total: HOST, limit })).toMatchObject({ budgetMiB: 768, source: 'default' })
+  })
+
+  test('leaves a quarter of a small host, and warns of a host below the least', () => {
+    expect(memoryBudget(undefined, { total: 800 * MIB, limit: 0 })).toMatchObject({ budgetMiB: 600, warning: null })
+    expect(memoryBudget(undefined, { total: 256 * MIB, limit: 0 }).warning).toMatch(/host has 256 MiB.* 384 MiB/)
+  })
+
+  test('is the limit of the container, and a setting comes first', () => {
+    const host = { total: HOST, limit: 512e6 }
+    expect(memoryBudget(undefined, host)).toMatchObject({ budgetMiB: 488, source: 'container', warning: null })
+    expect(memoryBudget(400, host)).toMatchObject({ budgetMiB: 400, source: 'setting', warning: null })
+    expect(memoryBudget(600, host).warning).toMatch(/container of this node has 488 MiB.* 600 MiB/)
+  })
+
+  test('of a container below the least is refused with both figures', () => {
+    expect(() => memoryBudget(undefined, { total: HOST, limit: 256 * MIB })).toThrow(/has 256 MiB.*at least 384 MiB/)
+  })
+
+  test('is in the status, and a process that has nearly all of it raises an alert', () => {
+    const node = testNode()
+    let bytes = 700 * MIB
+    watchMemory(node, () => bytes)
+    expect([node.readStatus('memory')?.budgetBytes, node.alerts.reasons()]).toEqual([768 * MIB, []])
+    bytes = 730 * MIB
+    expect(node.alerts.reasons()).toEqual([{ code: 'memory-short', why: expect.stringMatching(/730 MiB.* 768 MiB/) }])
+  })
+})
