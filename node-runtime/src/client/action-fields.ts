@@ -1,6 +1,6 @@
 /** The fields of each action, in a JSON line and in a call of the library. Names and meanings are those of `Action` and `OwnedAction`. */
 
-import { parseAccount } from '@baton/shared/base/codec/account'
+import { formatAccount, parseAccount } from '@baton/shared/base/codec/account'
 import { HASH_PATTERN, NAME_PATTERN } from '@baton/shared/base/ids'
 import { LIMITS } from '@baton/shared/base/limits'
 import {
@@ -76,6 +76,22 @@ const writers = z
     path: ['threshold'],
     message: 'must not be more than there are parties',
   })
+
+export const readerLabel = z.string().regex(/^[a-z0-9-]{1,32}$/, 'must have 1 to 32 of a-z, 0-9 and -')
+/** `ACCOUNT` or `ACCOUNT/LABEL`. The account gets its written form. */
+export const readerName = z.string().check((field) => {
+  const [account = '', ...labels] = field.value.split('/')
+  const key = parseAccount(account)
+  const hasLabel = labels.length === 0 || readerLabel.safeParse(labels.join('/')).success
+  const message = key.ok ? 'its label must have 1 to 32 of a-z, 0-9 and -' : key.why
+  if (key.ok && hasLabel) field.value = [formatAccount(key.value), ...labels].join('/')
+  else field.issues.push({ code: 'custom', input: field.value, message })
+})
+export const readerNames = z
+  .array(readerName, 'must be a list of accounts')
+  .min(1, 'must not be empty')
+  .max(LIMITS.sealedReaders)
+  .transform((names) => [...new Set(names)])
 
 type Fields<Kind extends string> = Readonly<Record<Kind, z.ZodType>>
 

@@ -6,23 +6,57 @@
 
 import { LIMITS } from '@baton/shared/base/limits'
 import { failure, type Result, success } from '@baton/shared/base/result'
-import type { OwnedAction } from '@baton/shared/core/chain/transactions/actions'
+import type { OwnedAction, PlainAction } from '@baton/shared/core/chain/transactions/actions'
 import type { Action } from '@baton/shared/core/chain/types'
 import type { z } from 'zod'
 import { type Checked, checkInput, wrongField } from '../platform/text/check-input.ts'
 import { fieldText, itemTexts } from '../platform/text/json-field.ts'
-import { CALL_FIELDS, FORMAT_1_FIELDS, PLAIN_FIELDS, PROPOSAL_FIELDS } from './action-fields.ts'
+import { CALL_FIELDS, FORMAT_1_FIELDS, PLAIN_FIELDS, PROPOSAL_FIELDS, readerNames } from './action-fields.ts'
 import { withoutOwnFields } from './own-fields.ts'
+import { whyTooLarge } from './sealed/envelope.ts'
 
 /** An action of a transaction of either format. */
 export type AnyAction = Action | OwnedAction
+
+type Put = Extract<PlainAction, { readonly kind: 'put' }>
+
+/** Writes a record whose `value` only these readers can open. The ledger gets a `put` of the sealed value. */
+export interface Seal extends Omit<Put, 'kind'> {
+  readonly kind: 'seal'
+  /** Accounts that have published a reading key, or `ACCOUNT/LABEL`. */
+  readonly readers: readonly string[]
+}
+
+/** What `sign` and `execute` take. */
+export type Order =
+  | AnyAction
+  | Seal
+  | { readonly kind: 'propose'; readonly actions: readonly (PlainAction | Seal)[]; readonly until: number }
+
+/** A `seal` after it was read: a `put` in all that concerns its order and its outcome. `transactionFor` refuses it. */
+export type ToSeal = Put & Pick<Seal, 'readers'>
+
+export function isToSeal(action: { readonly kind: string }): action is ToSeal {
+  return action.kind === 'put' && 'readers' in action
+}
+
+/** Also those in proposals. */
+export function sealsIn(actions: readonly { readonly kind: string }[]): readonly ToSeal[] {
+  return actions.flatMap((action) => {
+    if (action.kind === 'propose') return sealsIn((action as Extract<OwnedAction, { kind: 'propose' }>).actions)
+    return isToSeal(action) ? [action] : []
+  })
+}
 
 type Fields = Readonly<Record<string, z.ZodType>>
 
 const { put, 'replace-minter': replaceMinter } = PLAIN_FIELDS
 const FORMAT_1: Fields = { put, ...FORMAT_1_FIELDS, 'replace-minter': replaceMinter }
 const FORMAT_2: Fields = { ...PLAIN_FIELDS, ...CALL_FIELDS, ...PROPOSAL_FIELDS }
-const ANY_FORMAT: Fields = { ...FORMAT_1, ...FORMAT_2 }
+/** Only a caller with a node can seal, because it must prove the keys of the readers. */
+const seal = put.extend({ readers: readerNames })
+const IN_ALL: Fields = { ...PLAIN_FIELDS, seal, ...CALL_FIELDS, ...PROPOSAL_FIELDS }
+const ANY_FORMAT: Fields = { ...FORMAT_1, ...IN_ALL }
 const ALL = 'all'
 
 /** Parses an action of format 1. Fails with `BAD_REQUEST` and the first reason; never throws. */
@@ -41,7 +75,7 @@ export function parseAction(line: string): Result<Action> {
  * @param value the parsed line
  */
 export function readActions(value: unknown, line: string): Result<readonly AnyAction[]> {
-  if (onlyField(value)?.[0] === ALL) return readList((value as { all: unknown }).all, line, [ALL], FORMAT_2)
+  if (onlyField(value)?.[0] === ALL) return readList((value as { all: unknown }).all, line, [ALL], IN_ALL)
   const action = readAction(value, line, ANY_FORMAT, [ALL])
   return action.ok ? success([action.value]) : action
 }
@@ -91,11 +125,16 @@ function checkedKind(kind: string, given: object, name: string, known: Fields): 
   if (!action.ok) throw wrongField(action.field, action.why)
   const { value } = action
   if (value.kind !== 'propose') return value
-  return { ...value, actions: checkedList(value.actions, `${name}.actions`, PLAIN_FIELDS) } as OwnedAction
+  return { ...value, actions: checkedList(value.actions, `${name}.actions`, proposable(known)) } as OwnedAction
 }
 
-/** Without these the action would do something else than the caller has written: ignore a condition, or move the units of the network. */
+function proposable(known: Fields): Fields {
+  return Object.hasOwn(known, 'seal') ? { ...PLAIN_FIELDS, seal } : PLAIN_FIELDS
+}
+
+/** Without these the action would do something else than the caller has written: ignore a condition, move the units of the network, or publish a secret. */
 function misplacedIn(kind: string): readonly string[] {
+  if (kind === 'put') return ['readers']
   return Object.hasOwn(FORMAT_1_FIELDS, kind) ? ['ifVersion', 'asset'] : ['ifVersion']
 }
 
@@ -111,7 +150,10 @@ function asTyped(kind: string, fields: object): object {
 /** The actions of a proposal are not checked yet. */
 function actionOf(kind: string, fields: unknown, name: string, known: Fields): Checked<AnyAction> {
   const read = checkInput(known[kind]!, fields, name)
-  return read.ok ? { ok: true, value: { kind, ...withoutUndefined(read.value as object) } as AnyAction } : read
+  if (!read.ok) return read
+  const action = { kind: kind === 'seal' ? 'put' : kind, ...withoutUndefined(read.value as object) } as AnyAction
+  const why = isToSeal(action) ? whyTooLarge(action.key, action.value, action.readers) : null
+  return why === null ? { ok: true, value: action } : { ok: false, field: `${name}.value`, why }
 }
 
 /** Whether only a transaction of format 1 can have these actions. */
@@ -133,13 +175,13 @@ function readAction(value: unknown, text: string, known: Fields, others: readonl
     return failure('BAD_REQUEST', `${why} ${names}`)
   }
   const [kind, content] = field
-  const fields = kind === 'put' ? withText(content, text) : success(content)
+  const fields = kind === 'put' || kind === 'seal' ? withText(kind, content, text) : success(content)
   if (!fields.ok) return fields
   const read = actionOf(kind, fields.value, kind, known)
   if (!read.ok) return failure('BAD_REQUEST', `${read.field}: ${read.why}`)
   const action = read.value
   if (action.kind !== 'propose') return success(action)
-  const actions = readList(action.actions, text, [kind, 'actions'], PLAIN_FIELDS)
+  const actions = readList(action.actions, text, [kind, 'actions'], proposable(known))
   return actions.ok ? success({ ...action, actions: actions.value } as OwnedAction) : actions
 }
 
@@ -165,17 +207,17 @@ function onlyField(value: unknown): readonly [string, unknown] | null {
   return field === undefined || rest.length > 0 ? null : field
 }
 
-/** @param content of a `put`, whose value may be an object or a list */
-function withText(content: unknown, text: string): Result<unknown> {
+/** @param content of a `put` or `seal`, whose value may be an object or a list */
+function withText(kind: string, content: unknown, text: string): Result<unknown> {
   const value = (content as { value?: unknown } | null)?.value
   if (typeof value === 'string' || value === undefined) return success(content)
   if (typeof value !== 'object' || value === null) {
-    return failure('BAD_REQUEST', 'put.value: must be text, or a JSON object or list')
+    return failure('BAD_REQUEST', `${kind}.value: must be text, or a JSON object or list`)
   }
-  const stored = fieldText(text, ['put', 'value'])
+  const stored = fieldText(text, [kind, 'value'])
   return stored.ok
     ? success({ ...(content as object), value: stored.value })
-    : failure(stored.code, `put.value: ${stored.why}`)
+    : failure(stored.code, `${kind}.value: ${stored.why}`)
 }
 
 function withoutUndefined(fields: object): object {

@@ -9,7 +9,7 @@ import type { Stale } from '../api/stale.ts'
 import { checked } from '../platform/text/check-input.ts'
 import type { ApplicationModule } from '../setup/application-module.ts'
 import type { SigningKey } from '../setup/identity/signing-key.ts'
-import { type AnyAction, checkedActions } from './action.ts'
+import { type AnyAction, checkedActions, type Order } from './action.ts'
 import { party, recordKey, reference as referenceText, text, transactionId } from './action-fields.ts'
 import { anchorOf } from './anchor.ts'
 import { ApiToken } from './api-token.ts'
@@ -40,6 +40,7 @@ import type { ProvenAnswer } from './prover.ts'
 import { withReference } from './references.ts'
 import { isNotHere, retryableCode, withDetails, worthRetrying } from './retry.ts'
 import { type NamedNode, nodesNamedIn } from './said-masters.ts'
+import { withSealedValues } from './sealed/seal-actions.ts'
 import { askPage, type PageOptions, type ProvenPage, stateIn, type TransactionPage } from './search.ts'
 import { type ReadyTransaction, signTransaction } from './sign.ts'
 import { Subscription } from './subscription.ts'
@@ -183,14 +184,25 @@ export class BatonClient {
    * 1 knows. Keep the result until `submit` has returned: after a failure, the same bytes can be submitted again.
    * @throws BatonError BAD_REQUEST when the network does not know such a transaction yet
    */
-  async sign(
+  sign(
+    pair: SigningKey,
+    actions: Order | readonly Order[],
+    options?: SignOptions & CallOptions,
+  ): Promise<ReadyTransaction>
+  /** The signature of 0.3.0, for programs that derive a type from it. */
+  sign(
     pair: SigningKey,
     actions: AnyAction | readonly AnyAction[],
+    options?: SignOptions & CallOptions,
+  ): Promise<ReadyTransaction>
+  async sign(
+    pair: SigningKey,
+    actions: Order | readonly Order[],
     options: SignOptions & CallOptions = {},
   ): Promise<ReadyTransaction> {
     checked(takes.signingKey(pair), pair, 'pair')
     const call = takes.options(options, takes.SIGN_OPTIONS)
-    const list = checkedActions(actions, 'actions')
+    const list = await withSealedValues(this, pair, checkedActions(actions, 'actions'), call)
     const facts = await this.chainFacts(takes.callOptionsIn(call))
     return signTransaction(pair, transactionFor(facts, pair.publicKey, withReference(list, call.reference), call))
   }
@@ -199,14 +211,22 @@ export class BatonClient {
    * `sign` and `submit` in one call. With a reference, it can be repeated from any client: it returns the result of the first execution. After an error
    * without an answer, `details.id` names the transaction for `transactionState`.
    */
-  async execute(
+  execute(pair: SigningKey, actions: Order | readonly Order[], options?: SignOptions & CallOptions): Promise<Executed>
+  /** The signature of 0.3.0, for programs that derive a type from it. */
+  execute(
     pair: SigningKey,
     actions: AnyAction | readonly AnyAction[],
+    options?: SignOptions & CallOptions,
+  ): Promise<Executed>
+  async execute(
+    pair: SigningKey,
+    actions: Order | readonly Order[],
     options: SignOptions & CallOptions = {},
   ): Promise<Executed> {
     checked(takes.signingKey(pair), pair, 'pair')
     const call = takes.options(options, takes.SIGN_OPTIONS)
-    return execute(this, pair, checkedActions(actions, 'actions'), call, this.#timeOf(call))
+    const list = await withSealedValues(this, pair, checkedActions(actions, 'actions'), call)
+    return execute(this, pair, list, call, this.#timeOf(call))
   }
 
   /** Where a payer's reference was executed, as one node says; null: it was not. `payer` is an account, or `member:NAME` for what a member issues. */

@@ -1,5 +1,6 @@
 /** What a client must know of a chain to sign for it, and which format of transactions follows from it. */
 
+import { assert } from '@baton/shared/base/assert'
 import { sha256 } from '@baton/shared/base/crypto/hash-node'
 import { BatonError } from '@baton/shared/base/errors'
 import type { Hash, Height, NetworkId, PublicKey } from '@baton/shared/base/ids'
@@ -11,7 +12,7 @@ import type { Genesis } from '@baton/shared/formats/genesis/genesis'
 import { genesisHash } from '@baton/shared/formats/genesis/schema'
 import type { MemberAction } from '@baton/shared/formats/members/change'
 import type { NodeStatus } from '../api/node-service.ts'
-import { type AnyAction, fitsFormat1, needsFormat1 } from './action.ts'
+import { type AnyAction, fitsFormat1, needsFormat1, sealsIn } from './action.ts'
 import { freshNonce } from './sign.ts'
 
 export interface ChainFacts {
@@ -75,6 +76,7 @@ export function transactionFor(
   actions: readonly (AnyAction | MemberAction)[],
   { nonce = freshNonce(), until = facts.height + HEIGHTS_AHEAD }: SignOptions = {},
 ): AnyTransaction {
+  assert(sealsIn(actions).length === 0, 'a text is sealed before it is signed')
   const { network, genesis } = facts
   const format = formatFor(facts, actions)
   if (!format.ok) throw new BatonError(format.code, format.why, { remedy: NEEDS_VOTES })

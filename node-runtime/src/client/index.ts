@@ -33,7 +33,7 @@ export type {
 export { loadKey } from '../setup/identity/load-key.ts'
 export type { ExternalKey } from '../setup/identity/signing-key.ts'
 export { readAccount } from './account.ts'
-export type { AnyAction } from './action.ts'
+export type { AnyAction, Order, Seal } from './action.ts'
 export { verifyProofFile } from './anchor.ts'
 export { type BatchResult, BatonClient, type BatonClientOptions } from './baton-client.ts'
 export type { BlockPage, BlockRange, ShownBlock } from './block-range.ts'
@@ -52,6 +52,19 @@ export type { ProvenBlock } from './proven-block.ts'
 export type { OwnerChange, ProvenHistory, ProvenVersion } from './proven-history.ts'
 export type { Freshness, ProvenMembers } from './proven-reads.ts'
 export type { ProvenAnswer } from './prover.ts'
+export { type Disclosed, discloseRecord, verifyDisclosure } from './sealed/disclosure.ts'
+export { type ProvenReader, proveReader, publishReadingKey } from './sealed/readers.ts'
+export { importReadingKey, loadReadingKey, newReadingKey, type ReadingKey } from './sealed/reading-key.ts'
+export {
+  type OpenedRecord,
+  type OpenedValue,
+  openRecord,
+  openValue,
+  type ReadingKeys,
+  type Resealed,
+  resealRecord,
+} from './sealed/records.ts'
+export { SealError } from './sealed/seal-error.ts'
 export type { PageOptions, ProvenPage, TransactionPage } from './search.ts'
 export { type ReadyTransaction, type Signer, signAction, signActions, signMint, signPut, signTransfer } from './sign.ts'
 export { verifyAnswer } from './verify-answer.ts'

@@ -18,6 +18,7 @@ import { type AnyAction, needsFormat1 } from './action.ts'
 import { callOptionsIn } from './call-arguments.ts'
 import type { CallOptions } from './call-time.ts'
 import type { ChainFacts, SignOptions } from './chain-facts.ts'
+import { envelopeIn } from './sealed/envelope.ts'
 
 interface Querying {
   query(path: string, options?: CallOptions): Promise<QueryAnswer>
@@ -83,7 +84,16 @@ export async function lookUp(
 }
 
 function contentOf(actions: readonly AnyAction[]): Hash {
-  return sha256(encodeCanonical((actions as readonly OwnedAction[]).map(encodeOwnedAction)))
+  return sha256(encodeCanonical((actions as readonly OwnedAction[]).map(repeatable).map(encodeOwnedAction)))
+}
+
+/** SE4: a sealed value differs each time. Its digest and its readers stand for it. */
+function repeatable<Action extends OwnedAction>(action: Action): Action {
+  if (action.kind === 'propose') return { ...action, actions: action.actions.map(repeatable) }
+  const sealed = action.kind === 'put' ? envelopeIn(action.value) : null
+  return sealed === null
+    ? action
+    : { ...action, value: ['sealed', sealed.digest, ...sealed.readers.toSorted()].join(' ') }
 }
 
 function wrong(why: string): BatonError {

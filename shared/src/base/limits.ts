@@ -9,6 +9,8 @@ export const LIMITS = {
   /** A record's key in characters; its value in bytes of UTF-8. */
   recordKeyCharacters: 256,
   recordValueBytes: 32 * 1024,
+  /** Readers of one sealed record. */
+  sealedReaders: 64,
   /** Versions in one page of a record's history. */
   historyVersions: 32,
   /** A key of the application's state, in characters. */

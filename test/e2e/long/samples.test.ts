@@ -2,7 +2,7 @@
  * Types every command of `docs/samples` as printed, in the network that its first page makes. A comment behind a command says what it shows, or with
  * which code it is refused.
  */
-import { cpSync, readFileSync, writeFileSync } from 'node:fs'
+import { cpSync, readdirSync, readFileSync, writeFileSync } from 'node:fs'
 import { delimiter, join } from 'node:path'
 import { afterAll, beforeAll, beforeEach, expect, test } from 'vitest'
 import { ManualReader, type Step } from '../../support/manual/reader.ts'
@@ -59,6 +59,20 @@ function exported(path: string, ...names: readonly [string, string]): readonly s
   return rows.map((row) => columns.map((column) => row.split(',')[column]).join(' ')).sort()
 }
 
+/** Also in hex, and in base64 at any offset. */
+function isIn(file: Buffer, text: string): boolean {
+  const bytes = Buffer.from(text)
+  const encoded = [0, 1, 2].flatMap((from) =>
+    (['base64', 'base64url'] as const).map((form) =>
+      bytes
+        .subarray(from)
+        .toString(form)
+        .replace(/.{0,2}.=*$/, ''),
+    ),
+  )
+  return [text, bytes.toString('hex'), ...(text.length > 11 ? encoded : [])].some((form) => file.includes(form))
+}
+
 test('receivables.md: an invoice is sold against payment, and only once', async () => {
   await reader.follow('docs/samples/receivables.md', [
     signedBy('receivables', 'lindner'),
@@ -68,6 +82,18 @@ test('receivables.md: an invoice is sold against payment, and only once', async 
   expect(exported('receivables/audit.csv', 'kind', 'key')).toEqual(
     expect.arrayContaining([`put ${sold}`, `countersign ${sold}`, `put ${other}`, `countersign ${other}`, 'propose ']),
   )
+  const owed = readFileSync(at('data/samples/receivables/owed.csv'), 'utf8')
+  expect([owed.match(/Lindner Warenhaus.*,opened/g)?.length, owed.includes('Orvault')]).toEqual([2, false])
+})
+
+test('[SE4] sealed-records.md: no file of any member has a sealed text of the pages', async () => {
+  await reader.follow('docs/sealed-records.md')
+  const files = readdirSync(at('data/trade'), { recursive: true, withFileTypes: true }).filter((one) => one.isFile())
+  const having = (text: string) =>
+    files.map(({ parentPath, name }) => join(parentPath, name)).filter((file) => isIn(readFileSync(file), text))
+  // The search does find what is not sealed, also at a member that has no part in it.
+  for (const key of ['loan/7', 'FT 2026/119']) expect(having(key).join()).toContain('tsukimi')
+  for (const text of ['Hamburg site', 'Maison Orvault', 'Lindner Warenhaus']) expect(having(text)).toEqual([])
 })
 
 test('fund.md: an order needs two of three signatures, and is settled with its payment and delivery', async () => {
@@ -100,7 +126,7 @@ test('accounts.md: a stolen key is frozen, and its client goes on with a new key
 
 test('every page was followed', () => {
   const pages = DOCUMENTS.map(({ path }) => path).filter(
-    (path) => path.startsWith('docs/samples/') || path === 'docs/accounts.md',
+    (path) => path.startsWith('docs/samples/') || ['docs/accounts.md', 'docs/sealed-records.md'].includes(path),
   )
   expect([...reader.read].sort()).toEqual(pages.sort())
 })

@@ -15,6 +15,11 @@ const APPLICATION_OPTION = [
   "module of the network's own application, to prove its queries",
 ] as const
 
+const READING_KEY_OPTION = [
+  '--reading-key <file>',
+  'private key that opens sealed records; repeat it for keys that were replaced',
+] as const
+
 export type Options = ParsedOptions<typeof addCommands>
 
 export function addCommands(program: Command) {
@@ -23,6 +28,7 @@ export function addCommands(program: Command) {
     query: addQuery(program),
     account: addAccount(program),
     did: addDid(program),
+    reader: addReader(program),
     block: addBlock(program),
     export: addExport(program),
     verify: addVerify(program),
@@ -48,6 +54,13 @@ function addSubmit(program: Command) {
     .option('--skip <lines>', 'for tables: rows to leave out, such as 7,20-22 or hidden', skipOption)
     .option('--trim', 'for tables: remove spaces around cells, and invisible characters')
     .option('--accept <doubts>', `sign as written despite these doubts: ${DOUBT_KINDS.join(', ')}`, acceptOption)
+    .option('--seal-for <reader>', 'seal every record, so that only this account opens it; can be repeated', collect)
+    .option(
+      '--genesis <file>',
+      'for sealing: genesis document, from which the keys of readers are proven',
+      'genesis.json',
+    )
+    .option(...APPLICATION_OPTION)
     .option('--preview', 'show what would be signed and what is wrong; needs no key and no network')
     .option('--concurrency <count>', 'maximum number of transactions in flight', wholeNumber, 64)
     .option(
@@ -80,6 +93,7 @@ function addQuery(program: Command) {
     .option('--min-height <height>', 'with --genesis: refuse a state from before this height', wholeNumber)
     .option('--max-age <duration>', 'with --genesis: refuse a state that is older, such as 30s')
     .option(...APPLICATION_OPTION)
+    .option(...READING_KEY_OPTION, collect)
     .option('--json', 'print the whole answer; without --genesis, with the proof that the node gives')
   command.action(lazy(async () => (await import('./query.ts')).query))
   return command
@@ -190,6 +204,58 @@ function addDid(program: Command) {
   return { create, resolve, deactivate, issue, verify, revoke }
 }
 
+function addReader(program: Command) {
+  const reader = program.command('reader').description('reading keys, and who can open a sealed record')
+  const commands = () => import('./reader.ts')
+  const about = (name: string, description: string) =>
+    reader
+      .command(name)
+      .description(description)
+      .option('--genesis <file>', 'genesis document, from which everything is proven', 'genesis.json')
+      .option('--url <address>', URL_HELP, collect)
+      .option(...APPLICATION_OPTION)
+      .option('--json', 'print one JSON object')
+  const signing = (name: string, description: string, key: string) =>
+    externalKeyOptions(about(name, description).option('--key <file>', `private key of ${key}`), '--key')
+  const record = ['<record>', 'key of the record'] as const
+
+  const create = reader
+    .command('create')
+    .description('create a reading key')
+    .requiredOption('--out <file>', 'new file for the private key')
+    .option('--json', 'print one JSON object')
+  create.action(lazy(async () => (await commands()).create))
+  const publish = signing('publish', 'publish the reading key of an account, or replace it', 'the account')
+    .argument('<file>', 'the reading key')
+    .option('--label <word>', 'publish it for the reader ACCOUNT/WORD')
+  publish.action(lazy(async () => (await commands()).publish))
+  const show = about('show', 'prove the present reading key of a reader').argument(
+    '<reader>',
+    'ACCOUNT or ACCOUNT/LABEL',
+  )
+  show.action(lazy(async () => (await commands()).show))
+  const reseal = signing(
+    'reseal',
+    'write the text of a sealed record again, for other readers or for their new keys',
+    'a writer of the record',
+  )
+    .argument(...record)
+    .requiredOption(...READING_KEY_OPTION, collect)
+    .option('--add <reader>', 'a further reader; can be repeated', collect)
+    .option('--remove <reader>', 'a reader that the new version leaves out; can be repeated', collect)
+  reseal.action(lazy(async () => (await commands()).reseal))
+  const disclose = about(
+    'disclose',
+    'write the text of one sealed record with its proof, for somebody who is no reader',
+  )
+    .argument(...record)
+    .requiredOption(...READING_KEY_OPTION, collect)
+    .option('--record-version <number>', 'this version (default: the present one)', wholeNumber)
+    .requiredOption('--out <file>', 'new file, which `baton verify` checks')
+  disclose.action(lazy(async () => (await commands()).disclose))
+  return { create, publish, show, reseal, disclose }
+}
+
 function addBlock(program: Command): void {
   program
     .command('block')
@@ -218,6 +284,7 @@ function addExport(program: Command) {
     .option('--sender <public-key>', 'only what this key has signed')
     .option('--account <public-key>', 'only what came to or left this account, or names it')
     .option('--genesis <file>', 'genesis document: every block is then verified with it')
+    .option(...READING_KEY_OPTION, collect)
     .option('--url <address>', URL_HELP, collect)
   command.action(lazy(async () => (await import('./export.ts')).exportChain))
   return command
@@ -227,11 +294,11 @@ function addVerify(program: Command) {
   const command = program
     .command('verify')
     .description(
-      'check a saved proof, the report of a drill, a backup or a data folder; needs only genesis, and no node',
+      'check a saved proof, a disclosed record, the report of a drill, a backup or a data folder; needs only genesis, and no node',
     )
     .argument(
       '<path>',
-      'backup or data folder of a node; a report of `baton drill`; or a file that `baton query --save`, `baton block --save` or the console has saved',
+      'backup or data folder of a node; a report of `baton drill`; or a file that `baton query --save`, `baton block --save`, `baton reader disclose` or the console has saved',
     )
     .option('--genesis <file>', 'genesis document, from a source that you trust', 'genesis.json')
     .option(...APPLICATION_OPTION)

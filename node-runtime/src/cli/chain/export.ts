@@ -12,12 +12,13 @@ import { staleWarning } from '../../client/with-network.ts'
 import { type Cell, CSV_START, csvLine } from '../../ledger-tools/export/csv.ts'
 import { openOutput } from '../../ledger-tools/export/output.ts'
 import { COLUMNS, type Exported, type ExportedBlock, ROWS } from '../../ledger-tools/export/rows.ts'
+import { withOpened } from '../../ledger-tools/opened.ts'
 import { proposalsOf } from '../../ledger-tools/said-effects.ts'
 import { inertLines } from '../../platform/text/inert.ts'
 import { stopSignal } from '../stop-signal.ts'
 import { asSaid, malformed } from './as-said.ts'
 import type { Options } from './commands.ts'
-import { checkNetwork, trusted } from './proving.ts'
+import { checkNetwork, openerOf, trusted } from './proving.ts'
 
 const FORMATS = ['csv', 'jsonl']
 /** Long enough for a node that has just been started to catch up with the one that was asked before. */
@@ -48,19 +49,22 @@ export async function exportChain(what: string, options: Options['export']): Pro
   let rows = 0
   try {
     if (trust !== null) await checkNetwork(client, trust.genesis, options)
+    const opener = await openerOf(client, options)
+    const columns = [...COLUMNS[kind], ...(opener === null ? [] : ['sealed'])]
     const to = options.to ?? (await client.status()).height
     const read = (height: number) => (trust === null ? shown(client, height, to) : proven(client, height, to))
     const proposal = (id: Hash) => (trust === null ? client.transaction(id) : client.provenTransaction(id))
     // Before the file is made: a wrong range leaves nothing behind.
     let page = await read(from)
-    const output = await openOutput(out)
+    const output = await openOutput(out, opener !== null)
     let isWhole = false
     try {
-      if (format === 'csv') await output.write(`${CSV_START}${csvLine(COLUMNS[kind])}`)
+      if (format === 'csv') await output.write(`${CSV_START}${csvLine(columns)}`)
       for (;;) {
         const executed = kind === 'blocks' ? [] : page.blocks.flatMap(({ transactions }) => transactions)
         const proposals = await proposalsOf(executed, proposal)
-        const texts = page.blocks.flatMap((block) => ROWS[kind](block, search, proposals)).map(textIn(format, kind))
+        const found = page.blocks.flatMap((block) => ROWS[kind](block, search, proposals))
+        const texts = (opener === null ? found : await withOpened(found, opener)).map(textIn(format, columns))
         await output.write(texts.join(''))
         rows += texts.length
         next = page.next ?? to + 1
@@ -86,8 +90,7 @@ function summary(rows: number, from: number, next: number, to: number | undefine
   return `${rows} ${rows === 1 ? 'row' : 'rows'} of the blocks ${from} to ${next - 1}${more}`
 }
 
-function textIn(format: string, kind: Exported) {
-  const columns: readonly string[] = COLUMNS[kind]
+function textIn(format: string, columns: readonly string[]) {
   return (row: ReturnType<(typeof ROWS)[Exported]>[number]): string => {
     const cells = columns.map((column) => row[column] ?? null)
     if (format === 'csv') return csvLine(cells.map((cell) => (isObject(cell) ? stringify(cell) : cell)))

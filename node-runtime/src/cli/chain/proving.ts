@@ -10,8 +10,11 @@ import { genesisHash } from '@baton/shared/formats/genesis/schema'
 import type { BatonClient } from '../../client/baton-client.ts'
 import { nodeUrls } from '../../client/node-urls.ts'
 import type { Statement, Subject } from '../../client/proof-file.ts'
+import { genesisOf } from '../../client/sealed/readers.ts'
+import { loadReadingKey } from '../../client/sealed/reading-key.ts'
 import { withNetwork } from '../../client/with-network.ts'
 import { loadApplication } from '../../daemon/chain/application/load.ts'
+import type { Opener } from '../../ledger-tools/opened.ts'
 import { refuseExisting } from '../../platform/files/whole-output.ts'
 import { writeNewFile } from '../../platform/files/write-files.ts'
 import { APPLICATION_INTERFACE, type ApplicationModule } from '../../setup/application-module.ts'
@@ -50,18 +53,14 @@ export async function trusted(
 
 /** Also saves the proof, and says on standard error at which height it holds. @throws BatonError as `BatonClient.proof`; CONFIG_INVALID when the file exists */
 export async function prove(subject: Subject, genesisFile: string, options: ReadOptions): Promise<Statement['shows']> {
-  const { url, save, minHeight, maxAge } = options
+  const { save, minHeight, maxAge } = options
   const fresh = {
     ...(minHeight === undefined ? {} : { minHeight }),
     ...(maxAge === undefined ? {} : { maxAgeMs: parseDuration('--max-age', maxAge) }),
   }
   const oldest = fresh.maxAgeMs === undefined ? null : Date.now() - fresh.maxAgeMs
   if (save !== undefined) refuseExisting(save, '--save')
-  const trust = await trusted(genesisFile, options.application)
-  // A node of 0.2.0 certifies a change only with its heartbeat block.
-  const retryForMs = trust.genesis.heartbeatBlockMs + READ_RETRY_MS
-  return withNetwork({ url, ...trust, retryForMs }, async (client) => {
-    await checkNetwork(client, trust.genesis, options)
+  return withProvingClient({ ...options, genesis: genesisFile }, async (client) => {
     const { shows, text } = await client.proof(subject, fresh)
     if (save !== undefined) writeNewFile(save, text)
     if (oldest !== null) printTime('--max-age', 'the state may date from', oldest, options)
@@ -71,6 +70,30 @@ export async function prove(subject: Subject, genesisFile: string, options: Read
     }
     return shows
   })
+}
+
+/** For a command that proves all that it reads. @throws BatonError as `trusted` and `checkNetwork` */
+export async function withProvingClient<Result>(
+  options: Pick<ReadOptions, 'url' | 'application'> & { readonly genesis: string },
+  work: (client: BatonClient) => Promise<Result>,
+): Promise<Result> {
+  const trust = await trusted(options.genesis, options.application)
+  // A node of 0.2.0 certifies a change only with its heartbeat block.
+  const retryForMs = trust.genesis.heartbeatBlockMs + READ_RETRY_MS
+  return withNetwork({ url: options.url, ...trust, retryForMs }, async (client) => {
+    await checkNetwork(client, trust.genesis, options)
+    return await work(client)
+  })
+}
+
+/** Null without `--reading-key`. A node that names another genesis can only keep values from opening. @throws BatonError IDENTITY_INVALID */
+export async function openerOf(
+  client: BatonClient,
+  { readingKey, genesis }: Pick<ReadOptions, 'readingKey' | 'genesis'>,
+): Promise<Opener | null> {
+  if (readingKey === undefined) return null
+  const keys = await Promise.all(readingKey.map(loadReadingKey))
+  return { keys, genesis: genesis === undefined ? await genesisOf(client) : genesisHash(sha256, loadGenesis(genesis)) }
 }
 
 /** What a node, or the holder of a file, can leave out of a statement that still verifies. */

@@ -2,9 +2,11 @@ import { BatonError } from '@baton/shared/base/errors'
 import { HASH_PATTERN, type Hash } from '@baton/shared/base/ids'
 import { OWNED_QUERIES } from '@baton/shared/core/ledger/owned/owned-queries'
 import type { BatonClient } from '../../client/baton-client.ts'
+import { envelopeIn, open } from '../../client/sealed/envelope.ts'
+import { type Opener, withOpened } from '../../ledger-tools/opened.ts'
 import { saidEffects, saidOwnerChanges } from '../../ledger-tools/said-effects.ts'
 import { print, printJson } from '../../platform/program/command-io.ts'
-import { prove, type ReadOptions, withReadingClient } from './proving.ts'
+import { openerOf, prove, type ReadOptions, withReadingClient } from './proving.ts'
 
 const KINDS = ['record', 'history', 'account', 'minter', 'transaction', ...Object.keys(OWNED_QUERIES)]
 
@@ -14,9 +16,12 @@ export async function query(kind: string, key: string, options: ReadOptions): Pr
     throw new BatonError('BAD_REQUEST', `"${kind}" cannot be queried`, { remedy: `choose from: ${KINDS.join(', ')}` })
   }
   await withReadingClient(options, async (client) => {
-    if (kind === 'transaction') return await showTransaction(client, key, options)
+    const opener = await openerOf(client, options)
+    if (kind === 'transaction') return await showTransaction(client, key, options, opener)
     const { genesis, json } = options
-    const answer = await (genesis === undefined ? said(client, kind, key) : proven(kind, key, genesis, options))
+    const read = await (genesis === undefined ? said(client, kind, key) : proven(kind, key, genesis, options))
+    if (kind === 'record' && read.value !== null) await checkSealing(key, read.value, opener, options)
+    const answer = opener === null ? read : { ...read, value: await withOpened(read.value, opener, key) }
     if (json) printJson(answer)
     else if (answer.value === null)
       throw new BatonError('NOT_FOUND', `there is no ${kind} ${key} at height ${answer.height}`, {
@@ -28,13 +33,26 @@ export async function query(kind: string, key: string, options: ReadOptions): Pr
   })
 }
 
+/** A script must not take a sealed value for the text. @throws SealError */
+async function checkSealing(key: string, record: unknown, opener: Opener | null, options: ReadOptions): Promise<void> {
+  const { value } = Object(record) as { readonly value?: unknown }
+  if (typeof value !== 'string') return
+  const isSealed = envelopeIn(value) !== null
+  if (opener === null) {
+    if (isSealed && !options.json) process.stderr.write('the value is sealed: a reader opens it with --reading-key\n')
+  } else if (isSealed) await open({ genesis: opener.genesis, key }, value, opener.keys)
+  else warn('the value is not sealed: every member reads it', options)
+}
+
+function warn(note: string, { json }: ReadOptions): void {
+  process.stderr.write(`${json ? JSON.stringify({ note }) : `warning: ${note}`}\n`)
+}
+
 /** Only a warning: scripts of released versions rely on the 0 and on the exit status. */
-async function warnOfUnknownAsset(client: BatonClient, asset: string, { json }: ReadOptions): Promise<void> {
+async function warnOfUnknownAsset(client: BatonClient, asset: string, options: ReadOptions): Promise<void> {
   const answer = await client.query(`asset/${asset}`, { retryForMs: 0 }).catch(() => null)
   if (answer?.value !== null) return
-  const note = `the node has no asset ${JSON.stringify(asset)} at height ${answer.height}: check its name`
-  process.stderr.write(`${json ? JSON.stringify({ note }) : `warning: ${note}`}
-`)
+  warn(`the node has no asset ${JSON.stringify(asset)} at height ${answer.height}: check its name`, options)
 }
 
 async function said(client: BatonClient, kind: string, key: string) {
@@ -58,7 +76,12 @@ async function proven(kind: string, key: string, genesis: string, options: ReadO
 }
 
 /** Whether it is decided, waits for a block, or is unknown; and what a decided one did. */
-async function showTransaction(client: BatonClient, text: string, options: ReadOptions): Promise<void> {
+async function showTransaction(
+  client: BatonClient,
+  text: string,
+  options: ReadOptions,
+  opener: Opener | null,
+): Promise<void> {
   if (!HASH_PATTERN.test(text)) throw new BatonError('BAD_REQUEST', `"${text}" is not a transaction id: 64 hex digits`)
   const id = text as Hash
   const { genesis, json } = options
@@ -74,8 +97,9 @@ async function showTransaction(client: BatonClient, text: string, options: ReadO
     throw error
   })
   if (answer !== null) {
-    const { height, index, transaction, receipt, effects } = answer as Readonly<Record<string, unknown>>
-    if (json) return printJson({ state: 'decided', ...answer })
+    const shown = opener === null ? answer : await withOpened(answer, opener)
+    const { height, index, transaction, receipt, effects } = shown as Readonly<Record<string, unknown>>
+    if (json) return printJson({ state: 'decided', ...shown })
     return print(JSON.stringify({ state: 'decided', height, index, transaction, receipt, effects }, null, 2))
   }
   // Another node may know more.

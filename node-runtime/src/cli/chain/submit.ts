@@ -1,5 +1,7 @@
 import { BatonError } from '@baton/shared/base/errors'
-import type { BatonClient } from '../../client/baton-client.ts'
+import { apiCredentials } from '../../client/api-credentials.ts'
+import { BatonClient } from '../../client/baton-client.ts'
+import { nodeUrls } from '../../client/node-urls.ts'
 import { withNetwork } from '../../client/with-network.ts'
 import type { InputLine } from '../../ledger-tools/input/input-line.ts'
 import { type InputOptions, readLines } from '../../ledger-tools/input/lines.ts'
@@ -9,15 +11,17 @@ import { preview } from '../../ledger-tools/submit/preview.ts'
 import { drawProgress } from '../../ledger-tools/submit/progress-bar.ts'
 import { CLEAR, Report } from '../../ledger-tools/submit/report.ts'
 import { type ResumeOptions, resume } from '../../ledger-tools/submit/resume.ts'
+import { Sealing } from '../../ledger-tools/submit/sealing.ts'
 import { sendLines, withoutKey } from '../../ledger-tools/submit/send-lines.ts'
 import { summarize, type Tally } from '../../ledger-tools/submit/tally.ts'
 import { type Terminal, terminalOf } from '../../ledger-tools/submit/terminal.ts'
 import { EXIT_STATUS } from '../../platform/program/exit-status.ts'
-import { KEY_OPTIONS, type KeyOptions, signingKeyOf } from '../../setup/identity/key-options.ts'
-import { loadAnyKey } from '../../setup/identity/load-key.ts'
+import type { KeyOptions } from '../../setup/identity/key-options.ts'
 import type { SigningKey } from '../../setup/identity/signing-key.ts'
 import { stopSignal } from '../stop-signal.ts'
+import { clientKeyOf } from './client-key.ts'
 import type { Options } from './commands.ts'
+import { checkNetwork, trusted } from './proving.ts'
 
 export type SubmitOptions = Options['submit']
 
@@ -55,8 +59,10 @@ export async function submitFile(file: string, options: SubmitOptions, surroundi
   const source = sourceOf(file, input, plan === null)
   const tally: Tally = { total: plan?.total ?? null, skipped: 0, executed: 0, refused: 0, failed: 0 }
   const stopWatching = watchChain(client, tally, (text) => process.stderr.write(`${CLEAR}${text}`))
+  const sealing = new Sealing(() => provingClient(client, options))
   let status: number | null = null
   try {
+    if (plan !== null) await sealing.check(plan, input.sealFor !== undefined)
     const resumed = await resume({
       file,
       sheet,
@@ -76,7 +82,7 @@ export async function submitFile(file: string, options: SubmitOptions, surroundi
     const stopDrawing = process.stderr.isTTY && !options.json ? drawProgress(tally, start, process.stderr) : null
     try {
       const report = new Report(tally, options.json === true)
-      await sendLines(source.lines, { file, client, pair, plan, resumed, report, stopped, pace: options })
+      await sendLines(source.lines, { file, client, pair, sealing, plan, resumed, report, stopped, pace: options })
       status = stopped.aborted ? INTERRUPTED : tally.failed + tally.refused > 0 ? EXIT_STATUS.client : 0
       return status
     } finally {
@@ -88,13 +94,21 @@ export async function submitFile(file: string, options: SubmitOptions, surroundi
     throw await withChain(error, client, howToGoOn(error, plan === null && options.resume === undefined, options))
   } finally {
     stopWatching()
+    await sealing.close()
   }
 }
 
-/** Null: none is given. Unlike that of an owner, the key of a client may be readable by others, such as a secret that is mounted in a container. */
+/** Null: none is given. */
 async function keyOf(options: KeyOptions): Promise<SigningKey | null> {
-  if ((options.key ?? options.signerCommand ?? options.publicKey) === undefined) return null
-  return signingKeyOf(options, KEY_OPTIONS, loadAnyKey)
+  return (options.key ?? options.signerCommand ?? options.publicKey) === undefined ? null : clientKeyOf(options)
+}
+
+/** @throws BatonError GENESIS_INVALID, PROOF_INVALID */
+async function provingClient(client: BatonClient, options: SubmitOptions): Promise<BatonClient> {
+  const trust = await trusted(options.genesis, options.application)
+  await checkNetwork(client, trust.genesis, options)
+  const retryForMs = options.retryFor * 1_000
+  return new BatonClient({ ...apiCredentials(), ...trust, urls: nodeUrls(options.url), retryForMs })
 }
 
 /** `ahead` reads the input before `lines` does. Of a stream, it keeps all lines in memory for that. */

@@ -11,19 +11,12 @@ import type { SigningKey } from '../../setup/identity/signing-key.ts'
 import { party, publicKey } from '../action-fields.ts'
 import type { BatonClient } from '../baton-client.ts'
 import { checkedFields } from '../own-fields.ts'
+import { executed, freshOptions } from '../proven-change.ts'
 import { DidError } from './did-error.ts'
 import { type DidValue, KEYS_MAX } from './document.ts'
-import { executed, remedyForControllers } from './executed.ts'
-import { type Identifier, readIdentifier } from './identifier.ts'
+import { type Identifier, readIdentifier, remedyForControllers } from './identifier.ts'
 import { emptyList, writeList } from './status-list.ts'
-import {
-  type DidHistory,
-  type DidVersion,
-  freshOptions,
-  isDeactivated,
-  proveVersions,
-  VERSIONS_MAX,
-} from './versions.ts'
+import { type DidHistory, type DidVersion, isDeactivated, proveVersions, VERSIONS_MAX } from './versions.ts'
 
 /** SHA-256 of `did:baton deactivated 9`: a point of the curve whose private key nobody knows. */
 const NOBODY = 'cPDQcRnqFbkfRH8FhRY-K30Sb_J83NL1zh6dQ8ZUHSg' as PublicKey

@@ -10,6 +10,7 @@ import type { SigningKey } from '../../setup/identity/signing-key.ts'
 import type { BatonClient } from '../baton-client.ts'
 import * as takes from '../call-arguments.ts'
 import { checkedFields } from '../own-fields.ts'
+import { executed, freshOptions } from '../proven-change.ts'
 import {
   type Claims,
   numberSchema,
@@ -21,11 +22,10 @@ import {
 } from './credential-jwt.ts'
 import { DidError } from './did-error.ts'
 import { jwkOf, methodOf } from './document.ts'
-import { executed, remedyForControllers } from './executed.ts'
-import { type Identifier, readIdentifier } from './identifier.ts'
+import { type Identifier, readIdentifier, remedyForControllers } from './identifier.ts'
 import { type DidResolution, dateOf, resolveAt, secondOf } from './resolve.ts'
 import { isSet, listIn, withSet, writeList } from './status-list.ts'
-import { type DidReadOptions, freshOptions } from './versions.ts'
+import type { DidReadOptions } from './versions.ts'
 
 /** The issuer's clock may be ahead of the verifier's. */
 const CLOCKS_APART_MS = 60_000

@@ -32,3 +32,7 @@ export function readIdentifier(did: string): Identifier {
   if (identifier !== null) return identifier
   throw new DidError('invalidDid', `${quoted(String(did))} is not a DID of Baton`)
 }
+
+export function remedyForControllers({ record }: Identifier): string {
+  return `sign with a key of a controller: \`baton query record ${record}\` shows them as writers`
+}

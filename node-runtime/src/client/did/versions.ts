@@ -5,6 +5,7 @@ import { actionsOf } from '@baton/shared/core/chain/types'
 import type { BatonClient } from '../baton-client.ts'
 import { callOptionsIn } from '../call-arguments.ts'
 import type { CallOptions } from '../call-time.ts'
+import { freshOptions } from '../proven-change.ts'
 import type { ProvenVersion } from '../proven-history.ts'
 import type { Freshness } from '../proven-reads.ts'
 import { DidError } from './did-error.ts'
@@ -13,8 +14,6 @@ import type { Identifier } from './identifier.ts'
 
 /** Each costs a reader one proof. */
 export const VERSIONS_MAX = 256
-/** A node can hide a change for as long as its old answer is accepted. */
-const MAX_AGE_MS = 60_000
 
 /** `maxAgeMs` is 60,000 by default. */
 export type DidReadOptions = CallOptions & Freshness
@@ -30,11 +29,6 @@ export interface DidHistory {
   readonly time: number
   /** The oldest first, and at least one. A deactivation is the last. */
   readonly versions: readonly DidVersion[]
-}
-
-export function freshOptions(options: DidReadOptions): DidReadOptions {
-  const { minHeight = 0, maxAgeMs = MAX_AGE_MS } = options
-  return { ...callOptionsIn(options), minHeight, maxAgeMs }
 }
 
 export function isDeactivated({ versions }: DidHistory): boolean {

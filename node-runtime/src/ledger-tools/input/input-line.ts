@@ -9,6 +9,8 @@ export interface InputLine {
   /** Its number in the progress files and nonces of versions 0.1.0 and 0.2.0 (CLI22). */
   readonly order: number
   readonly text: string
+  /** The readers of `--seal-for`. */
+  readonly sealFor?: readonly string[]
   /** Why it is no action, when that shows without parsing it. */
   readonly wrong?: string
   /** While it is wrong, no later line is submitted: the later ones follow from it. */

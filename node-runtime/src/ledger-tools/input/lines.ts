@@ -21,6 +21,7 @@ import { whyWrongEncoding } from './wrong-encoding.ts'
 export interface InputOptions extends TableOptions {
   /** Standard name; default UTF-8, or UTF-16 with a byte order mark. */
   readonly encoding?: string | undefined
+  readonly sealFor?: readonly string[] | undefined
   /** Ends the reading. */
   readonly signal?: AbortSignal
 }
@@ -49,7 +50,8 @@ export async function* readLines(file: string, options: InputOptions = {}): Asyn
       kind === 'text'
         ? readText(file, all, isPipe, options)
         : (await import('./workbook/read-workbook.ts')).readWorkbook(file, kind, all, options)
-    for await (const lines of pieces) yield* lines
+    const { sealFor } = options
+    for await (const lines of pieces) yield* sealFor === undefined ? lines : lines.map((line) => ({ ...line, sealFor }))
   } catch (error) {
     if (options.signal?.aborted !== true) throw error
   } finally {

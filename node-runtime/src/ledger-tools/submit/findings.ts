@@ -1,7 +1,7 @@
 /** What `--preview` finds in a file. */
 import { BatonError } from '@baton/shared/base/errors'
 import { LIMITS } from '@baton/shared/base/limits'
-import type { AnyAction } from '../../client/action.ts'
+import { type AnyAction, isToSeal } from '../../client/action.ts'
 import type { BatonClient } from '../../client/baton-client.ts'
 import type { InputLine } from '../input/input-line.ts'
 import { type InputOptions, readLines } from '../input/lines.ts'
@@ -34,6 +34,8 @@ export interface Findings {
   readonly wrong: Listed<Wrong>
   readonly leftOut: Listed<{ readonly line: number; readonly what: string }>
   doubts: number
+  /** How many records are written with a sealed value, and how many in all. */
+  readonly records: { sealed: number; all: number }
   /** In minor units, by kind of action and asset. */
   readonly sums: Map<string, { readonly kind: string; readonly asset: string | null; count: number; amount: bigint }>
   /** Of the assets that a node was asked for. */
@@ -51,6 +53,7 @@ export async function examine(file: string, input: InputOptions, client: BatonCl
     wrong: new Listed(LISTED_MAX),
     leftOut: new Listed(LISTED_MAX),
     doubts: 0,
+    records: { sealed: 0, all: 0 },
     sums: new Map(),
     decimals: new Map(),
   }
@@ -72,6 +75,9 @@ export async function examine(file: string, input: InputOptions, client: BatonCl
     if (found.first.length < SHOWN) found.first.push(sample)
     else found.last = sample
     for (const action of actionsIn(content.value)) {
+      const puts = (action.kind === 'propose' ? action.actions : [action]).filter(({ kind }) => kind === 'put')
+      found.records.all += puts.length
+      found.records.sealed += puts.filter(isToSeal).length
       repeats.add(action, line.number)
       addUp(found, action, line.number)
     }

@@ -1,5 +1,7 @@
 /** Puts lines that write different records, and payments, into one transaction. */
 import { LIMITS } from '@baton/shared/base/limits'
+import { isToSeal } from '../../client/action.ts'
+import { sealedBytes } from '../../client/sealed/envelope.ts'
 import { actionsIn, type ReadyLine } from './line-digest.ts'
 import { ordersOf } from './prepare-line.ts'
 
@@ -53,6 +55,7 @@ function bytesInGroup({ content }: ReadyLine): number | null {
   const [action, ...others] = actionsIn(content)
   if (action === undefined || others.length > 0) return null
   const texts = (...all: readonly (string | undefined)[]) => Buffer.byteLength(all.join('')) + ACTION_BYTES
+  if (isToSeal(action)) return texts(action.key) + sealedBytes(action.key, action.value, action.readers)
   if (action.kind === 'put') return texts(action.key, action.value)
   if (action.kind !== 'pay' && action.kind !== 'issue' && action.kind !== 'redeem') return null
   return texts(action.asset, action.reference) + KEY_BYTES * ['to', 'from'].filter((field) => field in action).length

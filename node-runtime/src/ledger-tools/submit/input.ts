@@ -3,11 +3,12 @@
 import { hash } from 'node:crypto'
 import { BatonError } from '@baton/shared/base/errors'
 import type { PublicKey } from '@baton/shared/base/ids'
-import { assetName } from '../../client/action-fields.ts'
+import { assetName, readerNames } from '../../client/action-fields.ts'
 import type { BatonClient } from '../../client/baton-client.ts'
 import { nullFor } from '../../client/proof-source.ts'
 import { printAside } from '../../platform/program/command-io.ts'
 import { ListingError } from '../../platform/program/listing-error.ts'
+import { checked } from '../../platform/text/check-input.ts'
 import { nameOf } from '../input/input-line.ts'
 import { type InputOptions, isStream, readLines } from '../input/lines.ts'
 import { type Mapping, readMapping, recordMapping } from '../input/table/mapping.ts'
@@ -29,7 +30,9 @@ export function inputOf(options: ReadingOptions): InputOptions {
   const skips: InputOptions['skips'] =
     skip &&
     (({ line, isHidden }) => skip.some((each) => (each === 'hidden' ? isHidden : line >= each.from && line <= each.to)))
-  return { encoding, accept, headerLine, sheet, skips, trim, onLeftOut, mapping: mappingOf(options) }
+  const named = options.sealFor?.flatMap((names) => names.split(',').map((name) => name.trim()))
+  const sealFor = named && checked(readerNames, named, '--seal-for')
+  return { encoding, accept, headerLine, sheet, skips, trim, sealFor, onLeftOut, mapping: mappingOf(options) }
 }
 
 /** A digest of what decides the action of a row, beside its cells. Null for JSON. */

@@ -5,7 +5,7 @@ import type { PublicKey } from '@baton/shared/base/ids'
 import { encodeOwnedAction } from '@baton/shared/core/chain/codec/owned-action'
 import { transactionId } from '@baton/shared/core/chain/codec/transaction'
 import { hasReference } from '@baton/shared/core/ledger/owned/references'
-import type { AnyAction } from '../../client/action.ts'
+import { type AnyAction, sealsIn } from '../../client/action.ts'
 import { inLatinLetters, lookOf } from '../../platform/text/invisible.ts'
 import type { InputLine } from '../input/input-line.ts'
 import type { LineContent } from './prepare-line.ts'
@@ -21,7 +21,10 @@ export const DIGEST_PATTERN = /^[0-9a-f]{16}$/
 /** @param signer null when all lines are signed */
 export function digestOf(content: LineContent, signer: PublicKey | null): string {
   if (content.kind === 'signed') return transactionId(sha256, content.bytes).slice(0, 16)
-  return sha256(encodeCanonical(content.actions.map((action) => fieldsOf(action, signer)))).slice(0, 16)
+  const { actions } = content
+  // Other readers make a line new, but must not repeat its payment.
+  const readers = actions.some(isPayment) ? [] : sealsIn(actions).map((one) => one.readers.toSorted())
+  return sha256(encodeCanonical([...actions.map((action) => fieldsOf(action, signer)), ...readers])).slice(0, 16)
 }
 
 /** A signed line has no actions here: it is one transaction, however often it is sent. */

@@ -1,5 +1,6 @@
 /** What a file asks for, read before anything is sent. */
 import type { PublicKey } from '@baton/shared/base/ids'
+import { sealsIn } from '../../client/action.ts'
 import type { InputLine } from '../input/input-line.ts'
 import { shortDigest } from '../input/table/key-doubts.ts'
 import { Counts } from './counts.ts'
@@ -32,6 +33,8 @@ export interface Plan {
   readonly duplicates: readonly number[]
   /** The highest sequence number of each transfer. */
   readonly sequences: ReadonlyMap<string, number>
+  /** For whom lines are sealed. */
+  readonly readers: ReadonlySet<string>
   /** The first line that needs a key. */
   readonly unsigned: InputLine | null
 }
@@ -41,6 +44,7 @@ export async function planOf(input: AsyncIterable<InputLine>, signer: PublicKey 
   const sequences = new Map<string, number>()
   const spellings: Spelling[] = []
   const duplicates: number[] = []
+  const readers = new Set<string>()
   let unsigned: InputLine | null = null
   const doubted = new Listed<InputLine>(DOUBTS_TOLD)
   let total = 0
@@ -54,6 +58,7 @@ export async function planOf(input: AsyncIterable<InputLine>, signer: PublicKey 
     const actions = actionsIn(content.value)
     const [first] = actions
     if (first !== undefined) unsigned ??= line
+    for (const reader of sealsIn(actions).flatMap((one) => one.readers)) readers.add(reader)
     if (!actions.some(isPayment)) continue
     const references = plainReferences(actions)
     if (references.length === 0) payments.add(digest)
@@ -65,5 +70,5 @@ export async function planOf(input: AsyncIterable<InputLine>, signer: PublicKey 
     }
     if (first?.kind === 'transfer') sequences.set(digest, Math.max(first.sequence, sequences.get(digest) ?? 0))
   }
-  return { total, doubted, lines, payments, referenced, spellings, duplicates, sequences, unsigned }
+  return { total, doubted, lines, payments, referenced, spellings, duplicates, sequences, readers, unsigned }
 }

@@ -44,7 +44,7 @@ export async function preview(
 
 function asText(
   file: string,
-  { survey, lines, first, last, wrong, leftOut, doubts, sums, decimals }: Findings,
+  { survey, lines, first, last, wrong, leftOut, doubts, sums, decimals, records }: Findings,
 ): string {
   const { header, notes } = survey
   const shown = (sample: Sample) => `  ${nameOf(sample.line)}: ${cut(textOf(sample))}`
@@ -58,6 +58,9 @@ function asText(
       const declared = decimals.get(asset ?? '')
       return `sum of ${formatCount(count)} × ${kind}: ${amount} ${units}${declared ? `, which is ${inDecimals(amount, declared)}` : ''}`
     }),
+    ...(records.sealed === 0
+      ? []
+      : [`${formatCount(records.sealed)} of ${formatCount(records.all)} records are sealed; their keys stay visible`]),
     ...titled('left out', leftOut, ({ line, what }) => `line ${line}: ${what}`),
     ...(notes.length === 0 ? [] : ['please check:']),
     ...notes.map(
@@ -87,7 +90,7 @@ function titled<Item>(title: string, items: Listed<Item>, asLine: (item: Item) =
 /** A line that only writes records is shown as it is, because a value is easier to read as an object. */
 function textOf({ line, content }: Sample): string {
   const actions = actionsIn(content)
-  if (actions.every(({ kind }) => kind === 'put')) return line.text
+  if (actions.every(({ kind }) => kind === 'put') && line.sealFor === undefined) return line.text
   return JSON.stringify(actions.length === 1 ? withAccounts(actions[0]!) : { all: actions.map(withAccounts) })
 }
 
@@ -95,6 +98,7 @@ function textOf({ line, content }: Sample): string {
 function withAccounts({ kind, ...fields }: AnyAction): object {
   const shown = (name: string, value: unknown): unknown => {
     if (name === 'actions') return (value as AnyAction[]).map(withAccounts)
+    if (name === 'readers') return value
     if (typeof value === 'object' && name !== 'arguments')
       return { ...value, parties: (value as Writers).parties.map(describeParty) }
     // These two of format 1 have no row, and name their account as `pay` does.
@@ -102,7 +106,11 @@ function withAccounts({ kind, ...fields }: AnyAction): object {
     const isAccount = row.fields.some((one) => one.name === name && (one.type === 'account' || one.type === 'payer'))
     return isAccount ? describeParty(value as Party) : value
   }
-  return { [kind]: Object.fromEntries(Object.entries(fields).map(([name, value]) => [name, shown(name, value)])) }
+  return {
+    ['readers' in fields ? 'seal' : kind]: Object.fromEntries(
+      Object.entries(fields).map(([name, value]) => [name, shown(name, value)]),
+    ),
+  }
 }
 
 function cut(text: string): string {

@@ -13,6 +13,7 @@ export interface ReadingOptions extends OutputOptions {
   readonly headerLine?: number
   readonly skip?: readonly Skipped[]
   readonly trim?: boolean
+  readonly sealFor?: readonly string[]
   readonly accept?: readonly DoubtKind[]
 }
 

@@ -10,6 +10,7 @@ import type { BatonClient } from '../../client/baton-client.ts'
 import { transactionFor } from '../../client/chain-facts.ts'
 import { lookUp, referenceOfAll } from '../../client/references.ts'
 import { retryableCode, withDetails } from '../../client/retry.ts'
+import { SealError } from '../../client/sealed/seal-error.ts'
 import { signTransaction } from '../../client/sign.ts'
 import { allEnded } from '../../platform/at-once.ts'
 import type { SigningKey } from '../../setup/identity/signing-key.ts'
@@ -17,12 +18,14 @@ import type { LineGroup } from './group-lines.ts'
 import { actionsIn, isPayment, type ReadyLine } from './line-digest.ts'
 import type { Journal } from './progress.ts'
 import type { Report } from './report.ts'
+import type { Sealing } from './sealing.ts'
 import type { Slots } from './slots.ts'
 
 export interface Sending {
   readonly client: Pick<BatonClient, 'submit' | 'chainFacts' | 'query'>
   /** Null: all lines are signed. */
   readonly pair: SigningKey | null
+  readonly sealing: Pick<Sealing, 'sealed'>
   readonly journal: Journal
   readonly report: Report
   /** Requests in flight. */
@@ -76,10 +79,15 @@ async function send(sending: Sending, lines: LineGroup): Promise<Outcome | null>
   return { error, id }
 }
 
-/** Returns the error when the network does not know such a transaction. */
-async function signed({ client, pair }: Sending, lines: LineGroup): Promise<Uint8Array | BatonError> {
+/** Returns the error when the network does not know such a transaction, or a reader has no key. */
+async function signed({ client, pair, sealing }: Sending, lines: LineGroup): Promise<Uint8Array | BatonError> {
   const facts = await client.chainFacts()
-  const actions = lines.flatMap(({ content }) => actionsIn(content))
+  const given = lines.flatMap(({ content }) => actionsIn(content))
+  const actions = await sealing.sealed(pair!, given).catch((error: unknown) => {
+    if (error instanceof SealError) return error
+    throw error
+  })
+  if (actions instanceof BatonError) return actions
   try {
     return (await signTransaction(pair!, transactionFor(facts, pair!.publicKey, actions))).bytes
   } catch (error) {

@@ -11,6 +11,7 @@ import type { Plan } from './plan.ts'
 import { ordersOf, readLine } from './prepare-line.ts'
 import type { Report } from './report.ts'
 import type { Resumed } from './resume.ts'
+import type { Sealing } from './sealing.ts'
 import { type Sending, sendGroup } from './send-group.ts'
 import { Slots } from './slots.ts'
 
@@ -24,6 +25,7 @@ interface Run {
   readonly file: string
   readonly client: Sending['client']
   readonly pair: SigningKey | null
+  readonly sealing: Sealing
   /** Null: the input is a stream. */
   readonly plan: Plan | null
   readonly resumed: Resumed
@@ -41,13 +43,21 @@ const PAUSE_MS = 20
  * @throws BatonError when the input ends early, or an outcome is unknown
  */
 export async function sendLines(read: (signal: AbortSignal) => AsyncIterable<InputLine>, run: Run): Promise<void> {
-  const { client, pair, resumed, report, stopped, pace } = run
+  const { client, pair, sealing, resumed, report, stopped, pace } = run
   const dispatch = new OrderedDispatch(pace.concurrency)
   const groups = new LineGroups((await client.chainFacts()).rules >= 2 ? pace.perTransaction : 1)
   const fatal = new AbortController()
   const over = AbortSignal.any([stopped, fatal.signal])
   const slots = new Slots(pace.concurrency)
-  const sending: Sending = { client, pair, journal: resumed.journal, report, slots, isOver: () => over.aborted }
+  const sending: Sending = {
+    client,
+    pair,
+    sealing,
+    journal: resumed.journal,
+    report,
+    slots,
+    isOver: () => over.aborted,
+  }
   const send = async (ready: readonly LineGroup[]): Promise<void> => {
     for (const group of ready) {
       await dispatch.add([...new Set(group.flatMap(ordersOf))], () =>

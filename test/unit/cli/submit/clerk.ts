@@ -42,7 +42,7 @@ export async function hireClerk(rules: RulesVersion, funds: number) {
 
   async function submit(name: string, more: OtherOptions = {}, stop = new AbortController()): Promise<Ended> {
     const { key, ...others } = { key: at('key.json'), concurrency: 4, perTransaction: 1_000, retryFor: 0, ...more }
-    const options = { ...others, ...(key !== undefined && { key }) }
+    const options = { genesis: at('genesis.json'), ...others, ...(key !== undefined && { key }) }
     const client = new BatonClient({
       urls: more.url ?? [node.url],
       retryForMs: options.retryFor * 1_000,

@@ -6,17 +6,14 @@ import { verifyProofFile } from '../../../client/anchor.ts'
 import { PROOF_FILE_START } from '../../../client/proof-file.ts'
 import { print, printJson } from '../../../platform/program/command-io.ts'
 import { gapsIn, whenOf } from '../proving.ts'
-import { laterChangesLine, trustedBy, type Verifiable } from './verifiable.ts'
+import { type Given, laterChangesLine, trustedBy, type Verifiable } from './verifiable.ts'
 
 export const PROOF: Verifiable = {
   name: 'a proof, as `baton query --save`, `baton block --save` or the console has saved it',
   fits: ({ start }) => PROOF_FILE_START.test(start),
-  async verify({ path, bytes }, options) {
-    if (bytes > LIMITS.proofFileBytes)
-      throw damaged(`${path} has ${bytes} bytes, and a proof at most ${LIMITS.proofFileBytes}`)
+  async verify(given, options) {
+    const text = await proofText(given)
     const trust = await trustedBy(options)
-    const text = fromUtf8(await readFile(path))
-    if (text === null) throw damaged(`${path} was changed or damaged after it was saved: it is not UTF-8`)
     const { subject, shows } = await verifyProofFile(text, trust)
     const { network } = trust.genesis
     const notChecked = [
@@ -33,6 +30,15 @@ export const PROOF: Verifiable = {
     for (const line of notChecked) print(`not checked: ${line}`)
     print(JSON.stringify(shows, null, 2))
   },
+}
+
+/** @throws BatonError PROOF_INVALID */
+export async function proofText({ path, bytes }: Given): Promise<string> {
+  if (bytes > LIMITS.proofFileBytes)
+    throw damaged(`${path} has ${bytes} bytes, and a proof at most ${LIMITS.proofFileBytes}`)
+  const text = fromUtf8(await readFile(path))
+  if (text === null) throw damaged(`${path} was changed or damaged after it was saved: it is not UTF-8`)
+  return text
 }
 
 function damaged(message: string): BatonError {

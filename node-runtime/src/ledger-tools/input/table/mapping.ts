@@ -64,9 +64,11 @@ const column = template.refine(
   'must be a column, such as "{Amount}"',
 )
 const count = z.union([z.int().min(0), column], 'must be a whole number or a column, such as "{Amount}"')
+const record = z.strictObject({ key: template, value: z.unknown().optional(), ifVersion: count.optional() })
 const schema = z.strictObject({
   columns: z.record(z.string(), formatSchema).default({}),
-  put: z.strictObject({ key: template, value: z.unknown().optional(), ifVersion: count.optional() }).optional(),
+  put: record.optional(),
+  seal: record.extend({ readers: z.array(template).min(1, 'must not be empty') }).optional(),
   transfer: z.strictObject({ to: template, amount: count, sequence: count }).optional(),
   mint: z.strictObject({ to: template, amount: count }).optional(),
   pay: z
@@ -74,7 +76,7 @@ const schema = z.strictObject({
     .optional(),
   issue: z.strictObject({ to: template, amount: count, asset: template, reference: template.optional() }).optional(),
 })
-const KINDS = ['put', 'transfer', 'mint', 'pay', 'issue'] as const
+const KINDS = ['put', 'transfer', 'mint', 'pay', 'issue', 'seal'] as const
 
 function mappingFrom(text: string, source: string): Mapping {
   let json: unknown
@@ -88,7 +90,7 @@ function mappingFrom(text: string, source: string): Mapping {
     const issue = parsed.error.issues[0]!
     throw wrong(source, [issue.path.join('.'), issue.message].filter((part) => part !== '').join(': '))
   }
-  const { columns, put, transfer, mint, pay, issue } = parsed.data
+  const { columns, seal, put = seal, transfer, mint, pay, issue } = parsed.data
   const used = new Set(Object.keys(columns))
   const note = (parts: Template): Template => {
     for (const name of columnsOf(parts)) used.add(name)
@@ -103,10 +105,17 @@ function mappingFrom(text: string, source: string): Mapping {
     fields.key = identifier('key', note(put.key))
     if (columnsOf(put.key).length === 0)
       throw wrong(source, 'the key has no column, so that all rows would write the same record')
-    const value = valueField(put.value, text, note)
-    if (!value.ok) throw wrong(source, `put.value: ${value.why}`)
+    const value = valueField(put.value, text, kind, note)
+    if (!value.ok) throw wrong(source, `${kind}.value: ${value.why}`)
     fields.value = value.value
     if (put.ifVersion !== undefined) fields.ifVersion = number(put.ifVersion)
+  }
+  if (seal !== undefined) {
+    const readers = seal.readers.map((reader) => asText(note(reader)))
+    fields.readers = (row) => {
+      const names = joined(readers.map((reader) => ['', reader(row)]))
+      return names.ok ? success(`[${names.value}]`) : names
+    }
   }
   if (transfer !== undefined) {
     const { to, amount, sequence } = transfer
@@ -211,14 +220,14 @@ const wholeNumber =
 const STRING = /("[^"\\]*(?:\\.[^"\\]*)*")(:?)/
 
 /** Without `value`, the whole row. */
-function valueField(value: unknown, mapping: string, note: (parts: Template) => Template): Result<Field> {
+function valueField(value: unknown, mapping: string, kind: string, note: (parts: Template) => Template): Result<Field> {
   if (value === undefined) return success((row) => row.whole())
   if (typeof value === 'string') {
     const parts = parseTemplate(value)
     return parts.ok ? success(asText(note(parts.value))) : parts
   }
   if (typeof value !== 'object' || value === null) return failure('BAD_REQUEST', 'must be text, an object or a list')
-  const text = fieldText(mapping, ['put', 'value'])
+  const text = fieldText(mapping, [kind, 'value'])
   if (!text.ok) return text
   const pieces: Field[] = []
   // Splitting with two groups gives: text between strings, string, colon, …

@@ -1,25 +1,32 @@
-/** DI2: sends a change, and reports it only when it is proven. A node could acknowledge a revocation, and drop it. */
+/** DI2, SE1: records on which others rely for keys. A node could acknowledge a change and drop it, or answer from the time before the change. */
 
 import { BatonError } from '@baton/shared/base/errors'
 import type { Hash, Height } from '@baton/shared/base/ids'
 import type { PlainAction } from '@baton/shared/core/chain/transactions/actions'
-import { lacks, notProven } from '../../api/open-header.ts'
-import type { SigningKey } from '../../setup/identity/signing-key.ts'
-import type { BatonClient } from '../baton-client.ts'
-import type { Identifier } from './identifier.ts'
+import { lacks, notProven } from '../api/open-header.ts'
+import type { SigningKey } from '../setup/identity/signing-key.ts'
+import type { BatonClient } from './baton-client.ts'
+import { callOptionsIn } from './call-arguments.ts'
+import type { CallOptions } from './call-time.ts'
+import type { Freshness } from './proven-reads.ts'
 
-export function remedyForControllers({ record }: Identifier): string {
-  return `sign with a key of a controller: \`baton query record ${record}\` shows them as writers`
+/** A node can hide a change for as long as its old answer is accepted. */
+const MAX_AGE_MS = 60_000
+
+export function freshOptions(options: CallOptions & Freshness): CallOptions & Freshness {
+  const { minHeight = 0, maxAgeMs = MAX_AGE_MS } = options
+  return { ...callOptionsIn(options), minHeight, maxAgeMs }
 }
 
 /**
+ * Sends a change, and reports it only when it is proven.
  * @param remedies by the code of the refusal
  * @throws BatonError TRANSACTION_REJECTED with that code as `details.refusal`; after any other, the outcome is unknown
  */
 export async function executed(
   client: BatonClient,
   key: SigningKey,
-  { record }: Identifier,
+  { record }: { readonly record: string },
   actions: readonly PlainAction[],
   remedies: Readonly<Record<string, string>>,
 ): Promise<{ readonly transaction: Hash; readonly height: Height }> {

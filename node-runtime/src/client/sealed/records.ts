@@ -1,0 +1,133 @@
+/** Opens a sealed record, and seals it again for other readers. */
+
+import { sha256 } from '@baton/shared/base/crypto/hash-node'
+import { BatonError } from '@baton/shared/base/errors'
+import type { Hash, Height } from '@baton/shared/base/ids'
+import type { RecordEntry } from '@baton/shared/core/ledger/built-in/records'
+import type { Genesis } from '@baton/shared/formats/genesis/genesis'
+import { genesisHash } from '@baton/shared/formats/genesis/schema'
+import { z } from 'zod'
+import { checked, wrongField } from '../../platform/text/check-input.ts'
+import type { SigningKey } from '../../setup/identity/signing-key.ts'
+import { readerName, readerNames, recordKey } from '../action-fields.ts'
+import type { BatonClient } from '../baton-client.ts'
+import * as takes from '../call-arguments.ts'
+import type { CallOptions } from '../call-time.ts'
+import { executed, freshOptions } from '../proven-change.ts'
+import type { Freshness } from '../proven-reads.ts'
+import { envelopeAt, open, seal, whyTooLarge } from './envelope.ts'
+import { genesisOf, proveReader } from './readers.ts'
+import { type ReadingKey, readingKeys } from './reading-key.ts'
+
+/** A reader's present key, and those that it has replaced. */
+export type ReadingKeys = ReadingKey | readonly ReadingKey[]
+
+export interface OpenedValue {
+  readonly text: string
+  /** As the writer has named them. */
+  readonly readers: readonly string[]
+}
+
+export interface OpenedRecord extends OpenedValue {
+  readonly version: number
+  /** It is the present version at this height. */
+  readonly height: Height
+}
+
+export interface Resealed {
+  readonly readers: readonly string[]
+  readonly version: number
+  /** Null: the record was sealed for exactly these keys already, and is unchanged. */
+  readonly transaction: Hash | null
+}
+
+const changeSchema = z.strictObject({
+  add: z.array(readerName).default([]),
+  remove: z.array(readerName).default([]),
+})
+
+/**
+ * Opens a value from a block, a history or a query. Needs no node, and proves nothing.
+ * @throws SealError
+ */
+export async function openValue(
+  genesis: Genesis,
+  record: { readonly key: string; readonly value: string },
+  keys: ReadingKeys,
+): Promise<OpenedValue> {
+  checked(takes.TRUSTED, { genesis }, '')
+  const { key, value } = checked(z.object({ key: recordKey, value: z.string() }), record, 'record')
+  const place = { genesis: genesisHash(sha256, genesis), key }
+  const { text, readers } = await open(place, value, checked(readingKeys, keys, 'keys'))
+  return { text, readers }
+}
+
+/**
+ * Proves the present version of a record, and opens it. Null: there is no such record.
+ * @param client with `genesis`
+ * @throws SealError; as `provenQuery`
+ */
+export async function openRecord(
+  client: BatonClient,
+  key: string,
+  keys: ReadingKeys,
+  options: CallOptions & Freshness = {},
+): Promise<OpenedRecord | null> {
+  const found = await opened(client, key, keys, options)
+  return found && { text: found.text, readers: found.readers, version: found.record.version, height: found.height }
+}
+
+/**
+ * SE5: writes the same text as a new version, for the present keys of its readers. The digest stays, so everybody sees that the text has not changed.
+ * @param pair a writer of the record
+ * @param keys of a reader
+ * @throws BatonError NOT_FOUND; as `openRecord`, `proveReader` and `submit`; TRANSACTION_REJECTED
+ */
+export async function resealRecord(
+  client: BatonClient,
+  pair: SigningKey,
+  key: string,
+  keys: ReadingKeys,
+  change: { readonly add?: readonly string[] | undefined; readonly remove?: readonly string[] | undefined } = {},
+): Promise<Resealed> {
+  checked(takes.signingKey(pair), pair, 'pair')
+  const { add, remove } = checked(changeSchema, change, 'change')
+  const both = add.find((reader) => remove.includes(reader))
+  if (both !== undefined) throw wrongField('change', `must not both add and remove ${both}`)
+  const found = await opened(client, key, keys, freshOptions({}))
+  if (found === null) throw noRecord(key)
+  const { place, record, text } = found
+  const stranger = remove.find((reader) => !found.readers.includes(reader))
+  if (stranger !== undefined) {
+    throw wrongField('remove', `${stranger} is no reader of ${key}. Its readers are ${found.readers.join(', ')}`)
+  }
+  const wanted = [...new Set([...found.readers, ...add])].filter((reader) => !remove.includes(reader))
+  const readers = checked(readerNames, wanted, 'readers')
+  const tooLarge = whyTooLarge(key, text, readers)
+  if (tooLarge !== null) throw wrongField('text', tooLarge)
+  const recipients = await Promise.all(readers.map((reader) => proveReader(client, reader)))
+  const before = envelopeAt(place, record.value).jwe.recipients.map(({ header }) => header.kid)
+  if (`${readers} ${recipients.map((one) => one.readingKey)}` === `${found.readers} ${before}`) {
+    return { readers, version: record.version, transaction: null }
+  }
+  const put = { kind: 'put', key, value: await seal(place, found, recipients), ifVersion: record.version } as const
+  const { transaction } = await executed(client, pair, { record: key }, [put], {
+    NOT_AUTHORIZED: 'sign with a key of a writer: `baton query record` shows them',
+    VERSION_CONFLICT: 'the record has been written meanwhile: read it, and repeat the change if it is still needed',
+  })
+  return { readers, version: record.version + 1, transaction }
+}
+
+export function noRecord(key: string, version?: number): BatonError {
+  const what = version === undefined ? `there is no record ${key}` : `the record ${key} has no version ${version}`
+  return new BatonError('NOT_FOUND', what, { why: 'the ledger has no entry under that name' })
+}
+
+async function opened(client: BatonClient, key: string, keys: ReadingKeys, options: CallOptions & Freshness) {
+  const given = checked(readingKeys, keys, 'keys')
+  const { value, height } = await client.provenQuery(`record/${checked(recordKey, key, 'key')}`, options)
+  const record = value as RecordEntry | null
+  if (record === null) return null
+  const place = { genesis: await genesisOf(client, options), key }
+  return { ...(await open(place, record.value, given)), place, record, height }
+}
