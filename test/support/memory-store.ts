@@ -9,6 +9,7 @@ import { sha256 } from '@baton/shared/base/crypto/hash-node'
 import { BatonError } from '@baton/shared/base/errors'
 import type { ClusterId, Epoch, Generation, Hash, Height, LogIndex, NodeId, Token } from '@baton/shared/base/ids'
 import type { HashFunction } from '@baton/shared/base/step'
+import { FIRST_LOWER_ROW } from '@baton/shared/core/chain/state/branch'
 import type { OwnToken } from '@baton/shared/core/mastership/store'
 import type { NodeStore, NodeWrite, StoredNode } from '@baton/shared/core/node/store'
 import { isIntactEntry } from '@baton/shared/formats/log/entry-codec'
@@ -153,7 +154,8 @@ export class MemoryStore implements NodeStore {
 
   *bucketHashes(): Iterable<readonly [bucket: number, hash: Uint8Array]> {
     const { buckets } = this.#disk
-    for (const bucket of [...buckets.keys()].sort((a, b) => a - b)) yield [bucket, buckets.get(bucket)!.hash]
+    const fixed = [...buckets.keys()].filter((bucket) => bucket < FIRST_LOWER_ROW)
+    for (const bucket of fixed.sort((a, b) => a - b)) yield [bucket, buckets.get(bucket)!.hash]
   }
 
   transaction(id: Hash): StoredTransaction | null {

@@ -16,6 +16,7 @@ import { Subscribers } from './block-stream/subscribers.ts'
 import type { BlockSummary, ChainService, Search } from './node-service.ts'
 import type { NodeRequest } from './operator-routes.ts'
 import { readParameters } from './parameters.ts'
+import { knownProofs } from './proof-version.ts'
 import { renderBlock, renderPlace, renderTransaction } from './render.ts'
 import { ROUTES, type Route, type RouteName } from './route-table.ts'
 import { sourceOf } from './time-slices.ts'
@@ -83,10 +84,10 @@ export function ledgerRoutes(app: Hono<NodeRequest>, ports: ApiPorts): void {
   get('GET /v1/members', ({ chain, read }) => read((tip) => answerOf(() => chain.members(tip))))
   get('GET /v1/members/proofs', ({ chain, read }, { after }) => read(() => answerOf(() => chain.changeProofs(after))))
   app.get('/v1/query', async ({ req: request, env }) => {
-    const { path } = parametersOf('GET /v1/query', request)
+    const { path, proofVersion } = parametersOf('GET /v1/query', request)
     const source = sourceOf(env.incoming)
     open.checkRoom(source)
-    return reply(await mainThread.query(source, path))
+    return reply(await mainThread.query(source, path, knownProofs(proofVersion, request.header('user-agent'))))
   })
 }
 

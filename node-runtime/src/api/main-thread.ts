@@ -11,6 +11,7 @@ import type { OperatorRole, OperatorToken } from '@baton/shared/formats/statemen
 import { type Answer, answerJson, masterHeaders, type ReportError, toBatonError } from './answer.ts'
 import type { NodeService, TransactionService } from './node-service.ts'
 import type { OperatorService } from './operator-service.ts'
+import { answerFor, type KnownProofs } from './proof-version.ts'
 import type { TimeSlices } from './time-slices.ts'
 
 export type MainThread = ReturnType<typeof mainThreadOf>
@@ -31,8 +32,8 @@ export function mainThreadOf(
     votesAt: (source: string, heights: readonly Height[]) =>
       inSlice(source, () => heights.map((height) => service.votesAt(height))),
     waits: (source: string, id: Hash) => inSlice(source, () => transactions.waits(id)),
-    async query(source: string, path: string) {
-      const answer = await slices.run(source, service.query(path))
+    async query(source: string, path: string, known: KnownProofs) {
+      const answer = answerFor(known, await slices.run(source, service.query(path)))
       const stale = service.stale()
       return answerJson(200, stale === null ? answer : { ...answer, stale })
     },

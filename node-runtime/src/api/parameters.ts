@@ -28,6 +28,8 @@ export function height(least = 1, or = '') {
 
 export const changeNumber = whole(0, Number.MAX_SAFE_INTEGER, 'the number of a change: give a whole number from 0')
 
+export const proofVersion = whole(1, Number.MAX_SAFE_INTEGER, 'a version of proofs: give a whole number from 1')
+
 export function limit(most: number) {
   return whole(1, most, `a number from 1 to ${most}`)
 }

@@ -3,7 +3,7 @@ import { jws } from '@baton/shared/base/id-schemas'
 import type { Height } from '@baton/shared/base/ids'
 import { LIMITS } from '@baton/shared/base/limits'
 import { z } from 'zod'
-import { account, changeNumber, height, limit, place, queryPath, transactionId } from './parameters.ts'
+import { account, changeNumber, height, limit, place, proofVersion, queryPath, transactionId } from './parameters.ts'
 
 export interface Route {
   /** The name of the method in a generated client. */
@@ -94,7 +94,10 @@ export const ROUTES = {
   'GET /v1/query': {
     id: 'query',
     summary: 'A value of the present state, with its proof',
-    query: z.object({ path: queryPath.describe('KIND/KEY, such as `record/invoice-1`.') }),
+    query: z.object({
+      path: queryPath.describe('KIND/KEY, such as `record/invoice-1`.'),
+      proofVersion: proofVersion.optional().describe('The newest version of state proofs that the reader verifies: 2.'),
+    }),
   },
   'GET /v1/members': { id: 'getMembers', summary: 'The members, their changes, and the changes that lack signatures' },
   'GET /v1/members/proofs': {

@@ -47,7 +47,8 @@ export interface Anchor {
   readonly application: () => Queries | Promise<Queries>
 }
 
-const FORMAT = 'baton-proof/1'
+/** By the version of its state proofs. An earlier program says of a later format that it needs an upgrade (LE52). */
+const FORMATS = { 1: 'baton-proof/1', 2: 'baton-proof/2' } as const
 /** Every proof file begins so. */
 export const PROOF_FILE_START = /^\uFEFF?\{\s*"format": "baton-proof\//
 
@@ -59,7 +60,7 @@ const subjectSchema = z.union([
 ])
 
 const fileSchema = z.strictObject({
-  format: z.literal(FORMAT),
+  format: z.enum(Object.values(FORMATS)),
   network: z.string(),
   genesis: id.hash,
   subject: subjectSchema,
@@ -85,7 +86,7 @@ export async function makeProof(
 ): Promise<SavedProof> {
   const { genesis } = anchor
   const shows = await show(prover, anchor, subject)
-  const head = { format: FORMAT, network: genesis.network, genesis: genesisHash(sha256, genesis) }
+  const head = { format: FORMATS[prover.proofVersion], network: genesis.network, genesis: genesisHash(sha256, genesis) }
   return { subject, shows, text: textOf(plain({ ...head, subject, shows, notices, evidence: prover.evidence })) }
 }
 

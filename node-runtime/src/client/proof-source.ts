@@ -2,6 +2,7 @@
 
 import { BatonError } from '@baton/shared/base/errors'
 import type { Hash, Height } from '@baton/shared/base/ids'
+import { PROOF_VERSION } from '@baton/shared/core/chain/proofs/state-proof'
 import { z } from 'zod'
 import { stringify } from '../api/answer.ts'
 import { notProven, readSaid } from '../api/open-header.ts'
@@ -92,7 +93,7 @@ export function nodeSource({ get, elsewhere = (work) => work(get), awaitBlock }:
 }
 
 export function queryPath(path: string): string {
-  return `/v1/query?path=${encodeURIComponent(path)}`
+  return `/v1/query?path=${encodeURIComponent(path)}&proofVersion=${PROOF_VERSION}`
 }
 
 /** The reader has found nothing wrong with the path. So a refusal is the node's failure, and must not pass for a proven absence. */

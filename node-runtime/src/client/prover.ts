@@ -7,6 +7,7 @@ import { BatonError, isErrorCode } from '@baton/shared/base/errors'
 import type { Hash, Height } from '@baton/shared/base/ids'
 import { LIMITS } from '@baton/shared/base/limits'
 import { type ProvenFacts, type Queries, rerunQuery } from '@baton/shared/core/chain/proofs/proven-view'
+import { versionOf } from '@baton/shared/core/chain/proofs/state-proof'
 import { executedProposals } from '@baton/shared/core/chain/transactions/effects'
 import type { AnyTransaction, Receipt } from '@baton/shared/core/chain/types'
 import { type Genesis, ownersOf } from '@baton/shared/formats/genesis/genesis'
@@ -55,6 +56,8 @@ export class Prover {
   readonly evidence: Evidence = { transactions: {} }
   /** Of the block that certifies the state of the last query. */
   stateMark: BlockMark = { height: 0, tokens: [] }
+  /** Of the proofs of that state (LE52). */
+  proofVersion: 1 | 2 = 1
   readonly #trust: BookTrust
   readonly #owners: ProvenFacts['owners']
   readonly #source: ProofSource
@@ -76,6 +79,7 @@ export class Prover {
     const { height, time, mark, entries } = await openState(this.#trust, proof)
     this.evidence.state = proof
     this.stateMark = mark
+    this.proofVersion = versionOf(proof.entries)
     for (let read = 0; read <= LIMITS.provenExecutions; read++) {
       const rerun = rerunQuery(application, path, { ...known, entries })
       if (rerun.kind === 'needs-state') throw notProven(`it lacks ${rerun.what}, which the query ${path} reads`)

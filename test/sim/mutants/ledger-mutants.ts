@@ -53,6 +53,14 @@ const DEFECTS: readonly Mutant[] = [
     CALM,
   ),
   mutant(
+    'bucket-splits-once',
+    'a child of a new branch stays a bucket, however full it is',
+    'chain/state/branch.ts',
+    'this.#isTooFull(own, depth + 1)',
+    'own.length < 0',
+    CALM,
+  ),
+  mutant(
     'date-goes-back-at-once',
     'the date goes back as soon as it is ahead of the clocks',
     'node/heights/block-date.ts',

@@ -38,6 +38,7 @@ export const SOMETIMES: readonly string[] = [
   'registry switchover-dropped',
   'registry switchover-dropped NOT_ELECTABLE',
   'standby-kept',
+  'bucket split',
   'becomes observer',
   'becomes voter',
   'becomes former',

@@ -2,6 +2,7 @@
  * Mixes every event into a hash, so that two runs are identical exactly when their hashes are. An event is a step of a
  * machine that changed its state or produced output. Also counts rare states by name.
  */
+import { isBranch } from '@baton/shared/core/chain/state/branch'
 import type { AuditInput, AuditState, AuditStep } from '@baton/shared/core/mastership/audit/types'
 import type { RegistryInput, RegistryStep } from '@baton/shared/core/mastership/registry/messages'
 import type { RegistryState } from '@baton/shared/core/mastership/registry/types'
@@ -37,6 +38,11 @@ export class Trace implements WorldObserver {
     if (state === before && send.length + write.length + stream.length === 0) return
     for (const event of events) this.#noteNode(event)
     const { last } = state.guard
+    for (const row of write) {
+      if (row.kind !== 'bucket' || row.changes !== undefined) continue
+      if (isBranch(row.leaves)) this.note('bucket split')
+      else if (row.leaves.length === 0) this.note('buckets merged')
+    }
     this.#mix(nameNumber(host.node), nameNumber(input.kind), last.index, state.chain.tip.height)
     this.#mix(send.length, write.length, stream.length, hashNumber(last.hash))
     this.#event()

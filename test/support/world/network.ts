@@ -72,6 +72,8 @@ export interface WorldOptions extends Plan {
 }
 
 const BUCKETS = 256
+/** So that the small states of these worlds split and merge under version 4 of the rules. */
+const SPLIT_ABOVE = 1
 
 export function genesisOf(options: WorldOptions): Genesis {
   const policy = {
@@ -128,6 +130,7 @@ export function originOf(genesis: Genesis, application: Application) {
     application,
     rules: genesis.rules,
     buckets: BUCKETS,
+    splitAbove: SPLIT_ABOVE,
   }
 }
 

@@ -38,7 +38,7 @@ test('[CLI1] a node behind a proxy is asked under its path', async () => {
   await client.status()
   await client.query('record/a')
   await client.close()
-  expect(asked).toEqual(['/c1-n1/v1/status', '/c1-n1/v1/query?path=record%2Fa'])
+  expect(asked).toEqual(['/c1-n1/v1/status', '/c1-n1/v1/query?path=record%2Fa&proofVersion=2'])
 })
 
 test('[CLI1] the address of the control plane may have a path, and is refused at once when it is not a URL', () => {

@@ -56,13 +56,16 @@ function opened(bytes: Uint8Array): SignedTransaction {
   return signed.value
 }
 
-export async function provingNode(applicationOf = (genesis: Genesis): Application => new RecordsAndTransfers(genesis)) {
-  const genesis = await signedGenesis(3)
+export async function provingNode(
+  applicationOf = (genesis: Genesis): Application => new RecordsAndTransfers(genesis),
+  rules: 2 | 3 = 3,
+) {
+  const genesis = await signedGenesis(rules)
   const application = applicationOf(genesis)
   const store = new MemoryStore()
   const context = { hash: sha256, reader: store, application }
   const signer = { network: genesis.network, genesis: genesisHash(sha256, genesis) }
-  let chain = genesisChain(sha256, { members: membersOfGenesis(sha256, genesis), application, rules: 3 })
+  let chain = genesisChain(sha256, { members: membersOfGenesis(sha256, genesis), application, rules })
   const masterships = await Promise.all(CLUSTERS.map((cluster) => masterOf(genesis, cluster, 1)))
   let lastCommit: CommitCertificate | null = null
   let nonces = 0

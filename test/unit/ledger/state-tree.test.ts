@@ -1,35 +1,15 @@
-import { fromHex, toHex, toUtf8 } from '@baton/shared/base/crypto/bytes'
+import { toHex, toUtf8 } from '@baton/shared/base/crypto/bytes'
 import { sha256 } from '@baton/shared/base/crypto/hash-node'
-import type { Hash } from '@baton/shared/base/ids'
-import type { HashFunction } from '@baton/shared/base/step'
 import { proveState, verifyStateProof } from '@baton/shared/core/chain/proofs/state-proof'
 import { createStateTree, DEFAULT_BUCKETS, hashKey, stateRoot } from '@baton/shared/core/chain/state/state-tree'
 import fc from 'fast-check'
 import { expect, test } from 'vitest'
 import { seedOr } from '../../checks/seed.ts'
 import { MemoryStore } from '../../support/memory-store.ts'
+import { referenceRoot } from '../../support/reference-tree.ts'
 import { changeState } from '../../support/unpaused.ts'
 
 const BUCKETS = 256
-
-/** The root by its definition, computed from the whole map at once. */
-function naiveRoot(hash: HashFunction, map: ReadonlyMap<string, Uint8Array>, buckets: number): Hash {
-  const leaves = Array.from({ length: buckets }, () => [] as string[])
-  const digits = Math.log2(buckets) / 4
-  for (const [key, value] of map) {
-    const keyHash = hashKey(hash, key)
-    leaves[Number.parseInt(keyHash.slice(0, digits), 16)]!.push(keyHash + hash(value))
-  }
-  let level = leaves.map((bucket) => hash(Uint8Array.of(0), fromHex(bucket.sort().join(''))!))
-  while (level.length > 1) {
-    const above: Hash[] = []
-    for (let i = 0; i < level.length; i += 16) {
-      above.push(hash(Uint8Array.of(1), fromHex(level.slice(i, i + 16).join(''))!))
-    }
-    level = above
-  }
-  return level[0]!
-}
 
 const keys = fc.oneof(fc.constantFrom('a', 'b', 'c', 'd'), fc.string({ maxLength: 6 }))
 const values = fc.option(fc.uint8Array({ maxLength: 5 }), { nil: null, freq: 4 })
@@ -51,7 +31,8 @@ test('[LE8] the root is that of the whole map, whatever the order and grouping o
   fc.assert(
     fc.property(batches, (changes) => {
       const { tree, map } = run(changes)
-      expect(stateRoot(tree)).toBe(naiveRoot(sha256, map, BUCKETS))
+      const leaves = [...map].map(([key, value]) => hashKey(sha256, key) + sha256(value))
+      expect(stateRoot(tree)).toBe(referenceRoot(sha256, leaves, { ...tree, opened: 0 }))
       const atOnce = run([[...map]])
       expect(toHex(atOnce.tree.nodes)).toBe(toHex(tree.nodes))
     }),
@@ -118,7 +99,7 @@ test('[LE8] proofs of another depth or with incomplete levels are refused withou
   const says = (shown: typeof proof, buckets = BUCKETS) =>
     verifyStateProof(sha256, stateRoot(tree), 'a', toUtf8('1'), shown, buckets)
   expect(says(proof)).toBe(true)
-  expect(says(proof, 16)).toBe(false)
+  expect(says(proof, 4_096)).toBe(false)
   expect(says({ ...proof, siblings: proof.siblings.slice(1) })).toBe(false)
   expect(says({ ...proof, siblings: proof.siblings.map((level) => level.subarray(1)) })).toBe(false)
   expect(says({ ...proof, leaves: proof.leaves.subarray(1) })).toBe(false)

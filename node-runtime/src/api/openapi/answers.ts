@@ -146,6 +146,7 @@ const queryAnswer = z.object({
   value: z.unknown().describe('Null if the path has no value.'),
   proof: z.object({ ...entry, result: parts }).nullable(),
   reads: z.object({ result: parts, entries: z.array(z.object(entry)) }).optional(),
+  unproven: text.optional().describe('Why the proofs are left out: they need a `proofVersion`, and none was named.'),
   stale: text.optional().describe('Why the node cannot know whether this is the present state. Missing: it can.'),
 })
 

@@ -260,6 +260,10 @@ function addRules(program: Command) {
     .argument('<version>', 'new version of the ledger rules', wholeNumber)
     .requiredOption('--at <height>', 'first height with this version, the same for all members', wholeNumber)
     .option('--url <address>', URL_HELP, collect)
+    .option(
+      '--dry-run',
+      'check the height and the nodes, say what the version means for clients, and send nothing; needs no key',
+    )
     .option('--yes', 'vote although some nodes do not answer, or although the height is close')
     .option('--json', 'print one JSON object')
   vote.action(lazy(async () => (await import('./rules-vote.ts')).rulesVote))

@@ -14,6 +14,7 @@ import { ownerSigner } from '../../setup/identity/owner-signer.ts'
 import { loadGenesis } from '../genesis-option.ts'
 import type { Options } from './commands.ts'
 import { checkHeight, checkPrograms, OLD_PROGRAM } from './rules/check-vote.ts'
+import { describeOldClients, oldClients } from './rules/old-clients.ts'
 import { signVote } from './rules/sign-vote.ts'
 import { surveyNodes } from './rules/survey-nodes.ts'
 
@@ -27,6 +28,15 @@ export async function rulesVote(version: number, options: Options['rules']['vote
   const { urls, status, nodes } = await surveyNodes(options.url)
   checkHeight(version, at, yes, status)
   checkPrograms(version, yes, nodes)
+  const bringsBranches = version >= 4 && (status.rules ?? OLD_PROGRAM).version < 4
+  const clients = bringsBranches ? await withNetwork({ url: urls }, oldClients) : undefined
+  if (clients !== undefined && !json) print(describeOldClients(clients))
+  if (options.dryRun === true) {
+    if (json) return printJson({ dryRun: true, version, at, oldClients: clients })
+    return print(
+      `dry run: the nodes allow a vote for version ${version} from height ${at} on. Nothing was signed or sent.`,
+    )
+  }
   const owners = await ownersOf(genesis, options.ownerChanges)
   const put = (cluster: string) => ({ kind: 'put', key: `rules/${version}/${cluster}`, value: String(at) }) as const
   const vote = await signVote(put, factsOf(status, genesis), owners, await ownerSigner(options))
@@ -42,7 +52,7 @@ export async function rulesVote(version: number, options: Options['rules']['vote
     )
     const same = 1 + others.filter(([, wanted]) => wanted === at).length
     const needed = quorum(voters)
-    if (json) return printJson({ id, height, cluster, version, at, same, needed })
+    if (json) return printJson({ id, height, cluster, version, at, same, needed, oldClients: clients })
     print(`${cluster} has voted for version ${version} of the ledger rules from height ${at} on (block ${height}).`)
     print(`${same} of ${voters} members have voted for this height, and ${needed} are needed.`)
     if (same >= needed && height < at) print(`So version ${version} begins at height ${at}.`)

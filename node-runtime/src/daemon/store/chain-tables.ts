@@ -1,6 +1,7 @@
 /** The results of executed blocks: the blocks, transactions by id, the state of the application and the leaves of its tree. */
 import type { DatabaseSync } from 'node:sqlite'
 import type { Hash, Height } from '@baton/shared/base/ids'
+import { FIRST_LOWER_ROW } from '@baton/shared/core/chain/state/branch'
 import type { ChainReader, LedgerWrite } from '@baton/shared/core/chain/store'
 import type { NodeWrite } from '@baton/shared/core/node/store'
 
@@ -117,7 +118,7 @@ function bucketTable(database: DatabaseSync) {
   )
   const remove = database.prepare('DELETE FROM buckets WHERE bucket = ?')
   const select = database.prepare('SELECT leaves FROM buckets WHERE bucket = ?')
-  const hashes = database.prepare('SELECT bucket, hash FROM buckets ORDER BY bucket')
+  const hashes = database.prepare(`SELECT bucket, hash FROM buckets WHERE bucket < ${FIRST_LOWER_ROW} ORDER BY bucket`)
   return {
     /** An empty bucket has no row. */
     set(bucket: number, leaves: Uint8Array, hash: Uint8Array): void {

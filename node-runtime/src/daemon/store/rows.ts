@@ -4,7 +4,7 @@
  *     row             tag (1 byte) | length of the row (4) | body
  *     transaction     id (32) | height (6) | index (4) | receipt
  *     state, removed  length of the key (4) | key | value
- *     changes         bucket (4) | hash (32) | for each leaf: key hash (32) | whether it has a value (1) | value hash (32)
+ *     changes         bucket (8) | hash (32) | for each leaf: key hash (32) | whether it has a value (1) | value hash (32)
  *     other           the write in canonical CBOR
  */
 import { assert } from '@baton/shared/base/assert'
@@ -27,7 +27,7 @@ const HEIGHT = BODY + HASH_BYTES
 const INDEX = HEIGHT + 6
 const RECEIPT = INDEX + 4
 const KEY = BODY + 4
-const BUCKET_HASH = BODY + 4
+const BUCKET_HASH = BODY + 8
 const LEAVES = BUCKET_HASH + HASH_BYTES
 const CHANGE_BYTES = 2 * HASH_BYTES + 1
 
@@ -98,7 +98,7 @@ export class Rows {
 
   #addChanges({ bucket, hash, changes }: Omit<BucketChange, 'kind'>): number {
     const at = this.#row(TAGS.changes, LEAVES + changes.length * CHANGE_BYTES)
-    this.#bytes.writeUInt32BE(bucket, at + BODY)
+    this.#bytes.writeDoubleBE(bucket, at + BODY)
     this.#bytes.set(hash, at + BUCKET_HASH)
     let leaf = at + LEAVES
     for (const { keyHash, valueHash } of changes) {
@@ -180,7 +180,7 @@ function writeAt(rows: Buffer, at: number): RedoWrite {
         changes.push({ keyHash: part(rows, leaf, leaf + HASH_BYTES), valueHash })
       }
       const hash = part(rows, at + BUCKET_HASH, at + LEAVES)
-      return { kind: 'bucketChange', bucket: rows.readUInt32BE(at + BODY), hash, changes }
+      return { kind: 'bucketChange', bucket: rows.readDoubleBE(at + BODY), hash, changes }
     }
     default: {
       const decoded = decodeCanonical(part(rows, at + BODY, end), end - at)

@@ -3,6 +3,7 @@
  * and live long enough to burden the collector.
  */
 import type { Hash, Height } from '@baton/shared/base/ids'
+import { FIRST_LOWER_ROW } from '@baton/shared/core/chain/state/branch'
 import type { ChainReader } from '@baton/shared/core/chain/store'
 import type { LogBase, LogEntry } from '@baton/shared/formats/log/types'
 import { type PromisedWrite, promiseOf } from './promise-table.ts'
@@ -18,8 +19,11 @@ export class Segment {
   readonly #blocks = new Map<number, number>()
   readonly #transactions = new Map<Hash, number>()
   readonly #state = new Map<string, number>()
-  /** The rows of each bucket, and its leaves after them. Only a reader of the file lacks those. */
-  readonly #buckets = new Map<number, { readonly rows: number[]; leaves: Uint8Array | null }>()
+  /** The rows of each bucket since it was last written whole, and its leaves after them if a change has brought those along. */
+  readonly #buckets = new Map<
+    number,
+    { readonly rows: number[]; readonly isWhole: boolean; leaves: Uint8Array | null }
+  >()
   #leafBytes = 0
   /** Rows by name. */
   readonly #promises = new Map<string, number>()
@@ -92,13 +96,15 @@ export class Segment {
     const known = this.#buckets.get(bucket)
     if (known === undefined) return below.bucketLeaves(bucket)
     const after = (before: Uint8Array | null, at: number) => leavesAfter(this.#readBucket(at), () => before)
-    const leaves = known.leaves ?? known.rows.reduce(after, below.bucketLeaves(bucket))
+    const leaves = known.leaves ?? known.rows.reduce(after, known.isWhole ? null : below.bucketLeaves(bucket))
     return leaves?.length === 0 ? null : leaves
   }
 
-  /** Of the buckets that were written, also of those that are empty now. */
+  /** Of the rows of the fixed level that were written, also of those that are empty now. */
   *bucketHashes(): Iterable<readonly [bucket: number, hash: Uint8Array]> {
-    for (const [bucket, { rows }] of this.#buckets) yield [bucket, this.#readBucket(rows.at(-1)!).hash]
+    for (const [bucket, { rows }] of this.#buckets) {
+      if (bucket < FIRST_LOWER_ROW) yield [bucket, this.#readBucket(rows.at(-1)!).hash]
+    }
   }
 
   /** The entries from before this segment that are still in the log. */
@@ -161,7 +167,9 @@ export class Segment {
     const leaves = write.kind === 'bucket' && write.changes !== undefined ? write.leaves : null
     const known = this.#buckets.get(write.bucket)
     this.#leafBytes += (leaves?.length ?? 0) - (known?.leaves?.length ?? 0)
-    if (known === undefined) this.#buckets.set(write.bucket, { rows: [at], leaves })
+    // The tables may have this segment already, and a branch where earlier changes would need leaves.
+    const isWhole = write.changes === undefined
+    if (known === undefined || isWhole) this.#buckets.set(write.bucket, { rows: [at], isWhole, leaves })
     else {
       known.rows.push(at)
       known.leaves = leaves

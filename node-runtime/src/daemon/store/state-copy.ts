@@ -9,6 +9,7 @@ import { setImmediate as nextIteration } from 'node:timers/promises'
 import { pathToFileURL } from 'node:url'
 import type { Height } from '@baton/shared/base/ids'
 import { LIMITS } from '@baton/shared/base/limits'
+import { FIRST_LOWER_ROW } from '@baton/shared/core/chain/state/branch'
 
 /** The keys between two others. */
 export type KeyRange = readonly [after: string, end: string]
@@ -66,10 +67,10 @@ export class StateCopy {
     this.#tables = OF_COPY
   }
 
-  /** A page of the buckets above `after`. */
+  /** A page of the rows of the tree above `after`. Hashes are those of the fixed level: its branches have the others. */
   buckets(column: 'hash' | 'leaves', after: number): Rows<number> {
-    const select = `SELECT bucket, ${column} FROM ${this.#tables.buckets} WHERE bucket > ? ORDER BY bucket`
-    return pageOf(this.#database.prepare(select).iterate(after))
+    const select = `SELECT bucket, ${column} FROM ${this.#tables.buckets} WHERE bucket > ? AND bucket < ? ORDER BY bucket`
+    return pageOf(this.#database.prepare(select).iterate(after, column === 'hash' ? FIRST_LOWER_ROW : ALL_NUMBERS[1]))
   }
 
   /** A page of the entries in these ranges. */

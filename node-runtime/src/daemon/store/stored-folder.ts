@@ -48,6 +48,13 @@ export class StoredFolder implements Disposable {
     }
   }
 
+  /** The rows of the state tree, in rising order. */
+  *treeRows(): Iterable<{ readonly bucket: number; readonly hash: Uint8Array; readonly leaves: Uint8Array }> {
+    yield* this.#database
+      .prepare('SELECT bucket, hash, leaves FROM buckets ORDER BY bucket')
+      .iterate() as Iterable<never>
+  }
+
   /** @param lacks the heights of which a node knows only the ids of transactions */
   rows(lacks: { readonly from: number; readonly to: number } | null): {
     readonly blocks: number

@@ -1,7 +1,6 @@
 /** BK3: checks every stored entry of the state: against the state tree of the tip, or against the blocks if the chain keeps it outside the tree. */
 
 import { setImmediate as nextIteration } from 'node:timers/promises'
-import { hashFromBytes, hashToBytes } from '@baton/shared/base/codec/hash-bytes'
 import { sameBytes } from '@baton/shared/base/codec/same-bytes'
 import { sha256 } from '@baton/shared/base/crypto/hash-node'
 import type { Height } from '@baton/shared/base/ids'
@@ -23,15 +22,9 @@ import {
   votesIn,
 } from '@baton/shared/core/chain/execution/rules-votes'
 import { changeProofKey } from '@baton/shared/core/chain/proofs/change-proof'
-import { bucketHash, findLeaf, LEAF_BYTES } from '@baton/shared/core/chain/state/bucket'
+import { CheckedRows } from '@baton/shared/core/chain/state/check-rows'
 import { HISTORY_KEY } from '@baton/shared/core/chain/state/first-block'
-import {
-  bucketOf,
-  createStateTree,
-  DEFAULT_BUCKETS,
-  type StateTree,
-  stateRoot,
-} from '@baton/shared/core/chain/state/state-tree'
+import { createStateTree, DEFAULT_BUCKETS, stateRoot } from '@baton/shared/core/chain/state/state-tree'
 import { readRoots, rootsKey, TOKENS_KEY, writeTokens } from '@baton/shared/core/chain/state/stored-chain'
 import { storedMembers } from '@baton/shared/core/chain/state/stored-members'
 import type { ChainReader } from '@baton/shared/core/chain/store'
@@ -61,16 +54,17 @@ export async function checkState(
   progress: (entries: number, all: number) => void,
 ): Promise<CheckedState> {
   const { chain } = stored
-  const { tree, leaves } = checkTree(chain)
+  const rows = await checkTree(stored)
+  const { leaves } = rows
   const isOfBlocks = keysOfBlocks(chain.tip(), blocks)
   const isGathering = !isSelfContained({ tip: { height: chain.tip() }, votes: storedVotes(chain, genesis) }, chain)
   let [entries, gathered] = [0, 0]
   for (const [bytes, value] of stored.entries()) {
     const key = Buffer.from(bytes).toString()
     if (isOfBlocks(key) || OWN_KEYS.includes(key)) continue
-    const found = findInTree(chain, tree, bytes, value)
-    if (found === 'same') progress(++entries, leaves)
-    else if (found === 'absent' && isGathering && isGathered(key)) gathered++
+    const inTree = rows.valueHash(sha256(bytes))
+    if (inTree === sha256(value)) progress(++entries, leaves)
+    else if (inTree === null && isGathering && isGathered(key)) gathered++
     else throw new Error(`the entry ${JSON.stringify(key)} is not part of the state that the blocks prove`)
     if (key.startsWith(IDS_PREFIX)) checkIds(chain, key, value)
     if ((entries + gathered) % ENTRIES_AT_ONCE === 0) await nextIteration()
@@ -101,30 +95,23 @@ function keysOfBlocks(tip: Height, { tokenRows, lacks, changes }: Checked): (key
   }
 }
 
-/** The root of the tip proves the hashes of the buckets, and these prove the leaves. */
-function checkTree(chain: ChainReader): { readonly tree: StateTree; readonly leaves: number } {
-  const hashes = [...chain.bucketHashes()]
-  const tree = createStateTree(sha256, DEFAULT_BUCKETS, hashes)
+/** The root of the tip proves the hashes of the fixed level, and these prove all rows. */
+async function checkTree(stored: StoredFolder): Promise<CheckedRows> {
+  const { chain } = stored
+  const tree = createStateTree(sha256, DEFAULT_BUCKETS, chain.bucketHashes())
   const root =
     chain.tip() === 0 ? stateRoot(createStateTree(sha256, DEFAULT_BUCKETS)) : readRoots(chain, chain.tip())?.state
   if (stateRoot(tree) !== root) throw new Error('the state tree is not the one of the last block')
-  let leaves = 0
-  for (const [bucket, hash] of hashes) {
-    const own = chain.bucketLeaves(bucket)
-    if (own === null || bucketHash(sha256, own) !== hashFromBytes(hash)) {
+  const rows = new CheckedRows(sha256, tree, chain)
+  let count = 0
+  for (const { bucket, hash, leaves } of stored.treeRows()) {
+    const own = rows.accept(bucket, leaves)
+    if (own === null || !sameBytes(own, hash))
       throw new Error(`bucket ${bucket} of the state tree does not match its hash`)
-    }
-    leaves += own.length / LEAF_BYTES
+    if (++count % ENTRIES_AT_ONCE === 0) await nextIteration()
   }
-  return { tree, leaves }
-}
-
-function findInTree(chain: ChainReader, tree: StateTree, key: Uint8Array, value: Uint8Array) {
-  const keyHash = sha256(key)
-  const leaves = chain.bucketLeaves(bucketOf(tree, keyHash)) ?? new Uint8Array(0)
-  const { at, found } = findLeaf(leaves, hashToBytes(keyHash))
-  if (!found) return 'absent'
-  return hashFromBytes(leaves.subarray(at + LEAF_BYTES / 2, at + LEAF_BYTES)) === sha256(value) ? 'same' : 'other'
+  if (rows.missing > 0) throw new Error(`${rows.missing} buckets of the state tree are missing`)
+  return rows
 }
 
 /** A node that lacks a block still refuses its transactions by these rows (LE4). */

@@ -59,13 +59,15 @@ export interface ChainOrigin {
   readonly rules?: RulesVersion | undefined
   /** Number of buckets of the state tree: a power of 16, and the same on all nodes of a network. */
   readonly buckets?: number
+  /** The most leaves of a bucket (LE50). The same on all nodes of a network. */
+  readonly splitAbove?: number
 }
 
 /** The chain before its first block. */
 export function genesisChain(hash: HashFunction, origin: ChainOrigin): ChainState {
   const { members } = origin
   const { network, genesis } = members
-  const tree = createStateTree(hash, origin.buckets ?? DEFAULT_BUCKETS)
+  const tree = createStateTree(hash, origin.buckets ?? DEFAULT_BUCKETS, [], origin.splitAbove)
   const layout = encodeCanonical(['baton-state/1', origin.application.snapshot, tree.buckets])
   const parts: ResultParts = {
     previous: genesis,

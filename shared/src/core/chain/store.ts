@@ -27,7 +27,7 @@ export type LedgerWrite =
       readonly receipt: Uint8Array
     }
   | { readonly kind: 'state'; readonly key: string; readonly value: Uint8Array | null }
-  /** The sorted leaves of one bucket of the state tree. `changes` lead to them from the stored leaves. */
+  /** A row of the state tree: the sorted leaves of a bucket, or a branch (`branch.ts`). `changes`, if given, lead to the leaves from the stored ones. */
   | {
       readonly kind: 'bucket'
       readonly bucket: number
@@ -44,7 +44,7 @@ export interface ChainReader {
   /** Entries with `after < key < end` in the order of their UTF-8 bytes, at most `limit`. */
   statesBetween(after: string, end: string, limit: number): readonly (readonly [key: string, value: Uint8Array])[]
   bucketLeaves(bucket: number): Uint8Array | null
-  /** Hashes of all non-empty buckets, read at start-up. */
+  /** Hashes of the non-empty rows of the fixed level, read at start-up. */
   bucketHashes(): Iterable<readonly [bucket: number, hash: Uint8Array]>
   transaction(id: Hash): { readonly height: Height; readonly index: number; readonly receipt: Uint8Array } | null
   block(

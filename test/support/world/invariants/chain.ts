@@ -13,6 +13,7 @@ import { AgreedModule } from './agreed-module.ts'
 import { checkLedgerBounds } from './ledger-bounds.ts'
 import { Owners } from './owners.ts'
 import { electableWith, isVoid, type Scene } from './scene.ts'
+import { checkTreeShape } from './tree-shape.ts'
 
 export class Chain {
   /** Transactions whose block was held by the cluster that was asked. */
@@ -54,6 +55,7 @@ export class Chain {
       this.#owners.executed(host, executed)
       this.#module.executed(host, executed)
       checkLedgerBounds(this.#scene, host, executed)
+      checkTreeShape(this.#scene, host, height)
       for (const { id } of receipts) {
         const at = this.#heights.get(id)
         if (at !== undefined) this.#twice(id, at, height)

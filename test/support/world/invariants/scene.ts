@@ -32,6 +32,7 @@ export type InvariantName =
   | 'LE35 the work of a transaction is bounded and paid'
   | 'LE36 a block has nothing that no quota pays for'
   | 'LE38 a module executes from its agreed height on'
+  | 'LE50 the state tree follows from its leaves and the height'
   | 'one block per height'
   | 'one result per height'
   | 'an acknowledged transaction stays in the chain'

@@ -2,6 +2,7 @@
 import { encodeCanonical } from '@baton/shared/base/codec/cbor'
 import { sha256 } from '@baton/shared/base/crypto/hash-node'
 import type { Height, LogIndex, NodeId } from '@baton/shared/base/ids'
+import { childRow, FANOUT, isBranch } from '@baton/shared/core/chain/state/branch'
 import { createStateTree, stateRoot } from '@baton/shared/core/chain/state/state-tree'
 import type { ChainReader } from '@baton/shared/core/chain/store'
 import type { NodeStore, NodeWrite } from '@baton/shared/core/node/store'
@@ -11,6 +12,8 @@ import { Random } from '../../../support/world/random.ts'
 import { blockWrites, chainOf, entryWrites, hashOf, mastership, token } from './sample-writes.ts'
 
 const BUCKETS = 16
+/** Buckets split and merge all the time. */
+const SPLIT_ABOVE = 2
 /** UTF-8 and UTF-16 sort the last two differently. */
 const KEYS = [...Array.from({ length: 30 }, (_, n) => `k${n}`), 'k\uffee', 'k\u{1f600}']
 const STEP_KEY = 'step'
@@ -24,7 +27,7 @@ export interface Step {
 
 /** Step 0 is the empty store. */
 export function randomSteps(seed: number, count: number): readonly Step[] {
-  const [random, store, tree] = [new Random(seed), new MemoryStore(), createStateTree(sha256, BUCKETS)]
+  const [random, store, tree] = [new Random(seed), new MemoryStore(), createStateTree(sha256, BUCKETS, [], SPLIT_ABOVE)]
   function writesOf(kind: (typeof KINDS)[number]): NodeWrite[] {
     const { base, entries } = store.load()
     const { index, hash, token: held } = random.pick([base, ...entries])
@@ -36,7 +39,9 @@ export function randomSteps(seed: number, count: number): readonly Step[] {
         const changes = new Map(Array.from({ length: 5 }, () => [random.pick(KEYS), value()]))
         const state = [...changes].map(([key, value]): NodeWrite => ({ kind: 'state', key, value }))
         const buckets = changeState(sha256, tree, changes, store)
-        const someWhole = buckets.map(({ changes, ...whole }) => (random.chance(0.1) ? whole : { ...whole, changes }))
+        const someWhole = buckets.map(({ changes, ...whole }) =>
+          random.chance(0.1) || !changes ? whole : { ...whole, changes },
+        )
         return [...blockWrites(store.tip() + 1, 2), ...state, ...(someWhole as NodeWrite[])]
       }
       case 'truncate':
@@ -66,7 +71,12 @@ export function stepIn(store: ChainReader): number {
 
 export function chainIn(store: ChainReader): string {
   const root = stateRoot(createStateTree(sha256, BUCKETS, store.bucketHashes()))
-  const leaves = Array.from({ length: BUCKETS }, (_, bucket) => store.bucketLeaves(bucket))
+  const from = (row: number): unknown[] => {
+    const content = store.bucketLeaves(row)
+    const children = content !== null && isBranch(content) ? FANOUT : 0
+    return [content, ...Array.from({ length: children }, (_, digit) => from(childRow(row, digit)))]
+  }
+  const leaves = Array.from({ length: BUCKETS }, (_, bucket) => from(bucket))
   const state = [
     store.statesBetween('', '~', 99),
     store.statesBetween('k1', 'k8', 3),

@@ -1,11 +1,11 @@
 /** A node that takes the state and the earlier blocks of a peer. The link between them is a function that can alter pages. */
 
 import { sha256 } from '@baton/shared/base/crypto/hash-node'
-import type { Jws, NodeId } from '@baton/shared/base/ids'
+import type { Height, Jws, NodeId } from '@baton/shared/base/ids'
 import { type ChainOrigin, type ChainState, genesisChain } from '@baton/shared/core/chain/chain'
 import { readHistoryPlace } from '@baton/shared/core/chain/state/first-block'
 import type { NodeState } from '@baton/shared/core/node/state'
-import type { PeerMessage, StatePage, WantState } from '@baton/shared/formats/peer-messages'
+import { PEER_PROTOCOL, type PeerMessage, type StatePage, type WantState } from '@baton/shared/formats/peer-messages'
 import type { BookTrust } from '@baton/shared/trust/notice-book'
 import { HistoryFetcher } from '../../../../node-runtime/src/daemon/chain/snapshots/history-fetcher.ts'
 import { StateQuestions } from '../../../../node-runtime/src/daemon/chain/snapshots/state-questions.ts'
@@ -27,6 +27,8 @@ export interface Donor {
   /** What the taking node knows, with its proofs of changes of the members. */
   readonly trust: BookTrust
   readonly changes: readonly Jws[]
+  /** Of the taking node. Default: the newest. */
+  readonly protocol?: number
 }
 
 export type Alter = (page: StatePage, of: PeerMessage) => StatePage
@@ -51,6 +53,12 @@ export async function takeState(donor: Donor, own: string, alter?: Alter) {
   }
 }
 
+/** The donor's answer to the first question of a node that wants its state. */
+export async function firstPage(donor: Donor): Promise<Uint8Array> {
+  const { questions, stop } = linkedTo(donor, undefined, {})
+  return questions.ask(DONOR, 'head', 0 as Height).finally(stop)
+}
+
 export async function fetchHistory(donor: Donor, store: SqliteStore): Promise<void> {
   const { node, questions, stop } = linkedTo(donor, undefined, { store, driver: { commitExecuted() {} } })
   new HistoryFetcher(node, questions)
@@ -64,12 +72,13 @@ export async function fetchHistory(donor: Donor, store: SqliteStore): Promise<vo
 
 /** A node whose one peer is the donor. */
 function linkedTo(donor: Donor, alter: Alter | undefined, given: Parameters<typeof testNode>[0]) {
-  const { folder, store, chain, trust, changes } = donor
+  const { folder, store, chain, trust, changes, protocol = PEER_PROTOCOL.max } = donor
   let last: WantState
   const giving = testNode({
     config: { dataFolder: folder },
     state: () => stateOf(chain, chain.tip.height),
     store,
+    links: () => ({ open: () => [{ node: 'own', protocol }] }),
     genesisState: { tip: { result: chain.genesisResult } },
     send: (_: NodeId, page: StatePage) => void node.deliver(DONOR, alter?.(page, last) ?? page),
   })

@@ -1,10 +1,10 @@
 /**
  * Takes the state of the chain from a peer when this node lacks many blocks, instead of executing them (LE20). Every page is checked as it arrives: the
- * network has certified the root of the state, the root proves the hashes of all buckets, these prove the leaves, and the leaves prove each entry.
+ * network has certified the root of the state, the root proves the hashes of the fixed level, these prove the rows of the tree, and the leaves prove each entry.
  */
 
 import { setTimeout as sleep } from 'node:timers/promises'
-import { hashFromBytes, hashToBytes } from '@baton/shared/base/codec/hash-bytes'
+import { HASH_BYTES } from '@baton/shared/base/codec/hash-bytes'
 import { sha256 } from '@baton/shared/base/crypto/hash-node'
 import { messageOf } from '@baton/shared/base/errors'
 import type { Height, NodeId } from '@baton/shared/base/ids'
@@ -13,7 +13,8 @@ import type { TokenTable } from '@baton/shared/core/chain/blocks/tokens'
 import { isSelfContained } from '@baton/shared/core/chain/execution/earlier-records'
 import { VOTES_KEY, votesIn } from '@baton/shared/core/chain/execution/rules-votes'
 import { writeChangeProof } from '@baton/shared/core/chain/proofs/change-proof'
-import { bucketHash, findLeaf, isSorted, LEAF_BYTES } from '@baton/shared/core/chain/state/bucket'
+import { countLeaves } from '@baton/shared/core/chain/state/branch'
+import { CheckedRows } from '@baton/shared/core/chain/state/check-rows'
 import { writeHistoryPlace } from '@baton/shared/core/chain/state/first-block'
 import {
   type CertifiedState,
@@ -23,15 +24,7 @@ import {
   type StateHead,
   writesFrom,
 } from '@baton/shared/core/chain/state/state-pages'
-import {
-  bucketOf,
-  createStateTree,
-  hashKey,
-  leavesOf,
-  levelStart,
-  type StateTree,
-  stateRoot,
-} from '@baton/shared/core/chain/state/state-tree'
+import { createStateTree, hashKey, type StateTree, stateRoot, topRow } from '@baton/shared/core/chain/state/state-tree'
 import { storedMembers } from '@baton/shared/core/chain/state/stored-members'
 import type { ChainReader, LedgerWrite } from '@baton/shared/core/chain/store'
 import { isLeading } from '@baton/shared/core/node/state'
@@ -172,11 +165,11 @@ export class StateTaker {
 
   async #fill(file: StateFile, peer: NodeId, head: CertifiedState & { readonly tokens: TokenTable }): Promise<number> {
     const { height, state } = head.parts
-    const { tree, buckets } = await this.#tree(peer, height)
+    const tree = await this.#tree(peer, height)
     if (stateRoot(tree) !== state) throw new Error('its hashes do not belong to the certified state')
-    const leaves = await this.#leaves(file, peer, height, tree, buckets)
-    const entries = await this.#entries(file, peer, height, tree)
-    if (entries !== leaves) throw new Error(`it has sent ${entries} of ${leaves} entries`)
+    const rows = await this.#rows(file, peer, height, tree)
+    const entries = await this.#entries(file, peer, height, rows)
+    if (entries !== rows.leaves) throw new Error(`it has sent ${entries} of ${rows.leaves} entries`)
     const votes = votesIn(file.reader.stateValue(VOTES_KEY) ?? new Uint8Array(0), height)
     if (!isSelfContained({ tip: { height }, votes: votes.votes }, file.reader)) {
       throw new Error('its state still lacks what the blocks before version 2 of the ledger rules have')
@@ -200,66 +193,58 @@ export class StateTaker {
       })
   }
 
-  /** The tree, and how many buckets have leaves. */
-  async #tree(peer: NodeId, height: Height): Promise<{ readonly tree: StateTree; readonly buckets: number }> {
-    const { state } = this.#node
+  async #tree(peer: NodeId, height: Height): Promise<StateTree> {
+    const { buckets } = this.#node.state().chain.tree
     const hashes: (readonly [number, Uint8Array])[] = []
     for (;;) {
       const last = hashes.at(-1)?.[0] ?? -1
       const rows = readRows(await this.#questions.ask(peer, 'hashes', height, String(last)), last)
-      if (rows.length === 0) {
-        return { tree: createStateTree(sha256, state().chain.tree.buckets, hashes), buckets: hashes.length }
+      if (rows.length === 0) return createStateTree(sha256, buckets, hashes)
+      if (rows.some(([bucket, hash]) => bucket >= buckets || hash.length !== HASH_BYTES)) {
+        throw new Error('its hashes do not fit the tree')
       }
       hashes.push(...rows)
     }
   }
 
-  /** Returns the number of leaves. */
-  async #leaves(file: StateFile, peer: NodeId, height: Height, tree: StateTree, buckets: number): Promise<number> {
-    const first = levelStart(tree.depth)
-    let count = 0
-    let received = 0
-    let last = -1
-    for (;;) {
+  async #rows(file: StateFile, peer: NodeId, height: Height, tree: StateTree): Promise<CheckedRows> {
+    /** Accepted, and not in the file yet. */
+    const page = new Map<number, Uint8Array>()
+    const checked = new CheckedRows(sha256, tree, {
+      bucketLeaves: (bucket) => page.get(bucket) ?? file.reader.bucketLeaves(bucket),
+    })
+    for (let last = -1; checked.missing > 0; page.clear()) {
       const rows = readRows(await this.#questions.ask(peer, 'leaves', height, String(last)), last)
-      if (rows.length === 0 && received < buckets) throw new Error(`it has sent ${received} of ${buckets} buckets`)
-      if (rows.length === 0) return count
-      received += rows.length
+      if (rows.length === 0) throw new Error(`it has left out at least ${checked.missing} buckets`)
       const writes = rows.map(([bucket, leaves]): LedgerWrite => {
-        const own = bucketHash(sha256, leaves)
-        const known = hashFromBytes(tree.nodes.subarray((first + bucket) * 32, (first + bucket + 1) * 32))
-        if (own !== known || !isSorted(leaves)) throw new Error(`bucket ${bucket} is not part of the certified state`)
-        count += leaves.length / LEAF_BYTES
-        return { kind: 'bucket', bucket, leaves, hash: hashToBytes(own) }
+        const hash = checked.accept(bucket, leaves)
+        if (hash === null) throw new Error(`bucket ${bucket} is not part of the certified state`)
+        page.set(bucket, leaves)
+        return { kind: 'bucket', bucket, leaves, hash }
       })
       file.write(writes)
       last = rows.at(-1)![0]
     }
+    return checked
   }
 
   /** Returns their number. */
-  async #entries(file: StateFile, peer: NodeId, height: Height, tree: StateTree): Promise<number> {
+  async #entries(file: StateFile, peer: NodeId, height: Height, tree: CheckedRows): Promise<number> {
     let count = 0
     let last = ''
     for (;;) {
       const rows = readEntries(await this.#questions.ask(peer, 'entries', height, last), last)
       if (rows.length === 0) return count
       const writes = rows.flatMap(([key, value]): LedgerWrite[] => {
-        if (!this.#isIn(file, tree, key, value)) throw new Error(`the entry ${key} is not part of the certified state`)
+        if (tree.valueHash(hashKey(sha256, key)) !== sha256(value)) {
+          throw new Error(`the entry ${key} is not part of the certified state`)
+        }
         return [{ kind: 'state', key, value }, ...executedIn(key, value)]
       })
       file.write(writes)
       count += rows.length
       last = rows.at(-1)![0]
     }
-  }
-
-  #isIn(file: StateFile, tree: StateTree, key: string, value: Uint8Array): boolean {
-    const keyHash = hashKey(sha256, key)
-    const leaves = file.reader.bucketLeaves(bucketOf(tree, keyHash))
-    if (leaves === null) return false
-    const { at, found } = findLeaf(leaves, hashToBytes(keyHash))
-    return found && hashFromBytes(leaves.subarray(at + LEAF_BYTES / 2, at + LEAF_BYTES)) === sha256(value)
   }
 }
 
@@ -273,12 +258,14 @@ function blocksAStateCosts(tree: StateTree, reader: Pick<ChainReader, 'bucketLea
 }
 
 function entriesIn(tree: StateTree, reader: Pick<ChainReader, 'bucketLeaves'>): number {
-  let bytes = 0
+  let leaves = 0
   try {
-    for (let bucket = 0; bucket < SAMPLE; bucket++) bytes += leavesOf(tree, bucket, reader).length
+    for (let bucket = 0; bucket < SAMPLE; bucket++) {
+      leaves += countLeaves(tree, reader, bucket, topRow(tree, bucket, reader))
+    }
   } catch {
     // A state that cannot be read is not worth keeping. The first block that needs it reports the damage.
     return 0
   }
-  return (bytes / LEAF_BYTES / SAMPLE) * tree.buckets
+  return (leaves / SAMPLE) * tree.buckets
 }

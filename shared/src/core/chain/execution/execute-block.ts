@@ -16,7 +16,7 @@ import { encodeHeader } from '../codec/block-header.ts'
 import { decodeReceipt, encodeReceipt } from '../codec/receipt.ts'
 import { chainInvariants } from '../invariants.ts'
 import { encodeChangeProof, writeChangeProof } from '../proofs/change-proof.ts'
-import { changingState, stateRoot } from '../state/state-tree.ts'
+import { changingState, openedAt, stateRoot } from '../state/state-tree.ts'
 import { writeRoots, writeTokens } from '../state/stored-chain.ts'
 import { damaged } from '../state/stored-field.ts'
 import type { ChainReader, LedgerWrite } from '../store.ts'
@@ -26,7 +26,7 @@ import { earlierRecords } from './earlier-records.ts'
 import { checkedExecution, executeTransaction, type Run } from './execute-transaction.ts'
 import { idChanges, repeatedReceipt } from './executed-ids.ts'
 import { MemberChanges } from './member-actions.ts'
-import { countVotes, rulesAt, voteChanges, votesAfterChange, writeVotes } from './rules-votes.ts'
+import { beginOf, countVotes, rulesAt, voteChanges, votesAfterChange, writeVotes } from './rules-votes.ts'
 
 /** A decided block that continues the chain (`continuesChain`). */
 export interface DecidedBlock {
@@ -114,7 +114,8 @@ export function* executingBlock(
     for (const [key, value] of own) changes.set(key, value)
   }
   const receiptsRoot = merkleRoot(hash, executions.encoded)
-  const buckets = yield* changingState(hash, chain.tree, changes, reader)
+  const opened = openedAt(chain.tree, beginOf(chain.votes, 4), header.height)
+  const buckets = yield* changingState(hash, chain.tree, changes, reader, opened)
   const parts: ResultParts = {
     previous: chain.tip.result,
     state: stateRoot(chain.tree),
@@ -127,7 +128,8 @@ export function* executingBlock(
   for (const [key, value] of changes) {
     if (value !== earlier.joining.get(key)) writes.push({ kind: 'state', key, value })
   }
-  writes.push(...buckets, writeRoots(parts))
+  for (const bucket of buckets) writes.push(bucket)
+  writes.push(writeRoots(parts))
   if (tokens.value.masterships !== chain.tokens.masterships) {
     writes.push(writeTokens(tokens.value), ...writeTokenHistory(tokens.value, header.height, reader))
   }

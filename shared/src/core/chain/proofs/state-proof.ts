@@ -3,19 +3,21 @@ import { hashToBytes } from '../../../base/codec/hash-bytes.ts'
 import type { Hash } from '../../../base/ids.ts'
 import { SLOT_BYTES, slots, writeSlot } from '../../../base/merkle/hash-slots.ts'
 import type { HashFunction } from '../../../base/step.ts'
-import { bucketHash, findLeaf, isSorted } from '../state/bucket.ts'
+import { digitAt, FANOUT, LOWER_LEVELS, type RowReader } from '../state/branch.ts'
+import { bucketHash, isSorted, valueHashIn } from '../state/bucket.ts'
 import {
   bucketOf,
   DEFAULT_BUCKETS,
-  FANOUT,
+  findBucket,
   hashKey,
-  leavesOf,
   levelStart,
   nodeHash,
   type StateTree,
   treeDepth,
 } from '../state/state-tree.ts'
-import type { ChainReader } from '../store.ts'
+
+/** LE52: the newest version of state proofs that this program verifies. Version 1 has exactly the levels of the unsplit tree. */
+export const PROOF_VERSION = 2
 
 /** The complete bucket of the key, and the 15 siblings (480 bytes) at each level above it, from the bottom up. */
 export interface StateProof {
@@ -23,55 +25,47 @@ export interface StateProof {
   readonly siblings: readonly Uint8Array[]
 }
 
-export function proveState(
-  hash: HashFunction,
-  tree: StateTree,
-  reader: Pick<ChainReader, 'bucketLeaves'>,
-  key: string,
-): StateProof {
-  const bucket = bucketOf(tree, hashKey(hash, key))
-  const siblings: Uint8Array[] = []
-  let at = bucket
-  for (let level = tree.depth; level > 0; level--) {
-    const group = slots(tree.nodes, levelStart(level) + at - (at % FANOUT), FANOUT)
-    siblings.push(without(group, at % FANOUT))
-    at = Math.floor(at / FANOUT)
-  }
-  return { leaves: leavesOf(tree, bucket, reader).slice(), siblings }
+export function proveState(hash: HashFunction, tree: StateTree, reader: RowReader, key: string): StateProof {
+  const keyHash = hashKey(hash, key)
+  const { leaves, branches } = findBucket(tree, reader, keyHash)
+  const bucket = bucketOf(tree, keyHash)
+  const fixed = Array.from({ length: tree.depth }, (_, depth) => {
+    const node = Math.floor(bucket / FANOUT ** (tree.depth - depth))
+    return slots(tree.nodes, levelStart(depth + 1) + node * FANOUT, FANOUT)
+  })
+  const path = hashToBytes(keyHash)
+  const siblings = [...fixed, ...branches].map((children, depth) => without(children, digitAt(path, depth)))
+  return { leaves: leaves.slice(), siblings: siblings.reverse() }
+}
+
+/** The version that a reader must know to verify all these proofs. */
+export function versionOf(proofs: readonly { readonly state: Pick<StateProof, 'siblings'> }[]): 1 | 2 {
+  return proofs.some(({ state }) => state.siblings.length > treeDepth(DEFAULT_BUCKETS)) ? 2 : 1
 }
 
 /**
- * Whether the state with this root has `value` at `key`; null: no value. Never throws, because proofs come from outside. The verifier must know
- * `buckets` from the network, not from the proof.
+ * Whether the state with this root has `value` at `key`; null: no value. Never throws, because proofs come from outside. The proof chooses the depth,
+ * and only one fits: the key's hash chooses the way, and no node on it can pass for a bucket, nor the bucket for a node.
  */
 export function verifyStateProof(
   hash: HashFunction,
   root: Hash,
   key: string,
   value: Uint8Array | null,
-  proof: StateProof,
+  { leaves, siblings }: StateProof,
   buckets: number = DEFAULT_BUCKETS,
 ): boolean {
-  const depth = treeDepth(buckets)
-  const { leaves, siblings } = proof
-  if (siblings.length !== depth || !isSorted(leaves)) return false
+  const branches = siblings.length - treeDepth(buckets)
+  if (branches < 0 || branches > LOWER_LEVELS || !isSorted(leaves)) return false
   if (siblings.some((level) => level.length !== (FANOUT - 1) * SLOT_BYTES)) return false
   const keyHash = hashKey(hash, key)
-  if (!bucketSays(hash, leaves, keyHash, value)) return false
-  let at = bucketOf({ depth }, keyHash)
+  if (valueHashIn(leaves, keyHash) !== (value === null ? null : hash(value))) return false
+  const path = hashToBytes(keyHash)
   let current = bucketHash(hash, leaves)
-  for (const level of siblings) {
-    current = nodeHash(hash, withChild(level, at % FANOUT, current))
-    at = Math.floor(at / FANOUT)
+  for (const [above, level] of siblings.entries()) {
+    current = nodeHash(hash, withChild(level, digitAt(path, siblings.length - 1 - above), current))
   }
   return current === root
-}
-
-function bucketSays(hash: HashFunction, leaves: Uint8Array, keyHash: Hash, value: Uint8Array | null): boolean {
-  const { at, found } = findLeaf(leaves, hashToBytes(keyHash))
-  if (value === null || !found) return !found && value === null
-  const valueHash = hashToBytes(hash(value))
-  return valueHash.every((byte, i) => leaves[at + SLOT_BYTES + i] === byte)
 }
 
 function without(group: Uint8Array, child: number): Uint8Array {

@@ -1,6 +1,7 @@
 /** A bucket of the state tree: its leaves `key hash ‖ value hash`, 64 bytes each, sorted by key hash. */
 
 import { assert } from '../../../base/assert.ts'
+import { hashFromBytes, hashToBytes } from '../../../base/codec/hash-bytes.ts'
 import { newBytes } from '../../../base/codec/small-bytes.ts'
 import type { Hash } from '../../../base/ids.ts'
 import { SLOT_BYTES, writeSlot } from '../../../base/merkle/hash-slots.ts'
@@ -44,8 +45,14 @@ export function changeLeaves(leaves: Uint8Array, changes: readonly LeafChange[])
   return changed
 }
 
+/** Null when the bucket has no such key. */
+export function valueHashIn(leaves: Uint8Array, keyHash: Hash): Hash | null {
+  const { at, found } = findLeaf(leaves, hashToBytes(keyHash))
+  return found ? hashFromBytes(leaves.subarray(at + SLOT_BYTES, at + LEAF_BYTES)) : null
+}
+
 /** The byte offset at which the leaf of `keyHash` is, or would be inserted. */
-export function findLeaf(leaves: Uint8Array, keyHash: Uint8Array): { readonly at: number; readonly found: boolean } {
+function findLeaf(leaves: Uint8Array, keyHash: Uint8Array): { readonly at: number; readonly found: boolean } {
   assert(leaves.length % LEAF_BYTES === 0, `a bucket of ${leaves.length} bytes is not whole`)
   let low = 0
   let high = leaves.length / LEAF_BYTES

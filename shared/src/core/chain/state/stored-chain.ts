@@ -32,7 +32,7 @@ export function loadChain(hash: HashFunction, origin: ChainOrigin, reader: Chain
   if (stored === null) throw damaged(`no block at the tip, height ${height}`)
   const block = decodeStoredBlock(hash, stored.bytes)
   if (!block.ok) throw damaged(`block ${height}: ${block.why}`)
-  const tree = createStateTree(hash, start.tree.buckets, reader.bucketHashes())
+  const tree = createStateTree(hash, start.tree.buckets, reader.bucketHashes(), start.tree.splitAbove)
   const parts = readResultParts(reader, start.genesisResult, height)
   if (parts.state !== stateRoot(tree)) throw damaged(`the state at height ${height} is not the one that was executed`)
   if (resultHash(hash, parts) !== stored.result) throw damaged(`the result of height ${height} is not its parts' hash`)

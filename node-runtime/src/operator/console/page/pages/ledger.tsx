@@ -1,4 +1,5 @@
 /** Finds a transaction, block, record or account, and shows who signed the last blocks. */
+import { PROOF_VERSION } from '@baton/shared/core/chain/proofs/state-proof'
 import { formatAccount, isMeantAsAccount, parseAccount } from '@baton/shared/base/codec/account'
 import { HASH_PATTERN, type PublicKey } from '@baton/shared/base/ids'
 import { actionsOf, type BlockHeader } from '@baton/shared/core/chain/types'
@@ -135,8 +136,12 @@ function Block({ height }: { height: number }) {
   )
 }
 
+function queryOf(path: string): string {
+  return `query?${new URLSearchParams({ path, proofVersion: String(PROOF_VERSION) })}`
+}
+
 function Account({ publicKey }: { publicKey: PublicKey }) {
-  const { value, refusal } = useReading<{ value: object | null }>(`query?path=account/${publicKey}`)
+  const { value, refusal } = useReading<{ value: object | null }>(queryOf(`account/${publicKey}`))
   return (
     <Card title={t().ledger.account}>
       {value ? (
@@ -152,7 +157,7 @@ function StoredRecord({ name }: { name: string }) {
   const { ledger, words, pages } = t()
   const path = `record/${name}`
   const [checked, setChecked] = useState<Checked | null>(null)
-  const told = useReading<{ value: RecordEntry | null }>(`query?${new URLSearchParams({ path })}`).value?.value
+  const told = useReading<{ value: RecordEntry | null }>(queryOf(path)).value?.value
   if (!told) return null
   const record = checked?.proven ? (checked.proven.shows.value as RecordEntry | null) : told
   return (

@@ -1,0 +1,30 @@
+/** LE52: a reader gets no proof that it cannot verify. It would take that proof for a lie. */
+import { BatonError } from '@baton/shared/base/errors'
+import type { QueryAnswer } from '@baton/shared/core/chain/proofs/queries'
+import { versionOf } from '@baton/shared/core/chain/proofs/state-proof'
+
+/** The newest version of proofs that a reader knows. `unnamed`: it has named none, and need not want a proof. */
+export type KnownProofs = number | 'unnamed'
+
+/**
+ * The client libraries up to 0.3.0 name no version, and take an answer without a proof for a lie too. Unlike browsers, curl and the HTTP clients of
+ * other languages, they send no `User-Agent`.
+ */
+export function knownProofs(named: number | undefined, userAgent: string | undefined): KnownProofs {
+  return named ?? (userAgent ? 'unnamed' : 1)
+}
+
+/** @throws BatonError PROTOCOL_VERSION, a code that every released client knows and does not retry */
+export function answerFor(known: KnownProofs, answer: QueryAnswer): QueryAnswer & { readonly unproven?: string } {
+  const { proof, reads, ...rest } = answer
+  const needed = versionOf([...(proof === null ? [] : [proof]), ...(reads?.entries ?? [])])
+  if (needed <= (known === 'unnamed' ? 1 : known)) return answer
+  const why = `the proof of this answer has version ${needed}, because the state has grown`
+  if (known === 'unnamed') {
+    return { ...rest, proof: null, unproven: `${why}: upgrade your verifier, and ask with proofVersion=${needed}` }
+  }
+  throw new BatonError('PROTOCOL_VERSION', `upgrade this client: ${why}, and the client knows only version ${known}`, {
+    remedy: `upgrade the client library or the command to Baton 0.4.0 or later; over HTTP, ask with proofVersion=${needed}`,
+    details: { proofVersion: needed },
+  })
+}
