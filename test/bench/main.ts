@@ -8,6 +8,8 @@
  *     npm run bench -- --only without-control-plane
  *     npm run bench -- --only join --blocks 200000 --records 1000000
  *     npm run bench -- --only backup --blocks 200000 --records 1000000
+ *     npm run bench -- --only large-state --records 1000000 --large-records 40000000 --seconds 60
+ *     npm run bench -- --only new-tree --records 1000000 --members 4
  *     npm run bench -- --only cometbft --runs 10
  *     npm run bench -- --only cometbft-faults --fault-minutes 60 --fault-preset metro
  *     npm run bench -- --only beside-cometbft,beside-cometbft-16,beside-etcd --runs 5
@@ -40,6 +42,7 @@ const {
     'count-seconds': { type: 'string', default: '120' },
     blocks: { type: 'string', default: '200000' },
     records: { type: 'string', default: '1000000' },
+    'large-records': { type: 'string', default: '40000000' },
     members: { type: 'string', default: '4' },
     'cluster-nodes': { type: 'string', default: '1' },
     preset: { type: 'string', default: 'lan' },
@@ -73,6 +76,7 @@ function count(option: keyof typeof values): number {
 const runs = count('runs')
 const faultPreset = preset('fault-preset')
 const chain = { blocks: count('blocks'), records: count('records') }
+const largeRecords = count('large-records')
 const registry = { nodes: count('nodes'), seconds: count('count-seconds') }
 const rate = {
   network: { clusters: count('members'), nodesPerCluster: count('cluster-nodes'), preset: preset('preset') },
@@ -86,7 +90,7 @@ console.log(
 )
 
 const [loadMinutes, faultMinutes] = [Number(values['load-minutes']), Number(values['fault-minutes'])]
-const settings = { runs, loadMinutes, faultMinutes, faultPreset, chain, registry, rate, machine }
+const settings = { runs, loadMinutes, faultMinutes, faultPreset, chain, largeRecords, registry, rate, machine }
 const folder = join(import.meta.dirname, '../../bench-results')
 mkdirSync(folder, { recursive: true })
 const file = join(folder, `${new Date().toISOString().replaceAll(':', '-').slice(0, 19)}.json`)

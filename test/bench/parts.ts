@@ -13,9 +13,11 @@ import { measureCost } from './cost.ts'
 import { measureFootprint } from './footprint.ts'
 import { measureGrowth } from './growth.ts'
 import { type JoinOptions, measureJoin } from './join.ts'
+import { measureLargeState } from './large-state.ts'
 import type { Machine } from './machine.ts'
 import { measureMemberChanges } from './member-changes.ts'
 import { measureNarrowLinks } from './narrow-link.ts'
+import { measureNewTree } from './new-tree.ts'
 import { measureOutage, type OutageKind } from './outage.ts'
 import { measureBesideCometbft, measureBesideEtcd, measureBesideManyCometbft } from './peers.ts'
 import { measurePressure } from './pressure.ts'
@@ -38,6 +40,8 @@ export interface Settings {
   readonly faultMinutes: number
   readonly faultPreset: TimingPreset
   readonly chain: JoinOptions
+  /** Of the part `large-state`, which compares them with `chain.records`. */
+  readonly largeRecords: number
   readonly registry: { readonly nodes: number; readonly seconds: number }
   /** Of the part `rate`. */
   readonly rate: { readonly network: Omit<BenchOptions, 'injectFsyncMs'>; readonly load: FullLoad }
@@ -113,7 +117,7 @@ export const ONCE: Readonly<Record<string, Part>> = {
   registry: part(({ registry }) => measureRegistry(registry), rows.registryRows),
 }
 
-/** They need programs that have to be installed first, and run once, when they are named. */
+/** They need programs that have to be installed first, or much time and disk, and run once, when they are named. */
 export const FOREIGN: Readonly<Record<string, Part>> = {
   cometbft: part(({ runs }) => measureCometbft(runs), rows.cometbftRows),
   'cometbft-shares': part(({ runs }) => measureShares(runs), rows.sharesRows),
@@ -126,6 +130,13 @@ export const FOREIGN: Readonly<Record<string, Part>> = {
     async () => measureVerifiers(),
     (all) => all.map(rows.verifierRow),
   ),
+  'large-state': part(async ({ chain, largeRecords, rate: { load } }) => {
+    return [
+      await measureLargeState(chain.records, load.seconds),
+      await measureLargeState(largeRecords, load.seconds),
+    ] as const
+  }, rows.largeStateRows),
+  'new-tree': part(({ chain, rate }) => measureNewTree(chain.records, rate.network.clusters ?? 4), rows.newTreeRows),
   'beside-cometbft': part(({ runs }) => measureBesideCometbft(runs), rows.besideCometbftRows),
   'beside-cometbft-16': part(({ runs }) => measureBesideManyCometbft(runs), rows.besideManyCometbftRows),
   'beside-etcd': part(({ runs }) => measureBesideEtcd(runs), rows.besideEtcdRows),

@@ -11,10 +11,12 @@ import type { CostFigures } from './cost.ts'
 import type { FootprintFigures } from './footprint.ts'
 import type { GrowthFigures } from './growth.ts'
 import type { JoinFigures } from './join.ts'
+import type { LargeStateFigures } from './large-state.ts'
 import type { Machine } from './machine.ts'
 import type { MemberChangeFigures } from './member-changes.ts'
 import { ALERT_MS_MAX, isSilent, STRETCH_BLOCKS } from './missed-stretches.ts'
 import type { NarrowLinkFigures } from './narrow-link.ts'
+import type { NewTreeFigures } from './new-tree.ts'
 import type { OutageFigures } from './outage.ts'
 import { type BesideCometbft, type BesideEtcd, type BesideManyCometbft, MANY_MEMBERS, OVERLOAD } from './peers.ts'
 import type { PressureFigures } from './pressure.ts'
@@ -359,6 +361,47 @@ export function joinRows(figures: JoinFigures): Row[] {
     plain('… a fresh node can be elected after, and has at most', `${electableSeconds} s, ${peakMB} MB`),
     plain('… latency of others, before and meanwhile', `${latencyMs.before} ms, ${latencyMs.meanwhile} ms`),
     plain('… `baton verify`', cost(verify)),
+  ]
+}
+
+export function largeStateRows([small, large]: readonly [LargeStateFigures, LargeStateFigures]): Row[] {
+  const both = (what: string, show: (figures: LargeStateFigures) => string) =>
+    plain(what, `${show(small)} → ${show(large)}`)
+  const block = (what: string, kind: 'single' | 'bundled') => [
+    both(
+      `a block of 100 changes in ${what}`,
+      ({ block }) => `${block[kind].processorMs} ms, ${block[kind].writtenKB} kB written`,
+    ),
+    plain(
+      '… its processor time grows',
+      `${round(large.block[kind].processorMs / small.block[kind].processorMs, 2)} times`,
+    ),
+  ]
+  return [
+    both(
+      'records',
+      ({ records, megabytes, generateSeconds }) => `${records} (${megabytes} MB, made in ${generateSeconds} s)`,
+    ),
+    ...block('100 transactions', 'single'),
+    ...block('one transaction', 'bundled'),
+    both('a proof: mean, largest', ({ proofBytes }) => `${proofBytes.mean}, ${proofBytes.max} bytes`),
+    both('a node starts after kill -9', ({ startSeconds }) => `${startSeconds} s`),
+    both('a fresh node can be elected after, and has at most', ({ join }) => `${join.seconds} s, ${join.peakMB} MB`),
+    both('`baton verify`', ({ verify }) => cost(verify)),
+  ]
+}
+
+export function newTreeRows({ records, members, estimate, seconds, latencyMs, splitPercent }: NewTreeFigures): Row[] {
+  const latency = (when: keyof typeof latencyMs) => {
+    const { median, p99, max } = latencyMs[when]
+    return plain(`… a write ${when}: median, p99, longest`, `${median}, ${p99}, ${max} ms`)
+  }
+  return [
+    amount(`${members} members of 0.3.0 with ${records} records get the new tree in`, seconds, 's'),
+    latency('before'),
+    latency('meanwhile'),
+    plain('… entries by the dry run of the vote', String(estimate)),
+    plain('… records in split buckets', `${splitPercent} %`),
   ]
 }
 

@@ -14,6 +14,7 @@ import type { ChainState } from '@baton/shared/core/chain/chain'
 import { decodeCertificate, encodeCertificate } from '@baton/shared/core/chain/codec/certificate'
 import { decodeSigned, encodeTransaction, joinSignature } from '@baton/shared/core/chain/codec/transaction'
 import { executeBlock } from '@baton/shared/core/chain/execution/execute-block'
+import { createStateTree } from '@baton/shared/core/chain/state/state-tree'
 import { loadChain } from '@baton/shared/core/chain/state/stored-chain'
 import type { OwnedAction } from '@baton/shared/core/chain/transactions/actions'
 import type { Block, CommitCertificate, SignedTransaction } from '@baton/shared/core/chain/types'
@@ -35,6 +36,8 @@ export interface Longer {
   readonly more?: readonly SignedTransaction[]
   /** Is told the processor time that each block took to execute and store. */
   readonly executed?: (ms: number) => void
+  /** Changes the state in the closed database of this folder. The first new block then has that state as its result, which no execution gives. */
+  readonly plant?: (folder: string) => void
 }
 
 /**
@@ -53,8 +56,16 @@ export async function lengthen(genesis: Genesis, nodes: readonly NodeFiles[], by
     return { node, tip }
   })
   const longest = stores.reduce((best, one) => (one.tip > best.tip ? one : best)).node
-  const store = openSqliteStore({ folder: longest.dataFolder })
-  const last = await extend(genesis, nodes, store, by)
+  const folder = longest.dataFolder
+  let store = openSqliteStore({ folder })
+  let chain = loadChain(sha256, originOf(genesis, new RecordsAndTransfers(genesis)), store)
+  if (by.plant !== undefined) {
+    store.close()
+    by.plant(folder)
+    store = openSqliteStore({ folder })
+    chain = { ...chain, tree: createStateTree(sha256, chain.tree.buckets, store.bucketHashes()) }
+  }
+  const last = await extend(genesis, nodes, { store, chain }, by)
   store.close()
   for (const { dataFolder } of nodes.filter((node) => node !== longest)) {
     copyFileSync(join(longest.dataFolder, DATABASE_FILE), join(dataFolder, STATE_FILE))
@@ -66,12 +77,12 @@ export async function lengthen(genesis: Genesis, nodes: readonly NodeFiles[], by
 async function extend(
   genesis: Genesis,
   nodes: readonly NodeFiles[],
-  store: SqliteStore,
+  { store, chain: loaded }: { readonly store: SqliteStore; readonly chain: ChainState },
   { blocks, records, more = [], executed: observe }: Longer,
 ): Promise<SignedTransaction> {
   const application = new RecordsAndTransfers(genesis)
   const context = { hash: sha256, reader: store, application }
-  let chain: ChainState = loadChain(sha256, originOf(genesis, application), store)
+  let chain = loaded
   const signers = await signersOf(chain, nodes)
   const client = await generateKeyPair()
   const stored = decodeCertificate(store.block(chain.tip.height)!.certificate)

@@ -71,7 +71,8 @@ test('[LE52] another HTTP client gets the value, and a proof only in a version t
 })
 
 test('[LE52] saved proofs stay valid, and 0.3.0 asks for a newer version only if a file has a deeper proof', async () => {
-  const check = (library: typeof present, { text }: { readonly text: string }) => library.verifyProofFile(text, { genesis })
+  const check = (library: typeof present, { text }: { readonly text: string }) =>
+    library.verifyProofFile(text, { genesis })
   const save = (query: string) => ask(present, (client) => client.proof({ query }))
   const [deep, flat] = [await save(CROWDED), await save(LONELY)]
   for (const saved of [savedBefore, deep, flat]) expect((await check(present, saved)).shows).toEqual(saved.shows)
