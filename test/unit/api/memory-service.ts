@@ -104,7 +104,7 @@ export function createMemoryService(node = 'c1-n1'): MemoryService {
         height: chain.length as Height,
         result,
         value: { text: 'x' },
-        proof: { key: path, value: new Uint8Array([1, 2]) } as unknown as AnswerProof,
+        proof: { key: path, value: new Uint8Array([1, 2]), state: { siblings: [] } } as unknown as AnswerProof,
       }
     },
     status: () =>

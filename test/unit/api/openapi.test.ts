@@ -102,7 +102,10 @@ test('[API18] the node takes the bounds that the document names, and nothing bey
   const { minimum, maximum } = limit.schema as { minimum: number; maximum: number }
   const statusOf = (value: number) => expectDocumented('GET', { path: `/v1/blocks/summaries?limit=${value}` })
   expect(await Promise.all([minimum - 1, minimum, maximum, maximum + 1].map(statusOf))).toEqual([400, 200, 200, 400])
-  expect(operationOf('GET', '/v1/query').parameters).toMatchObject([{ name: 'path', required: true }])
+  expect(operationOf('GET', '/v1/query').parameters).toMatchObject([
+    { name: 'path', required: true },
+    { name: 'proofVersion', required: false },
+  ])
 })
 
 test('[API18, API12] the document says which credentials a route needs', () => {

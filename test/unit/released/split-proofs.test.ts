@@ -63,7 +63,8 @@ test('[LE52] another HTTP client gets the value, and a proof only in a version t
     return { status: answer.status, ...((await answer.json()) as object) }
   }
   const plain = await get('')
-  expect(plain).toMatchObject({ status: 200, value: { value: CROWD[0] }, proof: null, unproven: /upgrade/ })
+  expect(plain).toMatchObject({ status: 200, value: { value: CROWD[0] }, proof: null })
+  expect(plain.unproven).toMatch(/upgrade your verifier/)
   expect(plain).not.toHaveProperty('reads')
   expect(await get('&proofVersion=1')).toMatchObject({ status: 426, error: 'PROTOCOL_VERSION' })
   for (const version of [2, 3]) expect((await get(`&proofVersion=${version}`)).proof.state.siblings).toHaveLength(5)
