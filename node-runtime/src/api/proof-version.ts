@@ -17,7 +17,7 @@ export function knownProofs(named: number | undefined, userAgent: string | undef
 /** @throws BatonError PROTOCOL_VERSION, a code that every released client knows and does not retry */
 export function answerFor(known: KnownProofs, answer: QueryAnswer): QueryAnswer & { readonly unproven?: string } {
   const { proof, reads, ...rest } = answer
-  const needed = versionOf([...(proof === null ? [] : [proof]), ...(reads?.entries ?? [])])
+  const needed = versionOf([...(proof ? [proof] : []), ...(reads?.entries ?? [])])
   if (needed <= (known === 'unnamed' ? 1 : known)) return answer
   const why = `the proof of this answer has version ${needed}, because the state has grown`
   if (known === 'unnamed') {

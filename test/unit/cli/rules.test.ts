@@ -90,6 +90,18 @@ c3 has voted for height 7000: only votes for the same height count together.
     expect((await vote('--at', '9000', ...owner('c4'))).stdout).toContain('So version 2 begins at height 9000.')
   })
 
+  it('[LE52] the dry run for version 4 needs no key, sends nothing, and says from which size old clients need an upgrade', async () => {
+    rules = rules.map((status) => ({ ...status!, version: 3, known: 4 }))
+    const options = ['--at', '9000', '--genesis', file('genesis.json'), '--url', url(0)]
+    const tried = await runBaton(['rules', 'vote', '4', ...options, '--dry-run'])
+    expect(tried).toMatchObject({ status: 0, stderr: '' })
+    expect(tried.stdout).toMatch(/need an upgrade when the state has about 1\.2 million entries.*now unknown.*dry run: /s)
+    const json = await runBaton(['rules', 'vote', '4', ...options, '--dry-run', '--json'])
+    expect(JSON.parse(json.stdout)).toMatchObject({ dryRun: true, oldClients: { upgradeFrom: 1_200_000 } })
+    expect(sent()).toEqual([])
+    expect((await runBaton(['rules', 'vote', '4', ...options, ...owner('c1')])).stdout).toContain('1.2 million entries')
+  })
+
   it('[LE19] refuses a height that is over, and with an explanation one that is close', async () => {
     for (const [at, why] of [
       ['1001', 'the chain has reached height 1000, and a vote counts only for a height that is not reached yet'],
