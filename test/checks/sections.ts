@@ -121,6 +121,7 @@ export function fullParts(seed: number): readonly Section[] {
           'unknown-rules',
           'snapshot',
           'earlier-blocks',
+          'retention',
         ),
       ],
     },

@@ -9,6 +9,7 @@ import { sha256 } from '@baton/shared/base/crypto/hash-node'
 import { BatonError } from '@baton/shared/base/errors'
 import type { ClusterId, Epoch, Generation, Hash, Height, LogIndex, NodeId, Token } from '@baton/shared/base/ids'
 import type { HashFunction } from '@baton/shared/base/step'
+import { NO_RECEIPT, splitIds } from '@baton/shared/core/chain/execution/executed-ids'
 import { FIRST_LOWER_ROW } from '@baton/shared/core/chain/state/branch'
 import type { OwnToken } from '@baton/shared/core/mastership/store'
 import type { NodeStore, NodeWrite, StoredNode } from '@baton/shared/core/node/store'
@@ -223,6 +224,17 @@ export class MemoryStore implements NodeStore {
       case 'transaction': {
         const { height, index, receipt } = write
         this.#put(disk.transactions, write.id, { height, index, receipt })
+        break
+      }
+      case 'dropBlock':
+        this.#put(disk.blocks, write.height, null)
+        break
+      case 'dropReceipts': {
+        const rowsOf = (ids: Uint8Array) => splitIds(ids).filter((id) => this.transaction(id)?.height === write.height)
+        for (const id of rowsOf(write.gone)) this.#put(disk.transactions, id, null)
+        for (const id of rowsOf(write.kept)) {
+          this.#put(disk.transactions, id, { ...this.transaction(id)!, receipt: NO_RECEIPT })
+        }
         break
       }
       case 'state':

@@ -25,6 +25,7 @@ import type { AgreedModule } from '@baton/shared/core/chain/execution/module-vot
 import type { DecidedHeader } from '@baton/shared/core/chain/proofs/decided-header'
 import type { QueryAnswer } from '@baton/shared/core/chain/proofs/queries'
 import type { ProvenTransaction } from '@baton/shared/core/chain/proofs/transaction-proof'
+import type { Heights, Reach } from '@baton/shared/core/chain/retention/copies'
 import type { AnyTransaction, Block, Receipt } from '@baton/shared/core/chain/types'
 import type { EngineReport } from '@baton/shared/formats/engine-report'
 import type { ClusterPolicy, Genesis } from '@baton/shared/formats/genesis/genesis'
@@ -143,6 +144,20 @@ export interface MissingVote {
   readonly why: string
 }
 
+/** RT6: which blocks a node keeps, and from where its member and the network have the chain. */
+export interface HistoryStatus {
+  /** Null: no such bound is set. */
+  readonly keepMs: number | null
+  readonly keepBytes: number | null
+  /** Of `node.db`: what has rows, and what new rows take before the file grows. */
+  readonly usedBytes: number
+  readonly reusableBytes: number
+  readonly archived: Heights | null
+  /** Of this node and the linked ones that tell. */
+  readonly member: Reach
+  readonly network: Reach
+}
+
 /** Whether the chain makes blocks, as one node sees it. */
 export interface ChainProgress {
   /** Null before the first block. */
@@ -201,6 +216,7 @@ export interface NodeStatus {
   readonly chain?: ChainProgress
   /** The node serves the blocks from `first` on, except the damaged ones. Missing in answers of older versions, like `stuck`. */
   readonly blocks?: { readonly first: Height; readonly damaged: readonly Height[] }
+  readonly history?: HistoryStatus
   /** Background work that cannot go on (HI1). */
   readonly stuck?: readonly { readonly work: string; readonly forMs: number; readonly why: string }[]
   readonly resultHash: Hash | null

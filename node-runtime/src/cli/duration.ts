@@ -1,24 +1,9 @@
 /** Durations and times on the command line: 90s, 15m, 2h, 30d, 5y, 2026-11-30T02:00:00Z. */
 import { BatonError } from '@baton/shared/base/errors'
 import type { OutputOptions } from '../platform/program/command-io.ts'
+import { readDuration } from '../platform/text/duration.ts'
 
-const UNIT_MS: Readonly<Record<string, number>> = {
-  s: 1_000,
-  m: 60_000,
-  h: 3_600_000,
-  d: 86_400_000,
-  y: 365 * 86_400_000,
-}
-
-/** A longer duration would end beyond the calendar of `Date`. */
-const LONGEST_MS = 250_000 * UNIT_MS.y!
-
-/** In milliseconds; null when `text` is not a duration, or one beyond the calendar. */
-export function readDuration(text: string): number | null {
-  const match = /^([1-9]\d{0,5})([smhdy])$/.exec(text)
-  const ms = match === null ? null : Number(match[1]) * UNIT_MS[match[2]!]!
-  return ms === null || ms > LONGEST_MS ? null : ms
-}
+const MINUTE_MS = 60_000
 
 export function isTooLong(text: string): boolean {
   return /^[1-9]\d*[smhdy]$/.test(text) && readDuration(text) === null
@@ -68,12 +53,12 @@ export function printTime(option: string, meaning: string, at: number, { json }:
 }
 
 function localTime(at: number): string {
-  const shifted = new Date(at - new Date(at).getTimezoneOffset() * UNIT_MS.m!)
+  const shifted = new Date(at - new Date(at).getTimezoneOffset() * MINUTE_MS)
   return shifted.toISOString().replace(/\.\d+Z$/, offsetAt(at))
 }
 
 /** Of this host at that time, such as +02:00. */
 function offsetAt(at: number): string {
   const minutes = -new Date(at).getTimezoneOffset()
-  return `${minutes < 0 ? '-' : '+'}${new Date(Math.abs(minutes) * UNIT_MS.m!).toISOString().slice(11, 16)}`
+  return `${minutes < 0 ? '-' : '+'}${new Date(Math.abs(minutes) * MINUTE_MS).toISOString().slice(11, 16)}`
 }

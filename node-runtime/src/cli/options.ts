@@ -2,7 +2,8 @@
 import { type Command, InvalidArgumentError, Option, type OptionValues } from 'commander'
 import { collect } from '../client/node-urls.ts'
 import { guarded } from '../platform/program/command-io.ts'
-import { isTooLong, readDuration, TOO_LONG } from './duration.ts'
+import { readDuration } from '../platform/text/duration.ts'
+import { isTooLong, TOO_LONG } from './duration.ts'
 
 /**
  * The options that commander parses for the command that `Declare` returns. If `Declare` returns several commands by name, the options have the same

@@ -10,6 +10,8 @@ import { toCoded } from '../platform/program/explain-error.ts'
 import type { NodeConfig } from '../setup/config/types.ts'
 import { openApi } from './chain/api-thread/open-api.ts'
 import { followAgreedModules } from './chain/application/agreed-modules.ts'
+import { Copies } from './chain/retention/copies.ts'
+import { Dropper } from './chain/retention/dropper.ts'
 import { openSnapshots } from './chain/snapshots/snapshots.ts'
 import { acceptTransactions } from './chain/transactions/transactions.ts'
 import { cleanStop } from './clean-stop.ts'
@@ -119,7 +121,10 @@ async function build(
   const links = openLinks(node, membership, twins, transactions)
   const engine = openEngine(node, engineCode)
   const mastership = openMastership(node, membership, twins, engine)
-  const snapshots = openSnapshots(node, () => restart('taken'))
+  const copies = new Copies(node)
+  const snapshots = openSnapshots(node, copies, () => restart('taken'))
+  const { neededByPeers } = snapshots
+  if (config.retention !== null) new Dropper(node, config.retention, { copies, room: () => disk.room, neededByPeers })
   const status = openStatus(node, { membership, links, engine, mastership, repair: snapshots.repair })
   const api = openApi(node, {
     status: status.service,

@@ -124,6 +124,18 @@ export const LIMITS = {
   stateEntriesPerBlock: 100,
   /** A page of the state or of earlier blocks ends after the item that reaches this many bytes. A piece of a large page has as many. */
   statePageBytes: 256 * 1024,
+  /** RT1: the newest blocks, which no node drops. A new master may have to log as many as `blockRange`. */
+  blocksKept: 64,
+  /** RT1: blocks in one step of dropping; transactions and blocks that one flush drops. */
+  droppedBlocks: 64,
+  flushDropsTransactions: 16_000,
+  flushDropsBlocks: 8_192,
+  flushDropsBytes: 128 * 1024 * 1024,
+  /** RT4: blocks whose age one step counts, and the least bound of a step between two dates. */
+  agedBlocks: 1_024,
+  ageStepMs: 30_000 as Ms,
+  /** RT7: a node takes a state when it has not got its next block for this long, and a peer has dropped that block. */
+  strandedMs: 3_000 as Ms,
   /** HI5: pages above the size of a frame that a node keeps while peers fetch their pieces. */
   largePages: 2,
   /** HI1: background work is stuck when it has not gone on for this long. */

@@ -13,7 +13,7 @@ import type { Proposal, Vote } from './votes/messages.ts'
  * 5: Baton 0.1.0.
  * 6: adds `showLog`, `logShown`, `wantActs`, `acts`, `wantState`, `statePage`, `wantEngineKey` and `engineKey`.
  * 7: Baton 0.3.0. Frames travel in the packets of `flow.ts`; adds `addresses`, `members`, `attendance`, `delayed`, `engineReport`, the page `piece`, two fields of `wantHeight`, and `nodes` and `policy` in `heartbeat`.
- * 8: Baton 0.4.0. Adds `fitness`, `speed` and `shares`, continuations in `members`, chain ids in log entries, and lateness in receipts.
+ * 8: Baton 0.4.0. Adds `fitness`, `speed`, `shares` and `keeping`, continuations in `members`, chain ids in log entries, and lateness in receipts.
  */
 export const PEER_PROTOCOL = { min: 5, max: 8 } as const
 /** The first version that reads continuations (RC5). */
@@ -355,6 +355,18 @@ export interface Attendance {
   readonly absent: readonly ClusterId[]
 }
 
+/** RT6: which blocks a node has. Sent on each new link, and after a change. */
+export interface Keeping {
+  readonly t: 'keeping'
+  readonly first: Height
+  /** It has a retention. */
+  readonly drops: boolean
+  /** No block from `first` on gets lost with it: it drops none, or archives each one before. */
+  readonly lasts: boolean
+  /** What it has written into its archive. */
+  readonly archived: { readonly from: Height; readonly to: Height } | null
+}
+
 export type PeerMessage =
   | Hello
   | Heartbeat
@@ -394,6 +406,7 @@ export type PeerMessage =
   | EngineReportMessage
   | SharesMessage
   | Attendance
+  | Keeping
   | Executed
 
 /** Frames of one lane keep their order, and pass those of later lanes. Urgent frames leave at once and whole. */

@@ -344,6 +344,15 @@ const TABLE = {
       'A stored block differs from what the network has signed. The node does not serve it, and [fetches it again](nodes.md#damaged-blocks).',
     remedy: 'Check the disk.',
   },
+  'last-copy': {
+    health: 'warning',
+    notify: 'warn',
+    blocksHome: false,
+    traits: ['of-ledger', 'quoted'],
+    meaning:
+      'This node [drops old blocks](retention.md#the-last-copy), or will, and no node that it knows keeps or archives them.',
+    remedy: 'Let one node archive them or keep all. If they may go, set `history.lastCopy = "drop"`.',
+  },
 
   // Background work (HI1).
   'history-stuck': {
@@ -351,7 +360,12 @@ const TABLE = {
     meaning:
       'No peer gives the [earlier blocks](nodes.md#how-a-new-node-gets-the-chain). The message has the reason of each peer.',
     remedy:
-      'Start a node that has all blocks. [Upgrade](upgrades.md#while-older-programs-run) peers that run an older program.',
+      'Start a node that has all blocks. [Upgrade](upgrades.md#while-older-programs-run) peers that run an older program. If all have [dropped](retention.md) them, set `history.fetch = false`.',
+  },
+  'retention-stuck': {
+    ...stuck('this node cannot drop enough blocks, so its database grows'),
+    meaning: 'The node cannot keep its [retention](retention.md).',
+    remedy: 'The message says why, and what to do.',
   },
   'snapshot-stuck': {
     ...stuck('the state of a peer cannot be taken, so this node executes all blocks that it lacks'),

@@ -414,6 +414,17 @@ export const PEER_MESSAGES: PeerFormats = {
       absent: f.list(LIMITS.clusters, (names) => names.cluster()),
     }),
   },
+  keeping: {
+    number: 51,
+    write: (m) => [m.first, m.drops, m.lasts, m.archived && [m.archived.from, m.archived.to]],
+    read: (f) => ({
+      t: 'keeping',
+      first: f.height(),
+      drops: f.boolean(),
+      lasts: f.boolean(),
+      archived: f.nullable(() => f.array((range) => ({ from: range.height(), to: range.height() }))),
+    }),
+  },
   shares: {
     number: 49,
     write: (m) => [m.message],

@@ -3,12 +3,12 @@ import assert from 'node:assert/strict'
 import { formatAccount, parseAccount } from '@baton/shared/base/codec/account'
 import type { PublicKey } from '@baton/shared/base/ids'
 import { limitInPage } from '@baton/shared/base/platform-limit'
-import { readDuration } from '../../../node-runtime/src/cli/duration.ts'
 import { formatSchema, inMinorUnits, plain } from '../../../node-runtime/src/ledger-tools/input/table/format.ts'
 import { isValue } from '../../../node-runtime/src/ledger-tools/input/table/loose-number.ts'
 import { parseTemplate } from '../../../node-runtime/src/ledger-tools/input/table/template.ts'
 import { formatAddress, parseAddress } from '../../../node-runtime/src/platform/sockets/address.ts'
 import { Decoder } from '../../../node-runtime/src/platform/text/decoder.ts'
+import { readDuration } from '../../../node-runtime/src/platform/text/duration.ts'
 import { piecesOf } from '../target.ts'
 
 export const WORDS = ['baton1', 'YYYY', 'MM', 'DD', '234', '56', '€', '年', '（', '{{', '::1', 'Error ', '😀']

@@ -9,6 +9,7 @@ import { Clients } from '../../support/world/clients.ts'
 import { Engines } from '../../support/world/engines.ts'
 import type { Breach } from '../../support/world/invariants/scene.ts'
 import { Random } from '../../support/world/random.ts'
+import { playRetention } from '../../support/world/retention.ts'
 import { World } from '../../support/world/world.ts'
 import { FAULT_KINDS, type FaultKind } from '../faults/kinds.ts'
 import { WIDE_MBIT } from '../faults/narrow-wires.ts'
@@ -124,7 +125,10 @@ function runWorld(spec: RunSpec, { failsQuietly = false }: RunOptions): RunResul
   }
   const founded = world.run(FOUNDED_WITHIN_MS, () => broke() || isFounded(world))
   let areChangesMade = () => true
+  let retention = { dropped: 0, taken: 0 }
   if (founded) {
+    const hasOwnJudge = spec.staying === true || spec.givesUp !== undefined || spec.validator === true
+    if (spec.blocksKept !== undefined && !hasOwnJudge) retention = playRetention(world, new Random(seed * 16 + 13))
     world.run(spec.calmMs, broke)
     world.vote()
     if (spec.givesUp === undefined) areChangesMade = makeChanges(world, new Random(seed * 16 + 9), spec)
@@ -166,7 +170,11 @@ function runWorld(spec: RunSpec, { failsQuietly = false }: RunOptions): RunResul
     timing: liveness?.timing ?? null,
     staying: verdict?.outcome ?? null,
     strikes: Object.fromEntries(stage.strikes),
-    reached: Object.fromEntries(trace.reached),
+    reached: {
+      ...Object.fromEntries(trace.reached),
+      ...(retention.dropped > 0 && { 'blocks dropped': retention.dropped }),
+      ...(retention.taken > 0 && { 'state taken after dropped blocks': retention.taken }),
+    },
     story: stage.story,
     world: violations.length === 0 ? '' : (stuck?.world ?? describeWorld(world)),
   }

@@ -4,13 +4,19 @@ import { LIMITS } from '@baton/shared/base/limits'
 interface Bounds {
   logHeightsKept: number
   appendEntries: number
+  blocksKept?: number
 }
 
 /** Runs `work` under these limits and restores the usual ones. */
-export function withBounds<Value>({ logHeightsKept, appendEntries }: Bounds, work: () => Value): Value {
+export function withBounds<Value>(bounds: Bounds, work: () => Value): Value {
+  const { logHeightsKept, appendEntries, blocksKept = LIMITS.blocksKept } = bounds
   const limits: Bounds = LIMITS
-  const before = { logHeightsKept: limits.logHeightsKept, appendEntries: limits.appendEntries }
-  Object.assign(limits, { logHeightsKept, appendEntries })
+  const before = {
+    logHeightsKept: limits.logHeightsKept,
+    appendEntries: limits.appendEntries,
+    blocksKept: limits.blocksKept,
+  }
+  Object.assign(limits, { logHeightsKept, appendEntries, blocksKept })
   try {
     return work()
   } finally {

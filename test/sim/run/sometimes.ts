@@ -39,6 +39,8 @@ export const SOMETIMES: readonly string[] = [
   'registry switchover-dropped NOT_ELECTABLE',
   'standby-kept',
   'bucket split',
+  'blocks dropped',
+  'state taken after dropped blocks',
   'becomes observer',
   'becomes voter',
   'becomes former',

@@ -70,6 +70,8 @@ export interface RunSpec {
   readonly signsEveryMs?: number
   /** The timings of the preset `fast`; default: those of `lan`. */
   readonly fast?: boolean
+  /** The nodes drop old blocks, and keep at least this many; default: they keep all. */
+  readonly blocksKept?: number
   /** The seed aims at restarts and old disks (`aim.ts`). */
   readonly aimed?: boolean
   /** The faults stay, and `staying/judge.ts` draws and judges them. */
@@ -100,11 +102,17 @@ const STREAM = {
   changes: 1_019,
   checks: 1_021,
   slices: 1_022,
+  retention: 1_023,
 } as const
 const CALM = [20, 500, 3_000] as const
 
-/** Every third seed aims at restarts and old disks. */
 export function drawSpec(seed: number): RunSpec {
+  const spec = drawAimed(seed)
+  return { ...spec, ...drawRetention(spec) }
+}
+
+/** Every third seed aims at restarts and old disks. */
+function drawAimed(seed: number): RunSpec {
   if (seed % 3 !== 0) return drawOn(seed, {})
   const random = new Random(seed * 1_024 + STREAM.aim)
   const spec = drawOn(seed, aimedNetwork(random))
@@ -114,6 +122,12 @@ export function drawSpec(seed: number): RunSpec {
 /** Half of the seeds change the members. That has its own random streams, so that the other draws of a seed do not change. */
 export function changesMembers(seed: number): boolean {
   return new Random(seed * 1_024 + STREAM.changing).chance(0.5)
+}
+
+/** In a third of the seeds whose rules allow it. */
+function drawRetention({ seed, rules2From }: RunSpec): Pick<RunSpec, 'blocksKept'> {
+  const random = new Random(seed * 1_024 + STREAM.retention)
+  return rules2From !== undefined && random.chance(1 / 3) ? { blocksKept: random.pick([1, 2, 8]) } : {}
 }
 
 export function withChanges(spec: RunSpec, plan?: readonly PlannedChange[]): RunSpec {

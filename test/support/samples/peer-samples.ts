@@ -95,6 +95,13 @@ export const PEER_SAMPLES: { readonly [T in PeerMessage['t']]: Extract<PeerMessa
   wantState: { t: 'wantState', request: 6, page: 'entries', height: 8, after: 'r/a' },
   statePage: { t: 'statePage', request: 6, page: Uint8Array.of(1, 2) },
   addresses: { t: 'addresses', statements: ['YQ.Yg.Yw' as Jws] },
+  keeping: {
+    t: 'keeping',
+    first: 9 as Height,
+    drops: true,
+    lasts: true,
+    archived: { from: 1 as Height, to: 12 as Height },
+  },
   attendance: {
     t: 'attendance',
     runs: [{ from: 7, to: 9, complete: true, missing: ['c2' as never] }],

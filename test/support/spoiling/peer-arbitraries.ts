@@ -169,6 +169,13 @@ export const PEER_ARBITRARIES: { readonly [T in PeerMessage['t']]: Arbitrary<Of<
     after: fc.constantFrom('', 'r/a'),
   }),
   statePage: any<Of<'statePage'>>({ t: fc.constant('statePage'), request: count, page: fc.uint8Array() }),
+  keeping: any<Of<'keeping'>>({
+    t: fc.constant('keeping'),
+    first: count,
+    drops: fc.boolean(),
+    lasts: fc.boolean(),
+    archived: fc.option(fc.record({ from: count, to: count })),
+  }),
   attendance: any<Of<'attendance'>>({
     t: fc.constant('attendance'),
     runs: fc.array(

@@ -200,6 +200,10 @@ export class Watch {
     this.#breach('MJ1 one sequence of decisions', `${cluster}: ${sentence}`)
   }
 
+  droppedTooMuch(sentence: string): void {
+    this.#breach('RT1 a node keeps what it must', sentence)
+  }
+
   reports(host: Host, report: ResultReport): void {
     this.#audits.reports(host, report)
   }

@@ -27,18 +27,18 @@ test('[HI4] a transaction or version before the first block is not here, and a l
   expect(history('new')).toMatchObject({ value: { value: { versions: [{ version: 1 }], next: null } } })
 })
 
-test('[HI4] a node calls a transaction unknown, or only expired, if its state had all ids', () => {
+test('[HI4] a node calls a transaction unknown, or only expired, while its state has all ids', () => {
   const ledger = new Ledger(undefined, undefined, 2)
-  const chain = { ...ledger.chain, tip: { ...ledger.chain.tip, height: (2 * FORGETS) as Height } }
   const expired = bundle(ALICE, [{ kind: 'put', key: 'k', value: 'v' }])
-  const said = () => [
-    transactionNotHere(ledger.store, sha256()),
-    admitTransaction(sha256, chain, expired, ledger.store, APPLICATION),
-  ]
-  tookStateOf(ledger, FORGETS - 1)
-  expect(said()).toMatchObject([null, { why: expect.stringMatching(/^EXPIRED: [^.]*$/) }])
-  tookStateOf(ledger, FORGETS)
-  expect(said()).toMatchObject([
+  const said = (tip: number) => {
+    const height = tip as Height
+    const chain = { ...ledger.chain, tip: { ...ledger.chain.tip, height } }
+    const reader = Object.assign(ledger.store, { tip: () => height })
+    return [transactionNotHere(reader, sha256()), admitTransaction(sha256, chain, expired, reader, APPLICATION)]
+  }
+  tookStateOf(ledger, 1)
+  expect(said(FORGETS - 1)).toMatchObject([null, { why: expect.stringMatching(/^EXPIRED: [^.]*$/) }])
+  expect(said(FORGETS)).toMatchObject([
     { details: { state: 'unknown' } },
     { why: expect.stringMatching(/^EXPIRED: .* may have been executed/) },
   ])

@@ -34,6 +34,8 @@ export class SignedConsortium {
   readonly origin: ChainOrigin
   readonly store: SqliteStore
   chain: ChainState
+  /** The date of the block after this height. */
+  dateAfter = (height: number) => 1_000 * height
   readonly #masters = new Map<ClusterId, Mastership>()
   #lastCommit: CommitCertificate | null = null
 
@@ -78,7 +80,13 @@ export class SignedConsortium {
     const voters = votersAt(this.chain.members, height + 1)
     for (const voter of voters) if (!this.#masters.has(voter)) await this.elect(voter, 1)
     const masterships = voters.map((voter) => this.#masters.get(voter)!)
-    const input = { proposer: C1, time: 1_000 * height, transactions, masterships, lastCommit: this.#lastCommit }
+    const input = {
+      proposer: C1,
+      time: this.dateAfter(height),
+      transactions,
+      masterships,
+      lastCommit: this.#lastCommit,
+    }
     const proposal = buildProposal(this.chain, input, this.context)
     this.#lastCommit = await certificateOf(proposal.block, masterships, undefined, this.chain.members.boundTo)
     const certificate = encodeCertificate(this.#lastCommit)

@@ -182,6 +182,15 @@ const status = z.object({
   blockHash: hash.nullable(),
   resultHash: hash.nullable(),
   blocks: z.object({ first: count, damaged: z.array(count) }),
+  history: z.object({
+    keepMs: count.nullable(),
+    keepBytes: count.nullable(),
+    usedBytes: count,
+    reusableBytes: count,
+    archived: z.object({ from: count, to: count }).nullable(),
+    member: z.object({ first: count, withArchives: count, copies: count }),
+    network: z.object({ first: count, withArchives: count, copies: count }),
+  }),
   stuck: z.array(z.object({ work: text, forMs: count, why: text })),
   chain: z.object({
     lastBlockMsAgo: z.number().nullable(),

@@ -14,6 +14,7 @@ import { CONFIG_PATH, type NewHome, type NewNode, newHomes } from '../../daemon/
 import { ownKeyIn } from '../../daemon/engines/cometbft/own-signer.ts'
 import { statusOf } from '../../daemon/engines/cometbft/rpc.ts'
 import { bundledWorker } from '../../operator/control-plane/bundled-worker.ts'
+import { VALIDATOR_HISTORY } from '../../operator/network/config-text.ts'
 import { createNetwork, type NetworkFiles } from '../../operator/network/init.ts'
 import { UNATTENDED_MS } from '../../operator/network/node-folder.ts'
 import { type NewFile, writeNewFiles } from '../../platform/files/write-files.ts'
@@ -102,7 +103,7 @@ export async function cometbftInit(named: string, options: CometbftInitOptions):
     preset: options.preset,
     // SG9. Two hosts would stop voting with either of them.
     policy: { durability: hosts.length < OWN_ARBITER_FROM ? 'preferred' : 'required' },
-    settings: (node) => ({ engine: engineOf(node) }),
+    settings: (node) => ({ engine: engineOf(node), history: VALIDATOR_HISTORY }),
     moreFiles: [
       ...homes.flatMap((home, at) => placed(home, daemons[at]!, program)),
       { path: join('nodes', daemons[0]!.name, ENGINE_FILES.key), content: key, secret: true },

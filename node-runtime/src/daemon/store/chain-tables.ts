@@ -1,6 +1,7 @@
 /** The results of executed blocks: the blocks, transactions by id, the state of the application and the leaves of its tree. */
 import type { DatabaseSync } from 'node:sqlite'
 import type { Hash, Height } from '@baton/shared/base/ids'
+import { splitIds } from '@baton/shared/core/chain/execution/executed-ids'
 import { FIRST_LOWER_ROW } from '@baton/shared/core/chain/state/branch'
 import type { ChainReader, LedgerWrite } from '@baton/shared/core/chain/store'
 import type { NodeWrite } from '@baton/shared/core/node/store'
@@ -41,6 +42,10 @@ export function chainTables(database: DatabaseSync): ChainTables {
           return blocks.insert(write)
         case 'transaction':
           return transactions.insert(write)
+        case 'dropBlock':
+          return blocks.drop(write.height)
+        case 'dropReceipts':
+          return transactions.drop(write)
         case 'state':
           return state.set(write.key, write.value)
         case 'bucket':
@@ -63,7 +68,9 @@ function blockTable(database: DatabaseSync) {
   )
   const select = database.prepare('SELECT hash, result, certificate, bytes FROM blocks WHERE height = ?')
   const highest = database.prepare('SELECT max(height) AS height FROM blocks')
+  const remove = database.prepare('DELETE FROM blocks WHERE height = ?')
   return {
+    drop: (height: Height) => void remove.run(height),
     insert(block: Extract<ChainWrite, { kind: 'block' }>): void {
       insert.run(block.height, block.hash, block.result, block.certificate, block.bytes)
     },
@@ -82,7 +89,17 @@ function transactionTable(database: DatabaseSync) {
     ON CONFLICT (id) DO UPDATE SET height = excluded.height, position = excluded.position, receipt = excluded.receipt
   `)
   const select = database.prepare('SELECT height, position, receipt FROM transactions WHERE id = unhex(?)')
+  const remove = database.prepare('DELETE FROM transactions WHERE id = unhex(?) AND height = ?')
+  // A new row: one that shrinks in its place frees no page.
+  const empty = database.prepare(`
+    REPLACE INTO transactions (id, height, position, receipt)
+    SELECT id, height, position, x'' FROM transactions WHERE id = unhex(?) AND height = ?
+  `)
   return {
+    drop({ height, kept, gone }: Extract<ChainWrite, { kind: 'dropReceipts' }>): void {
+      for (const id of splitIds(gone)) remove.run(id, height)
+      for (const id of splitIds(kept)) empty.run(id, height)
+    },
     insert(write: Extract<ChainWrite, { kind: 'transaction' }>): void {
       insert.run(write.id, write.height, write.index, write.receipt)
     },

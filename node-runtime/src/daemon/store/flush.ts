@@ -47,13 +47,15 @@ export interface FlushSettings {
 /** Flushes the segment with this salt, which has ended. It is read from its file, as it would be after a crash. */
 export function flushSegment(database: DatabaseSync, { folder, files, journalBytes }: FlushSettings, salt: Salt): void {
   const reader = new RedoReader(files, salt)
+  let hasDropped = false
   inTransaction(database, () => {
     assert(saltOf(database) === salt, 'a segment continues the tables')
-    store(database, folder, writesOf(reader))
+    hasDropped = store(database, folder, writesOf(reader))
     if (reader.next === null) throw changed(folder, salt)
     storeSalt(database, reader.next)
   })
-  if (statSync(join(folder, `${DATABASE_FILE}-wal`)).size > journalBytes) checkpoint(database)
+  // RT1: the disk may have room for the journal of only one round.
+  if (hasDropped || statSync(join(folder, `${DATABASE_FILE}-wal`)).size > journalBytes) checkpoint(database)
   database.exec('PRAGMA shrink_memory')
 }
 
@@ -109,10 +111,12 @@ export function checkpoint(database: DatabaseSync): void {
   database.exec(`PRAGMA busy_timeout = ${LOCKED_MS}`)
 }
 
-/** In the order in which they were made, so the memory of a flush does not grow with its segment. SQLite's cache collects the changes of a page. */
-function store(database: DatabaseSync, folder: string, writes: Iterable<RedoWrite>): void {
+/** In the order in which they were made, so the memory of a flush does not grow with its segment. SQLite's cache collects the changes of a page. @returns whether blocks were dropped */
+function store(database: DatabaseSync, folder: string, writes: Iterable<RedoWrite>): boolean {
   const [log, chain, promises] = [logTable(database), chainTables(database), promiseTable(database, folder)]
+  let hasDropped = false
   for (const write of writes) {
+    hasDropped ||= write.kind === 'dropBlock'
     switch (write.kind) {
       case 'bucketChange': {
         const { bucket, hash } = write
@@ -123,6 +127,8 @@ function store(database: DatabaseSync, folder: string, writes: Iterable<RedoWrit
       case 'transaction':
       case 'state':
       case 'bucket':
+      case 'dropBlock':
+      case 'dropReceipts':
         chain.replace(write)
         break
       case 'entry':
@@ -143,6 +149,7 @@ function store(database: DatabaseSync, folder: string, writes: Iterable<RedoWrit
         promises.set(write)
     }
   }
+  return hasDropped
 }
 
 function storeSalt(database: DatabaseSync, salt: Salt): void {

@@ -53,6 +53,8 @@ export interface IndexFile {
   commit(indexed: Indexed): void
   /** The newest part that begins before this place; null when there is none. */
   partBefore(at: number): number | null
+  /** Removes the oldest part if it ends before this place. Returns whether it did. */
+  dropPartBefore(at: number): boolean
   /** Places in this part, the highest first. */
   find(part: number, range: IndexRange, limit: number): readonly number[]
   /** Discards what is not committed. */
@@ -135,6 +137,8 @@ function fileOver(database: DatabaseSync): IndexFile {
   )
   const insert = database.prepare('INSERT OR IGNORE INTO found (part, term, at) VALUES (?, ?, ?)')
   const newest = database.prepare('SELECT max(part) AS part FROM found WHERE part < ?')
+  const endsAt = database.prepare('SELECT min(part) AS part FROM found WHERE part > (SELECT min(part) FROM found)')
+  const remove = database.prepare('DELETE FROM found WHERE part < ?')
   const search = database.prepare(
     'SELECT DISTINCT at FROM found WHERE part = ? AND term >= ? AND term < ? AND at < ? ORDER BY at DESC LIMIT ?',
   )
@@ -151,6 +155,13 @@ function fileOver(database: DatabaseSync): IndexFile {
       database.exec('COMMIT')
     },
     partBefore: (at) => (newest.get(at)?.part ?? null) as number | null,
+    dropPartBefore(at) {
+      const end = (endsAt.get()?.part ?? null) as number | null
+      if (end === null || end > at) return false
+      if (!database.isTransaction) database.exec('BEGIN IMMEDIATE')
+      remove.run(end)
+      return true
+    },
     find: (part, { first, end, before }, limit) =>
       search.all(part, first, end, before, limit).map(({ at }) => Number(at)),
     close: () => database.close(),

@@ -143,6 +143,9 @@ export class Segment {
         this.#blocks.set(write.height, at)
         this.#tip = Math.max(this.#tip, write.height)
         break
+      case 'dropBlock':
+      case 'dropReceipts':
+        break
       case 'entry':
         this.#entries.set(write.entry.index, at)
         this.#widenRange(write.entry.index)

@@ -1,5 +1,5 @@
 /** RG9: puts the database of a node aside, so that its next start executes every block again from genesis. Nothing is deleted. */
-import { existsSync, mkdirSync, renameSync } from 'node:fs'
+import { existsSync, linkSync, mkdirSync, renameSync } from 'node:fs'
 import { join } from 'node:path'
 import { BatonError } from '@baton/shared/base/errors'
 import { lockFolder } from '../../platform/files/folder-lock.ts'
@@ -17,8 +17,7 @@ export function setDatabaseAside(folder: string, now: Date): string {
   }
   const lock = lockFolder(folder)
   try {
-    const aside = join(folder, `aside-${now.toISOString().replaceAll(':', '-')}`)
-    mkdirSync(aside, { mode: 0o700 })
+    const aside = newFolder(folder, now)
     // The database first: without its journal it would open without its latest log entries, while a journal without a database is ignored.
     for (const end of ['', '-wal', '-shm', '-redo', '-redo2']) {
       const file = `${DATABASE_FILE}${end}`
@@ -31,4 +30,18 @@ export function setDatabaseAside(folder: string, now: Date): string {
   } finally {
     lock.release()
   }
+}
+
+/** RT7: gives the database a second name, under which it stays when a state takes its place. @returns that folder @throws errors of the file system */
+export function keepDatabaseAside(folder: string, now: Date): string {
+  const aside = newFolder(folder, now)
+  linkSync(join(folder, DATABASE_FILE), join(aside, DATABASE_FILE))
+  syncFolder(aside)
+  return aside
+}
+
+function newFolder(folder: string, now: Date): string {
+  const aside = join(folder, `aside-${now.toISOString().replaceAll(':', '-')}`)
+  mkdirSync(aside, { mode: 0o700 })
+  return aside
 }

@@ -26,6 +26,7 @@ import { usingRecords } from './redo-file.ts'
 import { DATABASE_FILE } from './schema.ts'
 import { Segment } from './segment.ts'
 import { type StoredView, tablesView, viewOver } from './stored-view.ts'
+import { type TableSpace, tableSpace } from './table-space.ts'
 
 const LAST_INDEX = Number.MAX_SAFE_INTEGER as LogIndex
 
@@ -34,6 +35,7 @@ export type SqliteStore = NodeStore &
   Pick<GroupCommit, 'commitInBackground' | 'commitWithoutSync' | 'flush' | 'isFlushDue'> & {
     /** HI3: applies the writes of a block in place of its damaged rows. */
     replace(writes: readonly LedgerWrite[]): void
+    space(): TableSpace
   }
 
 /**
@@ -94,6 +96,7 @@ function storeOver(
     (why) => storageDamaged(folder, why, { table: 'owner' }),
   )
   const commits = new GroupCommit(database, options)
+  const space = tableSpace(database)
   let known: Map<ClusterId, Mastership> | null = null
   const absent = { transactions: new AbsentKeys<Hash>(), state: new AbsentKeys<string>() }
   const readTransaction = (id: Hash) => read('read a transaction', (stored) => stored.transaction(id))
@@ -146,6 +149,7 @@ function storeOver(
         for (const write of writes) add(segment, write)
       })
     },
+    space: () => read('measure the tables', space),
     commit: () => commits.commit(),
     commitInBackground: () => commits.commitInBackground(),
     commitWithoutSync: () => commits.commitWithoutSync(),

@@ -22,6 +22,8 @@ import {
   votesIn,
 } from '@baton/shared/core/chain/execution/rules-votes'
 import { changeProofKey } from '@baton/shared/core/chain/proofs/change-proof'
+import { AGE_KEY } from '@baton/shared/core/chain/retention/block-age'
+import { DROPPED_KEY } from '@baton/shared/core/chain/retention/dropping'
 import { CheckedRows } from '@baton/shared/core/chain/state/check-rows'
 import { HISTORY_KEY } from '@baton/shared/core/chain/state/first-block'
 import { createStateTree, DEFAULT_BUCKETS, stateRoot } from '@baton/shared/core/chain/state/state-tree'
@@ -75,8 +77,8 @@ export async function checkState(
   return { entries, gathered }
 }
 
-/** Outside the tree. The last two only say how far a work in the background has come. */
-const OWN_KEYS: readonly string[] = [TOKENS_KEY, CHANGED_KEY, RULES_KEY, HISTORY_KEY, FOUND_KEY]
+/** Outside the tree. All but the first three only say how far a work in the background has come. */
+const OWN_KEYS: readonly string[] = [TOKENS_KEY, CHANGED_KEY, RULES_KEY, HISTORY_KEY, FOUND_KEY, DROPPED_KEY, AGE_KEY]
 
 function isGathered(key: string): boolean {
   return key === JOINED_KEY || key.startsWith(CREATOR_PREFIX) || key.startsWith(IDS_PREFIX)

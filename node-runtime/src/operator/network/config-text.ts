@@ -6,14 +6,18 @@ import type { ConsensusConfig } from '../../setup/config/timing.ts'
 import type { LinksConfig, LogLevel } from '../../setup/config/types.ts'
 import type { NodeAddresses } from './addresses.ts'
 
-/** All but `engine` are for tests and the demo. */
+/** All but `engine` and `history` are for tests and the demo. */
 export interface NodeSettings {
   readonly engine?: EngineTable
+  readonly history?: { readonly keep?: string; readonly keepSize?: string; readonly lastCopy?: 'warn' | 'drop' }
   readonly logLevel?: LogLevel
   readonly voteJournal?: boolean
   readonly injectFsyncMs?: number
   readonly consensus?: { readonly [Key in keyof ConsensusConfig | 'gatherMs']?: number }
 }
+
+/** SG10: beside one validator, Baton's own blocks are empty, and nobody reads them. */
+export const VALIDATOR_HISTORY = { keep: '1d', lastCopy: 'drop' } as const
 
 export interface ConfigTextInput {
   readonly network: string
@@ -81,6 +85,7 @@ export function configText(input: ConfigTextInput): string {
           setting('url', authorityUrl),
         ]),
     ...tableOf('engine', settings.engine ?? {}),
+    ...tableOf('history', settings.history ?? {}),
     '',
     '# heartbeatMs, suspectAfterMs, masterTtlMs come from the genesis policy of the cluster unless they are set under [timing].',
     '',

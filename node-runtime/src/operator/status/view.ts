@@ -9,6 +9,7 @@ import type { NodeStatus } from '../../api/node-service.ts'
 import { apiCredentials } from '../../client/api-credentials.ts'
 import { ApiToken } from '../../client/api-token.ts'
 import { askNode, type Told } from './ask-node.ts'
+import { historyLines } from './history-lines.ts'
 import { relayLines, roundTripLines, runningUnlinked, unreachedLines } from './link-lines.ts'
 import { membersLines } from './members-line.ts'
 import {
@@ -121,9 +122,9 @@ function headLines(diagnosis: Diagnosis, statuses: readonly NodeStatus[]): reado
     : [...effect, ...diagnosisLines(diagnosis, [])]
 }
 
-/** SG10: beside a validator, these votes would be taken for its own. */
+/** SG10: beside a validator, these votes and blocks would be taken for its own. */
 function ownChainLines({ validator }: Diagnosis, statuses: readonly NodeStatus[]): readonly string[] {
-  return validator === undefined ? voteShareLines(statuses) : []
+  return validator === undefined ? [...voteShareLines(statuses), ...historyLines(statuses)] : []
 }
 
 /** Names the nodes only if they differ. Older versions do not say. */

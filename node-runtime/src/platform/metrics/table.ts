@@ -129,6 +129,18 @@ export const METRICS = {
     labels: ['cluster'],
   },
   baton_first_block: { type: 'gauge', help: 'First block that this node serves', labels: [] },
+  baton_chain_first_block: {
+    type: 'gauge',
+    help: 'First block that a linked node of the member, or of the network, has or has archived',
+    labels: ['of'],
+  },
+  baton_dropped_blocks_total: { type: 'counter', help: 'Old blocks that this node has dropped', labels: [] },
+  baton_database_used_bytes: { type: 'gauge', help: 'Bytes of node.db that have rows', labels: [] },
+  baton_database_reusable_bytes: {
+    type: 'gauge',
+    help: 'Bytes of node.db that new rows take before the file grows',
+    labels: [],
+  },
   baton_damaged_blocks_total: { type: 'counter', help: 'Stored blocks that were found damaged', labels: [] },
   baton_damaged_blocks: { type: 'gauge', help: 'Stored blocks that are damaged and not replaced yet', labels: [] },
   baton_blocks_total: { type: 'counter', help: 'Blocks executed since the start', labels: [] },

@@ -56,6 +56,8 @@ export function resolveConfig(
     consensus: { ...consensus, ...consensusDefaults(timing.heartbeatMs, consensus) },
     /** The timeouts that the file sets. The others follow the heartbeat of a changed policy. */
     consensusSet: consensus,
+    /** Null: the node keeps all blocks. */
+    retention: resolveRetention(settings.history),
     alerts: alerts === undefined ? null : resolveAlerts(alerts),
     engine: engines.find(({ name }) => name === engine?.kind)?.resolve(engine!, { folder, dataFolder }) ?? null,
 
@@ -78,6 +80,10 @@ function resolveApi({ names, certificate, key, clientAuthority, tokens, ...other
   const set = Object.entries({ certificate, key, clientAuthority, tokens }).filter(([, file]) => file !== undefined)
   const files: { readonly [Key in ApiFileKey]?: string } = Object.fromEntries(set)
   return { ...others, names: names ?? null, files } as const
+}
+
+function resolveRetention({ keep, keepSize }: Settings['history']) {
+  return (keep ?? keepSize) === null ? null : { keepMs: keep, keepBytes: keepSize }
 }
 
 function resolvePeers({ peers, node: own }: Pick<Settings, 'peers' | 'node'>) {

@@ -9,7 +9,20 @@ import { z } from 'zod'
 import { BUDGET_MIB } from '../../platform/memory-budget.ts'
 import { parseAddress } from '../../platform/sockets/address.ts'
 import type { EngineTable } from './engine-table.ts'
-import { address, count, flag, ms, name, oneOf, pathText, url, withoutEndSlash } from './values.ts'
+import {
+  address,
+  boundOrAll,
+  count,
+  duration,
+  flag,
+  ms,
+  name,
+  oneOf,
+  pathText,
+  size,
+  url,
+  withoutEndSlash,
+} from './values.ts'
 
 /** Matches the path of a module, not the name of a built-in application. */
 export const APPLICATION_FILE = /[/\\]|\.[cm]?[jt]s$/
@@ -112,6 +125,11 @@ export function configSchema(folder: string, engine: z.ZodType<EngineTable>) {
     history: table({
       /** Fetches the blocks before a state that was taken from a peer (LE20). */
       fetch: flag.default(true),
+      /** RT1: blocks go when they are older, and when the database is larger. Without both, the node keeps all. */
+      keep: boundOrAll(duration),
+      keepSize: boundOrAll(size),
+      /** RT6: `drop` raises no alert when no other copy lasts. */
+      lastCopy: oneOf(['warn', 'drop']).default('warn'),
     }),
     memory: table({
       /** LM6. Default: the limit of the container, if there is one. */

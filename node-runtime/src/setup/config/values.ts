@@ -2,6 +2,8 @@
 import { type Ms, NAME_PATTERN } from '@baton/shared/base/ids'
 import { z } from 'zod'
 import { parseAddress, whyNoAddress } from '../../platform/sockets/address.ts'
+import { readDuration } from '../../platform/text/duration.ts'
+import { readSize } from '../../platform/text/size.ts'
 
 export const flag = z.boolean('must be true or false')
 
@@ -22,6 +24,30 @@ export const command = z
   .array(z.string(), 'must be a list: the program and its arguments, each in quotes')
   .min(1, 'must name a program')
   .max(64, 'must have at most 63 arguments')
+
+/** In milliseconds. */
+export const duration = measure(
+  readDuration,
+  'must be a time in quotes, such as "12h", "90d" or "10y" ("m" is minutes)',
+)
+
+/** In bytes. */
+export const size = measure(readSize, 'must be a size in quotes, such as "500MB", "200GB" or "2TB"')
+
+/** Null for "all". */
+export function boundOrAll(bound: typeof size) {
+  return z
+    .preprocess((value) => (value === 'all' ? undefined : value), bound.optional())
+    .transform((most) => most ?? null)
+    .prefault('all')
+}
+
+function measure(read: (text: string) => number | null, must: string) {
+  return z
+    .string(must)
+    .refine((text) => read(text) !== null, must)
+    .transform((text) => read(text)!)
+}
 
 export function name<Id extends string>() {
   return z

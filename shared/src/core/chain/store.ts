@@ -35,6 +35,10 @@ export type LedgerWrite =
       readonly hash: Uint8Array
       readonly changes?: readonly LeafChange[]
     }
+  /** RT2: this and the next kind may take effect later. Readers go by `firstBlock`. */
+  | { readonly kind: 'dropBlock'; readonly height: Height }
+  /** Of transactions at this height: `kept` lose their receipts, and `gone` their rows. Both are ids, one after the other. */
+  | { readonly kind: 'dropReceipts'; readonly height: Height; readonly kept: Uint8Array; readonly gone: Uint8Array }
   /** Delete entries up to `base.index` and keep the base (GU6). */
   | { readonly kind: 'compact'; readonly base: LogBase }
 

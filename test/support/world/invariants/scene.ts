@@ -33,6 +33,7 @@ export type InvariantName =
   | 'LE36 a block has nothing that no quota pays for'
   | 'LE38 a module executes from its agreed height on'
   | 'LE50 the state tree follows from its leaves and the height'
+  | 'RT1 a node keeps what it must'
   | 'one block per height'
   | 'one result per height'
   | 'an acknowledged transaction stays in the chain'

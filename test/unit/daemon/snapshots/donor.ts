@@ -3,14 +3,13 @@
 import { sha256 } from '@baton/shared/base/crypto/hash-node'
 import type { Height, Jws, NodeId } from '@baton/shared/base/ids'
 import { type ChainOrigin, type ChainState, genesisChain } from '@baton/shared/core/chain/chain'
-import { readHistoryPlace } from '@baton/shared/core/chain/state/first-block'
 import type { NodeState } from '@baton/shared/core/node/state'
 import { PEER_PROTOCOL, type PeerMessage, type StatePage, type WantState } from '@baton/shared/formats/peer-messages'
 import type { BookTrust } from '@baton/shared/trust/notice-book'
 import { HistoryFetcher } from '../../../../node-runtime/src/daemon/chain/snapshots/history-fetcher.ts'
 import { StateQuestions } from '../../../../node-runtime/src/daemon/chain/snapshots/state-questions.ts'
 import { StateServer } from '../../../../node-runtime/src/daemon/chain/snapshots/state-server.ts'
-import { StateTaker } from '../../../../node-runtime/src/daemon/chain/snapshots/state-taker.ts'
+import { StateTaker, type StateTakerOptions } from '../../../../node-runtime/src/daemon/chain/snapshots/state-taker.ts'
 import { Credentials } from '../../../../node-runtime/src/daemon/chain/verification/credentials.ts'
 import type { Node } from '../../../../node-runtime/src/daemon/node.ts'
 import { openSqliteStore, type SqliteStore } from '../../../../node-runtime/src/daemon/store/sqlite-store.ts'
@@ -18,6 +17,13 @@ import { waitFor } from '../../../../node-runtime/src/trial/local-network/wait.t
 import { testNode } from '../../../support/test-node.ts'
 
 const DONOR = 'c1-1' as NodeId
+
+/** What a node knows in a network in which no node drops blocks. */
+export const KEEPS_ALL: StateTakerOptions['copies'] = {
+  own: { t: 'keeping', first: 1 as Height, drops: false, lasts: true, archived: null },
+  mayGiveUpBlocks: true,
+  hasDropped: () => false,
+}
 
 export interface Donor {
   readonly folder: string
@@ -43,7 +49,7 @@ export async function takeState(donor: Donor, own: string, alter?: Alter) {
     log: { warn: (_: unknown, why: string) => void outcome.push(why) },
     store: { bucketLeaves: () => null },
   })
-  new StateTaker(node, questions, { aheadMin: 2, restart: () => void outcome.push('taken') }).start()
+  new StateTaker(node, questions, { aheadMin: 2, copies: KEEPS_ALL, restart: () => void outcome.push('taken') }).start()
   node.jobs.start()
   try {
     const first = await waitFor('the end', 20_000, () => outcome[0])
@@ -59,12 +65,19 @@ export async function firstPage(donor: Donor): Promise<Uint8Array> {
   return questions.ask(DONOR, 'head', 0 as Height).finally(stop)
 }
 
-export async function fetchHistory(donor: Donor, store: SqliteStore): Promise<void> {
-  const { node, questions, stop } = linkedTo(donor, undefined, { store, driver: { commitExecuted() {} } })
-  new HistoryFetcher(node, questions)
+/** Until the node wants no more, or `isEnough`. */
+export async function fetchHistory(
+  donor: Donor,
+  store: SqliteStore,
+  config = {},
+  isEnough = () => false,
+): Promise<void> {
+  const driver = { commitExecuted: () => isEnough() && node.jobs.stop() }
+  const { node, questions, stop } = linkedTo(donor, undefined, { store, config, driver })
+  const fetcher = new HistoryFetcher(node, questions)
   node.jobs.start()
   try {
-    await waitFor('the earlier blocks', 20_000, () => readHistoryPlace(store) === null)
+    await waitFor('the earlier blocks', 20_000, () => !fetcher.isWanted || isEnough())
   } finally {
     await stop()
   }

@@ -13,7 +13,7 @@ import { StateQuestions } from '../../../../node-runtime/src/daemon/chain/snapsh
 import { StateTaker } from '../../../../node-runtime/src/daemon/chain/snapshots/state-taker.ts'
 import { testNode } from '../../../support/test-node.ts'
 import { changeState } from '../../../support/unpaused.ts'
-import { stateOf } from './donor.ts'
+import { KEEPS_ALL, stateOf } from './donor.ts'
 
 const HEIGHT = 100_000
 const MIN = LIMITS.stateAheadMin
@@ -41,7 +41,7 @@ function nodeWith(
       send: () => true,
       carried: { missedBlocks: missed },
     })
-    const taker = new StateTaker(node, new StateQuestions(node), { restart() {} })
+    const taker = new StateTaker(node, new StateQuestions(node), { restart() {}, copies: KEEPS_ALL })
     node.jobs.start()
     vi.advanceTimersByTime(1)
     node.jobs.stop()

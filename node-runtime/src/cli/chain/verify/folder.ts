@@ -127,7 +127,7 @@ function notCheckedIn({ lacks, gathered, stateProof, height, backup }: VerifiedF
     stateProof.kind === 'none' &&
       `THE STATE, and the receipts and result of height ${height}. No header here certifies them, and the blocks cannot be executed again: ${stateProof.why}`,
     lacks !== null &&
-      `the heights ${lacks.from} to ${lacks.to}: the node began from a snapshot, and has not fetched them`,
+      `the heights ${lacks.from} to ${lacks.to}: the node began from a snapshot and has not fetched them, or it has dropped them`,
     lacks !== null &&
       lacks.from > 1 &&
       `the receipts and result of height ${lacks.from - 1}: only the next block certifies them`,

@@ -1,6 +1,6 @@
 /** HI3: reads all stored blocks again and again, slowly, so that damage is found while other nodes still have the block. */
 
-import { messageOf } from '@baton/shared/base/errors'
+import { BatonError, messageOf } from '@baton/shared/base/errors'
 import type { Height } from '@baton/shared/base/ids'
 import { LIMITS } from '@baton/shared/base/limits'
 import type { LongWork } from '@baton/shared/base/long-work'
@@ -58,6 +58,7 @@ function* check(blocks: BlockScanPorts['blocks'], height: Height): LongWork<void
   try {
     yield* blocks.whole(height)
   } catch (error) {
-    if (damagedHeightIn(error) === null) throw error
+    const isDropped = error instanceof BatonError && error.code === 'NOT_HERE'
+    if (!isDropped && damagedHeightIn(error) === null) throw error
   }
 }

@@ -3,6 +3,7 @@
  * for it. When it fails, the node goes on without it, and it tries again later.
  *
  * It begins with the first block that the node has. When the earlier blocks have arrived, a second index is made from block 1, and takes its place.
+ * When the node drops blocks, their parts of the index go, too.
  */
 
 import { BatonError, messageOf } from '@baton/shared/base/errors'
@@ -195,12 +196,23 @@ export class TransactionIndex {
       this.#open ??= this.#opened('current')
       if (!this.#mayGrow) return false
       if (isEager) this.#ports.reader.catchUp?.()
-      return this.#slice(this.#open) || this.#fill(this.#open)
+      const hasDropped = this.#dropPart(this.#open)
+      return this.#slice(this.#open) || this.#fill(this.#open) || hasDropped
     } catch (error) {
       this.#mayGrow = false
       this.#failed(error)
       return false
     }
+  }
+
+  /** RT2: the oldest part, if the node has dropped all its blocks. */
+  #dropPart(open: Open): boolean {
+    const first = firstBlock(this.#ports.reader)
+    if (first === 1) return false
+    if (!open.file.dropPartBefore(numberOf({ height: first, index: 0 }))) return false
+    open.indexed = { ...open.indexed, first: Math.max(first, open.indexed.first) as Height }
+    open.changedAt ??= performance.now()
+    return true
   }
 
   /** Fills the new index, which will replace the index that lacks the earlier blocks. */
@@ -266,6 +278,11 @@ export class TransactionIndex {
   /** One step of the check of the next block. False when there is none. */
   #readNext(open: Open): boolean {
     const { reader, hash } = this.#ports
+    const stored = firstBlock(reader)
+    if (stored > Math.max(open.indexed.first, open.indexed.height + 1)) {
+      // The node has dropped the next block.
+      Object.assign(open, { reading: null, indexed: { ...open.indexed, first: stored } })
+    }
     const { first, height, part, size } = open.indexed
     if (open.reading === null) {
       const next = Math.max(first, height + 1) as Height

@@ -6,6 +6,7 @@ import type { Height } from '@baton/shared/base/ids'
 import { LIMITS } from '@baton/shared/base/limits'
 import type { LongWork } from '@baton/shared/base/long-work'
 import { transactionId } from '@baton/shared/core/chain/codec/transaction'
+import { isDropped } from '@baton/shared/core/chain/retention/dropping'
 import { firstBlock } from '@baton/shared/core/chain/state/first-block'
 import type { CheckedPast } from '@baton/shared/core/chain/state/history-pages'
 import { type CheckedHeader, checkStoredBlock, damagedHeightIn } from '@baton/shared/core/chain/state/stored-block'
@@ -84,11 +85,11 @@ export class BlockRepair {
     return this.#damaged.size === 0 ? 'rest' : PAUSE_MS
   }
 
-  /** A read may have failed only once, or just before the block was replaced. */
+  /** A read may have failed only once, or just before the block was replaced or dropped. */
   #isWhole(height: Height): Promise<boolean> {
     return this.#node.slices.run(SOURCE, this.#check(height)).then(
       () => true,
-      () => false,
+      () => !this.#node.jobs.isStopped && isDropped(this.#node.store, height),
     )
   }
 
@@ -122,7 +123,7 @@ export class BlockRepair {
         store.transaction(transactionId(sha256, bytes))
         yield
       }
-      if (jobs.isStopped) return
+      if (jobs.isStopped || isDropped(store, height)) return
       store.replace(writes)
       store.flush()
       driver.commitExecuted()

@@ -7,6 +7,7 @@ import { messageOf } from '@baton/shared/base/errors'
 import type { Height, NodeId } from '@baton/shared/base/ids'
 import { credentialsChangedAt, tokenHistoryRow } from '@baton/shared/core/chain/blocks/token-history'
 import type { TokenTable } from '@baton/shared/core/chain/blocks/tokens'
+import { droppedBlocks } from '@baton/shared/core/chain/retention/dropping'
 import { readHistoryPlace, writeHistoryPlace } from '@baton/shared/core/chain/state/first-block'
 import type { LedgerWrite } from '@baton/shared/core/chain/store'
 import type { Pause } from '../../../platform/jobs.ts'
@@ -31,15 +32,21 @@ export class HistoryFetcher {
     this.#node = node
     this.#questions = questions
     this.#sources = new Sources(node, PAST_BLOCK_PAUSES)
-    if (readHistoryPlace(node.store) !== null) node.job({ everyMs: PAUSE_MS }, () => this.#advance())
+    if (this.isWanted) node.job({ everyMs: PAUSE_MS }, () => this.#advance())
+  }
+
+  /** RT5: a node with a retention fetches until it drops its first block, which may be one that it has fetched. */
+  get isWanted(): boolean {
+    const { store, config } = this.#node
+    return readHistoryPlace(store) !== null && !(config.retention && droppedBlocks(store) > 0)
   }
 
   async #advance(): Promise<Pause> {
-    const { work, jobs, store } = this.#node
+    const { work, jobs, config } = this.#node
     const peer = this.#sources.next()
     const hasFetched = peer !== undefined && (await this.#tryWith(peer))
-    work.note('history', hasFetched ? null : this.#sources.obstacle)
-    if (jobs.isStopped || readHistoryPlace(store) === null) return 'rest'
+    work.note('history', hasFetched || config.retention ? null : this.#sources.obstacle)
+    if (jobs.isStopped || !this.isWanted) return 'rest'
     return peer === undefined ? LOOK_MS : PAUSE_MS
   }
 
@@ -78,7 +85,7 @@ export class HistoryFetcher {
     }
     writes.push(writeHistoryPlace({ ...place, next, changed }))
     if (next >= place.end) writes.push(...(await this.#linkedWith(changed, (place.end - 1) as Height)))
-    if (this.#node.jobs.isStopped) return
+    if (this.#node.jobs.isStopped || !this.isWanted) return
     store.apply(writes)
     driver.commitExecuted()
     this.#tokens = tokens

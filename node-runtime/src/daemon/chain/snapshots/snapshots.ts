@@ -1,6 +1,7 @@
 /** The state of the chain and its earlier blocks, given to other nodes and taken from them (LE20). */
 import type { Node } from '../../node.ts'
 import { catchUpObstacle } from '../../status/obstacles.ts'
+import type { Copies } from '../retention/copies.ts'
 import { BlockRepair } from './block-repair.ts'
 import { HistoryFetcher } from './history-fetcher.ts'
 import { ServedBlocks } from './served-blocks.ts'
@@ -13,22 +14,25 @@ export interface Snapshots {
   isTaking(): boolean
   readonly repair: BlockRepair
   readonly served: ServedBlocks
+  /** RT7: the first block that a peer needs after the state that it takes here. */
+  readonly neededByPeers: () => number
   start(): void
   stop(): Promise<void>
 }
 
 /** @param restart starts this node again, with the state that it has taken from a peer */
-export function openSnapshots(node: Node, restart: () => void): Snapshots {
+export function openSnapshots(node: Node, copies: Copies, restart: () => void): Snapshots {
   const questions = new StateQuestions(node)
   const repair = new BlockRepair(node, questions)
   const server = new StateServer(node, repair.failed)
-  const taker = new StateTaker(node, questions, { restart })
+  const taker = new StateTaker(node, questions, { restart, copies })
   if (node.config.fetchHistory) new HistoryFetcher(node, questions)
   const isTaking = () => taker.isTaking
   node.work.watch('catch-up', catchUpObstacle(node.state, isTaking))
   return {
     isTaking,
     repair,
+    neededByPeers: () => server.neededFrom,
     served: new ServedBlocks(node, repair.failed),
     start() {
       server.start()

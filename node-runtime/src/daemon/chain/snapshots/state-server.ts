@@ -10,6 +10,7 @@ import { LIMITS } from '@baton/shared/base/limits'
 import { withoutYield } from '@baton/shared/base/long-work'
 import { isSelfContained } from '@baton/shared/core/chain/execution/earlier-records'
 import { rulesAt } from '@baton/shared/core/chain/execution/rules-votes'
+import { firstBlock } from '@baton/shared/core/chain/state/first-block'
 import { historyPage } from '@baton/shared/core/chain/state/history-pages'
 import { encodeStateHead, stateHead } from '@baton/shared/core/chain/state/state-pages'
 import { checkStoredBody } from '@baton/shared/core/chain/state/stored-block'
@@ -34,6 +35,8 @@ export class StateServer {
   readonly #openPages = new Allowance(OPEN_PAGES)
   /** `performance.now()` before which no view is opened. */
   #pausedUntil = 0
+  /** RT7: a peer that has taken a state gets as much time again for the blocks since. */
+  #taken: { readonly height: number; readonly until: number }[] = []
   readonly #large = new LargePages()
 
   /** @param readFailed gets every error of a read of the chain */
@@ -41,6 +44,12 @@ export class StateServer {
     this.#node = node
     this.#readFailed = readFailed
     node.onPeer('wantState', (from, message) => void this.#serve(from, message))
+  }
+
+  /** Infinite when no peer takes a state, or has just taken one. */
+  get neededFrom(): number {
+    this.#taken = this.#taken.filter(({ until }) => until > performance.now())
+    return Math.min(...[...this.#views, ...this.#taken].map(({ height }) => height))
   }
 
   /** Deletes the copies that a crash has left. */
@@ -128,8 +137,8 @@ export class StateServer {
     if (!isSelfContained(chain, store)) return undefined
     const open = this.#open()
     const newest = open.at(-1)
-    const isRecent =
-      newest !== undefined && (newest.height === 0 || chain.tip.height - newest.height < LIMITS.stateAheadMin / 2)
+    const oldest = Math.max(chain.tip.height - LIMITS.stateAheadMin / 2, firstBlock(store) - 2)
+    const isRecent = newest !== undefined && (newest.height === 0 || newest.height > oldest)
     const mayOpen =
       open.length < this.#node.memory.stateViews &&
       performance.now() >= this.#pausedUntil &&
@@ -146,9 +155,13 @@ export class StateServer {
       file,
       journalGrowthMax: LIMITS.journalGrowthBytes,
     })
+    const began = performance.now()
     this.#views.add(view)
     void view.closed.then((failure) => {
       this.#views.delete(view)
+      if (failure === null && this.#node.config.retention) {
+        this.#taken.push({ height: view.height, until: 2 * performance.now() - began })
+      }
       if (failure !== null) this.#failed(peer, failure)
     })
     return view

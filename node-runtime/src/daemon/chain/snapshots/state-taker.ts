@@ -32,7 +32,9 @@ import { peekChangeNotice } from '@baton/shared/trust/change-notice'
 import { openHeader } from '../../../api/open-header.ts'
 import type { Pause } from '../../../platform/jobs.ts'
 import type { Node } from '../../node.ts'
+import { keepDatabaseAside } from '../../store/set-aside.ts'
 import { deleteStateFile, StateFile } from '../../store/state-file.ts'
+import type { Copies } from '../retention/copies.ts'
 import { accepted } from './accepted.ts'
 import { tokensAfter } from './certified-tokens.ts'
 import { readEntries, readRows } from './page-rows.ts'
@@ -45,6 +47,7 @@ const SAMPLE = 16
 export interface StateTakerOptions {
   /** The new state is complete: the node starts again with it. */
   readonly restart: () => void
+  readonly copies: Pick<Copies, 'own' | 'mayGiveUpBlocks' | 'hasDropped'>
   /** Fewer missing blocks are fetched one by one. Default: LIMITS.stateAheadMin. */
   readonly aheadMin?: number
 }
@@ -63,8 +66,13 @@ export class StateTaker {
   /** While it is set, the node asks for no blocks. */
   isTaking = false
   readonly #sources: Sources
+  readonly #copies: StateTakerOptions['copies']
+  /** Since when peers have been ahead of this height. */
+  #waiting: { readonly height: Height; readonly since: number } | null = null
 
-  constructor(node: Node, questions: StateQuestions, { restart, aheadMin = LIMITS.stateAheadMin }: StateTakerOptions) {
+  constructor(node: Node, questions: StateQuestions, options: StateTakerOptions) {
+    const { restart, copies, aheadMin = LIMITS.stateAheadMin } = options
+    this.#copies = copies
     this.#node = node
     this.#questions = questions
     this.#restart = restart
@@ -79,11 +87,34 @@ export class StateTaker {
   }
 
   #look(): Pause | Promise<Pause> {
+    const isStranded = this.#isStranded()
     const beyondMin = this.#lacks() - this.#aheadMin
-    const isFarBehind = beyondMin >= 0 && beyondMin >= this.#cost()
-    if (!isFarBehind) this.#node.work.note('snapshot', null)
-    const peer = isFarBehind ? this.#sources.next() : undefined
-    return peer === undefined ? LOOK_MS : this.#takeFrom(peer).then((isTaken) => (isTaken ? 'rest' : 0))
+    const isDue = isStranded || (beyondMin >= 0 && beyondMin >= this.#cost() && this.#copies.mayGiveUpBlocks)
+    if (!isDue) this.#node.work.note('snapshot', null)
+    const peer = isDue ? this.#sources.next() : undefined
+    return peer === undefined ? LOOK_MS : this.#takeFrom(peer, isStranded).then((isTaken) => (isTaken ? 'rest' : 0))
+  }
+
+  /** RT7: the peers that are ahead have dropped the next block. Then even a master, or a node that is barred, has no other way. */
+  #isStranded(): boolean {
+    const { state, clock } = this.#node
+    const { height } = state().chain.tip
+    const ahead = [...this.#heights()].filter(([, told]) => told > height)
+    if (ahead.length === 0) this.#waiting = null
+    else if (this.#waiting?.height !== height) this.#waiting = { height, since: clock.now() }
+    const dropped = ahead.filter(([peer]) => this.#copies.hasDropped(peer, height + 1))
+    // A peer that may have the block gets longer, but cannot keep this node waiting for good.
+    const patienceMs = dropped.length === ahead.length ? LIMITS.strandedMs : LIMITS.stuckAfterMs
+    return dropped.length > 0 && clock.now() - this.#waiting!.since >= patienceMs
+  }
+
+  #heights(): ReadonlyMap<NodeId, number> {
+    const { election, peers } = this.#node.state()
+    const heights = new Map<NodeId, number>(peers.heights)
+    for (const [node, { heartbeat }] of election.peers) {
+      heights.set(node, Math.max(heights.get(node) ?? 0, heartbeat?.height ?? 0))
+    }
+    return heights
   }
 
   #cost(): number {
@@ -96,20 +127,17 @@ export class StateTaker {
     const state = this.#node.state()
     // RG9: a node that is barred for wrong results executes every block again, to show that its program is right.
     if (isLeading(state) || state.election.view === null || state.results.verifying !== null) return 0
-    const beats = [...state.election.peers.values()].map(({ heartbeat }) => heartbeat?.height ?? 0)
-    return (
-      Math.max(0, ...state.peers.heights.values(), ...beats, state.log.catchUp?.target ?? 0) - state.chain.tip.height
-    )
+    return Math.max(0, ...this.#heights().values(), state.log.catchUp?.target ?? 0) - state.chain.tip.height
   }
 
-  async #takeFrom(peer: NodeId): Promise<boolean> {
+  async #takeFrom(peer: NodeId, isStranded: boolean): Promise<boolean> {
     const { log, config, work, state, jobs, carried } = this.#node
     const folder = config.dataFolder
     const began = performance.now()
     this.isTaking = true
     let file: StateFile | null = null
     try {
-      const head = await this.#head(peer)
+      const head = await this.#head(peer, isStranded ? 1 : this.#aheadMin / 2 + this.#cost())
       if (head === null) {
         this.#sources.failed(peer, 'it has no state that is worth taking')
         return false
@@ -126,7 +154,8 @@ export class StateTaker {
       file.close()
       file = null
       if (jobs.isStopped) return false
-      carried.missedBlocks = state().chain.tip.height + this.#lacks() - height
+      if (isStranded) this.#keepOwnBlocks()
+      carried.missedBlocks = Math.max(0, state().chain.tip.height + this.#lacks() - height)
       this.#restart()
       return true
     } catch (error) {
@@ -143,8 +172,19 @@ export class StateTaker {
     }
   }
 
-  /** Null when the peer has no state that is worth taking. */
-  async #head(peer: NodeId): Promise<(CertifiedState & { readonly tokens: TokenTable }) | null> {
+  /** RT7: no peer could give them back. */
+  #keepOwnBlocks(): void {
+    const { config, state, log } = this.#node
+    const { first, lasts } = this.#copies.own
+    const { height } = state().chain.tip
+    if (!lasts || !config.fetchHistory || height === 0) return
+    const folder = keepDatabaseAside(config.dataFolder, new Date())
+    const sentence = `the peers have dropped block ${height + 1}. The blocks ${first} to ${height} of this node stay in ${folder}: archive them, and then delete it`
+    log.warn({ event: 'blocks-set-aside', folder, first, height }, sentence)
+  }
+
+  /** Null when the peer has no state that is so many blocks ahead. */
+  async #head(peer: NodeId, aheadMin: number): Promise<(CertifiedState & { readonly tokens: TokenTable }) | null> {
     const { notices, state } = this.#node
     const genesis = notices.trust
     const until = performance.now() + NEXT_BLOCK_MS
@@ -159,7 +199,7 @@ export class StateTaker {
     }
     const [proof, next] = [await openHeader(genesis, head.proof), await openHeader(genesis, head.next)]
     const certified = accepted(checkStateHead(sha256, head, proof, next))
-    if (height < state().chain.tip.height + this.#aheadMin / 2 + this.#cost()) return null
+    if (height < state().chain.tip.height + aheadMin) return null
     return { ...certified, tokens: await tokensAfter(this.#node, null, height, head.proof.credentials) }
   }
 

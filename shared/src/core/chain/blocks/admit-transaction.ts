@@ -50,7 +50,7 @@ export function admitTransaction(
       ? { ok: true, kind: 'executed', receipt: receipt.value }
       : failure('STORAGE_DAMAGED', `the receipt of ${signed.id}: ${receipt.why}`)
   }
-  if (misfit !== null) return failure('TRANSACTION_REJECTED', misfit.why + doubtAbout(misfit, reader))
+  if (misfit !== null) return failure('TRANSACTION_REJECTED', misfit.why + doubtAbout(misfit, reader, chain.tip.height))
   const action = memberActionOf(signed.transaction)
   const check =
     action === null
@@ -60,9 +60,9 @@ export function admitTransaction(
 }
 
 /** HI4. */
-function doubtAbout({ why }: Misfit, reader: Pick<ChainReader, 'stateValue'>): string {
+function doubtAbout({ why }: Misfit, reader: Pick<ChainReader, 'stateValue'>, tip: Height): string {
   const first = firstBlock(reader)
-  if (!why.startsWith('EXPIRED:') || !lacksIds(first)) return ''
+  if (!why.startsWith('EXPIRED:') || !lacksIds(first, tip)) return ''
   return `. It may have been executed before height ${first}: only a node with the earlier blocks can tell`
 }
 

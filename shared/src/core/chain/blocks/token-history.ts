@@ -23,8 +23,36 @@ export function writeTokenHistory(table: TokenTable, height: Height, reader: Rea
 
 /** @param before height of the previous row; 0: there is none */
 export function tokenHistoryRow(table: TokenTable, height: Height, before: Height) {
-  const credentials = credentialsOf(table).map(({ grant, certificate }) => [grant, certificate])
-  return { kind: 'state', key: historyKey(height), value: encodeCanonical([before, credentials]) } satisfies LedgerWrite
+  return rowWrite(credentialsOf(table), height, before)
+}
+
+function rowWrite(credentials: readonly Credential[], height: Height, before: Height) {
+  const pairs = credentials.map(({ grant, certificate }) => [grant, certificate])
+  return { kind: 'state', key: historyKey(height), value: encodeCanonical([before, pairs]) } satisfies LedgerWrite
+}
+
+/** The rows from the one of height `last` down. */
+export function* rowsFrom(reader: Reader, last: Height): Iterable<ReturnType<typeof readRow> & { height: Height }> {
+  for (let height = last; height > 0; ) {
+    const row = storedField(reader.stateValue(historyKey(height)), readRow)
+    if (row === null || row.before >= height) return
+    yield { ...row, height }
+    height = row.before
+  }
+}
+
+/** RT2: lets the history begin with a row of this height, as it does in a node that has taken the state of that height. */
+export function beginTokenHistory(reader: Reader, height: Height): readonly LedgerWrite[] {
+  const rows = [...rowsFrom(reader, changedAt(reader))]
+  const [next, earlier] = [rows.findLast((row) => row.height > height), rows.filter((row) => row.height <= height)]
+  if (earlier.length === 0) return []
+  return [
+    ...earlier.map((row): LedgerWrite => ({ kind: 'state', key: historyKey(row.height), value: null })),
+    rowWrite(earlier[0]!.credentials, height, 0 as Height),
+    next === undefined
+      ? { kind: 'state', key: CHANGED_KEY, value: encodeCanonical([height]) }
+      : rowWrite(next.credentials, next.height, height),
+  ]
 }
 
 /** The credentials in the row of exactly this height. */
@@ -34,13 +62,7 @@ export function credentialsChangedAt(reader: Reader, height: Height): readonly C
 
 /** The credentials for the token table after the block of this height, sorted by cluster. Null when the store does not have them. */
 export function credentialsAt(reader: Reader, height: Height): readonly Credential[] | null {
-  let at = changedAt(reader)
-  while (at > 0) {
-    const row = storedField(reader.stateValue(historyKey(at)), readRow)
-    if (row === null || row.before >= at) return null
-    if (at <= height) return row.credentials
-    at = row.before
-  }
+  for (const row of rowsFrom(reader, changedAt(reader))) if (row.height <= height) return row.credentials
   return null
 }
 

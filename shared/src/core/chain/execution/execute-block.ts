@@ -24,7 +24,7 @@ import { type Block, memberActionOf, type Receipt, type SignedTransaction } from
 import { BlockState } from './block-state.ts'
 import { earlierRecords } from './earlier-records.ts'
 import { checkedExecution, executeTransaction, type Run } from './execute-transaction.ts'
-import { idChanges, repeatedReceipt } from './executed-ids.ts'
+import { expiredRows, idChanges, repeatedReceipt } from './executed-ids.ts'
 import { MemberChanges } from './member-actions.ts'
 import { beginOf, countVotes, rulesAt, voteChanges, votesAfterChange, writeVotes } from './rules-votes.ts'
 
@@ -123,7 +123,7 @@ export function* executingBlock(
     height: header.height,
   }
   const result = resultHash(hash, parts)
-  const writes: LedgerWrite[] = [...executions.writes]
+  const writes: LedgerWrite[] = [...executions.writes, ...expiredRows(header.height, reader)]
   for (const [key, value] of earlier.found) writes.push({ kind: 'state', key, value })
   for (const [key, value] of changes) {
     if (value !== earlier.joining.get(key)) writes.push({ kind: 'state', key, value })

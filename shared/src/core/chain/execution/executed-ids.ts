@@ -7,12 +7,13 @@ import { HASH_BYTES, hashFromBytes } from '../../../base/codec/hash-bytes.ts'
 import type { Hash, Height } from '../../../base/ids.ts'
 import { LIMITS } from '../../../base/limits.ts'
 import { writeSlot } from '../../../base/merkle/hash-slots.ts'
+import { isLacking } from '../state/first-block.ts'
 import { storedField } from '../state/stored-field.ts'
-import type { ChainReader } from '../store.ts'
+import type { ChainReader, LedgerWrite } from '../store.ts'
 import { isBundle, type Receipt, type SignedTransaction } from '../types.ts'
 
 export const IDS_PREFIX = 'sys/ids/'
-/** Stored for a transaction that was executed before this node took the state: it knows the id, but not the result. */
+/** Stored for a transaction whose block the node lacks: it knows the id, but not the result. */
 export const NO_RECEIPT = new Uint8Array(0)
 
 /** From version 2 of the rules on. Before, a repeated transaction gets its first receipt, which a node without earlier blocks does not have. */
@@ -33,7 +34,7 @@ export function idsKey(height: Height): string {
 export function encodeIds(executed: readonly SignedTransaction[]): Uint8Array {
   const bundles = executed.filter(({ transaction }) => isBundle(transaction))
   const others = executed.filter(({ transaction }) => !isBundle(transaction))
-  return encodeCanonical([joined(others), joined(bundles)])
+  return encodeCanonical([...[others, bundles].map((all) => joinIds(all.map(({ id }) => id)))])
 }
 
 function decodeIds(stored: Uint8Array | null): ExecutedIds | null {
@@ -44,10 +45,12 @@ function decodeIds(stored: Uint8Array | null): ExecutedIds | null {
 /** The ids that an entry has. */
 export function idsIn(entry: Uint8Array): readonly Hash[] {
   const { format1, format2 } = decodeIds(entry)!
-  return [format1, format2].flatMap((ids) =>
-    Array.from({ length: ids.length / HASH_BYTES }, (_, i) =>
-      hashFromBytes(ids.subarray(i * HASH_BYTES, (i + 1) * HASH_BYTES)),
-    ),
+  return [...splitIds(format1), ...splitIds(format2)]
+}
+
+export function splitIds(ids: Uint8Array): readonly Hash[] {
+  return Array.from({ length: ids.length / HASH_BYTES }, (_, i) =>
+    hashFromBytes(ids.subarray(i * HASH_BYTES, (i + 1) * HASH_BYTES)),
   )
 }
 
@@ -59,7 +62,7 @@ export function idChanges(
 ): readonly (readonly [key: string, value: Uint8Array | null])[] {
   const changes: [string, Uint8Array | null][] = []
   if (executed.length > 0) changes.push([idsKey(height), encodeIds(executed)])
-  const past = (height - LIMITS.transactionHeights - 1) as Height
+  const past = expiringAt(height)
   const old = past < 1 ? null : decodeIds(reader.stateValue(idsKey(past)))
   if (old !== null && old.format2.length > 0) {
     changes.push([idsKey(past), old.format1.length === 0 ? null : encodeCanonical([old.format1, new Uint8Array(0)])])
@@ -67,8 +70,19 @@ export function idChanges(
   return changes
 }
 
-function joined(signed: readonly SignedTransaction[]): Uint8Array {
-  const ids = new Uint8Array(signed.length * HASH_BYTES)
-  for (const [i, { id }] of signed.entries()) writeSlot(ids, i, id)
-  return ids
+/** RT3: of a block that it lacks, a node keeps the ids that the state has, and no others. Call it before the changes of the block are stored. */
+export function expiredRows(height: Height, reader: Pick<ChainReader, 'stateValue'>): readonly LedgerWrite[] {
+  const past = expiringAt(height)
+  const gone = past >= 1 && isLacking(reader, past) ? decodeIds(reader.stateValue(idsKey(past)))?.format2 : undefined
+  return gone === undefined ? [] : [{ kind: 'dropReceipts', height: past, kept: joinIds([]), gone }]
+}
+
+function expiringAt(height: Height): Height {
+  return (height - LIMITS.transactionHeights - 1) as Height
+}
+
+export function joinIds(ids: readonly Hash[]): Uint8Array {
+  const joined = new Uint8Array(ids.length * HASH_BYTES)
+  for (const [i, id] of ids.entries()) writeSlot(joined, i, id)
+  return joined
 }

@@ -1,4 +1,4 @@
-/** HI4: which blocks a node lacks, because it has taken a later state from a peer (LE20). */
+/** HI4: which blocks a node lacks, because it has taken a later state from a peer (LE20), or has dropped them (RT2). */
 
 import { encodeCanonical } from '../../../base/codec/cbor.ts'
 import { BatonError } from '../../../base/errors.ts'
@@ -13,7 +13,7 @@ export const HISTORY_KEY = 'sys/history'
 export interface HistoryPlace {
   readonly next: Height
   readonly changed: Height
-  /** The first block that the node has executed itself. */
+  /** From this block on, the node has all. Of the two before, it has only the blocks themselves. */
   readonly end: Height
 }
 
@@ -36,29 +36,36 @@ export function firstBlock(reader: Pick<ChainReader, 'stateValue'>): Height {
   return readHistoryPlace(reader)?.end ?? (1 as Height)
 }
 
+/** Whether the store need not have the receipts of this height. */
+export function isLacking(reader: Pick<ChainReader, 'stateValue'>, height: Height): boolean {
+  const place = readHistoryPlace(reader)
+  return place !== null && height >= place.next && height < place.end
+}
+
 /** @param what what the node cannot do, such as `show block 7` */
 export function notHere(first: Height, what: string, details: Record<string, unknown> = {}): BatonError {
   return new BatonError('NOT_HERE', `this node lacks the blocks before ${first}, so it cannot ${what}`, {
-    remedy: 'ask a node that has all blocks',
+    remedy: 'ask a node that has the earlier blocks, or read them from an archive',
     details: { ...details, first },
   })
 }
 
 /** Whether a transaction can have been executed although the store does not know its id: the state keeps ids only for a while (LE4). */
-export function lacksIds(first: Height): boolean {
-  return first > LIMITS.transactionHeights + 2
+export function lacksIds(first: Height, tip: Height): boolean {
+  return first > 1 && Math.max(tip, first - 1) >= LIMITS.transactionHeights + 2
 }
 
 /** The error for a transaction that is, or may be, in a block that the store lacks. Null when the store can tell. */
 export function transactionNotHere(
-  reader: Pick<ChainReader, 'stateValue' | 'transaction'>,
+  reader: Pick<ChainReader, 'stateValue' | 'transaction' | 'tip'>,
   id: Hash,
 ): BatonError | null {
   const first = firstBlock(reader)
   if (first === 1) return null
   const height = reader.transaction(id)?.height
   if (height === undefined) {
-    return lacksIds(first) ? notHere(first, `tell whether transaction ${id} was executed`, { state: 'unknown' }) : null
+    if (!lacksIds(first, reader.tip())) return null
+    return notHere(first, `tell whether transaction ${id} was executed`, { state: 'unknown' })
   }
   const what = `show transaction ${id}, which was executed at height ${height}`
   return height < first ? notHere(first, what, { state: 'decided', height }) : null

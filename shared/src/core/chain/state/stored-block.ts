@@ -13,6 +13,7 @@ import { transactionId } from '../codec/transaction.ts'
 import { repeatedReceipt } from '../execution/executed-ids.ts'
 import type { ChainReader } from '../store.ts'
 import type { Block } from '../types.ts'
+import { firstBlock, isLacking, notHere } from './first-block.ts'
 import { readRoots } from './stored-chain.ts'
 import { damagedBlock } from './stored-field.ts'
 
@@ -34,9 +35,18 @@ export interface CheckedBlock extends CheckedHeader {
 
 /**
  * Checks the body, the certificate, the receipts and the result of a block that the store must have. Reads nothing of other blocks, so the damage is
- * always in this one. @throws BatonError from `damagedBlock`
+ * always in this one. @throws BatonError from `damagedBlock`; NOT_HERE when the block was dropped meanwhile
  */
 export function* checkStoredBlock(hash: HashFunction, reader: BlockReader, height: Height): LongWork<CheckedBlock> {
+  try {
+    return yield* checkWhole(hash, reader, height)
+  } catch (error) {
+    if (damagedHeightIn(error) === null || !isLacking(reader, height)) throw error
+    throw notHere(firstBlock(reader), `show block ${height}`)
+  }
+}
+
+function* checkWhole(hash: HashFunction, reader: BlockReader, height: Height): LongWork<CheckedBlock> {
   const checked = checkStoredBody(hash, reader, height)
   const { header, transactions } = checked.block
   /** They differ only for a repeated transaction, which has no row of its own (LE4). */
@@ -46,7 +56,8 @@ export function* checkStoredBlock(hash: HashFunction, reader: BlockReader, heigh
     const id = transactionId(hash, bytes)
     const found = readOf(height, () => reader.transaction(id))
     const isOwn = found?.height === height && found.index === index
-    if (found === null || (!isOwn && !isAtItsPlace(found))) throw damagedBlock(height, `receipt ${index} is missing`)
+    const isRepeat = found !== null && !isOwn && (isAtItsPlace(found) || isLacking(reader, found.height))
+    if (found === null || (!isOwn && !isRepeat)) throw damagedBlock(height, `receipt ${index} is missing`)
     byRules.version1.push(found.receipt)
     byRules.later.push(isOwn ? found.receipt : encodeReceipt(repeatedReceipt(id, height, index)))
   }

@@ -39,6 +39,7 @@ export const FEATURE_MESSAGES = [
   'engineReport',
   'shares',
   'attendance',
+  'keeping',
 ] as const
 
 export type FeatureMessage = Extract<PeerMessage, { t: (typeof FEATURE_MESSAGES)[number] }>

@@ -2,6 +2,7 @@
 
 import type { Height, LogIndex, Token } from '../../../base/ids.ts'
 import { LIMITS } from '../../../base/limits.ts'
+import { firstBlock } from '../../chain/state/first-block.ts'
 import { checkStoredBody } from '../../chain/state/stored-block.ts'
 import { type CurrentStep, setLog } from '../current-step.ts'
 import { type NodeState, tipHeight } from '../state.ts'
@@ -25,7 +26,9 @@ export function releaseDecided(step: CurrentStep): void {
 export function logFetched(step: CurrentStep): void {
   const tip = tipHeight(step.state)
   const logged = loggedHeight(step.state)
-  const first = logged === null ? tip : Math.max(logged + 1, tip - LIMITS.blockRange + 1)
+  // LE20: the log can be older than a state that this node has taken.
+  const stored = firstBlock(step.context.chain) - 1
+  const first = logged === null ? tip : Math.max(logged + 1, tip - LIMITS.blockRange + 1, stored)
   for (let height = first; height <= tip; height++) logExecuted(step, height as Height)
   const { decided, bodies } = step.state.log
   const fetched = [...decided.values()].filter(

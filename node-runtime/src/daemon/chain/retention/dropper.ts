@@ -1,0 +1,130 @@
+/**
+ * RT1: drops old blocks in rounds. A round chooses blocks in the time slices of one client, and the next flush removes their rows. The round after it
+ * waits for that flush. So no flush becomes long, and the size of the tables shows what is left to do.
+ */
+
+import { sha256 } from '@baton/shared/base/crypto/hash-node'
+import { messageOf } from '@baton/shared/base/errors'
+import { LIMITS } from '@baton/shared/base/limits'
+import type { LongWork } from '@baton/shared/base/long-work'
+import { isSelfContained } from '@baton/shared/core/chain/execution/earlier-records'
+import { type Dropped, droppedBlocks, dropStep } from '@baton/shared/core/chain/retention/dropping'
+import { firstBlock } from '@baton/shared/core/chain/state/first-block'
+import { setNow } from '@baton/shared/core/node/voters'
+import type { Pause } from '../../../platform/jobs.ts'
+import { sizeText } from '../../../platform/text/size.ts'
+import type { NodeConfig } from '../../../setup/config/types.ts'
+import type { DiskRoom } from '../../host/disk-room.ts'
+import type { Node } from '../../node.ts'
+import type { Copies } from './copies.ts'
+
+export interface DropperPorts {
+  readonly copies: Pick<Copies, 'hasHeard' | 'lastCopy'>
+  /** Of the folder's disk; null while it is not known. */
+  readonly room: () => DiskRoom | null
+  /** The first block that a peer needs after the state that it takes; infinite without one. On a disk that fills, it goes all the same. */
+  readonly neededByPeers: () => number
+}
+
+type Retention = NonNullable<NodeConfig['retention']>
+
+const LOOK_MS = 1_000
+const BACKLOG_MS = 50
+const FLUSH_LOOK_MS = 200
+const SOURCE = 'retention'
+/** Dropping a transaction or a block changes up to two pages of the tables, which the journal holds. */
+const JOURNAL_BYTES = 8_192
+/** Of the free space, the journal of a round takes at most this part. */
+const JOURNAL_PART = 1 / 8
+
+export class Dropper {
+  readonly #node: Node
+  readonly #retention: Retention
+  readonly #ports: DropperPorts
+  #hasDropped = false
+
+  constructor(node: Node, retention: Retention, ports: DropperPorts) {
+    this.#node = node
+    this.#retention = retention
+    this.#ports = ports
+    node.job({ everyMs: LOOK_MS }, () => this.#look())
+  }
+
+  async #look(): Promise<Pause> {
+    const { store, work } = this.#node
+    if (!this.#ports.copies.hasHeard) return LOOK_MS
+    try {
+      if (droppedBlocks(store.space().chain) !== droppedBlocks(store)) return FLUSH_LOOK_MS
+      const hasMore = await this.#round()
+      work.note('retention', this.#obstacle())
+      return hasMore ? BACKLOG_MS : LOOK_MS
+    } catch (error) {
+      work.note('retention', messageOf(error))
+      return LOOK_MS
+    }
+  }
+
+  /** Returns whether more is due. */
+  async #round(): Promise<boolean> {
+    const { store, slices, jobs } = this.#node
+    const { usedBytes, chain: tables } = store.space()
+    const excessBytes = usedBytes - (this.#retention.keepBytes ?? Number.POSITIVE_INFINITY)
+    // The state that a peer takes is that of the tables.
+    const flushed = tables.tip()
+    const rows = ((this.#ports.room()?.free ?? Number.POSITIVE_INFINITY) * JOURNAL_PART) / JOURNAL_BYTES
+    const most = Math.max(1, Math.min(rows, LIMITS.flushDropsTransactions))
+    let [blocks, transactions, bytes] = [0, 0, 0]
+    while (blocks + transactions < most && blocks < LIMITS.flushDropsBlocks && bytes < LIMITS.flushDropsBytes) {
+      const left = Math.min(most - blocks - transactions, LIMITS.blockTransactions)
+      const step = await slices.run(SOURCE, this.#step(excessBytes - bytes, left, flushed))
+      if (!step.hasMore || jobs.isStopped) return false
+      blocks += step.blocks
+      transactions += step.transactions
+      bytes += step.bytes
+    }
+    store.flush()
+    return true
+  }
+
+  *#step(excessBytes: number, transactions: number, flushed: number): LongWork<Dropped> {
+    const { store, state, driver, metrics, jobs } = this.#node
+    const { room, neededByPeers } = this.#ports
+    const { free, size } = room() ?? { free: 1, size: 1 }
+    const isShort = free < Math.min(size * LIMITS.diskFreePart, LIMITS.diskFreeBytes)
+    const dropped = yield* dropStep(sha256, store, {
+      keepMs: this.#retention.keepMs,
+      excessBytes,
+      needed: Math.min(flushed, isShort ? flushed : neededByPeers()),
+      transactions,
+      chain: state().chain,
+      heartbeatBlockMs: setNow(state()).policy.heartbeatBlockMs,
+    })
+    if (jobs.isStopped) return dropped
+    if (dropped.blocks > 0 && !this.#hasDropped) this.#announce()
+    store.apply(dropped.writes)
+    driver.commitExecuted()
+    metrics.add('baton_dropped_blocks_total', dropped.blocks)
+    return dropped
+  }
+
+  #announce(): void {
+    const { store, log } = this.#node
+    const { lastCopy } = this.#ports.copies
+    const fields = { event: 'blocks-dropping', first: firstBlock(store), isLastCopy: lastCopy !== null }
+    this.#hasDropped = true
+    if (lastCopy === null) log.info(fields, `this node begins to drop its old blocks, from block ${fields.first} on`)
+    else log.warn(fields, lastCopy)
+  }
+
+  #obstacle(): string | null {
+    const { store, state } = this.#node
+    const { keepBytes } = this.#retention
+    if (state().chain.tip.height > LIMITS.blocksKept && !isSelfContained(state().chain, store)) {
+      return 'under version 1 of the ledger rules, execution needs all blocks. Vote for a later version: baton rules vote'
+    }
+    const { usedBytes } = store.space()
+    const isLeast = store.tip() - firstBlock(store) < 2 * LIMITS.blocksKept
+    if (keepBytes === null || usedBytes <= keepBytes || !isLeast) return null
+    return `the state, the log and the last ${LIMITS.blocksKept} blocks take ${sizeText(usedBytes)}, which is more than keepSize. Raise it`
+  }
+}

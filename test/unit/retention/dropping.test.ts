@@ -1,0 +1,180 @@
+import { sha256 } from '@baton/shared/base/crypto/hash-node'
+import type { Height } from '@baton/shared/base/ids'
+import { finish } from '@baton/shared/base/long-work'
+import { admitTransaction } from '@baton/shared/core/chain/blocks/admit-transaction'
+import type { RulesVersion } from '@baton/shared/core/chain/execution/rules-votes'
+import { dropsLastCopy, mayGiveUpBlocks, reachOf } from '@baton/shared/core/chain/retention/copies'
+import { type DropTerms, dropStep } from '@baton/shared/core/chain/retention/dropping'
+import { firstBlock, transactionNotHere } from '@baton/shared/core/chain/state/first-block'
+import { checkStoredBlock } from '@baton/shared/core/chain/state/stored-block'
+import type { SignedTransaction } from '@baton/shared/core/chain/types'
+import type { Keeping } from '@baton/shared/formats/peer-messages'
+import { beforeEach, expect, test } from 'vitest'
+import { useLimits } from '../../support/limits.ts'
+import { ALICE, APPLICATION, bundle, Ledger, put, signed } from '../ledger/ledger-network.ts'
+
+const SECOND = 1_000
+const YEAR = 365 * 86_400_000
+const ALL = { excessBytes: Number.POSITIVE_INFINITY }
+
+beforeEach(() => useLimits({ blocksKept: 4, agedBlocks: 16, transactionHeights: 30 }))
+
+class Keeper extends Ledger {
+  date = 0
+
+  constructor(rules: RulesVersion = 4) {
+    super(undefined, undefined, rules)
+  }
+
+  get first(): number {
+    return firstBlock(this.store)
+  }
+
+  add(blocks: number, everyMs = SECOND, ...transactions: SignedTransaction[]): this {
+    for (let left = blocks; left > 0; left--) {
+      this.date += everyMs
+      this.execute(this.propose(transactions, this.date))
+    }
+    return this
+  }
+
+  drop(terms: Partial<DropTerms>): this {
+    const usual = { keepMs: null, excessBytes: 0, needed: Number.POSITIVE_INFINITY, transactions: 3 }
+    for (let hasMore = true; hasMore; ) {
+      const step = finish(
+        dropStep(sha256, this.store, { ...usual, heartbeatBlockMs: SECOND, chain: this.chain, ...terms }),
+      )
+      this.store.apply(step.writes)
+      hasMore = step.hasMore
+    }
+    return this
+  }
+
+  record(key: string): SignedTransaction {
+    return bundle(ALICE, [{ kind: 'put', key, value: 'v' }], { until: this.chain.tip.height + 31 })
+  }
+}
+
+test('[RT1] a node drops what is too old or too much, but not the newest blocks, nor those that are needed', () => {
+  const node = new Keeper().add(100)
+  expect(node.drop({}).first).toBe(1)
+  expect(node.drop({ keepMs: 80 * SECOND }).first).toBe(20)
+  expect(node.add(5).drop({ keepMs: 80 * SECOND }).first).toBe(25)
+  expect(node.drop({ excessBytes: 1 }).first).toBe(26)
+  expect(node.drop({ ...ALL, needed: 40 }).first).toBe(40)
+  expect(node.drop(ALL).first).toBe(102)
+  expect([...node.disk.blocks.keys()]).toEqual([100, 101, 102, 103, 104, 105])
+})
+
+test('[RT1] nothing is dropped while execution needs the earlier blocks', () => {
+  expect(new Keeper(1).add(20).drop({ ...ALL, keepMs: 1 }).first).toBe(1)
+})
+
+test('[RT4] dates that jump years ahead, and back, make no block much older', () => {
+  const keepMs = 200 * SECOND
+  const node = new Keeper()
+    .add(100)
+    .add(1, 10 * YEAR)
+    .add(10)
+  expect(node.drop({ keepMs }).first).toBe(1)
+  expect(
+    node
+      .add(1, -10 * YEAR)
+      .add(60)
+      .drop({ keepMs }).first,
+  ).toBe(1)
+  // The blocks with the wrong dates go in their turn.
+  expect(node.add(300).drop({ keepMs }).first).toBe(node.chain.tip.height - 200)
+})
+
+test('[RT3] a transaction executes once after its block is dropped, and its id goes when it has expired', () => {
+  const [node, keepsAll] = [new Keeper(), new Keeper()]
+  const [expiring, lasting] = [node.record('a'), signed(ALICE, put('b', 'v'))]
+  for (const one of [node, keepsAll]) one.add(1, SECOND, expiring, lasting).add(10)
+  node.drop(ALL)
+  for (const again of [expiring, lasting]) {
+    expect(admitTransaction(sha256, node.chain, again, node.store, APPLICATION)).toMatchObject({ code: 'NOT_HELD' })
+    expect(transactionNotHere(node.store, again.id)?.details).toMatchObject({ state: 'decided', height: 1 })
+  }
+  for (const one of [node, keepsAll]) {
+    expect(one.execute(one.blockOf([expiring, lasting])).receipts).toMatchObject([
+      { code: 'REPEATED' },
+      { code: 'REPEATED' },
+    ])
+    one.add(19)
+  }
+  expect(finish(checkStoredBlock(sha256, node.store, 12 as Height)).receipts).toHaveLength(2)
+  expect(node.store.transaction(expiring.id)).not.toBeNull()
+  for (const one of [node, keepsAll]) one.add(1)
+  expect([...node.disk.transactions.keys()]).toEqual([lasting.id])
+  expect(keepsAll.disk.transactions.size).toBe(2)
+  expect(node.propose([expiring, lasting]).transactions).toEqual([])
+  expect(transactionNotHere(node.store, expiring.id)?.details).toMatchObject({ state: 'unknown' })
+  expect(node.chain.tip).toEqual(keepsAll.chain.tip)
+})
+
+test('[RT2] the rows of a node stop growing, and it starts again from them', () => {
+  const node = new Keeper()
+  const rows = () => {
+    for (let block = 0; block < 50; block++) node.add(1, SECOND, node.record('same')).drop({ keepMs: 10 * SECOND })
+    const { blocks, transactions, state } = node.disk
+    return [blocks.size, transactions.size, state.size]
+  }
+  expect(rows()).toEqual(rows())
+  expect(node.reloaded().tip).toEqual(node.chain.tip)
+})
+
+test('[RT2] a block that goes while it is read is not here, and not damaged', () => {
+  const node = new Keeper()
+  node.add(1, SECOND, node.record('a'), node.record('b')).add(10)
+  const reading = checkStoredBlock(sha256, node.store, 1 as Height)
+  reading.next()
+  node.drop(ALL)
+  expect(() => finish(reading)).toThrow(expect.objectContaining({ code: 'NOT_HERE' }))
+})
+
+function keeping(first: number, how: 'keeps' | 'drops' | 'archives', archived?: readonly [number, number]): Keeping {
+  const range = archived && { from: archived[0] as Height, to: archived[1] as Height }
+  return {
+    t: 'keeping',
+    first: first as Height,
+    drops: how !== 'keeps',
+    lasts: how !== 'drops',
+    archived: range ?? null,
+  }
+}
+
+test('[RT6] a copy lasts at a node that has the block and keeps or archives it, or has archived it', () => {
+  const own = keeping(50, 'drops')
+  for (const others of [
+    [],
+    [own],
+    [keeping(1, 'drops')],
+    [keeping(51, 'keeps')],
+    [keeping(90, 'archives', [60, 89])],
+  ]) {
+    expect(dropsLastCopy(own, others)).toBe(true)
+  }
+  for (const other of [keeping(50, 'keeps'), keeping(10, 'archives'), keeping(90, 'archives', [1, 89])]) {
+    expect(dropsLastCopy(own, [own, other])).toBe(false)
+  }
+  expect(dropsLastCopy(keeping(50, 'archives'), [])).toBe(false)
+})
+
+test('[RT6] nodes have the chain from where their blocks and archives have no gap', () => {
+  const nodes = [keeping(90, 'archives', [40, 95]), keeping(80, 'drops'), keeping(99, 'archives', [1, 38])]
+  expect(reachOf(nodes)).toEqual({ first: 80, withArchives: 40, copies: 1 })
+  expect(reachOf([...nodes, keeping(39, 'keeps')])).toEqual({ first: 39, withArchives: 1, copies: 1 })
+})
+
+test('[RT7] to be faster, a node gives up its blocks only if it gets them again', () => {
+  const may = (own: Keeping, isNew: boolean, ...others: Keeping[]) =>
+    mayGiveUpBlocks({ ...own, isNew, fetches: true }, others)
+  const [keeps, drops] = [keeping(1, 'keeps'), keeping(1, 'drops')]
+  expect([may(keeps, false), may(keeps, false, drops, keeps), may(drops, true, drops)]).toEqual([true, true, true])
+  expect([may(keeps, false, drops), may(drops, false, keeps), may(keeping(1, 'archives'), true, keeps)]).toEqual([
+    false,
+    false,
+    false,
+  ])
+})

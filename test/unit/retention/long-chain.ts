@@ -1,0 +1,48 @@
+/** A signed chain in a real database, with changes of its members and masters, whose node drops blocks. */
+
+import { mkdtempSync, rmSync } from 'node:fs'
+import { tmpdir } from 'node:os'
+import { join } from 'node:path'
+import { sha256 } from '@baton/shared/base/crypto/hash-node'
+import { finish } from '@baton/shared/base/long-work'
+import type { ChainState } from '@baton/shared/core/chain/chain'
+import { type DropTerms, dropStep } from '@baton/shared/core/chain/retention/dropping'
+import type { Genesis } from '@baton/shared/formats/genesis/genesis'
+import { onTestFinished } from 'vitest'
+import type { SqliteStore } from '../../../node-runtime/src/daemon/store/sqlite-store.ts'
+import { C1, C2, C3, SignedConsortium } from '../members/signed-consortium.ts'
+
+export function freshFolder(): string {
+  const folder = mkdtempSync(join(tmpdir(), 'baton-retention-'))
+  onTestFinished(() => rmSync(folder, { recursive: true, force: true }))
+  return folder
+}
+
+/** 23 blocks. `early` is a transaction of the first one. */
+export async function changingChain(genesis: Genesis, dateAfter?: (height: number) => number) {
+  const folder = freshFolder()
+  const network = new SignedConsortium(genesis, folder)
+  onTestFinished(() => network.store.close())
+  if (dateAfter !== undefined) network.dateAfter = dateAfter
+  const early = await network.put('early')
+  await network.join()
+  await network.elect(C1, 2)
+  await network.put('between')
+  await network.change({ kind: 'remove', cluster: C2, reason: 'ejected' })
+  await network.replaceOwner(C3)
+  await network.put('after')
+  await network.elect(C1, 3)
+  const late = await network.put('early')
+  for (let block = 0; block < 5; block++) await network.decide()
+  network.store.commit()
+  return { network, folder, early, late }
+}
+
+/** One step. Returns how many blocks it has dropped. */
+export function dropSome(store: SqliteStore, chain: ChainState, terms: Partial<DropTerms>): number {
+  const usual = { keepMs: null, excessBytes: 0, needed: Number.POSITIVE_INFINITY, transactions: 100 }
+  const { writes, blocks } = finish(dropStep(sha256, store, { ...usual, heartbeatBlockMs: 1_000, chain, ...terms }))
+  store.apply(writes)
+  store.commit()
+  return blocks
+}
