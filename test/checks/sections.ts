@@ -137,7 +137,7 @@ export function fullParts(seed: number): readonly Section[] {
     { name: 'languages', needs: ['java', 'python-cryptography'], files: long('languages', 'subscribe') },
     { name: 'sites', needs: ['iproute2', 'socat'], files: long('sites', 'silent-names') },
     { name: 'drills', files: long('drill*') },
-    { name: 'restarts', files: long('restarts*', 'old-disk', 'mixed-versions') },
+    { name: 'restarts', files: long('restarts*', 'roll', 'old-disk', 'mixed-versions') },
     {
       name: 'operations',
       files: without(long('*-keys', '*operators', 'join', 'restore', 'backup*', 'home', 'policies*'), long('members*')),

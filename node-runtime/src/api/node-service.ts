@@ -283,6 +283,21 @@ export interface Health {
   readonly voting?: Voting | undefined
 }
 
+/** `/ready`. `why` is null exactly when the node is ready. */
+export interface Readiness {
+  readonly node: NodeId
+  readonly ready: boolean
+  readonly why: string | null
+}
+
+/** `/can-stop`. `why` is null exactly when the cluster can lose the node now. */
+export interface CanStopAnswer {
+  readonly node: NodeId
+  readonly role: NodeRole
+  readonly canStop: boolean
+  readonly why: string | null
+}
+
 /** The address for clients, as the node itself reports it. */
 export interface KnownNode {
   readonly cluster: ClusterId
@@ -399,6 +414,9 @@ export interface NodeService {
   /** Stores a notice and passes it on. False if it was known. @throws BatonError STATEMENT_INVALID, BAD_REQUEST, BUSY */
   takeNotice(statement: Jws): Promise<boolean>
   health(): Health
+  readiness(): Readiness
+  /** EL13. @param takesTurn after a yes, the other nodes of the cluster get a no */
+  canStop(takesTurn: boolean): Promise<CanStopAnswer>
   /** True while this node may act as master of its cluster. */
   isMaster(): boolean
   /** True while this node is in the sync set and is not master. */

@@ -3,7 +3,17 @@ import { jws } from '@baton/shared/base/id-schemas'
 import type { Height } from '@baton/shared/base/ids'
 import { LIMITS } from '@baton/shared/base/limits'
 import { z } from 'zod'
-import { account, changeNumber, height, limit, place, proofVersion, queryPath, transactionId } from './parameters.ts'
+import {
+  account,
+  changeNumber,
+  height,
+  limit,
+  place,
+  proofVersion,
+  queryPath,
+  seconds,
+  transactionId,
+} from './parameters.ts'
 
 export interface Route {
   /** The name of the method in a generated client. */
@@ -120,6 +130,23 @@ export const ROUTES = {
   'GET /openapi.json': { id: 'getOpenApi', summary: 'This document' },
   'GET /console/': { id: 'getConsole', summary: 'The web console' },
   'GET /health': { id: 'getHealth', summary: 'Whether this node is healthy' },
+  'GET /live': { id: 'isLive', summary: 'Whether the process works' },
+  'GET /ready': { id: 'isReady', summary: 'Whether this node serves clients now' },
+  'GET /can-stop': {
+    id: 'canStop',
+    summary: 'Whether the cluster can lose this node now',
+    query: z.strictObject({
+      wait: seconds(3_600)
+        .optional()
+        .describe('Answer when a yes has lasted three seconds, or after this many seconds.'),
+      refusal: z.enum(['200', '503'], 'must be 200 or 503').default('503').describe('The status of a no.'),
+    }),
+  },
+  'POST /v1/stop-turn': {
+    id: 'takeStopTurn',
+    summary:
+      'The same question; after a yes, the other nodes of the cluster get a no until this node is back, or for a minute',
+  },
   'GET /master': { id: 'isMaster', summary: 'Whether this node is master' },
   'GET /standby': { id: 'isStandby', summary: 'Whether this node is a standby' },
   'GET /metrics': { id: 'getMetrics', summary: 'Metrics for Prometheus' },

@@ -9,6 +9,7 @@ import type { ApiPorts } from './api-ports.ts'
 import { ledgerRoutes } from './ledger-routes.ts'
 import { STATE_PATHS } from './main-thread.ts'
 import { bodyOf, type NodeRequest, operatorRoutes } from './operator-routes.ts'
+import { PROBES } from './probes.ts'
 import { noticeBody, ROUTES } from './route-table.ts'
 import { serveConsole } from './serve-console.ts'
 import { sourceOf } from './time-slices.ts'
@@ -20,6 +21,10 @@ export function createRoutes(ports: ApiPorts): Hono<NodeRequest> {
   ledgerRoutes(app, ports)
   for (const path of STATE_PATHS) {
     app.get(path, async ({ env }) => reply(await mainThread.state(sourceOf(env.incoming), path)))
+  }
+  for (const [name, probe] of PROBES) {
+    const [method, path] = name.split(' ') as [string, string]
+    app.on(method, path, async ({ env }) => reply(await probe(ports, env.incoming)))
   }
   app.post('/v1/notices', async ({ env }) => {
     const body = parseJson(noticeBody, await bodyOf(env.incoming, ports.refused), 'BAD_REQUEST', 'the body')

@@ -21,6 +21,7 @@ import { listen } from './listen.ts'
 import { type MainThread, STATE_PATHS } from './main-thread.ts'
 import { noRoom, OpenRequests } from './open-requests.ts'
 import { limitPipelining } from './pipelining.ts'
+import { PROBES } from './probes.ts'
 import { refuseBroken } from './refuse-broken.ts'
 import type { Stale } from './stale.ts'
 import { GENESIS_HEADER, STALE_HEADER } from './stale.ts'
@@ -125,6 +126,8 @@ export async function serveApi(
     // Load balancers and monitoring ask every node, so their requests do not need the routes.
     const isRead = request.method === 'GET' || request.method === 'HEAD'
     if (isRead && options.genesis !== undefined) response.setHeader(GENESIS_HEADER, options.genesis)
+    const probe = PROBES.get(`${isRead ? 'GET' : request.method} ${request.url?.split('?', 1)[0]}`)
+    if (probe !== undefined) return send(response, await probe(ports, request))
     const path = isRead ? STATE_PATHS.find((known) => known === request.url) : undefined
     if (path !== undefined) return send(response, await ports.mainThread.state(source, path))
     routes ??= import('./hono-listener.ts').then(({ honoListener }) => honoListener(ports))

@@ -7,7 +7,7 @@
  */
 
 import { AssertionFailure } from '@baton/shared/base/assert'
-import type { Instant, Ms } from '@baton/shared/base/ids'
+import type { Instant, Ms, UnixMs } from '@baton/shared/base/ids'
 import { LIMITS } from '@baton/shared/base/limits'
 import type { HashFunction, Rejection } from '@baton/shared/base/step'
 import type { Timers } from '@baton/shared/base/timers'
@@ -181,7 +181,17 @@ export class Driver {
     const { store, application, modules, hash, now, perform, rejected } = this.#ports
     const began = now()
     const isSliceOver = () => now() - began >= LIMITS.blockSliceMs
-    const context: NodeContext = { now: began, hash, log: store, chain: store, application, modules, isSliceOver }
+    const wallClock = Date.now() as UnixMs
+    const context: NodeContext = {
+      now: began,
+      wallClock,
+      hash,
+      log: store,
+      chain: store,
+      application,
+      modules,
+      isSliceOver,
+    }
     if (input.kind === 'work') this.#hasWork = false
     const step = nodeStep(this.#state, input, context)
     this.#state = step.state

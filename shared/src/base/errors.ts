@@ -23,6 +23,8 @@ export const ERROR_CODES = {
   LAYOUT_FRAGILE: { owner: 'config', status: 500 },
   DRILL_REFUSED: { owner: 'config', status: 500 },
   DRILL_FAILED: { owner: 'config', status: 500 },
+  CANNOT_STOP: { owner: 'config', status: 503 },
+  ROLL_STOPPED: { owner: 'config', status: 500 },
 
   // client: the sender of the transaction or request acts
   BAD_REQUEST: { owner: 'client', status: 400 },

@@ -9,7 +9,7 @@
  * commit their writes together (group commit); their sends then leave after that commit.
  */
 import type { ErrorCode } from './errors.ts'
-import type { Hash, Instant, Ms } from './ids.ts'
+import type { Hash, Instant, Ms, UnixMs } from './ids.ts'
 
 /** Why an input was rejected. Input from a peer never makes the core throw. */
 export interface Rejection {
@@ -40,6 +40,11 @@ export type HashFunction = (...parts: readonly Uint8Array[]) => Hash
 export interface Moment {
   /** Monotonic time at which the input is processed. */
   readonly now: Instant
+}
+
+/** For a machine that compares dates of the arbiter, such as the end of a pause. */
+export interface DatedMoment extends Moment {
+  readonly wallClock: UnixMs
 }
 
 /** A step that is still being built. Only its lists are changed in place; a state is replaced, never changed. */

@@ -13,7 +13,7 @@ import type { Proposal, Vote } from './votes/messages.ts'
  * 5: Baton 0.1.0.
  * 6: adds `showLog`, `logShown`, `wantActs`, `acts`, `wantState`, `statePage`, `wantEngineKey` and `engineKey`.
  * 7: Baton 0.3.0. Frames travel in the packets of `flow.ts`; adds `addresses`, `members`, `attendance`, `delayed`, `engineReport`, the page `piece`, two fields of `wantHeight`, and `nodes` and `policy` in `heartbeat`.
- * 8: Baton 0.4.0. Adds `fitness`, `speed`, `shares` and `keeping`, continuations in `members`, chain ids in log entries, and lateness in receipts.
+ * 8: Baton 0.4.0. Adds `fitness`, `speed`, `shares`, `keeping`, `canStop` and `canStopReply`, continuations in `members`, chain ids in log entries, and lateness in receipts.
  */
 export const PEER_PROTOCOL = { min: 5, max: 8 } as const
 /** The first version that reads continuations (RC5). */
@@ -336,6 +336,21 @@ export interface EngineReportMessage {
   readonly report: string
 }
 
+/** EL13: a node asks its master whether the cluster can lose it now. */
+export interface CanStop {
+  readonly t: 'canStop'
+  readonly request: number
+  /** With a yes, the node has the turn to stop. */
+  readonly takesTurn: boolean
+}
+
+export interface CanStopReply {
+  readonly t: 'canStopReply'
+  readonly request: number
+  /** Why not. Empty: the node can stop. */
+  readonly obstacle: string
+}
+
 /** AV1: the votes for the blocks `from` to `to`. The clusters in `missing` have not voted. Unless the run is `complete`, the others are unknown. */
 export interface VoteRun {
   readonly from: number
@@ -405,6 +420,8 @@ export type PeerMessage =
   | EngineKey
   | EngineReportMessage
   | SharesMessage
+  | CanStop
+  | CanStopReply
   | Attendance
   | Keeping
   | Executed

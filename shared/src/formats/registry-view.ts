@@ -25,6 +25,11 @@ export interface NodeView {
   readonly noFailover: boolean
 }
 
+export interface ListedNode extends NodeView {
+  /** When its certificate ends. Older authorities do not send it. */
+  readonly expiresAt?: UnixMs | undefined
+}
+
 /** An active order against a master. It ends with the next grant (RG9). */
 export interface OrderView {
   readonly id: string
@@ -69,6 +74,15 @@ export interface PauseView {
   readonly until: UnixMs
 }
 
+/** EL8: a time in which a living master is not replaced by `node`, unless the switch is forced. */
+export interface Hold {
+  /** Null: by any node. */
+  readonly node: NodeId | null
+  readonly since: UnixMs
+  readonly until: UnixMs
+  readonly why: string
+}
+
 /** The last epoch whose master had a complete log, and its last sync set (RG6, RC3). */
 export interface LastClean {
   readonly token: Token
@@ -88,7 +102,7 @@ export interface RegistryView {
   readonly syncSet: readonly NodeId[]
   readonly coming: NodeId | null
   readonly recovering: boolean
-  readonly members: readonly NodeView[]
+  readonly members: readonly ListedNode[]
   /** Set while the cluster is recovering: the logs of this sync set end the recovery early (RC3). */
   readonly lastClean: LastClean | null
   /** Nodes that cannot be elected (RG9). */
@@ -100,6 +114,8 @@ export interface RegistryView {
   readonly pause: PauseView | null
   /** Older authorities do not send it. */
   readonly switchover?: SwitchoverView | null | undefined
+  /** They may be over. Older authorities do not send them. */
+  readonly holds?: readonly Hold[] | undefined
   /** Why the registry refuses all grants and changes until an operator raises the generation (RG8); null when it is not frozen. */
   readonly frozen: string | null
   /** The master's statement of the sync set; null while the sync set is the one of the grant. */

@@ -6,8 +6,7 @@ import type { AuthorityAlert } from '../core/mastership/registry/alerts.ts'
 
 export interface AlertRow {
   /**
-   * What it does to `/health`. A warning leaves the node with its load balancer, which must not remove all nodes of a member for a problem that they
-   * share. `unhealthy-master` is a warning on the other nodes. Null: no node raises it.
+   * What it does to `/health`. With a warning, the answer is still 200. `unhealthy-master` is a warning on the other nodes. Null: no node raises it.
    */
   readonly health: 'unhealthy' | 'unhealthy-master' | 'warning' | null
   /** What the rules for Prometheus do. `webhook`: it has no gauge. Null: an operator has asked for this state, so only `/health` shows it. */

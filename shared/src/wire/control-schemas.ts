@@ -88,6 +88,8 @@ export const switchoverViewSchema = z.object({
   forced: z.literal(true).optional(),
 })
 
+const holdSchema = z.object({ node: id.nodeId.nullable(), since: id.unixMs, until: id.unixMs, why: id.why })
+
 export const registryViewSchema = z.object({
   network: id.networkId,
   cluster: id.clusterId,
@@ -98,13 +100,14 @@ export const registryViewSchema = z.object({
   syncSet: id.nodeIds,
   coming: id.nodeId.nullable(),
   recovering: z.boolean(),
-  members: z.array(nodeViewSchema).max(LIMITS.nodesPerCluster),
+  members: z.array(nodeViewSchema.extend({ expiresAt: id.unixMs.optional() })).max(LIMITS.nodesPerCluster),
   lastClean: z.object({ token: id.token, syncSet: id.nodeIds, short: id.nodeIds.optional() }).nullable(),
   bars: id.nodeIds,
   quarantine: z.array(quarantineViewSchema).max(LIMITS.nodesPerCluster).optional(),
   orders: z.array(orderViewSchema).max(LIMITS.nodesPerCluster),
   pause: z.object({ by: id.why, why: id.why, until: id.unixMs }).nullable(),
   switchover: switchoverViewSchema.nullable().optional(),
+  holds: z.array(holdSchema).max(LIMITS.nodesPerCluster).optional(),
   frozen: id.why.nullable(),
   reshape: id.jws.nullable().optional(),
   recorded: id.jws.nullable().optional(),

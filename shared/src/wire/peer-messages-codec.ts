@@ -400,6 +400,16 @@ export const PEER_MESSAGES: PeerFormats = {
     write: (m) => [m.report],
     read: (f) => ({ t: 'engineReport', report: f.text(LIMITS.engineReportCharacters) }),
   },
+  canStop: {
+    number: 55,
+    write: (m) => [m.request, m.takesTurn],
+    read: (f) => ({ t: 'canStop', request: f.count(), takesTurn: f.boolean() }),
+  },
+  canStopReply: {
+    number: 56,
+    write: (m) => [m.request, m.obstacle],
+    read: (f) => ({ t: 'canStopReply', request: f.count(), obstacle: f.text(LIMITS.whyCharacters) }),
+  },
   attendance: {
     number: 50,
     write: (m) => [

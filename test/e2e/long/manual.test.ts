@@ -22,6 +22,7 @@ const ELSEWHERE = [
   'docs/members.md',
   'docs/one-machine.md',
   'docs/remote-signers.md',
+  'docs/rolling-restart.md',
   'docs/sealed-records.md',
   'docs/sign-state.md',
   'docs/signers-apart.md',

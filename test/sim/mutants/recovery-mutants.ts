@@ -119,8 +119,8 @@ export const RECOVERY_MUTANTS: readonly Mutant[] = [
     'to-and-fro',
     'a running master can be switched back at once',
     'mastership/registry/eligibility/switches.ts',
-    'if (last !== null && (last.from === claim.node || last.from === null)) {',
-    'if (last !== null && last.from === null) {',
+    'if (last !== null) {',
+    'if (last?.from === null) {',
   ),
   mutant(
     'vote-across-a-recovery',

@@ -79,10 +79,10 @@ const ALL: readonly Mutant[] = [
     patches: [
       {
         file: 'shared/src/core/mastership/registry/eligibility/switches.ts',
-        find: "return (evidence.kind === 'resigned' || evidence.kind === 'planned') && !isForced",
-        replace: "return evidence.kind === 'resigned' && !isForced",
+        find: "(evidence.kind === 'resigned' || evidence.kind === 'planned') && !isForced",
+        replace: "evidence.kind === 'resigned' && !isForced",
       },
-      { file: SWITCHOVER, find: 'return settlingFor(registry, registered, wallClock)', replace: 'return null' },
+      { file: SWITCHOVER, find: 'return settlingFor(holdsOf(registry), node, wallClock)', replace: 'return null' },
     ],
   },
 ]

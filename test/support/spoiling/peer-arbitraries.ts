@@ -190,6 +190,12 @@ export const PEER_ARBITRARIES: { readonly [T in PeerMessage['t']]: Arbitrary<Of<
     chain: fc.constantFrom('unseen', 'moves', 'stalled'),
     absent: fc.array(fc.constantFrom('c1', 'c2'), { maxLength: 3 }),
   }),
+  canStop: any<Of<'canStop'>>({ t: fc.constant('canStop'), request: fc.nat(), takesTurn: fc.boolean() }),
+  canStopReply: any<Of<'canStopReply'>>({
+    t: fc.constant('canStopReply'),
+    request: fc.nat(),
+    obstacle: fc.string({ maxLength: 40 }),
+  }),
   shares: any<Of<'shares'>>({ t: fc.constant('shares'), message: fc.string({ maxLength: 40 }) }),
   engineReport: any<Of<'engineReport'>>({ t: fc.constant('engineReport'), report: fc.string({ maxLength: 40 }) }),
   wantEngineKey: any<Of<'wantEngineKey'>>({ t: fc.constant('wantEngineKey') }),

@@ -16,6 +16,7 @@ import {
   type SiteId,
   sameToken,
   type Token,
+  type UnixMs,
 } from '@baton/shared/base/ids'
 import { LIMITS } from '@baton/shared/base/limits'
 import type { Application } from '@baton/shared/core/chain/application'
@@ -322,6 +323,7 @@ export class Host {
     const { store } = this
     return {
       now: this.clock.now(),
+      wallClock: this.clock.wall() as UnixMs,
       hash: sha256,
       log: store,
       chain: store,

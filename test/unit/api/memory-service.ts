@@ -113,6 +113,11 @@ export function createMemoryService(node = 'c1-n1'): MemoryService {
       healthy: service.unhealthy === null,
       reasons: service.unhealthy === null ? [] : [{ code: service.unhealthy, why: 'said the test' }],
     }),
+    readiness: () => ({ node: service.status().node, ready: !service.cutOff, why: service.cutOff ? 'cut off' : null }),
+    async canStop() {
+      const { node, role } = service.status()
+      return { node, role, canStop: !service.cutOff, why: service.cutOff ? 'no master' : null }
+    },
     isMaster: () => service.role === 'master',
     isStandby: () => service.role === 'standby',
     stale: () => (service.cutOff ? 'cut-off' : null),

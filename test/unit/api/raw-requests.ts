@@ -46,8 +46,8 @@ export function statusOf(answer: string, what: string): number {
   const status = Number(/^HTTP\/1\.1 (\d{3})/.exec(head)?.[1])
   expect(status, `${what} → ${answer}`).toBeGreaterThanOrEqual(200)
   expect(status, `${what} → ${answer}`).not.toBe(500)
-  // The answers of `/master`, `/standby` and `/health` consist mainly of their status.
-  if (status >= 400 && !/"(role|healthy)"/.test(body) && !/^HEAD /.test(what)) {
+  // The answers of `/master`, `/standby`, `/health` and the probes consist mainly of their status.
+  if (status >= 400 && !/"(role|healthy|ready)"/.test(body) && !/^HEAD /.test(what)) {
     expect(isErrorCode(JSON.parse(body).error), `${what} → ${answer}`).toBe(true)
     expect(body).not.toContain('INTERNAL')
   }

@@ -229,6 +229,27 @@ describe('reading', () => {
     expect(await call('/health')).toMatchObject({ status: 503, body: { reasons: [{ code: 'STORAGE_FULL' }] } })
   })
 
+  it('[API27] answers the three probes by the status, whatever the health is', async () => {
+    const statuses = (method: string) =>
+      Promise.all(['/live', '/ready', '/can-stop'].map(async (path) => (await call(path, { method })).status))
+    service.unhealthy = 'STORAGE_FULL'
+    expect(await statuses('GET')).toEqual([200, 200, 200])
+    service.cutOff = true
+    expect(await statuses('HEAD')).toEqual([200, 503, 503])
+    expect(await call('/can-stop?refusal=200')).toMatchObject({ status: 200, body: { canStop: false } })
+    expect(await call('/v1/stop-turn', { method: 'POST' })).toMatchObject({ status: 503, body: { why: 'no master' } })
+    for (const query of ['wait=0', 'wait=1h', 'wait=3601', 'force=1'])
+      expect((await call(`/can-stop?${query}`)).status).toBe(400)
+  })
+
+  it('[API27] /can-stop?wait holds the request, and gives the last answer when the time is over', async () => {
+    service.cutOff = true
+    const answer = call('/can-stop?wait=1')
+    await call('/live')
+    setTimeout(() => Object.assign(service, { cutOff: false }), 100)
+    expect(await answer).toMatchObject({ status: 200, body: { canStop: true } })
+  })
+
   it('[API6] serves status and metrics', async () => {
     expect(await call('/v1/status')).toMatchObject({ status: 200, body: { node: 'c1-n1', role: 'master' } })
     const metrics = await call('/metrics')

@@ -133,6 +133,7 @@ function stepped(host: Host, input: NodeInput) {
   const { application } = world
   return nodeStep(host.state, input, {
     now: host.clock.now(),
+    wallClock: host.clock.wall() as never,
     hash: sha256,
     log: host.store,
     chain: host.store,

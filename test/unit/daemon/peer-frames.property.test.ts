@@ -93,6 +93,7 @@ async function received(host: Host, from: NodeId, frame: Uint8Array) {
 function stepped(host: Host, input: NodeInput) {
   return nodeStep(host.state, input, {
     now: host.clock.now(),
+    wallClock: host.clock.wall() as never,
     hash: sha256,
     log: host.store,
     chain: host.store,

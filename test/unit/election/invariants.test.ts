@@ -114,7 +114,10 @@ describe('the invariants', () => {
   const following = new LoneNode().following()
   const leading = new LoneNode().leading()
   const broken = (before: ElectionState, input: ElectionInput, change: Partial<ElectionStep>): string[] =>
-    brokenInStep(before, input, { ...electionStep(before, input, { now: 10_001 as Instant }), ...change })
+    brokenInStep(before, input, {
+      ...electionStep(before, input, { now: 10_001 as Instant, wallClock: 0 as never }),
+      ...change,
+    })
   const quiet: ElectionInput = { kind: 'authorityDown' }
 
   it('[EL5] hold for every step of the machine', () => {

@@ -122,7 +122,7 @@ export class LoneNode {
   }
 
   feed(input: ElectionInput): ElectionStep {
-    const step = electionStep(this.state, input, { now: this.now as Instant })
+    const step = electionStep(this.state, input, { now: this.now as Instant, wallClock: this.now as never })
     this.state = step.state
     this.sent.push(...step.send)
     this.last = step

@@ -49,9 +49,10 @@ describe('a resigning master', () => {
     expect(node.role()).not.toBe('resigning')
   })
 
-  it('[SG4] marks its resignation only if its engine cannot take part', () => {
+  it('[SG4, EL8] marks its resignation only if it leaves, or its engine cannot take part', () => {
     const markOf = (node: LoneNode) => node.of('signResignation').map(({ resignation }) => resignation.unable)
     expect(markOf(handingOver(false, { engineBehind: true }))).toEqual([true])
+    expect(markOf(handingOver(true))).toEqual([true])
     expect(markOf(handingOver())).toEqual([undefined])
   })
 

@@ -247,7 +247,7 @@ export class World {
   }
 
   #apply(host: Host, process: Process, input: ElectionInput): void {
-    const step = electionStep(process.state, input, { now: this.time.now })
+    const step = electionStep(process.state, input, { now: this.time.now, wallClock: this.time.now as never })
     process.state = step.state
     for (const write of step.write) if (write.kind === 'ownToken') host.disk.own = write.own
     for (const event of step.events) this.seen.push({ at: this.time.now, node: host.node, event })

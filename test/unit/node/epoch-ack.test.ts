@@ -26,6 +26,7 @@ const C1 = 'c1' as ClusterId
 function step(world: World, { state, store }: Host, input: NodeInput, change: Partial<Host['state']> = {}) {
   const context: NodeContext = {
     now: world.now,
+    wallClock: 0 as never,
     hash: sha256,
     log: store,
     chain: store,

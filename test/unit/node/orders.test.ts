@@ -92,7 +92,7 @@ test('[RG10] during a pause, a dead master is not replaced; the claim waits and 
   allIsWell(world)
 })
 
-test('[EL8] when switching back is refused, the master continues', () => {
+test('[EL8, EL12] a master does not resign to a node that the arbiter would refuse for settleTime', () => {
   const world = settledWorld({ policy: { settleTimeMs: 60_000 } })
   const resign = () => world.masterOf('c1')!.feed({ kind: 'resign', to: null, leaving: false })
   resign()
@@ -109,7 +109,8 @@ test('[EL8] when switching back is refused, the master continues', () => {
     world.run(5_000, () => world.masterOf('c1')?.node === back),
     describeWorld(world),
   ).toBe(true)
-  expect(eventsOfElection(world, 'c1-n1', 'claimRefused').map(({ code }) => code)).toContain('SETTLING')
+  expect(eventsOfElection(world, 'c1-n1', 'claimRefused')).toEqual([])
+  expect(epochOf(world, 'c1')).toBe(2)
   submitsUntilAcknowledged(world, 2)
   expect(violations(world)).toEqual([])
 })

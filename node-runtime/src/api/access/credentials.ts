@@ -8,7 +8,7 @@ import { type ApiSecrets, digestOf } from '../../setup/config/api-secrets.ts'
 import { hasValidCertificate } from './client-certificate.ts'
 
 /** Load balancers have no credentials, and these answers only say whether the node works and as what. */
-export const OPEN = new Set(['/health', '/master', '/standby'])
+export const OPEN = new Set(['/health', '/live', '/ready', '/can-stop', '/master', '/standby'])
 /** These routes check the token of an operator, in the same header. The pattern is strict, so that no other route matches in another spelling. */
 const OF_OPERATORS = /^\/v1\/networks\/[a-z0-9-]+\/clusters\/[a-z0-9-]+(?:\/explain|\/acts\/[a-z-]+)?$/
 

@@ -307,6 +307,7 @@ const health = named(
   z.object({ healthy: flag, reasons, warnings: reasons.optional(), voting: votingSchema.optional() }),
 )
 const hasRole = named('Role', z.object({ node: text, role, cutOff: flag }))
+const canStop = named('CanStop', z.object({ node: text, role, canStop: flag, why: text.nullable() }))
 const registry = named('Registry', z.object(registryViewSchema.shape))
 
 /** Of a refused operation. */
@@ -384,6 +385,10 @@ export const ANSWERS: { readonly [Name in RouteName]: RouteAnswer } = {
   'GET /openapi.json': { body: named('OpenApi', z.looseObject({ openapi: text })) },
   'GET /console/': { body: 'text/html' },
   'GET /health': { body: health, orNot: true },
+  'GET /live': { body: named('Liveness', z.object({ node: text, live: flag })) },
+  'GET /ready': { body: named('Readiness', z.object({ node: text, ready: flag, why: text.nullable() })), orNot: true },
+  'GET /can-stop': { body: canStop, orNot: true },
+  'POST /v1/stop-turn': { body: canStop, orNot: true },
   'GET /master': { body: hasRole, orNot: true },
   'GET /standby': { body: hasRole, orNot: true },
   'GET /metrics': { body: 'text/plain' },

@@ -1,5 +1,5 @@
 /** Commands of operators, which change a running cluster through its arbiter (ID7). */
-import type { Command } from 'commander'
+import { type Command, Option } from 'commander'
 import { collect } from '../../client/node-urls.ts'
 import { list } from '../../platform/program/command-io.ts'
 import {
@@ -7,6 +7,7 @@ import {
   externalKeyOptions,
   lazy,
   type ParsedOptions,
+  period,
   wholeNumberFromZero,
   withSources,
 } from '../options.ts'
@@ -21,6 +22,7 @@ export function addCommands(program: Command) {
   return {
     switchover: addSwitchover(program),
     failover: addFailover(program),
+    roll: addRoll(program),
     drill: addDrill(program),
     pause: addPause(program),
     resume: addResume(program),
@@ -49,6 +51,34 @@ function addFailover(program: Command) {
     .option('--no-wait', 'do not wait for the new master')
     .option(...YES)
   command.action(lazy(async () => (await import('./failover.ts')).failover))
+  return command
+}
+
+function addRoll(program: Command) {
+  const onHosts = <Flags extends string>(flags: Flags, description: string) =>
+    new Option(flags, description).conflicts('namespace')
+  const inPods = <Flags extends string>(flags: Flags, description: string) =>
+    new Option(flags, description).conflicts('command')
+  const command = asOperation(program.command('roll'))
+    .description('restart or upgrade the nodes of a cluster one at a time, the master last; stop at the first trouble')
+    .argument('<cluster>')
+    .addOption(onHosts('--command <command>', 'hosts: shell command that restarts the node $BATON_NODE on $BATON_HOST'))
+    .addOption(onHosts('--to <version>', 'hosts: version that the command installs; nodes that run it are left alone'))
+    .addOption(
+      onHosts(
+        '--url <address>',
+        'hosts: API address of a node, if it needs a token or is not the registered one; repeat it for more',
+      ).argParser(collect),
+    )
+    .option('--namespace <name>', 'Kubernetes: namespace of the StatefulSets')
+    .addOption(inPods('--context <name>', 'Kubernetes: context of kubectl (default: the current one)'))
+    .addOption(inPods('--image <image>', 'Kubernetes: new image; nodes that run it are left alone'))
+    .option('--since <time>', 'leave nodes alone that have started after this time, to go on with an earlier run')
+    .option('--first <node>', 'begin with this node, which is down')
+    .option('--without <nodes>', 'nodes that are gone, separated by commas', list)
+    .addOption(period('--hold <span>', 'how long all nodes must be well after each restart', '5s'))
+    .addOption(period('--wait <span>', 'give up when one step takes longer', '10m'))
+  command.action(lazy(async () => (await import('./roll.ts')).roll))
   return command
 }
 

@@ -1,7 +1,15 @@
 /** Commands that are typed on the host of a node. */
 import { type Command, Option } from 'commander'
 import { collect } from '../../client/node-urls.ts'
-import { lazy, OWNER_KEY_OPTION, type ParsedOptions, signerHelp, takingJoinToken, wholeNumber } from '../options.ts'
+import {
+  duration,
+  lazy,
+  OWNER_KEY_OPTION,
+  type ParsedOptions,
+  signerHelp,
+  takingJoinToken,
+  wholeNumber,
+} from '../options.ts'
 
 export const HEADING = 'Run a node:'
 
@@ -11,6 +19,7 @@ export function addCommands(program: Command) {
   return {
     join: addJoin(program),
     run: addRun(program),
+    canStop: addCanStop(program),
     config: addConfig(program),
     key: addKey(program),
     backup: addBackup(program),
@@ -50,6 +59,20 @@ function addRun(program: Command) {
       ).env('BATON_WAIT'),
     )
   command.action(lazy(async () => (await import('./run.ts')).run))
+  return command
+}
+
+function addCanStop(program: Command) {
+  const command = program
+    .command('can-stop')
+    .description(
+      'fail unless the cluster can lose this node now; after a yes, its other nodes get a no until this one is back',
+    )
+    .option('--url <address>', 'API address of the node, host:port (default: $BATON_URL, or the node of this host)')
+    .option('--wait <span>', 'wait this long for a yes, such as 90s or 10m', duration)
+    .option('--look', 'only ask, and leave the turn to other nodes')
+    .option('--json', 'print the answer of the node')
+  command.action(lazy(async () => (await import('./can-stop.ts')).canStop))
   return command
 }
 

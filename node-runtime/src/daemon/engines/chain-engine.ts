@@ -1,4 +1,5 @@
 import type { NodeId } from '@baton/shared/base/ids'
+import type { Share } from '@baton/shared/core/mastership/signer/shares/ports'
 import type { NodeSend } from '@baton/shared/core/node/io'
 import type { ChainReport } from '@baton/shared/formats/engine-report'
 import type { SharesMessage } from '@baton/shared/formats/peer-messages'
@@ -23,6 +24,8 @@ export interface ChainEngine {
   isConfirmed?(): boolean
   /** SP4: how many blocks in a row lack the votes that this node has signed. Missing if the engine does not tell. */
   missedBlocks?(): number
+  /** This node's share of a validator's key; null if it signs with the whole key. */
+  share?(): Share | null
   stop(): Promise<void>
   /** Only an engine whose votes the cluster signs has these (SG1). */
   readonly signing?: {

@@ -16,7 +16,7 @@ import { engineKind } from './kinds.ts'
 import { PeerEngines, TELL_MS } from './peer-engines.ts'
 import { isValidatorOnly } from './validator-only.ts'
 
-export interface Engine extends Pick<ChainEngine, 'start' | 'stop'> {
+export interface Engine extends Required<Pick<ChainEngine, 'start' | 'stop' | 'share'>> {
   /** Undefined while this node knows of no engine in its cluster. */
   readonly report: () => EngineReport | undefined
   /** Of this node and the others of its cluster, as far as they are fresh. */
@@ -129,6 +129,7 @@ export function openEngine(node: Node, code: EngineModule<EngineConfig> | null):
     report,
     reports,
     missedBlocks: () => engine.missedBlocks?.() ?? 0,
+    share: () => engine.share?.() ?? null,
     stopMs: STOP_MS + ((settings && engineKind(settings).stopMs?.(settings)) ?? 0),
   }
 }

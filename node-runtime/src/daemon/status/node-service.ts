@@ -31,11 +31,13 @@ import type { AddressBook } from '../membership/address-book.ts'
 import type { Membership } from '../membership/membership.ts'
 import type { Node } from '../node.ts'
 import type { AvailabilityRecorder } from './availability/recorder.ts'
+import type { AskToStop } from './can-stop.ts'
 import type { ChainWatch } from './chain-watch.ts'
 import { type HeardLinks, whyStale } from './cut-off.ts'
 import { healthOf, quarantineOf, syncSetOf, validatorHealth } from './health.ts'
 import { membersStatus } from './members.ts'
 import { nodeOverview } from './node-overview.ts'
+import { whyNotReady } from './readiness.ts'
 
 export interface ServiceSources {
   readonly membership: Pick<Membership, 'takeNotice' | 'departure'> & { readonly book: Pick<AddressBook, 'peers'> }
@@ -46,12 +48,14 @@ export interface ServiceSources {
   readonly availability: Pick<AvailabilityRecorder, 'view' | 'runAt'>
   readonly repair: Pick<BlockRepair, 'failed'>
   readonly chain: Pick<ChainWatch, 'otherResults'>
+  readonly askToStop: AskToStop
 }
 
 export function nodeService(host: Node, sources: ServiceSources): NodeService {
   const { state, store, applications, config, clock, notices, links } = host
   const { membership, greetings, operators, availability, repair } = sources
   const startedAt = clock.now()
+  const stale = () => whyStale(state(), links(), clock.now(), membership.departure() !== null)
 
   function master(): MasterAddress | null {
     const own = state().election.own
@@ -169,7 +173,15 @@ export function nodeService(host: Node, sources: ServiceSources): NodeService {
     },
     isMaster: () => isLeading(state()),
     isStandby,
-    stale: () => whyStale(state(), links(), clock.now(), membership.departure() !== null),
+    stale,
+    readiness() {
+      const why = whyNotReady(state(), stale(), clock.now())
+      return { node: config.node, ready: why === null, why }
+    },
+    async canStop(takesTurn) {
+      const why = await sources.askToStop(takesTurn)
+      return { node: config.node, role: role(), canStop: why === null, why }
+    },
     metrics() {
       host.emit('metrics')
       return host.metrics.render()

@@ -20,6 +20,7 @@ import { AlertWebhook } from './alert-webhook.ts'
 import { alertByEvents } from './alerts.ts'
 import { AvailabilityRecorder } from './availability/recorder.ts'
 import type { NoteObstacle } from './background-work.ts'
+import { answerCanStop } from './can-stop.ts'
 import { ChainWatch } from './chain-watch.ts'
 import { whyNoQuorum } from './cut-off.ts'
 import { watchDistances } from './distance-watch.ts'
@@ -80,7 +81,9 @@ export function openStatus(node: Node, { membership, links, engine, mastership, 
 
   const availability = new AvailabilityRecorder(node, chain)
   const operators = arbiterNode?.operators ?? null
-  const service = nodeService(node, { membership, greetings, engine, operators, availability, repair, chain })
+  const askToStop = answerCanStop(node, engine)
+  const sources = { membership, greetings, engine, operators, availability, repair, chain, askToStop }
+  const service = nodeService(node, sources)
   if (config.authorityUrl === null) node.on('metrics', () => measureFailover(node, service.overview()))
   node.on('alert', (message) => webhook?.post({ ...message, diagnosis: diagnosisOf(service, log) }))
   return {

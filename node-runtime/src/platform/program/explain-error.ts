@@ -58,6 +58,14 @@ export const EXPLANATIONS: Readonly<Record<ErrorCode, Explanation>> = {
     why: 'the layout is not known to survive each loss that `baton network check` goes through',
     remedy: 'add members, nodes or sites, or move nodes; `baton network check` names each loss and its cause',
   },
+  CANNOT_STOP: {
+    why: 'it is not known that the cluster would go on voting without this node',
+    remedy: 'leave the node running, mend what the message names, and ask again',
+  },
+  ROLL_STOPPED: {
+    why: 'a rolling restart stops at the first trouble, and leaves the other nodes as they are',
+    remedy: 'mend what the message names, and run the command again',
+  },
   DRILL_REFUSED: {
     why: 'a condition of the drill is not met, so no master was moved',
     remedy: 'mend what the message names; `baton drill --dry-run` checks it again',

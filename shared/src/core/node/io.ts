@@ -4,7 +4,7 @@
  */
 
 import type { ClusterId, Credential, Hash, Height, NodeId, Round, SiteId, Token, Version } from '../../base/ids.ts'
-import type { HashFunction, Moment } from '../../base/step.ts'
+import type { DatedMoment, HashFunction } from '../../base/step.ts'
 import type { NumberedPolicy } from '../../formats/genesis/cluster-policy.ts'
 import type { Fork, SignLock, SignPlace, SignRequest } from '../../formats/log/sign-state.ts'
 import type { Continuation } from '../../formats/members/continuation.ts'
@@ -357,7 +357,7 @@ export type NodeEvent =
   | { readonly kind: 'differs-from-master'; readonly height: Height; readonly own: Hash; readonly master: Hash }
   | { readonly kind: 'catching-up'; readonly from: Height; readonly to: Height; readonly peer: NodeId }
 
-export interface NodeContext extends Moment, Applications {
+export interface NodeContext extends DatedMoment, Applications {
   readonly hash: HashFunction
   readonly log: LogReader
   readonly chain: ChainReader

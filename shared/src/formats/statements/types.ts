@@ -180,7 +180,7 @@ export interface Resignation {
   readonly to: NodeId
   /** For people. Older programs do not say it. */
   readonly why?: string | undefined
-  /** SG4: the master's engine cannot take part, so the switch is forced (EL8). */
+  /** The master shuts down, or its engine cannot take part (SG4). So the switch is forced (EL8). */
   readonly unable?: true | undefined
 }
 

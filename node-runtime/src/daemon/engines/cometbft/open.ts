@@ -77,6 +77,7 @@ export function open(config: CometbftConfig, node: Node, { changed, othersHeight
     chain: () => engine.chain(),
     isConfirmed: () => signer.isConfirmed(),
     missedBlocks: () => engine.missedBlocks(),
+    share: () => keys.shares.inUse,
     promote() {
       signer.mastershipBegan()
       refusal.forget()

@@ -74,6 +74,11 @@ export class KeyShares {
     return this.#stored[0]?.publicKey ?? null
   }
 
+  /** Null while the node has the whole key. */
+  get inUse(): StoredShare['share'] | null {
+    return this.#ports.whole.exists() ? null : (this.#stored[0]?.share ?? null)
+  }
+
   /** SH4: why this node could not sign as master with its shares; null when it could. */
   get lack(): string | null {
     return this.#lack

@@ -1,7 +1,9 @@
 /** EL4: which nodes may run for election, and in which order. EL6 and the registry (RG2) exclude some. */
 
 import { type Instant, type LogIndex, type NodeId, type SiteId, sameToken } from '../../../base/ids.ts'
+import type { DatedMoment } from '../../../base/step.ts'
 import { patienceMs } from '../../../formats/genesis/waits.ts'
+import { handoverRefusal } from '../registry/eligibility/handover.ts'
 import { registry } from './known.ts'
 import type { ElectionState, Suspicion } from './types.ts'
 
@@ -129,10 +131,27 @@ export function rank(state: ElectionState, now: Instant, why: Suspicion['kind'])
   ).length
 }
 
-/** The node to hand the mastership to: `wanted`, or the best; null when there is none. */
-export function successor(state: ElectionState, now: Instant, wanted: NodeId | null): NodeId | null {
-  const able = electablePeers(state, now).filter((peer) => peer.inSyncSet)
-  return able.find((peer) => wanted === null || peer.node === wanted)?.node ?? null
+/**
+ * EL12: the node to hand the mastership to, or why there is none. A resignation that the arbiter refuses would leave the cluster without a master.
+ * @param wanted null: the best
+ * @param leaving the process ends. Without its arbiter it hands nothing over: a standby that reaches the arbiter replaces a dead master as fast.
+ */
+export function successor(
+  { state, now, wallClock }: { readonly state: ElectionState } & DatedMoment,
+  wanted: NodeId | null,
+  leaving = false,
+): { readonly node: NodeId; readonly why?: undefined } | { readonly node: null; readonly why: string } {
+  const { view, log, authority } = state
+  if (leaving && !authority.linkUp) return { node: null, why: 'the arbiter is out of reach' }
+  const isUnable = leaving || log.engineBehind === true
+  const judged = electablePeers(state, now)
+    .filter(({ node, inSyncSet }) => inSyncSet && (wanted === null || node === wanted))
+    .map(({ node }) => ({ node, refusal: view === null ? null : handoverRefusal(view, node, isUnable, wallClock) }))
+  const able = judged.find(({ refusal }) => refusal === null)
+  if (able !== undefined) return { node: able.node }
+  const [best] = judged
+  if (best !== undefined) return { node: null, why: `the arbiter would refuse ${best.node}: ${best.refusal?.why}` }
+  return { node: null, why: wanted === null ? 'no node of the sync set can take over' : `${wanted} cannot take over` }
 }
 
 /** EL7: the node that this one would add first as master: the best one outside the sync set of its grant. */

@@ -1,5 +1,5 @@
 /** The step that the election is taking. */
-import type { Instant, NodeId } from '../../../base/ids.ts'
+import type { Instant, NodeId, UnixMs } from '../../../base/ids.ts'
 import { type MutableStep, setState, setTimer } from '../../../base/step.ts'
 import type { ElectionEvent, ElectionSend, ElectionTimer, ElectionWrite } from './outputs.ts'
 import type { ElectionState, PeerState, Role } from './types.ts'
@@ -20,6 +20,7 @@ const ROLE_TIMERS = {
 export interface CurrentStep
   extends MutableStep<ElectionState, ElectionWrite, ElectionSend, ElectionTimer, ElectionEvent> {
   readonly now: Instant
+  readonly wallClock: UnixMs
 }
 
 export function setPeer(step: CurrentStep, peer: NodeId, change: Partial<PeerState>): void {

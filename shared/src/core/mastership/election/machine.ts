@@ -1,11 +1,11 @@
 /**
- * The election machine decides the role of one node in its cluster. It is pure: `electionStep(state, input, { now })`. SPEC.md has its
+ * The election machine decides the role of one node in its cluster. It is pure: `electionStep(state, input, { now, wallClock })`. SPEC.md has its
  * rules. Each input has its handler in the file of its rule, and `consider` derives the role at the end.
  */
 
 import { assert, unreachable } from '../../../base/assert.ts'
 import { type Instant, type LogIndex, sameToken } from '../../../base/ids.ts'
-import { type Moment, setState, setTimer, stepOf, unchanged } from '../../../base/step.ts'
+import { type DatedMoment, setState, setTimer, stepOf, unchanged } from '../../../base/step.ts'
 import { onAuthorityDown, onAuthorityUp, onChallenged, onHeardByAuthority, onSessionClosed } from './authority.ts'
 import { consider } from './candidacy.ts'
 import { onClaimReply } from './claim.ts'
@@ -63,10 +63,14 @@ export function initialElection(config: ElectionConfig): ElectionState {
 }
 
 /** Handles `input` at `now`. Throws only on bugs of Baton (`AssertionFailure`). A refused input is reported as `rejected`. */
-export function electionStep(state: ElectionState, input: ElectionInput, { now }: Moment): ElectionStep {
+export function electionStep(
+  state: ElectionState,
+  input: ElectionInput,
+  { now, wallClock }: DatedMoment,
+): ElectionStep {
   assert((state.role.kind === 'starting') === (input.kind === 'started'), `${input.kind} in role ${state.role.kind}`)
   if (state.role.kind === 'stopped') return unchanged(state)
-  const step: CurrentStep = { ...stepOf(state), now }
+  const step: CurrentStep = { ...stepOf(state), now, wallClock }
   if (input.kind !== 'started') noticeStall(step)
   handle(step, input)
   conclude(step, state, input)

@@ -26,12 +26,11 @@ export function activeOrder(state: ElectionState): string | null {
  * master. A standby whose log is incomplete gets the rest of it only from a master that has not resigned.
  */
 export function obeyOrder(step: CurrentStep): void {
-  const { role, authority, view, log } = step.state
-  if (role.kind !== 'master' || !authority.linkUp || log.barrierHeld !== true || (view !== null && view.pause !== null))
-    return
+  const { role, authority, log } = step.state
+  if (role.kind !== 'master' || !authority.linkUp || log.barrierHeld !== true) return
   const order = activeOrder(step.state)
   if (order === null) return
-  const heir = successor(step.state, step.now, null)
+  const heir = successor(step, null).node
   if (heir !== null) startResigning(step, heir, false, `by order ${order}`)
 }
 

@@ -26,12 +26,11 @@ export function onResign(step: CurrentStep, { to, leaving, why: reason = 'as req
     else reject(step, { code: 'NOT_MASTER', why: 'only the master can resign' })
     return
   }
-  const heir = successor(step.state, step.now, to)
+  const { node: heir, why } = successor(step, to, leaving)
   if (heir !== null) {
     startResigning(step, heir, leaving, leaving ? 'this node is shutting down' : reason)
     return
   }
-  const why = to === null ? 'no node of the sync set can take over' : `${to} cannot take over`
   if (!leaving) {
     reject(step, { code: 'NOT_ELECTABLE', why })
     return
@@ -59,7 +58,7 @@ export function startResigning(step: CurrentStep, to: NodeId, leaving: boolean, 
 export function onSealed(step: CurrentStep, { token }: Input<'sealed'>): void {
   const { role, config, log } = step.state
   if (role.kind !== 'resigning' || role.phase !== 'sealing' || !sameToken(role.token, token)) return
-  const to = successor(step.state, step.now, role.to) ?? successor(step.state, step.now, null)
+  const to = successor(step, role.to, role.leaving).node ?? successor(step, null, role.leaving).node
   if (to === null) {
     step.events.push({ kind: 'noSuccessor', why: `${role.to} is no longer reachable` })
     giveUp(step)
@@ -68,7 +67,7 @@ export function onSealed(step: CurrentStep, { token }: Input<'sealed'>): void {
   setState(step, { role: { ...role, to, phase: 'signing' } })
   const { network, cluster, node } = config
   const why = role.reason.slice(0, LIMITS.whyCharacters)
-  const unable = log.engineBehind === true ? ({ unable: true } as const) : {}
+  const unable = role.leaving || log.engineBehind === true ? ({ unable: true } as const) : {}
   step.send.push({ kind: 'signResignation', resignation: { network, cluster, ...token, node, to, why, ...unable } })
 }
 
@@ -90,7 +89,7 @@ export function sendHandover(step: CurrentStep): void {
 export function onHandoverOverdue(step: CurrentStep): void {
   const { role, config, log } = step.state
   if (role.kind !== 'resigning') return
-  const givesWay = log.engineBehind === true && !role.leaving && successor(step.state, step.now, role.to) !== null
+  const givesWay = log.engineBehind === true && !role.leaving && successor(step, role.to).node !== null
   const limitMs = config.masterTtlMs * (givesWay ? GIVE_WAY_TTLS : 1)
   const leftMs = role.since + limitMs - step.now
   if (leftMs > 0) {

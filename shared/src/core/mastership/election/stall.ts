@@ -24,7 +24,7 @@ export function onStalled(step: CurrentStep, ms: number): void {
   if (role.kind !== 'master' || ms < patienceMs(config)) return
   // Messages that queued up during the stall may carry a higher token. Until this master has looked for one, it calls itself stalled.
   setState(step, { unsureSince: step.now })
-  const heir = successor(step.state, step.now, null)
+  const heir = successor(step, null).node
   if (authority.linkUp && heir !== null) {
     startResigning(step, heir, false, `stalled for ${Math.floor(ms)} ms`)
     return

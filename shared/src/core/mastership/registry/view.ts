@@ -1,9 +1,10 @@
 /** The registry as the authority sends it to nodes and operators, and the statements that the authority signs. */
 
 import type { Credential } from '../../../base/ids.ts'
-import type { NodeView, RegistryView } from '../../../formats/registry-view.ts'
+import type { ListedNode, RegistryView } from '../../../formats/registry-view.ts'
 import type { Grant, RecordedSyncSet } from '../../../formats/statements/types.ts'
 import { whyFrozen } from './eligibility/freeze.ts'
+import { holdsOf } from './eligibility/switches.ts'
 import type { FoundedRegistry, RegisteredNode, StoredGrant } from './types.ts'
 
 /** `credential` is the signed form of `registry.lastGrant`. */
@@ -29,6 +30,7 @@ export function viewOf(registry: FoundedRegistry, credential: Credential): Regis
     orders,
     pause,
     switchover,
+    holds: holdsOf(registry),
     frozen: whyFrozen(registry),
     reshape: registry.reshape,
     ...(policyChange === undefined ? {} : { policy: policyChange.sequence }),
@@ -49,7 +51,7 @@ export function recordedSyncSet(registry: FoundedRegistry): RecordedSyncSet | nu
   return { network, cluster, generation, epoch, version, syncSet, reshape }
 }
 
-function nodeView(registered: RegisteredNode): NodeView {
-  const { node, site, certificate, peerAddress, apiAddress, priority, noFailover } = registered
-  return { node, site, certificate, peerAddress, apiAddress, priority, noFailover }
+function nodeView(registered: RegisteredNode): ListedNode {
+  const { node, site, certificate, peerAddress, apiAddress, priority, noFailover, expiresAt } = registered
+  return { node, site, certificate, peerAddress, apiAddress, priority, noFailover, expiresAt }
 }

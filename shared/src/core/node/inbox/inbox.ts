@@ -38,6 +38,8 @@ export const FEATURE_MESSAGES = [
   'engineKey',
   'engineReport',
   'shares',
+  'canStop',
+  'canStopReply',
   'attendance',
   'keeping',
 ] as const

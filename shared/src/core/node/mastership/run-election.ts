@@ -98,7 +98,7 @@ function logStatus({ state, context }: CurrentStep): LogStatus {
 
 function call(step: CurrentStep, input: ElectionInput): void {
   const wasClaiming = isClaiming(step.state)
-  const taken = electionStep(step.state.election, input, { now: step.context.now })
+  const taken = electionStep(step.state.election, input, step.context)
   step.state = { ...step.state, election: taken.state }
   reject(step, taken.rejected)
   step.write.push(...taken.write)

@@ -8,8 +8,8 @@ import { newestOf } from './acknowledged.ts'
 
 /** Why this node may not become master; null when it may. Does not check the sync set or the log. `bars` replaces the recorded bars. */
 export function electionRefusal(
-  registry: FoundedRegistry,
-  registered: RegisteredNode,
+  registry: Pick<FoundedRegistry, 'bars' | 'master'>,
+  registered: Pick<RegisteredNode, 'node' | 'revoked' | 'expiresAt' | 'noFailover'>,
   wallClock: UnixMs,
   bars = registry.bars,
 ): Refusal | null {

@@ -8,7 +8,7 @@ import type { FoundedRegistry, RegistryState } from '../types.ts'
 import { refusal } from './electable.ts'
 
 /** The pause, if it has not expired. An expired one stays recorded until the next grant or tick, but has no effect. */
-export function pauseAt(registry: FoundedRegistry, wallClock: UnixMs): PauseView | null {
+export function pauseAt(registry: Pick<FoundedRegistry, 'pause'>, wallClock: UnixMs): PauseView | null {
   return registry.pause !== null && wallClock < registry.pause.until ? registry.pause : null
 }
 

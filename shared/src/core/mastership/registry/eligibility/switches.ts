@@ -1,6 +1,7 @@
 /** EL8: limits how often a living master is replaced. Never delays the replacement of a dead master, or of one with an order against it. */
 
-import type { Instant, UnixMs } from '../../../../base/ids.ts'
+import type { Instant, NodeId, UnixMs } from '../../../../base/ids.ts'
+import type { Hold, RegistryView } from '../../../../formats/registry-view.ts'
 import type { Claim, Resignation } from '../../../../formats/statements/types.ts'
 import type { Refusal, RegistryContext } from '../messages.ts'
 import type { FoundedRegistry, Hearing, KnownGrant, Switches } from '../types.ts'
@@ -24,26 +25,36 @@ export function settlingRefusal(
 ): Refusal | null {
   if (!isUnforced(claimed, registry)) return null
   const living = livingRefusal(registry, hearing, now)
-  const settling = living === null ? null : settlingFor(registry, claimed.claim, wallClock)
+  const settling = living === null ? null : settlingFor(holdsOf(registry), claimed.claim.node, wallClock)
   if (settling === null) return null
   // If the master does not continue, it counts as dead after `masterTtl`, and the claim need not wait longer than that.
   const [left, silent] = [settling.retryAfterMs ?? Infinity, living?.retryAfterMs ?? Infinity]
   return { ...settling, retryAfterMs: Math.min(left, silent) }
 }
 
-/** Why this node may not replace a living master now; null when it may. */
-export function settlingFor(registry: FoundedRegistry, claim: Pick<Claim, 'node'>, wallClock: UnixMs): Refusal | null {
-  const { settleTimeMs, switchesPerHour } = registry.policy
-  const { last, living } = registry.switches
-  if (last !== null && (last.from === claim.node || last.from === null)) {
-    const leftMs = settleTimeMs - ageOf(last.at, wallClock)
-    const whom = last.from ?? 'a node that the restored registry does not know'
-    if (leftMs > 0) return refusal('SETTLING', `a switch has just replaced ${whom} as master`, leftMs)
+/** The limits that the recent switches have set. They depend on no clock, so a view of the registry can carry them. */
+export function holdsOf({ policy, switches: { last, living } }: FoundedRegistry): readonly Hold[] {
+  const holds: Hold[] = []
+  if (last !== null) {
+    const why = `a switch has just replaced ${last.from ?? 'a node that the restored registry does not know'} as master`
+    holds.push({ node: last.from, since: last.at, until: (last.at + policy.settleTimeMs) as UnixMs, why })
   }
-  const recent = living.filter((at) => ageOf(at, wallClock) < HOUR_MS)
-  if (recent.length < switchesPerHour) return null
-  const leftMs = HOUR_MS - ageOf(recent[0]!, wallClock)
-  return refusal('SETTLING', `${recent.length} switches have replaced a living master in the last hour`, leftMs)
+  if (living.length >= policy.switchesPerHour) {
+    const why = `${living.length} switches have replaced a living master in the last hour`
+    holds.push({
+      node: null,
+      since: Math.max(...living) as UnixMs,
+      until: (Math.min(...living) + HOUR_MS) as UnixMs,
+      why,
+    })
+  }
+  return holds
+}
+
+/** Why this node may not replace a living master now; null when it may. A wall clock that was set back delays no switch. */
+export function settlingFor(holds: readonly Hold[], node: NodeId, wallClock: UnixMs): Refusal | null {
+  const hold = holds.find((one) => (one.node ?? node) === node && one.since <= wallClock && wallClock < one.until)
+  return hold === undefined ? null : refusal('SETTLING', hold.why, hold.until - wallClock)
 }
 
 export function hasJustSwitched({ switches: { last }, policy }: FoundedRegistry, wallClock: UnixMs): boolean {
@@ -77,10 +88,19 @@ export function switchesAfterRestore(before: FoundedRegistry | null, { epoch, no
   return from === node ? switches : { ...switches, last: { at: issuedAt, from } }
 }
 
-/** The switch is planned or follows a resignation, and nothing demands it: no order against the master, no split, and no engine that has failed. */
-function isUnforced({ claim: { evidence }, resignation }: Claimed, { orders, switchover }: FoundedRegistry): boolean {
-  const isForced = orders.length > 0 || switchover?.forced === true || resignation?.unable === true
-  return (evidence.kind === 'resigned' || evidence.kind === 'planned') && !isForced
+/** The switch is planned or follows a resignation, and nothing demands it. */
+function isUnforced({ claim: { evidence }, resignation }: Claimed, registry: FoundedRegistry): boolean {
+  return (
+    (evidence.kind === 'resigned' || evidence.kind === 'planned') && !isForced(registry, resignation?.unable === true)
+  )
+}
+
+/** An order against the master or a split demands the switch, or the master cannot go on. */
+export function isForced(
+  { orders, switchover }: Pick<RegistryView, 'orders' | 'switchover'>,
+  isUnable: boolean,
+): boolean {
+  return orders.length > 0 || switchover?.forced === true || isUnable
 }
 
 /**

@@ -16,7 +16,7 @@ import {
 } from '../eligibility/electable.ts'
 import { frozenRefusal } from '../eligibility/freeze.ts'
 import { pauseAt } from '../eligibility/pause.ts'
-import { settlingFor } from '../eligibility/switches.ts'
+import { holdsOf, settlingFor } from '../eligibility/switches.ts'
 import type { OperatorAction, Refusal, RegistryContext, RegistryEvent, RegistryStep } from '../messages.ts'
 import type { Operator, Ruling } from '../operators/ruling.ts'
 import { changed, eventOf } from '../outcome.ts'
@@ -95,7 +95,7 @@ function heirRefusal(registry: FoundedRegistry, hearing: Hearing, node: NodeId, 
   if (hearing.sessions.get(node)?.state !== 'open') {
     return refusal('NOT_ELECTABLE', `${node} has no session with the authority`)
   }
-  return settlingFor(registry, registered, wallClock)
+  return settlingFor(holdsOf(registry), node, wallClock)
 }
 
 /** On each tick: marks a switchover as due when its time has come, and drops one that is not possible or was not done in time. */

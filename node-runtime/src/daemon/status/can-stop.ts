@@ -1,0 +1,65 @@
+/** EL13: asks the master whether the cluster can lose this node, and answers that question as master. */
+
+import type { Instant, NodeId } from '@baton/shared/base/ids'
+import { LIMITS } from '@baton/shared/base/limits'
+import { stopObstacle, type Turn } from '@baton/shared/core/node/moves/can-stop'
+import { Pending } from '../../platform/pending.ts'
+import type { Engine } from '../engines/engine.ts'
+import type { Node } from '../node.ts'
+
+/** How long the other nodes wait for a node that has taken the turn, unless it starts again. */
+export const TURN_MS = 60_000
+const ANSWER_MS = 2_000
+
+/** Resolves to the obstacle; null if the node can stop. */
+export type AskToStop = (takesTurn: boolean) => Promise<string | null>
+
+export function answerCanStop(node: Node, engine: Pick<Engine, 'share'>): AskToStop {
+  const { config, state, clock, send, links, log, notices } = node
+  const questions = new Pending<string | null, NodeId>()
+  let requests = 0
+  let turn: Turn | null = null
+  /** Anybody may look, so all who do so at the same time share one question. */
+  let look: Promise<string | null> | null = null
+
+  function judge(asking: NodeId, takesTurn: boolean): string | null {
+    const { arbiter } = notices.trust.clusters.find(({ cluster }) => cluster === config.cluster) ?? {}
+    const arbiters = arbiter?.members.map((member) => member.node) ?? null
+    const now = clock.now()
+    const facts = { now, wallClock: clock.wallNow(), arbiters, share: engine.share(), turn }
+    const obstacle = stopObstacle(state(), asking, facts)
+    if (obstacle !== null || !takesTurn) return obstacle
+    if (turn?.node !== asking || now >= turn.until)
+      log.info({ event: 'stop-turn', to: asking }, `${asking} has the turn to stop`)
+    turn = { node: asking, until: (now + TURN_MS) as Instant }
+    return null
+  }
+
+  async function ask(takesTurn: boolean): Promise<string | null> {
+    const master = state().election.own?.node
+    if (master === undefined || master === config.node) return judge(config.node, takesTurn)
+    if (links().protocolOf(master) === null) return `this node has no link with its master ${master}`
+    const request = ++requests
+    if (!send(master, { t: 'canStop', request, takesTurn }))
+      return `the master ${master} runs a version before 0.4.0, and cannot tell`
+    return questions.wait(request, master, { ms: ANSWER_MS, late: () => `the master ${master} does not answer` })
+  }
+
+  node.onPeer('canStop', (from, { request, takesTurn }) => {
+    if (!state().election.peers.has(from)) return node.refused(from, 'PEER_UNEXPECTED', 'canStop from another cluster')
+    send(from, { t: 'canStopReply', request, obstacle: judge(from, takesTurn)?.slice(0, LIMITS.whyCharacters) ?? '' })
+  })
+  node.onPeer('canStopReply', (from, { request, obstacle }) => {
+    if (questions.question(request) === from) questions.settle(request, obstacle === '' ? null : obstacle)
+  })
+  node.on('linkOpened', (peer) => {
+    if (turn?.node === peer.node) turn = null
+  })
+  return (takesTurn) => {
+    if (takesTurn) return ask(true)
+    look ??= ask(false).finally(() => {
+      look = null
+    })
+    return look
+  }
+}

@@ -1,0 +1,209 @@
+/** Nodes on hosts of their own, which the operator's command restarts. They may run any released version. */
+
+import { spawn } from 'node:child_process'
+import { once } from 'node:events'
+import { BatonError } from '@baton/shared/base/errors'
+import type { ListedNode } from '@baton/shared/formats/registry-view'
+import { votes } from '@baton/shared/insight/voting'
+import type { NodeStatus } from '../../api/node-service.ts'
+import { apiCredentials } from '../../client/api-credentials.ts'
+import { ApiToken } from '../../client/api-token.ts'
+import type { AuthorityClient } from '../../client/authority-client.ts'
+import { Endpoint } from '../../client/endpoint.ts'
+import { normalizeUrl } from '../../client/node-url.ts'
+import { parseAddress } from '../../platform/sockets/address.ts'
+import { isHost } from '../network/host-option.ts'
+import { askNode, type Told } from '../status/ask-node.ts'
+import { askCanStop } from './ask-can-stop.ts'
+import type { Fleet, Seen } from './fleet.ts'
+import { stopped } from './roll.ts'
+import { orPassingError } from './switch-over.ts'
+
+export interface HostsOptions {
+  readonly cluster: string
+  readonly arbiter: AuthorityClient
+  readonly members: readonly ListedNode[]
+  /** Addresses of nodes that the operator has given (API12). */
+  readonly urls: readonly string[]
+  /** For `sh`. Names and hosts reach it only as variables. */
+  readonly command: string
+  readonly commandMs: number
+}
+
+const ANSWER_MS = 5_000
+/** Under load, a node that is well lacks the last few blocks. */
+const LAG_MAX = 10
+/** By so much, two estimates of one start may differ. */
+const START_SLACK_MS = 250
+/** Well within the minute that a turn lasts. */
+const RENEW_TURN_MS = 20_000
+
+export class Hosts implements Fleet {
+  readonly #options: HostsOptions
+  readonly #credentials = apiCredentials()
+  readonly #token: ApiToken
+  readonly #urls = new Map<string, string>()
+  readonly #starts = new Map<string, { readonly count: number; readonly latest: number }>()
+  #told: ReadonlyMap<string, Told> = new Map()
+
+  /** @throws BatonError BAD_REQUEST if a node states an address that a command could take for something else */
+  static async open(options: HostsOptions): Promise<Hosts> {
+    const hosts = new Hosts(options)
+    for (const member of options.members) hostOf(member)
+    for (const url of options.urls) await hosts.#learnFrom(url)
+    return hosts
+  }
+
+  private constructor(options: HostsOptions) {
+    this.#options = options
+    this.#token = new ApiToken(this.#credentials, options.urls)
+    for (const { node, apiAddress } of options.members) this.#urls.set(node, apiAddress)
+  }
+
+  async look(): Promise<ReadonlyMap<string, Seen>> {
+    const askedAt = performance.now()
+    const told = await Promise.all(
+      [...this.#urls].map(async ([node, url]) => [node, await this.#ask(node, url)] as const),
+    )
+    this.#told = new Map(told)
+    const top = Math.max(...told.map(([, { answer }]) => answer?.status.height ?? 0))
+    const seen = told.map(([node, { answer, why, remedy }]): [string, Seen] => {
+      if (answer === null) return [node, { kind: 'silent', problem: remedy === undefined ? why : `${why} (${remedy})` }]
+      const { role, version, uptimeMs } = answer.status
+      const process = this.#processOf(node, askedAt, uptimeMs)
+      const startedAt = Date.now() - uptimeMs
+      return [node, { kind: 'running', role, version, process, startedAt, problem: problemOf(answer.status, top) }]
+    })
+    return new Map(seen)
+  }
+
+  obstacle(node: string, takesTurn: boolean): Promise<string | null> {
+    return orPassingError(async () => {
+      const master = this.#master()?.answer?.status.node
+      const canTell = master !== undefined && (await this.#canStop(master, false)) !== null
+      const told = canTell ? await this.#canStop(node, takesTurn) : null
+      return told === null ? this.#byArbiter() : told.why
+    })
+  }
+
+  async whyNotLost(node: string): Promise<string | null> {
+    const master = this.#master()
+    if (master === undefined) return 'no master answers, which could confirm that'
+    const isLinked = master.nodes.find((named) => named.node === node)?.linked !== false
+    return isLinked && master.answer!.status.syncSet.includes(node as never) ? `${node} runs in the sync set` : null
+  }
+
+  async restart(node: string, isLost: boolean): Promise<null> {
+    const { cluster, members, command, commandMs } = this.#options
+    const member = members.find((one) => one.node === node)!
+    const names = { BATON_CLUSTER: cluster, BATON_NODE: node, BATON_SITE: member.site, BATON_HOST: hostOf(member) }
+    // It may ask for a password. Its output must not mix with the lines of `--json`.
+    const child = spawn('/bin/sh', ['-c', command], {
+      env: { ...process.env, ...names },
+      stdio: ['inherit', process.stderr, 'inherit'],
+      timeout: commandMs,
+    })
+    const renewal = isLost ? undefined : setInterval(() => void this.#renewTurn(node), RENEW_TURN_MS)
+    const [code, signal] = await once(child, 'exit').finally(() => clearInterval(renewal))
+    if (code === 0) return null
+    const how = child.killed
+      ? 'has not ended in time (--wait)'
+      : `has ended with ${code === null ? signal : `status ${code}`}`
+    throw stopped(`the command for ${node} ${how}`)
+  }
+
+  /** An installation can outlast a turn. */
+  async #renewTurn(node: string): Promise<void> {
+    const { answer } = await this.#ask(node, this.#urls.get(node)!)
+    const isSame =
+      answer !== null && answer.status.uptimeMs > this.#told.get(node)!.answer!.status.uptimeMs + RENEW_TURN_MS
+    if (isSame) await this.#canStop(node, true).catch(() => null)
+  }
+
+  /** For versions before 0.4.0. If a standby could take over, the arbiter is in reach and decides, so it also lets a standby go. */
+  async #byArbiter(): Promise<string | null> {
+    const { arbiter, cluster, members } = this.#options
+    const statuses = [...this.#told.values()].flatMap(({ answer }) => answer?.status ?? [])
+    const left = statuses.length - 1
+    if (statuses.some(({ arbiter }) => arbiter.kind === 'majority') && 2 * left <= members.length) {
+      return 'no majority of the arbiter nodes would be left'
+    }
+    if (statuses.some(({ policy }) => policy?.durability === 'required') && left < 2) {
+      return 'durability is "required", and no second node would be left for the log'
+    }
+    const cutOff = statuses.find(({ arbiter }) => !arbiter.inReach)
+    if (cutOff !== undefined) return `${cutOff.node} does not reach the arbiter`
+    const { couldFailOver, lines } = await arbiter.explain(cluster)
+    return couldFailOver ? null : (lines.find((line) => /^(NO|PERHAPS)/.test(line)) ?? 'no standby could take over')
+  }
+
+  async #canStop(node: string, takesTurn: boolean) {
+    const options = { tls: this.#credentials.tls, token: this.#token, connections: 1, attemptMs: ANSWER_MS }
+    const endpoint = new Endpoint(this.#normal(this.#urls.get(node)!), options)
+    return askCanStop(endpoint, takesTurn).finally(() => endpoint.close())
+  }
+
+  #master(): Told | undefined {
+    return [...this.#told.values()].find(({ answer }) => answer?.status.role === 'master')
+  }
+
+  async #ask(node: string, url: string): Promise<Told> {
+    const told = await askNode(url, this.#token, this.#credentials.tls)
+    const { status } = told.answer ?? {}
+    if (status === undefined || (status.node === node && status.cluster === this.#options.cluster)) return told
+    return { url, answer: null, why: `another node answers at ${url}: ${status.node}`, nodes: [] }
+  }
+
+  /** A given address replaces the one in the registry, and its node may name the others for the token. */
+  async #learnFrom(url: string): Promise<void> {
+    const { answer, nodes } = await askNode(url, this.#token, this.#credentials.tls)
+    const { cluster, node } = answer?.status ?? {}
+    if (cluster !== this.#options.cluster || node === undefined || !this.#urls.has(node)) return
+    const scheme = url.startsWith('https://') ? 'https://' : ''
+    for (const named of nodes) {
+      if (named.apiAddress === null || named.cluster !== cluster) continue
+      const its = `${scheme}${named.apiAddress}`
+      this.#token.learn({ url, cluster }, { url: its, cluster })
+      if (this.#urls.get(named.node) === named.apiAddress) this.#urls.set(named.node, its)
+    }
+    this.#urls.set(node, url)
+  }
+
+  #normal(url: string): string {
+    return normalizeUrl(url, this.#credentials.tls === undefined ? 'http' : 'https')
+  }
+
+  /** A node tells only its uptime. It has started again if even the earliest start that fits is later than the latest one that fitted before. */
+  #processOf(node: string, askedAt: number, uptimeMs: number): string {
+    const { count = 0, latest = Number.POSITIVE_INFINITY } = this.#starts.get(node) ?? {}
+    const isNew = askedAt - uptimeMs > latest + START_SLACK_MS
+    this.#starts.set(node, { count: count + Number(isNew), latest: performance.now() - uptimeMs })
+    return String(count + Number(isNew))
+  }
+}
+
+/** A node states its address itself. One that begins with a dash would be an option of `ssh`. */
+function hostOf({ node, peerAddress }: ListedNode): string {
+  const host = parseAddress(peerAddress)?.host ?? ''
+  if (isHost(host) && !host.startsWith('-')) return host
+  throw new BatonError(
+    'BAD_REQUEST',
+    `${node} states the address ${JSON.stringify(peerAddress)}, which names no host`,
+    {
+      remedy: 'correct [advertise] in its baton.toml, and restart that node by hand',
+    },
+  )
+}
+
+function problemOf(status: NodeStatus, top: number): string | null {
+  const { role, current, resync, stalled, height, chain, engine, voting } = status
+  if (role === 'starting' || role === 'stopped') return `it is ${role}`
+  if (resync) return `it must copy the log of its master: ${resync}`
+  if (current === false) return 'it does not have the log of its master yet'
+  if (stalled) return 'it waits for its sync set'
+  if (height + LAG_MAX < top) return `it is ${top - height} blocks behind`
+  if (engine?.problem) return `its engine cannot take part: ${engine.problem}`
+  if (voting !== undefined)
+    return votes(voting) ? null : `the cluster does not vote in the chain of its engine (${voting.state})`
+  return chain?.stands ? `the chain has stalled: ${chain.stands.why}` : null
+}

@@ -1,0 +1,92 @@
+import type { NodeId } from '@baton/shared/base/ids'
+import type { PeerMessage } from '@baton/shared/formats/peer-messages'
+import { expect, onTestFinished, test, vi } from 'vitest'
+import type { Node } from '../../../node-runtime/src/daemon/node.ts'
+import { answerCanStop, TURN_MS } from '../../../node-runtime/src/daemon/status/can-stop.ts'
+import { whyNotReady } from '../../../node-runtime/src/daemon/status/readiness.ts'
+import { testNode } from '../../support/test-node.ts'
+import { settledWorld } from '../../support/world/settled.ts'
+
+/** The feature on each node of c1, over the states of a simulated network. */
+function cluster() {
+  const world = settledWorld({ clusters: 2 })
+  world.run(1_500)
+  const wire = { delivers: true, hasMessage: true, sent: 0, laterMs: 0 }
+  const nodes = new Map<string, Node>()
+  const refused = vi.fn()
+  const asks = world.nodesOf('c1').map(({ node: name, clock }) => {
+    const node = testNode({
+      config: { node: name, cluster: 'c1' },
+      state: () => world.host(name).state,
+      clock: { now: () => clock.now() + wire.laterMs, wallNow: () => clock.wall() },
+      notices: { trust: world.genesis },
+      links: () => ({ protocolOf: () => 8 }),
+      refused,
+      send(to: NodeId, message: PeerMessage) {
+        wire.sent += 1
+        if (wire.delivers && wire.hasMessage) queueMicrotask(() => nodes.get(to)!.deliver(name, message as never))
+        return wire.hasMessage
+      },
+    })
+    nodes.set(name, node)
+    return answerCanStop(node, { share: () => null })
+  })
+  return { world, wire, refused, master: nodes.get('c1-n1')!, n1: asks[0]!, n2: asks[1]!, n3: asks[2]! }
+}
+
+test('[EL13] of nodes that ask for the turn at the same time, one gets a yes', async () => {
+  const { n1, n2, n3 } = cluster()
+  expect(await Promise.all([n1(false), n2(false), n3(false)])).toEqual([null, null, null])
+  expect(await Promise.all([n2(true), n3(true)])).toEqual([null, 'c1-n2 has the turn to stop'])
+  expect(await Promise.all([n1(true), n2(true), n3(false)])).toEqual([expect.any(String), null, expect.any(String)])
+})
+
+test('[EL13] a turn ends when its node is back, or after a minute', async () => {
+  const { wire, master, n1, n2, n3 } = cluster()
+  await n2(true)
+  master.emit('linkOpened', { node: 'c1-n3' } as never)
+  expect(await n3(true)).not.toBeNull()
+  master.emit('linkOpened', { node: 'c1-n2' } as never)
+  expect(await n3(true)).toBeNull()
+  wire.laterMs = TURN_MS - 1
+  expect(await n1(true)).toMatch(/turn/)
+  wire.laterMs = TURN_MS
+  expect(await n1(true)).not.toMatch(/turn/)
+})
+
+test('[EL13] a master that is silent or too old to tell means no, and many looks cost one question', async () => {
+  const { wire, n2 } = cluster()
+  vi.useFakeTimers()
+  onTestFinished(() => void vi.useRealTimers())
+  wire.delivers = false
+  const answers = Promise.all([n2(false), n2(false)])
+  await vi.advanceTimersByTimeAsync(2_000)
+  expect(await answers).toEqual(Array(2).fill('the master c1-n1 does not answer'))
+  expect(wire.sent).toBe(1)
+  wire.hasMessage = false
+  expect(await n2(true)).toMatch(/before 0\.4\.0/)
+})
+
+test('[EL13] a node of another cluster gets no turn', async () => {
+  const { master, refused, n2 } = cluster()
+  await master.deliver('c2-n1' as NodeId, { t: 'canStop', request: 1, takesTurn: true })
+  expect(refused).toHaveBeenCalledOnce()
+  expect(await n2(true)).toBeNull()
+})
+
+test('[API27] nodes stay ready without control plane and without standby, and are not ready while they start or stop', () => {
+  const { world } = cluster()
+  const why = (node: string, stale: string | null = null) =>
+    whyNotReady(world.host(node).state, stale, world.host(node).clock.now())
+  for (const node of ['c1-n2', 'c1-n3']) world.kill(node)
+  world.run(3_000)
+  world.cutEdge()
+  world.run(3_000)
+  expect([why('c1-n1'), why('c2-n2')]).toEqual([null, null])
+  expect(why('c2-n2', 'behind')).toMatch(/lacks blocks/)
+  world.start('c1-n2')
+  expect(why('c1-n2')).toMatch(/has started/)
+  world.host('c2-n1').feed({ kind: 'resign', to: null, leaving: true })
+  world.run(1)
+  expect(why('c2-n1')).toBe('this node is stopping')
+})
