@@ -25,6 +25,7 @@ const TOOLS = {
   'cometbft-0.39': cometbft(INSTALL_COMETBFT.replace(/@.*/, '@v0.39.4'), process.env.COMETBFT_039),
   'cometbft-1.0': cometbft(INSTALL_COMETBFT.replace(/@.*/, '@v1.0.1'), process.env.COMETBFT_1),
   etcd: unpacked(['etcd', 'etcdctl'], 'etcd-server etcd-client'),
+  nginx: unpacked(['nginx'], 'nginx'),
   promtool: unpacked(['promtool'], 'prometheus'),
   // The `cargo` of Debian 12 is too old. Later versions have no `cargo-web`.
   cargo: installed('cargo', '"$(apt-cache pkgnames cargo-web | grep -x cargo-web || echo cargo)" ca-certificates'),
@@ -48,7 +49,9 @@ export type ToolName = keyof typeof TOOLS
 export function toolEnvironment(): Record<'PATH' | 'COMETBFT' | 'COMETBFT_039' | 'COMETBFT_1' | 'PYTHONPATH', string> {
   const cached = [TOOLS.etcd, TOOLS.promtool].map(({ folder }) => join(folder!, 'usr/bin'))
   return {
-    PATH: [process.env.PATH, ...cached, join(homedir(), '.cargo/bin')].join(delimiter),
+    PATH: [process.env.PATH, ...cached, join(TOOLS.nginx.folder!, 'usr/sbin'), join(homedir(), '.cargo/bin')].join(
+      delimiter,
+    ),
     PYTHONPATH: [TOOLS['python-cryptography'].folder, process.env.PYTHONPATH ?? []].flat().join(delimiter),
     COMETBFT: TOOLS['cometbft-0.38'].programs[0]!,
     COMETBFT_039: TOOLS['cometbft-0.39'].programs[0]!,

@@ -21,8 +21,14 @@ export interface DeployedFiles {
 
 let deployed: DeployedFiles = { genesis: '', authorityChanges: '' }
 
-/** Must be called while the Worker loads, before its first request. */
+/**
+ * Must be called while the Worker loads, before its first request.
+ * @throws Error CP9: Cloudflare then refuses the deploy, and the present version goes on
+ */
 export function deployWith(files: DeployedFiles): void {
+  const site = files.site?.trim() ?? ''
+  if (site !== '' && !id.siteId.safeParse(site).success)
+    throw new Error('site.txt does not have the name of a site: run `baton control-plane write --site`')
   deployed = files
 }
 
@@ -45,7 +51,7 @@ export function readDeployedGenesis(file: string, variable: string): Result<Gene
   return first === null ? failure('GENESIS_INVALID', 'GENESIS is not set') : success(first)
 }
 
-/** A text that is no name of a site counts as unknown: it must not keep the control plane from starting. */
+/** Undefined: unknown. */
 export function deployedSite(): SiteId | undefined {
   return id.siteId.safeParse(deployed.site?.trim()).data
 }

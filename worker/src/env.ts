@@ -10,6 +10,7 @@ import type { Notice } from '@baton/shared/trust/notices'
 import { type DeployedFiles, deployedFiles, readDeployedGenesis } from './deployed-files.ts'
 import type { ClusterAuthority } from './objects/cluster-authority.ts'
 import type { NetworkDirectory } from './objects/network-directory.ts'
+import { whyNoPlace } from './place.ts'
 
 export interface Env {
   /** JSON text of the genesis document, unless it was deployed as a file. */
@@ -63,6 +64,8 @@ export function readConfig(env: Env): Promise<ConfigResult> {
     ALERT_WEBHOOK = '',
     ALERT_WEBHOOK_SECRET = '',
   } = env
+  const noPlace = whyNoPlace(env)
+  if (noPlace !== null) return Promise.resolve(invalid(noPlace, 'correct it under [vars] in wrangler.toml'))
   const files = deployedFiles()
   const texts = { files, GENESIS, AUTHORITY_KEY, AUTHORITY_CHANGES, ALERT_WEBHOOK, ALERT_WEBHOOK_SECRET }
   const joined = JSON.stringify(texts)

@@ -1,7 +1,8 @@
 /**
- * The only access to the Durable Objects: the first access to an object fixes its location and jurisdiction, so every one
- * must pass the same values.
+ * The only access to the Durable Objects. The first access to an object fixes its location. Its jurisdiction is part of its id: in another one, the same
+ * name is another object.
  */
+import { messageOf } from '@baton/shared/base/errors'
 import type { ClusterId, NetworkId } from '@baton/shared/base/ids'
 import type { Env } from './env.ts'
 import type { AuthorityApi } from './objects/authority-api.ts'
@@ -20,6 +21,36 @@ export function clusterAuthority(env: Env, network: NetworkId, cluster: ClusterI
 
 export function networkDirectory(env: Env, network: NetworkId): DirectoryApi {
   return within(env, env.NETWORK_DIRECTORY).getByName(network, hint(env)) as unknown as DirectoryApi
+}
+
+/** Empty: none. */
+const JURISDICTIONS = ['', 'eu', 'us', 'fedramp', 'fedramp-high']
+const LOCATION_HINTS = ['wnam', 'enam', 'sam', 'weur', 'eeur', 'apac', 'apac-ne', 'apac-se', 'oc', 'afr', 'me']
+
+/** CP8: the directories that the same network has, or would have, with each other value of JURISDICTION that this platform takes. */
+export function otherDirectories(env: Env, network: NetworkId): ReadonlyMap<string, DirectoryApi> {
+  const others = JURISDICTIONS.filter((one) => one !== (env.JURISDICTION ?? ''))
+  const usable = others.filter((one) => whyNoJurisdiction({ ...env, JURISDICTION: one }) === null)
+  // A hint may lie outside the jurisdiction.
+  return new Map(
+    usable.map((one) => [one, networkDirectory({ ...env, JURISDICTION: one, LOCATION_HINT: '' }, network)]),
+  )
+}
+
+/** CP9: null if both variables can be used. */
+export function whyNoPlace(env: Env): string | null {
+  const { LOCATION_HINT: given } = env
+  if (!given || LOCATION_HINTS.includes(given)) return whyNoJurisdiction(env)
+  return `LOCATION_HINT = "${given}" is none of ${LOCATION_HINTS.join(', ')}`
+}
+
+function whyNoJurisdiction(env: Env): string | null {
+  try {
+    within(env, env.NETWORK_DIRECTORY)
+    return null
+  } catch (error) {
+    return `JURISDICTION = "${env.JURISDICTION}" cannot be used: ${messageOf(error)}`
+  }
 }
 
 function within<T extends Rpc.DurableObjectBranded>(

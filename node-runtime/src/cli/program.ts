@@ -10,6 +10,7 @@ import * as members from './members/commands.ts'
 import * as operate from './operate/commands.ts'
 import * as owner from './owner/commands.ts'
 import * as run from './run/commands.ts'
+import { watchOptions } from './unused-options.ts'
 
 /** In the order in which a network needs them. */
 const GROUPS = [create, members, run, inspect, operate, owner, chain]
@@ -24,6 +25,7 @@ export async function buildProgram(argv: readonly string[]): Promise<Command> {
     .exitOverride(exitAsUsage)
   for (const { HEADING, addCommands } of GROUPS) addCommands(program.commandsGroup(HEADING))
   addExamples(program)
+  watchOptions(program)
   await addDemoCases(program, argv[0] ?? '')
   return program
 }

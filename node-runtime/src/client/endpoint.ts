@@ -1,13 +1,16 @@
 import { addAbortListener, setMaxListeners } from 'node:events'
 import { BatonError } from '@baton/shared/base/errors'
+import { stopInAnswer } from '@baton/shared/base/platform-limit'
 import { READ_LIMITS } from '@baton/shared/base/read-limits'
-import { type Agent, Client, type Dispatcher, Pool, ProxyAgent } from 'undici'
+import { buildConnector, Client, type Dispatcher, Pool } from 'undici'
 import type { Stale } from '../api/stale.ts'
 import { GENESIS_HEADER, STALE_HEADER } from '../api/stale.ts'
 import { codedErrorIn, describeAnswer } from '../platform/http/coded-answer.ts'
 import { type ForwardProxy, proxyFor } from '../platform/http/forward-proxy/proxy-for.ts'
+import { openTunnel } from '../platform/http/forward-proxy/tunnel-agent.ts'
 import { wholeAnswer } from '../platform/http/whole-answer.ts'
 import { lookup } from '../platform/program/name-lookups.ts'
+import { USER_AGENT } from '../platform/program/version.ts'
 import { formatAddress } from '../platform/sockets/address.ts'
 import { jsonIn } from '../platform/text/json-in.ts'
 import type { ApiToken } from './api-token.ts'
@@ -68,6 +71,8 @@ const CONNECT_MS = 2_000
 const TIMER_MAX_MS = 2 ** 31
 /** A node of any version answers it from its main thread, and without a token. */
 const PROBE_PATH = '/master'
+const SILENT_STREAM =
+  'check that the node runs. If it answers other requests, a proxy collects the stream: set `proxy_buffering off` in each nginx'
 /** Their answers have blocks, receipts or entries of the state. */
 const LEDGER_PATH = /^\/v1\/(blocks|transactions|query)/
 
@@ -101,7 +106,7 @@ export class Endpoint {
     this.#attemptMs = attemptMs
     this.silence = new SilenceWatch(() => this.#probe(), suspectAfterMs)
     const secret = token?.for(url)
-    this.#headers = secret === undefined ? {} : { authorization: `Bearer ${secret}` }
+    this.#headers = secret === undefined ? USER_AGENT : { ...USER_AGENT, authorization: `Bearer ${secret}` }
     const { ca, certificate: cert, key } = tls
     // Closing a pool does not end the sockets that still connect, and they would keep the process alive.
     const { signal } = this.#closed
@@ -115,8 +120,8 @@ export class Endpoint {
     }
     this.#clientOptions = options
     const proxy = isControlPlane ? proxyFor(new URL(url), process.env) : null
-    this.#pool =
-      proxy === null ? new Pool(origin, { ...options, connections }) : throughProxy(proxy, { ...options, connections })
+    const connect = proxy === null ? options.connect : throughProxy(proxy, options.connect, signal)
+    this.#pool = new Pool(origin, { ...options, connect, connections })
     this.#prober = isControlPlane ? null : new Client(origin, options)
     // For the pool, 0 means no limit.
     this.#freeConnections = connections || Number.POSITIVE_INFINITY
@@ -160,12 +165,15 @@ export class Endpoint {
       const { statusCode, body, headers } = await connection.request(request)
       if (saidOfItself(headers).stale === 'other-chain')
         throw this.#unreachable('it has another chain than the network')
-      if (statusCode !== 200) throw this.#codedError(statusCode, await wholeAnswer(body, READ_LIMITS.nodeAnswerBytes))
+      if (statusCode !== 200)
+        throw this.#codedError(statusCode, headers, await wholeAnswer(body, READ_LIMITS.nodeAnswerBytes))
       cancelDeadline()
       const decoder = new TextDecoder()
       for await (const bytes of body) yield decoder.decode(bytes, { stream: true })
     } catch (error) {
-      throw error instanceof BatonError ? error : this.#unreachable(reasonOf(error), error)
+      if (error instanceof BatonError) throw error
+      const why = reasonOf(error)
+      throw this.#unreachable(why, error, why === tookTooLong().message ? SILENT_STREAM : undefined)
     } finally {
       cancelDeadline()
       await connection.destroy()
@@ -208,10 +216,10 @@ export class Endpoint {
 
   async #send(request: EndpointRequest, withinMs: number): Promise<unknown> {
     const sentAt = performance.now()
-    const { status, text } = await this.#exchange(this.#pool, request, withinMs)
+    const { status, headers, text } = await this.#exchange(this.#pool, request, withinMs)
     const isSuccess = status === 200 || request.alsoGood?.includes(status) === true
     this.silence.answered(performance.now() - sentAt, isSuccess)
-    if (!isSuccess) throw this.#codedError(status, text)
+    if (!isSuccess) throw this.#codedError(status, headers, text)
     const answer = jsonIn(text)
     if (answer === null && text !== 'null')
       throw this.#unreachable('it answered something that is not JSON, or has too many values')
@@ -244,7 +252,7 @@ export class Endpoint {
       request.onSaid?.(saidOfItself(response.headers))
       const bytesMax =
         status === 200 && LEDGER_PATH.test(path) ? READ_LIMITS.ledgerAnswerBytes : READ_LIMITS.nodeAnswerBytes
-      return { status, text: await wholeAnswer(response.body, bytesMax) }
+      return { status, headers: response.headers, text: await wholeAnswer(response.body, bytesMax) }
     } catch (error) {
       throw this.#unreachable(reasonOf(error), error)
     } finally {
@@ -259,15 +267,17 @@ export class Endpoint {
     await destroyed
   }
 
-  #codedError(status: number, text: string): BatonError {
+  #codedError(status: number, headers: Readonly<Record<string, unknown>>, text: string): BatonError {
     const answer = jsonIn(text)
+    const stop = answer === null ? stopInAnswer(headers, text) : null
+    if (stop !== null) return this.#unreachable(stop.message, stop, stop.remedy)
     const who = answer === null ? NO_NODE : ''
     return codedErrorIn(answer) ?? this.#unreachable(`${describeAnswer(status, answer)}${who}`)
   }
 
-  #unreachable(why: string, cause?: unknown): BatonError {
+  #unreachable(why: string, cause?: unknown, remedy = tlsFailure(cause)?.remedy): BatonError {
     return new BatonError('UNREACHABLE', `no answer from ${this.url}: ${why}`, {
-      remedy: tlsFailure(cause)?.remedy ?? 'check that the node runs, and that --url is its API address',
+      remedy: remedy ?? 'check that the node runs, and that --url is its API address',
       details: { url: this.url },
       cause,
     })
@@ -318,15 +328,21 @@ function unlessAborted<Value>(work: Promise<Value>, signal: AbortSignal): Promis
   return promise.finally(() => listener[Symbol.dispose]())
 }
 
-function throughProxy({ secure, host, port, authorization }: ForwardProxy, options: Agent.Options): ProxyAgent {
-  const uri = `${secure ? 'https' : 'http'}://${formatAddress({ host, port })}`
-  return new ProxyAgent({
-    ...options,
-    uri,
-    proxyTunnel: true,
-    proxyTls: { lookup },
-    ...(authorization === null ? {} : { token: authorization }),
-  })
+function throughProxy(
+  proxy: ForwardProxy,
+  tls: buildConnector.BuildOptions,
+  signal: AbortSignal,
+): buildConnector.connector {
+  const secure = buildConnector(tls)
+  return (wanted, done) => {
+    const isSecure = wanted.protocol === 'https:'
+    const host = wanted.hostname.replace(/^\[|\]$/g, '')
+    const target = formatAddress({ host, port: Number(wanted.port || (isSecure ? 443 : 80)) })
+    openTunnel(proxy, target, signal).then(
+      (httpSocket) => (isSecure ? secure({ ...wanted, httpSocket }, done) : done(null, httpSocket)),
+      (error: Error) => done(error, null),
+    )
+  }
 }
 
 function reasonOf(error: unknown): string {

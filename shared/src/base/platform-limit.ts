@@ -1,19 +1,33 @@
 /**
  * CP5: recognizes that Cloudflare has stopped the control plane because of the account's plan or spending limit. Cloudflare says so only in text: its
- * edge answers with an error page instead of the Worker, and a Durable Object throws.
+ * edge answers with an error page instead of the Worker, and a Durable Object throws. CP7: the same for a request that its security settings stop.
  */
 import { BatonError } from './errors.ts'
 
 /** `error code: 1027` in plain text; `Error 1027` in HTML, also with tags between the two. */
-const ERROR_PAGE = /\berror(?: code:)?(?:\s|<[^<>]{0,200}>){1,50}(1027|1103)\b/i
+const ERROR_PAGE = /\berror(?: code:)?(?:\s|<[^<>]{0,200}>){1,50}(1010|1015|1020|1027|1103)\b/i
 /** Of `volume of requests`, `duration`, `rows read` or `rows written`. */
 const FREE_TIER = /Exceeded allowed ([a-z ]{1,40}) in Durable Objects free tier/
 const SPENDING_CAP = "Exceeded the account's spending cap for Durable Objects"
+
+/** By the code on the page. */
+const SECURITY_SETTINGS: Readonly<Record<string, string>> = {
+  1010: 'its Browser Integrity Check',
+  1015: 'a rate limiting rule',
+  1020: 'a firewall rule',
+}
+
+/** For an answer with a status of 400 or more. Null unless Cloudflare has stopped the request. */
+export function stopInAnswer(headers: Readonly<Record<string, unknown>>, page: string): BatonError | null {
+  if (headers['cf-mitigated'] !== 'challenge') return limitInPage(page)
+  return notLetThrough('a challenge for browsers, as of Bot Fight Mode, Under Attack mode or a WAF rule')
+}
 
 /** Null for any other page. */
 export function limitInPage(page: string): BatonError | null {
   const code = ERROR_PAGE.exec(page)?.[1]
   if (code === undefined) return null
+  if (code in SECURITY_SETTINGS) return notLetThrough(`${SECURITY_SETTINGS[code]} [error ${code}]`)
   return code === '1027' ? freePlan('error 1027') : spendingLimit('error 1103, which can have other causes')
 }
 
@@ -23,6 +37,13 @@ export function limitInException(exception: unknown): BatonError | null {
   const what = FREE_TIER.exec(message)?.[1]
   if (what !== undefined) return freePlan(`Durable Objects: ${what}`)
   return message.includes(SPENDING_CAP) ? spendingLimit('Durable Objects') : null
+}
+
+function notLetThrough(means: string): BatonError {
+  const message = `Cloudflare has stopped the request with ${means}; switch that off for this host name`
+  const remedy =
+    "the account's owner finds the rule under Security, Events in Cloudflare's dashboard: see docs/control-plane.md"
+  return new BatonError('UNREACHABLE', message, { remedy })
 }
 
 function freePlan(sign: string): BatonError {

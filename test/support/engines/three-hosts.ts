@@ -1,7 +1,7 @@
 /** A validator on three hosts that are their own arbiter, beside three plain validators. */
 import { existsSync } from 'node:fs'
 import { join } from 'node:path'
-import { sharePaths } from '../../../node-runtime/src/daemon/engines/shares/share-folder.ts'
+import { sharePaths } from '../../../node-runtime/src/daemon/engines/shares/share-paths.ts'
 import { CometbftChain, killEngine } from '../../../node-runtime/src/trial/local-network/cometbft/chain.ts'
 import { waitFor } from '../../../node-runtime/src/trial/local-network/wait.ts'
 import { baton } from '../e2e/command.ts'

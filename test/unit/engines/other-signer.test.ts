@@ -15,7 +15,7 @@ import {
   signedInFiles,
 } from '../../../node-runtime/src/daemon/engines/cometbft/other-signer.ts'
 import { splitKey, splitOf } from '../../../node-runtime/src/daemon/engines/shares/frost.ts'
-import { sharePath, sharesFolder } from '../../../node-runtime/src/daemon/engines/shares/share-folder.ts'
+import { sharePath, sharesFolder } from '../../../node-runtime/src/daemon/engines/shares/share-paths.ts'
 
 const folder = mkdtempSync(join(tmpdir(), 'baton-states-'))
 afterAll(() => rmSync(folder, { recursive: true }))

@@ -5,7 +5,15 @@ import { LIMITS } from '@baton/shared/base/limits'
 import { afterEach, expect, test } from 'vitest'
 import { z } from 'zod'
 import { AuthorityClient } from '../../../node-runtime/src/client/authority-client.ts'
+import { Endpoint } from '../../../node-runtime/src/client/endpoint.ts'
+import { postSigned } from '../../../node-runtime/src/daemon/mastership/control-link/over-http.ts'
+import {
+  Session,
+  type SessionHandler,
+  type SessionIdentity,
+} from '../../../node-runtime/src/daemon/mastership/control-link/session.ts'
 import { AuthorityHttp } from '../../../node-runtime/src/platform/http/authority-http.ts'
+import { VERSION } from '../../../node-runtime/src/platform/program/version.ts'
 import { IdentityClient } from '../../../node-runtime/src/setup/identity/identity-client.ts'
 
 const servers: Server[] = []
@@ -107,10 +115,41 @@ test.each<[number, string, RegExp]>([
   [429, '<html><h2 class="cf-subheadline">Error 1027</h2></html>', /free plan/],
   [429, '<h1>\n  <span data-translate="error">Error</span>\n  <span>1027</span></h1>', /free plan/],
   [403, 'error code: 1103', /spending limit/],
-  [429, 'error code: 1015', /it answered HTTP 429$/],
+  [429, 'error code: 1016', /it answered HTTP 429$/],
   [200, 'error code: 1027', /not that of a control plane$/],
   [500, '{"error":"UNREACHABLE","message":"Error 1027"}', /^Error 1027$/],
 ])('[CP5] only a page of Cloudflare is taken for a limit of the account: %i %j', async (status, page, message) => {
   const asked = new AuthorityHttp(await answering(status, page)).ask(ANSWER, '/healthz')
   await expect(asked).rejects.toMatchObject({ code: 'UNREACHABLE', message: expect.stringMatching(message) })
 })
+
+test.each<[string, Record<string, string>, string]>([
+  ['a challenge for browsers', { 'cf-mitigated': 'challenge' }, '<html><title>Just a moment...</title></html>'],
+  ['its Browser Integrity Check', {}, 'error code: 1010'],
+  ['a firewall rule', {}, 'error code: 1020'],
+])(
+  '[CP7] commands, nodes and clients say who they are, and name the cause if Cloudflare stops them with %s',
+  async (cause, headers, page) => {
+    const agents: unknown[] = []
+    const url = await serve((request, response) => {
+      agents.push(request.headers['user-agent'])
+      response.writeHead(403, headers).end(page)
+    })
+    const endpoint = new Endpoint(url, { connections: 1, attemptMs: 5_000, isControlPlane: true })
+    const said = await Promise.all([
+      new AuthorityHttp(url).ask(ANSWER, '/healthz').catch(String),
+      endpoint.request({ method: 'GET', path: 'healthz' }).catch(String),
+      postSigned(url, {} as never, 5_000).then((reply) => JSON.stringify(reply)),
+      new Promise((onEnd) => {
+        new Session(
+          url.replace('http', 'ws'),
+          {} as SessionIdentity,
+          { onEnd, onRefused() {} } as unknown as SessionHandler,
+        )
+      }),
+    ])
+    await endpoint.close()
+    expect(said).toEqual(said.map(() => expect.stringContaining(`Cloudflare has stopped the request with ${cause}`)))
+    expect(agents).toEqual(said.map(() => `baton/${VERSION}`))
+  },
+)

@@ -14,6 +14,11 @@ export function claimForGenesis(sql: Sql, genesis: Hash): Result<null> {
   )
 }
 
+/** Whether any version has served a request from this database. */
+export function isClaimed(sql: Sql): boolean {
+  return readMeta(sql, 'genesis') !== null
+}
+
 export function clusterOfDatabase(sql: Sql): ClusterId | null {
   return readMeta(sql, 'cluster') as ClusterId | null
 }

@@ -12,7 +12,7 @@ import type { OrderView } from '@baton/shared/formats/registry-view'
 import type { ClusterExplanation } from '@baton/shared/insight/explain-cluster'
 import { authorityClock } from '../adapters/authority-clock.ts'
 import { Backstop } from '../adapters/backstop.ts'
-import { claimForGenesis, clusterOfDatabase, keepCluster } from '../adapters/database-owner.ts'
+import { claimForGenesis, clusterOfDatabase, isClaimed, keepCluster } from '../adapters/database-owner.ts'
 import { EventLog, searchEvents } from '../adapters/event-log.ts'
 import type { EventSearch, FoundEvents } from '../adapters/event-search.ts'
 import { migrate } from '../adapters/migrations.ts'
@@ -201,15 +201,21 @@ export class ClusterAuthority extends DurableObject<Env> implements AuthorityApi
   /** Counts a billed request, then opens the authority. That of a newcomer first needs the proof of its admission (MB42). */
   async #asked(cluster: ClusterId): Promise<Result<Authority>> {
     this.#usage.requests += 1
+    const placed = this.#authority !== undefined || isClaimed(this.#sql) ? null : await this.#checkPlace()
+    if (placed?.ok === false) return placed
     const opened = this.#open(cluster)
     if (opened.ok || opened.code !== 'UNKNOWN_CLUSTER' || this.#config?.ok !== true) return opened
     const { config } = this.#config
-    const statements = await networkDirectory(this.env, config.genesis.network)
-      .notices()
-      .catch((error: unknown) => failure('UNREACHABLE', `the directory does not answer: ${messageOf(error)}`))
+    const statements = await networkDirectory(this.env, config.genesis.network).notices().catch(withoutDirectory)
     if (!statements.ok) return statements
     await this.#notices(config).take(statements.value, null)
     return this.#open(cluster)
+  }
+
+  /** CP8: before the first write of a new registry. */
+  async #checkPlace(): Promise<Result<null>> {
+    if (this.#config?.ok !== true) return success(null)
+    return networkDirectory(this.env, this.#config.config.genesis.network).checkPlace().catch(withoutDirectory)
   }
 
   /** One for the life of the object, because it keeps in memory what follows from the stored notices. */
@@ -242,4 +248,8 @@ export class ClusterAuthority extends DurableObject<Env> implements AuthorityApi
     })
     return success(this.#authority)
   }
+}
+
+function withoutDirectory(error: unknown): Result<never> {
+  return failure('UNREACHABLE', `the directory does not answer: ${messageOf(error)}`)
 }

@@ -39,7 +39,14 @@ export interface SessionOf {
   readonly node: NodeId
 }
 
+/** `used`: by a version that did not look at other jurisdictions. */
+export type DirectoryUse = 'empty' | 'used' | 'settled'
+
 export interface DirectoryApi {
+  /** CP8: for the same directory in another jurisdiction. Leaves an empty one empty. */
+  use(): Promise<DirectoryUse>
+  /** CP8: fails if the network has its objects in another jurisdiction. */
+  checkPlace(): Promise<Result<null>>
   /** Stores a grant and the address where its node serves clients. Repeats and any order are fine (NW2). */
   learn(credential: Credential, apiAddress?: string): Promise<Result<DirectoryTable>>
   /** @param known the caller's version. A restored directory continues above it, because its tables would otherwise look old */

@@ -25,17 +25,18 @@ import { migrate } from '../adapters/migrations.ts'
 import { durableSql, type Sql } from '../adapters/sql.ts'
 import { type Config, type ConfigResult, type Env, readConfig } from '../env.ts'
 import { Usage, type UsageCounts } from '../metrics/usage.ts'
-import { clusterAuthority } from '../place.ts'
+import { clusterAuthority, otherDirectories } from '../place.ts'
 import { Attempts } from './authority/sessions/attempts.ts'
 import { unreadEvent } from './authority/sessions/identity-events.ts'
 import type { UnreadRequest } from './authority-api.ts'
 import { Audience } from './directory/audience.ts'
 import { Broadcast } from './directory/broadcast.ts'
+import { Jurisdiction } from './directory/jurisdiction.ts'
 import { type ListedMaster, MasterList } from './directory/master-list.ts'
 import { NoticeBoard } from './directory/notice-board.ts'
 import type { Verified } from './directory/reports.ts'
 import { DIRECTORY_MIGRATIONS } from './directory/schema.ts'
-import type { DirectoryApi, DirectoryEntry, DirectoryTable, SessionOf } from './directory-api.ts'
+import type { DirectoryApi, DirectoryEntry, DirectoryTable, DirectoryUse, SessionOf } from './directory-api.ts'
 import { gatherOverview } from './gather-overview.ts'
 
 const PUSH_RETRY_MS = 1_000
@@ -46,6 +47,7 @@ export class NetworkDirectory extends DurableObject<Env> implements DirectoryApi
   readonly #sql: Sql
   readonly #backstop: Backstop
   readonly #masters: MasterList
+  readonly #jurisdiction: Jurisdiction
   /** Set with a valid configuration, which `#open` checks. */
   #notices!: NoticeBoard
   /** Refused requests of unauthenticated callers. */
@@ -62,6 +64,7 @@ export class NetworkDirectory extends DurableObject<Env> implements DirectoryApi
     this.#sql = durableSql(context.storage, this.#usage)
     this.#backstop = new Backstop(context.storage, this.#usage)
     this.#masters = new MasterList(this.#sql)
+    this.#jurisdiction = new Jurisdiction(this.#sql)
     this.#attempts = new Attempts(this.#sql, this.#clock, new EventLog(this.#sql, () => {}))
     void context.blockConcurrencyWhile(async () => {
       migrate(this.#sql, DIRECTORY_MIGRATIONS, Date.now())
@@ -69,6 +72,22 @@ export class NetworkDirectory extends DurableObject<Env> implements DirectoryApi
       this.#config = await readConfig(env)
       if (this.#config.ok) this.#notices = new NoticeBoard(this.#sql, this.#config.config, this.#masters)
     })
+  }
+
+  async use(): Promise<DirectoryUse> {
+    return this.#jurisdiction.use()
+  }
+
+  async checkPlace(): Promise<Result<null>> {
+    this.#usage.requests += 1
+    return this.#checkPlace()
+  }
+
+  /** An invalid configuration is the answer of `#open`. */
+  async #checkPlace(): Promise<Result<null>> {
+    if (this.#jurisdiction.isGood || this.#config?.ok !== true) return success(null)
+    const { network } = this.#config.config.genesis
+    return this.#jurisdiction.check(() => otherDirectories(this.env, network))
   }
 
   async learn(credential: Credential, apiAddress: string | null = null): Promise<Result<DirectoryTable>> {
@@ -229,6 +248,8 @@ export class NetworkDirectory extends DurableObject<Env> implements DirectoryApi
   }
 
   async #with<T>(work: (config: Config) => Result<T> | Promise<Result<T>>): Promise<Result<T>> {
+    const placed = this.#jurisdiction.isGood ? null : await this.#checkPlace()
+    if (placed?.ok === false) return placed
     const config = this.#open()
     return config.ok ? work(config.value) : config
   }

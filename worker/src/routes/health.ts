@@ -1,6 +1,10 @@
 /** Reports whether the Worker is configured. The only route that works without a valid configuration. */
+
+import { BatonError } from '@baton/shared/base/errors'
+import type { NetworkId } from '@baton/shared/base/ids'
 import { createRoute, type OpenAPIHono, z } from '@hono/zod-openapi'
-import { readConfig } from '../env.ts'
+import { type Env, readConfig } from '../env.ts'
+import { networkDirectory } from '../place.ts'
 import { VERSION } from '../version.ts'
 import type { AppContext } from './context.ts'
 import { json } from './responses.ts'
@@ -27,11 +31,27 @@ const health = createRoute({
   },
 })
 
+/** Network and jurisdiction that the directory has confirmed to this isolate. Later probes then cost no call. */
+let confirmed: string | undefined
+
+/** CP8. A directory that does not answer is no fault of the configuration: its own routes report that. */
+async function whyMoved(env: Env, network: NetworkId): Promise<BatonError | null> {
+  const place = `${network}/${env.JURISDICTION ?? ''}`
+  if (place === confirmed) return null
+  const placed = await networkDirectory(env, network)
+    .checkPlace()
+    .catch(() => null)
+  if (placed?.ok) confirmed = place
+  return placed?.ok === false && placed.code === 'CONFIG_INVALID' ? new BatonError(placed.code, placed.why) : null
+}
+
 export function healthRoute(app: OpenAPIHono<AppContext>): void {
   app.openapi(health, async (context) => {
     const read = await readConfig(context.env)
     if (!read.ok) return context.json(read.error.toJSON() as never, 500)
     const { genesis, genesisHash, authority } = read.config
+    const moved = await whyMoved(context.env, genesis.network)
+    if (moved !== null) return context.json(moved.toJSON() as never, 500)
     const body = {
       ok: true as const,
       network: genesis.network,

@@ -1,3 +1,4 @@
+import { existsSync } from 'node:fs'
 import { join } from 'node:path'
 import { BatonError } from '@baton/shared/base/errors'
 import type { Log } from '@baton/shared/base/log'
@@ -8,8 +9,10 @@ import {
   type ControlPlaneOptions,
   runControlPlane,
 } from '../../operator/control-plane/run-control-plane.ts'
+import { variablesIn } from '../../operator/control-plane/wrangler-config.ts'
 import type { Address } from '../../platform/sockets/address.ts'
 import { parseAddress } from '../../platform/sockets/address.ts'
+import { readText } from '../../platform/text/read-text.ts'
 import { readSecret } from '../../setup/identity/key-file.ts'
 import { runService } from '../service.ts'
 import { aborted } from '../stop-signal.ts'
@@ -21,7 +24,11 @@ type RunOptions = Options['controlPlane']['run']
 export function run(folder: string, options: RunOptions): Promise<void> {
   return runService(() => {
     const settings = settingsOf(folder, options)
-    const start = (log: Log) => runControlPlane(settings, log)
+    const unused = unusedVariables(folder, options)
+    const start = (log: Log) => {
+      if (unused !== null) log.warn({ event: 'settings-unused' }, unused)
+      return runControlPlane(settings, log)
+    }
     return { log: { level: 'info', base: {} }, wait: options.wait === true, start, serve }
   })
 }
@@ -48,6 +55,16 @@ function settingsOf(folder: string, options: RunOptions): ControlPlaneOptions {
     clientAddressHeader: options.clientAddressHeader ?? null,
     alerts: alertsIn(options),
   }
+}
+
+/** CP9: no error, because the same folder may also be deployed at Cloudflare. */
+function unusedVariables(folder: string, { alertWebhook }: RunOptions): string | null {
+  const file = join(folder, 'wrangler.toml')
+  const all = existsSync(file) ? variablesIn(readText(file)) : []
+  const names = all.filter((name) => alertWebhook === undefined || !name.startsWith('ALERT_WEBHOOK'))
+  if (names.length === 0) return null
+  const instead = names.includes('ALERT_WEBHOOK') ? '. No alert is posted without --alert-webhook' : ''
+  return `${names.join(', ')} in ${file}: only Cloudflare reads that file${instead}`
 }
 
 function addressIn(text: string): Address {

@@ -46,7 +46,9 @@ export async function write(folder: string, options: Options['controlPlane']['wr
     })
   }
   const site = options.site ?? siteIn(folder) ?? (await agreedSite(dirname(file), genesis))
-  const replaced = site === siteIn(folder) ? REPLACED : [...REPLACED, SITE_FILE]
+  const siteFile = join(folder, SITE_FILE)
+  const isSaid = existsSync(siteFile) && readText(siteFile).trim() === (site ?? '')
+  const replaced = isSaid ? REPLACED : [...REPLACED, SITE_FILE]
   const authorityUrl = authorityUrlOf(options.authorityUrl ?? 'http://localhost')
   const place = { network: genesis.network, authorityUrl, name: options.name }
   if (!isNew) requirePlace(join(folder, 'wrangler.toml'), place)
@@ -89,8 +91,8 @@ function requirePlace(config: string, place: WranglerOptions): void {
 /** What the members have agreed on, if genesis lies in the folder of its founding. */
 async function agreedSite(folder: string, genesis: Genesis): Promise<string | undefined> {
   if (!existsSync(join(folder, FOUNDING_FILE))) return undefined
-  const founding = await readFounding(folder).catch(() => null)
-  return isDeepStrictEqual(founding?.genesis, genesis) ? founding?.controlPlaneSite : undefined
+  const founding = await readFounding(folder)
+  return isDeepStrictEqual(founding.genesis, genesis) ? founding.controlPlaneSite : undefined
 }
 
 function warnOfInvocationLogs(config: string): void {

@@ -30,7 +30,7 @@ import {
   runningIn,
   stopBetweenBlocks,
 } from '../../daemon/engines/cometbft/running-validator.ts'
-import { sharePaths } from '../../daemon/engines/shares/share-folder.ts'
+import { sharePaths } from '../../daemon/engines/shares/share-paths.ts'
 import { loadConfig } from '../../daemon/load-config.ts'
 import { makeFolder } from '../../platform/files/make-folder.ts'
 import { print, printJson } from '../../platform/program/command-io.ts'

@@ -4,6 +4,7 @@ import { isoDate } from '@baton/shared/base/iso-date'
 import type { Trust } from '@baton/shared/trust/authority-keys'
 import { lacksFirstModule, NodeApplications } from '../../daemon/chain/application/node-applications.ts'
 import { engineKind } from '../../daemon/engines/kinds.ts'
+import { openSecrets } from '../../daemon/host/own-secrets.ts'
 import { loadConfig } from '../../daemon/load-config.ts'
 import { systemClock } from '../../platform/clock.ts'
 import { whyNotWritable } from '../../platform/files/writable.ts'
@@ -31,6 +32,7 @@ export async function configCheck(file: string, { json }: OutputOptions): Promis
   const memory = memoryBudget(loaded.value.memory.budgetMiB)
   const warnings = [
     identity.ignored ?? [],
+    openSecrets(loaded.value.dataFolder).map(({ warning }) => warning),
     files.warning ?? [],
     memory.warning ?? [],
     moduleWarning ?? [],

@@ -1,5 +1,6 @@
 /** What `baton key rotate` and `baton key install` both need. */
 
+import { closeSecrets } from '../../daemon/host/own-secrets.ts'
 import { loadConfig } from '../../daemon/load-config.ts'
 import { placeOf } from '../../platform/files/writable.ts'
 import type { NodeConfig } from '../../setup/config/types.ts'
@@ -12,6 +13,7 @@ export function nextKeyFile({ keyFile, dataFolder }: NodeConfig): string {
 /** The key and the certificate need not exist yet. */
 export function configOf(file: string): NodeConfig {
   const loaded = loadConfig(file, 'to-come')
-  if (loaded.ok) return loaded.value
-  throw loaded.error
+  if (!loaded.ok) throw loaded.error
+  for (const { warning } of closeSecrets(loaded.value.dataFolder)) process.stderr.write(`warning: ${warning}\n`)
+  return loaded.value
 }

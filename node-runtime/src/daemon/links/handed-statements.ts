@@ -10,6 +10,7 @@ import { setTimeout as sleep } from 'node:timers/promises'
 import type { ClusterId } from '@baton/shared/base/ids'
 import { LIMITS } from '@baton/shared/base/limits'
 import { http } from '../../platform/http/node-http.ts'
+import { USER_AGENT } from '../../platform/program/version.ts'
 
 const STATEMENTS_MAX = LIMITS.notices + LIMITS.changesPerPage
 const STATEMENTS_BYTES = LIMITS.controlAnswerBytes
@@ -46,7 +47,7 @@ export async function postStatements(
   statements: readonly string[],
   signal: AbortSignal,
 ): Promise<boolean> {
-  const request = http.request({ method: 'POST', path, createConnection: () => socket })
+  const request = http.request({ method: 'POST', path, headers: USER_AGENT, createConnection: () => socket })
   request.on('error', () => socket.destroy()).end(statements.join('\n'))
   const [response] = await once(request, 'response', { signal }).finally(() => socket.destroy())
   return (response as IncomingMessage).on('error', () => undefined).statusCode === 204

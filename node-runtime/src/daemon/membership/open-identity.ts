@@ -10,6 +10,7 @@ import { replaceFile } from '../../setup/identity/durable-file.ts'
 import { IdentityClient } from '../../setup/identity/identity-client.ts'
 import { filesInData } from '../../setup/identity/identity-files.ts'
 import { loadIdentity, type NodeIdentity, readIdentity } from '../../setup/identity/load-identity.ts'
+import { closeSecrets } from '../host/own-secrets.ts'
 import { CertificateWatch, type CertificateWatchPorts } from './certificate-watch.ts'
 
 /**
@@ -22,6 +23,7 @@ export async function openIdentity(
   wallNow: () => UnixMs,
   log: Log,
 ): Promise<NodeIdentity> {
+  for (const { file, warning } of closeSecrets(config.dataFolder)) log.warn({ event: 'key-mode-set', file }, warning)
   const source = { ...config, genesis: trust }
   const { keys, certificate, certificateJws, ignored } = await readIdentity(source)
   if (ignored !== null) log.warn({ event: 'certificate-ignored' }, ignored)

@@ -2,6 +2,7 @@
 import { setTimeout as sleep } from 'node:timers/promises'
 import { LIMITS } from '@baton/shared/base/limits'
 import type { Log } from '@baton/shared/base/log'
+import { stopInAnswer } from '@baton/shared/base/platform-limit'
 import { ALERT_SIGNATURE_HEADER, type AlertMessage, alertRetryMs, signAlert } from '@baton/shared/formats/alert'
 import { exchange, failureOf } from '../../platform/http/http-exchange.ts'
 
@@ -70,8 +71,8 @@ async function attemptPost(url: string, body: string, signature: string, stopped
   const signal = AbortSignal.any([stopped, AbortSignal.timeout(LIMITS.alertAttemptMs)])
   const headers = { [ALERT_SIGNATURE_HEADER]: signature }
   try {
-    const { status } = await exchange(url, { body, headers, answerBytesMax: 0, signal })
-    return status >= 200 && status < 300 ? null : `HTTP status ${status}`
+    const { status, headers: said } = await exchange(url, { body, headers, answerBytesMax: 0, signal })
+    return status >= 200 && status < 300 ? null : (stopInAnswer(said, '')?.message ?? `HTTP status ${status}`)
   } catch (error) {
     return failureOf(error)
   }

@@ -2,11 +2,13 @@
 
 import { existsSync } from 'node:fs'
 import { join } from 'node:path'
+import { BatonError } from '@baton/shared/base/errors'
 import * as id from '@baton/shared/base/id-schemas'
 import type { SiteId } from '@baton/shared/base/ids'
 import type { FileToWrite } from '../../platform/files/write-files.ts'
 import { unitText } from '../../platform/program/systemd-unit.ts'
 import { readText } from '../../platform/text/read-text.ts'
+import { shellWord } from '../../platform/text/shell-word.ts'
 import { readGenesis } from '../../setup/config/genesis-file.ts'
 import { CHANGES_FILE, type DeployedNetwork, GENESIS_FILE, SITE_FILE, workerModules } from './worker-modules.ts'
 import { type WranglerOptions, wranglerConfig } from './wrangler-config.ts'
@@ -60,8 +62,13 @@ export function readControlPlane(folder: string): DeployedNetwork {
   }
 }
 
-/** Undefined: the folder does not say where the control plane runs. */
+/** Undefined: the folder does not say where the control plane runs. @throws BatonError CONFIG_INVALID */
 export function siteIn(folder: string): SiteId | undefined {
   const file = join(folder, SITE_FILE)
-  return existsSync(file) ? id.siteId.safeParse(readText(file).trim()).data : undefined
+  const text = existsSync(file) ? readText(file).trim() : ''
+  const site = id.siteId.safeParse(text).data
+  if (site !== undefined || text === '') return site
+  throw new BatonError('CONFIG_INVALID', `${file} does not have the name of a site`, {
+    remedy: `run: baton control-plane write ${shellWord(folder)} --site SITE`,
+  })
 }

@@ -8,6 +8,7 @@ import { type FolderLock, lockFolder } from '../../platform/files/folder-lock.ts
 import { makeFolder } from '../../platform/files/make-folder.ts'
 import { whyNotWritable } from '../../platform/files/writable.ts'
 import { stopStep } from '../../platform/program/end-process.ts'
+import { USER_AGENT } from '../../platform/program/version.ts'
 import { formatAddress } from '../../platform/sockets/address.ts'
 import { entranceFiles } from '../../platform/sockets/open-files.ts'
 import { bundledWorker } from './bundled-worker.ts'
@@ -136,7 +137,10 @@ function crowdingLog(log: Log): (address: string) => void {
 
 /** @throws BatonError with the code and remedy of the Worker, for example when the key is not that of genesis */
 async function health(port: number): Promise<{ readonly network: string; readonly genesis: string }> {
-  const answer = await fetch(`http://127.0.0.1:${port}/healthz`, { signal: AbortSignal.timeout(START_MS_MAX) })
+  const answer = await fetch(`http://127.0.0.1:${port}/healthz`, {
+    headers: USER_AGENT,
+    signal: AbortSignal.timeout(START_MS_MAX),
+  })
   const body = (await answer.json()) as Record<string, string>
   if (answer.ok) return body as never
   const code = isErrorCode(body.error) ? body.error : 'INTERNAL'

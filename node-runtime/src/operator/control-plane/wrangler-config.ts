@@ -31,7 +31,7 @@ ${domain === null ? '' : `# The nodes use this address. Its domain must be in yo
 [vars]
 # Alerts are posted to ALERT_WEBHOOK, signed with the secret ALERT_WEBHOOK_SECRET of 16 characters or more.
 # ALERT_WEBHOOK = "https://alerts.example.org/baton"
-# Where the registries are kept. The first start fixes both, so choose before the first deploy.
+# Where the registries are kept. Choose before the first deploy: a later hint moves nothing, and another jurisdiction is refused.
 # LOCATION_HINT = "weur"
 # JURISDICTION = "eu"
 
@@ -75,6 +75,15 @@ export function logsInvocations(config: string): boolean {
     return (logs?.enabled ?? enabled) === true && logs?.invocation_logs !== false
   } catch {
     return false
+  }
+}
+
+/** The names under `[vars]`. Empty for a text that wrangler will refuse. */
+export function variablesIn(config: string): readonly string[] {
+  try {
+    return Object.keys(parse(config).vars ?? {})
+  } catch {
+    return []
   }
 }
 

@@ -1,4 +1,5 @@
-import { type Stats, statSync } from 'node:fs'
+import { lstatSync, type Stats, statSync } from 'node:fs'
+import { canReplace } from './writable.ts'
 
 /**
  * The mode of a secret file that others can read or change, such as `0644`; null if they cannot. A file of root may also be readable by its group: that
@@ -14,4 +15,10 @@ export function modeOpenToOthers(file: string): string | null {
 export function isOpenToOthers({ mode, uid }: Pick<Stats, 'mode' | 'uid'>, self: number | undefined): boolean {
   const forGroup = uid === 0 && self !== 0 ? 0o040 : 0
   return (mode & 0o077 & ~forGroup) !== 0
+}
+
+/** Whether this user can change the mode of the file, and would change no other file through a link. */
+export function canTighten(file: string): boolean {
+  const stats = lstatSync(file)
+  return stats.isFile() && [0, stats.uid].includes(process.getuid?.() ?? -1) && canReplace(file)
 }

@@ -4,6 +4,7 @@ import { LIMITS } from '@baton/shared/base/limits'
 import type { z } from 'zod'
 import { authorityUrlOf } from './authority-url.ts'
 import { codedErrorIn, describeAnswer } from './coded-answer.ts'
+import { unusedProxy } from './forward-proxy/proxy-for.ts'
 import { exchange, failureOf, type HttpAnswer } from './http-exchange.ts'
 
 export interface Question {
@@ -66,7 +67,10 @@ export class AuthorityHttp {
         body === undefined ? question : { ...question, body: JSON.stringify(body) },
       )
     } catch (error) {
-      throw this.#unreachable(late.aborted ? `timeout after ${answerMs} ms` : failureOf(error), error)
+      throw this.#unreachable(
+        (late.aborted ? `timeout after ${answerMs} ms` : failureOf(error)) + unusedProxy(this.#url),
+        error,
+      )
     }
   }
 

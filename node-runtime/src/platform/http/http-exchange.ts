@@ -8,8 +8,9 @@ import { once } from 'node:events'
 import type { IncomingHttpHeaders, IncomingMessage } from 'node:http'
 import { request as httpsRequest } from 'node:https'
 import { getCACertificates } from 'node:tls'
-import { limitInPage } from '@baton/shared/base/platform-limit'
+import { stopInAnswer } from '@baton/shared/base/platform-limit'
 import { lookup } from '../program/name-lookups.ts'
+import { USER_AGENT } from '../program/version.ts'
 import { jsonIn } from '../text/json-in.ts'
 import { tunnelAgent } from './forward-proxy/tunnel-agent.ts'
 import { http } from './node-http.ts'
@@ -43,7 +44,7 @@ export async function exchange(url: string, question: HttpQuestion): Promise<Htt
   const method = bytes === undefined ? 'GET' : 'POST'
   const trust = ca === undefined ? {} : { ca: [...getCACertificates(), ca] }
   const agent = tunnelAgent(url) ?? false
-  const request = send(url, { method, agent, lookup, headers: { ...headers, ...own }, signal, ...trust })
+  const request = send(url, { method, agent, lookup, headers: { ...USER_AGENT, ...headers, ...own }, signal, ...trust })
   // An error after the answer has begun shows when its body is read.
   request.on('error', () => undefined)
   request.end(bytes)
@@ -57,10 +58,12 @@ export async function exchange(url: string, question: HttpQuestion): Promise<Htt
   }
 }
 
-/** Undefined when it is too long, cut short or not JSON. CP5: Cloudflare's page for an exceeded limit becomes a coded error. */
+/** Undefined when it is too long, cut short or not JSON. CP5, CP7: a page with which Cloudflare has stopped the request becomes a coded error. */
 export async function jsonOf(response: IncomingMessage, bytesMax: number): Promise<unknown> {
   const text = await wholeAnswer(response, bytesMax).catch(() => '')
-  return jsonIn(text) ?? ((response.statusCode ?? 0) >= 400 ? limitInPage(text)?.toJSON() : undefined)
+  return (
+    jsonIn(text) ?? ((response.statusCode ?? 0) >= 400 ? stopInAnswer(response.headers, text)?.toJSON() : undefined)
+  )
 }
 
 /** Some errors of Node have a code but no message. */

@@ -2,13 +2,18 @@
 import { closeSync, openSync, readSync } from 'node:fs'
 import { READ_LIMITS } from '@baton/shared/base/read-limits'
 import { Decoder } from './decoder.ts'
+import { pemOfDer } from './der.ts'
 import { whyNoText } from './why-no-text.ts'
 
 const PIECE_BYTES = 64 * 1024
 
-/** @throws Error when the file cannot be read, is too long, or is neither UTF-8 nor UTF-16 with a byte order mark */
+/**
+ * A key or a certificate in DER is returned as PEM.
+ * @throws Error when the file cannot be read, is too long, or is neither UTF-8 nor UTF-16 with a byte order mark
+ */
 export function readText(file: string): string {
-  return textOf(bytesOf(file))
+  const bytes = bytesOf(file)
+  return pemOfDer(bytes) ?? textOf(bytes)
 }
 
 /** A pipe or a device has no size, and may have no end. */

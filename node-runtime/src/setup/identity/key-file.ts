@@ -5,9 +5,12 @@ import { modeOpenToOthers } from '../../platform/files/open-to-others.ts'
 import { readText } from '../../platform/text/read-text.ts'
 import { shellWord } from '../../platform/text/shell-word.ts'
 
-/** @throws BatonError IDENTITY_INVALID when it is missing, readable by others, or not an Ed25519 key */
-export async function readKeyFile(file: string): Promise<KeyPair> {
-  const text = readSecret(file)
+/**
+ * @param mayBeOpen whether its mode does not count
+ * @throws BatonError IDENTITY_INVALID when it is missing, readable by others, or not an Ed25519 key
+ */
+export async function readKeyFile(file: string, mayBeOpen?: (file: string) => boolean): Promise<KeyPair> {
+  const text = readSecret(file, mayBeOpen)
   const read = await (text.includes('-----BEGIN') ? importPrivatePem(text) : importPrivateJwk(text))
   if (read.ok) return read.value
   throw new BatonError('IDENTITY_INVALID', `the key file ${file} cannot be used: ${read.why}`, {
@@ -17,7 +20,7 @@ export async function readKeyFile(file: string): Promise<KeyPair> {
 }
 
 /** The text of a file that only its owner can read. @throws BatonError IDENTITY_INVALID */
-export function readSecret(file: string): string {
+export function readSecret(file: string, mayBeOpen?: (file: string) => boolean): string {
   let mode: string | null
   let text: string
   try {
@@ -31,7 +34,7 @@ export function readSecret(file: string): string {
       cause: error,
     })
   }
-  if (mode !== null) {
+  if (mode !== null && !mayBeOpen?.(file)) {
     throw new BatonError('IDENTITY_INVALID', `the key file ${file} has mode ${mode}: others can read or change it`, {
       why: 'whoever can read a private key can sign with it',
       remedy: `run: chmod 600 ${shellWord(file)}. If others use this host, also make a new key`,

@@ -1,5 +1,6 @@
 /** The identity of this node: its key, its certificate, and the TLS certificate for its links (ID2, ID5). */
 
+import { lstatSync } from 'node:fs'
 import { exportPrivatePem, type KeyPair } from '@baton/shared/base/crypto/keys'
 import { BatonError, messageOf } from '@baton/shared/base/errors'
 import type { ClusterId, Jws, NodeId, SiteId, UnixMs } from '@baton/shared/base/ids'
@@ -7,9 +8,10 @@ import { isoDate } from '@baton/shared/base/iso-date'
 import type { NodeCertificate } from '@baton/shared/formats/statements/types'
 import type { Trust } from '@baton/shared/trust/authority-keys'
 import { certificateExpired, verifyCertificate } from '@baton/shared/trust/certificate-chain'
+import { canTighten } from '../../platform/files/open-to-others.ts'
 import type { TlsIdentity } from '../../platform/sockets/tls-options.ts'
 import { readText } from '../../platform/text/read-text.ts'
-import { filesInData, type IdentityFiles, laterCertificateFile, peekFile } from './identity-files.ts'
+import { filesInData, type IdentityFiles, isLater, peekFile } from './identity-files.ts'
 import { readKeyFile } from './key-file.ts'
 import { ensureX509File, storedX509 } from './x509-file.ts'
 
@@ -30,7 +32,7 @@ export interface IdentitySource extends IdentityFiles {
 }
 
 export interface ReadIdentity extends Omit<NodeIdentity, 'tls'>, IdentityFiles {
-  /** Why a later certificate in the data folder is not in use, or null. */
+  /** Why a certificate or a key in the data folder is not in use, or null. */
   readonly ignored: string | null
 }
 
@@ -43,33 +45,66 @@ export async function loadIdentity(source: IdentitySource, now: UnixMs): Promise
 }
 
 /**
- * HO5: the certificate in the data folder, if it is the later one and can be used; else the configured one. Writes nothing.
+ * HO5: the later one of the configured certificate and that in the data folder, with its key. Writes nothing.
  * @throws BatonError IDENTITY_INVALID
  */
 export async function readIdentity(source: IdentitySource): Promise<ReadIdentity> {
-  const certificateFile = laterCertificateFile(source.certificateFile, source.dataFolder)
-  if (certificateFile === source.certificateFile) return readWithEitherKey(source)
+  const inData = filesInData(source.dataFolder)
+  const [stored, configured] = [peekFile(inData.certificateFile), peekFile(source.certificateFile)]
+  const isReplaced = stored !== null && configured !== null && !isLater(stored, configured)
+  if (isReplaced || inData.certificateFile === source.certificateFile) return readWithEitherKey(source)
+  if (!hasEntry(inData.certificateFile)) {
+    const read = await readWithEitherKey(source)
+    if (read.keyFile === inData.keyFile || !hasEntry(inData.keyFile)) return read
+    const ignored = `${inData.keyFile} has no certificate beside it, so ${read.keyFile} is in use: repeat baton key install, or remove the file`
+    return { ...read, ignored }
+  }
   try {
-    return await readWithEitherKey({ ...source, certificateFile })
+    return await readWithEitherKey({ ...source, certificateFile: inData.certificateFile })
   } catch (error) {
-    return {
-      ...(await readWithEitherKey(source)),
-      ignored: `${(error as Error).message}. The configured one is in use`,
-    }
+    // Only a renewal can be done without. The configured key may have been replaced because it was stolen.
+    const isSameKey = stored === null ? !hasEntry(inData.keyFile) : stored.key === configured?.key
+    if (!isSameKey) throw withoutWayBack(error, source)
+    const ignored = `${messageOf(error)}. The configured certificate is in use, with the same key`
+    return { ...(await readWithEitherKey(source)), ignored }
   }
 }
 
+function withoutWayBack(cause: unknown, { keyFile, dataFolder }: IdentitySource): BatonError {
+  const { remedy, details } = cause as Partial<BatonError>
+  const { keyFile: key, certificateFile: certificate } = filesInData(dataFolder)
+  return new BatonError('IDENTITY_INVALID', messageOf(cause), {
+    why: `a new key was installed in ${dataFolder}, and the node does not go back to ${keyFile} by itself`,
+    remedy: `${remedy ?? 'restore the file'}. If the configured key is still trusted, remove ${certificate} and ${key} instead`,
+    details: details ?? {},
+    cause,
+  })
+}
+
+/** The configured key, unless the certificate is for another one and the data folder has, or must have, a key. */
 async function readWithEitherKey(source: IdentitySource): Promise<ReadIdentity> {
-  const { keyFile } = filesInData(source.dataFolder)
-  const inData = await readKeyFile(keyFile).catch(() => null)
-  const isInData = inData !== null && inData.publicKey === peekFile(source.certificateFile)?.key
-  return readPair(isInData ? { ...source, keyFile } : source)
+  const inData = filesInData(source.dataFolder)
+  const keys = await readKeyFile(source.keyFile)
+  const fits = keys.publicKey === (peekFile(source.certificateFile)?.key ?? keys.publicKey)
+  const isExpected = source.certificateFile === inData.certificateFile && source.keyFile !== inData.keyFile
+  if (fits || !(isExpected || hasEntry(inData.keyFile))) return readPair(source, keys)
+  return readPair({ ...source, keyFile: inData.keyFile }, await readKeyFile(inData.keyFile, canTighten))
+}
+
+/** Also a link that leads nowhere. */
+function hasEntry(file: string): boolean {
+  try {
+    lstatSync(file)
+    return true
+  } catch {
+    // A start reports a data folder that is out of reach.
+    return false
+  }
 }
 
 /** Checks key and certificate against each other, the configuration and genesis. */
-async function readPair(source: IdentitySource): Promise<ReadIdentity> {
+async function readPair(source: IdentitySource, keys: KeyPair): Promise<ReadIdentity> {
   const { certificateFile, keyFile, genesis } = source
-  const keys = await readKeyFile(keyFile)
   const certificateJws = readCertificateFile(certificateFile)
   const verified = await verifyCertificate(genesis, certificateJws)
   if (!verified.ok) {

@@ -5,6 +5,7 @@
 import { availableParallelism, loadavg } from 'node:os'
 import { monitorEventLoopDelay } from 'node:perf_hooks'
 import type { NodeFiles } from '../../operator/network/init.ts'
+import { USER_AGENT } from '../../platform/program/version.ts'
 
 export interface MachineFigures {
   readonly cores: number
@@ -75,7 +76,10 @@ export async function heartbeatGapMs(nodes: readonly NodeFiles[]): Promise<numbe
 
 async function metricsOf({ apiAddress }: NodeFiles): Promise<string> {
   try {
-    const response = await fetch(`http://${apiAddress}/metrics`, { signal: AbortSignal.timeout(ANSWER_MS_MAX) })
+    const response = await fetch(`http://${apiAddress}/metrics`, {
+      headers: USER_AGENT,
+      signal: AbortSignal.timeout(ANSWER_MS_MAX),
+    })
     return response.ok ? await response.text() : ''
   } catch {
     return ''

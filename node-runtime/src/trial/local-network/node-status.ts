@@ -1,6 +1,7 @@
 /** Reads the status of the nodes from their HTTP API. */
 import type { NodeStatus } from '../../api/node-service.ts'
 import type { NodeFiles } from '../../operator/network/init.ts'
+import { USER_AGENT } from '../../platform/program/version.ts'
 
 const ANSWER_MS_MAX = 2_000
 /** Pause of a wait that asks nodes. Each request takes some milliseconds of processor time. */
@@ -10,7 +11,7 @@ export const STATUS_POLL_MS = 100
 export async function readStatus(node: NodeFiles): Promise<NodeStatus | null> {
   try {
     const url = `http://${node.apiAddress}/v1/status`
-    const response = await fetch(url, { signal: AbortSignal.timeout(ANSWER_MS_MAX) })
+    const response = await fetch(url, { headers: USER_AGENT, signal: AbortSignal.timeout(ANSWER_MS_MAX) })
     return response.ok ? ((await response.json()) as NodeStatus) : null
   } catch {
     return null

@@ -1,11 +1,24 @@
 import { X509Certificate } from 'node:crypto'
-import { chmodSync, existsSync, readFileSync, statSync, writeFileSync } from 'node:fs'
+import {
+  appendFileSync,
+  chmodSync,
+  existsSync,
+  mkdirSync,
+  readFileSync,
+  rmSync,
+  statSync,
+  symlinkSync,
+  writeFileSync,
+} from 'node:fs'
 import { join } from 'node:path'
 import { exportPrivateJwk, exportPrivatePem } from '@baton/shared/base/crypto/keys'
 import type { ClusterId, NodeId, SiteId, UnixMs } from '@baton/shared/base/ids'
+import type { Log } from '@baton/shared/base/log'
 import { describe, expect, test } from 'vitest'
+import { openIdentity } from '../../../../node-runtime/src/daemon/membership/open-identity.ts'
+import type { NodeConfig } from '../../../../node-runtime/src/setup/config/types.ts'
 import { checkPeerCertificate } from '../../../../node-runtime/src/setup/identity/check-peer.ts'
-import { filesInData } from '../../../../node-runtime/src/setup/identity/identity-files.ts'
+import { filesInData, type IdentityFiles } from '../../../../node-runtime/src/setup/identity/identity-files.ts'
 import {
   type IdentitySource,
   loadIdentity,
@@ -128,11 +141,11 @@ describe('[ID2] the identity of a node', () => {
 
 describe('[HO5] with a certificate in the data folder too', () => {
   const at = (ms: number) => ({ issuedAt: (NOW - DAY_MS + ms) as UnixMs })
-  async function both(stored: Certified, hasKey = true) {
+  async function both(stored: Certified) {
     const source = await written(await certify('c1-a', at(0)))
     const { keyFile, certificateFile } = filesInData(source.dataFolder)
     writeFileSync(certificateFile, stored.jws)
-    if (hasKey) writeFileSync(keyFile, await exportPrivateJwk(stored.keys), { mode: 0o600 })
+    writeFileSync(keyFile, await exportPrivateJwk(stored.keys), { mode: 0o600 })
     return { configured: source.certified.jws, read: await readIdentity(source) }
   }
 
@@ -148,13 +161,73 @@ describe('[HO5] with a certificate in the data folder too', () => {
     expect(read).toMatchObject({ certificateJws: configured, ignored: null })
   })
 
-  test('a later one that cannot be used is passed over, with the reason', async () => {
-    for (const [why, { configured, read }] of [
-      ['signed', await both(await certify('c1-a', { ...at(1), owner: OUTSIDER }))],
-      ['c1-b', await both(await certify('c1-b', at(1)))],
-      ['another key', await both(await certify('c1-a', at(1)), false)],
+  async function rotated(stored?: Certified) {
+    const source = await written(await certify('c1-a', at(0)))
+    const later = stored ?? (await certify('c1-a', at(1)))
+    const files = filesInData(source.dataFolder)
+    writeFileSync(files.certificateFile, later.jws)
+    writeFileSync(files.keyFile, await exportPrivateJwk(later.keys), { mode: 0o600 })
+    return { source, later, ...files }
+  }
+
+  test.each<[string, keyof IdentityFiles, (file: string) => void]>([
+    ['damaged', 'keyFile', (file) => writeFileSync(file, '{"kty"')],
+    ['empty', 'keyFile', (file) => writeFileSync(file, '')],
+    ['missing', 'keyFile', (file) => rmSync(file)],
+    ['damaged', 'certificateFile', (file) => writeFileSync(file, 'eyJ')],
+    ['empty', 'certificateFile', (file) => writeFileSync(file, '')],
+    ['dangling', 'certificateFile', (file) => [rmSync(file), symlinkSync('gone', file)]],
+  ])('a node never goes back to its old key: a %s %s is an error that names it', async (_, name, spoil) => {
+    const { source, ...files } = await rotated()
+    spoil(files[name])
+    await expect(readIdentity(source)).rejects.toMatchObject({
+      code: 'IDENTITY_INVALID',
+      message: expect.stringContaining(`${files[name]}`),
+      remedy: expect.stringContaining('If the configured key is still trusted'),
+    })
+  })
+
+  test('nor for a later certificate of a stranger, or of another node', async () => {
+    const [forged, other] = [await certify('c1-a', { ...at(1), owner: OUTSIDER }), await certify('c1-b', at(1))]
+    await expect(readIdentity((await rotated(forged)).source)).rejects.toThrow('signed')
+    await expect(readIdentity((await rotated(other)).source)).rejects.toThrow('c1-b')
+  })
+
+  test('a key that a volume has opened to its group stays in use, and a start closes it', async () => {
+    const { source, later, keyFile } = await rotated()
+    const [others, outside] = [
+      ['node.key.json.next', 'validator.key.json', 'shares/a.share.json'],
+      source.certificateFile,
+    ]
+    mkdirSync(join(source.dataFolder, 'shares'))
+    const files = [keyFile, ...others.map((name) => join(source.dataFolder, name))]
+    for (const file of [...files, outside]) {
+      appendFileSync(file, '')
+      chmodSync(file, 0o660)
+    }
+    symlinkSync(outside, `${keyFile}.old`)
+    const modes = () => [...files, outside].map((file) => statSync(file).mode & 0o777)
+    expect((await readIdentity(source)).keys.publicKey).toBe(later.keys.publicKey)
+    expect(modes()).toEqual([0o660, 0o660, 0o660, 0o660, 0o660])
+    const warned: string[] = []
+    const log = { warn: ({ file }: { file: string }) => warned.push(file) } as unknown as Log
+    const { keys } = await openIdentity(source as unknown as NodeConfig, GENESIS, () => NOW, log)
+    expect([keys.publicKey, warned]).toEqual([later.keys.publicKey, files])
+    expect(modes()).toEqual([0o600, 0o600, 0o600, 0o600, 0o660])
+  })
+
+  test('a damaged renewal, and a key without a certificate, are passed over with a warning that names them', async () => {
+    for (const [lost, named] of [
+      ['keyFile', 'certificateFile'],
+      ['certificateFile', 'keyFile'],
     ] as const) {
-      expect(read).toMatchObject({ certificateJws: configured, ignored: expect.stringContaining(why) })
+      const { source, ...files } = await rotated()
+      writeFileSync(files.certificateFile, 'eyJ')
+      rmSync(files[lost])
+      expect(await readIdentity(source)).toMatchObject({
+        certificateJws: source.certified.jws,
+        ignored: expect.stringContaining(files[named]),
+      })
     }
   })
 })

@@ -11,8 +11,10 @@ import { expect, onTestFinished, test, vi } from 'vitest'
 import { WebSocketServer } from 'ws'
 import { z } from 'zod'
 import { BatonClient } from '../../../../node-runtime/src/client/baton-client.ts'
+import { Endpoint } from '../../../../node-runtime/src/client/endpoint.ts'
 import { Session, type SessionHandler } from '../../../../node-runtime/src/daemon/mastership/control-link/session.ts'
 import { AuthorityHttp } from '../../../../node-runtime/src/platform/http/authority-http.ts'
+import { unusedProxy } from '../../../../node-runtime/src/platform/http/forward-proxy/proxy-for.ts'
 import { C1, C1A, NETWORK, NODE, OPAQUE_JWS } from '../../../support/samples/fixed-network.ts'
 
 /** Only the proxy knows where this is. */
@@ -29,7 +31,7 @@ async function listen(server: Server): Promise<number> {
 }
 
 /** Starts a proxy and sets the variables for it. Returns the targets and the authorizations that it sees. */
-async function behindProxy(status = 200): Promise<string[]> {
+async function behindProxy(status = 200, answerHeaders = ''): Promise<string[]> {
   const seen: string[] = []
   const proxy = createServer((request, response) => {
     seen.push(`${request.method}`)
@@ -38,9 +40,10 @@ async function behindProxy(status = 200): Promise<string[]> {
   proxy.on('connect', ({ url, headers }, socket) => {
     seen.push(`${url!.split(':')[0]} ${headers['proxy-authorization']}`)
     socket.on('error', () => undefined)
-    if (status !== 200) return socket.end(`HTTP/1.1 ${status} No\r\n\r\n`)
+    if (!headers['user-agent']?.startsWith('baton/')) return socket.end('HTTP/1.1 400 Who\r\n\r\n')
+    if (status >= 300) return socket.end(`HTTP/1.1 ${status} No\r\n${answerHeaders}\r\n`)
     const onward = connect(Number(url!.split(':')[1]), '127.0.0.1', () => {
-      socket.write('HTTP/1.1 200 Connection established\r\n\r\n')
+      socket.write(`HTTP/1.1 ${status} Connection established\r\n\r\n`)
       onward.pipe(socket).pipe(onward)
     })
     onward.on('error', () => socket.destroy())
@@ -57,25 +60,31 @@ async function behindProxy(status = 200): Promise<string[]> {
 const THROUGH = `${HOST} Basic ${Buffer.from('ann:sec ret').toString('base64')}`
 const OK = z.object({ ok: z.literal(true) })
 
-test('[WAY1] a request to the control plane goes through the proxy, with and without TLS', async () => {
-  const seen = await behindProxy()
-  const folder = mkdtempSync(join(tmpdir(), 'baton-proxy-'))
-  onTestFinished(() => rmSync(folder, { recursive: true }))
-  const [key, cert] = [join(folder, 'key.pem'), join(folder, 'cert.pem')]
-  const options = `req -x509 -newkey ec -pkeyopt ec_paramgen_curve:prime256v1 -nodes -days 2 -subj /CN=${HOST}`
-  const names = ['-addext', `subjectAltName=DNS:${HOST}`, '-keyout', key, '-out', cert]
-  execFileSync('openssl', [...options.split(' '), ...names], { stdio: 'ignore' })
-  const before = getCACertificates()
-  setDefaultCACertificates([...before, readFileSync(cert, 'utf8')])
-  onTestFinished(() => setDefaultCACertificates(before))
-  const answer = (_: unknown, response: { end(text: string): void }) => response.end('{"ok":true}')
-  const plain = await listen(createServer(answer))
-  const secure = await listen(createTlsServer({ key: readFileSync(key), cert: readFileSync(cert) }, answer))
-  for (const url of [`http://${HOST}:${plain}`, `https://${HOST}:${secure}`]) {
-    expect(await new AuthorityHttp(url).ask(OK, '/v1/a')).toEqual({ ok: true })
-  }
-  expect(seen).toEqual([THROUGH, THROUGH])
-})
+test.each([200, 204])(
+  '[WAY1] a request to the control plane goes through a proxy that answers %i, with and without TLS',
+  async (status) => {
+    const seen = await behindProxy(status)
+    const folder = mkdtempSync(join(tmpdir(), 'baton-proxy-'))
+    onTestFinished(() => rmSync(folder, { recursive: true }))
+    const [key, cert] = [join(folder, 'key.pem'), join(folder, 'cert.pem')]
+    const options = `req -x509 -newkey ec -pkeyopt ec_paramgen_curve:prime256v1 -nodes -days 2 -subj /CN=${HOST}`
+    const names = ['-addext', `subjectAltName=DNS:${HOST}`, '-keyout', key, '-out', cert]
+    execFileSync('openssl', [...options.split(' '), ...names], { stdio: 'ignore' })
+    const before = getCACertificates()
+    setDefaultCACertificates([...before, readFileSync(cert, 'utf8')])
+    onTestFinished(() => setDefaultCACertificates(before))
+    const answer = (_: unknown, response: { end(text: string): void }) => response.end('{"ok":true}')
+    const plain = await listen(createServer(answer))
+    const secure = await listen(createTlsServer({ key: readFileSync(key), cert: readFileSync(cert) }, answer))
+    for (const url of [`http://${HOST}:${plain}`, `https://${HOST}:${secure}`]) {
+      expect(await new AuthorityHttp(url).ask(OK, '/v1/a')).toEqual({ ok: true })
+      const endpoint = new Endpoint(url, { connections: 1, attemptMs: 5_000, isControlPlane: true })
+      expect(await endpoint.request({ method: 'GET', path: '/v1/a' })).toEqual({ ok: true })
+      await endpoint.close()
+    }
+    expect(seen).toEqual([THROUGH, THROUGH, THROUGH, THROUGH])
+  },
+)
 
 test('[WAY1] a session with the control plane goes through the proxy', async () => {
   const seen = await behindProxy()
@@ -112,4 +121,19 @@ test('[WAY1] a refusal of the proxy is reported with the name of the proxy, and 
   await expect(asked).rejects.toThrow(
     /^no answer from the control plane at https:\/\/control\.test: the proxy 127\.0\.0\.1:\d+ wants another user name and password for control\.test:443$/,
   )
+})
+
+test.each([
+  [['Negotiate', 'NTLM'], 'wants a login by Negotiate or NTLM for control.test:443, and Baton has only Basic'],
+  [['Digest realm="a, Basic b", qop="auth"'], 'wants a login by Digest for'],
+  [['NTLM, basic realm="bank"'], 'wants another user name and password'],
+])('[WAY1] a proxy that offers %j is reported with what can help', async (offers, why) => {
+  await behindProxy(407, offers.map((offer) => `Proxy-Authenticate: ${offer}\r\n`).join(''))
+  await expect(new AuthorityHttp(`https://${HOST}`).ask(OK, '/v1/a')).rejects.toThrow(why)
+})
+
+test('[WAY1] a SOCKS proxy is not used, and a failure says so', () => {
+  const environment = { https_proxy: 'socks5://127.0.0.1:1080' }
+  expect(unusedProxy(`wss://${HOST}`, environment)).toContain('HTTPS_PROXY is a SOCKS proxy')
+  expect([unusedProxy(`http://${HOST}`, environment), unusedProxy('https://127.0.0.1', environment)]).toEqual(['', ''])
 })

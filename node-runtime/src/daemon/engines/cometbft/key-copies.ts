@@ -3,7 +3,7 @@
 import { existsSync } from 'node:fs'
 import { parseAddress } from '../../../platform/sockets/address.ts'
 import type { NodeConfig } from '../../../setup/config/types.ts'
-import { sharePaths } from '../shares/share-folder.ts'
+import { sharePaths } from '../shares/share-paths.ts'
 import type { Home } from './home.ts'
 import type { CometbftConfig } from './kind.ts'
 import { storedNodes } from './last-signed.ts'

@@ -6,6 +6,7 @@ import type { SignedChain } from '@baton/shared/core/mastership/signer/sign-gate
 import { z } from 'zod'
 import { http } from '../../../platform/http/node-http.ts'
 import { wholeAnswer } from '../../../platform/http/whole-answer.ts'
+import { USER_AGENT } from '../../../platform/program/version.ts'
 import { jsonIn } from '../../../platform/text/json-in.ts'
 
 const TIMEOUT_MS = 2_000
@@ -241,6 +242,6 @@ function get(url: string): Promise<unknown> {
   return new Promise((resolve, reject) => {
     const read = (answer: AsyncIterable<Uint8Array>) =>
       resolve(wholeAnswer(answer, READ_LIMITS.ledgerAnswerBytes).then(jsonIn))
-    client.get(url, { signal: AbortSignal.timeout(TIMEOUT_MS) }, read).on('error', reject)
+    client.get(url, { headers: USER_AGENT, signal: AbortSignal.timeout(TIMEOUT_MS) }, read).on('error', reject)
   })
 }

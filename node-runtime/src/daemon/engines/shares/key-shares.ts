@@ -13,7 +13,8 @@ import { canReplace } from '../../../platform/files/writable.ts'
 import type { Node } from '../../node.ts'
 import { KeyFile } from '../cometbft/key-file.ts'
 import { RecordFiles } from './record-files.ts'
-import { deleteShare, openShare, type StoredShare, sharePaths, sharesFolder } from './share-folder.ts'
+import { deleteShare, openShare, type StoredShare } from './share-folder.ts'
+import { sharePaths, sharesFolder } from './share-paths.ts'
 
 export interface KeySharesPorts extends Pick<SharePorts, 'read' | 'decided'> {
   readonly whole: Pick<KeyFile, 'exists' | 'path'>

@@ -1,6 +1,5 @@
 /** The shares that a node has, in its data folder. They are encrypted like the whole key. */
-import { existsSync, readdirSync, rmSync } from 'node:fs'
-import { join } from 'node:path'
+import { rmSync } from 'node:fs'
 import { BatonError } from '@baton/shared/base/errors'
 import type { NodeId } from '@baton/shared/base/ids'
 import type { Share } from '@baton/shared/core/mastership/signer/shares/ports'
@@ -13,22 +12,6 @@ export interface StoredShare {
   readonly createdAt: string
   readonly publicKey: Uint8Array
   readonly share: Share
-}
-
-const ENDING = '.share.json'
-
-export function sharesFolder(dataFolder: string): string {
-  return join(dataFolder, 'shares')
-}
-
-export function sharePath(dataFolder: string, split: string): string {
-  return join(sharesFolder(dataFolder), split + ENDING)
-}
-
-export function sharePaths(dataFolder: string): readonly string[] {
-  const folder = sharesFolder(dataFolder)
-  const names = existsSync(folder) ? readdirSync(folder) : []
-  return names.filter((name) => name.endsWith(ENDING)).map((name) => join(folder, name))
 }
 
 /** @throws BatonError CONFIG_INVALID */

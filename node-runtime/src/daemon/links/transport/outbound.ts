@@ -12,6 +12,7 @@ import type { ProtocolRange } from '@baton/shared/wire/versions'
 import { type ClientOptions, WebSocket } from 'ws'
 import { http } from '../../../platform/http/node-http.ts'
 import { wholeAnswer } from '../../../platform/http/whole-answer.ts'
+import { USER_AGENT } from '../../../platform/program/version.ts'
 import type { TlsIdentity } from '../../../platform/sockets/tls-options.ts'
 import { diallingContext } from '../../../platform/sockets/tls-options.ts'
 import { postStatements } from '../handed-statements.ts'
@@ -110,7 +111,7 @@ export async function askPeer(
       const read = async (response: IncomingMessage) => {
         resolve(response.statusCode === 200 ? await wholeAnswer(response, bytesMax).catch(() => null) : null)
       }
-      http.get({ path, createConnection: () => socket }, read).on('error', () => resolve(null))
+      http.get({ path, headers: USER_AGENT, createConnection: () => socket }, read).on('error', () => resolve(null))
     }).finally(() => socket.destroy()),
   )
   return typeof answer === 'string' ? answer : null
@@ -193,6 +194,7 @@ function pathOf(request: LinkRequest, { node, admission }: DialOptions): string 
 
 function headersOf(request: LinkRequest, { protocol, instance, isDialOnly }: DialOptions): Record<string, string> {
   const headers = {
+    ...USER_AGENT,
     [PROTOCOL_HEADER]: formatRange(protocol),
     [INSTANCE_HEADER]: instance === null ? undefined : formatInstance(instance),
     [DIAL_ONLY_HEADER]: isDialOnly ? '1' : undefined,

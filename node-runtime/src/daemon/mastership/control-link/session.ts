@@ -11,9 +11,11 @@ import { CONTROL_PROTOCOL, type FromAuthority } from '@baton/shared/wire/control
 import { parseFromAuthority } from '@baton/shared/wire/control-schemas'
 import { agreedVersion, disagreement, type ProtocolRange } from '@baton/shared/wire/versions'
 import { WebSocket } from 'ws'
+import { unusedProxy } from '../../../platform/http/forward-proxy/proxy-for.ts'
 import { tunnelAgent } from '../../../platform/http/forward-proxy/tunnel-agent.ts'
 import { jsonOf } from '../../../platform/http/http-exchange.ts'
 import { lookup } from '../../../platform/program/name-lookups.ts'
+import { USER_AGENT } from '../../../platform/program/version.ts'
 import { watchSilence } from '../../../platform/sockets/silent-socket.ts'
 import { FAREWELL_MS, HANDSHAKE_MS, QUEUE_BYTES } from './constants.ts'
 import { refusalIn } from './http-answer.ts'
@@ -58,9 +60,10 @@ export class Session {
     const agent = tunnelAgent(url)
     this.#identity = identity
     this.#handler = handler
-    this.#deadline = setTimeout(() => this.end(`no welcome within ${HANDSHAKE_MS} ms`), HANDSHAKE_MS)
+    this.#deadline = setTimeout(() => this.end(`no welcome within ${HANDSHAKE_MS} ms${unusedProxy(url)}`), HANDSHAKE_MS)
     this.#webSocket = new WebSocket(url, {
       ...(agent === undefined ? { lookup } : { agent }),
+      headers: USER_AGENT,
       perMessageDeflate: false,
       maxPayload: LIMITS.controlFrameBytes,
       followRedirects: false,
@@ -72,7 +75,7 @@ export class Session {
       if (!Number.isNaN(theirs)) handler.onTime(theirs as UnixMs)
     })
     this.#webSocket.on('unexpected-response', (_request, response) => void this.#notUpgraded(response))
-    this.#webSocket.on('error', (error) => this.end(error.message))
+    this.#webSocket.on('error', (error) => this.end(error.message + unusedProxy(url)))
     this.#webSocket.on('close', (code, reason) => this.end(`closed by the authority (${code} ${reason})`))
   }
 

@@ -28,6 +28,16 @@ export function proxyFor({ protocol, hostname, port }: URL, environment: NodeJS.
   return readProxy(name, value)
 }
 
+/** For the error of a direct connection: names a proxy that the environment has and Baton cannot use. Empty without one. */
+export function unusedProxy(address: string, environment: NodeJS.ProcessEnv = process.env): string {
+  const { protocol, hostname } = new URL(address)
+  const name = /^(https|wss):/.test(protocol) ? 'HTTPS_PROXY' : 'HTTP_PROXY'
+  const isSocks = /^\s*socks/i.test(environment[name.toLowerCase()] || environment[name] || '')
+  return isSocks && !isLoopback(hostname.replace(/^\[|\]$/g, ''))
+    ? ` (${name} is a SOCKS proxy, which Baton does not use)`
+    : ''
+}
+
 /** @param entry of `NO_PROXY`: `*`, a domain with all names in it, an address, or a network such as `10.0.0.0/8`; a port may follow */
 function covers(entry: string, host: string, port: string): boolean {
   if (entry === '*') return true

@@ -7,6 +7,7 @@ import { Agent as HttpsAgent, request as httpsRequest } from 'node:https'
 import type { Socket } from 'node:net'
 import { type ConnectionOptions, connect as connectTls } from 'node:tls'
 import { lookup } from '../../program/name-lookups.ts'
+import { USER_AGENT } from '../../program/version.ts'
 import { formatAddress } from '../../sockets/address.ts'
 import { http } from '../node-http.ts'
 import { type ForwardProxy, proxyFor } from './proxy-for.ts'
@@ -50,21 +51,26 @@ export function openTunnel(
       path: target,
       agent: false,
       signal,
-      headers: { host: target, ...(authorization === null ? {} : { 'proxy-authorization': authorization }) },
+      headers: {
+        ...USER_AGENT,
+        host: target,
+        ...(authorization === null ? {} : { 'proxy-authorization': authorization }),
+      },
     })
     const timer = setTimeout(() => request.destroy(new Error(`no answer within ${CONNECT_MS} ms`)), CONNECT_MS)
     request.once('close', () => clearTimeout(timer))
     request.once('error', (error) => reject(new Error(`${name} cannot be used: ${error.message}`, { cause: error })))
-    request.once('connect', ({ statusCode }: IncomingMessage, socket: Socket, head: Buffer) => {
+    request.once('connect', ({ statusCode = 0, headersDistinct }: IncomingMessage, socket: Socket, head: Buffer) => {
       clearTimeout(timer)
-      if (statusCode === 200) {
+      if (statusCode >= 200 && statusCode < 300) {
         if (head.length > 0) socket.unshift(head)
         resolve(socket)
         return
       }
       socket.destroy()
-      const why = statusCode === 407 ? 'wants another user name and password' : `answered HTTP ${statusCode}`
-      reject(new Error(`${name} ${why} for ${target}`))
+      const offers = headersDistinct['proxy-authenticate'] ?? []
+      const why = statusCode === 407 ? wantedLogin(offers, target) : `answered HTTP ${statusCode} for ${target}`
+      reject(new Error(`${name} ${why}`))
     })
     // A proxy that does not know CONNECT answers like a server.
     request.once('response', (response) => {
@@ -73,4 +79,13 @@ export function openTunnel(
     })
     request.end()
   })
+}
+
+/** @param offers the headers `Proxy-Authenticate`. Each lists schemes with their parameters (RFC 9110, section 11.7.1) */
+function wantedLogin(offers: readonly string[], target: string): string {
+  const items = offers.flatMap((offer) => offer.replace(/"(?:[^"\\]|\\.)*"/g, '""').split(','))
+  const schemes = [...new Set(items.flatMap((item) => /^\s*([\w-]{1,32})(?:\s*$|\s+[^\s=])/.exec(item)?.[1] ?? []))]
+  if (schemes.length === 0 || schemes.some((scheme) => /^basic$/i.test(scheme)))
+    return `wants another user name and password for ${target}`
+  return `wants a login by ${schemes.slice(0, 4).join(' or ')} for ${target}, and Baton has only Basic: have this host exempted from the login, or use a local proxy that logs in`
 }

@@ -6,6 +6,7 @@ import { merkleRoot } from '@baton/shared/base/merkle/merkle'
 import { encodeHeader } from '@baton/shared/core/chain/codec/block-header'
 import { transactionId } from '@baton/shared/core/chain/codec/transaction'
 import type { BlockHeader } from '@baton/shared/core/chain/types'
+import { USER_AGENT } from '../../../platform/program/version.ts'
 import type { ChainCopy, CopiedBlock } from './evidence.ts'
 
 const ANSWER_MS_MAX = 5_000
@@ -59,7 +60,10 @@ function copied(height: number, served: ServedBlock): CopiedBlock {
 }
 
 async function getJson<Answer>(apiAddress: string, path: string): Promise<Answer> {
-  const response = await fetch(`http://${apiAddress}${path}`, { signal: AbortSignal.timeout(ANSWER_MS_MAX) })
+  const response = await fetch(`http://${apiAddress}${path}`, {
+    headers: USER_AGENT,
+    signal: AbortSignal.timeout(ANSWER_MS_MAX),
+  })
   if (!response.ok) throw new AnsweredError(`GET ${path} answered ${response.status}: ${await response.text()}`)
   return (await response.json()) as Answer
 }

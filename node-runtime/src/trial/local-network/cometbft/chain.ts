@@ -8,6 +8,7 @@ import type { NodeFiles } from '../../../operator/network/init.ts'
 import { makeFolder } from '../../../platform/files/make-folder.ts'
 import { pidIn } from '../../../platform/program/pid-file.ts'
 import { commandLine } from '../../../platform/program/process-of.ts'
+import { USER_AGENT } from '../../../platform/program/version.ts'
 import { freePorts } from '../free-ports.ts'
 import { waitFor } from '../wait.ts'
 import { neededCometbft } from './program.ts'
@@ -217,7 +218,10 @@ export class CometbftChain {
   }
 
   async #ask(name: string, path: string, withinMs = ANSWER_MS_MAX): Promise<unknown> {
-    const answer = await fetch(`${this.home(name).rpc}/${path}`, { signal: AbortSignal.timeout(withinMs) })
+    const answer = await fetch(`${this.home(name).rpc}/${path}`, {
+      headers: USER_AGENT,
+      signal: AbortSignal.timeout(withinMs),
+    })
     return ((await answer.json()) as { result: unknown }).result
   }
 

@@ -1,6 +1,7 @@
 /** A client that writes one key after the other to a CometBFT chain, and remembers what was confirmed. */
 import { setTimeout as sleep } from 'node:timers/promises'
 import { z } from 'zod'
+import { USER_AGENT } from '../../../platform/program/version.ts'
 import type { CometbftChain } from './chain.ts'
 
 const PAUSE_MS = 100
@@ -44,7 +45,10 @@ export class Writes {
     const lost: string[] = []
     for (const [at, key] of [...this.confirmed.keys()].entries()) {
       const { rpc } = homes[at % homes.length]!
-      const answer = await fetch(`${rpc}/abci_query?data="${key}"`, { signal: AbortSignal.timeout(ANSWER_MS) })
+      const answer = await fetch(`${rpc}/abci_query?data="${key}"`, {
+        headers: USER_AGENT,
+        signal: AbortSignal.timeout(ANSWER_MS),
+      })
       const { value } = valueSchema.parse(await answer.json()).result.response
       if (value === null || Buffer.from(value, 'base64').toString() !== key) lost.push(key)
     }
@@ -67,7 +71,7 @@ export class Writes {
     const { homes } = this.#chain
     const { rpc } = homes[this.submitted % homes.length]!
     const url = `${rpc}/broadcast_tx_commit?tx="${key}=${key}"`
-    const answer = await fetch(url, { signal: AbortSignal.timeout(ANSWER_MS) })
+    const answer = await fetch(url, { headers: USER_AGENT, signal: AbortSignal.timeout(ANSWER_MS) })
     const { check_tx, tx_result, height } = writtenSchema.parse(await answer.json()).result
     if (check_tx.code === 0 && tx_result.code === 0 && height > 0) this.confirmed.set(key, height)
   }

@@ -10,6 +10,7 @@ import type { DiagnosisSummary } from '@baton/shared/formats/diagnosis-summary'
 import type { Backstop } from '../../../adapters/backstop.ts'
 import type { Sql } from '../../../adapters/sql.ts'
 import type { AlertWebhook } from '../../../env.ts'
+import { USER_AGENT } from '../../../version.ts'
 
 export interface AlertPostParts {
   readonly sql: Sql
@@ -137,7 +138,11 @@ export class AlertPost {
     }
     const body = JSON.stringify(message)
     try {
-      const headers = { 'content-type': 'application/json', [ALERT_SIGNATURE_HEADER]: await signAlert(secret, body) }
+      const headers = {
+        ...USER_AGENT,
+        'content-type': 'application/json',
+        [ALERT_SIGNATURE_HEADER]: await signAlert(secret, body),
+      }
       const signal = AbortSignal.timeout(LIMITS.alertAttemptMs)
       const answer = await fetch(url, { method: 'POST', headers, body, signal, redirect: 'manual' })
       await answer.body?.cancel()

@@ -5,6 +5,7 @@ import { isIP, type Socket } from 'node:net'
 import { connect, type TLSSocket } from 'node:tls'
 import { WebSocket } from 'ws'
 import { http } from '../../../../platform/http/node-http.ts'
+import { USER_AGENT } from '../../../../platform/program/version.ts'
 import { parseAddress } from '../../../../platform/sockets/address.ts'
 import type { TlsIdentity } from '../../../../platform/sockets/tls-options.ts'
 import { diallingContext } from '../../../../platform/sockets/tls-options.ts'
@@ -33,7 +34,7 @@ export class RelayRefused extends Error {
 /** Resolves with a paused connection to the other node. @throws Error with a sentence for operators, as all of these */
 export async function openStream(target: RelayTarget, path: string): Promise<Socket> {
   const socket = await secured(target)
-  const headers = { connection: 'upgrade', upgrade: STREAM_UPGRADE }
+  const headers = { ...USER_AGENT, connection: 'upgrade', upgrade: STREAM_UPGRADE }
   const request = http.get({ path, headers, createConnection: () => socket })
   return new Promise((resolve, reject) => {
     onFailure(request, socket, reject)
@@ -49,7 +50,7 @@ export async function openStream(target: RelayTarget, path: string): Promise<Soc
 export async function openSession(target: RelayTarget): Promise<{ webSocket: WebSocket; socket: TLSSocket }> {
   const socket = await secured(target)
   const options = { createConnection: (() => socket) as never, perMessageDeflate: false, maxPayload: NEWS_BYTES }
-  const webSocket = new WebSocket(`ws://relay${RELAY_PATHS.session}`, options)
+  const webSocket = new WebSocket(`ws://relay${RELAY_PATHS.session}`, { ...options, headers: USER_AGENT })
   return new Promise((resolve, reject) => {
     webSocket.on('error', reject)
     webSocket.once('unexpected-response', (_request, response) => {

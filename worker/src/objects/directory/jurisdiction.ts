@@ -1,0 +1,80 @@
+/** CP8: makes sure that this directory is the one of its network, and not a new one in another jurisdiction. */
+import { messageOf } from '@baton/shared/base/errors'
+import { failure, type Result, success } from '@baton/shared/base/result'
+import { isClaimed } from '../../adapters/database-owner.ts'
+import { readMeta, writeMeta } from '../../adapters/meta.ts'
+import type { Sql } from '../../adapters/sql.ts'
+import type { DirectoryApi, DirectoryUse } from '../directory-api.ts'
+
+const SETTLED = 'jurisdiction-settled'
+/** Only some accounts have these, and the platform may refuse the others at any step. */
+const RESTRICTED = /^fedramp/
+const ANSWER_MS = 3_000
+
+export class Jurisdiction {
+  readonly #sql: Sql
+  #isGood = false
+  #asking: Promise<Result<null>> | null = null
+
+  constructor(sql: Sql) {
+    this.#sql = sql
+  }
+
+  use(): DirectoryUse {
+    if (readMeta(this.#sql, SETTLED) !== null) return 'settled'
+    return isClaimed(this.#sql) ? 'used' : 'empty'
+  }
+
+  get isGood(): boolean {
+    this.#isGood ||= this.use() === 'settled'
+    return this.#isGood
+  }
+
+  /** @param others by their jurisdiction */
+  check(others: () => ReadonlyMap<string, DirectoryApi>): Promise<Result<null>> {
+    this.#asking ??= this.#ask(others()).finally(() => {
+      this.#asking = null
+    })
+    return this.#asking
+  }
+
+  async #ask(others: ReadonlyMap<string, DirectoryApi>): Promise<Result<null>> {
+    const asked = [...others].map(async ([name, other]) => ({ name, use: await useOf(other) }))
+    const answers = await Promise.all(asked)
+    const own = this.use()
+    // Earlier versions took a change, and so may have used several. Then the configured one stays.
+    const home = answers.find(({ use }) => use === 'settled' || (use === 'used' && own === 'empty'))
+    if (home !== undefined) {
+      const [was, remedy] =
+        home.name === ''
+          ? ['without a jurisdiction', 'remove JURISDICTION']
+          : [`in the jurisdiction ${home.name}`, `set JURISDICTION = "${home.name}"`]
+      const why = `JURISDICTION has changed: the registries of this network were made ${was}, and cannot move`
+      return failure('CONFIG_INVALID', `${why}; ${remedy} in wrangler.toml, and deploy again`)
+    }
+    const silent = answers.find(({ name, use }) => use instanceof Error && !RESTRICTED.test(name))
+    if (silent !== undefined && own === 'empty') {
+      const where = silent.name === '' ? 'without a jurisdiction' : `in the jurisdiction ${silent.name}`
+      return failure(
+        'UNREACHABLE',
+        `it is unknown whether this network has registries ${where}: ${messageOf(silent.use)}`,
+      )
+    }
+    // A directory that is in use goes on without all answers, and asks again in its next life.
+    if (silent === undefined) writeMeta(this.#sql, SETTLED, 'yes')
+    this.#isGood = true
+    return success(null)
+  }
+}
+
+async function useOf(other: DirectoryApi): Promise<DirectoryUse | Error> {
+  const late = Promise.withResolvers<Error>()
+  const timer = setTimeout(() => late.resolve(new Error(`no answer within ${ANSWER_MS} ms`)), ANSWER_MS)
+  try {
+    return await Promise.race([other.use(), late.promise])
+  } catch (error) {
+    return new Error(messageOf(error))
+  } finally {
+    clearTimeout(timer)
+  }
+}
