@@ -1,7 +1,7 @@
 /** What a verifier reads before it has checked a signature: a credential, a DID, and the values of its records. */
 import assert from 'node:assert/strict'
 import { BatonError } from '@baton/shared/base/errors'
-import { payloadOf, readCredential } from '../../../node-runtime/src/client/did/credential-jwt.ts'
+import { payloadOf, readCredential, statusIn } from '../../../node-runtime/src/client/did/credential-jwt.ts'
 import { didValueIn, documentOf, jwkOf } from '../../../node-runtime/src/client/did/document.ts'
 import { identifierIn, readIdentifier } from '../../../node-runtime/src/client/did/identifier.ts'
 import { emptyList, listIn, withSet, writeList } from '../../../node-runtime/src/client/did/status-list.ts'
@@ -23,7 +23,7 @@ export function check(input: Buffer): void {
   const text = input.toString()
   for (const jwt of [text, asJwt(input)]) {
     try {
-      readCredential(jwt)
+      statusIn(readCredential(jwt))
     } catch (error) {
       if (!(error instanceof BatonError) || error.code !== 'CREDENTIAL_REFUSED') throw error
     }

@@ -1,5 +1,6 @@
 /** `did:baton` on a chain with real proofs, read by `did-resolver`, `jose` and `did-jwt`, and through a node that lies. */
 
+import { gunzipSync } from 'node:zlib'
 import { generateKeyPair, type KeyPair } from '@baton/shared/base/crypto/keys'
 import { BatonError } from '@baton/shared/base/errors'
 import type { OwnedAction } from '@baton/shared/core/chain/transactions/actions'
@@ -109,6 +110,126 @@ test('[DI2] what is no DID, or none of this network, gets the error of DID Core'
   expect(await errorOf(name.replace(genesis.network, 'other'))).toBe('notFound')
   const { didResolutionMetadata } = await resolver.resolve(name, { accept: 'text/html' })
   expect(didResolutionMetadata.error).toBe('representationNotSupported')
+})
+
+test('[DI6] versionId and versionTime as options give that version or an error, and never the present keys', async () => {
+  const name = await created()
+  await did.rotateDid(client, AGENT, name, keysOf(HEIR))
+  await setClockToTip()
+  const versionTime = (await resolver.resolve(name)).didDocumentMetadata.created!
+  const outcome = async (options: object, url = name, by = resolver) => {
+    const { didResolutionMetadata, didDocumentMetadata } = await by.resolve(url, { ...options })
+    return didResolutionMetadata.error ?? didDocumentMetadata.versionId
+  }
+  const present = new Resolver(did.getResolver(client, { earlierVersions: false }))
+  const cases: readonly (readonly [string, object, string?, Resolver?])[] = [
+    ['1', { versionId: '1' }],
+    ['1', { versionTime }],
+    ['1', { versionId: 1 }, `${name}?versionId=1`],
+    ['2', { versionId: undefined, noCache: true }],
+    ['notFound', { versionId: '99' }],
+    ['invalidOptions', { versionId: '2' }, `${name}?versionId=1`],
+    ['invalidOptions', { versionId: '1', versionTime }],
+    ...['', null, 0, ['1']].map((versionId) => ['invalidOptions', { versionId }] as const),
+    ...['yesterday', new Date(versionTime), 5, '2999-01-01T00:00:00Z'].map(
+      (versionTime) => ['invalidOptions', { versionTime }] as const,
+    ),
+    ['featureNotSupported', { version_time: versionTime }],
+    ['featureNotSupported', { versionId: '1' }, name, present],
+  ]
+  for (const [expected, ...asked] of cases) expect(await outcome(...asked), JSON.stringify(asked[0])).toBe(expected)
+
+  expect((await did.resolveDid(client, name, { versionTime })).didDocumentMetadata.versionId).toBe('1')
+  expect(() => did.getResolver(client, { versionTime } as object)).toThrow('versionTime')
+  expect(() => did.getResolver(client, { earlierVersions: 'false' } as object)).toThrow('earlierVersions')
+  await expect(did.verifyCredential(client, '', { issuer: name, ...{ versionTime } })).rejects.toThrow('versionTime')
+})
+
+test('[DI6] accept is read as in HTTP, and only a representation of DID Core has a content type', async () => {
+  const name = await created()
+  const core = did.getCoreResolver(client)
+  for (const [accept, contentType] of [
+    ['*/*', 'application/did+ld+json'],
+    ['text/html, Application/DID+json;q=0.9, */*;q=0.1', 'application/did+json'],
+    ['application/*, application/did+ld+json;q=0', 'application/did+json'],
+    ['application/did;q=0', undefined],
+  ]) {
+    const { didResolutionMetadata, didDocumentStream } = await core.resolveRepresentation(name, { accept: accept! })
+    expect(didResolutionMetadata).toMatchObject(contentType ? { contentType } : { error: 'representationNotSupported' })
+    expect(didDocumentStream && JSON.parse(didDocumentStream).id).toBe(contentType ? name : '')
+  }
+  expect(Object.keys((await core.resolve(name)).didResolutionMetadata)).toEqual(['provenHeight', 'provenAt'])
+})
+
+/** A verifier by VC-JOSE, with nothing of Baton but its resolver. */
+async function verifiedByJose(jwt: string): Promise<Json> {
+  const { kid } = decodeProtectedHeader(jwt)
+  const { didDocument } = await new Resolver(did.getResolver(client, { publicKeyFormat: 'JsonWebKey' })).resolve(kid!)
+  const method = didDocument!.verificationMethod!.find(({ id, type }) => id === kid && type === 'JsonWebKey')
+  return (await jwtVerify(jwt, method!.publicKeyJwk!, { typ: 'vc+jwt', issuer: didDocument!.id })).payload
+}
+
+/** The algorithm "Validate" of Bitstring Status List. */
+function statusIn({ credentialStatus: entry, issuer }: Json, list: Json): number {
+  const { type, statusPurpose, encodedList } = list.credentialSubject
+  expect(list).toMatchObject({
+    id: entry.statusListCredential,
+    issuer,
+    type: ['VerifiableCredential', 'BitstringStatusListCredential'],
+  })
+  expect([entry.type, type, statusPurpose]).toEqual([
+    'BitstringStatusListEntry',
+    'BitstringStatusList',
+    entry.statusPurpose,
+  ])
+  const bytes = gunzipSync(Buffer.from(encodedList.slice(1), 'base64url'))
+  expect([encodedList[0], bytes.length]).toEqual(['u', 16_384])
+  return Number([...bytes].map((byte) => byte.toString(2).padStart(8, '0')).join('')[Number(entry.statusListIndex)])
+}
+
+test('[DI7] a verifier by the W3C specifications sees a revocation in the signed list, until that list ends', async () => {
+  const [issuer, statusUrl] = [await created(), 'https://bank.example/status.jwt']
+  const issue = (number: number) => did.issueCredential(client, SELLER, { issuer, number }, CLAIMS, { statusUrl })
+  const jwts = [await issue(10), await issue(11)]
+  await did.revokeCredential(client, AGENT, { issuer, number: 11 })
+  const signed = await did.signStatusList(client, SELLER, { issuer, statusUrl, validForMs: 60_000 })
+  const [list, ...credentials] = await Promise.all([signed, ...jwts].map(verifiedByJose))
+  expect(credentials.map((credential) => statusIn(credential, list))).toEqual([0, 1])
+  expect(credentials[0]).not.toHaveProperty('nbf')
+  expect(await Promise.all(jwts.map((jwt) => verdict(jwt, issuer)))).toEqual(['none', 'REVOKED'])
+  await expect(did.signStatusList(client, HEIR, { issuer, statusUrl })).rejects.toThrow('does not sign for')
+  const later = { currentDate: new Date(Date.now() + 60_000) }
+  await expect(jwtVerify(signed, { kty: 'OKP', crv: 'Ed25519', x: SELLER.publicKey }, later)).rejects.toThrow('"exp"')
+})
+
+test('[DI7] without an address, the status is at a DID URL, whose list is proven and shows a deactivation too', async () => {
+  const issuer = await created()
+  const issue = async (number: number) =>
+    decodeJwt(await did.issueCredential(client, SELLER, { issuer, number }, CLAIMS)) as Json
+  const credentials = [await issue(0), await issue(131_071)]
+  const statuses = async (): Promise<number[]> => {
+    const list = await did.resolveStatusList(client, credentials[0].credentialStatus.statusListCredential)
+    return credentials.map((credential) => statusIn(credential, list))
+  }
+  expect(await statuses()).toEqual([0, 0])
+  await did.revokeCredential(client, AGENT, { issuer, number: 131_071 })
+  expect(await statuses()).toEqual([0, 1])
+  await did.deactivateDid(client, AGENT, issuer)
+  expect(await statuses()).toEqual([1, 1])
+  expect(await refusalOf(did.resolveStatusList(client, `${newName()}/status`))).toBe('NOT_FOUND')
+})
+
+test('[DI7] a credential with the status of 0.3.0 verifies and can be revoked', async () => {
+  const issuer = await created()
+  const jwt = await did.issueCredential(client, SELLER, { issuer, number: 7 }, CLAIMS, { legacyStatus: true })
+  expect(decodeJwt(jwt).credentialStatus).toEqual({
+    type: 'BatonStatusListEntry',
+    statusPurpose: 'revocation',
+    statusListIndex: '7',
+  })
+  expect(await verdict(jwt, issuer)).toBe('none')
+  await did.revokeCredential(client, AGENT, { issuer, number: 7 })
+  expect(await verdict(jwt, issuer)).toBe('REVOKED')
 })
 
 test('[DI1] only an agent of the member creates a DID, and a record of anybody else is none', async () => {
@@ -287,6 +408,9 @@ test('[DI5] a credential of another issuer, key, form or time is refused', async
       Buffer.from(JSON.stringify({ ...decodeProtectedHeader(jwt), ...header })).toString('base64url'),
     )
   const nobody = newName()
+  const entry = decodeJwt(jwt).credentialStatus as object
+  const ofRevoked = { ...entry, statusListIndex: '3' }
+  await did.revokeCredential(client, AGENT, { issuer, number: 3 })
   const cases: readonly (readonly [string, string, string?])[] = [
     [await signed({}), 'none'],
     [jwt, 'OTHER_ISSUER', other],
@@ -298,6 +422,17 @@ test('[DI5] a credential of another issuer, key, form or time is refused', async
     [await signed({ iss: other }), 'MALFORMED'],
     [await signed({}, { typ: 'JWT' }), 'MALFORMED'],
     [await signed({ credentialStatus: { type: 'BitstringStatusListEntry' } }), 'MALFORMED'],
+    [await signed({}, { typ: 'application/vc+jwt' }), 'none'],
+    [await signed({ type: 'VerifiableCredential' }, { typ: undefined }), 'none'],
+    [await signed({ vc: {} }), 'MALFORMED'],
+    [await signed({ credentialStatus: [entry, { type: 'Other' }] }), 'none'],
+    [await signed({ credentialStatus: [entry, ofRevoked] }), 'REVOKED'],
+    [await signed({ credentialStatus: [{ type: 'Other' }] }), 'MALFORMED'],
+    [await signed({ credentialStatus: { ...entry, statusSize: 2 } }), 'MALFORMED'],
+    [
+      await signed({ credentialStatus: { ...entry, id: 'urn:x', statusListCredential: 'https://x.example' } }),
+      'MALFORMED',
+    ],
     [`${jwt.slice(0, jwt.lastIndexOf('.'))}.`, 'SIGNATURE'],
     [withHeader({ alg: 'none' }), 'MALFORMED'],
     [withHeader({ alg: 'HS256' }), 'MALFORMED'],
@@ -355,6 +490,14 @@ test('wrong arguments are refused before anything is signed', async () => {
     did.createDid(client, AGENT, 'did:baton:other:c1:x', keysOf(stranger)),
     did.rotateDid(client, AGENT, issuer, { ...keysOf(stranger), controllers: ['nobody'] }),
     issue(CLAIMS, 131_072),
+    ...['list.jwt', 'https://a:b@x.example', 'https://x.example#a'].map((statusUrl) =>
+      did.issueCredential(client, SELLER, { issuer, number: 1 }, CLAIMS, { statusUrl }),
+    ),
+    did.issueCredential(client, SELLER, { issuer, number: 1 }, CLAIMS, {
+      statusUrl: 'https://x.example',
+      legacyStatus: true,
+    }),
+    did.signStatusList(client, SELLER, { issuer, validForMs: 5 }),
     issue({ ...CLAIMS, issuer: 'me' }),
     issue({ credentialSubject: {} }),
     issue({ credentialSubject: { id: [issuer] } }),

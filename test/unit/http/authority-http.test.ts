@@ -123,11 +123,13 @@ test.each<[number, string, RegExp]>([
   await expect(asked).rejects.toMatchObject({ code: 'UNREACHABLE', message: expect.stringMatching(message) })
 })
 
-test.each<[string, Record<string, string>, string]>([
+const STOPS: [string, Record<string, string>, string][] = [
   ['a challenge for browsers', { 'cf-mitigated': 'challenge' }, '<html><title>Just a moment...</title></html>'],
   ['its Browser Integrity Check', {}, 'error code: 1010'],
   ['a firewall rule', {}, 'error code: 1020'],
-])(
+]
+
+test.each(STOPS)(
   '[CP7] commands, nodes and clients say who they are, and name the cause if Cloudflare stops them with %s',
   async (cause, headers, page) => {
     const agents: unknown[] = []

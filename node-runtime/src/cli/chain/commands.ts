@@ -169,6 +169,7 @@ function addDid(program: Command) {
   const resolve = reading('resolve', 'print the proven DID document with its metadata', 'the version of this time')
     .argument(...argument)
     .option('--version-id <number>', 'this version', wholeNumber)
+    .option('--jwk', 'give the keys as JsonWebKey, in place of Multikey')
   resolve.action(lazy(async () => (await commands()).resolve))
   signing('rotate', 'replace the keys of a DID; credentials of a key that is left out no longer verify')
     .argument(...argument)
@@ -188,6 +189,8 @@ function addDid(program: Command) {
     .requiredOption(...issuer)
     .requiredOption(...number, wholeNumberFromZero)
     .requiredOption('--out <file>', 'new file for the credential')
+    .option('--status-url <url>', 'where you publish the file of `baton did status-list` (default: a DID URL)')
+    .option('--legacy-status', 'for a verifier of Baton 0.3.0; verifiers other than Baton then see no revocation')
   issue.action(lazy(async () => (await commands()).issue))
   const verify = reading(
     'verify',
@@ -201,7 +204,22 @@ function addDid(program: Command) {
     .requiredOption(...issuer)
     .requiredOption(...number, wholeNumberFromZero)
   revoke.action(lazy(async () => (await commands()).revoke))
-  return { create, resolve, deactivate, issue, verify, revoke }
+  const statusList = signing(
+    'status-list',
+    'sign the list of revocations, for verifiers other than Baton',
+    'a signing key of the issuer',
+  )
+    .requiredOption(...issuer)
+    .requiredOption('--out <file>', 'file for your web server; an earlier list in it is replaced')
+    .option('--status-url <url>', 'address of that file, as given to `baton did issue`')
+    .option('--valid-for <duration>', 'how long verifiers may rely on it (default: 1h)')
+    .option(
+      '--min-height <height>',
+      'refuse a state from before this height, such as that of a revocation',
+      wholeNumber,
+    )
+  statusList.action(lazy(async () => (await commands()).statusList))
+  return { create, resolve, deactivate, issue, verify, revoke, statusList }
 }
 
 function addReader(program: Command) {

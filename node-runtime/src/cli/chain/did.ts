@@ -1,18 +1,20 @@
 /** `baton did`: identities and verifiable credentials. Everything that it reads is proven from genesis. */
 
+import { existsSync } from 'node:fs'
 import { BatonError, messageOf } from '@baton/shared/base/errors'
 import { isoDate } from '@baton/shared/base/iso-date'
 import type { BatonClient } from '../../client/baton-client.ts'
-import { JWT_CHARACTERS } from '../../client/did/credential-jwt.ts'
+import { JWT_CHARACTERS, readCredential } from '../../client/did/credential-jwt.ts'
 import { readIdentifier } from '../../client/did/identifier.ts'
 import * as did from '../../client/did/index.ts'
-import { dateOf } from '../../client/did/resolve.ts'
+import { dateOf } from '../../client/did/request.ts'
 import { withNetwork } from '../../client/with-network.ts'
 import { refuseExisting } from '../../platform/files/whole-output.ts'
 import { writeNewFile } from '../../platform/files/write-files.ts'
 import { print, printJson } from '../../platform/program/command-io.ts'
 import { confirm } from '../../platform/program/confirm.ts'
 import { readDuration } from '../../platform/text/duration.ts'
+import { replaceFile } from '../../setup/identity/durable-file.ts'
 import { signingKeyOf } from '../../setup/identity/key-options.ts'
 import { publicKeyOption, readPublicFile } from '../../setup/identity/public-file.ts'
 import { parseDuration, parseTime, printTime } from '../duration.ts'
@@ -24,7 +26,7 @@ type DidOptions = Pick<Options['did']['resolve'], 'genesis' | 'url' | 'json'>
 
 type KeysOptions = Options['did']['create']
 
-type ProvenReadOptions = Omit<Options['did']['resolve'], 'versionId'>
+type ProvenReadOptions = Omit<Options['did']['resolve'], 'versionId' | 'jwk'>
 
 /** Beyond the time to the next block: long enough to outlast a switch. */
 const RETRY_MS = 5_000
@@ -69,17 +71,18 @@ export async function resolve(url: string, options: Options['did']['resolve']): 
     throw new BatonError('BAD_REQUEST', 'give only one of --version-id, --at and a parameter in the DID URL')
   }
   const wanted = parameters.length === 0 ? url : `${name}?${parameters[0]}`
-  const resolved = await withClient(name, options, (client) => did.resolveDid(client, wanted, freshnessOf(options)))
+  const reading = { ...freshnessOf(options), publicKeyFormat: options.jwk ? 'JsonWebKey' : 'Multikey' } as const
+  const resolved = await withClient(name, options, (client) => did.resolveDid(client, wanted, reading))
   print(JSON.stringify(resolved, null, options.json ? 0 : 2))
 }
 
 export async function issue(file: string, options: Options['did']['issue']): Promise<void> {
-  const { issuer, number, out } = options
+  const { issuer, number, out, statusUrl, legacyStatus } = options
   refuseExisting(out)
   const claims = readClaims(file)
   const key = await signingKeyOf(options)
   const jwt = await withClient(issuer, options, (client) =>
-    did.issueCredential(client, key, { issuer, number }, claims),
+    did.issueCredential(client, key, { issuer, number }, claims, { statusUrl, legacyStatus }),
   )
   writeNewFile(out, `${jwt}\n`, true)
   if (options.json) printJson({ issuer, number, file: out })
@@ -98,6 +101,7 @@ export async function verify(file: string, options: Options['did']['verify']): P
     `Valid: ${issuer} has signed it, and ${status}. Proven at height ${verified.provenHeight} (${verified.provenAt}).`,
   )
   if (at !== undefined) print(`Its key and its period of validity were checked as of ${isoDate(at)}, not as of now.`)
+  if (verified.uncheckedStatus) print(`Not checked: its further status ${JSON.stringify(verified.uncheckedStatus)}.`)
   print("Its claims and dates are the issuer's word:")
   print(JSON.stringify(verified.credential, null, 2))
 }
@@ -109,7 +113,39 @@ export async function revoke(options: Options['did']['revoke']): Promise<void> {
     did.revokeCredential(client, controller, { issuer, number }),
   )
   if (options.json) printJson({ issuer, number, height })
-  else print(`Credential ${number} of ${issuer} is revoked (block ${height}).`)
+  else
+    print(
+      `Credential ${number} of ${issuer} is revoked (block ${height}). A list that you publish has that after \`baton did status-list --min-height ${height}\`.`,
+    )
+}
+
+export async function statusList(options: Options['did']['statusList']): Promise<void> {
+  const { issuer, statusUrl, out } = options
+  const validForMs = options.validFor === undefined ? undefined : parseDuration('--valid-for', options.validFor)
+  if (existsSync(out) && !isListOf(issuer, readPublicFile(out, JWT_CHARACTERS))) {
+    throw new BatonError('BAD_REQUEST', `${out} exists, and is no status list of ${issuer}`, {
+      remedy: 'name another file',
+    })
+  }
+  const key = await signingKeyOf(options)
+  const jwt = await withClient(issuer, options, (client) =>
+    did.signStatusList(client, key, { issuer, statusUrl, validForMs, ...freshnessOf(options) }),
+  )
+  // Some verifiers take a line break for a part of the signature.
+  replaceFile(out, jwt)
+  const validUntil = dateOf(readCredential(jwt).validUntil)
+  if (options.json) printJson({ issuer, file: out, validUntil })
+  else
+    print(`The status list of ${issuer} is in ${out}. Sign it again before ${validUntil}, and after each revocation.`)
+}
+
+function isListOf(issuer: string, text: string): boolean {
+  try {
+    const read = readCredential(text)
+    return read.issuer.did === issuer && [read.payload.type].flat().includes('BitstringStatusListCredential')
+  } catch {
+    return text === ''
+  }
 }
 
 async function withClient<Result>(

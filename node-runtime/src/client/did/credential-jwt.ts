@@ -8,14 +8,19 @@ import { jsonIn } from '../../platform/text/json-in.ts'
 import { type SigningKey, signWith } from '../../setup/identity/signing-key.ts'
 import { methodOf } from './document.ts'
 import { type Identifier, identifierIn } from './identifier.ts'
-import { dateOf, secondOf } from './resolve.ts'
+import { dateOf, secondOf } from './request.ts'
 import { STATUS_BITS } from './status-list.ts'
 
 export const JWT_CHARACTERS = 2 ** 20
+/** The issuer's clock may be ahead of the verifier's. */
+export const CLOCKS_APART_MS = 60_000
 const LEVELS_MAX = 64
-const CONTEXT = 'https://www.w3.org/ns/credentials/v2'
+export const CONTEXT = 'https://www.w3.org/ns/credentials/v2'
 const UNDEFINED_TERMS = 'https://www.w3.org/ns/credentials/undefined-terms/v2'
-const STATUS_TYPE = 'BatonStatusListEntry'
+const STATUS_TYPE = 'BitstringStatusListEntry'
+/** As version 0.3.0 wrote it, which no other verifier knows. */
+const LEGACY_STATUS_TYPE = 'BatonStatusListEntry'
+const STATUSES_MAX = 16
 
 /** What an issuer says. Times are in ISO 8601, with a zone. */
 export interface Claims {
@@ -25,6 +30,14 @@ export interface Claims {
   /** Default: now. */
   readonly validFrom?: string | undefined
   readonly validUntil?: string | undefined
+}
+
+/** Where verifiers find the status of a credential. At most one of them. */
+export interface StatusOptions {
+  /** Where the issuer publishes the result of `signStatusList`. Default: the DID URL that `resolveStatusList` reads. */
+  readonly statusUrl?: string | undefined
+  /** For a verifier of Baton 0.3.0. Verifiers other than Baton then see no revocation. */
+  readonly legacyStatus?: boolean | undefined
 }
 
 export type Refusal =
@@ -47,8 +60,7 @@ export interface ReadCredential {
   /** In ms since 1970. */
   readonly validFrom: number
   readonly validUntil: number
-  /** Its bit in the status list. Null: it cannot be revoked. */
-  readonly number: number | null
+  readonly statuses: readonly { readonly type: readonly string[]; readonly [field: string]: unknown }[]
   readonly payload: Readonly<Record<string, unknown>>
 }
 
@@ -74,13 +86,21 @@ export const numberSchema = z
 
 const headerSchema = z.object({
   alg: z.enum(['EdDSA', 'Ed25519']),
-  typ: z.literal('vc+jwt'),
+  // RFC 7515: a media type, whose `application/` may be left out.
+  typ: z
+    .string()
+    .regex(/^(application\/)?vc\+jwt$/i, 'must be vc+jwt')
+    .optional(),
   kid: z.string(),
   crit: z.never('names an extension that is not supported').optional(),
 })
+const listOf = <Item extends z.ZodType>(item: Item, most: number) =>
+  z.preprocess((given) => (Array.isArray(given) ? given : [given]), z.array(item).min(1).max(most))
+const types = listOf(z.string(), 1_024)
+const ofVersion1 = z.never('belongs to the data model 1.1, and must be absent').optional()
 const payloadSchema = z.object({
   '@context': z.tuple([z.literal(CONTEXT)], z.unknown()),
-  type: z.array(z.string()).refine((types) => types.includes('VerifiableCredential'), 'lacks VerifiableCredential'),
+  type: types.refine((all) => all.includes('VerifiableCredential'), 'lacks VerifiableCredential'),
   issuer: z.union([z.string(), z.object({ id: z.string() }).transform(({ id }) => id)]),
   iss: z.string().optional(),
   credentialSubject: z.union([subject, z.array(subject).min(1)]),
@@ -88,21 +108,29 @@ const payloadSchema = z.object({
   validUntil: time.optional(),
   nbf: z.number().optional(),
   exp: z.number().optional(),
-  credentialStatus: z
-    .object({
-      type: z.literal(STATUS_TYPE),
-      statusPurpose: z.literal('revocation'),
-      statusListIndex: z
-        .string()
-        .regex(/^\d{1,6}$/)
-        .transform(Number)
-        .pipe(numberSchema),
-    })
-    .optional(),
+  vc: ofVersion1,
+  vp: ofVersion1,
+  credentialStatus: listOf(z.looseObject({ type: types }), STATUSES_MAX).optional(),
+})
+const entrySchema = z.object({
+  statusPurpose: z.literal('revocation'),
+  statusListIndex: z
+    .string()
+    .regex(/^\d{1,6}$/)
+    .transform(Number)
+    .pipe(numberSchema),
+  statusSize: z.literal(1).optional(),
 })
 
 /** @throws BatonError BAD_REQUEST */
-export function payloadOf({ did }: Identifier, number: number, given: Claims, now: number): object {
+export function payloadOf(
+  id: Identifier,
+  number: number,
+  given: Claims,
+  now: number,
+  status: StatusOptions = {},
+): object {
+  const { did } = id
   if (isDeeper(given, LEVELS_MAX)) throw wrongField('claims', `must have at most ${LEVELS_MAX} levels`)
   const { type, validFrom = dateOf(now), validUntil } = checked(claimsSchema, given, 'claims')
   if (validUntil !== undefined && Date.parse(validUntil) <= Math.max(now, Date.parse(validFrom))) {
@@ -116,17 +144,47 @@ export function payloadOf({ did }: Identifier, number: number, given: Claims, no
     validFrom,
     validUntil,
     credentialSubject,
-    credentialStatus: { type: STATUS_TYPE, statusPurpose: 'revocation', statusListIndex: String(number) },
+    credentialStatus: entryOf(id, number, status),
     // Libraries for JWTs know only these.
     iss: did,
     sub: credentialSubject.id,
     iat: secondOf(now),
-    nbf: secondOf(Date.parse(validFrom)),
+    // VC-JOSE advises against it, but without it they would accept the credential before its time.
+    nbf: Date.parse(validFrom) > now ? secondOf(Date.parse(validFrom)) : undefined,
     exp: validUntil && secondOf(Date.parse(validUntil)),
   }
   const mostBytes = JWT_CHARACTERS / 2
   if (Buffer.byteLength(JSON.stringify(payload)) <= mostBytes) return payload
   throw wrongField('claims', `must have at most ${mostBytes / 1024} KiB: give the hash of a large document`)
+}
+
+/** Its id says that it stands for a bit on the ledger, wherever the list is published. */
+function entryOf(id: Identifier, number: number, { statusUrl = id.statusUrl, legacyStatus }: StatusOptions): object {
+  const bit = { statusPurpose: 'revocation', statusListIndex: String(number) }
+  if (legacyStatus) return { type: LEGACY_STATUS_TYPE, ...bit }
+  return { id: `${id.statusUrl}#${number}`, type: STATUS_TYPE, ...bit, statusListCredential: statusUrl }
+}
+
+/**
+ * Its bits in the issuer's list, and the types of further statuses. One that Baton does not know is passed over only beside one that it checks.
+ * @throws BatonError CREDENTIAL_REFUSED
+ */
+export function statusIn({ issuer: { statusUrl }, statuses: entries }: ReadCredential) {
+  const numbers: number[] = []
+  const uncheckedStatus: string[] = []
+  for (const entry of entries) {
+    const isLegacy = entry.type.includes(LEGACY_STATUS_TYPE)
+    if (!isLegacy && !entry.type.includes(STATUS_TYPE)) {
+      uncheckedStatus.push(...entry.type)
+      continue
+    }
+    const { statusListIndex } = partOf(entrySchema, entry, 'payload.credentialStatus')
+    if (!isLegacy && entry.statusListCredential !== statusUrl && entry.id !== `${statusUrl}#${statusListIndex}`)
+      throw refusal('MALFORMED', "its status is in another list than the issuer's on the ledger")
+    numbers.push(statusListIndex)
+  }
+  if (numbers.length > 0 || entries.length === 0) return { numbers, uncheckedStatus }
+  throw refusal('MALFORMED', 'it has only a kind of status that Baton cannot check')
 }
 
 /** @throws BatonError SIGNER_FAILED */
@@ -156,7 +214,7 @@ export function readCredential(text: string): ReadCredential {
     signature,
     validFrom: Math.max(nbf * 1_000, validFrom === undefined ? -Infinity : Date.parse(validFrom)),
     validUntil: Math.min(exp * 1_000, validUntil === undefined ? Infinity : Date.parse(validUntil)),
-    number: said.credentialStatus?.statusListIndex ?? null,
+    statuses: said.credentialStatus ?? [],
     payload: payload as ReadCredential['payload'],
   }
 }

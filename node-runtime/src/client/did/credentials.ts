@@ -3,32 +3,34 @@
 import { verifyEd25519 } from '@baton/shared/base/crypto/ed25519'
 import { BatonError } from '@baton/shared/base/errors'
 import type { Height } from '@baton/shared/base/ids'
-import type { RecordEntry } from '@baton/shared/core/ledger/built-in/records'
 import { z } from 'zod'
 import { checked } from '../../platform/text/check-input.ts'
 import type { SigningKey } from '../../setup/identity/signing-key.ts'
 import type { BatonClient } from '../baton-client.ts'
 import * as takes from '../call-arguments.ts'
 import { checkedFields } from '../own-fields.ts'
-import { executed, freshOptions } from '../proven-change.ts'
+import { executed } from '../proven-change.ts'
 import {
+  CLOCKS_APART_MS,
   type Claims,
   numberSchema,
   payloadOf,
   type ReadCredential,
   readCredential,
   refusal,
+  type StatusOptions,
   signCredential,
+  statusIn,
 } from './credential-jwt.ts'
 import { DidError } from './did-error.ts'
-import { jwkOf, methodOf } from './document.ts'
-import { type Identifier, readIdentifier, remedyForControllers } from './identifier.ts'
-import { type DidResolution, dateOf, resolveAt, secondOf } from './resolve.ts'
-import { isSet, listIn, withSet, writeList } from './status-list.ts'
+import { jwkOf } from './document.ts'
+import { readIdentifier, remedyForControllers } from './identifier.ts'
+import { dateOf, secondOf } from './request.ts'
+import { type DidResolution, resolveAt, VERSION_OPTIONS } from './resolve.ts'
+import { proveStatus, requireSigner, statusUrlSchema } from './status-credential.ts'
+import { isSet, withSet, writeList } from './status-list.ts'
 import type { DidReadOptions } from './versions.ts'
 
-/** The issuer's clock may be ahead of the verifier's. */
-const CLOCKS_APART_MS = 60_000
 /** Revocations at the same time write the same record. */
 const REVOKE_ATTEMPTS = 8
 
@@ -50,6 +52,8 @@ export interface VerifiedCredential {
   readonly issuer: string
   /** Null: it cannot be revoked. */
   readonly number: number | null
+  /** The types of further statuses that it has, and that Baton does not know. */
+  readonly uncheckedStatus?: readonly string[]
   /** The proven state that has no revocation and no deactivation. */
   readonly provenHeight: number
   readonly provenAt: string
@@ -57,6 +61,12 @@ export interface VerifiedCredential {
 }
 
 const nameSchema = z.strictObject({ issuer: z.string(), number: numberSchema })
+const statusSchema = z
+  .strictObject({ statusUrl: statusUrlSchema.optional(), legacyStatus: z.boolean().optional() })
+  .refine(({ statusUrl, legacyStatus }) => statusUrl === undefined || !legacyStatus, {
+    path: ['statusUrl'],
+    message: 'has no effect with the legacy status',
+  })
 const verifySchema = takes.STATE_OPTIONS.extend({ issuer: z.string(), at: z.int().min(0).optional() })
 
 /**
@@ -69,17 +79,13 @@ export async function issueCredential(
   key: SigningKey,
   name: CredentialName,
   claims: Claims,
+  options: StatusOptions = {},
 ): Promise<string> {
   checked(takes.signingKey(key), key, 'key')
-  const { issuer, number } = checkedFields(nameSchema, name, '')
+  const { issuer, number } = checkedFields(nameSchema, name, '', ['statusUrl', 'legacyStatus'])
   const id = readIdentifier(issuer)
-  const payload = payloadOf(id, number, claims, Date.now())
-  const { didDocument } = await resolveAt(client, id, {}, {})
-  if (!didDocument.assertionMethod.includes(methodOf(issuer, key.publicKey).id)) {
-    throw new BatonError('BAD_REQUEST', `this key does not sign for ${issuer}`, {
-      remedy: 'resolve the DID: it has other keys, or is deactivated',
-    })
-  }
+  const payload = payloadOf(id, number, claims, Date.now(), checkedFields(statusSchema, options, 'options'))
+  requireSigner(await resolveAt(client, id, {}, {}), key)
   if (isSet((await proveStatus(client, id, {})).bits, number)) {
     throw new BatonError('BAD_REQUEST', `number ${number} of ${issuer} is revoked`, {
       remedy: 'give each credential a new number',
@@ -94,7 +100,7 @@ export async function verifyCredential(
   jwt: string,
   options: VerifyOptions,
 ): Promise<VerifiedCredential> {
-  const { issuer, at, ...reading } = checkedFields(verifySchema, options, 'options') as VerifyOptions
+  const { issuer, at, ...reading } = checkedFields(verifySchema, options, 'options', VERSION_OPTIONS) as VerifyOptions
   const id = readIdentifier(issuer)
   const read = readCredential(jwt)
   if (read.issuer.did !== issuer) throw refusal('OTHER_ISSUER', `its issuer is ${read.issuer.did}`)
@@ -102,11 +108,13 @@ export async function verifyCredential(
     const resolved = await resolveAt(client, id, at === undefined ? {} : { second: secondOf(at) }, reading)
     await checkSignature(read, resolved)
     checkValidity(read, at ?? Date.now())
-    if (read.number !== null && isSet((await proveStatus(client, id, reading)).bits, read.number)) {
-      throw refusal('REVOKED', `its issuer has revoked number ${read.number}`)
-    }
+    const { numbers, uncheckedStatus } = statusIn(read)
+    const status = numbers.length === 0 ? null : await proveStatus(client, id, reading)
+    const revoked = status && numbers.find((number) => isSet(status.bits, number))
+    if (typeof revoked === 'number') throw refusal('REVOKED', `its issuer has revoked number ${revoked}`)
     const { provenHeight, provenAt } = resolved.didResolutionMetadata
-    return { issuer, number: read.number, provenHeight, provenAt, credential: read.payload }
+    const unchecked = uncheckedStatus.length > 0 && { uncheckedStatus }
+    return { issuer, number: numbers[0] ?? null, ...unchecked, provenHeight, provenAt, credential: read.payload }
   } catch (error) {
     throw error instanceof DidError && error.code === 'NOT_FOUND' ? refusal('UNKNOWN_ISSUER', error.message) : error
   }
@@ -160,13 +168,4 @@ export async function revokeCredential(
       minHeight = height + 1
     }
   }
-}
-
-async function proveStatus(client: BatonClient, { did, statusRecord }: Identifier, options: DidReadOptions) {
-  const { value, height } = await client.provenQuery(`record/${statusRecord}`, freshOptions(options))
-  const record = value as RecordEntry | null
-  if (record === null) throw new DidError('notFound', `${did} does not exist at height ${height}`)
-  const bits = listIn(record.value)
-  if (bits === null) throw new DidError('invalidDidDocument', `the record ${statusRecord} is no status list`)
-  return { bits, version: record.version, height }
 }

@@ -11,6 +11,12 @@ const KINDS = {
     code: 'BAD_REQUEST',
     remedy: 'give at most one of ?versionId=2 and ?versionTime=2026-11-30T02:00:00Z',
   },
+  invalidOptions: {
+    code: 'BAD_REQUEST',
+    remedy: "give at most one of versionId: '2' and versionTime: '2026-11-30T02:00:00Z'",
+  },
+  featureNotSupported: { code: 'BAD_REQUEST', remedy: 'leave the option out' },
+  representationNotSupported: { code: 'BAD_REQUEST', remedy: 'accept application/did+json' },
   notFound: { code: 'NOT_FOUND', remedy: 'check the DID and the genesis' },
   invalidDidDocument: { code: 'NOT_FOUND', remedy: 'tell its controller: see docs/identities.md, "The method"' },
 } as const

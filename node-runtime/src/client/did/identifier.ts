@@ -13,6 +13,8 @@ export interface Identifier {
   /** The keys of its two records. */
   readonly record: string
   readonly statusRecord: string
+  /** The DID URL of its status list. */
+  readonly statusUrl: string
 }
 
 /** Null unless the text is exactly such a DID. */
@@ -23,7 +25,15 @@ export function identifierIn(did: unknown): Identifier | null {
   if (!isValid || !NAME_PATTERN.test(network) || !NAME_PATTERN.test(member) || !IDENTITY_NAME.test(name)) return null
   const namespace = `${member}.did`
   const record = `${namespace}/${name}`
-  return { did, network, member: member as ClusterId, namespace, record, statusRecord: `${record}/status` }
+  return {
+    did,
+    network,
+    member: member as ClusterId,
+    namespace,
+    record,
+    statusRecord: `${record}/status`,
+    statusUrl: `${did}/status`,
+  }
 }
 
 /** @throws DidError */

@@ -7,7 +7,7 @@
  * ```
  */
 export { createDid, type DidChange, type DidKeys, deactivateDid, rotateDid } from './changes.ts'
-export type { Claims } from './credential-jwt.ts'
+export type { Claims, StatusOptions } from './credential-jwt.ts'
 export {
   type CredentialName,
   issueCredential,
@@ -16,6 +16,20 @@ export {
   type VerifyOptions,
   verifyCredential,
 } from './credentials.ts'
-export { type DidDocument, jwkOf, type VerificationMethod } from './document.ts'
-export { type DidResolution, type FailedResolution, getResolver, type ResolverOptions, resolveDid } from './resolve.ts'
+export { type DidDocument, type JwkMethod, jwkOf, type KeyFormat, type VerificationMethod } from './document.ts'
+export type { ResolutionOptions } from './request.ts'
+export {
+  type DidResolution,
+  type FailedResolution,
+  getCoreResolver,
+  getResolver,
+  type ResolverOptions,
+  resolveDid,
+} from './resolve.ts'
+export {
+  resolveStatusList,
+  type StatusListCredential,
+  type StatusListOptions,
+  signStatusList,
+} from './status-credential.ts'
 export type { DidReadOptions } from './versions.ts'

@@ -2,18 +2,27 @@
 
 import { setTimeout as sleep } from 'node:timers/promises'
 import { messageOf } from '@baton/shared/base/errors'
-import { isoDate } from '@baton/shared/base/iso-date'
 import { z } from 'zod'
 import type { BatonClient } from '../baton-client.ts'
 import * as takes from '../call-arguments.ts'
+import { checkedFields } from '../own-fields.ts'
 import { DidError } from './did-error.ts'
-import { type DidDocument, documentOf } from './document.ts'
-import { type Identifier, readIdentifier } from './identifier.ts'
+import { type DidDocument, documentOf, type KeyFormat, withJwks } from './document.ts'
+import type { Identifier } from './identifier.ts'
+import {
+  dateOf,
+  keyFormatIn,
+  LINKED_DATA,
+  mediaTypeFor,
+  type ResolutionOptions,
+  readRequest,
+  refuseUnknown,
+  secondOf,
+  type Wanted,
+} from './request.ts'
 import { type DidHistory, type DidReadOptions, isDeactivated, proveVersions } from './versions.ts'
 
 const NEXT_BLOCK_PAUSE_MS = 200
-const LINKED_DATA = 'application/did+ld+json'
-const MEDIA_TYPES = [LINKED_DATA, 'application/did+json', 'application/did']
 
 export type DidDocumentMetadata = {
   created: string
@@ -27,10 +36,10 @@ export type DidDocumentMetadata = {
   transaction: string
 }
 
-export type DidResolution = {
+export type DidResolution<Format extends KeyFormat = 'Multikey'> = {
   /** The answer is proven for the state of this height, which a block of this date certifies. */
   didResolutionMetadata: { contentType: string; provenHeight: number; provenAt: string }
-  didDocument: DidDocument
+  didDocument: DidDocument<Format>
   didDocumentMetadata: DidDocumentMetadata
 }
 
@@ -40,44 +49,100 @@ export type FailedResolution = {
   didDocumentMetadata: Record<string, never>
 }
 
-/** At most one of them. `second` is a Unix time in seconds. */
-export interface Wanted {
-  readonly version?: number
-  readonly second?: number
-}
-
-export interface ResolverOptions extends DidReadOptions {
+export interface ResolverOptions<Format extends KeyFormat = 'Multikey'> extends DidReadOptions {
   /** False refuses `versionId` and `versionTime`. For a verifier that resolves whatever a token names as its issuer. Default: true. */
   readonly earlierVersions?: boolean
+  /** For resolutions that do not say it. Default: `Multikey`. */
+  readonly publicKeyFormat?: Format
 }
 
-const RESOLVER_OPTIONS = takes.STATE_OPTIONS.extend({ earlierVersions: z.unknown().optional() })
+type CallOptions<Format extends KeyFormat> = ResolutionOptions<Format> & { readonly accept?: string }
+
+const RESOLVER_OPTIONS = takes.STATE_OPTIONS.extend({
+  // The text "false" would count as true.
+  earlierVersions: z.custom((given) => typeof given !== 'string', 'must be true or false').optional(),
+  publicKeyFormat: z.enum(['Multikey', 'JsonWebKey']).optional(),
+})
+/** `readRequest` and `keyFormatIn` check these. */
+const RESOLVE_OPTIONS = takes.STATE_OPTIONS.extend({
+  versionId: z.unknown().optional(),
+  versionTime: z.unknown().optional(),
+  publicKeyFormat: z.unknown().optional(),
+})
+/** A call that cannot honor them refuses them, or it would answer with the present keys. */
+export const VERSION_OPTIONS = ['versionId', 'versionTime']
+
+type MethodResolver<Format extends KeyFormat> = {
+  baton: (
+    did: string,
+    parsed: { readonly didUrl: string },
+    resolver?: unknown,
+    options?: CallOptions<Format>,
+  ) => Promise<DidResolution<Format> | FailedResolution>
+}
 
 /**
  * The entry for `new Resolver(…)` of `did-resolver`. It never rejects.
  * @param client with `genesis`
  */
-export function getResolver(client: BatonClient, given: ResolverOptions = {}) {
-  const { earlierVersions = true, ...options } = takes.options(given, RESOLVER_OPTIONS)
+export function getResolver<Format extends KeyFormat = 'Multikey'>(
+  client: BatonClient,
+  given?: ResolverOptions<Format>,
+): MethodResolver<Format>
+/** `ReturnType` takes the last signature. */
+export function getResolver(client: BatonClient, given?: ResolverOptions): MethodResolver<'Multikey'>
+export function getResolver<Format extends KeyFormat>(
+  client: BatonClient,
+  given: ResolverOptions<Format> = {},
+): MethodResolver<Format> {
+  const settings = checkedFields(RESOLVER_OPTIONS, given, 'options', VERSION_OPTIONS) as ResolverOptions<Format>
+  const { earlierVersions = true, publicKeyFormat, ...reading } = settings
   async function baton(
     _did: string,
     { didUrl }: { readonly didUrl: string },
     _resolver?: unknown,
-    { accept = LINKED_DATA }: { readonly accept?: string } = {},
-  ): Promise<DidResolution | FailedResolution> {
-    if (!MEDIA_TYPES.includes(accept))
-      return failed('representationNotSupported', `choose from ${MEDIA_TYPES.join(', ')}`)
+    asked: CallOptions<Format> = {},
+  ): Promise<DidResolution<Format> | FailedResolution> {
     try {
-      const { id, wanted } = readDidUrl(didUrl)
-      if (!earlierVersions && Object.keys(wanted).length > 0)
-        throw new DidError('invalidDidUrl', 'this resolver gives only the present version')
-      const resolved = await resolveAt(client, id, wanted, options)
-      return { ...resolved, didResolutionMetadata: { ...resolved.didResolutionMetadata, contentType: accept } }
+      const options = asked ?? {}
+      const contentType = mediaTypeFor(options.accept)
+      const { id, wanted } = readRequest(didUrl, options)
+      refuseUnknown(options)
+      const format = keyFormatIn({ publicKeyFormat: options.publicKeyFormat ?? publicKeyFormat })
+      if (!earlierVersions && Object.keys(wanted).length > 0) {
+        const kind = /^[^#]*\?/.test(didUrl) ? 'invalidDidUrl' : 'featureNotSupported'
+        throw new DidError(kind, 'this resolver gives only the present version')
+      }
+      const resolved = inFormat<Format>(await resolveAt(client, id, wanted, reading), format)
+      return { ...resolved, didResolutionMetadata: { ...resolved.didResolutionMetadata, contentType } }
     } catch (error) {
       return failed(error instanceof DidError ? error.kind : 'internalError', messageOf(error))
     }
   }
   return { baton }
+}
+
+/**
+ * The two functions of W3C DID Core 1.0, section 7.1, where only a representation has a `contentType`. They never reject.
+ * @param client with `genesis`
+ */
+export function getCoreResolver<Format extends KeyFormat = 'Multikey'>(
+  client: BatonClient,
+  given: ResolverOptions<Format> = {},
+) {
+  const { baton } = getResolver(client, given)
+  return {
+    async resolve(didUrl: string, options: ResolutionOptions<Format> = {}) {
+      const resolved = await baton(didUrl, { didUrl }, null, options)
+      if (resolved.didDocument === null) return resolved
+      const { contentType: _, ...didResolutionMetadata } = resolved.didResolutionMetadata
+      return { ...resolved, didResolutionMetadata }
+    },
+    async resolveRepresentation(didUrl: string, options: CallOptions<Format> = {}) {
+      const { didDocument, ...metadata } = await baton(didUrl, { didUrl }, null, options)
+      return { ...metadata, didDocumentStream: didDocument === null ? '' : JSON.stringify(didDocument) }
+    },
+  }
 }
 
 function failed(error: string, message: string): FailedResolution {
@@ -89,13 +154,30 @@ function failed(error: string, message: string): FailedResolution {
  * @param didUrl a DID, perhaps with `?versionId=2` or `?versionTime=2026-11-30T02:00:00Z`
  * @throws BatonError BAD_REQUEST; NOT_FOUND; as `provenHistory`
  */
-export async function resolveDid(
+export function resolveDid<Format extends KeyFormat = 'Multikey'>(
   client: BatonClient,
   didUrl: string,
-  options?: DidReadOptions,
-): Promise<DidResolution> {
-  const { id, wanted } = readDidUrl(didUrl)
-  return resolveAt(client, id, wanted, takes.options(options, takes.STATE_OPTIONS))
+  given?: DidReadOptions & ResolutionOptions<Format>,
+): Promise<DidResolution<Format>>
+/** `ReturnType` takes the last signature. */
+export function resolveDid(client: BatonClient, didUrl: string, given?: DidReadOptions): Promise<DidResolution>
+export async function resolveDid<Format extends KeyFormat>(
+  client: BatonClient,
+  didUrl: string,
+  given?: DidReadOptions & ResolutionOptions<Format>,
+): Promise<DidResolution<Format>> {
+  const options = takes.options(given, RESOLVE_OPTIONS)
+  const { id, wanted } = readRequest(didUrl, options)
+  const format = keyFormatIn(options)
+  return inFormat(await resolveAt(client, id, wanted, options), format)
+}
+
+function inFormat<Format extends KeyFormat>(resolved: DidResolution, format: KeyFormat): DidResolution<Format> {
+  const { didDocument } = resolved
+  return {
+    ...resolved,
+    didDocument: format === 'Multikey' ? didDocument : withJwks(didDocument),
+  } as DidResolution<Format>
 }
 
 /** @internal */
@@ -149,25 +231,4 @@ async function historyBeyond(client: BatonClient, id: Identifier, second: number
     history = await proveVersions(client, id, { ...options, minHeight: history.height + 1 })
   }
   return history
-}
-
-function readDidUrl(didUrl: string): { readonly id: Identifier; readonly wanted: Wanted } {
-  const [, did = '', query = ''] = /^([^?#]*)(?:\?([^#]*))?/.exec(String(didUrl))!
-  const id = readIdentifier(did)
-  const [[name, value] = [], ...more] = new URLSearchParams(query)
-  if (name === undefined || value === undefined) return { id, wanted: {} }
-  if (more.length > 0) throw new DidError('invalidDidUrl', 'the DID URL has more than one parameter')
-  if (name === 'versionId' && /^[1-9]\d{0,8}$/.test(value)) return { id, wanted: { version: Number(value) } }
-  const time = Date.parse(value)
-  if (name === 'versionTime' && time >= 0 && dateOf(time) === value) return { id, wanted: { second: secondOf(time) } }
-  throw new DidError('invalidDidUrl', 'the parameter of the DID URL is unknown, or its value is wrong')
-}
-
-export function secondOf(ms: number): number {
-  return Math.floor(ms / 1_000)
-}
-
-/** DID Core allows no fractions of a second. */
-export function dateOf(ms: number): string {
-  return isoDate(ms).replace(/\.\d+Z$/, 'Z')
 }

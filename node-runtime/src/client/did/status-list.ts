@@ -1,4 +1,4 @@
-/** DI5: one bit for each verifiable credential of a DID, written like the `encodedList` of a W3C Bitstring Status List. */
+/** DI5: one bit for each verifiable credential of a DID, written as the `encodedList` of a W3C Bitstring Status List. */
 import { gunzipSync, gzipSync } from 'node:zlib'
 import { z } from 'zod'
 import { jsonIn } from '../../platform/text/json-in.ts'
@@ -14,7 +14,11 @@ export function emptyList(): Uint8Array {
 
 /** At most 22 kB. */
 export function writeList(bits: Uint8Array): string {
-  return JSON.stringify({ encodedList: `u${gzipSync(bits).toString('base64url')}` })
+  return JSON.stringify({ encodedList: encodeList(bits) })
+}
+
+export function encodeList(bits: Uint8Array): string {
+  return `u${gzipSync(bits).toString('base64url')}`
 }
 
 /** Null for a value that is no such list. */
