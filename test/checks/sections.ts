@@ -46,7 +46,10 @@ export const NPM_TEST: readonly Section[] = [
   {
     name: 'unit',
     minutesMax: 10,
-    files: [...UNIT.filter((file) => findSlowMeans(file).length === 0), ...files('scenario/**/*')],
+    files: [
+      ...UNIT.filter((file) => findSlowMeans(file).length === 0),
+      ...files('scenario/**/*', 'unit/node/ten-years'),
+    ],
   },
   // Each of these files starts workerd or a network of processes, so only a few run here.
   { name: 'worker', minutesMax: 5, files: files('worker/mastership', 'worker/session', 'worker/directory') },

@@ -40,6 +40,8 @@ export interface WorldOptions extends Plan {
   readonly rules3?: boolean
   /** It is 4. */
   readonly rules4?: boolean
+  /** Of the ledger. */
+  readonly settings?: Genesis['settings']
   /** Replaces defaults of the directory's audit policy. */
   readonly audit?: Partial<AuditPolicy>
   /** The longest commit. 0: commits take no time. */
@@ -96,6 +98,7 @@ export function genesisOf(options: WorldOptions): Genesis {
     application: 'records-and-transfers',
     ...(options.rules2From === 1 ? { rules: rulesOf(options) } : {}),
     ...(options.preferredSite === undefined ? {} : { preferredSite: options.preferredSite as SiteId }),
+    ...(options.settings === undefined ? {} : { settings: options.settings }),
     heartbeatBlockMs: options.heartbeatBlockMs ?? 10_000,
     clusters: Array.from({ length: options.clusters }, (_, i) => {
       const cluster = `c${i + 1}` as ClusterId

@@ -26,6 +26,12 @@ export class Schedule {
     queue[at] = due
   }
 
+  /** The time passes, and nothing runs meanwhile: what was due comes that much later. */
+  leap(ms: number): void {
+    this.now = (this.now + ms) as Instant
+    for (const [at, due] of this.#queue.entries()) this.#queue[at] = { ...due, at: due.at + ms }
+  }
+
   /** Runs until `done` holds. Returns false when `durationMs` ends first. */
   run(durationMs: number, done: () => boolean): boolean {
     const until = this.now + durationMs

@@ -291,6 +291,11 @@ export class World {
     return this.#schedule.run(durationMs, done)
   }
 
+  /** Every clock advances by this much while no process runs. */
+  leap(ms: number): void {
+    this.#schedule.leap(ms)
+  }
+
   after(ms: number, run: () => void): void {
     this.#schedule.after(ms, run)
   }

@@ -160,3 +160,22 @@ test('[ID1, ID8] a certificate ends with the owner key that signed it: an alert 
   for (clock.now = at(0); clock.now < at(30 * DAY); clock.now = (clock.now + DAY) as UnixMs) await watch.look()
   expect(asked).toEqual([])
 })
+
+test('[ID8] in ten years a certificate never ends and never grows, and an alert calls its owner twice, a month ahead', async () => {
+  const signedOn: number[] = []
+  const lengths = new Set<number>()
+  let node = await watched()
+  for (let day = 0; day <= 3_653; day += 5) {
+    node.clock.now = at(day * DAY)
+    await node.watch.look()
+    expect(node.watch.expiresAt - node.clock.now, `day ${day}`).toBeGreaterThanOrEqual(25 * DAY)
+    for (const { length } of node.installed) lengths.add(length)
+    if (node.watch.alert() === null) continue
+    signedOn.push(day)
+    const issuedAt = at(day * DAY)
+    node = await watched({
+      change: { issuedAt, expiresAt: at(day * DAY + YEAR), renewUntil: at(day * DAY + 5 * YEAR) },
+    })
+  }
+  expect([signedOn, lengths.size]).toEqual([[1_795, 3_590], 1])
+})

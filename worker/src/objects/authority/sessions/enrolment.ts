@@ -68,7 +68,10 @@ export class Enrolment {
         registry.members.size >= LIMITS.nodesPerCluster &&
         !registry.members.has(node)
       ) {
-        return failure('NODE_EXISTS', `the cluster already has ${LIMITS.nodesPerCluster} nodes, which is the maximum`)
+        return failure(
+          'NODE_EXISTS',
+          `the cluster already has ${LIMITS.nodesPerCluster} nodes, which is the maximum, and revoked ones count: have the owner certify this host under the name of an earlier node`,
+        )
       }
       this.#sql.run('INSERT INTO token_uses (token, node, key, at) VALUES (?, ?, ?, ?)', token.id, node, key, at)
       const why = `use ${uses + 1} of ${allowed} of join token ${token.id}`
