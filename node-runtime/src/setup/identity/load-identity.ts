@@ -74,7 +74,7 @@ function withoutWayBack(cause: unknown, { keyFile, dataFolder }: IdentitySource)
   const { remedy, details } = cause as Partial<BatonError>
   const { keyFile: key, certificateFile: certificate } = filesInData(dataFolder)
   return new BatonError('IDENTITY_INVALID', messageOf(cause), {
-    why: `a new key was installed in ${dataFolder}, and the node does not go back to ${keyFile} by itself`,
+    why: `${dataFolder} has a later identity than the configuration, and the node does not go back to ${keyFile} by itself`,
     remedy: `${remedy ?? 'restore the file'}. If the configured key is still trusted, remove ${certificate} and ${key} instead`,
     details: details ?? {},
     cause,
