@@ -27,10 +27,15 @@ export function networkDirectory(env: Env, network: NetworkId): DirectoryApi {
 const JURISDICTIONS = ['', 'eu', 'us', 'fedramp', 'fedramp-high']
 const LOCATION_HINTS = ['wnam', 'enam', 'sam', 'weur', 'eeur', 'apac', 'apac-ne', 'apac-se', 'oc', 'afr', 'me']
 
-/** CP8: the directories that the same network has, or would have, with each other value of JURISDICTION that this platform takes. */
-export function otherDirectories(env: Env, network: NetworkId): ReadonlyMap<string, DirectoryApi> {
+/** The other values of JURISDICTION that this platform takes. workerd has none. */
+export function otherJurisdictions(env: Env): readonly string[] {
   const others = JURISDICTIONS.filter((one) => one !== (env.JURISDICTION ?? ''))
-  const usable = others.filter((one) => whyNoJurisdiction({ ...env, JURISDICTION: one }) === null)
+  return others.filter((one) => whyNoJurisdiction({ ...env, JURISDICTION: one }) === null)
+}
+
+/** CP8: the directories that the same network has, or would have, with each of those. */
+export function otherDirectories(env: Env, network: NetworkId): ReadonlyMap<string, DirectoryApi> {
+  const usable = otherJurisdictions(env)
   // A hint may lie outside the jurisdiction.
   return new Map(
     usable.map((one) => [one, networkDirectory({ ...env, JURISDICTION: one, LOCATION_HINT: '' }, network)]),

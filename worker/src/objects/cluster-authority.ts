@@ -20,7 +20,7 @@ import { durableSql, type Sql } from '../adapters/sql.ts'
 import { type Config, type ConfigResult, type Env, readConfig } from '../env.ts'
 import { errorAnswer } from '../error-answer.ts'
 import { Usage, type UsageCounts } from '../metrics/usage.ts'
-import { networkDirectory } from '../place.ts'
+import { networkDirectory, otherJurisdictions } from '../place.ts'
 import { sourceOf } from '../source.ts'
 import { Authority } from './authority/authority.ts'
 import { Notices } from './authority/network/notices.ts'
@@ -214,7 +214,7 @@ export class ClusterAuthority extends DurableObject<Env> implements AuthorityApi
 
   /** CP8: before the first write of a new registry. */
   async #checkPlace(): Promise<Result<null>> {
-    if (this.#config?.ok !== true) return success(null)
+    if (this.#config?.ok !== true || otherJurisdictions(this.env).length === 0) return success(null)
     return networkDirectory(this.env, this.#config.config.genesis.network).checkPlace().catch(withoutDirectory)
   }
 

@@ -4,7 +4,7 @@ import { BatonError } from '@baton/shared/base/errors'
 import type { NetworkId } from '@baton/shared/base/ids'
 import { createRoute, type OpenAPIHono, z } from '@hono/zod-openapi'
 import { type Env, readConfig } from '../env.ts'
-import { networkDirectory } from '../place.ts'
+import { networkDirectory, otherJurisdictions } from '../place.ts'
 import { VERSION } from '../version.ts'
 import type { AppContext } from './context.ts'
 import { json } from './responses.ts'
@@ -37,7 +37,7 @@ let confirmed: string | undefined
 /** CP8. A directory that does not answer is no fault of the configuration: its own routes report that. */
 async function whyMoved(env: Env, network: NetworkId): Promise<BatonError | null> {
   const place = `${network}/${env.JURISDICTION ?? ''}`
-  if (place === confirmed) return null
+  if (place === confirmed || otherJurisdictions(env).length === 0) return null
   const placed = await networkDirectory(env, network)
     .checkPlace()
     .catch(() => null)
