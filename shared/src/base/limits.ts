@@ -134,6 +134,9 @@ export const LIMITS = {
   /** RT4: blocks whose age one step counts, and the least bound of a step between two dates. */
   agedBlocks: 1_024,
   ageStepMs: 30_000 as Ms,
+  /** AR1: the usual bounds of an archive file. */
+  archiveFileBytes: 256e6,
+  archiveFileMs: 86_400_000 as Ms,
   /** RT7: a node takes a state when it has not got its next block for this long, and a peer has dropped that block. */
   strandedMs: 3_000 as Ms,
   /** HI5: pages above the size of a frame that a node keeps while peers fetch their pieces. */

@@ -359,7 +359,12 @@ const TABLE = {
     meaning:
       'No peer gives the [earlier blocks](nodes.md#how-a-new-node-gets-the-chain). The message has the reason of each peer.',
     remedy:
-      'Start a node that has all blocks. [Upgrade](upgrades.md#while-older-programs-run) peers that run an older program. If all have [dropped](retention.md) them, set `history.fetch = false`.',
+      'Start a node that has all blocks. [Upgrade](upgrades.md#while-older-programs-run) peers that run an older program. If all have dropped them, [fill the node from an archive](archives.md#fill-a-node), or set `history.fetch = false`.',
+  },
+  'archive-stuck': {
+    ...stuck('this node cannot archive its blocks, so it drops none of them'),
+    meaning: 'The [archive](archives.md) folder is missing, full, read-only or silent, or a stored block is damaged.',
+    remedy: 'The message says which. Act before the disk of the node is full.',
   },
   'retention-stuck': {
     ...stuck('this node cannot drop enough blocks, so its database grows'),

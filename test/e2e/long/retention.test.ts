@@ -1,11 +1,14 @@
-/** Four members whose nodes all keep the same small size, under load and kills. */
-import { appendFileSync } from 'node:fs'
+/** Four members whose nodes all keep the same small size. One of them archives, and is killed again and again. */
+import { appendFileSync, readdirSync, readFileSync, writeFileSync } from 'node:fs'
+import { join } from 'node:path'
+import { setTimeout as sleep } from 'node:timers/promises'
 import { generateKeyPair } from '@baton/shared/base/crypto/keys'
 import type { Hash } from '@baton/shared/base/ids'
 import { afterAll, beforeAll, expect, test, vi } from 'vitest'
 import { BatonClient } from '../../../node-runtime/src/client/baton-client.ts'
 import { baton } from '../../support/e2e/command.ts'
 import { E2eNetwork } from '../../support/e2e/network.ts'
+import { Random } from '../../support/world/random.ts'
 
 const [STEADY, KILLED, AWAY] = ['c1-n1', 'c2-n1', ['c4-n1', 'c4-n2']] as const
 const SLOWLY = { timeout: 90_000, interval: 200 }
@@ -15,6 +18,11 @@ let network: E2eNetwork
 let early: { readonly id: Hash }
 
 const firstOf = async (name: string) => (await network.status(name))?.blocks?.first ?? 0
+
+const archiveOf = () => join(network.folder, 'archive')
+const warningsOf = async (name: string) => (await network.client([name]).health()).warnings?.map(({ code }) => code)
+const proving = (...words: string[]) =>
+  baton(...words, '--genesis', join(network.node(STEADY).files.folder, 'genesis.json'))
 
 /** 120 kB in each block, for a state that does not grow. */
 async function write(blocks: number): Promise<void> {
@@ -38,18 +46,49 @@ beforeAll(async () => {
 }, 120_000)
 afterAll(() => network?.stop())
 
-test('[RT6] every node warns before the last copy goes', async () => {
-  const warnings = async () => (await network.client([STEADY]).health()).warnings?.map(({ code }) => code)
-  await expect.poll(warnings, SLOWLY).toContain('last-copy')
+test('[RT6] every node warns before the last copy goes, until one node archives', async () => {
+  await expect.poll(() => warningsOf(STEADY), SLOWLY).toContain('last-copy')
   expect(await firstOf(STEADY)).toBe(1)
-})
+  await network.node(KILLED).kill()
+  appendFileSync(network.node(KILLED).files.configFile, `\n[archive]\nfolder = ${JSON.stringify(archiveOf())}\n`)
+  network.start(KILLED)
+  await expect.poll(() => warningsOf(STEADY), SLOWLY).not.toContain('last-copy')
+}, 120_000)
 
-test('[RT1, RT7] nodes drop blocks, and a member that was away for longer takes the state', async () => {
+test('[AR1] a node that is killed while it archives and drops loses no block', async () => {
   for (const name of AWAY) await network.node(name).kill()
-  await write(200)
-  await expect.poll(() => firstOf(STEADY), SLOWLY).toBeGreaterThan(100)
+  const [writing, random] = [write(190), new Random(7)]
+  for (const first of [0, 1, 30]) {
+    await vi.waitUntil(async () => (await firstOf(KILLED)) > first, SLOWLY)
+    await vi
+      .waitUntil(() => readdirSync(archiveOf()).some((name) => name.endsWith('.partial')), {
+        timeout: 3_000,
+        interval: 5,
+      })
+      .catch(() => null)
+    await sleep(random.between(0, 50))
+    await network.node(KILLED).kill()
+    network.start(KILLED)
+  }
+  await writing
+  await expect.poll(() => firstOf(KILLED), SLOWLY).toBeGreaterThan(50)
+  const verified = await proving('verify', archiveOf(), '--to', String((await firstOf(KILLED)) - 1))
+  expect(verified).toMatchObject({ status: 0 })
+  console.log(verified.output)
+}, 280_000)
+
+test('[RT7] a member that was away for longer than all keep blocks takes the state, and votes', async () => {
+  const { configFile } = network.node(AWAY[0]).files
+  writeFileSync(
+    configFile,
+    readFileSync(configFile, 'utf8').replace('keepSize = "15MB"', `from = ${JSON.stringify(archiveOf())}`),
+  )
   for (const name of AWAY) network.start(name)
-  await vi.waitUntil(async () => (await Promise.all(AWAY.map(firstOf))).every((first) => first > 100), SLOWLY)
+  const hasLogged = (name: string, wanted: string) => network.events(name).some(({ event }) => event === wanted)
+  await vi.waitUntil(() => AWAY.every((name) => hasLogged(name, 'state-taken')), SLOWLY)
+  // AR4: the node that keeps all blocks gets them from the archive.
+  await vi.waitUntil(() => hasLogged(AWAY[0], 'history-complete'), SLOWLY)
+  expect(hasLogged(AWAY[0], 'blocks-set-aside')).toBe(true)
   await network.whole()
   // Now the chain needs its vote.
   await network.node(KILLED).kill()
@@ -60,6 +99,7 @@ test('[RT1, RT7] nodes drop blocks, and a member that was away for longer takes 
 
 test('[RT2, RT3] what is dropped is not here, and still executes once', async () => {
   const { apiAddress } = network.node(STEADY).files
+  await network.node(AWAY[0]).kill()
   const client = new BatonClient({ urls: [apiAddress], genesis: network.files.genesis })
   try {
     await expect(client.block(1)).rejects.toMatchObject({ code: 'NOT_HERE' })
@@ -71,6 +111,8 @@ test('[RT2, RT3] what is dropped is not here, and still executes once', async ()
   } finally {
     await client.close()
   }
+  const history = await proving('query', 'history', 'invoice', '--url', apiAddress, '--archive', archiveOf())
+  expect(history.output, history.errors).toContain(early.id)
   const { output: stdout } = await baton('status', '--url', apiAddress)
   console.log(stdout)
   expect(stdout).toMatch(/History: the network has the chain from block \d+ on/)

@@ -5,7 +5,7 @@ import { existsSync, mkdtempSync, readdirSync, readFileSync, rmSync } from 'node
 import { getPriority, tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { sha256 } from '@baton/shared/base/crypto/hash-node'
-import type { Height } from '@baton/shared/base/ids'
+import type { Height, NodeId } from '@baton/shared/base/ids'
 import { finish } from '@baton/shared/base/long-work'
 import { transactionId } from '@baton/shared/core/chain/codec/transaction'
 import { checkStoredBlock } from '@baton/shared/core/chain/state/stored-block'
@@ -52,6 +52,9 @@ async function running(
     advertise: { api: 'node:1', peer: 'node:2' },
     dataFolder,
     indexTransactions: true,
+    archive: null,
+    genesis: world.genesis,
+    node: 'c1-1' as NodeId,
     connections: 64,
     memory: DEFAULT_LIMITS,
     founding: foundingMembers(world.genesis, GENESIS_HASH),
@@ -66,6 +69,7 @@ async function running(
     filesInUse: ignore,
     noteWork: ignore,
     blockDamaged: ignore,
+    archived: ignore,
     load,
   }
   const apiThread = await startApiThread(settings, calls, failed.resolve)

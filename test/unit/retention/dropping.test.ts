@@ -3,7 +3,7 @@ import type { Height } from '@baton/shared/base/ids'
 import { finish } from '@baton/shared/base/long-work'
 import { admitTransaction } from '@baton/shared/core/chain/blocks/admit-transaction'
 import type { RulesVersion } from '@baton/shared/core/chain/execution/rules-votes'
-import { dropsLastCopy, mayGiveUpBlocks, reachOf } from '@baton/shared/core/chain/retention/copies'
+import { dropsLastCopy, firstUnarchived, mayGiveUpBlocks, reachOf } from '@baton/shared/core/chain/retention/copies'
 import { type DropTerms, dropStep } from '@baton/shared/core/chain/retention/dropping'
 import { firstBlock, transactionNotHere } from '@baton/shared/core/chain/state/first-block'
 import { checkStoredBlock } from '@baton/shared/core/chain/state/stored-block'
@@ -165,6 +165,11 @@ test('[RT6] nodes have the chain from where their blocks and archives have no ga
   const nodes = [keeping(90, 'archives', [40, 95]), keeping(80, 'drops'), keeping(99, 'archives', [1, 38])]
   expect(reachOf(nodes)).toEqual({ first: 80, withArchives: 40, copies: 1 })
   expect(reachOf([...nodes, keeping(39, 'keeps')])).toEqual({ first: 39, withArchives: 1, copies: 1 })
+})
+
+test('[AR1] blocks that have arrived below the archived ones are archived, too', () => {
+  const range = { from: 40 as Height, to: 95 as Height }
+  expect([1, 40, 99].map((first) => firstUnarchived(first as Height, range))).toEqual([1, 96, 99])
 })
 
 test('[RT7] to be faster, a node gives up its blocks only if it gets them again', () => {

@@ -10,6 +10,8 @@ import { type DropTerms, dropStep } from '@baton/shared/core/chain/retention/dro
 import type { Genesis } from '@baton/shared/formats/genesis/genesis'
 import { onTestFinished } from 'vitest'
 import type { SqliteStore } from '../../../node-runtime/src/daemon/store/sqlite-store.ts'
+import { OUTSIDER } from '../../support/samples/fixed-network.ts'
+import { ownerOf } from '../../support/samples/signed-chain.ts'
 import { C1, C2, C3, SignedConsortium } from '../members/signed-consortium.ts'
 
 export function freshFolder(): string {
@@ -18,13 +20,26 @@ export function freshFolder(): string {
   return folder
 }
 
-/** 23 blocks. `early` is a transaction of the first one. */
+/** 25 blocks. `payment` is in the third. */
 export async function changingChain(genesis: Genesis, dateAfter?: (height: number) => number) {
   const folder = freshFolder()
   const network = new SignedConsortium(genesis, folder)
   onTestFinished(() => network.store.close())
   if (dateAfter !== undefined) network.dateAfter = dateAfter
   const early = await network.put('early')
+  const [owner, asset] = [await ownerOf(C1), 'c1/EUR']
+  await network.decide(
+    await network.transaction(owner, { kind: 'asset', asset, limit: 1_000 }),
+    await network.transaction(owner, { kind: 'issue', asset, to: OUTSIDER.publicKey, amount: 900 }),
+  )
+  const payment = await network.transaction(OUTSIDER, {
+    kind: 'pay',
+    asset,
+    to: owner.publicKey,
+    amount: 125,
+    reference: 'R-1',
+  })
+  await network.decide(payment)
   await network.join()
   await network.elect(C1, 2)
   await network.put('between')
@@ -35,7 +50,7 @@ export async function changingChain(genesis: Genesis, dateAfter?: (height: numbe
   const late = await network.put('early')
   for (let block = 0; block < 5; block++) await network.decide()
   network.store.commit()
-  return { network, folder, early, late }
+  return { network, folder, early, late, payment: payment.id }
 }
 
 /** One step. Returns how many blocks it has dropped. */

@@ -17,13 +17,16 @@ export async function block(text: string, options: ReadOptions): Promise<void> {
     throw new BatonError('BAD_REQUEST', `"${text}" is not a height: give a whole number from 1, or latest`)
   }
   const height = text === 'latest' ? text : Number(text)
-  const { genesis, json } = options
+  const { genesis, json, archive } = options
+  if (archive !== undefined && height === 'latest') {
+    throw new BatonError('BAD_REQUEST', 'with --archive, give a height: the names of the files have them')
+  }
   await withReadingClient(options, async (client) => {
     if (genesis === undefined) {
-      const answer = (await client.block(height)) as Answer
+      const answer = (await client().block(height)) as Answer
       return json ? printJson(answer) : print(asSaid(() => format(inert(answer))))
     }
-    const wanted = height === 'latest' ? ((await client.block(height)) as Answer).height : height
+    const wanted = height === 'latest' ? ((await client().block(height)) as Answer).height : height
     const shows = await prove({ block: wanted }, genesis, options)
     if (json) printJson(shows)
     else print(formatProven(shows as unknown as Proven))

@@ -10,6 +10,7 @@ export const HEADING = 'Use the chain:'
 
 const GENESIS_OPTION = ['--genesis <file>', 'genesis document: the answer is then proven from it'] as const
 const SAVE_OPTION = ['--save <file>', 'with --genesis: new file for the proof, which `baton verify` checks'] as const
+const ARCHIVE_OPTION = ['--archive <folder>', 'with --genesis: read old blocks from this archive'] as const
 const APPLICATION_OPTION = [
   '--application <file>',
   "module of the network's own application, to prove its queries",
@@ -90,6 +91,7 @@ function addQuery(program: Command) {
     .option('--url <address>', URL_HELP, collect)
     .option(...GENESIS_OPTION)
     .option(...SAVE_OPTION)
+    .option(...ARCHIVE_OPTION)
     .option('--min-height <height>', 'with --genesis: refuse a state from before this height', wholeNumber)
     .option('--max-age <duration>', 'with --genesis: refuse a state that is older, such as 30s')
     .option(...APPLICATION_OPTION)
@@ -282,6 +284,7 @@ function addBlock(program: Command): void {
     .option('--url <address>', URL_HELP, collect)
     .option(...GENESIS_OPTION)
     .option(...SAVE_OPTION)
+    .option(...ARCHIVE_OPTION)
     .option('--json', 'print the whole block')
     .action(lazy(async () => (await import('./block.ts')).block))
 }
@@ -302,6 +305,7 @@ function addExport(program: Command) {
     .option('--sender <public-key>', 'only what this key has signed')
     .option('--account <public-key>', 'only what came to or left this account, or names it')
     .option('--genesis <file>', 'genesis document: every block is then verified with it')
+    .option(...ARCHIVE_OPTION)
     .option(...READING_KEY_OPTION, collect)
     .option('--url <address>', URL_HELP, collect)
   command.action(lazy(async () => (await import('./export.ts')).exportChain))
@@ -312,16 +316,18 @@ function addVerify(program: Command) {
   const command = program
     .command('verify')
     .description(
-      'check a saved proof, a disclosed record, the report of a drill, a backup or a data folder; needs only genesis, and no node',
+      'check a saved proof, a disclosed record, the report of a drill, an archive, a backup or a data folder; needs only genesis, and no node',
     )
     .argument(
       '<path>',
-      'backup or data folder of a node; a report of `baton drill`; or a file that `baton query --save`, `baton block --save`, `baton reader disclose` or the console has saved',
+      'backup or data folder of a node; an archive, or one of its files; a report of `baton drill`; or a file that `baton query --save`, `baton block --save`, `baton reader disclose` or the console has saved',
     )
     .option('--genesis <file>', 'genesis document, from a source that you trust', 'genesis.json')
     .option(...APPLICATION_OPTION)
     .option('--owner-changes <file>', 'from `baton owner changes`: refuses what only former members have signed')
     .option('--at <height>', 'for a folder: also print the result at this height, to compare two nodes', wholeNumber)
+    .option('--from <height>', 'for an archive: the first block that it must have (default: 1)', wholeNumber)
+    .option('--to <height>', 'for an archive: the last block that it must have (default: its last one)', wholeNumber)
     .option(
       '--execute',
       'for a folder: execute every block again; runs the modules in it that the members have agreed on',

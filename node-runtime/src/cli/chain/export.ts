@@ -1,6 +1,6 @@
 import { setTimeout as pause } from 'node:timers/promises'
 import { BatonError } from '@baton/shared/base/errors'
-import type { Hash } from '@baton/shared/base/ids'
+import type { Hash, Height } from '@baton/shared/base/ids'
 import { stringify } from '../../api/answer.ts'
 import type { Search } from '../../api/node-service.ts'
 import { readAccount } from '../../client/account.ts'
@@ -18,6 +18,7 @@ import { inertLines } from '../../platform/text/inert.ts'
 import { stopSignal } from '../stop-signal.ts'
 import { asSaid, malformed } from './as-said.ts'
 import type { Options } from './commands.ts'
+import { readArchive } from './from-archive.ts'
 import { checkNetwork, openerOf, trusted } from './proving.ts'
 
 const FORMATS = ['csv', 'jsonl']
@@ -36,24 +37,31 @@ export async function exportChain(what: string, options: Options['export']): Pro
   if (!FORMATS.includes(format)) throw unknownChoice(format, 'written', FORMATS)
   const kind = what as Exported
   const search = searchOf(kind, options)
+  if (options.archive !== undefined && genesis === undefined) {
+    throw new BatonError('BAD_REQUEST', '--archive is for a proven export', { remedy: 'add --genesis genesis.json' })
+  }
   const trust = genesis === undefined ? null : await trusted(genesis)
-  const client = new BatonClient({
-    ...apiCredentials(),
-    ...trust,
-    urls: nodeUrls(url),
-    retryForMs: RETRY_MS,
-    onStale: staleWarning(),
-  })
+  const archive = options.archive === undefined ? null : await readArchive(options.archive, trust!.genesis)
+  let made: BatonClient | undefined
+  /** An export from an archive asks no node. */
+  const client = () => {
+    made ??= new BatonClient({ ...apiCredentials(), ...trust, urls: nodeUrls(url), retryForMs: RETRY_MS, onStale: staleWarning() })
+    return made
+  }
   const stopped = stopSignal()
   let next = from
   let rows = 0
   try {
-    if (trust !== null) await checkNetwork(client, trust.genesis, options)
+    if (trust !== null && archive === null) await checkNetwork(client(), trust.genesis, options)
     const opener = await openerOf(client, options)
     const columns = [...COLUMNS[kind], ...(opener === null ? [] : ['sealed'])]
-    const to = options.to ?? (await client.status()).height
-    const read = (height: number) => (trust === null ? shown(client, height, to) : proven(client, height, to))
-    const proposal = (id: Hash) => (trust === null ? client.transaction(id) : client.provenTransaction(id))
+    const to = options.to ?? archive?.source.to ?? (await client().status()).height
+    if (archive !== null && options.to !== undefined && from > to)
+      throw new BatonError('BAD_REQUEST', `--from ${from} is above --to ${to}`)
+    const read = (height: number): Promise<BlockPage<ExportedBlock>> =>
+      archive?.source.blocks(height as Height, to) ?? (trust === null ? shown : proven)(client(), height, to)
+    const proposal = (id: Hash) =>
+      archive?.prover().transaction(id) ?? (trust === null ? client().transaction(id) : client().provenTransaction(id))
     // Before the file is made: a wrong range leaves nothing behind.
     let page = await read(from)
     const output = await openOutput(out, opener !== null)
@@ -80,7 +88,7 @@ export async function exportChain(what: string, options: Options['export']): Pro
         process.stderr.write(`the export is not whole, so there is no ${out}; its beginning is in ${part}\n`)
     }
   } finally {
-    await client.close()
+    await made?.close()
     if (next > from) process.stderr.write(`${summary(rows, from, next, options.to)}\n`)
   }
 }

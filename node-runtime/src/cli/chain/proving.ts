@@ -1,5 +1,6 @@
 /** What `query`, `block`, `export` and `verify` share to prove from genesis. */
 
+import assert from 'node:assert'
 import { resolve } from 'node:path'
 import { sha256 } from '@baton/shared/base/crypto/hash-node'
 import { BatonError } from '@baton/shared/base/errors'
@@ -9,7 +10,7 @@ import type { Genesis } from '@baton/shared/formats/genesis/genesis'
 import { genesisHash } from '@baton/shared/formats/genesis/schema'
 import type { BatonClient } from '../../client/baton-client.ts'
 import { nodeUrls } from '../../client/node-urls.ts'
-import type { Statement, Subject } from '../../client/proof-file.ts'
+import type { SavedProof, Statement, Subject } from '../../client/proof-file.ts'
 import { genesisOf } from '../../client/sealed/readers.ts'
 import { loadReadingKey } from '../../client/sealed/reading-key.ts'
 import { withNetwork } from '../../client/with-network.ts'
@@ -29,15 +30,22 @@ const READ_RETRY_MS = 5_000
 
 /** For what nodes say, unproven. @throws BatonError BAD_REQUEST for an option that needs `--genesis` */
 export async function withReadingClient(
-  { url, genesis, save, application, minHeight, maxAge }: ReadOptions,
-  work: (client: BatonClient) => Promise<void>,
+  { url, genesis, save, application, minHeight, maxAge, archive }: ReadOptions,
+  work: (client: () => BatonClient) => Promise<void>,
 ): Promise<void> {
-  const proving = { '--save': save, '--application': application, '--min-height': minHeight, '--max-age': maxAge }
+  const proving = {
+    '--save': save,
+    '--application': application,
+    '--min-height': minHeight,
+    '--max-age': maxAge,
+    '--archive': archive,
+  }
   const [given] = Object.entries(proving).find(([, value]) => value !== undefined) ?? []
   if (genesis === undefined && given !== undefined) {
     throw new BatonError('BAD_REQUEST', `${given} is for a proven answer`, { remedy: 'add --genesis genesis.json' })
   }
-  await withNetwork({ url, retryForMs: READ_RETRY_MS }, work)
+  if (archive !== undefined) return work(() => assert.fail('what an archive proves needs no word of a node'))
+  await withNetwork({ url, retryForMs: READ_RETRY_MS }, (client) => work(() => client))
 }
 
 /** @throws BatonError GENESIS_INVALID, APPLICATION_INVALID */
@@ -53,23 +61,25 @@ export async function trusted(
 
 /** Also saves the proof, and says on standard error at which height it holds. @throws BatonError as `BatonClient.proof`; CONFIG_INVALID when the file exists */
 export async function prove(subject: Subject, genesisFile: string, options: ReadOptions): Promise<Statement['shows']> {
-  const { save, minHeight, maxAge } = options
+  const { save, minHeight, maxAge, archive } = options
   const fresh = {
     ...(minHeight === undefined ? {} : { minHeight }),
     ...(maxAge === undefined ? {} : { maxAgeMs: parseDuration('--max-age', maxAge) }),
   }
   const oldest = fresh.maxAgeMs === undefined ? null : Date.now() - fresh.maxAgeMs
   if (save !== undefined) refuseExisting(save, '--save')
-  return withProvingClient({ ...options, genesis: genesisFile }, async (client) => {
-    const { shows, text } = await client.proof(subject, fresh)
-    if (save !== undefined) writeNewFile(save, text)
-    if (oldest !== null) printTime('--max-age', 'the state may date from', oldest, options)
-    if (options.json !== true) {
-      process.stderr.write(`proven ${whenOf(shows)}${save === undefined ? '' : `, and saved as ${save}`}\n`)
-      for (const line of gapsIn({ subject, shows })) process.stderr.write(`not checked: ${line}\n`)
-    }
-    return shows
-  })
+  const ofNodes = (work: (client: BatonClient) => Promise<SavedProof>) =>
+    withProvingClient({ ...options, genesis: genesisFile }, work)
+  const { shows, text } = await (archive === undefined
+    ? ofNodes((client) => client.proof(subject, fresh))
+    : (await import('./from-archive.ts')).proveFromArchive(subject, archive, loadGenesis(genesisFile), ofNodes, fresh))
+  if (save !== undefined) writeNewFile(save, text)
+  if (oldest !== null) printTime('--max-age', 'the state may date from', oldest, options)
+  if (options.json !== true) {
+    process.stderr.write(`proven ${whenOf(shows)}${save === undefined ? '' : `, and saved as ${save}`}\n`)
+    for (const line of gapsIn({ subject, shows })) process.stderr.write(`not checked: ${line}\n`)
+  }
+  return shows
 }
 
 /** For a command that proves all that it reads. @throws BatonError as `trusted` and `checkNetwork` */
@@ -88,12 +98,12 @@ export async function withProvingClient<Result>(
 
 /** Null without `--reading-key`. A node that names another genesis can only keep values from opening. @throws BatonError IDENTITY_INVALID */
 export async function openerOf(
-  client: BatonClient,
+  client: () => BatonClient,
   { readingKey, genesis }: Pick<ReadOptions, 'readingKey' | 'genesis'>,
 ): Promise<Opener | null> {
   if (readingKey === undefined) return null
   const keys = await Promise.all(readingKey.map(loadReadingKey))
-  return { keys, genesis: genesis === undefined ? await genesisOf(client) : genesisHash(sha256, loadGenesis(genesis)) }
+  return { keys, genesis: genesis === undefined ? await genesisOf(client()) : genesisHash(sha256, loadGenesis(genesis)) }
 }
 
 /** What a node, or the holder of a file, can leave out of a statement that still verifies. */

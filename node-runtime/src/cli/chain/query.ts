@@ -19,7 +19,7 @@ export async function query(kind: string, key: string, options: ReadOptions): Pr
     const opener = await openerOf(client, options)
     if (kind === 'transaction') return await showTransaction(client, key, options, opener)
     const { genesis, json } = options
-    const read = await (genesis === undefined ? said(client, kind, key) : proven(kind, key, genesis, options))
+    const read = await (genesis === undefined ? said(client(), kind, key) : proven(kind, key, genesis, options))
     if (kind === 'record' && read.value !== null) await checkSealing(key, read.value, opener, options)
     const answer = opener === null ? read : { ...read, value: await withOpened(read.value, opener, key) }
     if (json) printJson(answer)
@@ -29,7 +29,7 @@ export async function query(kind: string, key: string, options: ReadOptions): Pr
       })
     else print(JSON.stringify(answer.value, null, 2))
     if (kind === 'balance' && answer.value === 0)
-      await warnOfUnknownAsset(client, key.slice(key.indexOf('/') + 1), options)
+      await warnOfUnknownAsset(client(), key.slice(key.indexOf('/') + 1), options)
   })
 }
 
@@ -77,7 +77,7 @@ async function proven(kind: string, key: string, genesis: string, options: ReadO
 
 /** Whether it is decided, waits for a block, or is unknown; and what a decided one did. */
 async function showTransaction(
-  client: BatonClient,
+  client: () => BatonClient,
   text: string,
   options: ReadOptions,
   opener: Opener | null,
@@ -85,7 +85,7 @@ async function showTransaction(
   if (!HASH_PATTERN.test(text)) throw new BatonError('BAD_REQUEST', `"${text}" is not a transaction id: 64 hex digits`)
   const id = text as Hash
   const { genesis, json } = options
-  const reading = genesis === undefined ? saidTransaction(client, id) : prove({ transaction: id }, genesis, options)
+  const reading = genesis === undefined ? saidTransaction(client(), id) : prove({ transaction: id }, genesis, options)
   const answer = await reading.catch((error: unknown) => {
     // Only the node that has no such transaction says `state`.
     if (
@@ -103,7 +103,7 @@ async function showTransaction(
     return print(JSON.stringify({ state: 'decided', height, index, transaction, receipt, effects }, null, 2))
   }
   // Another node may know more.
-  const state = await client.transactionState(id)
+  const state = await client().transactionState(id)
   if (state === 'unknown') {
     throw new BatonError('NOT_FOUND', `no node that was asked has transaction ${id}`, {
       remedy: 'if it was submitted, submit the same bytes again: it executes once',

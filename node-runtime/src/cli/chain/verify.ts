@@ -3,13 +3,14 @@
 import { open, stat } from 'node:fs/promises'
 import { BatonError } from '@baton/shared/base/errors'
 import { reasonOf } from '../../platform/files/file-error.ts'
+import { ARCHIVE } from './verify/archive.ts'
 import { DISCLOSURE } from './verify/disclosure.ts'
 import { DRILL_REPORT } from './verify/drill-report.ts'
 import { FOLDER } from './verify/folder.ts'
 import { PROOF } from './verify/proof.ts'
 import type { Given, Verifiable, VerifyOptions } from './verify/verifiable.ts'
 
-const KINDS: readonly Verifiable[] = [PROOF, DISCLOSURE, DRILL_REPORT, FOLDER]
+const KINDS: readonly Verifiable[] = [PROOF, DISCLOSURE, DRILL_REPORT, ARCHIVE, FOLDER]
 const START_BYTES = 256
 
 /** @throws BatonError CONFIG_UNREADABLE; BAD_REQUEST for a file of no known kind; PROOF_INVALID, STORAGE_DAMAGED */

@@ -23,6 +23,8 @@ export function addCommands(program: Command) {
     config: addConfig(program),
     key: addKey(program),
     backup: addBackup(program),
+    archive: addArchive(program),
+    compact: addCompact(program),
     rebuild: addRebuild(program),
     cometbft: addCometbft(program),
   }
@@ -137,6 +139,28 @@ function addBackup(program: Command) {
     .option('--incomplete', 'save what is left of a crashed node whose folder has lost its latest commits')
     .option('--json', 'print one JSON object')
   command.action(lazy(async () => (await import('./backup.ts')).backup))
+  return command
+}
+
+function addArchive(program: Command) {
+  const command = program
+    .command('archive')
+    .description('write the blocks of a backup, or of a stopped node, into an archive')
+    .argument('<folder>', 'backup or data folder')
+    .requiredOption('--out <folder>', 'the archive; files that it has are checked, and not written again')
+    .option('--genesis <file>', 'genesis document', 'genesis.json')
+    .option('--json', 'print one JSON object')
+  command.action(lazy(async () => (await import('./archive.ts')).archive))
+  return command
+}
+
+function addCompact(program: Command) {
+  const command = program
+    .command('compact')
+    .description('give the room of dropped blocks back to the file system; stop the node first')
+    .requiredOption('--config <file>', 'the TOML file of the node')
+    .option('--json', 'print one JSON object')
+  command.action(lazy(async () => (await import('./compact.ts')).compact))
   return command
 }
 

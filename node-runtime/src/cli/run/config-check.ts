@@ -1,4 +1,5 @@
 import { X509Certificate } from 'node:crypto'
+import { existsSync } from 'node:fs'
 import { dirname } from 'node:path'
 import { isoDate } from '@baton/shared/base/iso-date'
 import type { Trust } from '@baton/shared/trust/authority-keys'
@@ -6,6 +7,7 @@ import { lacksFirstModule, NodeApplications } from '../../daemon/chain/applicati
 import { engineKind } from '../../daemon/engines/kinds.ts'
 import { openSecrets } from '../../daemon/host/own-secrets.ts'
 import { loadConfig } from '../../daemon/load-config.ts'
+import { boundsText } from '../../operator/status/history-lines.ts'
 import { systemClock } from '../../platform/clock.ts'
 import { whyNotWritable } from '../../platform/files/writable.ts'
 import { memoryBudget } from '../../platform/memory-budget.ts'
@@ -55,6 +57,7 @@ export async function configCheck(file: string, { json }: OutputOptions): Promis
   print(`  certificate  ${identity.certificateFile}, until ${isoDate(identity.certificate.expiresAt)}`)
   print(`  authority    ${authorityUrl ?? 'none: the nodes decide by a majority'}`)
   for (const line of policyLines(loaded.value, trust)) print(line)
+  print(`  blocks       ${keepingText(loaded.value)}`)
   print(`  peers        ${peers.length}`)
   print(
     `  open files   ${files.limit ?? 'no limit'} in this shell: ${Math.min(files.clients, memory.connections)} connections of clients at once`,
@@ -82,6 +85,11 @@ function policyLines(config: NodeConfig, trust: Trust): readonly string[] {
   ]
 }
 
+function keepingText({ retention, archive }: NodeConfig): string {
+  const bounds = retention && boundsText(retention)
+  return `${bounds === null ? 'all are kept' : `kept: ${bounds}`}${archive === null ? '' : `; archived in ${archive.folder}`}`
+}
+
 async function checkIdentity(config: NodeConfig, trust: Trust): Promise<ReadIdentity> {
   const identity = await readIdentity({ ...config, genesis: trust })
   checkExpiry(identity, systemClock.wallNow())
@@ -107,9 +115,13 @@ function hostWarnings(config: NodeConfig): readonly string[] {
   const { dataFolder } = config
   const { certificate } = config.api.files
   const locked = whyNotWritable(dataFolder)
+  const { archive, history } = config
+  const closed = archive && whyNotWritable(archive.folder)
   const late = certificate === undefined ? null : whyOutOfDate(new X509Certificate(readText(certificate)), Date.now())
   return [
     locked && `this user cannot write the data folder ${dataFolder}: ${locked}`,
+    closed && `this user cannot write the archive folder ${archive?.folder}: ${closed}`,
+    history.from === undefined || existsSync(history.from) ? null : `there is no archive in ${history.from}`,
     late && `clients will refuse ${certificate}: ${late}`,
   ].filter((warning) => warning !== null)
 }

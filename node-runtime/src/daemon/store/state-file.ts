@@ -104,7 +104,7 @@ function copyDefinition(database: DatabaseSync, table: string): void {
 }
 
 /** Windows syncs only what is open for writing. */
-function syncFile(path: string): void {
+export function syncFile(path: string): void {
   const descriptor = openSync(path, 'r+')
   fsyncSync(descriptor)
   closeSync(descriptor)

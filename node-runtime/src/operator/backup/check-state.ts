@@ -23,6 +23,7 @@ import {
 } from '@baton/shared/core/chain/execution/rules-votes'
 import { changeProofKey } from '@baton/shared/core/chain/proofs/change-proof'
 import { AGE_KEY } from '@baton/shared/core/chain/retention/block-age'
+import { ARCHIVED_KEY } from '@baton/shared/core/chain/retention/copies'
 import { DROPPED_KEY } from '@baton/shared/core/chain/retention/dropping'
 import { CheckedRows } from '@baton/shared/core/chain/state/check-rows'
 import { HISTORY_KEY } from '@baton/shared/core/chain/state/first-block'
@@ -78,7 +79,16 @@ export async function checkState(
 }
 
 /** Outside the tree. All but the first three only say how far a work in the background has come. */
-const OWN_KEYS: readonly string[] = [TOKENS_KEY, CHANGED_KEY, RULES_KEY, HISTORY_KEY, FOUND_KEY, DROPPED_KEY, AGE_KEY]
+const OWN_KEYS: readonly string[] = [
+  TOKENS_KEY,
+  CHANGED_KEY,
+  RULES_KEY,
+  HISTORY_KEY,
+  FOUND_KEY,
+  DROPPED_KEY,
+  AGE_KEY,
+  ARCHIVED_KEY,
+]
 
 function isGathered(key: string): boolean {
   return key === JOINED_KEY || key.startsWith(CREATOR_PREFIX) || key.startsWith(IDS_PREFIX)

@@ -1,7 +1,7 @@
 /** RT6: from which block each member, and the network, still has the chain. Nothing is said while all nodes keep all blocks. */
 
 import type { Reach } from '@baton/shared/core/chain/retention/copies'
-import type { NodeStatus } from '../../api/node-service.ts'
+import type { HistoryStatus, NodeStatus } from '../../api/node-service.ts'
 import { formatDuration } from '../../platform/text/duration.ts'
 import { sizeText } from '../../platform/text/size.ts'
 
@@ -10,9 +10,9 @@ export function historyLines(statuses: readonly NodeStatus[]): readonly string[]
     history === undefined || blocks === undefined ? [] : [{ node, cluster, first: blocks.first, ...history }],
   )
   const own = told.flatMap(({ node, first, keepMs, keepBytes, usedBytes, archived }) => {
-    const bounds = [keepMs && formatDuration(keepMs), keepBytes && `up to ${sizeText(keepBytes)}`].filter(Boolean)
-    if (first === 1 && bounds.length === 0 && archived === null) return []
-    const keeps = bounds.length === 0 ? '' : `, keeps ${bounds.join(' and ')}`
+    const bounds = boundsText({ keepMs, keepBytes })
+    if (first === 1 && bounds === '' && archived === null) return []
+    const keeps = bounds === '' ? '' : `, keeps ${bounds}`
     const archive = archived === null ? '' : `, has archived ${archived.from} to ${archived.to}`
     return `  ${node} has the blocks from ${first} on in ${sizeText(usedBytes)}${keeps}${archive}.`
   })
@@ -24,6 +24,11 @@ export function historyLines(statuses: readonly NodeStatus[]): readonly string[]
     `History: the network has the chain ${reachText(told.map(({ network }) => network))}; ${members.join('; ')}.`,
     ...own,
   ]
+}
+
+/** Empty without a retention. */
+export function boundsText({ keepMs, keepBytes }: Pick<HistoryStatus, 'keepMs' | 'keepBytes'>): string {
+  return [keepMs && formatDuration(keepMs), keepBytes && `up to ${sizeText(keepBytes)}`].filter(Boolean).join(' and ')
 }
 
 /** Each node knows only those with which it has a link. */

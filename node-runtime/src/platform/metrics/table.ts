@@ -134,6 +134,7 @@ export const METRICS = {
     help: 'First block that a linked node of the member, or of the network, has or has archived',
     labels: ['of'],
   },
+  baton_archived_block: { type: 'gauge', help: 'Last block that this node has archived; 0: none', labels: [] },
   baton_dropped_blocks_total: { type: 'counter', help: 'Old blocks that this node has dropped', labels: [] },
   baton_database_used_bytes: { type: 'gauge', help: 'Bytes of node.db that have rows', labels: [] },
   baton_database_reusable_bytes: {

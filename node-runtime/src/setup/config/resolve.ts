@@ -1,5 +1,6 @@
 import { dirname, resolve } from 'node:path'
 import type { Ms, NodeId, SiteId } from '@baton/shared/base/ids'
+import { LIMITS } from '@baton/shared/base/limits'
 import type { Home } from '@baton/shared/core/mastership/home'
 import type { Genesis } from '@baton/shared/formats/genesis/genesis'
 import { formatAddress } from '../../platform/sockets/address.ts'
@@ -58,6 +59,7 @@ export function resolveConfig(
     consensusSet: consensus,
     /** Null: the node keeps all blocks. */
     retention: resolveRetention(settings.history),
+    archive: settings.archive === undefined ? null : resolveArchive(settings.archive, settings.history),
     alerts: alerts === undefined ? null : resolveAlerts(alerts),
     engine: engines.find(({ name }) => name === engine?.kind)?.resolve(engine!, { folder, dataFolder }) ?? null,
 
@@ -84,6 +86,18 @@ function resolveApi({ names, certificate, key, clientAuthority, tokens, ...other
 
 function resolveRetention({ keep, keepSize }: Settings['history']) {
   return (keep ?? keepSize) === null ? null : { keepMs: keep, keepBytes: keepSize }
+}
+
+/** A block goes only after its file has ended, so a file is small beside the retention. */
+function resolveArchive(
+  { folder, fileSize, every }: NonNullable<Settings['archive']>,
+  { keep, keepSize }: Settings['history'],
+) {
+  return {
+    folder,
+    fileBytes: fileSize ?? Math.min(LIMITS.archiveFileBytes, (keepSize ?? Number.POSITIVE_INFINITY) / 8),
+    everyMs: every ?? Math.min(LIMITS.archiveFileMs, (keep ?? Number.POSITIVE_INFINITY) / 2),
+  }
 }
 
 function resolvePeers({ peers, node: own }: Pick<Settings, 'peers' | 'node'>) {

@@ -125,6 +125,8 @@ export function configSchema(folder: string, engine: z.ZodType<EngineTable>) {
     history: table({
       /** Fetches the blocks before a state that was taken from a peer (LE20). */
       fetch: flag.default(true),
+      /** AR4: an archive that is asked for them before the peers. */
+      from: path.optional(),
       /** RT1: blocks go when they are older, and when the database is larger. Without both, the node keeps all. */
       keep: boundOrAll(duration),
       keepSize: boundOrAll(size),
@@ -139,6 +141,14 @@ export function configSchema(folder: string, engine: z.ZodType<EngineTable>) {
         .max(BUDGET_MIB_MAX, `must be at most ${BUDGET_MIB_MAX}: it counts MiB, not bytes`)
         .optional(),
     }),
+    /** AR1. The bounds of a file follow from the retention. */
+    archive: z
+      .strictObject({
+        folder: path,
+        fileSize: size.refine((bytes) => bytes <= 2 ** 30, 'must be at most 1GiB').optional(),
+        every: duration.optional(),
+      })
+      .optional(),
     log: table({ level: oneOf(['trace', 'debug', 'info', 'warn', 'error', 'fatal', 'silent']).default('info') }),
     /** Where alerts are posted, and the file with the secret that signs them. */
     alerts: z.strictObject({ webhook: url, secret: path }).optional(),

@@ -73,7 +73,7 @@ export async function fetchHistory(
   isEnough = () => false,
 ): Promise<void> {
   const driver = { commitExecuted: () => isEnough() && node.jobs.stop() }
-  const { node, questions, stop } = linkedTo(donor, undefined, { store, config, driver })
+  const { node, questions, stop } = linkedTo(donor, undefined, { store, config: { history: {}, ...config }, driver })
   const fetcher = new HistoryFetcher(node, questions)
   node.jobs.start()
   try {

@@ -2,6 +2,7 @@
 
 import type { Height } from '@baton/shared/base/ids'
 import type { LogFields } from '@baton/shared/base/log'
+import type { Heights } from '@baton/shared/core/chain/retention/copies'
 import type { MemberList } from '@baton/shared/formats/members/member-list'
 import type { FilesInUse } from '../../../api/access/access.ts'
 import type { RefusedRequest } from '../../../api/answer.ts'
@@ -16,7 +17,10 @@ import type { Work } from '../../status/background-work.ts'
 import type { NodeLoad } from './transaction-index.ts'
 
 export interface ApiThreadSettings
-  extends Pick<NodeConfig, 'api' | 'listen' | 'advertise' | 'dataFolder' | 'indexTransactions'> {
+  extends Pick<
+    NodeConfig,
+    'api' | 'listen' | 'advertise' | 'dataFolder' | 'indexTransactions' | 'archive' | 'genesis' | 'node'
+  > {
   /** The members before any change. */
   readonly founding: MemberList
   /** LM2. */
@@ -45,6 +49,8 @@ export interface MainThreadCalls extends MainThread {
   /** As `BackgroundWork.note`. */
   noteWork(work: Work, why: string | null): Promise<void>
   blockDamaged(height: Height, why: string): Promise<void>
+  /** AR1: the archive folder has these blocks. */
+  archived(heights: Heights): Promise<void>
   /** Since the last call. */
   load(): Promise<NodeLoad>
 }

@@ -17,6 +17,7 @@ import { Jobs } from '../../../platform/jobs.ts'
 import type { ReportLimit, SharedLimit } from '../../../platform/metrics/table.ts'
 import { collectDeadBuffers } from '../../../platform/program/dead-buffers.ts'
 import { connectThreads } from '../../../platform/thread-calls.ts'
+import { storedNotices } from '../../../setup/config/stored-notices.ts'
 import type { NoteObstacle, Work } from '../../status/background-work.ts'
 import { deleteIndexFiles } from '../../store/index-file.ts'
 import { openReadOnlyChain, type ReadOnlyChain } from '../../store/read-only-chain.ts'
@@ -62,6 +63,15 @@ function runApiThread(port: NonNullable<typeof parentPort>): void {
       index?.start()
       scanBlocks({ reader, blocks, note: noteOf('scan') }, jobs)
       collectDeadBuffers((options, run) => jobs.add(options, run))
+      if (settings.archive !== null) {
+        const { keepArchive } = await import('../archive/keep-archive.ts')
+        const { archive, genesis, node: writer, dataFolder } = settings
+        const [notices, note] = [() => storedNotices(dataFolder), noteOf('archive')]
+        keepArchive(
+          { ...archive, genesis, writer, reader, blocks, notices, log, note, archived: mainThread.archived },
+          jobs,
+        )
+      }
       jobs.start()
       return api.address
     },

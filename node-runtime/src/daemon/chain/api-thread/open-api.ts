@@ -4,6 +4,7 @@ import { inspect } from 'node:util'
 import { Worker } from 'node:worker_threads'
 import { AssertionFailure } from '@baton/shared/base/assert'
 import { LIMITS } from '@baton/shared/base/limits'
+import { writeArchived } from '@baton/shared/core/chain/retention/copies'
 import { reportTo } from '../../../api/answer.ts'
 import { mainThreadOf } from '../../../api/main-thread.ts'
 import type { NodeService, TransactionService } from '../../../api/node-service.ts'
@@ -67,6 +68,11 @@ export function openApi(node: Node, { status, transactions, disk, repair }: Serv
     },
     noteWork: async (name, why) => work.note(name, why),
     blockDamaged: async (height, why) => repair.found(height, why),
+    async archived(heights) {
+      if (node.jobs.isStopped) return
+      node.store.apply([writeArchived(config.archive!.folder, heights)])
+      node.driver.commitExecuted()
+    },
     async load() {
       const { utilization } = performance.eventLoopUtilization(used)
       used = performance.eventLoopUtilization()
@@ -79,9 +85,20 @@ export function openApi(node: Node, { status, transactions, disk, repair }: Serv
   }
   return {
     async listen() {
-      const { api, listen, advertise, dataFolder, indexTransactions } = config
+      const { api, listen, advertise, dataFolder, indexTransactions, archive, genesis } = config
       const founding = node.genesisState.members
-      const settings = { api, listen, advertise, dataFolder, indexTransactions, founding, apiTexts: carried.apiTexts }
+      const settings = {
+        api,
+        listen,
+        advertise,
+        dataFolder,
+        indexTransactions,
+        archive,
+        genesis,
+        node: config.node,
+        founding,
+        apiTexts: carried.apiTexts,
+      }
       thread = await startApiThread({ ...settings, connections: node.files.clients, memory: node.memory }, calls, fail)
       tellStale()
       return thread.address

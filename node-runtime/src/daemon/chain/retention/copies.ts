@@ -1,7 +1,13 @@
 /** RT6: tells the peers which blocks this node has, and knows the same of them. */
 
 import type { ClusterId, Instant, NodeId } from '@baton/shared/base/ids'
-import { canSend, dropsLastCopy, mayGiveUpBlocks, reachOf } from '@baton/shared/core/chain/retention/copies'
+import {
+  canSend,
+  dropsLastCopy,
+  mayGiveUpBlocks,
+  reachOf,
+  readArchived,
+} from '@baton/shared/core/chain/retention/copies'
 import { firstBlock } from '@baton/shared/core/chain/state/first-block'
 import type { Keeping } from '@baton/shared/formats/peer-messages'
 import type { HistoryStatus } from '../../../api/node-service.ts'
@@ -47,7 +53,8 @@ export class Copies {
     node.alert('last-copy', () => this.lastCopy)
     node.status('history', () => this.#status())
     node.on('metrics', () => {
-      const { member, network, usedBytes, reusableBytes } = this.#status()
+      const { member, network, usedBytes, reusableBytes, archived } = this.#status()
+      metrics.set('baton_archived_block', archived?.to ?? 0)
       metrics.set('baton_chain_first_block', member.withArchives, { of: 'member' })
       metrics.set('baton_chain_first_block', network.withArchives, { of: 'network' })
       metrics.set('baton_database_used_bytes', usedBytes)
@@ -62,7 +69,8 @@ export class Copies {
   get own(): Keeping {
     const { store, config } = this.#node
     const drops = config.retention !== null
-    return { t: 'keeping', first: firstBlock(store), drops, lasts: !drops, archived: null }
+    const archived = config.archive && readArchived(store, config.archive.folder)
+    return { t: 'keeping', first: firstBlock(store), drops, lasts: !drops || config.archive !== null, archived }
   }
 
   /** What an operator must know if the next block that this node drops has no lasting copy; else null. */

@@ -8,6 +8,7 @@ import { messageOf } from '@baton/shared/base/errors'
 import { LIMITS } from '@baton/shared/base/limits'
 import type { LongWork } from '@baton/shared/base/long-work'
 import { isSelfContained } from '@baton/shared/core/chain/execution/earlier-records'
+import { firstUnarchived, readArchived } from '@baton/shared/core/chain/retention/copies'
 import { type Dropped, droppedBlocks, dropStep } from '@baton/shared/core/chain/retention/dropping'
 import { firstBlock } from '@baton/shared/core/chain/state/first-block'
 import { setNow } from '@baton/shared/core/node/voters'
@@ -94,7 +95,7 @@ export class Dropper {
     const dropped = yield* dropStep(sha256, store, {
       keepMs: this.#retention.keepMs,
       excessBytes,
-      needed: Math.min(flushed, isShort ? flushed : neededByPeers()),
+      needed: Math.min(flushed, this.#unarchived(), isShort ? flushed : neededByPeers()),
       transactions,
       chain: state().chain,
       heartbeatBlockMs: setNow(state()).policy.heartbeatBlockMs,
@@ -105,6 +106,13 @@ export class Dropper {
     driver.commitExecuted()
     metrics.add('baton_dropped_blocks_total', dropped.blocks)
     return dropped
+  }
+
+  /** AR1. Infinite for a node without an archive. */
+  #unarchived(): number {
+    const { store, config } = this.#node
+    if (config.archive === null) return Number.POSITIVE_INFINITY
+    return firstUnarchived(firstBlock(store), readArchived(store, config.archive.folder))
   }
 
   #announce(): void {

@@ -1,17 +1,20 @@
 /**
  * Fetches the blocks before the state that this node has taken (LE20), from the first one on, and stores them with their receipts. Nothing waits for them,
- * so the node takes its time.
+ * so the node takes its time. They come from the archive that is configured (AR4), and else from peers.
  */
 
-import { messageOf } from '@baton/shared/base/errors'
+import { BatonError, messageOf } from '@baton/shared/base/errors'
 import type { Height, NodeId } from '@baton/shared/base/ids'
 import { credentialsChangedAt, tokenHistoryRow } from '@baton/shared/core/chain/blocks/token-history'
 import type { TokenTable } from '@baton/shared/core/chain/blocks/tokens'
 import { droppedBlocks } from '@baton/shared/core/chain/retention/dropping'
 import { readHistoryPlace, writeHistoryPlace } from '@baton/shared/core/chain/state/first-block'
+import type { CheckedPast } from '@baton/shared/core/chain/state/history-pages'
 import type { LedgerWrite } from '@baton/shared/core/chain/store'
+import { reasonOf } from '../../../platform/files/file-error.ts'
 import type { Pause } from '../../../platform/jobs.ts'
 import type { Node } from '../../node.ts'
+import { ArchiveFolder } from '../archive/archive-folder.ts'
 import { tokensAfter } from './certified-tokens.ts'
 import { fetchPastBlocks, PAST_BLOCK_PAUSES } from './past-blocks.ts'
 import { Sources } from './sources.ts'
@@ -20,6 +23,7 @@ import type { StateQuestions } from './state-questions.ts'
 /** After a page, and while there is no peer to ask. */
 const PAUSE_MS = 20
 const LOOK_MS = 250
+const ARCHIVE_PAUSE_MS = 5_000
 
 export class HistoryFetcher {
   readonly #node: Node
@@ -27,6 +31,9 @@ export class HistoryFetcher {
   /** The token table after the last block that was fetched. */
   #tokens: TokenTable | null = null
   readonly #sources: Sources
+  #archive: ArchiveFolder | null = null
+  /** Why the archive has not given the next block, and when it is asked again. */
+  #refusal: { readonly why: string; readonly dueAt: number } | null = null
 
   constructor(node: Node, questions: StateQuestions) {
     this.#node = node
@@ -43,16 +50,42 @@ export class HistoryFetcher {
 
   async #advance(): Promise<Pause> {
     const { work, jobs, config } = this.#node
-    const peer = this.#sources.next()
-    const hasFetched = peer !== undefined && (await this.#tryWith(peer))
-    work.note('history', hasFetched || config.retention ? null : this.#sources.obstacle)
-    if (jobs.isStopped || !this.isWanted) return 'rest'
-    return peer === undefined ? LOOK_MS : PAUSE_MS
+    const isFromArchive = await this.#tryArchive()
+    const peer = isFromArchive ? undefined : this.#sources.next()
+    const hasFetched = isFromArchive || (peer !== undefined && (await this.#tryWith(peer)))
+    if (jobs.isStopped) return 'rest'
+    const isQuiet = hasFetched || !this.isWanted || (config.retention && this.#refusal === null)
+    work.note('history', isQuiet ? null : [this.#refusal?.why ?? [], this.#sources.obstacle].flat().join('; '))
+    if (!this.isWanted) return 'rest'
+    return isFromArchive ? 0 : peer === undefined ? LOOK_MS : PAUSE_MS
+  }
+
+  async #tryArchive(): Promise<boolean> {
+    const { config, store, notices, clock, log, jobs } = this.#node
+    const folder = config.history.from
+    if (folder === undefined || clock.now() < (this.#refusal?.dueAt ?? 0)) return false
+    try {
+      this.#archive ??= await ArchiveFolder.list(folder, notices.trust.members.genesis)
+      await this.#store(await this.#archive.blocksFrom(readHistoryPlace(store)!.next, notices.trust))
+      this.#refusal = null
+      return true
+    } catch (error) {
+      const why =
+        error instanceof BatonError ? error.message : `the archive in ${folder} cannot be read: ${reasonOf(error)}`
+      // After the end of the archive, the peers have the rest.
+      const isEnd = error instanceof BatonError && error.code === 'NOT_HERE'
+      if (!isEnd && !jobs.isStopped && why !== this.#refusal?.why)
+        log.warn({ event: 'history-refused', folder, why }, why)
+      this.#refusal = { why, dueAt: clock.now() + ARCHIVE_PAUSE_MS }
+      this.#archive = null
+      return false
+    }
   }
 
   async #tryWith(peer: NodeId): Promise<boolean> {
     try {
-      await this.#fetchFrom(peer)
+      const { next } = readHistoryPlace(this.#node.store)!
+      await this.#store(await fetchPastBlocks(this.#node, this.#questions, peer, next))
       this.#sources.served(peer)
       return true
     } catch (error) {
@@ -66,10 +99,18 @@ export class HistoryFetcher {
     }
   }
 
-  async #fetchFrom(peer: NodeId): Promise<void> {
+  async #store(past: readonly CheckedPast[]): Promise<void> {
     const { store, driver, log } = this.#node
     const place = readHistoryPlace(store)!
-    const past = await fetchPastBlocks(this.#node, this.#questions, peer, place.next)
+    if (past[0]?.block.header.height !== place.next) throw new Error(`it does not give block ${place.next}`)
+    for (const { block } of past.filter(({ block }) => block.header.height < place.end)) {
+      // RC5: an archive may be of a chain that was given up.
+      const { height, previous } = block.header
+      const [before, own] = [store.block((height - 1) as Height)?.hash, store.block(height)?.hash]
+      if ((before ?? previous) !== previous || (own ?? block.hash) !== block.hash) {
+        throw new Error(`its block ${height} is not of this node's chain`)
+      }
+    }
     const writes: LedgerWrite[] = []
     let { next, changed } = place
     let tokens = this.#tokens ?? (await this.#tokensAt(next - 1, changed))

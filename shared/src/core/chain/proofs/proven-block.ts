@@ -14,7 +14,11 @@ export interface ProvenBlock extends CheckedBlock {
 }
 
 /** @param checked must have a transaction */
-export function* proveBlock(hash: HashFunction, reader: ChainReader, checked: CheckedBlock): LongWork<ProvenBlock> {
+export function* proveBlock(
+  hash: HashFunction,
+  reader: Pick<ChainReader, 'stateValue'>,
+  checked: CheckedBlock,
+): LongWork<ProvenBlock> {
   const treeOf = (leaves: readonly Uint8Array[]) => merkleTree(hash, leaves.length, (index) => leaves[index]!)
   const trees = { transactions: yield* treeOf(checked.block.transactions), receipts: yield* treeOf(checked.receipts) }
   return { ...checked, trees, evidence: evidenceOf(reader, checked) }

@@ -1,7 +1,14 @@
 /** RT6, RT7: what follows from the blocks that the nodes say they have. */
 
+import { encodeCanonical } from '../../../base/codec/cbor.ts'
 import type { Height } from '../../../base/ids.ts'
 import type { Keeping } from '../../../formats/peer-messages.ts'
+import { storedField } from '../state/stored-field.ts'
+import type { ChainReader, LedgerWrite } from '../store.ts'
+import { SYSTEM_PREFIX } from '../types.ts'
+
+export const ARCHIVED_KEY = `${SYSTEM_PREFIX}archived`
+const FOLDER_CHARACTERS = 4_096
 
 /** Both heights are included. */
 export interface Heights {
@@ -17,6 +24,24 @@ export interface Reach {
   readonly withArchives: Height
   /** How many of them have that block, or have archived it. */
   readonly copies: number
+}
+
+/** The blocks that a node has written into this folder, or has found there. */
+export function readArchived(reader: Pick<ChainReader, 'stateValue'>, folder: string): Heights | null {
+  const stored = storedField(reader.stateValue(ARCHIVED_KEY), (fields) => ({
+    folder: fields.text(FOLDER_CHARACTERS),
+    heights: { from: fields.height(), to: fields.height() },
+  }))
+  return stored?.folder === folder ? stored.heights : null
+}
+
+export function writeArchived(folder: string, { from, to }: Heights): LedgerWrite {
+  return { kind: 'state', key: ARCHIVED_KEY, value: encodeCanonical([folder, from, to]) }
+}
+
+/** AR1: the first block of a node that its archive lacks. */
+export function firstUnarchived(first: Height, archived: Heights | null): Height {
+  return (archived !== null && archived.from <= first ? Math.max(first, archived.to + 1) : first) as Height
 }
 
 /** @param nodes at least one */

@@ -2,6 +2,7 @@
 
 import { encodeCanonical } from '../../../base/codec/cbor.ts'
 import { decodeFields } from '../../../base/codec/decode-fields.ts'
+import type { FieldReader } from '../../../base/codec/field-reader.ts'
 import { hashToBytes } from '../../../base/codec/hash-bytes.ts'
 import type { Hash, Height } from '../../../base/ids.ts'
 import { LIMITS } from '../../../base/limits.ts'
@@ -21,12 +22,12 @@ import {
   writeDecidedHeader,
 } from '../proofs/decided-header.ts'
 import type { ChainReader, LedgerWrite } from '../store.ts'
-import type { Block } from '../types.ts'
+import type { Block, BlockHeader } from '../types.ts'
 import { firstBlock } from './first-block.ts'
 import { type CheckedBlock, checkStoredBlock, damagedHeightIn } from './stored-block.ts'
 import { writeRoots } from './stored-chain.ts'
 
-interface PastBlock {
+export interface PastBlock {
   readonly bytes: Uint8Array
   readonly state: Hash
   readonly receipts: readonly Uint8Array[]
@@ -69,19 +70,27 @@ export function* historyPage(hash: HashFunction, reader: ChainReader, from: Heig
 
 export function decodeHistoryPage(page: Uint8Array): Result<HistoryPage> {
   return decodeFields(page, (fields) => ({
-    blocks: fields.list(LIMITS.blockRange + 1, (item) =>
-      item.array((block) => ({
-        bytes: block.bytes(LIMITS.blockBytes),
-        state: block.hash(),
-        receipts: block.list(LIMITS.blockTransactions, (one) => one.bytes(LIMITS.receiptBytes)),
-      })),
-    ),
+    blocks: fields.list(LIMITS.blockRange + 1, (item) => item.array(readPastBlock)),
     proof: fields.array(readDecidedHeader),
   }))
 }
 
-export interface CheckedPast {
-  readonly block: Block
+export function readPastBlock(fields: FieldReader): PastBlock {
+  return {
+    bytes: fields.bytes(LIMITS.blockBytes),
+    state: fields.hash(),
+    receipts: fields.list(LIMITS.blockTransactions, (one) => one.bytes(LIMITS.receiptBytes)),
+  }
+}
+
+/** What a block says of the one before. */
+interface Successor {
+  readonly header: BlockHeader
+  /** Encoded. The header has its hash. */
+  readonly lastCommit: Uint8Array | null
+}
+
+export interface CheckedPast extends CheckedBlock {
   readonly writes: readonly LedgerWrite[]
 }
 
@@ -95,44 +104,56 @@ export function checkHistory(
   proof: OpenedHeader,
   from: Height,
 ): Result<readonly CheckedPast[]> {
+  const last = decodeBlock(hash, blocks.at(-1)?.bytes ?? new Uint8Array(0))
+  if (!last.ok) return last
+  if (last.value.hash !== proof.hash) return failure('PEER_MALFORMED', 'the blocks do not follow each other')
+  return checkBefore(hash, blocks.slice(0, -1), successorOf(last.value), from)
+}
+
+/** Checks the blocks from `from` on against the one after them, which the caller has verified. Never throws. */
+export function checkBefore(
+  hash: HashFunction,
+  blocks: readonly PastBlock[],
+  after: Successor,
+  from: Height,
+): Result<readonly CheckedPast[]> {
   const checked: CheckedPast[] = []
-  let next: Block | null = null
+  let next = after
   for (const past of [...blocks].reverse()) {
-    const decoded = decodeBlock(hash, past.bytes)
-    if (!decoded.ok) return decoded
-    const block: Block = decoded.value
-    if (block.hash !== (next === null ? proof.hash : next.header.previous)) {
+    const block = decodeBlock(hash, past.bytes)
+    if (!block.ok) return block
+    if (block.value.hash !== next.header.previous)
       return failure('PEER_MALFORMED', 'the blocks do not follow each other')
-    }
-    if (next !== null) {
-      const writes = writesOf(hash, block, next, past)
-      if (!writes.ok) return writes
-      checked.push({ block, writes: writes.value })
-    }
-    next = block
+    const one = checkResult(hash, block.value, next, past)
+    if (!one.ok) return one
+    checked.push(one.value)
+    next = successorOf(block.value)
   }
-  if (next?.header.height !== from) return failure('PEER_MALFORMED', `the blocks do not begin at ${from}`)
+  if (next.header.height !== from) return failure('PEER_MALFORMED', `the blocks do not begin at ${from}`)
   return success(checked.reverse())
 }
 
-function writesOf(
+function successorOf({ header, lastCommit }: Block): Successor {
+  return { header, lastCommit: lastCommit && encodeCertificate(lastCommit) }
+}
+
+function checkResult(
   hash: HashFunction,
   block: Block,
-  next: Block,
+  { header: { result }, lastCommit: certificate }: Successor,
   { bytes, state, receipts }: PastBlock,
-): Result<readonly LedgerWrite[]> {
+): Result<CheckedPast> {
   const { height, result: previous } = block.header
   const parts: ResultParts = { previous, state, receipts: merkleRoot(hash, receipts), height }
-  const { result } = next.header
-  if (resultHash(hash, parts) !== result || next.lastCommit === null || receipts.length !== block.transactions.length) {
+  if (resultHash(hash, parts) !== result || certificate === null || receipts.length !== block.transactions.length) {
     return failure('PEER_MALFORMED', `the network has certified another result of height ${height}`)
   }
-  const certificate = encodeCertificate(next.lastCommit)
-  return success([
+  const writes: LedgerWrite[] = [
     { kind: 'block', height, hash: block.hash, bytes, certificate, result },
     writeRoots(parts),
     ...block.transactions.map((one, index): LedgerWrite => {
       return { kind: 'transaction', id: transactionId(hash, one), height, index, receipt: receipts[index]! }
     }),
-  ])
+  ]
+  return success({ block, certificate, result, receipts, parts, writes })
 }

@@ -1,0 +1,86 @@
+/** The files of one network in a folder, by their names. They may overlap, and others may come and go at any time. */
+
+import { readdir } from 'node:fs/promises'
+import { join } from 'node:path'
+import { BatonError } from '@baton/shared/base/errors'
+import type { Hash, Height } from '@baton/shared/base/ids'
+import type { ArchivedBlock } from '@baton/shared/core/chain/retention/archive-page'
+import type { Heights } from '@baton/shared/core/chain/retention/copies'
+import type { BookTrust } from '@baton/shared/trust/notice-book'
+import { ArchiveFile } from './archive-file.ts'
+import { readFileName, shortGenesis } from './format.ts'
+
+export interface ListedFile extends Heights {
+  readonly path: string
+}
+
+export class ArchiveFolder {
+  readonly path: string
+  /** By their first heights. */
+  readonly files: readonly ListedFile[]
+  /** The names of the archive files of other networks. */
+  readonly foreign: readonly string[]
+  readonly #genesis: Hash
+
+  constructor(path: string, genesis: Hash, files: readonly ListedFile[], foreign: readonly string[] = []) {
+    this.path = path
+    this.files = files.toSorted((a, b) => a.from - b.from || b.to - a.to)
+    this.foreign = foreign
+    this.#genesis = genesis
+  }
+
+  /** @throws errors of the file system */
+  static async list(path: string, genesis: Hash): Promise<ArchiveFolder> {
+    const [files, foreign]: [ListedFile[], string[]] = [[], []]
+    for (const name of await readdir(path)) {
+      const named = readFileName(name)
+      if (named?.genesis === shortGenesis(genesis))
+        files.push({ path: join(path, name), from: named.from, to: named.to })
+      else if (named !== null) foreign.push(name)
+    }
+    return new ArchiveFolder(path, genesis, files, foreign)
+  }
+
+  /** Those that reach furthest come first. */
+  with(height: number): readonly ListedFile[] {
+    return this.files.filter(({ from, to }) => from <= height && height <= to).sort((a, b) => b.to - a.to)
+  }
+
+  /** @throws as `ArchiveFile.open` */
+  async open(listed: ListedFile): Promise<ArchiveFile> {
+    await using opening = new AsyncDisposableStack()
+    const file = opening.use(await ArchiveFile.open(listed.path))
+    file.requireToBe(this.#genesis, listed)
+    opening.move()
+    return file
+  }
+
+  /** The verified blocks of one page, from this height on. A damaged file gives way to another one. @throws BatonError NOT_HERE; as `ArchiveFile` */
+  async blocksFrom(height: Height, trust: BookTrust): Promise<readonly ArchivedBlock[]> {
+    let failure: unknown = new BatonError('NOT_HERE', `the archive in ${this.path} has no file with block ${height}`, {
+      why: 'the series of its files has a gap there, or does not reach so far',
+      remedy: 'bring that file back from where the backup keeps it. `baton verify` of the folder names all gaps',
+    })
+    for (const listed of this.with(height)) {
+      try {
+        await using file = await this.open(listed)
+        const blocks = await file.page(file.pageWith(height), trust)
+        return blocks.filter(({ block }) => block.header.height >= height)
+      } catch (error) {
+        failure = error
+      }
+    }
+    throw failure
+  }
+}
+
+/** The heights from 1 on that none of the ranges has, up to the last one that one has. @param ranges by their first heights */
+export function gapsIn(ranges: readonly Heights[]): readonly Heights[] {
+  const gaps: Heights[] = []
+  let next = 1
+  for (const { from, to } of ranges) {
+    if (from > next) gaps.push({ from: next as Height, to: (from - 1) as Height })
+    next = Math.max(next, to + 1)
+  }
+  return gaps
+}

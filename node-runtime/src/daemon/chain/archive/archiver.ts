@@ -1,0 +1,181 @@
+/**
+ * AR1: brings the blocks of a store into an archive folder, one file at a time. A file gets its name, and counts, only when it is synced and has passed
+ * the check of `baton verify`. A file that another node has written counts after the same check.
+ */
+
+import { open, rename, rm, stat } from 'node:fs/promises'
+import { join } from 'node:path'
+import { sha256 } from '@baton/shared/base/crypto/hash-node'
+import type { Hash, Height, Jws } from '@baton/shared/base/ids'
+import type { LongWork } from '@baton/shared/base/long-work'
+import { storedChangeProofs } from '@baton/shared/core/chain/proofs/change-proof'
+import { dateOf } from '@baton/shared/core/chain/retention/block-age'
+import type { Heights } from '@baton/shared/core/chain/retention/copies'
+import type { ChainReader } from '@baton/shared/core/chain/store'
+import type { Genesis } from '@baton/shared/formats/genesis/genesis'
+import { genesisHash } from '@baton/shared/formats/genesis/schema'
+import { changeNotice } from '@baton/shared/trust/change-notice'
+import { type BookTrust, NoticeBook } from '@baton/shared/trust/notice-book'
+import { ArchiveFile } from './archive-file.ts'
+import { ArchiveFolder, type ListedFile } from './archive-folder.ts'
+import { damagedFile, fileName, isDamagedFile, shortGenesis } from './format.ts'
+import { type BlockSource, inSlices, writeArchiveFile } from './write-file.ts'
+
+/** When a file ends. Nodes with the same bounds end their files at the same blocks. */
+export interface FileBounds {
+  /** Of its blocks, before compression. */
+  readonly fileBytes: number
+  /** A file has the blocks of at most one such period, counted from 1970 in UTC. */
+  readonly everyMs: number
+}
+
+export interface ArchiverPorts extends FileBounds {
+  readonly folder: string
+  /** Names the file that is being written. No two writers of a folder share it. */
+  readonly writer: string
+  readonly genesis: Genesis
+  readonly reader: Pick<ChainReader, 'block' | 'tip' | 'stateValue'>
+  readonly blocks: BlockSource
+  /** The changes of keys that the node knows. */
+  readonly notices: () => readonly Jws[]
+  /** Called after each page; may throw. */
+  readonly goesOn: () => void
+  /** A file in the folder does not count. */
+  readonly passedOver: (why: string) => void
+}
+
+export interface Archived extends Heights {
+  readonly path: string
+  /** False: the folder had it. */
+  readonly isWritten: boolean
+}
+
+/** How far the next file is measured. */
+interface Measured {
+  readonly from: Height
+  readonly period: number
+  next: Height
+  bytes: number
+}
+
+export class Archiver {
+  readonly #ports: ArchiverPorts
+  readonly #genesis: Hash
+  #measured: Measured | null = null
+
+  constructor(ports: ArchiverPorts) {
+    this.#ports = ports
+    this.#genesis = genesisHash(sha256, ports.genesis)
+  }
+
+  /**
+   * The file with this block. Null while the store has too few blocks for it.
+   * @param isLast the store gets no further block, so its last file may be short
+   * @throws as `writeArchiveFile`
+   */
+  async archive(from: Height, isLast = false): Promise<Archived | null> {
+    const { folder, reader, passedOver } = this.#ports
+    // Only the next block certifies the result of a block.
+    const last = (reader.tip() - 1) as Height
+    const to = from > last ? null : ((await inSlices(this.#endOfFile(from))) ?? (isLast ? last : null))
+    if (to === null) return null
+    const listing = await ArchiveFolder.list(folder, this.#genesis)
+    const damaged: string[] = []
+    for (const listed of listing.with(from).filter((one) => one.to <= last)) {
+      try {
+        await this.#check(listed)
+        return { ...listed, from, isWritten: false }
+      } catch (error) {
+        // The backup tool may have taken it meanwhile.
+        if (!isDamagedFile(error) && !isMissing(error)) throw error
+        if (isDamagedFile(error)) passedOver(error.message)
+        damaged.push(listed.path)
+      }
+    }
+    return this.#write(from, to, damaged)
+  }
+
+  *#endOfFile(from: Height): LongWork<Height | null> {
+    const { reader, fileBytes, everyMs } = this.#ports
+    const periodOf = (height: Height) => Math.floor((dateOf(sha256, reader, height) ?? 0) / everyMs)
+    if (this.#measured?.from !== from) this.#measured = { from, period: periodOf(from), next: from, bytes: 0 }
+    const measured = this.#measured
+    for (; measured.next <= reader.tip(); measured.next++) {
+      const { next, bytes, period } = measured
+      if (next > from && (bytes >= fileBytes || periodOf(next) !== period)) return (next - 1) as Height
+      measured.bytes += reader.block(next)?.bytes.length ?? 0
+      yield
+    }
+    return null
+  }
+
+  async #write(from: Height, to: Height, damaged: readonly string[]): Promise<Archived | null> {
+    const { folder, writer, genesis, reader, blocks, goesOn } = this.#ports
+    const partial = join(folder, `.${writer}-${shortGenesis(this.#genesis)}.partial`)
+    const notices = [...new Set([...this.#ports.notices(), ...[...storedChangeProofs(reader, 0)].map(changeNotice)])]
+    try {
+      await rm(partial, { force: true })
+      const wanted = { network: genesis.network, genesis: this.#genesis, from, to, notices }
+      const head = await writeArchiveFile(partial, blocks, wanted, goesOn)
+      await this.#check({ path: partial, from, to: head.to })
+      const path = join(folder, fileName(head))
+      if (await exists(path)) {
+        // Another node was faster. The next call checks its file.
+        if (!damaged.includes(path)) return null
+        await rename(path, `${path}.damaged`)
+      }
+      await rename(partial, path)
+      await syncNames(folder)
+      return { path, from, to: head.to, isWritten: true }
+    } finally {
+      // On a full disk, this frees the room again.
+      await rm(partial, { force: true }).catch(() => undefined)
+    }
+  }
+
+  /** With what the file itself has, as a reader of it will. */
+  async #check(listed: ListedFile): Promise<void> {
+    const { genesis, blocks, goesOn } = this.#ports
+    await using file = await ArchiveFile.open(listed.path)
+    file.requireToBe(this.#genesis, listed)
+    let last: Hash | undefined
+    await file.check((await archiveTrust(genesis, [], file.head.notices)).trust, (page) => {
+      last = page.at(-1)!.block.hash
+      goesOn()
+    })
+    if (last !== blocks.header(listed.to)?.block.hash) {
+      throw damagedFile(listed.path, `its block ${listed.to} is not the one of this node's chain`)
+    }
+  }
+}
+
+/** Genesis with the notices that verify. @param known those that hold, whatever the file says */
+export async function archiveTrust(
+  genesis: Genesis,
+  known: readonly Jws[],
+  ofFile: readonly Jws[],
+): Promise<{ readonly trust: BookTrust; readonly notices: readonly Jws[] }> {
+  const book = new NoticeBook(genesis)
+  return { notices: await book.believe(known, ofFile, null), trust: book.trust }
+}
+
+export function isMissing(error: unknown): boolean {
+  return (error as NodeJS.ErrnoException | undefined)?.code === 'ENOENT'
+}
+
+function exists(path: string): Promise<boolean> {
+  return stat(path).then(
+    () => true,
+    (error: unknown) => (isMissing(error) ? false : Promise.reject(error)),
+  )
+}
+
+/** Windows, and some network file systems, cannot sync a folder. */
+async function syncNames(folder: string): Promise<void> {
+  try {
+    await using names = await open(folder)
+    await names.sync()
+  } catch (error) {
+    if (!['EINVAL', 'ENOTSUP', 'EISDIR', 'EPERM'].includes((error as NodeJS.ErrnoException).code ?? '')) throw error
+  }
+}
