@@ -2,6 +2,7 @@
 
 import { assert } from '@baton/shared/base/assert'
 import type { Ms } from '@baton/shared/base/ids'
+import { LIMITS } from '@baton/shared/base/limits'
 import type { KnownPolicies } from '@baton/shared/core/node/io'
 import { withPolicies } from '@baton/shared/core/node/policies'
 import type { CoreNodeConfig } from '@baton/shared/core/node/state'
@@ -46,7 +47,13 @@ function configured(config: NodeConfig, known: KnownPolicies): CoreNodeConfig {
     // SG7.
     engine: config.engine !== null || storedEngineNodes(config.dataFolder).length > 0,
     signs: config.engine !== null && engineKind(config.engine).signs,
+    ...(config.retention?.keepBytes && { logHeightsKept: logHeightsWithin(config.retention.keepBytes) }),
   }
+}
+
+/** RT1: the log has its blocks a second time, in the same database. Full ones take about a quarter of the retention. */
+function logHeightsWithin(keepBytes: number): number {
+  return Math.max(LIMITS.blocksKept, Math.min(LIMITS.logHeightsKept, Math.floor(keepBytes / 4 / LIMITS.proposedBytes)))
 }
 
 /** RG6: the same value for the whole cluster, because the authority waits as long. */

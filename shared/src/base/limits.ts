@@ -124,8 +124,8 @@ export const LIMITS = {
   stateEntriesPerBlock: 100,
   /** A page of the state or of earlier blocks ends after the item that reaches this many bytes. A piece of a large page has as many. */
   statePageBytes: 256 * 1024,
-  /** RT1: the newest blocks, which no node drops. A new master may have to log as many as `blockRange`. */
-  blocksKept: 64,
+  /** RT1: the newest blocks, which no node drops. */
+  blocksKept: 8,
   /** RT1: blocks in one step of dropping; transactions and blocks that one flush drops. */
   droppedBlocks: 64,
   flushDropsTransactions: 16_000,

@@ -45,7 +45,13 @@ export async function exportChain(what: string, options: Options['export']): Pro
   let made: BatonClient | undefined
   /** An export from an archive asks no node. */
   const client = () => {
-    made ??= new BatonClient({ ...apiCredentials(), ...trust, urls: nodeUrls(url), retryForMs: RETRY_MS, onStale: staleWarning() })
+    made ??= new BatonClient({
+      ...apiCredentials(),
+      ...trust,
+      urls: nodeUrls(url),
+      retryForMs: RETRY_MS,
+      onStale: staleWarning(),
+    })
     return made
   }
   const stopped = stopSignal()

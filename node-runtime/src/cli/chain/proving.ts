@@ -103,7 +103,10 @@ export async function openerOf(
 ): Promise<Opener | null> {
   if (readingKey === undefined) return null
   const keys = await Promise.all(readingKey.map(loadReadingKey))
-  return { keys, genesis: genesis === undefined ? await genesisOf(client()) : genesisHash(sha256, loadGenesis(genesis)) }
+  return {
+    keys,
+    genesis: genesis === undefined ? await genesisOf(client()) : genesisHash(sha256, loadGenesis(genesis)),
+  }
 }
 
 /** What a node, or the holder of a file, can leave out of a statement that still verifies. */

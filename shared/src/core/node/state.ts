@@ -29,6 +29,8 @@ export interface CoreNodeConfig {
   readonly engine?: boolean
   /** This cluster signs for a foreign engine (SG1). */
   readonly signs?: boolean
+  /** GU6: at least 8. Default: that of `LIMITS`. */
+  readonly logHeightsKept?: number
   /** Of a cluster that is its own arbiter (MJ1). */
   readonly arbiterNodes?: readonly NodeId[]
 }

@@ -11,7 +11,7 @@ import { LIMITS } from '@baton/shared/base/limits'
 import type { LongWork } from '@baton/shared/base/long-work'
 import { encodeCertificate } from '@baton/shared/core/chain/codec/certificate'
 import { transactionId } from '@baton/shared/core/chain/codec/transaction'
-import { encodeArchivePage } from '@baton/shared/core/chain/retention/archive-page'
+import { encodeArchivePage, PAGE_BLOCKS } from '@baton/shared/core/chain/retention/archive-page'
 import type { CheckedBlock } from '@baton/shared/core/chain/state/stored-block'
 import { damagedBlock } from '@baton/shared/core/chain/state/stored-field'
 import type { StoredBlocks } from '../api-thread/stored-blocks.ts'
@@ -50,7 +50,7 @@ export async function writeArchiveFile(
   const [index, pages]: [IdIndex, [Height, number][]] = [new IdIndex(), []]
   let next = wanted.from
   const hasRoom = () =>
-    pages.length < PAGES_MAX && index.length < TRANSACTIONS_MAX - LIMITS.blockRange * LIMITS.blockTransactions
+    pages.length < PAGES_MAX && index.length < TRANSACTIONS_MAX - PAGE_BLOCKS * LIMITS.blockTransactions
   while (next <= wanted.to && hasRoom()) {
     const { bytes, end } = await inSlices(
       readPage(source, next, wanted.to, (one) => index.add(transactionId(sha256, one), pages.length)),
@@ -73,7 +73,7 @@ export async function writeArchiveFile(
 function* readPage(source: BlockSource, from: Height, to: Height, seen: (transaction: Uint8Array) => void) {
   const blocks: CheckedBlock[] = []
   let [end, bytes] = [from, 0]
-  for (; end <= to && blocks.length < LIMITS.blockRange && bytes < LIMITS.statePageBytes; end++) {
+  for (; end <= to && blocks.length < PAGE_BLOCKS && bytes < LIMITS.statePageBytes; end++) {
     const checked = required(end, yield* source.whole(end))
     blocks.push(checked)
     bytes += checked.receipts.reduce((sum, { length }) => sum + length, checked.block.bytes.length)

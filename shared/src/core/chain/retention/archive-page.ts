@@ -18,6 +18,8 @@ import {
 import { type CheckedPast, checkBefore, type PastBlock, readPastBlock } from '../state/history-pages.ts'
 import type { CheckedBlock } from '../state/stored-block.ts'
 
+export const PAGE_BLOCKS = 64
+
 export interface ArchivePage {
   /** Only the first block, and each one that names another token table, has the credentials of that table. */
   readonly blocks: readonly (PastBlock & { readonly credentials: readonly Credential[] | null })[]
@@ -50,7 +52,7 @@ export function encodeArchivePage(
 /** Decodes bytes from any source and never throws. */
 export function decodeArchivePage(bytes: Uint8Array): Result<ArchivePage> {
   return decodeFields(bytes, (fields) => ({
-    blocks: fields.list(LIMITS.blockRange, (item) =>
+    blocks: fields.list(PAGE_BLOCKS, (item) =>
       item.array((block) => ({
         ...readPastBlock(block),
         credentials: block.nullable(() => block.list(LIMITS.clusters, (one) => one.array((pair) => pair.credential()))),

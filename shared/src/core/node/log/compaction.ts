@@ -9,11 +9,12 @@ import { runGuard } from './run-guard.ts'
 import { renewSignature } from './sign-for-engine.ts'
 import { firstSignature } from './signatures.ts'
 
-/** Keeps the last LIMITS.logHeightsKept heights for followers that lag. Compacts only every few heights, to save work. */
+/** Keeps the last heights for followers that lag. Compacts only every few heights, to save work. */
 export function compactLog(step: CurrentStep, height: Height): void {
-  const stride = LIMITS.logHeightsKept / 4
+  const kept = step.state.config.logHeightsKept ?? LIMITS.logHeightsKept
+  const stride = Math.floor(kept / 4)
   if (height % stride !== 0) return
-  const due = step.state.log.executedAt.filter((entry) => entry.height <= height - LIMITS.logHeightsKept)
+  const due = step.state.log.executedAt.filter((entry) => entry.height <= height - kept)
   if (due.length > 0) renewSignature(step, due.at(-1)!.index)
   const needed = firstNeeded(step.state)
   const old = due.filter(({ index }) => index < needed)
