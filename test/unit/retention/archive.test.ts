@@ -1,14 +1,22 @@
-import { mkdirSync, rmSync } from 'node:fs'
+import { mkdirSync, readFileSync, rmSync } from 'node:fs'
 import { join } from 'node:path'
+import { gunzipSync } from 'node:zlib'
+import { sha256 } from '@baton/shared/base/crypto/hash-node'
 import type { Height } from '@baton/shared/base/ids'
+import { checkArchivePage, decodeArchivePage } from '@baton/shared/core/chain/retention/archive-page'
 import { readHistoryPlace } from '@baton/shared/core/chain/state/first-block'
 import { beforeEach, expect, test, vi } from 'vitest'
+import { openHeader } from '../../../node-runtime/src/api/open-header.ts'
 import { trustWith } from '../../../node-runtime/src/client/proof-file.ts'
 import { keepArchive } from '../../../node-runtime/src/daemon/chain/archive/keep-archive.ts'
+import { accepted } from '../../../node-runtime/src/daemon/chain/snapshots/accepted.ts'
 import { HistoryFetcher } from '../../../node-runtime/src/daemon/chain/snapshots/history-fetcher.ts'
 import { Credentials } from '../../../node-runtime/src/daemon/chain/verification/credentials.ts'
+import { openArchive } from '../../../node-runtime/src/operator/archive/open-archive.ts'
+import { verifyArchive } from '../../../node-runtime/src/operator/archive/verify-archive.ts'
 import { verifyFolder } from '../../../node-runtime/src/operator/backup/verify-folder.ts'
 import { useLimits } from '../../support/limits.ts'
+import { signedGenesis } from '../../support/samples/signed-chain.ts'
 import { startJobs, testNode } from '../../support/test-node.ts'
 import { archiveAll, changeByte, filesIn, genesis, portsOf, verified } from './archived.ts'
 import { changingChain, dropSome, freshFolder } from './long-chain.ts'
@@ -16,6 +24,27 @@ import { changingChain, dropSome, freshFolder } from './long-chain.ts'
 const SLOWLY = { timeout: 120_000 }
 
 beforeEach(() => useLimits({ blocksKept: 2, statePageBytes: 4_000 }))
+
+test('[AR2] a file of format 1 stays readable, and no receipt in it can be replaced', SLOWLY, async () => {
+  const file = join(import.meta.dirname, '../../golden/archive-1.blocks')
+  const opened = await openArchive(file, await signedGenesis(3))
+  expect(await verifyArchive(opened, () => {})).toMatchObject({ blocks: 4, transactions: 2, damaged: [] })
+
+  // As docs/archive-format.md says.
+  const bytes = readFileSync(file)
+  const head = JSON.parse(gunzipSync(bytes.subarray(-36 - bytes.readUInt32BE(bytes.length - 36), -36)).toString())
+  const page = accepted(decodeArchivePage(new Uint8Array(gunzipSync(bytes.subarray(16, 16 + head.pages[0][1])))))
+  const next = await openHeader(opened.trust, page.next)
+  const [first, second, ...others] = page.blocks
+  const forged = [
+    { blocks: [{ ...first!, receipts: second!.receipts }, second!, ...others] },
+    { blocks: [{ ...first!, credentials: null }, second!, ...others] },
+    { blocks: [first!, ...others] },
+    { certificate: page.next.certificate },
+  ]
+  const passes = (change: object) => checkArchivePage(sha256, { ...page, ...change }, next, 1 as Height).ok
+  expect([{}, ...forged].map(passes)).toEqual([true, false, false, false, false])
+})
 
 test('[AR1] two nodes share a folder, and a file counts only when it is whole', SLOWLY, async () => {
   const { network } = await changingChain(genesis)

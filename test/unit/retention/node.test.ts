@@ -1,0 +1,96 @@
+/** The parts of the daemon that carry a retention out. */
+import { sha256 } from '@baton/shared/base/crypto/hash-node'
+import type { Height } from '@baton/shared/base/ids'
+import { finish } from '@baton/shared/base/long-work'
+import { writeArchived } from '@baton/shared/core/chain/retention/copies'
+import { droppedBlocks } from '@baton/shared/core/chain/retention/dropping'
+import { firstBlock } from '@baton/shared/core/chain/state/first-block'
+import { beforeEach, expect, onTestFinished, test, vi } from 'vitest'
+import { numberOf } from '../../../node-runtime/src/daemon/chain/api-thread/index-terms.ts'
+import { TransactionIndex } from '../../../node-runtime/src/daemon/chain/api-thread/transaction-index.ts'
+import { Dropper, type DropperPorts } from '../../../node-runtime/src/daemon/chain/retention/dropper.ts'
+import { openIndexFile } from '../../../node-runtime/src/daemon/store/index-file.ts'
+import { useLimits } from '../../support/limits.ts'
+import { signedGenesis } from '../../support/samples/signed-chain.ts'
+import { startJobs, testNode } from '../../support/test-node.ts'
+import { SignedConsortium } from '../members/signed-consortium.ts'
+import { dropSome, freshFolder } from './long-chain.ts'
+
+const SLOWLY = { timeout: 60_000 }
+
+beforeEach(() => useLimits({ blocksKept: 2, indexPart: 4 }))
+
+/** 20 blocks of one transaction. */
+async function records(): Promise<SignedConsortium> {
+  const network = new SignedConsortium(await signedGenesis(4), freshFolder())
+  onTestFinished(() => network.store.close())
+  for (let block = 1; block <= 20; block++) await network.put(`record/${block}`)
+  network.store.flush()
+  return network
+}
+
+/** Its database is always too large. */
+function dropIn({ store, chain }: SignedConsortium, archive: object | null, ports: Partial<DropperPorts>): void {
+  const node = testNode({ store, config: { archive }, state: () => ({ chain }), driver: { commitExecuted() {} } })
+  const copies = { hasHeard: true, lastCopy: null }
+  const usual = { copies, room: () => null, neededByPeers: () => Number.POSITIVE_INFINITY }
+  new Dropper(node, { keepMs: null, keepBytes: 1 }, { ...usual, ...ports })
+  startJobs(node)
+}
+
+test('[AR1, RT7] a node drops no block that its archive lacks, or that a peer needs', SLOWLY, async () => {
+  const network = await records()
+  const { store } = network
+  const archived = (to: number) => store.apply([writeArchived('here', { from: 1 as Height, to: to as Height })])
+  archived(5)
+  dropIn(network, { folder: 'here' }, { neededByPeers: () => 11 })
+  await vi.waitUntil(() => firstBlock(store) > 1, SLOWLY)
+  expect(firstBlock(store)).toBe(6)
+  archived(19)
+  store.flush()
+  await vi.waitUntil(() => firstBlock(store) > 6, SLOWLY)
+  expect(firstBlock(store)).toBe(11)
+})
+
+test('[RT1] on a nearly full disk, each flush drops little, and nothing is kept for peers', SLOWLY, async () => {
+  const network = await records()
+  const { store } = network
+  const [flush, flushed] = [store.flush, [0]]
+  store.flush = () => {
+    flushed.push(droppedBlocks(store))
+    flush()
+  }
+  dropIn(network, null, { room: () => ({ free: 300_000, size: 1e9 }), neededByPeers: () => 1 })
+  await vi.waitUntil(() => firstBlock(store) === 19, SLOWLY)
+  expect(flushed).toEqual([0, 5, 10, 15])
+})
+
+test('[RT2] the index loses the parts of dropped blocks', SLOWLY, async () => {
+  const network = await records()
+  const { store } = network
+  const [folder, failures] = [freshFolder(), [] as unknown[]]
+  const index = new TransactionIndex({
+    folder,
+    reader: store,
+    hash: sha256,
+    log: { warn() {} },
+    load: async () => ({ isBusy: false, room: null, isMaster: true }),
+    note() {},
+    failed: (error) => void failures.push(error),
+    onDemand: false,
+  })
+  onTestFinished(() => index.stop())
+  index.start()
+  const found = () => finish(index.find({ key: 'record/' }, null, 100)).places.map(({ height }) => height)
+  await expect.poll(found, SLOWLY).toHaveLength(20)
+  for (let block = 21; block <= 25; block++) await network.put(`record/${block}`)
+  while (dropSome(store, network.chain, { excessBytes: 1e9 }) > 0);
+  store.flush()
+  await expect.poll(found, SLOWLY).toEqual([25, 24])
+  // Each search takes a step of the index.
+  for (let part = 0; part < 8; part++) found()
+  index.stop()
+  const file = openIndexFile(folder, 'current')
+  onTestFinished(() => file.close())
+  expect([file.partBefore(numberOf({ height: 17 as Height, index: 0 })), failures]).toEqual([null, []])
+})
