@@ -2,7 +2,7 @@ import { sha256 } from '@baton/shared/base/crypto/hash-node'
 import type { Height } from '@baton/shared/base/ids'
 import { finish } from '@baton/shared/base/long-work'
 import { admitTransaction } from '@baton/shared/core/chain/blocks/admit-transaction'
-import type { RulesVersion } from '@baton/shared/core/chain/execution/rules-votes'
+import { type RulesVersion, VOTES_KEY, votesIn } from '@baton/shared/core/chain/execution/rules-votes'
 import { dropsLastCopy, firstUnarchived, mayGiveUpBlocks, reachOf } from '@baton/shared/core/chain/retention/copies'
 import { type DropTerms, dropStep } from '@baton/shared/core/chain/retention/dropping'
 import { firstBlock, transactionNotHere } from '@baton/shared/core/chain/state/first-block'
@@ -114,7 +114,9 @@ test('[RT3] a transaction executes once after its block is dropped, and its id g
 })
 
 test('[RT2] the rows of a node stop growing, and it starts again from them', () => {
-  const node = new Keeper()
+  const node = new Keeper().add(1)
+  // Now and then a node stores its count of the votes, and at a start it counts the blocks since.
+  node.store.apply([votesIn(node.store.stateValue(VOTES_KEY)!, 1 as Height).write])
   const rows = () => {
     for (let block = 0; block < 50; block++) node.add(1, SECOND, node.record('same')).drop({ keepMs: 10 * SECOND })
     const { blocks, transactions, state } = node.disk

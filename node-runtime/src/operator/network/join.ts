@@ -32,7 +32,7 @@ import { readKeyFile } from '../../setup/identity/key-file.ts'
 import { askNotices, keepNotices } from '../../setup/identity/known-notices.ts'
 import { ensureX509File } from '../../setup/identity/x509-file.ts'
 import type { NodeAddresses } from './addresses.ts'
-import { configText, type NodeSettings } from './config-text.ts'
+import { configText, type NodeSettings, VALIDATOR_HISTORY } from './config-text.ts'
 import { checkMayJoin } from './fixed-arbiter-nodes.ts'
 import { hostOption } from './host-option.ts'
 import { listedPeers } from './listed-peers.ts'
@@ -104,9 +104,17 @@ export async function joinNetwork(options: JoinOptions): Promise<Joined> {
   }
   const ofCluster = known.filter((each) => each.cluster === cluster && each.node !== node && !each.revoked)
   const engine = await askEngineSettings(ofCluster, folder, { tls, admission })
+  const isOfValidator = engine?.kind === 'cometbft' && present.length === 1
   writeConfig(
     folder,
-    { ...options, settings: { ...(engine ? { engine } : {}), ...options.settings } },
+    {
+      ...options,
+      settings: {
+        ...(engine ? { engine } : {}),
+        ...(isOfValidator && { history: VALIDATOR_HISTORY }),
+        ...options.settings,
+      },
+    },
     { genesis, token, node, site, known, present },
   )
   const read = peekCertificate(certificate)

@@ -111,6 +111,7 @@ function linkedWith(donor: SqliteStore, store: SqliteStore) {
   })
   const server = new StateServer(giving, () => {})
   const node: Node = testNode({
+    config: { history: {} },
     store,
     state: () => ({ chain: { members: membersOfGenesis(sha256, genesis) } }),
     notices: { trust: new NoticeBook(genesis).trust },

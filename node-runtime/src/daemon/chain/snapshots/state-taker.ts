@@ -100,12 +100,13 @@ export class StateTaker {
     const { state, clock } = this.#node
     const { height } = state().chain.tip
     const ahead = [...this.#heights()].filter(([, told]) => told > height)
-    if (ahead.length === 0) this.#waiting = null
+    // A node whose results differ waits for its operator.
+    if (ahead.length === 0 || state().results.differing !== null) this.#waiting = null
     else if (this.#waiting?.height !== height) this.#waiting = { height, since: clock.now() }
     const dropped = ahead.filter(([peer]) => this.#copies.hasDropped(peer, height + 1))
     // A peer that may have the block gets longer, but cannot keep this node waiting for good.
     const patienceMs = dropped.length === ahead.length ? LIMITS.strandedMs : LIMITS.stuckAfterMs
-    return dropped.length > 0 && clock.now() - this.#waiting!.since >= patienceMs
+    return dropped.length > 0 && this.#waiting !== null && clock.now() - this.#waiting.since >= patienceMs
   }
 
   #heights(): ReadonlyMap<NodeId, number> {
