@@ -72,7 +72,7 @@ groups:
     rules:
       # Made from the table of alerts (docs/alerts.md in the manual).
       - alert: BatonNodeAlert
-        expr: max by (instance, code) (baton_alert{job="baton",code!~"activation-stuck|archive-stuck|availability-stuck|block-damaged|catch-up-stuck|checkpoint-stuck|cut-off|direct-link-stuck|engine-list-stuck|engine-stalled|history-stuck|index-stuck|key-shares|last-copy|members-stuck|memory-short|missed-blocks|needs-every-node|not-voting|out-of-set|paused|recovery-fallback|relay-stuck|reload-stuck|renewal-stuck|repair-stuck|retention-stuck|scan-stuck|slow-node|snapshot-stuck|split|timing-tight|votes-unknown|webhook-stuck"}) == 1
+        expr: max by (instance, code) (baton_alert{job="baton",code!~"activation-stuck|archive-stuck|availability-stuck|block-damaged|catch-up-stuck|checkpoint-stuck|cut-off|direct-link-stuck|disk-watch-stuck|engine-list-stuck|engine-stalled|history-stuck|index-stuck|key-shares|last-copy|members-stuck|memory-short|missed-blocks|needs-every-node|not-voting|out-of-set|paused|recovery-fallback|relay-stuck|reload-stuck|renewal-stuck|repair-stuck|retention-stuck|scan-stuck|slow-node|snapshot-stuck|split|timing-tight|votes-unknown|webhook-stuck"}) == 1
         labels: { severity: page }
         annotations:
           summary: "{{ $labels.instance }} reports the alert {{ $labels.code }}"
@@ -84,7 +84,7 @@ groups:
           summary: "{{ $labels.instance }} reports the alert {{ $labels.code }}"
           remedy: "baton status --json --url {{ $labels.instance }} shows the reason, baton explain CLUSTER whether its cluster can still fail over"
       - alert: BatonWorkStuck
-        expr: max by (instance, code) (last_over_time(baton_alert{code=~"activation-stuck|archive-stuck|availability-stuck|catch-up-stuck|checkpoint-stuck|direct-link-stuck|directory-stuck|engine-list-stuck|history-stuck|index-stuck|members-stuck|relay-stuck|reload-stuck|renewal-stuck|repair-stuck|retention-stuck|scan-stuck|snapshot-stuck|webhook-stuck"}[5m])) == 1
+        expr: max by (instance, code) (last_over_time(baton_alert{code=~"activation-stuck|archive-stuck|availability-stuck|catch-up-stuck|checkpoint-stuck|direct-link-stuck|directory-stuck|disk-watch-stuck|engine-list-stuck|history-stuck|index-stuck|members-stuck|relay-stuck|reload-stuck|renewal-stuck|repair-stuck|retention-stuck|scan-stuck|snapshot-stuck|webhook-stuck"}[5m])) == 1
         for: 1m
         labels: { severity: warn }
         annotations:
@@ -168,8 +168,8 @@ groups:
         for: 30m
         labels: { severity: warn }
         annotations:
-          summary: "at the current rate the disk of {{ $labels.instance }} is full within a day: the node then stops"
-          remedy: "free space on the disk of its data folder, or use a larger disk"
+          summary: "at the current rate the disk of {{ $labels.instance }} is full within a day: the node then takes no new transactions"
+          remedy: "free space on the disk of its data folder, use a larger disk, or let the node drop old blocks"
       - alert: BatonLogLinesDropped
         expr: increase(baton_output_dropped_lines_total[10m]) > 0
         labels: { severity: warn }

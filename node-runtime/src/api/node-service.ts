@@ -269,8 +269,23 @@ export interface NodeStatus {
   readonly verifier?: string
   readonly uptimeMs: number
   readonly residentBytes: number
+  /** LM7. Missing in answers of older versions. */
+  readonly disk?: DiskStatus
   /** LM6. Missing in answers of older versions. */
   readonly memory?: { readonly budgetBytes: number; readonly source: 'setting' | 'container' | 'default' }
+}
+
+/** The disk of the data folder. Null: not known. */
+export interface DiskStatus {
+  /** `unknown`: also while the growth is not measured yet. `full`: the node takes no new transactions. `stopped`: it stores no blocks either. */
+  readonly state: 'ok' | 'unknown' | 'fills' | 'full' | 'stopped'
+  readonly sizeBytes: number | null
+  readonly freeBytes: number | null
+  /** By how much the database can grow until the node is full. */
+  readonly roomBytes: number | null
+  readonly bytesPerDay: number | null
+  /** Also null when `bytesPerDay` is 0. */
+  readonly daysLeft: number | null
 }
 
 /** `/health`: `reasons` is empty exactly when healthy. A warning needs an operator, but the node can still serve clients. */
@@ -384,7 +399,7 @@ export interface TransactionService {
   /**
    * Resolves when the transaction is in a decided block that the required set holds, submitted here or through the master. A repeated
    * transaction resolves with its first receipt. A receipt with `ok: false` resolves too.
-   * @throws BatonError TRANSACTION_MALFORMED, TRANSACTION_SIGNATURE, TRANSACTION_NETWORK, MEMPOOL_FULL,
+   * @throws BatonError TRANSACTION_MALFORMED, TRANSACTION_SIGNATURE, TRANSACTION_NETWORK, MEMPOOL_FULL, STORAGE_FULL,
    * NOT_MASTER (not forwarded), NOT_HELD (outcome unknown: send the same bytes again)
    */
   submit(transaction: Uint8Array, source?: string): Promise<Submitted>

@@ -3,6 +3,7 @@
  * for each request, which raises its CPU time from about 45 µs to 85 µs.
  */
 import type { IncomingMessage, ServerResponse } from 'node:http'
+import { ERROR_CODES } from '@baton/shared/base/errors'
 import { type LongWork, withoutYield } from '@baton/shared/base/long-work'
 import { type Answer, answerError, answerJson, masterHeaders } from './answer.ts'
 import type { ApiPorts } from './api-ports.ts'
@@ -52,7 +53,13 @@ async function submitBatch(ports: ApiPorts, request: IncomingMessage, room: Body
   const body = await readChunks(request, BATCH_BODY_BYTES, refused, room)
   const { buffer, ends } = await slices.run(source, packed(body, await bodyFormat(request.headers['content-type'])))
   const { results, master } = await mainThread.submitAll(source, buffer, ends)
-  return answerJson(200, { results }, masterHeaders(master))
+  // LM7: only an error of the whole request makes a client turn to another node.
+  const isFull = results.every((result) => (result as { readonly error?: string }).error === 'STORAGE_FULL')
+  return answerJson(
+    isFull ? ERROR_CODES.STORAGE_FULL.status : 200,
+    isFull ? results[0] : { results },
+    masterHeaders(master),
+  )
 }
 
 /** The transactions of a batch in one buffer, which the main thread takes over without copying it. */

@@ -1,4 +1,6 @@
 /** The time of one call of the client, which all its requests, attempts and pauses share (API9). */
+
+import { BatonError, type ErrorCode } from '@baton/shared/base/errors'
 import { isCutShort } from './endpoint.ts'
 
 /** No attempt begins with less time than this. */
@@ -44,7 +46,8 @@ export class CallTime {
    */
   failed(error: unknown): boolean {
     if (this.#failure !== null && isCutShort(error)) return false
-    this.#failure = error
+    // LM7: a node that does not answer says less than one that has named its full disk.
+    if (!hasCode(this.#failure, 'STORAGE_FULL') || !hasCode(error, 'UNREACHABLE')) this.#failure = error
     return true
   }
 
@@ -60,6 +63,10 @@ export class CallTime {
     this.signal?.throwIfAborted()
     return true
   }
+}
+
+function hasCode(error: unknown, code: ErrorCode): boolean {
+  return error instanceof BatonError && error.code === code
 }
 
 function sleep(ms: number, signal?: AbortSignal): Promise<void> {

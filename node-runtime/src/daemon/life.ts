@@ -5,6 +5,7 @@ import { assert } from '@baton/shared/base/assert'
 import type { ErrorCode } from '@baton/shared/base/errors'
 import type { Log } from '@baton/shared/base/log'
 import { isLeading, tipHeight } from '@baton/shared/core/node/state'
+import { hasTrait } from '@baton/shared/insight/alerts'
 import { stopStep } from '../platform/program/end-process.ts'
 import { toCoded } from '../platform/program/explain-error.ts'
 import type { NodeConfig } from '../setup/config/types.ts'
@@ -18,6 +19,7 @@ import { cleanStop } from './clean-stop.ts'
 import { loadEngine, openEngine } from './engines/engine.ts'
 import { DiskRoomWatch } from './host/disk-room.ts'
 import { failStop } from './host/fail-stop.ts'
+import { watchFullPeers } from './host/full-peers.ts'
 import { endBeforeUnknownRules } from './host/known-rules.ts'
 import { watchMemory } from './host/memory-watch.ts'
 import { openLinks } from './links/links.ts'
@@ -50,25 +52,33 @@ export interface Life {
 }
 
 export interface LifeOwner {
-  /** Starts this node again, with its own state or the one that it has taken from a peer. */
-  readonly restart: (state: 'own' | 'taken') => void
+  /** Starts this node again: with its own state, with the one that it has taken from a peer, or with its own after its disk was full. */
+  readonly restart: (state: 'own' | 'taken' | 'full') => void
   /** Called when the node has stopped after an error that it cannot survive. */
   readonly finish: () => void
 }
 
 export async function startLife(config: NodeConfig, log: Log, carried: CarriedOver, owner: LifeOwner): Promise<Life> {
   let stopping: Promise<void> | null = null
+  let hasStarted = false
   const stopOnce = (why?: ErrorCode): Promise<void> => {
     stopping ??= stop(parts, why)
     return stopping
   }
   const parts: Parts = await build(config, log, carried, owner.restart, (error) => {
-    process.exitCode = failStop(log, error)
+    const { code, message } = toCoded(error)
+    // A start that is under way cannot be stopped and made again.
+    const isFull = code === 'STORAGE_FULL' && hasStarted
+    if (!isFull) process.exitCode = failStop(log, error)
+    else if (stopping === null)
+      log.error({ event: 'disk-stop', code }, `${message}: this node stops voting, and starts anew`)
+    const then = !isFull ? owner.finish : stopping === null ? () => owner.restart('full') : () => undefined
     // Nothing may be sent after this. The links close at once, so that the standby takes over.
-    void stopOnce(toCoded(error).code).then(owner.finish, owner.finish)
+    void stopOnce(code).then(then, then)
   })
   try {
     await start(parts)
+    hasStarted = true
   } catch (error) {
     await stopOnce()
     throw error
@@ -116,15 +126,16 @@ async function build(
     () => restart('own'),
   )
   const twins = new TwinWatch(node, membership)
-  const disk = new DiskRoomWatch(node)
-  const transactions = acceptTransactions(node)
+  const disk = new DiskRoomWatch(node, () => restart('own'))
+  const transactions = acceptTransactions(node, disk)
   const links = openLinks(node, membership, twins, transactions)
   const engine = openEngine(node, engineCode)
   const mastership = openMastership(node, membership, twins, engine)
   const copies = new Copies(node)
   const snapshots = openSnapshots(node, copies, () => restart('taken'))
   const { neededByPeers } = snapshots
-  if (config.retention !== null) new Dropper(node, config.retention, { copies, room: () => disk.room, neededByPeers })
+  if (config.retention !== null)
+    new Dropper(node, config.retention, { copies, room: () => disk.roomToShrink, neededByPeers })
   const status = openStatus(node, { membership, links, engine, mastership, repair: snapshots.repair })
   const api = openApi(node, {
     status: status.service,
@@ -132,7 +143,7 @@ async function build(
     disk,
     repair: snapshots.repair,
   })
-  planMoves(node, mastership.arbiter)
+  planMoves(node, mastership.arbiter, watchFullPeers(node, disk))
   measureSpeed(node, engine)
   watchMemory(node)
   watchOwnerKey(node)
@@ -140,10 +151,50 @@ async function build(
   followAgreedModules(node, () => membership.book.peers())
   const outbox = new Outbox(node, { transactions, links, mastership, served: snapshots.served }, fetchesBlocks)
   assert(node.unhandled().length === 0, `no feature handles the messages ${node.unhandled().join(', ')}`)
-  return { node, driver, stalls, membership, twins, transactions, links, engine, mastership, snapshots, status, api }
+  return {
+    node,
+    driver,
+    stalls,
+    membership,
+    twins,
+    disk,
+    transactions,
+    links,
+    engine,
+    mastership,
+    snapshots,
+    status,
+    api,
+  }
 }
 
-async function start({ node, stalls, membership, twins, links, engine, mastership, snapshots, status, api }: Parts) {
+async function start(parts: Parts): Promise<void> {
+  await parts.disk.look()
+  await (parts.disk.isStopped ? startForRoom(parts) : startWhole(parts))
+}
+
+/** LM7: the machine does not start, and the node has no link. It answers reads, and its retention runs. */
+async function startForRoom({ node, driver, api }: Parts): Promise<void> {
+  driver.stop()
+  node.alerts.hide((code) => !hasTrait(code, 'of-disk'))
+  const { port } = await api.listen()
+  node.jobs.start()
+  const fields = { event: 'waits-for-room', api: `${node.config.listen.api.host}:${port}` }
+  node.log.error(fields, `node ${node.config.node} only answers reads until its disk has room`)
+}
+
+async function startWhole({
+  node,
+  stalls,
+  membership,
+  twins,
+  links,
+  engine,
+  mastership,
+  snapshots,
+  status,
+  api,
+}: Parts) {
   const { config, log, files } = node
   const height = tipHeight(node.state())
   const { port } = await api.listen()

@@ -13,6 +13,7 @@ import type { PeerMessage } from '@baton/shared/formats/peer-messages'
 import type { NodeAlertCode } from '@baton/shared/insight/alerts'
 import { TimeSlices } from '../api/time-slices.ts'
 import { systemClock } from '../platform/clock.ts'
+import { freeOnePiece, withReserve } from '../platform/files/reserve.ts'
 import { Lateness } from '../platform/lateness.ts'
 import { type MemoryBudget, memoryBudget } from '../platform/memory-budget.ts'
 import type { Metrics } from '../platform/metrics/metrics.ts'
@@ -101,6 +102,8 @@ export interface CarriedOver {
   apiTexts?: ApiTexts
   /** LE20: how far the chain went on while this node took its last state. */
   missedBlocks?: number
+  /** LM7: a stop frees the redo files, which must not count as room to go on. */
+  isDiskStopped?: boolean
 }
 
 /** What is built from the node, and so exists only after it. */
@@ -124,6 +127,7 @@ export async function createNode(
 ): Promise<OpenedNode> {
   const { genesis, dataFolder } = config
   const memory = memoryBudget(config.memory.budgetMiB)
+  freeOnePiece(dataFolder)
   const clock = systemClock
   const hooks = createHooks(clock, fail)
   const notices = new NodeNotices({ genesis, dataFolder, onTaken: (notice) => logNotice(log, notice) })
@@ -138,17 +142,20 @@ export async function createNode(
   const { application, modules } = applications
   const clusters = notices.trust.clusters.map(({ cluster }) => cluster)
   const metrics = startMetrics(VERSION, clusters)
-  const store = openSqliteStore({
-    folder: dataFolder,
-    injectFsyncMs: config.injectFsyncMs,
-    hasThread: true,
-    segmentBytes: memory.segmentBytes,
-    cacheKiB: memory.cacheKiB,
-    onCommit(ms, waitedMs) {
-      metrics.observe('baton_commit_seconds', ms / 1_000)
-      hooks.emit('committed', ms, waitedMs)
-    },
-  })
+  const store = withReserve(dataFolder, () =>
+    openSqliteStore({
+      folder: dataFolder,
+      injectFsyncMs: config.injectFsyncMs,
+      hasThread: true,
+      segmentBytes: memory.segmentBytes,
+      cacheKiB: memory.cacheKiB,
+      onCommit(ms, waitedMs) {
+        metrics.observe('baton_commit_seconds', ms / 1_000)
+        hooks.emit('committed', ms, waitedMs)
+      },
+    }),
+  )
+  freeOnePiece(dataFolder)
   const { genesisState, chain } = openChain(config, application, store)
   if (nextApplication(chain, applications) === null) {
     await fetch(lackedModule(chain, applications)!.module)

@@ -1,11 +1,19 @@
-/** Runs one node until it is stopped. After it has taken the state of a peer, or a removal of a member was given up, the node starts again in the same process. */
+/** Runs one node until it is stopped. After it has taken the state of a peer, a removal of a member was given up, or its disk was full, the node starts again in the same process. */
 
+import { setTimeout as sleep } from 'node:timers/promises'
+import { messageOf } from '@baton/shared/base/errors'
 import type { Log } from '@baton/shared/base/log'
+import { isDiskFull } from '../platform/files/storage-error.ts'
 import type { NodeConfig } from '../setup/config/types.ts'
 import { failStop } from './host/fail-stop.ts'
-import { type Life, startLife } from './life.ts'
+import { type Life, type LifeOwner, startLife } from './life.ts'
 import type { CarriedOver } from './node.ts'
 import { adoptStateFile } from './store/state-file.ts'
+
+type Restart = Parameters<LifeOwner['restart']>[0]
+
+/** LM7: the least time between two starts after a full disk. */
+const FULL_AGAIN_MS = 3_000
 
 export interface RunningNode {
   /** Resolves when the node has ended by itself: after a failed disk or a broken invariant, for example. `process.exitCode` is then set. */
@@ -23,18 +31,27 @@ export async function runNode(config: NodeConfig, log: Log): Promise<RunningNode
   const { promise: ended, resolve: finish } = Promise.withResolvers<void>()
   const carried: CarriedOver = {}
   let isStopping = false
-  const restart = async (state: 'own' | 'taken'): Promise<void> => {
+  let nextAfterFull = 0
+  const restart = async (state: Restart): Promise<void> => {
     try {
+      if (state === 'full') {
+        await sleep(Math.max(0, nextAfterFull - performance.now()))
+        nextAfterFull = performance.now() + FULL_AGAIN_MS
+      }
       await life.stop()
       if (isStopping) return
       if (state === 'taken') adoptStateFile(config.dataFolder)
       life = await startLife(config, log, carried, { restart: again, finish })
     } catch (error) {
+      if (isDiskFull(error)) {
+        log.error({ event: 'start-waits', code: 'STORAGE_FULL' }, `cannot start, and tries again: ${messageOf(error)}`)
+        return again('full')
+      }
       process.exitCode = failStop(log, error)
       finish()
     }
   }
-  const again = (state: 'own' | 'taken') => {
+  const again = (state: Restart) => {
     // A node may ask for it while it still starts.
     starting = starting.then(
       () => restart(state),

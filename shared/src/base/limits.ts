@@ -472,6 +472,14 @@ export const LIMITS = {
   /** An alert is raised when the data folder's disk has less free space than the smaller of these: a fraction of its size, a number of bytes. */
   diskFreePart: 0.1,
   diskFreeBytes: 16e9,
+  /** LM7: it is also raised when the disk will be full within so many days. */
+  diskDays: 7,
+  /** LM7: a node takes no new transactions when less than the smaller of these is left beside its reserve. */
+  diskFloorPart: 1 / 16,
+  diskFloorBytes: 1e9,
+  /** LM7: the reserve has the least bytes and this part of the database, but no more than this part of the disk. */
+  diskReservePart: 1 / 8,
+  diskReserveBytes: { least: 24 * 1024 * 1024, most: 256 * 1024 * 1024 },
   /** An alert is raised when a host's clock is wrong by more than this. */
   clockOffMs: 60_000 as Ms,
   /** MJ1: requests that wait at one arbiter node, and the least time for each (`core/mastership/arbiter/pace.ts`). */

@@ -13,7 +13,7 @@ import type { Proposal, Vote } from './votes/messages.ts'
  * 5: Baton 0.1.0.
  * 6: adds `showLog`, `logShown`, `wantActs`, `acts`, `wantState`, `statePage`, `wantEngineKey` and `engineKey`.
  * 7: Baton 0.3.0. Frames travel in the packets of `flow.ts`; adds `addresses`, `members`, `attendance`, `delayed`, `engineReport`, the page `piece`, two fields of `wantHeight`, and `nodes` and `policy` in `heartbeat`.
- * 8: Baton 0.4.0. Adds `fitness`, `speed`, `shares`, `keeping`, `canStop` and `canStopReply`, continuations in `members`, chain ids in log entries, and lateness in receipts.
+ * 8: Baton 0.4.0. Adds `fitness`, `speed`, `room`, `shares`, `keeping`, `canStop` and `canStopReply`, continuations in `members`, chain ids in log entries, and lateness in receipts.
  */
 export const PEER_PROTOCOL = { min: 5, max: 8 } as const
 /** The first version that reads continuations (RC5). */
@@ -382,6 +382,12 @@ export interface Keeping {
   readonly archived: { readonly from: Height; readonly to: Height } | null
 }
 
+/** LM7: to the nodes of the own cluster, after a change, and on a new link while the disk is full. */
+export interface Room {
+  readonly t: 'room'
+  readonly isFull: boolean
+}
+
 export type PeerMessage =
   | Hello
   | Heartbeat
@@ -420,6 +426,7 @@ export type PeerMessage =
   | EngineKey
   | EngineReportMessage
   | SharesMessage
+  | Room
   | CanStop
   | CanStopReply
   | Attendance

@@ -28,6 +28,8 @@ export type AlertTrait =
   | 'of-engine'
   /** Only about Baton's own chain, and without effect on a validator. A network that exists for one validator does not raise it (SG10). */
   | 'of-ledger'
+  /** LM7: still of concern while a node waits for room on its disk. */
+  | 'of-disk'
   /** Its gauge exists from the start of a node, as 0. */
   | 'starts-at-zero'
   /** Only repeats a `Voting`, which status and console show by themselves. */
@@ -367,7 +369,7 @@ const TABLE = {
     remedy: 'The message says which. Act before the disk of the node is full.',
   },
   'retention-stuck': {
-    ...stuck('this node cannot drop enough blocks, so its database grows'),
+    ...stuck('this node cannot drop enough blocks, so its database grows', 'of-disk'),
     meaning: 'The node cannot keep its [retention](retention.md).',
     remedy: 'The message says why, and what to do.',
   },
@@ -406,6 +408,12 @@ const TABLE = {
     meaning:
       'A changed certificate, key or list under `[api]` [is refused](host.md#files-that-are-read-again). The old content stays in use, also a token that should have ended.',
     remedy: 'The message names the file. Mend it before the next start.',
+  },
+  'disk-watch-stuck': {
+    ...stuck('the free space of the disk is not known, so nothing warns before it is full', 'of-disk'),
+    meaning:
+      'The node cannot measure the disk of its data folder. It does not refuse transactions before that disk is full.',
+    remedy: 'Watch the disk by other means, or use a file system that reports its size.',
   },
   'checkpoint-stuck': {
     ...stuck('the journal of the database is not emptied, so it grows and commits become slower'),
@@ -462,12 +470,29 @@ const TABLE = {
   },
 
   // The host, and what the members have agreed on.
+  'disk-stopped': {
+    health: 'unhealthy',
+    notify: 'page',
+    blocksHome: true,
+    traits: ['of-disk', 'quoted'],
+    meaning: 'The disk is full. The node neither votes nor stores blocks, and only answers reads.',
+    remedy: '[Make room](disk.md#make-room). The node then goes on by itself.',
+  },
+  'disk-full': {
+    health: 'warning',
+    notify: 'page',
+    blocksHome: true,
+    traits: ['quoted'],
+    meaning: 'The disk is nearly full. The node votes, but refuses new transactions with `STORAGE_FULL`.',
+    remedy: '[Make room](disk.md#make-room).',
+  },
   'disk-fills': {
     health: 'warning',
     notify: 'page',
     blocksHome: true,
-    meaning: 'A tenth of the disk is free, or 16 GB of a large one. The node ends when the disk is full.',
-    remedy: 'Free space, or use a larger disk.',
+    meaning:
+      'The disk [will be full](disk.md#the-forecast) within seven days, or a tenth of it is left, or 16 GB of a large one.',
+    remedy: '[Make room](disk.md#make-room).',
   },
   'memory-short': {
     health: 'warning',

@@ -7,7 +7,7 @@ import type { PeerMessage } from '../formats/peer-messages.ts'
 import { BARE_HEARTBEAT, type PeerFormats } from './peer-messages-codec.ts'
 
 export const PEER_MESSAGES_BEFORE: { readonly [version: number]: FormatsBefore } = {
-  7: { fitness: null, speed: null, shares: null, keeping: null, canStop: null, canStopReply: null },
+  7: { fitness: null, speed: null, room: null, shares: null, keeping: null, canStop: null, canStopReply: null },
   6: {
     addresses: null,
     delayed: null,

@@ -435,6 +435,7 @@ export const PEER_MESSAGES: PeerFormats = {
       archived: f.nullable(() => f.array((range) => ({ from: range.height(), to: range.height() }))),
     }),
   },
+  room: { number: 52, write: (m) => [m.isFull], read: (f) => ({ t: 'room', isFull: f.boolean() }) },
   shares: {
     number: 49,
     write: (m) => [m.message],

@@ -6,7 +6,7 @@ import { openSqliteStore } from '../../../node-runtime/src/daemon/store/sqlite-s
 import { waitFor } from '../../../node-runtime/src/trial/local-network/wait.ts'
 import { NOTHING_WRONG, SteadyLoad } from '../../support/e2e/load.ts'
 import { E2eNetwork } from '../../support/e2e/network.ts'
-import { limitedDatabase, mountedDisk, type SmallDisk } from '../../support/e2e/small-disk.ts'
+import { limitedDatabase } from '../../support/e2e/small-disk.ts'
 
 const DISK_BYTES = 2 * 1024 * 1024
 /** EX_IOERR of sysexits. */
@@ -14,48 +14,31 @@ const STORAGE_STATUS = 'exit status 74'
 
 describe('a full disk', () => {
   let network: E2eNetwork | undefined
-  let disk: SmallDisk | null = null
-  afterEach(async () => {
-    await network?.stop()
-    network = undefined
-    disk = null
+  afterEach(() => network?.stop())
+
+  test('[GU1, GU2, LM7] with a limit that its file system does not show, the master stops and keeps trying, the standby takes over, and nothing acknowledged is lost', async () => {
+    network = await E2eNetwork.start({
+      clusters: [2],
+      preset: 'wan',
+      environmentOf: (node) => (node === 'c1-n1' ? limitedDatabase(DISK_BYTES) : {}),
+    })
+    expect(await network.master('c1')).toEqual({ name: 'c1-n1', epoch: 1 })
+    const load = await SteadyLoad.start(network, { perSecond: 40, valueCharacters: 8_000 })
+    const said = (kind: string) => network!.events('c1-n1').filter(({ event }) => event === kind)
+
+    await waitFor('two more starts', 60_000, () => said('start-waits').length >= 2)
+    expect(said('disk-stop')).toMatchObject([{ code: 'STORAGE_FULL', msg: expect.stringMatching(/no space left in/) }])
+    expect(await network.master('c1', 2)).toEqual({ name: 'c1-n2', epoch: 2 })
+    await load.more(40)
+
+    network.signal('c1-n1', 'SIGTERM')
+    expect(await network.ended('c1-n1')).toBe('exit status 0')
+    network.start('c1-n1')
+    await network.whole()
+    expect(await load.judge()).toMatchObject(NOTHING_WRONG)
+    expect(load.failures).toEqual([])
+    expect(await network.epochs()).toEqual({ c1: 2 })
   })
-
-  test.each([
-    ['on a small disk, or with a limited database where this user may not mount', mountedDisk],
-    ['simulated by a limit on the database', () => null],
-  ] as const)(
-    '[GU1, GU2, CLI1] %s: the master stops with STORAGE_FULL, the standby takes over, and nothing acknowledged is lost',
-    async (_, mount) => {
-      network = await E2eNetwork.start({
-        clusters: [2],
-        preset: 'wan',
-        prepare: ({ nodes }) => {
-          disk = mount(nodes[0]!.dataFolder, DISK_BYTES) ?? limitedDatabase(DISK_BYTES)
-        },
-        release: () => disk?.remove(),
-        environmentOf: (node) => (node === 'c1-n1' ? disk!.environment : {}),
-      })
-      expect(await network.master('c1')).toEqual({ name: 'c1-n1', epoch: 1 })
-      const load = await SteadyLoad.start(network, { perSecond: 40, valueCharacters: 8_000 })
-
-      expect(await network.ended('c1-n1', 60_000)).toBe(STORAGE_STATUS)
-      const last = network.events('c1-n1').findLast(({ event }) => event === 'fail-stop')
-      expect(last).toMatchObject({ code: 'STORAGE_FULL', msg: expect.stringMatching(/no space left in .*free space/) })
-
-      expect(await network.master('c1', 2)).toEqual({ name: 'c1-n2', epoch: 2 })
-      await load.more(40)
-      const acknowledged = load.acknowledged.length
-      expect(acknowledged).toBeGreaterThan(40)
-
-      disk!.makeRoom()
-      network.start('c1-n1')
-      await network.whole()
-      expect(await load.judge()).toMatchObject(NOTHING_WRONG)
-      expect(load.failures).toEqual([])
-      expect(await network.epochs()).toEqual({ c1: 2 })
-    },
-  )
 })
 
 describe('a log that is damaged or gone', () => {

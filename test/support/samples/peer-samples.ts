@@ -95,6 +95,7 @@ export const PEER_SAMPLES: { readonly [T in PeerMessage['t']]: Extract<PeerMessa
   wantState: { t: 'wantState', request: 6, page: 'entries', height: 8, after: 'r/a' },
   statePage: { t: 'statePage', request: 6, page: Uint8Array.of(1, 2) },
   addresses: { t: 'addresses', statements: ['YQ.Yg.Yw' as Jws] },
+  room: { t: 'room', isFull: true },
   keeping: {
     t: 'keeping',
     first: 9 as Height,

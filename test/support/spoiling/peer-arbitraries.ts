@@ -176,6 +176,7 @@ export const PEER_ARBITRARIES: { readonly [T in PeerMessage['t']]: Arbitrary<Of<
     lasts: fc.boolean(),
     archived: fc.option(fc.record({ from: count, to: count })),
   }),
+  room: any<Of<'room'>>({ t: fc.constant('room'), isFull: fc.boolean() }),
   attendance: any<Of<'attendance'>>({
     t: fc.constant('attendance'),
     runs: fc.array(

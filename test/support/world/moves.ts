@@ -81,6 +81,7 @@ export class WorldMoves {
         wallClock: () => clock.wall() as UnixMs,
         links: () => this.#links.peersOf(host).map(({ node }) => [node, this.#links.linkOf(host, node)!]),
         blockingAlert: () => null,
+        isFull: () => false,
       },
     )
     const process = { life, moves, observed: host.events.length }

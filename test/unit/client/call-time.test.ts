@@ -88,3 +88,9 @@ test('[API10] a request that waits for a connection ends with its signal or its 
   await Promise.all([first, endpoint.request(request)])
   expect(service.submitted).toHaveLength(2)
 })
+
+test('[LM7] a call that finds one node full and another one silent reports the full disk', () => {
+  const time = new CallTime(1_000, 1_000, undefined)
+  for (const code of ['UNREACHABLE', 'STORAGE_FULL', 'UNREACHABLE'] as const) time.failed(new BatonError(code, code))
+  expect(time.failure).toMatchObject({ code: 'STORAGE_FULL' })
+})

@@ -1,32 +1,129 @@
-import { rmSync } from 'node:fs'
-import { expect, test } from 'vitest'
-import { DiskRoomWatch, roomAlert } from '../../../node-runtime/src/daemon/host/disk-room.ts'
-import { startJobs, testNode } from '../../support/test-node.ts'
+import { rmSync, statSync, writeFileSync } from 'node:fs'
+import { join } from 'node:path'
+import { describe, expect, onTestFinished, test } from 'vitest'
+import { DAY_MS, DiskGrowth } from '../../../node-runtime/src/daemon/host/disk-growth.ts'
+import { type DiskFigures, levelOf, roomOf } from '../../../node-runtime/src/daemon/host/disk-level.ts'
+import { DiskRoomWatch, isShort } from '../../../node-runtime/src/daemon/host/disk-room.ts'
+import { openSqliteStore } from '../../../node-runtime/src/daemon/store/sqlite-store.ts'
+import { diskLines } from '../../../node-runtime/src/operator/status/disk-line.ts'
+import { RESERVE_FILE, withReserve } from '../../../node-runtime/src/platform/files/reserve.ts'
+import { testNode } from '../../support/test-node.ts'
 import { temporaryFolder } from '../adapters/sqlite/temporary-folder.ts'
 
-const GB = 1e9
+const [MIB, GB] = [2 ** 20, 1e9]
+const RESERVE = 256 * MIB
+const HOUR_MS = DAY_MS / 24
+
+const diskWith = (figures: Partial<DiskFigures>): DiskFigures => ({
+  ...{ size: 200 * GB, free: 100 * GB, reserve: RESERVE, journal: 0, used: 90 * GB, reusable: 0, unplaced: 0 },
+  ...figures,
+})
 
 test.each([
   ['a tenth of a small disk', 50 * GB, 5 * GB],
   ['some hours of load on a large one', 4_000 * GB, 16 * GB],
-])('an alert is raised with %s left, and says what will happen', (_, size, least) => {
-  expect(roomAlert('/data', { size, free: least })).toBeNull()
-  expect(roomAlert('/data', { size, free: least - 1 })).toMatch(
-    /^the disk of \/data has only \d+ GB \(\d+ %\) free\. .*free space/,
-  )
-  expect(roomAlert('/data', { size, free: 0 })).toMatch(/has only 0 MB \(0 %\) free/)
+])('a disk is short with less than %s', (_, size, least) => {
+  expect([least, least - 1].map((free) => isShort({ size, free }))).toEqual([false, true])
 })
 
-test('the free space is that of the disk with the data folder, and unknown when the folder does not exist', async () => {
+test.each([
+  ['with the floor left', { free: GB }, 0, 'open', 'open'],
+  ['below the floor', { free: GB - 1 }, 0, 'open', 'full'],
+  ['when the writes that are to come take the floor', { free: GB }, 1, 'open', 'full'],
+  ['when the journal has pages that the file lacks', { free: GB, unplaced: 1 }, 0, 'open', 'full'],
+  ['just above the floor again', { free: 1.1 * GB }, 0, 'full', 'full'],
+  ['with only its reserve', { free: 0 }, 0, 'open', 'full'],
+  ['with less than half of that', { free: 0, reserve: RESERVE / 2 - 1 }, 0, 'full', 'stopped'],
+  ['with a little more after a stop', { free: 0.5 * GB }, 0, 'stopped', 'stopped'],
+  ['when retention has freed pages', { free: 0, reserve: RESERVE / 3, reusable: 2 * GB }, 0, 'stopped', 'open'],
+  ['with free pages, but no space for the journal', { free: 0, reserve: MIB, reusable: 2 * GB }, 0, 'open', 'stopped'],
+] as const)('[LM7] the level of a disk %s', (_, figures, coming, before, level) => {
+  expect(levelOf(diskWith(figures), coming, before)).toBe(level)
+})
+
+describe('[LM7] the forecast', () => {
+  /** Notes the disk each minute. @param at gives its figures after so many days */
+  function forecast(ms: number, at: (days: number) => Partial<DiskFigures>) {
+    const growth = new DiskGrowth()
+    for (let now = 0; now <= ms; now += Math.min(ms, 60_000)) growth.note(now, diskWith(at(now / DAY_MS)))
+    return growth.present
+  }
+  const growing = (days: number) => ({ used: (90 + 11 * days) * GB, free: (100 - 11 * days) * GB })
+
+  test('is not known at first, and then is the room at the growth of the tables', () => {
+    expect(forecast(29_000, growing)).toBeNull()
+    expect(forecast(DAY_MS, growing)!.daysLeft).toBeCloseTo(8)
+  })
+
+  test('counts other programs from the second hour on, and freed space hides no growth', () => {
+    const others = (days: number) => ({ free: (100 - 24 * days) * GB })
+    expect(forecast(HOUR_MS / 2, others)).toMatchObject({ bytesPerDay: 0, daysLeft: Number.POSITIVE_INFINITY })
+    expect(forecast(HOUR_MS, others)!.bytesPerDay / GB).toBeCloseTo(24)
+    expect(forecast(DAY_MS, (days) => ({ ...growing(days), free: (100 + days) * GB }))!.bytesPerDay / GB).toBeCloseTo(
+      11,
+    )
+  })
+
+  test('forgets the growth of earlier days', () => {
+    expect(forecast(3 * DAY_MS, (days) => growing(Math.min(1, days)))!.bytesPerDay).toBe(0)
+    expect(roomOf(diskWith({ reusable: GB })) - roomOf(diskWith({}))).toBe(GB)
+  })
+})
+
+test('[LM7] status, gauge and alert give the days that are left, and what is not known is not ok', async () => {
   const folder = temporaryFolder()
-  const node = testNode({ config: { dataFolder: folder } })
-  const watch = new DiskRoomWatch(node, 10)
-  const alert = () => node.alerts.reasons()[0]?.why ?? null
-  startJobs(node)
-  await expect.poll(() => watch.room?.size).toBeGreaterThan(0)
-  expect(watch.room!.free).toBeLessThanOrEqual(watch.room!.size)
-  expect(alert()).toBe(roomAlert(folder, watch.room!))
+  const store = openSqliteStore({ folder })
+  onTestFinished(() => store.close())
+  let [now, more] = [0, 0]
+  const space = () => ({ usedBytes: more, reusableBytes: 0 })
+  const node = testNode({ config: { dataFolder: folder }, store: { ...store, space }, clock: { now: () => now } })
+  const watch = new DiskRoomWatch(node, () => undefined)
+  const seen = async () => {
+    await watch.look()
+    node.emit('metrics')
+    const gauge = /^baton_disk_days_left (.*)/m.exec(await node.metrics.render())?.[1] ?? null
+    const alerts = node.alerts.reasons().map(({ code, why }) => `${code}: ${why}`)
+    return { ...node.readStatus('disk')!, gauge, alerts: alerts.join() }
+  }
+  const { roomBytes, ...first } = await seen()
+  expect(first).toMatchObject({ state: expect.stringMatching(/unknown|fills/), daysLeft: null, gauge: null })
+  ;[now, more] = [HOUR_MS / 2, Math.floor(roomBytes! / 11.5)]
+  expect(await seen()).toMatchObject({
+    state: 'fills',
+    daysLeft: expect.closeTo(0.22, 1),
+    gauge: expect.stringMatching(/^0\.2/),
+    alerts: expect.stringMatching(/^disk-fills: .* is full in 5 hours at .*B a day\. .*keepSize/),
+  })
   rmSync(folder, { recursive: true })
-  await expect.poll(() => watch.room).toBeNull()
-  expect(alert()).toBeNull()
+  await seen()
+  now += 60_000
+  expect(await seen()).toMatchObject({
+    state: 'unknown',
+    freeBytes: null,
+    gauge: null,
+    alerts: expect.stringMatching(/^disk-watch-stuck/),
+  })
+})
+
+test('[LM7] `baton status` names the full disks, the next one, and those that are not known', () => {
+  const of = (node: string, state: string, bytesPerDay: number | null, daysLeft: number | null) =>
+    ({ node, disk: { state, bytesPerDay, daysLeft } }) as never
+  const [still, slow, fast] = [of('a', 'ok', 0, null), of('b', 'ok', GB, 90), of('c', 'fills', 11 * GB, 3.5)]
+  expect(diskLines([still])).toEqual(['Disks: none grows.'])
+  expect(diskLines([still, slow, fast, of('d', 'full', 0, 0), { node: 'e' } as never])).toEqual([
+    'Disks: full on d; c is full in 3 days at 11 GB a day, and no other sooner; the growth is not known on e.',
+  ])
+})
+
+test('[LM7] only a write without space takes from the reserve, in pieces, and fails when that is empty', () => {
+  const folder = temporaryFolder()
+  const reserve = join(folder, RESERVE_FILE)
+  writeFileSync(reserve, Buffer.alloc(8 * MIB))
+  const write = (code: string, needs: number) => () => {
+    if (8 * MIB - statSync(reserve).size < needs) throw Object.assign(new Error(code), { code, syscall: 'write' })
+  }
+  expect(() => withReserve(folder, write('EIO', MIB))).toThrow('EIO')
+  withReserve(folder, write('ENOSPC', 2 * MIB))
+  expect(statSync(reserve).size).toBe(5 * MIB)
+  expect(() => withReserve(folder, write('ENOSPC', 9 * MIB))).toThrow('ENOSPC')
 })

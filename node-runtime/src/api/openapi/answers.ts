@@ -248,6 +248,19 @@ const status = z.object({
     .describe('The library that verifies signatures: `curve25519-dalek`, `libsodium` or `OpenSSL`.'),
   uptimeMs: count,
   residentBytes: count,
+  disk: z
+    .object({
+      state: z.enum(['ok', 'unknown', 'fills', 'full', 'stopped']),
+      sizeBytes: count.nullable(),
+      freeBytes: count.nullable(),
+      roomBytes: count.nullable(),
+      bytesPerDay: count.nullable(),
+      daysLeft: z
+        .number()
+        .nullable()
+        .describe('Until the node takes no new transactions. Null: not known, or the disk does not fill.'),
+    })
+    .optional(),
   memory: z.object({ budgetBytes: count, source: z.enum(['setting', 'container', 'default']) }).optional(),
 })
 const change = named(

@@ -1,9 +1,18 @@
-/** Watches the free space on the disk of the data folder, to raise an alert long before a commit fails. */
+/** LM7: watches the disk of the data folder. It announces a disk that fills, says when the node must take less, and keeps the reserve. */
 
-import { statfs } from 'node:fs/promises'
+import { stat, statfs } from 'node:fs/promises'
+import { join } from 'node:path'
+import { BatonError, messageOf } from '@baton/shared/base/errors'
 import { LIMITS } from '@baton/shared/base/limits'
+import type { DiskStatus } from '../../api/node-service.ts'
+import { addToReserve, RESERVE_FILE } from '../../platform/files/reserve.ts'
+import { daysText } from '../../platform/text/days.ts'
+import { sizeText } from '../../platform/text/size.ts'
 import type { Node } from '../node.ts'
 import { checkpointObstacle } from '../status/obstacles.ts'
+import { DATABASE_FILE } from '../store/schema.ts'
+import { DAY_MS, DiskGrowth } from './disk-growth.ts'
+import { type DiskFigures, type DiskLevel, floorOf, levelOf, reserveFor, roomOf, workRoom } from './disk-level.ts'
 
 /** In bytes. */
 export interface DiskRoom {
@@ -11,44 +20,178 @@ export interface DiskRoom {
   readonly size: number
 }
 
-const LOOK_MS = 10_000
-const MB = 1e6
-const GB = 1e9
+/** A node looks more often when it could use up its room within seconds. */
+const LOOK = { ms: 1_000, nearMs: 100, nearBytes: 1e9 } as const
+/** The reserve grows by so much after each look. A full node leaves a little for its small files. */
+const RESERVE_STEP = { least: 64 * 1024, most: 8 * 2 ** 20, leftFree: 2 ** 20 } as const
+/** A write is in the journal and in the database for a while. A transaction is written as a log entry, in its block, and into the state. */
+const COPIES = { ofWrite: 2, ofTransaction: 3 } as const
+/** A forecast raises the alert only if it reaches at most so many times as far as was measured. */
+const FORESIGHT = 100
+const REMEDY = 'Free space, use a larger disk, or let the node drop old blocks: keep or keepSize under [history]'
 
 export class DiskRoomWatch {
+  readonly #node: Node
   readonly #folder: string
-  #room: DiskRoom | null = null
+  readonly #growth = new DiskGrowth()
+  #disk: DiskFigures | null = null
+  #level: DiskLevel
 
-  /** @param everyMs interval between checks; the first one is immediate */
-  constructor(node: Node, everyMs: number = LOOK_MS) {
+  /** @param restart called when a node that has stopped for its disk has room again */
+  constructor(node: Node, restart: () => void) {
     const folder = node.config.dataFolder
+    this.#node = node
     this.#folder = folder
-    void this.#look()
-    node.job({ everyMs }, () => this.#look())
-    node.alert('disk-fills', () => this.#room && roomAlert(folder, this.#room))
+    this.#level = node.carried.isDiskStopped === true ? 'stopped' : 'open'
+    node.job(
+      { everyMs: () => (this.#disk && roomOf(this.#disk) < LOOK.nearBytes ? LOOK.nearMs : LOOK.ms) },
+      async () => {
+        const wasStopped = this.isStopped
+        await this.look()
+        if (node.jobs.isStopped) return
+        if (this.isStopped === wasStopped) return await this.#tend()
+        if (wasStopped) restart()
+        else node.fail(new BatonError('STORAGE_FULL', `the disk of ${folder} has no room for more blocks`))
+        return 'rest'
+      },
+    )
+    node.alerts.watchAll(() => this.#reasons())
     node.work.watch('checkpoint', () => checkpointObstacle(folder))
-    node.on('metrics', () => this.#room && node.metrics.set('baton_disk_free_bytes', this.#room.free))
+    node.status('disk', () => this.#status())
+    node.on('metrics', () => this.#measure())
   }
 
   /** Null: not known yet, or this file system does not report it. */
   get room(): DiskRoom | null {
-    return this.#room
+    return this.#disk
   }
 
-  async #look(): Promise<void> {
+  /** The same for work that makes room: it may use the reserve. */
+  get roomToShrink(): DiskRoom | null {
+    return this.#disk && { size: this.#disk.size, free: workRoom(this.#disk) }
+  }
+
+  get isFull(): boolean {
+    return this.#level !== 'open'
+  }
+
+  get isStopped(): boolean {
+    return this.#level === 'stopped'
+  }
+
+  /** Why the node takes no new transaction; null if it does. @param waitingBytes of those that it has taken, and that are in no block yet */
+  refusal(waitingBytes: number): string | null {
+    const disk = this.#disk
+    if (!this.isFull && (disk === null || roomOf(disk) >= this.#coming + COPIES.ofTransaction * waitingBytes))
+      return null
+    return `the disk of node ${this.#node.config.node} is nearly full, so it takes no new transactions`
+  }
+
+  /** Without figures, the level stays what it was. */
+  async look(): Promise<void> {
+    const { store, clock, work, jobs } = this.#node
+    const sizeOf = async (name: string) => (await stat(join(this.#folder, name)).catch(() => null))?.size ?? 0
     try {
-      const { bavail, blocks, bsize } = await statfs(this.#folder)
-      this.#room = blocks === 0 ? null : { free: bavail * bsize, size: blocks * bsize }
-    } catch {
-      // If the folder is gone, the node ends at its next commit, with its own error.
-      this.#room = null
+      const [{ bavail, blocks, bsize }, reserve, journal, file] = await Promise.all([
+        statfs(this.#folder),
+        sizeOf(RESERVE_FILE),
+        sizeOf(`${DATABASE_FILE}-wal`),
+        sizeOf(DATABASE_FILE),
+      ])
+      if (jobs.isStopped) return
+      if (blocks === 0) throw new Error('its file system reports no size')
+      const { usedBytes: used, reusableBytes: reusable } = store.space()
+      const unplaced = Math.max(0, used + reusable - file)
+      this.#disk = { size: blocks * bsize, free: bavail * bsize, reserve, journal, used, reusable, unplaced }
+      this.#level = levelOf(this.#disk, this.#coming, this.#level)
+      this.#node.carried.isDiskStopped = this.isStopped
+      this.#growth.note(clock.now(), this.#disk)
+      store.fitInto(workRoom(this.#disk))
+      work.note('disk-watch', null)
+    } catch (error) {
+      this.#disk = null
+      work.note('disk-watch', messageOf(error))
+    }
+  }
+
+  get #coming(): number {
+    return COPIES.ofWrite * this.#node.store.unflushedBytes()
+  }
+
+  async #tend(): Promise<void> {
+    // The driver rests, and retention still writes.
+    if (this.isStopped) this.#node.store.commit()
+    const disk = this.#disk
+    if (disk === null) return
+    // What a full node has freed, such as its redo files at a stop, must not be left to another program.
+    const leftFree = this.isFull ? RESERVE_STEP.leftFree : floorOf(disk)
+    const bytes = Math.floor(Math.min(RESERVE_STEP.most, reserveFor(disk) - disk.reserve, disk.free - leftFree))
+    // The next look shows a disk that has filled meanwhile.
+    if (bytes >= RESERVE_STEP.least) await addToReserve(this.#folder, bytes).catch(() => undefined)
+  }
+
+  #reasons() {
+    const disk = `the disk of ${this.#folder}`
+    if (this.isStopped) {
+      const why = `${disk} is full. This node neither votes nor stores blocks, and goes on by itself when it has room. ${REMEDY}`
+      return [{ code: 'disk-stopped', why } as const]
+    }
+    if (this.isFull) {
+      const why = `${disk} is nearly full. This node still votes, but takes no new transactions. ${REMEDY}`
+      return [{ code: 'disk-full', why } as const]
+    }
+    const little = this.#whyFills()
+    if (little === null) return []
+    return [
+      { code: 'disk-fills', why: `${disk} ${little}. Then this node takes no new transactions. ${REMEDY}` } as const,
+    ]
+  }
+
+  #whyFills(): string | null {
+    const [disk, growth] = [this.#disk, this.#growth.present]
+    if (disk === null) return null
+    const free = disk.free + disk.reusable
+    const isSoon =
+      growth !== null && growth.daysLeft < Math.min(LIMITS.diskDays, (FORESIGHT * growth.measuredMs) / DAY_MS)
+    if (!isSoon && !isShort({ size: disk.size, free })) return null
+    const has = `has ${sizeText(free)} (${Math.floor((100 * free) / disk.size)} %) left`
+    if (growth === null || growth.bytesPerDay === 0) return `${has}, and can be full soon`
+    return `${has}, and is full in ${daysText(growth.daysLeft)} at ${sizeText(growth.bytesPerDay)} a day`
+  }
+
+  #status(): DiskStatus {
+    const [disk, growth] = [this.#disk, this.#disk && this.#growth.present]
+    const open = this.#whyFills() !== null ? 'fills' : growth === null ? 'unknown' : 'ok'
+    const days = this.#daysLeft
+    return {
+      state: this.#level === 'open' ? open : this.#level,
+      sizeBytes: disk?.size ?? null,
+      freeBytes: disk?.free ?? null,
+      roomBytes: disk && Math.max(0, Math.floor(roomOf(disk))),
+      bytesPerDay: growth?.bytesPerDay ?? null,
+      daysLeft: days === null || !Number.isFinite(days) ? null : Number(days.toPrecision(3)),
+    }
+  }
+
+  get #daysLeft(): number | null {
+    return this.isFull ? 0 : ((this.#disk && this.#growth.present?.daysLeft) ?? null)
+  }
+
+  /** A figure that is not known is absent. */
+  #measure(): void {
+    const { metrics } = this.#node
+    const { freeBytes, roomBytes } = this.#status()
+    for (const [name, value] of [
+      ['baton_disk_free_bytes', freeBytes],
+      ['baton_disk_room_bytes', roomBytes],
+      ['baton_disk_days_left', this.#daysLeft],
+    ] as const) {
+      if (value === null) metrics.clear(name)
+      else metrics.set(name, value)
     }
   }
 }
 
-export function roomAlert(folder: string, { free, size }: DiskRoom): string | null {
-  if (free >= Math.min(size * LIMITS.diskFreePart, LIMITS.diskFreeBytes)) return null
-  const room = free < GB ? `${Math.floor(free / MB)} MB` : `${(free / GB).toFixed(0)} GB`
-  const left = `${room} (${Math.floor((100 * free) / size)} %)`
-  return `the disk of ${folder} has only ${left} free. When it is full, this node stops, and its cluster can survive one failure less: free space, or use a larger disk`
+export function isShort({ free, size }: DiskRoom): boolean {
+  return free < Math.min(size * LIMITS.diskFreePart, LIMITS.diskFreeBytes)
 }

@@ -1,4 +1,4 @@
-/** SP4, EL9: asks the arbiter for the planned switchovers with which a master gives way to a faster node, or goes home. */
+/** SP4, EL9: asks the arbiter for the planned switchovers with which a master gives way to a faster node or to one with room (LM7), or goes home. */
 
 import { randomBytes } from 'node:crypto'
 import type { NodeId } from '@baton/shared/base/ids'
@@ -10,7 +10,11 @@ import type { Arbiter } from './authority/arbiter.ts'
 const LOOK_MS = 1_000
 
 /** Returns what the job runs. */
-export function planMoves(node: Node, arbiter: Pick<Arbiter, 'request'>): () => void {
+export function planMoves(
+  node: Node,
+  arbiter: Pick<Arbiter, 'request'>,
+  isFull: (node: NodeId) => boolean,
+): () => void {
   const { config, state, clock, links, alerts, log } = node
   const { cluster, site } = config
   const moves = new PlannedMoves(config, {
@@ -22,6 +26,7 @@ export function planMoves(node: Node, arbiter: Pick<Arbiter, 'request'>): () => 
         .open()
         .map((link) => [link.node, link]),
     blockingAlert: () => alerts.reasons().find(({ code }) => ALERTS[code].blocksHome)?.code ?? null,
+    isFull,
   })
   const look = () => {
     for (const step of moves.look()) perform(step)

@@ -2,11 +2,12 @@
  * The only writes to the tables of a node. A flush stores whole segments in one transaction, with the salt of the next segment. So the tables alone
  * are always a state that the node has had, and no segment is applied twice. It is on stable storage when it returns.
  */
-import { rmSync, statSync } from 'node:fs'
+import { rmSync, statfsSync, statSync } from 'node:fs'
 import { join } from 'node:path'
 import type { DatabaseSync } from 'node:sqlite'
 import { assert } from '@baton/shared/base/assert'
 import type { LogIndex } from '@baton/shared/base/ids'
+import { withReserve } from '../../platform/files/reserve.ts'
 import { storageDamaged } from '../../platform/files/storage-error.ts'
 import { chainTables } from './chain-tables.ts'
 import { logTable } from './log-table.ts'
@@ -31,6 +32,8 @@ import { DATABASE_FILE, markForRedo, REDO_FILES } from './schema.ts'
 export const JOURNAL_BYTES = 32 * 1024 * 1024
 /** More than that and any one flush: a reader holds the checkpoints up. */
 export const JOURNAL_BYTES_MAX = 8 * JOURNAL_BYTES
+/** LM7: so is one that is longer than this part of the free space. */
+const JOURNAL_PART = 1 / 8
 /** How long a checkpoint waits for readers of earlier tables. Only a new attempt sees that a reader has moved on. */
 const READERS = { attempts: 20, ms: 25 } as const
 
@@ -46,16 +49,19 @@ export interface FlushSettings {
 
 /** Flushes the segment with this salt, which has ended. It is read from its file, as it would be after a crash. */
 export function flushSegment(database: DatabaseSync, { folder, files, journalBytes }: FlushSettings, salt: Salt): void {
-  const reader = new RedoReader(files, salt)
   let hasDropped = false
-  inTransaction(database, () => {
+  inTransaction(database, folder, () => {
+    const reader = new RedoReader(files, salt)
     assert(saltOf(database) === salt, 'a segment continues the tables')
     hasDropped = store(database, folder, writesOf(reader))
     if (reader.next === null) throw changed(folder, salt)
     storeSalt(database, reader.next)
   })
+  const { bavail, bsize } = statfsSync(folder)
+  const mostBytes = Math.min(journalBytes, bavail * bsize * JOURNAL_PART)
   // RT1: the disk may have room for the journal of only one round.
-  if (hasDropped || statSync(join(folder, `${DATABASE_FILE}-wal`)).size > journalBytes) checkpoint(database)
+  if (hasDropped || statSync(join(folder, `${DATABASE_FILE}-wal`)).size > mostBytes)
+    withReserve(folder, () => checkpoint(database))
   database.exec('PRAGMA shrink_memory')
 }
 
@@ -68,7 +74,7 @@ export function beginRedo(database: DatabaseSync, folder: string): Salt {
   requireLatestCommits(database, folder, files)
   const first = saltAfter(lastSalt(database, files))
   prepareRedoFiles(folder, false)
-  inTransaction(database, () => {
+  inTransaction(database, folder, () => {
     database.exec(TABLE)
     usingRecords(folder, () => store(database, folder, redoWrites(database, folder, files)))
     storeSalt(database, first)
@@ -83,8 +89,8 @@ export function beginRedo(database: DatabaseSync, folder: string): Salt {
 
 /** Flushes the last segment, marks the tables as those that need no redo files, and removes these. */
 export function endRedo(database: DatabaseSync, { folder, files }: FlushSettings, last: RedoWriter): void {
-  const reader = new RedoReader(files, last.salt)
-  inTransaction(database, () => {
+  inTransaction(database, folder, () => {
+    const reader = new RedoReader(files, last.salt)
     store(database, folder, writesOf(reader))
     if (reader.end !== last.written) throw changed(folder, last.salt)
     storeSalt(database, saltAfter(last.salt))
@@ -156,15 +162,18 @@ function storeSalt(database: DatabaseSync, salt: Salt): void {
   database.prepare('REPLACE INTO redo (only, salt) VALUES (1, ?)').run(saltBytes(salt))
 }
 
-function inTransaction(database: DatabaseSync, work: () => void): void {
-  database.exec('BEGIN IMMEDIATE')
-  try {
-    work()
-    database.exec('COMMIT')
-  } catch (error) {
-    rollback(database)
-    throw error
-  }
+/** On a full disk, `work` runs again. */
+function inTransaction(database: DatabaseSync, folder: string, work: () => void): void {
+  withReserve(folder, () => {
+    database.exec('BEGIN IMMEDIATE')
+    try {
+      work()
+      database.exec('COMMIT')
+    } catch (error) {
+      rollback(database)
+      throw error
+    }
+  })
 }
 
 function rollback(database: DatabaseSync): void {

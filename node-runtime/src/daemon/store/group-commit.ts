@@ -14,6 +14,7 @@ import { join } from 'node:path'
 import { performance } from 'node:perf_hooks'
 import type { DatabaseSync } from 'node:sqlite'
 import { AssertionFailure, assert } from '@baton/shared/base/assert'
+import { withReserve } from '../../platform/files/reserve.ts'
 import { storageError } from '../../platform/files/storage-error.ts'
 import { DEFAULT_LIMITS } from '../../platform/memory-budget.ts'
 import { filesInPlace } from './files-in-place.ts'
@@ -29,6 +30,8 @@ import { Snapshot, type StoredView, tablesView, viewOver } from './stored-view.t
 const SEGMENT_BYTES = DEFAULT_LIMITS.segmentBytes
 /** While the flush before it runs, a segment grows to this multiple. Then the node has outrun its disk, and stands still like a frozen process. */
 const OVERRUN = 1.5
+/** LM7: on a disk with little room, a segment ends at this part of it. */
+const OF_ROOM = { part: 1 / 16, leastBytes: 128 * 1024 } as const
 /** A segment of a running node ends at this age, so that its tables alone are never much older. */
 const SEGMENT_MS = 10_000
 
@@ -59,6 +62,7 @@ export class GroupCommit {
   #view: StoredView
   #writer: RedoWriter
   #current = new Segment()
+  #segmentBytes = 0
   /** Bytes of the current segment that its file has. */
   #appended = 0
   /** From its end until its flush has ended. */
@@ -76,6 +80,7 @@ export class GroupCommit {
     const salt = beginRedo(database, folder)
     this.#database = database
     this.#options = options
+    this.fitInto(Number.POSITIVE_INFINITY)
     this.#snapshot = new Snapshot(database)
     this.#tables = tablesView(database, folder)
     this.#view = viewOver(this.#tables, [this.#current])
@@ -135,8 +140,19 @@ export class GroupCommit {
 
   /** A commit would end the current segment. So one is wanted, also if nothing waits for it. */
   isFlushDue(): boolean {
-    const isFull = this.#current.size >= (this.#options.segmentBytes ?? SEGMENT_BYTES)
+    const isFull = this.#current.size >= this.#segmentBytes
     return this.#isOverrun || ((isFull || this.#isDue) && this.#flushing === null)
+  }
+
+  /** @param roomBytes what the disk has for the redo files and the journal */
+  fitInto(roomBytes: number): void {
+    const fitting = Math.max(OF_ROOM.leastBytes, roomBytes * OF_ROOM.part)
+    this.#segmentBytes = Math.min(this.#options.segmentBytes ?? SEGMENT_BYTES, fitting)
+  }
+
+  /** Of the writes that the tables lack. */
+  unflushedBytes(): number {
+    return this.#current.size + (this.#flushing?.size ?? 0)
   }
 
   /** Makes a flush due. Without a thread, it commits and flushes at once. */
@@ -175,13 +191,13 @@ export class GroupCommit {
   }
 
   get #isOverrun(): boolean {
-    return this.#current.size >= OVERRUN * (this.#options.segmentBytes ?? SEGMENT_BYTES)
+    return this.#current.size >= OVERRUN * this.#segmentBytes
   }
 
   #append(): void {
     const isEndSyncing = this.#syncing !== null && this.#syncing !== this.#writer
     if (isEndSyncing || this.#appended === this.#current.length) return
-    this.#writer.append(this.#current.bytesFrom(this.#appended))
+    withReserve(this.#options.folder, () => this.#writer.append(this.#current.bytesFrom(this.#appended)))
     this.#appended = this.#current.length
   }
 
@@ -212,7 +228,10 @@ export class GroupCommit {
     this.#snapshot.release()
     this.#flusher.wait()
     if (this.#failed !== null) throw this.#failed
-    this.#writer = new RedoWriter(this.#settings.files, this.#writer.end())
+    this.#writer = new RedoWriter(
+      this.#settings.files,
+      withReserve(this.#options.folder, () => this.#writer.end()),
+    )
     this.#flushing = this.#current
     this.#current = new Segment()
     this.#view = viewOver(this.#tables, [this.#flushing, this.#current])

@@ -11,6 +11,7 @@ import { BatonError } from '@baton/shared/base/errors'
 import { NO_SEAT } from '@baton/shared/core/mastership/arbiter/machine'
 import type { Seat } from '@baton/shared/core/mastership/arbiter/types'
 import { readSeat, writeSeat } from '@baton/shared/wire/arbiter/messages'
+import { withReserve } from '../../platform/files/reserve.ts'
 import { storageError } from '../../platform/files/storage-error.ts'
 import { filesInPlace } from './files-in-place.ts'
 import { closeWithJournal } from './journal.ts'
@@ -75,7 +76,7 @@ function storeOver(
     if (failed !== null) throw failed
     const started = performance.now()
     try {
-      work()
+      withReserve(folder, work)
       checkFiles()
     } catch (error) {
       failed = storageError(error, folder, 'commit')

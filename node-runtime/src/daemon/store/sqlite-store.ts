@@ -32,7 +32,10 @@ const LAST_INDEX = Number.MAX_SAFE_INTEGER as LogIndex
 
 export type SqliteStore = NodeStore &
   OwnedDatabase &
-  Pick<GroupCommit, 'commitInBackground' | 'commitWithoutSync' | 'flush' | 'isFlushDue'> & {
+  Pick<
+    GroupCommit,
+    'commitInBackground' | 'commitWithoutSync' | 'flush' | 'isFlushDue' | 'fitInto' | 'unflushedBytes'
+  > & {
     /** HI3: applies the writes of a block in place of its damaged rows. */
     replace(writes: readonly LedgerWrite[]): void
     space(): TableSpace
@@ -155,6 +158,8 @@ function storeOver(
     commitWithoutSync: () => commits.commitWithoutSync(),
     isFlushDue: () => commits.isFlushDue(),
     flush: () => commits.flush(),
+    fitInto: (roomBytes) => commits.fitInto(roomBytes),
+    unflushedBytes: () => commits.unflushedBytes(),
     entries: (from, to, maxBytes) => read('read the log', (stored) => takeEntries(stored.entries(from, to), maxBytes)),
     masterships,
     block: (height) => read('read a block', (stored) => stored.block(height)),

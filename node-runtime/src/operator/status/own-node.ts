@@ -5,7 +5,7 @@ import { dirname, resolve } from 'node:path'
 import { isoDate } from '@baton/shared/base/iso-date'
 import { parse } from 'smol-toml'
 import { z } from 'zod'
-import { roomAlert } from '../../daemon/host/disk-room.ts'
+import { isShort } from '../../daemon/host/disk-room.ts'
 import { portHolder } from '../../daemon/host/port-holder.ts'
 import { readStopReason } from '../../daemon/membership/twins/stop-reason.ts'
 import { formatAddress, isWildcard, parseAddress } from '../../platform/sockets/address.ts'
@@ -88,7 +88,7 @@ function takenPort({ listens }: OwnNode): string | null {
 function fullDisk({ dataFolder }: OwnNode): string | null {
   const { bavail, blocks, bsize } = statfsSync(dataFolder)
   const free = bavail * bsize
-  if (roomAlert(dataFolder, { free, size: blocks * bsize }) === null) return null
+  if (!isShort({ free, size: blocks * bsize })) return null
   return `the disk of ${dataFolder} has only ${Math.floor(free / 1e6)} MB free: free space, then start the node`
 }
 

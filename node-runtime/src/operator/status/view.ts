@@ -9,6 +9,7 @@ import type { NodeStatus } from '../../api/node-service.ts'
 import { apiCredentials } from '../../client/api-credentials.ts'
 import { ApiToken } from '../../client/api-token.ts'
 import { askNode, type Told } from './ask-node.ts'
+import { diskLines } from './disk-line.ts'
 import { historyLines } from './history-lines.ts'
 import { relayLines, roundTripLines, runningUnlinked, unreachedLines } from './link-lines.ts'
 import { membersLines } from './members-line.ts'
@@ -63,6 +64,7 @@ export async function viewNodes(urls: readonly string[], json: boolean): Promise
     ...explained,
     ...policyLines(statuses),
     ...ownChainLines(diagnosis, statuses),
+    ...diskLines(statuses),
     ...verifierLines(statuses),
   ]
   return { lines, ...found }
@@ -100,6 +102,7 @@ export async function viewNetwork(surveyor: Surveyor, start: Start, json: boolea
       ...ownChainLines(diagnosis, statuses),
       ...relayLines(statuses),
       ...roundTripLines(statuses),
+      ...diskLines(statuses),
       ...verifierLines(statuses),
     ],
   ].filter((part) => part.length > 0)

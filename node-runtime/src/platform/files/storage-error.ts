@@ -28,6 +28,12 @@ export function isDamaged(error: unknown): boolean {
   return isSqliteError(error) && [CORRUPT, NOT_A_DATABASE].includes(error.errcode & 0xff)
 }
 
+/** A write has found no space. After a failed fsync SQLite has another code, but a call of the system has the same. */
+export function isDiskFull(error: unknown): boolean {
+  const coded = storageError(error, '', '')
+  return coded instanceof BatonError && coded.code === 'STORAGE_FULL'
+}
+
 /** The error to throw instead of `error`. An error that comes neither from SQLite nor from a call of the system is returned unchanged. */
 export function storageError(error: unknown, folder: string, action: string): unknown {
   if (error instanceof Error && 'syscall' in error) {

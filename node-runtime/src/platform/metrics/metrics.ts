@@ -18,7 +18,7 @@ export interface Metrics {
   add<Name extends CounterName>(name: Name, amount: number, ...labels: LabelArguments<Name>): void
   /** Records one observation. */
   observe<Name extends HistogramName>(name: Name, value: number, ...labels: LabelArguments<Name>): void
-  /** Removes all label values of a gauge, before the current ones are set. */
+  /** Removes all values of a gauge, until one is set again. */
   clear(name: GaugeName): void
   /** For a gauge that has no meaning on this node, and would read 0. */
   omit(name: GaugeName): void
@@ -42,7 +42,11 @@ export function createMetrics(version: string): Metrics {
     set: (name, value, ...[labels]) => gauge(name).set(labels ?? {}, value),
     add: (name, amount, ...[labels]) => counter(name).inc(labels ?? {}, amount),
     observe: (name, value, ...[labels]) => histogram(name).observe(labels ?? {}, value),
-    clear: (name) => gauge(name).reset(),
+    clear(name) {
+      gauge(name).reset()
+      // Without labels, it would read 0.
+      gauge(name).remove({})
+    },
     omit: (name) => registry.removeSingleMetric(name),
     render() {
       const { user, system } = process.cpuUsage()

@@ -114,6 +114,16 @@ export const METRICS = {
     help: 'The memory from which queues and caches take their shares',
     labels: [],
   },
+  baton_disk_room_bytes: {
+    type: 'gauge',
+    help: 'By how much the database can grow until the node takes no new transactions',
+    labels: [],
+  },
+  baton_disk_days_left: {
+    type: 'gauge',
+    help: 'Days until then, at the growth of the last day; absent while unknown',
+    labels: [],
+  },
   baton_disk_free_bytes: { type: 'gauge', help: 'Free space on the disk of the data folder', labels: [] },
 
   // chain

@@ -157,8 +157,9 @@ export const EXPLANATIONS: Readonly<Record<ErrorCode, Explanation>> = {
     remedy: 'ask another node; if no node can prove it, compare your genesis.json with theirs',
   },
   STORAGE_FULL: {
-    why: 'the disk is full',
-    remedy: 'free space on the disk of the data folder, then start the node again: it resumes where it stopped',
+    why: 'the disk is full, or nearly so',
+    remedy:
+      'free space on the disk of the data folder, or let the node drop old blocks: it then goes on. Send a refused transaction again',
   },
   STORAGE_FAILED: {
     why: 'a file or folder cannot be used as needed',

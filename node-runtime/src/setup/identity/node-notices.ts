@@ -25,6 +25,7 @@ import { hasRoomForNotice } from '@baton/shared/trust/notice-room'
 import type { Revocations } from '@baton/shared/trust/notices'
 import { typeOf } from '@baton/shared/trust/statements'
 import { makeFolder } from '../../platform/files/make-folder.ts'
+import { withReserve } from '../../platform/files/reserve.ts'
 import { NOTICES_FILE, storedNotices, unusableNotices } from '../config/stored-notices.ts'
 
 const NOT_ABOUT_KEYS: ReadonlySet<string | null> = new Set([STATEMENT_TYPES.revocation, STATEMENT_TYPES.policy])
@@ -167,7 +168,7 @@ export class NodeNotices {
       const file = openSync(this.#file, 'a', 0o600)
       try {
         // The newline comes first, so that a line that a crash has cut off does not spoil the next one.
-        writeFileSync(file, `\n${statements.join('\n')}\n`)
+        withReserve(this.#ports.dataFolder, () => writeFileSync(file, `\n${statements.join('\n')}\n`))
         fsyncSync(file)
       } finally {
         closeSync(file)

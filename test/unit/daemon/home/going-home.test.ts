@@ -29,6 +29,8 @@ class Homing {
   readonly submitted: string[] = []
   /** Alerts that every node has beside its own. */
   readonly raised: object[] = []
+  /** The nodes whose disks are full. */
+  readonly full = new Set<string>()
   readonly #parts = new Map<Host, { readonly life: number; readonly part: Part; told: number }>()
   readonly #links = new Map<string, LinkedPeer>()
 
@@ -75,13 +77,17 @@ class Homing {
       links: () => ({ open: () => this.#linked(host) }),
       alerts: { reasons: () => [...this.raised, ...alertsOf(host, now())] },
     })
-    const look = planMoves(plugged, {
-      request: async (request) => {
-        const from = { channel: host.session!, request: 1 }
-        authorities.get(cluster)!.input(unsignedInput(node, from, request))
-        this.went.push({ cluster, at: now() })
+    const look = planMoves(
+      plugged,
+      {
+        request: async (request) => {
+          const from = { channel: host.session!, request: 1 }
+          authorities.get(cluster)!.input(unsignedInput(node, from, request))
+          this.went.push({ cluster, at: now() })
+        },
       },
-    })
+      (name) => this.full.has(name),
+    )
     return { look, emit: plugged.emit }
   }
 
@@ -228,3 +234,20 @@ test('[EL9] the home is the site of the founder, or the one that is configured',
   expect(homeSite({ site: 'y' as never }, members)).toBe('y')
   expect(homeSite(null, members)).toBeNull()
 })
+
+test(
+  '[LM7] a master with a full disk gives way only to a standby that has room',
+  () => {
+    const world = settledWorld()
+    const homing = new Homing(world)
+    homing.full.add('c1-n1').add('c1-n2')
+    homing.run(1_000, () => false)
+    expect(homing.went).toEqual([])
+    homing.full.delete('c1-n2')
+    expect(homing.run(5_000, () => world.masterOf('c1')?.node === 'c1-n2')).toBe(true)
+    homing.run(1_000, () => false)
+    expect(homing.went).toHaveLength(1)
+    allIsWell(world)
+  },
+  TIMEOUT_MS,
+)

@@ -8,6 +8,7 @@ const REMEDIES: { readonly [Code in ErrorCode]?: string } = {
   TRANSACTION_SIGNATURE: 'Sign the exact bytes with the key named as sender.',
   TRANSACTION_NETWORK: 'Sign it for this network: the network id is part of what is signed.',
   TRANSACTION_REJECTED: 'Read the current state, then sign a new transaction.',
+  STORAGE_FULL: 'Send the same bytes to another node, or again when the operator of this one has made room.',
   MEMPOOL_FULL: 'Send more slowly, then send this one again.',
 }
 

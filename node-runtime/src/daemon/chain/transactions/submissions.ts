@@ -44,6 +44,8 @@ export interface SubmissionPorts {
   readonly hasWork: () => void
   /** Why the chain has stalled, or null. */
   readonly whyStalled?: () => string | null
+  /** LM7: why the disk has no room for a new transaction, or null. */
+  readonly whyNoRoom?: () => string | null
   /** Shared with the API. Default: its own slices. */
   readonly slices?: TimeSlices
   readonly reached?: ReportLimit
@@ -136,6 +138,7 @@ export class Submissions {
     if (!decoded.ok) throw submissionError(decoded.code, decoded.why)
     const signed = decoded.value
     if (hasLeft(state())) throw formerMember(state())
+    this.#requireRoom(signed.id)
     if (isLeading(state())) {
       const done = await this.#accept(signed)
       if (done !== null) return done
@@ -155,7 +158,7 @@ export class Submissions {
    * refuses or has no room for are proposed by the others only.
    */
   async receive(transactions: readonly Uint8Array[], source = ''): Promise<void> {
-    if (!isLeading(this.#ports.state())) return
+    if (!isLeading(this.#ports.state()) || this.#ports.whyNoRoom?.()) return
     const bytes = Math.max(
       this.#gossipLeastBytes,
       transactions.reduce((sum, { length }) => sum + length, 0),
@@ -333,6 +336,16 @@ export class Submissions {
   #enter(signed: SignedTransaction): ReturnType<Mempool['add']> | 'late' {
     const { state, reader, mempool } = this.#ports
     return isLeading(state()) && reader.transaction(signed.id) === null ? mempool.add(signed) : 'late'
+  }
+
+  /** LM7: a client that repeats a transaction which this node has taken still gets its receipt. */
+  #requireRoom(id: Hash): void {
+    const { whyNoRoom, mempool, reader, state } = this.#ports
+    const why = whyNoRoom?.() ?? null
+    if (why === null || mempool.get(id) !== undefined || this.waits(id)) return
+    // A node that has stopped for its disk has no master to ask.
+    if (reader.transaction(id) === null || state().election.role.kind === 'starting')
+      throw submissionError('STORAGE_FULL', why)
   }
 
   #precheckNetwork(signed: SignedTransaction): void {

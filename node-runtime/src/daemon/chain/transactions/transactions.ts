@@ -8,6 +8,7 @@ import { votingMasters } from '@baton/shared/core/node/peers/masters'
 import { proposedBytes } from '@baton/shared/core/node/peers/traffic'
 import { underLoadMs } from '@baton/shared/core/node/under-load'
 import type { TransactionService } from '../../../api/node-service.ts'
+import type { DiskRoomWatch } from '../../host/disk-room.ts'
 import type { Node } from '../../node.ts'
 import { mempoolDemands } from '../application/load.ts'
 import { ed25519Verifier, installedLibrary } from '../verifier/verifier.ts'
@@ -30,7 +31,7 @@ export interface Transactions {
   stop(): void
 }
 
-export function acceptTransactions(node: Node): Transactions {
+export function acceptTransactions(node: Node, disk: Pick<DiskRoomWatch, 'refusal'>): Transactions {
   const { store, applications, config, metrics, state, enqueue, send, slices, reached, memory } = node
   const mempool = new Mempool(
     mempoolDemands(applications.application, config.genesis, () => storedState(store, state().chain)),
@@ -71,6 +72,7 @@ export function acceptTransactions(node: Node): Transactions {
       filler.arrived()
       enqueue({ kind: 'work' })
     },
+    whyNoRoom: () => disk.refusal(mempool.bytes),
     whyStalled: () => node.readStatus('chain')?.stands?.why ?? null,
     slices,
   })

@@ -38,6 +38,7 @@ export const FEATURE_MESSAGES = [
   'engineKey',
   'engineReport',
   'shares',
+  'room',
   'canStop',
   'canStopReply',
   'attendance',

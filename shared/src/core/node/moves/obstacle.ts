@@ -44,13 +44,14 @@ export function foreseenRefusal({ election: { view } }: NodeState, wallClock: Un
  * The best standby that would do no worse than this master. It has everything that the master has promised, because it is in the sync set.
  *
  * @param site null: anywhere
+ * @param isFull LM7: whether the node has said that its disk takes no new transactions
  */
-export function findHeir(state: NodeState, site: SiteId | null): NodeId | null {
+export function findHeir(state: NodeState, site: SiteId | null, isFull: (node: NodeId) => boolean): NodeId | null {
   const { view, peers, config } = state.election
   const able = (view?.members ?? []).filter(({ node, site: its }) => {
     const peer = peers.get(node)
     const isStandby = node !== config.node && view?.syncSet.includes(node) && peer?.linkUp && peer.heartbeat?.electable
-    return (site === null || its === site) && isStandby && wouldDoNoWorse(state, node)
+    return (site === null || its === site) && isStandby && !isFull(node) && wouldDoNoWorse(state, node)
   })
   const [best] = able.sort(byPriority)
   return best?.node ?? null

@@ -1,5 +1,5 @@
 /**
- * When a master that can do its job asks for a planned switchover, because a standby would do it better: the master is slow (SP4), or else it is away
+ * When a master that can do its job asks for a planned switchover, because a standby would do it better: the master is slow (SP4) or its disk is full (LM7), or else it is away
  * from home (EL9). Follows the events of one process, and says what to do at each look.
  */
 
@@ -33,6 +33,8 @@ export interface MovesSources {
   readonly links: () => Iterable<readonly [NodeId, object]>
   /** The code of an active alert that keeps a master where it is. */
   readonly blockingAlert: () => string | null
+  /** LM7: whether this node or a peer takes no new transactions. */
+  readonly isFull: (node: NodeId) => boolean
 }
 
 export type MoveStep =
@@ -58,7 +60,7 @@ export class PlannedMoves {
   #isClaimPlanned = false
   /** The last home site without a node that was reported. */
   #emptySite: SiteId | null = null
-  /** The requests to give way, while this master is slow. */
+  /** The requests to give way, while this master is slow or full. */
   #asked: { readonly at: Instant; readonly times: number } | null = null
 
   constructor(config: MovesConfig, sources: MovesSources) {
@@ -81,15 +83,18 @@ export class PlannedMoves {
     const [state, now] = [this.#sources.state(), this.#sources.now()]
     const { node } = state.config.election
     const slow = isLeading(state) ? lastingSlowness(state, node) : null
-    if (slow === null) this.#asked = null
-    // It must be slow still. An unfit master gains nothing, unless an engine goes on without this network.
-    if (slow === null || slow.seenAt !== state.peers.speeds.told.get(node)?.at) return []
+    const isFull = isLeading(state) && this.#sources.isFull(node)
+    if (slow === null && !isFull) this.#asked = null
+    const isSlowStill = slow !== null && slow.seenAt === state.peers.speeds.told.get(node)?.at
+    if (!isSlowStill && !isFull) return []
+    // An unfit master gains nothing, unless an engine goes on without this network.
     if (isUnfit(state.peers.told.fitness) && state.config.engine !== true) return []
     if (foreseenRefusal(state, this.#sources.wallClock()) !== null) return []
-    const [to, asked] = [findHeir(state, null), this.#asked]
+    const [to, asked] = [findHeir(state, null, this.#sources.isFull), this.#asked]
     if (to === null || (asked !== null && now - asked.at < pauseAfter(asked.times, ASK_AGAIN))) return []
     this.#asked = { at: now, times: (asked?.times ?? 0) + 1 }
-    return [{ kind: 'gives-way', to, why: describeSlowness(node, slow), isRepeat: asked !== null }]
+    const why = isSlowStill ? describeSlowness(node, slow) : `the disk of ${node} is nearly full`
+    return [{ kind: 'gives-way', to, why, isRepeat: asked !== null }]
   }
 
   #goHome(): readonly HomeStep[] {
@@ -130,7 +135,7 @@ export class PlannedMoves {
       clusters: presentIn(newestSet(state.chain.members)).map(({ cluster }) => cluster),
       masters: new Map([...state.peers.masterships].map(([cluster, { node }]) => [cluster, node])),
       links: new Map([...sources.links()].filter(([node]) => atHome.has(node) && !state.peers.speeds.slow.has(node))),
-      heir: isAway ? findHeir(state, home) : null,
+      heir: isAway ? findHeir(state, home, sources.isFull) : null,
       obstacle: isAway ? findObstacle(state, sources.blockingAlert(), time) : null,
     }
   }

@@ -1,0 +1,53 @@
+/** LM7: what the figures of a disk mean for a node. All amounts are bytes. */
+
+import { LIMITS } from '@baton/shared/base/limits'
+
+export interface DiskFigures {
+  readonly size: number
+  readonly free: number
+  /** Of these files. */
+  readonly reserve: number
+  readonly journal: number
+  /** Pages of the tables: with rows, without any, and those that only the journal has, so that the database file must still grow by them. */
+  readonly used: number
+  readonly reusable: number
+  readonly unplaced: number
+}
+
+/** `full`: the node takes no new transactions. `stopped`: it stores no blocks either, and keeps what is left to drop old ones. */
+export type DiskLevel = 'open' | 'full' | 'stopped'
+
+/** A node that was full begins again with so much more than the floor. */
+const AGAIN = 1.25
+/** Parts of the reserve: the room for new rows below which a node stops, and the room for its journal below which it is full, or stops. */
+const LEAST = { forRows: 1 / 2, journalOpen: 1 / 4, journalRuns: 1 / 8 } as const
+
+/** A flush changes more pages of a larger database. */
+export function reserveFor({ size, used, reusable }: DiskFigures): number {
+  const { diskReservePart: part, diskReserveBytes: bytes } = LIMITS
+  return Math.floor(Math.min(size * part, bytes.most, bytes.least + (used + reusable) * part))
+}
+
+/** It is left for the blocks of an idle chain, and for those that other members fill. */
+export function floorOf({ size }: DiskFigures): number {
+  return Math.min(size * LIMITS.diskFloorPart, LIMITS.diskFloorBytes)
+}
+
+/** What the node can use for its journal and its redo files. */
+export function workRoom({ free, reserve, journal, unplaced }: DiskFigures): number {
+  return Math.max(0, free + reserve + journal - unplaced)
+}
+
+/** By how much the tables can grow until the node is full. Negative when it is. */
+export function roomOf(disk: DiskFigures): number {
+  return workRoom(disk) + disk.reusable - reserveFor(disk) - floorOf(disk)
+}
+
+/** @param coming what the writes that the tables lack will take */
+export function levelOf(disk: DiskFigures, coming: number, before: DiskLevel): DiskLevel {
+  const [work, reserve] = [workRoom(disk), reserveFor(disk)]
+  const margin = before === 'open' ? 0 : (AGAIN - 1) * floorOf(disk)
+  if (roomOf(disk) - coming >= margin && work >= reserve * LEAST.journalOpen) return 'open'
+  const canGoOn = work + disk.reusable - coming >= reserve * LEAST.forRows && work >= reserve * LEAST.journalRuns
+  return canGoOn && before !== 'stopped' ? 'full' : 'stopped'
+}

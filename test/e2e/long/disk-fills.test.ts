@@ -1,0 +1,154 @@
+/** A cluster of three nodes in this process, on real, small file systems that fill. It needs root. */
+import { appendFileSync, rmSync, statSync } from 'node:fs'
+import { join } from 'node:path'
+import { generateKeyPair } from '@baton/shared/base/crypto/keys'
+import type { Log, LogFields } from '@baton/shared/base/log'
+import { expect, onTestFinished, test } from 'vitest'
+import { BatonClient } from '../../../node-runtime/src/client/baton-client.ts'
+import { loadConfig } from '../../../node-runtime/src/daemon/load-config.ts'
+import { type RunningNode, runNode } from '../../../node-runtime/src/daemon/run-node.ts'
+import { addressesOfPorts } from '../../../node-runtime/src/operator/network/addresses.ts'
+import { createNetwork, type NodeFiles } from '../../../node-runtime/src/operator/network/init.ts'
+import { planLayout } from '../../../node-runtime/src/operator/network/layouts.ts'
+import { withMajorities } from '../../../node-runtime/src/operator/network/plan.ts'
+import { RESERVE_FILE } from '../../../node-runtime/src/platform/files/reserve.ts'
+import { freePorts } from '../../../node-runtime/src/trial/local-network/free-ports.ts'
+import { mountDisk } from '../../support/e2e/small-disk.ts'
+import { temporaryFolder } from '../../unit/adapters/sqlite/temporary-folder.ts'
+
+const DISK_BYTES = 32 * 2 ** 20
+const RETENTION = '\n[history]\nkeepSize = "14MB"\n'
+const SLOWLY = { timeout: 40_000, interval: 200 }
+const REFUSAL = { code: 'STORAGE_FULL', message: expect.stringMatching(/disk of node c1-n. is nearly full/) }
+const pair = await generateKeyPair()
+
+/** @param small how many nodes have a small disk */
+async function startCluster(small: number) {
+  const layout = planLayout({ layout: 'custom', clusters: ['c1'], sites: ['x', 'y', 'z'], nodesPerCluster: 3 })
+  const { nodes, genesis } = await createNetwork({
+    network: 'disks',
+    out: join(temporaryFolder(), 'network'),
+    clusters: withMajorities(layout, ['all']),
+    addressOf: addressesOfPorts(await freePorts(6)),
+    authorityUrl: null,
+    settings: {},
+    preset: 'wan',
+  })
+  const removals = nodes.slice(0, small).map(({ dataFolder }) => mountDisk(dataFolder, DISK_BYTES))
+  const running = new Map<NodeFiles, RunningNode>()
+  const events: unknown[] = []
+  const note = ({ event }: LogFields) => void events.push(event)
+  async function start(files: NodeFiles): Promise<void> {
+    const config = loadConfig(files.configFile)
+    if (!config.ok) throw config.error
+    running.set(
+      files,
+      await runNode(config.value, { debug() {}, info: note, warn: note, error: note, fatal: note } as unknown as Log),
+    )
+  }
+  const client = new BatonClient({ urls: nodes.map(({ apiAddress }) => apiAddress), genesis })
+  const own = new BatonClient({ urls: [nodes[0]!.apiAddress] })
+  onTestFinished(async () => {
+    await Promise.all([client.close(), own.close(), ...[...running.values()].map((node) => node.stop())])
+    for (const remove of removals) remove()
+  })
+  await Promise.all(nodes.map(start))
+  let round = 0
+  return {
+    nodes,
+    client,
+    /** Asks only the first node. */
+    own,
+    count: (kind: string) => events.filter((event) => event === kind).length,
+    state: async () => (await own.status()).disk?.state,
+    /** 120 kB, for a state that does not grow. */
+    async write(retryForMs = SLOWLY.timeout): Promise<void> {
+      const value = `${round + 1} `.padEnd(30_000, 'x')
+      const report = (at: number) =>
+        [0, 1].map((part) => ({ kind: 'put', key: `report/${at}/${part}`, value }) as const)
+      const ends = await Promise.allSettled([0, 1].map((at) => client.execute(pair, report(at), { retryForMs })))
+      for (const end of ends) if (end.status === 'rejected') throw end.reason
+      round++
+    },
+    async hasAll(): Promise<boolean> {
+      const { value } = (await own.query('record/report/1/1')).value as { value: string }
+      return Number.parseInt(value, 10) >= round
+    },
+    /** Another program takes the space that the stop frees. */
+    async restartWithRetention(files: NodeFiles): Promise<void> {
+      await running.get(files)!.stop()
+      fill(files)
+      appendFileSync(files.configFile, RETENTION)
+      await start(files)
+    },
+  }
+}
+
+function reserveOf({ dataFolder }: NodeFiles): number {
+  return statSync(join(dataFolder, RESERVE_FILE), { throwIfNoEntry: false })?.size ?? 0
+}
+
+/** As another program would. Returns what frees the space. */
+function fill({ dataFolder }: NodeFiles): () => void {
+  const file = join(dataFolder, 'other')
+  expect(() => appendFileSync(file, Buffer.alloc(DISK_BYTES))).toThrow('ENOSPC')
+  return () => rmSync(file)
+}
+
+test('[LM7] when the chain fills all disks, the nodes refuse transactions and run on, and retention frees them', async () => {
+  const { nodes, client, own, count, write, hasAll, restartWithRetention } = await startCluster(3)
+  const put = (key: string) => client.sign(pair, { kind: 'put', key, value: 'v' })
+  const [early, late] = [await put('early'), await put('late')]
+  await client.submit(early.bytes)
+  const writeOn = async () => {
+    for (;;) await write(1_500).catch((error) => (error.code === 'UNREACHABLE' ? undefined : Promise.reject(error)))
+  }
+  await expect(writeOn()).rejects.toMatchObject(REFUSAL)
+  for (const files of nodes) fill(files)
+  await expect.poll(() => own.health(), SLOWLY).toMatchObject({ healthy: true, warnings: [{ code: 'disk-full' }] })
+  await expect.poll(() => count('alert-raised'), SLOWLY).toBeGreaterThanOrEqual(3)
+  await expect(client.submit(late.bytes, { retryForMs: 500 })).rejects.toMatchObject(REFUSAL)
+  await expect(client.submitBatch([late.bytes], { retryForMs: 500 })).rejects.toMatchObject(REFUSAL)
+  expect(await client.submit(early.bytes)).toMatchObject({ id: early.id })
+  expect(count('disk-stop')).toBe(0)
+
+  await Promise.all(nodes.map(restartWithRetention))
+  await client.submit(late.bytes, { retryForMs: SLOWLY.timeout })
+  await expect.poll(hasAll, SLOWLY).toBe(true)
+  for (let round = 0; round < 60; round++) await write()
+  expect(count('fail-stop')).toBe(0)
+}, 180_000)
+
+test('[LM7] a master whose disk another program fills writes from its reserve, and gives way', async () => {
+  const { nodes, own, count, state, write, hasAll } = await startCluster(1)
+  const reserveBytes = () => reserveOf(nodes[0]!)
+  await expect.poll(reserveBytes, SLOWLY).toBe(DISK_BYTES / 8)
+  await expect.poll(async () => (await own.status()).role, SLOWLY).toBe('master')
+  const empty = fill(nodes[0]!)
+  await expect.poll(async () => (await own.status()).role, SLOWLY).not.toBe('master')
+  await write()
+  await expect.poll(hasAll, SLOWLY).toBe(true)
+  expect([await state(), count('gives-way'), count('disk-stop')]).toEqual(['full', 1, 0])
+  expect(reserveBytes()).toBeLessThan(DISK_BYTES / 8)
+  empty()
+  await expect.poll(state, SLOWLY).toMatch(/^(ok|unknown)$/)
+  await expect.poll(reserveBytes, SLOWLY).toBe(DISK_BYTES / 8)
+}, 120_000)
+
+test('[LM7] while others write on, a node stops once before its reserve is used up, and goes on when retention has made room', async () => {
+  const { nodes, own, count, state, write, hasAll, restartWithRetention } = await startCluster(1)
+  while (count('waits-for-room') === 0) await write()
+  expect(await own.health()).toEqual({
+    healthy: false,
+    reasons: [expect.objectContaining({ code: 'disk-stopped' })],
+    warnings: [],
+  })
+  await write()
+  expect([await state(), count('disk-stop')]).toEqual(['stopped', 1])
+  await expect.poll(() => reserveOf(nodes[0]!), SLOWLY).toBeGreaterThan(DISK_BYTES / 16)
+
+  await restartWithRetention(nodes[0]!)
+  await expect.poll(hasAll, SLOWLY).toBe(true)
+  await expect.poll(state, SLOWLY).not.toMatch(/full|stopped/)
+  expect(count('fail-stop')).toBe(0)
+}, 180_000)
