@@ -5,6 +5,7 @@ import { join } from 'node:path'
 import type { Action } from '@baton/shared/core/chain/types'
 import type { TimingPreset } from '@baton/shared/formats/genesis/genesis'
 import { BatonClient } from '../../node-runtime/src/client/baton-client.ts'
+import type { NodeSettings } from '../../node-runtime/src/operator/network/config-text.ts'
 import type { Input } from '../../node-runtime/src/trial/local-network/load/input.ts'
 import { Load } from '../../node-runtime/src/trial/local-network/load/load.ts'
 import { participants } from '../../node-runtime/src/trial/local-network/load/participants.ts'
@@ -24,6 +25,8 @@ export interface BenchOptions {
   /** `consensus.gatherMs` of every node. */
   readonly gatherMs?: number
   readonly relayed?: Relayed
+  /** `[history]` of every node. */
+  readonly history?: NodeSettings['history']
 }
 
 export interface BenchNetwork {
@@ -34,7 +37,16 @@ export interface BenchNetwork {
 
 /** Starts a network, passes it to `measure`, and removes it even if that fails. */
 export async function withNetwork<Result>(
-  { nodesPerCluster, clusters = 4, preset = 'lan', injectFsyncMs, majority = false, gatherMs, relayed }: BenchOptions,
+  {
+    nodesPerCluster,
+    clusters = 4,
+    preset = 'lan',
+    injectFsyncMs,
+    majority = false,
+    gatherMs,
+    relayed,
+    history,
+  }: BenchOptions,
   measure: (bench: BenchNetwork) => Promise<Result>,
 ): Promise<Result> {
   const folder = mkdtempSync(join(tmpdir(), 'baton-bench-'))
@@ -46,7 +58,12 @@ export async function withNetwork<Result>(
     preset,
     relayed,
     program: await publishedProgram(),
-    settings: { injectFsyncMs, voteJournal: false, consensus: gatherMs === undefined ? {} : { gatherMs } },
+    settings: {
+      injectFsyncMs,
+      voteJournal: false,
+      ...(history && { history }),
+      consensus: gatherMs === undefined ? {} : { gatherMs },
+    },
     onDeath: (node, why) => console.error(`${node} ended by itself: ${why}`),
   })
   const client = new BatonClient({

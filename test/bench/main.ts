@@ -4,6 +4,7 @@
  *     npm run bench -- --runs 20 --only kill,member-kill,freeze,site,throughput,bulk,footprint,growth,standby,pressure --load-minutes 10 --fsync 0,5
  *     npm run bench -- --only client --runs 9
  *     npm run bench -- --only steady --load-minutes 10
+ *     npm run bench -- --only age --age-minutes 120
  *     npm run bench -- --only busy-host --load-minutes 30
  *     npm run bench -- --only without-control-plane
  *     npm run bench -- --only join --blocks 200000 --records 1000000
@@ -35,6 +36,7 @@ const {
     runs: { type: 'string', default: '20' },
     only: { type: 'string', default: Object.keys({ ...ON_EACH_DISK, ...ONCE }).join(',') },
     'load-minutes': { type: 'string', default: '10' },
+    'age-minutes': { type: 'string', default: '120' },
     'fault-minutes': { type: 'string', default: '60' },
     'fault-preset': { type: 'string', default: 'metro' },
     fsync: { type: 'string', default: '0,5' },
@@ -74,6 +76,8 @@ function count(option: keyof typeof values): number {
 }
 
 const runs = count('runs')
+const ageMinutes = Number(values['age-minutes'])
+if (!(ageMinutes > 0 && Number.isFinite(ageMinutes))) refuse('--age-minutes must be a number above 0')
 const faultPreset = preset('fault-preset')
 const chain = { blocks: count('blocks'), records: count('records') }
 const largeRecords = count('large-records')
@@ -90,7 +94,18 @@ console.log(
 )
 
 const [loadMinutes, faultMinutes] = [Number(values['load-minutes']), Number(values['fault-minutes'])]
-const settings = { runs, loadMinutes, faultMinutes, faultPreset, chain, largeRecords, registry, rate, machine }
+const settings = {
+  runs,
+  ageMinutes,
+  loadMinutes,
+  faultMinutes,
+  faultPreset,
+  chain,
+  largeRecords,
+  registry,
+  rate,
+  machine,
+}
 const folder = join(import.meta.dirname, '../../bench-results')
 mkdirSync(folder, { recursive: true })
 const file = join(folder, `${new Date().toISOString().replaceAll(':', '-').slice(0, 19)}.json`)

@@ -1,6 +1,7 @@
 /** The parts of the bench, by their names in `--only`. */
 
 import type { TimingPreset } from '@baton/shared/formats/genesis/genesis'
+import { ageRows, measureAge } from './age.ts'
 import { measureBackup } from './backup.ts'
 import type { BenchOptions } from './bench-network.ts'
 import { measureBulk } from './bulk.ts'
@@ -37,6 +38,7 @@ export interface Settings {
   readonly injectFsyncMs: number
   readonly runs: number
   readonly loadMinutes: number
+  readonly ageMinutes: number
   readonly faultMinutes: number
   readonly faultPreset: TimingPreset
   readonly chain: JoinOptions
@@ -119,6 +121,7 @@ export const ONCE: Readonly<Record<string, Part>> = {
 
 /** They need programs that have to be installed first, or much time and disk, and run once, when they are named. */
 export const FOREIGN: Readonly<Record<string, Part>> = {
+  age: part(({ ageMinutes }) => measureAge(ageMinutes), ageRows),
   cometbft: part(({ runs }) => measureCometbft(runs), rows.cometbftRows),
   'cometbft-shares': part(({ runs }) => measureShares(runs), rows.sharesRows),
   'cometbft-faults': part(

@@ -168,6 +168,11 @@ export class DemoNetwork {
     return `http://127.0.0.1:${this.#authorityPort}`
   }
 
+  /** Of workerd, while it runs. */
+  get authorityPid(): number | undefined {
+    return this.#authority?.pid
+  }
+
   get files(): NetworkFiles {
     return this.#files
   }
