@@ -24,6 +24,7 @@ const RARE = files(
   'unit/client/lying-node.property',
   'unit/daemon/arbiter/*.property',
   'unit/node/{first-start,lost-disks,planned-switchover,twins}',
+  'unit/released/released-retention',
   'unit/retention/archive-commands',
   'worker/adversary/**/*',
   'worker/owner-rotation',
