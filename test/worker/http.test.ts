@@ -140,6 +140,23 @@ describe('reading', () => {
     expect(documented.length).toBeGreaterThan(7)
     expect(routes.filter((path) => path !== '/openapi.json' && !documented.includes(path))).toEqual([])
   })
+
+  test('each of its operations has a name of its own and declares the parameters of its path, as generators need', async () => {
+    type Operation = { operationId?: string; parameters?: { name: string; in: string }[] }
+    const { paths } = await (await get(`${ORIGIN}/openapi.json`)).json<{
+      paths: Record<string, Record<string, Operation>>
+    }>()
+    const all = Object.entries(paths).flatMap(([path, methods]) =>
+      Object.values(methods).map((one) => ({ path, ...one })),
+    )
+    expect(new Set(all.flatMap(({ operationId }) => operationId ?? [])).size).toBe(all.length)
+    for (const { path, parameters = [] } of all) {
+      expect(
+        parameters.filter((one) => one.in === 'path').map(({ name }) => name),
+        path,
+      ).toEqual(path.match(/(?<=\{)\w+/g) ?? [])
+    }
+  })
 })
 
 describe('configuration', () => {

@@ -3,6 +3,7 @@
 import { BatonError } from '@baton/shared/base/errors'
 import { explainIssues } from '@baton/shared/base/json-text'
 import { limitInException } from '@baton/shared/base/platform-limit'
+import { forGenerators } from '@baton/shared/wire/generated-clients'
 import { httpDisagreement } from '@baton/shared/wire/http'
 import { OpenAPIHono } from '@hono/zod-openapi'
 import { HTTPException } from 'hono/http-exception'
@@ -53,9 +54,9 @@ export function createApp(): OpenAPIHono<AppContext> {
   historyRoutes(app)
   overviewRoutes(app)
   app.openAPIRegistry.registerComponent('securitySchemes', 'operator', { type: 'http', scheme: 'bearer' })
-  app.doc31('/openapi.json', {
-    openapi: '3.1.0',
-    info: { title: 'Baton control plane', version: '1', license: { name: 'Apache-2.0' } },
-  })
+  const info = { title: 'Baton control plane', version: '1', license: { name: 'Apache-2.0', identifier: 'Apache-2.0' } }
+  app.get('/openapi.json', (context) =>
+    context.json(forGenerators(app.getOpenAPI31Document({ openapi: '3.1.0', info }))),
+  )
   return app
 }

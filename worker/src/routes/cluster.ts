@@ -8,6 +8,7 @@ import { clusterPath, errorSchema, eventsSchema, followQuery, statusSchema } fro
 const status = createRoute({
   method: 'get',
   path: '/v1/networks/{network}/clusters/{cluster}',
+  operationId: 'getRegistry',
   summary: 'The registry of a cluster, and the sessions and last reports of its nodes',
   request: { params: clusterPath },
   responses: { 200: json('Status', statusSchema), default: json('Error', errorSchema) },
@@ -16,6 +17,7 @@ const status = createRoute({
 const events = createRoute({
   method: 'get',
   path: '/v1/networks/{network}/clusters/{cluster}/events',
+  operationId: 'getClusterEvents',
   summary: 'Hash-chained events of a cluster, oldest first. With `wait`, an empty page waits for the next event.',
   security: [{ operator: [] }],
   middleware: [operatorAccess('viewer')] as const,

@@ -13,6 +13,7 @@ import { errorSchema } from './schemas.ts'
 const health = createRoute({
   method: 'get',
   path: '/healthz',
+  operationId: 'getHealth',
   summary: 'Health and configuration',
   responses: {
     200: json(

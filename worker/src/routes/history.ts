@@ -19,6 +19,7 @@ import {
 const ofCluster = createRoute({
   method: 'get',
   path: '/v1/networks/{network}/clusters/{cluster}/events/newest',
+  operationId: 'searchClusterEvents',
   summary: 'Events of a cluster, newest first, by kind and time',
   security: [{ operator: [] }],
   middleware: [operatorAccess('viewer')] as const,
@@ -29,6 +30,7 @@ const ofCluster = createRoute({
 const ofNetwork = createRoute({
   ...ofCluster,
   path: '/v1/networks/{network}/events/newest',
+  operationId: 'searchNetworkEvents',
   summary: 'Events of the network, newest first, by kind and time. For operators of any cluster.',
   request: { params: networkPath, query: searchQuery },
 })
@@ -36,6 +38,7 @@ const ofNetwork = createRoute({
 const switches = createRoute({
   ...ofCluster,
   path: '/v1/networks/{network}/clusters/{cluster}/switches',
+  operationId: 'getSwitches',
   summary: 'Changes of master, newest first, with cause, reason and the length of the outage',
   request: { params: clusterPath, query: beforeQuery },
   responses: { 200: json('A page of switches', switchesSchema), default: json('Error', errorSchema) },

@@ -17,6 +17,7 @@ const joinToken = z.string().nullable()
 const join = createRoute({
   method: 'post',
   path: '/v1/networks/{network}/clusters/{cluster}/joins',
+  operationId: 'join',
   summary: 'Join a cluster with a join token. The joining node signs the request (ID3).',
   request: {
     params: clusterPath,
@@ -34,6 +35,7 @@ const join = createRoute({
 const renewal = createRoute({
   method: 'post',
   path: '/v1/networks/{network}/clusters/{cluster}/renewals',
+  operationId: 'renewCertificate',
   summary: 'Countersign the renewal of a certificate. The node signs the request (ID8).',
   request: {
     params: clusterPath,
@@ -45,6 +47,7 @@ const renewal = createRoute({
 const nodes = createRoute({
   method: 'get',
   path: '/v1/networks/{network}/clusters/{cluster}/nodes',
+  operationId: 'getNodes',
   summary: 'The nodes of a cluster with site, key, expiry, addresses and state',
   request: { params: clusterPath },
   responses: {
@@ -97,6 +100,7 @@ const nodes = createRoute({
 const notice = createRoute({
   method: 'post',
   path: '/v1/networks/{network}/notices',
+  operationId: 'sendNotice',
   summary: 'Submit an owner-signed notice, such as a revocation. No authentication is needed (ID8).',
   request: {
     params: networkPath,
@@ -111,6 +115,7 @@ const notice = createRoute({
 const change = createRoute({
   ...notice,
   path: '/v1/networks/{network}/changes',
+  operationId: 'sendChange',
   summary:
     'Submit the proof that the chain has executed the next change of the members, or continues from a block. Nodes do this by themselves (MB42, RC5).',
   request: {
@@ -138,6 +143,7 @@ const noticesSchema = z.object({
 const notices = createRoute({
   method: 'get',
   path: '/v1/networks/{network}/notices',
+  operationId: 'getNotices',
   summary: 'All owner-signed notices, and the proven changes of the members after number `after`',
   request: { params: networkPath, query: z.object({ after: z.coerce.number().int().nonnegative().default(0) }) },
   responses: {

@@ -14,6 +14,7 @@ const explain = createRoute({
   ...shared,
   method: 'get',
   path: '/v1/networks/{network}/clusters/{cluster}/explain',
+  operationId: 'explainCluster',
   summary: 'Whether the cluster could fail over now, to which node, and what is missing',
   middleware: [operatorAccess('viewer')] as const,
   responses: { 200: json('Explanation', explanationSchema), default: json('Error', errorSchema) },
@@ -23,6 +24,7 @@ const metrics = createRoute({
   ...shared,
   method: 'get',
   path: '/v1/networks/{network}/clusters/{cluster}/metrics',
+  operationId: 'getClusterMetrics',
   summary: 'Metrics of a cluster as the authority sees it, in the Prometheus text format',
   middleware: [operatorAccess('viewer')] as const,
   responses: { 200: { description: 'Metrics' }, default: json('Error', errorSchema) },
@@ -31,6 +33,7 @@ const metrics = createRoute({
 const networkMetrics = createRoute({
   method: 'get',
   path: '/v1/networks/{network}/metrics',
+  operationId: 'getNetworkMetrics',
   summary: 'Billed usage of the network directory, in the Prometheus text format. For operators of any cluster.',
   security: [{ operator: [] }],
   middleware: [operatorAccess('viewer')] as const,

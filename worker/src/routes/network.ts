@@ -13,6 +13,7 @@ import { errorSchema, eventsQuery, eventsSchema, mastersSchema, networkPath } fr
 const network = createRoute({
   method: 'get',
   path: '/v1/networks/{network}',
+  operationId: 'getGenesis',
   summary: 'The genesis document',
   request: { params: networkPath },
   responses: {
@@ -24,6 +25,7 @@ const network = createRoute({
 const masters = createRoute({
   method: 'get',
   path: '/v1/networks/{network}/masters',
+  operationId: 'getMasters',
   summary: 'The signed master table',
   description:
     'For cheap polling, send the ETag of the last answer in If-None-Match: the answer is 304 while nothing has changed.',
@@ -38,6 +40,7 @@ const masters = createRoute({
 const split = createRoute({
   method: 'get',
   path: '/v1/networks/{network}/split',
+  operationId: 'getSplit',
   summary: 'Whether the network is split, and what that means for the chain',
   description: 'For nodes that miss their peers. The answer is at most a second old.',
   request: { params: networkPath },
@@ -50,6 +53,7 @@ const split = createRoute({
 const events = createRoute({
   method: 'get',
   path: '/v1/networks/{network}/events',
+  operationId: 'getNetworkEvents',
   summary: 'Hash-chained events of the network, oldest first. For operators of any cluster.',
   security: [{ operator: [] }],
   middleware: [operatorAccess('viewer')] as const,

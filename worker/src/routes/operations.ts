@@ -2,6 +2,7 @@
 
 import type { UnixMs } from '@baton/shared/base/ids'
 import type { OperatorAction } from '@baton/shared/core/mastership/registry/messages'
+import { operationIdOf } from '@baton/shared/wire/generated-clients'
 import { OPERATIONS, operationStatus } from '@baton/shared/wire/operations'
 import { createRoute, type OpenAPIHono } from '@hono/zod-openapi'
 import { codedError } from '../error-answer.ts'
@@ -17,6 +18,7 @@ export function operationRoutes(app: OpenAPIHono<AppContext>): void {
     const route = createRoute({
       method: 'post',
       path: `/v1/networks/{network}/clusters/{cluster}/acts/${name}`,
+      operationId: operationIdOf(name),
       summary,
       description: `Role: ${role}. Every call is recorded as an event, including refused ones.`,
       security: [{ operator: [] }],

@@ -19,6 +19,7 @@ import { errorSchema, lossQuery, lossSchema, networkPath, overviewSchema } from 
 const overview = createRoute({
   method: 'get',
   path: '/v1/networks/{network}/overview',
+  operationId: 'getOverview',
   summary: 'All clusters with the role and lag of each node, the chain, and what is wrong',
   security: [{ operator: [] }],
   middleware: [operatorAccess('viewer')] as const,
@@ -29,6 +30,7 @@ const overview = createRoute({
 const explain = createRoute({
   ...overview,
   path: '/v1/networks/{network}/explain',
+  operationId: 'explainNetwork',
   summary: 'What each cluster and the chain would do if sites, nodes, links or the control plane were lost now',
   request: { params: networkPath, query: lossQuery },
   responses: { 200: json('Explanation', lossSchema), default: json('Error', errorSchema) },

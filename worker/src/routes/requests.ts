@@ -24,6 +24,7 @@ export function requestRoutes(app: OpenAPIHono<AppContext>): void {
     const route = createRoute({
       method: 'post',
       path: `/v1/networks/{network}/clusters/{cluster}/${PATHS[kind]}`,
+      operationId: kind,
       summary: SUMMARIES[kind],
       request: { params: clusterPath, body: { required: true, ...json('Signed statement', requestBody) } },
       responses: {

@@ -2,6 +2,7 @@
 import type { OpenAPIHono } from '@hono/zod-openapi'
 import { codedError } from '../error-answer.ts'
 import { type AppContext, authorityOf } from './context.ts'
+import { clusterPath } from './schemas.ts'
 
 export function sessionRoute(app: OpenAPIHono<AppContext>): void {
   app.get('/v1/networks/:network/clusters/:cluster/session', async (context) => {
@@ -14,7 +15,9 @@ export function sessionRoute(app: OpenAPIHono<AppContext>): void {
   app.openAPIRegistry.registerPath({
     method: 'get',
     path: '/v1/networks/{network}/clusters/{cluster}/session',
+    operationId: 'openSession',
     summary: 'WebSocket of a node: a challenge, then the control protocol as JSON text frames',
+    request: { params: clusterPath },
     responses: { 101: { description: 'Upgraded' } },
   })
 }

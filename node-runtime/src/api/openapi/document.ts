@@ -2,6 +2,7 @@
 
 import type { ClusterId } from '@baton/shared/base/ids'
 import type { OperatorAction } from '@baton/shared/core/mastership/registry/messages'
+import { forGenerators, operationIdOf } from '@baton/shared/wire/generated-clients'
 import { OPERATIONS, restoreRefusal } from '@baton/shared/wire/operations'
 import { z } from 'zod'
 import { VERSION } from '../../platform/program/version.ts'
@@ -11,13 +12,7 @@ import { ANSWERS, COMPONENTS, errorAnswer, type RouteAnswer, refusalAnswer } fro
 
 const SCHEMAS = '#/components/schemas/'
 /** Describes what is sent: a field with a default is optional, and an object that is not strict may have more fields. */
-const AS_SENT = {
-  io: 'input',
-  override({ jsonSchema }: { jsonSchema: z.core.JSONSchema.BaseSchema }) {
-    // Generators for Java would take 32 bits.
-    if (jsonSchema.type === 'integer') jsonSchema.format = 'int64'
-  },
-} as const
+const AS_SENT = { io: 'input' } as const
 const SECURITY = { none: [], client: [{}, { client: [] }], operator: [{ operator: [] }] }
 
 export function openApiDocument(): object {
@@ -31,7 +26,7 @@ export function openApiDocument(): object {
     }
   }
   const { schemas } = z.toJSONSchema(COMPONENTS, { ...AS_SENT, uri: (id) => SCHEMAS + id })
-  return {
+  return forGenerators({
     openapi: '3.1.0',
     info: {
       title: 'Baton node',
@@ -51,7 +46,7 @@ export function openApiDocument(): object {
         operator: { type: 'http', scheme: 'bearer', description: 'An operator token.' },
       },
     },
-  }
+  })
 }
 
 /** Each operation of an arbiter node has a body of its own, and so a path of its own. */
@@ -60,8 +55,7 @@ function operationsOf(path: string, route: Route, answer: RouteAnswer): readonly
   return Object.entries(OPERATIONS)
     .filter(([name]) => restoreRefusal(name as OperatorAction['act'], '' as ClusterId) === null)
     .map(([name, { role, summary, body }]) => {
-      const id = name.replace(/-(\w)/g, (_, letter: string) => letter.toUpperCase())
-      const operation = operationOf({ ...route, id, summary }, answer, refusalAnswer)
+      const operation = operationOf({ ...route, id: operationIdOf(name), summary }, answer, refusalAnswer)
       const requestBody = { required: true, content: { 'application/json': { schema: inline(body) } } }
       return [path.replace(':act', name), { ...operation, description: `Needs the role ${role}.`, requestBody }]
     })
