@@ -69,9 +69,11 @@ export function ledgerRoutes(app: Hono<NodeRequest>, ports: ApiPorts): void {
 
   const subscribers = new Subscribers(ports)
   app.get('/v1/blocks/stream', async ({ req: request, env: { incoming, outgoing } }) => {
-    const { from, 'Last-Event-ID': last } = parametersOf('GET /v1/blocks/stream', request)
+    const { from, 'Last-Event-ID': last, ...given } = parametersOf('GET /v1/blocks/stream', request)
+    const [filter = null, other] = searchesIn(given)
+    if (other !== undefined) throw new BatonError('BAD_REQUEST', `give at most one of ${SEARCHES.join(', ')}`)
     if (incoming.method === 'HEAD') return new Response(null, { headers: STREAM_HEADERS })
-    await subscribers.serve(incoming, outgoing, last === undefined ? from : ((last + 1) as Height))
+    await subscribers.serve(incoming, outgoing, last === undefined ? from : ((last + 1) as Height), filter)
     return RESPONSE_ALREADY_SENT
   })
   get('GET /v1/transactions', searchAnswer)
@@ -146,20 +148,19 @@ async function transactionAnswer({ mainThread, chain, source, read }: Reading, {
   })
 }
 
+function searchesIn(given: { readonly [Name in (typeof SEARCHES)[number]]?: string | undefined }): readonly Search[] {
+  return SEARCHES.flatMap((name) => (given[name] === undefined ? [] : ({ [name]: given[name] } as Search)))
+}
+
 async function searchAnswer({ chain, read }: Reading, given: Given<'GET /v1/transactions'>): Promise<Answer> {
-  const named = SEARCHES.filter((name) => given[name] !== undefined)
-  const [name] = named
-  if (name === undefined || named.length > 1) {
+  const named = searchesIn(given)
+  const [search] = named
+  if (search === undefined || named.length > 1) {
     throw new BatonError('BAD_REQUEST', `give one of ${SEARCHES.join(', ')}: ${named.length} are given`, {
       remedy: '/v1/transactions?key=receivable/ for records whose keys begin so, ?sender=ACCOUNT or ?account=ACCOUNT',
     })
   }
-  const finding = chain.search(
-    { [name]: given[name] } as Search,
-    given.before ?? null,
-    given.limit,
-    given.effects === 'true',
-  )
+  const finding = chain.search(search, given.before ?? null, given.limit, given.effects === 'true')
   if (finding === null) {
     throw new BatonError('NOT_HERE', 'this node keeps no index of transactions', {
       remedy: 'ask another node, or remove `transactions = false` under [index] in its configuration',

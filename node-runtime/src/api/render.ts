@@ -4,6 +4,7 @@ import { sha256 } from '@baton/shared/base/crypto/hash-node'
 import { BatonError } from '@baton/shared/base/errors'
 import { decodeCertificate } from '@baton/shared/core/chain/codec/certificate'
 import { decodeSigned } from '@baton/shared/core/chain/codec/transaction'
+import type { AnyTransaction } from '@baton/shared/core/chain/types'
 import type { DecidedBlock, Place, ProvenTransaction } from './node-service.ts'
 
 /**
@@ -34,20 +35,25 @@ export function renderBlock(decided: DecidedBlock): object {
  */
 export function renderTransaction(proven: ProvenTransaction): object {
   const { id, height, index, bytes, receipt, receiptBytes, proof, block, result, evidence } = proven
-  const signed = decodeSigned(sha256, bytes, id)
   return {
     state: 'decided',
     id,
     height,
     index,
     signed: bytes,
-    transaction: signed.ok ? signed.value.transaction : null,
+    transaction: readTransaction(proven),
     receipt,
     receiptBytes,
     proof,
     evidence,
     block: { hash: block.hash, header: block.header, result, certificate: readable(proven.certificate) },
   }
+}
+
+/** Null: only a newer program can read it. */
+export function readTransaction({ id, bytes }: ProvenTransaction): AnyTransaction | null {
+  const signed = decodeSigned(sha256, bytes, id)
+  return signed.ok ? signed.value.transaction : null
 }
 
 /** `HEIGHT.INDEX`: a page that continues before it stays right while the chain grows. */

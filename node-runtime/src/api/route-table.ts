@@ -31,6 +31,13 @@ const from = height()
   .default(1 as Height)
   .describe('The first height.')
 const to = height().optional().describe('The last height. Default: the tip.')
+const searches = {
+  sender: account.optional().describe('Signed by this account or public key.'),
+  account: account.optional().describe('Moves something from or to this account or public key, or names it.'),
+  key: z.string().optional().describe('Touches a record whose key begins with this text.'),
+  writers: z.string().optional().describe('Has given other writers to the record with exactly this key.'),
+  event: z.string().optional().describe('Has emitted an event whose topic begins with this text.'),
+}
 const cluster = z.object({ network: z.string(), cluster: z.string() })
 
 export const noticeBody = z.object({ statement: jws.describe('The signed notice.') })
@@ -54,11 +61,7 @@ export const ROUTES = {
     id: 'findTransactions',
     summary: 'Find transactions by exactly one of sender, account, key, writers and event, the newest first',
     query: z.strictObject({
-      sender: account.optional().describe('Signed by this account or public key.'),
-      account: account.optional().describe('Moves something from or to this account or public key, or names it.'),
-      key: z.string().optional().describe('Touches a record whose key begins with this text.'),
-      writers: z.string().optional().describe('Has given other writers to the record with exactly this key.'),
-      event: z.string().optional().describe('Has emitted an event whose topic begins with this text.'),
+      ...searches,
       effects: z
         .enum(['true', 'false'], 'must be true or false')
         .optional()
@@ -79,8 +82,9 @@ export const ROUTES = {
   },
   'GET /v1/blocks/stream': {
     id: 'subscribe',
-    summary: 'All blocks from a height on, also future ones, as server-sent events',
-    query: z.strictObject({ from }),
+    summary:
+      'All blocks from a height on, also future ones, as server-sent events. At most one filter selects their transactions',
+    query: z.strictObject({ from, ...searches }),
     header: z.object({
       'Last-Event-ID': height(0).optional().describe('The last height that the client has. It replaces `from`.'),
     }),

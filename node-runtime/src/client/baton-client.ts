@@ -380,15 +380,19 @@ export class BatonClient {
   /**
    * Every block from the height `from` on, also future ones, once and in order, as nodes show it. Goes on at another node when one fails, is silent or is
    * behind. Ends with `break` or `close`.
+   * @param range `filter`: every block still comes, but `executed` has only the transactions that match. A node can leave some out
    * @param options `retryForMs`: for how long no node may serve it
    * @throws BatonError NOT_HERE when no node has the block; the last error when `retryForMs` is over
    */
-  async *subscribe(range: Pick<BlockRange, 'from'>, options?: CallOptions): AsyncGenerator<ShownBlock, void> {
-    const { from } = checkedFields(takes.firstHeight, range, 'range', ['to'])
+  async *subscribe(
+    range: Pick<BlockRange, 'from'> & { readonly filter?: Search | undefined },
+    options?: CallOptions,
+  ): AsyncGenerator<ShownBlock, void> {
+    const { from, filter } = checkedFields(takes.subscribed, range, 'range', ['to'])
     const { retryForMs = this.#retryForMs, signal } = takes.options(options)
     const continuations = () => this.#known.trust?.continuations ?? []
     const nodes = { choice: this.#choice, discovery: this.#discovery, continuations, closed: this.#closed.signal }
-    yield* new Subscription(nodes, from, { retryForMs, attemptMs: this.#attemptMs, signal }).blocks()
+    yield* new Subscription(nodes, from, { retryForMs, attemptMs: this.#attemptMs, signal, filter }).blocks()
   }
 
   /**

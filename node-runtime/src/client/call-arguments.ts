@@ -103,7 +103,7 @@ export const signedBytes = z.preprocess(
 export const signedBatch = z.array(signedBytes).max(LIMITS.batchTransactions)
 export const heightOrLatest = z.union([height, z.literal('latest')], 'must be a whole number from 1, or "latest"')
 export const blockRange = z.strictObject({ from: height, to: height.optional() })
-export const firstHeight = blockRange.pick({ from: true })
+const firstHeight = blockRange.pick({ from: true })
 export const subject = z
   .strictObject({
     query: text.optional(),
@@ -130,6 +130,9 @@ export const search = z
     'must have one of key, sender, account, writers, event',
   )
   .transform((terms) => Object.fromEntries(terms) as Search)
+export const subscribed = firstHeight.extend({
+  filter: search.refine((terms) => Object.keys(terms).length === 1, 'takes no option of a page').optional(),
+})
 
 /** Pairs and signers have no optional field that could be misspelt, so they may have more fields. */
 const keyPair = z.object({

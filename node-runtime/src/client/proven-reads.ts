@@ -9,6 +9,7 @@ import { type BlockMark, type Continuation, givesUp } from '@baton/shared/format
 import { type MemberList, newestSet } from '@baton/shared/formats/members/member-list'
 import { isContinuationNotice } from '@baton/shared/trust/continuation-notice'
 import type { BookTrust } from '@baton/shared/trust/notice-book'
+import { hasEffectFor, isFoundBy } from '../api/matches.ts'
 import type { Search } from '../api/node-service.ts'
 import { lacks, notProven, readSaid } from '../api/open-header.ts'
 import type { Stale } from '../api/stale.ts'
@@ -24,16 +25,7 @@ import { type ProvenBlock, verifyBlock, verifyBlocks } from './proven-block.ts'
 import { type ProvenHistory, proveHistory } from './proven-history.ts'
 import { type ProvenAnswer, Prover } from './prover.ts'
 import { askNode } from './said-masters.ts'
-import {
-  askPage,
-  hasEffectFor,
-  isFoundBy,
-  isNewestFirst,
-  type PageOptions,
-  type ProvenPage,
-  pageSchema,
-  placeIn,
-} from './search.ts'
+import { askPage, isNewestFirst, type PageOptions, type ProvenPage, pageSchema, placeIn } from './search.ts'
 
 /** Each costs the node as much as reading its block. */
 const PROOFS_AT_ONCE = 8

@@ -5,9 +5,6 @@ import * as id from '@baton/shared/base/id-schemas'
 import type { Height } from '@baton/shared/base/ids'
 import { listOf } from '@baton/shared/base/json-text'
 import { LIMITS } from '@baton/shared/base/limits'
-import { type Effect, eventsIn, givenBy } from '@baton/shared/core/chain/transactions/effects'
-import { type Named, namedBy, namedIn } from '@baton/shared/core/chain/transactions/named'
-import type { AnyTransaction } from '@baton/shared/core/chain/types'
 import { z } from 'zod'
 import type { FoundTransactions, Place, Search } from '../api/node-service.ts'
 import { height } from '../api/open-header.ts'
@@ -90,24 +87,13 @@ export async function lastOwnerChanges<One>(
 
 function searchPath(search: Search, { before, limit }: PageOptions): string {
   const given = { ...search, ...(before === undefined ? {} : { before }), ...(limit === undefined ? {} : { limit }) }
-  const parameters = Object.entries(given).map(([name, value]) => `${name}=${encodeURIComponent(value)}`)
-  return `/v1/transactions?${parameters.join('&')}`
+  return `/v1/transactions?${parametersOf(given)}`
 }
 
-/** Whether the transaction matches by what it says itself, whatever came of it. */
-export function isFoundBy(search: Search, transaction: AnyTransaction): boolean {
-  return 'sender' in search ? transaction.sender === search.sender : isNamed(search, namedIn(transaction))
-}
-
-export function hasEffectFor(search: Search, effects: readonly Effect[]): boolean {
-  if ('writers' in search) return effects.some(({ action }) => givenBy(action) === search.writers)
-  if ('event' in search) return effects.flatMap(eventsIn).some(({ topic }) => topic.startsWith(search.event))
-  return isNamed(search, namedBy(effects))
-}
-
-function isNamed(search: Search, { records, accounts }: Named): boolean {
-  if ('key' in search) return [...records].some((key) => key.startsWith(search.key))
-  return 'account' in search && accounts.has(search.account)
+export function parametersOf(given: Readonly<Record<string, string | number>>): string {
+  return Object.entries(given)
+    .map(([name, value]) => `${name}=${encodeURIComponent(value)}`)
+    .join('&')
 }
 
 /** @param text `before` or `next` of a page */

@@ -11,6 +11,7 @@ import {
   givenUpBy,
 } from '@baton/shared/formats/members/continuation'
 import { createParser, type EventSourceMessage } from 'eventsource-parser'
+import type { Search } from '../api/node-service.ts'
 import { codedErrorIn } from '../platform/http/coded-answer.ts'
 import type { ShownBlock } from './block-range.ts'
 import { CallTime } from './call-time.ts'
@@ -18,6 +19,7 @@ import type { Choice } from './choice.ts'
 import type { Discovery } from './discovery.ts'
 import type { Endpoint } from './endpoint.ts'
 import { worthRetrying } from './retry.ts'
+import { parametersOf } from './search.ts'
 
 /** A block reaches all nodes that are well within this time. It is also the time that a node has for its answer. */
 const BEHIND_MS = 1_000
@@ -41,6 +43,7 @@ export interface SubscriptionOptions {
   readonly retryForMs: number
   readonly attemptMs: number
   readonly signal: AbortSignal | undefined
+  readonly filter: Search | undefined
 }
 
 interface Trouble {
@@ -98,7 +101,8 @@ export class Subscription {
   async *#from(endpoint: Endpoint): AsyncGenerator<ShownBlock, Endpoint> {
     const lag = new LagWatch(() => this.#able().filter((other) => other !== endpoint), this.#ended)
     const silentMs = Math.max(SILENT_MIN_MS, this.#options.attemptMs)
-    const texts = endpoint.stream(`/v1/blocks/stream?from=${this.#next}`, silentMs, this.#ended)
+    const parameters = parametersOf({ from: this.#next, ...this.#options.filter })
+    const texts = endpoint.stream(`/v1/blocks/stream?${parameters}`, silentMs, this.#ended)
     for await (const event of eventsIn(texts, endpoint, silentMs)) {
       if (event === 'at-tip') {
         this.#throwIfGivenUp()

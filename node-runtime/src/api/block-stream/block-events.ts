@@ -1,4 +1,4 @@
-/** Makes the event of each block once for all subscribers that read it, and bounds the memory of these events (API19). */
+/** Makes the event of each block once for all subscribers that read it with the same filter, and bounds the memory of these events (API19). */
 import { setTimeout as sleep } from 'node:timers/promises'
 import { BatonError } from '@baton/shared/base/errors'
 import type { Height } from '@baton/shared/base/ids'
@@ -6,8 +6,9 @@ import { LIMITS } from '@baton/shared/base/limits'
 import type { LongWork } from '@baton/shared/base/long-work'
 import { stringify } from '../answer.ts'
 import type { ApiPorts } from '../api-ports.ts'
-import type { ChainService } from '../node-service.ts'
+import type { ChainService, DecidedBlock, Search } from '../node-service.ts'
 import { renderBlock } from '../render.ts'
+import { filteredBlock } from './filtered-block.ts'
 
 /** Subscribers at the tip ask for the same few blocks, one shortly after the other. */
 const UNREAD_EVENTS = 8
@@ -16,6 +17,8 @@ const SOURCE = 'subscribers'
 
 export interface Reader {
   readonly hasEnded: boolean
+  /** Null: it reads whole blocks. */
+  readonly filter: Search | null
   /** Such a reader is served first, and the others leave half of the memory to it: no number of readers of old blocks holds up the new ones. */
   readonly isNearTip: boolean
   /** Closes its connection. */
@@ -30,6 +33,8 @@ export interface EventBounds {
 }
 
 interface Wish {
+  /** Of the event: its height and filter. */
+  readonly name: string
   readonly height: Height
   readonly reader: Reader
   readonly taken: PromiseWithResolvers<Buffer | null>
@@ -39,11 +44,13 @@ export class BlockEvents {
   readonly #ports: Pick<ApiPorts, 'chain' | 'slices'>
   readonly #bounds: EventBounds
   /** Oldest first. */
-  readonly #events = new Map<Height, Buffer>()
+  readonly #events = new Map<string, Buffer>()
   /** The event that each reader has, oldest first. */
-  readonly #held = new Map<Reader, { readonly height: Height; readonly since: number }>()
+  readonly #held = new Map<Reader, { readonly name: string; readonly since: number }>()
   /** Oldest first. */
   readonly #wishes = new Set<Wish>()
+  /** Subscribers with different filters ask for the same block, one after the other. */
+  #filtered: DecidedBlock | null = null
   #isMaking = false
 
   constructor(ports: Pick<ApiPorts, 'chain' | 'slices'>, bounds: EventBounds) {
@@ -57,7 +64,7 @@ export class BlockEvents {
    */
   take(height: Height, reader: Reader): Promise<Buffer | null> {
     const taken = Promise.withResolvers<Buffer | null>()
-    this.#wishes.add({ height, reader, taken })
+    this.#wishes.add({ name: JSON.stringify([height, reader.filter]), height, reader, taken })
     this.#grant()
     if (!this.#isMaking) void this.#makeAll()
     return taken.promise
@@ -69,16 +76,16 @@ export class BlockEvents {
 
   /** Forgets the events that nobody holds. */
   clear(): void {
-    for (const height of this.#unread()) this.#events.delete(height)
+    for (const name of this.#unread()) this.#events.delete(name)
   }
 
   /** Answers the wishes that need no new event. */
   #grant(): void {
     for (const wish of this.#wishes) {
-      const { height, reader, taken } = wish
-      const event = reader.hasEnded ? null : this.#events.get(height)
+      const { name, reader, taken } = wish
+      const event = reader.hasEnded ? null : this.#events.get(name)
       if (event === undefined) continue
-      if (event !== null) this.#held.set(reader, { height, since: performance.now() })
+      if (event !== null) this.#held.set(reader, { name, since: performance.now() })
       this.#wishes.delete(wish)
       taken.resolve(event)
     }
@@ -94,13 +101,14 @@ export class BlockEvents {
       else await sleep(LIMITS.subscriberLookMs, undefined, { ref: false })
       this.#grant()
     }
+    this.#filtered = null
     this.#isMaking = false
   }
 
   async #make(wish: Wish): Promise<void> {
     const { chain, slices } = this.#ports
     try {
-      this.#events.set(wish.height, await slices.run(SOURCE, eventOf(await chain(), wish.height)))
+      this.#events.set(wish.name, await slices.run(SOURCE, this.#eventOf(await chain(), wish)))
     } catch (error) {
       this.#wishes.delete(wish)
       wish.taken.reject(error)
@@ -117,18 +125,19 @@ export class BlockEvents {
     return false
   }
 
-  #unread(): Height[] {
-    const held = new Set([...this.#held.values()].map(({ height }) => height))
-    return [...this.#events.keys()].filter((height) => !held.has(height))
+  #unread(): string[] {
+    const held = new Set([...this.#held.values()].map(({ name }) => name))
+    return [...this.#events.keys()].filter((name) => !held.has(name))
   }
-}
 
-/** JSON has no line break, so a block is one line of data. */
-function* eventOf(chain: ChainService, height: Height): LongWork<Buffer> {
-  const found = yield* chain.block(height)
-  if (found === null) throw new BatonError('NOT_FOUND', `this node has no block at height ${height}`)
-  yield
-  const data = stringify(renderBlock(found))
-  yield
-  return Buffer.from(`id: ${height}\nevent: block\ndata: ${data}\n\n`)
+  /** JSON has no line break, so a block is one line of data. */
+  *#eventOf(chain: ChainService, { height, reader: { filter } }: Wish): LongWork<Buffer> {
+    const found = this.#filtered?.block.header.height === height ? this.#filtered : yield* chain.block(height)
+    if (found === null) throw new BatonError('NOT_FOUND', `this node has no block at height ${height}`)
+    if (filter !== null) this.#filtered = found
+    yield
+    const data = stringify(filter === null ? renderBlock(found) : yield* filteredBlock(chain, found, filter))
+    yield
+    return Buffer.from(`id: ${height}\nevent: block\ndata: ${data}\n\n`)
+  }
 }

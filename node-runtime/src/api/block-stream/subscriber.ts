@@ -1,6 +1,7 @@
 /** The connection of one subscriber. It has at most one piece of an event in its buffers, however slowly the client reads. */
 import type { ServerResponse } from 'node:http'
 import type { Socket } from 'node:net'
+import type { Search } from '../node-service.ts'
 
 const PIECE_BYTES = 64 * 1024
 
@@ -14,14 +15,16 @@ export const STREAM_HEADERS = {
 
 export class Subscriber {
   readonly source: string
+  readonly filter: Search | null
   isNearTip = false
   readonly #socket: Socket
   readonly #response: ServerResponse
   /** Ends the write that waits. Node does not call back if the connection closes while an earlier request still has it. */
   #wake = () => {}
 
-  constructor(source: string, socket: Socket, response: ServerResponse) {
+  constructor(source: string, socket: Socket, response: ServerResponse, filter: Search | null) {
     this.source = source
+    this.filter = filter
     this.#socket = socket
     this.#response = response
     socket.once('close', () => this.#wake())

@@ -8,6 +8,7 @@ import { LIMITS } from '@baton/shared/base/limits'
 import { DEFAULT_LIMITS } from '../../platform/memory-budget.ts'
 import { stringify, toBatonError } from '../answer.ts'
 import type { ApiPorts } from '../api-ports.ts'
+import type { Search } from '../node-service.ts'
 import { sourceOf } from '../time-slices.ts'
 import { BlockEvents, type EventBounds } from './block-events.ts'
 import { Subscriber } from './subscriber.ts'
@@ -48,9 +49,9 @@ export class Subscribers {
    * Resolves when the stream has ended.
    * @throws BatonError before anything is sent: BUSY; NOT_HERE if this node has begun after `from`
    */
-  async serve(request: IncomingMessage, response: ServerResponse, from: Height): Promise<void> {
+  async serve(request: IncomingMessage, response: ServerResponse, from: Height, filter: Search | null): Promise<void> {
     const { stopping, open, report } = this.#ports
-    const subscriber = new Subscriber(sourceOf(request), request.socket, response)
+    const subscriber = new Subscriber(sourceOf(request), request.socket, response, filter)
     if (stopping.aborted) throw busy('this node is stopping')
     if (!this.#takePlace(subscriber.source)) throw busy(`this node has ${this.#bounds.subscribers} subscribers already`)
     const cut = () => subscriber.cut()

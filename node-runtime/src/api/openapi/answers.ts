@@ -182,15 +182,17 @@ const status = z.object({
   blockHash: hash.nullable(),
   resultHash: hash.nullable(),
   blocks: z.object({ first: count, damaged: z.array(count) }),
-  history: z.object({
-    keepMs: count.nullable(),
-    keepBytes: count.nullable(),
-    usedBytes: count,
-    reusableBytes: count,
-    archived: z.object({ from: count, to: count }).nullable(),
-    member: z.object({ first: count, withArchives: count, copies: count }),
-    network: z.object({ first: count, withArchives: count, copies: count }),
-  }),
+  history: z
+    .object({
+      keepMs: count.nullable(),
+      keepBytes: count.nullable(),
+      usedBytes: count,
+      reusableBytes: count,
+      archived: z.object({ from: count, to: count }).nullable(),
+      member: z.object({ first: count, withArchives: count, copies: count }),
+      network: z.object({ first: count, withArchives: count, copies: count }),
+    })
+    .optional(),
   stuck: z.array(z.object({ work: text, forMs: count, why: text })),
   chain: z.object({
     lastBlockMsAgo: z.number().nullable(),
@@ -367,7 +369,7 @@ export const ANSWERS: { readonly [Name in RouteName]: RouteAnswer } = {
   'GET /v1/blocks/stream': {
     body: 'text/event-stream',
     description:
-      'An event `block` has the height as its id and a Block as its data. An event `end` has an Error. At the tip, a comment comes every second.',
+      'An event `block` has the height as its id and a Block as its data. With a filter, it lacks `transactions` and `receipts`, and each of `executed` has `signed`, `receiptBytes` and `proof`, as in DecidedTransaction. An event `end` has an Error. At the tip, a comment comes every second.',
   },
   'GET /v1/blocks/summaries': {
     body: named(

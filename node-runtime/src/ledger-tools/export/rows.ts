@@ -11,8 +11,8 @@ import {
 } from '@baton/shared/core/chain/transactions/effects'
 import { type AnyTransaction, actionsOf, type Receipt } from '@baton/shared/core/chain/types'
 import { type SeenVote, stateOfVote, type VoteState } from '../../api/availability.ts'
+import { hasEffectFor, isFoundBy } from '../../api/matches.ts'
 import type { Search } from '../../api/node-service.ts'
-import { hasEffectFor, isFoundBy } from '../../client/search.ts'
 import type { Cell } from './csv.ts'
 
 export interface ExportedBlock {
