@@ -83,9 +83,14 @@ export function fullParts(seed: number): readonly Section[] {
   const landing = filesOf(LANDING)
   const [hangs, votes] = [long('cometbft-hangs'), long('cometbft-votes', 'cometbft-results')]
   const hosts = long('cometbft-shares', 'cometbft-move', 'cometbft-fork')
+  const java = long('java-*', 'generated-clients')
   const versions = ['cometbft-0.38', 'cometbft-0.39', 'cometbft-1.0'] as const
   const named: readonly Omit<Section, 'minutesMax'>[] = [
-    { name: 'properties', needs: ['strace'], files: [...new Set([...RARE, ...without(RANDOM, files('tidy/**/*'))])] },
+    {
+      name: 'properties',
+      needs: ['strace'],
+      files: [...new Set([...RARE, ...without(RANDOM, [...files('tidy/**/*'), ...java])])],
+    },
     {
       name: 'simulator',
       commands: [
@@ -140,6 +145,7 @@ export function fullParts(seed: number): readonly Section[] {
     { name: 'founding', needs: ['softhsm', 'opensc'], files: long('founding') },
     { name: 'members', files: long('members*') },
     { name: 'languages', needs: ['java', 'python-cryptography', 'nginx'], files: long('languages', 'subscribe*') },
+    { name: 'java', needs: ['java', 'maven', 'python-cryptography'], files: java },
     { name: 'sites', needs: ['iproute2', 'socat'], files: long('sites', 'silent-names') },
     { name: 'drills', files: long('drill*') },
     { name: 'restarts', files: long('restarts*', 'roll', 'old-disk', 'mixed-versions') },

@@ -35,6 +35,7 @@ const TOOLS = {
   jq: installed('jq', 'jq'),
   shellcheck: installed('shellcheck', 'shellcheck'),
   java: installed('javac', 'default-jdk-headless'),
+  maven: installed('mvn', 'maven'),
   'python-cryptography': pythonPackage('cryptography'),
   softhsm: installed('softhsm2-util', 'softhsm2'),
   opensc: installed('pkcs11-tool', 'opensc'),

@@ -37,7 +37,15 @@ describe('the package', () => {
     const scripts = Object.keys((packed.scripts ?? {}) as object)
     expect(scripts.filter((name) => /^(pre|post)?install$|^prepare$/.test(name))).toEqual([])
     const pages = ['CHANGELOG.md', 'LICENSE', 'README.md', 'SECURITY.md']
-    expect(readdirSync(installed).sort()).toEqual([...pages, 'dist', 'docs', 'monitoring', 'package.json', 'samples'])
+    expect(readdirSync(installed).sort()).toEqual([
+      ...pages,
+      'dist',
+      'docs',
+      'java',
+      'monitoring',
+      'package.json',
+      'samples',
+    ])
     expect(readdirSync(join(installed, 'monitoring')).sort()).toEqual(['alerts.yml', 'grafana.json'])
     expect(readdirSync(join(installed, 'dist')).sort()).toEqual([
       'THIRD-PARTY-LICENSES.txt',

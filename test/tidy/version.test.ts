@@ -24,6 +24,13 @@ test('one manifest has the version, and the command and the Worker report it', (
   expect(WORKER_VERSION).toBe(VERSION)
 })
 
+test('the Java library has that version, also where a sample or a page depends on it', () => {
+  const named = sourceFiles('.', /pom\.xml$|\.md$/).flatMap(
+    ({ text }) => text.match(/(?<=baton-client<\/artifactId>\s*<version>)[^<]+/g) ?? [],
+  )
+  expect(named).toEqual([VERSION, VERSION, VERSION])
+})
+
 test('no workspace names the version of another', () => {
   const ranges = manifests
     .flatMap(({ dependencies, devDependencies }) => Object.entries({ ...dependencies, ...devDependencies }))

@@ -1,6 +1,6 @@
-"""Pays once, however often it is run: python3 pay.py NODE,NODE,... KEY-FILE ACCOUNT AMOUNT ASSET REFERENCE
+"""Pays once, however often it is run: python3 pay.py NODE,NODE,... KEY-FILE ACCOUNT AMOUNT ASSET REFERENCE [GENESIS-FILE]
 
-Needs Python 3.9 and the package cryptography. docs/signing.md specifies the bytes.
+With genesis, it proves the receipt. Needs Python 3.9, the package cryptography, and proof.py. docs/signing.md specifies the bytes.
 """
 import base64
 import hashlib
@@ -17,6 +17,8 @@ import urllib.parse
 import urllib.request
 
 from cryptography.hazmat.primitives.asymmetric.ed25519 import Ed25519PrivateKey
+
+from proof import FAILURES, Trust, cbor, decode, unbase64
 
 ATTEMPT_SECONDS = 5
 CALL_SECONDS = 60
@@ -53,33 +55,13 @@ class Nodes:
                 # 404: this node is behind. 408, 429: the request was not read.
                 if error.code < 500 and error.code not in (404, 408, 429):
                     raise Refused(error.read().decode(errors='replace')) from None
-            except (OSError, http.client.HTTPException, ValueError) as error:
+            except (OSError, http.client.HTTPException, *FAILURES) as error:
                 why = repr(error)
             print(f'{self.url}: {why}', file=sys.stderr)
             if time.monotonic() > deadline:
                 raise TimeoutError('no node has answered')
             self.url = next(self.urls)
             time.sleep(0.2)
-
-
-def cbor(value):
-    def head(major, number):
-        if number < 24:
-            return bytes([major << 5 | number])
-        power = next(power for power in range(4) if number < 1 << (8 << power))
-        return bytes([major << 5 | 24 + power]) + number.to_bytes(1 << power, 'big')
-
-    if value is None:
-        return b'\xf6'
-    if isinstance(value, bool):
-        return b'\xf5' if value else b'\xf4'
-    if isinstance(value, int):
-        return head(0, value)
-    if isinstance(value, bytes):
-        return head(2, len(value)) + value
-    if isinstance(value, str):
-        return head(3, len(value.encode())) + value.encode()
-    return head(4, len(value)) + b''.join(map(cbor, value))
 
 
 def key_of(account):
@@ -96,30 +78,52 @@ def key_of(account):
     return (int(''.join(f'{word:05b}' for word in words[:52]), 2) >> 4).to_bytes(32, 'big')
 
 
-def pay(nodes, key, action):
+def proven(nodes, trust, wanted, sender, action):
+    """The receipt of a transaction that has made this payment. A node that cannot prove it counts as failed."""
+    def take_changes(page):
+        for line in page['changes']:
+            trust.add_change(line)
+        return True
+
+    def has_paid(answer):
+        while nodes.call(f'/v1/members/proofs?after={len(trust.sets) - 1}', is_good=take_changes)['more']:
+            pass
+        if answer['evidence']['next'] is None or not trust.receipt(wanted, answer)['ok']:
+            return False
+        signed = decode(unbase64(answer['signed'])[:-64])
+        return signed[3] == sender and (action in signed[6] or [*action[:4], sender, action[5]] in signed[6])
+
+    return trust.receipt(wanted, nodes.call(f'/v1/transactions/{wanted}', is_good=has_paid))
+
+
+def pay(nodes, key, action, trust):
     private = Ed25519PrivateKey.from_private_bytes(base64.urlsafe_b64decode(key['d'] + '='))
     sender = base64.urlsafe_b64decode(key['x'] + '=')
     status = nodes.call('/v1/status')
-    genesis, until = bytes.fromhex(status['genesis']), status['height'] + 10_000
-    signed = cbor(['baton-tx/2', status['network'], genesis, sender, secrets.token_hex(12), until, [action]])
+    network, genesis = (trust.genesis['network'], trust.hash) if trust else (status['network'], bytes.fromhex(status['genesis']))
+    signed = cbor(['baton-tx/2', network, genesis, sender, secrets.token_hex(12), status['height'] + 10_000, [action]])
     print(f'submitting {hashlib.sha256(signed).hexdigest()}', file=sys.stderr)
 
     # The same bytes execute once, so every attempt sends these.
     receipt = nodes.call('/v1/transactions', signed + private.sign(signed))['receipt']
     if receipt['ok']:
-        return 'paid', receipt
+        return 'paid', proven(nodes, trust, receipt['id'], sender, action) if trust else receipt
     if receipt['code'] != 'ALREADY_EXECUTED':
         raise Refused(f"{receipt['code']}: {receipt['why']}")
 
     # An earlier run has paid, with other bytes. The reference leads to its receipt.
     path = urllib.parse.quote(f"reference/{key['x']}/{action[-1]}", safe='')
     used = nodes.call(f'/v1/query?path={path}', is_good=lambda answer: answer['value'])['value']
+    if trust:
+        return 'paid before', proven(nodes, trust, used['transaction'], sender, action)
     return 'paid before', nodes.call(f"/v1/transactions/{used['transaction']}")['receipt']
 
 
 def main():
     try:
-        addresses, key_file, account, amount, asset, reference = sys.argv[1:]
+        addresses, key_file, account, amount, asset, reference, *genesis_file = sys.argv[1:]
+        if len(genesis_file) > 1:
+            raise ValueError('there are too many arguments')
         if not (amount.isascii() and amount.isdigit() and 0 < int(amount) < 2**53):
             raise ValueError('the amount must be a whole number of minor units')
         if not reference.isprintable() or reference != unicodedata.normalize('NFC', reference.strip()):
@@ -127,19 +131,23 @@ def main():
         action = ['pay', key_of(account), int(amount), asset, None, reference]
         with open(key_file, encoding='utf-8') as file:
             key = json.load(file)
+        trust = None
+        if genesis_file:
+            with open(genesis_file[0], encoding='utf-8') as file:
+                trust = Trust(json.load(file))
         nodes = Nodes(addresses.split(','), os.environ.get('BATON_API_TOKEN_FILE'))
-    except (ValueError, OSError) as error:
+    except (OSError, *FAILURES) as error:
         print(f'{error}\n{__doc__}', file=sys.stderr)
         return USAGE
     try:
-        outcome, receipt = pay(nodes, key, action)
+        outcome, receipt = pay(nodes, key, action, trust)
     except Refused as error:
         print(f'refused: {error}', file=sys.stderr)
         return REFUSED
     except OSError as error:
         print(f'outcome unknown: {error}. Run it again with the same reference.', file=sys.stderr)
         return UNKNOWN
-    print(f"{outcome} in transaction {receipt['id']} at height {receipt['height']}")
+    print(f"{outcome} in transaction {receipt['id']} at height {receipt['height']}{', proven from genesis' if trust else ''}")
     return 0
 
 

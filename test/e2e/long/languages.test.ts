@@ -8,10 +8,13 @@ import { join } from 'node:path'
 import { buffer } from 'node:stream/consumers'
 import { formatAccount } from '@baton/shared/base/codec/account'
 import { exportPrivateJwk, generateKeyPair, type KeyPair } from '@baton/shared/base/crypto/keys'
+import { isChangeNotice } from '@baton/shared/trust/change-notice'
 import { afterAll, beforeAll, describe, expect, onTestFinished, test } from 'vitest'
 import vectors from '../../../docs/signing-vectors.json' with { type: 'json' }
 import { loadKey } from '../../../node-runtime/src/setup/identity/load-key.ts'
 import { E2eNetwork } from '../../support/e2e/network.ts'
+import { run } from '../../support/java/maven.ts'
+import { readVectors, type Vector } from '../../support/proof-vectors/vector-file.ts'
 
 const FOLDER = join(import.meta.dirname, '../../../docs/samples/languages')
 const ASSET = 'c1/eur'
@@ -136,4 +139,29 @@ describe.each([
     expect(mistyped).toMatchObject({ status: 64, stderr: expect.stringContaining('the account is mistyped') })
     await expectBalance()
   })
+})
+
+test('[API21] proof.py passes the vectors of headers and transactions that have no other notices than changes', async () => {
+  const { networks, cases } = readVectors()
+  const isInOrder = ({ name }: Vector) => !name.includes('in any order')
+  const within = cases.filter(
+    (one) => ('header' in one.ask || 'transaction' in one.ask) && isInOrder(one) && one.notices.every(isChangeNotice),
+  )
+  const file = join(network.folder, 'vectors.json')
+  writeFileSync(file, JSON.stringify(within.map((one) => ({ ...one, genesis: networks[one.network]!.genesis }))))
+  const script = `
+import json, sys, proof
+def proven(one):
+    trust, (answer,) = proof.Trust(one['genesis']), one['answers'].values()
+    try:
+        for line in one['notices']: trust.add_change(line)
+        if 'transaction' in one['ask']: return trust.receipt(one['ask']['transaction'], answer)
+        header = trust.header(answer)
+        return {'height': header['height'], 'hash': header['hash'].hex()}
+    except proof.FAILURES: return None
+print(json.dumps({one['name']: proven(one) for one in json.load(open(sys.argv[1]))}))`
+  expect(within.length).toBeGreaterThan(60)
+  expect(JSON.parse(await run(FOLDER, 'python3', '-B', '-c', script, file))).toEqual(
+    Object.fromEntries(within.map(({ name, proves }) => [name, proves])),
+  )
 })

@@ -1,0 +1,215 @@
+package baton.client;
+
+import static java.util.concurrent.TimeUnit.MILLISECONDS;
+
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.List;
+import java.util.concurrent.ExecutionException;
+import java.util.concurrent.ThreadLocalRandom;
+import java.util.concurrent.TimeoutException;
+import java.util.function.Function;
+
+/** Does the work of a call with one node after the other, until one has done it or the time is over. */
+final class Nodes {
+  static final long LOOK_MS = 25;
+  private static final long NEXT_BLOCK_PAUSE_MS = 100;
+  /** A node whose next block is so much later than the heartbeat block lags or lies. */
+  private static final long OVERDUE_MS = 2_000;
+
+  /** What a call does with a node that cannot know the present state (API25). */
+  enum Stale {
+    /** What is decided stays so. Only the node's word that it lacks something is refused. */
+    HARMLESS,
+    REFUSED,
+    /** Refused until every node has been asked. */
+    LAST_RESORT
+  }
+
+  final List<Node> all;
+  final long attemptMs;
+  final long retryForMs;
+  private final Genesis genesis;
+  private volatile boolean isClosed;
+
+  Nodes(List<Node> all, Genesis genesis, long attemptMs, long retryForMs) {
+    this.all = all;
+    this.genesis = genesis;
+    this.attemptMs = attemptMs;
+    this.retryForMs = retryForMs;
+  }
+
+  void close() {
+    isClosed = true;
+  }
+
+  boolean isClosed() {
+    return isClosed;
+  }
+
+  /** The end of a call that begins now. */
+  long deadline() {
+    return Node.now() + retryForMs;
+  }
+
+  /** The first that is not avoided; otherwise the first. */
+  static Node best(List<Node> nodes) {
+    nodes.forEach(Node::askIfBack);
+    return nodes.stream().filter(node -> !node.isAvoided()).findFirst().orElse(nodes.get(0));
+  }
+
+  /**
+   * A node that lacks something or refuses the client is well, and is asked once. The call ends with such an answer when no node is left, or when one
+   * has said NOT_FOUND and the others have been asked.
+   */
+  <T> T call(long deadline, Stale stale, Function<Attempt, T> work) {
+    var able = new ArrayList<>(all);
+    var refusals = new ArrayList<BatonException>();
+    BatonException failure = null;
+    boolean isFirst = true;
+    for (int round = 0; ; round++) {
+      for (var left = new ArrayList<>(able); !left.isEmpty() && (isFirst || Node.now() < deadline); isFirst = false) {
+        Node node = best(left);
+        left.remove(node);
+        if (node.isLost() && isNotFound(refusals)) continue;
+        boolean takesStale = stale == Stale.LAST_RESORT && (round > 0 || all.size() == 1);
+        try {
+          T result = work.apply(new Attempt(node, deadline, isFirst, stale == Stale.HARMLESS, takesStale));
+          node.served();
+          return result;
+        } catch (UnavailableException | NotProvenException error) {
+          if (isStopped()) throw error;
+          // An attempt that the deadline has cut short says little about its node.
+          if (failure != null && Node.now() >= deadline) break;
+          failure = error;
+          node.failed();
+        } catch (RefusedException | OutcomeUnknownException settled) {
+          throw settled;
+        } catch (BatonException error) {
+          able.remove(node);
+          refusals.add(error);
+        }
+      }
+      if (able.isEmpty() || isNotFound(refusals)) throw clearest(refusals);
+      if (Node.now() >= deadline) throw failure == null ? clearest(refusals) : failure;
+      pause(Math.min(deadline - Node.now(), backoff(round)));
+    }
+  }
+
+  private static boolean isNotFound(List<BatonException> refusals) {
+    return refusals.stream().anyMatch(error -> error.code().equals("NOT_FOUND"));
+  }
+
+  /** A node that knows a transaction outweighs one that does not. Another member's node may not accept this client, which says nothing about its own. */
+  static BatonException clearest(List<BatonException> refusals) {
+    return refusals.stream().min(Comparator.comparingInt(error ->
+        "decided".equals(error.details().get("state")) ? 0
+            : "waiting".equals(error.details().get("state")) ? 1
+            : error.code().equals("NOT_FOUND") ? 2
+            : error.code().equals("NOT_HERE") ? 3
+            : error.code().equals("UNAUTHENTICATED") ? 5 : 4)).orElseThrow();
+  }
+
+  /** Longer each time, and with jitter, so that clients do not retry together. */
+  static long backoff(int round) {
+    long ms = Math.min(500, 20L << Math.min(round, 5));
+    return ThreadLocalRandom.current().nextLong(ms / 2, ms + 1);
+  }
+
+  boolean isStopped() {
+    return isClosed || Thread.currentThread().isInterrupted();
+  }
+
+  void pause(long ms) {
+    try {
+      Thread.sleep(Math.max(0, ms));
+    } catch (InterruptedException error) {
+      Thread.currentThread().interrupt();
+    }
+    throwIfStopped();
+  }
+
+  void throwIfStopped() {
+    if (isStopped()) throw new UnavailableException("STOPPED", isClosed ? "the client is closed" : "the thread is interrupted", (Throwable) null);
+  }
+
+  /** Throws if the node is on another chain, whatever it has answered. */
+  void checkChain(Node node, Node.Answer answer) {
+    if (answer.isOfOther(genesis)) {
+      throw new BatonException("OTHER_NETWORK", node.url + " has another genesis document than this client: give genesis.json of its network", null);
+    }
+    if ("other-chain".equals(answer.stale())) throw stale(node, answer);
+  }
+
+  private static UnavailableException stale(Node node, Node.Answer answer) {
+    return new UnavailableException("STALE", node.url + " cannot know the present state: " + answer.stale(), (Throwable) null);
+  }
+
+  /** The requests of a call to one node. */
+  final class Attempt implements Prover.Source {
+    final Node node;
+    /** What the node has said of itself with an answer that was taken. */
+    String stale;
+    long heartbeatMs = genesis.founders.heartbeatMs();
+    private final long beganAt = Node.now();
+    private final long deadline;
+    private final boolean isFirst;
+    private final boolean isDecided;
+    private final boolean takesStale;
+
+    /** The requests of a first attempt have their whole time, even beyond the deadline. */
+    Attempt(Node node, long deadline, boolean isFirst, boolean isDecided, boolean takesStale) {
+      this.node = node;
+      this.deadline = deadline;
+      this.isFirst = isFirst;
+      this.isDecided = isDecided;
+      this.takesStale = takesStale;
+    }
+
+    @Override
+    public Value get(String path) {
+      Node.Answer answer = exchange(path, null);
+      checkChain(node, answer);
+      if (answer.stale() != null && !takesStale && (answer.status() == 404 || answer.status() == 200 && !isDecided)) throw stale(node, answer);
+      if (answer.stale() != null) stale = answer.stale();
+      return node.read(answer);
+    }
+
+    Value post(String path, byte[] body) {
+      Node.Answer answer = exchange(path, body);
+      checkChain(node, answer);
+      return node.read(answer);
+    }
+
+    @Override
+    public void awaitBlock() {
+      if (Node.now() >= Math.min(deadline, beganAt + heartbeatMs + OVERDUE_MS)) throw new NotProvenException("the block that certifies it is overdue");
+      pause(NEXT_BLOCK_PAUSE_MS);
+    }
+
+    /** Leaves a node that is lost as soon as another one is well. */
+    private Node.Answer exchange(String path, byte[] body) {
+      throwIfStopped();
+      long sentAt = Node.now();
+      var answer = node.send(path, body, isFirst ? attemptMs : Math.max(1, Math.min(attemptMs, deadline - sentAt)));
+      try {
+        while (true) {
+          try {
+            return answer.get(LOOK_MS, MILLISECONDS);
+          } catch (TimeoutException waits) {
+            throwIfStopped();
+            if (all.size() > 1) node.watch(sentAt);
+            if (node.isLost() && !best(all).isAvoided()) throw node.unreachable("it is silent or cut off", null);
+          } catch (InterruptedException error) {
+            Thread.currentThread().interrupt();
+            throwIfStopped();
+          }
+        }
+      } catch (ExecutionException error) {
+        throw node.unreachable(error.getCause());
+      } finally {
+        answer.cancel(true);
+      }
+    }
+  }
+}

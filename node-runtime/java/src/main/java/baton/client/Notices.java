@@ -1,0 +1,123 @@
+package baton.client;
+
+import static baton.client.NotProvenException.require;
+import static java.util.concurrent.TimeUnit.MILLISECONDS;
+
+import java.util.ArrayList;
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.Executor;
+import java.util.function.Function;
+
+/**
+ * API26: learns the notices of owners and the changes of the members from several nodes, so that one node cannot hide any. What the nodes say is verified
+ * together: a change of the members from one node would make the earlier notices of another node late (MB44).
+ */
+final class Notices {
+  private static final int NODES_ASKED = 8;
+  private static final long WAIT_MS = 1_000;
+  private static final long REFRESH_MS = 10_000;
+  /** Limits the memory that a node can take. The next survey goes on from what was verified. */
+  private static final int CHARACTERS_MAX = 32 * 1024 * 1024;
+  private static final int PAGES_MAX = 16;
+
+  private final Nodes nodes;
+  private final Executor executor;
+  /** One question to a node at a time. */
+  private final ConcurrentHashMap<Node, CompletableFuture<List<String>>> asking = new ConcurrentHashMap<>();
+  private volatile Trust trust;
+  private CompletableFuture<Void> survey;
+  private long surveyedAt;
+
+  Notices(Trust trust, Nodes nodes, Executor executor) {
+    this.trust = trust;
+    this.nodes = nodes;
+    this.executor = executor;
+  }
+
+  Trust trust() {
+    return trust;
+  }
+
+  /** Asks the nodes if that is due, and waits for the survey that runs. */
+  void refresh() {
+    survey(false).join();
+  }
+
+  /** Keys or members may have changed, and this client does not know it yet. So a proof that fails gets a second try with what the nodes know. */
+  <T> T verified(Nodes.Attempt attempt, Function<Trust, T> verify) {
+    Trust before = trust;
+    try {
+      return verify.apply(before);
+    } catch (NotProvenException error) {
+      try {
+        if (trust == before) learnFrom(attempt);
+      } catch (BatonException ignored) {
+        // The first error says more.
+      }
+      if (trust == before) throw error;
+      return verify.apply(trust);
+    }
+  }
+
+  /** Throws if the node shows a change that it does not prove. */
+  Trust learnFrom(Nodes.Attempt attempt) {
+    List<String> said = ask(attempt);
+    if (trust.with(said, System.currentTimeMillis()) != trust) {
+      survey(true).join();
+      take(List.of(said));
+    }
+    require(trust.hasChanges(said), "it has no valid proof of change " + (trust.members.number() + 1) + " of the members");
+    return trust;
+  }
+
+  private synchronized CompletableFuture<Void> survey(boolean isNeeded) {
+    if (survey != null && (!survey.isDone() || !isNeeded && Node.now() - surveyedAt < REFRESH_MS)) return survey;
+    nodes.throwIfStopped();
+    surveyedAt = Node.now();
+    List<Node> asked = nodes.all.subList(0, Math.min(NODES_ASKED, nodes.all.size()));
+    var answers = asked.stream().map(this::answerOf).toList();
+    var awaited = asked.stream().filter(node -> !node.isLost()).map(node -> answers.get(asked.indexOf(node))).toArray(CompletableFuture[]::new);
+    survey = CompletableFuture.allOf(awaited).completeOnTimeout(null, WAIT_MS, MILLISECONDS).thenRunAsync(() -> {
+      take(answers.stream().map(answer -> answer.getNow(List.of())).toList());
+      for (var answer : answers) answer.thenAcceptAsync(late -> take(List.of(late)), executor);
+    }, executor);
+    return survey;
+  }
+
+  private CompletableFuture<List<String>> answerOf(Node node) {
+    return asking.compute(node, (same, running) -> running != null && !running.isDone() ? running
+        : CompletableFuture.supplyAsync(() -> ask(nodes.new Attempt(node, nodes.deadline(), true, true, false)), executor).exceptionally(error -> List.of()));
+  }
+
+  private List<String> ask(Prover.Source node) {
+    Value said = node.get("/v1/masters");
+    var lines = new ArrayList<String>();
+    said.get("notices").orNull(all -> lines.addAll(all.list(512, Value::text)));
+    List<String> continuations = said.get("continuations").isNull() ? List.of() : said.get("continuations").list(Trust.CONTINUATIONS_MAX, Value::text);
+    // A new continuation may give up any of the changes.
+    long after = trust.lines().containsAll(continuations) ? trust.members.number() : 0;
+    boolean hasMore = !said.get("changes").isNull() && said.get("changes").count() > after;
+    for (int page = 0; hasMore && page < PAGES_MAX && lines.stream().mapToInt(String::length).sum() < CHARACTERS_MAX; page++) {
+      Value answer = node.get("/v1/members/proofs?after=" + after);
+      lines.addAll(answer.get("changes").list(256, Value::text));
+      after += answer.get("changes").size();
+      hasMore = answer.get("more").flag();
+    }
+    lines.addAll(continuations);
+    return lines;
+  }
+
+  private void take(List<List<String>> heard) {
+    synchronized (asking) {
+      long now = System.currentTimeMillis();
+      Trust known = trust.with(heard.stream().flatMap(List::stream).filter(line -> !Trust.isOfChain(line)).toList(), now);
+      // One by one: a false proof ends the series that it is in.
+      for (List<String> lines : heard) known = known.with(lines.stream().filter(line -> !line.startsWith(Trust.CONTINUATION)).toList(), now);
+      // RC5: last, so that the newest voters of any node judge a continuation.
+      for (List<String> lines : heard) if (lines.stream().anyMatch(line -> line.startsWith(Trust.CONTINUATION))) known = known.with(lines, now);
+      trust = known;
+    }
+  }
+}
