@@ -8,7 +8,9 @@ import { genesisHash } from '@baton/shared/formats/genesis/schema'
 import type { Browser, Page } from 'playwright-core'
 import { afterAll, beforeAll, describe, expect, test } from 'vitest'
 import { AuthorityClient } from '../../node-runtime/src/client/authority-client.ts'
+import { BatonClient } from '../../node-runtime/src/client/baton-client.ts'
 import { verifyProofFile } from '../../node-runtime/src/client/index.ts'
+import { loadKey } from '../../node-runtime/src/setup/identity/load-key.ts'
 import { baton } from '../support/e2e/command.ts'
 import { card, expectAccessible, go, launch, open, press, screenshot, shows, textOf, verdict } from './browser.ts'
 import { visitEveryPage } from './every-page.ts'
@@ -139,6 +141,21 @@ describe('the pages', () => {
       undefined,
       null,
     ])
+  })
+
+  test('Ledger shows an amount with the decimals of its asset, and an account in its written form', async () => {
+    const [asset, to] = ['c1/eur', scene.record.sender]
+    const { keyFile } = scene.network.files.owners.find(({ cluster }) => cluster === 'c1')!
+    const client = new BatonClient({ urls: [scene.node('c1-n1').files.apiAddress] })
+    const actions = [
+      { kind: 'asset', asset, limit: 9_000, decimals: 2 },
+      { kind: 'issue', asset, to, amount: 1_250 },
+    ] as const
+    const { id, height } = await client.execute(await loadKey(keyFile), actions).finally(() => client.close())
+    const page = await local(`ledger?q=${height}`)
+    await shows(card(page, `Block ${height}`), 'issue 12.50 c1/eur')
+    await go(page, `transaction?id=${id}`)
+    await shows(card(page, 'Actions'), `to ${formatAccount(to)} amount 12.50 c1/eur (1250)`)
   })
 
   test('Transaction notices when it goes in, and says when the application has refused it', async () => {

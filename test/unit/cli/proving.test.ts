@@ -1,6 +1,7 @@
 /** The commands that prove, and what exports show of a sale. */
 import { appendFileSync, readFileSync, truncateSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
+import { formatAccount } from '@baton/shared/base/codec/account'
 import { afterAll, afterEach, expect, test } from 'vitest'
 import { BUYER, HEIR, type Json, provingNode, SELLER, sellInvoice } from '../client/proving-node.ts'
 import { runBaton } from './run-baton.ts'
@@ -84,4 +85,11 @@ test('[CLI26] the row of an approval has what it executed, after the columns of 
     { id: ids.proposal, kind: 'propose', effects: null },
     { id: ids.approval, kind: 'approve', effects: [{ to: seller, amount: 700 }, { writers: { parties: [buyer] } }] },
   ])
+})
+
+test('[CLI14] a proven block shows a payment with the proven decimals of its asset', async () => {
+  const { height } = await node.read((client) => client.provenTransaction(ids.shared))
+  node.liar.lie = (path, body) => (path.includes('asset') ? { ...body, value: { decimals: 0 } } : body)
+  const { stdout } = await baton('block', `${height}`, ...GENESIS)
+  expect(stdout).toContain(`pay 0.01 c1/eur to ${formatAccount(buyer)}`)
 })

@@ -6,8 +6,10 @@ import { actionsOf } from '@baton/shared/core/chain/types'
 import { stateOfVote, type VoteState } from '../../api/availability.ts'
 import type { ShownBlock } from '../../client/block-range.ts'
 import type { ProvenBlock } from '../../client/proven-block.ts'
+import { shownAccount, withAccounts } from '../../client/shown-action.ts'
 import { print, printJson } from '../../platform/program/command-io.ts'
 import { inert } from '../../platform/text/inert.ts'
+import { type Decimals, decimalsIn, describePayment, type Payment } from './amounts.ts'
 import { asSaid } from './as-said.ts'
 import { prove, type ReadOptions, withReadingClient } from './proving.ts'
 
@@ -24,12 +26,19 @@ export async function block(text: string, options: ReadOptions): Promise<void> {
   await withReadingClient(options, async (client) => {
     if (genesis === undefined) {
       const answer = (await client().block(height)) as Answer
-      return json ? printJson(answer) : print(asSaid(() => format(inert(answer))))
+      if (json) return printJson(answer)
+      const decimals = await decimalsIn(
+        client,
+        asSaid(() => listedIn(answer)),
+        options,
+      )
+      return print(asSaid(() => format(inert(answer), decimals)))
     }
     const wanted = height === 'latest' ? ((await client().block(height)) as Answer).height : height
     const shows = await prove({ block: wanted }, genesis, options)
-    if (json) printJson(shows)
-    else print(formatProven(shows as unknown as Proven))
+    if (json) return printJson(shows)
+    const proven = shows as unknown as Proven
+    print(formatProven(proven, await decimalsIn(client, listedIn(proven), options)))
   })
 }
 
@@ -41,19 +50,29 @@ type Answer = Omit<ShownBlock, 'votes' | 'executed'> &
 
 const LISTED_MAX = 20
 
-function format({ header, result, transactions, certificate, votes, executed = [], ...block }: Answer): string {
+/** The action that is shown of each transaction. */
+function listedIn({ executed = [] }: Pick<Answer, 'executed'>): readonly Payment[] {
+  return executed.slice(0, LISTED_MAX).map(({ transaction }) => ({ ...actionsOf(transaction)[0] }))
+}
+
+function format(
+  { header, result, transactions, certificate, votes, executed = [], ...block }: Answer,
+  decimals: Decimals,
+): string {
   const signers = votes ?? certificate.votes.map((vote) => ({ ...vote, node: null, signed: true }))
   return [
     ...headLines({ ...block, ...header, proposer: `${header.proposer}, round ${certificate.round}` }, signers),
     `transactions  ${transactions.length}`,
     `result        ${result}`,
-    ...executedLines(executed),
+    ...executedLines(executed, decimals),
   ].join('\n')
 }
 
-function formatProven(block: Proven): string {
+function formatProven(block: Proven, decimals: Decimals): string {
   const { votes, executed } = block
-  return [...headLines(block, votes), `transactions  ${executed.length}`, ...executedLines(executed)].join('\n')
+  return [...headLines(block, votes), `transactions  ${executed.length}`, ...executedLines(executed, decimals)].join(
+    '\n',
+  )
 }
 
 function headLines(
@@ -78,23 +97,24 @@ function headLines(
   ]
 }
 
-function executedLines(executed: ShownBlock['executed']): readonly string[] {
+function executedLines(executed: ShownBlock['executed'], decimals: Decimals): readonly string[] {
   return [
-    ...executed.slice(0, LISTED_MAX).map(lineOf),
+    ...executed.slice(0, LISTED_MAX).map((one) => lineOf(one, decimals)),
     ...(executed.length > LISTED_MAX ? [`  … ${executed.length - LISTED_MAX} more: use --json`] : []),
   ]
 }
 
-function lineOf({ id, transaction, receipt }: ShownBlock['executed'][number]): string {
+function lineOf({ id, transaction, receipt }: ShownBlock['executed'][number], decimals: Decimals): string {
   const [action, ...others] = actionsOf(transaction)
-  const what = `${action!.kind} ${objectOf(action!)}${others.length === 0 ? '' : ` and ${others.length} more`}`
+  const what = `${action!.kind} ${objectOf(action!, decimals)}${others.length === 0 ? '' : ` and ${others.length} more`}`
   return `  ${id}  ${what}${receipt.ok ? '' : `: refused, ${receipt.code}`}`
 }
 
-function objectOf(action: Action | BundleAction): string {
+function objectOf(action: Action | BundleAction, decimals: Decimals): string {
   if ('change' in action) return `${action.change.number} (${action.change.what.kind})`
   if ('cluster' in action) return action.cluster
-  if ('to' in action) return `to ${action.to}`
-  const { key, asset, proposal, namespace, setting } = action as Readonly<Record<string, unknown>>
+  if ('amount' in action) return describePayment(action, decimals)
+  if ('to' in action) return `to ${shownAccount(action.to)}`
+  const { key, asset, proposal, namespace, setting } = withAccounts(action)
   return JSON.stringify(key ?? asset ?? proposal ?? namespace ?? setting ?? '')
 }

@@ -6,6 +6,7 @@ import { envelopeIn, open } from '../../client/sealed/envelope.ts'
 import { type Opener, withOpened } from '../../ledger-tools/opened.ts'
 import { saidEffects, saidOwnerChanges } from '../../ledger-tools/said-effects.ts'
 import { print, printJson } from '../../platform/program/command-io.ts'
+import { amountsIn, tellAmounts } from './amounts.ts'
 import { openerOf, prove, type ReadOptions, withReadingClient } from './proving.ts'
 
 const KINDS = ['record', 'history', 'account', 'minter', 'transaction', ...Object.keys(OWNED_QUERIES)]
@@ -28,6 +29,7 @@ export async function query(kind: string, key: string, options: ReadOptions): Pr
         why: 'the ledger has no entry under that name',
       })
     else print(JSON.stringify(answer.value, null, 2))
+    await tellAmounts(client, amountsIn(kind, key, answer.value), options)
     if (kind === 'balance' && answer.value === 0)
       await warnOfUnknownAsset(client(), key.slice(key.indexOf('/') + 1), options)
   })
@@ -100,7 +102,10 @@ async function showTransaction(
     const shown = opener === null ? answer : await withOpened(answer, opener)
     const { height, index, transaction, receipt, effects } = shown as Readonly<Record<string, unknown>>
     if (json) return printJson({ state: 'decided', ...shown })
-    return print(JSON.stringify({ state: 'decided', height, index, transaction, receipt, effects }, null, 2))
+    print(JSON.stringify({ state: 'decided', height, index, transaction, receipt, effects }, null, 2))
+    const refused = Object(receipt).ok === false ? 'refused: ' : ''
+    const amounts = amountsIn('transaction', id, shown).map((one) => ({ ...one, kind: `${refused}${one.kind}` }))
+    return tellAmounts(client, amounts, options)
   }
   // Another node may know more.
   const state = await client().transactionState(id)

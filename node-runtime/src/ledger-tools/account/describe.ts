@@ -1,7 +1,5 @@
 /** Holdings and those who can move them, for people. */
-import { formatAccount } from '@baton/shared/base/codec/account'
-import { isMember } from '@baton/shared/core/chain/codec/owned-action'
-import type { Party } from '@baton/shared/core/chain/transactions/actions'
+import { shownAccount } from '../../client/shown-action.ts'
 import { inDecimals } from '../../platform/text/in-decimals.ts'
 import { type Approvers, type Holding, MOST_MEMBERS } from './holdings.ts'
 
@@ -15,12 +13,8 @@ export function describeApprovers(approvers: readonly Approvers[]): string {
   return approvers.length === 0 ? 'nobody' : approvers.map(describeOne).join(', or ')
 }
 
-export function describeParty(party: Party): string {
-  return isMember(party) ? party : formatAccount(party)
-}
-
 function describeOne(approvers: Approvers): string {
   if (approvers === MOST_MEMBERS) return approvers
-  const names = approvers.parties.map(describeParty)
+  const names = approvers.parties.map(shownAccount)
   return approvers.threshold === names.length ? names.join(' and ') : `${approvers.threshold} of (${names.join(', ')})`
 }

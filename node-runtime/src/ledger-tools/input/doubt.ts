@@ -1,13 +1,28 @@
 /** A doubt is a sign that a line would be signed otherwise than a person reads it. The user can accept each kind (CLI14). */
 import type { InputLine } from './input-line.ts'
 
-export const DOUBT_KINDS = ['totals', 'amounts', 'dates', 'shortened', 'keys', 'cells', 'hidden'] as const
+export const DOUBT_KINDS = [
+  'totals',
+  'amounts',
+  'dates',
+  'shortened',
+  'keys',
+  'cells',
+  'hidden',
+  'void',
+  'shown',
+  'currency',
+  'columns',
+  'sheets',
+] as const
 export type DoubtKind = (typeof DOUBT_KINDS)[number]
 
 export interface Doubt {
   readonly kind: DoubtKind
   /** The cause, and what ends it. */
   readonly why: string
+  /** It stops only payments. For a record, it is a warning. */
+  readonly isMild?: boolean
 }
 
 /** The line has no action, and stops input that cannot be checked beforehand. */

@@ -62,8 +62,16 @@ export async function examine(file: string, input: InputOptions, client: BatonCl
   const onSheet = (name: string) => {
     survey.sheet = name
   }
-  const asking = client === null ? {} : { decimalsOf: ifAnswered(decimalsFrom(client), found.decimals) }
-  for await (const line of readLines(file, { ...input, ...asking, survey, onLeftOut, onSheet })) {
+  const asking: Pick<InputOptions, 'decimalsOf'> =
+    client === null ? {} : { decimalsOf: ifAnswered(decimalsFrom(client), found.decimals) }
+  for await (const line of readLines(file, {
+    ...input,
+    ...asking,
+    survey,
+    onLeftOut,
+    onWarning: () => undefined,
+    onSheet,
+  })) {
     found.lines += 1
     if (line.doubt !== undefined) found.doubts += 1
     const content = readLine(line)
@@ -82,6 +90,7 @@ export async function examine(file: string, input: InputOptions, client: BatonCl
       addUp(found, action, line.number)
     }
   }
+  for (const { asset } of found.sums.values()) if (asset !== null) await asking.decimalsOf?.(asset)
   return found
 }
 

@@ -27,12 +27,27 @@ export function inputOf(options: ReadingOptions): InputOptions {
     else if (leftOut <= LEFT_OUT_TOLD) printAside(`line ${line} is left out: ${what}`)
     else if (leftOut === LEFT_OUT_TOLD + 1) process.stderr.write('more lines are left out; use --json to see all\n')
   }
+  const onWarning = (line: number, warning: string): void => {
+    if (json) process.stderr.write(`${JSON.stringify({ line, warning })}\n`)
+    else printAside(`warning: line ${line}: ${warning}`)
+  }
   const skips: InputOptions['skips'] =
     skip &&
     (({ line, isHidden }) => skip.some((each) => (each === 'hidden' ? isHidden : line >= each.from && line <= each.to)))
   const named = options.sealFor?.flatMap((names) => names.split(',').map((name) => name.trim()))
   const sealFor = named && checked(readerNames, named, '--seal-for')
-  return { encoding, accept, headerLine, sheet, skips, trim, sealFor, onLeftOut, mapping: mappingOf(options) }
+  return {
+    encoding,
+    accept,
+    headerLine,
+    sheet,
+    skips,
+    trim,
+    sealFor,
+    onLeftOut,
+    onWarning,
+    mapping: mappingOf(options),
+  }
 }
 
 /** A digest of what decides the action of a row, beside its cells. Null for JSON. */
@@ -66,7 +81,8 @@ export async function checkFile(
     sheet = name
   }
   const plan = await planOf(readLines(file, { ...input, onSheet }), signer)
-  if (plan.doubted.count === 0) return { plan, sheet, input: { ...input, onLeftOut: () => undefined } }
+  if (plan.doubted.count === 0)
+    return { plan, sheet, input: { ...input, onLeftOut: () => undefined, onWarning: () => undefined } }
   const told = plan.doubted.asText((line) => `${nameOf(line)}: ${line.wrong}`)
   throw new ListingError('BAD_REQUEST', [`${file} may be misread, so nothing was sent:`, ...told], {
     remedy:
@@ -75,7 +91,7 @@ export async function checkFile(
 }
 
 /** Asks once for each asset, so that every reading of a file gives the same actions. Declared decimals never change. */
-export function decimalsFrom(client: BatonClient): (asset: string) => Promise<number | null> {
+export function decimalsFrom(client: Pick<BatonClient, 'query'>): (asset: string) => Promise<number | null> {
   const known = new Map<string, number | null>()
   return async (asset) => {
     // A name that no asset can have makes its row wrong later.

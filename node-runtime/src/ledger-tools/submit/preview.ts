@@ -1,17 +1,14 @@
 /** Shows what a file would submit. It needs no network and no key, and signs nothing. */
 
-import type { Party, Writers } from '@baton/shared/core/chain/transactions/actions'
-import { OWNED_ACTIONS } from '@baton/shared/core/chain/transactions/actions'
-import type { AnyAction } from '../../client/action.ts'
 import { apiCredentials } from '../../client/api-credentials.ts'
 import { BatonClient } from '../../client/baton-client.ts'
 import { nodeUrls } from '../../client/node-urls.ts'
+import { shownAmount, withAccounts } from '../../client/shown-action.ts'
 import { print, printJson } from '../../platform/program/command-io.ts'
 import { EXIT_STATUS } from '../../platform/program/exit-status.ts'
 import { inDecimals } from '../../platform/text/in-decimals.ts'
 import { oneLine } from '../../platform/text/inert.ts'
 import { quoted } from '../../platform/text/invisible.ts'
-import { describeParty } from '../account/describe.ts'
 import { nameOf, placeOf } from '../input/input-line.ts'
 import { namesOf } from '../input/table/suggest-mapping.ts'
 import type { Survey } from '../input/table/survey.ts'
@@ -25,6 +22,7 @@ import { formatCount } from './tally.ts'
 
 /** How long a node has to tell the decimals of an asset. */
 const ASK_MS = 3_000
+const SHOWN_AMOUNTS = 10
 const SHOWN_CHARACTERS = 1_000
 const SEPARATOR_NAMES: Readonly<Record<string, string>> = { ';': 'semicolons', ',': 'commas', '\t': 'tabs' }
 
@@ -34,20 +32,32 @@ export async function preview(
   options: ReadingOptions & { readonly url?: readonly string[] },
 ): Promise<void> {
   const input = inputOf(options)
-  const asks = options.url !== undefined && input.mapping?.amount?.asset !== undefined
+  const asks = options.url !== undefined && (input.mapping === null || input.mapping?.amount?.asset !== undefined)
   const client = asks ? new BatonClient({ ...apiCredentials(), urls: nodeUrls(options.url), retryForMs: ASK_MS }) : null
   const findings = await examine(file, input, client).finally(() => client?.close())
   if (options.json) printJson(asJson(file, findings))
-  else print(asText(file, findings))
+  else print(asText(file, findings, input.mapping?.amount?.decimals))
   if (findings.wrong.count > 0) process.exitCode = EXIT_STATUS.client
 }
 
 function asText(
   file: string,
   { survey, lines, first, last, wrong, leftOut, doubts, sums, decimals, records }: Findings,
+  ofMapping: number | undefined,
 ): string {
   const { header, notes } = survey
-  const shown = (sample: Sample) => `  ${nameOf(sample.line)}: ${cut(textOf(sample))}`
+  const decimalsOf = (asset: string | null | undefined) => decimals.get(asset ?? '') ?? ofMapping
+  const shown = (sample: Sample) => {
+    const amounts = actionsIn(sample.content)
+      .slice(0, SHOWN_AMOUNTS)
+      .flatMap((action) => {
+        const asset = 'asset' in action ? action.asset : undefined
+        return 'amount' in action && asset && decimalsOf(asset)
+          ? [` = ${shownAmount(action.amount, asset, decimalsOf(asset))}`]
+          : []
+      })
+    return `  ${nameOf(sample.line)}: ${cut(textOf(sample))}${amounts.join(',')}`
+  }
   return [
     `${file === '-' ? 'standard input' : file}: ${kindOf(survey)}, ${formatCount(lines)} ${header === null ? 'lines' : 'rows'}`,
     ...(header === null || header.line === 0 ? [] : [`columns (line ${header.line}): ${namesOf(header.columns)}`]),
@@ -55,7 +65,7 @@ function asText(
     ...(last === null ? [] : ['  …', shown(last)]),
     ...[...sums.values()].map(({ kind, asset, count, amount }) => {
       const units = asset === null ? 'units' : `minor units of ${asset}`
-      const declared = decimals.get(asset ?? '')
+      const declared = decimalsOf(asset)
       return `sum of ${formatCount(count)} × ${kind}: ${amount} ${units}${declared ? `, which is ${inDecimals(amount, declared)}` : ''}`
     }),
     ...(records.sealed === 0
@@ -91,26 +101,14 @@ function titled<Item>(title: string, items: Listed<Item>, asLine: (item: Item) =
 function textOf({ line, content }: Sample): string {
   const actions = actionsIn(content)
   if (actions.every(({ kind }) => kind === 'put') && line.sealFor === undefined) return line.text
-  return JSON.stringify(actions.length === 1 ? withAccounts(actions[0]!) : { all: actions.map(withAccounts) })
+  const shown = actions.map(withAccounts).map(asLine)
+  return JSON.stringify(shown.length === 1 ? shown[0] : { all: shown })
 }
 
-/** The action as in a line, with its accounts in their written form. */
-function withAccounts({ kind, ...fields }: AnyAction): object {
-  const shown = (name: string, value: unknown): unknown => {
-    if (name === 'actions') return (value as AnyAction[]).map(withAccounts)
-    if (name === 'readers') return value
-    if (typeof value === 'object' && name !== 'arguments')
-      return { ...value, parties: (value as Writers).parties.map(describeParty) }
-    // These two of format 1 have no row, and name their account as `pay` does.
-    const row = kind === 'transfer' || kind === 'mint' ? OWNED_ACTIONS.pay : OWNED_ACTIONS[kind]
-    const isAccount = row.fields.some((one) => one.name === name && (one.type === 'account' || one.type === 'payer'))
-    return isAccount ? describeParty(value as Party) : value
-  }
-  return {
-    ['readers' in fields ? 'seal' : kind]: Object.fromEntries(
-      Object.entries(fields).map(([name, value]) => [name, shown(name, value)]),
-    ),
-  }
+/** The action as in a line. */
+function asLine({ kind, ...fields }: Readonly<Record<string, unknown>>): object {
+  const actions = Array.isArray(fields.actions) ? { actions: fields.actions.map(asLine) } : {}
+  return { ['readers' in fields ? 'seal' : `${kind}`]: { ...fields, ...actions } }
 }
 
 function cut(text: string): string {

@@ -20,12 +20,12 @@ export class Report {
     this.#json = json
   }
 
-  /** The line is in a block. */
-  decided(line: InputLine, receipt: Receipt): void {
+  /** The line is in a block. @param told the cause of a refusal, for people */
+  decided(line: InputLine, receipt: Receipt, told: string | null = null): void {
     if (receipt.ok) this.#tally.executed += 1
     else this.#tally.refused += 1
     if (this.#json) printJson({ ...placeOf(line), ...receipt })
-    else if (!receipt.ok) this.#tell(`${nameOf(line)} refused: ${receipt.code}: ${receipt.why}`)
+    else if (!receipt.ok) this.#tell(`${nameOf(line)} refused: ${receipt.code}: ${told ?? receipt.why}`)
   }
 
   /** An earlier run has executed the line, or the ledger its reference. */
@@ -33,11 +33,11 @@ export class Report {
     this.#tally.skipped += 1
   }
 
-  failed(line: InputLine, error: BatonError, id?: string): void {
+  failed(line: InputLine, error: BatonError, id?: string, told: string | null = null): void {
     this.#tally.failed += 1
     if (this.#json) {
       printJson({ ...placeOf(line), ...(id === undefined ? {} : { id }), ok: false, ...error.toJSON() })
-    } else this.#tell(`${nameOf(line)} failed: ${error.code}: ${error.message}`)
+    } else this.#tell(`${nameOf(line)} failed: ${error.code}: ${told ?? error.message}`)
   }
 
   /** Prints only the first lines; the summary counts all. */

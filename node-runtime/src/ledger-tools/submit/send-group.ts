@@ -17,6 +17,7 @@ import type { SigningKey } from '../../setup/identity/signing-key.ts'
 import type { LineGroup } from './group-lines.ts'
 import { actionsIn, isPayment, type ReadyLine } from './line-digest.ts'
 import type { Journal } from './progress.ts'
+import { refusalText } from './refusal-text.ts'
 import type { Report } from './report.ts'
 import type { Sealing } from './sealing.ts'
 import type { Slots } from './slots.ts'
@@ -26,6 +27,7 @@ export interface Sending {
   /** Null: all lines are signed. */
   readonly pair: SigningKey | null
   readonly sealing: Pick<Sealing, 'sealed'>
+  readonly decimalsOf: (asset: string) => Promise<number | null>
   readonly journal: Journal
   readonly report: Report
   /** Requests in flight. */
@@ -47,9 +49,10 @@ export async function sendGroup(sending: Sending, lines: LineGroup): Promise<voi
   const refusal = refusalIn(outcome)
   if (refusal !== null && lines.length > 1) return sendInParts(sending, lines, refusal)
   if (refusal !== null && (await wasExecuted(sending, lines[0]!, refusal))) return
+  const told = refusal && (await refusalText(refusal.why, actionsIn(lines[0]!.content), sending.decimalsOf))
   for (const [at, { line }] of lines.entries()) {
-    if ('error' in outcome) sending.report.failed(line, outcome.error, outcome.id)
-    else sending.report.decided(line, ownReceipt(outcome.receipt, at, lines.length))
+    if ('error' in outcome) sending.report.failed(line, outcome.error, outcome.id, told)
+    else sending.report.decided(line, ownReceipt(outcome.receipt, at, lines.length), told)
   }
 }
 

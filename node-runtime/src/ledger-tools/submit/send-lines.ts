@@ -6,6 +6,7 @@ import { type InputLine, nameOf } from '../input/input-line.ts'
 import { OrderedDispatch } from '../input/ordered-dispatch.ts'
 import { withPauses } from '../input/with-pauses.ts'
 import { type LineGroup, LineGroups } from './group-lines.ts'
+import { decimalsFrom } from './input.ts'
 import { digestOf, type ReadyLine } from './line-digest.ts'
 import type { Plan } from './plan.ts'
 import { ordersOf, readLine } from './prepare-line.ts'
@@ -53,6 +54,7 @@ export async function sendLines(read: (signal: AbortSignal) => AsyncIterable<Inp
     client,
     pair,
     sealing,
+    decimalsOf: decimalsFrom(client),
     journal: resumed.journal,
     report,
     slots,

@@ -1,10 +1,12 @@
 /** Finds cells that would be signed otherwise than they were meant. Only cells that the mapping uses count. */
 import { quoted } from '../../../platform/text/invisible.ts'
 import type { Doubt, DoubtKind } from '../doubt.ts'
+import { numbered } from './columns.ts'
 import { dateFormat, type Format, type NumberFormat, plain, SHORTENED } from './format.ts'
 import { KeyLooks } from './key-doubts.ts'
 import type { Mapping } from './mapping.ts'
 import { isBlank, type Row } from './row.ts'
+import { SightDoubts } from './sight-doubts.ts'
 import { type Layout, valueIn } from './table-row.ts'
 
 /** What spreadsheets show instead of a value, in English and German. */
@@ -16,6 +18,7 @@ const EITHER = /^\D*[1-9]\d{0,2}([.,])\d{3}\D*$/
 const [DIGITS_KEPT, EXPONENT_MIN, EXPONENT_MAX] = [15, 11, 33]
 /** So many lost digits are all zero by chance in one of a million columns. */
 const ZEROS_MIN = 6
+const OVERRIDE = /\u202E/
 const AS_TEXT = 'export the column as text from where the data came from'
 
 /** The asset of a row, with the decimals that it declares. */
@@ -43,11 +46,16 @@ export class CellDoubts {
   /** Date formats with day and month exchanged. */
   readonly #exchanged = new Map<number, Format>()
   readonly #seen = new Map<number, Seen>()
+  readonly #sights = new Map<number, SightDoubts>()
+  /** The columns with the same name that the mapping does not use. */
+  readonly #twins: ReadonlyMap<number, readonly number[]>
 
   constructor(layout: Layout, mapping: Mapping) {
     const placeOf = (name: string) => layout.columns.find(name)!
     this.#layout = layout
     this.#used = mapping.isWhole ? null : mapping.columns.map(placeOf)
+    const unused = (name: string) => layout.columns.twinsOf(name).filter((at) => this.#used?.includes(at) === false)
+    this.#twins = new Map(mapping.columns.map((name) => [placeOf(name), unused(name)]))
     this.#keys = new Map(mapping.identifying.map((name) => [placeOf(name), new KeyLooks()]))
     this.#amount = mapping.amount === null ? null : placeOf(mapping.amount.column)
     for (const [place, { kind, form }] of layout.formats) {
@@ -57,24 +65,44 @@ export class CellDoubts {
   }
 
   /** Takes each row, in order. */
-  in(row: Row, declared: Declared | null): Doubt[] {
+  in(row: Row, asset: string | null, declared: Declared | null): Doubt[] {
     const doubts: Doubt[] = []
     for (const place of this.#used ?? row.cells.keys()) {
       const cell = row.cells[place] ?? ''
-      const add = (kind: DoubtKind, why: string | null) => {
+      const add = (kind: DoubtKind, why: string | null, isMild = false) => {
         if (why === null) return
         const name = quoted(this.#layout.columns.names[place] ?? '')
-        doubts.push({ kind, why: isBlank(cell) ? `${name} ${why}` : `${name} is ${quoted(cell)}, which ${why}` })
+        doubts.push({
+          kind,
+          why: isBlank(cell) ? `${name} ${why}` : `${name} is ${quoted(cell)}, which ${why}`,
+          isMild,
+        })
       }
       const format = this.#layout.formats.get(place)
       add('cells', this.#withoutValue(row, place))
+      add('columns', this.#otherTwin(row, place), true)
       if (isBlank(cell)) continue
+      const isAmount = place === this.#amount
+      if (row.view !== undefined) {
+        const sights = this.#sights.get(place) ?? this.#sights.set(place, new SightDoubts()).get(place)!
+        const use = { format, isAmount, asset: isAmount ? asset : null }
+        for (const { kind, why, isMild } of sights.in(row, place, use)) add(kind, why, isMild)
+      }
+      if (OVERRIDE.test(cell))
+        add('shown', 'has a character that reverses the order of what is shown: type it again', true)
       add('shortened', this.#shortened(row, place, format))
       if (format === undefined) add('keys', this.#keys.get(place)?.doubt(cell, row.line) ?? null)
       else add(format.kind === 'date' ? 'dates' : 'amounts', this.#otherForm(row, place, format, declared))
-      if (place === this.#amount) add('amounts', otherUnit(row, place, format, declared))
+      if (isAmount) add('amounts', otherUnit(row, place, format, declared))
     }
     return doubts
+  }
+
+  #otherTwin({ cells }: Row, place: number): string | null {
+    const twin = this.#twins.get(place)?.find((at) => plain(cells[at] ?? '') !== plain(cells[place] ?? ''))
+    if (twin === undefined) return null
+    const [own, other] = [numbered(place), numbered(twin)]
+    return `is in ${own}, but ${other} has the same name and ${quoted(cells[twin] ?? '')}: in the mapping, write {${own}} or {${other}}`
   }
 
   #withoutValue({ cells, facts }: Row, place: number): string | null {

@@ -64,6 +64,13 @@ export class Columns {
     return this.named.filter((at) => this.names[at] !== this.written[at])
   }
 
+  /** The other columns that a mapping may have meant by this name. None if it says `Amount (2)` or `column 4`. */
+  twinsOf(name: string): readonly number[] {
+    const place = this.find(name)
+    if (place === null || NUMBERED.test(name) || this.names[place] !== this.written[place]) return []
+    return this.repeated.filter((at) => this.written[at] === this.written[place])
+  }
+
   /** How a mapping refers to the column: `{Invoice no.}`. */
   placeholder(at: number): string {
     const text = `{${this.names[at]}}`

@@ -11,6 +11,8 @@ export interface NumberFormat {
   readonly form: string
   /** Its decimal mark; empty when it has none. */
   readonly point: string
+  /** Its currency; empty when it has none. */
+  readonly unit: string
   /** Decimals of the currency: 2 makes 12,34 the whole number 1234. `asset`: as many as the asset declares. `written`: cells are minor units. */
   readonly minorUnits: number | 'asset' | 'written' | undefined
   /** Returns the digits, such as `-1234.50`. Fails with BAD_REQUEST. */
@@ -96,7 +98,7 @@ function numberFormat(form: string, minorUnits: NumberFormat['minorUnits']): Num
     const minus = signs === '' || signs === '+' ? '' : '-'
     return success(`${minus}${withoutZeros(digits.replace(/\D/g, ''))}${rest === '' ? '' : `.${rest}`}`)
   }
-  return { kind: 'number', form, point, minorUnits, read }
+  return { kind: 'number', form, point, unit: before || behind, minorUnits, read }
 }
 
 /** @param number digits such as `-1234.50` */

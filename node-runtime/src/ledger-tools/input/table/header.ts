@@ -126,17 +126,17 @@ function checkNeighbors(header: Header, isNamed: boolean): void {
 /** Names in a second language, or units: different words, above columns in which every cell has digits. */
 function isMoreNames(row: Row, below: readonly Row[], columns: Columns): boolean {
   const names = filled(row).map(oneLine)
-  if (names.some((name) => /\d/.test(name)) || new Set(names).size < names.length) return false
+  if (names.some((name) => /\p{Nd}/u.test(name)) || new Set(names).size < names.length) return false
   if (names.join('\n') === columns.given.join('\n')) return false
   const under = (at: number) => below.map(({ cells }) => cells[at] ?? '')
   const places = [...row.cells.keys()].filter((at) => !isBlank(row.cells[at]!))
-  const withDigits = places.filter((at) => under(at).every((cell) => /\d/.test(cell)))
+  const withDigits = places.filter((at) => under(at).every((cell) => /\p{Nd}/u.test(cell)))
   return withDigits.length > 1 && withDigits.some((at) => under(at).every((cell) => looseNumber(cell) !== null))
 }
 
 /** For each cell: `9` a number, `#` text with digits, `a` other text. */
 function shapeOf(cells: readonly string[]): string {
-  return cells.map((cell) => (looseNumber(cell) !== null ? '9' : /\d/.test(cell) ? '#' : 'a')).join('')
+  return cells.map((cell) => (looseNumber(cell) !== null ? '9' : /\p{Nd}/u.test(cell) ? '#' : 'a')).join('')
 }
 
 function filled({ cells }: Row): readonly string[] {

@@ -23,10 +23,16 @@ export interface Mapping {
   readonly formats: Readonly<Record<string, Format>>
   /** True when an action has all cells of its row. */
   readonly isWhole: boolean
+  /** True when its actions move money. */
+  readonly pays: boolean
   /** The columns that make the key of a record, or the reference of a payment. */
   readonly identifying: readonly string[]
-  /** The column with the amount of a payment, and its asset; no asset for units of the network. */
-  readonly amount: { readonly column: string; readonly asset: Template | undefined } | null
+  /** The column with the amount of a payment, its asset, and its `minorUnits` if that is a number. Units of the network have no asset. */
+  readonly amount: {
+    readonly column: string
+    readonly asset: Template | undefined
+    readonly decimals: number | undefined
+  } | null
   /** True when the action of a row has a number that follows from the rows before it. */
   readonly isNumbered: boolean
   /** The action as a JSON line. Fails with BAD_REQUEST. */
@@ -137,7 +143,10 @@ function mappingFrom(text: string, source: string): Mapping {
       throw wrong(source, 'the reference has no column, so that only one row would be paid')
     fields.reference = identifier('reference', note(reference))
   }
-  const amount = typeof paid === 'object' ? { column: columnsOf(paid)[0]!, asset } : null
+  const [paidIn] = typeof paid === 'object' ? columnsOf(paid) : []
+  const form = columns[paidIn ?? '']
+  const decimals = form?.kind === 'number' && typeof form.minorUnits === 'number' ? form.minorUnits : undefined
+  const amount = paidIn === undefined ? null : { column: paidIn, asset, decimals }
   const byAsset = Object.values(columns).some((format) => format.kind === 'number' && format.minorUnits === 'asset')
   if (byAsset && amount?.asset === undefined) {
     throw wrong(source, '"minorUnits":"asset" needs pay or issue with an asset, and a column as the amount')
@@ -147,6 +156,7 @@ function mappingFrom(text: string, source: string): Mapping {
     columns: [...used],
     formats: columns,
     isWhole: put !== undefined && put.value === undefined,
+    pays: put === undefined,
     identifying: columnsOf(put?.key ?? reference ?? []),
     amount,
     isNumbered: typeof transfer?.sequence === 'number',

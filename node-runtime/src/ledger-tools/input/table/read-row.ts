@@ -55,7 +55,7 @@ interface Cell {
 
 /** @param limit where a text in quotation marks must have ended */
 function readCell(text: string, from: number, separator: string, limit: number): Cell {
-  const start = afterSpaces(text, from)
+  const start = afterAll(' ', text, from)
   if (text[start] !== '"') {
     let end = start
     while (end < text.length && !endsCell(text, end, separator)) end += 1
@@ -67,7 +67,8 @@ function readCell(text: string, from: number, separator: string, limit: number):
     if (quote < 0 || quote > limit) return { value: '', end: limit, isWrong: true }
     value += text.slice(at, quote)
     if (text[quote + 1] !== '"') {
-      const end = afterSpaces(text, quote + 1)
+      // Exports add a tab, to keep a spreadsheet from taking the text for a number.
+      const end = afterAll(separator === '\t' ? ' ' : ' \t', text, quote + 1)
       return { value, end, isWrong: end < text.length && !endsCell(text, end, separator) }
     }
     value += '"'
@@ -80,9 +81,9 @@ function endsCell(text: string, at: number, separator: string): boolean {
   return character === separator || character === '\n' || character === '\r'
 }
 
-function afterSpaces(text: string, from: number): number {
+function afterAll(characters: string, text: string, from: number): number {
   let at = from
-  while (text[at] === ' ') at += 1
+  while (at < text.length && characters.includes(text[at]!)) at += 1
   return at
 }
 

@@ -33,13 +33,16 @@ export interface TableOptions {
   readonly onSheet?: (name: string) => void
   /** Is told of each row with cells that makes no action. @param what `a row of totals` */
   readonly onLeftOut?: (line: number, what: string) => void
+  /** Is told of the first doubt of each kind that stops no record. */
+  readonly onWarning?: (line: number, what: string) => void
 }
 
 /** What only one kind of file has. */
 export interface Source {
   readonly separator?: string
-  /** The places of hidden columns. */
-  readonly hidden?: ReadonlySet<number>
+  readonly isColumnHidden?: (place: number) => boolean
+  /** About the whole table. They are told with its first row. */
+  readonly doubts?: readonly Doubt[]
 }
 
 export class Table {
@@ -51,6 +54,10 @@ export class Table {
   readonly #summaries: SummaryRows
   readonly #doubts: CellDoubts
   readonly #decimals = new Map<string, number | null>()
+  /** The places of the columns that the mapping names. */
+  readonly #named: readonly number[]
+  readonly #warned = new Map<DoubtKind, string>()
+  #untold: readonly Doubt[]
   #rows = 0
   #followsGap = false
   /** The number of cells in the row before. */
@@ -64,6 +71,8 @@ export class Table {
     this.#source = source
     this.#layout = { columns, formats }
     this.#headerLine = line
+    this.#named = mapping.columns.map((name) => columns.find(name)!)
+    this.#untold = source.doubts ?? []
     this.#summaries = new SummaryRows(columns)
     this.#doubts = new CellDoubts(this.#layout, mapping)
     if (mapping.isWhole && columns.given.join('":"",').length > LIMITS.recordValueBytes) {
@@ -88,6 +97,13 @@ export class Table {
       if (line !== null) found.push(line)
     }
     return found
+  }
+
+  /** A doubt about the whole table holds also if the table has no good row. */
+  end(): InputLine[] {
+    const line = Math.max(1, this.#headerLine)
+    const doubt = this.#stopping(this.#untold, line)
+    return doubt === undefined ? [] : [doubted({ number: line, item: null, order: line }, doubt)]
   }
 
   /** Null for a row that is left out. */
@@ -115,15 +131,40 @@ export class Table {
     if (wrong !== null) return { ...place, text: '', wrong, isNeeded: place.isNeeded || row.wrong?.kind === 'quotes' }
     const decimals = asset === null ? null : (this.#decimals.get(asset) ?? null)
     const doubts = [
+      ...this.#untold,
       ...this.#rowDoubts(row),
-      ...this.#doubts.in(row, decimals === null ? null : { asset: asset!, decimals }),
+      ...this.#doubts.in(row, asset, decimals === null ? null : { asset: asset!, decimals }),
     ]
-    const doubt = doubts.find(({ kind }) => !accept.includes(kind))
+    this.#untold = []
+    const doubt = this.#stopping(doubts, row.line)
     if (doubt !== undefined) return doubted(place, doubt)
-    for (const { kind } of doubts) survey?.note(`a doubt that --accept ${kind} sets aside`, row.line)
+    // An earlier price may be struck through in a column that is not signed.
+    if (row.view?.hasStruckCell && !accept.includes('void')) {
+      this.#warn({ kind: 'void', why: 'a cell that the mapping does not use is struck through' }, row.line)
+    }
     survey?.noteRow(this.#layout.columns, row)
     const action = this.#mapping.write(new TableRow(this.#layout, row, before, decimals ?? this.#whyNoDecimals(asset)))
     return action.ok ? { ...place, text: action.value } : { ...place, text: '', wrong: action.why }
+  }
+
+  /** The first doubt that stops the line. If there is none, it tells of the others. */
+  #stopping(doubts: readonly Doubt[], line: number): Doubt | undefined {
+    const { accept = [], survey } = this.#options
+    const doubt = doubts.find(({ kind, isMild }) => !accept.includes(kind) && (this.#mapping.pays || !isMild))
+    if (doubt !== undefined || doubts.length === 0) return doubt
+    for (const [kind, [first]] of Map.groupBy(doubts, (one) => one.kind)) {
+      if (accept.includes(kind)) survey?.note(`a doubt that --accept ${kind} sets aside`, line)
+      else this.#warn(first!, line)
+    }
+    return undefined
+  }
+
+  #warn({ kind, why }: Doubt, line: number): void {
+    if (!this.#warned.has(kind)) {
+      this.#warned.set(kind, why)
+      this.#options.onWarning?.(line, why)
+    }
+    this.#options.survey?.note(this.#warned.get(kind)!, line)
   }
 
   #whyWrong({ cells, wrong, isCut }: Row): string | null {
@@ -145,13 +186,21 @@ export class Table {
   }
 
   *#rowDoubts({ cells, isHidden, line }: Row): Generator<Doubt> {
-    const { separator, hidden } = this.#source
+    const { separator, isColumnHidden } = this.#source
     const { names } = this.#layout.columns
     if (isHidden) yield { kind: 'hidden', why: 'the row is hidden or filtered out: show it, or give --skip hidden' }
-    const unseen = this.#mapping.isWhole ? cells.findIndex((cell, at) => hidden?.has(at) && !isBlank(cell)) : -1
-    if (unseen >= 0) {
-      const why = `the column ${quoted(names[unseen]!)} is hidden, and would be in the record: show it, delete it, or name the other columns in a mapping`
-      yield { kind: 'hidden', why }
+    const { isWhole } = this.#mapping
+    const used = isColumnHidden === undefined ? [] : isWhole ? [...cells.keys()] : this.#named
+    const unseen = used.find((at) => !isBlank(cells[at] ?? '') && isColumnHidden!(at))
+    if (unseen !== undefined) {
+      const remedy = isWhole
+        ? 'in the record: show it, delete it, or name the other columns in a mapping'
+        : 'signed: show it'
+      yield {
+        kind: 'hidden',
+        why: `the column ${quoted(names[unseen]!)} is hidden, and would be ${remedy}`,
+        isMild: !isWhole,
+      }
     }
     if (separator === ',' && cells.length > Math.max(names.length, this.#width)) {
       const at = cells.findIndex(

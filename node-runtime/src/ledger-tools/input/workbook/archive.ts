@@ -3,7 +3,7 @@ import { crc32 } from 'node:zlib'
 import { BatonError } from '@baton/shared/base/errors'
 import { LIMITS } from '@baton/shared/base/limits'
 import { type Entry, fromBufferPromise, type ZipFile } from 'yauzl'
-import { Decoder } from '../../../platform/text/decoder.ts'
+import { Decoder, encodingNamed } from '../../../platform/text/decoder.ts'
 import { SAVE_AS } from '../file-kind.ts'
 
 const PARTS_MAX = 10_000
@@ -47,11 +47,12 @@ export class Archive {
   async *text(part: string): AsyncGenerator<string> {
     const entry = this.#entries.get(part.toLowerCase())
     if (entry === undefined) throw new Error(`its part ${part} is missing`)
-    const decoder = new Decoder()
+    let decoder: Decoder | undefined
     let checksum = 0
     let rest = ''
     for await (const bytes of (await this.#zip.openReadStreamPromise(entry)) as AsyncIterable<Buffer>) {
       checksum = crc32(bytes, checksum)
+      decoder ??= new Decoder(encodingOf(bytes))
       const text = decoder.write(bytes)
       const end = text.lastIndexOf('<')
       if (end >= 0) yield rest + text.slice(0, end)
@@ -59,8 +60,16 @@ export class Archive {
       if (rest.length > LIMITS.inputLineCharacters) throw new Error(`its part ${part} has a text that is too long`)
     }
     if (checksum !== entry.crc32) throw new Error(`the checksum of its part ${part} is wrong`)
-    yield rest + decoder.end()
+    yield rest + (decoder?.end() ?? '')
   }
+}
+
+/** As XML tells it. A byte order mark takes precedence. Some programs declare UTF-16, and write UTF-8. */
+function encodingOf(start: Buffer): string {
+  const text = start.toString('latin1', 0, 200)
+  if (text.startsWith('<\0') || text.startsWith('\0<')) return text[0] === '<' ? 'utf-16le' : 'utf-16be'
+  const declared = encodingNamed(/^<\?xml[^>]*\sencoding\s*=\s*["']([\w-]+)/.exec(text)?.[1] ?? 'utf-8')
+  return declared === null || declared.startsWith('utf-16') ? 'utf-8' : declared
 }
 
 export function encrypted(name: string): BatonError {

@@ -6,18 +6,19 @@ import { shellWord } from '../../../platform/text/shell-word.ts'
 import { SAVE_AS } from '../file-kind.ts'
 import type { InputLine } from '../input-line.ts'
 import { findHeader, hasColumns } from '../table/header.ts'
-import { type Head, isEmpty, type Row } from '../table/row.ts'
+import { isEmpty, type Row } from '../table/row.ts'
 import { withoutMapping } from '../table/suggest-mapping.ts'
 import { Table, type TableOptions } from '../table/table.ts'
 import { encrypted, mebibytes, otherFormat, TOO_LARGE } from './archive.ts'
-import { type Range, rowsOf } from './sheet-rows.ts'
+import { doubtAbout, type SheetHead } from './other-sheets.ts'
+import { type Frame, frameOf } from './sheet-frame.ts'
+import { rowsOf } from './sheet-rows.ts'
 import { openWorkbook, type Sheet, type Workbook } from './workbook.ts'
 
 const NAMED_MAX = 20
 
-interface SheetHead extends Head {
-  readonly sheet: Sheet
-  readonly hidden: readonly Range[]
+interface FramedHead extends SheetHead {
+  readonly frame: Frame
 }
 
 /** @param kind as `kindOf` tells it @throws BatonError BAD_REQUEST, and what `input` and `decimalsOf` throw */
@@ -37,18 +38,23 @@ export async function* readWorkbook(
   if (mapping === undefined) throw new BatonError('BAD_REQUEST', `${name} is a workbook or an archive, and not JSON`)
   try {
     const workbook = await openWorkbook(name, bytes)
-    const heads = await headsOf(name, workbook, options)
+    const all = await headsOf(name, workbook, options)
+    const heads = all.filter(({ sheet }) => options.sheet !== undefined || !sheet.isHidden)
     const fitting = heads.filter((head) => mapping !== null && hasColumns(head, mapping.columns, headerLine))
     if (fitting.length > 1) throw whichSheet(`several sheets of ${name} have the columns`, fitting.map(sheetOf))
     const header = mapping && findHeader(fitting, mapping.columns, headerLine, skips)
     if (!mapping || !header) throw withoutMapping(file, heads, options)
-    const { sheet, hidden } = header.head
+    const { sheet, frame } = header.head
     options.onSheet?.(sheet.name)
-    for (const other of heads.map(sheetOf).filter((each) => each !== sheet)) {
-      survey?.note(`the sheet ${quoted(other.name)} lacks the columns, and is not read`, 1)
-    }
-    const table = new Table(header, { hidden: placesIn(hidden, header.columns.names.length) }, mapping, options)
-    for await (const rows of rowsOf(workbook, sheet)) yield await table.take(rows)
+    const doubts = all.flatMap((other) => {
+      if (other === header.head) return []
+      const doubt = doubtAbout(other, header, mapping)
+      if (doubt === null) survey?.note(`the sheet ${quoted(other.sheet.name)} lacks the columns, and is not read`, 1)
+      return doubt ?? []
+    })
+    const table = new Table(header, { isColumnHidden: frame.isColumnHidden, doubts }, mapping, options)
+    for await (const rows of rowsOf(workbook, sheet, frame)) yield await table.take(rows)
+    yield table.end()
   } catch (error) {
     if (error instanceof BatonError || !(error instanceof Error)) throw error
     const why = /central directory/.test(error.message) ? 'its end is missing' : error.message
@@ -73,23 +79,23 @@ async function whole(name: string, input: AsyncIterable<Buffer>): Promise<Buffer
   return Buffer.concat(pieces)
 }
 
-/** Of the sheet that the user names, or else of all visible ones. */
-async function headsOf(name: string, workbook: Workbook, { sheet: wanted }: TableOptions): Promise<SheetHead[]> {
+/** Of the sheet that the user names, or else of all. */
+async function headsOf(name: string, workbook: Workbook, { sheet: wanted }: TableOptions): Promise<FramedHead[]> {
   const isWanted = (sheet: Sheet) =>
     wanted === undefined ? !sheet.isHidden : sheet.name.trim().toLowerCase() === wanted.trim().toLowerCase()
-  const sheets = workbook.sheets.filter(isWanted)
-  if (sheets.length === 0) {
+  const sheets = workbook.sheets.filter((sheet) => wanted === undefined || isWanted(sheet))
+  if (!sheets.some(isWanted)) {
     throw whichSheet(
       `${name} has no ${wanted === undefined ? 'visible sheet' : `sheet ${quoted(wanted)}`}`,
       workbook.sheets,
     )
   }
-  const heads: SheetHead[] = []
+  const heads: FramedHead[] = []
   let cells = 0
   for (const sheet of sheets) {
-    const hidden: Range[] = []
+    const frame = await frameOf(workbook, sheet)
     const rows: Row[] = []
-    for await (const more of rowsOf(workbook, sheet, hidden)) {
+    for await (const more of rowsOf(workbook, sheet, frame)) {
       rows.push(...more.slice(0, LIMITS.headerRows - rows.length))
       if (rows.length === LIMITS.headerRows) break
     }
@@ -98,18 +104,9 @@ async function headsOf(name: string, workbook: Workbook, { sheet: wanted }: Tabl
     cells += length * rows.length
     if (cells > LIMITS.sheetCells) throw whichSheet(`${name} has too many cells to search all sheets`, sheets)
     const padded = (row: Row) => ({ ...row, cells: Array.from({ length }, (_, at) => row.cells[at] ?? '') })
-    if (!rows.every(isEmpty)) heads.push({ sheet, hidden, rows: rows.map(padded) })
+    if (!rows.every(isEmpty)) heads.push({ sheet, frame, rows: rows.map(padded) })
   }
   return heads
-}
-
-function placesIn(ranges: readonly Range[], columns: number): ReadonlySet<number> {
-  const places = new Set<number>()
-  let next = 0
-  for (const [from, to] of ranges.toSorted((a, b) => a[0] - b[0])) {
-    for (next = Math.max(next, from); next <= Math.min(to, columns - 1); next += 1) places.add(next)
-  }
-  return places
 }
 
 function sheetOf({ sheet }: SheetHead): Sheet {

@@ -1,14 +1,24 @@
 /** Finds a transaction, block, record or account, and shows who signed the last blocks. */
-import { PROOF_VERSION } from '@baton/shared/core/chain/proofs/state-proof'
+
 import { formatAccount, isMeantAsAccount, parseAccount } from '@baton/shared/base/codec/account'
 import { HASH_PATTERN, type PublicKey } from '@baton/shared/base/ids'
+import { PROOF_VERSION } from '@baton/shared/core/chain/proofs/state-proof'
 import { actionsOf, type BlockHeader } from '@baton/shared/core/chain/types'
 import type { RecordEntry } from '@baton/shared/core/ledger/built-in/records'
 import type { Overview } from '@baton/shared/insight/overview'
 import { useEffect, useState } from 'preact/hooks'
 import type { BlockSummary, ExecutedTransaction } from '../../../../api/node-service.ts'
+import { withAccounts } from '../../../../client/shown-action.ts'
 import { Awaited, Card, Data, Facts, Mark, Pager, Said, Table } from '../parts/elements.tsx'
-import { BlockLink, Result, Search, TransactionLink, Votes } from '../parts/ledger-parts.tsx'
+import {
+  type AmountOf,
+  BlockLink,
+  Result,
+  Search,
+  TransactionLink,
+  Votes,
+  WithAmounts,
+} from '../parts/ledger-parts.tsx'
 import { type Checked, ProofCard } from '../parts/proof-card.tsx'
 import { useReading } from '../state/reading.ts'
 import { href, route } from '../state/route.ts'
@@ -208,6 +218,11 @@ function Found({ title, by, onlyIfAny = false }: { title: string; by: Record<str
 }
 
 function Transactions({ list }: { list: readonly Listed[] }) {
+  const actions = list.flatMap(({ transaction }): readonly object[] => actionsOf(transaction))
+  return <WithAmounts of={actions} show={(amountOf) => <Listing list={list} amountOf={amountOf} />} />
+}
+
+function Listing({ list, amountOf }: { list: readonly Listed[]; amountOf: AmountOf }) {
   const { ledger, words, pages } = t()
   return (
     <Table
@@ -219,7 +234,7 @@ function Transactions({ list }: { list: readonly Listed[] }) {
         <Said
           key="actions"
           text={actionsOf(transaction)
-            .map((one) => `${one.kind} ${'key' in one ? one.key : 'amount' in one ? one.amount : ''}`)
+            .map((one) => `${one.kind} ${'key' in one ? withAccounts(one).key : 'amount' in one ? amountOf(one) : ''}`)
             .join('\n')}
         />,
         <Result key="result" receipt={receipt} />,

@@ -1,12 +1,12 @@
 /** Is this transaction in the chain, who signed it, and can that be proven? */
-import { formatAccount, parseAccount } from '@baton/shared/base/codec/account'
 import { HASH_PATTERN, type Hash } from '@baton/shared/base/ids'
 import { actionsOf, type BlockHeader } from '@baton/shared/core/chain/types'
 import { useState } from 'preact/hooks'
 import type { BlockSummary } from '../../../../api/node-service.ts'
 import type { ProvenTransaction } from '../../../../client/proof.ts'
+import { shownAccount, withAccounts } from '../../../../client/shown-action.ts'
 import { Awaited, Card, Data, Facts, Refused, Verdict } from '../parts/elements.tsx'
-import { BlockLink, Result, Search, Votes } from '../parts/ledger-parts.tsx'
+import { type AmountOf, BlockLink, Result, Search, Votes, WithAmounts } from '../parts/ledger-parts.tsx'
 import { type Checked, ProofCard } from '../parts/proof-card.tsx'
 import { useReading } from '../state/reading.ts'
 import { href, route } from '../state/route.ts'
@@ -35,12 +35,6 @@ export function Page() {
       )}
     </>
   )
-}
-
-/** Before the check of the proof, a node can name any text as the sender. */
-function accountOf(sender: string): string {
-  const key = parseAccount(sender)
-  return key.ok ? formatAccount(key.value) : sender
 }
 
 function Lookup({ id }: { id: Hash }) {
@@ -92,7 +86,7 @@ function Decided({ id, told }: { id: Hash; told: Told }) {
               texts.sender,
               transaction ? (
                 <a href={href('ledger', { q: transaction.sender })}>
-                  <code>{accountOf(transaction.sender)}</code>
+                  <code>{shownAccount(transaction.sender)}</code>
                 </a>
               ) : (
                 words.unknown
@@ -109,15 +103,32 @@ function Decided({ id, told }: { id: Hash; told: Told }) {
 }
 
 function Actions({ title, list }: { title: string; list: readonly object[] }) {
+  const lines = (amountOf: AmountOf) =>
+    list.map((action, position) => (
+      <li key={position}>
+        <Data of={withAmounts(withAccounts(action), amountOf)} />
+      </li>
+    ))
   return (
     <Card title={title}>
       <ol class="lines">
-        {list.map((action, position) => (
-          <li key={position}>
-            <Data of={action} />
-          </li>
-        ))}
+        <WithAmounts of={list.flatMap((action) => [action, ...proposedIn(action)])} show={lines} />
       </ol>
     </Card>
   )
+}
+
+/** The decimals are a node's word, so the number that was signed stays beside the amount. */
+function withAmounts(action: object, amountOf: AmountOf): object {
+  const fields: Record<string, unknown> = { ...action }
+  for (const name of ['amount', 'limit'].filter((one) => one in fields)) {
+    const shown = amountOf(action, name)
+    fields[name] = shown.startsWith(`${fields[name]} `) ? shown : `${shown} (${fields[name]})`
+  }
+  if ('actions' in action) fields.actions = proposedIn(action).map((one) => withAmounts(one, amountOf))
+  return fields
+}
+
+function proposedIn(action: object): readonly object[] {
+  return 'actions' in action && Array.isArray(action.actions) ? action.actions.map(Object) : []
 }

@@ -1,0 +1,58 @@
+/** Which currencies a sign or a name can stand for. Nothing that is signed comes from here: it only raises doubts. */
+import { narrow } from './format.ts'
+
+/** What formats and people write, beside the codes and signs that Intl has for English. */
+const OTHER_NAMES: Readonly<Record<string, string>> = {
+  EUR: 'EURO EUROS 欧元 歐元',
+  USD: 'US$ U$S 美元 美金',
+  CNY: 'RMB CNH YUAN 元 圆 人民币',
+  JPY: 'YEN JP¥ 円 日元',
+  HKD: '元 港元 港币 港幣',
+  TWD: '元',
+  SGD: 'S$',
+  CAD: 'C$',
+  AUD: 'AU$',
+  CHF: 'FR SFR',
+  GBP: '英镑',
+  KRW: '원',
+  RUB: 'Р РУБ',
+  INR: 'RS',
+  TRY: 'TL',
+}
+
+let known: Map<string, readonly string[]> | null = null
+
+/** The ISO codes that `€`, `usd` or `Fr.` can mean; null if it is no currency. */
+export function currenciesOf(unit: string): readonly string[] | null {
+  known ??= allNames()
+  return known.get(folded(unit)) ?? null
+}
+
+/** Of an asset such as `c1/eur`, `c1/eur-deposit` or `c1/usdc`; null if its name tells none. */
+export function currenciesOfAsset(asset: string): readonly string[] | null {
+  const words = asset.slice(asset.indexOf('/') + 1).match(/[a-z]{3,}/gi) ?? []
+  const names = words.flatMap((word) => (word.length === 4 ? [word, word.slice(0, 3), word.slice(1)] : [word]))
+  const codes = names.flatMap((name) => currenciesOf(name) ?? [])
+  return codes.length === 0 ? null : codes
+}
+
+function allNames(): Map<string, readonly string[]> {
+  const names = new Map<string, readonly string[]>()
+  for (const currency of Intl.supportedValuesOf('currency')) {
+    const signs = (['symbol', 'narrowSymbol'] as const).map((currencyDisplay) => {
+      const parts = new Intl.NumberFormat('en', { style: 'currency', currency, currencyDisplay }).formatToParts(1)
+      return parts.find(({ type }) => type === 'currency')!.value
+    })
+    for (const name of [currency, ...signs, ...(OTHER_NAMES[currency]?.split(' ') ?? [])].map(folded)) {
+      // `K` and `L` are currencies somewhere, and far more often thousands and lakhs.
+      if (!/^[A-QS-Z]$/.test(name)) names.set(name, [...(names.get(name) ?? []), currency])
+    }
+  }
+  return names
+}
+
+function folded(name: string): string {
+  return narrow(name)
+    .replace(/\s|(?<=\p{L})\./gu, '')
+    .toUpperCase()
+}
