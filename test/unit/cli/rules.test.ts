@@ -95,7 +95,9 @@ c3 has voted for height 7000: only votes for the same height count together.
     const options = ['--at', '9000', '--genesis', file('genesis.json'), '--url', url(0)]
     const tried = await runBaton(['rules', 'vote', '4', ...options, '--dry-run'])
     expect(tried).toMatchObject({ status: 0, stderr: '' })
-    expect(tried.stdout).toMatch(/need an upgrade when the state has about 1\.2 million entries.*now unknown.*dry run: /s)
+    expect(tried.stdout).toMatch(
+      /need an upgrade when the state has about 1\.2 million entries.*now unknown.*dry run: /s,
+    )
     const json = await runBaton(['rules', 'vote', '4', ...options, '--dry-run', '--json'])
     expect(JSON.parse(json.stdout)).toMatchObject({ dryRun: true, oldClients: { upgradeFrom: 1_200_000 } })
     expect(sent()).toEqual([])

@@ -4,6 +4,7 @@ import type { Hash, Height } from '@baton/shared/base/ids'
 import type { HashFunction } from '@baton/shared/base/step'
 import { proveState, type StateProof, verifyStateProof, versionOf } from '@baton/shared/core/chain/proofs/state-proof'
 import { isBranch } from '@baton/shared/core/chain/state/branch'
+import { bucketHash } from '@baton/shared/core/chain/state/bucket'
 import { CheckedRows } from '@baton/shared/core/chain/state/check-rows'
 import {
   changingState,
@@ -194,7 +195,7 @@ test('[LE8] a prover cannot stop at a branch, go on below a bucket, or turn to a
     const key = `#5${digit}/`
     for (let at = 0; ; at++) {
       const value = toUtf8(String(at))
-      if (sha256(fromHex(`00${hashKey(ground, key)}${sha256(value)}`)!)[0] === digit) return [key, value] as const
+      if (bucketHash(sha256, fromHex(hashKey(ground, key) + sha256(value))!)[0] === digit) return [key, value] as const
     }
   })
   grown.block(children)
@@ -215,17 +216,20 @@ test('[LE8] a prover cannot stop at a branch, go on below a bucket, or turn to a
   expect(forged.map((proof) => grown.says(key, null, proof))).toEqual(forged.map(() => false))
 })
 
-test('[LE8] the leaves of a bucket cannot pass for the children of a node', () => {
-  // The value of the first key is an encoded bucket in which the key `planted` has a value. Its hash is the second half of a leaf.
-  const grown = new Grown(16)
-  const planted = '#51/planted'
-  const bucket = fromHex(hashKey(ground, planted) + sha256(ONE))!
-  grown.block([['#50/', Uint8Array.of(0, ...bucket)], ...written(under('59', 7))])
-  const { leaves, siblings } = grown.prove(planted)
-  const others = Uint8Array.of(...leaves.subarray(0, 32), ...leaves.subarray(64))
-  expect(others).toHaveLength(480)
-  expect(grown.says(planted, ONE, { leaves: bucket, siblings: [others, ...siblings] })).toBe(false)
-})
+test.each([0, 1])(
+  '[LE8] the leaves of a bucket cannot pass for the children of a node, with the prefix %i',
+  (prefix) => {
+    // The value of the first key is an encoded bucket in which the key `planted` has a value. Its hash is the second half of a leaf.
+    const grown = new Grown(16)
+    const planted = '#51/planted'
+    const bucket = fromHex(hashKey(ground, planted) + sha256(ONE))!
+    grown.block([['#50/', Uint8Array.of(prefix, ...bucket)], ...written(under('59', 7))])
+    const { leaves, siblings } = grown.prove(planted)
+    const others = Uint8Array.of(...leaves.subarray(0, 32), ...leaves.subarray(64))
+    expect(others).toHaveLength(480)
+    expect(grown.says(planted, ONE, { leaves: bucket, siblings: [others, ...siblings] })).toBe(false)
+  },
+)
 
 test('[LE20] rows from outside: one that is left out stays missing, and an empty, repeated, moved or changed one is refused', () => {
   const grown = new Grown(16, 2)
