@@ -65,9 +65,11 @@ export async function measureLargeState(records: number, seconds: number): Promi
     await blockCost(load, 1, seconds / 3)
     const block = { single: await blockCost(load, 1, seconds), bundled: await blockCost(load, CHANGES, seconds) }
     const proofBytes = await proofSizes(client, records)
+    tell({ records, generateSeconds, megabytes, block, proofBytes })
     await network.node(MASTER).kill()
     const startSeconds = await startMaster(network)
     const joined = await joinFresh(network)
+    tell({ records, startSeconds, join: joined })
     // An empty block certifies the last state, which spares `baton verify` the execution of all blocks.
     await sleep(3 * LIMITS.certifyAfterMs)
     for (const name of [FRESH, MASTER]) await stop(network, name)
@@ -76,6 +78,11 @@ export async function measureLargeState(records: number, seconds: number): Promi
   } finally {
     await network.stop()
   }
+}
+
+/** The whole run takes more than an hour, and a failure would lose what it has measured. */
+function tell(figures: Partial<LargeStateFigures>): void {
+  console.error(JSON.stringify(figures))
 }
 
 /** Leaves the master with the records and so many blocks that a fresh node takes its state, and the other node without data. */
