@@ -31,7 +31,7 @@ import { measureSpeed } from './mastership/measure-speed.ts'
 import { planMoves } from './mastership/plan-moves.ts'
 import { Membership } from './membership/membership.ts'
 import { TwinWatch } from './membership/twins/twin-watch.ts'
-import type { CarriedOver } from './node.ts'
+import type { CarriedOver, LaterParts } from './node.ts'
 import { createNode } from './node.ts'
 import { Outbox } from './outbox.ts'
 import { logEvents } from './status/event-log.ts'
@@ -39,6 +39,7 @@ import { measureHeartbeatGaps } from './status/heartbeat-gaps.ts'
 import { watchOwnerKey } from './status/members.ts'
 import { measureMachine } from './status/node-metrics.ts'
 import { openStatus } from './status/status.ts'
+import type { SqliteStore } from './store/sqlite-store.ts'
 
 const STEP_STOP_MS = 5_000
 
@@ -65,7 +66,7 @@ export async function startLife(config: NodeConfig, log: Log, carried: CarriedOv
     stopping ??= stop(parts, why)
     return stopping
   }
-  const parts: Parts = await build(config, log, carried, owner.restart, (error) => {
+  const fail = (error: unknown): void => {
     const { code, message } = toCoded(error)
     // A start that is under way cannot be stopped and made again.
     const isFull = code === 'STORAGE_FULL' && hasStarted
@@ -75,6 +76,15 @@ export async function startLife(config: NodeConfig, log: Log, carried: CarriedOv
     const then = !isFull ? owner.finish : stopping === null ? () => owner.restart('full') : () => undefined
     // Nothing may be sent after this. The links close at once, so that the standby takes over.
     void stopOnce(code).then(then, then)
+  }
+  let store: SqliteStore | undefined
+  const opened = (its: SqliteStore): void => {
+    store = its
+  }
+  const parts: Parts = await build(config, log, carried, owner.restart, { fail, opened }).catch((error: unknown) => {
+    // LM7: the next start in this process needs the lock of the folder.
+    store?.close()
+    throw error
   })
   try {
     await start(parts)
@@ -107,14 +117,14 @@ async function build(
   log: Log,
   carried: CarriedOver,
   restart: (state: 'own' | 'taken') => void,
-  fail: (error: unknown) => void,
+  told: Pick<LaterParts, 'fail' | 'opened'>,
 ) {
   const engineCode = await loadEngine(config)
   const { node, driver, stalls } = await createNode(config, log, carried, {
     links: (): TlsLinks => links.transport,
     send: (to, message): boolean => links.wire.send(to, message),
     outbox: (): Outbox => outbox,
-    fail,
+    ...told,
   })
   const fetchesBlocks = (): boolean => !snapshots.isTaking()
   measureMachine(node)
@@ -136,7 +146,7 @@ async function build(
   const { neededByPeers } = snapshots
   if (config.retention !== null)
     new Dropper(node, config.retention, { copies, room: () => disk.roomToShrink, neededByPeers })
-  const status = openStatus(node, { membership, links, engine, mastership, repair: snapshots.repair })
+  const status = openStatus(node, { membership, links, engine, mastership, disk, repair: snapshots.repair })
   const api = openApi(node, {
     status: status.service,
     transactions: transactions.service,

@@ -109,6 +109,8 @@ export interface CarriedOver {
 /** What is built from the node, and so exists only after it. */
 export interface LaterParts extends Pick<Node, 'links' | 'send' | 'fail'> {
   readonly outbox: () => Outbox
+  /** Told as soon as the store is open, so that a start that fails can close it. */
+  readonly opened: (store: SqliteStore) => void
 }
 
 export interface OpenedNode {
@@ -123,7 +125,7 @@ export async function createNode(
   config: NodeConfig,
   log: Log,
   carried: CarriedOver,
-  { links, send, fail, outbox }: LaterParts,
+  { links, send, fail, outbox, opened }: LaterParts,
 ): Promise<OpenedNode> {
   const { genesis, dataFolder } = config
   const memory = memoryBudget(config.memory.budgetMiB)
@@ -155,6 +157,7 @@ export async function createNode(
       },
     }),
   )
+  opened(store)
   freeOnePiece(dataFolder)
   const { genesisState, chain } = openChain(config, application, store)
   if (nextApplication(chain, applications) === null) {

@@ -22,6 +22,8 @@ export const CONTINUATIONS_SINCE = 8
 export const SIGN_CHAINS_SINCE = 8
 /** The first version whose receipts say how late their sender is (FL1). */
 export const LATENESS_SINCE = 8
+/** The first version that says when its disk is full (LM7). */
+export const ROOM_SINCE = 8
 /** The first version whose program knows version 4 of the ledger rules, and so a state tree with branches (LE50). */
 export const BRANCHES_SINCE = 8
 /** The first version with `acts` (RG2). */

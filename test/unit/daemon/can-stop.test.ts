@@ -29,7 +29,7 @@ function cluster() {
       },
     })
     nodes.set(name, node)
-    return answerCanStop(node, { share: () => null })
+    return answerCanStop(node, { share: () => null }, { isStopped: false, stayStopped: () => undefined })
   })
   return { world, wire, refused, master: nodes.get('c1-n1')!, n1: asks[0]!, n2: asks[1]!, n3: asks[2]! }
 }

@@ -4,6 +4,8 @@ import { describe, expect, onTestFinished, test } from 'vitest'
 import { DAY_MS, DiskGrowth } from '../../../node-runtime/src/daemon/host/disk-growth.ts'
 import { type DiskFigures, levelOf, roomOf } from '../../../node-runtime/src/daemon/host/disk-level.ts'
 import { DiskRoomWatch, isShort } from '../../../node-runtime/src/daemon/host/disk-room.ts'
+import { watchFullPeers } from '../../../node-runtime/src/daemon/host/full-peers.ts'
+import { answerCanStop, TURN_MS } from '../../../node-runtime/src/daemon/status/can-stop.ts'
 import { openSqliteStore } from '../../../node-runtime/src/daemon/store/sqlite-store.ts'
 import { diskLines } from '../../../node-runtime/src/operator/status/disk-line.ts'
 import { RESERVE_FILE, withReserve } from '../../../node-runtime/src/platform/files/reserve.ts'
@@ -126,4 +128,42 @@ test('[LM7] only a write without space takes from the reserve, in pieces, and fa
   withReserve(folder, write('ENOSPC', 2 * MIB))
   expect(statSync(reserve).size).toBe(5 * MIB)
   expect(() => withReserve(folder, write('ENOSPC', 9 * MIB))).toThrow('ENOSPC')
+})
+
+test('[LM7, EL13] a node that has stopped for its disk can stop, and does not go on during its turn', async () => {
+  const folder = temporaryFolder()
+  const store = openSqliteStore({ folder })
+  onTestFinished(() => store.close())
+  let now = 0
+  const given = { config: { dataFolder: folder }, store, clock: { now: () => now } }
+  const stopped = async (takesTurn: boolean) => {
+    const node = testNode({ ...given, carried: { isDiskStopped: true } })
+    const watch = new DiskRoomWatch(node, () => undefined)
+    expect(await answerCanStop(node, { share: () => null }, watch)(takesTurn)).toBeNull()
+    return watch
+  }
+  const isStoppedAt = async (watch: DiskRoomWatch, ms: number) => {
+    now = ms
+    await watch.look()
+    return watch.isStopped
+  }
+  const [looked, inTurn] = [await stopped(false), await stopped(true)]
+  expect(await isStoppedAt(looked, 0)).toBe(false)
+  expect([await isStoppedAt(inTurn, TURN_MS - 1), await isStoppedAt(inTurn, TURN_MS)]).toEqual([true, false])
+})
+
+test('[LM7] a peer is full if it says so, or if it is too old to say and this node is full', async () => {
+  const versions = { 'c1-old': 7, 'c1-new': 8, 'c2-new': 8 } as Record<string, number>
+  const names = Object.keys(versions)
+  const open = () => names.map((node) => ({ node, cluster: node.slice(0, 2) }))
+  const links = () => ({ open, protocolOf: (peer: string) => versions[peer] })
+  const node = testNode({ config: { node: 'c1-own', cluster: 'c1' }, links })
+  const disk = { isFull: false }
+  const isFull = watchFullPeers(node, disk)
+  const full = () => ['c1-own', ...names].filter((name) => isFull(name as never))
+  for (const from of ['c1-new', 'c2-new']) await node.deliver(from as never, { t: 'room', isFull: true })
+  expect(full()).toEqual(['c1-new'])
+  node.emit('linkClosed', 'c1-new' as never, '')
+  disk.isFull = true
+  expect(full()).toEqual(['c1-own', 'c1-old'])
 })

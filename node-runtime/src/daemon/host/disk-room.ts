@@ -36,6 +36,7 @@ export class DiskRoomWatch {
   readonly #growth = new DiskGrowth()
   #disk: DiskFigures | null = null
   #level: DiskLevel
+  #stoppedUntil = Number.NEGATIVE_INFINITY
 
   /** @param restart called when a node that has stopped for its disk has room again */
   constructor(node: Node, restart: () => void) {
@@ -79,6 +80,11 @@ export class DiskRoomWatch {
     return this.#level === 'stopped'
   }
 
+  /** A node that has stopped does not go on within this time, even if it gets room. */
+  stayStopped(ms: number): void {
+    this.#stoppedUntil = this.#node.clock.now() + ms
+  }
+
   /** Why the node takes no new transaction; null if it does. @param waitingBytes of those that it has taken, and that are in no block yet */
   refusal(waitingBytes: number): string | null {
     const disk = this.#disk
@@ -103,7 +109,7 @@ export class DiskRoomWatch {
       const { usedBytes: used, reusableBytes: reusable } = store.space()
       const unplaced = Math.max(0, used + reusable - file)
       this.#disk = { size: blocks * bsize, free: bavail * bsize, reserve, journal, used, reusable, unplaced }
-      this.#level = levelOf(this.#disk, this.#coming, this.#level)
+      if (clock.now() >= this.#stoppedUntil) this.#level = levelOf(this.#disk, this.#coming, this.#level)
       this.#node.carried.isDiskStopped = this.isStopped
       this.#growth.note(clock.now(), this.#disk)
       store.fitInto(workRoom(this.#disk))

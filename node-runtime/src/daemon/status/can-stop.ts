@@ -5,6 +5,7 @@ import { LIMITS } from '@baton/shared/base/limits'
 import { stopObstacle, type Turn } from '@baton/shared/core/node/moves/can-stop'
 import { Pending } from '../../platform/pending.ts'
 import type { Engine } from '../engines/engine.ts'
+import type { DiskRoomWatch } from '../host/disk-room.ts'
 import type { Node } from '../node.ts'
 
 /** How long the other nodes wait for a node that has taken the turn, unless it starts again. */
@@ -14,7 +15,11 @@ const ANSWER_MS = 2_000
 /** Resolves to the obstacle; null if the node can stop. */
 export type AskToStop = (takesTurn: boolean) => Promise<string | null>
 
-export function answerCanStop(node: Node, engine: Pick<Engine, 'share'>): AskToStop {
+export function answerCanStop(
+  node: Node,
+  engine: Pick<Engine, 'share'>,
+  disk: Pick<DiskRoomWatch, 'isStopped' | 'stayStopped'>,
+): AskToStop {
   const { config, state, clock, send, links, log, notices } = node
   const questions = new Pending<string | null, NodeId>()
   let requests = 0
@@ -36,6 +41,11 @@ export function answerCanStop(node: Node, engine: Pick<Engine, 'share'>): AskToS
   }
 
   async function ask(takesTurn: boolean): Promise<string | null> {
+    // LM7: the cluster has lost this node already. During its turn it must not come to need it again.
+    if (disk.isStopped) {
+      if (takesTurn) disk.stayStopped(TURN_MS)
+      return null
+    }
     const master = state().election.own?.node
     if (master === undefined || master === config.node) return judge(config.node, takesTurn)
     if (links().protocolOf(master) === null) return `this node has no link with its master ${master}`

@@ -12,6 +12,7 @@ import type { Overview } from '@baton/shared/insight/overview'
 import type { NodeService } from '../../api/node-service.ts'
 import type { BlockRepair } from '../chain/snapshots/block-repair.ts'
 import type { Engine } from '../engines/engine.ts'
+import type { DiskRoomWatch } from '../host/disk-room.ts'
 import type { Links } from '../links/links.ts'
 import type { MastershipFeature } from '../mastership/mastership.ts'
 import type { Membership } from '../membership/membership.ts'
@@ -40,10 +41,11 @@ interface Features {
   readonly links: Links
   readonly engine: Engine
   readonly mastership: MastershipFeature
+  readonly disk: DiskRoomWatch
   readonly repair: BlockRepair
 }
 
-export function openStatus(node: Node, { membership, links, engine, mastership, repair }: Features): Status {
+export function openStatus(node: Node, { membership, links, engine, mastership, disk, repair }: Features): Status {
   const { config, log, clock, state } = node
   const { control, arbiterNode, bridge } = mastership
   const { greetings, transport } = links
@@ -81,7 +83,7 @@ export function openStatus(node: Node, { membership, links, engine, mastership, 
 
   const availability = new AvailabilityRecorder(node, chain)
   const operators = arbiterNode?.operators ?? null
-  const askToStop = answerCanStop(node, engine)
+  const askToStop = answerCanStop(node, engine, disk)
   const sources = { membership, greetings, engine, operators, availability, repair, chain, askToStop }
   const service = nodeService(node, sources)
   if (config.authorityUrl === null) node.on('metrics', () => measureFailover(node, service.overview()))

@@ -15,11 +15,15 @@
 import { closeSync, existsSync, fsyncSync, openSync, readSync, writeSync } from 'node:fs'
 import { DatabaseSync } from 'node:sqlite'
 import { BatonError, messageOf } from '@baton/shared/base/errors'
+import { isDiskFull } from '../../platform/files/storage-error.ts'
 
 /** Bytes read and written at once. */
 const CHUNK_BYTES = 1024 * 1024
 
-/** Call it before SQLite opens the database at this path. @throws BatonError STORAGE_FAILED when the disk still fails */
+/**
+ * Call it before SQLite opens the database at this path. After a failure it may be called again.
+ * @throws BatonError STORAGE_FAILED when the disk still fails; the error of the system when it is full
+ */
 export function rewriteJournal(database: string): void {
   const path = `${database}-wal`
   if (!existsSync(path)) return
@@ -38,6 +42,8 @@ export function rewriteJournal(database: string): void {
       closeSync(file)
     }
   } catch (error) {
+    // LM7: btrfs and ZFS need space also to overwrite, and the reserve has that.
+    if (isDiskFull(error)) throw error
     const reason = messageOf(error)
     throw new BatonError('STORAGE_FAILED', `the journal ${path} cannot be written to disk again: ${reason}`, {
       remedy: `check the disk and the permissions of ${path}, then start the node again; keep the file: it holds the latest log entries of this node`,

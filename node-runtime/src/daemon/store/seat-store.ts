@@ -45,7 +45,7 @@ export function openSeatStore(options: {
 }): SeatStore & OwnedDatabase {
   const { folder, injectFsyncMs, onCommit } = options
   try {
-    const database = openDurable(folder, SEAT_FILE, (opened) => opened.exec(TABLE))
+    const database = withReserve(folder, () => openDurable(folder, SEAT_FILE, (opened) => opened.exec(TABLE)))
     return storeOver(database, folder, injectFsyncMs, onCommit)
   } catch (error) {
     throw damaged(storageError(error, folder, 'open the votes of this arbiter node'), folder)

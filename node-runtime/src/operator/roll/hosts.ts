@@ -197,6 +197,8 @@ function hostOf({ node, peerAddress }: ListedNode): string {
 
 function problemOf(status: NodeStatus, top: number): string | null {
   const { role, current, resync, stalled, height, chain, engine, voting } = status
+  if (status.disk?.state === 'stopped')
+    return `it has stopped for its full disk; if the restart would mend that, add --first ${status.node}`
   if (role === 'starting' || role === 'stopped') return `it is ${role}`
   if (resync) return `it must copy the log of its master: ${resync}`
   if (current === false) return 'it does not have the log of its master yet'
