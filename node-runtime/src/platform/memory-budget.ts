@@ -1,6 +1,5 @@
 /** LM6: divides the memory of a node among its queues, caches and threads. No share decides whether a block or a transaction is valid. */
 import { totalmem } from 'node:os'
-import { BatonError } from '@baton/shared/base/errors'
 
 export const MIB = 2 ** 20
 
@@ -105,7 +104,7 @@ export interface HostMemory {
   readonly limit: number
 }
 
-/** @throws BatonError CONFIG_INVALID when the container has less than the least budget */
+/** A smaller host or container than the least budget only gets a warning: a nearly idle node runs in it. */
 export function memoryBudget(
   setting: number | undefined,
   { total, limit }: HostMemory = { total: totalmem(), limit: process.constrainedMemory() },
@@ -113,14 +112,8 @@ export function memoryBudget(
   const isLimited = limit > 0 && limit <= total
   const hasMiB = Math.floor((isLimited ? limit : total) / MIB)
   const has = `${isLimited ? 'the container of this node' : 'this host'} has ${hasMiB} MiB of memory`
-  if (setting === undefined && isLimited && hasMiB < BUDGET_MIB.least) {
-    throw new BatonError('CONFIG_INVALID', `${has}, and a node needs at least ${BUDGET_MIB.least} MiB`, {
-      why: 'under load the system would kill the node',
-      remedy: `raise the limit of the container, or MemoryMax= of the unit. To run a nearly idle node in it all the same, set budgetMiB = ${BUDGET_MIB.least} under [memory]`,
-    })
-  }
-  const unasked = Math.max(BUDGET_MIB.least, Math.min(BUDGET_MIB.default, Math.floor(hasMiB * HOST_PART)))
-  const budgetMiB = setting ?? (isLimited ? hasMiB : unasked)
+  const unasked = isLimited ? hasMiB : Math.min(BUDGET_MIB.default, Math.floor(hasMiB * HOST_PART))
+  const budgetMiB = setting ?? Math.max(BUDGET_MIB.least, unasked)
   return {
     ...limitsOf(budgetMiB),
     budgetMiB,

@@ -37,8 +37,9 @@ describe('[LM6] the budget', () => {
     expect(memoryBudget(600, host).warning).toMatch(/container of this node has 488 MiB.* 600 MiB/)
   })
 
-  test('of a container below the least is refused with both figures', () => {
-    expect(() => memoryBudget(undefined, { total: HOST, limit: 256 * MIB })).toThrow(/has 256 MiB.*at least 384 MiB/)
+  test('of a container below the least is the least, with a warning that has both figures', () => {
+    const { budgetMiB, warning } = memoryBudget(undefined, { total: HOST, limit: 256 * MIB })
+    expect([budgetMiB, warning]).toEqual([384, expect.stringMatching(/container of this node has 256 MiB.* 384 MiB/)])
   })
 
   test('is in the status, and a process that has nearly all of it raises an alert', () => {
