@@ -11,7 +11,7 @@ import { certificateExpired, verifyCertificate } from '@baton/shared/trust/certi
 import { canTighten } from '../../platform/files/open-to-others.ts'
 import type { TlsIdentity } from '../../platform/sockets/tls-options.ts'
 import { readText } from '../../platform/text/read-text.ts'
-import { filesInData, type IdentityFiles, isLater, peekFile } from './identity-files.ts'
+import { filesInData, type IdentityFiles, isLater, laterCertificateFile, peekFile } from './identity-files.ts'
 import { readKeyFile } from './key-file.ts'
 import { ensureX509File, storedX509 } from './x509-file.ts'
 
@@ -31,8 +31,10 @@ export interface IdentitySource extends IdentityFiles {
   readonly site: SiteId
 }
 
+type NodeFiles = IdentityFiles & Pick<IdentitySource, 'dataFolder'>
+
 export interface ReadIdentity extends Omit<NodeIdentity, 'tls'>, IdentityFiles {
-  /** Why a certificate or a key in the data folder is not in use, or null. */
+  /** Why a certificate in the data folder is not in use, or null. */
   readonly ignored: string | null
 }
 
@@ -51,23 +53,34 @@ export async function loadIdentity(source: IdentitySource, now: UnixMs): Promise
 export async function readIdentity(source: IdentitySource): Promise<ReadIdentity> {
   const inData = filesInData(source.dataFolder)
   const [stored, configured] = [peekFile(inData.certificateFile), peekFile(source.certificateFile)]
-  const isReplaced = stored !== null && configured !== null && !isLater(stored, configured)
-  if (isReplaced || inData.certificateFile === source.certificateFile) return readWithEitherKey(source)
-  if (!hasEntry(inData.certificateFile)) {
-    const read = await readWithEitherKey(source)
-    if (read.keyFile === inData.keyFile || !hasEntry(inData.keyFile)) return read
-    const ignored = `${inData.keyFile} has no certificate beside it, so ${read.keyFile} is in use: repeat baton key install, or remove the file`
-    return { ...read, ignored }
-  }
+  // A configured certificate that cannot be read may be the later one.
+  const isConfigured = configured === null || (stored !== null && !isLater(stored, configured))
+  const isEmpty = !hasEntry(inData.certificateFile) && !hasEntry(inData.keyFile)
+  if (isConfigured || isEmpty || inData.certificateFile === source.certificateFile) return readWithEitherKey(source)
   try {
     return await readWithEitherKey({ ...source, certificateFile: inData.certificateFile })
   } catch (error) {
-    // Only a renewal can be done without. The configured key may have been replaced because it was stolen.
-    const isSameKey = stored === null ? !hasEntry(inData.keyFile) : stored.key === configured?.key
-    if (!isSameKey) throw withoutWayBack(error, source)
-    const ignored = `${messageOf(error)}. The configured certificate is in use, with the same key`
+    // The configured key may have been replaced because it was stolen.
+    if (await hasOtherKey(source, stored, configured)) throw withoutWayBack(error, source)
+    const why = stored === null || stored.node === source.node ? messageOf(error) : `it is that of ${stored.node}`
+    const ignored = hasEntry(inData.certificateFile) ? `${inData.certificateFile} is passed over (${why})` : null
     return { ...(await readWithEitherKey(source)), ignored }
   }
+}
+
+/** Whether the data folder shows that this node was given another key than the configured certificate has. */
+async function hasOtherKey(
+  { dataFolder }: IdentitySource,
+  stored: NodeCertificate | null,
+  configured: NodeCertificate,
+): Promise<boolean> {
+  if (stored?.cluster === configured.cluster && stored.node === configured.node) return stored.key !== configured.key
+  const { keyFile } = filesInData(dataFolder)
+  return hasEntry(keyFile) && (await keysInData(dataFolder))?.publicKey !== configured.key
+}
+
+function keysInData(dataFolder: string): Promise<KeyPair | null> {
+  return readKeyFile(filesInData(dataFolder).keyFile, canTighten).catch(() => null)
 }
 
 function withoutWayBack(cause: unknown, { keyFile, dataFolder }: IdentitySource): BatonError {
@@ -81,14 +94,21 @@ function withoutWayBack(cause: unknown, { keyFile, dataFolder }: IdentitySource)
   })
 }
 
-/** The configured key, unless the certificate is for another one and the data folder has, or must have, a key. */
 async function readWithEitherKey(source: IdentitySource): Promise<ReadIdentity> {
-  const inData = filesInData(source.dataFolder)
-  const keys = await readKeyFile(source.keyFile)
-  const fits = keys.publicKey === (peekFile(source.certificateFile)?.key ?? keys.publicKey)
-  const isExpected = source.certificateFile === inData.certificateFile && source.keyFile !== inData.keyFile
-  if (fits || !(isExpected || hasEntry(inData.keyFile))) return readPair(source, keys)
-  return readPair({ ...source, keyFile: inData.keyFile }, await readKeyFile(inData.keyFile, canTighten))
+  const { keyFile, keys } = await keyFor(source)
+  return readPair({ ...source, keyFile }, keys)
+}
+
+/** The key of this certificate. If neither file has it, the one that should have it: that in the data folder, if it has or must have a key. */
+async function keyFor({ keyFile, certificateFile, dataFolder }: NodeFiles) {
+  const inData = filesInData(dataFolder)
+  const wanted = peekFile(certificateFile)?.key
+  const installed = await keysInData(dataFolder)
+  if (installed !== null && installed.publicKey === wanted) return { keyFile: inData.keyFile, keys: installed }
+  const keys = await readKeyFile(keyFile)
+  const isExpected = certificateFile === inData.certificateFile || hasEntry(inData.keyFile)
+  if (keys.publicKey === (wanted ?? keys.publicKey) || !isExpected) return { keyFile, keys }
+  return { keyFile: inData.keyFile, keys: await readKeyFile(inData.keyFile, canTighten) }
 }
 
 /** Also a link that leads nowhere. */
@@ -136,11 +156,11 @@ export function checkExpiry({ certificate, certificateFile }: ReadIdentity, now:
   )
 }
 
-/** MB46: the configured key and certificate, for a node that cannot verify them yet. Its peers do. @throws BatonError IDENTITY_INVALID */
-export async function unverifiedTlsIdentity(
-  source: IdentityFiles & Pick<IdentitySource, 'dataFolder'>,
-): Promise<TlsIdentity> {
-  return makeTlsIdentity(await readKeyFile(source.keyFile), readCertificateFile(source.certificateFile), source)
+/** MB46: the later certificate and its key, for a node that cannot verify them yet. Its peers do. @throws BatonError IDENTITY_INVALID */
+export async function unverifiedTlsIdentity(source: NodeFiles): Promise<TlsIdentity> {
+  const certificateFile = laterCertificateFile(source.certificateFile, source.dataFolder)
+  const { keys } = await keyFor({ ...source, certificateFile })
+  return makeTlsIdentity(keys, readCertificateFile(certificateFile), source)
 }
 
 /** Key and certificate for `node:tls`. The certificate is the one beside the configured certificate if that fits, and else is kept in the data folder. */
@@ -160,7 +180,12 @@ function readCertificateFile(file: string): Jws {
     return readText(file).trim() as Jws
   } catch (error) {
     const reason = messageOf(error)
-    throw invalid(file, `it cannot be read: ${reason}`, 'check `certificate` in the configuration', error)
+    throw invalid(
+      file,
+      `it cannot be read: ${reason}`,
+      'restore the file, or check `certificate` in the configuration',
+      error,
+    )
   }
 }
 

@@ -23,6 +23,7 @@ import {
   type IdentitySource,
   loadIdentity,
   readIdentity,
+  unverifiedTlsIdentity,
 } from '../../../../node-runtime/src/setup/identity/load-identity.ts'
 import { x509FileOf } from '../../../../node-runtime/src/setup/identity/x509-file.ts'
 import { C1, C1A, GENESIS, OUTSIDER, SITE_X } from '../../../support/samples/fixed-network.ts'
@@ -176,6 +177,7 @@ describe('[HO5] with a certificate in the data folder too', () => {
     ['missing', 'keyFile', (file) => rmSync(file)],
     ['damaged', 'certificateFile', (file) => writeFileSync(file, 'eyJ')],
     ['empty', 'certificateFile', (file) => writeFileSync(file, '')],
+    ['missing', 'certificateFile', (file) => rmSync(file)],
     ['dangling', 'certificateFile', (file) => [rmSync(file), symlinkSync('gone', file)]],
   ])('a node never goes back to its old key: a %s %s is an error that names it', async (_, name, spoil) => {
     const { source, ...files } = await rotated()
@@ -216,18 +218,38 @@ describe('[HO5] with a certificate in the data folder too', () => {
     expect(modes()).toEqual([0o600, 0o600, 0o600, 0o600, 0o660])
   })
 
-  test('a damaged renewal, and a key without a certificate, are passed over with a warning that names them', async () => {
-    for (const [lost, named] of [
-      ['keyFile', 'certificateFile'],
-      ['certificateFile', 'keyFile'],
-    ] as const) {
-      const { source, ...files } = await rotated()
-      writeFileSync(files.certificateFile, 'eyJ')
-      rmSync(files[lost])
+  test('a damaged renewal, and the certificate in a copy of the folder of another node, are passed over with a warning', async () => {
+    for (const text of ['eyJ', (await certify('c1-b', at(1))).jws]) {
+      const source = await written(await certify('c1-a', at(0)))
+      const { certificateFile } = filesInData(source.dataFolder)
+      writeFileSync(certificateFile, text)
       expect(await readIdentity(source)).toMatchObject({
         certificateJws: source.certified.jws,
-        ignored: expect.stringContaining(files[named]),
+        ignored: expect.stringContaining(certificateFile),
       })
+    }
+  })
+
+  test('a configured certificate that cannot be read is an error, because it may be the later one', async () => {
+    const { source } = await rotated()
+    writeFileSync(source.certificateFile, source.certified.jws.slice(0, 50))
+    await expect(readIdentity(source)).rejects.toThrow(source.certificateFile)
+  })
+
+  test('the old key is not needed, and not shown to peers before the admission either', async () => {
+    const { source, later } = await rotated()
+    writeFileSync(source.keyFile, '')
+    expect((await readIdentity(source)).certificateJws).toBe(later.jws)
+    expect((await unverifiedTlsIdentity(source)).key).toBe(await exportPrivatePem(later.keys))
+  })
+
+  test('once the installed key is also the configured one, its certificate in the data folder is not needed', async () => {
+    const { source, later, keyFile, certificateFile } = await rotated()
+    writeFileSync(source.keyFile, readFileSync(keyFile))
+    writeFileSync(source.certificateFile, later.jws)
+    for (const spoil of [() => writeFileSync(certificateFile, 'eyJ'), () => rmSync(certificateFile)]) {
+      spoil()
+      expect((await readIdentity(source)).certificateJws).toBe(later.jws)
     }
   })
 })
