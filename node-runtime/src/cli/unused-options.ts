@@ -8,6 +8,8 @@ interface Relation {
   /** It has no effect together with this option, or without it. */
   readonly beside?: string
   readonly without?: string
+  /** The command would do less than it is asked for. Otherwise it goes on with a warning, because scripts pass the same options to several calls. */
+  readonly isRefused?: true
 }
 
 /** By command. Where a command can say more about a wrong pair, it checks that itself. */
@@ -18,9 +20,8 @@ export const RELATIONS: Readonly<Record<string, readonly Relation[]>> = {
   ],
   drill: ['--out', '--hold', '--stop', '--start', '--despite'].map((option) => ({ option, beside: '--finish' })),
   'node revoke': [
-    { option: '--key', beside: '--certificate' },
-    { option: '--key', beside: '--join-token' },
-    { option: '--certificate', beside: '--join-token' },
+    { option: '--key', beside: '--join-token', isRefused: true },
+    { option: '--certificate', beside: '--join-token', isRefused: true },
   ],
   'owner rotate-key': [{ option: '--minter-until', without: '--minter-out' }],
   'cometbft init': [{ option: '--trust-network', without: '--daemons' }],
@@ -42,10 +43,11 @@ export function watchOptions(command: CommandUnknownOpts, words: readonly string
   const relations = RELATIONS[words.join(' ')]
   if (relations === undefined) return
   command.hook('preAction', () => {
-    for (const { option, beside, without } of relations) {
+    for (const { option, beside, without, isRefused } of relations) {
       if (!given.has(option) || (beside === undefined ? given.has(without) : !given.has(beside))) continue
       const other = beside === undefined ? `without ${without}` : `together with ${beside}`
-      command.error(`error: ${option} has no effect ${other}`, { exitCode: EXIT_USAGE })
+      if (isRefused) command.error(`error: ${option} has no effect ${other}`, { exitCode: EXIT_USAGE })
+      process.stderr.write(`warning: ${option} has no effect ${other}\n`)
     }
   })
 }

@@ -10,6 +10,8 @@ import { parseDuration, parseTime } from '../../../node-runtime/src/cli/duration
 import { addressesFrom } from '../../../node-runtime/src/operator/network/addresses.ts'
 import { createNetwork } from '../../../node-runtime/src/operator/network/init.ts'
 import { planLayout } from '../../../node-runtime/src/operator/network/layouts.ts'
+import { peekFile } from '../../../node-runtime/src/setup/identity/identity-files.ts'
+import { OUTSIDER } from '../../support/samples/fixed-network.ts'
 import { runBaton } from './run-baton.ts'
 
 const TIMEOUT_MS = 60_000
@@ -151,4 +153,20 @@ describe('spans and times', () => {
     expect(() => parseTime('--at', text, 0)).toThrow(/--at/)
     expect(() => parseDuration('--for', text)).toThrow(/--for/)
   })
+})
+
+it('[CLI31] a node is revoked by --key and --certificate only if both name one key', {
+  timeout: TIMEOUT_MS,
+}, async () => {
+  const certificate = join(folder, 'net/nodes/c1-n1/node.certificate.jws')
+  const revoke = (key: string) => {
+    const how = ['--cluster', 'c1', '--reason', 'sold', '--owner-key', 'owners/c1.key.pem', '--out', 'n1.jws', '--yes']
+    const what = ['c1-n1', '--certificate', certificate, `--key=${key}`]
+    return runBaton(['node', 'revoke', ...what, ...how], { cwd: join(folder, 'net') })
+  }
+  expect(await revoke(OUTSIDER.publicKey)).toMatchObject({
+    status: 65,
+    stderr: expect.stringContaining('--key is not'),
+  })
+  expect(await revoke(peekFile(certificate)!.key)).toMatchObject({ status: 0 })
 })

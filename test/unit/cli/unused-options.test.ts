@@ -25,9 +25,11 @@ async function parsed(name: string, line: string): Promise<string> {
   return said
 }
 
-test('[CLI31] an option that would have no effect is refused by name', async () => {
-  expect(await parsed('switchover', 'c1 --cancel --to n2')).toMatch(
-    /--to has no effect together with --cancel.*status 64/s,
+test('[CLI31] an option without effect is named, and refused only if less would be done than is asked for', async () => {
+  expect(await parsed('switchover', 'c1 --cancel --to n2')).toBe('warning: --to has no effect together with --cancel\n')
+  expect(await parsed('drill', '--finish a --out a')).toBe('warning: --out has no effect together with --finish\n')
+  expect(await parsed('node revoke', '--cluster c1 --reason r --join-token t --key k')).toMatch(
+    /--key has no effect together with --join-token.*status 64/s,
   )
   const rotate = '--cluster c1 --out x --minter-until 9'
   expect(await parsed('owner rotate-key', rotate)).toContain('--minter-until has no effect without --minter-out')
@@ -35,7 +37,9 @@ test('[CLI31] an option that would have no effect is refused by name', async () 
   const program = await buildProgram(['status'])
   for (const [name, relations] of Object.entries(RELATIONS)) {
     const known = find(program, name).options.map(({ long }) => long)
-    expect(known, name).toEqual(expect.arrayContaining(relations.flatMap(Object.values)))
+    expect(known, name).toEqual(
+      expect.arrayContaining(relations.flatMap(({ option, beside, without }) => [option, beside ?? without])),
+    )
   }
 })
 

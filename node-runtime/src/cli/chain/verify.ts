@@ -18,11 +18,10 @@ export async function verify(path: string, options: VerifyOptions): Promise<void
   const given = await look(path).catch((error: unknown) => {
     throw new BatonError('CONFIG_UNREADABLE', `${path} cannot be read: ${reasonOf(error)}`, { cause: error })
   })
-  if (!given.isFolder && (options.execute === true || options.at !== undefined))
-    throw new BatonError(
-      'BAD_REQUEST',
-      `${options.execute ? '--execute' : '--at'} is for a folder, and ${path} is none`,
-    )
+  if (!given.isFolder) {
+    if (options.execute === true) throw new BatonError('BAD_REQUEST', `--execute is for a folder, and ${path} is none`)
+    if (options.at !== undefined) process.stderr.write('warning: --at has no effect without a folder\n')
+  }
   const kind = KINDS.find(({ fits }) => fits(given))
   if (kind !== undefined) return kind.verify(given, options)
   throw new BatonError('BAD_REQUEST', `${path} is nothing that can be verified, or its beginning is damaged`, {

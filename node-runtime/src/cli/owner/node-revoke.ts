@@ -25,6 +25,11 @@ async function findSubject(
   if (token !== undefined) return { kind: 'token', token }
   const name = node as NodeId
   const key = certificate === undefined ? options.key : keyIn(certificate, name, cluster)
+  if (options.key !== undefined && options.key !== key) {
+    throw new BatonError('BAD_REQUEST', `--key is not the key ${key} of --certificate ${certificate}`, {
+      remedy: 'give one of them, and revoke each key by a command of its own',
+    })
+  }
   if (key !== undefined) return { kind: 'node', node: name, key: key as PublicKey }
   if (authorityUrl === undefined) {
     throw new BatonError(
