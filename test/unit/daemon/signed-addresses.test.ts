@@ -44,6 +44,7 @@ async function started(dataFolder = folder(), configured = 'old:1') {
   const open: LinkedPeer[] = []
   const sent: (readonly [NodeId, readonly Jws[]])[] = []
   const refused: string[] = []
+  const warned: string[] = []
   const revoked = new Set<string>()
   const peers = [{ node: C2A, cluster: C2, address: configured }]
   const host = testNode({
@@ -52,6 +53,7 @@ async function started(dataFolder = folder(), configured = 'old:1') {
     links: () => ({ open: () => open, setPeers() {} }),
     send: (to: NodeId, { statements }: Addresses) => sent.push([to, statements]),
     clock: { wallNow: () => NOW },
+    log: { warn: (_: object, text: string) => warned.push(text) },
     credentials: { certificate: (jws: Jws) => verifyCertificate(GENESIS, jws) },
     refusals: { refused: ({ why }: { why: string }) => refused.push(why) },
   })
@@ -64,7 +66,7 @@ async function started(dataFolder = folder(), configured = 'old:1') {
       addresses.look()
       return dialed()
     })
-  return { addresses, dataFolder, open, sent, refused, revoked, link, dialed, turns }
+  return { addresses, dataFolder, open, sent, refused, warned, revoked, link, dialed, turns }
 }
 
 test('[MB40] a node that has moved is dialed at its new address, also after a restart, and an old statement changes nothing', async () => {
@@ -134,8 +136,12 @@ test('[MB41] two addresses are tried in turn, and the one that has worked stays 
   expect(turns(2)).toEqual(['direct:2', 'proxy:1'])
 })
 
-test('[MB40] a damaged file of addresses does not stop a node', async () => {
+test('[MB40] a damaged file of addresses does not stop a node, which names the file and writes it anew', async () => {
   const dataFolder = folder()
+  expect((await started(dataFolder)).warned).toEqual([])
   writeFileSync(join(dataFolder, 'addresses.json'), '{"statements": [')
-  expect((await started(dataFolder)).dialed()).toBe('old:1')
+  const { addresses, dialed, warned } = await started(dataFolder)
+  expect([dialed(), warned]).toEqual(['old:1', [expect.stringContaining('addresses.json is damaged')]])
+  addresses.store()
+  expect((await started(dataFolder)).warned).toEqual([])
 })

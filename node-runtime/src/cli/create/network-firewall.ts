@@ -5,7 +5,7 @@ import type { PeerAddress } from '@baton/shared/wire/peer-links'
 import { type Firewall, firewallOf } from '../../daemon/links/relay/firewall.ts'
 import { loadConfig } from '../../daemon/load-config.ts'
 import { AddressBook } from '../../daemon/membership/address-book.ts'
-import { readAddresses } from '../../daemon/membership/address-file.ts'
+import { readAddresses, type StoredAddresses } from '../../daemon/membership/address-file.ts'
 import { type OutputOptions, print, printJson } from '../../platform/program/command-io.ts'
 import { formatTable } from '../../platform/text/table.ts'
 import type { NodeConfig } from '../../setup/config/types.ts'
@@ -14,20 +14,18 @@ import type { NodeConfig } from '../../setup/config/types.ts'
 export function networkFirewall(file: string, { json }: OutputOptions): void {
   const loaded = loadConfig(file, 'to-come')
   if (!loaded.ok) throw loaded.error
-  const firewall = firewallOf(loaded.value, peersOf(loaded.value))
+  const { warning, ...stored } = readAddresses(loaded.value.dataFolder)
+  const found = firewallOf(loaded.value, peersOf(loaded.value, stored))
+  const firewall = warning === null ? found : { ...found, warnings: [...found.warnings, warning] }
   if (json) printJson(firewall)
   else print(describe(firewall).join('\n'))
 }
 
 /** Those of the configuration, and what the node has learned if it has run here. It has verified what it stores. */
-function peersOf({
-  node: self,
-  cluster,
-  peers: configured,
-  advertise,
-  dataFolder,
-}: NodeConfig): ReadonlyMap<NodeId, PeerAddress> {
-  const { statements, routes } = readAddresses(dataFolder)
+function peersOf(
+  { node: self, cluster, peers: configured, advertise }: NodeConfig,
+  { statements, routes }: StoredAddresses,
+): ReadonlyMap<NodeId, PeerAddress> {
   const book = new AddressBook({ self, cluster, configured, advertised: advertise.peer }, routes)
   for (const statement of statements) {
     const said = peekStatement('address', statement)

@@ -4,6 +4,8 @@ import { join } from 'node:path'
 import * as id from '@baton/shared/base/id-schemas'
 import type { Jws } from '@baton/shared/base/ids'
 import { z } from 'zod'
+import { reasonOf } from '../../platform/files/file-error.ts'
+import { jsonIn } from '../../platform/text/json-in.ts'
 import { replaceFile } from '../../setup/identity/durable-file.ts'
 import type { Route } from './address-book.ts'
 
@@ -27,11 +29,17 @@ const storedSchema = z.object({
   ),
 })
 
-export function readAddresses(dataFolder: string): StoredAddresses {
+/** `warning` names a file that exists and cannot be used. */
+export function readAddresses(dataFolder: string): StoredAddresses & { readonly warning: string | null } {
+  const file = join(dataFolder, ADDRESS_FILE)
+  const none = (warning: string | null) => ({ statements: [], routes: [], warning })
+  const without = 'so the addresses that nodes have signed are unknown here, and only the configured ones count'
   try {
-    return storedSchema.parse(JSON.parse(readFileSync(join(dataFolder, ADDRESS_FILE), 'utf8')))
-  } catch {
-    return { statements: [], routes: [] }
+    const stored = storedSchema.safeParse(jsonIn(readFileSync(file, 'utf8'))).data
+    return stored === undefined ? none(`${file} is damaged, ${without}`) : { ...stored, warning: null }
+  } catch (error) {
+    const isMissing = (error as NodeJS.ErrnoException).code === 'ENOENT'
+    return none(isMissing ? null : `${file} cannot be read (${reasonOf(error)}), ${without}`)
   }
 }
 

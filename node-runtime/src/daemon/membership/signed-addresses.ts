@@ -41,7 +41,8 @@ export class SignedAddresses {
     this.#isRefused = isRefused
     node.onPeer('addresses', (from, message) => this.take(from, message.statements))
     const { node: self, cluster, peers: configured, advertise, dataFolder } = node.config
-    const { statements, routes } = readAddresses(dataFolder)
+    const { statements, routes, warning } = readAddresses(dataFolder)
+    if (warning !== null) node.log.warn({ event: 'addresses-not-read' }, `${warning} until a peer sends the others`)
     this.book = new AddressBook({ self, cluster, configured, advertised: advertise.peer, holderOf }, routes)
     for (const read of statements.map(peek)) if (read.ok) this.#keep(read.value)
   }
