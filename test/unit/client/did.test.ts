@@ -1,18 +1,22 @@
 /** `did:baton` on a chain with real proofs, read by `did-resolver`, `jose` and `did-jwt`, and through a node that lies. */
 
+import { readFileSync, writeFileSync } from 'node:fs'
+import { join } from 'node:path'
 import { gunzipSync } from 'node:zlib'
-import { generateKeyPair, type KeyPair } from '@baton/shared/base/crypto/keys'
+import { exportPrivateJwk, generateKeyPair, type KeyPair } from '@baton/shared/base/crypto/keys'
 import { BatonError } from '@baton/shared/base/errors'
 import type { OwnedAction } from '@baton/shared/core/chain/transactions/actions'
 import { verifyJWT } from 'did-jwt'
 import { Resolver } from 'did-resolver'
 import { CompactSign, decodeJwt, decodeProtectedHeader, jwtVerify } from 'jose'
 import { afterAll, afterEach, beforeEach, expect, test, vi } from 'vitest'
+import { statusList } from '../../../node-runtime/src/cli/chain/did.ts'
 import { BatonClient } from '../../../node-runtime/src/client/baton-client.ts'
 import * as did from '../../../node-runtime/src/client/did/index.ts'
 import { emptyList, listIn, writeList } from '../../../node-runtime/src/client/did/status-list.ts'
 import { fieldChanges, someOf } from '../../support/field-changes.ts'
 import { CLUSTERS, ownerOf } from '../../support/samples/signed-chain.ts'
+import { temporaryFolder } from '../adapters/sqlite/temporary-folder.ts'
 import { BUYER, FIRST_DATE, HEIR, type Json, type Lie, provingNode, SELLER } from './proving-node.ts'
 
 const node = await provingNode()
@@ -200,6 +204,27 @@ test('[DI7] a verifier by the W3C specifications sees a revocation in the signed
   await expect(did.signStatusList(client, HEIR, { issuer, statusUrl })).rejects.toThrow('does not sign for')
   const later = { currentDate: new Date(Date.now() + 60_000) }
   await expect(jwtVerify(signed, { kty: 'OKP', crv: 'Ed25519', x: SELLER.publicKey }, later)).rejects.toThrow('"exp"')
+})
+
+test('[DI7] a node that answers from before a revocation does not take it out of the published list', async () => {
+  const [issuer, folder] = [await created(), temporaryFolder()]
+  const [key, file, out] = ['key', 'genesis', 'list'].map((name) => join(folder, name)) as [string, string, string]
+  writeFileSync(key, await exportPrivateJwk(SELLER), { mode: 0o600 })
+  writeFileSync(file, JSON.stringify(genesis))
+  const publish = () => statusList({ issuer, key, out, genesis: file, url: [node.liar.url], json: true } as never)
+  const answers = new Map<string, Json>()
+  const lagging: Lie = (path, body) => answers.get(path) ?? answers.set(path, body).get(path)
+  node.liar.lie = lagging
+  await publish()
+  node.liar.lie = (_, body) => body
+  await did.revokeCredential(client, AGENT, { issuer, number: 5 })
+  await publish()
+  const published = readFileSync(out, 'utf8')
+  node.liar.lie = lagging
+  await expect(publish()).rejects.toThrow('lacks a revocation')
+  expect(readFileSync(out, 'utf8')).toBe(published)
+  writeFileSync(out, 'a letter')
+  await expect(publish()).rejects.toThrow('is no status list')
 })
 
 test('[DI7] without an address, the status is at a DID URL, whose list is proven and shows a deactivation too', async () => {

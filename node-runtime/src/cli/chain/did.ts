@@ -8,6 +8,7 @@ import { JWT_CHARACTERS, readCredential } from '../../client/did/credential-jwt.
 import { readIdentifier } from '../../client/did/identifier.ts'
 import * as did from '../../client/did/index.ts'
 import { dateOf } from '../../client/did/request.ts'
+import { emptyList, listIn } from '../../client/did/status-list.ts'
 import { withNetwork } from '../../client/with-network.ts'
 import { refuseExisting } from '../../platform/files/whole-output.ts'
 import { writeNewFile } from '../../platform/files/write-files.ts'
@@ -122,15 +123,25 @@ export async function revoke(options: Options['did']['revoke']): Promise<void> {
 export async function statusList(options: Options['did']['statusList']): Promise<void> {
   const { issuer, statusUrl, out } = options
   const validForMs = options.validFor === undefined ? undefined : parseDuration('--valid-for', options.validFor)
-  if (existsSync(out) && !isListOf(issuer, readPublicFile(out, JWT_CHARACTERS))) {
-    throw new BatonError('BAD_REQUEST', `${out} exists, and is no status list of ${issuer}`, {
-      remedy: 'name another file',
-    })
-  }
   const key = await signingKeyOf(options)
   const jwt = await withClient(issuer, options, (client) =>
     did.signStatusList(client, key, { issuer, statusUrl, validForMs, ...freshnessOf(options) }),
   )
+  // Read last, because a timer and an operator may run this at the same time.
+  const before = existsSync(out) ? bitsIn(issuer, readPublicFile(out, JWT_CHARACTERS)) : emptyList()
+  if (before === null) {
+    throw new BatonError('BAD_REQUEST', `${out} exists, and is no status list of ${issuer}`, {
+      remedy: 'name another file',
+    })
+  }
+  const bits = bitsIn(issuer, jwt)!
+  if (before.some((byte, at) => (byte & ~bits[at]!) !== 0)) {
+    throw new BatonError('PROOF_INVALID', `the node's answer lacks a revocation that ${out} has, so the file stays`, {
+      why: 'the answer is from before that revocation',
+      remedy:
+        'repeat the command in a minute, or ask another node. If the chain has given the revocation up, revoke again',
+    })
+  }
   // Some verifiers take a line break for a part of the signature.
   replaceFile(out, jwt)
   const validUntil = dateOf(readCredential(jwt).validUntil)
@@ -139,12 +150,15 @@ export async function statusList(options: Options['did']['statusList']): Promise
     print(`The status list of ${issuer} is in ${out}. Sign it again before ${validUntil}, and after each revocation.`)
 }
 
-function isListOf(issuer: string, text: string): boolean {
+/** Null unless the text is empty, or a status list of this issuer. */
+function bitsIn(issuer: string, text: string): Uint8Array | null {
+  if (text === '') return emptyList()
   try {
     const read = readCredential(text)
-    return read.issuer.did === issuer && [read.payload.type].flat().includes('BitstringStatusListCredential')
+    const isList = read.issuer.did === issuer && [read.payload.type].flat().includes('BitstringStatusListCredential')
+    return isList ? listIn(JSON.stringify(read.payload.credentialSubject)) : null
   } catch {
-    return text === ''
+    return null
   }
 }
 
