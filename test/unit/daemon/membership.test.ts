@@ -179,3 +179,14 @@ test('[MB47] a certificate of another cluster with a name from an admission is r
   })
   expect(membership.objection({ ...certificate, cluster: FIFTH.cluster })).toBeNull()
 })
+
+test('[RG2] a node warns with each new name from the 24th on, long before its cluster has none left', async () => {
+  const { node, membership } = await opened()
+  const warn = vi.spyOn(node.log, 'warn')
+  const { jws } = await certificateOf({ node: C1B })
+  for (const count of [23, 24, 24, 25])
+    await membership.onClusterNodes(Array.from({ length: count }, (_, at) => memberOf(`c1-n${at}` as NodeId, jws)))
+  expect(warn.mock.calls).toEqual(
+    [24, 25].map((used) => [{ event: 'few-names-left' }, expect.stringContaining(`c1 has used ${used} of its 32`)]),
+  )
+})

@@ -5,6 +5,7 @@ import { print, printJson } from '../../platform/program/command-io.ts'
 import { formatTable } from '../../platform/text/table.ts'
 import { type AdmittedNode, IdentityClient, type ListedNode } from '../../setup/identity/identity-client.ts'
 import { askNotices } from '../../setup/identity/known-notices.ts'
+import { namesWarning } from '../../setup/identity/names-left.ts'
 import { loadGenesis } from '../genesis-option.ts'
 import type { Options } from './commands.ts'
 
@@ -15,6 +16,10 @@ export async function nodeList({ genesis: file, authorityUrl, cluster, json }: O
   const { trust } = await askNotices(client, genesis)
   const wanted = presentIn(newestSet(trust.members)).filter((each) => cluster === undefined || each.cluster === cluster)
   const listed = await Promise.all(wanted.map((each) => client.allNodes(each.cluster)))
+  for (const [at, { nodes, neverStarted }] of listed.entries()) {
+    const warning = namesWarning(wanted[at]!.cluster, nodes.length + neverStarted.filter((one) => !one.revoked).length)
+    if (warning !== null) process.stderr.write(`warning: ${warning}\n`)
+  }
   if (json) {
     for (const { nodes, neverStarted } of listed) {
       for (const node of nodes) printJson({ ...node, state: stateOf(node, Date.now()) })

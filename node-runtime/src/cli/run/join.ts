@@ -4,6 +4,7 @@ import { engineSteps } from '../../daemon/engines/engine-settings.ts'
 import { joinAddresses, joinNetwork } from '../../operator/network/join.ts'
 import { print, printJson, printLines } from '../../platform/program/command-io.ts'
 import { shellWord } from '../../platform/text/shell-word.ts'
+import { namesWarning } from '../../setup/identity/names-left.ts'
 import { joinTokenFrom } from '../join-token-input.ts'
 import type { Options } from './commands.ts'
 
@@ -12,6 +13,8 @@ export async function join(argument: string | undefined, options: Options['join'
   const { data, host, basePort, json, tokenFile: _, ...rest } = options
   const token = await joinTokenFrom(argument, options)
   const joined = await joinNetwork({ ...rest, token, folder: data, addresses: joinAddresses(host, basePort) })
+  const warning = namesWarning(joined.cluster, joined.namesUsed)
+  if (warning !== null) process.stderr.write(`warning: ${warning}\n`)
   if (json) return printJson(joined)
   const { node, cluster, site, configFile, expiresAt, engine } = joined
   const config = relative(process.cwd(), configFile) || configFile

@@ -14,6 +14,7 @@ import type { NodeCertificate, Revocation } from '@baton/shared/formats/statemen
 import { peekCertificate } from '@baton/shared/trust/certificate-chain'
 import type { LinkedPeer, RefusedLink } from '@baton/shared/wire/peer-links'
 import { makeTlsIdentity } from '../../setup/identity/load-identity.ts'
+import { namesWarning } from '../../setup/identity/names-left.ts'
 import type { NodeNotices } from '../../setup/identity/node-notices.ts'
 import type { Node } from '../node.ts'
 import { hasNewerPolicy, knownPolicies } from '../policy-in-force.ts'
@@ -55,6 +56,7 @@ export class Membership {
   /** The node of this cluster that has refused this one as revoked, until one accepts it. */
   #refusedBy: NodeId | null = null
   #hasStarted = false
+  #namesUsed = 0
 
   /** @throws BatonError STORAGE_FAILED, IDENTITY_INVALID */
   static async open(node: Node, authority: () => Authority, restart: () => void): Promise<Membership> {
@@ -250,6 +252,9 @@ export class Membership {
   /** Takes the nodes of this cluster from the registry, which has those that joined after the configuration was written. */
   async onClusterNodes(nodes: readonly NodeView[]): Promise<void> {
     const { cluster } = this.#node.config
+    const warning = nodes.length > this.#namesUsed ? namesWarning(cluster, nodes.length) : null
+    if (warning !== null) this.#node.log.warn({ event: 'few-names-left' }, warning)
+    this.#namesUsed = nodes.length
     let proven = false
     for (const { node, certificate } of nodes) {
       const verified = await this.#node.credentials.certificate(certificate)

@@ -58,6 +58,8 @@ export interface Joined {
   readonly configFile: string
   readonly expiresAt: UnixMs
   readonly usesLeft: number | null
+  /** How many names of nodes its cluster has used, with this one. */
+  readonly namesUsed: number
   /** The engine of the cluster, as a new configuration has it. Null: there is none. Undefined: no node of the cluster has told. */
   readonly engine: EngineTable | null | undefined
 }
@@ -120,7 +122,8 @@ export async function joinNetwork(options: JoinOptions): Promise<Joined> {
   const read = peekCertificate(certificate)
   if (!read.ok) throw new BatonError(read.code, read.why)
   const configFile = joinPath(folder, 'baton.toml')
-  return { node, cluster, site, folder, configFile, expiresAt: read.value.expiresAt, usesLeft, engine }
+  const namesUsed = 1 + known.filter((each) => each.cluster === cluster && each.node !== node).length
+  return { node, cluster, site, folder, configFile, expiresAt: read.value.expiresAt, usesLeft, namesUsed, engine }
 }
 
 function namesOf({ node, site }: JoinOptions, { token }: OpenedJoinToken): { node: NodeId; site: SiteId } {
