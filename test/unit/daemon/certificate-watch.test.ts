@@ -1,3 +1,4 @@
+import type { KeyPair } from '@baton/shared/base/crypto/keys'
 import { BatonError } from '@baton/shared/base/errors'
 import type { ClusterId, Jws, UnixMs } from '@baton/shared/base/ids'
 import { LIMITS } from '@baton/shared/base/limits'
@@ -8,7 +9,7 @@ import { NoticeBook } from '@baton/shared/trust/notice-book'
 import { peekStatement, signStatement } from '@baton/shared/trust/statements'
 import { expect, onTestFinished, test, vi } from 'vitest'
 import { CertificateWatch } from '../../../node-runtime/src/daemon/membership/certificate-watch.ts'
-import { AUTHORITY, C1, GENESIS, NODE, OWNER_C1, PAYLOADS } from '../../support/samples/fixed-network.ts'
+import { AUTHORITY, C1, DELEGATE, GENESIS, NODE, OWNER_C1, PAYLOADS } from '../../support/samples/fixed-network.ts'
 import { startJobs, testNode } from '../../support/test-node.ts'
 
 const DAY = 24 * 3_600_000
@@ -18,7 +19,8 @@ const at = (ms: number) => (ISSUED + ms) as UnixMs
 
 interface Setting {
   readonly trust?: Trust
-  readonly change?: Partial<NodeCertificate>
+  readonly change?: { readonly [Field in keyof NodeCertificate]?: NodeCertificate[Field] | undefined }
+  readonly signer?: KeyPair
   readonly authority?: (renewal: Jws) => Promise<Jws>
 }
 
@@ -26,11 +28,11 @@ async function countersign(renewal: Jws, by = AUTHORITY): Promise<Jws> {
   return signStatement('renewedCertificate', { ...PAYLOADS.renewedCertificate, renewal }, by.privateKey)
 }
 
-async function watched({ change = {}, authority = countersign, trust = GENESIS }: Setting = {}) {
+async function watched({ change = {}, authority = countersign, trust = GENESIS, signer = OWNER_C1 }: Setting = {}) {
   const certificate = await signStatement(
     'certificate',
-    { ...PAYLOADS.certificate, expiresAt: at(YEAR), renewUntil: at(5 * YEAR), ...change },
-    OWNER_C1.privateKey,
+    { ...PAYLOADS.certificate, expiresAt: at(YEAR), renewUntil: at(5 * YEAR), ...change } as NodeCertificate,
+    signer.privateKey,
   )
   const clock = { now: at(0) }
   const asked: UnixMs[] = []
@@ -178,4 +180,17 @@ test('[ID8] in ten years a certificate never ends and never grows, and an alert 
     })
   }
   expect([signedOn, lengths.size]).toEqual([[1_795, 3_590], 1])
+})
+
+test('[ID3, ID8] a node that has joined outlives its join token by five years, and its owner is called a month ahead', async () => {
+  const joinToken = { ...PAYLOADS.joinToken, renewUntil: at(5 * YEAR) }
+  const token = await signStatement('joinToken', joinToken, OWNER_C1.privateKey)
+  const { watch, clock } = await watched({ change: { token, renewUntil: undefined }, signer: DELEGATE })
+  let alertDay: number | undefined
+  for (let day = 0; day <= 3_653; day += 5) {
+    clock.now = at(day * DAY)
+    await watch.look()
+    if (watch.alert() !== null) alertDay ??= day
+  }
+  expect([alertDay, watch.expiresAt]).toEqual([1_795, joinToken.renewUntil])
 })
