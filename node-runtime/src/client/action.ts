@@ -4,6 +4,7 @@
  * In a line, the value of a record is text. An object or a list stands for its compact JSON text (`fieldText`).
  */
 
+import { isMeantAsAccount, parseAccount } from '@baton/shared/base/codec/account'
 import { LIMITS } from '@baton/shared/base/limits'
 import { failure, type Result, success } from '@baton/shared/base/result'
 import type { OwnedAction, PlainAction } from '@baton/shared/core/chain/transactions/actions'
@@ -118,7 +119,7 @@ export function checkedFormat1(kind: Action['kind'], fields: object): Action {
 function checkedKind(kind: string, given: object, name: string, known: Fields): AnyAction {
   const action = actionOf(
     kind,
-    asTyped(kind, withoutOwnFields(known[kind]!, given, misplacedIn(kind)) as object),
+    asTyped(kind, withoutOwnFields(known[kind]!, given, misplacedIn(kind, given)) as object),
     name,
     known,
   )
@@ -133,9 +134,14 @@ function proposable(known: Fields): Fields {
 }
 
 /** Without these the action would do something else than the caller has written: ignore a condition, move the units of the network, or publish a secret. */
-function misplacedIn(kind: string): readonly string[] {
-  if (kind === 'put') return ['readers']
+function misplacedIn(kind: string, given: { readonly readers?: unknown }): readonly string[] {
+  // Programs that are older than sealed records may have a field `readers` of their own.
+  if (kind === 'put') return [given.readers].flat().some(namesAccount) ? ['readers'] : []
   return Object.hasOwn(FORMAT_1_FIELDS, kind) ? ['ifVersion', 'asset'] : ['ifVersion']
+}
+
+function namesAccount(reader: unknown): boolean {
+  return typeof reader === 'string' && (isMeantAsAccount(reader) || parseAccount(reader.split('/')[0]!).ok)
 }
 
 /** Released versions have signed a bigint as its number, and these two nulls as missing fields. */

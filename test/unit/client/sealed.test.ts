@@ -131,6 +131,14 @@ test('[SE4] a call that cannot seal refuses, and signs no text', async () => {
   ])
 })
 
+test('[API17] a put may have a field `readers` of the program, if that names no account', async () => {
+  const put = { kind: 'put', key: 'own', value: 'open' } as const
+  const refusals = [12, ['legal'], ['legal', `${SELLER.publicKey}/a`], 'baton1mistyped'].map((readers) =>
+    refusalOf(client.sign(SELLER, { ...put, readers } as Json)),
+  )
+  expect(await Promise.all(refusals)).toEqual(['none', 'none', 'actions.readers', 'actions.readers'])
+})
+
 test('[SE3, SE4] a reference executes once although sealing is random, and equal texts do not look equal', async () => {
   const a = await newReader()
   const order = sealFor('ordered', a)
