@@ -3,6 +3,7 @@ import { appendFileSync, readFileSync, truncateSync, writeFileSync } from 'node:
 import { join } from 'node:path'
 import { formatAccount } from '@baton/shared/base/codec/account'
 import { afterAll, afterEach, expect, test } from 'vitest'
+import { decimalsIn } from '../../../node-runtime/src/cli/chain/amounts.ts'
 import { BUYER, HEIR, type Json, provingNode, SELLER, sellInvoice } from '../client/proving-node.ts'
 import { runBaton } from './run-baton.ts'
 
@@ -92,4 +93,11 @@ test('[CLI14] a proven block shows a payment with the proven decimals of its ass
   node.liar.lie = (path, body) => (path.includes('asset') ? { ...body, value: { decimals: 0 } } : body)
   const { stdout } = await baton('block', `${height}`, ...GENESIS)
   expect(stdout).toContain(`pay 0.01 c1/eur to ${formatAccount(buyer)}`)
+})
+
+test('[CLI14] beside an archive, decimals are proven by a node only if the user names one', async () => {
+  const options = { genesis: pathOf('genesis.json'), archive: 'archive' }
+  const decimals = async (more: object) =>
+    (await decimalsIn(() => expect.unreachable(), [{ asset: 'c1/eur' }], { ...options, ...more })).get('c1/eur')
+  expect([await decimals({}), await decimals({ url: [node.liar.url] })]).toEqual([undefined, 2])
 })

@@ -31,9 +31,9 @@ export async function decimalsIn(
   const askWith = async (ask: (path: string) => Promise<{ readonly value: unknown }>) => {
     for (const asset of assets) decimals.set(asset, Object((await ask(`asset/${asset}`)).value).decimals)
   }
-  const { genesis, archive } = options
-  // An archive is read where no node may be in reach.
-  if (archive !== undefined || assets.length === 0) return decimals
+  const { genesis, archive, url } = options
+  // An archive has no state, and is read where no node may be in reach.
+  if ((archive !== undefined && url === undefined) || assets.length === 0) return decimals
   try {
     if (genesis === undefined) await askWith((path) => client().query(path, { retryForMs: 0 }))
     else await withProvingClient({ ...options, genesis }, (proving) => askWith((path) => proving.provenQuery(path)))
