@@ -291,7 +291,112 @@ test('[CLI14] a shared formula is checked in each of its rows', async () => {
   expect(await outcomes(workbookOf({ sheets: { One: rows } }))).toEqual([2000, 3000, 'cells'])
 })
 
+describe('words around a payment', () => {
+  const both = async (
+    rows: readonly (readonly (string | number)[])[],
+    mapping = paying(),
+    options: InputOptions = {},
+  ) => {
+    const found = await outcomes(rows.map((row) => `${row.join(';')}\n`).join(''), mapping, options)
+    expect(await outcomes(workbookOf({ sheets: { One: sheetData(...rows) } }), mapping, options)).toEqual(found)
+    return found
+  }
+
+  test.each([
+    ...['Amount (USD)', 'AMOUNT_USD', 'amountUsd', 'Betrag in $', 'Amount SEK', '金额（美元）'].map((name) => [
+      name,
+      'currency',
+    ]),
+    ...['Amount in thousands', "EUR '000", 'Betrag TEUR', 'Amount (€m)', 'Betrag (Mio. €)', '金额（万元）'].map(
+      (name) => [name, 'shown'],
+    ),
+    ['Amount in cents', 'amounts'],
+    ...['Amount (EUR)', 'USD invoice in €', 'TOP UP', 'Amount (all)', 'Amount 2000', 'Amount incl. VAT'].map((name) => [
+      name,
+      500,
+    ]),
+  ] as [string, string | number][])('[CLI14] in the column %s, a payment in euros is %s', async (name, outcome) => {
+    expect(
+      await both(
+        [
+          ['Ref', 'To', name],
+          ['INV-1', TO, 5],
+        ],
+        paying('c1/eur', '1,234.56', name),
+      ),
+    ).toEqual([outcome])
+  })
+
+  test.each([
+    ['Currency', 'USD', 'currency'],
+    ['Währung', '¥', 'currency'],
+    ['', 'usd', 'currency'],
+    ['Ccy', 'EUR', 500],
+    ['Invoice currency', 'USD', 500],
+    ['Status', 'Cancelled', 'void'],
+    ['Note', '** VOID **', 'void'],
+    ['Bemerkung', 'storniert am 3.5.', 'void'],
+    ['状态', '已作废', 'void'],
+    ['Cancelled?', 'yes', 'void'],
+    ['Cancelled?', 'no', 500],
+    ['Note', 'Cancelled flight', 500],
+    ['Order status', 'cancelled', 500],
+  ])(
+    '[CLI14] beside the column %j with %s, a payment in euros is %s, and a record is written',
+    async (name, cell, outcome) => {
+      const rows = [
+        ['Ref', 'To', 'Amount', name],
+        ['INV-1', TO, 5, cell],
+      ]
+      expect(await both(rows)).toEqual([outcome])
+      expect(await both(rows, paying(), { accept: ['currency', 'void'] })).toEqual([500])
+      expect(await read(rows.map((row) => `${row.join(';')}\n`).join(''), 'r/{Ref}')).toEqual([
+        expect.stringMatching(/^2 r\/INV-1/),
+      ])
+    },
+  )
+
+  test('[CLI14] a column with currencies must fit the rows above, unless the amount names its own', async () => {
+    const rows = (name: string) => [
+      ['Ref', 'To', name, 'Currency'],
+      ['INV-1', TO, 5, 'eur'],
+      ['INV-2', TO, 6, 'usd'],
+    ]
+    expect(await both(rows('Amount'), paying('c1/demo'))).toEqual([500, 'currency'])
+    expect(await both(rows('Amount'), paying('c1/{Currency}'))).toEqual([500, 600])
+    expect(await both(rows('Paid EUR'), paying('c1/eur', '1,234.56', 'Paid EUR'))).toEqual([500, 600])
+  })
+
+  test.each([
+    [['Payments (in thousands)'], 'shown'],
+    [['单位：万元'], 'shown'],
+    [['Currency:', 'USD'], 'currency'],
+    [['All amounts in EUR'], 500],
+    [['Thousand Oaks USD Desk'], 500],
+  ])('[CLI14] below the title %j, a payment in euros is %s', async (title, outcome) => {
+    expect(await both([title, NAMES, ...rowsOf(5)])).toEqual([outcome])
+    expect(await both([title, NAMES, ...rowsOf(5)], paying(), { skips: ({ line }) => line === 1 })).toEqual([500])
+  })
+
+  test('[CLI14] a footer speaks of the payments above it', async () => {
+    expect(await both([NAMES, ...rowsOf(5), ['All amounts in USD']])).toEqual([500, 'currency'])
+    expect((await read(`${NAMES}\n${rowsOf(5)}\nAll amounts in EUR\n`, paying()))[1]).toMatch(/^3 left out/)
+  })
+})
+
 describe('choices', () => {
+  test('[CLI15] a damaged sheet refuses its workbook, unless it is hidden and not asked for', async () => {
+    const beside = (name: string) =>
+      workbookOf({ sheets: { One: sheetData(NAMES, ...rowsOf(5)), [name]: '<sheetData><row r="0"/></sheetData>' } })
+    const warnings: string[] = []
+    expect(await outcomes(beside('.old'), paying(), { onWarning: (_, what) => void warnings.push(what) })).toEqual([
+      500,
+    ])
+    expect(warnings).toEqual(['the hidden sheet ".old" is damaged, and is left out'])
+    await expect(outcomes(beside('.old'), paying(), { sheet: '.old' })).rejects.toThrow('damaged workbook')
+    await expect(outcomes(beside('Two'))).rejects.toThrow('damaged workbook')
+  })
+
   test('[CLI14] of two columns with one name and different cells, the mapping must choose', async () => {
     const table = `Ref,To,Amount,Amount\nINV-1,${TO},5,5\nINV-2,${TO},14,12\n`
     expect(await outcomes(table)).toEqual([500, 'columns'])

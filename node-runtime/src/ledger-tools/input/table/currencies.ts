@@ -1,5 +1,5 @@
 /** Which currencies a sign or a name can stand for. Nothing that is signed comes from here: it only raises doubts. */
-import { narrow } from './format.ts'
+import { type Format, narrow } from './format.ts'
 
 /** What formats and people write, beside the codes and signs that Intl has for English. */
 const OTHER_NAMES: Readonly<Record<string, string>> = {
@@ -28,11 +28,38 @@ export function currenciesOf(unit: string): readonly string[] | null {
   return known.get(folded(unit)) ?? null
 }
 
+/** Without the rare ones, whose codes are often words or parts of words: `all`, `top`, `dem`. */
+export function usualCurrenciesOf(unit: string): readonly string[] {
+  return currenciesOf(unit)?.filter((code) => Object.hasOwn(OTHER_NAMES, code)) ?? []
+}
+
+/** The currency of a column, which its asset, its form and its rows must agree on. */
+export class OneCurrency {
+  /** By asset: where a currency first stood, and what all of them so far can mean. */
+  readonly #seen = new Map<string | null, { readonly first: string; readonly codes: readonly string[] }>()
+
+  /** What contradicts these codes, or null. @param where can follow "than", for a later row */
+  against(codes: readonly string[], where: string, format: Format | undefined, asset: string | null) {
+    const excludes = (others: readonly string[] | null) => others?.every((code) => !codes.includes(code))
+    if (asset !== null && excludes(currenciesOfAsset(asset))) return { other: `the asset ${asset}`, isMild: false }
+    if (format?.kind === 'number' && excludes(currenciesOf(format.unit))) {
+      return { other: `the form ${format.form}`, isMild: false }
+    }
+    const seen = this.#seen.get(asset) ?? { first: where, codes }
+    const common = seen.codes.filter((code) => codes.includes(code))
+    if (common.length === 0) return { other: seen.first, isMild: true }
+    this.#seen.set(asset, { ...seen, codes: common })
+    return null
+  }
+}
+
 /** Of an asset such as `c1/eur`, `c1/eur-deposit` or `c1/usdc`; null if its name tells none. */
-export function currenciesOfAsset(asset: string): readonly string[] | null {
+function currenciesOfAsset(asset: string): readonly string[] | null {
   const words = asset.slice(asset.indexOf('/') + 1).match(/[a-z]{3,}/gi) ?? []
-  const names = words.flatMap((word) => (word.length === 4 ? [word, word.slice(0, 3), word.slice(1)] : [word]))
-  const codes = names.flatMap((name) => currenciesOf(name) ?? [])
+  const codes = words.flatMap(
+    (word) =>
+      currenciesOf(word) ?? (word.length === 4 ? [word.slice(0, 3), word.slice(1)].flatMap(usualCurrenciesOf) : []),
+  )
   return codes.length === 0 ? null : codes
 }
 

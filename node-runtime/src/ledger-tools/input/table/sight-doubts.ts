@@ -1,7 +1,7 @@
 /** Finds cells of a workbook that a person sees otherwise than they are stored, or does not see (CLI14). */
 import { quoted } from '../../../platform/text/invisible.ts'
 import type { Doubt } from '../doubt.ts'
-import { currenciesOf, currenciesOfAsset } from './currencies.ts'
+import { currenciesOf, OneCurrency } from './currencies.ts'
 import { type Format, plain } from './format.ts'
 import type { Row, Sight } from './row.ts'
 
@@ -30,8 +30,7 @@ export interface Use {
 
 /** For one column. Each cause can follow "…, which". */
 export class SightDoubts {
-  /** By asset: the first currency that the column has shown, and what all of them so far can mean. */
-  readonly #currencies = new Map<string | null, { readonly first: string; readonly codes: readonly string[] }>();
+  readonly #currency = new OneCurrency();
 
   /** Takes each row in which the cell is not blank, in order. */
   *in(row: Row, place: number, use: Use): Generator<Doubt> {
@@ -92,18 +91,11 @@ export class SightDoubts {
   }
 
   *#inCurrency(shown: string, codes: readonly string[], { format, asset }: Use): Generator<Doubt> {
-    const doubt = (other: string, isMild = false): Doubt => {
-      const why = `is shown as ${quoted(shown.trim())}, in another currency than ${other}: correct the cell or the mapping`
-      return { kind: 'currency', why, isMild }
-    }
-    const ofForm = format?.kind === 'number' ? currenciesOf(format.unit) : null
-    const excludes = (others: readonly string[] | null) => others?.every((code) => !codes.includes(code))
-    if (asset !== null && excludes(currenciesOfAsset(asset))) return yield doubt(`the asset ${asset}`)
-    if (excludes(ofForm)) return yield doubt(`the form ${format!.form}`)
-    const seen = this.#currencies.get(asset) ?? { first: shown.trim(), codes }
-    const common = seen.codes.filter((code) => codes.includes(code))
-    if (common.length === 0) yield doubt(`${quoted(seen.first)} above it`, true)
-    else this.#currencies.set(asset, { ...seen, codes: common })
+    const text = quoted(shown.trim())
+    const found = this.#currency.against(codes, `${text} above it`, format, asset)
+    if (found === null) return
+    const why = `is shown as ${text}, in another currency than ${found.other}: correct the cell or the mapping`
+    yield { kind: 'currency', why, isMild: found.isMild }
   }
 }
 

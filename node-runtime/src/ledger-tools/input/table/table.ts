@@ -12,6 +12,7 @@ import { isBlank, isEmpty, type Row } from './row.ts'
 import { SummaryRows } from './summary-rows.ts'
 import type { Survey } from './survey.ts'
 import { type Layout, TableRow } from './table-row.ts'
+import { WordDoubts } from './word-doubts.ts'
 
 export interface TableOptions {
   /** How the rows of a table become actions. Null: the user gave no mapping, and a table is refused. Without it, everything is JSON. */
@@ -53,6 +54,8 @@ export class Table {
   readonly #headerLine: number
   readonly #summaries: SummaryRows
   readonly #doubts: CellDoubts
+  /** Null for records, which keep their words. */
+  readonly #words: WordDoubts | null
   readonly #decimals = new Map<string, number | null>()
   /** The places of the columns that the mapping names. */
   readonly #named: readonly number[]
@@ -64,7 +67,7 @@ export class Table {
   #width = Number.POSITIVE_INFINITY
 
   /** @throws BatonError BAD_REQUEST */
-  constructor({ columns, line }: Header, source: Source, mapping: Mapping, options: TableOptions) {
+  constructor({ columns, line, head }: Header, source: Source, mapping: Mapping, options: TableOptions) {
     const formats = new Map(Object.entries(mapping.formats).map(([name, format]) => [columns.find(name)!, format]))
     this.#mapping = mapping
     this.#options = options
@@ -75,6 +78,9 @@ export class Table {
     this.#untold = source.doubts ?? []
     this.#summaries = new SummaryRows(columns)
     this.#doubts = new CellDoubts(this.#layout, mapping)
+    const above = head.rows.filter((row) => row.line < line && options.skips?.(row) !== true)
+    const amount = mapping.amount && columns.find(mapping.amount.column)
+    this.#words = mapping.pays ? new WordDoubts(this.#layout, amount, above) : null
     if (mapping.isWhole && columns.given.join('":"",').length > LIMITS.recordValueBytes) {
       const why = `the names of the ${columns.named.length} columns in line ${line} alone are more than a record can have, ${LIMITS.recordValueBytes / 1024} KiB`
       throw new BatonError('BAD_REQUEST', why, { remedy: 'give --mapping, with a value that has only some columns' })
@@ -116,6 +122,8 @@ export class Table {
     // The end of a row with wrong quotation marks is unknown, so it cannot be skipped.
     const isSkipped = row.wrong?.kind !== 'quotes' && skips?.(row) === true
     if (isSkipped || summary?.isCertain) {
+      const doubt = isSkipped ? undefined : this.#stopping([...(this.#words?.inFooter(row) ?? [])], row.line)
+      if (doubt !== undefined) return doubted({ number: row.line, item: null, order: row.line }, doubt)
       onLeftOut?.(row.line, isSkipped ? 'named by --skip' : summary!.what)
       return null
     }
@@ -134,6 +142,7 @@ export class Table {
       ...this.#untold,
       ...this.#rowDoubts(row),
       ...this.#doubts.in(row, asset, decimals === null ? null : { asset: asset!, decimals }),
+      ...(this.#words?.in(row, asset) ?? []),
     ]
     this.#untold = []
     const doubt = this.#stopping(doubts, row.line)

@@ -80,7 +80,8 @@ async function whole(name: string, input: AsyncIterable<Buffer>): Promise<Buffer
 }
 
 /** Of the sheet that the user names, or else of all. */
-async function headsOf(name: string, workbook: Workbook, { sheet: wanted }: TableOptions): Promise<FramedHead[]> {
+async function headsOf(name: string, workbook: Workbook, options: TableOptions): Promise<FramedHead[]> {
+  const { sheet: wanted, survey, onWarning } = options
   const isWanted = (sheet: Sheet) =>
     wanted === undefined ? !sheet.isHidden : sheet.name.trim().toLowerCase() === wanted.trim().toLowerCase()
   const sheets = workbook.sheets.filter((sheet) => wanted === undefined || isWanted(sheet))
@@ -92,7 +93,7 @@ async function headsOf(name: string, workbook: Workbook, { sheet: wanted }: Tabl
   }
   const heads: FramedHead[] = []
   let cells = 0
-  for (const sheet of sheets) {
+  const add = async (sheet: Sheet) => {
     const frame = await frameOf(workbook, sheet)
     const rows: Row[] = []
     for await (const more of rowsOf(workbook, sheet, frame)) {
@@ -105,6 +106,15 @@ async function headsOf(name: string, workbook: Workbook, { sheet: wanted }: Tabl
     if (cells > LIMITS.sheetCells) throw whichSheet(`${name} has too many cells to search all sheets`, sheets)
     const padded = (row: Row) => ({ ...row, cells: Array.from({ length }, (_, at) => row.cells[at] ?? '') })
     if (!rows.every(isEmpty)) heads.push({ sheet, frame, rows: rows.map(padded) })
+  }
+  for (const sheet of sheets) {
+    await add(sheet).catch((error: unknown) => {
+      // Nobody sees a hidden sheet, and nothing of it is signed.
+      if (isWanted(sheet) || error instanceof BatonError) throw error
+      const why = `the hidden sheet ${quoted(sheet.name)} is damaged, and is left out`
+      survey?.note(why, 1)
+      onWarning?.(1, why)
+    })
   }
   return heads
 }
