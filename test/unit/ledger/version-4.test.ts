@@ -20,7 +20,7 @@ import { decodeQuota } from '@baton/shared/core/ledger/owned/quotas'
 import type { Genesis } from '@baton/shared/formats/genesis/genesis'
 import { nextChange } from '@baton/shared/formats/members/member-list'
 import { expect, test, vi } from 'vitest'
-import { withMethods } from '../../../node-runtime/src/daemon/chain/application/with-methods.ts'
+import { withEachCall, withMethods } from '../../../node-runtime/src/daemon/chain/application/with-methods.ts'
 import { ageing, HEAVY, keyOf, type Stage } from '../../support/heavy-transactions.ts'
 import { ownerKeyOf, Rival } from '../../support/rival.ts'
 import { Random } from '../../support/world/random.ts'
@@ -274,6 +274,43 @@ test.each([
   const decided = { ...ledger.blockOf(block), tried: trial.runsOf(ledger.chain.tip, 1_000, block) }
   expect(ledger.execute(decided).writes).toEqual(plain.execute(plain.blockOf(block)).writes)
   expect(executes).toHaveBeenCalledTimes(again)
+})
+
+test('[LE36] a transaction whose surcharge finds no work left waits for a later block', () => {
+  const reads = (view: StateView) => Array.from({ length: 100 }, (_, at) => view.get(`k${at}${view.get('n')}`))
+  const accept: Application['accept'] = (_, __, view) => {
+    reads(view)
+    return { ok: true, writes: [], surcharge: () => reads(view).map(() => ({ key: 'paid', value: Uint8Array.of(1) })) }
+  }
+  const ledger = network(4, {}, { accept })
+  const whole = trialOf(ledger)
+  expect(whole.take(FIRST)).toBeNull()
+  expect(trialOf(ledger).take(FIRST, whole.work - 1)).toMatchObject({ kind: 'later' })
+})
+
+test.each(['what it has read', 'an array of its own'])(
+  '[LE36] a module that changes %s changes no kept outcome',
+  (what) => {
+    const own = Uint8Array.of(0)
+    const execute: Application['execute'] = (_, __, view) => {
+      const value = (what === 'what it has read' ? view.get('count') : own) ?? Uint8Array.of(0)
+      value[0]!++
+      return { ok: true, writes: [{ key: 'count', value }] }
+    }
+    const ledger = network(4, {}, { execute })
+    const trial = trialOf(ledger)
+    expect(trial.take(FIRST)).toBeNull()
+    expect(trial.take(SECOND)).toBeNull()
+    const [run] = trial.runsOf(ledger.chain.tip, 1_000, [FIRST])
+    expect(run!.writes).toContainEqual({ key: 'count', value: Uint8Array.of(1) })
+  },
+)
+
+test('[LE39] a surcharge runs under the same guard as the methods of its module', () => {
+  const around = vi.fn(<Result>(run: () => Result) => run())
+  const { application } = network(4, {}, { accept: () => ({ ok: true, writes: [], surcharge: () => [] }) })
+  const accepted = withEachCall(application, around as never).accept!(null as never, null as never, null as never)
+  expect([accepted.surcharge!(1), around.mock.calls.length]).toEqual([[], 2])
 })
 
 test.each([3, 4] as const)('[NW6] a date before the last one is valid only from version 4 on: %i', (rules) => {

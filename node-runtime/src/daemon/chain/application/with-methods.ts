@@ -12,12 +12,18 @@ export function withMethods(application: Application, replaced: Partial<Applicat
 
 /** The application whose methods and own actions all run inside `around`. */
 export function withEachCall(application: Application, around: <Result>(run: () => Result) => Result): Application {
-  const methods = (['check', 'accept', 'execute', 'canRead', 'query'] as const).flatMap((name) => {
+  const methods = (['check', 'execute', 'canRead', 'query'] as const).flatMap((name) => {
     const method = application[name] as ((...given: unknown[]) => unknown) | undefined
     return method === undefined ? [] : [[name, (...given: unknown[]) => around(() => method.apply(application, given))]]
   })
+  const accept: Application['accept'] = (...given) => {
+    const accepted = around(() => application.accept!(...given))
+    const surcharge = accepted?.surcharge
+    return surcharge === undefined ? accepted : { ...accepted, surcharge: (bytes) => around(() => surcharge(bytes)) }
+  }
   return withMethods(application, {
     ...Object.fromEntries(methods),
+    ...(application.accept !== undefined && { accept }),
     actions: actionsWith(application, (_, run) => around(run)),
   })
 }

@@ -28,7 +28,7 @@ import { allOrNone, withWrites } from './all-or-none.ts'
 import type { BlockState } from './block-state.ts'
 import { executeCall } from './calls.ts'
 import { Draft } from './draft.ts'
-import { PRICES, TOO_MUCH_WORK, Work } from './work.ts'
+import { copyOf, PRICES, TOO_MUCH_WORK, Work } from './work.ts'
 
 const CODE_PATTERN = /^[A-Z][A-Z0-9_]{0,63}$/
 /** Other keys are outside `STATE_RANGES`, or begin with a byte order mark, which CBOR does not decode: no new node could take the state. */
@@ -142,7 +142,10 @@ export function runTransaction(
   const spent = work?.spent ?? 0
   const owed = Math.floor(Math.min(spent, LIMITS.transactionWork) / LIMITS.workPerByte) - signed.bytes.length
   if (rules >= 4 && owed > 0) draft.apply(surchargeOf(surcharge, owed, application))
-  return { receipt, encoded, writes: draft.writes(), isAccepted: true, work: spent, fault }
+  const writes =
+    work === null ? draft.writes() : draft.writes().map(({ key, value }) => ({ key, value: copyOf(value) }))
+  // The surcharge may have read, too. If the limit has ended it, a trial must know.
+  return { receipt, encoded, writes, isAccepted: true, work: work?.spent ?? 0, fault }
 }
 
 /** LE34. */

@@ -3,6 +3,7 @@
  * `LIMITS.transactionWork` has room for the most that `baton submit` sends: 1,000 payments whose references each remove two expired ones.
  */
 import { countValues } from '../../../base/codec/cbor-head.ts'
+import { copyBytes } from '../../../base/codec/small-bytes.ts'
 import type { ClusterId, PublicKey } from '../../../base/ids.ts'
 import { applicationFailure, type ChangedMembers, type StateView, type StateWrite } from '../application.ts'
 
@@ -32,6 +33,11 @@ export class OutOfWork extends Error {
   override readonly name = 'OutOfWork'
 }
 
+/** A transaction shares no bytes with another. An application that changes them would otherwise change the outcomes that a trial keeps (LE36). */
+export function copyOf(value: Uint8Array | null): Uint8Array | null {
+  return value === null ? null : copyBytes(value)
+}
+
 /** The state as one transaction sees it. */
 export class Work implements StateView {
   spent: number = PRICES.transaction
@@ -52,7 +58,7 @@ export class Work implements StateView {
     this.#noteRead(key)
     const value = this.#state.get(key)
     this.count(value)
-    return value
+    return copyOf(value)
   }
 
   creator(record: string): PublicKey | null {
