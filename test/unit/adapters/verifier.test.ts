@@ -152,3 +152,10 @@ test.each(['alone', 'in bulk'])('[ID6] when a library throws %s, OpenSSL gives t
 test('[ID6] a library that accepts both kinds of signatures of mixed order, or none, is not used', () => {
   for (const valid of [true, false]) expect(agreesWithOpenssl((all) => all.map(() => valid))).toBe(false)
 })
+
+test('[PKG6] a node that is left with OpenSSL says why', () => {
+  expect(chooseLibrary('missing.node', 'no-sodium')).toEqual({
+    library: null,
+    refusals: ['the optional package no-sodium is not installed'],
+  })
+})

@@ -4,6 +4,7 @@ import { dirname } from 'node:path'
 import { isoDate } from '@baton/shared/base/iso-date'
 import type { Trust } from '@baton/shared/trust/authority-keys'
 import { lacksFirstModule, NodeApplications } from '../../daemon/chain/application/node-applications.ts'
+import { chooseLibrary, whyNoSodium } from '../../daemon/chain/verifier/libraries.ts'
 import { engineKind } from '../../daemon/engines/kinds.ts'
 import { openSecrets } from '../../daemon/host/own-secrets.ts'
 import { loadConfig } from '../../daemon/load-config.ts'
@@ -32,7 +33,10 @@ export async function configCheck(file: string, { json }: OutputOptions): Promis
   const moduleWarning = await checkApplication(loaded.value)
   const files = nodeFiles(loaded.value)
   const memory = memoryBudget(loaded.value.memory.budgetMiB)
+  const { library, refusals } = chooseLibrary()
+  const verifier = library?.name ?? 'OpenSSL'
   const warnings = [
+    refusals.map((why) => `${why}; ${verifier} verifies signatures, which is slower`),
     identity.ignored ?? [],
     openSecrets(loaded.value.dataFolder).map(({ warning }) => warning),
     files.warning ?? [],
@@ -63,6 +67,8 @@ export async function configCheck(file: string, { json }: OutputOptions): Promis
     `  open files   ${files.limit ?? 'no limit'} in this shell: ${Math.min(files.clients, memory.connections)} connections of clients at once`,
   )
   print(`  memory       a budget of ${memory.budgetMiB} MiB (${memory.source})`)
+  const noSodium = refusals.length === 0 ? whyNoSodium() : null
+  print(`  verifier     ${verifier}${noSodium === null ? '' : `; no libsodium, because ${noSodium}`}`)
   for (const warning of warnings) print(`warning: ${warning}`)
 }
 

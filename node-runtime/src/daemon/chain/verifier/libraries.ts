@@ -36,12 +36,13 @@ interface SodiumModule {
 export interface Choice {
   /** Null: OpenSSL verifies. */
   readonly library: Library | null
-  /** Why a faster library is not used, although it is installed. */
+  /** Why no faster library is used. A package that was made without curve25519-dalek is no reason. */
   readonly refusals: readonly string[]
 }
 
 /** Beside the bundled program. The sources have none, so they need no Rust. */
 export const DALEK_FILE = 'verifier.node'
+const SODIUM: string = 'sodium-native'
 /** Where the parts of an entry of `packed` begin. The length of the message comes first. */
 export const ENTRY = { key: 4, signature: 36, message: 100 } as const
 /** More than a key needs to earn a table. */
@@ -69,29 +70,34 @@ const MIXED_ORDER = {
 const requireModule = createRequire(import.meta.url)
 
 /** The fastest library that loads and agrees with OpenSSL. */
-export function chooseLibrary(dalekPath = join(import.meta.dirname, DALEK_FILE)): Choice {
-  const refusals: string[] = []
-  for (const [path, load] of [
-    [dalekPath, loadDalek],
-    [sodiumPath(), loadSodium],
-  ] as const) {
-    if (path === null || !existsSync(path)) continue
-    try {
-      const library = load(path)
-      if (library !== null) return { library, refusals }
-      refusals.push(`${path} accepts other signatures than OpenSSL`)
-    } catch (error) {
-      refusals.push(`${path} does not run on this host: ${messageOf(error).split('\n')[0]}`)
-    }
-  }
-  return { library: null, refusals }
+export function chooseLibrary(dalekPath = join(import.meta.dirname, DALEK_FILE), sodium = SODIUM): Choice {
+  const dalek = existsSync(dalekPath) ? tryLibrary(dalekPath, loadDalek) : null
+  if (dalek?.library) return dalek
+  const { library, refusals } = trySodium(sodium)
+  return { library, refusals: [...(dalek?.refusals ?? []), ...refusals] }
 }
 
-function sodiumPath(): string | null {
+/** Null if libsodium works. Shares of a validator's key need it also where curve25519-dalek verifies. */
+export function whyNoSodium(): string | null {
+  return trySodium(SODIUM).refusals[0] ?? null
+}
+
+function trySodium(name: string): Choice {
   try {
-    return requireModule.resolve('sodium-native')
+    return tryLibrary(requireModule.resolve(name), loadSodium)
   } catch {
-    return null
+    return { library: null, refusals: [`the optional package ${name} is not installed`] }
+  }
+}
+
+function tryLibrary(path: string, load: (path: string) => Library | null): Choice {
+  try {
+    const library = load(path)
+    return { library, refusals: library === null ? [`${path} accepts other signatures than OpenSSL`] : [] }
+  } catch (error) {
+    // sodium-native wraps what the loader says, such as the glibc that it needs.
+    const why = messageOf((error as Error).cause ?? error).split('\n')[0]
+    return { library: null, refusals: [`${path} does not run on this host: ${why}`] }
   }
 }
 

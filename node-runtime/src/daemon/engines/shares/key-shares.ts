@@ -10,6 +10,7 @@ import type { SharesMessage } from '@baton/shared/formats/peer-messages'
 import type { EngineAsk, ShareMessage } from '@baton/shared/formats/share-messages'
 import { readShareMessage } from '@baton/shared/wire/share-messages'
 import { canReplace } from '../../../platform/files/writable.ts'
+import { whyNoSodium } from '../../chain/verifier/libraries.ts'
 import type { Node } from '../../node.ts'
 import { KeyFile } from '../cometbft/key-file.ts'
 import { RecordFiles } from './record-files.ts'
@@ -138,7 +139,10 @@ export class KeyShares {
         this.#unusable.set(path, { why: (error as Error).message, changedAt: tried })
       }
     }
-    if (this.#stored.length > 0) this.#holder ??= new Holder(this.#holderPorts(), this.#ports.chain())
+    if (this.#stored.length === 0 || this.#holder !== null) return
+    this.#holder = new Holder(this.#holderPorts(), this.#ports.chain())
+    const why = whyNoSodium()
+    if (why !== null) log.warn({ event: 'shares-slow' }, `${why}; a signature with shares takes several times as long`)
   }
 
   #open(path: string): StoredShare {
