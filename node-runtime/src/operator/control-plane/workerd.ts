@@ -2,8 +2,11 @@
 import { AsyncLocalStorage } from 'node:async_hooks'
 import type { ChildProcess } from 'node:child_process'
 import { subscribe, unsubscribe } from 'node:diagnostics_channel'
-import { existsSync } from 'node:fs'
+import { existsSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs'
 import { createRequire } from 'node:module'
+import { tmpdir } from 'node:os'
+import { join } from 'node:path'
+import { getCACertificates } from 'node:tls'
 import { assert } from '@baton/shared/base/assert'
 import { BatonError } from '@baton/shared/base/errors'
 import type { Miniflare, MiniflareOptions } from 'miniflare'
@@ -33,8 +36,9 @@ export interface Workerd {
  */
 export async function startWorkerd(options: MiniflareOptions, startMsMax: number): Promise<Workerd> {
   const miniflare = await importMiniflare()
+  const authorities = lentAuthorities()
   return watchingSpawns(async (spawned) => {
-    const instance = construct(miniflare.Miniflare, options)
+    const instance = construct(miniflare.Miniflare, { ...options, ...authorities?.options })
     try {
       const { port } = await within(startMsMax, instance.ready)
       const workerd = spawned.find(({ spawnargs }) => spawnargs[1] === 'serve')
@@ -44,7 +48,19 @@ export async function startWorkerd(options: MiniflareOptions, startMsMax: number
       await within(STOP_MS_MAX, instance.dispose()).catch(() => undefined)
       throw error
     }
-  })
+  }).finally(() => authorities?.remove())
+}
+
+/** On a host without certificate authorities, such as a minimal Debian, workerd does not start. There it gets those of Node, and reads them at its start. */
+function lentAuthorities() {
+  if (process.platform !== 'linux' || getCACertificates('system').length > 0) return null
+  const folder = mkdtempSync(join(tmpdir(), 'baton-authorities-'))
+  const file = join(folder, 'authorities.pem')
+  writeFileSync(file, getCACertificates('bundled').join('\n'))
+  return {
+    options: { unsafeRuntimeEnv: { SSL_CERT_FILE: file } },
+    remove: () => rmSync(folder, { recursive: true, force: true }),
+  }
 }
 
 /** Miniflare restarts a crashed workerd, unless it is disposed in the handler of the same `exit` event. */
