@@ -42,6 +42,33 @@ const TOOLS = {
   strace: installed('strace', 'strace'),
   socat: installed('socat', 'socat'),
   'systemd-analyze': installed('systemd-analyze', 'systemd'),
+  'systemd-nspawn': installed('systemd-nspawn', 'systemd-container'),
+  rpm: installed('rpm', 'rpm'),
+  umoci: installed('umoci', 'umoci'),
+  bubblewrap: installed('bwrap', 'bubblewrap'),
+  faketime: installed('faketime', 'faketime'),
+  'ssh-keygen': installed('ssh-keygen', 'openssh-client'),
+  micromamba: {
+    programs: ['micromamba'],
+    script: 'echo "install micromamba, as the manual of mamba says"; false',
+    folder: null,
+  },
+  syft: kept('syft', 'env/bin/syft', 'micromamba create -y -p "$PWD/env" --override-channels -c conda-forge syft'),
+  // A host with systemd and apt, and without Node. It comes from the mirror of this machine.
+  'debian-root': kept(
+    'debian-root',
+    'root',
+    `${installed('mmdebstrap', 'mmdebstrap').script}
+    mirror=$(apt-get indextargets --format '$(REPO_URI)' 'Label: Debian' | head -n 1)
+    chmod 755 . && mmdebstrap --quiet --variant=apt --include=systemd,systemd-sysv,dbus bookworm root "$mirror"`,
+  ),
+  // It needs the history of the repository.
+  'baton-0.3.0': kept(
+    'baton-0.3.0',
+    'baton-node-0.3.0.tgz',
+    `mkdir source; git -C '${join(import.meta.dirname, '../..')}' archive 13d984bc | tar -x -C source
+    (cd source && npm pack -w node-runtime --pack-destination ..); rm -r source`,
+  ),
 } satisfies Record<string, Tool>
 
 export type ToolName = keyof typeof TOOLS
@@ -58,6 +85,11 @@ export function toolEnvironment(): Record<'PATH' | 'COMETBFT' | 'COMETBFT_039' |
     COMETBFT_039: TOOLS['cometbft-0.39'].programs[0]!,
     COMETBFT_1: TOOLS['cometbft-1.0'].programs[0]!,
   }
+}
+
+/** Of a tool that is not in PATH. */
+export function toolPath(name: 'syft' | 'debian-root' | 'baton-0.3.0'): string {
+  return TOOLS[name].programs[0]!
 }
 
 export function missingPrograms(name: ToolName): readonly string[] {
@@ -100,6 +132,11 @@ function cometbft(goInstall: string, given: string | undefined): Tool {
 function unpacked(programs: readonly string[], packages: string): Tool {
   const script = `${APT_GET} update; ${APT_GET} download ${packages}; for deb in *.deb; do dpkg -x "$deb" .; rm "$deb"; done`
   return { programs, script, folder: join(CACHE, programs[0]!) }
+}
+
+/** @param result what the script leaves in its folder */
+function kept(name: string, result: string, script: string): Tool {
+  return { programs: [join(CACHE, name, result)], script, folder: join(CACHE, name) }
 }
 
 function pythonPackage(name: string): Tool {

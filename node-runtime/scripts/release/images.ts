@@ -50,7 +50,7 @@ function systemPart(arch: Architecture): Part {
     { path: 'etc/passwd', text: `root:x:0:0::/:/sbin/nologin\nbaton:x:${USER}:${USER}::/${HOME}:/sbin/nologin\n` },
     { path: 'etc/group', text: `root:x:0:\nbaton:x:${USER}:\n` },
     { path: 'etc/nsswitch.conf', text: 'passwd: files\ngroup: files\nhosts: files dns\n' },
-    // workerd posts alerts, and has no authorities of its own.
+    // For workerd, and for the daemon of a chain. Node has its own.
     { path: 'etc/ssl/certs/ca-certificates.crt', text: `${rootCertificates.join('\n')}\n` },
     { path: 'etc/ssl/cert.pem', link: 'certs/ca-certificates.crt' },
     ...['dev', 'proc', 'sys', dirname(HOME)].map((path): Entry => ({ path, isFolder: true })),

@@ -11,7 +11,7 @@ import {
   statSync,
   writeFileSync,
 } from 'node:fs'
-import { dirname, join, resolve } from 'node:path'
+import { join, resolve } from 'node:path'
 import { parseArgs } from 'node:util'
 import { messageOf } from '@baton/shared/base/errors'
 import { VERSION } from '../../src/platform/program/version.ts'
@@ -61,9 +61,9 @@ async function release(): Promise<void> {
     throw new ReleaseError(`${out} is not an empty folder: remove it, or name another one with --out`)
   const source = readCommit(options.dirty === true)
 
-  // Beside the result, which appears only when it is whole.
-  mkdirSync(dirname(out), { recursive: true })
-  const work = mkdtempSync(`${out}.unfinished-`)
+  // Inside the folder, which may be a volume. The files appear only when all are whole.
+  mkdirSync(out, { recursive: true })
+  const work = mkdtempSync(join(out, 'unfinished-'))
   process.once('exit', () => rmSync(work, { recursive: true, force: true }))
   for (const signal of ['SIGINT', 'SIGTERM']) process.once(signal, () => process.exit(1))
   const build: Build = { version: VERSION, ...source, level: options.quick ? 1 : 6, out: join(work, 'out'), work }
@@ -77,9 +77,11 @@ async function release(): Promise<void> {
   const sums = writeChecksums(build.out)
   if (key !== null)
     run('ssh-keygen', ['-q', '-Y', 'sign', '-n', 'baton-release', '-f', key, sums], { stdio: 'inherit' })
-  renameSync(build.out, out)
 
-  for (const file of readdirSync(out).sort()) console.log(join(out, file))
+  for (const file of readdirSync(build.out).sort()) {
+    renameSync(join(build.out, file), join(out, file))
+    console.log(join(out, file))
+  }
   if (key === null) console.error('SHA256SUMS is NOT signed: a release for others needs --key')
 }
 

@@ -85,8 +85,8 @@ export function writeSystemPackage(
 function dependencies(format: 'deb' | 'rpm', name: Name, { version }: Build): string[] {
   if (name !== 'baton') return [format === 'deb' ? `baton (= ${version}-1)` : `baton = ${version}-1`]
   return format === 'deb'
-    ? [`libc6 (>= ${NEWEST.GLIBC})`, 'libstdc++6']
-    : [`libc.so.6(GLIBC_${NEWEST.GLIBC})(64bit)`, 'libstdc++.so.6()(64bit)']
+    ? [`libc6 (>= ${NEWEST.GLIBC})`, 'libstdc++6', 'systemd | passwd']
+    : [`libc.so.6(GLIBC_${NEWEST.GLIBC})(64bit)`, 'libstdc++.so.6()(64bit)', '/usr/sbin/useradd']
 }
 
 /**

@@ -10,7 +10,7 @@ import { blocksOf, MANUAL, page, shellBlocksOf } from '../../tidy/markdown.ts'
 const ROOT = join(import.meta.dirname, '../../..')
 /** With c1-n1, a whole cluster c1, and of the others what the chain needs. */
 const RUNNING = ['c1-n2', 'c1-n3', 'c2-n1', 'c3-n1', 'c4-n1']
-/** The first is for those who change Baton itself. The commands of the others run in tests of their own: `samples`, `applications`, `cometbft`, `drill`, `firewalls`, `founding`, `java-page`, `one-machine`, `lost-side`. */
+/** The first is for those who change Baton itself. The commands of the others run in tests of their own: `samples`, `applications`, `cometbft`, `drill`, `firewalls`, `founding`, `java-page`, `one-machine`, `lost-side`, `release-*`. */
 const ELSEWHERE = [
   'CONTRIBUTING.md',
   'docs/accounts.md',
@@ -19,9 +19,11 @@ const ELSEWHERE = [
   'docs/drills.md',
   'docs/firewalls.md',
   'docs/founding.md',
+  'docs/install.md',
   'docs/java.md',
   'docs/members.md',
   'docs/one-machine.md',
+  'docs/releases.md',
   'docs/remote-signers.md',
   'docs/rolling-restart.md',
   'docs/sealed-records.md',

@@ -63,7 +63,7 @@ StartLimitIntervalSec=0
 [Service]
 Type=exec
 User=${user}
-ExecStart=${start}
+ExecStart=${start}${start.startsWith('/bin/sh ') ? `\nSyslogIdentifier=${name}` : ''}
 # Reads certificates and tokens at once.
 ExecReload=/bin/sh -c 'kill -HUP $MAINPID'
 # Wait for a port or an address that is not free yet, however long it takes.

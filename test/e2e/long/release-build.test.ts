@@ -1,0 +1,111 @@
+/** `npm run release` itself: its refusals, its signature, and its bytes. It needs root, to build as another user. */
+import {
+  chmodSync,
+  existsSync,
+  mkdirSync,
+  mkdtempSync,
+  readdirSync,
+  readFileSync,
+  rmSync,
+  writeFileSync,
+} from 'node:fs'
+import { homedir, tmpdir } from 'node:os'
+import { join } from 'node:path'
+import { afterAll, expect, test } from 'vitest'
+import { VERSION } from '../../../node-runtime/src/platform/program/version.ts'
+import { attempt, BUILD_MS_MAX, buildRelease, done, RELEASE_SCRIPT, ROOT } from '../../support/release/built.ts'
+import { page, sectionOf, shellBlocksOf } from '../../tidy/markdown.ts'
+
+const folder = mkdtempSync(join(tmpdir(), 'baton-release-'))
+const [first, key] = [join(folder, 'first'), join(folder, 'key')]
+afterAll(() => rmSync(folder, { recursive: true, force: true }))
+
+test.each([
+  [['--only', 'snap'], {}, '--only has no "snap"'],
+  [['--out', ROOT], {}, 'is not an empty folder'],
+  [['--key', join(ROOT, 'LICENSE')], {}, 'is not a public key file'],
+  [[], { PATH: folder }, /micromamba is missing: .*\ngo is missing: /],
+])('[PKG5] the command refuses %j %j before it builds', (options, env, why) => {
+  const { status, said } = attempt([process.execPath, RELEASE_SCRIPT, '--dirty', '--out', first, ...options], {
+    cwd: ROOT,
+    env: { ...process.env, ...env },
+  })
+  expect([status, readdirSync(folder)]).toEqual([1, []])
+  expect(said).toMatch(why)
+})
+
+test('[PKG5] one command builds every form for both processors, and the manual checks their signature', {
+  timeout: BUILD_MS_MAX,
+}, () => {
+  done(['ssh-keygen', '-q', '-t', 'ed25519', '-N', '', '-f', key])
+  buildRelease(first, '--key', key)
+  const forms = ['baton', 'baton-control-plane'].flatMap((name) =>
+    Object.entries({ amd64: 'x86_64', arm64: 'aarch64' }).flatMap(([arch, ofRpm]) => [
+      `${name}_${VERSION}-1_${arch}.deb`,
+      `${name}-${VERSION}-1.${ofRpm}.rpm`,
+      ...['tar.gz', 'cdx.json', 'oci.tar', 'oci.cdx.json'].map(
+        (ending) => `${name}-${VERSION}-linux-${arch}.${ending}`,
+      ),
+    ]),
+  )
+  const files = [...forms, `baton-node-${VERSION}.tgz`, `baton-node-${VERSION}.cdx.json`].sort()
+  expect(readdirSync(first).sort()).toEqual(['SHA256SUMS', 'SHA256SUMS.sig', ...files])
+
+  const arm = join(folder, 'arm')
+  mkdirSync(arm)
+  done(['tar', '-xf', join(first, `baton-control-plane-${VERSION}-linux-arm64.tar.gz`), '-C', arm])
+  const native = done(['find', arm, '-type', 'f', '(', '-name', '*.node', '-o', '-size', '+20M', ')'])
+    .trim()
+    .split('\n')
+  // The field of an ELF file that names the processor.
+  expect(native.map((file) => readFileSync(file).readUInt16LE(18))).toEqual([0xb7, 0xb7, 0xb7, 0xb7])
+
+  const typed = ['bash', '-ec', shellBlocksOf(sectionOf(page('docs/install.md').text, 'Check the files'))[0]!.text]
+  writeFileSync(join(first, 'signers'), `release ${readFileSync(`${key}.pub`, 'utf8')}`)
+  expect(done(typed, { cwd: first }).match(/^\S+(?=: OK$)/gm)).toEqual(files)
+  const sums = readFileSync(join(first, 'SHA256SUMS'), 'utf8')
+  writeFileSync(join(first, 'SHA256SUMS'), sums.slice(sums.indexOf('\n') + 1))
+  expect(attempt(typed, { cwd: first }).said).toContain('incorrect signature')
+  writeFileSync(join(first, 'SHA256SUMS'), sums)
+})
+
+test('[PKG5] the same commit gives the same bytes from another folder, user, umask, time zone and day, without a network', {
+  timeout: BUILD_MS_MAX,
+}, () => {
+  const home = join(folder, 'another user')
+  const clone = join(home, 'clone')
+  chmodSync(folder, 0o755)
+  done(['sh', '-c', 'umask 027; git clone --quiet --no-hardlinks "$0" "$1"', ROOT, clone])
+  done(['git', 'apply', '--index', '--allow-empty'], {
+    cwd: clone,
+    input: done(['git', 'diff', '--binary', 'HEAD'], { cwd: ROOT }),
+  })
+  mkdirSync(join(home, '.cargo/registry'), { recursive: true })
+  mkdirSync(join(home, '.cache'))
+  const registry = join(process.env.CARGO_HOME ?? join(homedir(), '.cargo'), 'registry')
+  done(['cp', '-r', join(registry, 'index'), join(registry, 'cache'), join(home, '.cargo/registry')])
+  done(['chown', '-R', 'nobody:', home])
+  const share = (from: string, to: string) => done(['sh', '-c', 'cp -al "$0" "$1" || cp -a "$0" "$1"', from, to])
+  share(join(process.env.XDG_CACHE_HOME ?? join(homedir(), '.cache'), 'baton-release'), join(home, '.cache'))
+  share(join(ROOT, 'node_modules'), clone)
+  rmSync(join(clone, 'node_modules/.cache'), { recursive: true, force: true })
+
+  const asOther = ['unshare', '--net', 'setpriv', '--reuid=nobody', '--regid=nogroup', '--clear-groups']
+  const later = ['sh', '-c', 'umask 027; exec faketime --exclude-monotonic -f +400d "$@"', 'sh']
+  const command = [...asOther, ...later, 'node_modules/node/bin/node', RELEASE_SCRIPT, '--quick']
+  const where = {
+    cwd: clone,
+    env: { PATH: process.env.PATH, HOME: home, TZ: 'Pacific/Kiritimati', LANG: 'sv_SE.UTF-8', NO_FAKE_STAT: '1' },
+  }
+  expect(attempt([...command, '--dirty'], where)).toMatchObject({
+    status: 0,
+    said: expect.stringContaining('NOT signed'),
+  })
+  expect(readFileSync(join(clone, 'dist/release/SHA256SUMS'), 'utf8')).toBe(
+    readFileSync(join(first, 'SHA256SUMS'), 'utf8'),
+  )
+
+  writeFileSync(join(clone, 'README.md'), 'changed')
+  expect(attempt([...command, '--out', 'changed'], where).said).toContain('the checkout differs from its commit')
+  expect(existsSync(join(clone, 'changed'))).toBe(false)
+})

@@ -1,0 +1,29 @@
+import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
+import { tmpdir } from 'node:os'
+import { join } from 'node:path'
+import { expect, onTestFinished, test } from 'vitest'
+import { npmComponent } from '../../../node-runtime/scripts/components.ts'
+import { checkLibc } from '../../../node-runtime/scripts/release/libc.ts'
+
+const strings = (...all: string[]) => Buffer.from(`\0${all.join('\0')}\0`)
+
+test('[PKG6] a program that asks for newer libraries than those of RHEL 8 fails the build', () => {
+  checkLibc(
+    'old',
+    strings('GLIBC_2.2.5', 'GLIBC_2.9', 'GLIBC_2.28', 'GLIBCXX_3.4.25', 'CXXABI_1.3.9', 'GLIBC_TUNABLES'),
+  )
+  for (const version of ['GLIBC_2.29', 'GLIBC_2.100', 'GLIBC_ABI_DT_RELR', 'GLIBCXX_3.4.26', 'CXXABI_1.3.12'])
+    expect(() => checkLibc('new', strings('GLIBC_2.17', version))).toThrow(`new asks for ${version},`)
+  const sodium = join(import.meta.dirname, '../../../node_modules/sodium-native/prebuilds/linux-x64/sodium-native.node')
+  expect(() => checkLibc('libsodium', readFileSync(sodium))).toThrow('GLIBC_2.33')
+})
+
+test('[PKG5] a package without a license text fails the build', () => {
+  const folder = mkdtempSync(join(tmpdir(), 'baton-licence-'))
+  onTestFinished(() => rmSync(folder, { recursive: true }))
+  writeFileSync(join(folder, 'package.json'), JSON.stringify({ name: '@a/b', version: '1.0.0', license: 'MIT' }))
+  expect(() => npmComponent(folder)).toThrow('@a/b has no license file')
+  writeFileSync(join(folder, 'LICENSE.md'), 'the text')
+  writeFileSync(join(folder, 'NOTICE'), 'a notice')
+  expect(npmComponent(folder)).toMatchObject({ purl: 'pkg:npm/%40a/b@1.0.0', text: 'the text\n\na notice' })
+})
