@@ -12,18 +12,24 @@ import { releasedPath } from '../../support/released/releases.ts'
 import { temporaryFolder } from '../../unit/adapters/sqlite/temporary-folder.ts'
 import { runBaton } from '../../unit/cli/run-baton.ts'
 
-/** The same name is another object in each jurisdiction. `SILENT` names one whose objects fail. This account has no FedRAMP. */
+/** The same name is another object in each jurisdiction. `SILENT` names one whose objects fail. Without `FEDRAMP`, the account is refused there. */
 const withJurisdictions = (variables: object) => `
 import * as baton from './baton.js'
 import genesis from './genesis.json'
 import site from './site.txt'
 const variables = ${JSON.stringify(variables)}
 const failing = { use: () => Promise.reject(new Error('internal error')) }
+const fedramp = {
+  refused: failing,
+  hangs: { use: () => new Promise(() => {}) },
+  busy: { use: () => Promise.reject(Object.assign(new Error('overloaded'), { overloaded: true })) },
+}[variables.FEDRAMP ?? 'refused']
+const troubled = { fedramp, [variables.SILENT]: failing }
 const placed = (namespace) => ({
   getByName: (name) => namespace.getByName(name),
   jurisdiction(place) {
     if (!['eu', 'us', 'fedramp'].includes(place)) throw new TypeError('Invalid jurisdiction')
-    return { getByName: (name) => (['fedramp', variables.SILENT].includes(place) ? failing : namespace.getByName(place + ':' + name)) }
+    return { getByName: (name) => troubled[place] ?? namespace.getByName(place + ':' + name) }
   },
 })
 const wrap = (env) => ({ ...env, ...variables, CLUSTER_AUTHORITY: placed(env.CLUSTER_AUTHORITY), NETWORK_DIRECTORY: placed(env.NETWORK_DIRECTORY) })
@@ -95,6 +101,14 @@ test('[CP8] a deployment that a released version has moved stays where it is, an
   await deploy({ JURISDICTION: 'eu' }, released)
   expect(await deploy({ JURISDICTION: 'eu' })).toEqual(SERVES)
   expect((await deploy({ JURISDICTION: 'us' })).slice(1)).toEqual(refused(/JURISDICTION = "eu"/).slice(1))
+}, 120_000)
+
+test('[CP8] FedRAMP counts as unused if it refuses the account, but not if it is silent or overloaded', async () => {
+  const deploy = deployment()
+  expect(await deploy({ JURISDICTION: 'fedramp', FEDRAMP: 'works' })).toEqual(SERVES)
+  const unknown = expect.stringMatching(/^UNREACHABLE: it is unknown whether .* jurisdiction fedramp/)
+  for (const FEDRAMP of ['hangs', 'busy']) expect(await deploy({ FEDRAMP })).toEqual([unknown, unknown, 200])
+  expect(await deploy({ FEDRAMP: 'works' })).toEqual(refused(/set JURISDICTION = "fedramp"/))
 }, 120_000)
 
 test('[CP9] a jurisdiction, a location or a site that cannot be used is an error that names it', async () => {

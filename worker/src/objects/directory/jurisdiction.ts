@@ -7,9 +7,15 @@ import type { Sql } from '../../adapters/sql.ts'
 import type { DirectoryApi, DirectoryUse } from '../directory-api.ts'
 
 const SETTLED = 'jurisdiction-settled'
-/** Only some accounts have these, and the platform may refuse the others at any step. */
+/** Only some accounts have these, and the platform may refuse the others at any step. Silence and overload are no refusal. */
 const RESTRICTED = /^fedramp/
 const ANSWER_MS = 3_000
+
+interface NoAnswer {
+  readonly why: string
+  /** Asking again may succeed. */
+  readonly mayPass: boolean
+}
 
 export class Jurisdiction {
   readonly #sql: Sql
@@ -52,13 +58,12 @@ export class Jurisdiction {
       const why = `JURISDICTION has changed: the registries of this network were made ${was}, and cannot move`
       return failure('CONFIG_INVALID', `${why}; ${remedy} in wrangler.toml, and deploy again`)
     }
-    const silent = answers.find(({ name, use }) => use instanceof Error && !RESTRICTED.test(name))
+    const [silent] = answers.flatMap(({ name, use }) =>
+      typeof use === 'object' && (use.mayPass || !RESTRICTED.test(name)) ? { name, why: use.why } : [],
+    )
     if (silent !== undefined && own === 'empty') {
       const where = silent.name === '' ? 'without a jurisdiction' : `in the jurisdiction ${silent.name}`
-      return failure(
-        'UNREACHABLE',
-        `it is unknown whether this network has registries ${where}: ${messageOf(silent.use)}`,
-      )
+      return failure('UNREACHABLE', `it is unknown whether this network has registries ${where}: ${silent.why}`)
     }
     // A directory that is in use goes on without all answers, and asks again in its next life.
     if (silent === undefined) writeMeta(this.#sql, SETTLED, 'yes')
@@ -67,13 +72,15 @@ export class Jurisdiction {
   }
 }
 
-async function useOf(other: DirectoryApi): Promise<DirectoryUse | Error> {
-  const late = Promise.withResolvers<Error>()
-  const timer = setTimeout(() => late.resolve(new Error(`no answer within ${ANSWER_MS} ms`)), ANSWER_MS)
+async function useOf(other: DirectoryApi): Promise<DirectoryUse | NoAnswer> {
+  const late = Promise.withResolvers<NoAnswer>()
+  const timer = setTimeout(() => late.resolve({ why: `no answer within ${ANSWER_MS} ms`, mayPass: true }), ANSWER_MS)
   try {
     return await Promise.race([other.use(), late.promise])
   } catch (error) {
-    return new Error(messageOf(error))
+    // Cloudflare marks the exceptions of a Durable Object with these two.
+    const { retryable, overloaded } = Object(error)
+    return { why: messageOf(error), mayPass: retryable === true || overloaded === true }
   } finally {
     clearTimeout(timer)
   }
