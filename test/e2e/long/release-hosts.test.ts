@@ -293,7 +293,7 @@ async function expectRemovalKeeps(host: Machine, key: string): Promise<void> {
   host.done(`${REMOVE}\napt purge -y 'baton*'`)
   expect(host.attempt('systemctl is-active baton baton-control-plane').stdout).toBe('inactive\ninactive\n')
   expect(host.done('find /usr /etc/systemd -name "baton*"; ls /var/lib/baton')).toBe('c1-n1\n')
-  host.done(`${RUN_NODE.split('\n')[0]}\nsystemctl start baton`)
+  host.done(`${RUN_CONTROL_PLANE.split('\n')[0]}\nsystemctl start baton baton-control-plane`)
   await host.until(`baton query record ${key}`, /kept/)
 }
 
