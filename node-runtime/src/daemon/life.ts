@@ -11,6 +11,7 @@ import { toCoded } from '../platform/program/explain-error.ts'
 import type { NodeConfig } from '../setup/config/types.ts'
 import { openApi } from './chain/api-thread/open-api.ts'
 import { followAgreedModules } from './chain/application/agreed-modules.ts'
+import { watchArchiveGaps } from './chain/archive/archive-gaps.ts'
 import { Copies } from './chain/retention/copies.ts'
 import { Dropper } from './chain/retention/dropper.ts'
 import { openSnapshots } from './chain/snapshots/snapshots.ts'
@@ -144,8 +145,9 @@ async function build(
   const copies = new Copies(node)
   const snapshots = openSnapshots(node, copies, () => restart('taken'))
   const { neededByPeers } = snapshots
-  if (config.retention !== null)
-    new Dropper(node, config.retention, { copies, room: () => disk.roomToShrink, neededByPeers })
+  const ofDisk = { room: () => disk.roomToShrink, isDiskShort: () => disk.isShort }
+  if (config.retention !== null) new Dropper(node, config.retention, { copies, ...ofDisk, neededByPeers })
+  if (config.archive !== null) watchArchiveGaps(node, config.archive)
   const status = openStatus(node, { membership, links, engine, mastership, disk, repair: snapshots.repair })
   const api = openApi(node, {
     status: status.service,

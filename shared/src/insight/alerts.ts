@@ -351,8 +351,17 @@ const TABLE = {
     blocksHome: false,
     traits: ['of-ledger', 'quoted'],
     meaning:
-      'This node [drops old blocks](retention.md#the-last-copy), or will, and no node that it knows keeps or archives them.',
+      'This node [drops old blocks](retention.md#the-last-copy), or will, and no node that it knows keeps or archives them. It waits for an hour, unless its disk is short.',
     remedy: 'Let one node archive them or keep all. If they may go, set `history.lastCopy = "drop"`.',
+  },
+  'archive-gap': {
+    health: 'warning',
+    notify: 'warn',
+    blocksHome: false,
+    traits: ['of-ledger', 'quoted'],
+    meaning:
+      'The [archive](archives.md#a-gap) folder lacks blocks that this node does not have. The message names them.',
+    remedy: 'Bring their files into the folder. If they are kept elsewhere, or are lost, set `archive.from`.',
   },
 
   // Background work (HI1).

@@ -54,6 +54,7 @@ async function running(
     indexTransactions: true,
     archive: null,
     genesis: world.genesis,
+    cluster: world.genesis.clusters[0]!.cluster,
     node: 'c1-1' as NodeId,
     connections: 64,
     memory: DEFAULT_LIMITS,

@@ -4,6 +4,7 @@ import { sha256 } from '@baton/shared/base/crypto/hash-node'
 import { firstBlock } from '@baton/shared/core/chain/state/first-block'
 import { beforeEach, expect, test } from 'vitest'
 import { useLimits } from '../../support/limits.ts'
+import { provenChangesOf } from '../../support/samples/signed-chain.ts'
 import { runBaton } from '../cli/run-baton.ts'
 import { SignedConsortium } from '../members/signed-consortium.ts'
 import { archiveAll, changeByte, filesIn, genesis, portsOf, verified } from './archived.ts'
@@ -98,3 +99,36 @@ test('[AR3] the check names a gap, a damaged file, and a file of another chain o
   expect(await baton('archive', folder, '--out', join(away, 'new'))).toMatchObject({ status: 0 })
   expect(await verified(join(away, 'new'))).toMatchObject({ files: 1, blocks: 24 })
 })
+
+test(
+  '[AR4, RC5] an archive proves nothing that is given up, by any of its files or by --owner-changes',
+  SLOWLY,
+  async () => {
+    const [archive, own] = [freshFolder(), freshFolder()]
+    const [before, rebuilt] = [
+      new SignedConsortium(genesis, freshFolder()),
+      new SignedConsortium(genesis, freshFolder()),
+    ]
+    for (const network of [before, rebuilt]) for (let block = 0; block < 3; block++) await network.put('kept')
+    const givenUp = await before.put('given up')
+    for (let block = 0; block < 2; block++) await before.decide()
+    await archiveAll(portsOf(before, archive))
+    const [baton, changes] = [commandIn(own), join(own, 'changes.jws')]
+    const ask = (...more: string[]) => baton('query', 'transaction', givenUp, '--archive', archive, ...more)
+    expect(await ask()).toMatchObject({ status: 0 })
+
+    const continuation = await provenChangesOf(genesis).continueFrom(3, { epoch: 2 })
+    writeFileSync(changes, `${continuation}\n`)
+    expect((await ask('--owner-changes', changes)).stderr).toContain('is given up')
+    expect((await baton('export', 'blocks', '--archive', archive, '--owner-changes', changes)).stderr).toContain(
+      'is given up',
+    )
+    expect((await baton('block', '1', '--owner-changes', changes)).stderr).toContain('add --archive')
+
+    await archiveAll(portsOf(rebuilt, archive, { notices: () => [continuation] }))
+    for (const network of [before, rebuilt]) network.store.close()
+    expect((await ask()).stderr).toContain('is given up')
+    expect(await baton('block', '2', '--archive', archive, '--save', join(own, 'proof'))).toMatchObject({ status: 0 })
+    expect(await baton('verify', join(own, 'proof'))).toMatchObject({ status: 0 })
+  },
+)

@@ -1,11 +1,12 @@
 import { mkdirSync, readFileSync, rmSync } from 'node:fs'
+import { open } from 'node:fs/promises'
 import { join } from 'node:path'
 import { gunzipSync } from 'node:zlib'
 import { sha256 } from '@baton/shared/base/crypto/hash-node'
 import type { Height } from '@baton/shared/base/ids'
 import { checkArchivePage, decodeArchivePage } from '@baton/shared/core/chain/retention/archive-page'
 import { readHistoryPlace } from '@baton/shared/core/chain/state/first-block'
-import { beforeEach, expect, test, vi } from 'vitest'
+import { beforeEach, expect, onTestFinished, test, vi } from 'vitest'
 import { openHeader } from '../../../node-runtime/src/api/open-header.ts'
 import { trustWith } from '../../../node-runtime/src/client/proof-file.ts'
 import { keepArchive } from '../../../node-runtime/src/daemon/chain/archive/keep-archive.ts'
@@ -70,6 +71,16 @@ test('[AR1] two nodes share a folder, and a file counts only when it is whole', 
   }
   await expect(archiveAll({ ...ports, blocks })).rejects.toMatchObject({ code: 'STORAGE_DAMAGED' })
   expect(filesIn(ports.folder)).toEqual([])
+})
+
+test('[AR1] a file that the folder has counts only after a sync of the file and of the folder', SLOWLY, async () => {
+  const { network } = await changingChain(genesis)
+  const ports = portsOf(network, freshFolder(), { everyMs: 1e9 })
+  await archiveAll(ports)
+  await using file = await open(filesIn(ports.folder)[0]!)
+  const sync = vi.spyOn(Object.getPrototypeOf(file), 'sync')
+  onTestFinished(() => sync.mockRestore())
+  expect([await archiveAll(ports), sync.mock.calls.length]).toEqual([[false], 2])
 })
 
 test('[AR1] a node waits for a folder that is missing, and goes on in one that was emptied', SLOWLY, async () => {

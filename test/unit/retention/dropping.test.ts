@@ -176,7 +176,7 @@ test('[AR1] blocks that have arrived below the archived ones are archived, too',
 
 test('[RT7] to be faster, a node gives up its blocks only if it gets them again', () => {
   const may = (own: Keeping, isNew: boolean, ...others: Keeping[]) =>
-    mayGiveUpBlocks({ ...own, isNew, fetches: true }, others)
+    mayGiveUpBlocks({ ...own, isNew, fetches: true, archives: own.drops && own.lasts }, others)
   const [keeps, drops] = [keeping(1, 'keeps'), keeping(1, 'drops')]
   expect([may(keeps, false), may(keeps, false, drops, keeps), may(drops, true, drops)]).toEqual([true, true, true])
   expect([may(keeps, false, drops), may(drops, false, keeps), may(keeping(1, 'archives'), true, keeps)]).toEqual([
@@ -184,4 +184,15 @@ test('[RT7] to be faster, a node gives up its blocks only if it gets them again'
     false,
     false,
   ])
+})
+
+test('[RT7] a peer that drops nothing, but lacks the first blocks, gives no block back', () => {
+  const own = { ...keeping(1, 'keeps'), isNew: false, fetches: true, archives: false }
+  expect(mayGiveUpBlocks(own, [keeping(500, 'keeps'), keeping(2, 'keeps')])).toBe(false)
+})
+
+test('[RT7] a node that archives and fetches nothing never gives up its blocks to be faster', () => {
+  const may = (archives: boolean) =>
+    mayGiveUpBlocks({ ...keeping(1, 'keeps'), isNew: false, fetches: false, archives }, [keeping(1, 'keeps')])
+  expect([may(true), may(false)]).toEqual([false, true])
 })

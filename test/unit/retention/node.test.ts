@@ -1,6 +1,8 @@
 /** The parts of the daemon that carry a retention out. */
+import { rmSync } from 'node:fs'
 import { sha256 } from '@baton/shared/base/crypto/hash-node'
 import type { Height } from '@baton/shared/base/ids'
+import { LIMITS } from '@baton/shared/base/limits'
 import { finish } from '@baton/shared/base/long-work'
 import { writeArchived } from '@baton/shared/core/chain/retention/copies'
 import { droppedBlocks } from '@baton/shared/core/chain/retention/dropping'
@@ -8,12 +10,14 @@ import { firstBlock } from '@baton/shared/core/chain/state/first-block'
 import { beforeEach, expect, onTestFinished, test, vi } from 'vitest'
 import { numberOf } from '../../../node-runtime/src/daemon/chain/api-thread/index-terms.ts'
 import { TransactionIndex } from '../../../node-runtime/src/daemon/chain/api-thread/transaction-index.ts'
+import { watchArchiveGaps } from '../../../node-runtime/src/daemon/chain/archive/archive-gaps.ts'
 import { Dropper, type DropperPorts } from '../../../node-runtime/src/daemon/chain/retention/dropper.ts'
 import { openIndexFile } from '../../../node-runtime/src/daemon/store/index-file.ts'
 import { useLimits } from '../../support/limits.ts'
 import { signedGenesis } from '../../support/samples/signed-chain.ts'
 import { startJobs, testNode } from '../../support/test-node.ts'
 import { SignedConsortium } from '../members/signed-consortium.ts'
+import { archiveAll, filesIn, portsOf } from './archived.ts'
 import { dropSome, freshFolder } from './long-chain.ts'
 
 const SLOWLY = { timeout: 60_000 }
@@ -30,10 +34,21 @@ async function records(): Promise<SignedConsortium> {
 }
 
 /** Its database is always too large. */
-function dropIn({ store, chain }: SignedConsortium, archive: object | null, ports: Partial<DropperPorts>): void {
-  const node = testNode({ store, config: { archive }, state: () => ({ chain }), driver: { commitExecuted() {} } })
+function dropIn(
+  { store, chain }: SignedConsortium,
+  archive: object | null,
+  ports: Partial<DropperPorts>,
+  clock = {},
+): void {
+  const node = testNode({
+    store,
+    clock,
+    config: { archive },
+    state: () => ({ chain }),
+    driver: { commitExecuted() {} },
+  })
   const copies = { hasHeard: true, lastCopy: null }
-  const usual = { copies, room: () => null, neededByPeers: () => Number.POSITIVE_INFINITY }
+  const usual = { copies, room: () => null, isDiskShort: () => false, neededByPeers: () => Number.POSITIVE_INFINITY }
   new Dropper(node, { keepMs: null, keepBytes: 1 }, { ...usual, ...ports })
   startJobs(node)
 }
@@ -64,6 +79,56 @@ test('[RT1] on a nearly full disk, each flush drops little, and nothing is kept 
   await vi.waitUntil(() => firstBlock(store) === 19, SLOWLY)
   expect(flushed).toEqual([0, 5, 10, 15])
 })
+
+test.each(['the grace is over', 'the disk is short'])('[RT6] the last copy stays until %s', SLOWLY, async (end) => {
+  const network = await records()
+  let [now, looks, isShort] = [0, 0, false]
+  const isDiskShort = () => ++looks > 0 && isShort
+  const copies = { hasHeard: true, lastCopy: 'no other node has them' }
+  vi.useFakeTimers({ toFake: ['setTimeout', 'clearTimeout'] })
+  onTestFinished(() => void vi.useRealTimers())
+  dropIn(network, null, { copies, isDiskShort }, { now: () => now })
+  await vi.advanceTimersByTimeAsync(1_500)
+  now = LIMITS.lastCopyGraceMs - 1
+  await vi.advanceTimersByTimeAsync(3_000)
+  expect([looks > 2, firstBlock(network.store)]).toEqual([true, 1])
+  if (end === 'the disk is short') isShort = true
+  else now++
+  await vi.advanceTimersByTimeAsync(1_000)
+  await vi.waitUntil(() => firstBlock(network.store) > 1, SLOWLY)
+})
+
+test(
+  '[AR1] an alert names the blocks that neither the node nor its folder has, until a setting ends it',
+  SLOWLY,
+  async () => {
+    const network = await records()
+    const { store, chain } = network
+    const folder = freshFolder()
+    await archiveAll(portsOf(network, folder))
+    while (dropSome(store, chain, { excessBytes: 1e9 }) > 0);
+    async function alertWith(from: number) {
+      const looks: (() => unknown)[] = []
+      const node = testNode({
+        store,
+        config: { fetchHistory: true, retention: {} },
+        notices: { trust: { members: chain.members } },
+        job: (_: unknown, look: () => unknown) => looks.push(look),
+      })
+      watchArchiveGaps(node, { folder, from, fileBytes: 1, everyMs: 1 })
+      await looks.at(-1)!()
+      return node.alerts.reasons()
+    }
+    expect(await alertWith(1)).toEqual([])
+    rmSync(filesIn(folder)[1]!)
+    expect(await alertWith(1)).toEqual([
+      { code: 'archive-gap', why: expect.stringMatching(/blocks 9 to 16,.*from = 17 /) },
+    ])
+    expect(await alertWith(17)).toEqual([])
+    store.apply([writeArchived(folder, { from: 9 as Height, to: 19 as Height })])
+    expect(await alertWith(1)).toEqual([])
+  },
+)
 
 test('[RT2] the index loses the parts of dropped blocks', SLOWLY, async () => {
   const network = await records()

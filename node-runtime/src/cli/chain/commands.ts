@@ -11,6 +11,10 @@ export const HEADING = 'Use the chain:'
 const GENESIS_OPTION = ['--genesis <file>', 'genesis document: the answer is then proven from it'] as const
 const SAVE_OPTION = ['--save <file>', 'with --genesis: new file for the proof, which `baton verify` checks'] as const
 const ARCHIVE_OPTION = ['--archive <folder>', 'with --genesis: read old blocks from this archive'] as const
+const ARCHIVE_CHANGES_OPTION = [
+  '--owner-changes <file>',
+  'with --archive, from `baton owner changes`: refuses what was given up, or only former members have signed',
+] as const
 const APPLICATION_OPTION = [
   '--application <file>',
   "module of the network's own application, to prove its queries",
@@ -92,6 +96,7 @@ function addQuery(program: Command) {
     .option(...GENESIS_OPTION)
     .option(...SAVE_OPTION)
     .option(...ARCHIVE_OPTION)
+    .option(...ARCHIVE_CHANGES_OPTION)
     .option('--min-height <height>', 'with --genesis: refuse a state from before this height', wholeNumber)
     .option('--max-age <duration>', 'with --genesis: refuse a state that is older, such as 30s')
     .option(...APPLICATION_OPTION)
@@ -285,6 +290,7 @@ function addBlock(program: Command): void {
     .option(...GENESIS_OPTION)
     .option(...SAVE_OPTION)
     .option(...ARCHIVE_OPTION)
+    .option(...ARCHIVE_CHANGES_OPTION)
     .option('--json', 'print the whole block')
     .action(lazy(async () => (await import('./block.ts')).block))
 }
@@ -306,6 +312,7 @@ function addExport(program: Command) {
     .option('--account <public-key>', 'only what came to or left this account, or names it')
     .option('--genesis <file>', 'genesis document: every block is then verified with it')
     .option(...ARCHIVE_OPTION)
+    .option(...ARCHIVE_CHANGES_OPTION)
     .option(...READING_KEY_OPTION, collect)
     .option('--url <address>', URL_HELP, collect)
   command.action(lazy(async () => (await import('./export.ts')).exportChain))

@@ -19,7 +19,7 @@ import { stopSignal } from '../stop-signal.ts'
 import { asSaid, malformed } from './as-said.ts'
 import type { Options } from './commands.ts'
 import { readArchive } from './from-archive.ts'
-import { checkNetwork, openerOf, trusted } from './proving.ts'
+import { checkNetwork, openerOf, requireArchiveFor, trusted } from './proving.ts'
 
 const FORMATS = ['csv', 'jsonl']
 /** Long enough for a node that has just been started to catch up with the one that was asked before. */
@@ -40,8 +40,10 @@ export async function exportChain(what: string, options: Options['export']): Pro
   if (options.archive !== undefined && genesis === undefined) {
     throw new BatonError('BAD_REQUEST', '--archive is for a proven export', { remedy: 'add --genesis genesis.json' })
   }
+  requireArchiveFor(options)
   const trust = genesis === undefined ? null : await trusted(genesis)
-  const archive = options.archive === undefined ? null : await readArchive(options.archive, trust!.genesis)
+  const archive =
+    options.archive === undefined ? null : await readArchive({ ...options, archive: options.archive }, trust!.genesis)
   let made: BatonClient | undefined
   /** An export from an archive asks no node. */
   const client = () => {

@@ -1,18 +1,25 @@
 /** AR4: `--archive` of `query`, `block` and `export`. */
 
 import { BatonError } from '@baton/shared/base/errors'
-import type { Hash } from '@baton/shared/base/ids'
+import type { Hash, Jws } from '@baton/shared/base/ids'
 import type { Genesis } from '@baton/shared/formats/genesis/genesis'
+import { isContinuationNotice } from '@baton/shared/trust/continuation-notice'
 import type { BatonClient } from '../../client/baton-client.ts'
 import { makeProof, type SavedProof, type Subject, trustWith } from '../../client/proof-file.ts'
 import { nullFor, type ProofSource } from '../../client/proof-source.ts'
 import { Prover } from '../../client/prover.ts'
 import { ArchiveSource } from '../../operator/archive/archive-source.ts'
 import { openArchive } from '../../operator/archive/open-archive.ts'
+import { noticesIn } from '../../setup/identity/known-notices.ts'
 
-/** With `prover`, which knows only what the archive has. @throws as `openArchive` */
-export async function readArchive(path: string, genesis: Genesis) {
-  const archive = await openArchive(path, genesis)
+interface ArchiveOptions {
+  readonly archive: string
+  readonly ownerChanges?: string | undefined
+}
+
+/** With `prover`, which knows only what the archive has. @throws as `openArchive` and `noticesIn` */
+export async function readArchive({ archive: path, ownerChanges }: ArchiveOptions, genesis: Genesis) {
+  const archive = await openArchive(path, genesis, (await noticesIn(genesis, ownerChanges)).statements)
   const source = new ArchiveSource(archive)
   const sources = { transaction: (id: Hash) => source.transaction(id), block: source.block.bind(source) }
   return {
@@ -30,15 +37,15 @@ export async function readArchive(path: string, genesis: Genesis) {
  */
 export async function proveFromArchive(
   subject: Subject,
-  path: string,
+  options: ArchiveOptions,
   genesis: Genesis,
   ofNodes: (work: (client: BatonClient) => Promise<SavedProof>) => Promise<SavedProof>,
   fresh: Parameters<BatonClient['proof']>[1],
 ): Promise<SavedProof> {
   if ('query' in subject) refuseState()
-  const { sources, notices, prover } = await readArchive(path, genesis)
+  const { sources, notices, prover } = await readArchive(options, genesis)
   const anchor = { genesis, application: refuseState }
-  if (!('history' in subject)) return makeProof(prover(), anchor, subject, notices)
+  if (!('history' in subject)) return makeProof(prover(), anchor, subject, toSave(notices))
   return ofNodes(async (client) => {
     const present = JSON.parse((await client.proof({ query: `record/${subject.history}` }, fresh)).text)
     const known = await trustWith(genesis, present.notices, notices)
@@ -51,8 +58,13 @@ export async function proveFromArchive(
         return proof === null ? sources.transaction(id) : JSON.parse(proof.text).evidence.transactions[id]
       },
     }
-    return makeProof(new Prover(genesis, known.trust, source), anchor, subject, known.notices)
+    return makeProof(new Prover(genesis, known.trust, source), anchor, subject, toSave(known.notices))
   })
+}
+
+/** The format of a saved proof has no continuations. */
+function toSave(notices: readonly Jws[]): readonly Jws[] {
+  return notices.filter((line) => !isContinuationNotice(line))
 }
 
 const NO_STATE = { state: refuseState, ownerChanges: async () => null }

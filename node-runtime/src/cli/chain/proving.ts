@@ -30,9 +30,10 @@ const READ_RETRY_MS = 5_000
 
 /** For what nodes say, unproven. @throws BatonError BAD_REQUEST for an option that needs `--genesis` */
 export async function withReadingClient(
-  { url, genesis, save, application, minHeight, maxAge, archive }: ReadOptions,
+  { url, genesis, save, application, minHeight, maxAge, archive, ownerChanges }: ReadOptions,
   work: (client: () => BatonClient) => Promise<void>,
 ): Promise<void> {
+  requireArchiveFor({ archive, ownerChanges })
   const proving = {
     '--save': save,
     '--application': application,
@@ -46,6 +47,17 @@ export async function withReadingClient(
   }
   if (archive !== undefined) return work(() => assert.fail('what an archive proves needs no word of a node'))
   await withNetwork({ url, retryForMs: READ_RETRY_MS }, (client) => work(() => client))
+}
+
+/** @throws BatonError BAD_REQUEST */
+export function requireArchiveFor({
+  archive,
+  ownerChanges,
+}: Partial<Record<'archive' | 'ownerChanges', unknown>>): void {
+  if (ownerChanges === undefined || archive !== undefined) return
+  throw new BatonError('BAD_REQUEST', '--owner-changes is for an answer from an archive', {
+    remedy: 'add --archive, or leave the option out',
+  })
 }
 
 /** @throws BatonError GENESIS_INVALID, APPLICATION_INVALID */
@@ -72,7 +84,13 @@ export async function prove(subject: Subject, genesisFile: string, options: Read
     withProvingClient({ ...options, genesis: genesisFile }, work)
   const { shows, text } = await (archive === undefined
     ? ofNodes((client) => client.proof(subject, fresh))
-    : (await import('./from-archive.ts')).proveFromArchive(subject, archive, loadGenesis(genesisFile), ofNodes, fresh))
+    : (await import('./from-archive.ts')).proveFromArchive(
+        subject,
+        { ...options, archive },
+        loadGenesis(genesisFile),
+        ofNodes,
+        fresh,
+      ))
   if (save !== undefined) writeNewFile(save, text)
   if (oldest !== null) printTime('--max-age', 'the state may date from', oldest, options)
   if (options.json !== true) {

@@ -76,6 +76,10 @@ export class DiskRoomWatch {
     return this.#level !== 'open'
   }
 
+  get isShort(): boolean {
+    return this.isFull || (this.#disk !== null && isShort(this.#disk))
+  }
+
   get isStopped(): boolean {
     return this.#level === 'stopped'
   }

@@ -10,14 +10,14 @@ import type { BookTrust } from '@baton/shared/trust/notice-book'
 import { requireProven } from '../../client/ask-changes.ts'
 import { ArchiveFile } from '../../daemon/chain/archive/archive-file.ts'
 import { ArchiveFolder } from '../../daemon/chain/archive/archive-folder.ts'
-import { archiveTrust } from '../../daemon/chain/archive/archiver.ts'
+import { archiveTrust, isMissing } from '../../daemon/chain/archive/archiver.ts'
 import { isDamagedFile } from '../../daemon/chain/archive/format.ts'
 import { reasonOf } from '../../platform/files/file-error.ts'
 
 export interface OpenArchive {
   /** Has at least one file. */
   readonly folder: ArchiveFolder
-  /** Genesis with the changes of keys and members that the newest file has. They judge all files. */
+  /** Genesis with the changes of keys and members that any file has. They judge all files. */
   readonly trust: BookTrust
   readonly notices: readonly Jws[]
 }
@@ -36,7 +36,7 @@ export async function openArchive(path: string, genesis: Genesis, known: readonl
       remedy: 'name the folder that has these files',
     })
   }
-  const believed = await archiveTrust(genesis, known, await reading(path, () => newestNotices(folder)))
+  const believed = await archiveTrust(genesis, known, await reading(path, () => noticesOfAll(folder)))
   requireProven(known, believed.trust)
   return { folder, ...believed }
 }
@@ -62,14 +62,16 @@ async function list(path: string, genesis: Hash): Promise<ArchiveFolder> {
     : new ArchiveFolder(path, genesis, [], [`it names the genesis ${file.head.genesis}`])
 }
 
-async function newestNotices(folder: ArchiveFolder): Promise<readonly Jws[]> {
-  for (const listed of folder.files.toSorted((a, b) => b.to - a.to)) {
+/** RC5: the file that reaches furthest may be of a chain that was given up. Only the files that were written later say so. */
+async function noticesOfAll(folder: ArchiveFolder): Promise<readonly Jws[]> {
+  const notices = new Set<Jws>()
+  for (const listed of folder.files.toReversed()) {
     try {
       await using file = await folder.open(listed)
-      return file.head.notices
+      for (const notice of file.head.notices) notices.add(notice)
     } catch (error) {
-      if (!isDamagedFile(error)) throw error
+      if (!isDamagedFile(error) && !isMissing(error)) throw error
     }
   }
-  return []
+  return [...notices]
 }

@@ -90,11 +90,12 @@ function resolveRetention({ keep, keepSize }: Settings['history']) {
 
 /** A block goes only after its file has ended, so a file is small beside the retention. */
 function resolveArchive(
-  { folder, fileSize, every }: NonNullable<Settings['archive']>,
+  { folder, from, fileSize, every }: NonNullable<Settings['archive']>,
   { keep, keepSize }: Settings['history'],
 ) {
   return {
     folder,
+    from,
     fileBytes: fileSize ?? Math.min(LIMITS.archiveFileBytes, (keepSize ?? Number.POSITIVE_INFINITY) / 8),
     everyMs: every ?? Math.min(LIMITS.archiveFileMs, (keep ?? Number.POSITIVE_INFINITY) / 2),
   }

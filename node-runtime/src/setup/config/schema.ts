@@ -130,7 +130,7 @@ export function configSchema(folder: string, engine: z.ZodType<EngineTable>) {
       /** RT1: blocks go when they are older, and when the database is larger. Without both, the node keeps all. */
       keep: boundOrAll(duration),
       keepSize: boundOrAll(size),
-      /** RT6: `drop` raises no alert when no other copy lasts. */
+      /** RT6: `drop` raises no alert, and does not wait, when no other copy lasts. */
       lastCopy: oneOf(['warn', 'drop']).default('warn'),
     }),
     memory: table({
@@ -147,6 +147,8 @@ export function configSchema(folder: string, engine: z.ZodType<EngineTable>) {
         folder: path,
         fileSize: size.refine((bytes) => bytes <= 2 ** 30, 'must be at most 1GiB').optional(),
         every: duration.optional(),
+        /** Earlier blocks that the folder lacks raise no alert. */
+        from: z.int('must be the height of a block').min(1, 'must be at least 1').default(1),
       })
       .optional(),
     log: table({ level: oneOf(['trace', 'debug', 'info', 'warn', 'error', 'fatal', 'silent']).default('info') }),

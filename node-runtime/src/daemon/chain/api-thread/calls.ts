@@ -19,7 +19,7 @@ import type { NodeLoad } from './transaction-index.ts'
 export interface ApiThreadSettings
   extends Pick<
     NodeConfig,
-    'api' | 'listen' | 'advertise' | 'dataFolder' | 'indexTransactions' | 'archive' | 'genesis' | 'node'
+    'api' | 'listen' | 'advertise' | 'dataFolder' | 'indexTransactions' | 'archive' | 'genesis' | 'cluster' | 'node'
   > {
   /** The members before any change. */
   readonly founding: MemberList

@@ -65,7 +65,8 @@ function runApiThread(port: NonNullable<typeof parentPort>): void {
       collectDeadBuffers((options, run) => jobs.add(options, run))
       if (settings.archive !== null) {
         const { keepArchive } = await import('../archive/keep-archive.ts')
-        const { archive, genesis, node: writer, dataFolder } = settings
+        const { archive, genesis, cluster, node, dataFolder } = settings
+        const writer = `${node}@${cluster}`
         const [notices, note] = [() => storedNotices(dataFolder), noteOf('archive')]
         keepArchive(
           { ...archive, genesis, writer, reader, blocks, notices, log, note, archived: mainThread.archived },

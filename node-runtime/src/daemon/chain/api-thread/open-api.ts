@@ -95,6 +95,7 @@ export function openApi(node: Node, { status, transactions, disk, repair }: Serv
         indexTransactions,
         archive,
         genesis,
+        cluster: config.cluster,
         node: config.node,
         founding,
         apiTexts: carried.apiTexts,

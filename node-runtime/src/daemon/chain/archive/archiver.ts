@@ -1,6 +1,6 @@
 /**
  * AR1: brings the blocks of a store into an archive folder, one file at a time. A file gets its name, and counts, only when it is synced and has passed
- * the check of `baton verify`. A file that another node has written counts after the same check.
+ * the check of `baton verify`. A file that another node has written counts after the same check and sync.
  */
 
 import { open, rename, rm, stat } from 'node:fs/promises'
@@ -84,6 +84,8 @@ export class Archiver {
     for (const listed of listing.with(from).filter((one) => one.to <= last)) {
       try {
         await this.#check(listed)
+        // A tool that has copied it, or a node that was killed, may have left it in the cache of this machine.
+        for (const path of [listed.path, folder]) await sync(path)
         return { ...listed, from, isWritten: false }
       } catch (error) {
         // The backup tool may have taken it meanwhile.
@@ -125,7 +127,7 @@ export class Archiver {
         await rename(path, `${path}.damaged`)
       }
       await rename(partial, path)
-      await syncNames(folder)
+      await sync(folder)
       return { path, from, to: head.to, isWritten: true }
     } finally {
       // On a full disk, this frees the room again.
@@ -170,11 +172,11 @@ function exists(path: string): Promise<boolean> {
   )
 }
 
-/** Windows, and some network file systems, cannot sync a folder. */
-async function syncNames(folder: string): Promise<void> {
+/** Windows, and some network file systems, cannot sync a folder, or a file that is open only for reading. */
+async function sync(path: string): Promise<void> {
   try {
-    await using names = await open(folder)
-    await names.sync()
+    await using opened = await open(path)
+    await opened.sync()
   } catch (error) {
     if (!['EINVAL', 'ENOTSUP', 'EISDIR', 'EPERM'].includes((error as NodeJS.ErrnoException).code ?? '')) throw error
   }

@@ -6,6 +6,7 @@ import type { Hash, Height } from '@baton/shared/base/ids'
 import { listOf } from '@baton/shared/base/json-text'
 import type { Heights } from '@baton/shared/core/chain/retention/copies'
 import { changeNoticeSchema } from '@baton/shared/trust/change-notice'
+import { continuationNoticeSchema } from '@baton/shared/trust/continuation-notice'
 import { z } from 'zod'
 
 /** Every version begins so. */
@@ -36,8 +37,8 @@ export const headSchema = z.object({
   transactions: z.int().min(0).max(TRANSACTIONS_MAX),
   /** Of each: its first height, and its bytes in the file. */
   pages: listOf(z.tuple([height, z.int().positive()]), { min: 1, max: PAGES_MAX }),
-  /** The changes of keys and of members that the writer knew. */
-  notices: listOf(z.union([id.jws, changeNoticeSchema])),
+  /** The changes of keys and of members, and the continuations, that the writer knew. */
+  notices: listOf(z.union([id.jws, changeNoticeSchema, continuationNoticeSchema])),
 })
 export type Head = z.infer<typeof headSchema>
 

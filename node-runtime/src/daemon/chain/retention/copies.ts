@@ -78,12 +78,13 @@ export class Copies {
     const { own } = this
     if (!this.#hasHeard || this.#node.config.history.lastCopy === 'drop') return null
     if (!dropsLastCopy(own, this.#others())) return null
-    return 'this node drops its old blocks, and no node that it knows keeps or archives them. They can then never be read or proven again: let one node archive them, or set lastCopy = "drop" under [history]'
+    return 'this node drops its old blocks, and no node that it knows keeps or archives them. They can then never be read or proven again. It waits for an hour from the start of this alert, unless its disk is short: let one node archive them, or set lastCopy = "drop" under [history]'
   }
 
   /** RT7. */
   get mayGiveUpBlocks(): boolean {
-    return mayGiveUpBlocks({ ...this.own, isNew: this.#isNew, fetches: this.#node.config.fetchHistory }, this.#others())
+    const { fetchHistory: fetches, archive } = this.#node.config
+    return mayGiveUpBlocks({ ...this.own, isNew: this.#isNew, fetches, archives: archive !== null }, this.#others())
   }
 
   /** Whether a peer has said that it has dropped this block. */

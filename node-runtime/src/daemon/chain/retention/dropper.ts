@@ -15,7 +15,7 @@ import { setNow } from '@baton/shared/core/node/voters'
 import type { Pause } from '../../../platform/jobs.ts'
 import { sizeText } from '../../../platform/text/size.ts'
 import type { NodeConfig } from '../../../setup/config/types.ts'
-import type { DiskRoom } from '../../host/disk-room.ts'
+import { type DiskRoom, isShort } from '../../host/disk-room.ts'
 import type { Node } from '../../node.ts'
 import type { Copies } from './copies.ts'
 
@@ -23,6 +23,8 @@ export interface DropperPorts {
   readonly copies: Pick<Copies, 'hasHeard' | 'lastCopy'>
   /** Of the folder's disk; null while it is not known. */
   readonly room: () => DiskRoom | null
+  /** The node warns of its disk, or takes no transactions for it. */
+  readonly isDiskShort: () => boolean
   /** The first block that a peer needs after the state that it takes; infinite without one. On a disk that fills, it goes all the same. */
   readonly neededByPeers: () => number
 }
@@ -43,6 +45,8 @@ export class Dropper {
   readonly #retention: Retention
   readonly #ports: DropperPorts
   #hasDropped = false
+  /** Null while another copy lasts. */
+  #graceEndsAt: number | null = null
 
   constructor(node: Node, retention: Retention, ports: DropperPorts) {
     this.#node = node
@@ -53,7 +57,7 @@ export class Dropper {
 
   async #look(): Promise<Pause> {
     const { store, work } = this.#node
-    if (!this.#ports.copies.hasHeard) return LOOK_MS
+    if (!this.#ports.copies.hasHeard || this.#isInGrace()) return LOOK_MS
     try {
       if (droppedBlocks(store.space().chain) !== droppedBlocks(store)) return FLUSH_LOOK_MS
       const hasMore = await this.#round()
@@ -63,6 +67,15 @@ export class Dropper {
       work.note('retention', messageOf(error))
       return LOOK_MS
     }
+  }
+
+  /** RT6. A disk that was short ends the grace for good: the room that dropping frees must not begin it again. */
+  #isInGrace(): boolean {
+    const now = this.#node.clock.now()
+    if (this.#ports.copies.lastCopy === null) this.#graceEndsAt = null
+    else if (this.#ports.isDiskShort()) this.#graceEndsAt = now
+    else this.#graceEndsAt ??= now + LIMITS.lastCopyGraceMs
+    return now < (this.#graceEndsAt ?? now)
   }
 
   /** Returns whether more is due. */
@@ -90,12 +103,11 @@ export class Dropper {
   *#step(excessBytes: number, transactions: number, flushed: number): LongWork<Dropped> {
     const { store, state, driver, metrics, jobs } = this.#node
     const { room, neededByPeers } = this.#ports
-    const { free, size } = room() ?? { free: 1, size: 1 }
-    const isShort = free < Math.min(size * LIMITS.diskFreePart, LIMITS.diskFreeBytes)
+    const keepsForPeers = !isShort(room() ?? { free: 1, size: 1 })
     const dropped = yield* dropStep(sha256, store, {
       keepMs: this.#retention.keepMs,
       excessBytes,
-      needed: Math.min(flushed, this.#unarchived(), isShort ? flushed : neededByPeers()),
+      needed: Math.min(flushed, this.#unarchived(), keepsForPeers ? neededByPeers() : flushed),
       transactions,
       chain: state().chain,
       heartbeatBlockMs: setNow(state()).policy.heartbeatBlockMs,

@@ -155,7 +155,8 @@ export class StateTaker {
       file.close()
       file = null
       if (jobs.isStopped) return false
-      if (isStranded) this.#keepOwnBlocks()
+      // What the peers keep may have changed meanwhile.
+      if (isStranded || !this.#copies.mayGiveUpBlocks) this.#keepOwnBlocks()
       carried.missedBlocks = Math.max(0, state().chain.tip.height + this.#lacks() - height)
       this.#restart()
       return true
@@ -178,9 +179,10 @@ export class StateTaker {
     const { config, state, log } = this.#node
     const { first, lasts } = this.#copies.own
     const { height } = state().chain.tip
-    if (!lasts || !config.fetchHistory || height === 0) return
+    const wantsThem = config.archive !== null || (lasts && config.fetchHistory)
+    if (!wantsThem || height === 0) return
     const folder = keepDatabaseAside(config.dataFolder, new Date())
-    const sentence = `the peers have dropped block ${height + 1}. The blocks ${first} to ${height} of this node stay in ${folder}: archive them, and then delete it`
+    const sentence = `the peers lack earlier blocks. The blocks ${first} to ${height} of this node stay in ${folder}: archive them, and then delete it`
     log.warn({ event: 'blocks-set-aside', folder, first, height }, sentence)
   }
 

@@ -44,6 +44,11 @@ export function firstUnarchived(first: Height, archived: Heights | null): Height
   return (archived !== null && archived.from <= first ? Math.max(first, archived.to + 1) : first) as Height
 }
 
+/** AR1: the first block from which on a node has archived all blocks, or still can. */
+export function firstArchivable(first: Height, archived: Heights | null): Height {
+  return (archived !== null && archived.to + 1 >= first ? Math.min(first, archived.from) : first) as Height
+}
+
 /** @param nodes at least one */
 export function reachOf(nodes: readonly Keeping[]): Reach {
   const first = Math.min(...nodes.map((node) => node.first)) as Height
@@ -73,12 +78,12 @@ export function canSend({ first }: Keeping, height: number): boolean {
  * @param others those that have told. Nodes of earlier versions do not, and drop nothing.
  */
 export function mayGiveUpBlocks(
-  own: Keeping & { readonly isNew: boolean; readonly fetches: boolean },
+  own: Keeping & { readonly isNew: boolean; readonly fetches: boolean; readonly archives: boolean },
   others: readonly Keeping[],
 ): boolean {
-  if (!own.fetches) return true
   // It would never get the earlier blocks into its archive.
-  if (own.drops) return own.isNew && !own.lasts
-  const hasAll = ({ first, drops }: Keeping) => first === 1 && !drops
-  return others.every(({ drops }) => !drops) || others.some(hasAll)
+  if (own.archives && (own.drops || !own.fetches)) return false
+  if (!own.fetches) return true
+  if (own.drops) return own.isNew
+  return others.length === 0 || others.some(({ first, drops }) => first === 1 && !drops)
 }

@@ -1,0 +1,38 @@
+/** AR1: names the blocks that this node can no longer archive, and that no file in its folder has. */
+
+import type { Height } from '@baton/shared/base/ids'
+import { firstArchivable, type Heights, readArchived } from '@baton/shared/core/chain/retention/copies'
+import { firstBlock } from '@baton/shared/core/chain/state/first-block'
+import type { NodeConfig } from '../../../setup/config/types.ts'
+import type { Node } from '../../node.ts'
+import { ArchiveFolder, gapsIn } from './archive-folder.ts'
+
+const LOOK_MS = 10_000
+/** Gaps that the alert names. */
+const NAMED = 3
+
+export function watchArchiveGaps(node: Node, { folder, from }: NonNullable<NodeConfig['archive']>): void {
+  const { store, config, notices } = node
+  let gaps: readonly Heights[] = []
+  // Such a node archives the earlier blocks when it has fetched them, and raises `history-stuck` if it cannot.
+  if (config.fetchHistory && config.retention === null) return
+
+  async function find(): Promise<readonly Heights[]> {
+    const own = firstArchivable(firstBlock(store), readArchived(store, folder))
+    if (own <= from) return []
+    // `archive-stuck` says why a folder cannot be read.
+    const listing = await ArchiveFolder.list(folder, notices.trust.members.genesis).catch(() => null)
+    const earlier = (listing?.files ?? []).filter((file) => file.from < own)
+    return gapsIn([{ from: 1 as Height, to: (from - 1) as Height }, ...earlier, { from: own, to: own }])
+  }
+
+  node.job({ everyMs: LOOK_MS, firstMs: 0 }, async () => {
+    gaps = await find()
+  })
+  node.alert('archive-gap', () => {
+    if (gaps.length === 0) return null
+    const named = gaps.slice(0, NAMED).map((gap) => `${gap.from} to ${gap.to}`)
+    const blocks = `${named.join(', ')}${gaps.length > NAMED ? ' and more' : ''}`
+    return `the archive in ${folder} has no file with the blocks ${blocks}, and this node lacks them. Bring their files there. If they are kept elsewhere, or are lost, set from = ${gaps.at(-1)!.to + 1} under [archive]`
+  })
+}
