@@ -141,6 +141,10 @@ export const LIMITS = {
   lastCopyGraceMs: 3_600_000 as Ms,
   /** RT7: a node takes a state when it has not got its next block for this long, and a peer has dropped that block. */
   strandedMs: 3_000 as Ms,
+  /** RT8: a node asks the masters for the result of a state when no next block has come for this long. An idle chain makes one every 10 s. */
+  nextBlockMs: 12_000 as Ms,
+  /** After this long without either proof, it turns to another peer. */
+  stateProofMs: 30_000 as Ms,
   /** HI5: pages above the size of a frame that a node keeps while peers fetch their pieces. */
   largePages: 2,
   /** HI1: background work is stuck when it has not gone on for this long. */

@@ -13,7 +13,7 @@ import type { Proposal, Vote } from './votes/messages.ts'
  * 5: Baton 0.1.0.
  * 6: adds `showLog`, `logShown`, `wantActs`, `acts`, `wantState`, `statePage`, `wantEngineKey` and `engineKey`.
  * 7: Baton 0.3.0. Frames travel in the packets of `flow.ts`; adds `addresses`, `members`, `attendance`, `delayed`, `engineReport`, the page `piece`, two fields of `wantHeight`, and `nodes` and `policy` in `heartbeat`.
- * 8: Baton 0.4.0. Adds `fitness`, `speed`, `room`, `shares`, `keeping`, `canStop` and `canStopReply`, continuations in `members`, chain ids in log entries, and lateness in receipts.
+ * 8: Baton 0.4.0. Adds `fitness`, `speed`, `room`, `shares`, `keeping`, `canStop` and `canStopReply`, the page `result`, continuations in `members`, chain ids in log entries, and lateness in receipts.
  */
 export const PEER_PROTOCOL = { min: 5, max: 8 } as const
 /** The first version that reads continuations (RC5). */
@@ -26,6 +26,8 @@ export const LATENESS_SINCE = 8
 export const ROOM_SINCE = 8
 /** The first version whose program knows version 4 of the ledger rules, and so a state tree with branches (LE50). */
 export const BRANCHES_SINCE = 8
+/** The first version with the page `result` (RT8). */
+export const RESULT_PAGE_SINCE = 8
 /** The first version with `acts` (RG2). */
 export const ACTS_SINCE = 6
 /** The first version with `wantState` (LE20). */
@@ -226,10 +228,10 @@ export interface Blocks {
 }
 
 /** What a node can ask for when it takes the state of the chain instead of executing all blocks (LE20). */
-export const STATE_PAGES = ['head', 'hashes', 'leaves', 'entries', 'history', 'piece'] as const
+export const STATE_PAGES = ['head', 'hashes', 'leaves', 'entries', 'history', 'piece', 'result'] as const
 /**
  * Asks for a page of the state at a height, after the last one that was received. `head` at height 0: the newest. `history`: blocks from this height on,
- * with their receipts. `piece`: of the page that was announced for the request `height`, from the byte `after` on (HI5).
+ * with their receipts. `piece`: of the page that was announced for the request `height`, from the byte `after` on (HI5). `result`: the hashes of the block and of the result of this height (RT8).
  */
 export interface WantState {
   readonly t: 'wantState'

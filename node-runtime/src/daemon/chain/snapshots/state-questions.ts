@@ -40,6 +40,11 @@ export class StateQuestions {
     return length === null ? answer : this.#pieces(from, request, length)
   }
 
+  /** For an answer that always fits one frame: a peer cannot drag it out with pieces. @throws as `ask` */
+  askShort(from: NodeId, page: WantState['page'], height: Height): Promise<Uint8Array> {
+    return this.#askOnce(from, { request: ++this.#requests, page, height, after: '' })
+  }
+
   /** HI5: a page that does not fit one frame. */
   async #pieces(from: NodeId, announced: number, length: number): Promise<Uint8Array> {
     if (length > LARGE_PAGE_BYTES) throw new Error(`it announces a page of ${length} bytes`)

@@ -12,7 +12,7 @@ import { isSelfContained } from '@baton/shared/core/chain/execution/earlier-reco
 import { rulesAt } from '@baton/shared/core/chain/execution/rules-votes'
 import { firstBlock } from '@baton/shared/core/chain/state/first-block'
 import { historyPage } from '@baton/shared/core/chain/state/history-pages'
-import { encodeStateHead, stateHead } from '@baton/shared/core/chain/state/state-pages'
+import { encodeSaidResult, encodeStateHead, stateHead } from '@baton/shared/core/chain/state/state-pages'
 import { checkStoredBody } from '@baton/shared/core/chain/state/stored-block'
 import { BRANCHES_SINCE, type WantState } from '@baton/shared/formats/peer-messages'
 import { makeFolder } from '../../../platform/files/make-folder.ts'
@@ -81,6 +81,11 @@ export class StateServer {
   async #answer(from: NodeId, { page, height, after }: WantState): Promise<Uint8Array> {
     const { slices, store } = this.#node
     if (page === 'piece') return this.#large.piece(from, height, Number(after))
+    if (page === 'result')
+      return slices.run(
+        from,
+        withoutYield(() => this.#result(height as Height)),
+      )
     if (page === 'history') return (await slices.run(from, historyPage(sha256, store, height as Height))) ?? NOTHING
     return slices.run(
       from,
@@ -90,7 +95,7 @@ export class StateServer {
 
   async #page(
     from: NodeId,
-    page: Exclude<WantState['page'], 'piece' | 'history'>,
+    page: Exclude<WantState['page'], 'piece' | 'history' | 'result'>,
     height: number,
     after: string,
   ): Promise<Uint8Array> {
@@ -105,6 +110,13 @@ export class StateServer {
     } finally {
       this.#openPages.giveBack(from, 1)
     }
+  }
+
+  #result(height: Height): Uint8Array {
+    const { store, state } = this.#node
+    // RC5: a block that the network has given up confirms nothing.
+    const stored = height < (state().results.givenUpFrom ?? Number.POSITIVE_INFINITY) ? store.block(height) : null
+    return stored === null ? NOTHING : encodeSaidResult({ block: stored.hash, result: stored.result })
   }
 
   /** Its program would take a branch of the tree for a forgery. It fetches blocks instead, and ends where the rules begin that it does not know. */

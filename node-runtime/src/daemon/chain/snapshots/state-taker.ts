@@ -18,10 +18,10 @@ import { CheckedRows } from '@baton/shared/core/chain/state/check-rows'
 import { writeHistoryPlace } from '@baton/shared/core/chain/state/first-block'
 import {
   type CertifiedState,
+  checkLastStateHead,
   checkStateHead,
   decodeStateHead,
   executedIn,
-  type StateHead,
   writesFrom,
 } from '@baton/shared/core/chain/state/state-pages'
 import { createStateTree, hashKey, type StateTree, stateRoot, topRow } from '@baton/shared/core/chain/state/state-tree'
@@ -38,6 +38,7 @@ import type { Copies } from '../retention/copies.ts'
 import { accepted } from './accepted.ts'
 import { tokensAfter } from './certified-tokens.ts'
 import { readEntries, readRows } from './page-rows.ts'
+import { askResults } from './said-results.ts'
 import { Sources } from './sources.ts'
 import type { StateQuestions } from './state-questions.ts'
 
@@ -55,8 +56,6 @@ export interface StateTakerOptions {
 const LOOK_MS = 250
 /** Each attempt may cost the peer a pass over its whole state, and this node fetches blocks in between. */
 const PAUSES = { firstMs: 5_000, mostMs: 600_000 }
-/** The network certifies a result with the next block, for which an idle chain takes a while. */
-const NEXT_BLOCK_MS = 30_000
 
 export class StateTaker {
   readonly #node: Node
@@ -188,22 +187,31 @@ export class StateTaker {
 
   /** Null when the peer has no state that is so many blocks ahead. */
   async #head(peer: NodeId, aheadMin: number): Promise<(CertifiedState & { readonly tokens: TokenTable }) | null> {
-    const { notices, state } = this.#node
-    const genesis = notices.trust
-    const until = performance.now() + NEXT_BLOCK_MS
-    let head: StateHead | null = null
-    let height = 0 as Height
-    while (head?.next == null) {
-      if (head !== null) await sleep(LOOK_MS)
+    const { trust } = this.#node.notices
+    const began = performance.now()
+    for (let height = 0 as Height; ; await sleep(LOOK_MS)) {
       const page = await this.#questions.ask(peer, 'head', height, '')
-      if (page.length === 0 || performance.now() > until) return null
-      head = accepted(decodeStateHead(page))
-      height = (await openHeader(genesis, head.proof)).header.height
+      if (page.length === 0) return null
+      const head = accepted(decodeStateHead(page))
+      const proof = await openHeader(trust, head.proof)
+      height = proof.header.height
+      const waitedMs = performance.now() - began
+      if (head.next === null && waitedMs < LIMITS.nextBlockMs) continue
+      if (height < this.#node.state().chain.tip.height + aheadMin) return null
+      // RT8: the chain may stand until this node votes.
+      const checked =
+        head.next === null
+          ? checkLastStateHead(
+              sha256,
+              head,
+              proof,
+              trust.members,
+              await askResults(this.#node, this.#questions, height),
+            )
+          : checkStateHead(sha256, head, proof, await openHeader(trust, head.next))
+      if (!checked.ok && head.next === null && waitedMs < LIMITS.stateProofMs) continue
+      return { ...accepted(checked), tokens: await tokensAfter(this.#node, null, height, head.proof.credentials) }
     }
-    const [proof, next] = [await openHeader(genesis, head.proof), await openHeader(genesis, head.next)]
-    const certified = accepted(checkStateHead(sha256, head, proof, next))
-    if (height < state().chain.tip.height + aheadMin) return null
-    return { ...certified, tokens: await tokensAfter(this.#node, null, height, head.proof.credentials) }
   }
 
   async #fill(file: StateFile, peer: NodeId, head: CertifiedState & { readonly tokens: TokenTable }): Promise<number> {

@@ -3,10 +3,12 @@
 import { encodeCanonical } from '../../../base/codec/cbor.ts'
 import { decodeFields } from '../../../base/codec/decode-fields.ts'
 import { hashToBytes } from '../../../base/codec/hash-bytes.ts'
-import type { Hash, Height } from '../../../base/ids.ts'
+import type { ClusterId, Hash, Height } from '../../../base/ids.ts'
 import { LIMITS } from '../../../base/limits.ts'
+import { faultsTolerated } from '../../../base/quorum.ts'
 import { failure, type Result, success } from '../../../base/result.ts'
 import type { HashFunction } from '../../../base/step.ts'
+import { type MemberList, votersAt } from '../../../formats/members/member-list.ts'
 import { writeTokenHistory } from '../blocks/token-history.ts'
 import type { TokenTable } from '../blocks/tokens.ts'
 import { type ResultParts, resultHash } from '../chain.ts'
@@ -82,7 +84,7 @@ export function decodeStateHead(page: Uint8Array): Result<StateHead> {
   }))
 }
 
-/** A height whose result the network has certified, with its two blocks. */
+/** A height whose result the network has certified, or enough masters have said (RT8), with its two blocks. */
 export interface CertifiedState {
   readonly block: Block
   readonly before: Block
@@ -90,6 +92,20 @@ export interface CertifiedState {
   readonly certificates: readonly [Uint8Array, Uint8Array]
   readonly parts: ResultParts
   readonly result: Hash
+}
+
+/** RT8: what a node has at a height. */
+export interface SaidResult {
+  readonly block: Hash
+  readonly result: Hash
+}
+
+export function encodeSaidResult({ block, result }: SaidResult): Uint8Array {
+  return encodeCanonical([hashToBytes(block), hashToBytes(result)])
+}
+
+export function decodeSaidResult(page: Uint8Array): Result<SaidResult> {
+  return decodeFields(page, (fields) => ({ block: fields.hash(), result: fields.hash() }))
 }
 
 /**
@@ -102,19 +118,44 @@ export function checkStateHead(
   proof: OpenedHeader,
   next: OpenedHeader,
 ): Result<CertifiedState> {
+  if (next.header.previous !== proof.hash) return failure('PEER_MALFORMED', 'the blocks do not follow each other')
+  const claimed = claimOf(hash, head, proof)
+  if (!claimed.ok || claimed.value.result === next.header.result) return claimed
+  return failure('PEER_MALFORMED', 'the network has certified another result')
+}
+
+/**
+ * RT8: the same while no next block certifies the result. Of more than f voters of that block, at least one is correct.
+ * @param said by the master of each cluster itself
+ */
+export function checkLastStateHead(
+  hash: HashFunction,
+  head: StateHead,
+  proof: OpenedHeader,
+  members: MemberList,
+  said: ReadonlyMap<ClusterId, SaidResult>,
+): Result<CertifiedState> {
+  const claimed = claimOf(hash, head, proof)
+  if (!claimed.ok) return claimed
+  const { height } = proof.header
+  const voters = votersAt(members, height)
+  const agree = (one?: SaidResult) => one?.block === proof.hash && one.result === claimed.value.result
+  const [agreeing, needed] = [voters.filter((voter) => agree(said.get(voter))), faultsTolerated(voters.length) + 1]
+  if (agreeing.length >= needed) return claimed
+  const why = `no block follows block ${height}, and ${agreeing.length} of ${needed} needed masters say the same result`
+  return failure('PEER_UNEXPECTED', why)
+}
+
+/** The blocks are proven. The result is only what the head says. */
+function claimOf(hash: HashFunction, head: StateHead, proof: OpenedHeader): Result<CertifiedState> {
   const [block, before] = [decodeBlock(hash, head.block), decodeBlock(hash, head.before)]
   if (!block.ok) return block
   if (!before.ok) return before
   const { header, lastCommit } = block.value
-  const isOne =
-    block.value.hash === proof.hash &&
-    next.header.previous === proof.hash &&
-    header.previous === before.value.hash &&
-    lastCommit !== null
+  const isOne = block.value.hash === proof.hash && header.previous === before.value.hash && lastCommit !== null
   if (!isOne) return failure('PEER_MALFORMED', 'the blocks do not follow each other')
   const parts = { previous: header.result, state: head.state, receipts: head.receipts, height: header.height }
   const result = resultHash(hash, parts)
-  if (result !== next.header.result) return failure('PEER_MALFORMED', 'the network has certified another result')
   const certificates = [head.proof.certificate, encodeCertificate(lastCommit)] as const
   return success({ block: block.value, before: before.value, certificates, parts, result })
 }
