@@ -349,7 +349,7 @@ const TABLE = {
     health: 'warning',
     notify: 'warn',
     blocksHome: false,
-    traits: ['of-ledger', 'quoted'],
+    traits: ['starts-at-zero', 'of-ledger', 'quoted'],
     meaning:
       'This node [drops old blocks](retention.md#the-last-copy), or will, and no node that it knows keeps or archives them. It waits for an hour, unless its disk is short.',
     remedy: 'Let one node archive them or keep all. If they may go, set `history.lastCopy = "drop"`.',
@@ -358,7 +358,7 @@ const TABLE = {
     health: 'warning',
     notify: 'warn',
     blocksHome: false,
-    traits: ['of-ledger', 'quoted'],
+    traits: ['starts-at-zero', 'of-ledger', 'quoted'],
     meaning:
       'The [archive](archives.md#a-gap) folder lacks blocks that this node does not have. The message names them.',
     remedy: 'Bring their files into the folder. If they are kept elsewhere, or are lost, set `archive.from`.',
@@ -507,6 +507,7 @@ const TABLE = {
     health: 'warning',
     notify: 'warn',
     blocksHome: false,
+    traits: ['starts-at-zero'],
     meaning:
       'The process has nearly all of its [budget of memory](memory.md). In a container, the system kills it at the limit.',
     remedy: 'Give it more memory. If it has an application of your own, check what that keeps.',
