@@ -19,6 +19,13 @@ const EXAMPLES: Readonly<Record<string, readonly string[]>> = {
   ],
   join: ['baton join --token-file c1.token --data /var/lib/baton/c1-n4 --node c1-n4 --host c1-n4.x.example.org'],
   switchover: ['baton switchover c1 --to c1-n2', 'baton switchover c1 --at 2026-11-30T02:00:00Z'],
+  'kubernetes write': [
+    'baton kubernetes write trade/nodes/c1-* --namespace baton --zones x=eu-1a,y=eu-1b --out manifests',
+  ],
+  roll: [
+    `baton roll c1 --command 'ssh "$BATON_HOST" sudo systemctl restart baton'`,
+    'baton roll c1 --namespace baton --image IMAGE',
+  ],
   drill: [
     'baton drill c1 --hold 10m --key ann.key.json',
     "baton drill --site x --token c1.token --token c2.token --key ann.key.json --stop './power.sh off' --start './power.sh on'",

@@ -310,6 +310,10 @@ test('security.md makes a token for the API, which a node then asks for', async 
   expect((await reader.run('baton block latest')).output).toContain('UNAUTHENTICATED')
 })
 
+test('kubernetes.md writes the manifests of a member', async () => {
+  await reader.follow('docs/kubernetes.md')
+})
+
 test('own-arbiter.md replaces the host of an arbiter node', async () => {
   await reader.endAll()
   rmSync(reader.hosts, { recursive: true })

@@ -17,6 +17,7 @@ export function addCommands(program: Command) {
     network: addNetwork(program),
     controlPlane: addControlPlane(program),
     relay: addRelay(program),
+    kubernetes: addKubernetes(program),
   }
 }
 
@@ -245,6 +246,52 @@ function addRelay(program: Command) {
     .argument('<folder>')
   write.action(lazy(async () => (await import('./relay.ts')).relayWrite))
   return { run, write }
+}
+
+function addKubernetes(program: Command) {
+  const group = program.command('kubernetes').description('run nodes, a validator or a control plane in Kubernetes')
+  const write = group
+    .command('write')
+    .description('turn the folders of nodes, and that of an own control plane, into manifests')
+    .argument('<folders...>')
+    .requiredOption('--namespace <name>', 'namespace of all objects')
+    .requiredOption('--out <folder>', 'new folder for the manifests')
+    .option('--image <image>', 'image of the nodes (default: baton, with the version of this command)')
+    .option(
+      '--site-label <label>',
+      'label of the hosts by which a pod is pinned to its site',
+      'topology.kubernetes.io/zone',
+    )
+    .option(
+      '--zones <pairs>',
+      'value of that label for each site, such as x=eu-1a,y=eu-1b (default: the name of the site)',
+      list,
+    )
+    .option('--storage <size>', 'volume of each node', '100Gi')
+    .option('--storage-class <name>', 'class of local or block volumes (default: that of the cluster)')
+    .option('--memory <size>', 'memory of each node (default: 1Gi; 8Gi with the daemon of a chain)')
+    .option('--cpu <count>', 'processors that each node requests', '1')
+    .option('--authority-ca <file>', "private certificate authority of the control plane's certificate, PEM")
+    .option('--authority-key <file>', 'control plane: private key of the authority')
+    .option(
+      '--control-plane-image <image>',
+      'control plane: its image (default: baton-control-plane, with the version of this command)',
+    )
+    .option(
+      '--certificate <file>',
+      'control plane: TLS certificate with its chain, PEM (default: plain HTTP, for an Ingress in front)',
+    )
+    .option('--certificate-key <file>', 'control plane: private key of the TLS certificate, PEM')
+    .option('--client-address-header <name>', 'control plane: header in which the Ingress names the client')
+    .option('--json', 'print one JSON object')
+  write.action(lazy(async () => (await import('./kubernetes-write.ts')).write))
+  group
+    .command('prepare')
+    .description("copy the settings of a validator's daemon into its volume; the pod runs this before each start")
+    .argument('<from>')
+    .argument('<home>')
+    .action(lazy(async () => (await import('./kubernetes-prepare.ts')).prepare))
+  return { write }
 }
 
 function waitOption() {

@@ -1,6 +1,6 @@
 /** `baton cometbft`: a validator comes under Baton, leaves it, or signs again after its log was lost. */
 
-import { existsSync } from 'node:fs'
+import { existsSync, statSync } from 'node:fs'
 import { resolve } from 'node:path'
 import { isDeepStrictEqual } from 'node:util'
 import { BatonError } from '@baton/shared/base/errors'
@@ -124,6 +124,10 @@ async function adoptFromSigner(
   if (named !== undefined) checkSameChain(homeAt(resolve(named)), engine)
   const [address, chain] = [ownAddress(config), configuredChain(engine)]
   const place = signedInFiles(files, chain)
+  // A pipe, as from `kubectl exec`, can be read only once.
+  const lasting = files.filter((one) => statSync(one).isFile())
+  const readLasting = () => (lasting.length === 0 ? null : signedInFiles(lasting, chain))
+  const before = lasting.length === files.length ? place : readLasting()
   checkIsMaster(config)
   if (json !== true) {
     print(`The cluster ${cluster} will sign for the validator ${address}, and continue after ${nameOf(place)}.`)
@@ -131,7 +135,7 @@ async function adoptFromSigner(
   }
   await confirm(cluster, yes, 'repeat the command with --yes')
   await outwaitSigner(engine, address, place)
-  if (!isDeepStrictEqual(signedInFiles(files, chain), place))
+  if (!isDeepStrictEqual(readLasting(), before))
     throw refusal('the sign state has changed, so the old signer still runs', 'stop it, then repeat the command')
   checkIsMaster(config)
   writeOrder(dataFolder, place, chain)

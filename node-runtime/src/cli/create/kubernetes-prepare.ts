@@ -1,0 +1,24 @@
+/** `baton kubernetes prepare`: the init container of a validator's pod, whose image has no shell and no `cp`. */
+
+import { existsSync, readdirSync } from 'node:fs'
+import { join } from 'node:path'
+import { BatonError } from '@baton/shared/base/errors'
+import { makeFolder } from '../../platform/files/make-folder.ts'
+import { printLines } from '../../platform/program/command-io.ts'
+import { readText } from '../../platform/text/read-text.ts'
+import { replaceFile } from '../../setup/identity/durable-file.ts'
+
+/** Settings follow the Secret. Keys, genesis and sign state belong to the volume once it has them. @throws BatonError BAD_REQUEST, STORAGE_FAILED */
+export function prepare(from: string, home: string): void {
+  if (!existsSync(join(from, 'config')))
+    throw new BatonError('BAD_REQUEST', `${from} is not the folder of a daemon: it has no config`)
+  for (const part of ['config', 'data'].filter((name) => existsSync(join(from, name)))) {
+    makeFolder(join(home, part), 0o700)
+    for (const name of readdirSync(join(from, part))) {
+      const target = join(home, part, name)
+      if (existsSync(target) && !name.endsWith('.toml')) continue
+      replaceFile(target, readText(join(from, part, name)), true)
+      printLines(`wrote ${target}`)
+    }
+  }
+}

@@ -1,0 +1,166 @@
+/** What a pod gets of a node's folder: every file that `baton.toml` names, and that file with the paths and addresses of the pod. */
+
+import { existsSync, readdirSync, readFileSync, statSync } from 'node:fs'
+import { basename, extname, isAbsolute, join } from 'node:path'
+import { BatonError } from '@baton/shared/base/errors'
+import { parse, stringify, type TomlTable } from 'smol-toml'
+import { DEFAULT_FILES, homeAt } from '../../daemon/engines/cometbft/home.ts'
+import { type CometbftConfig, ENGINE_FILES, isCometbft } from '../../daemon/engines/cometbft/kind.ts'
+import { reasonOf } from '../../platform/files/file-error.ts'
+import { type Address, formatAddress, isLoopback, parseAddress } from '../../platform/sockets/address.ts'
+import { readText } from '../../platform/text/read-text.ts'
+import type { NodeConfig } from '../../setup/config/types.ts'
+import { CERTIFICATE_FILE, CONFIG_FILE, KEY_FILE } from '../network/node-folder.ts'
+import { bytesOf, claimFolder, FILES_BYTES_MAX, VOLUME_FOLDER } from './workload.ts'
+
+export interface NodeFiles {
+  readonly publicFiles: Readonly<Record<string, string>>
+  readonly secretFiles: Readonly<Record<string, Buffer>>
+  /** The folders that must outlast the volume of the node. */
+  readonly claims: readonly string[]
+  /** Where the daemon of a validator listens for its peers; null if the pod has none. */
+  readonly daemonPort: number | null
+  readonly warnings: readonly string[]
+}
+
+/** The daemon writes its folder, so `baton kubernetes prepare` copies this one into the volume. */
+export const ENGINE_SEED = ENGINE_FILES.home
+export const ENGINE_HOME = `${VOLUME_FOLDER}/${ENGINE_FILES.home}`
+/** The daemon's settings, keys and genesis. It fills its address book itself. */
+const SEEDED = /^(?!addrbook\.json$)[A-Za-z0-9][\w.-]*\.(json|toml)$/
+
+/** @param names under which clients reach the API in Kubernetes @throws BatonError BAD_REQUEST, CONFIG_UNREADABLE */
+export function nodeFiles(config: NodeConfig, names: readonly string[]): NodeFiles {
+  const { node, api, engine, listen, advertise, dataFolder, applicationFile } = config
+  if (existsSync(join(dataFolder, KEY_FILE))) {
+    throw new BatonError(
+      'BAD_REQUEST',
+      `${node} has installed a newer key in ${dataFolder}, and its pod would get the old one`,
+      {
+        remedy: `move ${KEY_FILE} and ${CERTIFICATE_FILE} from there to the places that ${CONFIG_FILE} names`,
+      },
+    )
+  }
+  if (engine !== null && !isCometbft(engine)) {
+    throw new BatonError(
+      'BAD_REQUEST',
+      `${node} has an engine of the kind ${engine.kind}, whose commands need a host`,
+      {
+        remedy: 'run this cluster on hosts',
+      },
+    )
+  }
+  const written = parse(readText(config.file))
+  const table = (name: string) => (written[name] ?? {}) as TomlTable
+  const secretFiles: Record<string, Buffer> = {}
+  const take = (name: string, file: string) => {
+    secretFiles[name] = bytesIn(file)
+    return name
+  }
+  const anywhere = ({ host, port }: Address) => formatAddress({ host: host.includes(':') ? '::' : '0.0.0.0', port })
+  const apiFiles = Object.entries(api.files).map(([key, file]) => [key, take(`api.${key}`, file)])
+  const secret = table('alerts').secret as string | undefined
+  const { archive, history } = config
+  const source = history.from === undefined ? null : history.from === archive?.folder ? 'archive' : 'history'
+  const changed = {
+    ...written,
+    data: `${VOLUME_FOLDER}/data`,
+    genesis: 'genesis.json',
+    key: take(KEY_FILE, config.keyFile),
+    certificate: take(CERTIFICATE_FILE, config.certificateFile),
+    ...(applicationFile !== null && {
+      application: `./${take(`application${extname(applicationFile)}`, applicationFile)}`,
+    }),
+    listen: { peer: anywhere(listen.peer), api: anywhere(listen.api) },
+    advertise,
+    ...(archive !== null && { archive: { ...table('archive'), folder: claimFolder('archive') } }),
+    ...(source !== null && { history: { ...table('history'), from: claimFolder(source) } }),
+    api: {
+      ...table('api'),
+      ...Object.fromEntries(apiFiles),
+      ...(api.names && { names: [...new Set([...api.names, ...names])] }),
+    },
+    ...(secret !== undefined && {
+      alerts: { ...table('alerts'), secret: take('alerts.secret', beside(config, secret)) },
+    }),
+    ...(engine !== null && { engine: engineTable(config, engine, table('engine'), take) }),
+  }
+  const daemon = engine === null ? null : daemonFiles(node, engine, FILES_BYTES_MAX - bytesOf(secretFiles))
+  return {
+    publicFiles: { [CONFIG_FILE]: `${stringify(changed).trim()}\n`, 'genesis.json': readText(config.genesisFile) },
+    secretFiles: { ...secretFiles, ...daemon?.files },
+    claims: [...new Set([archive === null ? [] : 'archive', source ?? []].flat())],
+    daemonPort: daemon?.port ?? null,
+    warnings: daemon?.warnings ?? [],
+  }
+}
+
+function engineTable(
+  { node }: NodeConfig,
+  { keyFile, passphraseFile, remote }: CometbftConfig,
+  written: TomlTable,
+  take: (name: string, file: string) => string,
+): TomlTable {
+  if (remote !== null && isLoopback(remote.signer.host)) {
+    throw new BatonError(
+      'BAD_REQUEST',
+      `${node} expects its daemon at ${formatAddress(remote.signer)}, and its pod has none`,
+      {
+        remedy: 'let the node start the daemon (engine.program), or give it an address that the pod reaches',
+      },
+    )
+  }
+  // The other nodes get the key from the one that has it.
+  if (existsSync(keyFile)) take(ENGINE_FILES.key, keyFile)
+  const [program, ...args] = [written.program ?? []].flat() as string[]
+  const inImage = program === undefined || isAbsolute(program) ? program : basename(program)
+  return {
+    ...written,
+    home: ENGINE_HOME,
+    key: ENGINE_FILES.key,
+    ...(passphraseFile !== null && { passphrase: take('engine.passphrase', passphraseFile) }),
+    ...(inImage !== undefined && { program: args.length === 0 ? inImage : [inImage, ...args] }),
+  }
+}
+
+function daemonFiles(node: string, { home: folder, remote }: CometbftConfig, roomBytes: number) {
+  const home = homeAt(folder)
+  const settings = join(folder, 'config')
+  const listed = existsSync(settings) ? readdirSync(settings).filter((name) => SEEDED.test(name)) : []
+  const paths = [...listed.map((name) => `config/${name}`), DEFAULT_FILES.priv_validator_state_file]
+  const sizes = new Map(
+    paths.flatMap((path) =>
+      existsSync(join(folder, path)) ? [[path, statSync(join(folder, path)).size] as const] : [],
+    ),
+  )
+  const isGenesisLeft =
+    [...sizes.values()].reduce((sum, size) => sum + size, 0) > roomBytes && sizes.delete(DEFAULT_FILES.genesis_file)
+  const application = parseAddress(home.application.replace(/^tcp:\/\//, ''))
+  const warnings = [
+    isGenesisLeft &&
+      `the genesis of the chain is too large for a Secret: put it into the volume of ${node}, as ${ENGINE_FILES.home}/${DEFAULT_FILES.genesis_file}`,
+    remote === null &&
+      application !== null &&
+      isLoopback(application.host) &&
+      !listed.includes('app.toml') &&
+      `the daemon of ${node} expects its application at ${home.application}: add it to the pod as a second container`,
+  ]
+  return {
+    files: Object.fromEntries([...sizes.keys()].map((path) => [`${ENGINE_SEED}/${path}`, bytesIn(join(folder, path))])),
+    port: remote === null ? (parseAddress(home.p2p.laddr.replace(/^tcp:\/\//, ''))?.port ?? null) : null,
+    warnings: warnings.filter((warning) => warning !== false),
+  }
+}
+
+function beside({ file }: NodeConfig, path: string): string {
+  return isAbsolute(path) ? path : join(file, '..', path)
+}
+
+/** @throws BatonError CONFIG_UNREADABLE */
+export function bytesIn(file: string): Buffer {
+  try {
+    return readFileSync(file)
+  } catch (error) {
+    throw new BatonError('CONFIG_UNREADABLE', `${file} cannot be read: ${reasonOf(error)}`, { cause: error })
+  }
+}

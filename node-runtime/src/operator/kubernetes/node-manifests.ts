@@ -1,0 +1,141 @@
+/** The objects of a node, and those that the nodes of a cluster share. */
+
+import { existsSync } from 'node:fs'
+import { isIP } from 'node:net'
+import { join } from 'node:path'
+import { BatonError } from '@baton/shared/base/errors'
+import { DATABASE_FILE } from '../../daemon/store/schema.ts'
+import { type Address, isLoopback, parseAddress } from '../../platform/sockets/address.ts'
+import type { NodeConfig } from '../../setup/config/types.ts'
+import { CONFIG_FILE } from '../network/node-folder.ts'
+import { API_PORT, LABEL } from './labels.ts'
+import { ENGINE_HOME, ENGINE_SEED, nodeFiles } from './node-files.ts'
+import {
+  CONFIG_FOLDER,
+  isNameOf,
+  type Labels,
+  type Manifest,
+  namesOf,
+  objectName,
+  type Placement,
+  service,
+  type Workload,
+  workloadManifests,
+} from './workload.ts'
+
+export type NodeSizes = Pick<Workload, 'image' | 'storage' | 'memory' | 'cpu'>
+
+/** How long a pod that is to end waits until its cluster can lose it. */
+const WAIT_SECONDS = 300
+/** What a stop may take after that, with the daemon of a validator. */
+const STOP_SECONDS = 40
+
+function clusterLabels({ genesis, cluster }: NodeConfig): Labels {
+  return { 'app.kubernetes.io/name': 'baton', [LABEL.network]: genesis.network, [LABEL.cluster]: cluster }
+}
+
+export function nodeLabels(config: NodeConfig): Labels {
+  return { ...clusterLabels(config), [LABEL.node]: config.node }
+}
+
+/** @throws BatonError BAD_REQUEST, CONFIG_UNREADABLE */
+export function nodeManifests(config: NodeConfig, sizes: NodeSizes, placement: Placement) {
+  const { node, cluster, site, listen, advertise, engine, dataFolder } = config
+  const { namespace } = placement
+  const name = objectName(node)
+  const labels = nodeLabels(config)
+  const peer = parseAddress(advertise.peer)!
+  const isInside = isNameOf(peer.host, name, namespace)
+  if (!isInside) checkOutside(node, peer, name, namespace)
+  const names = [name, clientService(config)].flatMap((one) => namesOf(one, namespace))
+  const { daemonPort, warnings, ...files } = nodeFiles(config, names)
+  const daemon = daemonPort === null ? {} : { daemon: daemonPort }
+  const workload: Workload = {
+    ...{ name, labels, site, ...sizes, ...files },
+    args: ['run', '--config', `${CONFIG_FOLDER}/${CONFIG_FILE}`],
+    ports: { peer: listen.peer.port, [API_PORT]: listen.api.port, ...daemon },
+    checks: checksOf(config),
+    stopSeconds: WAIT_SECONDS + STOP_SECONDS,
+    prepare: engine === null ? undefined : ['kubernetes', 'prepare', `${CONFIG_FOLDER}/${ENGINE_SEED}`, ENGINE_HOME],
+    apartFrom: clusterLabels(config),
+    update: 'OnDelete',
+  }
+  // A node becomes ready only through its peers. The address outlasts the pod, because CometBFT looks a name up only once.
+  const always = { publishNotReadyAddresses: true }
+  const ports = { peer: peer.port, [API_PORT]: apiPortOf(config), ...daemon }
+  const manifests = [
+    ...workloadManifests(workload, placement),
+    service({ name, namespace, labels }, labels, ports, always),
+  ]
+  const notes = [
+    ...warnings,
+    ...files.claims.map(
+      (purpose) => `create the PersistentVolumeClaim ${name}-${purpose}, for the ${purpose} of ${node}`,
+    ),
+  ]
+  if (!isInside) {
+    const outer = objectName(`${node}-peers`)
+    const annotations = isIP(peer.host) === 0 && {
+      annotations: { 'external-dns.alpha.kubernetes.io/hostname': peer.host },
+    }
+    const balanced = { ...always, type: 'LoadBalancer', externalTrafficPolicy: 'Local' }
+    const metadata = { name: outer, namespace, labels: clusterLabels(config), ...annotations }
+    manifests.push(service(metadata, labels, { peer: peer.port, ...daemon }, balanced))
+    notes.push(`other nodes dial ${node} at ${peer.host}, which must lead to the load balancer of the Service ${outer}`)
+  }
+  if (existsSync(join(dataFolder, DATABASE_FILE))) {
+    notes.push(
+      `${node} has run with ${dataFolder}, and its volume will be empty. Move one node of ${cluster} at a time, and never start the old one again`,
+    )
+  }
+  return { manifests, notes }
+}
+
+/** @param config of any node of the cluster */
+export function clusterManifests(config: NodeConfig, { namespace }: Placement): readonly Manifest[] {
+  const labels = clusterLabels(config)
+  return [
+    service({ name: clientService(config), namespace, labels }, labels, { [API_PORT]: apiPortOf(config) }),
+    {
+      apiVersion: 'policy/v1',
+      kind: 'PodDisruptionBudget',
+      metadata: { name: objectName(config.cluster), namespace, labels },
+      spec: { maxUnavailable: 1, selector: { matchLabels: labels } },
+    },
+  ]
+}
+
+function clientService({ cluster }: NodeConfig): string {
+  return objectName(`${cluster}-api`)
+}
+
+export function apiPortOf({ advertise }: NodeConfig): number {
+  return parseAddress(advertise.api)!.port
+}
+
+function checksOf({ api, cluster, peers }: NodeConfig): object {
+  const get = (path: string) => ({
+    httpGet: { path, port: API_PORT, scheme: api.files.certificate === undefined ? 'HTTP' : 'HTTPS' },
+  })
+  // A pod that a probe ends has nothing to wait for.
+  const live = { ...get('/live'), timeoutSeconds: 5, terminationGracePeriodSeconds: STOP_SECONDS }
+  return {
+    // After a crash, a node first stores what its redo files have.
+    startupProbe: { ...live, periodSeconds: 2, failureThreshold: 900 },
+    // A node ends by itself when its disk has hung for two minutes.
+    livenessProbe: { ...live, periodSeconds: 10, failureThreshold: 15 },
+    // The longest failover must not take all nodes out of their Service.
+    readinessProbe: { ...get('/ready'), timeoutSeconds: 2, periodSeconds: 2, failureThreshold: 5 },
+    // The only node of a cluster would wait in vain.
+    ...(peers.some((peer) => peer.cluster === cluster) && {
+      lifecycle: { preStop: get(`/can-stop?wait=${WAIT_SECONDS}`) },
+    }),
+  }
+}
+
+function checkOutside(node: string, { host }: Address, name: string, namespace: string): void {
+  if (!isLoopback(host) && !/\.svc(\.|$)/.test(host)) return
+  throw new BatonError('BAD_REQUEST', `other nodes dial ${node} at ${host}, where its pod will not be`, {
+    remedy: `give the node the host ${name}.${namespace}.svc, as with --host '{node}.${namespace}.svc', or a name that other members reach`,
+  })
+}

@@ -1,0 +1,221 @@
+/** One process of Baton in Kubernetes: its files, and a StatefulSet with one pod. Nodes and the control plane share this. */
+
+import { BatonError } from '@baton/shared/base/errors'
+import { CONTAINER } from './labels.ts'
+
+/** Read-only: the ConfigMap and the Secret. */
+export const CONFIG_FOLDER = '/etc/baton'
+/** The persistent volume. */
+export const VOLUME_FOLDER = '/var/lib/baton'
+/** As in the image. */
+const USER = 10_001
+/** Kubernetes refuses a ConfigMap or Secret above 1 MiB. */
+export const FILES_BYTES_MAX = 1_000_000
+/** A pod's label `controller-revision-hash` adds eleven characters to the name, and may have 63. */
+const NAME_CHARACTERS_MAX = 52
+const AUTHORITY_CA = 'authority-ca.pem'
+
+/** An object of the Kubernetes API. */
+export interface Manifest {
+  readonly apiVersion: string
+  readonly kind: string
+  readonly metadata: { readonly name: string; readonly [field: string]: unknown }
+  readonly [field: string]: unknown
+}
+
+export type Labels = Readonly<Record<string, string>>
+
+export interface Placement {
+  readonly namespace: string
+  /** The label of Kubernetes' nodes that says where they are. */
+  readonly siteLabel: string
+  /** Its value for a site. Default: the name of the site. */
+  readonly zones: ReadonlyMap<string, string>
+  readonly storageClass: string | null
+  /** PEM, for a control plane with a private certificate authority. */
+  readonly authorityCa: string | null
+}
+
+export interface Workload {
+  readonly name: string
+  readonly labels: Labels
+  /** Null: anywhere. */
+  readonly site: string | null
+  readonly image: string
+  readonly args: readonly string[]
+  readonly ports: Readonly<Record<string, number>>
+  /** By path below `CONFIG_FOLDER`. */
+  readonly publicFiles: Readonly<Record<string, string>>
+  readonly secretFiles: Readonly<Record<string, Buffer>>
+  /** Volumes that the operator provides: each is the claim `NAME-PURPOSE`, at `claimFolder`. */
+  readonly claims?: readonly string[]
+  readonly storage: string
+  readonly memory: string
+  readonly cpu: string
+  /** Probes and hooks. */
+  readonly checks: object
+  readonly stopSeconds: number
+  /** Arguments of a run of `baton` before each start. */
+  readonly prepare?: readonly string[] | undefined
+  /** Pods with these labels are better on other hosts. */
+  readonly apartFrom?: Labels
+  /** `OnDelete`: a changed manifest restarts nothing by itself. */
+  readonly update: 'OnDelete' | 'RollingUpdate'
+}
+
+/** @throws BatonError BAD_REQUEST for files that are too large */
+export function workloadManifests(workload: Workload, placement: Placement): readonly Manifest[] {
+  const { name, labels, secretFiles, storage, update } = workload
+  const { namespace, storageClass, authorityCa } = placement
+  const publicFiles = { ...workload.publicFiles, ...(authorityCa !== null && { [AUTHORITY_CA]: authorityCa }) }
+  for (const files of [publicFiles, secretFiles]) checkSize(name, files)
+  const metadata = { name, namespace, labels }
+  const byKey = <Content>(files: Readonly<Record<string, Content>>, write: (content: Content) => string) =>
+    Object.fromEntries(Object.entries(files).map(([path, content]) => [keyOf(path), write(content)]))
+  const claim = {
+    accessModes: ['ReadWriteOnce'],
+    ...(storageClass !== null && { storageClassName: storageClass }),
+    resources: { requests: { storage } },
+  }
+  return [
+    { apiVersion: 'v1', kind: 'ConfigMap', metadata, data: byKey(publicFiles, String) },
+    { apiVersion: 'v1', kind: 'Secret', metadata, data: byKey(secretFiles, (bytes) => bytes.toString('base64')) },
+    {
+      apiVersion: 'apps/v1',
+      kind: 'StatefulSet',
+      metadata,
+      spec: {
+        // A second pod would be a second process with the same key.
+        replicas: 1,
+        serviceName: name,
+        // Otherwise a pod that is not ready would never be replaced.
+        podManagementPolicy: 'Parallel',
+        updateStrategy: { type: update },
+        selector: { matchLabels: labels },
+        template: { metadata: { labels }, spec: podSpec({ ...workload, publicFiles }, placement) },
+        volumeClaimTemplates: [{ metadata: { name: 'data', labels }, spec: claim }],
+      },
+    },
+  ]
+}
+
+function podSpec(workload: Workload, { siteLabel, zones, authorityCa }: Placement): object {
+  const { name, site, image, args, ports, publicFiles, secretFiles, memory, cpu, checks, prepare, apartFrom } = workload
+  const { claims = [] } = workload
+  const itemsOf = (files: object) => Object.keys(files).map((path) => ({ key: keyOf(path), path }))
+  const container = {
+    image,
+    // No limit of the processor: a throttled node misses heartbeats.
+    resources: { requests: { cpu, memory }, limits: { memory } },
+    securityContext: { allowPrivilegeEscalation: false, readOnlyRootFilesystem: true, capabilities: { drop: ['ALL'] } },
+    volumeMounts: [
+      { name: 'config', mountPath: CONFIG_FOLDER, readOnly: true },
+      { name: 'data', mountPath: VOLUME_FOLDER },
+      { name: 'tmp', mountPath: '/tmp' },
+      ...claims.map((purpose) => ({ name: purpose, mountPath: claimFolder(purpose) })),
+    ],
+  }
+  const apart = { labelSelector: { matchLabels: apartFrom }, topologyKey: 'kubernetes.io/hostname' }
+  return {
+    ...(site !== null && { nodeSelector: { [siteLabel]: zones.get(site) ?? site } }),
+    ...(apartFrom && {
+      affinity: {
+        podAntiAffinity: { preferredDuringSchedulingIgnoredDuringExecution: [{ weight: 100, podAffinityTerm: apart }] },
+      },
+    }),
+    automountServiceAccountToken: false,
+    // A Service named `baton` would set variables that begin with BATON_.
+    enableServiceLinks: false,
+    terminationGracePeriodSeconds: workload.stopSeconds,
+    securityContext: {
+      runAsNonRoot: true,
+      runAsUser: USER,
+      runAsGroup: USER,
+      fsGroup: USER,
+      // Otherwise each start would open every file of the volume to the group, also keys.
+      fsGroupChangePolicy: 'OnRootMismatch',
+      seccompProfile: { type: 'RuntimeDefault' },
+    },
+    ...(prepare && { initContainers: [{ name: 'prepare', args: prepare, ...container }] }),
+    containers: [
+      {
+        name: CONTAINER,
+        args,
+        ...container,
+        ...(authorityCa !== null && {
+          env: [{ name: 'NODE_EXTRA_CA_CERTS', value: `${CONFIG_FOLDER}/${AUTHORITY_CA}` }],
+        }),
+        ports: Object.entries(ports).map(([name, containerPort]) => ({ name, containerPort })),
+        ...checks,
+      },
+    ],
+    volumes: [
+      {
+        name: 'config',
+        projected: {
+          defaultMode: 0o440,
+          sources: [
+            { configMap: { name, items: itemsOf(publicFiles) } },
+            { secret: { name, items: itemsOf(secretFiles) } },
+          ],
+        },
+      },
+      { name: 'tmp', emptyDir: {} },
+      ...claims.map((purpose) => ({ name: purpose, persistentVolumeClaim: { claimName: `${name}-${purpose}` } })),
+    ],
+  }
+}
+
+export function claimFolder(purpose: string): string {
+  return `/mnt/${purpose}`
+}
+
+/** @param ports by the name of the pod's port */
+export function service(
+  metadata: Manifest['metadata'],
+  selector: Labels,
+  ports: Readonly<Record<string, number>>,
+  more: object = {},
+): Manifest {
+  const listed = Object.entries(ports).map(([name, port]) => ({ name, port, targetPort: name }))
+  return { apiVersion: 'v1', kind: 'Service', metadata, spec: { ...more, selector, ports: listed } }
+}
+
+/** The name of a Service must begin with a letter. @throws BatonError BAD_REQUEST */
+export function objectName(name: string): string {
+  const whole = /^[a-z]/.test(name) ? name : `baton-${name}`
+  if (whole.length <= NAME_CHARACTERS_MAX) return whole
+  throw new BatonError('BAD_REQUEST', `the name ${whole} is too long for Kubernetes`, {
+    remedy: `choose names of at most ${NAME_CHARACTERS_MAX} characters`,
+  })
+}
+
+/** The names under which pods reach a Service. */
+export function namesOf(service: string, namespace: string): readonly string[] {
+  return ['', `.${namespace}`, `.${namespace}.svc`, `.${namespace}.svc.cluster.local`].map((end) => service + end)
+}
+
+/** Also with another domain than `cluster.local`. */
+export function isNameOf(host: string, service: string, namespace: string): boolean {
+  return namesOf(service, namespace).includes(host) || host.startsWith(`${service}.${namespace}.svc.`)
+}
+
+export function bytesOf(files: Readonly<Record<string, string | Buffer>>): number {
+  return Object.values(files).reduce((sum, content) => sum + Buffer.byteLength(content), 0)
+}
+
+function checkSize(name: string, files: Readonly<Record<string, string | Buffer>>): void {
+  if (bytesOf(files) <= FILES_BYTES_MAX) return
+  const [largest] = Object.entries(files).sort(([, a], [, b]) => b.length - a.length)[0]!
+  throw new BatonError(
+    'BAD_REQUEST',
+    `the files of ${name} have ${bytesOf(files)} bytes, and Kubernetes keeps at most 1 MiB in one object`,
+    {
+      remedy: `make ${largest} smaller, which is the largest of them`,
+    },
+  )
+}
+
+function keyOf(path: string): string {
+  return path.replaceAll('/', '_')
+}

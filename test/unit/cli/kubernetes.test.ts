@@ -1,0 +1,144 @@
+/** `baton kubernetes write`. */
+import {
+  appendFileSync,
+  existsSync,
+  mkdirSync,
+  mkdtempSync,
+  readdirSync,
+  readFileSync,
+  rmSync,
+  statSync,
+  writeFileSync,
+} from 'node:fs'
+import { tmpdir } from 'node:os'
+import { dirname, join } from 'node:path'
+import { afterAll, beforeAll, expect, test, vi } from 'vitest'
+import { parseAllDocuments } from 'yaml'
+import { prepare } from '../../../node-runtime/src/cli/create/kubernetes-prepare.ts'
+import { write } from '../../../node-runtime/src/cli/create/kubernetes-write.ts'
+import { loadConfig } from '../../../node-runtime/src/daemon/load-config.ts'
+import { createNetwork } from '../../../node-runtime/src/operator/network/init.ts'
+
+const root = mkdtempSync(join(tmpdir(), 'baton-manifests-'))
+/** Names that YAML takes for other things. */
+const NODES = [
+  { node: 'no', site: 'y', host: 'no.bank.svc' },
+  { node: '1e3', site: '010', host: 'far.example.org' },
+  { node: 'local', site: 'y', host: '127.0.0.1' },
+]
+const folderOf = (node: string) => join(root, 'net/nodes', node)
+const DEFAULTS = { namespace: 'bank', siteLabel: 'topology.kubernetes.io/zone', storage: '1Gi', cpu: '1' }
+let outputs = 0
+
+function put(file: string, content: string | Buffer): void {
+  mkdirSync(dirname(file), { recursive: true })
+  writeFileSync(file, content, { mode: 0o600 })
+}
+
+function written(nodes: readonly string[], options: object = {}) {
+  const out = join(root, `out-${++outputs}`)
+  write(nodes.map(folderOf), { ...DEFAULTS, out, ...options })
+  const files = readdirSync(out).filter((name) => name.endsWith('.yaml'))
+  const objects = files.flatMap((name) =>
+    parseAllDocuments(readFileSync(join(out, name), 'utf8'), { version: '1.1' }).map((one) => one.toJS()),
+  )
+  return {
+    out,
+    find: (kind: string, name: string) => objects.find((one) => one.kind === kind && one.metadata.name === name),
+  }
+}
+
+beforeAll(async () => {
+  vi.spyOn(process.stdout, 'write').mockReturnValue(true)
+  await createNetwork({
+    network: 'trade',
+    out: join(root, 'net'),
+    clusters: [
+      { cluster: 'on', nodes: NODES.map(({ node, site }) => ({ node, site, priority: 1 })), arbiter: 'majority' },
+    ],
+    addressOf(_, at) {
+      const addresses = { peer: `${NODES[at]!.host}:7100`, api: `${NODES[at]!.host}:7101` }
+      return { listen: addresses, advertise: addresses }
+    },
+    authorityUrl: null,
+    preset: 'lan',
+  })
+  appendFileSync(join(folderOf('1e3'), 'baton.toml'), '\n[archive]\nfolder = "old-blocks"\n')
+  put(join(root, 'elsewhere/secret'), 'the secret of the webhook')
+  appendFileSync(
+    join(folderOf('no'), 'baton.toml'),
+    '\n[alerts]\nwebhook = "https://example.org/$(x)"\nsecret = "../../../elsewhere/secret"\n',
+  )
+})
+afterAll(() => {
+  vi.restoreAllMocks()
+  rmSync(root, { recursive: true })
+})
+
+test('the files of a pod are a valid configuration with the same meaning, and only its own Secret has its key', () => {
+  const { out, find } = written(['no', '1e3'])
+  const mounted = join(root, 'mounted')
+  for (const [name, text] of Object.entries<string>(find('ConfigMap', 'no').data)) put(join(mounted, name), text)
+  for (const [name, text] of Object.entries<string>(find('Secret', 'no').data))
+    put(join(mounted, name), Buffer.from(text, 'base64'))
+  const [before, after] = [folderOf('no'), mounted].map((folder) => {
+    const loaded = loadConfig(join(folder, 'baton.toml'))
+    if (!loaded.ok) throw loaded.error
+    return loaded.value
+  })
+  const { node, site, genesis, advertise, alerts, peers } = before!
+  expect(after).toMatchObject({ node, site, genesis, advertise, alerts, peers, listen: { api: { host: '0.0.0.0' } } })
+  expect(after!.api.names).toContain('on-api.bank.svc')
+  const key = readFileSync(before!.keyFile)
+  const holders = readdirSync(out, { recursive: true, encoding: 'utf8' }).filter((name) => {
+    const text = statSync(join(out, name)).isFile() ? readFileSync(join(out, name), 'utf8') : ''
+    return text.includes(key.toString('base64')) || text.includes(JSON.parse(String(key)).d)
+  })
+  expect([holders, statSync(join(out, 'secrets.yaml')).mode & 0o777]).toEqual([['secrets.yaml'], 0o600])
+})
+
+test('each node is pinned to its site, the cluster has one budget, and names stay text', () => {
+  const { find } = written(['no', '1e3'], { zones: ['y=null'] })
+  const zoneOf = (name: string) => Object.values(find('StatefulSet', name).spec.template.spec.nodeSelector)
+  expect([zoneOf('no'), zoneOf('baton-1e3')]).toEqual([['null'], ['010']])
+  expect(find('PodDisruptionBudget', 'on').spec).toMatchObject({
+    maxUnavailable: 1,
+    selector: { matchLabels: { 'baton/cluster': 'on' } },
+  })
+  expect(find('Service', 'no-peers')).toBeUndefined()
+  expect(find('Service', 'baton-1e3-peers').spec).toMatchObject({ type: 'LoadBalancer', ports: [{ port: 7100 }] })
+})
+
+test('an archive gets a volume of its own', () => {
+  const { find } = written(['1e3'])
+  const { volumes, containers } = find('StatefulSet', 'baton-1e3').spec.template.spec
+  expect(volumes).toContainEqual({ name: 'archive', persistentVolumeClaim: { claimName: 'baton-1e3-archive' } })
+  expect(containers[0].volumeMounts).toContainEqual({ name: 'archive', mountPath: '/mnt/archive' })
+  expect(find('ConfigMap', 'baton-1e3').data['baton.toml']).toContain('folder = "/mnt/archive"')
+})
+
+test.each<[readonly string[], object, RegExp]>([
+  [['local'], {}, /where its pod will not be/],
+  [['no'], { namespace: 'other' }, /where its pod will not be/],
+  [['no', 'no'], {}, /twice/],
+  [['missing'], {}, /has no baton.toml/],
+  [['no'], { zones: ['z=a'] }, /the site z/],
+  [['no'], { namespace: 'Bank' }, /not the name of a namespace/],
+  [['no'], { image: 'baton\nkind: Pod' }, /not the name of an image/],
+  [['no'], { memory: '256Mi' }, /less than/],
+  [['no'], { storage: '100' }, /not a size/],
+  [['no'], { authorityKey: 'key.json' }, /folder is not named/],
+])('%j with %j is refused, and nothing is written', (nodes, options, message) => {
+  expect(() => written(nodes, options)).toThrow(message)
+  expect(existsSync(join(root, `out-${outputs}`))).toBe(false)
+})
+
+test('a start renews the settings of a daemon, and never its keys or its sign state', () => {
+  const [from, home] = [join(root, 'seed'), join(root, 'home')]
+  const paths = ['config/config.toml', 'config/node_key.json', 'data/priv_validator_state.json']
+  for (const text of ['first', 'second']) {
+    for (const path of paths) put(join(from, path), text)
+    prepare(from, home)
+  }
+  expect(paths.map((path) => readFileSync(join(home, path), 'utf8'))).toEqual(['second', 'first', 'first'])
+})
