@@ -163,6 +163,11 @@ export function fullParts(seed: number): readonly Section[] {
     { name: 'languages', needs: ['java', 'python-cryptography', 'nginx'], files: long('languages', 'subscribe*') },
     { name: 'java', needs: ['java', 'maven', 'python-cryptography'], files: java },
     { name: 'sites', needs: ['iproute2', 'socat'], files: long('sites', 'silent-names') },
+    {
+      name: 'kubernetes',
+      needs: ['kubernetes', 'etcd', 'promtool', 'iproute2'],
+      commands: ['node test/kubernetes/main.ts'],
+    },
     { name: 'drills', files: long('drill*') },
     { name: 'restarts', files: long('restarts*', 'roll', 'old-disk', 'mixed-versions') },
     {

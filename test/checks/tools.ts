@@ -27,6 +27,12 @@ const TOOLS = {
   etcd: unpacked(['etcd', 'etcdctl'], 'etcd-server etcd-client'),
   nginx: unpacked(['nginx'], 'nginx'),
   promtool: unpacked(['promtool'], 'prometheus'),
+  kubernetes: {
+    programs: ['kube-apiserver', 'kube-controller-manager', 'kube-scheduler', 'kubectl'],
+    script:
+      'micromamba create -y -p "$PWD/usr" --override-channels -c conda-forge kubernetes-server=1.34 kubernetes-client=1.34',
+    folder: join(CACHE, 'kubernetes'),
+  },
   // The `cargo` of Debian 12 is too old. Later versions have no `cargo-web`.
   cargo: installed('cargo', '"$(apt-cache pkgnames cargo-web | grep -x cargo-web || echo cargo)" ca-certificates'),
   chromium: installed(process.env.CHROMIUM ?? 'chromium', 'chromium'),
@@ -77,9 +83,14 @@ export type ToolName = keyof typeof TOOLS
 export function toolEnvironment(): Record<'PATH' | 'COMETBFT' | 'COMETBFT_039' | 'COMETBFT_1' | 'PYTHONPATH', string> {
   const cached = [TOOLS.etcd, TOOLS.promtool].map(({ folder }) => join(folder!, 'usr/bin'))
   return {
-    PATH: [process.env.PATH, ...cached, join(TOOLS.nginx.folder!, 'usr/sbin'), join(homedir(), '.cargo/bin')].join(
-      delimiter,
-    ),
+    // kubectl must fit the API server.
+    PATH: [
+      join(TOOLS.kubernetes.folder, 'usr/bin'),
+      process.env.PATH,
+      ...cached,
+      join(TOOLS.nginx.folder!, 'usr/sbin'),
+      join(homedir(), '.cargo/bin'),
+    ].join(delimiter),
     PYTHONPATH: [TOOLS['python-cryptography'].folder, process.env.PYTHONPATH ?? []].flat().join(delimiter),
     COMETBFT: TOOLS['cometbft-0.38'].programs[0]!,
     COMETBFT_039: TOOLS['cometbft-0.39'].programs[0]!,

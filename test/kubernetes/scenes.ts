@@ -1,0 +1,206 @@
+/** What docs/kubernetes.md promises. `main.ts` runs this without a network. Arguments: the folder for all files, and that of the release. */
+import assert from 'node:assert/strict'
+import { globSync, readFileSync } from 'node:fs'
+import { join } from 'node:path'
+import { before, describe, test } from 'node:test'
+import { setTimeout as sleep } from 'node:timers/promises'
+import { generateKeyPair } from '@baton/shared/base/crypto/keys'
+import { BatonClient } from '../../node-runtime/src/client/baton-client.ts'
+import { signPut } from '../../node-runtime/src/client/sign.ts'
+import { VERSION } from '../../node-runtime/src/platform/program/version.ts'
+import { api, type Resource, startKubernetes } from './api-server.ts'
+import { commandOf, unpackImages } from './images.ts'
+import { Kubelet } from './kubelet.ts'
+import { run, until } from './run.ts'
+import { proxyTo, type ServiceProxy } from './service.ts'
+
+const [folder, release] = process.argv.slice(2) as [string, string]
+const HOSTS = { 'host-a': 'zone-a', 'host-a2': 'zone-a', 'host-b': 'zone-b', 'host-b2': 'zone-b', 'host-c': 'zone-c' }
+const kubelet = new Kubelet(folder)
+
+const type = (line: string, ...more: string[]) => run([...line.split(' '), ...more], { cwd: folder })
+const baton = (line: string, ...more: string[]) =>
+  run([...commandOf(kubelet.images.get(`baton-control-plane:${VERSION}`)!), ...line.split(' '), ...more], {
+    cwd: folder,
+  })
+const isReady = ({ status, metadata }: Resource) =>
+  metadata.deletionTimestamp === undefined &&
+  status.conditions?.some(({ type, status }: Resource) => type === 'Ready' && status === 'True')
+const ask = async (pod: Resource, path: string) =>
+  (await fetch(`http://${pod.status.podIP}:7101${path}`)).json() as Resource
+
+async function pods(namespace: string): Promise<Resource[]> {
+  return (await api('GET', `/api/v1/namespaces/${namespace}/pods?labelSelector=baton/node`)).items
+}
+
+/** The pod of the master, when all three are ready and the cluster could lose any of them. */
+function whole(namespace: string): Promise<Resource> {
+  return until(`the nodes in ${namespace} are ready`, async () => {
+    const ready = (await pods(namespace)).filter(isReady)
+    const answers = await Promise.all(ready.map((pod) => ask(pod, '/can-stop')))
+    return (
+      answers.filter(({ canStop }) => canStop).length === 3 && ready[answers.findIndex(({ role }) => role === 'master')]
+    )
+  })
+}
+
+/** Under the strictest standard for pods. */
+async function install(namespace: string): Promise<void> {
+  const labels = { 'pod-security.kubernetes.io/enforce': 'restricted' }
+  await api('POST', '/api/v1/namespaces', { metadata: { name: namespace, labels } })
+  await type(`kubectl apply --server-side -k ${namespace}`)
+  await type(`promtool check config --syntax-only ${namespace}/monitoring/prometheus.yml`)
+}
+
+const evict = ({ metadata: { name, namespace } }: Resource) =>
+  api('POST', `/api/v1/namespaces/${namespace}/pods/${name}/eviction`, {
+    apiVersion: 'policy/v1',
+    kind: 'Eviction',
+    metadata: { name },
+  })
+
+// After a failure of the stand-in, every further wait would be in vain.
+for (const event of ['uncaughtException', 'unhandledRejection']) {
+  process.prependListener(event as 'uncaughtException', (error) => {
+    console.error(error)
+    process.exit(1)
+  })
+}
+
+before(async () => {
+  const [images] = await Promise.all([unpackImages(release, folder), startKubernetes(folder)])
+  for (const [tag, image] of images) kubelet.images.set(tag, image)
+  await kubelet.start(HOSTS)
+})
+
+describe('a member with its own control plane', () => {
+  const writes = { acknowledged: [] as string[], failed: [] as unknown[], open: 0, longestMs: 0 }
+  let service: ServiceProxy
+  let client: BatonClient
+  let load: NodeJS.Timeout
+  const more = (count: number) => {
+    const enough = writes.acknowledged.length + count
+    return until(`${count} more writes`, () => writes.acknowledged.length >= enough)
+  }
+  /** Whatever the step does, every write succeeds and the Service keeps an endpoint. */
+  const underLoad = (title: string, step: (master: Resource) => Promise<void>) =>
+    test(title, async (context) => {
+      const master = await whole('baton')
+      writes.longestMs = 0
+      await step(master)
+      await whole('baton')
+      await more(10)
+      context.diagnostic(
+        `${writes.acknowledged.length} writes so far; the longest took ${Math.round(writes.longestMs)} ms; least endpoints: ${service.endpoints.least}`,
+      )
+      assert.deepEqual(writes.failed, [])
+      assert.ok(service.endpoints.least > 0)
+    })
+
+  before(async () => {
+    await baton(
+      'network init --network trade --out trade --layout custom --clusters c1 --sites x,y,z --preset metro --host {node}.baton.svc',
+      '--authority-url=http://baton-control-plane.baton.svc:8787',
+      '--control-plane-site=z',
+    )
+    await baton(
+      'operator create --cluster c1 --name Ann --role operator --expires 1h --out ann.token --genesis trade/genesis.json --owner-key trade/owners/c1.key.pem',
+    )
+    await baton(
+      'kubernetes write --namespace baton --zones x=zone-a,y=zone-b,z=zone-c --out baton --authority-key trade/authority/authority.key.json',
+      ...globSync('trade/{nodes/c1-*,control-plane}', { cwd: folder }),
+    )
+    await install('baton')
+    service = await proxyTo('baton', 'c1-api')
+    await whole('baton')
+    await until('the Service has all nodes', () => service.endpoints.now === 3)
+    service.forget()
+    client = new BatonClient({ urls: [service.url] })
+    const signer = {
+      network: JSON.parse(readFileSync(join(folder, 'trade/genesis.json'), 'utf8')).network,
+      pair: await generateKeyPair(),
+    }
+    let count = 0
+    load = setInterval(async () => {
+      const [key, began] = [`write/${count++}`, performance.now()]
+      writes.open += 1
+      await client.submit((await signPut(signer, { key, value: 'x' })).bytes).then(
+        () => writes.acknowledged.push(key),
+        (error) => writes.failed.push(error),
+      )
+      writes.open -= 1
+      writes.longestMs = Math.max(writes.longestMs, performance.now() - began)
+    }, 200)
+  })
+
+  underLoad(
+    'a drain moves the master within its site, and the budget refuses a second pod meanwhile',
+    async (master) => {
+      const { nodeName } = master.spec
+      const drained = type(`kubectl drain ${nodeName} --delete-emptydir-data --timeout=120s`)
+      await until('the pod ends', async () => (await pods('baton')).some(({ metadata }) => metadata.deletionTimestamp))
+      await assert.rejects(evict((await pods('baton')).find(isReady)), /429/)
+      await drained
+      await whole('baton')
+      const hosts = (await pods('baton')).map(({ spec }) => spec.nodeName as keyof typeof HOSTS)
+      assert.deepEqual(
+        hosts.map((host) => HOSTS[host]),
+        ['zone-a', 'zone-b', 'zone-c'],
+      )
+      assert.ok(!hosts.includes(nodeName))
+      await type(`kubectl uncordon ${nodeName}`)
+    },
+  )
+
+  underLoad(
+    'an upgrade stops at an image that is missing; the next run mends that pod, and takes the master last by one switchover',
+    async (master) => {
+      const { epoch } = await ask(master, '/v1/status')
+      const { clusterIP } = (await api('GET', '/api/v1/namespaces/baton/services/baton-control-plane')).spec
+      const roll = (options: string) =>
+        baton(
+          `roll c1 --namespace baton --hold 1s --json --authority-url http://${clusterIP}:8787 --token ann.token ${options}`,
+        )
+      await assert.rejects(roll('--image baton:missing --wait 12s'), /is not back/)
+      const broken = (await pods('baton')).filter((pod) => !isReady(pod))
+      assert.equal(broken.length, 1)
+      // No earlier release has an image.
+      kubelet.images.set('baton:next', kubelet.images.get(`baton:${VERSION}`)!)
+      const lines = (await roll(`--image baton:next --wait 2m --first ${broken[0].metadata.labels['baton/node']}`))
+        .trim()
+        .split('\n')
+      const { restarted } = JSON.parse(lines.at(-1)!)
+      assert.deepEqual([restarted.length, restarted.at(-1)], [3, master.metadata.labels['baton/node']])
+      assert.deepEqual(
+        (await pods('baton')).map(({ spec }) => spec.containers[0].image),
+        Array(3).fill('baton:next'),
+      )
+      assert.equal((await ask(await whole('baton'), '/v1/status')).epoch, epoch + 1)
+    },
+  )
+
+  underLoad(
+    'without the control plane all nodes stay in the Service, and an evicted master runs on until it is back',
+    async (master) => {
+      await until('the Service has all nodes', () => service.endpoints.now === 3)
+      await type('kubectl scale --namespace baton statefulset/baton-control-plane --replicas=0')
+      await until('the master misses its arbiter', async () => !(await ask(master, '/can-stop')).canStop)
+      // Longer than a readiness probe needs to fail.
+      await Promise.all([more(20), sleep(12_000)])
+      assert.equal(service.endpoints.now, 3)
+      await evict(master)
+      await more(25)
+      assert.equal((await ask(master, '/master')).role, 'master')
+      await type('kubectl scale --namespace baton statefulset/baton-control-plane --replicas=1')
+    },
+  )
+
+  test('the chain has every acknowledged write, and no container has crashed', async () => {
+    clearInterval(load)
+    await until('all writes have ended', () => writes.open === 0)
+    assert.deepEqual(writes.failed, [])
+    for (const key of writes.acknowledged) assert.ok((await client.query(`record/${key}`)).value, key)
+    for (const { status } of await pods('baton')) assert.equal(status.containerStatuses[0].restartCount, 0)
+    await type('kubectl delete --wait=false --grace-period=1 --namespace baton statefulsets,pods --all')
+  })
+})
