@@ -24,11 +24,11 @@ test('one manifest has the version, and the command and the Worker report it', (
   expect(WORKER_VERSION).toBe(VERSION)
 })
 
-test('the Java library has that version, also where a sample or a page depends on it', () => {
-  const named = sourceFiles('.', /pom\.xml$|\.md$/).flatMap(
-    ({ text }) => text.match(/(?<=baton-client<\/artifactId>\s*<version>)[^<]+/g) ?? [],
+test('the Java library has that version, also in its requests and where a sample or a page depends on it', () => {
+  const named = sourceFiles('.', /pom\.xml$|\.md$|\.java$/).flatMap(
+    ({ text }) => text.match(/(?<=baton-client<\/artifactId>\s*<version>|"baton-java\/)[^<"]+/g) ?? [],
   )
-  expect(named).toEqual([VERSION, VERSION, VERSION])
+  expect(named).toEqual([VERSION, VERSION, VERSION, VERSION])
 })
 
 test('no workspace names the version of another', () => {

@@ -15,6 +15,7 @@ import { encodeOwnedAction, readOwnedAction } from '@baton/shared/core/chain/cod
 import { createParser } from 'eventsource-parser'
 import { afterAll, beforeEach, describe, expect, onTestFinished, test } from 'vitest'
 import signing from '../../../docs/signing-vectors.json' with { type: 'json' }
+import { VERSION } from '../../../node-runtime/src/platform/program/version.ts'
 import { seedOr } from '../../checks/seed.ts'
 import { makeAuthority } from '../../support/connections/x509.ts'
 import { type JavaOptions, startJava, withoutNulls } from '../../support/java/driver.ts'
@@ -66,8 +67,8 @@ async function pass(request: IncomingMessage, response: ServerResponse, headers 
   response.writeHead(answer.status, headers).end(await answer.text())
 }
 
-function refuse(response: ServerResponse, status: number, error: string): void {
-  response.writeHead(status).end(JSON.stringify({ error, message: 'no' }))
+function refuse(response: ServerResponse, status: number, error: string, message = 'no'): void {
+  response.writeHead(status).end(JSON.stringify({ error, message }))
 }
 
 test(
@@ -283,6 +284,44 @@ describe('writes', () => {
     ])
   })
 
+  test('[HI4, API31] a node that lacks the earlier ids cannot refuse an expired transaction', async () => {
+    const rejecting = (why: string) => onSubmit((_, response) => refuse(response, 400, 'TRANSACTION_REJECTED', why))
+    const lacking = await rejecting('EXPIRED: its last height was 9. It may have been executed before height 20')
+    const knowing = await rejecting('EXPIRED: its last height was 9')
+    const outcomeAt = async (...nodes: string[]) =>
+      (await clientOf(nodes)).call('execute', pay('expired')).catch(({ type }) => type)
+    expect(await outcomeAt(lacking)).toBe('OutcomeUnknownException')
+    expect(await outcomeAt(lacking, knowing)).toBe('RefusedException')
+    expect(await outcomeAt(lacking, node.url)).toMatchObject({ ok: true })
+  })
+
+  test('[LM7] a node with a full disk is passed, and is named if no other node answers', async () => {
+    const full = await onSubmit((_, response) => refuse(response, 507, 'STORAGE_FULL'))
+    const down = await serving((_, response) => response.destroy())
+    expect(await (await clientOf([full, node.url])).call('execute', pay('full'))).toMatchObject({ ok: true })
+    await expect(
+      (await clientOf([full, down], { retryForMs: 3_000 })).call('execute', pay('full')),
+    ).rejects.toMatchObject({ type: 'OutcomeUnknownException', message: expect.stringContaining('STORAGE_FULL') })
+  })
+
+  test('[API24] a node that only says it is ahead gets a subscription, but no payment', async () => {
+    const subscribed = Promise.withResolvers<void>()
+    const boasting = await serving(async (request, response) => {
+      if (request.method === 'POST') return refuse(response, 400, 'TRANSACTION_MALFORMED')
+      if (request.url === '/v1/status') response.end(JSON.stringify({ ...(await said('/v1/status')), height: 1e9 }))
+      else if (request.url!.includes('/stream')) response.write(': tip 0\n\n', () => subscribed.resolve())
+      else await pass(request, response)
+    })
+    const client = await clientOf([node.url, boasting])
+    await client.call('execute', pay('before the boast'))
+    const blocks = await client.follow('1000000')
+    const taken = blocks.call('take', 1)
+    await subscribed.promise
+    expect(await client.call('execute', pay('after the boast'))).toMatchObject({ ok: true })
+    await blocks.call('close')
+    await taken
+  })
+
   test('[API9] a silent node is left long before the time of an attempt is over, and avoided; a slow one keeps its call', async () => {
     let [isSilent, posts] = [false, 0]
     const first = await serving((request, response) => {
@@ -413,6 +452,21 @@ describe('subscriptions', () => {
       type: 'GivenUpException',
       message: expect.stringContaining('from block 3'),
     })
+  })
+
+  test('[CP7, API24] every request names the library, and a closed client leaves no stream open', async () => {
+    const agents = new Set<unknown>()
+    const closed = Promise.withResolvers<void>()
+    const watching = await serving(async (request, response) => {
+      agents.add(request.headers['user-agent'])
+      if (!request.url!.includes('/stream')) return pass(request, response)
+      response.once('close', closed.resolve).write(event(await said('/v1/blocks/2')))
+    })
+    const client = await java.client({ genesis, nodes: [watching] })
+    expect(await (await client.follow('1')).call('take', 1)).toMatchObject([{ item: { height: 2 } }])
+    await client.call('close')
+    await closed.promise
+    expect([...agents]).toEqual([`baton-java/${VERSION}`])
   })
 
   test('[API24] closing ends a loop that waits', async () => {

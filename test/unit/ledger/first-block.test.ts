@@ -40,6 +40,6 @@ test('[HI4] a node calls a transaction unknown, or only expired, while its state
   expect(said(FORGETS - 1)).toMatchObject([null, { why: expect.stringMatching(/^EXPIRED: [^.]*$/) }])
   expect(said(FORGETS)).toMatchObject([
     { details: { state: 'unknown' } },
-    { why: expect.stringMatching(/^EXPIRED: .* may have been executed/) },
+    { why: expect.stringMatching(/^EXPIRED: .* It may have been executed/) },
   ])
 })

@@ -47,6 +47,8 @@ public final class BatonClient implements AutoCloseable {
   /** With any other code, another node may still take the transaction. */
   private static final Set<String> REFUSALS =
       Set.of("TRANSACTION_MALFORMED", "TRANSACTION_SIGNATURE", "TRANSACTION_NETWORK", "TRANSACTION_REJECTED", "BODY_TOO_LARGE");
+  /** HI4: a node says this of an expired transaction if it lacks the ids of earlier blocks. */
+  private static final String MAY_BE_EXECUTED = "It may have been executed";
   private static final Executor THREADS = Executors.newCachedThreadPool(work -> {
     var thread = new Thread(work, "baton-client");
     thread.setDaemon(true);
@@ -199,6 +201,7 @@ public final class BatonClient implements AutoCloseable {
 
   private Receipt submit(SignedTransaction transaction, long deadline) {
     var mayHaveArrived = new AtomicBoolean();
+    var lacksIds = new AtomicBoolean();
     Receipt receipt;
     try {
       receipt = nodes.call(deadline, Stale.HARMLESS, attempt -> {
@@ -211,12 +214,17 @@ public final class BatonClient implements AutoCloseable {
           throw error;
         } catch (BatonException error) {
           if (!REFUSALS.contains(error.code())) throw error;
+          if (error.getMessage().contains(MAY_BE_EXECUTED)) {
+            lacksIds.set(true);
+            throw error;
+          }
           throw new RefusedException(error.code(), error.getMessage().substring(error.code().length() + 2), error.details());
         }
       });
     } catch (BatonException error) {
       // An earlier attempt may have brought the transaction to a node that did not refuse it.
-      throw mayHaveArrived.get() || error instanceof UnavailableException ? new OutcomeUnknownException(transaction, error) : error;
+      boolean isUnknown = mayHaveArrived.get() || error instanceof UnavailableException || lacksIds.get() && !(error instanceof RefusedException);
+      throw isUnknown ? new OutcomeUnknownException(transaction, error) : error;
     }
     if (!receipt.ok()) throw new RefusedException(receipt);
     return receipt;

@@ -20,6 +20,8 @@ final class BlockFeed {
   /** A node may miss two of its comments. */
   private static final long SILENT_MIN_MS = 3_000;
 
+  private static final String BEHIND = "BEHIND";
+
   record Fed(Block block, Checkpoint after) {}
 
   private record Held(Header header, Value said) {}
@@ -79,7 +81,8 @@ final class BlockFeed {
         if (error instanceof GivenUpException || nodes.isStopped()) throw error;
         if (!ready.isEmpty()) break;
         if (!(error instanceof UnavailableException || error instanceof NotProvenException)) refusals.add(error);
-        else node.failed();
+        // The other node's height is not proven, so it must not draw the client's payments to that node.
+        else if (!error.code().equals(BEHIND)) node.failed();
         tried.add(node);
         if (tried.size() < nodes.all.size()) continue;
         if (refusals.size() == nodes.all.size()) throw Nodes.clearest(refusals);
@@ -122,7 +125,7 @@ final class BlockFeed {
       notices.refresh();
       throwIfEnded();
       if (message == EventStream.TIP) {
-        if (isBehind(last.height() + (held == null ? 1 : 2))) throw node.unreachable("another node is ahead of it", null);
+        if (isBehind(last.height() + (held == null ? 1 : 2))) throw new UnavailableException(BEHIND, "another node is ahead of " + node.url, (Throwable) null);
         return;
       }
       if (message.name().equals("end")) node.read(new Node.Answer(503, null, message.data()));

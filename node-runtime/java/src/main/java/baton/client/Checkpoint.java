@@ -10,7 +10,7 @@ import java.util.stream.Collectors;
  * or done twice, whenever the process ends. The text grows with the number of members, by up to 100 characters for each.
  */
 public final class Checkpoint {
-  private static final Pattern TEXT = Pattern.compile("(\\d{1,15})(?::([0-9a-f]{64}):((?:[a-z0-9-]{1,63}/\\d{1,15}/\\d{1,15},?){0,64})(?::([1-9]\\d{0,8}))?)?");
+  private static final Pattern TEXT = Pattern.compile("(\\d{1,15})(?::([0-9a-f]{64}):((?:[a-z0-9-]{1,63}/\\d{1,16}/\\d{1,16},?){0,64})(?::([1-9]\\d{0,8}))?)?");
 
   /** With its tokens, by which a continuation shows whether it is given up (RC5). */
   final Header.Mark block;

@@ -45,6 +45,7 @@ final class EventStream implements Flow.Subscriber<List<ByteBuffer>>, AutoClosea
     response.whenComplete((whole, error) -> arrived.add(error != null ? error
         : whole.statusCode() != 200 ? new Node.Answer(whole.statusCode(), whole.headers(), whole.body()) : new IOException("the connection closed")));
     sent = response;
+    nodes.streams.add(this);
   }
 
   /** Null if nothing whole has arrived for a moment. An event that is cut off before its empty line is never returned. */
@@ -91,6 +92,7 @@ final class EventStream implements Flow.Subscriber<List<ByteBuffer>>, AutoClosea
 
   @Override
   public void close() {
+    nodes.streams.remove(this);
     flow.thenAccept(Flow.Subscription::cancel);
     sent.cancel(true);
   }

@@ -28,6 +28,8 @@ import javax.net.ssl.SSLHandshakeException;
  * is only slow. A node that is silent, is cut off or has failed is avoided until a probe shows that it is back.
  */
 final class Node {
+  /** CP7. */
+  private static final String USER_AGENT = "baton-java/0.4.0";
   static final int ANSWER_BYTES = 8 * 1024 * 1024;
   private static final int LEDGER_BYTES = 128 * 1024 * 1024;
   private static final Pattern LEDGER_PATH = Pattern.compile("/v1/(blocks|transactions|query)");
@@ -81,7 +83,7 @@ final class Node {
   /** Never throws: the caller's supplier of tokens may fail while an earlier attempt is on its way. */
   <T> CompletableFuture<HttpResponse<T>> open(String path, byte[] body, HttpResponse.BodyHandler<T> answer) {
     try {
-      var request = HttpRequest.newBuilder(URI.create(url + path));
+      var request = HttpRequest.newBuilder(URI.create(url + path)).header("user-agent", USER_AGENT);
       String secret = token.get();
       if (secret != null) request.header("authorization", "Bearer " + checkedToken(secret));
       if (body != null) request.header("content-type", "application/cbor").POST(HttpRequest.BodyPublishers.ofByteArray(body));

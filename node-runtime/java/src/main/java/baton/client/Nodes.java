@@ -5,6 +5,8 @@ import static java.util.concurrent.TimeUnit.MILLISECONDS;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
+import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.ThreadLocalRandom;
 import java.util.concurrent.TimeoutException;
@@ -29,6 +31,8 @@ final class Nodes {
   final List<Node> all;
   final long attemptMs;
   final long retryForMs;
+  /** Those that are open. A subscription that nobody iterates would not notice that its client is closed. */
+  final Set<EventStream> streams = ConcurrentHashMap.newKeySet();
   private final Genesis genesis;
   private volatile boolean isClosed;
 
@@ -41,6 +45,7 @@ final class Nodes {
 
   void close() {
     isClosed = true;
+    streams.forEach(EventStream::close);
   }
 
   boolean isClosed() {
@@ -81,7 +86,8 @@ final class Nodes {
           if (isStopped()) throw error;
           // An attempt that the deadline has cut short says little about its node.
           if (failure != null && Node.now() >= deadline) break;
-          failure = error;
+          // A full disk says more than a node that is down, and may be the reason for that too.
+          if (failure == null || !failure.code().equals("STORAGE_FULL") || !error.code().equals("UNREACHABLE")) failure = error;
           node.failed();
         } catch (RefusedException | OutcomeUnknownException settled) {
           throw settled;

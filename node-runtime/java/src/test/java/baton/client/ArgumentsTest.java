@@ -96,6 +96,13 @@ class ArgumentsTest {
   }
 
   @Test
+  void theCheckpointOfEveryValidBlockCanBeReadAgain() {
+    var tokens = Collections.nCopies(Members.MOST, new Token("c".repeat(63), Cbor.LARGEST, Cbor.LARGEST));
+    var checkpoint = new Checkpoint(new Header.Mark(7, tokens), Merkle.EMPTY, 3);
+    assertEquals(checkpoint, Checkpoint.parse(checkpoint.toString()));
+  }
+
+  @Test
   void cborHasOneForm() {
     for (String hex : List.of("", "1800", "0000", "9f00ff", "f90000", "c000", "f7", "61ff", "a2616200616100", "a2616100616100", "1b0020000000000000", "5affffffff", "81".repeat(50_000))) {
       assertThrows(NotProvenException.class, () -> Cbor.decode(Bytes.fromHex(hex)), hex);
