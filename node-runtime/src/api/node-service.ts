@@ -309,6 +309,8 @@ export interface Readiness {
 export interface CanStopAnswer {
   readonly node: NodeId
   readonly role: NodeRole
+  /** It is master, or hears its master. */
+  readonly linked: boolean
   readonly canStop: boolean
   readonly why: string | null
 }

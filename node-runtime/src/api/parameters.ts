@@ -34,10 +34,6 @@ export function limit(most: number) {
   return whole(1, most, `a number from 1 to ${most}`)
 }
 
-export function seconds(most: number) {
-  return whole(1, most, `a number of seconds from 1 to ${most}`)
-}
-
 export const transactionId = z
   .string()
   .regex(HASH_PATTERN, { error: isNot('a transaction id: 64 hex digits') })

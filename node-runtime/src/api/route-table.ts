@@ -3,17 +3,7 @@ import { jws } from '@baton/shared/base/id-schemas'
 import type { Height } from '@baton/shared/base/ids'
 import { LIMITS } from '@baton/shared/base/limits'
 import { z } from 'zod'
-import {
-  account,
-  changeNumber,
-  height,
-  limit,
-  place,
-  proofVersion,
-  queryPath,
-  seconds,
-  transactionId,
-} from './parameters.ts'
+import { account, changeNumber, height, limit, place, proofVersion, queryPath, transactionId } from './parameters.ts'
 
 export interface Route {
   /** The name of the method in a generated client. */
@@ -140,9 +130,6 @@ export const ROUTES = {
     id: 'canStop',
     summary: 'Whether the cluster can lose this node now',
     query: z.strictObject({
-      wait: seconds(3_600)
-        .optional()
-        .describe('Answer when a yes has lasted three seconds, or after this many seconds.'),
       refusal: z.enum(['200', '503'], 'must be 200 or 503').default('503').describe('The status of a no.'),
     }),
   },

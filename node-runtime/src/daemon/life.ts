@@ -35,6 +35,7 @@ import { TwinWatch } from './membership/twins/twin-watch.ts'
 import type { CarriedOver, LaterParts } from './node.ts'
 import { createNode } from './node.ts'
 import { Outbox } from './outbox.ts'
+import type { AskToStop } from './status/can-stop.ts'
 import { logEvents } from './status/event-log.ts'
 import { measureHeartbeatGaps } from './status/heartbeat-gaps.ts'
 import { watchOwnerKey } from './status/members.ts'
@@ -46,6 +47,7 @@ const STEP_STOP_MS = 5_000
 
 export interface Life {
   revoked(): string | null
+  readonly askToStop: AskToStop
   /** A master switches to its standby first. */
   stopCleanly(): Promise<void>
   stop(): Promise<void>
@@ -97,6 +99,7 @@ export async function startLife(config: NodeConfig, log: Log, carried: CarriedOv
   const { node } = parts
   return {
     revoked: () => node.alerts.reasons().find(({ code }) => code === 'revoked')?.why ?? null,
+    askToStop: async (takesTurn) => (await parts.status.service.canStop(takesTurn)).why,
     async stopCleanly() {
       if (stopping === null && isLeading(node.state())) await cleanStop(node)
       await node.driver.committed

@@ -97,6 +97,8 @@ export interface Node extends Hooks {
 
 /** What a node goes on with when it starts again in the same process. */
 export interface CarriedOver {
+  /** EL13: this process may have the turn to stop. */
+  hasAskedForTurn?: true
   /** HO4: these two are in use, whatever the operator's files contain by then. */
   identity?: NodeIdentity
   apiTexts?: ApiTexts

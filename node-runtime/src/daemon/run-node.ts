@@ -8,6 +8,7 @@ import type { NodeConfig } from '../setup/config/types.ts'
 import { failStop } from './host/fail-stop.ts'
 import { type Life, type LifeOwner, startLife } from './life.ts'
 import type { CarriedOver } from './node.ts'
+import { awaitTurn } from './status/await-turn.ts'
 import { adoptStateFile } from './store/state-file.ts'
 
 type Restart = Parameters<LifeOwner['restart']>[0]
@@ -22,6 +23,8 @@ export interface RunningNode {
   revoked(): string | null
   /** Reads the files of the API now. */
   readAgain(): void
+  /** EL13: resolves when this node has the turn to stop, or after `ms`. */
+  awaitTurn(ms: number): Promise<void>
   /** A master switches to its standby first. Then everything stops. */
   stop(): Promise<void>
 }
@@ -67,6 +70,7 @@ export async function runNode(config: NodeConfig, log: Log): Promise<RunningNode
     ended,
     revoked: () => life.revoked(),
     readAgain: () => life.readAgain(),
+    awaitTurn: (ms) => awaitTurn((takesTurn) => life.askToStop(takesTurn), ms, log),
     async stop() {
       isStopping = true
       await starting

@@ -13,7 +13,7 @@ import type { Proposal, Vote } from './votes/messages.ts'
  * 5: Baton 0.1.0.
  * 6: adds `showLog`, `logShown`, `wantActs`, `acts`, `wantState`, `statePage`, `wantEngineKey` and `engineKey`.
  * 7: Baton 0.3.0. Frames travel in the packets of `flow.ts`; adds `addresses`, `members`, `attendance`, `delayed`, `engineReport`, the page `piece`, two fields of `wantHeight`, and `nodes` and `policy` in `heartbeat`.
- * 8: Baton 0.4.0. Adds `fitness`, `speed`, `room`, `shares`, `keeping`, `canStop` and `canStopReply`, the page `result`, continuations in `members`, chain ids in log entries, and lateness in receipts.
+ * 8: Baton 0.4.0. Adds `fitness`, `speed`, `room`, `shares`, `keeping`, `canStop`, `canStopReply` and `noTurn`, the page `result`, continuations in `members`, chain ids in log entries, and lateness in receipts.
  */
 export const PEER_PROTOCOL = { min: 5, max: 8 } as const
 /** The first version that reads continuations (RC5). */
@@ -355,6 +355,11 @@ export interface CanStopReply {
   readonly obstacle: string
 }
 
+/** EL13: the process of the sender has never asked for the turn to stop. So a turn of its node was that of an earlier process. */
+export interface NoTurn {
+  readonly t: 'noTurn'
+}
+
 /** AV1: the votes for the blocks `from` to `to`. The clusters in `missing` have not voted. Unless the run is `complete`, the others are unknown. */
 export interface VoteRun {
   readonly from: number
@@ -433,6 +438,7 @@ export type PeerMessage =
   | Room
   | CanStop
   | CanStopReply
+  | NoTurn
   | Attendance
   | Keeping
   | Executed

@@ -7,7 +7,16 @@ import type { PeerMessage } from '../formats/peer-messages.ts'
 import { BARE_HEARTBEAT, type PeerFormats } from './peer-messages-codec.ts'
 
 export const PEER_MESSAGES_BEFORE: { readonly [version: number]: FormatsBefore } = {
-  7: { fitness: null, speed: null, room: null, shares: null, keeping: null, canStop: null, canStopReply: null },
+  7: {
+    fitness: null,
+    speed: null,
+    room: null,
+    shares: null,
+    keeping: null,
+    canStop: null,
+    canStopReply: null,
+    noTurn: null,
+  },
   6: {
     addresses: null,
     delayed: null,

@@ -410,6 +410,7 @@ export const PEER_MESSAGES: PeerFormats = {
     write: (m) => [m.request, m.obstacle],
     read: (f) => ({ t: 'canStopReply', request: f.count(), obstacle: f.text(LIMITS.whyCharacters) }),
   },
+  noTurn: { number: 57, write: () => [], read: () => ({ t: 'noTurn' }) },
   attendance: {
     number: 50,
     write: (m) => [

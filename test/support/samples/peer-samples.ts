@@ -112,6 +112,7 @@ export const PEER_SAMPLES: { readonly [T in PeerMessage['t']]: Extract<PeerMessa
   members: { t: 'members', changes: 2, lines: ['baton-change:v1:YQ'] },
   canStop: { t: 'canStop', request: 3, takesTurn: true },
   canStopReply: { t: 'canStopReply', request: 3, obstacle: 'the arbiter is out of reach' },
+  noTurn: { t: 'noTurn' },
   shares: { t: 'shares', message: '{}' },
   engineReport: { t: 'engineReport', report: '{}' },
   wantEngineKey: { t: 'wantEngineKey' },

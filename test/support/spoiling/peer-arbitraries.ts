@@ -197,6 +197,7 @@ export const PEER_ARBITRARIES: { readonly [T in PeerMessage['t']]: Arbitrary<Of<
     request: fc.nat(),
     obstacle: fc.string({ maxLength: 40 }),
   }),
+  noTurn: any<Of<'noTurn'>>({ t: fc.constant('noTurn') }),
   shares: any<Of<'shares'>>({ t: fc.constant('shares'), message: fc.string({ maxLength: 40 }) }),
   engineReport: any<Of<'engineReport'>>({ t: fc.constant('engineReport'), report: fc.string({ maxLength: 40 }) }),
   wantEngineKey: any<Of<'wantEngineKey'>>({ t: fc.constant('wantEngineKey') }),

@@ -116,7 +116,7 @@ export function createMemoryService(node = 'c1-n1'): MemoryService {
     readiness: () => ({ node: service.status().node, ready: !service.cutOff, why: service.cutOff ? 'cut off' : null }),
     async canStop() {
       const { node, role } = service.status()
-      return { node, role, canStop: !service.cutOff, why: service.cutOff ? 'no master' : null }
+      return { node, role, linked: !service.cutOff, canStop: !service.cutOff, why: service.cutOff ? 'no master' : null }
     },
     isMaster: () => service.role === 'master',
     isStandby: () => service.role === 'standby',

@@ -238,16 +238,7 @@ describe('reading', () => {
     expect(await statuses('HEAD')).toEqual([200, 503, 503])
     expect(await call('/can-stop?refusal=200')).toMatchObject({ status: 200, body: { canStop: false } })
     expect(await call('/v1/stop-turn', { method: 'POST' })).toMatchObject({ status: 503, body: { why: 'no master' } })
-    for (const query of ['wait=0', 'wait=1h', 'wait=3601', 'force=1'])
-      expect((await call(`/can-stop?${query}`)).status).toBe(400)
-  })
-
-  it('[API27] /can-stop?wait holds the request, and gives the last answer when the time is over', async () => {
-    service.cutOff = true
-    const answer = call('/can-stop?wait=1')
-    await call('/live')
-    setTimeout(() => Object.assign(service, { cutOff: false }), 100)
-    expect(await answer).toMatchObject({ status: 200, body: { canStop: true } })
+    for (const query of ['refusal=404', 'force=1']) expect((await call(`/can-stop?${query}`)).status).toBe(400)
   })
 
   it('[API6] serves status and metrics', async () => {

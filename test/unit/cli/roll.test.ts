@@ -132,7 +132,6 @@ test('a node that is down is started or left out only on the word of the operato
   }
   const cluster = withoutN3()
   await expect(cluster.roll().run()).rejects.toMatchObject({ remedy: expect.stringContaining('--first n3') })
-  await expect(cluster.roll({ first: 'n2' }).run()).rejects.toThrow(/but n2 runs/)
   await expect(cluster.roll({ without: ['n4'] }).run()).rejects.toThrow(/no node n4/)
   await expect(cluster.roll({ without: ['n2', 'n3'] }).run()).rejects.toThrow(/fewer than two/)
   await cluster.roll({ first: 'n3' }).run()
@@ -140,6 +139,20 @@ test('a node that is down is started or left out only on the word of the operato
   const other = withoutN3()
   await other.roll({ without: ['n3'] }).run()
   expect(other.done).toEqual(WHOLE.slice(1))
+})
+
+test('[EL13] a node that its master still has is taken first only if it can stop', async () => {
+  const cluster = new Cluster()
+  cluster.nodes.get('n2')!.startedAt = Infinity
+  cluster.refusal = 'no majority'
+  expect(await cluster.roll({ first: 'n3' }).preview()).toMatchObject({ obstacle: 'no majority' })
+  await expect(cluster.roll({ first: 'n3' }).run()).rejects.toThrow(/n3 cannot stop: no majority/)
+  cluster.whyNotLost = async () => 'it is linked'
+  await expect(cluster.roll({ first: 'n2' }).run()).rejects.toThrow(/n2 does not answer, and may not be down/)
+  expect(cluster.done).toEqual([])
+  cluster.refusal = null
+  await expect(cluster.roll({ first: 'n3' }).run()).rejects.toThrow(/n2: no answer/)
+  expect(cluster.done).toEqual(['n3 as ordinary'])
 })
 
 test.each(['-oOption:7100', 'a;b:7100', '$(a):7100', 'a b:7100'])(

@@ -2,6 +2,7 @@ import type { NodeId } from '@baton/shared/base/ids'
 import type { PeerMessage } from '@baton/shared/formats/peer-messages'
 import { expect, onTestFinished, test, vi } from 'vitest'
 import type { Node } from '../../../node-runtime/src/daemon/node.ts'
+import { awaitTurn } from '../../../node-runtime/src/daemon/status/await-turn.ts'
 import { answerCanStop, TURN_MS } from '../../../node-runtime/src/daemon/status/can-stop.ts'
 import { whyNotReady } from '../../../node-runtime/src/daemon/status/readiness.ts'
 import { testNode } from '../../support/test-node.ts'
@@ -14,7 +15,8 @@ function cluster() {
   const wire = { delivers: true, hasMessage: true, sent: 0, laterMs: 0 }
   const nodes = new Map<string, Node>()
   const refused = vi.fn()
-  const asks = world.nodesOf('c1').map(({ node: name, clock }) => {
+  const start = (name: string, carried = {}) => {
+    const { clock } = world.host(name)
     const node = testNode({
       config: { node: name, cluster: 'c1' },
       state: () => world.host(name).state,
@@ -22,16 +24,34 @@ function cluster() {
       notices: { trust: world.genesis },
       links: () => ({ protocolOf: () => 8 }),
       refused,
+      carried,
       send(to: NodeId, message: PeerMessage) {
         wire.sent += 1
-        if (wire.delivers && wire.hasMessage) queueMicrotask(() => nodes.get(to)!.deliver(name, message as never))
+        if (wire.delivers && wire.hasMessage)
+          queueMicrotask(() => nodes.get(to)!.deliver(name as NodeId, message as never))
         return wire.hasMessage
       },
     })
     nodes.set(name, node)
     return answerCanStop(node, { share: () => null }, { isStopped: false, stayStopped: () => undefined })
-  })
-  return { world, wire, refused, master: nodes.get('c1-n1')!, n1: asks[0]!, n2: asks[1]!, n3: asks[2]! }
+  }
+  const asks = ['c1-n1', 'c1-n2', 'c1-n3'].map((name) => start(name))
+  const link = async (name: string) => {
+    nodes.get('c1-n1')!.emit('linkOpened', { node: name, cluster: 'c1' } as never)
+    nodes.get(name)!.emit('linkOpened', { node: 'c1-n1', cluster: 'c1' } as never)
+  }
+  return {
+    world,
+    nodes,
+    start,
+    link,
+    wire,
+    refused,
+    master: nodes.get('c1-n1')!,
+    n1: asks[0]!,
+    n2: asks[1]!,
+    n3: asks[2]!,
+  }
 }
 
 test('[EL13] of nodes that ask for the turn at the same time, one gets a yes', async () => {
@@ -41,12 +61,17 @@ test('[EL13] of nodes that ask for the turn at the same time, one gets a yes', a
   expect(await Promise.all([n1(true), n2(true), n3(false)])).toEqual([expect.any(String), null, expect.any(String)])
 })
 
-test('[EL13] a turn ends when its node is back, or after a minute', async () => {
-  const { wire, master, n1, n2, n3 } = cluster()
+test('[EL13] a turn ends with a new process of its node or after a minute, and not with a new link', async () => {
+  const { wire, nodes, start, link, n1, n2, n3 } = cluster()
   await n2(true)
-  master.emit('linkOpened', { node: 'c1-n3' } as never)
-  expect(await n3(true)).not.toBeNull()
-  master.emit('linkOpened', { node: 'c1-n2' } as never)
+  await link('c1-n3')
+  await link('c1-n2')
+  expect(await n3(true)).toMatch(/c1-n2 has the turn/)
+  start('c1-n2', nodes.get('c1-n2')!.carried)
+  await link('c1-n2')
+  expect(await n3(true)).toMatch(/c1-n2 has the turn/)
+  start('c1-n2')
+  await link('c1-n2')
   expect(await n3(true)).toBeNull()
   wire.laterMs = TURN_MS - 1
   expect(await n1(true)).toMatch(/turn/)
@@ -65,6 +90,20 @@ test('[EL13] a master that is silent or too old to tell means no, and many looks
   expect(wire.sent).toBe(1)
   wire.hasMessage = false
   expect(await n2(true)).toMatch(/before 0\.4\.0/)
+})
+
+test('[EL13] of two nodes that are told to stop together, one runs on until its wait is over', async () => {
+  const { master, n1, n2 } = cluster()
+  vi.useFakeTimers()
+  onTestFinished(() => void vi.useRealTimers())
+  const warn = vi.spyOn(master.log, 'warn')
+  const pause = (ms: number) => new Promise<void>((resolve) => setTimeout(resolve, ms))
+  const ended: number[] = []
+  for (const ask of [n1, n2]) void awaitTurn(ask, 30_000, master.log, pause).then(() => ended.push(performance.now()))
+  const began = performance.now()
+  await vi.advanceTimersByTimeAsync(31_000)
+  expect(ended.map((at) => at - began)).toEqual([3_000, 30_000])
+  expect(warn.mock.calls).toEqual([[{ event: 'stop-without-turn' }, expect.stringContaining('c1-n1 has the turn')]])
 })
 
 test('[EL13] a node of another cluster gets no turn', async () => {

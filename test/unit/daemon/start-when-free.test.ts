@@ -10,6 +10,7 @@ import { startWhenFree } from '../../../node-runtime/src/daemon/start-when-free.
 
 const NODE: RunningNode = {
   ended: Promise.resolve(),
+  awaitTurn: () => Promise.resolve(),
   stop: () => Promise.resolve(),
   revoked: () => null,
   readAgain() {},

@@ -93,6 +93,13 @@ describe('a master', () => {
     expect(world.host('c1-n2').state.election.handedOver).toBeNull()
   })
 
+  test('[EL13] tells of a pause without the name of the operator and the reason', () => {
+    const world = alone()
+    pause(world, HOUR)
+    world.run(1_000)
+    expect(obstacle(world, 'c1-n1')).toBe('the arbiter would refuse c1-n2: switches are paused')
+  })
+
   test('[EL12] does not resign to a node whose certificate has expired', () => {
     const world = alone()
     const { expiresAt } = master(world).state.election.view!.members.find(({ node }) => node === 'c1-n2')!

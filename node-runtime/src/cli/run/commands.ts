@@ -60,6 +60,11 @@ function addRun(program: Command) {
         'wait for a port or an address that is not free yet, however long it takes; without it, give up after 5 s',
       ).env('BATON_WAIT'),
     )
+    .option(
+      '--stop-wait <span>',
+      'after SIGTERM, run on until this node has the turn to stop, at most this long',
+      duration,
+    )
   command.action(lazy(async () => (await import('./run.ts')).run))
   return command
 }

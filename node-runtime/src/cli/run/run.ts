@@ -13,7 +13,7 @@ import type { Options } from './commands.ts'
  * Runs a node until SIGTERM or SIGINT. A master first resigns, so that its standby takes over; a second signal ends the process at once.
  * Does not return. @throws BatonError CONFIG_INVALID, CONFIG_UNREADABLE
  */
-export function run({ config: file, wait = false }: Options['run']): Promise<void> {
+export function run({ config: file, wait = false, stopWait = 0 }: Options['run']): Promise<void> {
   return runService(() => {
     const loaded = loadConfig(file)
     const config = loaded.ok ? loaded.value : provisionalConfig(file, loaded.error)
@@ -30,7 +30,7 @@ export function run({ config: file, wait = false }: Options['run']): Promise<voi
         process.off('unhandledRejection', logRejectionOfModule).on('unhandledRejection', logRejectionOfModule)
         return runNode(fitsMembers ? config : await learnMembers(config, log), log)
       },
-      serve,
+      serve: (node, stopped, log) => serve(node, stopped, log, stopWait),
     }
   })
 }
@@ -50,10 +50,11 @@ function provisionalConfig(file: string, error: Error): NodeConfig {
 }
 
 /** A node that ends by itself has set `process.exitCode`. */
-async function serve(node: RunningNode, stopped: AbortSignal, log: Log): Promise<void> {
+async function serve(node: RunningNode, stopped: AbortSignal, log: Log, stopWaitMs: number): Promise<void> {
   limitHeapGrowth()
   await Promise.race([aborted(stopped), node.ended])
   if (!stopped.aborted) return
+  if (stopWaitMs > 0 && node.revoked() === null) await Promise.race([node.awaitTurn(stopWaitMs), node.ended])
   const why = node.revoked() ?? 'if it is master, another node takes over first'
   log.info({ signal: stopped.reason }, `stopping: ${why}`)
   await node.stop()

@@ -20,7 +20,7 @@ export function answerCanStop(
   engine: Pick<Engine, 'share'>,
   disk: Pick<DiskRoomWatch, 'isStopped' | 'stayStopped'>,
 ): AskToStop {
-  const { config, state, clock, send, links, log, notices } = node
+  const { config, state, clock, send, links, log, notices, carried } = node
   const questions = new Pending<string | null, NodeId>()
   let requests = 0
   let turn: Turn | null = null
@@ -41,6 +41,7 @@ export function answerCanStop(
   }
 
   async function ask(takesTurn: boolean): Promise<string | null> {
+    if (takesTurn) carried.hasAskedForTurn = true
     // LM7: the cluster has lost this node already. During its turn it must not come to need it again.
     if (disk.isStopped) {
       if (takesTurn) disk.stayStopped(TURN_MS)
@@ -62,8 +63,12 @@ export function answerCanStop(
   node.onPeer('canStopReply', (from, { request, obstacle }) => {
     if (questions.question(request) === from) questions.settle(request, obstacle === '' ? null : obstacle)
   })
+  // A new link alone shows no new process, and the id of a process changes after a stall (ID9).
   node.on('linkOpened', (peer) => {
-    if (turn?.node === peer.node) turn = null
+    if (peer.cluster === config.cluster && carried.hasAskedForTurn !== true) send(peer.node, { t: 'noTurn' })
+  })
+  node.onPeer('noTurn', (from) => {
+    if (turn?.node === from) turn = null
   })
   return (takesTurn) => {
     if (takesTurn) return ask(true)

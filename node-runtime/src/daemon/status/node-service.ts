@@ -180,7 +180,9 @@ export function nodeService(host: Node, sources: ServiceSources): NodeService {
     },
     async canStop(takesTurn) {
       const why = await sources.askToStop(takesTurn)
-      return { node: config.node, role: role(), canStop: why === null, why }
+      const leader = state().election.own?.node
+      const linked = leader !== undefined && (leader === config.node || links().isHeard(leader))
+      return { node: config.node, role: role(), linked, canStop: why === null, why }
     },
     metrics() {
       host.emit('metrics')

@@ -11,6 +11,8 @@ export const LABEL = {
 /** The container of a node, and its port with the API. */
 export const CONTAINER = 'baton'
 export const API_PORT = 'api'
+/** The init container of a validator's node, which has the same image. */
+export const PREPARE_CONTAINER = 'prepare'
 
 /** @throws BatonError BAD_REQUEST */
 export function checkNamespace(text: string): string {

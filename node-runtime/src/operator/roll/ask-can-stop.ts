@@ -5,7 +5,7 @@ import { z } from 'zod'
 import type { Endpoint } from '../../client/endpoint.ts'
 
 export const canStopSchema = z
-  .object({ node: z.string(), role: z.string(), canStop: z.boolean(), why: z.string().nullable() })
+  .object({ node: z.string(), role: z.string(), linked: z.boolean(), canStop: z.boolean(), why: z.string().nullable() })
   .refine(({ canStop, why }) => canStop === (why === null))
 
 export type ToldCanStop = z.output<typeof canStopSchema>

@@ -27,7 +27,7 @@ export interface Fleet {
   look(): Promise<ReadonlyMap<string, Seen>>
   /** Why the cluster cannot lose this node now (EL13); null if it can. */
   obstacle(node: string, takesTurn: boolean): Promise<string | null>
-  /** Why it is not known that the cluster does without this node already; null if it does. */
+  /** Why it is not known that the cluster does without this node already; null if it does. A node that is linked with its master is not lost. */
   whyNotLost(node: string): Promise<string | null>
   /**
    * Stops the node and has it started again. May return before it is back.

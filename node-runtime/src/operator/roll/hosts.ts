@@ -2,7 +2,8 @@
 
 import { spawn } from 'node:child_process'
 import { once } from 'node:events'
-import { BatonError } from '@baton/shared/base/errors'
+import { setTimeout as sleep } from 'node:timers/promises'
+import { BatonError, messageOf } from '@baton/shared/base/errors'
 import type { ListedNode } from '@baton/shared/formats/registry-view'
 import { votes } from '@baton/shared/insight/voting'
 import type { NodeStatus } from '../../api/node-service.ts'
@@ -35,8 +36,10 @@ const ANSWER_MS = 5_000
 const LAG_MAX = 10
 /** By so much, two estimates of one start may differ. */
 const START_SLACK_MS = 250
-/** Well within the minute that a turn lasts. */
-const RENEW_TURN_MS = 20_000
+/** How often a node is asked again while its command runs. */
+const RENEW_TURN_MS = 1_000
+/** A node that has begun to stop may give a last no. */
+const REFUSALS_MAX = 3
 
 export class Hosts implements Fleet {
   readonly #options: HostsOptions
@@ -80,7 +83,8 @@ export class Hosts implements Fleet {
   obstacle(node: string, takesTurn: boolean): Promise<string | null> {
     return orPassingError(async () => {
       const master = this.#master()?.answer?.status.node
-      const canTell = master !== undefined && (await this.#canStop(master, false)) !== null
+      if (master === undefined) return 'no master answers'
+      const canTell = (await this.#canStop(master, false)) !== null
       const told = canTell ? await this.#canStop(node, takesTurn) : null
       return told === null ? this.#byArbiter() : told.why
     })
@@ -90,21 +94,30 @@ export class Hosts implements Fleet {
     const master = this.#master()
     if (master === undefined) return 'no master answers, which could confirm that'
     const isLinked = master.nodes.find((named) => named.node === node)?.linked !== false
-    return isLinked && master.answer!.status.syncSet.includes(node as never) ? `${node} runs in the sync set` : null
+    return isLinked ? `${node} is linked with its master` : null
   }
 
   async restart(node: string, isLost: boolean): Promise<null> {
     const { cluster, members, command, commandMs } = this.#options
     const member = members.find((one) => one.node === node)!
     const names = { BATON_CLUSTER: cluster, BATON_NODE: node, BATON_SITE: member.site, BATON_HOST: hostOf(member) }
+    const before = this.#starts.get(node)?.count
     // It may ask for a password. Its output must not mix with the lines of `--json`.
     const child = spawn('/bin/sh', ['-c', command], {
       env: { ...process.env, ...names },
       stdio: ['inherit', process.stderr, 'inherit'],
       timeout: commandMs,
     })
-    const renewal = isLost ? undefined : setInterval(() => void this.#renewTurn(node), RENEW_TURN_MS)
-    const [code, signal] = await once(child, 'exit').finally(() => clearInterval(renewal))
+    const ended = new AbortController()
+    const keeping = isLost ? null : this.#keepTurn(node, String(before), ended.signal)
+    void keeping?.then((refusal) => refusal !== null && child.kill())
+    const [code, signal] = await once(child, 'exit').finally(() => ended.abort())
+    const refusal = (await keeping) ?? null
+    if (refusal !== null) {
+      throw new BatonError('ROLL_STOPPED', `${node} can no longer stop, so its command was ended: ${refusal}`, {
+        remedy: `what the command has begun on the host of ${node} may still run: look there. Then mend the cause, and run this again`,
+      })
+    }
     if (code === 0) return null
     const how = child.killed
       ? 'has not ended in time (--wait)'
@@ -112,12 +125,21 @@ export class Hosts implements Fleet {
     throw stopped(`the command for ${node} ${how}`)
   }
 
-  /** An installation can outlast a turn. */
-  async #renewTurn(node: string): Promise<void> {
-    const { answer } = await this.#ask(node, this.#urls.get(node)!)
-    const isSame =
-      answer !== null && answer.status.uptimeMs > this.#told.get(node)!.answer!.status.uptimeMs + RENEW_TURN_MS
-    if (isSame) await this.#canStop(node, true).catch(() => null)
+  /** An installation can outlast a turn, and the cluster may lose another node meanwhile. Returns why `process` can no longer stop. */
+  async #keepTurn(node: string, process: string, ended: AbortSignal): Promise<string | null> {
+    for (let refusals = 0; await sleep(RENEW_TURN_MS, true, { signal: ended }).catch(() => false); ) {
+      const why = await this.#obstacleOf(node, process).catch(messageOf)
+      refusals = why === null ? 0 : refusals + 1
+      if (refusals === REFUSALS_MAX && !ended.aborted) return why
+    }
+    return null
+  }
+
+  /** Null also when that process has ended. */
+  async #obstacleOf(node: string, process: string): Promise<string | null> {
+    const seen = (await this.look()).get(node)!
+    const runs = seen.kind === 'running' && seen.process === process && seen.role !== 'stopped'
+    return runs ? this.obstacle(node, true) : null
   }
 
   /** For versions before 0.4.0. If a standby could take over, the arbiter is in reach and decides, so it also lets a standby go. */

@@ -4,7 +4,7 @@ import { execFile } from 'node:child_process'
 import { BatonError } from '@baton/shared/base/errors'
 import { parseJson } from '@baton/shared/base/json-text'
 import { z } from 'zod'
-import { API_PORT, CONTAINER, LABEL } from '../kubernetes/labels.ts'
+import { API_PORT, CONTAINER, LABEL, PREPARE_CONTAINER } from '../kubernetes/labels.ts'
 import { canStopSchema, type ToldCanStop } from './ask-can-stop.ts'
 import type { Fleet, Seen } from './fleet.ts'
 import { stopped } from './roll.ts'
@@ -56,15 +56,27 @@ const podSchema = z.object({
     containerStatuses: z.array(containerStatus).default([]),
   }),
 })
-const listSchema = z.object({
-  items: z.array(z.discriminatedUnion('kind', [podSchema, z.object({ kind: z.literal('StatefulSet'), metadata })])),
+const setSchema = z.object({
+  kind: z.literal('StatefulSet'),
+  metadata,
+  spec: z.object({
+    template: z.object({ spec: z.object({ initContainers: z.array(z.object({ name: z.string() })).default([]) }) }),
+  }),
 })
+const listSchema = z.object({ items: z.array(z.discriminatedUnion('kind', [podSchema, setSchema])) })
 type Pod = z.output<typeof podSchema>
 type Outcome = { readonly ok: true; readonly text: string } | { readonly ok: false; readonly why: string }
 
+interface Place {
+  readonly set: string
+  /** Those with the image of Baton. An operator may have added others. */
+  readonly containers: readonly string[]
+  readonly pod: Pod | undefined
+}
+
 export class Pods implements Fleet {
   readonly #options: PodsOptions
-  #places: ReadonlyMap<string, { readonly set: string; readonly pod: Pod | undefined }> = new Map()
+  #places: ReadonlyMap<string, Place> = new Map()
   #told = new Map<string, ToldCanStop>()
 
   constructor(options: PodsOptions) {
@@ -89,7 +101,7 @@ export class Pods implements Fleet {
     )
   }
 
-  /** The eviction takes the place of the turn: the disruption budget lets only one pod go. */
+  /** The node takes the turn itself, when its pod is evicted. */
   async obstacle(node: string): Promise<string | null> {
     const told = this.#told.get(node)
     return told === undefined ? `${node} does not answer` : told.why
@@ -97,13 +109,18 @@ export class Pods implements Fleet {
 
   async whyNotLost(node: string): Promise<string | null> {
     const { pod } = this.#places.get(node)!
-    return pod !== undefined && isReady(pod) ? `the pod ${pod.metadata.name} is ready` : null
+    if (pod === undefined) return null
+    if (isReady(pod)) return `the pod ${pod.metadata.name} is ready`
+    if (this.#told.get(node)?.linked === true) return `${node} is linked with its master`
+    const runs = pod.status.containerStatuses.some(({ name, state }) => name === CONTAINER && state.running)
+    return runs && this.#told.size === 0 ? 'no node answers through kubectl' : null
   }
 
   async restart(node: string, isLost: boolean): Promise<string | null> {
     const { namespace, image } = this.#options
-    const { set, pod } = this.#places.get(node)!
-    if (image !== null) await this.#must(['set', 'image', `statefulset/${set}`, `*=${image}`])
+    const { set, containers, pod } = this.#places.get(node)!
+    if (image !== null)
+      await this.#must(['set', 'image', `statefulset/${set}`, ...containers.map((one) => `${one}=${image}`)])
     if (pod === undefined) return null
     const { name, uid } = pod.metadata
     if (isLost) {
@@ -128,7 +145,7 @@ export class Pods implements Fleet {
     const list = parseJson(listSchema, text, 'ROLL_STOPPED', 'the answer of kubectl')
     if (!list.ok) throw stopped(list.why)
     const { items } = list.value
-    const sets = items.filter(({ kind }) => kind === 'StatefulSet')
+    const sets = items.filter((item) => item.kind === 'StatefulSet')
     if (sets.length === 0) {
       throw new BatonError('UNKNOWN_CLUSTER', `the namespace ${namespace} has no StatefulSet of ${cluster}`, {
         why: `none has the label ${LABEL.cluster}=${cluster}`,
@@ -136,9 +153,11 @@ export class Pods implements Fleet {
       })
     }
     return new Map(
-      sets.map(({ metadata: { name: set, labels } }) => {
+      sets.map(({ metadata: { name: set, labels }, spec }) => {
         const pod = items.find((item): item is Pod => item.kind === 'Pod' && item.metadata.name === `${set}-0`)
-        return [labels[LABEL.node] ?? set, { set, pod }] as const
+        const prepares = spec.template.spec.initContainers.some((one) => one.name === PREPARE_CONTAINER)
+        const containers = prepares ? [CONTAINER, PREPARE_CONTAINER] : [CONTAINER]
+        return [labels[LABEL.node] ?? set, { set, containers, pod }] as const
       }),
     )
   }

@@ -12,7 +12,7 @@ export interface RollPlan {
   readonly to: string | null
   /** Nodes that have started after this time are left alone. */
   readonly since: number | null
-  /** A node that is down, and gets its restart before all others. */
+  /** A node that is down or not well, and gets its restart before all others. */
   readonly first: string | null
   /** Nodes that are gone. */
   readonly without: readonly string[]
@@ -58,8 +58,11 @@ export class Roll {
     const { fleet } = this.#ports
     const { first } = this.#plan
     await this.#begin()
-    if (first !== null)
-      return { order: [...new Set([first, ...this.#left()])], obstacle: await fleet.whyNotLost(first) }
+    if (first !== null) {
+      const why = await fleet.whyNotLost(first)
+      const obstacle = why !== null && this.#answers(first) ? await fleet.obstacle(first, false) : why
+      return { order: [...new Set([first, ...this.#left()])], obstacle }
+    }
     const order = this.#left()
     return {
       order,
@@ -74,8 +77,8 @@ export class Roll {
     await this.#begin()
     if (first !== null) {
       const why = await fleet.whyNotLost(first)
-      if (why !== null) throw stopped(`--first is for a node that is down, but ${why}`)
-      await this.#restart(first, true)
+      if (why !== null && !this.#answers(first)) throw stopped(`${first} does not answer, and may not be down: ${why}`)
+      await this.#restart(first, why === null)
     }
     this.#refuseSilent()
     await this.#until('the cluster is not well', async () => this.#unwell())
@@ -143,11 +146,12 @@ export class Roll {
 
   async #restart(node: string, isLost: boolean): Promise<void> {
     const { fleet, tell, now } = this.#ports
-    const { to, holdMs } = this.#plan
+    const { to, holdMs, first } = this.#plan
     const before = this.#seen.get(node)?.process
     let isTold = false
     await this.#until(`${node} cannot stop`, async () => {
-      const obstacle = isLost ? null : (this.#unwell() ?? (await fleet.obstacle(node, true)))
+      const unwell = node === first ? null : this.#unwell()
+      const obstacle = isLost ? null : (unwell ?? (await fleet.obstacle(node, true)))
       if (obstacle !== null) return obstacle
       if (!isTold) tell({ step: 'restarts', node })
       isTold = true
@@ -217,6 +221,10 @@ export class Roll {
     const [node, seen] = [...this.#seen].find(([, { problem }]) => problem !== null) ?? []
     if (seen !== undefined) return `${node}: ${seen.problem}`
     return this.#masters().length === 1 ? null : 'not exactly one of the nodes is master'
+  }
+
+  #answers(node: string): boolean {
+    return this.#seen.get(node)?.kind === 'running'
   }
 
   #masters(): readonly string[] {

@@ -1,7 +1,9 @@
 /** A view of the state beside a store that goes on writing. */
+import { once } from 'node:events'
 import { existsSync, mkdtempSync, rmSync, statSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
+import { Worker } from 'node:worker_threads'
 import type { Hash, Height, NodeId } from '@baton/shared/base/ids'
 import { LIMITS } from '@baton/shared/base/limits'
 import { expect, onTestFinished, test, vi } from 'vitest'
@@ -87,4 +89,10 @@ test('[LM4] a view that is in use lasts 30 minutes and ten seconds for each mega
   }
   expect(seconds).toBeGreaterThanOrEqual(1_800 + 120)
   expect(seconds).toBeLessThan(1_800 + 130 + LIMITS.stateIdleMs / 1_000)
+})
+
+test('the thread of a newly installed version does not work for the process of another one', async () => {
+  const file = new URL('../../../../node-runtime/src/daemon/chain/snapshots/copy-thread.ts', import.meta.url)
+  const [error] = await once(new Worker(file, { workerData: { version: '0.0.1' } }), 'error')
+  expect(error.message).toMatch(/another one still runs: restart this node/)
 })

@@ -8,10 +8,11 @@ import type { Height, NodeId } from '@baton/shared/base/ids'
 import { LIMITS } from '@baton/shared/base/limits'
 import { STATE_RANGES } from '@baton/shared/core/chain/state/state-pages'
 import { threadHeap } from '../../../platform/program/thread-heap.ts'
+import { VERSION } from '../../../platform/program/version.ts'
 import { connectThreads } from '../../../platform/thread-calls.ts'
 import type { CopySettings, KeyRange } from '../../store/state-copy.ts'
 import { compareKeys } from '../../store/stored-view.ts'
-import type { CopyCalls } from './copy-thread.ts'
+import type { CopyCalls, CopyThreadData } from './copy-thread.ts'
 
 /** Its source in a checkout, and a bundle of its own in the package. */
 const THREAD_FILE = join(
@@ -40,7 +41,7 @@ export class StateView {
   constructor(openedFor: NodeId, settings: Omit<CopySettings, 'ranges'>) {
     this.openedFor = openedFor
     this.#file = settings.file
-    const workerData: CopySettings = { ...settings, ranges: STATE_RANGES }
+    const workerData: CopyThreadData = { ...settings, ranges: STATE_RANGES, version: VERSION }
     this.#worker = new Worker(THREAD_FILE, { name: 'state-copy', workerData, resourceLimits: threadHeap() })
     this.#calls = connectThreads<CopyCalls>(this.#worker, {})
     this.#worker.on('error', (error: Error) => this.close(error))

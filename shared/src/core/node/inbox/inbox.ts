@@ -41,6 +41,7 @@ export const FEATURE_MESSAGES = [
   'room',
   'canStop',
   'canStopReply',
+  'noTurn',
   'attendance',
   'keeping',
 ] as const

@@ -21,8 +21,8 @@ export function handoverRefusal(
 ): Refusal | null {
   if (view.frozen !== null)
     return refusal('CLUSTER_FROZEN', `the registry is frozen or being restored (${view.frozen})`)
-  const pause = pauseAt(view, wallClock)
-  if (pause !== null) return refusal('PAUSED', `${pause.by} has paused switches: ${pause.why}`)
+  // `/can-stop` shows this text without a token.
+  if (pauseAt(view, wallClock) !== null) return refusal('PAUSED', 'switches are paused')
   const { expiresAt = NEVER, noFailover = false } = view.members.find((one) => one.node === node) ?? {}
   const unelectable = electionRefusal(view, { node, expiresAt, noFailover }, wallClock)
   return unelectable ?? (isForced(view, isUnable) ? null : settlingFor(view.holds ?? [], node, wallClock))

@@ -1,0 +1,91 @@
+/** What a rolling restart does on hosts and in Kubernetes, when the nodes give certain answers. */
+import { once } from 'node:events'
+import { existsSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
+import { createServer } from 'node:http'
+import type { AddressInfo } from 'node:net'
+import { tmpdir } from 'node:os'
+import { join } from 'node:path'
+import { afterAll, expect, onTestFinished, test, vi } from 'vitest'
+import { Hosts } from '../../../node-runtime/src/operator/roll/hosts.ts'
+import { Pods } from '../../../node-runtime/src/operator/roll/pods.ts'
+
+const folder = mkdtempSync(join(tmpdir(), 'baton-fleets-'))
+afterAll(() => {
+  vi.unstubAllEnvs()
+  rmSync(folder, { recursive: true })
+})
+
+/** The master n1 has a link with n3 only, and no node can stop. */
+async function member(node: string) {
+  const role = node === 'n1' ? 'master' : 'ordinary'
+  const server = createServer(({ url }, response) => {
+    const nodes = ['n2', 'n3'].map((node) => ({
+      cluster: 'c1',
+      node,
+      apiAddress: '127.0.0.1:1',
+      linked: node === 'n3',
+    }))
+    const status = { node, cluster: 'c1', role, height: 1, syncSet: ['n1'], uptimeMs: performance.now() }
+    const canStop = { node, role, linked: true, canStop: false, why: 'no majority' }
+    const answer = url!.includes('stop') ? canStop : { ...status, reasons: [], masters: [], nodes }
+    response.writeHead(200, { 'content-type': 'application/json' }).end(JSON.stringify(answer))
+  }).listen(0, '127.0.0.1')
+  onTestFinished(() => void server.close())
+  await once(server, 'listening')
+  return { node, peerAddress: '127.0.0.1:1', apiAddress: `127.0.0.1:${(server.address() as AddressInfo).port}` }
+}
+
+async function hosts(command: string): Promise<Hosts> {
+  const members = await Promise.all(['n1', 'n2', 'n3'].map(member))
+  const fleet = await Hosts.open({ cluster: 'c1', members, urls: [], command, commandMs: 20_000 } as never)
+  await fleet.look()
+  return fleet
+}
+
+/** Its kubectl has the one pod `n1-0`, which runs and is not ready, and notes its arguments. */
+async function pods(initContainers: readonly string[], linked: boolean): Promise<Pods> {
+  const metadata = (name: string) => ({ name, uid: name, labels: {} })
+  const template = { spec: { initContainers: initContainers.map((name) => ({ name })) } }
+  const spec = { containers: [{ name: 'baton', image: 'old', ports: [{ name: 'api', containerPort: 1 }] }] }
+  const status = { containerStatuses: [{ name: 'baton', restartCount: 0, state: { running: { startedAt: '2026' } } }] }
+  const items = [
+    { kind: 'StatefulSet', metadata: metadata('n1'), spec: { template } },
+    { kind: 'Pod', metadata: metadata('n1-0'), spec, status },
+  ]
+  const answer = { node: 'n1', role: 'ordinary', linked, canStop: false, why: 'no' }
+  const script = `#!/bin/sh
+case "$*" in
+  *statefulsets,pods*) echo '${JSON.stringify({ items })}' ;;
+  *can-stop*) echo '${JSON.stringify(answer)}' ;;
+  *image*) echo "$*" > "$0.set" ;;
+esac`
+  writeFileSync(join(folder, 'kubectl'), script, { mode: 0o755 })
+  vi.stubEnv('PATH', `${folder}:${process.env.PATH}`)
+  const fleet = new Pods({ cluster: 'c1', namespace: 'bank', context: null, image: 'new' })
+  await fleet.look()
+  return fleet
+}
+
+test('[EL13] a node that is linked with its master is not lost, also outside the sync set or in a pod that is not ready', async () => {
+  const fleet = await hosts('true')
+  expect([await fleet.whyNotLost('n2'), await fleet.whyNotLost('n3')]).toEqual([null, 'n3 is linked with its master'])
+  expect(await (await pods([], true)).whyNotLost('n1')).toBe('n1 is linked with its master')
+  expect(await (await pods([], false)).whyNotLost('n1')).toBeNull()
+})
+
+test('[EL13] a command is ended when its node can no longer stop', async () => {
+  const restarted = join(folder, 'restarted')
+  const fleet = await hosts(`for step in $(seq 15); do sleep 1; done; touch "${restarted}"`)
+  await expect(fleet.restart('n3', false)).rejects.toThrow(/n3 can no longer stop.*no majority/)
+  expect(existsSync(restarted)).toBe(false)
+}, 20_000)
+
+test.each([
+  [['mesh'], 'baton=new'],
+  [['mesh', 'prepare'], 'baton=new prepare=new'],
+])('only the containers of Baton get the new image, with the init containers %j', async (initContainers, images) => {
+  await (await pods(initContainers, false)).restart('n1', true)
+  expect(readFileSync(join(folder, 'kubectl.set'), 'utf8')).toBe(
+    `--namespace=bank set image statefulset/n1 ${images}\n`,
+  )
+})
