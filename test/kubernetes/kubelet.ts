@@ -138,8 +138,6 @@ class PodRun {
     const graceSeconds = await Promise.race([exit.then(() => null), this.#ending.promise])
     if (graceSeconds !== null) {
       const deadline = setTimeout(kill, graceSeconds * 1_000)
-      if (container.lifecycle !== undefined)
-        await this.#get(container, container.lifecycle.preStop.httpGet, graceSeconds)
       if (runs() && !child.killed) process.kill(this.#pid(), 'SIGTERM')
       await exit
       clearTimeout(deadline)

@@ -15,7 +15,14 @@ import { run, until } from './run.ts'
 import { proxyTo, type ServiceProxy } from './service.ts'
 
 const [folder, release] = process.argv.slice(2) as [string, string]
-const HOSTS = { 'host-a': 'zone-a', 'host-a2': 'zone-a', 'host-b': 'zone-b', 'host-b2': 'zone-b', 'host-c': 'zone-c' }
+const HOSTS = {
+  'host-a': 'zone-a',
+  'host-a2': 'zone-a',
+  'host-b': 'zone-b',
+  'host-b2': 'zone-b',
+  'host-c': 'zone-c',
+  'host-c2': 'zone-c',
+}
 const kubelet = new Kubelet(folder)
 
 const type = (line: string, ...more: string[]) => run([...line.split(' '), ...more], { cwd: folder })

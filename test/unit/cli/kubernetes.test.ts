@@ -12,11 +12,13 @@ import {
 } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { dirname, join } from 'node:path'
-import { afterAll, beforeAll, expect, test, vi } from 'vitest'
+import { parse, stringify } from 'smol-toml'
+import { afterAll, beforeAll, expect, onTestFinished, test, vi } from 'vitest'
 import { parseAllDocuments } from 'yaml'
 import { prepare } from '../../../node-runtime/src/cli/create/kubernetes-prepare.ts'
 import { write } from '../../../node-runtime/src/cli/create/kubernetes-write.ts'
 import { loadConfig } from '../../../node-runtime/src/daemon/load-config.ts'
+import { controlPlaneManifests } from '../../../node-runtime/src/operator/kubernetes/control-plane-manifests.ts'
 import { createNetwork } from '../../../node-runtime/src/operator/network/init.ts'
 
 const root = mkdtempSync(join(tmpdir(), 'baton-manifests-'))
@@ -107,6 +109,50 @@ test('each node is pinned to its site, the cluster has one budget, and names sta
   })
   expect(find('Service', 'no-peers')).toBeUndefined()
   expect(find('Service', 'baton-1e3-peers').spec).toMatchObject({ type: 'LoadBalancer', ports: [{ port: 7100 }] })
+})
+
+test('[EL13] a pod waits for the turn to stop', () => {
+  const { containers, terminationGracePeriodSeconds } = written(['no']).find('StatefulSet', 'no').spec.template.spec
+  expect([containers[0].args.at(-1), terminationGracePeriodSeconds]).toEqual(['--stop-wait=300s', 340])
+})
+
+test('the address of a webhook is in no file for version control', () => {
+  const { out } = written(['no'])
+  expect(readFileSync(join(out, 'node-no.yaml'), 'utf8')).not.toContain('example.org/$(x)')
+})
+
+test('a node that only dials gets no load balancer, and an API without tokens is not opened without a word', () => {
+  const file = join(folderOf('1e3'), 'baton.toml')
+  const before = readFileSync(file, 'utf8')
+  onTestFinished(() => put(file, before))
+  put(file, stringify({ ...parse(before), links: { dialOnly: true } }))
+  const printed = vi.mocked(process.stdout.write).mockClear()
+  expect(written(['1e3']).find('Service', 'baton-1e3-peers')).toBeUndefined()
+  expect(printed.mock.calls.join()).toMatch(/asks for no token.*gets no load balancer/s)
+})
+
+test('a node with a share of a key is refused', () => {
+  put(join(folderOf('no'), 'data/shares/a.share.json'), '{}')
+  onTestFinished(() => rmSync(join(folderOf('no'), 'data'), { recursive: true }))
+  expect(() => written(['no'])).toThrow(/signs with a share/)
+})
+
+test('a control plane shares no host with a node, and does not leave its registries behind', () => {
+  const folder = join(root, 'control-plane')
+  put(join(folder, 'genesis.json'), readFileSync(join(root, 'net/genesis.json')))
+  put(join(folder, 'key.json'), '{}')
+  const source = { folder, image: 'i', keyFile: join(folder, 'key.json'), tls: null, clientAddressHeader: null }
+  const placement = { ...DEFAULTS, zones: new Map(), storageClass: null, authorityCa: null }
+  const set = controlPlaneManifests(source, placement).find(({ kind }) => kind === 'StatefulSet')
+  const matchLabels = { 'app.kubernetes.io/name': 'baton' }
+  expect(set).toHaveProperty('spec.template.spec.affinity.podAntiAffinity', {
+    requiredDuringSchedulingIgnoredDuringExecution: [
+      { labelSelector: { matchLabels }, topologyKey: 'kubernetes.io/hostname' },
+    ],
+  })
+  expect(written(['no']).find('StatefulSet', 'no').spec.template.metadata.labels).toMatchObject(matchLabels)
+  put(join(folder, 'data/databases/one.sqlite'), '')
+  expect(() => controlPlaneManifests(source, placement)).toThrow(/would start without them/)
 })
 
 test('an archive gets a volume of its own', () => {

@@ -1,8 +1,12 @@
 /** The objects of an own control plane. */
 
+import { existsSync, readdirSync } from 'node:fs'
+import { join } from 'node:path'
+import { BatonError } from '@baton/shared/base/errors'
 import { readSecret } from '../../setup/identity/key-file.ts'
 import { readControlPlane } from '../control-plane/folder.ts'
 import { CHANGES_FILE, GENESIS_FILE, SITE_FILE } from '../control-plane/worker-modules.ts'
+import { OF_NODES } from './labels.ts'
 import { bytesIn } from './node-files.ts'
 import { CONFIG_FOLDER, type Manifest, type Placement, service, VOLUME_FOLDER, workloadManifests } from './workload.ts'
 
@@ -17,11 +21,21 @@ export interface ControlPlaneSource {
   readonly clientAddressHeader: string | null
 }
 
-/** @throws BatonError GENESIS_INVALID, IDENTITY_INVALID, CONFIG_UNREADABLE */
+/** @throws BatonError BAD_REQUEST, GENESIS_INVALID, IDENTITY_INVALID, CONFIG_UNREADABLE */
 export function controlPlaneManifests(source: ControlPlaneSource, placement: Placement): readonly Manifest[] {
   const { folder, image, keyFile, tls, clientAddressHeader } = source
   const { genesis, authorityChanges, site } = readControlPlane(folder)
   const { name, port } = CONTROL_PLANE
+  const data = join(folder, 'data')
+  if (existsSync(data) && readdirSync(data).length > 0) {
+    throw new BatonError(
+      'BAD_REQUEST',
+      `the control plane has its registries in ${data}, and its pod would start without them`,
+      {
+        remedy: `stop it, copy that folder into the volume of the claim data-${name}-0, and move it out of ${folder}: see docs/kubernetes.md`,
+      },
+    )
+  }
   const labels = { 'app.kubernetes.io/name': name }
   const secretFiles = {
     'authority-key': Buffer.from(readSecret(keyFile)),
@@ -51,6 +65,8 @@ export function controlPlaneManifests(source: ControlPlaneSource, placement: Pla
       startupProbe: { ...healthy, periodSeconds: 2, failureThreshold: 150 },
       livenessProbe: { ...healthy, periodSeconds: 10, failureThreshold: 12 },
     },
+    // Otherwise one drain could take a master together with the arbiter that must replace it.
+    apartFrom: { labels: OF_NODES, isRequired: true },
     update: 'RollingUpdate',
   } as const
   // There is only this pod, so a failed probe must not hide it from the nodes.

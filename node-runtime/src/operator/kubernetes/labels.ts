@@ -8,6 +8,9 @@ export const LABEL = {
   node: 'baton/node',
 } as const
 
+/** Every pod of a node has this label. */
+export const OF_NODES = { 'app.kubernetes.io/name': 'baton' } as const
+
 /** The container of a node, and its port with the API. */
 export const CONTAINER = 'baton'
 export const API_PORT = 'api'

@@ -69,7 +69,9 @@ export function manifestFiles({ nodes, sizes, controlPlane, placement }: Deploym
     (url) =>
       `the nodes call the control plane at ${url}, which must lead to port ${CONTROL_PLANE.port} of the Service ${CONTROL_PLANE.name}`,
   )
-  return { files, notes: [...ofNodes.flatMap(({ notes }) => notes), ...ways] }
+  const apart =
+    controlPlane === null ? [] : ['the control plane needs a host on which no node runs, and waits until there is one']
+  return { files, notes: [...ofNodes.flatMap(({ notes }) => notes), ...ways, ...apart] }
 }
 
 function leadsTo({ hostname, port, protocol }: URL, { tls }: ControlPlaneSource, namespace: string): boolean {

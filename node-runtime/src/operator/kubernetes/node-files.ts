@@ -6,6 +6,7 @@ import { BatonError } from '@baton/shared/base/errors'
 import { parse, stringify, type TomlTable } from 'smol-toml'
 import { DEFAULT_FILES, homeAt } from '../../daemon/engines/cometbft/home.ts'
 import { type CometbftConfig, ENGINE_FILES, isCometbft } from '../../daemon/engines/cometbft/kind.ts'
+import { sharePaths, sharesFolder } from '../../daemon/engines/shares/share-paths.ts'
 import { reasonOf } from '../../platform/files/file-error.ts'
 import { type Address, formatAddress, isLoopback, parseAddress } from '../../platform/sockets/address.ts'
 import { readText } from '../../platform/text/read-text.ts'
@@ -29,6 +30,9 @@ export const ENGINE_HOME = `${VOLUME_FOLDER}/${ENGINE_FILES.home}`
 /** The daemon's settings, keys and genesis. It fills its address book itself. */
 const SEEDED = /^(?!addrbook\.json$)[A-Za-z0-9][\w.-]*\.(json|toml)$/
 
+/** A user and password in an address, such as that of a proxy. */
+const CREDENTIALS = /:\/\/[^\s"/]*@/
+
 /** @param names under which clients reach the API in Kubernetes @throws BatonError BAD_REQUEST, CONFIG_UNREADABLE */
 export function nodeFiles(config: NodeConfig, names: readonly string[]): NodeFiles {
   const { node, api, engine, listen, advertise, dataFolder, applicationFile } = config
@@ -38,6 +42,15 @@ export function nodeFiles(config: NodeConfig, names: readonly string[]): NodeFil
       `${node} has installed a newer key in ${dataFolder}, and its pod would get the old one`,
       {
         remedy: `move ${KEY_FILE} and ${CERTIFICATE_FILE} from there to the places that ${CONFIG_FILE} names`,
+      },
+    )
+  }
+  if (sharePaths(dataFolder).length > 0) {
+    throw new BatonError(
+      'BAD_REQUEST',
+      `${node} signs with a share in ${sharesFolder(dataFolder)}, which its pod would not get`,
+      {
+        remedy: 'keep this validator on its hosts, or first go back to the whole key: see docs/shares.md',
       },
     )
   }
@@ -85,9 +98,13 @@ export function nodeFiles(config: NodeConfig, names: readonly string[]): NodeFil
     }),
     ...(engine !== null && { engine: engineTable(config, engine, table('engine'), take) }),
   }
+  const text = `${stringify(changed).trim()}\n`
+  // The address of a webhook is often its password.
+  const isSecret = config.alerts !== null || CREDENTIALS.test(text)
+  if (isSecret) secretFiles[CONFIG_FILE] = Buffer.from(text)
   const daemon = engine === null ? null : daemonFiles(node, engine, FILES_BYTES_MAX - bytesOf(secretFiles))
   return {
-    publicFiles: { [CONFIG_FILE]: `${stringify(changed).trim()}\n`, 'genesis.json': readText(config.genesisFile) },
+    publicFiles: { ...(!isSecret && { [CONFIG_FILE]: text }), 'genesis.json': readText(config.genesisFile) },
     secretFiles: { ...secretFiles, ...daemon?.files },
     claims: [...new Set([archive === null ? [] : 'archive', source ?? []].flat())],
     daemonPort: daemon?.port ?? null,

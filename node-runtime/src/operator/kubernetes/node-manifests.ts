@@ -8,7 +8,7 @@ import { DATABASE_FILE } from '../../daemon/store/schema.ts'
 import { type Address, isLoopback, parseAddress } from '../../platform/sockets/address.ts'
 import type { NodeConfig } from '../../setup/config/types.ts'
 import { CONFIG_FILE } from '../network/node-folder.ts'
-import { API_PORT, LABEL } from './labels.ts'
+import { API_PORT, LABEL, OF_NODES } from './labels.ts'
 import { ENGINE_HOME, ENGINE_SEED, nodeFiles } from './node-files.ts'
 import {
   CONFIG_FOLDER,
@@ -25,13 +25,13 @@ import {
 
 export type NodeSizes = Pick<Workload, 'image' | 'storage' | 'memory' | 'cpu'>
 
-/** How long a pod that is to end waits until its cluster can lose it. */
+/** How long a pod that is to end waits for the turn to stop (EL13). */
 const WAIT_SECONDS = 300
 /** What a stop may take after that, with the daemon of a validator. */
 const STOP_SECONDS = 40
 
 function clusterLabels({ genesis, cluster }: NodeConfig): Labels {
-  return { 'app.kubernetes.io/name': 'baton', [LABEL.network]: genesis.network, [LABEL.cluster]: cluster }
+  return { ...OF_NODES, [LABEL.network]: genesis.network, [LABEL.cluster]: cluster }
 }
 
 export function nodeLabels(config: NodeConfig): Labels {
@@ -40,7 +40,7 @@ export function nodeLabels(config: NodeConfig): Labels {
 
 /** @throws BatonError BAD_REQUEST, CONFIG_UNREADABLE */
 export function nodeManifests(config: NodeConfig, sizes: NodeSizes, placement: Placement) {
-  const { node, cluster, site, listen, advertise, engine, dataFolder } = config
+  const { node, cluster, site, listen, advertise, engine, dataFolder, peers, links, api } = config
   const { namespace } = placement
   const name = objectName(node)
   const labels = nodeLabels(config)
@@ -50,14 +50,16 @@ export function nodeManifests(config: NodeConfig, sizes: NodeSizes, placement: P
   const names = [name, clientService(config)].flatMap((one) => namesOf(one, namespace))
   const { daemonPort, warnings, ...files } = nodeFiles(config, names)
   const daemon = daemonPort === null ? {} : { daemon: daemonPort }
+  // The only node of a cluster would wait in vain.
+  const waits = peers.some((one) => one.cluster === cluster) ? [`--stop-wait=${WAIT_SECONDS}s`] : []
   const workload: Workload = {
     ...{ name, labels, site, ...sizes, ...files },
-    args: ['run', '--config', `${CONFIG_FOLDER}/${CONFIG_FILE}`],
+    args: ['run', '--config', `${CONFIG_FOLDER}/${CONFIG_FILE}`, ...waits],
     ports: { peer: listen.peer.port, [API_PORT]: listen.api.port, ...daemon },
     checks: checksOf(config),
     stopSeconds: WAIT_SECONDS + STOP_SECONDS,
     prepare: engine === null ? undefined : ['kubernetes', 'prepare', `${CONFIG_FOLDER}/${ENGINE_SEED}`, ENGINE_HOME],
-    apartFrom: clusterLabels(config),
+    apartFrom: { labels: clusterLabels(config), isRequired: false },
     update: 'OnDelete',
   }
   // A node becomes ready only through its peers. The address outlasts the pod, because CometBFT looks a name up only once.
@@ -73,15 +75,32 @@ export function nodeManifests(config: NodeConfig, sizes: NodeSizes, placement: P
       (purpose) => `create the PersistentVolumeClaim ${name}-${purpose}, for the ${purpose} of ${node}`,
     ),
   ]
-  if (!isInside) {
+  if (api.files.tokens === undefined && api.files.clientAuthority === undefined) {
+    const before = isLoopback(listen.api.host) ? `listens only on ${listen.api.host} now, and ` : ''
+    notes.push(
+      `the API of ${node} ${before}asks for no token. In Kubernetes every pod can use it: set api.tokens, or add a NetworkPolicy`,
+    )
+  }
+  if (!isInside && daemonPort !== null) {
+    notes.push(
+      `port ${daemonPort} of the daemon of ${node} is open only inside Kubernetes, at the Service ${name}. If daemons elsewhere dial it at ${peer.host}, open it to them`,
+    )
+  }
+  if (!isInside && links.dialOnly) {
+    notes.push(
+      `${node} has links.dialOnly, and gets no load balancer. The nodes of ${cluster} still dial it at ${peer.host}, which must lead them to the Service ${name}`,
+    )
+  } else if (!isInside) {
     const outer = objectName(`${node}-peers`)
     const annotations = isIP(peer.host) === 0 && {
       annotations: { 'external-dns.alpha.kubernetes.io/hostname': peer.host },
     }
     const balanced = { ...always, type: 'LoadBalancer', externalTrafficPolicy: 'Local' }
     const metadata = { name: outer, namespace, labels: clusterLabels(config), ...annotations }
-    manifests.push(service(metadata, labels, { peer: peer.port, ...daemon }, balanced))
-    notes.push(`other nodes dial ${node} at ${peer.host}, which must lead to the load balancer of the Service ${outer}`)
+    manifests.push(service(metadata, labels, { peer: peer.port }, balanced))
+    notes.push(
+      `other nodes dial ${node} at ${peer.host}, which must lead to the load balancer of the Service ${outer}. It opens port ${peer.port} to all who reach it`,
+    )
   }
   if (existsSync(join(dataFolder, DATABASE_FILE))) {
     notes.push(
@@ -113,7 +132,7 @@ export function apiPortOf({ advertise }: NodeConfig): number {
   return parseAddress(advertise.api)!.port
 }
 
-function checksOf({ api, cluster, peers }: NodeConfig): object {
+function checksOf({ api }: NodeConfig): object {
   const get = (path: string) => ({
     httpGet: { path, port: API_PORT, scheme: api.files.certificate === undefined ? 'HTTP' : 'HTTPS' },
   })
@@ -126,10 +145,6 @@ function checksOf({ api, cluster, peers }: NodeConfig): object {
     livenessProbe: { ...live, periodSeconds: 10, failureThreshold: 15 },
     // The longest failover must not take all nodes out of their Service.
     readinessProbe: { ...get('/ready'), timeoutSeconds: 2, periodSeconds: 2, failureThreshold: 5 },
-    // The only node of a cluster would wait in vain.
-    ...(peers.some((peer) => peer.cluster === cluster) && {
-      lifecycle: { preStop: get(`/can-stop?wait=${WAIT_SECONDS}`) },
-    }),
   }
 }
 

@@ -1,7 +1,7 @@
 /** One process of Baton in Kubernetes: its files, and a StatefulSet with one pod. Nodes and the control plane share this. */
 
 import { BatonError } from '@baton/shared/base/errors'
-import { CONTAINER } from './labels.ts'
+import { CONTAINER, PREPARE_CONTAINER } from './labels.ts'
 
 /** Read-only: the ConfigMap and the Secret. */
 export const CONFIG_FOLDER = '/etc/baton'
@@ -52,13 +52,13 @@ export interface Workload {
   readonly storage: string
   readonly memory: string
   readonly cpu: string
-  /** Probes and hooks. */
+  /** Probes. */
   readonly checks: object
   readonly stopSeconds: number
   /** Arguments of a run of `baton` before each start. */
   readonly prepare?: readonly string[] | undefined
-  /** Pods with these labels are better on other hosts. */
-  readonly apartFrom?: Labels
+  /** Pods with these labels are better on other hosts, or must be there. */
+  readonly apartFrom: { readonly labels: Labels; readonly isRequired: boolean }
   /** `OnDelete`: a changed manifest restarts nothing by itself. */
   readonly update: 'OnDelete' | 'RollingUpdate'
 }
@@ -115,14 +115,14 @@ function podSpec(workload: Workload, { siteLabel, zones, authorityCa }: Placemen
       ...claims.map((purpose) => ({ name: purpose, mountPath: claimFolder(purpose) })),
     ],
   }
-  const apart = { labelSelector: { matchLabels: apartFrom }, topologyKey: 'kubernetes.io/hostname' }
+  const apart = { labelSelector: { matchLabels: apartFrom.labels }, topologyKey: 'kubernetes.io/hostname' }
   return {
     ...(site !== null && { nodeSelector: { [siteLabel]: zones.get(site) ?? site } }),
-    ...(apartFrom && {
-      affinity: {
-        podAntiAffinity: { preferredDuringSchedulingIgnoredDuringExecution: [{ weight: 100, podAffinityTerm: apart }] },
-      },
-    }),
+    affinity: {
+      podAntiAffinity: apartFrom.isRequired
+        ? { requiredDuringSchedulingIgnoredDuringExecution: [apart] }
+        : { preferredDuringSchedulingIgnoredDuringExecution: [{ weight: 100, podAffinityTerm: apart }] },
+    },
     automountServiceAccountToken: false,
     // A Service named `baton` would set variables that begin with BATON_.
     enableServiceLinks: false,
@@ -136,7 +136,7 @@ function podSpec(workload: Workload, { siteLabel, zones, authorityCa }: Placemen
       fsGroupChangePolicy: 'OnRootMismatch',
       seccompProfile: { type: 'RuntimeDefault' },
     },
-    ...(prepare && { initContainers: [{ name: 'prepare', args: prepare, ...container }] }),
+    ...(prepare && { initContainers: [{ name: PREPARE_CONTAINER, args: prepare, ...container }] }),
     containers: [
       {
         name: CONTAINER,
