@@ -3,7 +3,7 @@
 import { spawn } from 'node:child_process'
 import { once } from 'node:events'
 import { setTimeout as sleep } from 'node:timers/promises'
-import { BatonError, messageOf } from '@baton/shared/base/errors'
+import { BatonError, commandCode, messageOf } from '@baton/shared/base/errors'
 import type { ListedNode } from '@baton/shared/formats/registry-view'
 import { votes } from '@baton/shared/insight/voting'
 import type { NodeStatus } from '../../api/node-service.ts'
@@ -114,9 +114,13 @@ export class Hosts implements Fleet {
     const [code, signal] = await once(child, 'exit').finally(() => ended.abort())
     const refusal = (await keeping) ?? null
     if (refusal !== null) {
-      throw new BatonError('ROLL_STOPPED', `${node} can no longer stop, so its command was ended: ${refusal}`, {
-        remedy: `what the command has begun on the host of ${node} may still run: look there. Then mend the cause, and run this again`,
-      })
+      throw new BatonError(
+        commandCode('ROLL_STOPPED'),
+        `${node} can no longer stop, so its command was ended: ${refusal}`,
+        {
+          remedy: `what the command has begun on the host of ${node} may still run: look there. Then mend the cause, and run this again`,
+        },
+      )
     }
     if (code === 0) return null
     const how = child.killed

@@ -1,6 +1,6 @@
 /** Restarts the nodes of a cluster one at a time, the master last. It keeps no state, so it can be run again at any point. */
 
-import { BatonError } from '@baton/shared/base/errors'
+import { BatonError, commandCode } from '@baton/shared/base/errors'
 import type { Fleet, Running, Seen } from './fleet.ts'
 
 export interface RollPlan {
@@ -100,7 +100,7 @@ export class Roll {
     const { first, without } = this.#plan
     if (this.#seen.size < 2) {
       throw new BatonError(
-        'ROLL_STOPPED',
+        commandCode('ROLL_STOPPED'),
         'fewer than two nodes take part, so the cluster would not vote during a restart',
         {
           remedy: 'add a node, or restart this one by hand',
@@ -121,10 +121,14 @@ export class Roll {
     const silent = [...this.#seen].filter(([, { kind }]) => kind === 'silent')
     if (silent.length === 0) return
     const [node] = silent[0]!
-    throw new BatonError('ROLL_STOPPED', silent.map(([name, { problem }]) => `${name}: ${problem}`).join('; '), {
-      why: 'a rolling restart begins only when all nodes of the cluster answer',
-      remedy: `start ${node}, or make it reachable. If the restart would mend it, add --first ${node}. If it is gone for good, add --without ${node}`,
-    })
+    throw new BatonError(
+      commandCode('ROLL_STOPPED'),
+      silent.map(([name, { problem }]) => `${name}: ${problem}`).join('; '),
+      {
+        why: 'a rolling restart begins only when all nodes of the cluster answer',
+        remedy: `start ${node}, or make it reachable. If the restart would mend it, add --first ${node}. If it is gone for good, add --without ${node}`,
+      },
+    )
   }
 
   async #replace(master: string): Promise<void> {
@@ -247,5 +251,5 @@ export class Roll {
 }
 
 export function stopped(message: string): BatonError {
-  return new BatonError('ROLL_STOPPED', message)
+  return new BatonError(commandCode('ROLL_STOPPED'), message)
 }
