@@ -126,7 +126,7 @@ test.each(['bytes', 'certificate'] as const)('[HI3] a master does not log a stor
   const { height } = state.chain.tip
   const whole = store.block(height)!
   function logged(stored: typeof whole) {
-    const chain = Object.create(store, { block: { value: () => stored } })
+    const chain = { block: () => stored, stateValue: (key: string) => store.stateValue(key) } as never
     const lacking = { ...state, log: { ...state.log, executedAt: state.log.executedAt.slice(0, -1) } }
     const step = beginStep(lacking, { ...contextOf(world, host), chain })
     logFetched(step)
