@@ -37,6 +37,13 @@ test.each([
   ['with only its reserve', { free: 0 }, 0, 'open', 'full'],
   ['with less than half of that', { free: 0, reserve: RESERVE / 2 - 1 }, 0, 'full', 'stopped'],
   ['with a little more after a stop', { free: 0.5 * GB }, 0, 'stopped', 'stopped'],
+  [
+    'that is small, with just the floor after a stop',
+    { size: 32 * MIB, reserve: 4 * MIB, free: 3 * MIB },
+    0,
+    'stopped',
+    'stopped',
+  ],
   ['when retention has freed pages', { free: 0, reserve: RESERVE / 3, reusable: 2 * GB }, 0, 'stopped', 'open'],
   ['with free pages, but no space for the journal', { free: 0, reserve: MIB, reusable: 2 * GB }, 0, 'open', 'stopped'],
 ] as const)('[LM7] the level of a disk %s', (_, figures, coming, before, level) => {

@@ -46,7 +46,9 @@ export function roomOf(disk: DiskFigures): number {
 /** @param coming what the writes that the tables lack will take */
 export function levelOf(disk: DiskFigures, coming: number, before: DiskLevel): DiskLevel {
   const [work, reserve] = [workRoom(disk), reserveFor(disk)]
-  const margin = before === 'open' ? 0 : (AGAIN - 1) * floorOf(disk)
+  const afterFull = (AGAIN - 1) * floorOf(disk)
+  // A stop flushes what was coming, which often takes less than was feared. On a small disk, that alone would pass for new room.
+  const margin = { open: 0, full: afterFull, stopped: Math.max(afterFull, reserve) }[before]
   if (roomOf(disk) - coming >= margin && work >= reserve * LEAST.journalOpen) return 'open'
   const canGoOn = work + disk.reusable - coming >= reserve * LEAST.forRows && work >= reserve * LEAST.journalRuns
   return canGoOn && before !== 'stopped' ? 'full' : 'stopped'
