@@ -12,7 +12,16 @@ import type { Node } from '../node.ts'
 import { checkpointObstacle } from '../status/obstacles.ts'
 import { DATABASE_FILE } from '../store/schema.ts'
 import { DAY_MS, DiskGrowth } from './disk-growth.ts'
-import { type DiskFigures, type DiskLevel, floorOf, levelOf, reserveFor, roomOf, workRoom } from './disk-level.ts'
+import {
+  type DiskFigures,
+  type DiskLevel,
+  floorOf,
+  levelOf,
+  livesOnReserve,
+  reserveFor,
+  roomOf,
+  workRoom,
+} from './disk-level.ts'
 
 /** In bytes. */
 export interface DiskRoom {
@@ -37,6 +46,7 @@ export class DiskRoomWatch {
   #disk: DiskFigures | null = null
   #level: DiskLevel
   #stoppedUntil = Number.NEGATIVE_INFINITY
+  #hasLooked = false
 
   /** @param restart called when a node that has stopped for its disk has room again */
   constructor(node: Node, restart: () => void) {
@@ -99,7 +109,9 @@ export class DiskRoomWatch {
 
   /** Without figures, the level stays what it was. */
   async look(): Promise<void> {
-    const { store, clock, work, jobs } = this.#node
+    const { store, clock, work, jobs, config } = this.#node
+    const isFirst = !this.#hasLooked
+    this.#hasLooked = true
     const sizeOf = async (name: string) => (await stat(join(this.#folder, name)).catch(() => null))?.size ?? 0
     try {
       const [{ bavail, blocks, bsize }, reserve, journal, file] = await Promise.all([
@@ -113,6 +125,7 @@ export class DiskRoomWatch {
       const { usedBytes: used, reusableBytes: reusable } = store.space()
       const unplaced = Math.max(0, used + reusable - file)
       this.#disk = { size: blocks * bsize, free: bavail * bsize, reserve, journal, used, reusable, unplaced }
+      if (isFirst && config.retention !== null && livesOnReserve(this.#disk)) this.#level = 'stopped'
       if (clock.now() >= this.#stoppedUntil) this.#level = levelOf(this.#disk, this.#coming, this.#level)
       this.#node.carried.isDiskStopped = this.isStopped
       this.#growth.note(clock.now(), this.#disk)
