@@ -20,10 +20,12 @@ export const TEST_FILES = SOURCES.map(({ path }) => path).sort()
 
 /** Slow, and rarely broken: only `.ci/full` runs them. */
 const RARE = files(
-  'unit/cli/{majority-network,operators,owner-rotate-offline,proving,submit}',
+  'unit/adapters/peer-links/silence',
+  'unit/cli/{majority-network,operators,other-parties,owner-rotate-offline,proving,submit}',
+  'unit/cli/submit/one-transaction',
   'unit/client/lying-node.property',
   'unit/daemon/arbiter/*.property',
-  'unit/node/{first-start,lost-disks,planned-switchover,twins}',
+  'unit/node/{first-start,lost-disks,narrow-links,planned-switchover,twins}',
   'unit/released/released-retention',
   'unit/retention/archive-commands',
   'worker/adversary/**/*',
