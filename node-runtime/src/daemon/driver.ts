@@ -29,6 +29,8 @@ export interface DriverPorts extends Applications {
   readonly perform: (send: NodeSend, driver: Driver) => void
   /** Checks whether this process has stood still; if so, it calls `enqueueFirst` (EL2). */
   readonly checkStall: () => void
+  /** Called after some steps, before a file gets their writes. It may stop the driver (LM7). */
+  readonly stepped: () => void
   /** Sends what `perform` has queued, before the commit that follows delays it. */
   readonly flush: () => void
   readonly observe: (event: NodeEvent) => void
@@ -130,6 +132,8 @@ export class Driver {
     try {
       this.#ports.checkStall()
       const waiting = this.#batch()
+      if (!this.#stopped) this.#ports.stepped()
+      if (this.#stopped) return
       if (waiting.length > 0 || this.#ports.store.isFlushDue())
         this.#committed = this.#commit(waiting).catch(this.#fail)
       else this.commitExecuted()

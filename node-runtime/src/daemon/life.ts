@@ -184,7 +184,7 @@ async function build(
 }
 
 async function start(parts: Parts): Promise<void> {
-  await parts.disk.look()
+  parts.disk.look()
   await (parts.disk.isStopped ? startForRoom(parts) : startWhole(parts))
 }
 

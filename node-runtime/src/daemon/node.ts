@@ -186,6 +186,7 @@ export async function createNode(
       hooks.emit('output', output)
     },
     checkStall: () => void stalls.check(),
+    stepped: () => hooks.emit('stepped'),
     flush: () => links().flush(),
     observe: (event) => hooks.emit('event', event),
     rejected: (rejection, input) => tellRejected({ metrics, refusals, log }, rejection, input),

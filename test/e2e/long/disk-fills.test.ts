@@ -74,6 +74,11 @@ async function startCluster(small: number) {
       const { value } = (await own.query('record/report/1/1')).value as { value: string }
       return Number.parseInt(value, 10) >= round
     },
+    start,
+    async stopInTurn(files: NodeFiles): Promise<void> {
+      await running.get(files)!.awaitTurn(SLOWLY.timeout)
+      await running.get(files)!.stop()
+    },
     /** Another program takes the space that the stop frees. */
     async restartWithRetention(files: NodeFiles): Promise<void> {
       await running.get(files)!.stop()
@@ -150,5 +155,21 @@ test('[LM7] while others write on, a node stops once before its reserve is used 
   await restartWithRetention(nodes[0]!)
   await expect.poll(hasAll, SLOWLY).toBe(true)
   await expect.poll(state, SLOWLY).not.toMatch(/full|stopped/)
+  expect(count('fail-stop')).toBe(0)
+}, 180_000)
+
+test('[LM7] a node that catches up on a full disk stops before its reserve is used up, and goes on when it has room', async () => {
+  const { nodes, count, state, write, hasAll, start, stopInTurn } = await startCluster(1)
+  const small = nodes[0]!
+  await expect.poll(() => reserveOf(small), SLOWLY).toBe(DISK_BYTES / 8)
+  await write()
+  await stopInTurn(small)
+  const empty = fill(small)
+  for (let round = 0; round < 50; round++) await write()
+  await start(small)
+  await expect.poll(() => count('waits-for-room'), SLOWLY).toBe(1)
+  expect([await state(), count('start-waits')]).toEqual(['stopped', 0])
+  empty()
+  await expect.poll(hasAll, SLOWLY).toBe(true)
   expect(count('fail-stop')).toBe(0)
 }, 180_000)

@@ -88,7 +88,7 @@ test('[LM7] status, gauge and alert give the days that are left, and what is not
   const node = testNode({ config: { dataFolder: folder }, store: { ...store, space }, clock: { now: () => now } })
   const watch = new DiskRoomWatch(node, () => undefined)
   const seen = async () => {
-    await watch.look()
+    watch.look()
     node.emit('metrics')
     const gauge = /^baton_disk_days_left (.*)/m.exec(await node.metrics.render())?.[1] ?? null
     const alerts = node.alerts.reasons().map(({ code, why }) => `${code}: ${why}`)
@@ -149,14 +149,14 @@ test('[LM7, EL13] a node that has stopped for its disk can stop, and does not go
     expect(await answerCanStop(node, { share: () => null }, watch)(takesTurn)).toBeNull()
     return watch
   }
-  const isStoppedAt = async (watch: DiskRoomWatch, ms: number) => {
+  const isStoppedAt = (watch: DiskRoomWatch, ms: number) => {
     now = ms
-    await watch.look()
+    watch.look()
     return watch.isStopped
   }
   const [looked, inTurn] = [await stopped(false), await stopped(true)]
-  expect(await isStoppedAt(looked, 0)).toBe(false)
-  expect([await isStoppedAt(inTurn, TURN_MS - 1), await isStoppedAt(inTurn, TURN_MS)]).toEqual([true, false])
+  expect(isStoppedAt(looked, 0)).toBe(false)
+  expect([isStoppedAt(inTurn, TURN_MS - 1), isStoppedAt(inTurn, TURN_MS)]).toEqual([true, false])
 })
 
 test('[LM7] a peer is full if it says so, or if it is too old to say and this node is full', async () => {

@@ -51,6 +51,7 @@ async function proposing(transactions = 0) {
       })
     },
     checkStall() {},
+    stepped() {},
     flush: () => void flushedAt.push(driver.state),
     observe() {},
     rejected() {},

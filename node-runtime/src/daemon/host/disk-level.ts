@@ -43,11 +43,6 @@ export function roomOf(disk: DiskFigures): number {
   return workRoom(disk) + disk.reusable - reserveFor(disk) - floorOf(disk)
 }
 
-/** Whether only the reserve is left. A node that starts so makes room first, if it can: catching up could use the reserve up between two looks. */
-export function livesOnReserve(disk: DiskFigures): boolean {
-  return roomOf(disk) <= -floorOf(disk)
-}
-
 /** @param coming what the writes that the tables lack will take */
 export function levelOf(disk: DiskFigures, coming: number, before: DiskLevel): DiskLevel {
   const [work, reserve] = [workRoom(disk), reserveFor(disk)]

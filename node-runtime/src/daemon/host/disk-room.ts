@@ -1,6 +1,6 @@
 /** LM7: watches the disk of the data folder. It announces a disk that fills, says when the node must take less, and keeps the reserve. */
 
-import { stat, statfs } from 'node:fs/promises'
+import { statfsSync, statSync } from 'node:fs'
 import { join } from 'node:path'
 import { BatonError, messageOf } from '@baton/shared/base/errors'
 import { LIMITS } from '@baton/shared/base/limits'
@@ -12,16 +12,7 @@ import type { Node } from '../node.ts'
 import { checkpointObstacle } from '../status/obstacles.ts'
 import { DATABASE_FILE } from '../store/schema.ts'
 import { DAY_MS, DiskGrowth } from './disk-growth.ts'
-import {
-  type DiskFigures,
-  type DiskLevel,
-  floorOf,
-  levelOf,
-  livesOnReserve,
-  reserveFor,
-  roomOf,
-  workRoom,
-} from './disk-level.ts'
+import { type DiskFigures, type DiskLevel, floorOf, levelOf, reserveFor, roomOf, workRoom } from './disk-level.ts'
 
 /** In bytes. */
 export interface DiskRoom {
@@ -29,8 +20,8 @@ export interface DiskRoom {
   readonly size: number
 }
 
-/** A node looks more often when it could use up its room within seconds. */
-const LOOK = { ms: 1_000, nearMs: 100, nearBytes: 1e9 } as const
+/** When a node could use up its room within seconds, it looks more often, and before it stores more than a few bytes. */
+const LOOK = { ms: 1_000, nearMs: 100, nearBytes: 1e9, afterBytes: 64 * 1024 } as const
 /** The reserve grows by so much after each look. A full node leaves a little for its small files. */
 const RESERVE_STEP = { least: 64 * 1024, most: 8 * 2 ** 20, leftFree: 2 ** 20 } as const
 /** A write is in the journal and in the database for a while. A transaction is written as a log entry, in its block, and into the state. */
@@ -46,7 +37,8 @@ export class DiskRoomWatch {
   #disk: DiskFigures | null = null
   #level: DiskLevel
   #stoppedUntil = Number.NEGATIVE_INFINITY
-  #hasLooked = false
+  #hasStarted = false
+  #comingAtLook = 0
 
   /** @param restart called when a node that has stopped for its disk has room again */
   constructor(node: Node, restart: () => void) {
@@ -54,18 +46,24 @@ export class DiskRoomWatch {
     this.#node = node
     this.#folder = folder
     this.#level = node.carried.isDiskStopped === true ? 'stopped' : 'open'
-    node.job(
-      { everyMs: () => (this.#disk && roomOf(this.#disk) < LOOK.nearBytes ? LOOK.nearMs : LOOK.ms) },
-      async () => {
-        const wasStopped = this.isStopped
-        await this.look()
-        if (node.jobs.isStopped) return
-        if (this.isStopped === wasStopped) return await this.#tend()
-        if (wasStopped) restart()
-        else node.fail(new BatonError('STORAGE_FULL', `the disk of ${folder} has no room for more blocks`))
-        return 'rest'
-      },
-    )
+    /** Returns whether the node has stopped for its disk, or goes on, by this look. */
+    const act = (): boolean => {
+      const wasStopped = this.isStopped
+      this.look()
+      if (this.isStopped === wasStopped) return false
+      if (wasStopped) restart()
+      else node.fail(new BatonError('STORAGE_FULL', `the disk of ${folder} has no room for more blocks`))
+      return true
+    }
+    node.job({ everyMs: () => (this.#isNear ? LOOK.nearMs : LOOK.ms), firstMs: 0 }, () => {
+      this.#hasStarted = true
+      return act() ? 'rest' : this.#tend()
+    })
+    // A node that catches up writes many blocks before any timer fires. If it stops here, the disk does not get the last of them.
+    node.on('stepped', () => {
+      if (this.#hasStarted && this.#isNear && this.#coming >= this.#comingAtLook + LOOK.afterBytes) act()
+      this.#comingAtLook = Math.min(this.#comingAtLook, this.#coming)
+    })
     node.alerts.watchAll(() => this.#reasons())
     node.work.watch('checkpoint', () => checkpointObstacle(folder))
     node.status('disk', () => this.#status())
@@ -108,24 +106,17 @@ export class DiskRoomWatch {
   }
 
   /** Without figures, the level stays what it was. */
-  async look(): Promise<void> {
-    const { store, clock, work, jobs, config } = this.#node
-    const isFirst = !this.#hasLooked
-    this.#hasLooked = true
-    const sizeOf = async (name: string) => (await stat(join(this.#folder, name)).catch(() => null))?.size ?? 0
+  look(): void {
+    const { store, clock, work } = this.#node
+    this.#comingAtLook = this.#coming
+    const sizeOf = (name: string) => statSync(join(this.#folder, name), { throwIfNoEntry: false })?.size ?? 0
     try {
-      const [{ bavail, blocks, bsize }, reserve, journal, file] = await Promise.all([
-        statfs(this.#folder),
-        sizeOf(RESERVE_FILE),
-        sizeOf(`${DATABASE_FILE}-wal`),
-        sizeOf(DATABASE_FILE),
-      ])
-      if (jobs.isStopped) return
+      const { bavail, blocks, bsize } = statfsSync(this.#folder)
+      const [reserve, journal, file] = [sizeOf(RESERVE_FILE), sizeOf(`${DATABASE_FILE}-wal`), sizeOf(DATABASE_FILE)]
       if (blocks === 0) throw new Error('its file system reports no size')
       const { usedBytes: used, reusableBytes: reusable } = store.space()
       const unplaced = Math.max(0, used + reusable - file)
       this.#disk = { size: blocks * bsize, free: bavail * bsize, reserve, journal, used, reusable, unplaced }
-      if (isFirst && config.retention !== null && livesOnReserve(this.#disk)) this.#level = 'stopped'
       if (clock.now() >= this.#stoppedUntil) this.#level = levelOf(this.#disk, this.#coming, this.#level)
       this.#node.carried.isDiskStopped = this.isStopped
       this.#growth.note(clock.now(), this.#disk)
@@ -135,6 +126,10 @@ export class DiskRoomWatch {
       this.#disk = null
       work.note('disk-watch', messageOf(error))
     }
+  }
+
+  get #isNear(): boolean {
+    return this.#disk !== null && roomOf(this.#disk) < LOOK.nearBytes
   }
 
   get #coming(): number {
