@@ -19,6 +19,8 @@ let early: { readonly id: Hash }
 
 const firstOf = async (name: string) => (await network.status(name))?.blocks?.first ?? 0
 
+const statesTaken = () =>
+  AWAY.flatMap((name) => network.events(name)).filter(({ event }) => event === 'state-taken').length
 const archiveOf = () => join(network.folder, 'archive')
 const warningsOf = async (name: string) => (await network.client([name]).health()).warnings?.map(({ code }) => code)
 const proving = (...words: string[]) =>
@@ -116,3 +118,17 @@ test('[RT2, RT3] what is dropped is not here, and still executes once', async ()
   const events = [STEADY, KILLED].flatMap((name) => network.events(name).map(({ event }) => event))
   expect(events.filter((event) => /block-damaged|index-failed|archive-failed/.test(event))).toEqual([])
 }, 120_000)
+
+test('[RT8] a member that is behind the retention of all others ends a halt of the chain', async () => {
+  const { height } = (await network.status(STEADY))!
+  await network.node(AWAY[1]).kill()
+  const hasDropped = async (name: string) => (await firstOf(name)) > height + 10
+  while (!((await hasDropped(STEADY)) && (await hasDropped('c3-n1')))) await write(10)
+  await network.node(KILLED).kill()
+  const takenBefore = statesTaken()
+  for (const name of AWAY) network.start(name)
+  await network.client([STEADY]).execute(pair, { ...payment, key: 'after' }, { retryForMs: SLOWLY.timeout })
+  expect(statesTaken()).toBeGreaterThan(takenBefore)
+  network.start(KILLED)
+  await network.agreed()
+}, 280_000)
