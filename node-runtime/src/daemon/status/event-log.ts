@@ -45,13 +45,13 @@ export function logEvents({ log, clock, state, on }: Node, fetchesBlocks: () => 
   on('event', (event) => misleads(event, state(), fetchesBlocks()) || logEvent(event))
 }
 
-/** A follower that is behind asks its master again and again, also while it takes a state. Each of the two says so once a minute. */
+/** A node that is behind asks its peers again and again, also for blocks that none has. Both sides say so once a minute. */
 export function eventLog(log: Log, now: Clock['now']): (event: NodeEvent) => void {
-  const behind = new EventBudget<NodeId>({ told: 1, windowMs: 60_000 as Ms, sources: Number.POSITIVE_INFINITY })
+  const behind = new EventBudget<string>({ told: 1, windowMs: 60_000 as Ms, sources: Number.POSITIVE_INFINITY })
   return (event) => {
-    if (event.kind === 'guard-behind' || event.kind === 'guard-needs-blocks') {
+    if (event.kind === 'guard-behind' || event.kind === 'guard-needs-blocks' || event.kind === 'catching-up') {
       behind.settle(now())
-      if (!behind.spend(event.peer, now())) return
+      if (!behind.spend(`${event.kind} ${event.peer}`, now())) return
     }
     const { level, name, fields, sentence } = describe(event)
     log[level]({ event: name, ...fields }, sentence)
