@@ -10,7 +10,7 @@ import { blocksOf, MANUAL, page, shellBlocksOf } from '../../tidy/markdown.ts'
 const ROOT = join(import.meta.dirname, '../../..')
 /** With c1-n1, a whole cluster c1, and of the others what the chain needs. */
 const RUNNING = ['c1-n2', 'c1-n3', 'c2-n1', 'c3-n1', 'c4-n1']
-/** The first is for those who change Baton itself. The commands of the others run in tests of their own: `samples`, `applications`, `cometbft`, `drill`, `firewalls`, `founding`, `java-page`, `one-machine`, `lost-side`, `release-*`. */
+/** The first is for those who change Baton itself. The commands of the others run in tests of their own: `samples`, `applications`, `cometbft*`, `drill`, `firewalls`, `founding`, `java-page`, `one-machine`, `lost-side`, `release-*`. */
 const ELSEWHERE = [
   'CONTRIBUTING.md',
   'docs/accounts.md',
@@ -25,8 +25,10 @@ const ELSEWHERE = [
   'docs/one-machine.md',
   'docs/releases.md',
   'docs/remote-signers.md',
+  'docs/restarts.md',
   'docs/rolling-restart.md',
   'docs/sealed-records.md',
+  'docs/shares.md',
   'docs/sign-state.md',
   'docs/signers-apart.md',
   'docs/splits.md',
