@@ -44,6 +44,7 @@ import { withSealedValues } from './sealed/seal-actions.ts'
 import { askPage, type PageOptions, type ProvenPage, stateIn, type TransactionPage } from './search.ts'
 import { type ReadyTransaction, signTransaction } from './sign.ts'
 import { Subscription } from './subscription.ts'
+import { Tries } from './tries.ts'
 
 export interface BatonClientOptions {
   /** Addresses of any nodes: `host:port`, `http://host:port` or `https://host:port`. The first is preferred. May be empty if `authorityUrl` is given. */
@@ -166,7 +167,7 @@ export class BatonClient {
    * Resolves when the transaction is in a decided, held block.
    * @param bytes a signed transaction (`sign.ts`)
    * @throws BatonError of the node. When the time is over, the error of the last attempt that had its whole time: the outcome is then unknown, and
-   * the same bytes may be submitted again
+   * the same bytes may be submitted again. So it is after NOT_HELD, which also stands for a refusal that is not certain (API32)
    */
   async submit(bytes: Uint8Array, options?: CallOptions): Promise<Submitted> {
     const request: EndpointRequest = {
@@ -176,7 +177,12 @@ export class BatonClient {
       body: checked(takes.signedBytes, bytes, 'bytes'),
       contentType: 'application/cbor',
     }
-    return (await this.#call(request, this.#timeOf(takes.options(options)))) as Submitted
+    const [time, tries] = [this.#timeOf(takes.options(options)), new Tries()]
+    try {
+      return (await this.#withNodes(time, 'node', (ask) => tries.make(ask, request))).answer as Submitted
+    } catch (error) {
+      throw error instanceof BatonError ? tries.outcome(error) : error
+    }
   }
 
   /**
@@ -226,7 +232,7 @@ export class BatonClient {
     checked(takes.signingKey(pair), pair, 'pair')
     const call = takes.options(options, takes.SIGN_OPTIONS)
     const list = await withSealedValues(this, pair, checkedActions(actions, 'actions'), call)
-    return execute(this, pair, list, call, this.#timeOf(call))
+    return execute(this, pair, list, call, { time: this.#timeOf(call), others: this.#others })
   }
 
   /** Where a payer's reference was executed, as one node says; null: it was not. `payer` is an account, or `member:NAME` for what a member issues. */
@@ -262,25 +268,30 @@ export class BatonClient {
     const results: BatchResult[] = []
     const time = this.#timeOf(takes.options(options))
     let open = signed.map((_, index) => index)
-    const backoff = new Backoff(PAUSES)
+    const [backoff, tries] = [new Backoff(PAUSES), new Tries()]
     while (open.length > 0) {
       const batch = open.map((index) => signed[index]!)
-      const answers = await this.#submitBatchOnce(batch, time).catch((error: unknown) => {
+      const answers = await this.#submitBatchOnce(batch, time, tries).catch((error: unknown) => {
+        if (!(error instanceof BatonError)) throw error
         // Keep the results that other transactions of the batch already have.
-        if (results.length === 0 || !(error instanceof BatonError)) throw error
+        if (results.length === 0) throw tries.outcome(error)
         return open.map((index): BatchResult => (isCutShort(error) ? results[index]! : { ok: false, error }))
       })
-      for (const [at, index] of open.entries()) results[index] = answers[at]!
-      open = open.filter((index) => {
-        const result = results[index]!
-        return !result.ok && retryableCode(result.error.code)
+      for (const [at, index] of open.entries()) {
+        const answer = answers[at]!
+        results[index] = answer.ok ? answer : { ok: false, error: tries.outcome(answer.error) }
+      }
+      open = open.filter((_, at) => {
+        const answer = answers[at]!
+        return !answer.ok && retryableCode(answer.error.code)
       })
+      tries.leftOpen()
       if (open.length === 0 || !(await time.pause(backoff.next()))) break
     }
     return results
   }
 
-  async #submitBatchOnce(batch: readonly Uint8Array[], time: CallTime): Promise<readonly BatchResult[]> {
+  async #submitBatchOnce(batch: readonly Uint8Array[], time: CallTime, tries: Tries): Promise<readonly BatchResult[]> {
     const request: EndpointRequest = {
       method: 'POST',
       path: '/v1/transactions/batch',
@@ -288,7 +299,9 @@ export class BatonClient {
       body: encodeCanonical(batch),
       contentType: 'application/cbor',
     }
-    return ((await this.#call(request, time)) as { results: readonly unknown[] }).results.map(toBatchResult)
+    const { answer, weighed } = await this.#withNodes(time, 'node', (ask) => tries.make(ask, request))
+    const results = (answer as { results: readonly unknown[] }).results.map(toBatchResult)
+    return results.map((result) => (result.ok ? result : { ok: false, error: weighed(result.error) }))
   }
 
   /**
@@ -473,9 +486,9 @@ export class BatonClient {
   }
 
   async health(options?: CallOptions): Promise<Health> {
-    return (await this.#call(
-      { method: 'GET', path: '/health', alsoGood: [503] },
-      this.#timeOf(takes.options(options)),
+    const time = this.#timeOf(takes.options(options))
+    return (await this.#withNodes(time, 'node', (ask) =>
+      ask({ method: 'GET', path: '/health', alsoGood: [503] }),
     )) as Health
   }
 
@@ -492,10 +505,6 @@ export class BatonClient {
 
   #timeOf({ retryForMs = this.#retryForMs, signal }: CallOptions = {}): CallTime {
     return new CallTime(retryForMs, this.#attemptMs, signal)
-  }
-
-  #call(request: EndpointRequest, time: CallTime): Promise<unknown> {
-    return this.#withNodes(time, 'node', (ask) => ask(request))
   }
 
   #attempt<Read>(time: CallTime, work: (get: Get, stale: () => Stale | null) => Promise<Read>): Promise<Read> {
@@ -545,7 +554,6 @@ export class BatonClient {
         return await hedged(endpoint, this.#choice.count > 1 ? hedging : { ...hedging, another: null })
       } catch (error) {
         signal?.throwIfAborted()
-        // An earlier attempt may have brought a transaction to a node that did not reject it.
         if (!mayRetry) throw asked > 1 && error instanceof BatonError ? withDetails(error, { attempts: asked }) : error
         if (isNotHere(error) || error instanceof OtherNetwork || error instanceof KnownBetter) continue
         this.#discovery?.doubt()

@@ -67,6 +67,7 @@ export interface SaidOfItself {
 }
 
 const CONNECT_MS = 2_000
+const NO_CONNECTION = new Set<unknown>(['ECONNREFUSED', 'ENOTFOUND', 'EAI_AGAIN', 'UND_ERR_CONNECT_TIMEOUT'])
 /** Node runs a longer timer at once. */
 const TIMER_MAX_MS = 2 ** 31
 /** A node of any version answers it from its main thread, and without a token. */
@@ -296,6 +297,12 @@ function saidOfItself(headers: Readonly<Record<string, unknown>>): SaidOfItself 
 /** Whether a request has failed because `withinMs` was over. */
 export function isCutShort(error: unknown): boolean {
   return error instanceof BatonError && error.cause instanceof DOMException && error.cause.name === 'TimeoutError'
+}
+
+/** Whether the request of this failure has certainly not left this host. */
+export function wasNotSent(error: unknown): boolean {
+  const cause = error instanceof BatonError ? (error.cause as { readonly code?: unknown } | undefined) : undefined
+  return NO_CONNECTION.has(cause?.code) || tlsFailure(cause) !== null
 }
 
 /** What `AbortSignal.timeout` gives as its reason. */

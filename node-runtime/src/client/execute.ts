@@ -1,17 +1,18 @@
 /** Signs and submits actions. A transaction whose reference was executed before gets the result of that execution (API20). */
 
 import { BatonError } from '@baton/shared/base/errors'
-import type { Hash, PublicKey } from '@baton/shared/base/ids'
+import type { Hash } from '@baton/shared/base/ids'
 import type { Receipt } from '@baton/shared/core/chain/types'
-import type { Referenced, UsedReference } from '@baton/shared/core/ledger/owned/references'
+import type { UsedReference } from '@baton/shared/core/ledger/owned/references'
 import type { QueryAnswer, Submitted } from '../api/node-service.ts'
 import type { SigningKey } from '../setup/identity/signing-key.ts'
 import type { AnyAction } from './action.ts'
 import { callOptionsIn } from './call-arguments.ts'
 import type { CallOptions, CallTime } from './call-time.ts'
 import { type ChainFacts, type SignOptions, transactionFor } from './chain-facts.ts'
+import type { OtherNodes } from './other-nodes.ts'
 import { nullFor } from './proof-source.ts'
-import { lookUp, referenceForNonce, referenceOfAll, withReference } from './references.ts'
+import { heightOfRefusal, lookUpAfter, referenceForNonce, referenceOfAll, withReference } from './references.ts'
 import { withDetails } from './retry.ts'
 import { signTransaction } from './sign.ts'
 
@@ -27,15 +28,13 @@ interface Calls {
   transaction(id: Hash, options?: CallOptions): Promise<unknown>
 }
 
-const BEHIND_PAUSE_MS = 50
-
 /** @param time limits the wait for a node that is behind the one that has answered */
 export async function execute(
   client: Calls,
   pair: SigningKey,
   given: readonly AnyAction[],
   options: SignOptions & CallOptions,
-  time: CallTime,
+  { time, others }: { readonly time: CallTime; readonly others: Pick<OtherNodes, 'highest'> },
 ): Promise<Executed> {
   const call = callOptionsIn(options)
   const facts = await client.chainFacts(call)
@@ -46,13 +45,18 @@ export async function execute(
   const { id, bytes } = await signTransaction(pair, transactionFor(facts, pair.publicKey, actions, options))
   const referenced = referenceOfAll(actions)
   // Another refusal may come first in a repeat, such as that of a record which the first execution has changed.
-  const first = async (height: number): Promise<Executed | null> =>
-    referenced === null ? null : firstExecution(client, pair.publicKey, referenced, { height, call, time })
+  const first = async (refusedAt: number | null): Promise<Executed | null> => {
+    if (referenced === null) return null
+    const height = refusedAt ?? (await others.highest())
+    const { used, isRepeat } = await lookUpAfter(client, pair.publicKey, referenced, { height, time, call })
+    return used !== null && isRepeat ? resultOf(client, used, call) : null
+  }
   try {
     const executed = await client.submit(bytes, call).then(
       async (submitted) => (submitted.receipt.ok ? submitted : ((await first(submitted.height)) ?? submitted)),
       async (error: unknown) => {
-        const found = error instanceof BatonError && error.code === 'TRANSACTION_REJECTED' ? await first(0) : null
+        const isRefusal = error instanceof BatonError && error.code === 'TRANSACTION_REJECTED'
+        const found = isRefusal ? await first(heightOfRefusal(error)) : null
         if (found === null) throw error
         return found
       },
@@ -62,25 +66,6 @@ export async function execute(
       : executed
   } catch (error) {
     throw error instanceof BatonError ? withDetails(error, { id }) : error
-  }
-}
-
-/** @throws BatonError NOT_HELD when no node reaches the height of the refusal in time */
-async function firstExecution(
-  client: Calls,
-  sender: PublicKey,
-  action: Referenced,
-  { height, call, time }: { readonly height: number; readonly call: CallOptions; readonly time: CallTime },
-): Promise<Executed | null> {
-  for (;;) {
-    const known = await lookUp(client, sender, action, call)
-    if (known.used !== null) return known.isRepeat ? resultOf(client, known.used, call) : null
-    if (known.height >= height) return null
-    if (!(await time.pause(BEHIND_PAUSE_MS))) {
-      throw new BatonError('NOT_HELD', 'the node is behind, and cannot tell whether the reference was executed', {
-        remedy: 'repeat the call with the same reference',
-      })
-    }
   }
 }
 

@@ -35,6 +35,17 @@ export class OtherNodes {
     return best.node
   }
 
+  /** The greatest height that one of them names; 0 if none answers. */
+  async highest(): Promise<number> {
+    let highest = 0
+    await this.each(this.asked, async (node) => {
+      const { height } = (await node.request({ method: 'GET', path: '/v1/status' })) as { readonly height?: unknown }
+      if (typeof height === 'number') highest = Math.max(highest, height)
+      return false
+    })
+    return highest
+  }
+
   /** Resolves when all have answered or failed, when `ask` returns true for one, or when the wait is over. Never rejects. */
   async each(nodes: readonly Endpoint[], ask: (node: Endpoint) => Promise<boolean>): Promise<void> {
     const { promise, resolve } = Promise.withResolvers<void>()

@@ -16,13 +16,15 @@ import {
 import type { QueryAnswer } from '../api/node-service.ts'
 import { type AnyAction, needsFormat1 } from './action.ts'
 import { callOptionsIn } from './call-arguments.ts'
-import type { CallOptions } from './call-time.ts'
+import type { CallOptions, CallTime } from './call-time.ts'
 import type { ChainFacts, SignOptions } from './chain-facts.ts'
 import { envelopeIn } from './sealed/envelope.ts'
 
 interface Querying {
   query(path: string, options?: CallOptions): Promise<QueryAnswer>
 }
+
+const BEHIND_PAUSE_MS = 50
 
 /** A single payment gets the reference itself. Other actions are followed by `once`. @throws BatonError BAD_REQUEST */
 export function withReference(actions: readonly AnyAction[], reference: string | undefined): readonly AnyAction[] {
@@ -81,6 +83,32 @@ export async function lookUp(
   const { value, height } = await client.query(`reference/${payerOf(action, sender)}/${action.reference}`, options)
   const used = value as UsedReference | null
   return { used, isRepeat: used !== null && isRepeatOf(used, action), height }
+}
+
+/**
+ * API32: the same after a refusal at `height`. A node that is behind the refusal may lack the execution that has caused it.
+ * @throws BatonError NOT_HELD when no node reaches that height in time
+ */
+export async function lookUpAfter(
+  client: Querying,
+  sender: PublicKey,
+  action: Referenced,
+  { height, time, call }: { readonly height: number; readonly time: CallTime; readonly call?: CallOptions },
+): ReturnType<typeof lookUp> {
+  for (;;) {
+    const known = await lookUp(client, sender, action, call)
+    if (known.used !== null || known.height >= height) return known
+    if (!(await time.pause(BEHIND_PAUSE_MS))) {
+      throw new BatonError('NOT_HELD', 'the node is behind, and cannot tell whether the reference was executed', {
+        remedy: 'repeat the call with the same reference',
+      })
+    }
+  }
+}
+
+/** The last block of the master that has refused a transaction at admission. Nodes before 0.4.0 do not name it. */
+export function heightOfRefusal({ details }: BatonError): number | null {
+  return typeof details.height === 'number' ? details.height : null
 }
 
 function contentOf(actions: readonly AnyAction[]): Hash {

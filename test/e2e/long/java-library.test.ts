@@ -67,8 +67,8 @@ async function pass(request: IncomingMessage, response: ServerResponse, headers 
   response.writeHead(answer.status, headers).end(await answer.text())
 }
 
-function refuse(response: ServerResponse, status: number, error: string, message = 'no'): void {
-  response.writeHead(status).end(JSON.stringify({ error, message }))
+function refuse(response: ServerResponse, status: number, error: string, message = 'no', details = {}): void {
+  response.writeHead(status).end(JSON.stringify({ error, message, details }))
 }
 
 test(
@@ -255,9 +255,13 @@ describe('writes', () => {
     expect(await client.call('execute', { key, reference: 'put', actions })).toEqual({ ...receipt, repeated: true })
   })
 
-  test('[API31] a transaction that may have reached a node is never said to be refused', async () => {
+  test('[API32] a transaction that may have reached a node is said to be refused only for a cause that never ends', async () => {
     const swallowing = await onSubmit((_, response) => response.destroy())
     const refusing = await onSubmit((_, response) => refuse(response, 400, 'TRANSACTION_NETWORK'))
+    const rejecting = (why: string) => onSubmit((_, response) => refuse(response, 409, 'TRANSACTION_REJECTED', why))
+    const stale = await onSubmit((_, response) =>
+      refuse(response.setHeader('x-baton-stale', 'behind'), 409, 'TRANSACTION_REJECTED', 'UNKNOWN_KEY: not yet'),
+    )
     const strict = await onSubmit((_, response) => refuse(response, 401, 'UNAUTHENTICATED'))
     const forging = await onSubmit((_, response) =>
       response.end(JSON.stringify({ receipt: { id: ids.first, height: 2, index: 0, ok: true } })),
@@ -271,18 +275,43 @@ describe('writes', () => {
       [swallowing],
       [swallowing, refusing],
       [swallowing, strict],
+      [swallowing, await rejecting('QUOTA_EXCEEDED: until midnight')],
+      [stale],
       [forging],
+      [swallowing, await rejecting('VERSION_CONFLICT: k has version 2')],
+      [stale, refusing],
       [dead, refusing],
       [strict],
       [dead],
     ]
     expect(await Promise.all(all.map((nodes) => outcomeAt(...nodes)))).toEqual([
-      ...Array(4).fill('OutcomeUnknownException'),
-      'RefusedException',
+      ...Array(6).fill('OutcomeUnknownException'),
+      ...Array(3).fill('RefusedException'),
       'BatonException',
       'UnavailableException',
     ])
   })
+
+  test.each([true, false])(
+    '[API20, API32] a repeat is not refused by the word of a node that lags (the refusal names its height: %s)',
+    async (isNamed) => {
+      const order = pay(`lagging-${isNamed}`)
+      const old = await said(`/v1/query?path=reference/${SELLER.publicKey}/${order.reference}`)
+      await node.decide()
+      const first = await (await clientOf([node.url])).call('execute', order)
+      const lagging = await serving(async (request, response) => {
+        const details = isNamed ? { height: first.height } : {}
+        if (request.method === 'POST') refuse(response, 409, 'TRANSACTION_REJECTED', 'QUOTA_EXCEEDED: used', details)
+        else if (request.url!.startsWith('/v1/query')) response.end(JSON.stringify(old))
+        else await pass(request, response)
+      })
+      await expect((await clientOf([lagging], { retryForMs: 0 })).call('execute', order)).rejects.toMatchObject({
+        type: 'OutcomeUnknownException',
+        message: expect.stringContaining('too old'),
+      })
+      expect(await (await clientOf([lagging, node.url])).call('execute', order)).toEqual({ ...first, repeated: true })
+    },
+  )
 
   test('[HI4, API31] a node that lacks the earlier ids cannot refuse an expired transaction', async () => {
     const rejecting = (why: string) => onSubmit((_, response) => refuse(response, 400, 'TRANSACTION_REJECTED', why))

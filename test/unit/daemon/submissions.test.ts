@@ -7,7 +7,7 @@ import type { Application } from '@baton/shared/core/chain/application'
 import { encodeReceipt } from '@baton/shared/core/chain/codec/receipt'
 import { decodeSigned, transactionId } from '@baton/shared/core/chain/codec/transaction'
 import type { Receipt } from '@baton/shared/core/chain/types'
-import type { PeerMessage } from '@baton/shared/formats/peer-messages'
+import type { PeerMessage, SubmitResult } from '@baton/shared/formats/peer-messages'
 import { expect, onTestFinished, test, vi } from 'vitest'
 import { signMint, signPut } from '../../../node-runtime/src/client/sign.ts'
 import { withMethods } from '../../../node-runtime/src/daemon/chain/application/with-methods.ts'
@@ -225,6 +225,39 @@ test('[LE36] gossip is admitted as a submission is', async () => {
   await submissions.receive([refused.bytes, good.bytes])
   expect([...mempool.transactions()].map(({ id }) => id)).toEqual([good.id])
 })
+
+test('[API32] a refusal names the height of the master, also through a standby', async () => {
+  const check = () => ({ ok: false, code: 'QUOTA_EXCEEDED', why: 'none left' }) as const
+  const [leading, following] = [
+    submissionsOf(master, withMethods(world.application, { check })),
+    submissionsOf(standby),
+  ]
+  const answer = following.submissions.submit((await put('refused')).bytes).catch((error) => error)
+  leading.submissions.onPeer(standby.node, asked(following.sent[0]))
+  await expect.poll(() => leading.sent.length).toBe(1)
+  following.submissions.onPeer(master.node, leading.sent[0] as SubmitResult)
+  expect(await answer).toMatchObject({
+    code: 'TRANSACTION_REJECTED',
+    message: 'QUOTA_EXCEEDED: none left',
+    details: { height: master.state.chain.tip.height },
+  })
+})
+
+test.each(['link', 'master', 'mastership'])(
+  '[API32] a node that has lost its %s with a transaction on its way passes on no refusal',
+  async (lost) => {
+    const { submissions, sent, spread, node } = submissionsOf(lost === 'mastership' ? master : standby)
+    const answer = submissions.submit((await put('twice')).bytes).catch(({ code }) => code)
+    await expect.poll(() => sent.splice(0).length + spread.length).toBe(1)
+    node.is = standby
+    if (lost === 'link') submissions.linkClosed(master.node)
+    else submissions.mastershipChanged()
+    await expect.poll(() => sent.length).toBe(1)
+    const outcome = { ok: false, code: 'TRANSACTION_REJECTED', why: 'QUOTA_EXCEEDED: none left', master: null } as const
+    submissions.onPeer(master.node, { t: 'submitResult', request: asked(sent[0]).request, outcome })
+    expect(await answer).toBe('NOT_HELD')
+  },
+)
 
 test('[LE36] a transaction that was spread and then left out has an unknown outcome, also through a standby', async () => {
   let isRefused = false

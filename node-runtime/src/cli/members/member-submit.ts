@@ -8,6 +8,7 @@ import { neededFor } from '@baton/shared/formats/members/signers'
 import { describeEffect } from '@baton/shared/insight/describe-change'
 import type { BatonClient } from '../../client/baton-client.ts'
 import { sendMemberAction } from '../../client/member-action.ts'
+import { refusalBehind } from '../../client/tries.ts'
 import {
   type ChangeFile,
   hashOf,
@@ -97,7 +98,7 @@ async function send(client: BatonClient, genesis: Genesis, file: ChangeFile): Pr
     const { executed } = receipt.data as { readonly executed: boolean }
     return await askMembers(client, genesis, executed ? change.number : 0)
   } catch (error) {
-    if (!(error instanceof BatonError) || error.code !== 'TRANSACTION_REJECTED') throw error
+    if (!(error instanceof BatonError) || refusalBehind(error).code !== 'TRANSACTION_REJECTED') throw error
     const after = await askMembers(client, genesis)
     if (!isMade(after, file) && notOnChain(after, file).length > 0) throw error
     return after

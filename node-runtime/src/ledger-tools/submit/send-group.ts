@@ -7,11 +7,13 @@ import { transactionId, transactionSignBytes } from '@baton/shared/core/chain/co
 import type { Receipt } from '@baton/shared/core/chain/types'
 import { ALREADY_EXECUTED, REFERENCE_USED } from '@baton/shared/core/ledger/owned/references'
 import type { BatonClient } from '../../client/baton-client.ts'
+import { CallTime } from '../../client/call-time.ts'
 import { transactionFor } from '../../client/chain-facts.ts'
-import { lookUp, referenceOfAll } from '../../client/references.ts'
+import { heightOfRefusal, lookUpAfter, referenceOfAll } from '../../client/references.ts'
 import { retryableCode, withDetails } from '../../client/retry.ts'
 import { SealError } from '../../client/sealed/seal-error.ts'
 import { signTransaction } from '../../client/sign.ts'
+import { refusalBehind } from '../../client/tries.ts'
 import { allEnded } from '../../platform/at-once.ts'
 import type { SigningKey } from '../../setup/identity/signing-key.ts'
 import type { LineGroup } from './group-lines.ts'
@@ -36,7 +38,13 @@ export interface Sending {
   readonly isOver: () => boolean
 }
 
-type Outcome = { readonly receipt: Receipt } | { readonly error: BatonError; readonly id?: string }
+/** `isUnsure`: the transaction may be executed in spite of the error (API32). */
+type Outcome =
+  | { readonly receipt: Receipt }
+  | { readonly error: BatonError; readonly id?: string; readonly isUnsure?: boolean }
+
+/** For a node to reach the height of a refusal. */
+const BEHIND_MS = 30_000
 
 /** Errors that one of several actions can cause. */
 const OF_ACTIONS: readonly ErrorCode[] = ['TRANSACTION_REJECTED', 'TRANSACTION_MALFORMED', 'BODY_TOO_LARGE']
@@ -74,9 +82,9 @@ async function send(sending: Sending, lines: LineGroup): Promise<Outcome | null>
     return outcome
   }
   // An earlier attempt may have reached another node. So the transaction stays open, unless the error rules that out.
-  const { error } = outcome
+  const { error, isUnsure } = outcome
   if (isAboutActions(error)) {
-    if (pays && error.details.attempts !== undefined && !isFinal(error)) throw stillOpen(id, error)
+    if (pays && isUnsure) throw stillOpen(id, error)
     journal.dropped(id)
   }
   return { error, id }
@@ -109,19 +117,14 @@ export async function outcomeOf(client: Pick<BatonClient, 'submit'>, bytes: Uint
     return { receipt: (await client.submit(bytes)).receipt }
   } catch (error) {
     if (!(error instanceof BatonError)) throw error
-    if (retryableCode(error.code)) throw withDetails(error, { id: transactionId(sha256, bytes) })
-    return { error }
+    const refusal = refusalBehind(error)
+    if (retryableCode(refusal.code)) throw withDetails(error, { id: transactionId(sha256, bytes) })
+    return { error: refusal, isUnsure: refusal !== error }
   }
 }
 
 export function isAboutActions({ code }: BatonError): boolean {
   return OF_ACTIONS.includes(code)
-}
-
-/** Whether no node can ever execute the transaction. A used quota or a frozen key may pass while another master still has it. */
-export function isFinal(error: BatonError): boolean {
-  if (error.code !== 'TRANSACTION_REJECTED') return isAboutActions(error)
-  return /^(?:EXPIRED|WRONG_SEQUENCE|VERSION_CONFLICT|NOT_A_MINTER):/.test(error.message)
 }
 
 export function stillOpen(id: string, error: BatonError): BatonError {
@@ -138,13 +141,15 @@ export function stillOpen(id: string, error: BatonError): BatonError {
 interface Refusal {
   readonly code: string
   readonly why: string
+  readonly height: number
 }
 
 /** Null when it was executed, or when no other transaction with these lines would do better. */
 function refusalIn(outcome: Outcome): Refusal | null {
   if ('receipt' in outcome) return outcome.receipt.ok ? null : outcome.receipt
   const { error, id } = outcome
-  return id === undefined || isAboutActions(error) ? { code: error.code, why: error.message } : null
+  if (id !== undefined && !isAboutActions(error)) return null
+  return { code: error.code, why: error.message, height: heightOfRefusal(error) ?? 0 }
 }
 
 /** Separates the line that was refused. Those before it were fine; of those after it nothing is known. */
@@ -202,18 +207,23 @@ function paymentIn({ content }: ReadyLine): { kind: string; amount: number; asse
 }
 
 /** Whether the reference of a refused line was executed with this content. The line is done then. */
-async function wasExecuted(sending: Sending, line: ReadyLine, { code }: Refusal): Promise<boolean> {
+async function wasExecuted(sending: Sending, line: ReadyLine, { code, height }: Refusal): Promise<boolean> {
   if (referenceOfAll(actionsIn(line.content)) === null || code === 'BAD_REQUEST') return false
-  if (code !== ALREADY_EXECUTED) return (await judgedByReference(sending, line)) === 'done'
+  if (code !== ALREADY_EXECUTED) return (await judgedByReference(sending, line, height)) === 'done'
   doneBefore(sending, line)
   return true
 }
 
-async function judgedByReference(sending: Sending, line: ReadyLine): Promise<'done' | 'hopeless' | 'open'> {
+/** @param height the answer must be of this one at least */
+async function judgedByReference(sending: Sending, line: ReadyLine, height = 0): Promise<'done' | 'hopeless' | 'open'> {
   const { client, pair, slots, isOver } = sending
   const action = referenceOfAll(actionsIn(line.content))
   if (action === null || (await client.chainFacts()).rules < 3) return 'open'
-  const found = await slots.run(async () => (isOver() ? null : lookUp(client, pair!.publicKey, action)))
+  const found = await slots.run(async () =>
+    isOver()
+      ? null
+      : lookUpAfter(client, pair!.publicKey, action, { height, time: new CallTime(BEHIND_MS, 0, undefined) }),
+  )
   if (found === null || found.used === null) return 'open'
   if (!found.isRepeat) return 'hopeless'
   doneBefore(sending, line)

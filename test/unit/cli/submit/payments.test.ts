@@ -273,6 +273,27 @@ describe('a transaction without an answer', () => {
     expect(received(1)).toEqual([1])
   })
 
+  test('[CLI7, API32] is not reported as refused by the word of a node that lags behind its reference', async () => {
+    const { write, submit, received, node } = await hired(3)
+    const line = pay(1, 1, { reference: 'r' })
+    write('a', [line])
+    write('b', [line])
+    await submit('a')
+    const { query } = node.service
+    const { height } = node.ledger.chain.tip
+    node.service.submit = async () => {
+      node.service.query = function* (path) {
+        if (!path.startsWith('reference/')) return yield* query(path)
+        node.service.query = query
+        return { ...(yield* query(path)), height: (height - 1) as typeof height, value: null }
+      }
+      throw new BatonError('TRANSACTION_REJECTED', 'QUOTA_EXCEEDED: until midnight', { details: { height } })
+    }
+    expect((await submit('b', { yes: true })).status).toBe(0)
+    expect(node.service.query).toBe(query)
+    expect(received(1)).toEqual([1])
+  })
+
   test('[CLI7] is not taken for expired by the word of a node without its blocks', async () => {
     const { submit, received, node } = await unanswered([pay(1, 1)], true)
     node.service.submit = async () => {

@@ -17,8 +17,22 @@ function submissionRemedy(code: ErrorCode): string {
   return REMEDIES[code] ?? 'Send the same bytes again, here or to another node: a transaction is executed once.'
 }
 
-export function submissionError(code: ErrorCode, message: string): BatonError {
-  return new BatonError(code, message, { remedy: submissionRemedy(code) })
+/** @param height API32: of the state in which the master has refused the transaction */
+export function submissionError(code: ErrorCode, message: string, height?: number): BatonError {
+  return new BatonError(code, message, {
+    remedy: submissionRemedy(code),
+    details: height === undefined ? {} : { height },
+  })
+}
+
+/** The answer to a forwarded transaction has only a text, which an older node passes on as it is. */
+export function forwardedWhy({ message, details: { height } }: BatonError): string {
+  return height === undefined ? message : `${message} (at height ${height})`
+}
+
+export function forwardedError(code: ErrorCode, why: string): BatonError {
+  const at = / \(at height (\d+)\)$/.exec(why)
+  return at === null ? submissionError(code, why) : submissionError(code, why.slice(0, at.index), Number(at[1]))
 }
 
 export function unknownOutcome(id: Hash, why: string): BatonError {

@@ -27,7 +27,7 @@ import { DEFAULT_LIMITS, type MemoryLimits, weightOf } from '../../../platform/m
 import type { ReportLimit } from '../../../platform/metrics/table.ts'
 import { verifyTransactions } from '../verification/transaction-signatures.ts'
 import type { Mempool } from './mempool.ts'
-import { submissionError, unknownOutcome } from './submission-remedies.ts'
+import { forwardedError, forwardedWhy, submissionError, unknownOutcome } from './submission-remedies.ts'
 import { type Outcome, type Waiting, WaitingSubmissions } from './waiting-submissions.ts'
 
 export interface SubmissionPorts {
@@ -139,12 +139,14 @@ export class Submissions {
     const signed = decoded.value
     if (hasLeft(state())) throw formerMember(state())
     this.#requireRoom(signed.id)
-    if (isLeading(state())) {
+    const isAdmitted = isLeading(state())
+    if (isAdmitted) {
       const done = await this.#accept(signed)
       if (done !== null) return done
     } else this.#precheckNetwork(signed)
     const outcome = await new Promise<Outcome>((settle) => {
       const waiting = this.#waiting.add({ signed, settle })
+      waiting.mayBeSpread ||= isAdmitted
       if (!isLeading(state())) this.#forward(waiting)
       // The transaction may have been executed while its signature was verified.
       else this.#settleExecuted(waiting)
@@ -233,7 +235,7 @@ export class Submissions {
     waiting.mayBeSpread ||= outcome.code === 'NOT_HELD'
     if (outcome.code === 'NOT_MASTER' || outcome.code === 'NOT_HELD') return
     const code = isErrorCode(outcome.code) ? outcome.code : 'INTERNAL'
-    this.#refuse(waiting, submissionError(code, outcome.why), signed)
+    this.#refuse(waiting, forwardedError(code, outcome.why), signed)
   }
 
   /** A client takes a refusal of its first attempt as final. If that is not sure, it learns of the refusal when it sends the transaction again. */
@@ -274,13 +276,19 @@ export class Submissions {
       this.#held = 0
       this.#waiting.takeHeld(Number.POSITIVE_INFINITY as Height)
     }
-    for (const waiting of this.#waiting.all()) this.#waiting.unask(waiting)
+    for (const waiting of this.#waiting.all()) this.#unanswered(waiting)
     this.#sweep()
   }
 
   /** What was forwarded over this link will not be answered. The sweep sends it again when it can. */
   linkClosed(node: NodeId): void {
-    for (const waiting of this.#waiting.all()) if (waiting.asked?.to === node) this.#waiting.unask(waiting)
+    for (const waiting of this.#waiting.all()) if (waiting.asked?.to === node) this.#unanswered(waiting)
+  }
+
+  /** The master that was asked may have spread the transaction. */
+  #unanswered(waiting: Waiting): void {
+    waiting.mayBeSpread ||= waiting.asked !== null
+    this.#waiting.unask(waiting)
   }
 
   async #serve(from: NodeId, { request, transaction }: Submit): Promise<void> {
@@ -297,7 +305,8 @@ export class Submissions {
         )
         outcome = { ok: true, receipt: encodeReceipt(receipt) }
       } catch (error) {
-        const { code, message: why } = error instanceof BatonError ? error : new BatonError('INTERNAL', String(error))
+        const known = error instanceof BatonError ? error : new BatonError('INTERNAL', String(error))
+        const [code, why] = [known.code, forwardedWhy(known)]
         // An older node does not know BUSY. With this code it sends the transaction again.
         outcome = { ok: false, code: code === 'BUSY' ? 'NOT_HELD' : code, why, master: masterOf(state()) }
       }
@@ -310,7 +319,7 @@ export class Submissions {
     const { hash, state, reader, application, verifier, mempool, spread, hasWork } = this.#ports
     if (mempool.get(signed.id) !== undefined) return null
     const admission = admitTransaction(hash, state().chain, signed, reader, application)
-    if (!admission.ok) throw submissionError(admission.code, admission.why)
+    if (!admission.ok) throw submissionError(admission.code, admission.why, state().chain.tip.height)
     if (admission.kind === 'executed') {
       return admission.receipt.height <= this.#held ? submitted(admission.receipt) : null
     }
@@ -463,6 +472,7 @@ export class Submissions {
         (done) => {
           if (done !== null) this.#waiting.settle(waiting, { ok: true, submitted: done })
           else this.#settleExecuted(waiting)
+          waiting.mayBeSpread = true
         },
         (error: unknown) => {
           if (error instanceof BatonError) this.#refuse(waiting, error, signed)

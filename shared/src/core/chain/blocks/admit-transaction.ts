@@ -59,7 +59,7 @@ export function admitTransaction(
   return check.ok ? { ok: true, kind: 'new' } : failure('TRANSACTION_REJECTED', `${check.code}: ${check.why}`)
 }
 
-/** HI4. The Java library knows such a refusal by these words. */
+/** HI4. The client libraries know such a refusal by these words. */
 function doubtAbout({ why }: Misfit, reader: Pick<ChainReader, 'stateValue'>, tip: Height): string {
   const first = firstBlock(reader)
   if (!why.startsWith('EXPIRED:') || !lacksIds(first, tip)) return ''

@@ -24,6 +24,7 @@ import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.BiFunction;
 import java.util.function.Supplier;
+import java.util.regex.Pattern;
 import javax.net.ssl.SSLContext;
 
 /**
@@ -47,6 +48,9 @@ public final class BatonClient implements AutoCloseable {
   /** With any other code, another node may still take the transaction. */
   private static final Set<String> REFUSALS =
       Set.of("TRANSACTION_MALFORMED", "TRANSACTION_SIGNATURE", "TRANSACTION_NETWORK", "TRANSACTION_REJECTED", "BODY_TOO_LARGE");
+  /** API32: the node has found the transaction in no block, and such a cause never ends. A used quota or a frozen key may. */
+  private static final Pattern FINAL =
+      Pattern.compile("TRANSACTION_(MALFORMED|SIGNATURE): |BODY_TOO_LARGE: |TRANSACTION_REJECTED: \\S+: (EXPIRED|WRONG_SEQUENCE|VERSION_CONFLICT):");
   /** HI4: a node says this of an expired transaction if it lacks the ids of earlier blocks. */
   private static final String MAY_BE_EXECUTED = "It may have been executed";
   private static final Executor THREADS = Executors.newCachedThreadPool(work -> {
@@ -150,8 +154,10 @@ public final class BatonClient implements AutoCloseable {
 
   /** Null if the reference was not executed with this content. */
   private Receipt firstExecution(Account signer, Action action, RefusedException refusal) {
-    var query = Query.reference(References.payerOf(action, signer), References.of(action)).minHeight(refusal.receipt().map(Receipt::height).orElse(0L));
-    Query.Reference used = read(query).value().orElse(null);
+    // API32: a node that is behind the refusal may lack the execution that has caused it. Nodes before 0.4.0 do not name its height.
+    long height = refusal.receipt().map(Receipt::height)
+        .orElseGet(() -> refusal.details().get("height") instanceof Long named && named >= 0 ? named : nodes.highest());
+    Query.Reference used = read(Query.reference(References.payerOf(action, signer), References.of(action)).minHeight(height)).value().orElse(null);
     if (used == null || !References.isRepeat(used, action)) return null;
     try {
       // A payment has no data, and may have shared its transaction.
@@ -218,16 +224,24 @@ public final class BatonClient implements AutoCloseable {
             lacksIds.set(true);
             throw error;
           }
+          if (attempt.stale != null && !isFinal(error)) {
+            throw new UnavailableException("STALE", "a node that cannot know the present state refuses it. " + error.getMessage(), error);
+          }
           throw new RefusedException(error.code(), error.getMessage().substring(error.code().length() + 2), error.details());
         }
       });
     } catch (BatonException error) {
       // An earlier attempt may have brought the transaction to a node that did not refuse it.
-      boolean isUnknown = mayHaveArrived.get() || error instanceof UnavailableException || lacksIds.get() && !(error instanceof RefusedException);
+      boolean isUnknown = error instanceof RefusedException ? mayHaveArrived.get() && !isFinal(error)
+          : mayHaveArrived.get() || error instanceof UnavailableException || lacksIds.get();
       throw isUnknown ? new OutcomeUnknownException(transaction, error) : error;
     }
     if (!receipt.ok()) throw new RefusedException(receipt);
     return receipt;
+  }
+
+  private static boolean isFinal(BatonException refusal) {
+    return FINAL.matcher(refusal.getMessage()).lookingAt();
   }
 
   /**

@@ -6,6 +6,7 @@ import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Set;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.ThreadLocalRandom;
@@ -55,6 +56,13 @@ final class Nodes {
   /** The end of a call that begins now. */
   long deadline() {
     return Node.now() + retryForMs;
+  }
+
+  /** The greatest height that a node names within a second; 0 if none does. */
+  long highest() {
+    var heights = all.stream()
+        .map(node -> node.send("/v1/status", null, 1_000).thenApply(answer -> node.read(answer).get("height").count()).exceptionally(error -> 0L)).toList();
+    return heights.stream().mapToLong(CompletableFuture::join).max().orElse(0);
   }
 
   /** The first that is not avoided; otherwise the first. */
@@ -184,6 +192,7 @@ final class Nodes {
     Value post(String path, byte[] body) {
       Node.Answer answer = exchange(path, body);
       checkChain(node, answer);
+      stale = answer.stale();
       return node.read(answer);
     }
 

@@ -1,0 +1,103 @@
+/** Refusals at admission, after tries and calls whose answers were lost. */
+import { once } from 'node:events'
+import { createServer } from 'node:http'
+import type { AddressInfo } from 'node:net'
+import { BatonError, type ErrorCode } from '@baton/shared/base/errors'
+import { afterEach, beforeEach, expect, onTestFinished, test } from 'vitest'
+import { BatonClient } from '../../../node-runtime/src/client/index.ts'
+import { OUTSIDER } from '../../support/samples/fixed-network.ts'
+import { type LedgerNode, startLedgerNode } from '../api/ledger-node.ts'
+import { BOB } from '../ledger/ledger-network.ts'
+
+const PAY = { kind: 'pay', to: BOB, amount: 5 } as const
+const rejection = (why: string, details = {}) => new BatonError('TRANSACTION_REJECTED', why, { details })
+const QUOTA = rejection('QUOTA_EXCEEDED: until midnight')
+let node: LedgerNode
+
+beforeEach(async () => {
+  node = await startLedgerNode(3)
+  node.fund(OUTSIDER.publicKey, 5)
+})
+afterEach(() => node.stop())
+
+function clientOf(urls: readonly string[], retryForMs = 30_000) {
+  const client = new BatonClient({ urls, retryForMs, attemptMs: 60_000 })
+  onTestFinished(() => client.close())
+  return client
+}
+const signed = async () => (await clientOf([node.url]).sign(OUTSIDER, PAY)).bytes
+
+/** Answers each transaction with the error, or loses the answer. @param down it no longer listens */
+async function answering(error: BatonError | 'lost' | 'down', headers = {}): Promise<string> {
+  const server = createServer(({ url }, response) => {
+    if (typeof error === 'string') return void response.destroy()
+    const isBatch = url!.endsWith('batch')
+    response.writeHead(isBatch ? 200 : 409, headers).end(JSON.stringify(isBatch ? { results: [error] } : error))
+  }).listen(0, '127.0.0.1')
+  await once(server, 'listening')
+  const url = `127.0.0.1:${(server.address() as AddressInfo).port}`
+  if (error === 'down') server.close()
+  else onTestFinished(() => void server.close().closeAllConnections())
+  return url
+}
+
+test.each<[BatonError | 'lost' | 'down', BatonError, ErrorCode]>([
+  ['lost', QUOTA, 'NOT_HELD'],
+  ['lost', rejection('NOT_A_MINTER: said a master that is behind'), 'NOT_HELD'],
+  ['lost', new BatonError('UNAUTHENTICATED', 'no token'), 'NOT_HELD'],
+  ['lost', new BatonError('TRANSACTION_NETWORK', 'another'), 'NOT_HELD'],
+  ['lost', rejection('VERSION_CONFLICT: k has version 2'), 'TRANSACTION_REJECTED'],
+  ['lost', rejection('EXPIRED: its last height was 9'), 'TRANSACTION_REJECTED'],
+  ['down', QUOTA, 'TRANSACTION_REJECTED'],
+])('[API32] after a try that is %s, "%s" is reported as %s', async (first, second, code) => {
+  const [urls, bytes] = [[await answering(first), await answering(second)], await signed()]
+  const outcome = { code, message: expect.stringContaining(second.message) }
+  await expect(clientOf(urls).submit(bytes)).rejects.toMatchObject(outcome)
+  expect(await clientOf(urls).submitBatch([bytes])).toMatchObject([{ error: outcome }])
+})
+
+test('[API32] in a batch, only a transaction that was sent again is in doubt', async () => {
+  const [bytes, errors] = [await signed(), [QUOTA, new BatonError('NOT_HELD', 'not confirmed'), QUOTA]]
+  node.service.submit = () => Promise.reject(errors.shift())
+  expect(await clientOf([node.url]).submitBatch([bytes, bytes])).toMatchObject([
+    { error: { code: 'TRANSACTION_REJECTED' } },
+    { error: { code: 'NOT_HELD', details: { refused: 'TRANSACTION_REJECTED' } } },
+  ])
+})
+
+test.each([
+  ['is behind', QUOTA, { 'x-baton-stale': 'behind' }],
+  [
+    'lacks the earlier ids',
+    rejection('EXPIRED: its last height was 9. It may have been executed before height 20'),
+    {},
+  ],
+])('[API32, HI4] the refusal of a node that %s does not count', async (_, error, headers) => {
+  const [unsure, bytes] = [await answering(error, headers), await signed()]
+  await expect(clientOf([unsure], 0).submit(bytes)).rejects.toMatchObject({ code: 'NOT_HELD' })
+  expect(await clientOf([unsure, node.url]).submit(bytes)).toMatchObject({ receipt: { ok: true } })
+})
+
+test.each([true, false])(
+  '[API20, API32] a repeat is not refused by the word of a node that lags (the refusal names its height: %s)',
+  async (isNamed) => {
+    const repeat = (urls: readonly string[], retryForMs?: number) =>
+      clientOf(urls, retryForMs).execute(OUTSIDER, PAY, { reference: 'r' })
+    const { id, height } = await repeat([node.url])
+    const lagging = await startLedgerNode(3)
+    onTestFinished(() => lagging.stop())
+    lagging.service.submit = () => Promise.reject(isNamed ? rejection(QUOTA.message, { height }) : QUOTA)
+    const urls = isNamed ? [lagging.url] : [lagging.url, node.url]
+    await expect(repeat(urls, 0)).rejects.toMatchObject({ code: 'NOT_HELD' })
+
+    const { query } = lagging.service
+    lagging.service.query = (path) => {
+      lagging.service.query = node.service.query
+      return query(path)
+    }
+    expect(await repeat(urls)).toMatchObject({ id, repeated: true })
+    await expect(clientOf(urls).execute(OUTSIDER, PAY, { reference: 'new' })).rejects.toMatchObject({
+      code: 'TRANSACTION_REJECTED',
+    })
+  },
+)
