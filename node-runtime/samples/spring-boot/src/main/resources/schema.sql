@@ -1,6 +1,7 @@
 create table if not exists booking (
   position bigint generated always as identity primary key,
-  transaction_id char(64) not null,
+  -- null: the sum of blocks that no node had any more
+  transaction_id char(64),
   height bigint not null,
   amount bigint not null,
   reference varchar(140)

@@ -11,6 +11,7 @@ import org.springframework.boot.SpringApplication;
 import org.springframework.boot.autoconfigure.SpringBootApplication;
 import org.springframework.boot.context.properties.ConfigurationProperties;
 import org.springframework.boot.context.properties.EnableConfigurationProperties;
+import org.springframework.boot.context.properties.bind.DefaultValue;
 import org.springframework.context.annotation.Bean;
 import org.springframework.util.Assert;
 
@@ -18,9 +19,14 @@ import org.springframework.util.Assert;
 @SpringBootApplication
 @EnableConfigurationProperties(PaymentsApplication.Settings.class)
 public class PaymentsApplication {
-  /** {@code tokenFile} and {@code authority} are only for nodes that ask for a token, or have TLS. */
+  /**
+   * {@code tokenFile} and {@code authority} are only for nodes that ask for a token, or have TLS.
+   *
+   * @param gapAfter the height after which the statement may pass blocks that no node keeps. The default, 0, is that of a new statement
+   */
   @ConfigurationProperties("baton")
-  record Settings(String genesis, List<String> nodes, String key, String asset, String tokenFile, String authority) {
+  record Settings(String genesis, List<String> nodes, String key, String asset, String tokenFile, String authority,
+      @DefaultValue("0") long gapAfter) {
     Settings {
       Assert.noNullElements(new Object[] {genesis, nodes, key, asset}, "give baton.genesis, baton.nodes, baton.key and baton.asset");
     }
