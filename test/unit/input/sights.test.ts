@@ -356,6 +356,21 @@ describe('words around a payment', () => {
     },
   )
 
+  test.each([
+    ['$1,234.56', '$5.00', 'c1/eur', 'currency'],
+    ['1,234.56 SEK', '5 SEK', 'c1/eur-deposit', 'currency'],
+    ['¥1,234.56', '￥５', 'c1/eur', 'currency'],
+    ['$1,234.56', '$5.00', 'c1/cad', 500],
+    ['$1,234.56', '$5.00', 'c1/cash', 500],
+    ['$1,234.56', '5.00', 'c1/eur', 500],
+    ['1,234.56 €', '5 €', 'c1/top-up', 500],
+    ['1,234.56 €', '5 €', 'c1/try', 'currency'],
+    ['1,234.56 kg', '5 kg', 'c1/eur', 500],
+  ])('[CLI14] in the form %s, a payment of the text %s in %s is %s', async (form, text, asset, outcome) => {
+    expect(await both([NAMES, ...rowsOf(text)], paying(asset, form))).toEqual([outcome])
+    expect(await both([NAMES, ...rowsOf(text)], paying(asset, form), { accept: ['currency'] })).toEqual([500])
+  })
+
   test('[CLI14] a column with currencies must fit the rows above, unless the amount names its own', async () => {
     const rows = (name: string) => [
       ['Ref', 'To', name, 'Currency'],

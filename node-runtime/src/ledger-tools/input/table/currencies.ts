@@ -20,6 +20,9 @@ const OTHER_NAMES: Readonly<Record<string, string>> = {
   TRY: 'TL',
 }
 
+/** Codes that are also words, as in `c1/top-up`. They count only as the whole name of an asset. */
+const WORDS = /\b(?:all|bam|bob|cup|gel|mad|mop|pen|sos|top|try)\b/gi
+
 let known: Map<string, readonly string[]> | null = null
 
 /** The ISO codes that `€`, `usd` or `Fr.` can mean; null if it is no currency. */
@@ -55,7 +58,8 @@ export class OneCurrency {
 
 /** Of an asset such as `c1/eur`, `c1/eur-deposit` or `c1/usdc`; null if its name tells none. */
 function currenciesOfAsset(asset: string): readonly string[] | null {
-  const words = asset.slice(asset.indexOf('/') + 1).match(/[a-z]{3,}/gi) ?? []
+  const name = asset.slice(asset.indexOf('/') + 1)
+  const words = (name.length > 3 ? name.replace(WORDS, '') : name).match(/[a-z]{3,}/gi) ?? []
   const codes = words.flatMap(
     (word) =>
       currenciesOf(word) ?? (word.length === 4 ? [word.slice(0, 3), word.slice(1)].flatMap(usualCurrenciesOf) : []),

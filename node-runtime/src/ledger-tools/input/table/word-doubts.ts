@@ -40,6 +40,7 @@ interface Said {
 
 export class WordDoubts {
   readonly #names: readonly string[]
+  readonly #amount: number
   readonly #format: Format | undefined
   readonly #currency = new OneCurrency()
   readonly #currencyColumns: ReadonlySet<number>
@@ -56,8 +57,9 @@ export class WordDoubts {
     this.#names = columns.names
     this.#statusColumns = new Set(named(STATUS_COLUMN))
     this.#voidColumns = new Set(named(VOID_COLUMN))
-    this.#format = formats.get(amount ?? -1)
-    const heading = plain(columns.written[amount ?? -1] ?? '').slice(0, CHARACTERS_MAX)
+    this.#amount = amount ?? -1
+    this.#format = formats.get(this.#amount)
+    const heading = plain(columns.written[this.#amount] ?? '').slice(0, CHARACTERS_MAX)
     // Beside `Amount (EUR)`, a column `Currency` is that of an invoice.
     const isNamed = currenciesIn(heading).length > 0
     const beside = amount === null ? [] : [amount - 1, amount + 1].filter((at) => columns.isUnnamed(at))
@@ -79,6 +81,10 @@ export class WordDoubts {
     }
     if (!this.#assets.has(asset)) for (const said of this.#said) yield* this.#inSaid(said, asset)
     this.#assets.add(asset)
+    // A text such as `$5.00` is read without the currency of its form.
+    const unit = this.#format?.kind === 'number' ? this.#format.unit : ''
+    const own = unit !== '' && plain(cells[this.#amount] ?? '').includes(unit) ? currenciesOf(unit) : null
+    if (own !== null) yield* this.#inCurrency(own, `${cell(this.#amount)}, which`, `${quoted(unit)} above it`, asset)
     // Of several such columns, one is that of the payment.
     const filled = among(this.#currencyColumns).filter((at) => currenciesOf(plain(wordsAt(at))) !== null)
     const codes = filled.flatMap((at) => currenciesOf(plain(wordsAt(at)))!)
