@@ -4,6 +4,7 @@ import { Backoff, jitter } from '@baton/shared/base/backoff'
 import { BatonError } from '@baton/shared/base/errors'
 import { isJsonTooHeavy } from '@baton/shared/base/json-text'
 import { LIMITS } from '@baton/shared/base/limits'
+import { READ_LIMITS } from '@baton/shared/base/read-limits'
 import {
   type ClusterToken,
   type Continuation,
@@ -213,7 +214,7 @@ async function* eventsIn(texts: AsyncIterable<string>, endpoint: Endpoint, event
 }
 
 function jsonIn({ data }: EventSourceMessage, endpoint: Endpoint): unknown {
-  if (isJsonTooHeavy(data)) throw wrong(endpoint, 'has sent an event with too many values')
+  if (isJsonTooHeavy(data, READ_LIMITS.jsonLevels)) throw wrong(endpoint, 'has sent an event with too many values')
   try {
     return JSON.parse(data)
   } catch {

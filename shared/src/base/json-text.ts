@@ -13,8 +13,11 @@ const FREE_LEVELS = 12
 /** Large documents of Baton have more characters for each unit of weight. */
 const CHARACTERS_PER_WEIGHT = 8
 
-/** LM10: whether `text` would take far more memory as values, or as indented text, than any document of Baton of its length. */
-export function isJsonTooHeavy(text: string): boolean {
+/**
+ * LM10: whether `text` would take far more memory as values, or as indented text, than any document of Baton of its length.
+ * @param freeLevels more, for a text that is never indented
+ */
+export function isJsonTooHeavy(text: string, freeLevels = FREE_LEVELS): boolean {
   let room = READ_LIMITS.jsonWeight + text.length / CHARACTERS_PER_WEIGHT
   let depth = 0
   for (let at = 0; at < text.length; at++) {
@@ -23,7 +26,7 @@ export function isJsonTooHeavy(text: string): boolean {
     else if (sign === '}' || sign === ']') depth -= 1
     else if (sign === ',' || sign === '{' || sign === '[') {
       if (sign !== ',') depth += 1
-      room -= (sign === ',' ? 1 : CONTAINER_WEIGHT) + Math.max(0, depth - FREE_LEVELS)
+      room -= (sign === ',' ? 1 : CONTAINER_WEIGHT) + Math.max(0, depth - freeLevels)
       if (room < 0 || depth > READ_LIMITS.jsonLevels) return true
     }
   }
@@ -75,7 +78,7 @@ export function parseJson<T>(schema: z.ZodType<T>, text: string, code: ErrorCode
 
 /** Whether `value` is nested more than `levels` deep. `JSON.parse` reads any depth, but `JSON.stringify` throws at a depth of some thousands. */
 export function isDeeper(value: unknown, levels: number): boolean {
-  if (typeof value !== 'object' || value === null) return false
+  if (typeof value !== 'object' || value === null || ArrayBuffer.isView(value)) return false
   return levels === 0 || Object.values(value).some((inner) => isDeeper(inner, levels - 1))
 }
 

@@ -166,6 +166,8 @@ export const LIMITS = {
   stateAnswerMs: 5_000 as Ms,
   /** An encoded receipt: room for the data of every action. */
   receiptBytes: 128 * 1024,
+  /** LE34: levels of the data in a receipt. With those of a block around them, they are fewer than clients read. */
+  receiptLevels: 100,
   /** Actions in one transaction of format 2, and the values in its signed part. */
   transactionActions: 1_000,
   bundleValues: 16 * 1024,

@@ -1,6 +1,7 @@
 import { once } from 'node:events'
 import { createServer, type RequestListener } from 'node:http'
 import type { AddressInfo } from 'node:net'
+import { LIMITS } from '@baton/shared/base/limits'
 import { expect, onTestFinished, test } from 'vitest'
 import { BatonClient, type BatonClientOptions } from '../../../node-runtime/src/client/baton-client.ts'
 import type { ShownBlock } from '../../../node-runtime/src/client/block-range.ts'
@@ -56,6 +57,13 @@ test.each([
   const node = await streamingNode({ tip: 3 })
   expect(await take(clientOf([wrong, node]).subscribe({ from: 1 }), 3)).toEqual([1, 2, 3])
   expect(node.read).toEqual([2, 3])
+})
+
+test('[API24, LE34] reads a block whose receipts have many values at the deepest level', async () => {
+  const data = `${'['.repeat(LIMITS.receiptLevels)}${Array(60_000).fill(0)}${']'.repeat(LIMITS.receiptLevels)}`
+  const event = eventOf(1).replace('{', `{"executed":[${Array(4).fill(`{"receipt":{"data":${data}}}`)}],`)
+  const node = await other((_, response) => response.end(event))
+  expect(await take(clientOf([node], { retryForMs: 0 }).subscribe({ from: 1 }), 1)).toEqual([1])
 })
 
 test('[API24] passes nodes that lack the block or the route, and says so when none is left', async () => {

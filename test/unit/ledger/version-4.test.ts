@@ -90,8 +90,13 @@ const SPOILS = {
   execute: (): ExecutionOutcome => ({ ok: true, writes: [{ key: 'r/a', value: encodeCanonical([1]) }] }),
 }
 
+const nested = (levels: number): Partial<Application> => ({
+  execute: () => ({ ok: true, writes: [], data: JSON.parse('['.repeat(levels) + ']'.repeat(levels)) }),
+})
+
 test.each<readonly [string, Partial<Application>]>([
   ['an entry', SPOILS],
+  ...[LIMITS.receiptLevels + 1, 20_000].map((levels) => [`a receipt of ${levels} levels`, nested(levels)] as const),
   ...['', '\ufeffa', '\u{10ffff}\u{10ffff}'].map(
     (key) => [`the key ${encodeURIComponent(key)}`, storing(key)] as const,
   ),
@@ -117,6 +122,12 @@ test('[LE36] under version 3, a transaction that would end every node is not adm
   expect([reads, other].filter(new Selection(trialOf(ledger)).takes)).toEqual([other])
   expect(finish(objectionTo(trialOf(ledger), [other, reads]))).toMatchObject({ fault: 'work' })
   expect(() => ledger.run(reads)).toThrow('damaged')
+})
+
+test('[LE34, LE36] under version 3, a receipt that no client could read is not admitted, and the deepest one is', () => {
+  const admitted = (levels: number) => admission(network(3, {}, nested(levels)), bundle(ALICE, [put('a')]))
+  expect(admitted(LIMITS.receiptLevels)).toMatchObject({ ok: true })
+  expect(admitted(LIMITS.receiptLevels + 1)).toMatchObject({ why: expect.stringMatching(/^UNREADABLE/) })
 })
 
 test('[LE36] a failure of the own disk in a trial is thrown, and is no fault of the transaction', () => {

@@ -12,7 +12,7 @@ import type { MemberAction } from '../../../formats/members/change.ts'
 import type { Application, ExecutionContext } from '../application.ts'
 import type { ChainState } from '../chain.ts'
 import { BlockState } from '../execution/block-state.ts'
-import { isStoreError, type Run, runTransaction } from '../execution/execute-transaction.ts'
+import { isStoreError, isTooDeep, type Run, runTransaction, UNREADABLE } from '../execution/execute-transaction.ts'
 import { MemberChanges, NO_PLACE } from '../execution/member-actions.ts'
 import { rulesAt } from '../execution/rules-votes.ts'
 import { PRICES, TOO_MUCH_WORK } from '../execution/work.ts'
@@ -119,6 +119,7 @@ export class Trial {
     this.work += Math.min(work, workLimit)
     if (work > workLimit && workLimit < LIMITS.transactionWork) return LATER
     if (work > workLimit && this.rules < 4) return { ...TOO_MUCH_WORK, kind: 'harmful' }
+    if (this.rules < 4 && isTooDeep(receipt)) return { ...UNREADABLE, kind: 'harmful' }
     if (!receipt.ok && !isAccepted) return { kind: 'unpaid', code: receipt.code, why: receipt.why }
     this.#state.apply(writes)
     return run

@@ -1,6 +1,7 @@
 /** Executes one transaction: returns its receipt, and applies its writes if it succeeded. */
 
 import { BatonError, ERROR_CODES } from '../../../base/errors.ts'
+import { isDeeper } from '../../../base/json-text.ts'
 import { LIMITS } from '../../../base/limits.ts'
 import type {
   Acceptance,
@@ -35,7 +36,7 @@ const CODE_PATTERN = /^[A-Z][A-Z0-9_]{0,63}$/
 const SERVED_KEY = /^[^\ufeff\u{10ffff}]/u
 /** The same text on every node, because messages of JavaScript engines differ and the receipt is part of the result hash. */
 const FAULT = { ok: false, code: 'APPLICATION_FAULT', why: 'the application failed on this transaction' } as const
-const UNREADABLE = applicationFailure('UNREADABLE', 'the transaction would store what cannot be read again')
+export const UNREADABLE = applicationFailure('UNREADABLE', 'the transaction would store what cannot be read again')
 const NO_FAILURE = `an outcome without \`ok\` needs an upper-case code, and a why of up to ${LIMITS.whyCharacters} characters`
 const NO_WRITE = `a write needs a key of up to ${LIMITS.stateKeyCharacters} characters outside ${SYSTEM_PREFIX}, and bytes or null`
 
@@ -134,6 +135,8 @@ export function runTransaction(
     const outcome = isBundle(transaction)
       ? executeAll(applicationActions(transaction), execute, draft)
       : execute(transaction.action, draft)
+    // Before it is encoded: the depth at which the stack ends differs between nodes.
+    if (rules >= 4 && isTooDeep(outcome)) return failed(UNREADABLE)
     const execution = checkedExecution(outcome, context)
     if (!outcome.ok) return execution
     if (rules >= 4 && !decodeReceipt(execution.encoded).ok) return failed(UNREADABLE)
@@ -146,6 +149,11 @@ export function runTransaction(
     work === null ? draft.writes() : draft.writes().map(({ key, value }) => ({ key, value: copyOf(value) }))
   // The surcharge may have read, too. If the limit has ended it, a trial must know.
   return { receipt, encoded, writes, isAccepted: true, work: work?.spent ?? 0, fault }
+}
+
+/** LE34: an application may return what it has parsed from a client's text. No follower could read the block then. */
+export function isTooDeep(outcome: ExecutionOutcome | Receipt): boolean {
+  return outcome.ok && isDeeper(outcome.data, LIMITS.receiptLevels)
 }
 
 /** LE34. */
