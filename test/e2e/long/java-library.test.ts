@@ -225,6 +225,18 @@ describe('reads', () => {
       type: 'IllegalArgumentException',
     })
   })
+
+  test('[API26, API31] a change behind more false notices than a call waits for is learned all the same', async () => {
+    const chain = provenChangesOf(genesis)
+    await chain.next({ kind: 'remove', cluster: CLUSTERS[3]!, reason: 'ejected' })
+    const notices = Array.from({ length: 512 }, (_, at) => `false ${at}`)
+    const noisy = await serving(({ url }, response) =>
+      response.end(
+        JSON.stringify(url === '/v1/masters' ? { notices, changes: 1 } : { changes: chain.lines, more: false }),
+      ),
+    )
+    expect((await (await clientOf([noisy])).call('members')).sets.at(-1)).toMatchObject({ former: ['c4'] })
+  })
 })
 
 describe('writes', () => {

@@ -5,6 +5,7 @@ import static java.util.concurrent.TimeUnit.MILLISECONDS;
 
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.Executor;
@@ -21,11 +22,17 @@ final class Notices {
   /** Limits the memory that a node can take. The next survey goes on from what was verified. */
   private static final int CHARACTERS_MAX = 32 * 1024 * 1024;
   private static final int PAGES_MAX = 16;
+  /** Each false notice costs signatures. A call waits for so many of one node, and the rest of its answer is verified in the background. */
+  private static final int FALSE_MAX = 32;
 
   private final Nodes nodes;
   private final Executor executor;
   /** One question to a node at a time. */
   private final ConcurrentHashMap<Node, CompletableFuture<List<String>>> asking = new ConcurrentHashMap<>();
+  /** Those whose last answer came late. They are asked, but not waited for. */
+  private final Set<Node> late = ConcurrentHashMap.newKeySet();
+  /** One answer of a node at a time is verified in the background. */
+  private final Set<Node> verifying = ConcurrentHashMap.newKeySet();
   private volatile Trust trust;
   private CompletableFuture<Void> survey;
   private long surveyedAt;
@@ -64,10 +71,12 @@ final class Notices {
   /** Throws if the node shows a change that it does not prove. */
   Trust learnFrom(Nodes.Attempt attempt) {
     List<String> said = ask(attempt);
-    if (trust.with(said, System.currentTimeMillis()) != trust) {
+    Trust before = trust;
+    if (before.with(said, System.currentTimeMillis(), FALSE_MAX) != before) {
       survey(true).join();
-      take(List.of(said));
+      take(List.of(said), FALSE_MAX);
     }
+    takeRest(attempt.node, said);
     require(trust.hasChanges(said), "it has no valid proof of change " + (trust.members.number() + 1) + " of the members");
     return trust;
   }
@@ -78,17 +87,34 @@ final class Notices {
     surveyedAt = Node.now();
     List<Node> asked = nodes.all.subList(0, Math.min(NODES_ASKED, nodes.all.size()));
     var answers = asked.stream().map(this::answerOf).toList();
-    var awaited = asked.stream().filter(node -> !node.isLost()).map(node -> answers.get(asked.indexOf(node))).toArray(CompletableFuture[]::new);
+    var awaited = asked.stream().filter(node -> !node.isLost() && !late.contains(node)).map(node -> answers.get(asked.indexOf(node))).toArray(CompletableFuture[]::new);
     survey = CompletableFuture.allOf(awaited).completeOnTimeout(null, WAIT_MS, MILLISECONDS).thenRunAsync(() -> {
-      take(answers.stream().map(answer -> answer.getNow(List.of())).toList());
-      for (var answer : answers) answer.thenAcceptAsync(late -> take(List.of(late)), executor);
+      take(answers.stream().map(answer -> answer.getNow(List.of())).toList(), FALSE_MAX);
+      for (Node node : asked) answers.get(asked.indexOf(node)).thenAccept(lines -> takeRest(node, lines));
     }, executor);
     return survey;
   }
 
   private CompletableFuture<List<String>> answerOf(Node node) {
+    long askedAt = Node.now();
     return asking.compute(node, (same, running) -> running != null && !running.isDone() ? running
-        : CompletableFuture.supplyAsync(() -> ask(nodes.new Attempt(node, nodes.deadline(), true, true, false)), executor).exceptionally(error -> List.of()));
+        : CompletableFuture.supplyAsync(() -> ask(nodes.new Attempt(node, nodes.deadline(), true, true, false)), executor).exceptionally(error -> List.of())
+            .whenComplete((lines, error) -> {
+              if (Node.now() - askedAt < WAIT_MS) late.remove(node);
+              else late.add(node);
+            }));
+  }
+
+  /** Verifies a whole answer without holding up any call, and takes what is true of it after what the other nodes say. */
+  private void takeRest(Node node, List<String> lines) {
+    if (!verifying.add(node)) return;
+    CompletableFuture.runAsync(() -> {
+      Trust before = trust;
+      Trust after = before.with(lines, System.currentTimeMillis());
+      if (after == before) return;
+      survey(true).join();
+      take(List.of(after.lines()), Integer.MAX_VALUE);
+    }, executor).whenComplete((done, error) -> verifying.remove(node));
   }
 
   private List<String> ask(Prover.Source node) {
@@ -101,7 +127,9 @@ final class Notices {
     boolean hasMore = !said.get("changes").isNull() && said.get("changes").count() > after;
     for (int page = 0; hasMore && page < PAGES_MAX && lines.stream().mapToInt(String::length).sum() < CHARACTERS_MAX; page++) {
       Value answer = node.get("/v1/members/proofs?after=" + after);
-      lines.addAll(answer.get("changes").list(256, Value::text));
+      List<String> changes = answer.get("changes").list(256, Value::text);
+      require(changes.stream().allMatch(Trust::isOfChain), "a proof of a change is none");
+      lines.addAll(changes);
       after += answer.get("changes").size();
       hasMore = answer.get("more").flag();
     }
@@ -109,14 +137,15 @@ final class Notices {
     return lines;
   }
 
-  private void take(List<List<String>> heard) {
+  private void take(List<List<String>> heard, int falseMax) {
     synchronized (asking) {
       long now = System.currentTimeMillis();
-      Trust known = trust.with(heard.stream().flatMap(List::stream).filter(line -> !Trust.isOfChain(line)).toList(), now);
-      // One by one: a false proof ends the series that it is in.
-      for (List<String> lines : heard) known = known.with(lines.stream().filter(line -> !line.startsWith(Trust.CONTINUATION)).toList(), now);
+      Trust known = trust;
+      // One by one: what is false ends the series that it is in.
+      for (List<String> lines : heard) known = known.with(lines.stream().filter(line -> !Trust.isOfChain(line)).toList(), now, falseMax);
+      for (List<String> lines : heard) known = known.with(lines.stream().filter(line -> !line.startsWith(Trust.CONTINUATION)).toList(), now, falseMax);
       // RC5: last, so that the newest voters of any node judge a continuation.
-      for (List<String> lines : heard) if (lines.stream().anyMatch(line -> line.startsWith(Trust.CONTINUATION))) known = known.with(lines, now);
+      for (List<String> lines : heard) if (lines.stream().anyMatch(line -> line.startsWith(Trust.CONTINUATION))) known = known.with(lines, now, falseMax);
       trust = known;
     }
   }

@@ -14,6 +14,7 @@ import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.BooleanSupplier;
 import java.util.stream.Stream;
@@ -164,6 +165,11 @@ final class Trust {
    * change may need their keys, and may make them late.
    */
   Trust with(List<String> lines, long now) {
+    return with(lines, now, Integer.MAX_VALUE);
+  }
+
+  /** @param falseMax it ends when more notices than this do not verify. No change follows then, which would make the others late */
+  Trust with(List<String> lines, long now, int falseMax) {
     var ofOwners = new ArrayList<String>();
     var ofChain = new ArrayList<OfChain>();
     var known = new HashSet<>(lines());
@@ -174,14 +180,16 @@ final class Trust {
     }
     // A continuation comes after the changes that it keeps, and before all others.
     ofChain.sort(Comparator.comparingLong((OfChain one) -> one.header.height()).thenComparing(one -> one.change == null));
-    Trust trust = withNotices(ofOwners, now);
+    var refused = new HashSet<String>();
+    Trust trust = withNotices(ofOwners, now, refused, falseMax);
     var failed = new HashSet<Boolean>();
     for (OfChain one : ofChain) {
+      if (refused.size() > falseMax) break;
       boolean isChange = one.change != null;
       if (failed.contains(isChange)) continue;
       try {
         Trust next = isChange ? trust.withChange(one) : trust.withContinuation(one.continuation);
-        if (next != trust) trust = next.withNotices(ofOwners, now);
+        if (next != trust) trust = next.withNotices(ofOwners, now, refused, falseMax);
       } catch (NotProvenException notValid) {
         // Each costs many signatures, and no later change can follow.
         failed.add(isChange);
@@ -209,18 +217,21 @@ final class Trust {
   }
 
   /** Removes from {@code left} what it has dealt with. A notice may bring the key that has signed an earlier one. */
-  private Trust withNotices(List<String> left, long now) {
+  private Trust withNotices(List<String> left, long now, Set<String> refused, int falseMax) {
     Trust trust = this;
     for (Trust before = null; before != trust; ) {
       before = trust;
-      for (var lines = left.iterator(); lines.hasNext(); ) {
+      for (var lines = left.iterator(); lines.hasNext() && refused.size() <= falseMax; ) {
+        String line = lines.next();
         try {
-          Notice notice = trust.keys.verify(lines.next(), now);
+          Notice notice = trust.keys.verify(line, now);
+          boolean hasRoom = notice == null || trust.notices.stream().filter(one -> one.member().equals(notice.member())).count() < NOTICES_MAX;
+          require(hasRoom, "the member has too many notices");
           lines.remove();
-          if (notice == null || trust.notices.stream().filter(one -> one.member().equals(notice.member())).count() >= NOTICES_MAX) continue;
-          trust = new Trust(genesis, members, changes, continuations, Members.plus(trust.notices, notice));
+          refused.remove(line);
+          if (notice != null) trust = new Trust(genesis, members, changes, continuations, Members.plus(trust.notices, notice));
         } catch (NotProvenException notYet) {
-          continue;
+          refused.add(line);
         }
       }
     }

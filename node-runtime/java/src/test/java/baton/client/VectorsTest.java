@@ -13,10 +13,14 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.regex.Pattern;
+import java.util.stream.IntStream;
+import java.util.stream.Stream;
 import org.bouncycastle.jce.provider.BouncyCastleProvider;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.DisplayName;
 import org.junit.jupiter.api.DynamicTest;
+import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.TestFactory;
 
 /** The vectors of the manual's pages on proofs and on signing. */
@@ -50,6 +54,19 @@ class VectorsTest {
       if (one.get("proves").isNull()) assertThrows(NotProvenException.class, () -> proven(one), one.get("name").text());
       else assertEquals(Shown.plain(one.get("proves").plain()), Shown.plain(proven(one)), one.get("name").text());
     }));
+  }
+
+  @Test
+  @DisplayName("[API31] false notices end the work for their series, and the changes behind them are not taken")
+  void falseNotices() {
+    Value vector = vectors.get("cases").list(1_000, one -> one).stream()
+        .filter(one -> !one.get("proves").isNull() && one.get("notices").list(100, Value::text).stream().anyMatch(Trust::isOfChain)).findFirst().orElseThrow();
+    var trust = new Trust(Genesis.parse(Shown.json(vectors.get("networks").get(vector.get("network").text()).get("genesis").plain())));
+    List<String> truth = vector.get("notices").list(100, Value::text);
+    List<String> said = Stream.concat(IntStream.range(0, 33).mapToObj(at -> "false " + at), truth.stream()).toList();
+    long now = System.currentTimeMillis();
+    assertEquals(List.of(), trust.with(said, now, 32).lines());
+    assertEquals(trust.with(truth, now).lines(), trust.with(said, now, 33 + truth.size()).lines());
   }
 
   private static Object proven(Value vector) {
