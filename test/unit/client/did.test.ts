@@ -9,7 +9,7 @@ import type { OwnedAction } from '@baton/shared/core/chain/transactions/actions'
 import { verifyJWT } from 'did-jwt'
 import { Resolver } from 'did-resolver'
 import { CompactSign, decodeJwt, decodeProtectedHeader, jwtVerify } from 'jose'
-import { afterAll, afterEach, beforeEach, expect, test, vi } from 'vitest'
+import { expect, test } from 'vitest'
 import { statusList } from '../../../node-runtime/src/cli/chain/did.ts'
 import { BatonClient } from '../../../node-runtime/src/client/baton-client.ts'
 import * as did from '../../../node-runtime/src/client/did/index.ts'
@@ -17,11 +17,10 @@ import { emptyList, listIn, writeList } from '../../../node-runtime/src/client/d
 import { fieldChanges, someOf } from '../../support/field-changes.ts'
 import { CLUSTERS, ownerOf } from '../../support/samples/signed-chain.ts'
 import { temporaryFolder } from '../adapters/sqlite/temporary-folder.ts'
-import { BUYER, FIRST_DATE, HEIR, type Json, type Lie, provingNode, SELLER } from './proving-node.ts'
+import { BUYER, datedNode, HEIR, type Json, type Lie, SELLER } from './proving-node.ts'
 
-const node = await provingNode()
+const { node, client, setClockToTip } = await datedNode()
 const { genesis } = node
-const client = new BatonClient({ urls: [node.url], genesis, retryForMs: 0, attemptMs: 60_000 })
 const resolver = new Resolver(did.getResolver(client))
 const [c1, c2] = [CLUSTERS[0]!, CLUSTERS[1]!]
 const [AGENT, RIVAL] = [await ownerOf(c1), await ownerOf(c2)]
@@ -49,24 +48,6 @@ const verdict = (jwt: string, issuer: string, at?: number) =>
 async function created(given: did.DidKeys = keysOf(SELLER)): Promise<string> {
   return (await did.createDid(client, AGENT, newName(), given)).did
 }
-
-/** Each block is dated a second after the one before. */
-async function setClockToTip(laterMs = 0): Promise<void> {
-  vi.setSystemTime(FIRST_DATE + ((await client.status()).height - 1) * 1_000 + laterMs)
-}
-
-beforeEach(async () => {
-  vi.useFakeTimers({ toFake: ['Date'] })
-  await setClockToTip()
-})
-afterEach(() => {
-  vi.useRealTimers()
-  node.liar.lie = (_, body) => body
-})
-afterAll(async () => {
-  await client.close()
-  await node.stop()
-})
 
 test('[DI1, DI3] did-resolver gives the present document, and that of every earlier version and time', async () => {
   const name = await created()

@@ -21,7 +21,7 @@ import type { CommitCertificate, SignedTransaction } from '@baton/shared/core/ch
 import { RecordsAndTransfers } from '@baton/shared/core/ledger/built-in/records-and-transfers'
 import type { Genesis } from '@baton/shared/formats/genesis/genesis'
 import { genesisHash, membersOfGenesis } from '@baton/shared/formats/genesis/schema'
-import { vi } from 'vitest'
+import { afterAll, afterEach, beforeEach, vi } from 'vitest'
 import { BatonClient, type BatonClientOptions } from '../../../node-runtime/src/client/baton-client.ts'
 import { signActions } from '../../../node-runtime/src/client/sign.ts'
 import { chainService } from '../../../node-runtime/src/daemon/chain/api-thread/chain-service.ts'
@@ -158,6 +158,31 @@ export async function provingNode(
       rmSync(folder, { recursive: true })
     },
   }
+}
+
+/** For all tests of a file: a node and its client. Each test begins at the date of the last block, and without a lie. */
+export async function datedNode() {
+  const node = await provingNode()
+  const client = new BatonClient({ urls: [node.url], genesis: node.genesis, retryForMs: 0, attemptMs: 60_000 })
+
+  /** Each block is dated a second after the one before. */
+  async function setClockToTip(laterMs = 0): Promise<void> {
+    vi.setSystemTime(FIRST_DATE + ((await client.status()).height - 1) * 1_000 + laterMs)
+  }
+
+  beforeEach(async () => {
+    vi.useFakeTimers({ toFake: ['Date'] })
+    await setClockToTip()
+  })
+  afterEach(() => {
+    vi.useRealTimers()
+    node.liar.lie = (_, body) => body
+  })
+  afterAll(async () => {
+    await client.close()
+    await node.stop()
+  })
+  return { node, client, setClockToTip }
 }
 
 /** An invoice is written twice and sold. Then its buyer's key is lost, and a member replaces its owner key. The last block is empty. */

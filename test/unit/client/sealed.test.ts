@@ -8,7 +8,7 @@ import type { Hash } from '@baton/shared/base/ids'
 import { LIMITS } from '@baton/shared/base/limits'
 import { genesisHash } from '@baton/shared/formats/genesis/schema'
 import { generalDecrypt } from 'jose'
-import { afterAll, afterEach, beforeEach, expect, test, vi } from 'vitest'
+import { expect, test } from 'vitest'
 import vectors from '../../../docs/sealed-vectors.json' with { type: 'json' }
 import * as baton from '../../../node-runtime/src/client/index.ts'
 import { withReference } from '../../../node-runtime/src/client/references.ts'
@@ -16,11 +16,10 @@ import { envelopeIn, freshSalt, open, seal, sealedBytes } from '../../../node-ru
 import { readingKeyIn } from '../../../node-runtime/src/client/sealed/readers.ts'
 import { repeatableSalt } from '../../../node-runtime/src/client/sealed/seal-actions.ts'
 import { CLUSTERS, ownerOf } from '../../support/samples/signed-chain.ts'
-import { FIRST_DATE, HEIR, type Json, provingNode, SELLER } from './proving-node.ts'
+import { HEIR, type Json, datedNode, SELLER } from './proving-node.ts'
 
-const node = await provingNode()
+const { node, client, setClockToTip } = await datedNode()
 const { genesis } = node
-const client = new baton.BatonClient({ urls: [node.url], genesis, retryForMs: 0, attemptMs: 60_000 })
 const member = CLUSTERS[0]!
 const AGENT = await ownerOf(member)
 const TEXT = '{"buyer":"Lindner Warenhaus","amount":"12480.00"}'
@@ -48,24 +47,6 @@ async function newReader() {
 const sealFor = (key: string, ...readers: readonly { name: string }[]): baton.Seal => {
   return { kind: 'seal', key, value: TEXT, readers: readers.map(({ name }) => name) }
 }
-
-/** Each block is dated a second after the one before. */
-async function setClockToTip(laterMs = 0): Promise<void> {
-  vi.setSystemTime(FIRST_DATE + ((await client.status()).height - 1) * 1_000 + laterMs)
-}
-
-beforeEach(async () => {
-  vi.useFakeTimers({ toFake: ['Date'] })
-  await setClockToTip()
-})
-afterEach(() => {
-  vi.useRealTimers()
-  node.liar.lie = (_, body) => body
-})
-afterAll(async () => {
-  await client.close()
-  await node.stop()
-})
 
 test.each(vectors.values)('[SE2, SE3] the vector: $about', async ({ genesis: hash, key, value, ...vector }) => {
   const readingKey = await baton.importReadingKey(JSON.stringify(vectors.readingKeys[vector.readingKey]))
