@@ -16,7 +16,7 @@ import { envelopeIn, freshSalt, open, seal, sealedBytes } from '../../../node-ru
 import { readingKeyIn } from '../../../node-runtime/src/client/sealed/readers.ts'
 import { repeatableSalt } from '../../../node-runtime/src/client/sealed/seal-actions.ts'
 import { CLUSTERS, ownerOf } from '../../support/samples/signed-chain.ts'
-import { HEIR, type Json, datedNode, SELLER } from './proving-node.ts'
+import { datedNode, HEIR, type Json, SELLER } from './proving-node.ts'
 
 const { node, client, setClockToTip } = await datedNode()
 const { genesis } = node
@@ -238,4 +238,20 @@ test('[SE6] an auditor verifies one version with genesis alone, and no other tex
   ]
   for (const file of forged) expect(await refusalOf(baton.verifyDisclosure(file, { genesis }))).toBe('PROOF_INVALID')
   expect(await refusalOf(baton.discloseRecord(client, 'audited', a.key, { version: 3 }))).toBe('NOT_FOUND')
+})
+
+test('[SE6] a disclosure needs no block before that of its version, and none for the present version', async () => {
+  const a = await newReader()
+  const written: Hash[] = []
+  for (const _ of [1, 2, 3]) written.push((await run(SELLER, sealFor('aged', a))).id)
+  const asked = new Set<string>()
+  node.liar.lie = (path, body) => {
+    asked.add(path)
+    return body
+  }
+  for (const version of [3, 2]) {
+    const file = await node.read((other) => baton.discloseRecord(other, 'aged', a.key, { version }))
+    expect(await baton.verifyDisclosure(file, { genesis })).toMatchObject({ version, text: TEXT })
+    expect(written.filter((id) => asked.has(`/v1/transactions/${id}`))).toEqual(version === 3 ? [] : written.slice(1))
+  }
 })

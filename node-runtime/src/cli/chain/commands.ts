@@ -276,6 +276,7 @@ function addReader(program: Command) {
     .argument(...record)
     .requiredOption(...READING_KEY_OPTION, collect)
     .option('--record-version <number>', 'this version (default: the present one)', wholeNumber)
+    .option('--archive <folder>', 'read the blocks that the nodes have dropped from this archive')
     .requiredOption('--out <file>', 'new file, which `baton verify` checks')
   disclose.action(lazy(async () => (await commands()).disclose))
   return { create, publish, show, reseal, disclose }

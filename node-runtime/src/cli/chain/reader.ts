@@ -2,7 +2,10 @@
 
 import { resolve } from 'node:path'
 import { readerName } from '../../client/action-fields.ts'
-import { discloseRecord } from '../../client/sealed/disclosure.ts'
+import type { BatonClient } from '../../client/baton-client.ts'
+import type { Subject } from '../../client/proof-file.ts'
+import { isNotHere } from '../../client/retry.ts'
+import { disclose as disclosureOf } from '../../client/sealed/disclosure.ts'
 import { proveReader, publishReadingKey } from '../../client/sealed/readers.ts'
 import { importReadingKey, loadReadingKey, newReadingKey } from '../../client/sealed/reading-key.ts'
 import { resealRecord } from '../../client/sealed/records.ts'
@@ -10,6 +13,7 @@ import { refuseExisting } from '../../platform/files/whole-output.ts'
 import { writeNewFile } from '../../platform/files/write-files.ts'
 import { print, printJson } from '../../platform/program/command-io.ts'
 import { checked } from '../../platform/text/check-input.ts'
+import { loadGenesis } from '../genesis-option.ts'
 import { clientKeyOf } from './client-key.ts'
 import type { Options } from './commands.ts'
 import { withProvingClient } from './proving.ts'
@@ -56,14 +60,19 @@ export async function reseal(record: string, options: Options['reader']['reseal'
 }
 
 export async function disclose(record: string, options: Options['reader']['disclose']): Promise<void> {
-  const { out, recordVersion: version } = options
+  const { out, recordVersion: version, archive } = options
   refuseExisting(out)
   const keys = await Promise.all(options.readingKey.map(loadReadingKey))
-  writeNewFile(
-    out,
-    await withProvingClient(options, (client) => discloseRecord(client, record, keys, { version })),
-    true,
+  const proofFrom = (client: BatonClient) => (subject: Subject) =>
+    client.proof(subject).catch(async (error: unknown) => {
+      if (archive === undefined || !isNotHere(error)) throw error
+      const { proveFromArchive } = await import('./from-archive.ts')
+      return proveFromArchive(subject, { archive }, loadGenesis(options.genesis), (work) => work(client), {})
+    })
+  const text = await withProvingClient(options, (client) =>
+    disclosureOf(client, record, keys, { version }, proofFrom(client)),
   )
+  writeNewFile(out, text, true)
   if (options.json) printJson({ key: record, file: out })
   else
     print(

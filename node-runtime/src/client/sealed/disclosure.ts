@@ -2,8 +2,9 @@
 
 import { sha256 } from '@baton/shared/base/crypto/hash-node'
 import { BatonError } from '@baton/shared/base/errors'
-import type { Height } from '@baton/shared/base/ids'
-import type { SpelledOut } from '@baton/shared/core/chain/transactions/effects'
+import type { Hash, Height } from '@baton/shared/base/ids'
+import { executedProposals, type SpelledOut, writtenBy } from '@baton/shared/core/chain/transactions/effects'
+import type { AnyTransaction, Receipt } from '@baton/shared/core/chain/types'
 import type { RecordEntry } from '@baton/shared/core/ledger/built-in/records'
 import { genesisHash } from '@baton/shared/formats/genesis/schema'
 import { z } from 'zod'
@@ -13,7 +14,7 @@ import { positive, recordKey } from '../action-fields.ts'
 import { verifyProofFile } from '../anchor.ts'
 import type { BatonClient } from '../baton-client.ts'
 import { fileText } from '../call-arguments.ts'
-import type { Statement, Subject } from '../proof-file.ts'
+import type { SavedProof, Statement, Subject } from '../proof-file.ts'
 import { envelopeIn, isContentOf, open } from './envelope.ts'
 import { genesisOf } from './readers.ts'
 import { readingKeys } from './reading-key.ts'
@@ -56,12 +57,23 @@ export async function discloseRecord(
   keys: ReadingKeys,
   options: { readonly version?: number | undefined } = {},
 ): Promise<string> {
+  return disclose(client, key, keys, options, (subject) => client.proof(subject))
+}
+
+type Prove = (subject: Subject) => Promise<SavedProof>
+
+/** The same with proofs from another source, such as an archive. */
+export async function disclose(
+  client: BatonClient,
+  key: string,
+  keys: ReadingKeys,
+  options: { readonly version?: number | undefined },
+  prove: Prove,
+): Promise<string> {
   checked(recordKey, key, 'key')
   const given = checked(readingKeys, keys, 'keys')
   const { version } = checked(z.strictObject({ version: positive.optional() }), options, 'options')
-  const proof = await client.proof(
-    version === undefined ? { query: `record/${key}` } : await writer(client, key, version),
-  )
+  const proof = await proofOfVersion(prove, key, version)
   const record = recordIn(proof, key)
   if (record === null) throw noRecord(key)
   const { text, salt } = await open({ genesis: await genesisOf(client), key }, record.value, given)
@@ -91,15 +103,25 @@ export async function verifyDisclosure(
   return { key, version, text, readers: envelope.readers, height, time }
 }
 
-/** The transaction that wrote the version. */
-async function writer(client: BatonClient, key: string, version: number): Promise<Subject> {
-  let page = await client.provenHistory(key)
-  while (page.next !== null && page.versions.at(-1)!.version > version) {
-    page = await client.provenHistory(key, { from: page.next })
+/** The present version needs no block, and an earlier one no block before its own: nodes may have dropped those. */
+async function proofOfVersion(prove: Prove, key: string, version: number | undefined): Promise<SavedProof> {
+  const state = await prove({ query: `record/${key}` })
+  const present = state.shows.value as RecordEntry | null
+  if (version === undefined || version === present?.version) return state
+  const executedIn = ({ shows }: Statement) => shows as unknown as { transaction: AnyTransaction; receipt: Receipt }
+  let id: Hash | null = present !== null && version < present.version ? present.transaction : null
+  while (id !== null) {
+    const proof = await prove({ transaction: id })
+    const { transaction, receipt } = executedIn(proof)
+    const proposals = new Map<Hash, AnyTransaction>()
+    for (const one of executedProposals(transaction, receipt)) {
+      proposals.set(one, executedIn(await prove({ transaction: one })).transaction)
+    }
+    const written = writtenBy(transaction, receipt, (one) => proposals.get(one) ?? null).find((one) => one.key === key)
+    if (written?.version === version) return proof
+    id = written?.previous ?? null
   }
-  const found = page.versions.find((one) => one.version === version)
-  if (found === undefined) throw noRecord(key, version)
-  return { transaction: found.transaction }
+  throw noRecord(key, version)
 }
 
 function recordIn({ subject, shows }: Statement, key: string): Pick<RecordEntry, 'version' | 'value'> | null {
