@@ -151,14 +151,15 @@ async function build(
   const ofDisk = { room: () => disk.roomToShrink, isDiskShort: () => disk.isShort }
   if (config.retention !== null) new Dropper(node, config.retention, { copies, ...ofDisk, neededByPeers })
   if (config.archive !== null) watchArchiveGaps(node, config.archive)
-  const status = openStatus(node, { membership, links, engine, mastership, disk, repair: snapshots.repair })
+  const isFull = watchFullPeers(node, disk)
+  const status = openStatus(node, { membership, links, engine, mastership, disk, isFull, repair: snapshots.repair })
   const api = openApi(node, {
     status: status.service,
     transactions: transactions.service,
     disk,
     repair: snapshots.repair,
   })
-  planMoves(node, mastership.arbiter, watchFullPeers(node, disk))
+  planMoves(node, mastership.arbiter, isFull)
   measureSpeed(node, engine)
   watchMemory(node)
   watchOwnerKey(node)

@@ -61,6 +61,8 @@ async function startCluster(small: number) {
     own,
     count: (kind: string) => events.filter((event) => event === kind).length,
     state: async () => (await own.status()).disk?.state,
+    /** What a load balancer sees of each node. */
+    ready: () => Promise.all(nodes.map(async ({ apiAddress }) => (await fetch(`http://${apiAddress}/ready`)).status)),
     /** 120 kB, for a state that does not grow. */
     async write(retryForMs = SLOWLY.timeout): Promise<void> {
       const value = `${round + 1} `.padEnd(30_000, 'x')
@@ -101,7 +103,7 @@ function fill({ dataFolder }: NodeFiles): () => void {
 }
 
 test('[LM7] when the chain fills all disks, the nodes refuse transactions and run on, and retention frees them', async () => {
-  const { nodes, client, own, count, write, hasAll, restartWithRetention } = await startCluster(3)
+  const { nodes, client, own, count, ready, write, hasAll, restartWithRetention } = await startCluster(3)
   const put = (key: string) => client.sign(pair, { kind: 'put', key, value: 'v' })
   const [early, late] = [await put('early'), await put('late')]
   await client.submit(early.bytes)
@@ -115,6 +117,7 @@ test('[LM7] when the chain fills all disks, the nodes refuse transactions and ru
   await expect(client.submit(late.bytes, { retryForMs: 500 })).rejects.toMatchObject(REFUSAL)
   await expect(client.submitBatch([late.bytes], { retryForMs: 500 })).rejects.toMatchObject(REFUSAL)
   expect(await client.submit(early.bytes)).toMatchObject({ id: early.id })
+  await expect.poll(ready, SLOWLY).toEqual([200, 200, 200])
   expect(count('disk-stop')).toBe(0)
 
   await Promise.all(nodes.map(restartWithRetention))
@@ -125,7 +128,7 @@ test('[LM7] when the chain fills all disks, the nodes refuse transactions and ru
 }, 180_000)
 
 test('[LM7] a master whose disk another program fills writes from its reserve, and gives way', async () => {
-  const { nodes, own, count, state, write, hasAll } = await startCluster(1)
+  const { nodes, own, count, state, ready, write, hasAll } = await startCluster(1)
   const reserveBytes = () => reserveOf(nodes[0]!)
   await expect.poll(reserveBytes, SLOWLY).toBe(DISK_BYTES / 8)
   await expect.poll(async () => (await own.status()).role, SLOWLY).toBe('master')
@@ -135,13 +138,15 @@ test('[LM7] a master whose disk another program fills writes from its reserve, a
   await expect.poll(hasAll, SLOWLY).toBe(true)
   expect([await state(), count('gives-way'), count('disk-stop')]).toEqual(['full', 1, 0])
   expect(reserveBytes()).toBeLessThan(DISK_BYTES / 8)
+  await expect.poll(ready, SLOWLY).toEqual([503, 200, 200])
   empty()
+  await expect.poll(ready, SLOWLY).toEqual([200, 200, 200])
   await expect.poll(state, SLOWLY).toMatch(/^(ok|unknown)$/)
   await expect.poll(reserveBytes, SLOWLY).toBe(DISK_BYTES / 8)
 }, 120_000)
 
 test('[LM7] while others write on, a node stops once before its reserve is used up, and goes on when retention has made room', async () => {
-  const { nodes, own, count, state, write, hasAll, restartWithRetention } = await startCluster(1)
+  const { nodes, own, count, state, ready, write, hasAll, restartWithRetention } = await startCluster(1)
   while (count('waits-for-room') === 0) await write()
   expect(await own.health()).toEqual({
     healthy: false,
@@ -150,6 +155,7 @@ test('[LM7] while others write on, a node stops once before its reserve is used 
   })
   await write()
   expect([await state(), count('disk-stop')]).toEqual(['stopped', 1])
+  await expect.poll(ready, SLOWLY).toEqual([503, 200, 200])
   await expect.poll(() => reserveOf(nodes[0]!), SLOWLY).toBeGreaterThan(DISK_BYTES / 16)
 
   await restartWithRetention(nodes[0]!)

@@ -143,6 +143,7 @@ export async function realNode() {
     engine: { reports: () => [] },
     chain: { otherResults: () => [] },
     askToStop: async () => null,
+    disks: { isStopped: () => false, isFull: () => false },
     operators,
     availability,
     repair: new BlockRepair(node, new StateQuestions(node)),

@@ -116,7 +116,12 @@ test('[EL13] a node of another cluster gets no turn', async () => {
 test('[API27] nodes stay ready without control plane and without standby, and are not ready while they start or stop', () => {
   const { world } = cluster()
   const why = (node: string, stale: string | null = null) =>
-    whyNotReady(world.host(node).state, stale, world.host(node).clock.now())
+    whyNotReady(
+      world.host(node).state,
+      stale,
+      { isStopped: () => false, isFull: () => false },
+      world.host(node).clock.now(),
+    )
   for (const node of ['c1-n2', 'c1-n3']) world.kill(node)
   world.run(3_000)
   world.cutEdge()
@@ -128,4 +133,23 @@ test('[API27] nodes stay ready without control plane and without standby, and ar
   world.host('c2-n1').feed({ kind: 'resign', to: null, leaving: true })
   world.run(1)
   expect(why('c2-n1')).toBe('this node is stopping')
+})
+
+test.each([
+  [['c1-n2'], ['c1-n1', 'c1-n3']],
+  [['c1-n2', 'c1-n3'], ['c1-n1']],
+  [
+    ['c1-n1', 'c1-n2'],
+    ['c1-n1', 'c1-n2', 'c1-n3'],
+  ],
+  [
+    ['c1-n1', 'c1-n2', 'c1-n3'],
+    ['c1-n1', 'c1-n2', 'c1-n3'],
+  ],
+])('[API27] a full node is ready unless its master has room: with %j full, %j are ready', (full, ready) => {
+  const { world } = cluster()
+  const disks = { isStopped: () => false, isFull: (node: string) => full.includes(node) }
+  const isReady = (node: string) =>
+    whyNotReady(world.host(node).state, null, disks, world.host(node).clock.now()) === null
+  expect(['c1-n1', 'c1-n2', 'c1-n3'].filter(isReady)).toEqual(ready)
 })

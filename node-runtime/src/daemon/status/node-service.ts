@@ -37,7 +37,7 @@ import { type HeardLinks, whyStale } from './cut-off.ts'
 import { healthOf, quarantineOf, syncSetOf, validatorHealth } from './health.ts'
 import { membersStatus } from './members.ts'
 import { nodeOverview } from './node-overview.ts'
-import { whyNotReady } from './readiness.ts'
+import { type Disks, whyNotReady } from './readiness.ts'
 
 export interface ServiceSources {
   readonly membership: Pick<Membership, 'takeNotice' | 'departure'> & { readonly book: Pick<AddressBook, 'peers'> }
@@ -49,6 +49,7 @@ export interface ServiceSources {
   readonly repair: Pick<BlockRepair, 'failed'>
   readonly chain: Pick<ChainWatch, 'otherResults'>
   readonly askToStop: AskToStop
+  readonly disks: Disks
 }
 
 export function nodeService(host: Node, sources: ServiceSources): NodeService {
@@ -175,7 +176,7 @@ export function nodeService(host: Node, sources: ServiceSources): NodeService {
     isStandby,
     stale,
     readiness() {
-      const why = whyNotReady(state(), stale(), clock.now())
+      const why = whyNotReady(state(), stale(), sources.disks, clock.now())
       return { node: config.node, ready: why === null, why }
     },
     async canStop(takesTurn) {

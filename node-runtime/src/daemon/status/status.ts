@@ -27,6 +27,7 @@ import { whyNoQuorum } from './cut-off.ts'
 import { watchDistances } from './distance-watch.ts'
 import { reasonsOf } from './health.ts'
 import { nodeService } from './node-service.ts'
+import type { Disks } from './readiness.ts'
 import { watchSplits } from './split-watch.ts'
 
 export interface Status {
@@ -42,10 +43,12 @@ interface Features {
   readonly engine: Engine
   readonly mastership: MastershipFeature
   readonly disk: DiskRoomWatch
+  readonly isFull: Disks['isFull']
   readonly repair: BlockRepair
 }
 
-export function openStatus(node: Node, { membership, links, engine, mastership, disk, repair }: Features): Status {
+export function openStatus(node: Node, features: Features): Status {
+  const { membership, links, engine, mastership, disk, isFull, repair } = features
   const { config, log, clock, state } = node
   const { control, arbiterNode, bridge } = mastership
   const { greetings, transport } = links
@@ -84,7 +87,8 @@ export function openStatus(node: Node, { membership, links, engine, mastership, 
   const availability = new AvailabilityRecorder(node, chain)
   const operators = arbiterNode?.operators ?? null
   const askToStop = answerCanStop(node, engine, disk)
-  const sources = { membership, greetings, engine, operators, availability, repair, chain, askToStop }
+  const disks = { isStopped: () => disk.isStopped, isFull }
+  const sources = { membership, greetings, engine, operators, availability, repair, chain, askToStop, disks }
   const service = nodeService(node, sources)
   if (config.authorityUrl === null) node.on('metrics', () => measureFailover(node, service.overview()))
   node.on('alert', (message) => webhook?.post({ ...message, diagnosis: diagnosisOf(service, log) }))
