@@ -5,14 +5,14 @@
  */
 
 import { copyFileSync, cpSync, globSync, mkdirSync, readFileSync, rmSync, symlinkSync, writeFileSync } from 'node:fs'
-import { basename, join } from 'node:path'
+import { basename, dirname, join } from 'node:path'
 import { type BuildOptions, build, type Plugin } from 'esbuild'
 import { builtConsole } from '../src/api/console-files.ts'
 import { DALEK_FILE } from '../src/daemon/chain/verifier/libraries.ts'
 import { withConsole } from '../src/operator/control-plane/bundled-worker.ts'
 import { buildVerifier } from './build-verifier.ts'
 import { bundleTypes } from './bundle-types.ts'
-import { bundledComponents, type Component, licenceTexts } from './components.ts'
+import { bundledComponents, type Component, licenceTexts, manifestsOf } from './components.ts'
 import { packagedPage } from './package-readme.ts'
 
 export const ROOT = join(import.meta.dirname, '../..')
@@ -24,7 +24,8 @@ const COMMON: BuildOptions = {
   format: 'esm',
   target: 'node24',
   sourcemap: false,
-  legalComments: 'none',
+  // Some packages name the authors of copied code only there.
+  legalComments: 'eof',
   logLevel: 'warning',
   metafile: true,
 }
@@ -86,11 +87,9 @@ export async function bundlePackage(dist: string): Promise<Component[]> {
   })
   for (const file of DEMO_FILES) copyFileSync(join(PACKAGE, 'src', file), join(dist, basename(file)))
   const components = bundledComponents([...program, ...[worker, ...libraries].map(({ metafile }) => metafile!.inputs)])
-  // A scanner knows an npm package by its manifest, and cannot look into a bundle.
-  for (const { name, version, license } of components) {
-    const folder = join(dist, 'bundled', `${name.replace('/', '+')}@${version}`)
-    mkdirSync(folder, { recursive: true })
-    writeFileSync(join(folder, 'package.json'), `${JSON.stringify({ name, version, license })}\n`)
+  for (const { path, text } of manifestsOf(components)) {
+    mkdirSync(dirname(join(dist, path)), { recursive: true })
+    writeFileSync(join(dist, path), text)
   }
   return components
 }

@@ -1,6 +1,6 @@
 /** The software of others that a package of Baton contains, and its license texts. */
 import { readdirSync, readFileSync } from 'node:fs'
-import { join } from 'node:path'
+import { join, relative } from 'node:path'
 
 const ROOT = join(import.meta.dirname, '../..')
 
@@ -14,14 +14,15 @@ export interface Component {
   /** An SPDX expression. */
   readonly license: string
   readonly text: string
-  /** `name@version` of the npm packages that its makers have bundled into it. */
-  readonly inlined?: readonly string[]
 }
+
+const LICENCE_FILE = /licen[cs]e|^(copying|copyright|notice|third.?party)/i
+const CODE_FILE = /\.([cm]?[jt]s|json|map|rs|h)$/
 
 const textOf = (...path: string[]) => readFileSync(join(...path), 'utf8').trim()
 const apache = () => textOf(ROOT, 'LICENSE')
 
-export function standardText(license: 'MIT' | 'ISC', holder: string): string {
+export function standardText(license: 'MIT' | 'ISC' | 'MPL-2.0', holder: string): string {
   return `Copyright (c) ${holder}\n\n${textOf(import.meta.dirname, `licences/${license}.txt`)}`
 }
 
@@ -47,17 +48,26 @@ export function bundledComponents(bundles: readonly Readonly<Record<string, unkn
   return [...new Set(folders)].map((folder) => npmComponent(join(ROOT, folder)))
 }
 
-/** @throws Error if the package has no license text */
+/** @throws Error if the package names no license, or has no text of it */
 export function npmComponent(folder: string): Component {
   const manifest = JSON.parse(textOf(folder, 'package.json')) as Record<'name' | 'version' | 'license', string>
   const { name, version, license } = manifest
-  const text = licenceFiles(folder) || MISSING_TEXTS[name]?.(folder)
+  if (typeof license !== 'string') throw new Error(`${name} names no license in its package.json`)
+  const text = licenceFiles(folder, () => MISSING_TEXTS[name]?.(folder))
   if (!text) throw new Error(`${name} has no license file: add its text to node-runtime/scripts/components.ts`)
   return { name, version, purl: npmPurl(name, version), license, text }
 }
 
 export function npmPurl(name: string, version: string): string {
   return `pkg:npm/${name.replace('@', '%40')}@${version}`
+}
+
+/** A scanner knows an npm package by its manifest, and cannot look into a bundle. */
+export function manifestsOf(components: readonly Component[]): { readonly path: string; readonly text: string }[] {
+  return distinct(components).map(({ name, version, license }) => ({
+    path: `bundled/${name.replace('/', '+')}@${version}/package.json`,
+    text: `${JSON.stringify({ name, version, license })}\n`,
+  }))
 }
 
 export function crateComponent(folder: string): Component {
@@ -74,14 +84,19 @@ export function crateComponent(folder: string): Component {
   }
 }
 
-/** Empty if the folder has none. */
-export function licenceFiles(folder: string): string {
-  return readdirSync(folder, { withFileTypes: true })
-    .filter((entry) => entry.isFile() && /^(licen[cs]e|copying|notice)/i.test(entry.name))
-    .map(({ name }) => name)
+/**
+ * The package's own texts, then those in its subfolders, which belong to code that its makers have copied. Empty if it has no text of its own.
+ * @param instead for a package that is published without one
+ */
+export function licenceFiles(folder: string, instead?: () => string | undefined): string {
+  const paths = readdirSync(folder, { withFileTypes: true, recursive: true })
+    .filter((entry) => entry.isFile() && LICENCE_FILE.test(entry.name) && !CODE_FILE.test(entry.name))
+    .map(({ parentPath, name }) => relative(folder, join(parentPath, name)).replaceAll('\\', '/'))
+    .filter((path) => !path.includes('node_modules/'))
     .sort()
-    .map((name) => textOf(folder, name))
-    .join('\n\n')
+  const own = paths.flatMap((path) => (path.includes('/') ? [] : textOf(folder, path))).join('\n\n') || instead?.()
+  const copied = paths.flatMap((path) => (path.includes('/') ? `---- ${path} ----\n\n${textOf(folder, path)}` : []))
+  return own ? [own, ...copied].join('\n\n') : ''
 }
 
 /** Each once, in an order that does not depend on the locale. */

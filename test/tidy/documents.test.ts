@@ -23,7 +23,7 @@ const NEEDS: Readonly<Record<(typeof MARKS)[number], RegExp>> = {
   account: /(^|&& )npx wrangler /,
   long: /^(baton roll|baton can-stop|kubectl) |^npm (start|test|run)\b/,
   // The test runs these too, except what only root can do.
-  root: /^sudo |^(apt|dnf) |^systemctl |^systemd-/,
+  root: /^sudo |^(apt|dnf|install) |^systemctl |^systemd-/,
 }
 
 describe('blocks of the manual', () => {

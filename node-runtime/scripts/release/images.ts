@@ -3,10 +3,18 @@ import { createHash } from 'node:crypto'
 import { mkdtempSync, readFileSync, writeFileSync } from 'node:fs'
 import { basename, dirname, join } from 'node:path'
 import { rootCertificates } from 'node:tls'
-import { type Component, licenceFiles } from '../components.ts'
+import { type Component, licenceFiles, standardText } from '../components.ts'
 import { stemOf } from './archives.ts'
 import { type Build, type Entry, writeTar } from './files.ts'
-import { type Architecture, GCC_VERSION, IMAGE_GLIBC_VERSION, imageLibraries, rust, sysrootIn } from './inputs.ts'
+import {
+  type Architecture,
+  GCC_VERSION,
+  IMAGE_GLIBC_VERSION,
+  imageLibraries,
+  NODE_VERSION,
+  rust,
+  sysrootIn,
+} from './inputs.ts'
 import { INSTALLED, installed, type Part, type Parts, together, withNotices } from './parts.ts'
 import { sbom } from './sbom.ts'
 
@@ -72,7 +80,14 @@ function systemPart(arch: Architecture): Part {
     license: 'LGPL-2.1-or-later',
     text: licenceFiles(join(sysroot, 'usr/share/licenses/glibc')),
   }
-  return { files, components: [glibc, ofGcc('libgcc'), ofGcc('libstdcxx')] }
+  const certificates: Component = {
+    name: 'node-root-certificates',
+    version: NODE_VERSION,
+    purl: `pkg:generic/node-root-certificates@${NODE_VERSION}`,
+    license: 'MPL-2.0',
+    text: standardText('MPL-2.0', 'the contributors to NSS, of the Mozilla project'),
+  }
+  return { files, components: [glibc, ofGcc('libgcc'), ofGcc('libstdcxx'), certificates] }
 }
 
 function layout(name: string, layers: readonly Layer[], arch: Architecture, { version, commit, time }: Build): Entry[] {

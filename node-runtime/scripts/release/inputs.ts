@@ -18,6 +18,10 @@ export const GCC_VERSION = '15.2.0'
 /** The package of AlmaLinux from which conda-forge has made `imageLibraries`. */
 export const IMAGE_GLIBC_VERSION = '2.34-125.el9_5.8.alma.1'
 const NFPM = 'github.com/goreleaser/nfpm/v2/cmd/nfpm@v2.48.0'
+/** Its library compresses the deb and the rpm, so it shapes their bytes. Another Go fetches this one. */
+const GO_VERSION = 'go1.26.8'
+/** Of the list of all modules in nfpm, with their own hashes. */
+const NFPM_INTEGRITY = 'sha512-kB2xiYqZrEOaJk+8R75HNRCdCKK5nlCfJWnU7mpTmiBaU0jwl/k9AxR3j2HLoyuvVO9XVkPfAfR73nIhk+20Ig=='
 
 const RUST: CondaPins = {
   [`rust=${RUST_VERSION}=h53717f1_1`]: 'be1a6c99d1b9b03d6154a1de8580c8368753c8cd857f90f92298447bc206cff3',
@@ -85,10 +89,13 @@ export function sysrootIn(folder: string, { machine }: Architecture): string {
   return join(folder, `${machine}-conda-linux-gnu/sysroot`)
 }
 
-/** Go checks the modules against its database of checksums. @returns the program */
+/** Go's own check of the modules is often turned off behind a proxy. @returns the program */
 export function nfpm(): string {
-  return cached('go', 'nfpm', NFPM, (work) => {
-    run('go', ['install', '-trimpath', NFPM], { cwd: work, env: { ...process.env, GOBIN: work, CGO_ENABLED: '0' } })
+  return cached('go', 'nfpm', GO_VERSION + NFPM_INTEGRITY, (work) => {
+    const options = { cwd: work, env: { ...process.env, GOBIN: work, CGO_ENABLED: '0', GOTOOLCHAIN: GO_VERSION } }
+    run('go', ['install', '-trimpath', NFPM], options)
+    const modules = run('go', ['version', '-m', 'nfpm'], options).match(/^\t(mod|dep|=>)\t.*\n/gm) ?? []
+    expectHash(NFPM, integrityOf(modules.join('')), NFPM_INTEGRITY)
     return join(work, 'nfpm')
   })
 }
@@ -96,16 +103,22 @@ export function nfpm(): string {
 function npm(spec: string, integrity: string): string {
   return cached('npm', spec, integrity, (work) => {
     const file = join(work, run('npm', ['pack', '--loglevel=error', spec], { cwd: work }).trim())
-    expectHash(spec, `sha512-${createHash('sha512').update(readFileSync(file)).digest('base64')}`, integrity)
+    expectHash(spec, integrityOf(readFileSync(file)), integrity)
     run('tar', ['--no-same-owner', '-xf', file, '-C', work])
     return join(work, 'package')
   })
+}
+
+function integrityOf(content: string | Buffer): string {
+  return `sha512-${createHash('sha512').update(content).digest('base64')}`
 }
 
 function conda(platform: string, pins: CondaPins): string {
   return cached('micromamba', Object.keys(pins)[0]!, JSON.stringify(pins), (work) => {
     const prefix = join(work, 'prefix')
     const options = ['--yes', '--no-deps', '--override-channels', '--channel=conda-forge', `--platform=${platform}`]
+    // The hashes are compared afterwards, so nothing of a package may run before.
+    options.push('--skip-run-link-scripts')
     // No library of these runs on this host, so its own glibc does not matter.
     const env = { ...process.env, MAMBA_ROOT_PREFIX: join(work, 'root'), CONDA_OVERRIDE_GLIBC: '2.39' }
     run('micromamba', ['create', ...options, '--prefix', prefix, ...Object.keys(pins)], { env })

@@ -4,14 +4,15 @@ import { basename, dirname, join, relative } from 'node:path'
 import manifest from '../../package.json' with { type: 'json' }
 import { DALEK_FILE } from '../../src/daemon/chain/verifier/libraries.ts'
 import { bundlePackage, COPIED, DEMO_FILES, LICENCES_FILE, ROOT } from '../bundle.ts'
-import { type Component, licenceFiles, licenceTexts, npmComponent, standardText } from '../components.ts'
+import { type Component, licenceFiles, licenceTexts, manifestsOf, npmComponent, standardText } from '../components.ts'
 import { packagedPage } from '../package-readme.ts'
 import { type Build, below, type Entry, filesIn } from './files.ts'
+import { inlinedInMiniflare } from './inlined.ts'
 import * as inputs from './inputs.ts'
 import { checkLibc } from './libc.ts'
 import { run } from './run.ts'
 import { sbom } from './sbom.ts'
-import { releaseVerifier } from './verifier.ts'
+import { RUST_NOTICES, releaseVerifier } from './verifier.ts'
 
 export interface Part {
   readonly files: readonly Entry[]
@@ -103,7 +104,8 @@ function trackedFiles(): Entry[] {
 
 function withVerifier(program: Part, arch: inputs.Architecture): Part {
   const { file, components } = releaseVerifier(arch)
-  return together([program, { files: [native(`dist/${DALEK_FILE}`, file)], components }])
+  const notices = { path: RUST_NOTICES, from: join(inputs.rust(), 'share/doc/rust/COPYRIGHT-library.html') }
+  return together([program, { files: [native(`dist/${DALEK_FILE}`, file), notices], components }])
 }
 
 function native(path: string, from: string): Entry {
@@ -143,24 +145,12 @@ function miniflare(arch: inputs.Architecture): Part {
     { path: `${to}/package.json`, from: join(folder, 'package.json') },
     native(`${to}/bin/workerd`, join(folder, 'bin/workerd')),
   ]
-  const { files, components } = together(withDependencies('miniflare'))
-  const program = npmComponent(folder)
-  return {
-    files: [...files, ...workerd],
-    components: [
-      program,
-      ...components.map((one) => (one.name === 'miniflare' ? { ...one, inlined: inlinedInMiniflare() } : one)),
-    ],
-  }
-}
-
-/** Its bundler has left the path of each source in a comment. */
-function inlinedInMiniflare(): string[] {
-  const specs = filesIn(join(ROOT, 'node_modules/miniflare/dist/src'))
-    .filter(({ path }) => path.endsWith('.js'))
-    .flatMap(({ from }) => [...readFileSync(from, 'utf8').matchAll(/^\/\/ \S*\/\.pnpm\/(@?[^@/]+@[^_/]+)/gm)])
-    .map(([, spec]) => spec!.replace(/^(@[^+]+)\+/, '$1/'))
-  return [...new Set(specs)].sort()
+  const inlined = inlinedInMiniflare()
+  return together([
+    ...withDependencies('miniflare'),
+    { files: workerd, components: [npmComponent(folder)] },
+    { files: below('node_modules/miniflare', manifestsOf(inlined)), components: inlined },
+  ])
 }
 
 /** An installed npm package and all that it must have, at the same places below `node_modules`. */

@@ -37,11 +37,14 @@ export function releaseVerifier(arch: Architecture): BuiltVerifier {
   return { ...built, components: [...built.components, STANDARD_LIBRARY] }
 }
 
+/** The licenses of all that Rust's standard library contains. */
+export const RUST_NOTICES = 'dist/RUST-LICENSES.html'
+
 const STANDARD_LIBRARY: Component = {
   name: 'rust-std',
   version: RUST_VERSION,
   purl: `pkg:generic/rust-std@${RUST_VERSION}`,
   cpe: `cpe:2.3:a:rust-lang:rust:${RUST_VERSION}:*:*:*:*:*:*:*`,
   license: 'MIT OR Apache-2.0',
-  text: standardText('MIT', 'The Rust Project Contributors'),
+  text: `${standardText('MIT', 'The Rust Project Contributors')}\n\nFor the code of others in it, see ${RUST_NOTICES}.`,
 }

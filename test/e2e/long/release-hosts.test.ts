@@ -26,9 +26,9 @@ import { BUILD_MS_MAX, buildRelease, done } from '../../support/release/built.ts
 import { Machine } from '../../support/release/machine.ts'
 import { page, shellBlocksOf } from '../../tidy/markdown.ts'
 
-const [RUN_NODE, RUN_CONTROL_PLANE, , REMOVE, FROM_NPM, FROM_ARCHIVE] = shellBlocksOf(page('docs/install.md').text).map(
-  ({ text }) => text.trim(),
-) as [string, string, string, string, string, string]
+const [RUN_NODE, RUN_CONTROL_PLANE, , REMOVE, FROM_NPM, FROM_ARCHIVE, TO_OPT] = shellBlocksOf(
+  page('docs/install.md').text,
+).map(({ text }) => text.trim()) as [string, string, string, string, string, string, string]
 const INIT =
   'network init --network trade --out trade --layout custom --clusters c1 --sites x --nodes-per-cluster 1 --preset metro --authority-url http://127.0.0.1:8787'
 const OFFLINE = ['unshare', '--net']
@@ -147,12 +147,16 @@ test('[PKG6] the archive runs a node as any user, and the npm package installs a
   )
   writeFileSync(join(host.work, 'typed.sh'), FROM_ARCHIVE)
   host.done('chown -R nobody . && systemd-run --same-dir --uid=nobody --property=UMask=027 bash -e typed.sh')
-  host.done('ln -s /srv/work/baton/bin/baton /srv/linked')
-  await host.until('/srv/linked status --json', /"verifier": ?"curve25519-dalek"/)
+  host.done(TO_OPT)
+  await host.until(
+    'setpriv --reuid=nobody --regid=nogroup --clear-groups baton status --json',
+    /"verifier": ?"curve25519-dalek"/,
+  )
+  host.done('rm /usr/local/bin/baton')
 
   const typed = shellBlocksOf(page('docs/nodes.md').text)[0]!.text.split('\n').slice(0, 2).join('\n')
   host.done(`mv node /usr/local/bin/ && ln -s /srv/work/npm/bin/npm-cli.js /usr/local/bin/npm
-    timeout 60 bash -e <<'END'\n${typed}\nEND`)
+    timeout 20 bash -e <<'END'\n${typed}\nEND`)
   expect(host.done('setpriv --reuid=nobody baton config check c1-n1/baton.toml')).toContain(
     'curve25519-dalek; no libsodium, because the optional package sodium-native is not installed',
   )
@@ -228,17 +232,19 @@ test('[PKG6] the images run a control plane and a node as process 1, without roo
 
 test('[PKG5] a scanner finds every bundled package in the SBOM and in the image, and each has a license text', () => {
   // From the shipped files: the bundler leaves the path of each source in a comment, except in the console.
-  const bundled = globSync(join(unpacked, 'dist/*.js')).flatMap((bundle) =>
-    [...readFileSync(bundle, 'utf8').matchAll(/^ *\/\/ (?:\S*\/)?node_modules\/((?:@[^/]+\/)?[^/]+)\//gm)].map(
-      ([, name]) => name!,
-    ),
-  )
+  const bundledIn = (pattern: string) =>
+    globSync(join(unpacked, pattern)).flatMap((bundle) =>
+      [...readFileSync(bundle, 'utf8').matchAll(/^ *\/\/ (?:\S*\/)?node_modules\/((?:@[^/]+\/)?[^/]+)\//gm)].map(
+        ([, name]) => name!,
+      ),
+    )
+  const [bundled, inlined] = [bundledIn('dist/*.js'), bundledIn('node_modules/miniflare/dist/**/*.js')]
   const copied = globSync(['node_modules/*/package.json', 'node_modules/@*/*/package.json'], { cwd: unpacked }).map(
     (path) => dirname(path).slice('node_modules/'.length),
   )
-  const ofNpm = [...new Set([...bundled, 'preact', '@preact/signals', ...copied])]
+  const ofNpm = [...new Set([...bundled, ...inlined, 'preact', '@preact/signals', ...copied])]
   expect(ofNpm).toEqual(
-    expect.arrayContaining(['undici', 'ws', 'jose', '@hono/zod-openapi', 'miniflare', 'sodium-native']),
+    expect.arrayContaining(['undici', 'ws', 'jose', '@hono/zod-openapi', 'miniflare', 'capnp-es', 'sodium-native']),
   )
   expect(ofNpm).not.toContain('sharp')
   const all = [...ofNpm, 'node', 'curve25519-dalek', 'sha2', 'libsodium']
@@ -254,10 +260,11 @@ test('[PKG5] a scanner finds every bundled package in the SBOM and in the image,
   }
   expect(lacking(all, `convert ${file('baton-control-plane-*-amd64.cdx.json')}`)).toEqual([])
   expect(
-    lacking([...all, 'glibc', 'yauzl', 'capnp-es'], `convert ${file('baton-control-plane-*-amd64.oci.cdx.json')}`),
+    lacking([...all, 'glibc', 'node-root-certificates'], `convert ${file('baton-control-plane-*-amd64.oci.cdx.json')}`),
   ).toEqual([])
   expect(lacking(bundled, `convert ${file('baton-node-*.cdx.json')}`)).toEqual([])
   expect(lacking([...bundled, 'node'], `scan oci-archive:${file('baton-[0-9]*-amd64.oci.tar')}`)).toEqual([])
+  expect(lacking(inlined, `scan oci-archive:${file('baton-control-plane-*-amd64.oci.tar')}`)).toEqual([])
 
   const sections = globSync(join(unpacked, 'legal/*.txt')).flatMap((path) =>
     readFileSync(path, 'utf8').split(/^==== (?=\S+ \S+ \(.*\) ====$)/m),
@@ -269,6 +276,7 @@ test('[PKG5] a scanner finds every bundled package in the SBOM and in the image,
     ),
   ).toEqual([])
   expect(textOf('@bufbuild/protobuf')).toContain('Copyright 2008 Google Inc.')
+  expect(textOf('undici')).toContain('---- lib/web/fetch/LICENSE ----')
 })
 
 /** A child stands for a validator's daemon, which must outlive the handover. With the default of systemd, it notes a signal. */

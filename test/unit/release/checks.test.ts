@@ -1,8 +1,9 @@
-import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
+import { mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { expect, onTestFinished, test } from 'vitest'
 import { npmComponent } from '../../../node-runtime/scripts/components.ts'
+import { inlinedInMiniflare } from '../../../node-runtime/scripts/release/inlined.ts'
 import { checkLibc } from '../../../node-runtime/scripts/release/libc.ts'
 
 const strings = (...all: string[]) => Buffer.from(`\0${all.join('\0')}\0`)
@@ -22,8 +23,27 @@ test('[PKG5] a package without a license text fails the build', () => {
   const folder = mkdtempSync(join(tmpdir(), 'baton-licence-'))
   onTestFinished(() => rmSync(folder, { recursive: true }))
   writeFileSync(join(folder, 'package.json'), JSON.stringify({ name: '@a/b', version: '1.0.0', license: 'MIT' }))
+  mkdirSync(join(folder, 'copied'))
+  writeFileSync(join(folder, 'copied/MIT-LICENSE'), 'of others')
+  writeFileSync(join(folder, 'license.js'), 'code')
   expect(() => npmComponent(folder)).toThrow('@a/b has no license file')
   writeFileSync(join(folder, 'LICENSE.md'), 'the text')
   writeFileSync(join(folder, 'NOTICE'), 'a notice')
-  expect(npmComponent(folder)).toMatchObject({ purl: 'pkg:npm/%40a/b@1.0.0', text: 'the text\n\na notice' })
+  expect(npmComponent(folder)).toMatchObject({
+    purl: 'pkg:npm/%40a/b@1.0.0',
+    text: 'the text\n\na notice\n\n---- copied/MIT-LICENSE ----\n\nof others',
+  })
+})
+
+test('[PKG5] each package that is bundled in miniflare has a license text, and a new one fails the build', () => {
+  expect(inlinedInMiniflare().find(({ name }) => name === '@clack/core')).toMatchObject({
+    license: 'MIT',
+    text: expect.stringMatching(/Copyright[\s\S]*DEALINGS IN THE\s+SOFTWARE\.$/),
+  })
+  const folder = mkdtempSync(join(tmpdir(), 'baton-licence-'))
+  onTestFinished(() => rmSync(folder, { recursive: true }))
+  mkdirSync(join(folder, 'dist/src'), { recursive: true })
+  expect(() => inlinedInMiniflare(folder)).toThrow('does not say which packages')
+  writeFileSync(join(folder, 'dist/src/index.js'), '// ../.pnpm/@a+b@1.0.0_c@2.0.0/node_modules/@a/b/index.js\n')
+  expect(() => inlinedInMiniflare(folder)).toThrow('miniflare contains @a/b 1.0.0')
 })
