@@ -167,7 +167,7 @@ export function fullParts(seed: number): readonly Section[] {
     { name: 'sites', needs: ['iproute2', 'socat'], files: long('sites', 'silent-names') },
     {
       name: 'kubernetes',
-      needs: ['kubernetes', 'etcd', 'promtool', 'iproute2'],
+      needs: ['micromamba', 'kubernetes', 'etcd', 'promtool', 'iproute2', 'cometbft-0.38'],
       commands: ['node test/kubernetes/main.ts'],
     },
     { name: 'drills', files: long('drill*') },

@@ -64,6 +64,11 @@ export class Kubelet {
       if (deletionTimestamp !== undefined) this.#pods.get(uid)?.end(pod.metadata.deletionGracePeriodSeconds)
     })
   }
+
+  /** As `kubectl exec -i`. */
+  exec(pod: Resource, command: readonly string[], input: string): Promise<string> {
+    return this.#pods.get(pod.metadata.uid)!.exec(command, input)
+  }
 }
 
 class PodRun {
@@ -96,6 +101,22 @@ class PodRun {
   end(graceSeconds: number): void {
     this.#isEnding = true
     this.#ending.resolve(graceSeconds)
+  }
+
+  exec(command: readonly string[], input: string): Promise<string> {
+    const enter = [
+      'nsenter',
+      `--target=${this.#pid()}`,
+      '--mount',
+      '--net',
+      '--pid',
+      ...this.#inRoot(this.#pod.spec.containers[0], command),
+    ]
+    // As runc does, give the process a pipe that belongs to its user.
+    return run(
+      ['sh', '-c', `cat | { chown ${this.#pod.spec.securityContext.runAsUser} /dev/stdin && "$@"; }`, 'sh', ...enter],
+      { input },
+    )
   }
 
   async #live(volumes: string, mac: number): Promise<void> {

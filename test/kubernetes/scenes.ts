@@ -1,7 +1,8 @@
 /** What docs/kubernetes.md promises. `main.ts` runs this without a network. Arguments: the folder for all files, and that of the release. */
 import assert from 'node:assert/strict'
-import { globSync, readFileSync } from 'node:fs'
-import { join } from 'node:path'
+import { once } from 'node:events'
+import { copyFileSync, globSync, readFileSync } from 'node:fs'
+import { delimiter, dirname, join } from 'node:path'
 import { before, describe, test } from 'node:test'
 import { setTimeout as sleep } from 'node:timers/promises'
 import { generateKeyPair } from '@baton/shared/base/crypto/keys'
@@ -9,6 +10,7 @@ import { BatonClient } from '../../node-runtime/src/client/baton-client.ts'
 import { signPut } from '../../node-runtime/src/client/sign.ts'
 import { VERSION } from '../../node-runtime/src/platform/program/version.ts'
 import { api, type Resource, startKubernetes } from './api-server.ts'
+import { startChain } from './chain.ts'
 import { commandOf, unpackImages } from './images.ts'
 import { Kubelet } from './kubelet.ts'
 import { run, until } from './run.ts'
@@ -202,6 +204,26 @@ describe('a member with its own control plane', () => {
     },
   )
 
+  underLoad(
+    'of a master and its standby that are deleted together, one waits until the other is back',
+    async (master) => {
+      const { syncSet } = await ask(master, '/v1/status')
+      const both = (await pods('baton')).filter(({ metadata }) => syncSet.includes(metadata.labels['baton/node']))
+      assert.equal(both.length, 2)
+      await type('kubectl delete pod --wait=false --namespace baton', ...both.map(({ metadata }) => metadata.name))
+      let leastRunning = 3
+      await until('both pods are replaced', async () => {
+        const now = await pods('baton')
+        leastRunning = Math.min(
+          leastRunning,
+          now.filter(({ status }) => status.containerStatuses?.[0].state.running).length,
+        )
+        return now.every(({ metadata }) => metadata.deletionTimestamp === undefined)
+      })
+      assert.equal(leastRunning, 2)
+    },
+  )
+
   test('the chain has every acknowledged write, and no container has crashed', async () => {
     clearInterval(load)
     await until('all writes have ended', () => writes.open === 0)
@@ -210,4 +232,51 @@ describe('a member with its own control plane', () => {
     for (const { status } of await pods('baton')) assert.equal(status.containerStatuses[0].restartCount, 0)
     await type('kubectl delete --wait=false --grace-period=1 --namespace baton statefulsets,pods --all')
   })
+})
+
+test('a validator moves into three pods, votes, and votes on through a roll without a token', async (context) => {
+  const cometbft = process.env.COMETBFT!
+  // As `FROM baton` with one `COPY`.
+  const image = kubelet.images.get(`baton:${VERSION}`)!
+  await run(['mkdir', '-p', join(image.root, 'usr/local/bin')])
+  copyFileSync(cometbft, join(image.root, 'usr/local/bin/cometbft'))
+  kubelet.images.set('validator:1', image)
+
+  process.env.PATH = [dirname(cometbft), process.env.PATH].join(delimiter)
+  const { old, height, hasVote } = await startChain(folder)
+  await baton('cometbft init old --hosts n1.chain.svc,n2.chain.svc,n3.chain.svc --program cometbft --out cluster')
+  await baton(
+    'kubernetes write cluster/nodes/n1 cluster/nodes/n2 cluster/nodes/n3 --namespace chain --image validator:1 --zones n1=zone-a,n2=zone-b,n3=zone-c --out chain',
+  )
+  await install('chain')
+  const master = await whole('chain')
+
+  old.kill()
+  await once(old, 'exit')
+  const adopt = 'baton cometbft adopt --sign-state /dev/stdin --yes --config /etc/baton/baton.toml'
+  await kubelet.exec(master, adopt.split(' '), readFileSync(join(folder, 'old/data/priv_validator_state.json'), 'utf8'))
+  const votes = async () => {
+    const since = await height()
+    return until('a new block has the vote of the validator', async () => {
+      const last = (await height()) - 1
+      return last > since && (await hasVote(last)) && last
+    })
+  }
+  const first = Number(await votes())
+  const [earlier, { epoch, node }] = [await pods('chain'), await ask(await whole('chain'), '/v1/status')]
+  kubelet.images.set('validator:2', image)
+  const steps = await baton('roll validator --namespace chain --image validator:2 --hold 1s --wait 2m --json')
+  const rolled = Array.from({ length: Number(await votes()) - first }, (_, at) => hasVote(first + at))
+  const missed = (await Promise.all(rolled)).filter((voted) => !voted).length
+  context.diagnostic(`the validator has missed ${missed} of ${rolled.length} blocks during the roll`)
+  const { restarted } = JSON.parse(steps.trim().split('\n').at(-1)!)
+  assert.deepEqual([restarted.length, restarted.at(-1)], [3, node])
+  assert.equal((await ask(await whole('chain'), '/v1/status')).epoch, epoch + 1)
+  for (const [at, { metadata, spec, status }] of (await pods('chain')).entries()) {
+    assert.notEqual(metadata.uid, earlier[at].metadata.uid)
+    assert.deepEqual(
+      [spec.initContainers[0].image, spec.containers[0].image, status.containerStatuses[0].restartCount],
+      ['validator:2', 'validator:2', 0],
+    )
+  }
 })

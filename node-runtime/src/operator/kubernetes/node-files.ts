@@ -1,7 +1,7 @@
 /** What a pod gets of a node's folder: every file that `baton.toml` names, and that file with the paths and addresses of the pod. */
 
 import { existsSync, readdirSync, readFileSync, statSync } from 'node:fs'
-import { basename, extname, isAbsolute, join } from 'node:path'
+import { basename, dirname, extname, isAbsolute, join } from 'node:path'
 import { BatonError } from '@baton/shared/base/errors'
 import { parse, stringify, type TomlTable } from 'smol-toml'
 import { DEFAULT_FILES, homeAt } from '../../daemon/engines/cometbft/home.ts'
@@ -108,8 +108,17 @@ export function nodeFiles(config: NodeConfig, names: readonly string[]): NodeFil
     secretFiles: { ...secretFiles, ...daemon?.files },
     claims: [...new Set([archive === null ? [] : 'archive', source ?? []].flat())],
     daemonPort: daemon?.port ?? null,
-    warnings: daemon?.warnings ?? [],
+    warnings: [...programWarnings(node, table('engine')), ...(daemon?.warnings ?? [])],
   }
+}
+
+function programWarnings(node: string, engine: TomlTable): readonly string[] {
+  const [program = ''] = [engine.program ?? []].flat() as string[]
+  return isAbsolute(program) && dirname(program) !== '/usr/local/bin'
+    ? [
+        `${node} starts its daemon as ${program}: copy it to that path in the image, or give engine.program only its name`,
+      ]
+    : []
 }
 
 function engineTable(
