@@ -39,7 +39,7 @@ test('[LE6] after a decided block has ended every node, a mended program goes on
   await client.submit(bytes, { retryForMs: 0 }).catch(() => undefined)
   const first = await Promise.any(names.map((node) => network.ended(node, 60_000).then(() => node)))
   expect(network.events(first).findLast(({ event }) => event === 'fail-stop')).toMatchObject({
-    stack: expect.stringContaining('executeBlock'),
+    stack: expect.stringContaining('executingBlock'),
   })
 
   // A node that has not heard of the decision yet is stopped too.
