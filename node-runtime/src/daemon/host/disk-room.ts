@@ -55,9 +55,12 @@ export class DiskRoomWatch {
       else node.fail(new BatonError('STORAGE_FULL', `the disk of ${folder} has no room for more blocks`))
       return true
     }
-    node.job({ everyMs: () => (this.#isNear ? LOOK.nearMs : LOOK.ms), firstMs: 0 }, () => {
+    node.job({ everyMs: () => (this.#isNear ? LOOK.nearMs : LOOK.ms), firstMs: 0 }, async () => {
       this.#hasStarted = true
-      return act() ? 'rest' : this.#tend()
+      // EL11: a disk that is slow to commit must not block the heartbeats here.
+      await node.driver.committed
+      if (node.jobs.isStopped) return
+      return act() ? 'rest' : await this.#tend()
     })
     // A node that catches up writes many blocks before any timer fires. If it stops here, the disk does not get the last of them.
     node.on('stepped', () => {
