@@ -364,7 +364,9 @@ describe('words around a payment', () => {
     ['$1,234.56', '$5.00', 'c1/cash', 500],
     ['$1,234.56', '5.00', 'c1/eur', 500],
     ['1,234.56 €', '5 €', 'c1/top-up', 500],
+    ['1,234.56 €', '5 €', 'c1/world-cup', 500],
     ['1,234.56 €', '5 €', 'c1/try', 'currency'],
+    ['1,234.56 €', '5 €', 'c1/try-deposit', 'currency'],
     ['1,234.56 kg', '5 kg', 'c1/eur', 500],
   ])('[CLI14] in the form %s, a payment of the text %s in %s is %s', async (form, text, asset, outcome) => {
     expect(await both([NAMES, ...rowsOf(text)], paying(asset, form))).toEqual([outcome])

@@ -20,8 +20,8 @@ const OTHER_NAMES: Readonly<Record<string, string>> = {
   TRY: 'TL',
 }
 
-/** Codes that are also words, as in `c1/top-up`. They count only as the whole name of an asset. */
-const WORDS = /\b(?:all|bam|bob|cup|gel|mad|mop|pen|sos|top|try)\b/gi
+/** Codes that are also words, as in `c1/world-cup` and `c1/top-up`. They count only at the start of the name of an asset. */
+const WORDS = /(?<!^)\b(?:all|bam|bob|cup|gel|mad|mop|pen|sos|top|try)\b|^(?:top.up|try.out)\b/gi
 
 let known: Map<string, readonly string[]> | null = null
 
@@ -59,7 +59,7 @@ export class OneCurrency {
 /** Of an asset such as `c1/eur`, `c1/eur-deposit` or `c1/usdc`; null if its name tells none. */
 function currenciesOfAsset(asset: string): readonly string[] | null {
   const name = asset.slice(asset.indexOf('/') + 1)
-  const words = (name.length > 3 ? name.replace(WORDS, '') : name).match(/[a-z]{3,}/gi) ?? []
+  const words = name.replace(WORDS, '').match(/[a-z]{3,}/gi) ?? []
   const codes = words.flatMap(
     (word) =>
       currenciesOf(word) ?? (word.length === 4 ? [word.slice(0, 3), word.slice(1)].flatMap(usualCurrenciesOf) : []),
