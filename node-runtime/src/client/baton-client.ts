@@ -299,9 +299,16 @@ export class BatonClient {
       body: encodeCanonical(batch),
       contentType: 'application/cbor',
     }
-    const { answer, weighed } = await this.#withNodes(time, 'node', (ask) => tries.make(ask, request))
-    const results = (answer as { results: readonly unknown[] }).results.map(toBatchResult)
-    return results.map((result) => (result.ok ? result : { ok: false, error: weighed(result.error) }))
+    return await this.#withNodes(time, 'node', async (ask, _stale, endpoint) => {
+      const { answer, weighed } = await tries.make(ask, request)
+      return (answer as { results: readonly unknown[] }).results.map(toBatchResult).map((result) => {
+        if (result.ok) return result
+        const error = weighed(result.error)
+        // The next try goes to a node whose refusal counts.
+        if (error !== result.error && worthRetrying(error)) endpoint.silence.failed()
+        return { ok: false, error }
+      })
+    })
   }
 
   /**
@@ -527,7 +534,7 @@ export class BatonClient {
         asked += 1
         const ask = (request: EndpointRequest) =>
           endpoint.request({ ...request, ...watch, withinMs: time.leftMs, signal })
-        return knowing === null ? work(ask, () => null) : knowing.attempt(endpoint, ask, work)
+        return knowing === null ? work(ask, () => null, endpoint) : knowing.attempt(endpoint, ask, work)
       },
       another: () => {
         this.#discovery?.doubt()

@@ -6,7 +6,7 @@ import type { OtherNodes } from './other-nodes.ts'
 
 type Ask = (request: EndpointRequest) => Promise<unknown>
 /** Makes the requests of one attempt. `stale` tells what their node has said of itself. */
-export type Work<Read> = (ask: Ask, stale: () => Stale | null) => Promise<Read>
+export type Work<Read> = (ask: Ask, stale: () => Stale | null, node: Endpoint) => Promise<Read>
 
 interface Reader {
   /** The hash that a node must not contradict. */
@@ -68,6 +68,7 @@ export class KnowingRead {
         return ask({ ...request, onSaid: (told) => Object.assign(said, told) }).finally(() => judge(said))
       },
       () => taken,
+      node,
     )
   }
 }

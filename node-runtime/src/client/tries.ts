@@ -61,7 +61,9 @@ export function refusalBehind(error: BatonError): BatonError {
 function ofNode(error: BatonError, stale: Stale | null): BatonError {
   if (error.code !== 'TRANSACTION_REJECTED') return error
   if (error.message.includes(MAY_BE_EXECUTED)) return new BatonError('NOT_HERE', error.message, { cause: error })
-  return stale === null || isFinal(error) ? error : unknown(error, `the node cannot know the present state (${stale})`)
+  // What is final in an earlier state stays so, but another chain proves nothing.
+  const isSure = stale === null || (stale !== 'other-chain' && isFinal(error))
+  return isSure ? error : unknown(error, `the node cannot know the present state (${stale})`)
 }
 
 function unknown(refusal: BatonError, why: string): BatonError {

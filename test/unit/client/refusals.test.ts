@@ -67,6 +67,7 @@ test('[API32] in a batch, only a transaction that was sent again is in doubt', a
 
 test.each([
   ['is behind', QUOTA, { 'x-baton-stale': 'behind' }],
+  ['has another chain', rejection('WRONG_SEQUENCE: 3 is used'), { 'x-baton-stale': 'other-chain' }],
   [
     'lacks the earlier ids',
     rejection('EXPIRED: its last height was 9. It may have been executed before height 20'),
@@ -76,6 +77,11 @@ test.each([
   const [unsure, bytes] = [await answering(error, headers), await signed()]
   await expect(clientOf([unsure], 0).submit(bytes)).rejects.toMatchObject({ code: 'NOT_HELD' })
   expect(await clientOf([unsure, node.url]).submit(bytes)).toMatchObject({ receipt: { ok: true } })
+})
+
+test('[API32] a batch goes on at another node if the refusal of the first does not count', async () => {
+  const urls = [await answering(QUOTA, { 'x-baton-stale': 'behind' }), node.url]
+  expect(await clientOf(urls, 3_000).submitBatch([await signed()])).toMatchObject([{ ok: true }])
 })
 
 test.each([true, false])(

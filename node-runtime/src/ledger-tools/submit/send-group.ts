@@ -83,10 +83,9 @@ async function send(sending: Sending, lines: LineGroup): Promise<Outcome | null>
   }
   // An earlier attempt may have reached another node. So the transaction stays open, unless the error rules that out.
   const { error, isUnsure } = outcome
-  if (isAboutActions(error)) {
-    if (pays && isUnsure) throw stillOpen(id, error)
-    journal.dropped(id)
-  }
+  // A line that came signed can be a payment too.
+  if (isUnsure && (pays || content.kind === 'signed')) throw stillOpen(id, error)
+  if (isAboutActions(error)) journal.dropped(id)
   return { error, id }
 }
 

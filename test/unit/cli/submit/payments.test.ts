@@ -273,6 +273,17 @@ describe('a transaction without an answer', () => {
     expect(received(1)).toEqual([1])
   })
 
+  test('[CLI7, API32] is not reported as failed when a node turns away only its second attempt', async () => {
+    const { write, submit, node } = await hired()
+    write('a', [pay(1, 1)])
+    const errors = [
+      new BatonError('NOT_HELD', 'it was not confirmed'),
+      new BatonError('TRANSACTION_NETWORK', 'another'),
+    ]
+    node.service.submit = () => Promise.reject(errors.shift())
+    expect((await submit('a', { retryFor: 30 })).said).toContain('may still execute')
+  })
+
   test('[CLI7, API32] is not reported as refused by the word of a node that lags behind its reference', async () => {
     const { write, submit, received, node } = await hired(3)
     const line = pay(1, 1, { reference: 'r' })
