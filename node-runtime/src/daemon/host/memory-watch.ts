@@ -2,15 +2,25 @@
 
 import { MIB } from '../../platform/memory-budget.ts'
 import { collectDeadBuffers } from '../../platform/program/dead-buffers.ts'
+import { setHeapGrowth } from '../../platform/program/heap-growth.ts'
 import type { Node } from '../node.ts'
 
 const NEARLY_ALL = 15 / 16
+/** Above this part of its budget, a node collects its garbage earlier. */
+const LARGE = 3 / 8
+const LOOK_MS = 2_000
 
 export function watchMemory(node: Node, residentBytes: () => number = process.memoryUsage.rss): void {
   const { budgetMiB, source, warning } = node.memory
   const budgetBytes = budgetMiB * MIB
   if (warning !== null) node.log.warn({ event: 'little-memory', budgetMiB }, warning)
   collectDeadBuffers(node.job)
+  let wasLarge = false
+  node.job({ everyMs: LOOK_MS }, () => {
+    const isLarge = residentBytes() > budgetBytes * LARGE
+    if (isLarge !== wasLarge) setHeapGrowth(isLarge ? 'tight' : 'usual')
+    wasLarge = isLarge
+  })
   node.status('memory', () => ({ budgetBytes, source }))
   node.on('metrics', () => node.metrics.set('baton_memory_budget_bytes', budgetBytes))
   node.alert('memory-short', () => {
