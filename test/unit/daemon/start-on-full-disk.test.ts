@@ -24,11 +24,11 @@ afterEach(() => {
   syncBuiltinESMExports()
 })
 
-/** Two nodes on a disk without space, so that they open no link. */
+/** Two nodes on a disk with space only for the small files of a start, so that they open no link. */
 async function fullNodes(): Promise<readonly NodeConfig[]> {
   const folder = temporaryFolder()
-  const figures = { ...fs.statfsSync(folder), bavail: 0 }
-  vi.spyOn(fs.promises, 'statfs').mockResolvedValue(figures)
+  const figures = fs.statfsSync(folder)
+  vi.spyOn(fs, 'statfsSync').mockReturnValue({ ...figures, bavail: MIB / figures.bsize })
   syncBuiltinESMExports()
   const [port, unused] = await freePorts(2)
   const clusters = planLayout({ layout: 'two-company', nodesPerCluster: 1 })
