@@ -1,7 +1,10 @@
-import { describe, expect, test } from 'vitest'
+import { describe, expect, onTestFinished, test, vi } from 'vitest'
 import { watchMemory } from '../../../node-runtime/src/daemon/host/memory-watch.ts'
 import { BUDGET_MIB, limitsOf, MIB, memoryBudget, sharesOf } from '../../../node-runtime/src/platform/memory-budget.ts'
-import { testNode } from '../../support/test-node.ts'
+import { setHeapGrowth } from '../../../node-runtime/src/platform/program/heap-growth.ts'
+import { startJobs, testNode } from '../../support/test-node.ts'
+
+vi.mock('../../../node-runtime/src/platform/program/heap-growth.ts')
 
 const HOST = 16_384 * MIB
 
@@ -50,4 +53,20 @@ describe('[LM6] the budget', () => {
     bytes = 730 * MIB
     expect(node.alerts.reasons()).toEqual([{ code: 'memory-short', why: expect.stringMatching(/730 MiB.* 768 MiB/) }])
   })
+})
+
+test('[LM6] a node collects its garbage earlier only while it has more than three eighths of its budget', () => {
+  vi.useFakeTimers()
+  onTestFinished(() => void vi.useRealTimers())
+  const node = testNode()
+  let megabytes = 0
+  watchMemory(node, () => megabytes * MIB)
+  startJobs(node)
+  const changes = [288, 289, 500, 200].map((next) => {
+    megabytes = next
+    vi.mocked(setHeapGrowth).mockClear()
+    vi.advanceTimersByTime(10_000)
+    return vi.mocked(setHeapGrowth).mock.calls.flat()
+  })
+  expect(changes).toEqual([[], ['tight'], [], ['usual']])
 })

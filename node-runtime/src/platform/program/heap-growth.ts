@@ -12,7 +12,7 @@ export function limitHeapGrowth(): void {
   setFlagsFromString('--no-parallel-scavenge')
 }
 
-/** `tight` collects at 1.8 times the live data. That saves 20 MB under full load, but takes 7 % of the processor time of a node with a small heap. */
+/** `tight` collects at 1.8 times the live data. That saves memory under full load, but a node with a small heap would collect all the time. */
 export function setHeapGrowth(growth: 'usual' | 'tight'): void {
   setFlagsFromString(`--heap-growing-percent=${growth === 'tight' ? 80 : 150}`)
 }
