@@ -1,4 +1,4 @@
-import { rmSync, statSync, writeFileSync } from 'node:fs'
+import { rmSync, statSync, truncateSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { describe, expect, onTestFinished, test } from 'vitest'
 import { DAY_MS, DiskGrowth } from '../../../node-runtime/src/daemon/host/disk-growth.ts'
@@ -9,6 +9,7 @@ import { answerCanStop, TURN_MS } from '../../../node-runtime/src/daemon/status/
 import { openSqliteStore } from '../../../node-runtime/src/daemon/store/sqlite-store.ts'
 import { diskLines } from '../../../node-runtime/src/operator/status/disk-line.ts'
 import { RESERVE_FILE, withReserve } from '../../../node-runtime/src/platform/files/reserve.ts'
+import { useLimits } from '../../support/limits.ts'
 import { testNode } from '../../support/test-node.ts'
 import { temporaryFolder } from '../adapters/sqlite/temporary-folder.ts'
 
@@ -112,6 +113,22 @@ test('[LM7] status, gauge and alert give the days that are left, and what is not
     gauge: null,
     alerts: expect.stringMatching(/^disk-watch-stuck/),
   })
+})
+
+test('[LM7] a disk is not short while the database has room inside', () => {
+  useLimits({ diskFreePart: 1, diskFreeBytes: 1e15 })
+  const folder = temporaryFolder()
+  const watchWith = (reusableBytes: number) => {
+    const store = { space: () => ({ usedBytes: 0, reusableBytes }), unflushedBytes: () => 0, fitInto() {} }
+    const watch = new DiskRoomWatch(testNode({ config: { dataFolder: folder }, store }), () => undefined)
+    watch.look()
+    return watch
+  }
+  expect(watchWith(0).isShort).toBe(true)
+  writeFileSync(join(folder, 'node.db'), '')
+  const { size } = watchWith(0).room!
+  truncateSync(join(folder, 'node.db'), size)
+  expect(watchWith(size).isShort).toBe(false)
 })
 
 test('[LM7] `baton status` names the full disks, the next one, and those that are not known', () => {

@@ -73,9 +73,13 @@ export class DiskRoomWatch {
     node.on('metrics', () => this.#measure())
   }
 
-  /** Null: not known yet, or this file system does not report it. */
+  /**
+   * For files beside the database. As far as it has free pages, they may use half of what is left for its blocks.
+   * Null: not known yet, or this file system does not report it.
+   */
   get room(): DiskRoom | null {
-    return this.#disk
+    const disk = this.#disk
+    return disk && { size: disk.size, free: disk.free + Math.min(disk.reusable, floorOf(disk) / 2) }
   }
 
   /** The same for work that makes room: it may use the reserve. */
@@ -88,7 +92,8 @@ export class DiskRoomWatch {
   }
 
   get isShort(): boolean {
-    return this.isFull || (this.#disk !== null && isShort(this.#disk))
+    const disk = this.#disk
+    return this.isFull || (disk !== null && isShort({ size: disk.size, free: disk.free + disk.reusable }))
   }
 
   get isStopped(): boolean {

@@ -1,11 +1,12 @@
 /**
  * LM4: the state of one height, for readers that take their time. SQLite cannot reuse its journal while a read transaction is open. So the transaction
  * lasts only until the state is in a file of its own. Rows come from the transaction until then, and from that file afterwards.
+ * On a disk without room for the file, they come from the transaction for as long as the journal may grow.
  */
-import { statfsSync, statSync } from 'node:fs'
+import { statfsSync, statSync, truncateSync } from 'node:fs'
 import { dirname } from 'node:path'
 import { DatabaseSync, type StatementSync } from 'node:sqlite'
-import { setImmediate as nextIteration } from 'node:timers/promises'
+import { setImmediate as nextIteration, setTimeout as sleep } from 'node:timers/promises'
 import { pathToFileURL } from 'node:url'
 import type { Height } from '@baton/shared/base/ids'
 import { LIMITS } from '@baton/shared/base/limits'
@@ -31,6 +32,8 @@ const STEP_ROWS = 1_000
 /** Counted for each row, so that a page of very small ones stays within the number of values that a message may have. */
 const ROW_BYTES = 16
 
+const JOURNAL_LOOK_MS = 100
+
 const ALL_NUMBERS: readonly [number, number] = [-1, Number.MAX_SAFE_INTEGER]
 const OF_NODE = { buckets: 'node.buckets', state: 'node.state' }
 /** Keys and values are copied apart, each in the order in which the node has stored it: no row costs a search. */
@@ -40,7 +43,7 @@ export class StateCopy {
   readonly height: Height
   readonly #settings: CopySettings
   readonly #database: DatabaseSync
-  readonly #journalBytesMax: number
+  #journalBytesMax: number
   #tables = OF_NODE
 
   constructor(settings: CopySettings) {
@@ -55,14 +58,19 @@ export class StateCopy {
     this.#database.prepare('ATTACH ? AS node').run(`${pathToFileURL(settings.database)}?mode=ro`)
     this.#database.exec('BEGIN')
     this.height = Number(this.#database.prepare('SELECT max(height) AS tip FROM node.blocks').get()?.tip) as Height
-    this.#journalBytesMax = statSync(`${settings.database}-wal`).size + settings.journalGrowthMax
+    this.#journalBytesMax = this.#journalBytes() + settings.journalGrowthMax
   }
 
-  /** Copies the state, and lets go of the node's database. @throws Error when the journal or the disk has no room for that */
+  /** Copies the state, and lets go of the node's database. Never returns on a disk without room for that. @throws Error when the journal has grown too long */
   async fill(): Promise<void> {
-    await this.#copy('buckets', 'bucket', 'bucket, hash, leaves FROM node.buckets', ALL_NUMBERS)
-    await this.#copy('contents', 'rowid', 'rowid, value FROM node.state', ALL_NUMBERS)
-    for (const range of this.#settings.ranges) await this.#copy('keys', 'key', 'key, rowid FROM node.state', range)
+    const parts = [
+      ['buckets', 'bucket', 'bucket, hash, leaves FROM node.buckets', ALL_NUMBERS] as const,
+      ['contents', 'rowid', 'rowid, value FROM node.state', ALL_NUMBERS] as const,
+      ...this.#settings.ranges.map((range) => ['keys', 'key', 'key, rowid FROM node.state', range] as const),
+    ]
+    for (const [table, key, rows, range] of parts) {
+      if (!(await this.#copy(table, key, rows, range))) return await this.#doWithout()
+    }
     this.#database.exec('COMMIT; DETACH node')
     this.#tables = OF_COPY
   }
@@ -79,27 +87,41 @@ export class StateCopy {
     return pageOf(rowsIn(this.#database.prepare(select), ranges))
   }
 
-  async #copy(table: string, key: string, rows: string, [first, end]: KeyRange | typeof ALL_NUMBERS): Promise<void> {
+  /** False when the disk has no room. */
+  async #copy(table: string, key: string, rows: string, [first, end]: KeyRange | typeof ALL_NUMBERS): Promise<boolean> {
     const insert = this.#database.prepare(`
       INSERT INTO main.${table} SELECT ${rows} WHERE ${key} > ? AND ${key} < ? ORDER BY ${key} LIMIT ${STEP_ROWS}
     `)
     const last = this.#database.prepare(`SELECT max(${key}) AS last FROM main.${table}`)
     for (let after = first; ; after = last.get()!.last as string | number) {
-      this.#checkRoom()
-      if (insert.run(after, end).changes < STEP_ROWS) return
+      this.#checkJournal()
+      const { free, size } = this.#disk()
+      if (free < Math.min(size * LIMITS.indexFreePart, LIMITS.indexFreeBytes)) return false
+      if (insert.run(after, end).changes < STEP_ROWS) return true
       await nextIteration()
     }
   }
 
-  #checkRoom(): void {
-    const { database, file } = this.#settings
-    if (statSync(`${database}-wal`).size > this.#journalBytesMax) {
-      throw new Error('the journal of the database has grown too long before the state was copied')
+  async #doWithout(): Promise<never> {
+    // No later statement touches the file.
+    truncateSync(this.#settings.file)
+    this.#journalBytesMax = Math.min(this.#journalBytesMax, this.#journalBytes() + this.#disk().free / 2)
+    for (; ; await sleep(JOURNAL_LOOK_MS)) this.#checkJournal(', and the disk has no room for a copy')
+  }
+
+  #checkJournal(when = ' before the state was copied'): void {
+    if (this.#journalBytes() > this.#journalBytesMax) {
+      throw new Error(`the journal of the database has grown too long${when}`)
     }
-    const { bavail, blocks, bsize } = statfsSync(dirname(file))
-    if (bavail * bsize < Math.min(blocks * bsize * LIMITS.indexFreePart, LIMITS.indexFreeBytes)) {
-      throw new Error('the disk has no room for a copy of the state')
-    }
+  }
+
+  #journalBytes(): number {
+    return statSync(`${this.#settings.database}-wal`).size
+  }
+
+  #disk(): { readonly free: number; readonly size: number } {
+    const { bavail, blocks, bsize } = statfsSync(dirname(this.#settings.file))
+    return { free: bavail * bsize, size: blocks * bsize }
   }
 }
 

@@ -3,6 +3,7 @@ import { once } from 'node:events'
 import { existsSync, mkdtempSync, rmSync, statSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
+import { setImmediate as nextIteration } from 'node:timers/promises'
 import { Worker } from 'node:worker_threads'
 import type { Hash, Height, NodeId } from '@baton/shared/base/ids'
 import { LIMITS } from '@baton/shared/base/limits'
@@ -10,8 +11,9 @@ import { expect, onTestFinished, test, vi } from 'vitest'
 import { readEntries } from '../../../../node-runtime/src/daemon/chain/snapshots/page-rows.ts'
 import { StateView } from '../../../../node-runtime/src/daemon/chain/snapshots/state-view.ts'
 import { openSqliteStore } from '../../../../node-runtime/src/daemon/store/sqlite-store.ts'
-import { StateCopy } from '../../../../node-runtime/src/daemon/store/state-copy.ts'
+import { type Rows, StateCopy } from '../../../../node-runtime/src/daemon/store/state-copy.ts'
 import { waitFor } from '../../../../node-runtime/src/trial/local-network/wait.ts'
+import { useLimits } from '../../../support/limits.ts'
 
 /** On both sides of the keys that are not part of the state, and more than one step of the copy. */
 const KEYS = ['r/', 'z/'].flatMap((prefix) => Array.from({ length: 1_500 }, (_, at) => `${prefix}${1_000 + at}`))
@@ -75,6 +77,25 @@ test('[LM4] only the growth of the journal since a copy began counts against it'
   write(2)
   await expect(overtaken.fill()).rejects.toThrow('has grown too long')
 })
+
+test('[LM4] without room for a copy, the state is served until the journal has grown too much', async () => {
+  const { database, file, write } = viewOf(LIMITS.journalGrowthBytes, 4_000)
+  const copy = new StateCopy({ database, file: `${file}2`, ranges: [], journalGrowthMax: 20e6 })
+  const ended = copy.fill().catch(({ message }) => message)
+  while (statSync(`${file}2`).size === 0) await nextIteration()
+  useLimits({ indexFreePart: 1, indexFreeBytes: Number.POSITIVE_INFINITY })
+  await vi.waitUntil(() => statSync(`${file}2`).size === 0, 20_000)
+  write(2)
+  const entries = [['', new Uint8Array()] as Rows<string>[number]]
+  while (entries.at(-1)![0] < 'r/2499') entries.push(...copy.entries([[entries.at(-1)![0], 's']]))
+  expect(entries.slice(1).map(([key, value]) => `${key} ${value[0]}`)).toEqual(
+    KEYS.slice(0, 1_500).map((key) => `${key} 1`),
+  )
+  expect(statSync(`${file}2`).size).toBe(0)
+  write(3)
+  write(4)
+  expect(await ended).toContain('the disk has no room for a copy')
+}, 60_000)
 
 test('[LM4] a view that is in use lasts 30 minutes and ten seconds for each megabyte, and then ends', async () => {
   vi.useFakeTimers({ toFake: ['setTimeout', 'clearTimeout', 'performance'] })

@@ -32,7 +32,8 @@ export class StateView {
   readonly #calls: CopyCalls
   readonly #idle = setTimeout(() => this.close(), LIMITS.stateIdleMs).unref()
   readonly #began = performance.now()
-  readonly #file: string
+  /** The copy, and the database that stands for it while it is empty. */
+  readonly #files: readonly string[]
   /** Of the calls that the thread has not answered. */
   readonly #waiting = new Set<(result: null) => void>()
   #isOpen = true
@@ -40,7 +41,7 @@ export class StateView {
 
   constructor(openedFor: NodeId, settings: Omit<CopySettings, 'ranges'>) {
     this.openedFor = openedFor
-    this.#file = settings.file
+    this.#files = [settings.file, settings.database]
     const workerData: CopyThreadData = { ...settings, ranges: STATE_RANGES, version: VERSION }
     this.#worker = new Worker(THREAD_FILE, { name: 'state-copy', workerData, resourceLimits: threadHeap() })
     this.#calls = connectThreads<CopyCalls>(this.#worker, {})
@@ -63,7 +64,8 @@ export class StateView {
 
   /** Keeps the view open for another while, until a slow link could have carried all of it: no peer keeps a copy for good. */
   use(): void {
-    const megabytes = (statSync(this.#file, { throwIfNoEntry: false })?.size ?? 0) / 1e6
+    const sizes = this.#files.map((file) => statSync(file, { throwIfNoEntry: false })?.size ?? 0)
+    const megabytes = (sizes.find((size) => size > 0) ?? 0) / 1e6
     const lifeMs = LIMITS.stateViewMs + megabytes * LIMITS.stateMegabyteMs
     if (this.#isOpen && performance.now() - this.#began < lifeMs) this.#idle.refresh()
   }
