@@ -27,7 +27,11 @@ const standby = world.host(master.node === 'c1-n1' ? 'c1-n2' : 'c1-n1')
 const put = (key: string, value = 'v') => signPut({ network: world.genesis.network, pair: OUTSIDER }, { key, value })
 
 /** The submissions of a node in the state of `host`, with its own chain. */
-function submissionsOf(host: typeof master, application: Application = world.application) {
+function submissionsOf(
+  host: Pick<typeof master, 'state'>,
+  application: Application = world.application,
+  whyNoRoom: string | null = null,
+) {
   const mempool = new Mempool()
   const sent: PeerMessage[] = []
   const spread: Hash[] = []
@@ -44,6 +48,7 @@ function submissionsOf(host: typeof master, application: Application = world.app
     send: (_, message) => sent.push(message) > 0,
     spread: ({ id }) => spread.push(id),
     hasWork: () => {},
+    whyNoRoom: () => whyNoRoom,
   })
   onTestFinished(() => submissions.stop())
   /** As the node does when a block is decided: stores it, removes its transactions from the mempool, and reports the height. */
@@ -74,6 +79,22 @@ test("[LE4] a transaction that another master's block executed during its verifi
   await received
   expect(await answer).toMatchObject({ id: own.id, height: 1 })
   expect(mempool.size).toBe(0)
+})
+
+test('[LM7] a full node still takes the vote of a member on the rules, and no other record', async () => {
+  const { chain } = standby.state
+  const votes = { ...chain.votes, minters: new Map([[OUTSIDER.publicKey, standby.cluster]]) }
+  const owned = { state: { ...standby.state, chain: { ...chain, votes } } }
+  const answer = async (host: Pick<typeof standby, 'state'>, key: string) => {
+    const { submissions, sent } = submissionsOf(host, world.application, 'the disk is full')
+    const refusal = submissions.submit((await put(key, '500')).bytes).catch(({ code }) => code)
+    return sent.length > 0 ? 'sent on' : await refusal
+  }
+  expect([await answer(owned, 'rules/2/c1'), await answer(owned, 'a'), await answer(standby, 'rules/2/c1')]).toEqual([
+    'sent on',
+    'STORAGE_FULL',
+    'STORAGE_FULL',
+  ])
 })
 
 test('[GU2] a transaction whose node is no longer master goes to the current master instead', async () => {

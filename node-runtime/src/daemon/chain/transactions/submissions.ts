@@ -16,8 +16,9 @@ import { admitTransaction } from '@baton/shared/core/chain/blocks/admit-transact
 import { misfitIn } from '@baton/shared/core/chain/blocks/fits-chain'
 import { decodeReceipt, encodeReceipt } from '@baton/shared/core/chain/codec/receipt'
 import { decodeSigned, transactionId } from '@baton/shared/core/chain/codec/transaction'
+import { isRulesVote } from '@baton/shared/core/chain/execution/rules-votes'
 import type { ChainReader } from '@baton/shared/core/chain/store'
-import type { Receipt, SignedTransaction } from '@baton/shared/core/chain/types'
+import { memberActionOf, type Receipt, type SignedTransaction } from '@baton/shared/core/chain/types'
 import { isLeading, type NodeState } from '@baton/shared/core/node/state'
 import { hasLeft, isVoter } from '@baton/shared/core/node/voters'
 import type { PeerMessage, Submit, SubmitResult } from '@baton/shared/formats/peer-messages'
@@ -138,7 +139,7 @@ export class Submissions {
     if (!decoded.ok) throw submissionError(decoded.code, decoded.why)
     const signed = decoded.value
     if (hasLeft(state())) throw formerMember(state())
-    this.#requireRoom(signed.id)
+    this.#requireRoom(signed)
     const isAdmitted = isLeading(state())
     if (isAdmitted) {
       const done = await this.#accept(signed)
@@ -347,13 +348,15 @@ export class Submissions {
     return isLeading(state()) && reader.transaction(signed.id) === null ? mempool.add(signed) : 'late'
   }
 
-  /** LM7: a client that repeats a transaction which this node has taken still gets its receipt. */
-  #requireRoom(id: Hash): void {
+  /** LM7: a client that repeats a transaction which this node has taken still gets its receipt. And the members can still decide: retention may need a vote. */
+  #requireRoom(signed: SignedTransaction): void {
     const { whyNoRoom, mempool, reader, state } = this.#ports
+    const { id, transaction } = signed
     const why = whyNoRoom?.() ?? null
     if (why === null || mempool.get(id) !== undefined || this.waits(id)) return
+    const decides = memberActionOf(transaction) !== null || isRulesVote(state().chain.votes, signed)
     // A node that has stopped for its disk has no master to ask.
-    if (reader.transaction(id) === null || state().election.role.kind === 'starting')
+    if ((!decides && reader.transaction(id) === null) || state().election.role.kind === 'starting')
       throw submissionError('STORAGE_FULL', why)
   }
 

@@ -72,6 +72,12 @@ export function genesisVotes(members: MemberList, rules: RulesVersion): RulesVot
   return { minters: ownersOf({ clusters: setAt(members, 1).everyone }), named: new Map(), from: new Map(from) }
 }
 
+/** Whether a transaction has only votes on the rules, by a key that has a vote. */
+export function isRulesVote({ minters }: Pick<RulesVotes, 'minters'>, { transaction }: SignedTransaction): boolean {
+  const isVote = (action: ReturnType<typeof actionsOf>[number]) => action.kind === 'put' && VOTE.test(action.key)
+  return minters.has(transaction.sender) && actionsOf(transaction).every(isVote)
+}
+
 /** The first height with this version or a later one, which includes it: the members can skip a version. Null: they have agreed on none. */
 export function beginOf({ from }: Pick<RulesVotes, 'from'>, version: number): Height | null {
   const heights = [...from].filter(([agreed]) => agreed >= version).map(([, first]) => first)
