@@ -379,10 +379,12 @@ export interface Attendance {
   readonly absent: readonly ClusterId[]
 }
 
-/** RT6: which blocks a node has. Sent on each new link, and after a change. */
+/** RT6: which blocks a node has. Sent on each new link, and within two seconds of a change. */
 export interface Keeping {
   readonly t: 'keeping'
   readonly first: Height
+  /** Its last block. */
+  readonly height: Height
   /** It has a retention. */
   readonly drops: boolean
   /** No block from `first` on gets lost with it: it drops none, or archives each one before. */

@@ -427,10 +427,11 @@ export const PEER_MESSAGES: PeerFormats = {
   },
   keeping: {
     number: 51,
-    write: (m) => [m.first, m.drops, m.lasts, m.archived && [m.archived.from, m.archived.to]],
+    write: (m) => [m.first, m.height, m.drops, m.lasts, m.archived && [m.archived.from, m.archived.to]],
     read: (f) => ({
       t: 'keeping',
       first: f.height(),
+      height: f.height(),
       drops: f.boolean(),
       lasts: f.boolean(),
       archived: f.nullable(() => f.array((range) => ({ from: range.height(), to: range.height() }))),

@@ -99,6 +99,7 @@ export const PEER_SAMPLES: { readonly [T in PeerMessage['t']]: Extract<PeerMessa
   keeping: {
     t: 'keeping',
     first: 9 as Height,
+    height: 20 as Height,
     drops: true,
     lasts: true,
     archived: { from: 1 as Height, to: 12 as Height },

@@ -172,6 +172,7 @@ export const PEER_ARBITRARIES: { readonly [T in PeerMessage['t']]: Arbitrary<Of<
   keeping: any<Of<'keeping'>>({
     t: fc.constant('keeping'),
     first: count,
+    height: count,
     drops: fc.boolean(),
     lasts: fc.boolean(),
     archived: fc.option(fc.record({ from: count, to: count })),

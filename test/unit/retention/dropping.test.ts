@@ -3,7 +3,13 @@ import type { Height } from '@baton/shared/base/ids'
 import { finish } from '@baton/shared/base/long-work'
 import { admitTransaction } from '@baton/shared/core/chain/blocks/admit-transaction'
 import { type RulesVersion, VOTES_KEY, votesIn } from '@baton/shared/core/chain/execution/rules-votes'
-import { dropsLastCopy, firstUnarchived, mayGiveUpBlocks, reachOf } from '@baton/shared/core/chain/retention/copies'
+import {
+  dropsLastCopy,
+  firstUnarchived,
+  firstWithoutCopy,
+  mayGiveUpBlocks,
+  reachOf,
+} from '@baton/shared/core/chain/retention/copies'
 import { type DropTerms, dropStep } from '@baton/shared/core/chain/retention/dropping'
 import { firstBlock, transactionNotHere } from '@baton/shared/core/chain/state/first-block'
 import { checkStoredBlock } from '@baton/shared/core/chain/state/stored-block'
@@ -140,11 +146,14 @@ function keeping(first: number, how: 'keeps' | 'drops' | 'archives', archived?: 
   return {
     t: 'keeping',
     first: first as Height,
+    height: 100 as Height,
     drops: how !== 'keeps',
     lasts: how !== 'drops',
     archived: range ?? null,
   }
 }
+
+const at = (height: number, node: Keeping): Keeping => ({ ...node, height: height as Height })
 
 test('[RT6] a copy lasts at a node that has the block and keeps or archives it, or has archived it', () => {
   const own = keeping(50, 'drops')
@@ -153,6 +162,8 @@ test('[RT6] a copy lasts at a node that has the block and keeps or archives it, 
     [own],
     [keeping(1, 'drops')],
     [keeping(51, 'keeps')],
+    [at(49, keeping(1, 'keeps'))],
+    [at(0, keeping(1, 'archives'))],
     [keeping(90, 'archives', [60, 89])],
   ]) {
     expect(dropsLastCopy(own, others)).toBe(true)
@@ -161,6 +172,19 @@ test('[RT6] a copy lasts at a node that has the block and keeps or archives it, 
     expect(dropsLastCopy(own, [own, other])).toBe(false)
   }
   expect(dropsLastCopy(keeping(50, 'archives'), [])).toBe(false)
+})
+
+test('[RT6] a copy ends with the last block of the peer that keeps it', () => {
+  const [own, keeps] = [keeping(50, 'drops'), keeping(1, 'keeps')]
+  expect(firstWithoutCopy(own, [at(60, keeps), at(70, keeps), keeping(90, 'archives', [1, 65])])).toBe(71)
+  const fresh = at(0, keeping(1, 'drops'))
+  expect([dropsLastCopy(fresh, [at(0, keeps)]), dropsLastCopy(fresh, [fresh])]).toEqual([false, true])
+})
+
+test('[RT6] a node that has stood still, or is empty, does not extend the chain of the others across a gap', () => {
+  const reach = (height: number) => reachOf([at(height, keeping(1, 'keeps')), keeping(50, 'drops')])
+  expect([0, 48, 49].map((height) => reach(height).withArchives)).toEqual([50, 50, 1])
+  expect([reach(0).copies, reachOf([at(0, keeping(1, 'keeps'))]).copies]).toEqual([1, 1])
 })
 
 test('[RT6] nodes have the chain from where their blocks and archives have no gap', () => {
@@ -174,20 +198,28 @@ test('[AR1] blocks that have arrived below the archived ones are archived, too',
   expect([1, 40, 99].map((first) => firstUnarchived(first as Height, range))).toEqual([1, 96, 99])
 })
 
-test('[RT7] to be faster, a node gives up its blocks only if it gets them again', () => {
+test('[RT7] to be faster, a node gives up its blocks only if it gets them again, and no peer relies on them', () => {
   const may = (own: Keeping, isNew: boolean, ...others: Keeping[]) =>
-    mayGiveUpBlocks({ ...own, isNew, fetches: true, archives: own.drops && own.lasts }, others)
+    mayGiveUpBlocks({ ...at(10, own), isNew, fetches: true, archives: own.drops && own.lasts }, others)
   const [keeps, drops] = [keeping(1, 'keeps'), keeping(1, 'drops')]
-  expect([may(keeps, false), may(keeps, false, drops, keeps), may(drops, true, drops)]).toEqual([true, true, true])
-  expect([may(keeps, false, drops), may(drops, false, keeps), may(keeping(1, 'archives'), true, keeps)]).toEqual([
-    false,
-    false,
-    false,
-  ])
+  const allowed = [may(keeps, false), may(keeps, false, keeps), may(keeps, true, drops, keeps), may(drops, true, drops)]
+  const refused = [
+    may(keeps, false, drops),
+    may(keeps, false, drops, keeps),
+    may(keeps, false, at(10, keeps)),
+    may(drops, false, keeps),
+    may(keeping(1, 'archives'), true, keeps),
+  ]
+  expect([allowed, refused]).toEqual([allowed.map(() => true), refused.map(() => false)])
+})
+
+test('[RT7] a node that fetches nothing keeps its blocks for peers that drop theirs', () => {
+  const own = { ...keeping(1, 'keeps'), isNew: false, fetches: false, archives: false }
+  expect(mayGiveUpBlocks(own, [keeping(50, 'drops')])).toBe(false)
 })
 
 test('[RT7] a peer that drops nothing, but lacks the first blocks, gives no block back', () => {
-  const own = { ...keeping(1, 'keeps'), isNew: false, fetches: true, archives: false }
+  const own = { ...at(10, keeping(1, 'keeps')), isNew: false, fetches: true, archives: false }
   expect(mayGiveUpBlocks(own, [keeping(500, 'keeps'), keeping(2, 'keeps')])).toBe(false)
 })
 

@@ -1,18 +1,22 @@
 /** The parts of the daemon that carry a retention out. */
 import { rmSync } from 'node:fs'
+import { join } from 'node:path'
 import { sha256 } from '@baton/shared/base/crypto/hash-node'
 import type { Height } from '@baton/shared/base/ids'
 import { LIMITS } from '@baton/shared/base/limits'
 import { finish } from '@baton/shared/base/long-work'
-import { writeArchived } from '@baton/shared/core/chain/retention/copies'
+import { readArchived, writeArchived } from '@baton/shared/core/chain/retention/copies'
 import { droppedBlocks } from '@baton/shared/core/chain/retention/dropping'
 import { firstBlock } from '@baton/shared/core/chain/state/first-block'
 import { beforeEach, expect, onTestFinished, test, vi } from 'vitest'
 import { numberOf } from '../../../node-runtime/src/daemon/chain/api-thread/index-terms.ts'
 import { TransactionIndex } from '../../../node-runtime/src/daemon/chain/api-thread/transaction-index.ts'
 import { watchArchiveGaps } from '../../../node-runtime/src/daemon/chain/archive/archive-gaps.ts'
+import { Copies } from '../../../node-runtime/src/daemon/chain/retention/copies.ts'
 import { Dropper, type DropperPorts } from '../../../node-runtime/src/daemon/chain/retention/dropper.ts'
 import { openIndexFile } from '../../../node-runtime/src/daemon/store/index-file.ts'
+import { StoredFolder } from '../../../node-runtime/src/daemon/store/stored-folder.ts'
+import { takeBackup } from '../../../node-runtime/src/operator/backup/take-backup.ts'
 import { useLimits } from '../../support/limits.ts'
 import { signedGenesis } from '../../support/samples/signed-chain.ts'
 import { startJobs, testNode } from '../../support/test-node.ts'
@@ -47,7 +51,7 @@ function dropIn(
     state: () => ({ chain }),
     driver: { commitExecuted() {} },
   })
-  const copies = { hasHeard: true, lastCopy: null }
+  const copies = { firstWithoutCopy: Number.POSITIVE_INFINITY, lastCopy: null }
   const usual = { copies, room: () => null, isDiskShort: () => false, neededByPeers: () => Number.POSITIVE_INFINITY }
   new Dropper(node, { keepMs: null, keepBytes: 1 }, { ...usual, ...ports })
   startJobs(node)
@@ -67,6 +71,44 @@ test('[AR1, RT7] a node drops no block that its archive lacks, or that a peer ne
   expect(firstBlock(store)).toBe(11)
 })
 
+test('[RT6] a node drops up to the last block of a keeper that stands still, and then warns', SLOWLY, async () => {
+  const network = await records()
+  const { store } = network
+  let now = 0
+  const node = testNode({
+    store,
+    clock: { now: () => now },
+    config: { retention: {}, archive: null, history: { lastCopy: 'warn' } },
+    links: () => ({ open: () => [{ node: 'c2-n1', cluster: 'c2' }] }),
+  })
+  const copies = new Copies(node)
+  const keeps = { t: 'keeping', first: 1 as Height, drops: false, lasts: true, archived: null } as const
+  const tell = (height: number) => node.deliver('c2-n1' as never, { ...keeps, height: height as Height })
+  await tell(7)
+  dropIn(network, null, { copies })
+  await vi.waitUntil(() => firstBlock(store) > 1, SLOWLY)
+  expect([firstBlock(store), node.alerts.reasons()]).toEqual([8, []])
+  now += 5_000
+  expect(node.alerts.reasons()).toMatchObject([{ code: 'last-copy' }])
+  await tell(20)
+  expect(node.alerts.reasons()).toEqual([])
+})
+
+test('[AR1] a backup does not say that its node has archived anything', SLOWLY, async () => {
+  const [folder, out] = [freshFolder(), join(freshFolder(), 'backup')]
+  const network = new SignedConsortium(await signedGenesis(4), folder)
+  await network.put('record')
+  network.store.apply([writeArchived('here', { from: 1 as Height, to: 1 as Height })])
+  network.store.commit()
+  network.store.close()
+  await takeBackup(folder, out, () => {})
+  const archivedIn = (one: string) => {
+    using stored = new StoredFolder(one)
+    return readArchived(stored.chain, 'here')
+  }
+  expect([archivedIn(folder), archivedIn(out)]).toEqual([{ from: 1, to: 1 }, null])
+})
+
 test('[RT1] on a nearly full disk, each flush drops little, and nothing is kept for peers', SLOWLY, async () => {
   const network = await records()
   const { store } = network
@@ -75,7 +117,7 @@ test('[RT1] on a nearly full disk, each flush drops little, and nothing is kept 
     flushed.push(droppedBlocks(store))
     flush()
   }
-  dropIn(network, null, { room: () => ({ free: 300_000, size: 1e9 }), neededByPeers: () => 1 })
+  dropIn(network, null, { room: () => ({ free: 300_000, size: 1e9 }), isDiskShort: () => true, neededByPeers: () => 1 })
   await vi.waitUntil(() => firstBlock(store) === 19, SLOWLY)
   expect(flushed).toEqual([0, 5, 10, 15])
 })
@@ -84,7 +126,7 @@ test.each(['the grace is over', 'the disk is short'])('[RT6] the last copy stays
   const network = await records()
   let [now, looks, isShort] = [0, 0, false]
   const isDiskShort = () => ++looks > 0 && isShort
-  const copies = { hasHeard: true, lastCopy: 'no other node has them' }
+  const copies = { firstWithoutCopy: 1, lastCopy: 'no other node has them' }
   vi.useFakeTimers({ toFake: ['setTimeout', 'clearTimeout'] })
   onTestFinished(() => void vi.useRealTimers())
   dropIn(network, null, { copies, isDiskShort }, { now: () => now })

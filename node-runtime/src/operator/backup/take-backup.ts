@@ -2,8 +2,11 @@
 
 import { existsSync, realpathSync } from 'node:fs'
 import { basename, dirname, join, resolve, sep } from 'node:path'
+import { DatabaseSync } from 'node:sqlite'
 import { BatonError } from '@baton/shared/base/errors'
+import { ARCHIVED_KEY } from '@baton/shared/core/chain/retention/copies'
 import type { CopyProgress } from '../../daemon/store/copy-database.ts'
+import { DATABASE_FILE } from '../../daemon/store/schema.ts'
 import { StoredFolder } from '../../daemon/store/stored-folder.ts'
 import { isDamaged, storageError } from '../../platform/files/storage-error.ts'
 import { writeNewFolder } from '../../platform/files/write-files.ts'
@@ -36,8 +39,15 @@ async function fill(folder: string, data: string, progress: CopyProgress, mayBeI
   const time = new Date().toISOString()
   // The node will promise more after this moment.
   markAsOld(folder, `its data is a backup of ${time}`)
+  forgetArchive(folder)
   using copy = new StoredFolder(folder)
   return await writeManifest(folder, { node: copy.owner()?.node ?? null, height: copy.chain.tip(), time }, names)
+}
+
+/** AR1: the archive may be lost with the host. A restored node counts only the files that it finds. */
+function forgetArchive(folder: string): void {
+  using database = new DatabaseSync(join(folder, DATABASE_FILE))
+  database.prepare('DELETE FROM state WHERE key = ?').run(ARCHIVED_KEY)
 }
 
 /** Of a path that need not exist. */

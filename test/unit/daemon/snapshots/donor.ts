@@ -20,7 +20,7 @@ const DONOR = 'c1-1' as NodeId
 
 /** What a node knows in a network in which no node drops blocks. */
 export const KEEPS_ALL: StateTakerOptions['copies'] = {
-  own: { t: 'keeping', first: 1 as Height, drops: false, lasts: true, archived: null },
+  own: { t: 'keeping', first: 1 as Height, height: 0 as Height, drops: false, lasts: true, archived: null },
   mayGiveUpBlocks: true,
   hasDropped: () => false,
 }

@@ -4,6 +4,7 @@ import type { ClusterId, Instant, NodeId } from '@baton/shared/base/ids'
 import {
   canSend,
   dropsLastCopy,
+  firstWithoutCopy,
   mayGiveUpBlocks,
   reachOf,
   readArchived,
@@ -14,7 +15,7 @@ import type { HistoryStatus } from '../../../api/node-service.ts'
 import type { Node } from '../../node.ts'
 
 const TELL_MS = 2_000
-/** The time in which the peers of a node that starts have told. It drops nothing before. */
+/** The time in which the peers have told of a block, also after a start. */
 const HEAR_MS = 5_000
 /** A peer that restarts raises no alert. */
 const REMEMBER_MS = 600_000
@@ -30,15 +31,18 @@ export class Copies {
   readonly #told = new Map<NodeId, Told>()
   readonly #isNew: boolean
   #said = ''
-  #hasHeard = false
+  /** When the first block of this node last had a lasting copy, or the node started. */
+  #copiedAt: Instant
 
   constructor(node: Node) {
     const { store, metrics, clock } = node
     this.#node = node
+    this.#copiedAt = clock.now()
     this.#isNew = store.tip() === 0 || node.carried.missedBlocks !== undefined
     node.onPeer('keeping', (from, keeping) => {
       const peer = this.#linked().find((one) => one.node === from)
       if (peer !== undefined) this.#told.set(from, { keeping, cluster: peer.cluster, lostAt: null })
+      this.#lookForCopy()
     })
     node.on('linkOpened', (peer) => void node.send(peer.node, this.own))
     node.on('linkClosed', (peer) => {
@@ -46,10 +50,6 @@ export class Copies {
       if (told !== undefined) told.lostAt ??= clock.now()
     })
     node.job({ everyMs: TELL_MS }, () => this.#tell())
-    node.job({ everyMs: HEAR_MS }, () => {
-      this.#hasHeard = true
-      return 'rest'
-    })
     node.alert('last-copy', () => this.lastCopy)
     node.status('history', () => this.#status())
     node.on('metrics', () => {
@@ -62,22 +62,23 @@ export class Copies {
     })
   }
 
-  get hasHeard(): boolean {
-    return this.#hasHeard
+  /** RT6. Infinite if the blocks may go without a copy. */
+  get firstWithoutCopy(): number {
+    return this.#needsCopy ? firstWithoutCopy(this.own, this.#others()) : Number.POSITIVE_INFINITY
   }
 
   get own(): Keeping {
     const { store, config } = this.#node
     const drops = config.retention !== null
     const archived = config.archive && readArchived(store, config.archive.folder)
-    return { t: 'keeping', first: firstBlock(store), drops, lasts: !drops || config.archive !== null, archived }
+    const lasts = !drops || config.archive !== null
+    return { t: 'keeping', first: firstBlock(store), height: store.tip(), drops, lasts, archived }
   }
 
   /** What an operator must know if the next block that this node drops has no lasting copy; else null. */
   get lastCopy(): string | null {
-    const { own } = this
-    if (!this.#hasHeard || this.#node.config.history.lastCopy === 'drop') return null
-    if (!dropsLastCopy(own, this.#others())) return null
+    this.#lookForCopy()
+    if (this.#node.clock.now() - this.#copiedAt < HEAR_MS) return null
     return 'this node drops its old blocks, and no node that it knows keeps or archives them. They can then never be read or proven again. It waits for an hour from the start of this alert, unless its disk is short: let one node archive them, or set lastCopy = "drop" under [history]'
   }
 
@@ -91,6 +92,15 @@ export class Copies {
   hasDropped(peer: NodeId, height: number): boolean {
     const keeping = this.#told.get(peer)?.keeping
     return keeping !== undefined && !canSend(keeping, height)
+  }
+
+  get #needsCopy(): boolean {
+    const { retention, history } = this.#node.config
+    return retention !== null && history.lastCopy !== 'drop'
+  }
+
+  #lookForCopy(): void {
+    if (!this.#needsCopy || !dropsLastCopy(this.own, this.#others())) this.#copiedAt = this.#node.clock.now()
   }
 
   #linked() {

@@ -15,12 +15,12 @@ import { setNow } from '@baton/shared/core/node/voters'
 import type { Pause } from '../../../platform/jobs.ts'
 import { sizeText } from '../../../platform/text/size.ts'
 import type { NodeConfig } from '../../../setup/config/types.ts'
-import { type DiskRoom, isShort } from '../../host/disk-room.ts'
+import type { DiskRoom } from '../../host/disk-room.ts'
 import type { Node } from '../../node.ts'
 import type { Copies } from './copies.ts'
 
 export interface DropperPorts {
-  readonly copies: Pick<Copies, 'hasHeard' | 'lastCopy'>
+  readonly copies: Pick<Copies, 'firstWithoutCopy' | 'lastCopy'>
   /** Of the folder's disk; null while it is not known. */
   readonly room: () => DiskRoom | null
   /** The node warns of its disk, or takes no transactions for it. */
@@ -57,7 +57,7 @@ export class Dropper {
 
   async #look(): Promise<Pause> {
     const { store, work } = this.#node
-    if (!this.#ports.copies.hasHeard || this.#isInGrace()) return LOOK_MS
+    if (this.#isInGrace()) return LOOK_MS
     try {
       if (droppedBlocks(store.space().chain) !== droppedBlocks(store)) return FLUSH_LOOK_MS
       const hasMore = await this.#round()
@@ -102,12 +102,12 @@ export class Dropper {
 
   *#step(excessBytes: number, transactions: number, flushed: number): LongWork<Dropped> {
     const { store, state, driver, metrics, jobs } = this.#node
-    const { room, neededByPeers } = this.#ports
-    const keepsForPeers = !isShort(room() ?? { free: 1, size: 1 })
+    const { copies, isDiskShort, neededByPeers } = this.#ports
+    const forOthers = Math.min(neededByPeers(), this.#graceEndsAt === null ? copies.firstWithoutCopy : flushed)
     const dropped = yield* dropStep(sha256, store, {
       keepMs: this.#retention.keepMs,
       excessBytes,
-      needed: Math.min(flushed, this.#unarchived(), keepsForPeers ? neededByPeers() : flushed),
+      needed: Math.min(flushed, this.#unarchived(), isDiskShort() ? flushed : forOthers),
       transactions,
       chain: state().chain,
       heartbeatBlockMs: setNow(state()).policy.heartbeatBlockMs,

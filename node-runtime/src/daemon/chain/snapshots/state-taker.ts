@@ -178,8 +178,7 @@ export class StateTaker {
     const { config, state, log } = this.#node
     const { first, lasts } = this.#copies.own
     const { height } = state().chain.tip
-    const wantsThem = config.archive !== null || (lasts && config.fetchHistory)
-    if (!wantsThem || height === 0) return
+    if (!lasts || height === 0) return
     const folder = keepDatabaseAside(config.dataFolder, new Date())
     const sentence = `the peers lack earlier blocks. The blocks ${first} to ${height} of this node stay in ${folder}: archive them, and then delete it`
     log.warn({ event: 'blocks-set-aside', folder, first, height }, sentence)

@@ -49,22 +49,34 @@ export function firstArchivable(first: Height, archived: Heights | null): Height
   return (archived !== null && archived.to + 1 >= first ? Math.min(first, archived.from) : first) as Height
 }
 
-/** @param nodes at least one */
+/** Back from the highest block that one of them has. @param nodes at least one */
 export function reachOf(nodes: readonly Keeping[]): Reach {
-  const first = Math.min(...nodes.map((node) => node.first)) as Height
-  const archives = nodes.flatMap(({ archived }) => archived ?? []).sort((a, b) => b.to - a.to)
-  let from = first
-  for (const archive of archives) if (archive.to + 1 >= from && archive.from < from) from = archive.from
-  const has = (node: Keeping) => node.first <= from || (node.archived?.from === from && node.archived.to >= from)
-  return { first, withArchives: from, copies: nodes.filter(has).length }
+  const held = nodes.map(({ first, height }) => ({ from: first, to: height }))
+  const top = held.reduce((a, b) => (b.to > a.to ? b : a))
+  const first = extendBack(top.from, held)
+  const from = extendBack(first, [...held, ...nodes.flatMap(({ archived }) => archived ?? [])])
+  const has = (range: Heights | null) => range !== null && range.from <= from && range.to >= Math.min(from, top.to)
+  return { first, withArchives: from, copies: nodes.filter((node, at) => has(held[at]!) || has(node.archived)).length }
 }
 
-/** RT6: whether the next block that this node drops has no lasting copy. A node that has not said what it keeps counts for nothing. */
+function extendBack(first: Height, ranges: readonly Heights[]): Height {
+  const sorted = ranges.toSorted((a, b) => b.to - a.to)
+  return sorted.reduce((from, range) => (range.to + 1 >= from && range.from < from ? range.from : from), first)
+}
+
+/** RT6: the first block of this node that has no lasting copy; infinite if it keeps or archives its own. A node that has not told counts for nothing. */
+export function firstWithoutCopy(own: Keeping, others: readonly Keeping[]): number {
+  if (own.lasts) return Number.POSITIVE_INFINITY
+  const ranges = others.flatMap(({ first, height, lasts, archived }) => [
+    ...(lasts ? [{ from: first, to: height }] : []),
+    ...(archived === null ? [] : [archived]),
+  ])
+  return Math.max(own.first, ...ranges.filter(({ from }) => from <= own.first).map(({ to }) => to + 1))
+}
+
+/** RT6: whether the next block that this node drops has no lasting copy. Before the first block of the chain, a peer that will keep it is enough. */
 export function dropsLastCopy(own: Keeping, others: readonly Keeping[]): boolean {
-  const keeps = (node: Keeping) => node.lasts && node.first <= own.first
-  const hasArchived = ({ archived }: Keeping) =>
-    archived !== null && archived.from <= own.first && archived.to >= own.first
-  return !own.lasts && !others.some((node) => keeps(node) || hasArchived(node))
+  return own.height === 0 ? ![own, ...others].some(({ lasts }) => lasts) : firstWithoutCopy(own, others) === own.first
 }
 
 /** RT7: whether a node can still send the block of this height. It has two blocks before its first one. */
@@ -73,7 +85,7 @@ export function canSend({ first }: Keeping, height: number): boolean {
 }
 
 /**
- * RT7: a node that takes a state gives up its own blocks. Only to be faster, it does so if it would get them again. A fetch begins with block 1.
+ * RT7: a node that takes a state gives up its own blocks. Only to be faster, it does so if no peer relies on them, and it would get those again that it wants.
  * @param own `isNew`: it has begun without blocks. `fetches`: it is configured to fetch the earlier ones.
  * @param others those that have told. Nodes of earlier versions do not, and drop nothing.
  */
@@ -83,7 +95,9 @@ export function mayGiveUpBlocks(
 ): boolean {
   // It would never get the earlier blocks into its archive.
   if (own.archives && (own.drops || !own.fetches)) return false
-  if (!own.fetches) return true
-  if (own.drops) return own.isNew
-  return others.length === 0 || others.some(({ first, drops }) => first === 1 && !drops)
+  if (own.drops) return own.isNew || !own.fetches
+  if (!own.isNew && others.some(({ drops }) => drops)) return false
+  // A fetch begins with block 1. A peer that is not ahead may be about to take a state itself.
+  const givesBack = ({ first, height, drops }: Keeping) => first === 1 && !drops && height > own.height
+  return !own.fetches || others.length === 0 || others.some(givesBack)
 }
