@@ -1,10 +1,7 @@
 import { describe, expect, onTestFinished, test, vi } from 'vitest'
 import { watchMemory } from '../../../node-runtime/src/daemon/host/memory-watch.ts'
 import { BUDGET_MIB, limitsOf, MIB, memoryBudget, sharesOf } from '../../../node-runtime/src/platform/memory-budget.ts'
-import { setHeapGrowth } from '../../../node-runtime/src/platform/program/heap-growth.ts'
 import { startJobs, testNode } from '../../support/test-node.ts'
-
-vi.mock('../../../node-runtime/src/platform/program/heap-growth.ts')
 
 const HOST = 16_384 * MIB
 
@@ -60,13 +57,17 @@ test('[LM6] a node collects its garbage earlier only while it has more than thre
   onTestFinished(() => void vi.useRealTimers())
   const node = testNode()
   let megabytes = 0
-  watchMemory(node, () => megabytes * MIB)
+  const set: string[] = []
+  watchMemory(
+    node,
+    () => megabytes * MIB,
+    (growth) => set.push(growth),
+  )
   startJobs(node)
   const changes = [288, 289, 500, 200].map((next) => {
     megabytes = next
-    vi.mocked(setHeapGrowth).mockClear()
     vi.advanceTimersByTime(10_000)
-    return vi.mocked(setHeapGrowth).mock.calls.flat()
+    return set.splice(0)
   })
   expect(changes).toEqual([[], ['tight'], [], ['usual']])
 })

@@ -10,7 +10,11 @@ const NEARLY_ALL = 15 / 16
 const LARGE = 3 / 8
 const LOOK_MS = 2_000
 
-export function watchMemory(node: Node, residentBytes: () => number = process.memoryUsage.rss): void {
+export function watchMemory(
+  node: Node,
+  residentBytes: () => number = process.memoryUsage.rss,
+  setGrowth = setHeapGrowth,
+): void {
   const { budgetMiB, source, warning } = node.memory
   const budgetBytes = budgetMiB * MIB
   if (warning !== null) node.log.warn({ event: 'little-memory', budgetMiB }, warning)
@@ -18,7 +22,7 @@ export function watchMemory(node: Node, residentBytes: () => number = process.me
   let wasLarge = false
   node.job({ everyMs: LOOK_MS }, () => {
     const isLarge = residentBytes() > budgetBytes * LARGE
-    if (isLarge !== wasLarge) setHeapGrowth(isLarge ? 'tight' : 'usual')
+    if (isLarge !== wasLarge) setGrowth(isLarge ? 'tight' : 'usual')
     wasLarge = isLarge
   })
   node.status('memory', () => ({ budgetBytes, source }))
