@@ -14,6 +14,7 @@ import { TransactionIndex } from '../../../node-runtime/src/daemon/chain/api-thr
 import { watchArchiveGaps } from '../../../node-runtime/src/daemon/chain/archive/archive-gaps.ts'
 import { Copies } from '../../../node-runtime/src/daemon/chain/retention/copies.ts'
 import { Dropper, type DropperPorts } from '../../../node-runtime/src/daemon/chain/retention/dropper.ts'
+import type { Node } from '../../../node-runtime/src/daemon/node.ts'
 import { openIndexFile } from '../../../node-runtime/src/daemon/store/index-file.ts'
 import { StoredFolder } from '../../../node-runtime/src/daemon/store/stored-folder.ts'
 import { takeBackup } from '../../../node-runtime/src/operator/backup/take-backup.ts'
@@ -43,7 +44,7 @@ function dropIn(
   archive: object | null,
   ports: Partial<DropperPorts>,
   clock = {},
-): void {
+): Node {
   const node = testNode({
     store,
     clock,
@@ -51,10 +52,11 @@ function dropIn(
     state: () => ({ chain }),
     driver: { commitExecuted() {} },
   })
-  const copies = { firstWithoutCopy: Number.POSITIVE_INFINITY, lastCopy: null }
+  const copies = { hasHeard: true, firstWithoutCopy: Number.POSITIVE_INFINITY, lastCopy: null }
   const usual = { copies, room: () => null, isDiskShort: () => false, neededByPeers: () => Number.POSITIVE_INFINITY }
   new Dropper(node, { keepMs: null, keepBytes: 1 }, { ...usual, ...ports })
   startJobs(node)
+  return node
 }
 
 test('[AR1, RT7] a node drops no block that its archive lacks, or that a peer needs', SLOWLY, async () => {
@@ -71,27 +73,52 @@ test('[AR1, RT7] a node drops no block that its archive lacks, or that a peer ne
   expect(firstBlock(store)).toBe(11)
 })
 
-test('[RT6] a node drops up to the last block of a keeper that stands still, and then warns', SLOWLY, async () => {
-  const network = await records()
-  const { store } = network
-  let now = 0
+/** Of a node that has one peer, and has run for long enough to have heard it. */
+function copiesOf(store: object, config: object, drops: boolean) {
+  const time = { now: 0 }
   const node = testNode({
     store,
-    clock: { now: () => now },
-    config: { retention: {}, archive: null, history: { lastCopy: 'warn' } },
+    clock: { now: () => time.now },
+    config: { archive: null, history: { lastCopy: 'warn' }, ...config },
     links: () => ({ open: () => [{ node: 'c2-n1', cluster: 'c2' }] }),
   })
   const copies = new Copies(node)
-  const keeps = { t: 'keeping', first: 1 as Height, drops: false, lasts: true, archived: null } as const
-  const tell = (height: number) => node.deliver('c2-n1' as never, { ...keeps, height: height as Height })
-  await tell(7)
-  dropIn(network, null, { copies })
-  await vi.waitUntil(() => firstBlock(store) > 1, SLOWLY)
-  expect([firstBlock(store), node.alerts.reasons()]).toEqual([8, []])
-  now += 5_000
-  expect(node.alerts.reasons()).toMatchObject([{ code: 'last-copy' }])
-  await tell(20)
-  expect(node.alerts.reasons()).toEqual([])
+  time.now = 5_000
+  const keeping = { t: 'keeping', first: 1 as Height, drops, lasts: !drops, archived: null } as const
+  const tell = (height: number) => node.deliver('c2-n1' as never, { ...keeping, height: height as Height })
+  return { node, copies, time, tell }
+}
+
+test(
+  '[RT6] a node drops up to the last block of a keeper that is behind, says so, and warns if it stands',
+  SLOWLY,
+  async () => {
+    const network = await records()
+    const { store } = network
+    const { node, copies, time, tell } = copiesOf(store, { retention: {} }, false)
+    await tell(7)
+    const note = vi.spyOn(dropIn(network, null, { copies }).work, 'note')
+    await expect
+      .poll(() => note.mock.lastCall, SLOWLY)
+      .toEqual(['retention', expect.stringMatching(/reached block 8 yet/)])
+    expect([firstBlock(store), node.alerts.reasons()]).toEqual([8, []])
+    time.now += 5_000
+    expect(node.alerts.reasons()).toMatchObject([{ code: 'last-copy' }])
+    await tell(20)
+    expect(node.alerts.reasons()).toEqual([])
+  },
+)
+
+test('[RT7] a node that has begun without blocks guards them once it has caught up', async () => {
+  let tip = 0
+  const store = { tip: () => tip, stateValue: () => null }
+  const { copies, tell } = copiesOf(store, { retention: null, fetchHistory: false }, true)
+  const mayAt = async (own: number, ofPeer: number) => {
+    tip = own
+    await tell(ofPeer)
+    return copies.mayGiveUpBlocks
+  }
+  expect([await mayAt(5, 9_000), await mayAt(9_000, 9_001), await mayAt(9_000, 90_000)]).toEqual([true, false, false])
 })
 
 test('[AR1] a backup does not say that its node has archived anything', SLOWLY, async () => {
@@ -126,7 +153,7 @@ test.each(['the grace is over', 'the disk is short'])('[RT6] the last copy stays
   const network = await records()
   let [now, looks, isShort] = [0, 0, false]
   const isDiskShort = () => ++looks > 0 && isShort
-  const copies = { firstWithoutCopy: 1, lastCopy: 'no other node has them' }
+  const copies = { hasHeard: true, firstWithoutCopy: 1, lastCopy: 'no other node has them' }
   vi.useFakeTimers({ toFake: ['setTimeout', 'clearTimeout'] })
   onTestFinished(() => void vi.useRealTimers())
   dropIn(network, null, { copies, isDiskShort }, { now: () => now })

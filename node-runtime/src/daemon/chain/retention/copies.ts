@@ -1,6 +1,7 @@
 /** RT6: tells the peers which blocks this node has, and knows the same of them. */
 
 import type { ClusterId, Instant, NodeId } from '@baton/shared/base/ids'
+import { LIMITS } from '@baton/shared/base/limits'
 import {
   canSend,
   dropsLastCopy,
@@ -15,7 +16,7 @@ import type { HistoryStatus } from '../../../api/node-service.ts'
 import type { Node } from '../../node.ts'
 
 const TELL_MS = 2_000
-/** The time in which the peers have told of a block, also after a start. */
+/** The time in which the peers have told of a block, also after a start. A node that starts drops nothing before. */
 const HEAR_MS = 5_000
 /** A peer that restarts raises no alert. */
 const REMEMBER_MS = 600_000
@@ -29,7 +30,9 @@ interface Told {
 export class Copies {
   readonly #node: Node
   readonly #told = new Map<NodeId, Told>()
-  readonly #isNew: boolean
+  readonly #startedAt: Instant
+  /** It has begun without blocks, and has not caught up since. */
+  #isNew: boolean
   #said = ''
   /** When the first block of this node last had a lasting copy, or the node started. */
   #copiedAt: Instant
@@ -37,12 +40,13 @@ export class Copies {
   constructor(node: Node) {
     const { store, metrics, clock } = node
     this.#node = node
-    this.#copiedAt = clock.now()
+    this.#startedAt = this.#copiedAt = clock.now()
     this.#isNew = store.tip() === 0 || node.carried.missedBlocks !== undefined
     node.onPeer('keeping', (from, keeping) => {
       const peer = this.#linked().find((one) => one.node === from)
       if (peer !== undefined) this.#told.set(from, { keeping, cluster: peer.cluster, lostAt: null })
       this.#lookForCopy()
+      this.#isNew &&= !this.#hasCaughtUp()
     })
     node.on('linkOpened', (peer) => void node.send(peer.node, this.own))
     node.on('linkClosed', (peer) => {
@@ -60,6 +64,10 @@ export class Copies {
       metrics.set('baton_database_used_bytes', usedBytes)
       metrics.set('baton_database_reusable_bytes', reusableBytes)
     })
+  }
+
+  get hasHeard(): boolean {
+    return this.#node.clock.now() - this.#startedAt >= HEAR_MS
   }
 
   /** RT6. Infinite if the blocks may go without a copy. */
@@ -97,6 +105,13 @@ export class Copies {
   get #needsCopy(): boolean {
     const { retention, history } = this.#node.config
     return retention !== null && history.lastCopy !== 'drop'
+  }
+
+  #hasCaughtUp(): boolean {
+    const [tip, others] = [this.#node.store.tip(), this.#others()]
+    return (
+      this.hasHeard && tip > 0 && others.length > 0 && others.every(({ height }) => height <= tip + LIMITS.blocksKept)
+    )
   }
 
   #lookForCopy(): void {

@@ -8,6 +8,7 @@ import { messageOf } from '@baton/shared/base/errors'
 import { LIMITS } from '@baton/shared/base/limits'
 import type { LongWork } from '@baton/shared/base/long-work'
 import { isSelfContained } from '@baton/shared/core/chain/execution/earlier-records'
+import { beginOf } from '@baton/shared/core/chain/execution/rules-votes'
 import { firstUnarchived, readArchived } from '@baton/shared/core/chain/retention/copies'
 import { type Dropped, droppedBlocks, dropStep } from '@baton/shared/core/chain/retention/dropping'
 import { firstBlock } from '@baton/shared/core/chain/state/first-block'
@@ -20,7 +21,7 @@ import type { Node } from '../../node.ts'
 import type { Copies } from './copies.ts'
 
 export interface DropperPorts {
-  readonly copies: Pick<Copies, 'firstWithoutCopy' | 'lastCopy'>
+  readonly copies: Pick<Copies, 'hasHeard' | 'firstWithoutCopy' | 'lastCopy'>
   /** Of the folder's disk; null while it is not known. */
   readonly room: () => DiskRoom | null
   /** The node warns of its disk, or takes no transactions for it. */
@@ -57,7 +58,10 @@ export class Dropper {
 
   async #look(): Promise<Pause> {
     const { store, work } = this.#node
-    if (this.#isInGrace()) return LOOK_MS
+    if (!this.#ports.copies.hasHeard || this.#isInGrace()) {
+      work.note('retention', null)
+      return LOOK_MS
+    }
     try {
       if (droppedBlocks(store.space().chain) !== droppedBlocks(store)) return FLUSH_LOOK_MS
       const hasMore = await this.#round()
@@ -140,10 +144,20 @@ export class Dropper {
     const { store, state } = this.#node
     const { keepBytes } = this.#retention
     if (state().chain.tip.height > LIMITS.blocksKept && !isSelfContained(state().chain, store)) {
-      return 'under version 1 of the ledger rules, execution needs all blocks. Vote for a later version: baton rules vote'
+      return beginOf(state().chain.votes, 2) === null
+        ? 'under version 1 of the ledger rules, execution needs all blocks. Vote for a later version: baton rules vote'
+        : 'execution needs all blocks until the state has taken in those of version 1 of the ledger rules. That goes on with each block'
+    }
+    const first = firstBlock(store)
+    if (
+      this.#graceEndsAt === null &&
+      first === this.#ports.copies.firstWithoutCopy &&
+      store.tip() - first > LIMITS.blocksKept
+    ) {
+      return `no node that keeps or archives the blocks has reached block ${first} yet. This node waits for it, unless its disk is short`
     }
     const { usedBytes } = store.space()
-    const isLeast = store.tip() - firstBlock(store) < 2 * LIMITS.blocksKept
+    const isLeast = store.tip() - first < 2 * LIMITS.blocksKept
     if (keepBytes === null || usedBytes <= keepBytes || !isLeast) return null
     return `the state, the log and the last ${LIMITS.blocksKept} blocks take ${sizeText(usedBytes)}, which is more than keepSize. Raise it`
   }

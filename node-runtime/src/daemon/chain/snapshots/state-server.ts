@@ -171,7 +171,8 @@ export class StateServer {
     this.#views.add(view)
     void view.closed.then((failure) => {
       this.#views.delete(view)
-      if (failure === null && this.#node.config.retention) {
+      // A view can also fail after its last page.
+      if (view.height > 0 && this.#node.config.retention) {
         this.#taken.push({ height: view.height, until: 2 * performance.now() - began })
       }
       if (failure !== null) this.#failed(peer, failure)
