@@ -26,13 +26,13 @@ test('[SP2, SP3] the control plane moves a stranded master to the side where its
     await Promise.all(masters.map((master, at) => master.report({ links: at < 8 ? near : far, stranded: true })))
     await Promise.all([ninthStandby.report({ links: near }), firstStandby.report({ links: far })])
   }
-  const planned = await eventually(async () => {
+  const planned = async () => {
     await report()
     const { switchover } = ninthStandby.known
     if (!switchover) throw new Error('no side is chosen yet')
     return switchover
-  }, 100)
-  expect(planned).toMatchObject({
+  }
+  expect(await eventually(planned, 100)).toMatchObject({
     to: ninthStandby.node,
     due: true,
     why: 'the network is split, and 9 of 13 clusters can vote at site x',
@@ -43,7 +43,13 @@ test('[SP2, SP3] the control plane moves a stranded master to the side where its
     const told = await (await get(`${ORIGIN}/v1/networks/${NETWORK}/split`)).json()
     expect(told).toMatchObject({ split: { state: 'stalls', running: expect.arrayContaining([first.node]) } })
   })
-  const reply = await ninthStandby.claim({ kind: 'planned', switchover: planned.id })
+  // A move is dropped after `LIMITS.splitMoveMs`, and is then ordered again under another id.
+  const reply = await eventually(async () => {
+    const { id } = await planned()
+    const answer = await ninthStandby.claim({ kind: 'planned', switchover: id })
+    if (!answer.ok && ninthStandby.known.switchover?.id !== id) throw new Error(`the move ${id} was dropped`)
+    return answer
+  }, 100)
   expect(reply).toMatchObject({ ok: true, state: { master: ninthStandby.node, recovering: false } })
   expect(first.known).toMatchObject({ master: first.node, switchover: null })
 })
