@@ -73,13 +73,9 @@ export class DiskRoomWatch {
     node.on('metrics', () => this.#measure())
   }
 
-  /**
-   * For files beside the database. As far as it has free pages, they may use half of what is left for its blocks.
-   * Null: not known yet, or this file system does not report it.
-   */
+  /** Null: not known yet, or this file system does not report it. */
   get room(): DiskRoom | null {
-    const disk = this.#disk
-    return disk && { size: disk.size, free: disk.free + Math.min(disk.reusable, floorOf(disk) / 2) }
+    return this.#disk
   }
 
   /** The same for work that makes room: it may use the reserve. */
