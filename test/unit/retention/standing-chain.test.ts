@@ -31,7 +31,7 @@ beforeEach(() => useLimits({ strandedMs: 0, nextBlockMs: 0, stateProofMs: 0 }))
 type Lie = (from: string, of: WantState['page'], page: Uint8Array) => Uint8Array
 
 /** @param linked the first one gives the state. Masters end with `-1`, and c5 is no voter. */
-async function takeFrom(linked: readonly string[], lie: Lie = (_from, _of, page) => page, config = {}) {
+async function takeFrom(linked: readonly string[], lie: Lie = (_from, _of, page) => page, lasts = false) {
   const [folder, own, outcome] = [freshFolder(), freshFolder(), [] as string[]]
   const network = new SignedConsortium(genesis, folder)
   for (let block = 1; block <= TIP; block++) await network.put(`record/${block}`)
@@ -55,7 +55,7 @@ async function takeFrom(linked: readonly string[], lie: Lie = (_from, _of, page)
   const behind = stateOf({ ...empty, tip: { ...empty.tip, height: 1 as Height } }, TIP)
   const masterships = new Map(['c1', 'c2', 'c3', 'c5'].map((cluster) => [cluster, { node: `${cluster}-1` }]))
   const node: Node = testNode({
-    config: { dataFolder: own, archive: null, ...config },
+    config: { dataFolder: own, archive: null },
     state: () => ({ ...behind, peers: { ...behind.peers, masterships }, results: { differing: null } }),
     log: { warn: (_: unknown, why: string) => void outcome.push(why) },
     store: { bucketLeaves: () => null },
@@ -71,7 +71,7 @@ async function takeFrom(linked: readonly string[], lie: Lie = (_from, _of, page)
       return true
     },
   })
-  const copies = { ...KEEPS_ALL, hasDropped: () => true }
+  const copies = { ...KEEPS_ALL, own: { ...KEEPS_ALL.own, drops: !lasts, lasts }, hasDropped: () => true }
   new StateTaker(node, new StateQuestions(node), { copies, restart: () => void outcome.push('taken') })
   startJobs(node)
   const first = await vi.waitUntil(() => outcome[0], SLOWLY)
@@ -105,7 +105,7 @@ test('[RT8] a peer cannot give another state for the last block', SLOWLY, async 
   expect(outcome).toContain('0 of 2 needed masters')
 })
 
-test('[RT7] a node that archives keeps its database aside, also if it fetches no earlier blocks', SLOWLY, async () => {
-  const { own } = await takeFrom(['c1-1', 'c2-1'], undefined, { archive: {}, fetchHistory: false })
+test('[RT7] a node whose blocks were to last keeps its database aside', SLOWLY, async () => {
+  const { own } = await takeFrom(['c1-1', 'c2-1'], undefined, true)
   expect(globSync('aside-*/node.db', { cwd: own })).toHaveLength(1)
 })
