@@ -122,8 +122,13 @@ test('[RT2, RT3] what is dropped is not here, and still executes once', async ()
 test('[RT8] a member that is behind the retention of all others ends a halt of the chain', async () => {
   const { height } = (await network.status(STEADY))!
   await network.node(AWAY[1]).kill()
-  const hasDropped = async (name: string) => (await firstOf(name)) > height + 10
-  while (!((await hasDropped(STEADY)) && (await hasDropped('c3-n1')))) await write(10)
+  for (const name of [STEADY, 'c3-n1']) {
+    while ((await firstOf(name)) <= height + 10) await write(10)
+    // Peers get dropped blocks until a flush has removed their rows. The next round of dropping waits for that flush.
+    await write(5)
+    const first = await firstOf(name)
+    while ((await firstOf(name)) === first) await write(10)
+  }
   await network.node(KILLED).kill()
   const takenBefore = statesTaken()
   for (const name of AWAY) network.start(name)
