@@ -104,8 +104,8 @@ export interface CarriedOver {
   apiTexts?: ApiTexts
   /** LE20: how far the chain went on while this node took its last state. */
   missedBlocks?: number
-  /** LM7: a stop frees the redo files, which must not count as room to go on. */
-  isDiskStopped?: boolean
+  /** LM7: a stop frees the redo files, which must not count as room to go on. The `step` that did not fit comes again. */
+  diskStop?: { readonly step: number } | null
 }
 
 /** What is built from the node, and so exists only after it. */

@@ -23,7 +23,7 @@ const REFUSAL = { code: 'STORAGE_FULL', message: expect.stringMatching(/disk of 
 const pair = await generateKeyPair()
 
 /** @param small how many nodes have a small disk */
-async function startCluster(small: number) {
+async function startCluster(small: number, diskBytes = DISK_BYTES) {
   const layout = planLayout({ layout: 'custom', clusters: ['c1'], sites: ['x', 'y', 'z'], nodesPerCluster: 3 })
   const { nodes, genesis } = await createNetwork({
     network: 'disks',
@@ -34,7 +34,7 @@ async function startCluster(small: number) {
     settings: {},
     preset: 'wan',
   })
-  const removals = nodes.slice(0, small).map(({ dataFolder }) => mountDisk(dataFolder, DISK_BYTES))
+  const removals = nodes.slice(0, small).map(({ dataFolder }) => mountDisk(dataFolder, diskBytes))
   const running = new Map<NodeFiles, RunningNode>()
   const events: unknown[] = []
   const note = ({ event }: LogFields) => void events.push(event)
@@ -146,7 +146,9 @@ test('[LM7] a master whose disk another program fills writes from its reserve, a
 }, 120_000)
 
 test('[LM7] while others write on, a node stops once before its reserve is used up, and goes on when retention has made room', async () => {
-  const { nodes, own, count, state, ready, write, hasAll, restartWithRetention } = await startCluster(1)
+  // The reserve must hold what a node writes for one answer with missed blocks twice, and that of `DISK_BYTES` only just does.
+  const disk = 1.5 * DISK_BYTES
+  const { nodes, own, count, state, ready, write, hasAll, restartWithRetention } = await startCluster(1, disk)
   while (count('waits-for-room') === 0) await write()
   expect(await own.health()).toEqual({
     healthy: false,
@@ -156,12 +158,12 @@ test('[LM7] while others write on, a node stops once before its reserve is used 
   await write()
   expect([await state(), count('disk-stop')]).toEqual(['stopped', 1])
   await expect.poll(ready, SLOWLY).toEqual([503, 200, 200])
-  await expect.poll(() => reserveOf(nodes[0]!), SLOWLY).toBeGreaterThan(DISK_BYTES / 16)
+  await expect.poll(() => reserveOf(nodes[0]!), SLOWLY).toBeGreaterThan(disk / 16)
 
   await restartWithRetention(nodes[0]!)
   await expect.poll(hasAll, SLOWLY).toBe(true)
   await expect.poll(state, SLOWLY).not.toMatch(/full|stopped/)
-  expect(count('fail-stop')).toBe(0)
+  expect([count('fail-stop'), count('start-waits')]).toEqual([0, 0])
 }, 180_000)
 
 test('[LM7] a node that catches up on a full disk stops before its reserve is used up, and goes on when it has room', async () => {

@@ -115,6 +115,24 @@ test('[LM7] status, gauge and alert give the days that are left, and what is not
   })
 })
 
+test('[LM7] a node stops before its journal lacks room, however many free pages its tables have', () => {
+  const disk = diskWith({ free: 0, reusable: 50 * GB })
+  expect([RESERVE, 2 * RESERVE].map((coming) => levelOf(disk, coming, 'open'))).toEqual(['open', 'stopped'])
+  expect(levelOf(disk, RESERVE, 'open', RESERVE), 'the redo file lacks it too').toBe('stopped')
+})
+
+test('[LM7] a node that stopped for a step that did not fit goes on only when that step fits', () => {
+  const store = { space: () => ({ usedBytes: 0, reusableBytes: 0 }), unflushedBytes: () => 0, fitInto() {} }
+  const staysStopped = (step: number) => {
+    const node = testNode({ config: { dataFolder: temporaryFolder() }, store, carried: { diskStop: { step } } })
+    const watch = new DiskRoomWatch(node, () => undefined)
+    for (const _ of [1, 2]) watch.look()
+    return watch.isStopped
+  }
+  useLimits({ diskFloorBytes: 0 })
+  expect([MIB, 1e15].map(staysStopped)).toEqual([false, true])
+})
+
 test('[LM7] a disk is not short while the database has room inside', () => {
   useLimits({ diskFreePart: 1, diskFreeBytes: 1e15 })
   const folder = temporaryFolder()
@@ -161,7 +179,7 @@ test('[LM7, EL13] a node that has stopped for its disk can stop, and does not go
   let now = 0
   const given = { config: { dataFolder: folder }, store, clock: { now: () => now } }
   const stopped = async (takesTurn: boolean) => {
-    const node = testNode({ ...given, carried: { isDiskStopped: true } })
+    const node = testNode({ ...given, carried: { diskStop: { step: 0 } } })
     const watch = new DiskRoomWatch(node, () => undefined)
     expect(await answerCanStop(node, { share: () => null }, watch)(takesTurn)).toBeNull()
     return watch

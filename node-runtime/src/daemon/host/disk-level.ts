@@ -43,13 +43,18 @@ export function roomOf(disk: DiskFigures): number {
   return workRoom(disk) + disk.reusable - reserveFor(disk) - floorOf(disk)
 }
 
-/** @param coming what the writes that the tables lack will take */
-export function levelOf(disk: DiskFigures, coming: number, before: DiskLevel): DiskLevel {
+/**
+ * @param coming what two copies of the writes that the tables lack will take
+ * @param step the part of that which no redo file has yet
+ */
+export function levelOf(disk: DiskFigures, coming: number, before: DiskLevel, step = 0): DiskLevel {
   const [work, reserve] = [workRoom(disk), reserveFor(disk)]
   const afterFull = (AGAIN - 1) * floorOf(disk)
   // A stop flushes what was coming, which often takes less than was feared. On a small disk, that alone would pass for new room.
   const margin = { open: 0, full: afterFull, stopped: Math.max(afterFull, reserve) }[before]
-  if (roomOf(disk) - coming >= margin && work >= reserve * LEAST.journalOpen) return 'open'
-  const canGoOn = work + disk.reusable - coming >= reserve * LEAST.forRows && work >= reserve * LEAST.journalRuns
+  // Free pages of the tables are no room for the journal or a redo file. Each takes one of the two copies.
+  const forJournal = work - (coming + step) / 2
+  if (roomOf(disk) - coming >= margin && forJournal >= reserve * LEAST.journalOpen) return 'open'
+  const canGoOn = work + disk.reusable - coming >= reserve * LEAST.forRows && forJournal >= reserve * LEAST.journalRuns
   return canGoOn && before !== 'stopped' ? 'full' : 'stopped'
 }

@@ -45,11 +45,11 @@ export class DiskRoomWatch {
     const folder = node.config.dataFolder
     this.#node = node
     this.#folder = folder
-    this.#level = node.carried.isDiskStopped === true ? 'stopped' : 'open'
+    this.#level = node.carried.diskStop ? 'stopped' : 'open'
     /** Returns whether the node has stopped for its disk, or goes on, by this look. */
-    const act = (): boolean => {
+    const act = (step?: number): boolean => {
       const wasStopped = this.isStopped
-      this.look()
+      this.look(step)
       if (this.isStopped === wasStopped) return false
       if (wasStopped) restart()
       else node.fail(new BatonError('STORAGE_FULL', `the disk of ${folder} has no room for more blocks`))
@@ -64,7 +64,8 @@ export class DiskRoomWatch {
     })
     // A node that catches up writes many blocks before any timer fires. If it stops here, the disk does not get the last of them.
     node.on('stepped', () => {
-      if (this.#hasStarted && this.#isNear && this.#coming >= this.#comingAtLook + LOOK.afterBytes) act()
+      const step = this.#coming - this.#comingAtLook
+      if (this.#hasStarted && this.#isNear && step >= LOOK.afterBytes) act(step)
       this.#comingAtLook = Math.min(this.#comingAtLook, this.#coming)
     })
     node.alerts.watchAll(() => this.#reasons())
@@ -88,8 +89,7 @@ export class DiskRoomWatch {
   }
 
   get isShort(): boolean {
-    const disk = this.#disk
-    return this.isFull || (disk !== null && isShort({ size: disk.size, free: disk.free + disk.reusable }))
+    return this.isFull || (this.#disk !== null && isShort(withFreePages(this.#disk)))
   }
 
   get isStopped(): boolean {
@@ -109,9 +109,10 @@ export class DiskRoomWatch {
     return `the disk of node ${this.#node.config.node} is nearly full, so it takes no new transactions`
   }
 
-  /** Without figures, the level stays what it was. */
-  look(): void {
-    const { store, clock, work } = this.#node
+  /** Without figures, the level stays what it was. @param newStep as `step` of `levelOf` */
+  look(newStep = 0): void {
+    const { store, clock, work, carried } = this.#node
+    const step = carried.diskStop?.step ?? newStep
     this.#comingAtLook = this.#coming
     const sizeOf = (name: string) => statSync(join(this.#folder, name), { throwIfNoEntry: false })?.size ?? 0
     try {
@@ -121,8 +122,9 @@ export class DiskRoomWatch {
       const { usedBytes: used, reusableBytes: reusable } = store.space()
       const unplaced = Math.max(0, used + reusable - file)
       this.#disk = { size: blocks * bsize, free: bavail * bsize, reserve, journal, used, reusable, unplaced }
-      if (clock.now() >= this.#stoppedUntil) this.#level = levelOf(this.#disk, this.#coming, this.#level)
-      this.#node.carried.isDiskStopped = this.isStopped
+      const coming = Math.max(this.#coming, step)
+      if (clock.now() >= this.#stoppedUntil) this.#level = levelOf(this.#disk, coming, this.#level, step)
+      carried.diskStop = this.isStopped ? { step } : null
       this.#growth.note(clock.now(), this.#disk)
       store.fitInto(workRoom(this.#disk))
       work.note('disk-watch', null)
@@ -172,10 +174,10 @@ export class DiskRoomWatch {
   #whyFills(): string | null {
     const [disk, growth] = [this.#disk, this.#growth.present]
     if (disk === null) return null
-    const free = disk.free + disk.reusable
+    const { free } = withFreePages(disk)
     const isSoon =
       growth !== null && growth.daysLeft < Math.min(LIMITS.diskDays, (FORESIGHT * growth.measuredMs) / DAY_MS)
-    if (!isSoon && !isShort({ size: disk.size, free })) return null
+    if (!isSoon && !isShort(withFreePages(disk))) return null
     const has = `has ${sizeText(free)} (${Math.floor((100 * free) / disk.size)} %) left`
     if (growth === null || growth.bytesPerDay === 0) return `${has}, and can be full soon`
     return `${has}, and is full in ${daysText(growth.daysLeft)} at ${sizeText(growth.bytesPerDay)} a day`
@@ -212,6 +214,10 @@ export class DiskRoomWatch {
       else metrics.set(name, value)
     }
   }
+}
+
+function withFreePages({ size, free, reusable }: DiskFigures): DiskRoom {
+  return { size, free: free + reusable }
 }
 
 export function isShort({ free, size }: DiskRoom): boolean {
