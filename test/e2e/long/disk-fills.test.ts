@@ -1,7 +1,8 @@
 /** A cluster of three nodes in this process, on real, small file systems that fill. It needs root. */
-import { appendFileSync, rmSync, statSync } from 'node:fs'
+import { appendFileSync, rmSync, statfsSync, statSync } from 'node:fs'
 import { join } from 'node:path'
 import { generateKeyPair } from '@baton/shared/base/crypto/keys'
+import { LIMITS } from '@baton/shared/base/limits'
 import type { Log, LogFields } from '@baton/shared/base/log'
 import { expect, onTestFinished, test } from 'vitest'
 import { BatonClient } from '../../../node-runtime/src/client/baton-client.ts'
@@ -54,6 +55,14 @@ async function startCluster(small: number, diskBytes = DISK_BYTES) {
   })
   await Promise.all(nodes.map(start))
   let round = 0
+  /** 120 kB, for a state that does not grow. */
+  async function write(retryForMs = SLOWLY.timeout): Promise<void> {
+    const value = `${round + 1} `.padEnd(30_000, 'x')
+    const report = (at: number) => [0, 1].map((part) => ({ kind: 'put', key: `report/${at}/${part}`, value }) as const)
+    const ends = await Promise.allSettled([0, 1].map((at) => client.execute(pair, report(at), { retryForMs })))
+    for (const end of ends) if (end.status === 'rejected') throw end.reason
+    round++
+  }
   return {
     nodes,
     client,
@@ -63,17 +72,12 @@ async function startCluster(small: number, diskBytes = DISK_BYTES) {
     state: async () => (await own.status()).disk?.state,
     /** What a load balancer sees of each node. */
     ready: () => Promise.all(nodes.map(async ({ apiAddress }) => (await fetch(`http://${apiAddress}/ready`)).status)),
-    /** 120 kB, for a state that does not grow. */
-    async write(retryForMs = SLOWLY.timeout): Promise<void> {
-      const value = `${round + 1} `.padEnd(30_000, 'x')
-      const report = (at: number) =>
-        [0, 1].map((part) => ({ kind: 'put', key: `report/${at}/${part}`, value }) as const)
-      const ends = await Promise.allSettled([0, 1].map((at) => client.execute(pair, report(at), { retryForMs })))
-      for (const end of ends) if (end.status === 'rejected') throw end.reason
-      round++
+    write,
+    async writeUntilRefused(): Promise<never> {
+      for (;;) await write(1_500).catch((error) => (error.code === 'UNREACHABLE' ? undefined : Promise.reject(error)))
     },
-    async hasAll(): Promise<boolean> {
-      const { value } = (await own.query('record/report/1/1')).value as { value: string }
+    async hasAll(asked = own): Promise<boolean> {
+      const { value } = (await asked.query('record/report/1/1')).value as { value: string }
       return Number.parseInt(value, 10) >= round
     },
     start,
@@ -103,14 +107,12 @@ function fill({ dataFolder }: NodeFiles): () => void {
 }
 
 test('[LM7] when the chain fills all disks, the nodes refuse transactions and run on, and retention frees them', async () => {
-  const { nodes, client, own, count, ready, write, hasAll, restartWithRetention } = await startCluster(3)
+  const { nodes, client, own, count, ready, write, writeUntilRefused, hasAll, restartWithRetention } =
+    await startCluster(3)
   const put = (key: string) => client.sign(pair, { kind: 'put', key, value: 'v' })
   const [early, late] = [await put('early'), await put('late')]
   await client.submit(early.bytes)
-  const writeOn = async () => {
-    for (;;) await write(1_500).catch((error) => (error.code === 'UNREACHABLE' ? undefined : Promise.reject(error)))
-  }
-  await expect(writeOn()).rejects.toMatchObject(REFUSAL)
+  await expect(writeUntilRefused()).rejects.toMatchObject(REFUSAL)
   for (const files of nodes) fill(files)
   await expect.poll(() => own.health(), SLOWLY).toMatchObject({ healthy: true, warnings: [{ code: 'disk-full' }] })
   await expect.poll(() => count('alert-raised'), SLOWLY).toBeGreaterThanOrEqual(3)
@@ -125,6 +127,27 @@ test('[LM7] when the chain fills all disks, the nodes refuse transactions and ru
   await expect.poll(hasAll, SLOWLY).toBe(true)
   for (let round = 0; round < 60; round++) await write()
   expect(count('fail-stop')).toBe(0)
+}, 180_000)
+
+test('[LM4] nodes that retention has freed have no room for a copy of their state, and give it all the same', async () => {
+  const { nodes, count, write, writeUntilRefused, hasAll, start, stopInTurn, restartWithRetention } =
+    await startCluster(2)
+  const [small, away] = [nodes.slice(0, 2), nodes[2]!]
+  await write()
+  await stopInTurn(away)
+  await expect(writeUntilRefused()).rejects.toMatchObject(REFUSAL)
+  await Promise.all(small.map(restartWithRetention))
+  for (let round = 0; round < 20; round++) await write()
+  for (const { dataFolder } of small)
+    expect(statfsSync(dataFolder).bavail / statfsSync(dataFolder).blocks).toBeLessThan(LIMITS.indexFreePart)
+
+  await start(away)
+  await expect.poll(() => count('state-taken'), SLOWLY).toBe(1)
+  await write()
+  const asked = new BatonClient({ urls: [away.apiAddress] })
+  onTestFinished(() => asked.close())
+  await expect.poll(() => hasAll(asked), SLOWLY).toBe(true)
+  expect([count('fail-stop'), count('state-not-served')]).toEqual([0, 0])
 }, 180_000)
 
 test('[LM7] a master whose disk another program fills writes from its reserve, and gives way', async () => {
