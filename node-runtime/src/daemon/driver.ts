@@ -24,7 +24,10 @@ import type { SqliteStore } from './store/sqlite-store.ts'
 export interface DriverPorts extends Applications {
   readonly now: () => Instant
   readonly hash: HashFunction
-  readonly store: Omit<SqliteStore, 'owner' | 'bind' | 'replace' | 'flush' | 'space' | 'fitInto' | 'unflushedBytes'>
+  readonly store: Omit<
+    SqliteStore,
+    'owner' | 'bind' | 'replace' | 'flush' | 'space' | 'fitInto' | 'unflushedBytes' | 'writtenBytes'
+  >
   /** Carries out one output; called in order, after the commit (or before it, for `stream`). */
   readonly perform: (send: NodeSend, driver: Driver) => void
   /** Checks whether this process has stood still; if so, it calls `enqueueFirst` (EL2). */

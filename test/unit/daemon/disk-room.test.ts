@@ -1,6 +1,6 @@
-import { rmSync, statSync, truncateSync, writeFileSync } from 'node:fs'
+import { rmSync, statfsSync, statSync, truncateSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
-import { describe, expect, onTestFinished, test } from 'vitest'
+import { describe, expect, onTestFinished, test, vi } from 'vitest'
 import { DAY_MS, DiskGrowth } from '../../../node-runtime/src/daemon/host/disk-growth.ts'
 import { type DiskFigures, levelOf, roomOf } from '../../../node-runtime/src/daemon/host/disk-level.ts'
 import { DiskRoomWatch, isShort } from '../../../node-runtime/src/daemon/host/disk-room.ts'
@@ -10,12 +10,13 @@ import { openSqliteStore } from '../../../node-runtime/src/daemon/store/sqlite-s
 import { diskLines } from '../../../node-runtime/src/operator/status/disk-line.ts'
 import { RESERVE_FILE, withReserve } from '../../../node-runtime/src/platform/files/reserve.ts'
 import { useLimits } from '../../support/limits.ts'
-import { testNode } from '../../support/test-node.ts'
+import { startJobs, testNode } from '../../support/test-node.ts'
 import { temporaryFolder } from '../adapters/sqlite/temporary-folder.ts'
 
 const [MIB, GB] = [2 ** 20, 1e9]
 const RESERVE = 256 * MIB
 const HOUR_MS = DAY_MS / 24
+const AT_REST = { unflushedBytes: () => 0, writtenBytes: () => 0, fitInto() {} }
 
 const diskWith = (figures: Partial<DiskFigures>): DiskFigures => ({
   ...{ size: 200 * GB, free: 100 * GB, reserve: RESERVE, journal: 0, used: 90 * GB, reusable: 0, unplaced: 0 },
@@ -121,8 +122,33 @@ test('[LM7] a node stops before its journal lacks room, however many free pages 
   expect(levelOf(disk, RESERVE, 'open', RESERVE), 'the redo file lacks it too').toBe('stopped')
 })
 
+test('[LM7] the writes of a busy node do not make it full and open in turn', () => {
+  const disk = diskWith({ free: 0, reserve: 70 * MIB, reusable: 50 * GB })
+  expect([0, 14 * MIB].map((coming) => levelOf(disk, coming, 'open'))).toEqual(['open', 'open'])
+})
+
+test('[LM7] a node with many free pages looks before each step, also when a flush has just ended', async () => {
+  const folder = temporaryFolder()
+  // The database file must still grow by all that is free, but for 500 MB.
+  const space = () => ({ usedBytes: 0, reusableBytes: statfsSync(folder).bavail * statfsSync(folder).bsize - 0.5 * GB })
+  let written = 0
+  const [store, fail] = [{ ...AT_REST, space, writtenBytes: () => written }, vi.fn()]
+  const node = testNode({ config: { dataFolder: folder }, store, driver: {}, fail })
+  useLimits({ diskFloorBytes: 0, diskReservePart: 1e-9 })
+  const watch = new DiskRoomWatch(node, () => undefined)
+  startJobs(node)
+  await vi.waitUntil(() => watch.room !== null, 20_000)
+  const stopsAfter = (bytes: number) => {
+    written += bytes
+    node.emit('stepped')
+    return fail.mock.calls.length
+  }
+  expect([MIB, 0.4 * GB].map(stopsAfter)).toEqual([0, 1])
+  expect(node.alerts.reasons()).toMatchObject([{ why: expect.stringContaining('would not be enough') }])
+})
+
 test('[LM7] a node that stopped for a step that did not fit goes on only when that step fits', () => {
-  const store = { space: () => ({ usedBytes: 0, reusableBytes: 0 }), unflushedBytes: () => 0, fitInto() {} }
+  const store = { ...AT_REST, space: () => ({ usedBytes: 0, reusableBytes: 0 }) }
   const staysStopped = (step: number) => {
     const node = testNode({ config: { dataFolder: temporaryFolder() }, store, carried: { diskStop: { step } } })
     const watch = new DiskRoomWatch(node, () => undefined)
@@ -137,7 +163,7 @@ test('[LM7] a disk is not short while the database has room inside', () => {
   useLimits({ diskFreePart: 1, diskFreeBytes: 1e15 })
   const folder = temporaryFolder()
   const watchWith = (reusableBytes: number) => {
-    const store = { space: () => ({ usedBytes: 0, reusableBytes }), unflushedBytes: () => 0, fitInto() {} }
+    const store = { ...AT_REST, space: () => ({ usedBytes: 0, reusableBytes }) }
     const watch = new DiskRoomWatch(testNode({ config: { dataFolder: folder }, store }), () => undefined)
     watch.look()
     return watch

@@ -53,8 +53,12 @@ export function levelOf(disk: DiskFigures, coming: number, before: DiskLevel, st
   // A stop flushes what was coming, which often takes less than was feared. On a small disk, that alone would pass for new room.
   const margin = { open: 0, full: afterFull, stopped: Math.max(afterFull, reserve) }[before]
   // Free pages of the tables are no room for the journal or a redo file. Each takes one of the two copies.
-  const forJournal = work - (coming + step) / 2
-  if (roomOf(disk) - coming >= margin && forJournal >= reserve * LEAST.journalOpen) return 'open'
-  const canGoOn = work + disk.reusable - coming >= reserve * LEAST.forRows && forJournal >= reserve * LEAST.journalRuns
-  return canGoOn && before !== 'stopped' ? 'full' : 'stopped'
+  if (work - (coming + step) / 2 < reserve * LEAST.journalRuns) return 'stopped'
+  if (roomOf(disk) - coming >= margin && work >= reserve * LEAST.journalOpen) return 'open'
+  return before !== 'stopped' && work + disk.reusable - coming >= reserve * LEAST.forRows ? 'full' : 'stopped'
+}
+
+/** Whether the node would be open if its tables were empty. Otherwise only space of the file system helps. */
+export function droppingHelps(disk: DiskFigures, step: number): boolean {
+  return levelOf({ ...disk, used: 0, reusable: disk.used + disk.reusable }, step, 'open', step) === 'open'
 }

@@ -12,7 +12,16 @@ import type { Node } from '../node.ts'
 import { checkpointObstacle } from '../status/obstacles.ts'
 import { DATABASE_FILE } from '../store/schema.ts'
 import { DAY_MS, DiskGrowth } from './disk-growth.ts'
-import { type DiskFigures, type DiskLevel, floorOf, levelOf, reserveFor, roomOf, workRoom } from './disk-level.ts'
+import {
+  type DiskFigures,
+  type DiskLevel,
+  droppingHelps,
+  floorOf,
+  levelOf,
+  reserveFor,
+  roomOf,
+  workRoom,
+} from './disk-level.ts'
 
 /** In bytes. */
 export interface DiskRoom {
@@ -29,6 +38,7 @@ const COPIES = { ofWrite: 2, ofTransaction: 3 } as const
 /** A forecast raises the alert only if it reaches at most so many times as far as was measured. */
 const FORESIGHT = 100
 const REMEDY = 'Free space, use a larger disk, or let the node drop old blocks: keep or keepSize under [history]'
+const REMEDY_OUTSIDE = 'Free space, or use a larger disk: dropping old blocks would not be enough'
 
 export class DiskRoomWatch {
   readonly #node: Node
@@ -38,7 +48,7 @@ export class DiskRoomWatch {
   #level: DiskLevel
   #stoppedUntil = Number.NEGATIVE_INFINITY
   #hasStarted = false
-  #comingAtLook = 0
+  #writtenAtLook = 0
 
   /** @param restart called when a node that has stopped for its disk has room again */
   constructor(node: Node, restart: () => void) {
@@ -64,9 +74,8 @@ export class DiskRoomWatch {
     })
     // A node that catches up writes many blocks before any timer fires. If it stops here, the disk does not get the last of them.
     node.on('stepped', () => {
-      const step = this.#coming - this.#comingAtLook
+      const step = COPIES.ofWrite * (node.store.writtenBytes() - this.#writtenAtLook)
       if (this.#hasStarted && this.#isNear && step >= LOOK.afterBytes) act(step)
-      this.#comingAtLook = Math.min(this.#comingAtLook, this.#coming)
     })
     node.alerts.watchAll(() => this.#reasons())
     node.work.watch('checkpoint', () => checkpointObstacle(folder))
@@ -113,7 +122,7 @@ export class DiskRoomWatch {
   look(newStep = 0): void {
     const { store, clock, work, carried } = this.#node
     const step = carried.diskStop?.step ?? newStep
-    this.#comingAtLook = this.#coming
+    this.#writtenAtLook = store.writtenBytes()
     const sizeOf = (name: string) => statSync(join(this.#folder, name), { throwIfNoEntry: false })?.size ?? 0
     try {
       const { bavail, blocks, bsize } = statfsSync(this.#folder)
@@ -135,7 +144,7 @@ export class DiskRoomWatch {
   }
 
   get #isNear(): boolean {
-    return this.#disk !== null && roomOf(this.#disk) < LOOK.nearBytes
+    return this.#disk !== null && Math.min(roomOf(this.#disk), workRoom(this.#disk)) < LOOK.nearBytes
   }
 
   get #coming(): number {
@@ -157,11 +166,11 @@ export class DiskRoomWatch {
   #reasons() {
     const disk = `the disk of ${this.#folder}`
     if (this.isStopped) {
-      const why = `${disk} is full. This node neither votes nor stores blocks, and goes on by itself when it has room. ${REMEDY}`
+      const why = `${disk} is full. This node neither votes nor stores blocks, and goes on by itself when it has room. ${this.#remedy}`
       return [{ code: 'disk-stopped', why } as const]
     }
     if (this.isFull) {
-      const why = `${disk} is nearly full. This node still votes, but takes no new transactions. ${REMEDY}`
+      const why = `${disk} is nearly full. This node still votes, but takes no new transactions. ${this.#remedy}`
       return [{ code: 'disk-full', why } as const]
     }
     const little = this.#whyFills()
@@ -169,6 +178,11 @@ export class DiskRoomWatch {
     return [
       { code: 'disk-fills', why: `${disk} ${little}. Then this node takes no new transactions. ${REMEDY}` } as const,
     ]
+  }
+
+  get #remedy(): string {
+    const [disk, step] = [this.#disk, this.#node.carried.diskStop?.step ?? 0]
+    return disk === null || droppingHelps(disk, step) ? REMEDY : REMEDY_OUTSIDE
   }
 
   #whyFills(): string | null {

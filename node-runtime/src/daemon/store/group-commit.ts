@@ -63,6 +63,8 @@ export class GroupCommit {
   #writer: RedoWriter
   #current = new Segment()
   #segmentBytes = 0
+  /** Sum of the sizes of the segments that have ended. */
+  #ended = 0
   /** Bytes of the current segment that its file has. */
   #appended = 0
   /** From its end until its flush has ended. */
@@ -155,6 +157,11 @@ export class GroupCommit {
     return this.#current.size + (this.#flushing?.size ?? 0)
   }
 
+  /** The same measure for all writes since the store was opened. */
+  writtenBytes(): number {
+    return this.#ended + this.#current.size
+  }
+
   /** Makes a flush due. Without a thread, it commits and flushes at once. */
   flush(): void {
     this.#isDue = this.#current.length > 0
@@ -232,6 +239,7 @@ export class GroupCommit {
       this.#settings.files,
       withReserve(this.#options.folder, () => this.#writer.end()),
     )
+    this.#ended += this.#current.size
     this.#flushing = this.#current
     this.#current = new Segment()
     this.#view = viewOver(this.#tables, [this.#flushing, this.#current])

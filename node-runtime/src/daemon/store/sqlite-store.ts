@@ -34,7 +34,7 @@ export type SqliteStore = NodeStore &
   OwnedDatabase &
   Pick<
     GroupCommit,
-    'commitInBackground' | 'commitWithoutSync' | 'flush' | 'isFlushDue' | 'fitInto' | 'unflushedBytes'
+    'commitInBackground' | 'commitWithoutSync' | 'flush' | 'isFlushDue' | 'fitInto' | 'unflushedBytes' | 'writtenBytes'
   > & {
     /** HI3: applies the writes of a block in place of its damaged rows. */
     replace(writes: readonly LedgerWrite[]): void
@@ -160,6 +160,7 @@ function storeOver(
     flush: () => commits.flush(),
     fitInto: (roomBytes) => commits.fitInto(roomBytes),
     unflushedBytes: () => commits.unflushedBytes(),
+    writtenBytes: () => commits.writtenBytes(),
     entries: (from, to, maxBytes) => read('read the log', (stored) => takeEntries(stored.entries(from, to), maxBytes)),
     masterships,
     block: (height) => read('read a block', (stored) => stored.block(height)),
