@@ -18,5 +18,6 @@ test('[HO5] a file lies in the data folder if it is only there, or if its config
 
 test('[HO5] a folder that does not exist yet is as writable as the one above it', () => {
   expect(whyNotWritable(join(temporaryFolder(), 'a/b'))).toBeNull()
+  expect(whyNotWritable(join(import.meta.filename, 'a'))).toBe(`${import.meta.filename} is not a folder`)
   expect(whyNotWritable(join(READ_ONLY, 'a/b'))).toBe('permission denied')
 })

@@ -66,7 +66,12 @@ test('[AR3] the check names a gap, a damaged file, and a file of another chain o
   renameSync(second, join(away, 'second'))
   const { status, stdout } = await baton('verify', archive)
   expect([status === 0, stdout]).toEqual([false, expect.stringContaining('gap: the blocks 9 to 16 are missing')])
-  expect(await baton('verify', archive, '--from', '17')).toMatchObject({ status: 0 })
+  expect(await baton('verify', archive, '--from', '17')).toMatchObject({
+    status: 0,
+    stdout: expect.stringContaining('not checked: the blocks 9 to 16, which are missing'),
+  })
+  expect((await baton('verify', archive, '--from', '99')).stderr).toContain('lacks the blocks 99 to 99')
+  expect((await baton('verify', archive, '--from', '20', '--to', '5')).stderr).toContain('--from 20 is above --to 5')
   expect((await baton('verify', archive, '--from', '17', '--to', '30')).stdout).toContain('blocks 25 to 30 are missing')
   expect(await baton('verify', join(away, 'second'))).toMatchObject({ status: 0 })
   expect((await baton('export', 'blocks', '--archive', archive)).stderr).toContain('no file with block 9')

@@ -25,6 +25,8 @@ export async function rebuild({ config: file, yes, json }: Options['rebuild']): 
   await confirm(node, yes, 'repeat the command with --yes')
   const aside = setDatabaseAside(dataFolder, new Date())
   if (json) return printJson({ node, aside })
-  print(`The old database is in ${aside}. Delete it when the node agrees with the network again.`)
-  print(`Next, after you have corrected the program: baton run --config ${shellWord(file)}`)
+  print(
+    `The old database is in ${aside}. Delete it when the node agrees with the network again, and its blocks are kept elsewhere.`,
+  )
+  print(`Next, if the program is right: baton run --config ${shellWord(file)}`)
 }

@@ -1,11 +1,12 @@
 /** HO5: whether a file can be written, before anything is changed. */
-import { accessSync, constants, existsSync } from 'node:fs'
+import { accessSync, constants, existsSync, statSync } from 'node:fs'
 import { dirname } from 'node:path'
 import { reasonOf } from './file-error.ts'
 
 /** Why this user can write no file into this folder, which may still have to be made; null if it can. */
 export function whyNotWritable(folder: string): string | null {
   if (!existsSync(folder) && dirname(folder) !== folder) return whyNotWritable(dirname(folder))
+  if (statSync(folder, { throwIfNoEntry: false })?.isDirectory() === false) return `${folder} is not a folder`
   const error = accessError(folder)
   return error === null ? null : reasonOf(error)
 }

@@ -19,14 +19,16 @@ export const ARCHIVE: Verifiable = {
     const { application: _, ...withoutApplication } = options
     const { genesis, notices } = await trustedBy(withoutApplication)
     const archive = await openArchive(path, genesis, notices)
+    const { from = isFolder ? 1 : archive.folder.files[0]!.from, to } = options
+    if (to !== undefined && from > to) throw new BatonError('BAD_REQUEST', `--from ${from} is above --to ${to}`)
     const verified = await (async () => {
       using shown = stageProgress(options)
       return await verifyArchive(archive, (done, all) => shown.show('checking blocks', done, all))
     })()
-    const { from = isFolder ? 1 : archive.folder.files[0]!.from, to } = options
     const gaps = gapsWithin(verified, from, to)
     const verdict = verified.damaged.length > 0 ? 'damaged' : gaps.length > 0 ? 'incomplete' : 'valid'
     const unknown = [
+      ...holesOutside(verified, from, to).map((hole) => `the blocks ${hole.from} to ${hole.to}, which are missing`),
       ...(to === undefined ? ['whether later blocks exist: --to names the last one that is due'] : []),
       ...laterChangesLine(options),
     ]
@@ -48,9 +50,15 @@ function hasArchiveFiles(folder: string): boolean {
 
 function gapsWithin({ gaps, last }: VerifiedArchive, from: number, to = Number.POSITIVE_INFINITY): readonly Heights[] {
   const end = Math.max(last?.height ?? 0, gaps.at(-1)?.to ?? 0)
-  return [...gaps, ...(Number.isFinite(to) ? [{ from: end + 1, to }] : [])]
+  return [...gaps, { from: end + 1, to: Number.isFinite(to) ? to : from }]
     .map((gap) => ({ from: Math.max(gap.from, from) as Height, to: Math.min(gap.to, to) as Height }))
     .filter((gap) => gap.from <= gap.to)
+}
+
+/** The first and the last block are printed, so what lacks between them is said, also if it was not asked for. */
+function holesOutside({ gaps, first, last }: VerifiedArchive, from: number, to = Number.POSITIVE_INFINITY) {
+  const isBetween = (gap: Heights) => first !== null && gap.from > first.height && gap.to < last!.height
+  return gaps.filter((gap) => isBetween(gap) && (gap.from < from || gap.to > to))
 }
 
 function linesOf(head: string, verified: VerifiedArchive, unknown: readonly string[]): readonly string[] {

@@ -111,7 +111,9 @@ function dataIn(path: string): string {
   const names = namesIn(path)
   if (names.includes(DATABASE_FILE) || names.includes(MANIFEST_FILE)) return path
   if (names.includes('data') && namesIn(join(path, 'data')).includes(DATABASE_FILE)) return join(path, 'data')
-  throw new BatonError('BAD_REQUEST', `${path} has no ${DATABASE_FILE}`, { remedy: `give ${FOLDER.name}` })
+  throw new BatonError('BAD_REQUEST', `${path} has no ${DATABASE_FILE}, and no files of an archive`, {
+    remedy: `give ${FOLDER.name}, or an archive. Is its disk mounted?`,
+  })
 }
 
 function namesIn(folder: string): readonly string[] {
