@@ -78,6 +78,12 @@ describe('the first sessions of a network', () => {
   }
 })
 
+test('[SP2] a master that has waited for a quorum stays when the other masters begin', () => {
+  const world = new World({ clusters: CLUSTERS, nodes: 2, seed: 2, codec: false })
+  breakAt(world, 'hello', 'late', 2)
+  comesUp(world)
+})
+
 test('[RG2 NW2] founders that get their grants late, and have missed the broadcasts, learn of each other and start', () => {
   const world = new World({ clusters: CLUSTERS, nodes: 1, codec: false })
   world.setEdgeAdversity({ ...FAITHFUL, mishaps: (_host, step) => (step === 'welcome' ? 'lost' : null) })

@@ -21,7 +21,9 @@ export function cutOf({ registry, hearing }: RegistryState, context: RegistryCon
     const report = currentReport(registry, hearing, node, context.now)
     if (report === null) return []
     // The directory may not hear such a master, and would count its vote.
-    const links = report.links?.filter((peer) => report.unable?.includes(peer) !== true) ?? null
+    // It says the same to all nodes, and may be newer than a standby's report.
+    const unable = [...(own.unable ?? []), ...(report.unable ?? [])]
+    const links = report.links?.filter((peer) => !unable.includes(peer)) ?? null
     // RG5: a master that may not continue alone needs a second node on its side.
     if (policy.durability === 'required' && links?.some((peer) => members.has(peer)) === false) return []
     return [{ cluster, node, site: members.get(node)?.site ?? null, isMaster: node === master, links }]
