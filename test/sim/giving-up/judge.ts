@@ -57,7 +57,9 @@ function* demands(stage: Stage, random: Random, { kept, lost, later, away }: Giv
   yield ['RC5 a continuation from another block stops no node', () => (isGivenUp(first.state) ? first.node : null)]
 
   const backups = new Map<Host, Host['disk']>()
-  for (const host of hosts) {
+  // The others take no blocks from a member whose removal they know, so its backup is not the newest.
+  const isRemoved = ({ cluster }: Host) => lost.some((one) => one.kind === 'ejected' && one.cluster === cluster)
+  for (const host of hosts.toSorted((a, b) => Number(isRemoved(b)) - Number(isRemoved(a)))) {
     world.run(random.pick([0, 0, 400]))
     backups.set(host, Object.assign(host.disk.copy(), { resync: { needed: true, why: 'its data is a backup' } }))
   }
