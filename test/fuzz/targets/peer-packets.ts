@@ -5,6 +5,8 @@ import type { Lane } from '@baton/shared/formats/peer-messages'
 import { Flow } from '@baton/shared/wire/flow'
 
 const LANES: readonly Lane[] = ['urgent', 'chain', 'background']
+/** Its second byte tells a lateness, and is no part of a frame. */
+const RECEIPT = 16
 const STEPS_MAX = 24
 const ZEROS = new Uint8Array(LIMITS.peerFrameBytes)
 
@@ -52,7 +54,7 @@ function receiveAnything(steps: readonly Step[]): void {
     packet[0] = flags
     delivered = -1
     if (!receiver.receive(packet)) return
-    const bytes = kept[flags & 3]! + packet.length - 1
+    const bytes = kept[flags & 3]! + (flags === RECEIPT ? 0 : packet.length - 1)
     assert.ok(bytes <= LIMITS.peerFrameBytes && [-1, bytes].includes(delivered))
     kept[flags & 3] = delivered < 0 ? bytes : 0
   }
