@@ -44,9 +44,9 @@ async function next(shows: RegExp): Promise<void> {
   expect(status, output).toBe(0)
 }
 
-async function expectWhole(): Promise<void> {
+async function expectWhole(masters: readonly unknown[] = AT_HOME): Promise<void> {
   const clusters = await network.clusters()
-  expect(clusters.map(({ master }) => master)).toEqual(AT_HOME)
+  expect(clusters.map(({ master }) => master)).toEqual(masters)
   expect(clusters.map(({ syncSet }) => syncSet.length)).toEqual([2, 2, 2, 2])
   expect((await askArbiter(network, 'c2', (arbiter) => arbiter.status('c2'))).state?.switchover).toBeNull()
 }
@@ -154,6 +154,8 @@ test('[DR2, DR4] a stop command that fails, or that stops cleanly, is no crash',
 
 test('[DR1] two drills that begin at once see each other', TIMEOUT, async () => {
   await ready()
+  // The clusters that an earlier test has frozen may have changed their masters.
+  const masters = (await network.clusters()).map(({ master }) => master)
   const both = ['c2', 'c3'].map((cluster) => {
     return host.type(
       `baton drill ${cluster} --token ${cluster}.token --key ann.key.json --hold 3s --out at-once-${cluster}`,
@@ -162,7 +164,7 @@ test('[DR1] two drills that begin at once see each other', TIMEOUT, async () => 
   const refused = (await Promise.all(both.map(({ ended }) => ended))).filter(({ status }) => status !== 0)
   expect(refused).not.toEqual([])
   for (const { output } of refused) expect(output).toMatch(/Another drill of c[23]|The master of c[23] has changed/)
-  await expectWhole()
+  await expectWhole(masters)
 })
 
 test(
