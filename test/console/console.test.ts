@@ -308,12 +308,11 @@ describe('tokens', () => {
     expect(ended).toMatchObject({ output: '', errors: expect.stringContaining('UNAUTHENTICATED') })
     const page = await open(browser, new URL(scene.url).origin)
     await shows(verdict(page), 'Open the whole address')
-    const [answer] = await Promise.all([
-      page.waitForResponse((one) => one.ok() && one.url().endsWith('overview')),
-      page.goto(scene.url),
-    ])
-    expect(await answer.text()).not.toContain('eyJ')
+    await page.goto(scene.url)
+    // The page changes its address when it gets its key. An answer from that moment may not be readable.
     await card(page, 'Clusters and sites').waitFor()
+    const answer = await page.waitForResponse((one) => one.ok() && one.url().endsWith('overview'))
+    expect(await answer.text()).not.toContain('eyJ')
     expect(page.url()).not.toContain('key')
   })
 })
