@@ -28,5 +28,5 @@ export async function rebuild({ config: file, yes, json }: Options['rebuild']): 
   print(
     `The old database is in ${aside}. Delete it when the node agrees with the network again, and its blocks are kept elsewhere.`,
   )
-  print(`Next, if the program is right: baton run --config ${shellWord(file)}`)
+  print(`Next, correct the program if it gave wrong results. Then: baton run --config ${shellWord(file)}`)
 }

@@ -20,8 +20,8 @@ export function cutOf({ registry, hearing }: RegistryState, context: RegistryCon
   const voters = [master, ...successors].flatMap((node): readonly Voter[] => {
     const report = currentReport(registry, hearing, node, context.now)
     if (report === null) return []
-    // The directory may not hear such a master, and would count its vote.
-    // It says the same to all nodes, and may be newer than a standby's report.
+    // The directory may not hear a master that calls itself unable, and would count its vote.
+    // Such a master tells all nodes the same, but a standby's report may be from before that.
     const unable = [...(own.unable ?? []), ...(report.unable ?? [])]
     const links = report.links?.filter((peer) => !unable.includes(peer)) ?? null
     // RG5: a master that may not continue alone needs a second node on its side.
