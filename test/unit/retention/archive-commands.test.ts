@@ -74,6 +74,9 @@ test('[AR3] the check names a gap, a damaged file, and a file of another chain o
   expect((await baton('verify', archive, '--from', '20', '--to', '5')).stderr).toContain('--from 20 is above --to 5')
   expect((await baton('verify', archive, '--from', '17', '--to', '30')).stdout).toContain('blocks 25 to 30 are missing')
   expect(await baton('verify', join(away, 'second'))).toMatchObject({ status: 0 })
+  expect((await baton('verify', join(away, 'second'), '--to', '5')).stderr).toContain(
+    'first block of the file, 9, is above',
+  )
   expect((await baton('export', 'blocks', '--archive', archive)).stderr).toContain('no file with block 9')
   copyFileSync(third, second)
   expect(await verified(archive)).toMatchObject({ gaps: [{ from: 9, to: 16 }], damaged: [{}] })

@@ -20,7 +20,10 @@ export const ARCHIVE: Verifiable = {
     const { genesis, notices } = await trustedBy(withoutApplication)
     const archive = await openArchive(path, genesis, notices)
     const { from = isFolder ? 1 : archive.folder.files[0]!.from, to } = options
-    if (to !== undefined && from > to) throw new BatonError('BAD_REQUEST', `--from ${from} is above --to ${to}`)
+    if (to !== undefined && from > to) {
+      const start = options.from === undefined ? `the first block of the file, ${from},` : `--from ${from}`
+      throw new BatonError('BAD_REQUEST', `${start} is above --to ${to}`)
+    }
     const verified = await (async () => {
       using shown = stageProgress(options)
       return await verifyArchive(archive, (done, all) => shown.show('checking blocks', done, all))
