@@ -5,7 +5,7 @@ import { processesWhere } from '../../../node-runtime/src/platform/program/proce
 import { DrillHost } from '../../support/e2e/drill.ts'
 import { NOTHING_WRONG, SteadyLoad } from '../../support/e2e/load.ts'
 import { E2eNetwork } from '../../support/e2e/network.ts'
-import { askArbiter } from '../../support/e2e/operator.ts'
+import { askArbiter, operate } from '../../support/e2e/operator.ts'
 import { page, shellBlocksOf } from '../../tidy/markdown.ts'
 
 const AT_HOME = ['c1-n1', 'c2-n1', 'c3-n1', 'c4-n1']
@@ -44,9 +44,9 @@ async function next(shows: RegExp): Promise<void> {
   expect(status, output).toBe(0)
 }
 
-async function expectWhole(masters: readonly unknown[] = AT_HOME): Promise<void> {
+async function expectWhole(): Promise<void> {
   const clusters = await network.clusters()
-  expect(clusters.map(({ master }) => master)).toEqual(masters)
+  expect(clusters.map(({ master }) => master)).toEqual(AT_HOME)
   expect(clusters.map(({ syncSet }) => syncSet.length)).toEqual([2, 2, 2, 2])
   expect((await askArbiter(network, 'c2', (arbiter) => arbiter.status('c2'))).state?.switchover).toBeNull()
 }
@@ -142,6 +142,17 @@ test('[DR4] a drill gives up and returns when a client waits longer than the bou
   expect((await drill.ended).output).toContain('the drill has failed; the network is whole')
   expect((await host.report('outage')).findings.deviations).toEqual([{ code: 'outage', names: ['c2'] }])
   expect((await network.master('c2')).name).toBe('c2-n1')
+  // The frozen clusters may have changed their masters, and the next tests expect all at home.
+  await ready()
+  for (const cluster of ['c3', 'c4']) {
+    const home = `${cluster}-n1`
+    const returnHome = async () => {
+      if ((await network.master(cluster)).name !== home)
+        await operate(network, cluster, 'switchover', cluster, '--to', home)
+      return (await network.master(cluster)).name
+    }
+    await expect.poll(returnHome, { timeout: 60_000, interval: 1_000 }).toBe(home)
+  }
 })
 
 test('[DR2, DR4] a stop command that fails, or that stops cleanly, is no crash', TIMEOUT, async () => {
@@ -154,8 +165,6 @@ test('[DR2, DR4] a stop command that fails, or that stops cleanly, is no crash',
 
 test('[DR1] two drills that begin at once see each other', TIMEOUT, async () => {
   await ready()
-  // The clusters that an earlier test has frozen may have changed their masters.
-  const masters = (await network.clusters()).map(({ master }) => master)
   const both = ['c2', 'c3'].map((cluster) => {
     return host.type(
       `baton drill ${cluster} --token ${cluster}.token --key ann.key.json --hold 3s --out at-once-${cluster}`,
@@ -164,7 +173,7 @@ test('[DR1] two drills that begin at once see each other', TIMEOUT, async () => 
   const refused = (await Promise.all(both.map(({ ended }) => ended))).filter(({ status }) => status !== 0)
   expect(refused).not.toEqual([])
   for (const { output } of refused) expect(output).toMatch(/Another drill of c[23]|The master of c[23] has changed/)
-  await expectWhole(masters)
+  await expectWhole()
 })
 
 test(
