@@ -13,6 +13,9 @@ const LIBRARIES = ['zod', 'jose', 'cborg', 'hono', 'hono/factory', 'hono/http-ex
 /** A condition is waited for as long as a busy machine may need. */
 const POLL = { poll: { timeout: 15_000 } }
 
+/** For projects with real processes: one file at a time, and no other heavy run on the machine. */
+const ALONE = { fileParallelism: false, globalSetup: './test/checks/lock.ts' }
+
 // `baton submit` remembers paid files there, and those of tests do not belong into the home folder.
 const state = mkdtempSync(join(tmpdir(), 'baton-state-'))
 process.env.XDG_STATE_HOME = state
@@ -56,7 +59,7 @@ export default defineConfig({
           include: ['test/e2e/*.test.ts'],
           testTimeout: 120_000,
           hookTimeout: 120_000,
-          fileParallelism: false,
+          ...ALONE,
         },
       },
       {
@@ -67,7 +70,7 @@ export default defineConfig({
           env,
           testTimeout: 240_000,
           hookTimeout: 120_000,
-          fileParallelism: false,
+          ...ALONE,
         },
       },
       {
@@ -77,7 +80,7 @@ export default defineConfig({
           include: ['test/console/*.test.ts'],
           testTimeout: 240_000,
           hookTimeout: 180_000,
-          fileParallelism: false,
+          ...ALONE,
         },
       },
       {

@@ -17,6 +17,8 @@ export interface EndedCommand {
   readonly output: string
 }
 
+export const TIMED_OUT = 'did not end within its time limit'
+
 const OUTPUT_CHARACTERS_MAX = 20_000
 /** Time between SIGTERM and SIGKILL, in which a check inside a check ends its own command. */
 const GRACE_MS = 2_000
@@ -57,7 +59,7 @@ export function runCommand(command: readonly string[], options: CommandOptions):
   }
   for (const signal of INTERRUPTS) process.on(signal, interrupted)
   const limit = setTimeout(() => {
-    problem = 'did not end within its time limit'
+    problem = TIMED_OUT
     endGroup()
   }, limitMs)
   child.on('error', (error) => {

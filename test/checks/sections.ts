@@ -4,10 +4,9 @@ import { sourceFiles } from '../tidy/source-files.ts'
 import { findSlowMeans } from './slow.ts'
 import type { ToolName } from './tools.ts'
 
-export interface Section {
+/** In `.ci/full`, each command and each file is a unit with its own result. The part is a name that selects them. */
+export interface Part {
   readonly name: string
-  /** The time limit, without installations. It is meant for a hang, and leaves room for a busy machine. */
-  readonly minutesMax: number
   readonly needs?: readonly ToolName[]
   /** Run first, one after another. */
   readonly commands?: readonly string[]
@@ -15,12 +14,23 @@ export interface Section {
   readonly files?: readonly string[]
 }
 
+export interface Section extends Part {
+  /** The time limit, without installations. It is meant for a hang, and leaves room for a busy machine. */
+  readonly minutesMax: number
+}
+
+/** The time limit of one unit of `.ci/full`. */
+export const UNIT_MINUTES_MAX = 25
+/** In a command of `.ci/full`, this word stands for the seed. */
+export const SEED = 'SEED'
+
 const SOURCES = sourceFiles('test', /\.test\.ts$/)
 export const TEST_FILES = SOURCES.map(({ path }) => path).sort()
 
 /** Slow, and rarely broken: only `.ci/full` runs them. */
 const RARE = files(
   'unit/adapters/peer-links/silence',
+  'unit/checks/full',
   'unit/cli/{majority-network,operators,other-parties,owner-rotate-offline,proving,submit}',
   'unit/cli/submit/one-transaction',
   'unit/client/lying-node.property',
@@ -42,7 +52,7 @@ const RANDOM = SOURCES.filter(({ text }) => /\b(seedOr|times|expectOnlyWholeSign
   ({ path }) => path,
 )
 
-const SCRIPTS = sourceFiles('.', /\.sh$|^\.ci\//).map(({ path }) => path)
+const SCRIPTS = sourceFiles('.', /\.sh$|^\.ci\/\w+$/).map(({ path }) => path)
 
 export const NPM_TEST: readonly Section[] = [
   { name: 'check', minutesMax: 5, commands: ['npm run --silent check', 'wrangler deploy --dry-run'] },
@@ -81,13 +91,15 @@ export const LANDING: readonly Section[] = [
   { name: 'pages', minutesMax: 6, needs: ['chromium'], files: files('console/pages') },
 ]
 
-export function fullParts(seed: number): readonly Section[] {
+export const FULL = fullParts()
+
+function fullParts(): readonly Part[] {
   const landing = filesOf(LANDING)
   const [hangs, votes] = [long('cometbft-hangs'), long('cometbft-votes', 'cometbft-results')]
   const hosts = long('cometbft-shares', 'cometbft-move', 'cometbft-fork')
   const java = long('java-*', 'generated-clients')
   const versions = ['cometbft-0.38', 'cometbft-0.39', 'cometbft-1.0'] as const
-  const named: readonly Omit<Section, 'minutesMax'>[] = [
+  const named: readonly Part[] = [
     {
       name: 'properties',
       needs: ['strace'],
@@ -96,15 +108,15 @@ export function fullParts(seed: number): readonly Section[] {
     {
       name: 'simulator',
       commands: [
-        `node test/sim/main.ts --no-corpus --first ${seed} --seeds 60`,
-        `node test/sim/main.ts --mutants --first ${seed} --sample 8 --seeds 400`,
-        `node test/sim/main.ts --validator --no-corpus --first ${seed} --seeds 60`,
+        `node test/sim/main.ts --no-corpus --first ${SEED} --seeds 60`,
+        `node test/sim/main.ts --mutants --first ${SEED} --sample 8 --seeds 400`,
+        `node test/sim/main.ts --validator --no-corpus --first ${SEED} --seeds 60`,
         'node test/sim/main.ts --links --every 5',
       ],
     },
-    { name: 'fuzz', commands: [`node test/fuzz/main.ts --seed ${seed}`] },
-    { name: 'signatures', needs: ['cargo'], commands: [`node test/verifier/main.ts --seed ${seed} --cases 1000000`] },
-    { name: 'model', commands: [`node test/model/main.ts --seed ${seed}`] },
+    { name: 'fuzz', commands: [`node test/fuzz/main.ts --seed ${SEED}`] },
+    { name: 'signatures', needs: ['cargo'], commands: [`node test/verifier/main.ts --seed ${SEED} --cases 1000000`] },
+    { name: 'model', commands: [`node test/model/main.ts --seed ${SEED}`] },
     { name: 'console', needs: ['chromium'], files: without(files('console/*'), landing) },
     {
       name: 'engines',
@@ -178,10 +190,10 @@ export function fullParts(seed: number): readonly Section[] {
     },
   ]
   const faults = { name: 'faults', files: without(long('*'), [...landing, ...filesOf(named)]) }
-  return [...named, faults].map((part) => ({ ...part, minutesMax: 25 }))
+  return [...named, faults]
 }
 
-export function filesOf(sections: readonly Pick<Section, 'files'>[]): readonly string[] {
+export function filesOf(sections: readonly Part[]): readonly string[] {
   return sections.flatMap((section) => section.files ?? [])
 }
 

@@ -1,6 +1,5 @@
 /** Judges the JSON report of vitest. A skipped test, an error outside a test, and a file that did not run are failures. */
 import { relative } from 'node:path'
-import { ROOT } from '../tidy/source-files.ts'
 import { failed, type Outcome, sum } from './outcome.ts'
 
 export interface VitestReport {
@@ -17,8 +16,8 @@ export interface VitestReport {
 }
 
 /** @param files that had to run, relative to the root */
-export function judgeReport({ testResults }: VitestReport, files: readonly string[]): Outcome {
-  const results = new Map(testResults.map((result) => [relative(ROOT, result.name), result]))
+export function judgeReport({ testResults }: VitestReport, files: readonly string[], root: string): Outcome {
+  const results = new Map(testResults.map((result) => [relative(root, result.name), result]))
   return sum(
     files.flatMap((file) => {
       const { message = '', assertionResults = [] } = results.get(file) ?? {}

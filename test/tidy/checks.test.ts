@@ -1,36 +1,55 @@
 import { join } from 'node:path'
 import { describe, expect, test } from 'vitest'
 import { runCommand } from '../checks/command.ts'
-import { filesOf, fullParts, LANDING, NPM_TEST, TEST_FILES } from '../checks/sections.ts'
+import { Tree } from '../checks/full/tree.ts'
+import { FULL, filesOf, LANDING, NPM_TEST, TEST_FILES } from '../checks/sections.ts'
 import { findSlowMeans, SLOW_MEANS } from '../checks/slow.ts'
 import { judgeReport } from '../checks/vitest-report.ts'
 import { page } from './markdown.ts'
 import { codeOnly, ROOT, sourceFiles } from './source-files.ts'
 
 const landing = [...NPM_TEST, ...LANDING]
-const full = fullParts(1)
 const sources = sourceFiles('test', /\.ts$/).filter(({ path }) => !path.startsWith('test/tidy/'))
+
+/** Programs that no test and no command of a check starts. */
+const OTHER_PROGRAMS = [
+  'vitest.config.ts',
+  'test/checks/main.ts',
+  'test/bench/main.ts',
+  'test/bench/availability.ts',
+  'test/console/measure.ts',
+  'test/support/released/make-data.ts',
+  'test/support/released/make-programs.ts',
+  'test/support/samples/sealed-vectors.ts',
+]
 
 describe('the two checks', () => {
   test('run every test file', () => {
-    const covered = new Set(filesOf([...landing, ...full]))
+    const covered = new Set(filesOf([...landing, ...FULL]))
     expect(TEST_FILES.length).toBeGreaterThan(300)
     expect(TEST_FILES.filter((file) => !covered.has(file))).toEqual([])
   })
 
   test('run no file twice, except random tests with other seeds', () => {
     const repeated = (files: readonly string[]) => files.filter((file, at) => files.indexOf(file) !== at)
-    expect(repeated(filesOf(full))).toEqual([])
-    expect(repeated(filesOf([...landing, ...full.filter(({ name }) => name !== 'properties')]))).toEqual([])
+    expect(repeated(filesOf(FULL))).toEqual([])
+    expect(repeated(filesOf([...landing, ...FULL.filter(({ name }) => name !== 'properties')]))).toEqual([])
   })
 
   test('find every kind of slow test, also after a helper has moved', () => {
     expect(new Set(TEST_FILES.flatMap(findSlowMeans))).toEqual(new Set(Object.keys(SLOW_MEANS)))
   })
 
+  test('find all code under test/ from a test or a command, so that a change of it voids a result', () => {
+    const tree = new Tree(ROOT)
+    const words = [...landing, ...FULL].flatMap(({ commands = [] }) => commands.flatMap((line) => line.split(' ')))
+    const used = new Set([...TEST_FILES, ...words, ...OTHER_PROGRAMS].flatMap((file) => tree.usedBy(file)))
+    expect(tree.testCode.filter((file) => !used.has(file) && !file.endsWith('.d.ts'))).toEqual([])
+  })
+
   test('have their sections in test/README.md', () => {
     const { text } = page('test/README.md')
-    expect([...landing, ...full].map(({ name }) => name).filter((name) => !text.includes(`| \`${name}\` |`))).toEqual(
+    expect([...landing, ...FULL].map(({ name }) => name).filter((name) => !text.includes(`| \`${name}\` |`))).toEqual(
       [],
     )
   })
@@ -42,7 +61,7 @@ describe('the two checks', () => {
       assertionResults: [{ status, fullName: 'title', failureMessages: [] }],
     })
     const testResults = [result('a', 'passed'), result('b', 'skipped'), result('c', 'passed', 'afterAll threw')]
-    const { passed, failures } = judgeReport({ testResults }, ['a', 'b', 'c', 'd'])
+    const { passed, failures } = judgeReport({ testResults }, ['a', 'b', 'c', 'd'], ROOT)
     expect([passed, failures.map(({ what }) => what)]).toEqual([2, ['b > title', 'c', 'd']])
   })
 

@@ -1,0 +1,112 @@
+/** Runs the units that have no result for the present tree, and records each result as soon as it is known. */
+import { countOf, type Outcome, sum } from '../outcome.ts'
+import { clockTime, printFailures, runFiles, runLine, type Setting } from '../run-tests.ts'
+import { SEED } from '../sections.ts'
+import { install, missingPrograms, type ToolName } from '../tools.ts'
+import { type Attempt, recordAttempt } from './results.ts'
+import { isLight, LIGHT_LANES, statusOf, type Unit, type UnitStatus } from './status.ts'
+import { Tree } from './tree.ts'
+
+export interface FullRun {
+  readonly root: string
+  readonly env: NodeJS.ProcessEnv
+  readonly all: readonly Unit[]
+  readonly selected: readonly Unit[]
+  /** On the clock of `performance.now()`. */
+  readonly deadline: number
+  /** The time limit of each unit, after which it has failed. */
+  readonly unitMsMax: number
+  readonly seed: number
+  /** False: runs every selected unit, whatever its state, and records nothing. */
+  readonly remembers: boolean
+}
+
+/** A unit starts only if it would also fit when it took this much longer than last time. */
+const MARGIN = 1.15
+
+/** @returns what this run has found, and how many units it has run to their end */
+export async function runUnits(run: FullRun, tree: Tree): Promise<{ outcome: Outcome; finished: number }> {
+  const missing = statusOf(run.selected, tree, run.root)
+    .filter(({ state }) => !run.remembers || state === 'to run' || state === 'failed')
+    .toSorted((one, other) => one.expectedSeconds - other.expectedSeconds)
+  const outcomes: Outcome[] = []
+  const installations = new Map<ToolName, Promise<boolean>>()
+  let hasProductChanged = false
+  let finished = 0
+  const tooLong: number[] = []
+
+  /** A tool that cannot be installed fails this run, and says nothing about the unit. */
+  const installs = async (tool: ToolName): Promise<boolean> => {
+    if (missingPrograms(tool).length === 0) return true
+    console.log(`\n── install ${tool}`)
+    const outcome = await install(tool)
+    outcomes.push(outcome)
+    return outcome.failures.length === 0
+  }
+  const hasTools = async ({ needs }: Unit): Promise<boolean> => {
+    for (const tool of needs) {
+      if (!installations.has(tool)) installations.set(tool, installs(tool))
+      if (!(await installations.get(tool))) return false
+    }
+    return true
+  }
+  const fits = (unit: UnitStatus): boolean => {
+    const isInTime = performance.now() + unit.expectedSeconds * 1_000 * MARGIN <= run.deadline
+    if (!isInTime) tooLong.push(unit.expectedSeconds)
+    return isInTime
+  }
+  const runLane = async (queue: UnitStatus[]): Promise<void> => {
+    for (let unit = queue.shift(); unit !== undefined && !hasProductChanged; unit = queue.shift()) {
+      if (!fits(unit) || !(await hasTools(unit)) || !fits(unit)) continue
+      const { outcome, attempt } = await runUnit(unit, run)
+      outcomes.push(outcome)
+      if (attempt.outcome !== 'unfinished') finished++
+      if (!run.remembers) continue
+      const now = new Tree(run.root)
+      hasProductChanged = now.product !== tree.product
+      const names = run.all.map(({ name }) => name)
+      if (now.keyOf(unit.name) === unit.key) recordAttempt(run.root, attempt, names)
+      else console.log(`not recorded: a file of ${unit.name} has changed since this run began`)
+    }
+  }
+
+  for (const failedBefore of [true, false]) {
+    const units = missing.filter(({ state }) => (state === 'failed') === failedBefore)
+    const light = units.filter(isLight)
+    await Promise.all(Array.from({ length: LIGHT_LANES }, () => runLane(light)))
+    await runLane(units.filter((unit) => !isLight(unit)))
+  }
+  const total = sum(outcomes)
+  printFailures(total)
+  if (tooLong.length > 0)
+    console.log(
+      `\nnot started for lack of time: ${tooLong.length}, of which the shortest takes ${clockTime(Math.min(...tooLong))}`,
+    )
+  if (hasProductChanged) console.log('\nThe product has changed, which voids all results. So this run has stopped.')
+  return { outcome: total, finished }
+}
+
+async function runUnit(unit: UnitStatus, run: FullRun): Promise<{ outcome: Outcome; attempt: Attempt }> {
+  const { name, key } = unit
+  const start = performance.now()
+  const setting: Setting = {
+    root: run.root,
+    env: { ...run.env, BATON_LONG: '1', BATON_SEED: String(run.seed) },
+    end: Math.min(run.deadline, start + run.unitMsMax),
+    // The outputs of two lanes would mix.
+    shown: !isLight(unit),
+  }
+  if (setting.shown) console.log(`\n── ${name}`)
+  const { outcome, hasTimedOut } = unit.isCommand
+    ? await runLine(name.replaceAll(SEED, String(run.seed)), setting)
+    : await runFiles([name], setting)
+  const seconds = Math.round((performance.now() - start) / 100) / 10
+  if (hasTimedOut && setting.end === run.deadline) {
+    console.log(`── ${name}: not finished within --minutes, ${clockTime(seconds)}`)
+    return { outcome: sum([]), attempt: { unit: name, key, outcome: 'unfinished', seconds } }
+  }
+  console.log(`── ${name}: ${countOf(outcome)}, ${clockTime(seconds)}`)
+  const [failure] = outcome.failures
+  const test = failure?.what.startsWith(`${name} > `) ? failure.what.slice(`${name} > `.length) : undefined
+  return { outcome, attempt: { unit: name, key, outcome: failure ? 'failed' : 'passed', seconds, test } }
+}
