@@ -9,9 +9,26 @@ const ROOT = join(import.meta.dirname, '../..')
 /** Needs the network, for what the release pins. */
 export async function buildImages(out: string): Promise<void> {
   const arch = process.arch === 'x64' ? 'amd64' : process.arch
-  await run(['npm', 'run', 'release', '--', '--only', 'image', '--arch', arch, '--quick', '--dirty', '--out', out], {
-    cwd: ROOT,
-  })
+  await run(
+    [
+      'npm',
+      'run',
+      'release',
+      '--',
+      '--only',
+      'image',
+      '--arch',
+      arch,
+      '--quick',
+      '--dirty',
+      '--unchecked',
+      '--out',
+      out,
+    ],
+    {
+      cwd: ROOT,
+    },
+  )
 }
 
 /** By their tags. */

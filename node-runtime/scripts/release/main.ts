@@ -1,4 +1,5 @@
 /** `npm run release`: builds every form of a release from this checkout (PKG5). docs/releases.md describes it. */
+import { spawnSync } from 'node:child_process'
 import { createHash } from 'node:crypto'
 import {
   existsSync,
@@ -35,7 +36,11 @@ const USAGE = `Usage: npm run release -- [OPTIONS]
   --only FORMS   some of ${FORMS}
   --arch NAMES   some of ${Object.keys(ARCHITECTURES)}
   --quick        compress quickly, which gives other bytes
-  --dirty        also build with changes that are not committed`
+  --dirty        also build with changes that are not committed
+  --unchecked    also build a tree that has not passed .ci/full; the files then say so`
+
+const UNCHECKED =
+  'These files were built with --unchecked: nothing shows that their code has passed its checks (.ci/full).\n'
 
 const OPTIONS = {
   key: { type: 'string' },
@@ -44,6 +49,7 @@ const OPTIONS = {
   arch: { type: 'string' },
   quick: { type: 'boolean' },
   dirty: { type: 'boolean' },
+  unchecked: { type: 'boolean' },
   help: { type: 'boolean' },
 } as const
 
@@ -60,14 +66,24 @@ async function release(): Promise<void> {
   if (existsSync(out) && (!statSync(out).isDirectory() || readdirSync(out).length > 0))
     throw new ReleaseError(`${out} is not an empty folder: remove it, or name another one with --out`)
   const source = readCommit(options.dirty === true)
+  if (!options.unchecked) checkGreen()
+  const commit = options.unchecked ? `${source.commit}-unchecked` : source.commit
 
   // Inside the folder, which may be a volume. The files appear only when all are whole.
   mkdirSync(out, { recursive: true })
   const work = mkdtempSync(join(out, 'unfinished-'))
   process.once('exit', () => rmSync(work, { recursive: true, force: true }))
   for (const signal of ['SIGINT', 'SIGTERM']) process.once(signal, () => process.exit(1))
-  const build: Build = { version: VERSION, ...source, level: options.quick ? 1 : 6, out: join(work, 'out'), work }
+  const build: Build = {
+    version: VERSION,
+    ...source,
+    commit,
+    level: options.quick ? 1 : 6,
+    out: join(work, 'out'),
+    work,
+  }
   mkdirSync(build.out)
+  if (options.unchecked) writeFileSync(join(build.out, 'UNCHECKED.txt'), UNCHECKED)
 
   console.error(`bundling Baton ${VERSION}, commit ${build.commit}`)
   const program = await bundled(build)
@@ -82,6 +98,7 @@ async function release(): Promise<void> {
     renameSync(join(build.out, file), join(out, file))
     console.log(join(out, file))
   }
+  if (options.unchecked) console.error('the files are UNCHECKED: a release for others needs a green .ci/full')
   if (key === null) console.error('SHA256SUMS is NOT signed: a release for others needs --key')
 }
 
@@ -143,6 +160,17 @@ function readCommit(mayBeDirty: boolean): Pick<Build, 'commit' | 'time'> {
   if (changes !== '' && !mayBeDirty)
     throw new ReleaseError(`the checkout differs from its commit. Commit the changes, or give --dirty:\n${changes}`)
   return { commit: changes === '' ? commit : `${commit}-dirty`, time: Number(time) }
+}
+
+function checkGreen(): void {
+  const { status, stdout, stderr } = spawnSync(process.execPath, ['test/checks/main.ts', 'full', '--status'], {
+    cwd: ROOT,
+    encoding: 'utf8',
+  })
+  if (status === 0) return
+  const remedy =
+    'Run .ci/full until it is green, and commit .ci/results.jsonl. Or give --unchecked, which the files then say'
+  throw new ReleaseError(`this tree has not passed its checks. ${remedy}:\n${`${stdout}${stderr}`.trimEnd()}`)
 }
 
 /** @returns the file, as `sha256sum` writes it */

@@ -48,8 +48,10 @@ test('[PKG5] one command builds every form for both processors, and the manual c
       ),
     ]),
   )
-  const files = [...forms, `baton-node-${VERSION}.tgz`, `baton-node-${VERSION}.cdx.json`].sort()
+  const files = [...forms, `baton-node-${VERSION}.tgz`, `baton-node-${VERSION}.cdx.json`, 'UNCHECKED.txt'].sort()
   expect(readdirSync(first).sort()).toEqual(['SHA256SUMS', 'SHA256SUMS.sig', ...files])
+  for (const sbom of files.filter((file) => file.endsWith('.cdx.json')))
+    expect(readFileSync(join(first, sbom), 'utf8')).toMatch(/"value": "\w{40}(-dirty)?-unchecked"/)
 
   const arm = join(folder, 'arm')
   mkdirSync(arm)
@@ -99,7 +101,7 @@ test('[PKG5] the same commit gives the same bytes from another folder, user, uma
     cwd: clone,
     env: { PATH: process.env.PATH, HOME: home, TZ: 'Pacific/Kiritimati', LANG: 'sv_SE.UTF-8', NO_FAKE_STAT: '1' },
   }
-  expect(attempt([...command, '--dirty'], where)).toMatchObject({
+  expect(attempt([...command, '--dirty', '--unchecked'], where)).toMatchObject({
     status: 0,
     said: expect.stringContaining('NOT signed'),
   })
@@ -109,5 +111,10 @@ test('[PKG5] the same commit gives the same bytes from another folder, user, uma
 
   writeFileSync(join(clone, 'README.md'), 'changed')
   expect(attempt([...command, '--out', 'changed'], where).said).toContain('the checkout differs from its commit')
+  writeFileSync(join(clone, 'LICENSE'), 'changed')
+  expect(attempt([...command, '--dirty', '--out', 'changed'], where)).toMatchObject({
+    status: 1,
+    said: expect.stringMatching(/has not passed its checks[\s\S]*: 0 of \d+ passed.*NOT green/),
+  })
   expect(existsSync(join(clone, 'changed'))).toBe(false)
 })

@@ -36,5 +36,5 @@ export function done(command: readonly string[], where: Where = {}): string {
 
 /** From this checkout as it is. */
 export function buildRelease(out: string, ...options: string[]): void {
-  done([process.execPath, RELEASE_SCRIPT, '--dirty', '--quick', '--out', out, ...options], { cwd: ROOT })
+  done([process.execPath, RELEASE_SCRIPT, '--dirty', '--unchecked', '--quick', '--out', out, ...options], { cwd: ROOT })
 }
