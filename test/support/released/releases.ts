@@ -8,7 +8,7 @@ export interface Release {
   /** The version that its programs report. */
   readonly reports: string
   /** The version of the ledger rules with which its new networks begin. */
-  readonly rules: 1 | 2 | 3
+  readonly rules: 1 | 2 | 3 | 4
 }
 
 /** The oldest first. */
@@ -16,6 +16,7 @@ export const RELEASES: readonly [Release, ...Release[]] = [
   { version: '0.1.0', commit: '6bc14a0', reports: '0.1.0', rules: 1 },
   { version: '0.2.0', commit: '52c47c00', reports: '0.1.0', rules: 2 },
   { version: '0.3.0', commit: '13d984bc', reports: '0.3.0', rules: 3 },
+  { version: '0.4.0', commit: '4976bfc3', reports: '0.4.0', rules: 4 },
 ]
 
 export function releasedPath({ commit }: Pick<Release, 'commit'>, ...path: string[]): string {
