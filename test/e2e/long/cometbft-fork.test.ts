@@ -1,5 +1,5 @@
 /** A chain begins anew under another id, and older clusters get their chain id. The chain needs the vote of the cluster, so each block proves it. */
-import { copyFileSync, mkdirSync, readFileSync, renameSync, writeFileSync } from 'node:fs'
+import { copyFileSync, readFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { expect, onTestFinished, test } from 'vitest'
 import type { Health } from '../../../node-runtime/src/api/node-service.ts'
@@ -8,6 +8,7 @@ import { CHAIN_ID, CometbftChain, killEngine } from '../../../node-runtime/src/t
 import { baton } from '../../support/e2e/command.ts'
 import { E2eNetwork } from '../../support/e2e/network.ts'
 import { operate } from '../../support/e2e/operator.ts'
+import { beginAnew, FORKED } from '../../support/engines/fork.ts'
 import { enginesReady } from '../../support/engines/ready.ts'
 import { giveShares } from '../../support/engines/three-hosts.ts'
 import { startReleasedNetwork } from '../../support/released/programs.ts'
@@ -16,7 +17,6 @@ import { page, shellBlocksOf } from '../../tidy/markdown.ts'
 
 const SOON = { timeout: 90_000, interval: 500 }
 const LONG = { timeout: 400_000 }
-const FORKED = 'baton-demo-2'
 
 let network: E2eNetwork
 let chain: CometbftChain
@@ -40,15 +40,6 @@ const goesOn = async () => chain.reaches('v2', (await chain.height('v2')) + 3)
 async function killAll(): Promise<void> {
   await Promise.all(network.nodes.map((node) => node.kill()))
   for (const { files } of network.nodes) killEngine(files.dataFolder)
-}
-
-/** What the announcement of a fork tells each validator to do. */
-function beginAnew(folder: string): void {
-  const genesis = join(folder, 'config/genesis.json')
-  writeFileSync(genesis, JSON.stringify({ ...JSON.parse(readFileSync(genesis, 'utf8')), chain_id: FORKED }))
-  renameSync(join(folder, 'data'), join(folder, 'data-before'))
-  mkdirSync(join(folder, 'data'))
-  writeFileSync(join(folder, 'data/priv_validator_state.json'), '{"height":"0","round":0,"step":0}')
 }
 
 test(
@@ -120,7 +111,7 @@ test(
 
 // The first release has no engines.
 test.each(RELEASES.slice(1))(
-  '[SG11, PV2] a cluster of $version is upgraded while it votes, and its state gets the chain id with the last node',
+  '[SG11, PV2] a cluster of $version is upgraded while it votes, and its state has the chain id when no node is older than 0.4.0',
   LONG,
   async (release) => {
     const released = await startReleasedNetwork(release, { clusters: [2], ...TWO_VALIDATORS })
@@ -143,7 +134,7 @@ test.each(RELEASES.slice(1))(
     await leads(first)
     // The older node goes on from what the newer one has signed.
     await leads(second)
-    expect(await stateAt(first)).toMatchObject({ chain: null })
+    expect(await stateAt(first)).toMatchObject({ chain: release.rules < 4 ? null : CHAIN_ID })
     await leads(first)
     await released.upgradeNode(second)
     for (const node of [first, second]) await expect.poll(() => stateAt(node), SOON).toMatchObject({ chain: CHAIN_ID })

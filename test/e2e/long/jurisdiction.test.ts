@@ -92,9 +92,10 @@ describe.each(ANSWERED)('a deployment of $version', { timeout: 120_000 }, (relea
   })
 })
 
-test('[CP8] a deployment that a released version has moved stays where it is, and unknown is not taken for empty', async () => {
+test('[CP8] a deployment that 0.3.0 has moved stays where it is, and unknown is not taken for empty', async () => {
   const deploy = deployment()
-  const released = String(readPacked(releasedPath(ANSWERED.at(-1)!, 'worker.js')))
+  // Later versions refuse the move.
+  const released = String(readPacked(releasedPath(ANSWERED.find(({ version }) => version === '0.3.0')!, 'worker.js')))
   await deploy({ JURISDICTION: 'us' }, released)
   const unknown = expect.stringMatching(/^UNREACHABLE: it is unknown whether .* jurisdiction us/)
   expect(await deploy({ JURISDICTION: 'eu', SILENT: 'us' })).toEqual([unknown, unknown, 200])

@@ -8,6 +8,7 @@ import { BatonClient, type BatonClientOptions } from '../../../node-runtime/src/
 import { signPut } from '../../../node-runtime/src/client/sign.ts'
 import { checkDeployed } from '../../../node-runtime/src/operator/control-plane/check-deployed.ts'
 import { VERSION } from '../../../node-runtime/src/platform/program/version.ts'
+import { times } from '../../checks/long.ts'
 import { NOTHING_WRONG, SteadyLoad } from '../../support/e2e/load.ts'
 import { E2eNetwork } from '../../support/e2e/network.ts'
 import { startReleasedNetwork } from '../../support/released/programs.ts'
@@ -18,7 +19,10 @@ const BEFORE_CONTROL_PLANE = ['c1-n1', 'c1-n2', 'c3-n1']
 const AFTER_CONTROL_PLANE = ['c2-n1', 'c2-n2', 'c3-n2', 'c3-n3']
 const PEERS = BEFORE_CONTROL_PLANE.length + AFTER_CONTROL_PLANE.length - 1
 
-test.each(RELEASES)(
+/** The short run takes the oldest and the newest, so that it does not grow with each release. */
+const UPGRADED = [RELEASES[0], ...RELEASES.slice(1).reverse()].slice(0, times(RELEASES.length, 2))
+
+test.each(UPGRADED)(
   '[PV1, PV2] nodes and control plane of version $version are upgraded one by one under load: nothing is lost, and no client gets an error',
   async (release) => {
     const { network, upgradeNode, upgradeControlPlane } = await startReleasedNetwork(release, {

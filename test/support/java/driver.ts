@@ -29,7 +29,7 @@ export interface JavaObject {
 export type Java = Awaited<ReturnType<typeof startJava>>
 
 /** Compiles only if a source has changed since the last time. */
-async function classPath(): Promise<string> {
+export async function classPath(): Promise<string> {
   const file = join(LIBRARY, 'target/class-path.txt')
   const changedAt = (path: string) => statSync(path, { throwIfNoEntry: false })?.mtimeMs ?? 0
   const sources = readdirSync(join(LIBRARY, 'src'), { recursive: true }).map((path) =>

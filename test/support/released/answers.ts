@@ -1,4 +1,5 @@
 /** What a released version has read from its own data, or answered about it. The tests expect the same of the present code. */
+import type { AgreedModule } from '@baton/shared/core/chain/execution/module-votes'
 import type { ChainedEvent } from '@baton/shared/core/mastership/registry/event-chain'
 import type { OwnToken } from '@baton/shared/core/mastership/store'
 import type { SignPlace } from '@baton/shared/formats/log/sign-state'
@@ -49,6 +50,31 @@ export interface ValidatorAnswers {
   readonly signed: SignPlace
   /** An operator's order that the standby has not carried out. */
   readonly ordered: SignPlace
+}
+
+/** What `answers.json` also has from 0.4.0 on. */
+export interface Version4Answers {
+  readonly ledger: LedgerAnswers
+  readonly shares: SharesAnswers
+}
+
+export interface LedgerAnswers {
+  /** That of genesis first. */
+  readonly modules: readonly AgreedModule[]
+  /** By path. */
+  readonly queries: Readonly<Record<string, unknown>>
+  /** What `baton verify --json` has printed, by the path below `ledger`. */
+  readonly printed: Readonly<Record<string, object>>
+  /** The node stores what it has archived together with this path. */
+  readonly archiveFolder: string
+}
+
+export interface SharesAnswers {
+  readonly master: string
+  /** In base64, as in the genesis of CometBFT. */
+  readonly publicKey: string
+  /** The chain before the fork and the one after it, each with a height that has the vote of the validator, and with its last signature. */
+  readonly chains: readonly { readonly id: string; readonly decided: number; readonly signed: SignPlace }[]
 }
 
 /** What a control plane shows to the holder of a viewer's token. */

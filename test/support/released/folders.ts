@@ -5,7 +5,7 @@ import type { BookTrust } from '@baton/shared/trust/notice-book'
 import { loadConfig } from '../../../node-runtime/src/daemon/load-config.ts'
 import type { NodeConfig } from '../../../node-runtime/src/setup/config/types.ts'
 import { NodeNotices } from '../../../node-runtime/src/setup/identity/node-notices.ts'
-import type { Answers, Held, LaterAnswers } from './answers.ts'
+import type { Answers, Held, LaterAnswers, Version4Answers } from './answers.ts'
 import { unpackFolder } from './packed.ts'
 import { RELEASES, type Release, releasedPath } from './releases.ts'
 
@@ -21,6 +21,11 @@ export const ANSWERED: readonly (Release & Answers)[] = RELEASES.filter((release
 
 /** The releases from 0.3.0 on, whose network has changed its members and policies. */
 export const LATER = ANSWERED.filter((release): release is Release & Answers & LaterAnswers => 'printed' in release)
+
+/** The releases from 0.4.0 on, which have version 4 of the ledger rules, and shares. */
+export const WITH_VERSION_4 = LATER.filter(
+  (release): release is typeof release & Version4Answers => 'ledger' in release,
+)
 
 /** Unpacks one folder of a release below `folder`, and returns its path there. */
 export function unpackPart(release: Release, part: string, folder: string): string {

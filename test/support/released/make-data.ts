@@ -3,9 +3,10 @@
  * folder to write into. It needs CometBFT. CONTRIBUTING.md says when to run it.
  */
 import { generateKeyPairSync } from 'node:crypto'
-import { copyFileSync, cpSync, mkdirSync, mkdtempSync, readFileSync, renameSync, writeFileSync } from 'node:fs'
+import { copyFileSync, mkdirSync, readFileSync, renameSync, writeFileSync } from 'node:fs'
 import { join, resolve } from 'node:path'
 import { DatabaseSync } from 'node:sqlite'
+import { setTimeout as sleep } from 'node:timers/promises'
 import { generateKeyPair } from '@baton/shared/base/crypto/keys'
 import type { ClusterId, Height, NodeId, SiteId } from '@baton/shared/base/ids'
 import { memberIn } from '@baton/shared/formats/members/member-list'
@@ -17,37 +18,45 @@ import {
   type Search,
 } from '../../../node-runtime/src/client/index.ts'
 import { KeyFile } from '../../../node-runtime/src/daemon/engines/cometbft/key-file.ts'
-import { redoWrites } from '../../../node-runtime/src/daemon/store/redo.ts'
+import { closeWithJournal } from '../../../node-runtime/src/daemon/store/journal.ts'
+import { LOCKED_MS } from '../../../node-runtime/src/daemon/store/open-database.ts'
 import { openSqliteStore } from '../../../node-runtime/src/daemon/store/sqlite-store.ts'
 import { freePorts } from '../../../node-runtime/src/trial/local-network/free-ports.ts'
 import { untilStanding } from '../../../node-runtime/src/trial/local-network/members.ts'
 import { waitFor } from '../../../node-runtime/src/trial/local-network/wait.ts'
-import { batonWithin } from '../e2e/command.ts'
 import { E2eNetwork } from '../e2e/network.ts'
-import { type Answers, askMasters, askRegistry, type Held, type LaterAnswers } from './answers.ts'
+import { type Answers, askMasters, askRegistry, type Held, type LaterAnswers, type Version4Answers } from './answers.ts'
 import { runControlPlaneCommand } from './control-plane-command.ts'
-import { keepValidator } from './make-validator.ts'
+import { baton, batonJson, WAIT_MS_MAX } from './make-commands.ts'
+import { keepLedger } from './make-ledger.ts'
+import { keepShares, keepValidator } from './make-validator.ts'
 import { packFolder } from './packed.ts'
+import { redoSegments } from './redo-segments.ts'
 
 /** The control plane is the arbiter of c1. The nodes of c2 are their own arbiter, so they have seats. c3 joins later. */
 const [C1, C2, C3] = ['c1', 'c2', 'c3'] as [ClusterId, ClusterId, ClusterId]
-/** Killed, not stopped: its databases keep their journals and the redo file, as after a power failure. */
+/** Killed, not stopped: its databases keep their journals and both redo files, as after a power failure. */
 const KILLED = 'c2-n3'
 /** The masters after a failover, the killed node, and the newcomer. */
 const KEPT = new Set(['c1-n2', 'c2-n2', KILLED, 'c3-n1'])
 const KEPT_FOLDERS = ['control-plane', 'backup', 'keys', 'submit', 'members', 'proofs', 'drill', 'node-backup']
 /**
- * Locks and shared memory belong to a process, and the journal of votes to the tests. `baton.js` is `worker.js` of `make-programs.ts`. One language of a
+ * Locks and shared memory belong to a process, and the journal of votes to the tests. The reserve only takes up space. `baton.js` is `worker.js` of `make-programs.ts`. One language of a
  * report and one signed copy of a change are enough.
  */
-const NOT_KEPT = /\.lock|-shm$|\.pid$|votes\.jsonl$|^baton\.(js|service)$|\.zh\.html$|\.c[23]\.json$/
+const NOT_KEPT = /\.lock|\.reserve$|-shm$|\.pid$|votes\.jsonl$|^baton\.(js|service)$|\.zh\.html$|\.c[23]\.json$/
 /** No test may fail because a token or a change has expired. */
 const FAR_AWAY = '2100-01-01T00:00:00Z'
 const LINES = 12
-const WAIT_MS_MAX = 90_000
+/** Keeps the chain short. */
+const WRITE_PAUSE_MS = 500
 
 const out = resolve(process.argv[2] ?? '')
-const validator = await keepValidator(join(out, 'validator'), NOT_KEPT)
+const [ledger, shares, validator] = await Promise.all([
+  keepLedger(join(out, 'ledger'), NOT_KEPT),
+  keepShares(join(out, 'shares'), NOT_KEPT),
+  keepValidator(join(out, 'validator'), NOT_KEPT),
+])
 const network = await E2eNetwork.start({ clusters: [2, 3], majorities: [C2], preset: 'metro' })
 const { genesis, genesisFile, authorityKeyFile, owners } = network.files
 const client = network.client()
@@ -74,14 +83,22 @@ try {
   await changePolicies()
   await drill()
   await failOver()
-  const ledger = await useLedger()
+  const asked = await useLedger()
   await saveProofs()
   await joinAndRevoke()
   const publicKeys = { owner: await rotateOwnerKey(), engine: sealEngineKey() }
   await baton('backup', '--config', network.node('c2-n2').files.configFile, '--out', at('node-backup'))
   await stopNodes()
   const printed = await askCommands()
-  const answers: Answers & LaterAnswers = { ...ledger, ...(await askControlPlane()), publicKeys, printed, validator }
+  const answers: Answers & LaterAnswers & Version4Answers = {
+    ...asked,
+    ...(await askControlPlane()),
+    publicKeys,
+    printed,
+    validator,
+    ledger,
+    shares,
+  }
   await baton('control-plane', 'backup', at('control-plane/data'), '--out', at('backup'))
   await stopControlPlane()
   copyFileSync(authorityKeyFile, at('keys/authority.key.json'))
@@ -99,16 +116,6 @@ try {
   await network.stop()
 }
 process.exit()
-
-async function baton(...options: string[]): Promise<string> {
-  const { status, output, errors } = await batonWithin(WAIT_MS_MAX, ...options)
-  if (status !== 0) throw new Error(`baton ${options.join(' ')}: status ${status}\n${output}${errors}`)
-  return output
-}
-
-async function batonJson<Printed>(...options: string[]): Promise<Printed> {
-  return JSON.parse(await baton(...options, '--json'))
-}
 
 /** Replaces the control plane of the tests with the one that an operator runs. */
 async function startControlPlane(): Promise<() => Promise<void>> {
@@ -349,25 +356,28 @@ function sealEngineKey(): string {
   return key.pub_key.value
 }
 
-/** Nobody may ask the node in the meantime: it commits its tables before each answer, and also every few seconds. */
-async function killWithBlocksInRedoFile(): Promise<void> {
+/** Both redo files have rows that the tables lack only while a flush runs. A write lock on the tables holds the flush up. */
+async function killDuringFlush(): Promise<void> {
   const [node, writer, pair] = [network.node(KILLED), network.client(['c1-n2']), await generateKeyPair()]
+  const write = () => writer.execute(pair, [{ kind: 'put', key: 'last', value: '' }])
+  const { dataFolder } = node.files
+  const path = join(dataFolder, 'node.db')
+  const tables = new DatabaseSync(path, { timeout: LOCKED_MS })
+  await write()
   await network.agreed()
-  await waitFor('blocks that are only in the redo file', WAIT_MS_MAX, async () => {
-    node.thaw()
-    for (const value of ['a', 'b', 'c']) await writer.execute(pair, [{ kind: 'put', key: 'last', value }])
-    node.freeze()
-    const copy = mkdtempSync(at('frozen-'))
-    cpSync(node.files.dataFolder, copy, { recursive: true, filter: (path) => !NOT_KEPT.test(path) })
-    using tables = new DatabaseSync(join(copy, 'node.db'))
-    return [...redoWrites(tables, copy)].some(({ kind }) => kind === 'transaction')
+  tables.exec('BEGIN IMMEDIATE')
+  await waitFor('transactions in both redo files', WAIT_MS_MAX, async () => {
+    await write()
+    await sleep(WRITE_PAUSE_MS)
+    return redoSegments(tables, dataFolder).filter(({ transactions }) => transactions.length > 0).length === 2
   })
   await node.kill()
+  closeWithJournal(tables, path)
 }
 
 /** Masters stop last, so that they have nobody to hand the mastership to. */
 async function stopNodes(): Promise<void> {
-  await killWithBlocksInRedoFile()
+  await killDuringFlush()
   const running = network.nodes.filter((node) => node.running).map(({ files }) => files.node)
   for (const node of running.toSorted((a, b) => Number(KEPT.has(a)) - Number(KEPT.has(b)))) {
     network.signal(node, 'SIGTERM')

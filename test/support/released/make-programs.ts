@@ -1,12 +1,15 @@
 /**
  * Bundles the programs of the checkout in which it runs: the command `run`, the client and the Worker. The first two are without the packages that they
- * use. Also keeps the published types. Argument: the folder to write into. CONTRIBUTING.md says when to run it.
+ * use. Also keeps the published types, and a program for the Java library, which needs Maven.
+ * Argument: the folder to write into. CONTRIBUTING.md says when to run it.
  */
-import { mkdirSync } from 'node:fs'
+import { copyFileSync, mkdirSync, mkdtempSync, rmSync } from 'node:fs'
+import { tmpdir } from 'node:os'
 import { join, resolve } from 'node:path'
 import { build, type Plugin } from 'esbuild'
 import { bundledWorker } from '../../../node-runtime/src/operator/control-plane/bundled-worker.ts'
-import { writePacked } from './packed.ts'
+import { compileJavaProgram, JAVA_PROGRAM } from './java-program.ts'
+import { packFolder, writePacked } from './packed.ts'
 import { buildPublishedTypes } from './published-types.ts'
 
 const ROOT = join(import.meta.dirname, '../../..')
@@ -59,9 +62,22 @@ async function bundled(contents: string, plugin: Plugin): Promise<Uint8Array> {
   return outputFiles[0]!.contents
 }
 
+async function keepJavaProgram(to: string): Promise<void> {
+  const folder = mkdtempSync(join(tmpdir(), 'baton-java-'))
+  try {
+    const source = join(folder, `${JAVA_PROGRAM}.java`)
+    copyFileSync(join(import.meta.dirname, `${JAVA_PROGRAM}.java`), source)
+    await compileJavaProgram(source, folder)
+    packFolder(folder, to)
+  } finally {
+    rmSync(folder, { recursive: true })
+  }
+}
+
 const out = resolve(process.argv[2] ?? '')
 mkdirSync(out, { recursive: true })
 writePacked(join(out, 'run.js'), await bundled(RUN, apiThreadInside))
 writePacked(join(out, 'client.js'), await bundled(CLIENT, onlyCommandsOfClients))
 writePacked(join(out, 'worker.js'), Buffer.from(await bundledWorker()))
 writePacked(join(out, 'types.json'), Buffer.from(JSON.stringify(buildPublishedTypes())))
+await keepJavaProgram(join(out, 'java'))

@@ -4,8 +4,8 @@ import { dirname, join, relative } from 'node:path'
 import { brotliCompressSync, brotliDecompressSync, constants } from 'node:zlib'
 
 const PACKED = '.br'
-/** Databases with their journals, and a `.gitignore`, which would hide the files beside it. */
-const TO_PACK = /(\.db|\.sqlite)(-wal|-redo2?)?$|\.gitignore$/
+/** Databases with their journals, archives, class files, and a `.gitignore`, which would hide the files beside it. */
+const TO_PACK = /(\.db|\.sqlite)(-wal|-redo2?)?$|\.(blocks|class|gitignore)$/
 const PLAIN_BYTES_MAX = 8_192
 
 /** A journal repeats whole pages, which only a compression window as large as the journal can use. */
@@ -19,8 +19,8 @@ export function readPacked(file: string): Buffer {
 }
 
 /** @param without matches the paths below `from` that are left out */
-export function packFolder(from: string, to: string, without: RegExp): void {
-  for (const file of filesIn(from).filter((path) => !without.test(path))) {
+export function packFolder(from: string, to: string, without?: RegExp): void {
+  for (const file of filesIn(from).filter((path) => !without?.test(path))) {
     const bytes = readFileSync(join(from, file))
     const write = TO_PACK.test(file) || bytes.length > PLAIN_BYTES_MAX ? writePacked : writeFileSync
     mkdirSync(dirname(join(to, file)), { recursive: true })

@@ -1,4 +1,5 @@
 /** What a data folder has from 0.3.0 on: changes of the members and of policies, the redo file, and the small files beside the databases. */
+import { rmSync } from 'node:fs'
 import { join } from 'node:path'
 import { DatabaseSync } from 'node:sqlite'
 import { sha256 } from '@baton/shared/base/crypto/hash-node'
@@ -13,7 +14,8 @@ import { HISTORY_FILE, readHistory } from '../../../node-runtime/src/daemon/stat
 import { redoWrites } from '../../../node-runtime/src/daemon/store/redo.ts'
 import { openSqliteStore } from '../../../node-runtime/src/daemon/store/sqlite-store.ts'
 import { verifyFolder } from '../../../node-runtime/src/operator/backup/verify-folder.ts'
-import { LATER, RELEASED, trustAt, unpackReleased } from '../../support/released/folders.ts'
+import { LATER, RELEASED, trustAt, unpackReleased, WITH_VERSION_4 } from '../../support/released/folders.ts'
+import { redoSegments } from '../../support/released/redo-segments.ts'
 import { temporaryFolder } from '../adapters/sqlite/temporary-folder.ts'
 
 const KILLED = 'c2-n3'
@@ -68,5 +70,33 @@ describe.each(LATER)('version $version', (release) => {
     const history = readHistory(join(dataFolder, HISTORY_FILE), genesisHash(sha256, genesis))
     expect(history?.masters.get('c3' as never)).toBe('c3-n1')
     expect(readAddresses(dataFolder).statements.length).toBeGreaterThan(0)
+  })
+})
+
+describe.each(WITH_VERSION_4)('the node of version $version that was killed during a flush', (release) => {
+  const unpack = () => unpackReleased({ ...release, node: KILLED }, temporaryFolder()).dataFolder
+
+  test('gets from each of its two redo files the transactions that its tables lack', () => {
+    const folder = unpack()
+    const tables = new DatabaseSync(join(folder, 'node.db'))
+    const segments = redoSegments(tables, folder)
+    const tip = Number(tables.prepare('SELECT max(height) AS tip FROM blocks').get()!.tip)
+    tables.close()
+    expect(segments.map(({ file }) => file).sort()).toEqual(['node.db-redo', 'node.db-redo2'])
+    const store = openSqliteStore({ folder })
+    onTestFinished(() => store.close())
+    for (const { file, transactions } of segments) {
+      expect(transactions.length, file).toBeGreaterThan(0)
+      for (const { id, height, index } of transactions) {
+        expect(height).toBeGreaterThan(tip)
+        expect(store.transaction(id)).toMatchObject({ height, index })
+      }
+    }
+  })
+
+  test('[BK7] is refused without its second redo file', () => {
+    const folder = unpack()
+    rmSync(join(folder, 'node.db-redo2'))
+    expect(() => openSqliteStore({ folder })).toThrow('node.db-redo2 is missing')
   })
 })

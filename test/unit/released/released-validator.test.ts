@@ -35,7 +35,8 @@ describe.each(LATER)('the validator of version $version', (release) => {
       const { state } = content.value
       const last = state.last!
       expect(last.height).toBeGreaterThanOrEqual(decided)
-      const decide = (other: object) => signRules(state, { ...last, block: null, ...other }, own!.token)
+      const decide = (other: object) =>
+        signRules(state, { ...last, ...(state.chain && { chain: state.chain }), block: null, ...other }, own!.token)
       expect(decide({})).toEqual({ kind: 'repeat', date: last.date })
       expect(decide({ content: HASH_A })).toMatchObject({ kind: 'refuse' })
       expect(decide({ content: HASH_A, height: last.height + 1 })).toMatchObject({ kind: 'sign' })

@@ -13,7 +13,9 @@ afterAll(() => node.stop())
 const { genesis, url } = node
 const [CROWDED, LONELY] = [`record/${CROWD[0]}`, 'record/lonely']
 const libraries = await Promise.all(RELEASES.map(async (one) => (await releasedClient(one, node.folder)).library))
-const [first, second, third] = libraries as [typeof present, typeof present, typeof present]
+/** Those from 0.4.0 on know split buckets. */
+const [earlier, later] = [libraries.slice(0, 3), libraries.slice(3)]
+const [first, second, third] = earlier as [typeof present, typeof present, typeof present]
 
 function ask<Result>(library: typeof present, call: (client: present.BatonClient) => Promise<Result>): Promise<Result> {
   const client = new library.BatonClient({ urls: [url], ...(library === first ? {} : { genesis }) })
@@ -30,17 +32,19 @@ const savedBefore = await ask(third, (client) => client.proof({ query: CROWDED }
 await node.decide()
 await node.decide()
 
-test('[LE52] the present library proves presence and absence in a split bucket', async () => {
-  expect(await ask(present, (client) => client.provenQuery(CROWDED))).toMatchObject({ value: { value: CROWD[0] } })
-  expect(await ask(present, (client) => client.provenQuery(`record/${CROWD.at(-1)}`))).toMatchObject({ value: null })
-  const answer = await ask(present, (client) => client.query(CROWDED))
-  expect(answer.proof!.state.siblings).toHaveLength(5)
-  expect(present.verifyAnswer(answer, answer.result)).toBe(true)
+test('[LE52] the libraries from 0.4.0 on prove presence and absence in a split bucket', async () => {
+  for (const library of [...later, present]) {
+    expect(await ask(library, (client) => client.provenQuery(CROWDED))).toMatchObject({ value: { value: CROWD[0] } })
+    expect(await ask(library, (client) => client.provenQuery(`record/${CROWD.at(-1)}`))).toMatchObject({ value: null })
+    const answer = await ask(library, (client) => client.query(CROWDED))
+    expect(answer.proof!.state.siblings).toHaveLength(5)
+    expect(library.verifyAnswer(answer, answer.result)).toBe(true)
+  }
 })
 
-test('[LE52] a released library is told to upgrade, and still proves the keys of whole buckets', async () => {
+test('[LE52] an earlier library is told to upgrade, and still proves the keys of whole buckets', async () => {
   const upgrade = { code: 'PROTOCOL_VERSION', message: expect.stringMatching(/^upgrade this client/) }
-  for (const library of libraries) {
+  for (const library of earlier) {
     await expect(ask(library, (client) => client.query(CROWDED))).rejects.toMatchObject(upgrade)
     expect(await ask(library, (client) => client.query(LONELY))).toMatchObject({ value: { value: 'lonely' } })
   }
@@ -76,7 +80,9 @@ test('[LE52] saved proofs stay valid, and 0.3.0 asks for a newer version only if
     library.verifyProofFile(text, { genesis })
   const save = (query: string) => ask(present, (client) => client.proof({ query }))
   const [deep, flat] = [await save(CROWDED), await save(LONELY)]
-  for (const saved of [savedBefore, deep, flat]) expect((await check(present, saved)).shows).toEqual(saved.shows)
+  for (const library of [...later, present]) {
+    for (const saved of [savedBefore, deep, flat]) expect((await check(library, saved)).shows).toEqual(saved.shows)
+  }
   expect((await check(third, flat)).shows).toEqual(flat.shows)
   await expect(check(third, deep)).rejects.toThrow('only a newer version of Baton can read the file')
 })
