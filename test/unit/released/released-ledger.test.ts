@@ -106,7 +106,7 @@ describe.each(WITH_VERSION_4)('the ledger of version $version', { timeout: 60_00
 
   test('[BK3] its folder verifies without the dropped blocks', async () => {
     const { genesis, dataFolder } = unpackNode()
-    const { lacks, height, blocks } = await verifyFolder(dataFolder, { genesis, progress })
-    expect(lacks).toMatchObject({ from: 1, to: height - blocks })
+    const { lacks } = await verifyFolder(dataFolder, { genesis, progress })
+    expect(lacks).toEqual({ from: 1, to: firstBlock((await open()).store) - 1 })
   })
 })
