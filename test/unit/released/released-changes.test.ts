@@ -97,6 +97,6 @@ describe.each(WITH_VERSION_4)('the node of version $version that was killed duri
   test('[BK7] is refused without its second redo file', () => {
     const folder = unpack()
     rmSync(join(folder, 'node.db-redo2'))
-    expect(() => openSqliteStore({ folder })).toThrow('node.db-redo2 is missing')
+    expect(() => openSqliteStore({ folder })).toThrow('is incomplete')
   })
 })
