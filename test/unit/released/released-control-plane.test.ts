@@ -46,7 +46,7 @@ describe.each(ANSWERED)('the control plane of version $version', { timeout: 120_
     expect(JSON.parse(stdout), stderr).toEqual({
       folder,
       version: VERSION,
-      written: ['index.js', 'baton.js', 'site.txt'],
+      written: ['index.js', 'baton.js', ...(release.rules < 4 ? ['site.txt'] : [])],
       site: null,
     })
     expect(own()).toEqual(before)

@@ -46,7 +46,11 @@ describe.each(WITH_VERSION_4)('the validator with shares of version $version', {
     const holders = NODES.map(holder)
     for (const { id, decided } of chains) {
       const knowing = holders.filter(({ dataFolder, share }) => {
-        const last = new RecordFiles(sharesFolder(dataFolder), () => false, expect.unreachable).read(id)?.last
+        const last = new RecordFiles(
+          sharesFolder(dataFolder),
+          () => false,
+          () => expect.unreachable(),
+        ).read(id)?.last
         return last && last.entry.chain === id && last.entry.height >= decided && share.isVouched(last)
       })
       expect(knowing.length, id).toBeGreaterThanOrEqual(2)

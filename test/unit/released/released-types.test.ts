@@ -64,16 +64,27 @@ function exportedNames(types: PublishedTypes, file: string): string[] {
   return [...new Set([...listed, ...declared, ...passedOn])].sort()
 }
 
-/** How a program names each export as a type: a class twice, and a generic type with an argument. */
+/** Empty text for a type that is not generic. If a union of texts constrains the parameter: each of these texts, and the default. */
+function typeArguments(all: string, name: string): string[] {
+  const parameter = new RegExp(`^export (?:type|interface) ${name}<(.*)`, 'm').exec(all)?.[1]
+  if (parameter === undefined) return ['']
+  const [, constraint, hasDefault] = /^\w+ extends (\w+)( =)?/.exec(parameter) ?? []
+  const texts = constraint && new RegExp(`type ${constraint} = ('.*');`).exec(all)?.[1]?.split(' | ')
+  if (!texts) return ['<{ readonly sample: 1 }>']
+  return [...texts.map((text) => `<${text}>`), ...(hasDefault ? [''] : [])]
+}
+
+/** How a program names each export as a type: a class twice, and a generic type with its arguments. */
 function typeExpressions(types: PublishedTypes, file: string): ((module: string) => string)[] {
   const all = Object.values(types.files).join('\n')
   return exportedNames(types, file).flatMap((name) => {
     const isDeclared = (kinds: string, after: string) =>
       new RegExp(`^export (declare )?(${kinds}) ${name}${after}`, 'm').test(all)
-    const argument = isDeclared('type|interface', '<') ? '<{ readonly sample: 1 }>' : ''
     return [
       ...(isDeclared('class|function|const', '\\b') ? [(module: string) => `typeof ${module}.${name}`] : []),
-      ...(isDeclared('class|type|interface', '\\b') ? [(module: string) => `${module}.${name}${argument}`] : []),
+      ...(isDeclared('class|type|interface', '\\b')
+        ? typeArguments(all, name).map((argument) => (module: string) => `${module}.${name}${argument}`)
+        : []),
     ]
   })
 }
