@@ -1,6 +1,5 @@
 /** Runs one command of a check within a time limit. */
 import { spawn } from 'node:child_process'
-import { constants } from 'node:os'
 
 export interface CommandOptions {
   readonly cwd: string
@@ -15,21 +14,30 @@ export interface EndedCommand {
   readonly problem: string | null
   /** The end of both outputs. */
   readonly output: string
+  /** When the time limit or an interrupt began to end the command, in Unix ms; null if it ended by itself. */
+  readonly cutAt: number | null
 }
-
-export const TIMED_OUT = 'did not end within its time limit'
 
 const OUTPUT_CHARACTERS_MAX = 20_000
 /** Time between SIGTERM and SIGKILL, in which a check inside a check ends its own command. */
 const GRACE_MS = 2_000
 const INTERRUPTS = ['SIGINT', 'SIGTERM', 'SIGHUP'] as const
 
-/** The command has a process group of its own, which ends with it. An interrupt ends the group, then this process. */
+let interrupt: NodeJS.Signals | null = null
+
+/** The signal that has interrupted a command. The caller then starts no more, and ends the process. */
+export function interruptedBy(): NodeJS.Signals | null {
+  return interrupt
+}
+
+/** The command has a process group of its own, which ends with it, also after an interrupt. */
 export function runCommand(command: readonly string[], options: CommandOptions): Promise<EndedCommand> {
   const { cwd, env, limitMs, shown } = options
+  if (interrupt !== null) return Promise.resolve({ problem: 'was interrupted', output: '', cutAt: Date.now() })
   const child = spawn(command[0]!, command.slice(1), { cwd, env, detached: true, stdio: ['ignore', 'pipe', 'pipe'] })
   let output = ''
   let problem: string | null = null
+  let cutAt: number | null = null
   let killing: NodeJS.Timeout | undefined
   for (const stream of [child.stdout, child.stderr]) {
     stream.setEncoding('utf8').on('data', (text: string) => {
@@ -53,15 +61,18 @@ export function runCommand(command: readonly string[], options: CommandOptions):
       child.stderr.destroy()
     }, GRACE_MS)
   }
+  const cut = (why: string) => {
+    if (child.exitCode !== null || child.signalCode !== null) return
+    problem ??= why
+    cutAt ??= Date.now()
+    endGroup()
+  }
   const interrupted = (signal: NodeJS.Signals) => {
-    signalGroup('SIGTERM')
-    process.exit(128 + constants.signals[signal])
+    interrupt = signal
+    cut('was interrupted')
   }
   for (const signal of INTERRUPTS) process.on(signal, interrupted)
-  const limit = setTimeout(() => {
-    problem = TIMED_OUT
-    endGroup()
-  }, limitMs)
+  const limit = setTimeout(() => cut('did not end within its time limit'), limitMs)
   child.on('error', (error) => {
     problem = `did not start: ${error.message}`
   })
@@ -76,7 +87,7 @@ export function runCommand(command: readonly string[], options: CommandOptions):
       clearTimeout(killing)
       signalGroup('SIGKILL')
       for (const signal of INTERRUPTS) process.off(signal, interrupted)
-      resolve({ problem, output })
+      resolve({ problem, output, cutAt })
     })
   })
 }

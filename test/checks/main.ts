@@ -1,5 +1,7 @@
 /** `main.ts test|run|full [NAME …]` is `npm test`, `.ci/run` or `.ci/full`: all sections, or the named ones. */
+import { constants } from 'node:os'
 import { ROOT } from '../tidy/source-files.ts'
+import { interruptedBy } from './command.ts'
 import { checkFull } from './full/check.ts'
 import { lockMachine } from './lock.ts'
 import { runSections } from './run-sections.ts'
@@ -10,6 +12,8 @@ if (check === 'full')
   process.exitCode = await checkFull(asked, { root: ROOT, parts: FULL, unitMsMax: UNIT_MINUTES_MAX * 60_000 })
 else
   process.exitCode = await (check === 'run' ? checkSections('.ci/run', LANDING) : checkSections('npm test', NPM_TEST))
+const signal = interruptedBy()
+if (signal !== null) process.exitCode = 128 + constants.signals[signal]
 
 async function checkSections(command: string, sections: readonly Section[]): Promise<number> {
   const names = sections.map(({ name }) => name)

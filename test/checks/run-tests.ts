@@ -2,7 +2,8 @@
 import { existsSync, mkdtempSync, readFileSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { delimiter, join } from 'node:path'
-import { runCommand, TIMED_OUT } from './command.ts'
+import { runCommand } from './command.ts'
+import type { EarlyFailure } from './failure-reporter.ts'
 import { failed, type Outcome, sum } from './outcome.ts'
 import { toolEnvironment } from './tools.ts'
 import { judgeReport, type VitestReport } from './vitest-report.ts'
@@ -18,11 +19,13 @@ export interface Setting {
 
 export interface Ran {
   readonly outcome: Outcome
-  readonly hasTimedOut: boolean
+  /** What had failed before the time limit or an interrupt ended the run; null if it ended by itself. */
+  readonly beforeCut: Outcome | null
 }
 
-/** With these, a test would draw other cases, or write the expected result in place of comparing it. */
-const NOT_INHERITED = /^(BATON_(SEED|LONG|NPM_SECONDS)|ELECTION_RUNS|UPDATE_(GOLDEN|MANUAL)|SCENARIO_UPDATE)$/
+/** With these, a test would run other code or other cases, or write the expected result in place of comparing it. */
+const NOT_INHERITED =
+  /^(NODE_OPTIONS|BATON_(SEED|LONG|NPM_SECONDS)|ELECTION_RUNS|UPDATE_(GOLDEN|MANUAL)|SCENARIO_UPDATE)$/
 /** The summary shortens a failure to this. */
 const WHY_CHARACTERS_MAX = 2_000
 
@@ -45,27 +48,46 @@ export function checkEnvironment(root: string): NodeJS.ProcessEnv {
 
 export async function runLine(command: string, setting: Setting): Promise<Ran> {
   console.log(`$ ${command}`)
-  const { problem, output } = await run(command.split(' '), setting)
+  const { problem, output, cutAt } = await run(command.split(' '), setting)
   // A command with a closing line of its own counts its tests.
   const counted = /^(\d+) passed, \d+ failed\s*$(?![\s\S])/m.exec(output)?.[1]
   const outcome =
     problem === null
       ? { passed: Number(counted ?? 1), failures: [] }
       : { ...failed(`${command} ${problem}`, output), passed: Number(counted ?? 0) }
-  return { outcome, hasTimedOut: problem === TIMED_OUT }
+  return { outcome, beforeCut: cutAt === null ? null : sum([]) }
 }
 
 export async function runFiles(files: readonly string[], setting: Setting): Promise<Ran> {
-  const reportFile = join(mkdtempSync(join(scratchFolder(), 'vitest-')), 'report.json')
-  const reporters = ['--reporter=default', '--reporter=json', `--outputFile.json=${reportFile}`]
-  const { problem, output } = await run(['vitest', 'run', '--silent=passed-only', ...reporters, ...files], setting)
+  const folder = mkdtempSync(join(scratchFolder(), 'vitest-'))
+  const [reportFile, failuresFile] = [join(folder, 'report.json'), join(folder, 'failures.jsonl')]
+  const reporters = ['default', 'json', join(import.meta.dirname, 'failure-reporter.ts')].map(
+    (one) => `--reporter=${one}`,
+  )
+  const { problem, output, cutAt } = await run(
+    ['vitest', 'run', '--silent=passed-only', ...reporters, `--outputFile.json=${reportFile}`, ...files],
+    { ...setting, env: { ...setting.env, BATON_FAILURES_FILE: failuresFile } },
+  )
+  const ofVitest = failed(
+    `${files.length === 1 ? files[0] : `${files.length} files`}: vitest ${problem ?? 'wrote no report'}`,
+    output,
+  )
+  if (cutAt !== null) {
+    const beforeCut = failuresBefore(cutAt, failuresFile)
+    return { outcome: sum([beforeCut, ofVitest]), beforeCut }
+  }
   const report = existsSync(reportFile) ? (JSON.parse(readFileSync(reportFile, 'utf8')) as VitestReport) : null
   const tests = report === null ? sum([]) : judgeReport(report, files, setting.root)
   const isUnexplained = tests.failures.length === 0 && (problem !== null || report === null)
-  const what = `${files.length === 1 ? files[0] : `${files.length} files`}: vitest ${problem ?? 'wrote no report'}`
-  const outcome = isUnexplained ? sum([tests, failed(what, output)]) : tests
+  const outcome = isUnexplained ? sum([tests, ofVitest]) : tests
   if (!setting.shown && outcome.failures.length > 0) console.log(output)
-  return { outcome, hasTimedOut: problem === TIMED_OUT }
+  return { outcome, beforeCut: null }
+}
+
+/** A later failure does not count, because the signal that cuts a run also ends the processes of its tests. */
+function failuresBefore(cutAt: number, file: string): Outcome {
+  const lines = existsSync(file) ? readFileSync(file, 'utf8').split('\n').slice(0, -1) : []
+  return { passed: 0, failures: lines.map((line) => JSON.parse(line) as EarlyFailure).filter(({ at }) => at < cutAt) }
 }
 
 /** A test's message begins with what matters, and a command's output ends with it. So the middle is left out. */

@@ -1,4 +1,6 @@
 /** `.ci/full`: its options, and its answer. */
+import { existsSync } from 'node:fs'
+import { join, posix } from 'node:path'
 import { parseArgs } from 'node:util'
 import { type LockAddress, lockMachine } from '../lock.ts'
 import { countOf } from '../outcome.ts'
@@ -33,6 +35,9 @@ export async function checkFull(args: readonly string[], project: Project): Prom
 }
 
 async function passes(args: readonly string[], { root, parts, unitMsMax, lock }: Project): Promise<boolean> {
+  if (args.includes('--help')) throw new Refusal(USAGE)
+  if (!existsSync(join(root, '.git')))
+    throw new Refusal(`${root} is no clone: .ci/full asks git which files belong to the project`)
   const all = unitsOf(parts)
   const { status, minutes, names } = readOptions(args)
   const selected = select(all, names)
@@ -72,7 +77,7 @@ function readOptions(args: readonly string[]): { status: boolean; minutes: numbe
     const { values, positionals } = parseArgs({ args: [...args], options, allowPositionals: true })
     const minutes = Number(values.minutes ?? Infinity)
     if (!(minutes > 0)) throw new Error(`--minutes ${values.minutes}: must be a number above 0`)
-    return { status: values.status, minutes, names: positionals }
+    return { status: values.status, minutes, names: positionals.map((name) => posix.normalize(name)) }
   } catch (error) {
     throw new Refusal(`${(error as Error).message}\n\n${USAGE}`)
   }

@@ -5,13 +5,16 @@ import { z } from 'zod'
 
 export const RESULTS_FILE = '.ci/results.jsonl'
 
-/** Older keys are kept, so that a change which is taken back does not erase a failure. */
-const KEYS_PER_UNIT_MAX = 3
+/** For how many keys a unit's attempts are kept. Failures stay longer, so that a change which is taken back does not erase one. */
+const KEYS_KEPT = { any: 2, failed: 20 } as const
+
+/** So that the same `--minutes` does not start a unit again that it could not finish. */
+const UNFINISHED_FACTOR = 1.2
 
 const ATTEMPT = z.strictObject({
   unit: z.string(),
   key: z.string(),
-  /** `unfinished`: `--minutes` ended it. That says only that the unit takes longer. */
+  /** `unfinished`: `--minutes` or an interrupt ended it. That says only that the unit takes longer. */
   outcome: z.enum(['passed', 'failed', 'unfinished']),
   seconds: z.number().nonnegative(),
   /** The title of the first test that failed. */
@@ -41,8 +44,16 @@ export function recordAttempt(root: string, attempt: Attempt, units: readonly st
   const byUnit = Map.groupBy([...readAttempts(root), attempt], ({ unit }) => unit)
   const kept = units.toSorted().flatMap((unit) => {
     const attempts = byUnit.get(unit) ?? []
-    const newest = [...new Set(attempts.map(({ key }) => key).reverse())].slice(0, KEYS_PER_UNIT_MAX)
-    return attempts.filter(({ key }) => newest.includes(key))
+    const newest = (some: readonly Attempt[], most: number) =>
+      [...new Set(some.map(({ key }) => key).reverse())].slice(0, most)
+    const having = (wanted: Attempt['outcome']) => attempts.filter(({ outcome }) => outcome === wanted)
+    // The last pass has the unit's time.
+    const keys = [
+      ...newest(attempts, KEYS_KEPT.any),
+      ...newest(having('failed'), KEYS_KEPT.failed),
+      ...newest(having('passed'), 1),
+    ]
+    return attempts.filter(({ key }) => keys.includes(key))
   })
   const file = join(root, RESULTS_FILE)
   writeFileSync(`${file}.new`, kept.map((one) => `${JSON.stringify(one)}\n`).join(''))
@@ -57,11 +68,11 @@ export function stateOf(attempts: readonly Attempt[], key: string): UnitState {
 }
 
 /**
- * @param attempts at one unit, under any key. One that did not pass may have ended early, so it is a lower bound.
+ * The time of the last pass, under any key. An unfinished attempt under the present key raises it.
  * @param guess for a unit that has never passed
  */
-export function expectedSeconds(attempts: readonly Attempt[], guess: number): number {
-  const lastPass = attempts.findLastIndex(({ outcome }) => outcome === 'passed')
-  const bounds = attempts.slice(lastPass + 1).map(({ outcome, seconds }) => seconds * (outcome === 'failed' ? 1 : 1.5))
-  return Math.max(attempts[lastPass]?.seconds ?? guess, ...bounds)
+export function expectedSeconds(attempts: readonly Attempt[], key: string, guess: number): number {
+  const unfinished = attempts.filter((one) => one.key === key && one.outcome === 'unfinished')
+  const last = attempts.findLast(({ outcome }) => outcome === 'passed')?.seconds ?? guess
+  return Math.max(last, ...unfinished.map(({ seconds }) => seconds * UNFINISHED_FACTOR))
 }

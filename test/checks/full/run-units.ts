@@ -1,4 +1,5 @@
 /** Runs the units that have no result for the present tree, and records each result as soon as it is known. */
+import { interruptedBy } from '../command.ts'
 import { countOf, type Outcome, sum } from '../outcome.ts'
 import { clockTime, printFailures, runFiles, runLine, type Setting } from '../run-tests.ts'
 import { SEED } from '../sections.ts'
@@ -24,16 +25,18 @@ export interface FullRun {
 /** A unit starts only if it would also fit when it took this much longer than last time. */
 const MARGIN = 1.15
 
+const byTime = (one: UnitStatus, other: UnitStatus) => one.expectedSeconds - other.expectedSeconds
+
 /** @returns what this run has found, and how many units it has run to their end */
 export async function runUnits(run: FullRun, tree: Tree): Promise<{ outcome: Outcome; finished: number }> {
   const missing = statusOf(run.selected, tree, run.root)
     .filter(({ state }) => !run.remembers || state === 'to run' || state === 'failed')
-    .toSorted((one, other) => one.expectedSeconds - other.expectedSeconds)
+    .toSorted(byTime)
   const outcomes: Outcome[] = []
   const installations = new Map<ToolName, Promise<boolean>>()
   let hasProductChanged = false
   let finished = 0
-  const tooLong: number[] = []
+  const tooLong: UnitStatus[] = []
 
   /** A tool that cannot be installed fails this run, and says nothing about the unit. */
   const installs = async (tool: ToolName): Promise<boolean> => {
@@ -52,12 +55,17 @@ export async function runUnits(run: FullRun, tree: Tree): Promise<{ outcome: Out
   }
   const fits = (unit: UnitStatus): boolean => {
     const isInTime = performance.now() + unit.expectedSeconds * 1_000 * MARGIN <= run.deadline
-    if (!isInTime) tooLong.push(unit.expectedSeconds)
+    if (!isInTime) tooLong.push(unit)
     return isInTime
   }
   const runLane = async (queue: UnitStatus[]): Promise<void> => {
-    for (let unit = queue.shift(); unit !== undefined && !hasProductChanged; unit = queue.shift()) {
+    for (
+      let unit = queue.shift();
+      unit !== undefined && !hasProductChanged && interruptedBy() === null;
+      unit = queue.shift()
+    ) {
       if (!fits(unit) || !(await hasTools(unit)) || !fits(unit)) continue
+      const startedAt = Date.now()
       const { outcome, attempt } = await runUnit(unit, run)
       outcomes.push(outcome)
       if (attempt.outcome !== 'unfinished') finished++
@@ -65,8 +73,9 @@ export async function runUnits(run: FullRun, tree: Tree): Promise<{ outcome: Out
       const now = new Tree(run.root)
       hasProductChanged = now.product !== tree.product
       const names = run.all.map(({ name }) => name)
-      if (now.keyOf(unit.name) === unit.key) recordAttempt(run.root, attempt, names)
-      else console.log(`not recorded: a file of ${unit.name} has changed since this run began`)
+      const changed = now.writtenSince(unit.name, startedAt) ?? (now.keyOf(unit.name) === unit.key ? null : 'a file')
+      if (changed === null) recordAttempt(run.root, attempt, names)
+      else console.log(`no result for ${unit.name}: ${changed} has changed during this run`)
     }
   }
 
@@ -78,10 +87,13 @@ export async function runUnits(run: FullRun, tree: Tree): Promise<{ outcome: Out
   }
   const total = sum(outcomes)
   printFailures(total)
-  if (tooLong.length > 0)
+  const [shortest] = tooLong.toSorted(byTime)
+  if (shortest !== undefined) {
+    const time = clockTime(shortest.expectedSeconds)
     console.log(
-      `\nnot started for lack of time: ${tooLong.length}, of which the shortest takes ${clockTime(Math.min(...tooLong))}`,
+      `\nnot started for lack of time: ${tooLong.length}. The shortest, ${shortest.name}, takes about ${time}.`,
     )
+  }
   if (hasProductChanged) console.log('\nThe product has changed, which voids all results. So this run has stopped.')
   return { outcome: total, finished }
 }
@@ -97,14 +109,19 @@ async function runUnit(unit: UnitStatus, run: FullRun): Promise<{ outcome: Outco
     shown: !isLight(unit),
   }
   if (setting.shown) console.log(`\n── ${name}`)
-  const { outcome, hasTimedOut } = unit.isCommand
+  const ran = unit.isCommand
     ? await runLine(name.replaceAll(SEED, String(run.seed)), setting)
     : await runFiles([name], setting)
   const seconds = Math.round((performance.now() - start) / 100) / 10
-  if (hasTimedOut && setting.end === run.deadline) {
-    console.log(`── ${name}: not finished within --minutes, ${clockTime(seconds)}`)
-    return { outcome: sum([]), attempt: { unit: name, key, outcome: 'unfinished', seconds } }
+  // Being cut off is a failure only at the unit's own time limit. What had failed before counts in any case.
+  const beforeCut = setting.end === run.deadline || interruptedBy() !== null ? ran.beforeCut : null
+  if (beforeCut?.failures.length === 0) {
+    console.log(
+      `── ${name}: ${interruptedBy() === null ? 'not finished within --minutes' : 'interrupted'}, ${clockTime(seconds)}`,
+    )
+    return { outcome: beforeCut, attempt: { unit: name, key, outcome: 'unfinished', seconds } }
   }
+  const outcome = beforeCut ?? ran.outcome
   console.log(`── ${name}: ${countOf(outcome)}, ${clockTime(seconds)}`)
   const [failure] = outcome.failures
   const test = failure?.what.startsWith(`${name} > `) ? failure.what.slice(`${name} > `.length) : undefined

@@ -22,6 +22,7 @@ export interface UnitStatus extends Unit {
 /** Tests in the process or in workerd, without a network of nodes. Two of them run at a time, as vitest would run them. */
 const LIGHT = /^test\/(unit|contract|worker)\//
 export const LIGHT_LANES = 2
+const UNTRACKED_SHOWN = 10
 const GUESSED_SECONDS = { light: 20, other: 120 }
 
 export function isLight({ name }: Unit): boolean {
@@ -39,7 +40,7 @@ export function statusOf(units: readonly Unit[], tree: Tree, root: string): read
   return units.map((unit) => {
     const [key, attempts] = [tree.keyOf(unit.name), byUnit.get(unit.name) ?? []]
     const failedTest = attempts.findLast((one) => one.key === key && one.outcome === 'failed')?.test
-    const seconds = expectedSeconds(attempts, isLight(unit) ? GUESSED_SECONDS.light : GUESSED_SECONDS.other)
+    const seconds = expectedSeconds(attempts, key, isLight(unit) ? GUESSED_SECONDS.light : GUESSED_SECONDS.other)
     return { ...unit, key, state: stateOf(attempts, key), expectedSeconds: seconds, failedTest }
   })
 }
@@ -60,6 +61,9 @@ export function describeStatus(status: readonly UnitStatus[], tree: Tree): strin
       ({ state, name, failedTest }) => `${state}: ${name}${failedTest === undefined ? '' : ` > ${failedTest}`}`,
     ),
     ...(bad.some(({ state }) => state === 'flaky') ? [flaky] : []),
+    ...(tree.untracked.length === 0
+      ? []
+      : [`not in git, but part of this tree: ${tree.untracked.slice(0, UNTRACKED_SHOWN).join(', ')}`]),
     `product ${tree.product.slice(0, 6)}, seed ${tree.seed}: ${countsOf(status)}; ${isGreen(status) ? 'green' : 'NOT green'}`,
   ].join('\n')
 }

@@ -7,6 +7,8 @@ import { RESULTS_FILE } from './results.ts'
 
 /** The settings of all tests. They belong to the product, and what they import belongs to the fixtures. */
 const SETTINGS = 'vitest.config.ts'
+/** The runner of the checks belongs to the fixtures too. The list of units does not, because each key has its unit's name. */
+const RUNNER = /^test\/checks\/(?!sections\.ts$)/
 const TEST_CODE = /^test\/(?!released\/).*\.(ts|mjs|js)$/
 const MANUAL = /^docs\/|\.md$/
 
@@ -21,16 +23,24 @@ export class Tree {
   /** The seed of all random tests. It lies above the seeds of the corpus, and has the nine digits that the model takes at most. */
   readonly seed: number
   readonly testCode: readonly string[]
+  /** The files of this tree that a clone would lack. */
+  readonly untracked: readonly string[]
   readonly #hashes = new Map<string, string>()
   readonly #texts = new Map<string, string>()
   readonly #named = new Map<string, readonly string[]>()
-  readonly #fixtures: string
-  readonly #manual: string
+  readonly #writtenAt = new Map<string, number>()
+  /** The product and the fixtures. */
+  readonly #common: readonly string[]
+  readonly #commonHash: string
+  readonly #manual: readonly string[]
 
   constructor(root: string) {
-    for (const path of listFiles(root)) {
+    const { tracked, untracked } = listFiles(root)
+    this.untracked = untracked.filter((path) => !path.startsWith(RESULTS_FILE))
+    for (const path of [...tracked, ...this.untracked]) {
       const stats = statSync(join(root, path), { throwIfNoEntry: false })
       if (path === RESULTS_FILE || !stats?.isFile()) continue
+      this.#writtenAt.set(path, stats.mtimeMs)
       const bytes = readFileSync(join(root, path))
       this.#hashes.set(path, hashOf(stats.mode & 0o100 ? 'program' : 'file', bytes))
       if (TEST_CODE.test(path) || path === SETTINGS) this.#texts.set(path, String(bytes).replace(COMMENT_LINES, ''))
@@ -40,18 +50,23 @@ export class Tree {
     this.testCode = paths.filter((path) => TEST_CODE.test(path))
     this.product = this.#hashOfFiles(others.filter((path) => !path.startsWith('test/')))
     this.seed = 1_000_000 + (Number.parseInt(this.product.slice(0, 12), 16) % 999_000_000)
-    this.#fixtures = this.#hashOfFiles([...others.filter((path) => path.startsWith('test/')), ...this.usedBy(SETTINGS)])
-    this.#manual = this.#hashOfFiles(paths.filter((path) => MANUAL.test(path)))
+    this.#common = [...others, ...paths.filter((path) => RUNNER.test(path)), ...this.usedBy(SETTINGS)]
+    this.#commonHash = this.#hashOfFiles(this.#common)
+    this.#manual = paths.filter((path) => MANUAL.test(path))
   }
 
   /** @param unit a test file, or a command that names its program */
   keyOf(unit: string): string {
-    const used = unit.split(' ').flatMap((word) => this.usedBy(word))
-    const readsManual = used.some((path) => NAMED_MANUAL.test(this.#texts.get(path)!))
-    return hashOf(unit, this.product, this.#fixtures, this.#hashOfFiles(used), readsManual ? this.#manual : '').slice(
-      0,
-      16,
-    )
+    return hashOf(unit, this.#commonHash, this.#hashOfFiles(this.#ownFiles(unit))).slice(0, 16)
+  }
+
+  /** A file of the unit that was written between that time and now. The key alone misses a change that was taken back. */
+  writtenSince(unit: string, unixMs: number): string | undefined {
+    const now = Date.now()
+    return [...this.#common, ...this.#ownFiles(unit)].find((path) => {
+      const at = this.#writtenAt.get(path)!
+      return at > unixMs && at <= now
+    })
   }
 
   /** The file, and all code under `test/` that it imports or starts, directly or not. */
@@ -59,6 +74,11 @@ export class Tree {
     const used = new Set(this.#texts.has(file) ? [file] : [])
     for (const path of used) for (const named of this.#namedIn(path)) used.add(named)
     return [...used]
+  }
+
+  #ownFiles(unit: string): readonly string[] {
+    const used = unit.split(' ').flatMap((word) => this.usedBy(word))
+    return used.some((path) => NAMED_MANUAL.test(this.#texts.get(path)!)) ? [...used, ...this.#manual] : used
   }
 
   #namedIn(path: string): readonly string[] {
@@ -91,15 +111,20 @@ export class Tree {
 }
 
 /** A new file counts before it is added to git, unless it lies outside the project's folders, as a log or a signing key may. */
-function listFiles(root: string): string[] {
+function listFiles(root: string): { tracked: string[]; untracked: string[] } {
   const list = (...options: string[]) =>
-    execFileSync('git', ['ls-files', '-z', ...options], { cwd: root, encoding: 'utf8', maxBuffer: 2 ** 28 })
+    execFileSync('git', ['ls-files', '-z', ...options], {
+      cwd: root,
+      encoding: 'utf8',
+      maxBuffer: 2 ** 28,
+      stdio: 'pipe',
+    })
       .split('\0')
       .slice(0, -1)
   const tracked = list('--cached')
   const top = (path: string) => path.split('/')[0]
   const folders = new Set(tracked.map(top))
-  return [...tracked, ...list('--others', '--exclude-standard').filter((path) => folders.has(top(path)))]
+  return { tracked, untracked: list('--others', '--exclude-standard').filter((path) => folders.has(top(path))) }
 }
 
 function hashOf(...parts: readonly (string | Buffer)[]): string {

@@ -1,5 +1,6 @@
 import { expect, test } from 'vitest'
 import { RESULTS_FILE } from '../../checks/full/results.ts'
+import { processOf } from '../../../node-runtime/src/platform/program/process-of.ts'
 import { SmallProject, unitProgram } from './small-project.ts'
 
 const command = (name: string) => `node test/${name}.mjs`
@@ -100,6 +101,38 @@ test('a unit whose product changes while it runs has no result, and the run stop
   project.remove('a.waits')
   expect(await ended).toMatchObject({ status: 1, ran: 'a' })
   expect(project.read(RESULTS_FILE)).toBe('')
+})
+
+test('a unit gets no result if a change of the product was taken back while it ran', async () => {
+  const project = threeUnits()
+  project.write('c.waits')
+  const { ended } = project.start(['second'])
+  await expect.poll(() => project.ran()).toBe('c')
+  for (const text of ['2', '1']) project.write('src/product.ts', text)
+  project.remove('c.waits')
+  expect(await ended).toMatchObject({ status: 1, said: expect.stringContaining('src/product.ts has changed') })
+})
+
+test('an interrupt ends both lanes, and keeps the failure of a file that had not finished', async () => {
+  const hangs = (name: string) => `test('hangs', () => {
+    process.on('SIGTERM', () => {})
+    writeFileSync('${name}.pid', String(process.pid))
+    return new Promise(() => {})
+  }, 600_000)`
+  const head = "import { writeFileSync } from 'node:fs'\nimport { test } from 'vitest'\n"
+  // The pause lets vitest pass the failure on to its reporters.
+  const fails =
+    "test('fails', () => { throw new Error() })\ntest('pause', () => new Promise((done) => setTimeout(done, 2_000)))\n"
+  const files = { 'test/unit/bad.test.ts': head + fails + hangs('bad'), 'test/unit/slow.test.ts': head + hangs('slow') }
+  const project = new SmallProject(files, [{ name: 'both', files: Object.keys(files) }])
+  const { child, ended } = project.start()
+  const pids = () => ['bad', 'slow'].map((name) => project.read(`${name}.pid`))
+  await expect.poll(pids, { timeout: 40_000 }).not.toContain('')
+  child.kill('SIGINT')
+  expect((await ended).said).toMatch(
+    /failed: test\/unit\/bad.test.ts > fails\n.*0 of 2 passed, 1 failed, 0 flaky, 1 to run/,
+  )
+  for (const pid of pids()) await expect.poll(() => processOf(Number(pid))?.isZombie ?? true).toBe(true)
 })
 
 test('a second run waits for the lock, names its holder, and takes it when the holder is killed', async () => {
