@@ -6,7 +6,7 @@
 
 import { copyFileSync, cpSync, globSync, mkdirSync, readFileSync, rmSync, symlinkSync, writeFileSync } from 'node:fs'
 import { basename, dirname, join } from 'node:path'
-import { type BuildOptions, build, type Plugin } from 'esbuild'
+import { build } from 'esbuild'
 import { builtConsole } from '../src/api/console-files.ts'
 import { DALEK_FILE } from '../src/daemon/chain/verifier/libraries.ts'
 import { withConsole } from '../src/operator/control-plane/bundled-worker.ts'
@@ -14,38 +14,10 @@ import { buildVerifier } from './build-verifier.ts'
 import { bundleTypes } from './bundle-types.ts'
 import { bundledComponents, type Component, licenceTexts, manifestsOf } from './components.ts'
 import { packagedPage } from './package-readme.ts'
+import { ALL_BUNDLES, COMMON, REQUIRE, writeBundles } from './program-bundles.ts'
 
 export const ROOT = join(import.meta.dirname, '../..')
 const PACKAGE = join(ROOT, 'node-runtime')
-
-const COMMON: BuildOptions = {
-  absWorkingDir: ROOT,
-  bundle: true,
-  format: 'esm',
-  target: 'node24',
-  sourcemap: false,
-  // Some packages name the authors of copied code only there.
-  legalComments: 'eof',
-  logLevel: 'warning',
-  metafile: true,
-}
-
-/** Some bundled packages are CommonJS and call `require` for Node's own modules. An ES module has no `require`. */
-const REQUIRE = `import { createRequire as __createRequire } from 'node:module'
-const require = __createRequire(import.meta.url)
-`
-
-/** A bundle imports Node's modules at its start, also for code that runs late or never. See `http/node-http.ts` for what that costs. */
-const httpOnDemand: Plugin = {
-  name: 'http-on-demand',
-  setup({ onResolve, onLoad }) {
-    const namespace = 'on-demand'
-    onResolve({ filter: /^node:http2?$/ }, ({ path }) => ({ path, namespace }))
-    onLoad({ filter: /./, namespace }, ({ path }) => ({
-      contents: `module.exports = process.getBuiltinModule('${path}')`,
-    }))
-  },
-}
 
 /** Library entries of the package (`exports` in its manifest): source → file in `dist`. */
 const LIBRARIES = {
@@ -109,16 +81,11 @@ export function addVerifier(folder: string): readonly Component[] {
   return built.components
 }
 
-/** Writes `main.js` and the files that a node loads beside it. Returns the sources of each. */
-async function bundleProgram(folder: string): Promise<Readonly<Record<string, unknown>>[]> {
-  const [{ files, sources }, command, threads, ending] = await Promise.all([
-    builtConsole(),
-    bundleCommand(join(folder, 'main.js')),
-    bundleThreads(folder),
-    bundleThread('node-runtime/src/daemon/engines/exec/end-command.ts', join(folder, 'end-command.js'), []),
-  ])
+/** Writes `main.js` and the files that it loads beside it. Returns the sources of each. */
+export async function bundleProgram(folder: string): Promise<Readonly<Record<string, unknown>>[]> {
+  const [{ files, sources }, bundles] = await Promise.all([builtConsole(), writeBundles(folder, ALL_BUNDLES)])
   writeFileSync(join(folder, 'console.json'), JSON.stringify(files))
-  return [sources, ...[command, ...threads, ending].map(({ metafile }) => metafile!.inputs)]
+  return [sources, ...bundles.map(({ inputs }) => inputs)]
 }
 
 /** The program for the nodes of the demo, in a folder outside the checkout. It finds libsodium through a link. */
@@ -126,37 +93,6 @@ async function bundleForDemo(folder: string): Promise<void> {
   await bundleProgram(folder)
   writeFileSync(join(folder, 'package.json'), '{ "type": "module" }')
   symlinkSync(join(ROOT, 'node_modules'), join(folder, 'node_modules'), 'junction')
-}
-
-export function bundleCommand(outfile: string): ReturnType<typeof build> {
-  // They contain native code. Only `baton demo` needs the first two, which are large.
-  const external = ['miniflare', 'esbuild', 'sodium-native']
-  return bundleThread('node-runtime/src/cli/main.ts', outfile, external)
-}
-
-/** The other threads of a node, into the folder of the bundled command. */
-export function bundleThreads(folder: string): Promise<Awaited<ReturnType<typeof build>>[]> {
-  return Promise.all([
-    bundleThread('node-runtime/src/daemon/chain/api-thread/main.ts', join(folder, 'api-thread.js'), []),
-    bundleThread('node-runtime/src/daemon/chain/snapshots/copy-thread.ts', join(folder, 'copy-thread.js'), []),
-    bundleThread('node-runtime/src/daemon/store/flush-thread.ts', join(folder, 'flush-thread.js'), []),
-  ])
-}
-
-async function bundleThread(entry: string, outfile: string, external: string[]): ReturnType<typeof build> {
-  const built = await build({
-    ...COMMON,
-    platform: 'node',
-    entryPoints: [entry],
-    outfile,
-    external,
-    banner: { js: REQUIRE },
-    plugins: [httpOnDemand],
-  })
-  // V8 keeps the source in memory, with two bytes for each character if a single one needs them. esbuild escapes none in comments and regular expressions.
-  const escaped = (character: string) => `\\u${character.charCodeAt(0).toString(16).padStart(4, '0')}`
-  writeFileSync(outfile, readFileSync(outfile, 'utf8').replace(/[\u0080-\uffff]/g, escaped))
-  return built
 }
 
 /** npm packs only files of the package's own folder, so these are copied there while it packs. */

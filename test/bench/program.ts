@@ -1,7 +1,7 @@
 /** The command as it is published. From the sources a node needs about 25 MB more memory. */
 import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
-import { addVerifier, bundleCommand, bundleThreads, ROOT } from '../../node-runtime/scripts/bundle.ts'
+import { addVerifier, bundleProgram, ROOT } from '../../node-runtime/scripts/bundle.ts'
 
 let bundled: Promise<string> | undefined
 
@@ -19,7 +19,7 @@ async function bundle(withDalek: boolean): Promise<string> {
   process.once('exit', () => rmSync(folder, { recursive: true, force: true }))
   writeFileSync(join(folder, 'package.json'), '{ "type": "module" }')
   const program = join(folder, 'main.js')
-  await Promise.all([bundleCommand(program), bundleThreads(folder)])
+  await bundleProgram(folder)
   if (withDalek) addVerifier(folder)
   return program
 }

@@ -2,12 +2,23 @@
 
 import { isAscii } from 'node:buffer'
 import { spawn } from 'node:child_process'
-import { existsSync, globSync, mkdirSync, mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
+import {
+  cpSync,
+  existsSync,
+  globSync,
+  mkdirSync,
+  mkdtempSync,
+  readdirSync,
+  readFileSync,
+  rmSync,
+  writeFileSync,
+} from 'node:fs'
 import { createServer } from 'node:net'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { afterAll, beforeAll, describe, expect, it } from 'vitest'
 import manifest from '../../node-runtime/package.json' with { type: 'json' }
+import { NODE_BUNDLES } from '../../node-runtime/scripts/program-bundles.ts'
 import { ENV, installPackage, run } from '../support/e2e/installed-package.ts'
 import { expectConsole } from '../support/e2e/served-console.ts'
 import { sheetData, workbookOf } from '../support/tables/workbook.ts'
@@ -61,7 +72,9 @@ describe('the package', () => {
       'faulty-application.mjs',
       'flush-thread.js',
       'main.js',
+      'other-commands.js',
       'receivables.jsonl',
+      'run.js',
       'types',
       'verifier.node',
     ])
@@ -79,7 +92,7 @@ describe('the package', () => {
     expect(targets.filter((target) => target.startsWith('../') || !existsSync(join(installed, target)))).toEqual([])
   })
 
-  it.each(['main.js', 'api-thread.js'])(
+  it.each(['run.js', 'api-thread.js'])(
     'has only ASCII in %s, so that a node keeps its source in half the memory',
     (file) => {
       expect(isAscii(readFileSync(join(folder, 'prefix/lib/node_modules/@baton/node/dist', file)))).toBe(true)
@@ -121,22 +134,12 @@ describe('the package', () => {
   })
 
   it('[PKG2, PKG3, CF3] creates a network and runs a node with a custom application, for a typed client program', async () => {
-    const port = await freePortPair()
-    const init = ['network', 'init', '--network', 'trade', '--out', 'net', '--nodes-per-cluster', '1']
-    const authority = ['--authority-url', 'http://127.0.0.1:9', '--base-port', String(port)]
-    await run(baton, [...init, ...authority], { cwd: folder, env: ENV })
-
+    const port = await createNetwork('net')
     const config = join(folder, 'net/nodes/c1-n1/baton.toml')
     writeFileSync(config, `application = "./mine.mjs"\n${readFileSync(config, 'utf8')}`)
     writeFileSync(join(folder, 'net/nodes/c1-n1/mine.mjs'), APPLICATION)
 
-    const node = spawn(baton, ['run', '--config', 'net/nodes/c1-n1/baton.toml'], { cwd: folder, env: ENV })
-    let output = ''
-    node.stdout.on('data', (data: Buffer) => (output += data.toString()))
-    node.stderr.on('data', (data: Buffer) => (output += data.toString()))
-    const exited = new Promise<number | null>((resolve) => node.once('exit', resolve))
-    try {
-      const status = await untilAnswered(`http://127.0.0.1:${port + 1}/v1/status`, exited, () => output)
+    await withNode(baton, config, port, async (status) => {
       expect(status).toMatchObject({ network: 'trade', cluster: 'c1', node: 'c1-n1', version: manifest.version })
       expect(status).toMatchObject({ verifier: 'curve25519-dalek' })
       expect(await runProgram(join(folder, 'net/genesis.json'), `127.0.0.1:${port + 1}`)).toEqual({
@@ -151,13 +154,58 @@ describe('the package', () => {
       await run(baton, ['backup', '--config', config, '--out', 'copy'], { cwd: folder, env: ENV })
       const verified = await run(baton, ['verify', 'copy', '--genesis', 'net/genesis.json'], { cwd: folder, env: ENV })
       expect(verified.stdout).toContain('valid: backup')
-      node.kill('SIGTERM')
-      expect(await exited, output).toBe(0)
-    } finally {
-      node.kill('SIGKILL')
-    }
+    })
+  })
+
+  it('[PKG8, PKG9] a node starts from its own bundles alone, and serves and stops after the package is removed', async () => {
+    const port = await createNetwork('removed')
+    const dist = join(folder, 'only-node/dist')
+    for (const file of ['../package.json', 'baton.js', ...Object.keys(NODE_BUNDLES)])
+      cpSync(join(folder, 'prefix/lib/node_modules/@baton/node/dist', file), join(dist, file))
+    const config = join(folder, 'removed/nodes/c1-n1/baton.toml')
+    // The node must then make a TLS certificate, with a library that it imports late.
+    rmSync(join(config, '../node.cert.x509.pem'))
+    await withNode(join(dist, 'baton.js'), config, port, async () => {
+      rmSync(join(dist, '..'), { recursive: true })
+      // The code of these routes is imported at their first request.
+      const api = `http://127.0.0.1:${port + 1}`
+      expect((await fetch(`${api}/openapi.json`)).status).toBe(200)
+      expect(await (await fetch(`${api}/v1/blocks/7`)).json()).toMatchObject({ code: 'NOT_FOUND' })
+      const post = { method: 'POST', headers: { 'content-type': 'application/json' }, body: '{}' }
+      expect(await (await fetch(`${api}/v1/transactions`, post)).json()).toMatchObject({ code: 'BAD_REQUEST' })
+    })
   })
 })
+
+/** Writes a network whose control plane does not run. Returns the first port of the node c1-n1. */
+async function createNetwork(out: string): Promise<number> {
+  const port = await freePortPair()
+  const init = ['network', 'init', '--network', 'trade', '--out', out, '--nodes-per-cluster', '1']
+  const authority = ['--authority-url', 'http://127.0.0.1:9', '--base-port', String(port)]
+  await run(baton, [...init, ...authority], { cwd: folder, env: ENV })
+  return port
+}
+
+/** Runs a node during `use`, and expects it to stop with status 0 afterwards. */
+async function withNode(
+  command: string,
+  config: string,
+  port: number,
+  use: (status: unknown) => Promise<void>,
+): Promise<void> {
+  const node = spawn(command, ['run', '--config', config], { cwd: folder, env: ENV })
+  let output = ''
+  node.stdout.on('data', (data: Buffer) => (output += data.toString()))
+  node.stderr.on('data', (data: Buffer) => (output += data.toString()))
+  const exited = new Promise<number | null>((resolve) => node.once('exit', resolve))
+  try {
+    await use(await untilAnswered(`http://127.0.0.1:${port + 1}/v1/status`, exited, () => output))
+    node.kill('SIGTERM')
+    expect(await exited, output).toBe(0)
+  } finally {
+    node.kill('SIGKILL')
+  }
+}
 
 /** The built-in application with one answer changed. */
 const APPLICATION = `export default {

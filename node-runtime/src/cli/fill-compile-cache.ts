@@ -2,7 +2,8 @@
 import { flushCompileCache } from 'node:module'
 
 await Promise.all([
-  import('./program.ts'),
+  import('./root-command.ts'),
+  import('./run/run-options.ts'),
   import('./logger.ts'),
   import('./run/run.ts'),
   import('../daemon/run-node.ts'),

@@ -1,6 +1,6 @@
 #!/usr/bin/env node
 /**
- * Entry of the published package. It checks the version of Node before it loads `main.js`, the bundle beside it: an older Node would
+ * Entry of the published package. It checks the version of Node before it loads `main.js` beside it: an older Node would
  * fail on a missing module.
  */
 import { missingHeapOptions } from '../platform/program/heap-options.ts'

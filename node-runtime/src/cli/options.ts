@@ -1,6 +1,5 @@
 /** What the declarations of commands share: the lazy action, the inferred types, and options that several groups take. */
 import { type Command, InvalidArgumentError, Option, type OptionValues } from 'commander'
-import { collect } from '../client/node-urls.ts'
 import { guarded } from '../platform/program/command-io.ts'
 import { readDuration } from '../platform/text/duration.ts'
 import { isTooLong, TOO_LONG } from './duration.ts'
@@ -23,6 +22,11 @@ export function lazy<Input extends unknown[]>(
   load: () => Promise<(...input: Input) => Promise<void> | void>,
 ): (...input: Input) => Promise<void> {
   return guarded(async (...input: Input) => (await load())(...input))
+}
+
+/** Collects a repeatable option. */
+export function collect(value: string, before: readonly string[] = []): string[] {
+  return [...before, value]
 }
 
 export function wholeNumber(text: string): number {

@@ -1,31 +1,22 @@
 /** Declares all commands. Each group of `baton --help` is a folder, whose `commands.ts` declares the commands of that group. */
-import { Command, type CommanderError } from 'commander'
-import { EXIT_USAGE } from '../platform/program/exit-status.ts'
-import { VERSION } from '../platform/program/version.ts'
+import type { Command } from 'commander'
 import * as chain from './chain/commands.ts'
 import * as create from './create/commands.ts'
-import { addExamples, HELP } from './help.ts'
 import * as inspect from './inspect/commands.ts'
 import * as members from './members/commands.ts'
 import * as operate from './operate/commands.ts'
 import * as owner from './owner/commands.ts'
+import { rootCommand } from './root-command.ts'
 import * as run from './run/commands.ts'
-import { watchOptions } from './unused-options.ts'
 
 /** In the order in which a network needs them. */
 const GROUPS = [create, members, run, inspect, operate, owner, chain]
 
 /** @param argv the arguments after the script name */
 export async function buildProgram(argv: readonly string[]): Promise<Command> {
-  const program = new Command('baton')
-    .description('High availability for permissioned blockchains: keeps the cluster of each member online.')
-    .version(VERSION, '-V, --version')
-    .showHelpAfterError('(see `baton --help`)')
-    .configureHelp(HELP)
-    .exitOverride(exitAsUsage)
-  for (const { HEADING, addCommands } of GROUPS) addCommands(program.commandsGroup(HEADING))
-  addExamples(program)
-  watchOptions(program)
+  const program = rootCommand((root) => {
+    for (const { HEADING, addCommands } of GROUPS) addCommands(root.commandsGroup(HEADING))
+  })
   await addDemoCases(program, argv[0] ?? '')
   return program
 }
@@ -36,8 +27,4 @@ async function addDemoCases(program: Command, firstWord: string): Promise<void> 
   const others = program.commands.filter((command) => command !== demo).map((command) => command.name())
   if ([...others, '--version', '-V'].includes(firstWord)) return
   demo.addHelpText('after', (await import('./create/demo.ts')).CASES_HELP)
-}
-
-function exitAsUsage(error: CommanderError): never {
-  process.exit(error.exitCode === 0 ? 0 : EXIT_USAGE)
 }

@@ -16,8 +16,3 @@ export function nodeUrls(given: readonly string[] | undefined, environment: Node
   for (const url of urls) normalizeUrl(url)
   return urls
 }
-
-/** Collects a repeatable option. */
-export function collect(value: string, before: readonly string[] = []): string[] {
-  return [...before, value]
-}

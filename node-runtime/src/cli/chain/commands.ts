@@ -1,10 +1,10 @@
 /** Commands that write to the chain and read it. */
 import type { Command } from 'commander'
-import { collect, URL_HELP } from '../../client/node-urls.ts'
+import { URL_HELP } from '../../client/node-urls.ts'
 import { DOUBT_KINDS } from '../../ledger-tools/input/doubt.ts'
 import { acceptOption, skipOption } from '../../ledger-tools/submit/reading-options.ts'
 import { ENCODING_OPTION, encodingOption } from '../encoding-option.ts'
-import { externalKeyOptions, lazy, type ParsedOptions, wholeNumber, wholeNumberFromZero } from '../options.ts'
+import { collect, externalKeyOptions, lazy, type ParsedOptions, wholeNumber, wholeNumberFromZero } from '../options.ts'
 
 export const HEADING = 'Use the chain:'
 

@@ -1,8 +1,16 @@
 /** Commands that show how a network is doing, and change nothing. */
 import { type Command, Option } from 'commander'
-import { collect, DEFAULT_URL } from '../../client/node-urls.ts'
+import { DEFAULT_URL } from '../../client/node-urls.ts'
 import { list } from '../../platform/program/command-io.ts'
-import { asOperator, lazy, type ParsedOptions, wholeNumber, wholeNumberFromZero, withSources } from '../options.ts'
+import {
+  asOperator,
+  collect,
+  lazy,
+  type ParsedOptions,
+  wholeNumber,
+  wholeNumberFromZero,
+  withSources,
+} from '../options.ts'
 
 const STATUS_URL_HELP = `API address of any node, host:port; several show only these nodes (default: $BATON_URL, the node of this host, or ${DEFAULT_URL})`
 

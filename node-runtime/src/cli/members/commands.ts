@@ -1,8 +1,16 @@
 /** Commands with which companies become members, and cease to be. */
 import type { Command } from 'commander'
-import { collect, URL_HELP } from '../../client/node-urls.ts'
+import { URL_HELP } from '../../client/node-urls.ts'
 import { clusterTerms } from '../create/commands.ts'
-import { externalKeyOptions, lazy, OWNER_KEY_OPTION, type ParsedOptions, period, signerHelp } from '../options.ts'
+import {
+  collect,
+  externalKeyOptions,
+  lazy,
+  OWNER_KEY_OPTION,
+  type ParsedOptions,
+  period,
+  signerHelp,
+} from '../options.ts'
 
 export const HEADING = 'Join and leave a network:'
 

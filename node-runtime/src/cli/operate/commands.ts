@@ -1,9 +1,9 @@
 /** Commands of operators, which change a running cluster through its arbiter (ID7). */
 import { type Command, Option } from 'commander'
-import { collect } from '../../client/node-urls.ts'
 import { list } from '../../platform/program/command-io.ts'
 import {
   asOperator,
+  collect,
   externalKeyOptions,
   lazy,
   type ParsedOptions,

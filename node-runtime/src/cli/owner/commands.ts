@@ -1,10 +1,11 @@
 /** Commands that sign with the key of an owner, most of them on an offline machine (ID1–ID3, ID8). */
 
 import { type Command, Option, type OptionValues } from 'commander'
-import { collect, URL_HELP } from '../../client/node-urls.ts'
+import { URL_HELP } from '../../client/node-urls.ts'
 import { proposing } from '../members/commands.ts'
 import { addEvictAndClear } from '../operate/commands.ts'
 import {
+  collect,
   duration,
   externalKeyOptions,
   lazy,

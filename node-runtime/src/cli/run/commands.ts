@@ -1,7 +1,7 @@
 /** Commands that are typed on the host of a node. */
 import { type Command, Option } from 'commander'
-import { collect } from '../../client/node-urls.ts'
 import {
+  collect,
   duration,
   lazy,
   OWNER_KEY_OPTION,
@@ -10,6 +10,7 @@ import {
   takingJoinToken,
   wholeNumber,
 } from '../options.ts'
+import { addRun } from './run-options.ts'
 
 export const HEADING = 'Run a node:'
 
@@ -46,26 +47,6 @@ function addJoin(program: Command) {
     )
     .option('--json', 'print one JSON object')
   command.action(lazy(async () => (await import('./join.ts')).join))
-  return command
-}
-
-function addRun(program: Command) {
-  const command = program
-    .command('run')
-    .description('run a node; SIGTERM stops it after another node has become master, a second SIGTERM stops it at once')
-    .requiredOption('--config <file>', 'the TOML file of the node')
-    .addOption(
-      new Option(
-        '--wait',
-        'wait for a port or an address that is not free yet, however long it takes; without it, give up after 5 s',
-      ).env('BATON_WAIT'),
-    )
-    .option(
-      '--stop-wait <span>',
-      'after SIGTERM, run on until this node has the turn to stop, at most this long',
-      duration,
-    )
-  command.action(lazy(async () => (await import('./run.ts')).run))
   return command
 }
 

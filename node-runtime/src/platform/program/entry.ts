@@ -1,6 +1,4 @@
 import { join } from 'node:path'
 
-/** The script of the `baton` command, to start it again. A checkout runs the sources; the published package is a single file. */
-export const ENTRY = import.meta.filename.endsWith('.ts')
-  ? join(import.meta.dirname, '../../cli/main.ts')
-  : import.meta.filename
+/** The script of the `baton` command, to start it again. A checkout runs the sources; in the package, all bundles are in one folder. */
+export const ENTRY = join(import.meta.dirname, import.meta.filename.endsWith('.ts') ? '../../cli/main.ts' : 'main.js')

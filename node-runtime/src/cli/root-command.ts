@@ -1,0 +1,38 @@
+/** What both programs of `main.ts` share: the options and the help of `baton` itself, and the setup of the process. */
+import { Command, type CommanderError } from 'commander'
+import { watchOutput } from '../platform/program/command-io.ts'
+import { EXIT_USAGE } from '../platform/program/exit-status.ts'
+import { resolveInOwnProcess } from '../platform/program/resolver-process.ts'
+import { closeUnaskedDebugger } from '../platform/program/signals.ts'
+import { VERSION } from '../platform/program/version.ts'
+import { addExamples, HELP } from './help.ts'
+import { watchOptions } from './unused-options.ts'
+
+export function rootCommand(addCommands: (program: Command) => void): Command {
+  const program = new Command('baton')
+    .description('High availability for permissioned blockchains: keeps the cluster of each member online.')
+    .version(VERSION, '-V, --version')
+    .showHelpAfterError('(see `baton --help`)')
+    .configureHelp(HELP)
+    .exitOverride(exitAsUsage)
+  addCommands(program)
+  addExamples(program)
+  watchOptions(program)
+  return program
+}
+
+/** @param words the arguments after the script name */
+export async function runCommandLine(
+  words: readonly string[],
+  build: (words: readonly string[]) => Command | Promise<Command>,
+): Promise<void> {
+  closeUnaskedDebugger()
+  watchOutput(words.includes('--json'))
+  resolveInOwnProcess()
+  const program = await build(words)
+  await program.parseAsync(words, { from: 'user' })
+}
+
+function exitAsUsage(error: CommanderError): never {
+  process.exit(error.exitCode === 0 ? 0 : EXIT_USAGE)
+}

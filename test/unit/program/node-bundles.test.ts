@@ -1,0 +1,47 @@
+/** What can be in the process of a node, and so beside a validator's key. A ledger node and a validator run the same files. */
+import { mkdtempSync, rmSync } from 'node:fs'
+import { isBuiltin } from 'node:module'
+import { tmpdir } from 'node:os'
+import { basename, join } from 'node:path'
+import { expect, test } from 'vitest'
+import { NODE_BUNDLES, writeBundles } from '../../../node-runtime/scripts/program-bundles.ts'
+
+/** By purpose, each with its own dependencies. The optional sodium-native is not bundled: a node requires it by name. */
+const PACKAGES = {
+  'command line and configuration': 'commander smol-toml zod',
+  'encodings, hashes and signed statements': '@noble/hashes @scure/base cborg jose',
+  'API and the session with the control plane': '@hono/node-server hono ws',
+  metrics: '@opentelemetry/api bintrees prom-client tdigest',
+  log: `@pinojs/redact atomic-sleep on-exit-leak-free pino pino-std-serializers quick-format-unescaped
+    safe-stable-stringify sonic-boom thread-stream`,
+  'log on a terminal': `colorette dateformat end-of-stream fast-copy fast-safe-stringify once pino-abstract-transport
+    pino-pretty pump secure-json-parse split2 wrappy`,
+  'a new TLS certificate, also for a renewal while the node runs': `@peculiar/asn1-asym-key @peculiar/asn1-cms
+    @peculiar/asn1-csr @peculiar/asn1-ecc @peculiar/asn1-pfx @peculiar/asn1-pkcs8 @peculiar/asn1-pkcs9 @peculiar/asn1-rsa
+    @peculiar/asn1-schema @peculiar/asn1-x509 @peculiar/asn1-x509-attr @peculiar/asn1-x509-post-quantum @peculiar/utils
+    @peculiar/x509 asn1js pvtsutils pvutils reflect-metadata tslib tsyringe`,
+  "a validator: CometBFT's messages, and shares of the key": '@bufbuild/protobuf @noble/curves',
+}
+
+const folder = mkdtempSync(join(tmpdir(), 'baton-bundles-'))
+const metafiles = await writeBundles(folder, NODE_BUNDLES).finally(() => rmSync(folder, { recursive: true }))
+const outputs = metafiles.flatMap(({ outputs }) => Object.entries(outputs))
+const sources = outputs.flatMap(([, { inputs }]) => Object.keys(inputs))
+
+test('[PKG8] a node can load exactly the listed packages, in all its threads', () => {
+  const bundled = sources.flatMap((path) => /.*node_modules\/((?:@[^/]+\/)?[^/]+)\//.exec(path)?.[1] ?? [])
+  const listed = Object.values(PACKAGES).flatMap((names) => names.split(/\s+/))
+  expect([...new Set(bundled)].sort()).toEqual(listed.sort())
+})
+
+test('[PKG8] a node has no code of the operator tools, the client, the ledger tools or the demo', () => {
+  const layers = sources.flatMap((path) => /^node-runtime\/src\/([^/]+)\//.exec(path)?.[1] ?? [])
+  expect([...new Set(layers)].sort()).toEqual(['api', 'cli', 'daemon', 'platform', 'setup'])
+})
+
+test("[PKG9] only main.js imports another file of the package; the other bundles import only Node's modules", () => {
+  const imports = outputs.flatMap(([file, { imports }]) =>
+    imports.filter(({ path }) => !isBuiltin(path)).map(({ path }) => `${basename(file)} imports ${path}`),
+  )
+  expect(imports).toEqual(['main.js imports ./run.js', 'main.js imports ./other-commands.js'])
+})
