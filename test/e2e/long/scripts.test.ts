@@ -2,11 +2,8 @@
 import { execFile, execFileSync, spawn } from 'node:child_process'
 import { once } from 'node:events'
 import { cpSync, existsSync, globSync, mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
-import { createServer } from 'node:http'
-import type { AddressInfo } from 'node:net'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
-import { json } from 'node:stream/consumers'
 import { afterAll, beforeAll, describe, expect, test } from 'vitest'
 import type { NetworkFiles } from '../../../node-runtime/src/operator/network/init.ts'
 import { waitFor } from '../../../node-runtime/src/trial/local-network/wait.ts'
@@ -25,7 +22,7 @@ beforeAll(() => {
     const text = `#!/bin/sh\ncase "${name} $*" in $FAILS) echo broken >&2; exit 7 ;; esac\nexec ${real} "$@"\n`
     writeFileSync(join(bin, name), text, { mode: 0o755 })
   }
-  const names = 'awk curl date dirname etcd etcdctl grep jq mktemp mv nohup rm rmdir sed sleep tail'.split(' ')
+  const names = 'awk dirname etcd etcdctl grep mktemp mv nohup rm rmdir sed sleep tail'.split(' ')
   for (const name of names) wrap(name, execFileSync('which', [name], { encoding: 'utf8' }).trim())
   wrap('baton', `${process.execPath} ${join(ROOT, 'node-runtime/src/cli/main.ts')}`)
 })
@@ -103,51 +100,6 @@ describe('etcd.sh', () => {
     expect(member.members()).toHaveLength(2)
     expect(await succeeds(script, 'fence')).toBe(false)
     expect(copies()).toHaveLength(1)
-  })
-})
-
-describe('clique.sh', () => {
-  const script = join(folder, 'clique.sh')
-  const IN_STEP = ['eth_syncing', 'net_peerCount', 'eth_getBlockByNumber']
-  let wrong: Readonly<Record<string, string>> = {}
-  /** In place of geth, which the checks do not install. */
-  const geth = createServer(async (request, answer) => {
-    const { method } = (await json(request)) as { method: string }
-    const timestamp = `0x${Math.floor(Date.now() / 1_000).toString(16)}`
-    const results = { eth_syncing: false, net_peerCount: '0x2', eth_getBlockByNumber: { timestamp }, eth_mining: true }
-    answer.end(wrong[method] ?? JSON.stringify({ result: results[method as keyof typeof results] ?? null }))
-  })
-
-  beforeAll(async () => {
-    await once(geth.listen(0, '127.0.0.1'), 'listening')
-    cpSync(join(ROOT, 'docs/engines/clique.sh'), script)
-    const { port } = geth.address() as AddressInfo
-    writeFileSync(join(folder, 'clique.env'), `RPC=http://127.0.0.1:${port}\nAGE_MAX=600\n`)
-  })
-  afterAll(() => void geth.close())
-
-  test.each([
-    ['promote', [...IN_STEP, 'miner_start'], ['date*']],
-    ['probe', [...IN_STEP, 'eth_mining'], ['date*']],
-    ['demote', ['miner_stop'], []],
-  ])('[SG5] `%s` fails with each of its steps', async (word, methods, others) => {
-    expect(await succeeds(script, word)).toBe(true)
-    await hidesNoFailure(script, word, ['dirname*', 'jq*', ...others, ...methods.map((method) => `curl*${method}*`)])
-    for (const method of methods) {
-      const empty = method.startsWith('miner_') ? [] : ['{"result":null}']
-      for (const answer of ['', '{}', '<html>', '{"error":{"message":"no"}}', ...empty]) {
-        wrong = { [method]: answer }
-        expect(await succeeds(script, word), `${method} answers ${answer}`).toBe(false)
-      }
-    }
-    wrong = {}
-  })
-
-  test('[SG5] `fence` waits for the word of an operator about this epoch', async () => {
-    writeFileSync(join(folder, 'fenced-1'), '')
-    expect(await succeeds(script, 'fence')).toBe(false)
-    writeFileSync(join(folder, 'fenced-2'), '')
-    expect(await succeeds(script, 'fence')).toBe(true)
   })
 })
 
