@@ -253,6 +253,30 @@ test('[FO3] a member reads the terms that the assembler has chosen, and what the
   ])
 })
 
+const BREAKS = 'A DISHONEST CONTROL PLANE CAN BREAK AGREEMENT'
+
+test.each([
+  { dependent: ['c1', 'c2', 'c3', 'c4'], ownArbiter: [], verdict: `${BREAKS}, for all members: 4 of 4` },
+  { dependent: ['c1', 'c3'], ownArbiter: ['c2', 'c4'], verdict: `${BREAKS}, for all members: 2 of 4` },
+  { dependent: ['c2'], ownArbiter: ['c1', 'c3', 'c4'], verdict: 'uses up tolerated faults: 1 of 4' },
+  { dependent: ['c2'], ownArbiter: ['c1', 'c3'], verdict: `${BREAKS}, for all members: 1 of 3` },
+  { dependent: [], ownArbiter: ['c1', 'c2', 'c3'], verdict: "block any member's failovers" },
+])(
+  '[FO3] the review names who depends on the control plane, and says if they are more than f: $dependent beside $ownArbiter',
+  async ({ dependent, ownArbiter, verdict }) => {
+    const members = await Promise.all([
+      ...dependent.map((cluster) => member(cluster)),
+      ...ownArbiter.map((cluster) => member(cluster, 'xyz', { arbiter: 'majority' })),
+    ])
+    const text = describeFounding(assembled(members))
+    expect(text).toContain(`Members that depend on it: ${dependent.join(', ') || 'none'}.`)
+    expect(text).toContain(`Members with their own arbiter: ${ownArbiter.join(', ') || 'none'}.`)
+    expect(text).toContain(verdict)
+    expect(text.includes(BREAKS)).toBe(verdict.startsWith(BREAKS))
+    expect(text.includes('can reuse operator tokens')).toBe(ownArbiter.length > 0)
+  },
+)
+
 test('[DG1] the members agree on where the control plane runs, outside genesis, and the review counts with it', async () => {
   const { controlPlaneSite: _, ...unsaid } = TERMS
   const files = FOUR.map((each) => ({ file: each.cluster, member: each }))

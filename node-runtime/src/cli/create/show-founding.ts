@@ -4,7 +4,7 @@ import { describeFounding } from '../../operator/network/founding/describe.ts'
 import { fingerprintOf } from '../../operator/network/founding/fingerprint.ts'
 import type { Founding } from '../../operator/network/founding/founding.ts'
 import { reuseWarnings } from '../../operator/network/founding/founding.ts'
-import { siteLosses, warningsOf } from '../../operator/network/founding/risks.ts'
+import { controlPlaneTrust, siteLosses, warningsOf } from '../../operator/network/founding/risks.ts'
 import { type OutputOptions, print, printJson } from '../../platform/program/command-io.ts'
 
 /** @param next what the reader does now */
@@ -19,6 +19,7 @@ export function showFounding(founding: Founding, next: string, { json }: OutputO
       genesisHash: hash,
       ...founding,
       siteLosses: siteLosses(members, controlPlaneSite),
+      controlPlaneTrust: controlPlaneTrust(genesis),
       warnings,
     })
     return

@@ -1,12 +1,12 @@
 /** All that a member agrees to, in plain words. */
 
-import { quorum } from '@baton/shared/base/quorum'
+import { faultsTolerated, quorum } from '@baton/shared/base/quorum'
 import type { ClusterPolicy, Genesis } from '@baton/shared/formats/genesis/genesis'
 import { describePlace } from '@baton/shared/insight/control-plane-site'
 import { formatTable } from '../../../platform/text/table.ts'
 import { type MemberFile, printable } from '../member-file.ts'
 import type { Founding } from './founding.ts'
-import { siteLosses } from './risks.ts'
+import { controlPlaneTrust, siteLosses } from './risks.ts'
 
 const LOSS = {
   continues: 'the chain continues',
@@ -24,7 +24,7 @@ export function describeFounding({ genesis, authorityUrl, controlPlaneSite, memb
     '',
     `The control plane is at ${authorityUrl}, with the key ${genesis.authorityKeys.join(' or ')}.`,
     controlPlaneSite === undefined ? '  It is unknown where it runs.' : `  It runs ${describePlace(controlPlaneSite)}.`,
-    "  Whoever runs it can delay failovers and choose among a member's nodes. It cannot admit a node or sign a block.",
+    ...trustLines(genesis).map((line) => `  ${line}`),
     '',
     ...termLines(genesis),
     '',
@@ -36,6 +36,29 @@ export function describeFounding({ genesis, authorityUrl, controlPlaneSite, memb
       ]),
     ),
   ].join('\n')
+}
+
+function trustLines(genesis: Genesis): readonly string[] {
+  const { dependent, ownArbiter, canBreakAgreement } = controlPlaneTrust(genesis)
+  const tolerated = faultsTolerated(genesis.clusters.length)
+  const count = `${dependent.length} of ${genesis.clusters.length} members depend on it, and agreement is guaranteed with at most ${tolerated} faulty`
+  return [
+    "Whoever runs it cannot admit a node or sign a block, but can order switches and block any member's failovers.",
+    `Members that depend on it: ${dependent.join(', ') || 'none'}.`,
+    ...(dependent.length === 0 ? [] : ['  It chooses their masters, and can make them contradict their votes.']),
+    `Members with their own arbiter: ${ownArbiter.join(', ') || 'none'}.`,
+    ...(ownArbiter.length === 0
+      ? []
+      : [
+          '  It cannot choose their masters. It can falsely report them silent, which is one condition for a recovery.',
+          '  It can reuse operator tokens that it has seen, and with one of the role owner make them contradict their votes.',
+        ]),
+    ...(canBreakAgreement
+      ? [`A DISHONEST CONTROL PLANE CAN BREAK AGREEMENT, for all members: ${count}.`]
+      : dependent.length === 0
+        ? []
+        : [`A dishonest control plane uses up tolerated faults: ${count}.`]),
+  ]
 }
 
 export function memberLines({ cluster, ownerKey, arbiter, policy, nodes }: MemberFile): readonly string[] {

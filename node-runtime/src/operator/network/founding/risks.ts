@@ -1,6 +1,7 @@
-/** What stops the chain of a founding. */
+/** What can stop the chain of a founding, or break its agreement. */
 import type { SiteId } from '@baton/shared/base/ids'
-import { quorum } from '@baton/shared/base/quorum'
+import { faultsTolerated, quorum } from '@baton/shared/base/quorum'
+import type { Genesis } from '@baton/shared/formats/genesis/genesis'
 import { NO_LOSS } from '@baton/shared/insight/cluster-outcome'
 import { type LayoutCluster, overviewOfLayout } from '@baton/shared/insight/layout'
 import { explainLoss } from '@baton/shared/insight/loss'
@@ -25,6 +26,21 @@ export function siteLosses(members: readonly Declared[], controlPlaneSite?: Site
     const lost = clusters.filter(({ outcome }) => outcome === 'stops').map(({ cluster }) => cluster)
     return { site, chain: chain === 'stalls' ? 'pauses' : chain, lost }
   })
+}
+
+export interface ControlPlaneTrust {
+  /** The control plane grants their masterships, so a dishonest one can make them contradict their votes (ID4). */
+  readonly dependent: readonly string[]
+  /** A grant of the control plane is not valid for them (MJ1). */
+  readonly ownArbiter: readonly string[]
+  /** More than f members are dependent, so agreement is guaranteed only with an honest control plane. */
+  readonly canBreakAgreement: boolean
+}
+
+export function controlPlaneTrust({ clusters }: Genesis): ControlPlaneTrust {
+  const dependent = clusters.filter(({ arbiter }) => arbiter === undefined).map(({ cluster }) => cluster)
+  const ownArbiter = clusters.filter(({ arbiter }) => arbiter !== undefined).map(({ cluster }) => cluster)
+  return { dependent, ownArbiter, canBreakAgreement: dependent.length > faultsTolerated(clusters.length) }
 }
 
 export function layoutOf({ cluster, ownerKey, policy, arbiter, nodes }: Declared): LayoutCluster {
