@@ -164,15 +164,15 @@ describe('the package', () => {
       cpSync(join(folder, 'prefix/lib/node_modules/@baton/node/dist', file), join(dist, file))
     const config = join(folder, 'removed/nodes/c1-n1/baton.toml')
     // The node must then make a TLS certificate, with a library that it imports late.
-    rmSync(join(config, '../node.cert.x509.pem'))
+    rmSync(join(config, '../node.certificate.x509.pem'))
     await withNode(join(dist, 'baton.js'), config, port, async () => {
       rmSync(join(dist, '..'), { recursive: true })
       // The code of these routes is imported at their first request.
       const api = `http://127.0.0.1:${port + 1}`
       expect((await fetch(`${api}/openapi.json`)).status).toBe(200)
-      expect(await (await fetch(`${api}/v1/blocks/7`)).json()).toMatchObject({ code: 'NOT_FOUND' })
+      expect(await (await fetch(`${api}/v1/blocks/7`)).json()).toMatchObject({ error: 'NOT_FOUND' })
       const post = { method: 'POST', headers: { 'content-type': 'application/json' }, body: '{}' }
-      expect(await (await fetch(`${api}/v1/transactions`, post)).json()).toMatchObject({ code: 'BAD_REQUEST' })
+      expect(await (await fetch(`${api}/v1/transactions`, post)).json()).toMatchObject({ error: 'BAD_REQUEST' })
     })
   })
 })

@@ -1,12 +1,12 @@
 /** What can be in the process of a node, and so beside a validator's key. A ledger node and a validator run the same files. */
 import { mkdtempSync, rmSync } from 'node:fs'
-import { isBuiltin } from 'node:module'
+import { createRequire, isBuiltin } from 'node:module'
 import { tmpdir } from 'node:os'
 import { basename, join } from 'node:path'
 import { expect, test } from 'vitest'
 import { NODE_BUNDLES, writeBundles } from '../../../node-runtime/scripts/program-bundles.ts'
 
-/** By purpose, each with its own dependencies. The optional sodium-native is not bundled: a node requires it by name. */
+/** By purpose, each with its own dependencies. */
 const PACKAGES = {
   'command line and configuration': 'commander smol-toml zod',
   'encodings, hashes and signed statements': '@noble/hashes @scure/base cborg jose',
@@ -23,15 +23,25 @@ const PACKAGES = {
   "a validator: CometBFT's messages, and shares of the key": '@bufbuild/protobuf @noble/curves',
 }
 
+/** The optional sodium-native has native code. So it is not bundled, and a node requires it by name. */
+const OF_SODIUM =
+  'bare-addon-resolve bare-host-parser bare-module-resolve bare-semver require-addon sodium-native which-runtime'
+
 const folder = mkdtempSync(join(tmpdir(), 'baton-bundles-'))
 const metafiles = await writeBundles(folder, NODE_BUNDLES).finally(() => rmSync(folder, { recursive: true }))
 const outputs = metafiles.flatMap(({ outputs }) => Object.entries(outputs))
 const sources = outputs.flatMap(([, { inputs }]) => Object.keys(inputs))
 
-test('[PKG8] a node can load exactly the listed packages, in all its threads', () => {
-  const bundled = sources.flatMap((path) => /.*node_modules\/((?:@[^/]+\/)?[^/]+)\//.exec(path)?.[1] ?? [])
-  const listed = Object.values(PACKAGES).flatMap((names) => names.split(/\s+/))
-  expect([...new Set(bundled)].sort()).toEqual(listed.sort())
+test('[PKG8] the bundles of a node have exactly the listed packages, in all its threads', () => {
+  expect(packagesOf(sources)).toEqual(Object.values(PACKAGES).join(' ').split(/\s+/).sort())
+})
+
+test('[PKG8] sodium-native loads exactly the packages that are listed for it', () => {
+  const require = createRequire(import.meta.url)
+  require('sodium-native')
+  const loaded = new Set([require.cache[require.resolve('sodium-native')]!])
+  for (const { children } of loaded) for (const child of children) loaded.add(child)
+  expect(packagesOf([...loaded].map(({ filename }) => filename))).toEqual(OF_SODIUM.split(' '))
 })
 
 test('[PKG8] a node has no code of the operator tools, the client, the ledger tools or the demo', () => {
@@ -45,3 +55,7 @@ test("[PKG9] only main.js imports another file of the package; the other bundles
   )
   expect(imports).toEqual(['main.js imports ./run.js', 'main.js imports ./other-commands.js'])
 })
+
+function packagesOf(paths: readonly string[]): string[] {
+  return [...new Set(paths.flatMap((path) => /.*node_modules\/((?:@[^/]+\/)?[^/]+)\//.exec(path)?.[1] ?? []))].sort()
+}
