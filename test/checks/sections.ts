@@ -120,7 +120,7 @@ function fullParts(): readonly Part[] {
     { name: 'console', needs: ['chromium'], files: without(files('console/*'), landing) },
     {
       name: 'engines',
-      needs: [...versions, 'etcd', 'curl', 'jq'],
+      needs: [...versions, 'etcd'],
       files: long('engines', 'exec-engine', 'scripts'),
     },
     {
@@ -152,7 +152,7 @@ function fullParts(): readonly Part[] {
     { name: 'demo', files: without(long('demo-*'), long('*cometbft*')) },
     {
       name: 'manual',
-      needs: ['promtool', 'systemd-analyze', 'java', 'python-cryptography'],
+      needs: ['curl', 'promtool', 'systemd-analyze', 'java', 'python-cryptography'],
       commands: ['node test/monitoring/promtool.ts'],
       files: long('manual', 'firewalls', 'one-machine', 'samples', 'systemd-unit', 'control-plane', 'jurisdiction'),
     },

@@ -38,7 +38,6 @@ const TOOLS = {
   chromium: installed(process.env.CHROMIUM ?? 'chromium', 'chromium'),
   iproute2: installed('ip', 'iproute2'),
   curl: installed('curl', 'curl'),
-  jq: installed('jq', 'jq'),
   shellcheck: installed('shellcheck', 'shellcheck'),
   java: installed('javac', 'default-jdk-headless'),
   maven: installed('mvn', 'maven'),
