@@ -1,4 +1,7 @@
-/** SH: what the holders of the shares of a validator's key tell each other. Values of the cryptography are text that only its adapter reads. */
+/**
+ * SH1 to SH4: the messages between the nodes that hold shares of a validator's key. Cryptographic values are opaque
+ * strings here; only the FROST adapter of the daemon decodes them.
+ */
 
 import type { Hash, NodeId, Token } from '../base/ids.ts'
 import type { SignPlace } from './log/sign-state.ts'
@@ -11,30 +14,39 @@ export interface ShareEntry extends SignPlace {
   readonly token: Token
 }
 
-/** A holder has signed the entry with a key of its own, so a third holder need not believe the node that passes it on. That key is the same in every split. */
+/**
+ * An entry with a voucher: the signature of the holder `by` under its own voucher key. A third holder can verify it
+ * without trusting the node that relays it. A holder's voucher key is the same in every split.
+ */
 export interface Vouched {
   readonly entry: ShareEntry
   readonly by: NodeId
   readonly voucher: string
 }
 
-/** A request as the engine has encoded it, and the date under which it is signed. Each holder reads it by itself. */
+/**
+ * A sign request as the engine has encoded it, and the timestamp to sign with, both in base64. Each holder parses the
+ * request itself.
+ */
 export interface EngineAsk {
   readonly bytes: string
   readonly date: string
 }
 
-/** The commitments of each holder that takes part: one for each text that a request can need signed. */
+/** The nonce commitments of each holder in a session, by node: one for each message that a request may need signed. */
 export type Commitments = Readonly<Record<string, readonly string[]>>
 
 export type ShareMessage =
-  /** Every second, and after each answer. Only the master of `token` gets commitments. */
+  /**
+   * A holder sends an offer every second, and after each answer. Only the master that has `token` gets nonce
+   * commitments in it.
+   */
   | {
       readonly k: 'offer'
       readonly token: Token | null
       readonly splits: readonly { readonly split: string; readonly commitments: readonly string[] | null }[]
       readonly last: Vouched | null
-      /** Something else than `last` may be signed in its place. */
+      /** True if content that conflicts with `last` may have been signed at the same height, round and step. */
       readonly isContested?: boolean | undefined
     }
   | {
@@ -48,13 +60,16 @@ export type ShareMessage =
     }
   | { readonly k: 'parts'; readonly id: number; readonly parts: readonly string[]; readonly voucher: string }
   | { readonly k: 'refusal'; readonly id: number; readonly why: string }
-  /** SH3: a holder shows the others what it is about to sign. They answer with their last entry. */
+  /**
+   * SH3: before a holder signs, it sends the entry to the other holders as `echo`. Each replies with its own last entry
+   * as `echoed`.
+   */
   | { readonly k: 'echo'; readonly id: number; readonly vouched: Vouched }
   | { readonly k: 'echoed'; readonly id: number; readonly last: Vouched | null }
 
 export type ShareMessageOf<Kind extends ShareMessage['k']> = Extract<ShareMessage, { readonly k: Kind }>
 
-/** A precommit has a second signature, that of its extension. */
+/** The most messages that one request needs signed: a precommit and its vote extension. */
 export const TEXTS_MOST = 2
-/** The present split, and those that it replaces. */
+/** The most splits of the key that a node has shares of: the newest split, and older ones that are not deleted yet. */
 export const SPLITS_MOST = 4

@@ -1,4 +1,4 @@
-/** The JSON of a `ShareMessage`. */
+/** Validates the JSON of a `ShareMessage`, which another holder of a key share has sent. */
 
 import { z } from 'zod'
 import * as id from '../base/id-schemas.ts'
@@ -44,7 +44,7 @@ const schema: z.ZodType<ShareMessage> = z.discriminatedUnion('k', [
   numbered('echoed').extend({ last: vouchedSchema.nullable() }),
 ])
 
-/** Null if the text is no such message. */
+/** Parses a message of another holder; null if it is malformed. */
 export function readShareMessage(text: string): ShareMessage | null {
   try {
     return schema.parse(JSON.parse(text))

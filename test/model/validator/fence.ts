@@ -212,7 +212,7 @@ function startGate() {
     behind: () => null,
     order: () => null,
     fork: () => null,
-    unreadBy: () => ({ older: [], away: [] }),
+    chainIdBlockers: () => ({ older: [], away: [] }),
     signedInFile: () => null,
     wallClock: () => now.clock,
   })

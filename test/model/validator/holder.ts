@@ -107,8 +107,8 @@ export function startHolder({ self, life, recorded, master }: Start): Running<In
     CHAIN,
   )
   now = NOW
-  holder.look()
-  holder.tell()
+  holder.poll()
+  holder.broadcastOffers()
 
   function take(input: Input, into = nothing()): Output {
     output = into
@@ -119,15 +119,15 @@ export function startHolder({ self, life, recorded, master }: Start): Running<In
     if (input.kind === 'master') own.master = input.master
     if (input.kind === 'link') own.isLinked = input.isUp
     if (input.kind === 'link' && input.isUp) holder.linkOpened(other)
-    if (input.kind === 'tell') holder.tell()
-    if (input.kind === 'message') holder.take(input.from, input.message)
+    if (input.kind === 'tell') holder.broadcastOffers()
+    if (input.kind === 'message') holder.onMessage(input.from, input.message)
     if (input.kind === 'message' && input.from === LIAR && input.message.k === 'parts') liar.asked = null
     if (input.kind === 'engine') {
       holder.collector.sign(askOf(input.text), (made) => typeof made === 'string' || output.signed.push(input.text))
       const splits = [{ split: SPLIT, commitments: [`${LIAR}-${++own.offers}`, ''] }]
-      holder.take(LIAR, { k: 'offer', token: own.master.token, splits, last: null })
+      holder.onMessage(LIAR, { k: 'offer', token: own.master.token, splits, last: null })
     }
-    holder.look()
+    holder.poll()
     return output
   }
 

@@ -79,8 +79,8 @@ export const SIGNER_MUTANTS: readonly Mutant[] = [
     'lock-of-engine-forgotten',
     'a new master signs for another block than its predecessor has precommitted',
     'mastership/signer/sign-rules.ts',
-    'const binding = lock?.height === height && compareTokens(lock.token, token) < 0 ? lock : null',
-    'const binding = lock?.height === height && compareTokens(lock.token, token) > 0 ? lock : null',
+    'const earlierLock = lock?.height === height && compareTokens(lock.token, token) < 0 ? lock : null',
+    'const earlierLock = lock?.height === height && compareTokens(lock.token, token) > 0 ? lock : null',
   ),
   mutant(
     'signature-before-its-record',
@@ -94,8 +94,8 @@ export const SIGNER_MUTANTS: readonly Mutant[] = [
     'chain-read-once',
     'a master looks for another signer only before its first signature',
     'mastership/signer/sign-gate.ts',
-    'this.#isPastKnown && isNext && ',
-    'this.#isPastKnown && ',
+    'this.#isHistoryChecked && isNext && ',
+    'this.#isHistoryChecked && ',
     OTHER_SIGNER,
   ),
   mutant(

@@ -5,7 +5,7 @@
 
 import { sha256 } from '@baton/shared/base/crypto/hash-node'
 import type { Instant, NodeId, Token } from '@baton/shared/base/ids'
-import { HOLDER_LOOK_MS, HOLDER_TELL_MS, Holder } from '@baton/shared/core/mastership/signer/shares/holder'
+import { HOLDER_OFFER_MS, HOLDER_POLL_MS, Holder } from '@baton/shared/core/mastership/signer/shares/holder'
 import type { ReadAsk, Recorded, Share, Signers } from '@baton/shared/core/mastership/signer/shares/ports'
 import type { EngineAsk, ShareEntry, ShareMessage } from '@baton/shared/formats/share-messages'
 import type { Random } from '../../support/world/random.ts'
@@ -122,8 +122,8 @@ export class Holders {
         ms,
         whileUp(() => [run(), every(ms, run)]),
       )
-    every(HOLDER_LOOK_MS, () => holder.look())
-    every(HOLDER_TELL_MS, () => holder.tell())
+    every(HOLDER_POLL_MS, () => holder.poll())
+    every(HOLDER_OFFER_MS, () => holder.broadcastOffers())
     for (const other of this.honest) other.holder?.linkOpened(host.node)
     for (const node of this.nodes) holder.linkOpened(node)
   }
@@ -138,7 +138,7 @@ export class Holders {
     if (target === undefined && message.k === 'parts') this.#leaked(from, message.parts[0]!)
     this.after(at - this.schedule.now, () => {
       if (target === undefined) this.onLiar(from, message)
-      else if (target.holder === holder) holder?.take(from, message)
+      else if (target.holder === holder) holder?.onMessage(from, message)
     })
   }
 

@@ -228,7 +228,7 @@ export class Engines {
       // The operator's word is there only while it is true.
       order: () => (signStateOf(host.state).lost && !this.#isFenced(host) ? null : process.order),
       fork: () => null,
-      unreadBy: () => ({ older: [], away: [] }),
+      chainIdBlockers: () => ({ older: [], away: [] }),
       signedInFile: () => null,
       wallClock: () => this.#world.now,
     })

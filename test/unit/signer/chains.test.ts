@@ -99,7 +99,7 @@ class Validator {
       behind: () => null,
       order: () => this.order,
       fork: () => this.fork,
-      unreadBy: () => this.unread,
+      chainIdBlockers: () => this.unread,
       signedInFile: () => this.inFile,
       wallClock: () => NOW,
     })

@@ -28,7 +28,7 @@ function recovering(last: SignState['last'] = LAST, more: Partial<SignState> = {
     behind: () => null,
     order: () => order,
     fork: () => null,
-    unreadBy: () => ({ older: [], away: [] }),
+    chainIdBlockers: () => ({ older: [], away: [] }),
     signedInFile: () => null,
     wallClock: () => NOW,
   })

@@ -123,8 +123,8 @@ test('[SH4] a node is left behind when the other holders have only a later split
   const { world, c } = underLiar()
   const { holder } = world.honest[0]!
   const renews = (node: NodeId) => {
-    holder!.take(node, { k: 'offer', token: null, splits: [{ split: 'later', commitments: null }], last: null })
-    return holder!.collector.isLeftBehind()
+    holder!.onMessage(node, { k: 'offer', token: null, splits: [{ split: 'later', commitments: null }], last: null })
+    return holder!.collector.lacksUsableSplit()
   }
   expect([renews(world.liar!), renews(c)]).toEqual([false, true])
 })

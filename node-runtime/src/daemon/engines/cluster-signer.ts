@@ -13,7 +13,7 @@ import {
   SignGate,
   type SignTask,
 } from '@baton/shared/core/mastership/signer/sign-gate'
-import { isForChain, isFresh, isOvertaken, type SignedUpTo } from '@baton/shared/core/mastership/signer/sign-orders'
+import { isForChain, isFresh, isSuperseded, type SignedUpTo } from '@baton/shared/core/mastership/signer/sign-orders'
 import { signRules } from '@baton/shared/core/mastership/signer/sign-rules'
 import { signStateOf } from '@baton/shared/core/node/log/signatures'
 import { isTakingOver } from '@baton/shared/core/node/mastership/takeover'
@@ -61,7 +61,7 @@ export class ClusterSigner {
       behind,
       order: () => readOrder(dataFolder),
       fork: () => readFork(dataFolder),
-      unreadBy: () => this.#unreadBy(),
+      chainIdBlockers: () => this.#chainIdBlockers(),
       signedInFile: () => signedInFile(homeAt(home)),
       wallClock: () => Date.now(),
     })
@@ -114,7 +114,7 @@ export class ClusterSigner {
     const order = this.#order()
     if (order === null) return
     if (this.#found?.at !== order.at) this.#found = { at: order.at, last: signState.last }
-    if (isOvertaken(order, this.#found.last, signState)) deleteOrder(dataFolder)
+    if (isSuperseded(order, this.#found.last, signState)) deleteOrder(dataFolder)
   }
 
   mastershipBegan(): void {
@@ -156,7 +156,7 @@ export class ClusterSigner {
       : null
   }
 
-  #unreadBy(): ReturnType<SignerView['unreadBy']> {
+  #chainIdBlockers(): ReturnType<SignerView['chainIdBlockers']> {
     const { protocolOf } = this.#ports
     const { restart, election, config } = this.#ports.state()
     const nodes = [...new Set([...restart.nodes, ...election.peers.keys()])].filter(

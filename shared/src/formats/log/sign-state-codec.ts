@@ -1,4 +1,7 @@
-/** Fields of a `signature` entry: what binds the next signature for a foreign engine (SG1). */
+/**
+ * Encodes and decodes the `signature` entry of the log, which holds the sign state: the last signature and the lock
+ * (SG1).
+ */
 
 import type { FieldReader } from '../../base/codec/field-reader.ts'
 import { hashToBytes } from '../../base/codec/hash-bytes.ts'

@@ -1,11 +1,12 @@
-/** What a cluster has signed for a foreign consensus engine, as its log records it (SG1). */
+/** What a cluster has signed for an engine such as CometBFT, as the cluster's log records it (SG1). */
 import type { Hash, Token } from '../../base/ids.ts'
 
-/** In the order in which an engine signs them within a round. */
+/** The steps of a round, in the order in which an engine signs them. */
 export const SIGN_STEPS = ['proposal', 'prevote', 'precommit'] as const
 
 export type SignStep = (typeof SIGN_STEPS)[number]
 
+/** A position in consensus, at which a validator may sign only one content. */
 export interface SignPlace {
   readonly height: number
   readonly round: number
@@ -13,28 +14,33 @@ export interface SignPlace {
 }
 
 export interface SignRequest extends SignPlace {
-  /** The id of the chain. Missing for an engine whose chain has none. */
+  /** The chain id. Missing for an engine whose chain has none. */
   readonly chain?: string
-  /** Hash of everything that is signed, except the date. */
+  /** The hash of all signed fields except the timestamp. */
   readonly content: Hash
-  /** Null: a vote for no block. */
+  /** Identifies the block that is proposed or voted for; null for a nil vote. */
   readonly block: Hash | null
-  /** As the engine encodes it. */
+  /** The timestamp of the vote or proposal, in the engine's own encoding. */
   readonly date: Uint8Array
 }
 
-/** A block that a master has precommitted. */
+/**
+ * A block that a master has precommitted, with that master's token. It binds later masters at the same height (SG2).
+ */
 export interface SignLock {
   readonly height: number
   readonly block: Hash
   readonly token: Token
 }
 
-/** What was signed in one chain. */
+/** What the cluster has signed in one chain. */
 export interface ChainSignState {
   readonly last: (SignPlace & Pick<SignRequest, 'content' | 'date'>) | null
   readonly lock: SignLock | null
-  /** The cluster may have signed more than `last`. It signs nothing until an operator (SG3) or the chain (SG9) shows what it has signed at most. */
+  /**
+   * True if log entries are lost, so that the cluster may have signed more than `last`. It then signs nothing until an
+   * operator (SG3) or the progress of the chain (SG9) gives an upper limit for those signatures.
+   */
   readonly lost: boolean
 }
 
@@ -42,18 +48,21 @@ export interface FormerChain extends ChainSignState {
   readonly chain: string
 }
 
-/** What was signed in the present chain, and in those before it (SG11). */
+/** What the cluster has signed in its current chain, and in the chains that it has left by a fork (SG11). */
 export interface SignState extends ChainSignState {
-  /** Missing in the entries of versions before 0.4.0, and while a node of the cluster runs one. Such a state binds in every chain. */
+  /**
+   * The chain id. Missing in entries from versions before 0.4.0, and while any node of the cluster runs such a version.
+   * A state without a chain id applies to every chain.
+   */
   readonly chain?: string
-  /** Oldest first. Missing if there is none. */
+  /** The states of the chains that the cluster has left, oldest first. Missing if there are none. */
   readonly former?: readonly FormerChain[]
 }
 
-/** The validator leaves one chain for another. */
+/** The validator's move from one chain id to another. */
 export interface Fork {
   readonly from: string
   readonly to: string
-  /** The present state may be of either chain, so it binds in both. */
+  /** True if the current sign state may belong to either chain, so that it must apply to both. */
   readonly bindsBoth?: boolean
 }

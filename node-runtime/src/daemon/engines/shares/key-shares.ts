@@ -3,7 +3,7 @@ import { rmSync, statSync } from 'node:fs'
 import type { NodeId } from '@baton/shared/base/ids'
 import { isUnheard } from '@baton/shared/core/mastership/election/detection'
 import type { Collected } from '@baton/shared/core/mastership/signer/shares/collector'
-import { HOLDER_LOOK_MS, HOLDER_TELL_MS, Holder } from '@baton/shared/core/mastership/signer/shares/holder'
+import { HOLDER_OFFER_MS, HOLDER_POLL_MS, Holder } from '@baton/shared/core/mastership/signer/shares/holder'
 import type { SharePorts } from '@baton/shared/core/mastership/signer/shares/ports'
 import { patienceMs } from '@baton/shared/formats/genesis/waits'
 import type { SharesMessage } from '@baton/shared/formats/peer-messages'
@@ -52,12 +52,12 @@ export class KeyShares {
     this.#node = node
     this.#ports = ports
     this.#disk = new RecordFiles(sharesFolder(node.config.dataFolder), (chain) => chain === ports.chain(), node.fail)
-    const look = node.job({ everyMs: HOLDER_LOOK_MS, firstMs: 'rest' }, () => this.#holder?.look())
-    node.job({ everyMs: HOLDER_TELL_MS }, () => {
+    const look = node.job({ everyMs: HOLDER_POLL_MS, firstMs: 'rest' }, () => this.#holder?.poll())
+    node.job({ everyMs: HOLDER_OFFER_MS }, () => {
       this.#load()
       if (this.#holder === null) return
       look.wake(0)
-      this.#holder.tell()
+      this.#holder.broadcastOffers()
       this.#retire()
       const lack = this.#findLack()
       if (lack === this.#lack) return
@@ -66,7 +66,7 @@ export class KeyShares {
     })
     node.on('linkOpened', (peer) => this.#holder?.linkOpened(peer.node))
     // A new master needs the commitments at once.
-    node.on('event', ({ kind }) => kind === 'tokenSeen' && this.#holder?.look())
+    node.on('event', ({ kind }) => kind === 'tokenSeen' && this.#holder?.poll())
     node.alert('key-shares', () => this.#troubles().join('. ') || null)
     this.#load()
   }
@@ -106,7 +106,7 @@ export class KeyShares {
   onPeer(from: NodeId, { message: text }: SharesMessage): void {
     const message = readShareMessage(text)
     if (message === null) this.#node.refused(from, 'PEER_MALFORMED', 'a message about shares that cannot be read')
-    else if (this.#holder !== null) this.#holder.take(from, message)
+    else if (this.#holder !== null) this.#holder.onMessage(from, message)
     // A node without a share has agreed to nothing.
     else if (message.k === 'echo') this.#send(from, { k: 'echoed', id: message.id, last: null })
   }
@@ -119,7 +119,9 @@ export class KeyShares {
     if (this.#ports.whole.exists()) return null
     if (this.#stored.length === 0)
       return `its share is missing in ${sharesFolder(this.#node.config.dataFolder)}: renew the shares (baton cometbft split)`
-    return this.#holder!.collector.isLeftBehind() ? 'it has no share of the split that the other holders have' : null
+    return this.#holder!.collector.lacksUsableSplit()
+      ? 'it has no share of the split that the other holders have'
+      : null
   }
 
   #load(): void {
@@ -182,7 +184,7 @@ export class KeyShares {
     const { log } = this.#node
     const { whole } = this.#ports
     const [newest, ...older] = this.#stored
-    if (newest === undefined || this.#holder!.collector.without(newest.share).length > 0) return
+    if (newest === undefined || this.#holder!.collector.holdersWithout(newest.share).length > 0) return
     for (const stored of older) {
       deleteShare(stored)
       log.info({ event: 'share-deleted', split: stored.share.split }, `the share of ${stored.share.split} is deleted`)
@@ -204,7 +206,7 @@ export class KeyShares {
     const now = this.#node.clock.now()
     for (const [node, { at }] of this.#blamed) if (now - at >= BLAMED_MS) this.#blamed.delete(node)
     const newest = this.#stored[0]?.share
-    const without = newest === undefined ? [] : this.#holder!.collector.without(newest)
+    const without = newest === undefined ? [] : this.#holder!.collector.holdersWithout(newest)
     const kept = whole.exists() ? 'the whole key' : this.#stored.length > 1 ? 'an older share' : null
     const keeps = kept === null ? '' : `, so this node keeps ${kept}`
     const isStuck = newest !== undefined && whole.exists() && !this.#mayDeleteWholeKey()

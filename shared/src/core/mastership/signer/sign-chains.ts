@@ -1,33 +1,44 @@
-/** SG11: a sign state belongs to one chain. A fork opens the state of another chain, and keeps the present one. */
+/**
+ * SG11: a sign state belongs to one chain id. A fork switches to the state of another chain, and keeps the state of the
+ * chain that it leaves.
+ */
 
 import { LIMITS } from '../../../base/limits.ts'
 import type { ChainSignState, Fork, SignState } from '../../../formats/log/sign-state.ts'
 
-/** Null if the state is of another chain than `from`. A state without a chain id counts as that of `from`, so a fork to the same chain only names it. */
+/**
+ * The sign state after a fork. A state without a chain id counts as the state of `from`, so a fork with `to === from`
+ * only adds the chain id.
+ * @returns null if the state belongs to another chain than `from`
+ */
 export function afterFork(state: SignState, { from, to, bindsBoth }: Fork): SignState | null {
   const { last, lock, lost, chain = from, former = [] } = state
   if (chain !== from) return null
   if (to === from) return { ...state, chain }
-  // A lost master may have made this fork already, and signed in the new chain.
-  const unknown = bindsBoth === true ? state : { last: null, lock: null, lost }
-  const opened = stateInChain({ ...state, chain }, to) ?? unknown
-  const left = [...former.filter((one) => one.chain !== to), { last, lock, lost, chain }]
+  // The new chain inherits `lost`: a master whose log is lost may already have made this fork, and signed in the new
+  // chain.
+  const initial = bindsBoth === true ? state : { last: null, lock: null, lost }
+  const opened = stateInChain({ ...state, chain }, to) ?? initial
+  const formerChains = [...former.filter((one) => one.chain !== to), { last, lock, lost, chain }]
   return {
     last: opened.last,
     lock: opened.lock,
     lost: opened.lost,
     chain: to,
-    former: left.slice(-LIMITS.formerChains),
+    former: formerChains.slice(-LIMITS.formerChains),
   }
 }
 
-/** What binds the validator in this chain; null if the cluster has never opened it. */
+/** What the cluster has signed in the given chain; null if the state has no record of that chain. */
 export function stateInChain(state: SignState, chain: string): ChainSignState | null {
   if ((state.chain ?? chain) === chain) return state
   return state.former?.find((one) => one.chain === chain) ?? null
 }
 
-/** RG6: a lost master may have signed more in any chain. */
+/**
+ * RG6: marks the state of every chain as incomplete, because the master whose log is lost may have signed in any of
+ * them.
+ */
 export function afterLoss(state: SignState): SignState {
   const former = state.former?.map((one) => ({ ...one, lost: true }))
   return { ...state, lost: true, ...(former && { former }) }

@@ -1,6 +1,8 @@
 /**
- * SG3: decides whether a request of the engine reaches the log. The cluster must know what its validator has signed before it signs more. Another
- * signer may have used the key: CometBFT's own before Baton, or a cluster whose disks are lost. The signatures of that signer are in the chain.
+ * SG3: decides whether a sign request of the engine may go on to the cluster's log. Before the cluster signs, it must
+ * know everything that its validator has signed. Another signer may have used the same key: CometBFT's own signer
+ * before the move to Baton, or a cluster whose disks are lost. The gate searches the engine's chain for such
+ * signatures.
  */
 
 import type { Fork, SignPlace, SignRequest, SignState } from '../../../formats/log/sign-state.ts'
@@ -8,100 +10,142 @@ import { afterFork } from './sign-chains.ts'
 import { isForChain, isFresh, type SignedUpTo } from './sign-orders.ts'
 import { comparePlaces, isOnlyNamed } from './sign-rules.ts'
 
-/** No round is higher. */
+/** The highest round that CometBFT can have. Recording it as signed closes the whole height. */
 export const LAST_ROUND = 2 ** 31 - 1
-/** A validator signs at most one height above its chain. A place further above the engine's request is a mistake, or of another chain. */
+/**
+ * How far a height may lie above the chain. A validator signs at most one height ahead, so a height beyond this margin
+ * is a mistake, or belongs to another chain.
+ */
 export const HEIGHTS_AHEAD = 10
 
-/** What the cluster says to a request: the date under which to sign, or why not. */
+/** The cluster's answer to a sign request: the timestamp to sign with, or the reason for a refusal. */
 export type SignAnswer =
   | { readonly signs: true; readonly date: Uint8Array }
   | { readonly signs: false; readonly why: string; readonly last: SignPlace | null }
 
-/** What the engine's chain shows of a validator. */
+/** The engine's last block, and the validator's last vote that the chain has recorded. */
 export interface SignedChain {
   readonly height: number
-  /** Of that block or an earlier one, in Unix ms. */
+  /** The timestamp of the block at `height` or of an earlier block, in Unix ms. */
   readonly date: number
-  /** The highest of the last heights whose commit has its vote; 0 for none. */
+  /** The highest recent height whose commit has a vote of the validator; 0 if there is none. */
   readonly signed: number
 }
 
+/** A reason why the gate refuses every request for now. `describeObjection` has the text for operators. */
 export type SignObjection =
   | { readonly kind: 'engine-behind'; readonly why: string }
   | { readonly kind: 'unreadable'; readonly why: string }
-  /** The log has not recorded the place from an operator's order, or from the earlier signer's file. */
+  /**
+   * The log did not accept a fork, or the last signature that an operator's order or the earlier signer's file names.
+   */
   | { readonly kind: 'not-recorded'; readonly why: string }
   | { readonly kind: 'log-lost' }
   | { readonly kind: 'not-adopted' }
-  /** SG9: the log is lost, and the cluster waits for its nodes, or for this block of the chain. */
+  /**
+   * SG9: the log is lost. The cluster waits for the block `until`, or, if that is null, for its nodes to fence the old
+   * master.
+   */
   | { readonly kind: 'abstains'; readonly until: number | null }
   /** SG11: the engine runs another chain than the one that the cluster signs for. */
   | { readonly kind: 'other-chain'; readonly fork: Fork }
-  /** An order, or the earlier signer's file, names this height. It is far above the request, and is not recorded. */
+  /**
+   * An operator's order or the earlier signer's file names a height far above the request. The gate does not record
+   * that height.
+   */
   | { readonly kind: 'named-ahead'; readonly height: number; readonly request: SignRequest }
   | { readonly kind: 'log-ahead'; readonly state: SignState; readonly request: SignRequest }
-  /** `isFirst`: the cluster knows of no signature at all. */
+  /** The chain has a vote of the validator that the log lacks. `isFirst`: the cluster knows of no signature at all. */
   | { readonly kind: 'signed-elsewhere'; readonly height: number; readonly isFirst: boolean }
 
-/** What the gate reads of its node. Each may have changed after a task. */
+/**
+ * What the gate reads from its node. The gate reads again after each task, because any value may have changed
+ * meanwhile.
+ */
 export interface SignerView {
-  /** The validator has another signer until an order says otherwise, even if the chain shows no vote of it. */
+  /**
+   * If true, the gate assumes that another signer still runs until an operator's order says otherwise, even if the
+   * chain shows no vote of the validator.
+   */
   readonly awaitsAdoption?: boolean
   readonly signState: () => SignState
-  /** This node is the standby of a dead master. */
+  /** Whether this node is a standby whose master has just died, so that it may be master in a moment. */
   readonly isTakingOver: () => boolean
-  /** SG9: whether no earlier master can get a further signature; null if the cluster may sign alone, so that no node can know. */
+  /**
+   * SG9: whether all earlier masters are fenced, so that none can release another signature. Null if the cluster's
+   * policy lets a master sign alone: such a master cannot be fenced.
+   */
   readonly hasFenced: () => boolean | null
-  /** Why the engine is not in step with its chain; null when it is. */
+  /** Why the engine is not caught up with its chain; null when it is. */
   readonly behind: () => string | null
-  /** May throw. */
+  /**
+   * The operator's order on this host, which says up to where the validator has signed; null if there is none. May
+   * throw.
+   */
   readonly order: () => SignedUpTo | null
-  /** SG11: the fork that an operator has ordered. May throw. */
+  /** SG11: the fork that an operator has ordered on this host; null if there is none. May throw. */
   readonly fork: () => Fork | null
-  /** SG11: the other nodes of the cluster whose programs cannot read a chain id, and those that are away and so do not tell. */
-  readonly unreadBy: () => { readonly older: readonly string[]; readonly away: readonly string[] }
-  /** The last signature in the file of the engine's own signer. May throw. */
+  /**
+   * SG11: the other nodes of the cluster that may be unable to read a log entry with a chain id. `older` run a version
+   * that cannot read it. `away` are not connected, so their version is unknown.
+   */
+  readonly chainIdBlockers: () => { readonly older: readonly string[]; readonly away: readonly string[] }
+  /** The last signature in CometBFT's own `priv_validator_state.json`; null if there is none. May throw. */
   readonly signedInFile: () => SignPlace | null
   readonly wallClock: () => number
 }
 
-/** What the caller does for the gate. It passes the result to `next`, or a failure to `throw`. */
+/**
+ * IO that the gate yields to its caller. The caller resumes the generator with `next(result)`, or with `throw(error)`.
+ */
 export type SignTask =
   | { readonly kind: 'pause'; readonly ms: number }
-  /** Ends with the running commit of the machine. */
+  /** Wait until the node's current write to disk has been committed. */
   | { readonly kind: 'awaitCommit' }
-  /** Result: `SignedChain`. */
+  /** Read the engine's chain. The result is a `SignedChain`. */
   | { readonly kind: 'readChain' }
   | { readonly kind: 'deleteOrder' }
-  /** The cluster begins to refuse. */
+  /** Log a warning, because the cluster has just begun to refuse requests. */
   | { readonly kind: 'warn'; readonly why: string }
-  /** These are inputs of the machine. Result: `SignAnswer`. */
+  /**
+   * `signedBefore`, `fork` and `sign` go to the node's state machine, which writes a log entry. The result is a
+   * `SignAnswer`.
+   */
   | { readonly kind: 'signedBefore'; readonly place: SignPlace; readonly corrects: boolean }
   | { readonly kind: 'fork'; readonly fork: Fork }
   | { readonly kind: 'sign'; readonly request: SignRequest }
 
 export type SignWork<Result> = Generator<SignTask, Result, unknown>
 
-/** SG9: when a master has first found its predecessors fenced, and the last block that its engine had afterwards. */
+/**
+ * SG9: the time at which this master first saw all earlier masters fenced, and its engine's last height just after
+ * that.
+ */
 interface Fence {
   seen: { readonly at: number; readonly height: number } | null
-  /** Another mastership has begun, and needs a fence of its own. */
+  /** Set when a new mastership begins. That mastership must not rely on this fence. */
   isOver?: true
 }
 
-/** The block after the last one may be signed already. One more shows that the engine is not just catching up. */
+/**
+ * How many blocks a master waits after it has fenced the earlier masters. An earlier master may already have signed the
+ * first block. The second shows that the engine is not merely catching up.
+ */
 const BLOCKS_AFTER_FENCE = 2
-const PASSING: readonly SignObjection['kind'][] = ['engine-behind', 'unreadable', 'not-recorded']
-const TAKEOVER_LOOK_MS = 10
+/** The objections that can end without an operator. */
+const TRANSIENT: readonly SignObjection['kind'][] = ['engine-behind', 'unreadable', 'not-recorded']
+const TAKEOVER_POLL_MS = 10
 const REMEDY = 'stop every other signer of this validator, then run baton cometbft confirm-fenced'
 
 export class SignGate {
   readonly #view: SignerView
-  /** Counts the masterships of this process, because one may end during a task. */
+  /**
+   * Counts how often this process has become master, to detect that the mastership changed while a task was running.
+   */
   #masterships = 0
   #isMaster = false
-  #isPastKnown = false
+  /** Whether this master's last search for signatures that its log lacks has found no objection. */
+  #isHistoryChecked = false
   #objection: SignObjection | null = null
   #fence: Fence = { seen: null }
 
@@ -109,21 +153,24 @@ export class SignGate {
     this.#view = view
   }
 
-  /** Why nothing is signed, as last found. */
+  /** Why the gate refuses to sign, as of its last check; null if it does not refuse. */
   get objection(): SignObjection | null {
     return this.#objection
   }
 
-  /** While the chain stands, only an order of an operator ends the objection. */
+  /** Whether the current objection needs an operator's order to end, at least while the chain is stalled. */
   get needsOperator(): boolean {
-    return this.#objection !== null && !PASSING.includes(this.#objection.kind)
+    return this.#objection !== null && !TRANSIENT.includes(this.#objection.kind)
   }
 
-  /** A new master looks into the chain again: its log may be from an old disk. */
+  /**
+   * Makes the new master search the chain again, because its log may come from a disk that was restored from a
+   * snapshot.
+   */
   mastershipBegan(): void {
     this.#masterships += 1
     this.#isMaster = true
-    this.#isPastKnown = false
+    this.#isHistoryChecked = false
     this.#objection = null
     this.#fence.isOver = true
     this.#fence = { seen: null }
@@ -133,31 +180,40 @@ export class SignGate {
     this.#isMaster = false
   }
 
-  /** CometBFT asks for each vote once. So a request that this master's own new epoch has cut off (RG2, RG8) is judged again, under that epoch. */
+  /**
+   * Answers one sign request. If this node began a new epoch meanwhile (RG2, RG8) and the request was refused, it is
+   * decided again in the new epoch, because CometBFT asks for each vote only once.
+   */
   *answer(request: SignRequest): SignWork<SignAnswer> {
     const before = this.#isMaster ? this.#masterships : null
-    const answer = yield* this.#judge(request)
-    const isCutOff = !answer.signs && before !== null && this.#isMaster && this.#masterships !== before
-    return isCutOff ? yield* this.#judge(request) : answer
+    const answer = yield* this.#decide(request)
+    const wasInterrupted = !answer.signs && before !== null && this.#isMaster && this.#masterships !== before
+    return wasInterrupted ? yield* this.#decide(request) : answer
   }
 
-  *#judge(request: SignRequest): SignWork<SignAnswer> {
-    while (this.#view.isTakingOver()) yield { kind: 'pause', ms: TAKEOVER_LOOK_MS }
-    // The state shows a mastership before its commit has ended.
+  *#decide(request: SignRequest): SignWork<SignAnswer> {
+    while (this.#view.isTakingOver()) yield { kind: 'pause', ms: TAKEOVER_POLL_MS }
+    // The node's state shows a new mastership before it is on disk, and `mastershipBegan` follows only after that
+    // commit.
     if (!this.#isMaster) yield { kind: 'awaitCommit' }
-    // Not left to the machine, which may be master by its next step, before the chain was checked.
+    // Refuse here. The state machine could be master by its next step, and would then sign before the gate has checked
+    // the chain.
     if (!this.#isMaster) return { signs: false, why: 'this node is not master', last: this.#view.signState().last }
     const hadObjection = this.#objection !== null
-    const why = yield* this.#checkPast(request)
+    const why = yield* this.#checkHistory(request)
     if (why === null) return (yield { kind: 'sign', request }) as SignAnswer
     if (!hadObjection) yield { kind: 'warn', why }
     return { signs: false, why, last: null }
   }
 
-  /** Returns why there must be no signature, or null. After a height without a signature, another signer may have taken over. */
-  *#checkPast(request: SignRequest): SignWork<string | null> {
+  /**
+   * Checks that the log has all earlier signatures of the validator. The check is repeated after every height without a
+   * signature, because another signer may have taken over.
+   * @returns why the request must be refused, or null
+   */
+  *#checkHistory(request: SignRequest): SignWork<string | null> {
     const isNext = request.height <= lastHeight(this.#view) + 1
-    if (this.#isPastKnown && isNext && fitsState(this.#view, request)) return null
+    if (this.#isHistoryChecked && isNext && fitsState(this.#view, request)) return null
     const mastership = this.#masterships
     let objection: SignObjection | null
     try {
@@ -167,7 +223,7 @@ export class SignGate {
     }
     if (mastership !== this.#masterships) return 'another mastership has begun'
     this.#objection = objection
-    this.#isPastKnown = objection === null
+    this.#isHistoryChecked = objection === null
     return objection && describeObjection(objection)
   }
 }
@@ -221,29 +277,36 @@ function* findObjection(view: SignerView, fence: Fence, request: SignRequest): S
   const state = view.signState()
   const { last, lost, former } = state
   if (isFarAbove(last, request)) return { kind: 'log-ahead', state, request }
-  if (lost) return yield* outwait(view, fence)
+  if (lost) return yield* waitOutLoss(view, fence)
   const isEmpty = hasNeverSigned(state)
-  const isWaiting = isEmpty && view.awaitsAdoption === true
-  // After a fork, the file can only be of an earlier chain: its folder has had no key since.
-  const inFile = isEmpty && former === undefined && !isWaiting ? view.signedInFile() : null
+  const awaitsAdoption = isEmpty && view.awaitsAdoption === true
+  // Ignore CometBFT's own state file after a fork. CometBFT has had no key since the adoption, so the file belongs to
+  // an earlier chain.
+  const inFile = isEmpty && former === undefined && !awaitsAdoption ? view.signedInFile() : null
   if (isFarAbove(inFile, request)) return { kind: 'named-ahead', height: inFile!.height, request }
-  const unrecorded = inFile === null ? null : yield* record(inFile)
+  const unrecorded = inFile === null ? null : yield* recordPlace(inFile)
   if (unrecorded !== null) return unrecorded
   const { signed } = yield* readChain()
   if (signed > lastHeight(view))
     return { kind: 'signed-elsewhere', height: signed, isFirst: isEmpty && inFile === null }
-  if (isWaiting) return { kind: 'not-adopted' }
-  const chain = chainToName(view, request)
-  return chain === null ? null : yield* recorded({ kind: 'fork', fork: { from: chain, to: chain } })
+  if (awaitsAdoption) return { kind: 'not-adopted' }
+  const chain = chainIdToAdd(view, request)
+  return chain === null ? null : yield* writeToLog({ kind: 'fork', fork: { from: chain, to: chain } })
 }
 
-/** Whether the sign state is that of the request's chain, as far as that shows without reading the chain. */
+/**
+ * Whether the sign state belongs to the request's chain and needs no update, as far as that can be seen without reading
+ * the chain.
+ */
 function fitsState(view: SignerView, request: SignRequest): boolean {
   const { last, chain = request.chain } = view.signState()
-  return chain === request.chain && !isFarAbove(last, request) && chainToName(view, request) === null
+  return chain === request.chain && !isFarAbove(last, request) && chainIdToAdd(view, request) === null
 }
 
-/** Only earlier versions have recorded a far height. With a chain id, a named height was near the chain, and stands for signatures. */
+/**
+ * Whether the last height in the state may be an operator's typing error. Only versions without chain ids recorded such
+ * a height unchecked. In a state with a chain id, the height was near the chain and may cover real signatures.
+ */
 function mayBeMistyped(state: SignState): boolean {
   return isOnlyNamed(state) && state.chain === undefined
 }
@@ -256,16 +319,22 @@ function isFarAbove(place: SignPlace | null, request: SignPlace): boolean {
   return place !== null && place.height > request.height + HEIGHTS_AHEAD
 }
 
-/** SG11: a state without a chain id gets that of the next request that it allows, once every node can read it. */
-function chainToName(view: SignerView, request: SignRequest): string | null {
+/**
+ * SG11: the chain id to add to a sign state that has none; null if nothing is to be added now. The id comes from the
+ * first request above the last signature, once every node of the cluster can read chain ids.
+ */
+function chainIdToAdd(view: SignerView, request: SignRequest): string | null {
   const { last, chain } = view.signState()
   if (chain !== undefined || request.chain === undefined) return null
-  const { older, away } = view.unreadBy()
+  const { older, away } = view.chainIdBlockers()
   const isAllowed = last === null || comparePlaces(request, last) > 0
   return isAllowed && older.length + away.length === 0 ? request.chain : null
 }
 
-/** SG11: a fork takes effect when the engine of the master first asks in the new chain. */
+/**
+ * SG11: applies the fork that an operator has ordered, when the master's engine first asks for a signature in the new
+ * chain.
+ */
 function* applyFork(view: SignerView, fence: Fence, request: SignRequest): SignWork<SignObjection | null> {
   const { chain: to } = request
   const { chain: from, last } = view.signState()
@@ -274,20 +343,23 @@ function* applyFork(view: SignerView, fence: Fence, request: SignRequest): SignW
   if (fork?.to !== to || afterFork(view.signState(), fork) === null) {
     return from === undefined ? null : { kind: 'other-chain', fork: { from, to } }
   }
-  const { older } = view.unreadBy()
+  const { older } = view.chainIdBlockers()
   if (older.length > 0)
     return { kind: 'not-recorded', why: `a fork needs Baton 0.4.0 on every node: upgrade or stop ${older.join(', ')}` }
-  // Its height is one of the old chain.
+  // Forget the fence, because its height belongs to the old chain.
   fence.seen = null
-  // Without a chain id, a master that had no order may have signed in the new chain already.
+  // If the state has no chain id, a master without the fork order may already have signed in the new chain.
   const bindsBoth = from === undefined && !isFarAbove(last, request)
-  return yield* recorded({ kind: 'fork', fork: { ...fork, bindsBoth } })
+  return yield* writeToLog({ kind: 'fork', fork: { ...fork, bindsBoth } })
 }
 
-/** SG9: ends the loss when the chain has passed every height that can have been signed before the fence. */
-function* outwait(view: SignerView, fence: Fence): SignWork<SignObjection | null> {
+/**
+ * SG9: after a loss of the log, abstains until the chain has passed every height that an earlier master can have signed
+ * before it was fenced. Then records the chain's height as signed, which ends the loss.
+ */
+function* waitOutLoss(view: SignerView, fence: Fence): SignWork<SignObjection | null> {
   const hasFenced = view.hasFenced()
-  // A cluster that has never signed may stand beside a validator that it has not adopted.
+  // A cluster that has never signed needs an operator: the validator's original signer may still be running.
   if (hasFenced === null || hasNeverSigned(view.signState())) return { kind: 'log-lost' }
   if (fence.seen === null && !hasFenced) return { kind: 'abstains', until: null }
   const at = view.wallClock()
@@ -297,40 +369,44 @@ function* outwait(view: SignerView, fence: Fence): SignWork<SignObjection | null
   if (fence.isOver || height < until || !(date > fence.seen.at))
     return { kind: 'abstains', until: Math.max(until, height + 1) }
   if (signed >= until) return { kind: 'signed-elsewhere', height: signed, isFirst: false }
-  return yield* record({ height, round: LAST_ROUND, step: 'precommit' })
+  return yield* recordPlace({ height, round: LAST_ROUND, step: 'precommit' })
 }
 
+/** Records in the log what an operator's order declares as signed, and then deletes the order. */
 function* applyOrder(view: SignerView, request: SignRequest): SignWork<SignObjection | null> {
   const order = view.order()
   if (order === null || !isForChain(order, request.chain)) return null
-  const isNew = isFresh(order, view.wallClock())
+  const isRecent = isFresh(order, view.wallClock())
   const state = view.signState()
   const { last, lost } = state
-  // An old order says nothing of what the cluster has signed since, so it must not end a later loss of the log.
-  if (isNew || (order.place !== null && !(lost && last !== null))) {
+  // An expired order does not cover what the cluster has signed since, so it must not end a later loss of the log.
+  if (isRecent || (order.place !== null && !(lost && last !== null))) {
     if (isFarAbove(order.place, request)) return { kind: 'named-ahead', height: order.place!.height, request }
-    const place = order.place ?? (yield* presentPlace(request))
-    const corrects = isNew && mayBeMistyped(state) && isFarAbove(last, request)
-    // A node that is killed before it deletes the order finds it again when the cluster has signed more.
-    const isOld = !lost && !corrects && last !== null && comparePlaces(place, last) <= 0
-    const unrecorded = isOld ? null : yield* record(place, corrects)
+    const place = order.place ?? (yield* endOfCurrentHeight(request))
+    const corrects = isRecent && mayBeMistyped(state) && isFarAbove(last, request)
+    // The log may cover the order already: a node that is killed before it deletes the order finds it again later.
+    const isCovered = !lost && !corrects && last !== null && comparePlaces(place, last) <= 0
+    const unrecorded = isCovered ? null : yield* recordPlace(place, corrects)
     if (unrecorded !== null) return unrecorded
   }
   yield { kind: 'deleteOrder' }
   return null
 }
 
-/** The end of the height that the chain works on. A chain without blocks need not begin at 1. */
-function* presentPlace(request: SignRequest): SignWork<SignPlace> {
+/**
+ * The last round and step of the height that the chain is deciding. A chain without blocks need not begin at height 1,
+ * so its height is taken from the request.
+ */
+function* endOfCurrentHeight(request: SignRequest): SignWork<SignPlace> {
   const next = (yield* readChain()).height + 1
   return { height: next === 1 ? request.height : next, round: LAST_ROUND, step: 'precommit' }
 }
 
-function record(place: SignPlace, corrects = false): SignWork<SignObjection | null> {
-  return recorded({ kind: 'signedBefore', place, corrects })
+function recordPlace(place: SignPlace, corrects = false): SignWork<SignObjection | null> {
+  return writeToLog({ kind: 'signedBefore', place, corrects })
 }
 
-function* recorded(task: Extract<SignTask, { kind: 'signedBefore' | 'fork' }>): SignWork<SignObjection | null> {
+function* writeToLog(task: Extract<SignTask, { kind: 'signedBefore' | 'fork' }>): SignWork<SignObjection | null> {
   const answer = (yield task) as SignAnswer
   return answer.signs ? null : { kind: 'not-recorded', why: answer.why }
 }

@@ -1,17 +1,26 @@
-/** SG3: what an operator says about the validator on one host, and for how long that counts. */
+/**
+ * SG3: an order is an operator's statement, on one host, of how far the validator has signed. This file decides how
+ * long an order is valid.
+ */
 
 import type { SignPlace, SignState } from '../../../formats/log/sign-state.ts'
 import { comparePlaces, isOnlyNamed } from './sign-rules.ts'
 
-/** "No other signer runs any more" holds only for this time: another signer may be started later. */
+/**
+ * How long an operator's confirmation that no other signer runs stays valid. It expires because someone may start
+ * another signer later.
+ */
 export const FENCED_FOR_MS = 15 * 60_000
 
 export interface SignedUpTo {
-  /** What the validator has signed at most. Null: no other signer runs any more, so that is at most the height that the chain works on. */
+  /**
+   * The highest height, round and step that the validator may have signed. Null: the operator confirms that no other
+   * signer runs, so the limit is the height that the chain is deciding.
+   */
   readonly place: SignPlace | null
-  /** When the operator said it, in Unix ms. */
+  /** When the operator gave the order, in Unix ms. */
   readonly at: number
-  /** SG11: an order without a chain id counts in every chain. */
+  /** SG11: the chain id that the order is for. An order without one applies to every chain. */
   readonly chain?: string | undefined
 }
 
@@ -24,11 +33,12 @@ export function isForChain({ chain }: SignedUpTo, other: string | undefined): bo
 }
 
 /**
- * Whether the cluster has signed since this node found the order. The order says nothing of those signatures, so it must not decide a later loss.
- * @param found the last signature in the log at that time
+ * Whether the cluster has signed since this node first saw the operator's order. The order does not cover those
+ * signatures, so it must not be used to end a later loss of the log.
+ * @param lastWhenSeen the last signature in the log when the node first saw the order
  */
-export function isOvertaken(order: SignedUpTo, found: SignPlace | null, state: SignState): boolean {
+export function isSuperseded(order: SignedUpTo, lastWhenSeen: SignPlace | null, state: SignState): boolean {
   const { last, lost, chain } = state
   if (last === null || lost || isOnlyNamed(state) || !isForChain(order, chain)) return false
-  return [found, order.place].every((place) => place === null || comparePlaces(last, place) > 0)
+  return [lastWhenSeen, order.place].every((place) => place === null || comparePlaces(last, place) > 0)
 }

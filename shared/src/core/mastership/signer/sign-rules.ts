@@ -1,4 +1,7 @@
-/** Decides whether a cluster may sign what a foreign consensus engine asks for (SG1, SG2). */
+/**
+ * The rules against double signing (SG1, SG2): decides from the cluster's last signature and lock whether it may sign a
+ * request of an engine such as CometBFT.
+ */
 
 import { compareTokens, type Hash, type Token } from '../../../base/ids.ts'
 import type { ChainSignState } from '../../../formats/log/sign-state.ts'
@@ -13,26 +16,35 @@ import {
 
 export const NOTHING_SIGNED: SignState = { last: null, lock: null, lost: false }
 
-/** Of a place that only an operator, a file or the chain has named: no request can repeat it. */
+/**
+ * The placeholder content for a height, round and step that the cluster did not sign itself, but learned from an
+ * operator, a file or the chain. No request has this content, so none counts as a repetition.
+ */
 export const NOT_SIGNED_HERE = { content: '0'.repeat(64) as Hash, date: new Uint8Array(0) } as const
 
-/** Whether `last` is such a place, and no signature of this cluster. */
+/**
+ * Whether `last` was only declared as signed, by an operator, a file or the chain, and is not a signature of this
+ * cluster.
+ */
 export function isOnlyNamed({ last }: ChainSignState): boolean {
   return last?.content === NOT_SIGNED_HERE.content
 }
 
 export type SignDecision =
-  /** To be signed when `state` is held. */
+  /** Sign the request, but only once the log entry with the new `state` is held (on the disks of the required set). */
   | { readonly kind: 'sign'; readonly state: SignState }
-  /** The same content was signed before, with this date. */
+  /** The same content was signed before. Sign it again with its original timestamp, `date`. */
   | { readonly kind: 'repeat'; readonly date: Uint8Array }
-  /** Silence is always safe, and ends with the height. */
+  /**
+   * The request conflicts with an earlier master's precommit. Not voting is always safe, and the lock ends with the
+   * height.
+   */
   | { readonly kind: 'abstain'; readonly why: string }
   | { readonly kind: 'refuse'; readonly why: string }
 
-/** @param token of the master that signs */
-export function signRules(known: SignState, request: SignRequest, token: Token): SignDecision {
-  const { last, lock, lost, chain } = known
+/** @param token the fencing token of the master that would sign */
+export function signRules(signState: SignState, request: SignRequest, token: Token): SignDecision {
+  const { last, lock, lost, chain } = signState
   const { height, round, step, content, block, date } = request
   if (chain !== undefined && request.chain !== chain)
     return { kind: 'refuse', why: `the cluster signs for the chain ${chain}` }
@@ -42,18 +54,22 @@ export function signRules(known: SignState, request: SignRequest, token: Token):
   if (last !== null && order <= 0) {
     return { kind: 'refuse', why: `${nameOfPlace(request)} is not after ${nameOfPlace(last)}, which was signed` }
   }
-  const binding = lock?.height === height && compareTokens(lock.token, token) < 0 ? lock : null
-  if (binding !== null && isAgainst(binding, step, block)) {
+  const earlierLock = lock?.height === height && compareTokens(lock.token, token) < 0 ? lock : null
+  if (earlierLock !== null && conflictsWithLock(earlierLock, step, block)) {
     return { kind: 'abstain', why: `an earlier master has precommitted another block at height ${height}` }
   }
-  // A master that precommits the block of an earlier one again stays bound by it: its own precommit may never leave.
-  const locks = step === 'precommit' && block !== null && binding === null
+  // A master that repeats an earlier master's precommit keeps the earlier lock, and so stays bound by it: its own
+  // precommit may never reach the network.
+  const locks = step === 'precommit' && block !== null && earlierLock === null
   const next = locks ? { height, block, token } : lock?.height === height ? lock : null
-  return { kind: 'sign', state: { ...known, last: { height, round, step, content, date }, lock: next } }
+  return { kind: 'sign', state: { ...signState, last: { height, round, step, content, date }, lock: next } }
 }
 
-/** A proposal binds nobody, and a precommit for no block only lets the round end. */
-function isAgainst({ block }: SignLock, step: SignStep, wanted: Hash | null): boolean {
+/**
+ * Whether a request conflicts with the lock of an earlier master. A proposal never does, and a nil precommit only lets
+ * the round end. A nil prevote does conflict, because nil prevotes can unlock other validators (SG2).
+ */
+function conflictsWithLock({ block }: SignLock, step: SignStep, wanted: Hash | null): boolean {
   if (step === 'proposal' || wanted === block) return false
   return step === 'prevote' || wanted !== null
 }

@@ -1,6 +1,8 @@
 /**
- * SH4: the master's side. It begins a session with any holders that are free, and another one whenever enough are free again. A holder that stays
- * silent or lies so spoils one session, and no time limit is needed to find those that work.
+ * SH4: the master's side of signing with key shares. The master starts a FROST session with any holders that have
+ * offered unused commitments, and starts another session whenever enough holders are free again. A silent or dishonest
+ * holder therefore spoils only the session that it is in, and the master needs no timeout to find the holders that
+ * work.
  */
 
 import { type Instant, type NodeId, sameToken, type Token } from '../../../../base/ids.ts'
@@ -10,14 +12,21 @@ import { signersOf } from './giver.ts'
 import type { Nonce, Share, SharePorts } from './ports.ts'
 import type { ShareRecord } from './record.ts'
 
-/** One signature for each text of the request, or why there are none. */
+/**
+ * One signature for each message of the request (the vote or proposal, then any vote extension), or the reason for the
+ * failure.
+ */
 export type Collected = readonly Uint8Array[] | string
 
-/** Shorter than the 5 s that CometBFT waits for its signer. */
+/** How long the master collects partial signatures for one request. CometBFT waits 5 s for its signer. */
 const COLLECT_MS = 4_000
-/** Each holder sends an offer every second. */
+/** How long an offer counts as proof that its sender has a share. Each holder sends an offer every second. */
 const OFFER_FRESH_MS = 4_000
-const LOST_MS = 2_000
+/**
+ * If a holder still offers a commitment this long after the master asked it to sign with it, the `ask` message was
+ * lost.
+ */
+const ASK_LOST_MS = 2_000
 
 interface Offer extends Pick<ShareMessageOf<'offer'>, 'token' | 'splits'> {
   readonly at: Instant
@@ -29,6 +38,7 @@ interface Session {
   readonly parts: Map<NodeId, ShareMessageOf<'parts'>>
 }
 
+/** The sign request that the master is working on. */
 interface Job {
   readonly share: Share
   readonly ask: EngineAsk
@@ -37,7 +47,7 @@ interface Job {
   readonly voucher: string
   readonly at: Instant
   readonly sessions: Map<number, Session>
-  /** How many more sessions each holder gets. */
+  /** For each other holder, the number of sessions that the master may still start with it. */
   readonly tries: Map<NodeId, number>
   readonly refusals: Map<NodeId, string>
   readonly done: (collected: Collected) => void
@@ -48,13 +58,19 @@ export class Collector {
   readonly #record: ShareRecord
   readonly #echoes: Echoes
   readonly #offers = new Map<NodeId, Offer>()
-  /** The last commitment of each holder that is in a session. It is offered again until the request arrives, which may be never. */
+  /**
+   * For each holder, the last commitment that the master has put into a session. The holder keeps offering that
+   * commitment until the `ask` message arrives, which may never happen.
+   */
   readonly #used = new Map<NodeId, { readonly commitment: string; readonly at: Instant }>()
   #job: Job | null = null
   #sessions = 0
-  /** The token under which this node has waited for the other holders. */
-  #settled: Token | null = null
-  #signed: { readonly key: string; readonly signature: Uint8Array } | null = null
+  /**
+   * The token of the mastership in which this node has finished waiting for the first offers of the other holders
+   * (SH3).
+   */
+  #awaitedToken: Token | null = null
+  #lastSigned: { readonly key: string; readonly signature: Uint8Array } | null = null
 
   constructor(ports: SharePorts, record: ShareRecord, echoes: Echoes) {
     this.#ports = ports
@@ -62,16 +78,19 @@ export class Collector {
     this.#echoes = echoes
   }
 
-  /** The other holders that have not said lately that they have a share of this split. */
-  without({ holders, split }: Share): readonly NodeId[] {
+  /** The other holders that have not recently reported a share of the same split as this share. */
+  holdersWithout({ holders, split }: Share): readonly NodeId[] {
     const { self, now } = this.#ports
     const has = (offer?: Offer) =>
       offer !== undefined && now() - offer.at < OFFER_FRESH_MS && offer.splits.some((one) => one.split === split)
     return holders.filter((node) => node !== self && !has(this.#offers.get(node)))
   }
 
-  /** Whether so many holders say that they lack each of this node's splits that it could not sign as master. */
-  isLeftBehind(): boolean {
+  /**
+   * Whether this node could not sign as master, because for each of its splits too many holders report that they have
+   * no share of it.
+   */
+  lacksUsableSplit(): boolean {
     const lacks = (node: NodeId, { split }: Share) =>
       this.#offers.get(node)?.splits.some((one) => one.split === split) === false
     const isUseless = (share: Share) =>
@@ -79,35 +98,36 @@ export class Collector {
     return this.#ports.shares().every(isUseless)
   }
 
-  /** Ends the request before. */
+  /** Starts to collect the signatures for a request. An earlier request that is still open fails. */
   sign(ask: EngineAsk, done: Job['done']): void {
     const { self, shares, master, read, now } = this.#ports
-    this.#end('a later request has come')
-    const [known, found] = [master(), read(ask)]
-    const share = shares().find((one) => one.holders.length - this.without(one).length >= one.threshold) ?? shares()[0]
-    if (known?.node !== self || share === undefined) {
+    this.#fail('a later request has come')
+    const [currentMaster, parsed] = [master(), read(ask)]
+    const share =
+      shares().find((one) => one.holders.length - this.holdersWithout(one).length >= one.threshold) ?? shares()[0]
+    if (currentMaster?.node !== self || share === undefined) {
       done('this node is not master, or has no share')
       return
     }
-    if (typeof found === 'string') {
-      done(found)
+    if (typeof parsed === 'string') {
+      done(parsed)
       return
     }
-    const entry = { ...found.request, token: known.token }
+    const entry = { ...parsed.request, token: currentMaster.token }
     const objection = this.#record.objection(entry)
     if (objection !== null) {
       done(objection)
       return
     }
     const tries = new Map(share.holders.filter((node) => node !== self).map((node) => [node, share.holders.length]))
-    const begun = { at: now(), sessions: new Map(), tries, refusals: new Map() }
-    this.#job = { share, ask, entry, texts: found.texts, voucher: share.vouch(entry), done, ...begun }
-    this.look()
+    const progress = { at: now(), sessions: new Map(), tries, refusals: new Map() }
+    this.#job = { share, ask, entry, texts: parsed.texts, voucher: share.vouch(entry), done, ...progress }
+    this.advance()
   }
 
   onOffer(from: NodeId, { token, splits }: ShareMessageOf<'offer'>): void {
     this.#offers.set(from, { token, splits, at: this.#ports.now() })
-    this.look()
+    this.advance()
   }
 
   onRefusal(from: NodeId, { id, why }: ShareMessageOf<'refusal'>): void {
@@ -115,11 +135,11 @@ export class Collector {
     if (job?.sessions.get(id)?.commitments[from] === undefined) return
     job.sessions.delete(id)
     job.refusals.set(from, why)
-    this.look()
+    this.advance()
   }
 
   onParts(from: NodeId, message: ShareMessageOf<'parts'>): void {
-    this.look()
+    this.advance()
     const job = this.#job
     const session = job?.sessions.get(message.id)
     if (job === null || session?.commitments[from] === undefined) return
@@ -129,34 +149,40 @@ export class Collector {
     this.#finish(job, session)
   }
 
-  /** Call it often while a request is open. */
-  look(): void {
+  /**
+   * Starts sessions for the open request, or fails it on a timeout or a change of master. Call it often while a request
+   * is open.
+   */
+  advance(): void {
     const job = this.#job
     if (job === null) return
     const { master, now } = this.#ports
     const { share, tries, sessions, refusals, entry } = job
-    if (!isAt(master(), entry.token)) {
-      this.#end('another mastership has begun')
+    if (!hasToken(master(), entry.token)) {
+      this.#fail('another mastership has begun')
       return
     }
     const willing = [...tries].filter(([, left]) => left > 0).map(([node]) => node)
     const isHopeless = sessions.size === 0 && willing.length < share.threshold - 1
     if (isHopeless || now() - job.at >= COLLECT_MS) {
       const each = [...tries.keys()].map((node) => `${node}: ${refusals.get(node) ?? 'no part'}`)
-      this.#end(`${share.threshold} holders of shares must sign. ${each.join('; ')}`)
+      this.#fail(`${share.threshold} holders of shares must sign. ${each.join('; ')}`)
       return
     }
     if (this.#awaitsHolders(job)) return
     const free = willing.flatMap((node) => this.#freeOffer(job, node))
-    while (free.length >= share.threshold - 1) this.#begin(job, free.splice(0, share.threshold - 1))
+    while (free.length >= share.threshold - 1) this.#startSession(job, free.splice(0, share.threshold - 1))
   }
 
-  /** SH3: an earlier master may have signed with a liar. Its offer under the new token shows that it has ended, and its last entry. */
+  /**
+   * SH3: whether a new master must still wait for the other holders. The previous master may have signed together with
+   * a dishonest holder. Its offer under the new token proves that it has stepped down, and carries its last entry.
+   */
   #awaitsHolders({ entry, tries, at }: Job): boolean {
-    if (isAt({ token: this.#settled }, entry.token)) return false
-    const open = [...tries.keys()].filter((node) => !isAt(this.#offers.get(node), entry.token))
-    if (this.#echoes.waitsFor(open, at)) return true
-    this.#settled = entry.token
+    if (hasToken({ token: this.#awaitedToken }, entry.token)) return false
+    const withoutOffer = [...tries.keys()].filter((node) => !hasToken(this.#offers.get(node), entry.token))
+    if (this.#echoes.waitsFor(withoutOffer, at)) return true
+    this.#awaitedToken = entry.token
     return false
   }
 
@@ -164,15 +190,16 @@ export class Collector {
     const offer = this.#offers.get(node)
     const commitments = offer?.splits.find(({ split }) => split === job.share.split)?.commitments
     const used = this.#used.get(node)
-    if (!isAt(offer, job.entry.token) || commitments == null) return []
-    if (used !== undefined && used.commitment === commitments[0] && offer!.at - used.at < LOST_MS) return []
-    // Otherwise the other holders of its session would refuse.
+    if (!hasToken(offer, job.entry.token) || commitments == null) return []
+    if (used !== undefined && used.commitment === commitments[0] && offer!.at - used.at < ASK_LOST_MS) return []
+    // With more than two signers, one invalid commitment would make the honest holders of the session refuse, so check
+    // it first.
     if (job.share.threshold === 2 || commitments.every(job.share.isCommitment)) return [[node, commitments]]
     this.#exclude(job, node, 'its commitment is no point of the curve')
     return []
   }
 
-  #begin(job: Job, others: readonly (readonly [NodeId, readonly string[]])[]): void {
+  #startSession(job: Job, others: readonly (readonly [NodeId, readonly string[]])[]): void {
     const { self, send } = this.#ports
     const { share, ask, entry, voucher, texts, tries } = job
     const nonces = texts.map(() => share.nonce())
@@ -192,38 +219,42 @@ export class Collector {
     const vouched = [...parts].map(([by, { voucher }]) => ({ entry, by, voucher }))
     const liars = new Set(vouched.filter((one) => !share.isVouched(one)).map(({ by }) => by))
     if (liars.size === 0) {
-      // Another holder may have shown something else since the request began. Until now, nothing of this node has left it.
+      // Check the record again: another holder may have reported a conflicting entry meanwhile. This node's partial
+      // signature has not left it yet, so it can still refuse.
       const objection = this.#record.objection(entry)
       if (objection !== null) {
-        this.#end(objection)
+        this.#fail(objection)
         return
       }
-      this.#record.take(vouched[0]!)
+      this.#record.store(vouched[0]!)
     }
     const signatures = texts.flatMap((text, at) => {
       const signers = signersOf(commitments, at)
       const own = liars.size === 0 ? nonces[at]!.sign(signers, text) : null
       const given = [...parts].map(([node, message]) => [node, message.parts[at] ?? ''] as const)
-      const made = own === null ? null : share.combine(signers, text, Object.fromEntries([...given, [self, own]]))
-      if (made !== null && 'signature' in made) return [made.signature]
-      for (const node of made?.liars ?? []) liars.add(node)
+      const combined = own === null ? null : share.combine(signers, text, Object.fromEntries([...given, [self, own]]))
+      if (combined !== null && 'signature' in combined) return [combined.signature]
+      for (const node of combined?.liars ?? []) liars.add(node)
       return []
     })
     for (const node of liars) this.#exclude(job, node, 'its part of a signature is false')
     if (signatures.length < texts.length) {
-      this.look()
+      this.advance()
       return
     }
     this.#job = null
-    const collected = [this.#firstOf(job, signatures[0]!), ...signatures.slice(1)]
+    const collected = [this.#firstSignatureOf(job, signatures[0]!), ...signatures.slice(1)]
     disk.synced(() => job.done(collected))
   }
 
-  /** Each session gives another signature, and an engine takes two signatures of one vote for a fault. */
-  #firstOf({ entry, ask }: Job, signature: Uint8Array): Uint8Array {
+  /**
+   * Returns the first signature that was made for this vote and timestamp. Each FROST session yields a different
+   * signature, and CometBFT treats two signatures of one vote as a fault.
+   */
+  #firstSignatureOf({ entry, ask }: Job, signature: Uint8Array): Uint8Array {
     const key = `${entry.content} ${ask.date}`
-    if (this.#signed?.key !== key) this.#signed = { key, signature }
-    return this.#signed.signature
+    if (this.#lastSigned?.key !== key) this.#lastSigned = { key, signature }
+    return this.#lastSigned.signature
   }
 
   #exclude(job: Job, node: NodeId, why: string): void {
@@ -232,13 +263,13 @@ export class Collector {
     this.#ports.blame(node, why)
   }
 
-  #end(why: string): void {
+  #fail(why: string): void {
     const job = this.#job
     this.#job = null
     job?.done(why)
   }
 }
 
-function isAt(one: { readonly token: Token | null } | null | undefined, token: Token): boolean {
+function hasToken(one: { readonly token: Token | null } | null | undefined, token: Token): boolean {
   return one?.token != null && sameToken(one.token, token)
 }

@@ -1,4 +1,7 @@
-/** SH1 to SH3: the holder that a master asks. It offers commitments ahead, checks each request by itself, and gives its part once the entry is stored. */
+/**
+ * SH1 to SH3: the follower's side of signing with key shares. The holder offers nonce commitments in advance, checks
+ * each request of the master independently, and releases its partial signature only when the entry is on its disk.
+ */
 
 import { type NodeId, sameToken, type Token } from '../../../../base/ids.ts'
 import { type ShareMessageOf, TEXTS_MOST } from '../../../../formats/share-messages.ts'
@@ -12,11 +15,11 @@ export class Giver {
   readonly #ports: SharePorts
   readonly #record: ShareRecord
   readonly #echoes: Echoes
-  /** SH1: by split. They are only here, and for the master of `#token`. */
+  /** SH1: the unused nonces of each split. They exist only in this map, and serve only the master that has `#token`. */
   readonly #nonces = new Map<string, readonly Nonce[]>()
   #token: Token | null = null
-  /** The request that is not answered yet. The master gets no commitments meanwhile. */
-  #working: Ask | null = null
+  /** The master's request that is not answered yet. Until it is answered, offers carry no commitments. */
+  #openAsk: Ask | null = null
 
   constructor(ports: SharePorts, record: ShareRecord, echoes: Echoes) {
     this.#ports = ports
@@ -24,17 +27,20 @@ export class Giver {
     this.#echoes = echoes
   }
 
-  /** Call it when the master may have changed. */
-  look(): void {
+  /** If the master's token has changed, discards all nonces and the open request, and sends the new master an offer. */
+  followMaster(): void {
     const master = this.#ports.master()
     if (master === null || (this.#token !== null && sameToken(master.token, this.#token))) return
     this.#token = master.token
     this.#nonces.clear()
-    this.#working = null
+    this.#openAsk = null
     if (master.node !== this.#ports.self) this.offer(master.node)
   }
 
-  /** Nonces end with the link, because a host that resumes from a snapshot has those that it has used since. */
+  /**
+   * Discards the nonces when the link to the master opens again. A host that resumes from a snapshot of its memory may
+   * hold nonces that it has already used.
+   */
   linkOpened(node: NodeId): void {
     if (node === this.#ports.master()?.node) this.#nonces.clear()
     this.offer(node)
@@ -42,61 +48,66 @@ export class Giver {
 
   offer(to: NodeId): void {
     const { shares, master, send } = this.#ports
-    const gets = master()?.node === to && this.#working === null
+    const getsCommitments = master()?.node === to && this.#openAsk === null
     const splits = shares().map((share) => {
       const { split } = share
-      if (!gets) return { split, commitments: null }
+      if (!getsCommitments) return { split, commitments: null }
       const nonces = this.#nonces.get(split) ?? Array.from({ length: TEXTS_MOST }, () => share.nonce())
       this.#nonces.set(split, nonces)
       return { split, commitments: nonces.map(({ commitment }) => commitment) }
     })
-    send(to, { k: 'offer', token: this.#token, splits, ...this.#record.shown() })
+    send(to, { k: 'offer', token: this.#token, splits, ...this.#record.offerFields() })
   }
 
   onAsk(from: NodeId, ask: Ask): void {
-    const why = this.#begin(from, ask)
+    const why = this.#startSigning(from, ask)
     if (why !== null) this.#answer(from, { k: 'refusal', id: ask.id, why })
   }
 
-  /** Returns why this holder refuses, or null. */
-  #begin(from: NodeId, ask: Ask): string | null {
+  /**
+   * Checks the master's request, and starts to sign it.
+   * @returns why this holder refuses, or null
+   */
+  #startSigning(from: NodeId, ask: Ask): string | null {
     const { self, shares, master, read, disk } = this.#ports
     const { id, split, token, voucher, commitments } = ask
-    const known = master()
-    if (known?.node !== from || !sameToken(known.token, token)) return `it does not know ${from} as its master`
+    const currentMaster = master()
+    if (currentMaster?.node !== from || !sameToken(currentMaster.token, token))
+      return `it does not know ${from} as its master`
     const [share, nonces] = [shares().find((one) => one.split === split), this.#nonces.get(split)]
     if (share === undefined) return 'it has no share of that split'
     if (nonces === undefined || nonces[0]!.commitment !== commitments[self]?.[0]) return 'its commitment is used up'
     this.#nonces.delete(split)
-    const found = read(ask.ask)
-    if (typeof found === 'string') return found
-    const entry = { ...found.request, token }
+    const parsed = read(ask.ask)
+    if (typeof parsed === 'string') return parsed
+    const entry = { ...parsed.request, token }
     const vouched = { entry, by: from, voucher }
     if (!share.isVouched(vouched)) return 'the master has not vouched for this request'
     const objection = this.#record.objection(entry)
-    this.#record.take(vouched)
+    this.#record.store(vouched)
     if (objection !== null) return objection
 
-    this.#working = ask
-    let waitsFor = 3
+    this.#openAsk = ask
+    // Three steps must finish before the answer: the write to disk, the echo to the other holders, and the signing.
+    let stepsLeft = 3
     const parts: string[] = []
-    const goOn = (failure: string | null = null) => {
-      if (this.#working !== ask || (failure === null && --waitsFor > 0)) return
-      this.#working = null
-      // Another holder may have shown something else since the request began.
+    const stepDone = (failure: string | null = null) => {
+      if (this.#openAsk !== ask || (failure === null && --stepsLeft > 0)) return
+      this.#openAsk = null
+      // Check the record again: another holder may have reported a conflicting entry meanwhile.
       const why = failure ?? this.#record.objection(entry)
-      const given = () => ({ k: 'parts', id, parts, voucher: share.vouch(entry) }) as const
-      this.#answer(from, why === null ? given() : { k: 'refusal', id, why })
+      const partsMessage = () => ({ k: 'parts', id, parts, voucher: share.vouch(entry) }) as const
+      this.#answer(from, why === null ? partsMessage() : { k: 'refusal', id, why })
     }
-    disk.synced(goOn)
-    this.#echoes.ask(
+    disk.synced(stepDone)
+    this.#echoes.broadcast(
       share.holders.filter((node) => node !== self && node !== from),
       vouched,
-      goOn,
+      stepDone,
     )
-    // While the disk and the other holders work.
-    parts.push(...found.texts.flatMap((text, at) => nonces[at]!.sign(signersOf(commitments, at), text) ?? []))
-    goOn(parts.length === found.texts.length ? null : 'the commitments are unusable')
+    // Compute the partial signatures while the write to disk and the echo are in progress.
+    parts.push(...parsed.texts.flatMap((text, at) => nonces[at]!.sign(signersOf(commitments, at), text) ?? []))
+    stepDone(parts.length === parsed.texts.length ? null : 'the commitments are unusable')
     return null
   }
 

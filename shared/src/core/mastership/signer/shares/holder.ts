@@ -1,4 +1,7 @@
-/** SH: one node that holds a share of its validator's key. It gives parts to a master, and collects them as master. */
+/**
+ * SH1 to SH4: a holder is a node with one share of the validator's key. As a follower it gives partial signatures to
+ * the master, and as master it collects them.
+ */
 
 import { unreachable } from '../../../../base/assert.ts'
 import type { NodeId } from '../../../../base/ids.ts'
@@ -9,9 +12,10 @@ import { Giver } from './giver.ts'
 import type { SharePorts } from './ports.ts'
 import { ShareRecord } from './record.ts'
 
-/** How often the owner calls `tell`, and `look`. */
-export const HOLDER_TELL_MS = 1_000
-export const HOLDER_LOOK_MS = 50
+/** How often the daemon must call `Holder.broadcastOffers`. */
+export const HOLDER_OFFER_MS = 1_000
+/** How often the daemon must call `Holder.poll`. */
+export const HOLDER_POLL_MS = 50
 
 export class Holder {
   readonly collector: Collector
@@ -20,7 +24,7 @@ export class Holder {
   readonly #echoes: Echoes
   readonly #giver: Giver
 
-  /** @param chain of this node's engine, if it is known */
+  /** @param chain the chain id of this node's engine; null if it is unknown */
   constructor(ports: SharePorts, chain: string | null) {
     this.#ports = ports
     this.#record = new ShareRecord(ports, chain)
@@ -29,14 +33,17 @@ export class Holder {
     this.collector = new Collector(ports, this.#record, this.#echoes)
   }
 
-  look(): void {
-    this.#giver.look()
-    this.#echoes.look()
-    this.collector.look()
+  /** Reacts to a change of master, and to timeouts. */
+  poll(): void {
+    this.#giver.followMaster()
+    this.#echoes.checkReplies()
+    this.collector.advance()
   }
 
-  tell(): void {
-    this.#record.ceiling()
+  /** Sends an offer to every other holder. */
+  broadcastOffers(): void {
+    // Called for its side effect: the record notes the engine's current height.
+    this.#record.maxHeight()
     for (const node of this.#others()) this.#giver.offer(node)
   }
 
@@ -46,12 +53,12 @@ export class Holder {
     this.#echoes.linkOpened(node)
   }
 
-  take(from: NodeId, message: ShareMessage): void {
+  onMessage(from: NodeId, message: ShareMessage): void {
     if (!this.#others().has(from)) return
-    this.#giver.look()
+    this.#giver.followMaster()
     switch (message.k) {
       case 'offer':
-        this.#record.hearOffer(from, message)
+        this.#record.onOffer(from, message)
         this.collector.onOffer(from, message)
         return
       case 'ask':

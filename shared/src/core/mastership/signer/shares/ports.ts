@@ -1,44 +1,55 @@
-/** What the holder of a share needs of its node, and of the cryptography. */
+/** What the holder of a key share needs from its node (disk, links, clock) and from the FROST implementation. */
 
 import type { Hash, Instant, NodeId, Token } from '../../../../base/ids.ts'
 import type { SignLock, SignPlace } from '../../../../formats/log/sign-state.ts'
 import type { EngineAsk, ShareEntry, ShareMessage, Vouched } from '../../../../formats/share-messages.ts'
 
-/** The commitment of each holder that takes part, for one text. */
+/** The nonce commitment of each holder in a FROST session, by node, for one message to be signed. */
 export type Signers = Readonly<Record<string, string>>
 
-/** A second `sign` with one nonce would give the share away. */
+/** A FROST nonce, for one use only: calling `sign` twice with the same nonce would reveal the key share. */
 export interface Nonce {
   readonly commitment: string
-  /** Null if the commitments are unusable. */
+  /** Returns this holder's partial signature of `text`; null if the commitments in `signers` are invalid. */
   sign(signers: Signers, text: Uint8Array): string | null
 }
 
-/** This node's share of one split of the key. */
+/**
+ * This node's share of the validator's key. A split is the set of shares that one run of `baton cometbft split` has
+ * made.
+ */
 export interface Share {
   readonly split: string
   readonly threshold: number
   readonly holders: readonly NodeId[]
   nonce(): Nonce
   isCommitment(commitment: string): boolean
-  /** A signature only if it verifies under the validator's key. */
+  /**
+   * Combines partial signatures. Returns the signature if it verifies under the validator's public key, and otherwise
+   * the holders whose partial signatures are invalid.
+   */
   combine(
     signers: Signers,
     text: Uint8Array,
     parts: Readonly<Record<string, string>>,
   ): { readonly signature: Uint8Array } | { readonly liars: readonly NodeId[] }
+  /** Signs the entry with this holder's own voucher key, so that other holders can prove who has agreed to it. */
   vouch(entry: ShareEntry): string
   isVouched(vouched: Vouched): boolean
 }
 
-/** What a holder has on its disk for one chain. Another node has vouched for `last`. */
+/** What a holder has on its disk for one chain. `last` is its highest entry, with the voucher of another node. */
 export interface Recorded {
   readonly last: Vouched | null
   readonly lock: SignLock | null
-  /** Something else may be signed up to this place. Only the content `except` in that very place is known to be safe. */
+  /**
+   * The holder signs nothing at or below this height, round and step, because a conflicting vote may exist there. The
+   * one exception is the content `except` at exactly this height, round and step.
+   */
   readonly closed?: (SignPlace & { readonly except: Hash | null }) | undefined
 }
 
+/** A parsed sign request. `texts` are the bytes to sign: the vote or proposal, then any vote extension. */
 export interface ReadAsk {
   readonly request: Omit<ShareEntry, 'token'>
   readonly texts: readonly Uint8Array[]
@@ -46,27 +57,30 @@ export interface ReadAsk {
 
 export interface SharePorts {
   readonly self: NodeId
-  /** Newest first. */
+  /** This node's shares, newest first. It has several while the shares are being renewed. */
   readonly shares: () => readonly Share[]
-  /** Under the highest token that this node has stored. */
+  /** The master according to the highest token that this node has stored; null if it knows none. */
   readonly master: () => { readonly node: NodeId; readonly token: Token } | null
-  /** The node has a link with this one, and its heartbeats come. */
+  /** Whether the given node is reachable: its link is open, and its heartbeats arrive. */
   readonly hears: (node: NodeId) => boolean
   readonly patienceMs: () => number
   readonly now: () => Instant
-  /** The last block of this chain that the node's own engine has; null while it is not in step. */
+  /** The last height of this chain that the node's own engine has; null while the engine is not caught up. */
   readonly decided: (chain: string) => number | null
-  /** A text says why this node helps with no such request. */
+  /** Parses a request of the engine. Returns a string with the reason if it is not a valid vote or proposal. */
   readonly read: (ask: EngineAsk) => ReadAsk | string
   readonly send: (to: NodeId, message: ShareMessage) => void
   readonly disk: {
-    /** Null for a chain that is not this node's. */
+    /** The stored record of a chain; null if this node is not set up for that chain. */
     read(chain: string): Recorded | null
-    /** `read` shows it at once. */
+    /**
+     * Replaces the record of a chain. `read` returns the new record at once, but it is not durable until `synced` calls
+     * back.
+     */
     write(chain: string, recorded: Recorded): void
-    /** Calls back when all earlier writes would survive a loss of power. */
+    /** Calls `done` when all earlier writes would survive a power cut. */
     synced(done: () => void): void
   }
-  /** This node has proof that the holder lies, or has seen it hold others up. */
+  /** Reports a holder to the operator, because it has provably lied or has delayed the other holders. */
   readonly blame: (node: NodeId, why: string) => void
 }

@@ -1,23 +1,29 @@
-/** SH2: what one holder has agreed to. It follows the rules of the cluster's log (SG1, SG2), but trusts neither that log nor its master. */
+/**
+ * SH2: the durable record of what one holder has agreed to sign. It applies the same rules against double signing as
+ * the cluster's log (SG1, SG2), but trusts neither that log nor the master.
+ */
 
 import { type Hash, type Instant, type NodeId, sameToken } from '../../../../base/ids.ts'
 import type { ShareEntry, ShareMessageOf, Vouched } from '../../../../formats/share-messages.ts'
 import { comparePlaces, signRules } from '../sign-rules.ts'
 import type { Recorded, SharePorts } from './ports.ts'
 
-/** Two votes that differ only in their dates are no offence. */
+/** The record ignores timestamps: two votes that differ only in their timestamps are not double signing. */
 const NO_DATE = new Uint8Array(0)
-/** An entry for a far height would silence the validator until then. No chain is taken to be faster than this. */
+/**
+ * Limits how far above its own engine a holder signs, because an entry for a far height would silence the validator
+ * until then. The limit is `heights`, plus one height for each `blockMsLeast` since the engine was last caught up.
+ */
 const AHEAD = { heights: 100, blockMsLeast: 100 } as const
 
 export class ShareRecord {
   readonly #ports: SharePorts
-  /** Of the entry that was taken last. */
+  /** The chain id of the entry that was stored last; at first, the chain id of the node's engine. */
   #chain: string | null
-  /** By chain: the last height that this process has known it to have. */
-  readonly #reached = new Map<string, { readonly height: number; readonly at: Instant }>()
-  /** The holders from which this process has had an offer. */
-  readonly #met = new Set<NodeId>()
+  /** For each chain, the last height that this process has seen, and when it saw that height. */
+  readonly #lastSeenHeights = new Map<string, { readonly height: number; readonly at: Instant }>()
+  /** The holders that have sent an offer since this process started. */
+  readonly #offerSeenFrom = new Set<NodeId>()
 
   constructor(ports: SharePorts, chain: string | null) {
     this.#ports = ports
@@ -28,73 +34,92 @@ export class ShareRecord {
     return chain === null ? null : (this.#ports.disk.read(chain)?.last ?? null)
   }
 
-  /** The highest height that the chain can be at. Call it regularly, so that it knows when the engine was last in step. */
-  ceiling(chain = this.#chain): number {
+  /**
+   * The highest height that this holder would sign now. Call it regularly: it also notes when the engine was last
+   * caught up.
+   */
+  maxHeight(chain = this.#chain): number {
     if (chain === null) return 0
     const { decided, now } = this.#ports
     const seen = decided(chain)
-    // A chain need not begin at 1.
+    // A chain without blocks may begin at any height, so no limit applies yet.
     if (seen === 0) return Number.POSITIVE_INFINITY
-    const height = seen ?? (this.#reached.has(chain) ? undefined : this.last(chain)?.entry.height)
-    if (height !== undefined) this.#reached.set(chain, { height, at: now() })
-    const reached = this.#reached.get(chain)
-    return reached === undefined ? 0 : reached.height + AHEAD.heights + (now() - reached.at) / AHEAD.blockMsLeast
+    const height = seen ?? (this.#lastSeenHeights.has(chain) ? undefined : this.last(chain)?.entry.height)
+    if (height !== undefined) this.#lastSeenHeights.set(chain, { height, at: now() })
+    const lastSeen = this.#lastSeenHeights.get(chain)
+    return lastSeen === undefined ? 0 : lastSeen.height + AHEAD.heights + (now() - lastSeen.at) / AHEAD.blockMsLeast
   }
 
   /** Why this holder must not help to sign the entry; null if it may. */
   objection(entry: ShareEntry): string | null {
     const recorded = this.#ports.disk.read(entry.chain)
     if (recorded === null) return 'its engine is not set up for that chain'
-    if (entry.height > this.ceiling(entry.chain)) return `its own engine is far below height ${entry.height}`
+    if (entry.height > this.maxHeight(entry.chain)) return `its own engine is far below height ${entry.height}`
     if (isClosed(recorded, entry)) return `something else may be signed already at height ${entry.height}`
-    const ruling = judge(recorded, entry)
-    return 'why' in ruling ? ruling.why : null
+    const decision = applySignRules(recorded, entry)
+    return 'why' in decision ? decision.why : null
   }
 
-  /** Keeps the entry if it is above the last one, also against the lock: another holder may have signed it. The last one gets the newer voucher. */
-  take(vouched: Vouched): void {
+  /**
+   * Stores the entry if it is above the last entry. It does so even if the entry conflicts with the lock, because
+   * another holder may have signed it. If the entry repeats the last one with another node's voucher, the new voucher
+   * is stored.
+   */
+  store(vouched: Vouched): void {
     const { disk, blame } = this.#ports
     const { entry } = vouched
     const recorded = disk.read(entry.chain)
-    if (recorded === null || entry.height > this.ceiling(entry.chain)) return
+    if (recorded === null || entry.height > this.maxHeight(entry.chain)) return
     this.#chain = entry.chain
     const { last } = recorded
-    if (last?.by === vouched.by && isTwin(last.entry, entry))
+    if (last?.by === vouched.by && isEquivocation(last.entry, entry))
       blame(last.by, 'it has asked for two contents in one step')
     if (last !== null && (rulesOut(last.entry, entry) || (last.by === vouched.by && !rulesOut(entry, last.entry))))
       return
-    const ruling = judge(recorded, entry)
-    const lock = ruling.kind === 'sign' ? ruling.state.lock : recorded.lock
+    const decision = applySignRules(recorded, entry)
+    const lock = decision.kind === 'sign' ? decision.state.lock : recorded.lock
     disk.write(entry.chain, { ...recorded, last: vouched, lock })
   }
 
-  /** An entry that a node passes on. It counts only on the word of a third node, so that no liar can fill this record. */
-  hear(from: NodeId, vouched: Vouched | null): void {
+  /**
+   * Stores an entry that another holder has relayed. The entry needs the voucher of a third node, so that one dishonest
+   * holder cannot put entries into this record.
+   */
+  storeRelayed(from: NodeId, vouched: Vouched | null): void {
     if (vouched === null || vouched.by === this.#ports.self) return
     const last = this.last(vouched.entry.chain)?.entry
-    if ((last !== undefined && !rulesOut(vouched.entry, last)) || !this.isProven(from, vouched)) return
+    if ((last !== undefined && !rulesOut(vouched.entry, last)) || !this.isVouchedByOther(from, vouched)) return
     if (last !== undefined && rulesOut(last, vouched.entry)) this.#close(vouched.entry, null)
-    this.take(vouched)
+    this.store(vouched)
   }
 
-  /** This process may have an old disk, so the first offer of a holder also counts with the voucher of this node, and at any height. */
-  hearOffer(from: NodeId, { last, isContested }: ShareMessageOf<'offer'>): void {
-    if (!this.#met.has(from) && last !== null && this.isProven(from, last))
+  /**
+   * Takes in the last entry that another holder reports in its offer. This node's disk may have been restored from a
+   * snapshot. So the first offer of each holder since the start is binding at any height, and even if the voucher is
+   * this node's own.
+   */
+  onOffer(from: NodeId, { last, isContested }: ShareMessageOf<'offer'>): void {
+    if (!this.#offerSeenFrom.has(from) && last !== null && this.isVouchedByOther(from, last))
       this.#close(last.entry, isContested === true ? null : last.entry.content)
-    this.#met.add(from)
-    this.hear(from, last)
+    this.#offerSeenFrom.add(from)
+    this.storeRelayed(from, last)
   }
 
-  /** What an offer says of this record. */
-  shown(): Pick<ShareMessageOf<'offer'>, 'last' | 'isContested'> {
+  /** The fields that describe this record in an offer to another holder. */
+  offerFields(): Pick<ShareMessageOf<'offer'>, 'last' | 'isContested'> {
     const last = this.last()
     return { last, isContested: last !== null && isClosed(this.#ports.disk.read(last.entry.chain)!, last.entry) }
   }
 
-  isProven(from: NodeId, vouched: Vouched): boolean {
+  /** Whether the entry has a valid voucher from another node than its sender, `from`. */
+  isVouchedByOther(from: NodeId, vouched: Vouched): boolean {
     return vouched.by !== from && this.#ports.shares().some((share) => share.isVouched(vouched))
   }
 
+  /**
+   * Forbids signing at or below the entry's height, round and step, apart from the content `except` at exactly that
+   * point.
+   */
   #close(entry: ShareEntry, except: Hash | null): void {
     const { chain, height, round, step } = entry
     const recorded = this.#ports.disk.read(chain)
@@ -111,17 +136,20 @@ function isClosed({ closed }: Recorded, entry: ShareEntry): boolean {
   return order < 0 || (order === 0 && entry.content !== closed!.except)
 }
 
-/** Whether a holder whose last entry is `known` may have signed something else in the place of `wanted`. */
+/**
+ * Whether a holder whose last entry is `known` may have signed something that conflicts with `wanted`: `known` is
+ * later, or has other content at the same height, round and step.
+ */
 export function rulesOut(known: ShareEntry, wanted: ShareEntry): boolean {
   const order = comparePlaces(known, wanted)
   return known.chain === wanted.chain && (order > 0 || (order === 0 && known.content !== wanted.content))
 }
 
-function isTwin(a: ShareEntry, b: ShareEntry): boolean {
+function isEquivocation(a: ShareEntry, b: ShareEntry): boolean {
   return comparePlaces(a, b) === 0 && sameToken(a.token, b.token) && a.content !== b.content
 }
 
-function judge({ last, lock }: Recorded, entry: ShareEntry) {
+function applySignRules({ last, lock }: Recorded, entry: ShareEntry) {
   const state = { last: last && { ...last.entry, date: NO_DATE }, lock, lost: false }
   return signRules(state, { ...entry, date: NO_DATE }, entry.token)
 }
