@@ -27,7 +27,7 @@ export class ForgetfulSigner {
         signing: signWithKey(key),
         ask: async (request) =>
           allows(request) ? { signs: true, date: request.date } : { signs: false, why: 'not now', last: null },
-        asked: () => undefined,
+        onAnswered: () => undefined,
       }),
       failed: () => undefined,
     })

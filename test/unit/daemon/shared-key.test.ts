@@ -40,14 +40,14 @@ function sharedKey(file: string, hasShare = false) {
 
 test('[ID2] a node without the key asks its cluster, and keeps only a valid one, which others cannot read', async () => {
   const { key, sent } = sharedKey('missing')
-  const there = key.there()
+  const arrived = key.waitForKeyOrShare()
   expect(sent).toEqual([[A, { t: 'wantEngineKey' }]])
   key.onPeer(FOREIGN, { t: 'engineKey', key: 'the key' })
   key.onPeer(A, { t: 'engineKey', key: 'something' })
   expect(() => readFileSync(join(folder, 'missing'))).toThrow('ENOENT')
   expect(key.isAwaited).toBe(true)
   key.onPeer(A, { t: 'engineKey', key: 'the key' })
-  expect([await there, key.isAwaited]).toEqual([true, false])
+  expect([await arrived, key.isAwaited]).toEqual([true, false])
   expect(readFileSync(join(folder, 'missing'), 'utf8')).toBe('the key')
   expect(statSync(join(folder, 'missing')).mode & 0o777).toBe(0o600)
   key.onPeer(A, { t: 'engineKey', key: 'the key' })
@@ -63,9 +63,9 @@ test('[ID2] the key goes to nodes of the cluster only', () => {
 
 test('a node that stops no longer waits for the key', async () => {
   const { key } = sharedKey('missing')
-  const there = key.there()
+  const arrived = key.waitForKeyOrShare()
   key.stop()
-  expect(await there).toBe(false)
+  expect(await arrived).toBe(false)
 })
 
 test('[SH5] a node with a share neither gives the whole key nor takes it', async () => {
@@ -73,6 +73,6 @@ test('[SH5] a node with a share neither gives the whole key nor takes it', async
   const [giving, taking] = [sharedKey('whole', true), sharedKey('missing', true)]
   giving.key.onPeer(A, { t: 'wantEngineKey' })
   taking.key.onPeer(A, { t: 'engineKey', key: 'the key' })
-  expect([await taking.key.there(), giving.sent, taking.sent]).toEqual([true, [], []])
+  expect([await taking.key.waitForKeyOrShare(), giving.sent, taking.sent]).toEqual([true, [], []])
   expect(() => statSync(join(folder, 'missing'))).toThrow('ENOENT')
 })

@@ -201,7 +201,7 @@ test('[SG9] a confirmation ends when it is old, or when the cluster has signed s
   const confirmedAfter = (...states: readonly SignState[]) =>
     states.map((state) => {
       follower.state = state
-      follower.signer.forgetDoneOrders()
+      follower.signer.deleteFinishedOrders()
       return follower.signer.isConfirmed()
     })
   writeOrder(folder, null)
@@ -218,7 +218,7 @@ test('[SG9] a confirmation on a master that signs already cannot end a later los
   writeOrder(folder, at(20))
   for (const height of [21, 22]) {
     master.state = signedAt(height)
-    master.signer.forgetDoneOrders()
+    master.signer.deleteFinishedOrders()
   }
   const restarted = new Master({ ...signedAt(22), lost: true })
   expect(restarted.signer.isConfirmed()).toBe(false)
@@ -227,9 +227,9 @@ test('[SG9] a confirmation on a master that signs already cannot end a later los
 
 test('[SG6] only a height that counts as signed to its end is closed', () => {
   const master = new Master(signedAt(20))
-  expect(master.signer.hasClosed(20)).toBe(false)
+  expect(master.signer.isHeightClosed(20)).toBe(false)
   master.state = { ...master.state, last: { ...master.state.last!, round: LAST_ROUND } }
-  expect([20, 21].map((height) => master.signer.hasClosed(height))).toEqual([true, false])
+  expect([20, 21].map((height) => master.signer.isHeightClosed(height))).toEqual([true, false])
 })
 
 test('[SG3, SG11] a fork is no adoption', async () => {

@@ -66,7 +66,7 @@ test('[SG1] the cluster is not asked for another chain, a height far above the c
       heights.push(height)
       return { signs: true, date }
     },
-    asked: () => undefined,
+    onAnswered: () => undefined,
   })
   const answer = async (chain: string, height: number) => {
     const vote = bytesField(1, messageOf([varintField(1, 1), varintField(2, height)]))

@@ -34,7 +34,7 @@ const signs = cometbftSigner({
   key,
   signing: signWithKey(key),
   ask: async ({ date }) => ({ signs: true, date }),
-  asked: () => undefined,
+  onAnswered: () => undefined,
 })
 const requestOf = (what: string) => fromHex(recorded.messages.find((each) => each.what === what)!.request)!
 
@@ -100,7 +100,7 @@ test('a refusal names the last signature, and CometBFT reads it as an error', as
     key,
     signing: signWithKey(key),
     ask: async () => ({ signs: false, why: 'this node is not master', last }),
-    asked: () => undefined,
+    onAnswered: () => undefined,
   })
   const answer = Buffer.from(await refuses(requestOf('prevote')))
   expect(answer.toString()).toContain('this node is not master; last signed: prevote 9/0')

@@ -10,9 +10,9 @@ import { afterAll, expect, onTestFinished, test } from 'vitest'
 import { standInKey } from '../../../node-runtime/src/daemon/engines/cometbft/key.ts'
 import type { CometbftConfig } from '../../../node-runtime/src/daemon/engines/cometbft/kind.ts'
 import {
-  outwaitSigner,
   ownAddress,
   signedInFiles,
+  waitOutOldSigner,
 } from '../../../node-runtime/src/daemon/engines/cometbft/other-signer.ts'
 import { splitKey, splitOf } from '../../../node-runtime/src/daemon/engines/shares/frost.ts'
 import { sharePath, sharesFolder } from '../../../node-runtime/src/daemon/engines/shares/share-paths.ts'
@@ -87,7 +87,7 @@ async function outwaitIn(signed: number): Promise<number> {
   onTestFinished(() => void server.close())
   await once(server, 'listening')
   const remote = { rpc: `http://127.0.0.1:${(server.address() as AddressInfo).port}` }
-  await outwaitSigner({ home: folder, remote } as CometbftConfig, 'AB', { height: 70, round: 0, step: 'precommit' })
+  await waitOutOldSigner({ home: folder, remote } as CometbftConfig, 'AB', { height: 70, round: 0, step: 'precommit' })
   return height
 }
 

@@ -25,7 +25,7 @@ test('[SG6] a master whose log entry is not held refuses after a while, and then
   expect([await answer, await next()]).toMatchObject([{ signs: false }, { signs: false }])
   expect(inputs).toHaveLength(1)
   const held = (request: number) =>
-    requests.take({ kind: 'signature', token: NO_TOKEN, request, date: new Uint8Array(0) })
+    requests.onAnswer({ kind: 'signature', token: NO_TOKEN, request, date: new Uint8Array(0) })
   held(1)
   const later = next()
   held(2)

@@ -4,7 +4,7 @@ import { join } from 'node:path'
 import { expect, onTestFinished, test } from 'vitest'
 import { roundTimeIn } from '../../../node-runtime/src/daemon/engines/cometbft/round-time.ts'
 import {
-  believedHeight,
+  estimatePeerHeight,
   Standstill,
   type Symptom,
 } from '../../../node-runtime/src/daemon/engines/cometbft/standstill.ts'
@@ -95,9 +95,9 @@ test('[SG4] a process that gets new blocks and stays behind is excused for one r
 
 test('[SG4] a few peers that claim a far height do not count against a process with a fresh block', () => {
   const { standstill } = watched('none')
-  const after = (ageMs: number) => believedHeight([9_000, 101, 100, 101, 9_000], standstill.isFresh(ageMs))
+  const after = (ageMs: number) => estimatePeerHeight([9_000, 101, 100, 101, 9_000], standstill.isFresh(ageMs))
   expect([11_000, 20_000, -HOUR_MS].map(after)).toEqual([101, 9_000, 9_000])
-  expect([believedHeight([100, 140], true), believedHeight([], true)]).toEqual([140, 0])
+  expect([estimatePeerHeight([100, 140], true), estimatePeerHeight([], true)]).toEqual([140, 0])
 })
 
 test('[SG6] a refused vote is a reason for a restart only until the process has got a signature', () => {

@@ -6,7 +6,7 @@ import { engineProcessOf, programOf } from '../../daemon/engines/cometbft/engine
 import { giveToOwnerOfFolder } from '../../daemon/engines/cometbft/file-owner.ts'
 import { homeAt } from '../../daemon/engines/cometbft/home.ts'
 import { endProcessesWith } from '../../daemon/engines/cometbft/process.ts'
-import { masterIn, maySignal, runningIn } from '../../daemon/engines/cometbft/running-validator.ts'
+import { masterIn, maySignal, pidRunningIn } from '../../daemon/engines/cometbft/running-validator.ts'
 import { makeFolder } from '../../platform/files/make-folder.ts'
 import { print, printJson } from '../../platform/program/command-io.ts'
 import { pidIn } from '../../platform/program/pid-file.ts'
@@ -32,11 +32,11 @@ export async function stop({ config: file, force, json }: ProcessOptions): Promi
   if (makeFolder(dataFolder, 0o700)) giveToOwnerOfFolder(dataFolder)
   stopFile.write()
   const isStopped = await within(async () => {
-    if (stopFile.isConfirmed()) return runningIn(home) === null
+    if (stopFile.isConfirmed()) return pidRunningIn(home) === null
     if (masterIn(dataFolder) !== null) return false
     // A killed node leaves its process running.
     await endProcessesWith(mark)
-    return runningIn(home) === null
+    return pidRunningIn(home) === null
   })
   if (!isStopped) {
     throw refuse(

@@ -16,7 +16,7 @@ import { KeyFile } from '../../daemon/engines/cometbft/key-file.ts'
 import { type CometbftConfig, isCometbft } from '../../daemon/engines/cometbft/kind.ts'
 import { lastSigned } from '../../daemon/engines/cometbft/last-signed.ts'
 import { writeOrder } from '../../daemon/engines/cometbft/order-file.ts'
-import { outwaitSigner, ownAddress, signedInFiles } from '../../daemon/engines/cometbft/other-signer.ts'
+import { ownAddress, signedInFiles, waitOutOldSigner } from '../../daemon/engines/cometbft/other-signer.ts'
 import { checkOthersStopped } from '../../daemon/engines/cometbft/others-stopped.ts'
 import { checkSameChain, giveKey, takeKey, validatorIn } from '../../daemon/engines/cometbft/own-signer.ts'
 import { endProcessesWith } from '../../daemon/engines/cometbft/process.ts'
@@ -26,9 +26,9 @@ import {
   checkStopped,
   checkSuccessor,
   hasNoOwnPeer,
-  orderTaken,
-  runningIn,
+  pidRunningIn,
   stopBetweenBlocks,
+  waitForOrderApplied,
 } from '../../daemon/engines/cometbft/running-validator.ts'
 import { sharePaths } from '../../daemon/engines/shares/share-paths.ts'
 import { loadConfig } from '../../daemon/load-config.ts'
@@ -63,7 +63,7 @@ export async function adopt(named: string | undefined, options: Options['cometbf
       remedy: 'name the folder in which the validator of this cluster has signed so far',
     })
   }
-  const pid = runningIn(home)
+  const pid = pidRunningIn(home)
   if (pid !== null) return adoptRunning(config, home, pid, options)
   await checkStopped(config, home)
   const place = signedInFile(home)
@@ -105,11 +105,11 @@ async function adoptRunning(
   await checkSuccessor(config, home, pid)
   // First, so that a process which a supervisor starts again cannot sign.
   takeKey(home, engine)
-  if (runningIn(home) !== pid)
+  if (pidRunningIn(home) !== pid)
     throw new BatonError('BAD_REQUEST', `process ${pid} has ended meanwhile`, { remedy: 'repeat the command' })
   const place = await stopBetweenBlocks(engine, home, pid)
   writeOrder(dataFolder, place, configuredChain(engine))
-  await orderTaken(config)
+  await waitForOrderApplied(config)
   if (json === true) printJson({ node, cluster, signedUpTo: place, stopped: pid, warnings })
   else print(`Process ${pid} has ended, and ${node} continues. Next: disable the service that has started it.`)
 }
@@ -134,12 +134,12 @@ async function adoptFromSigner(
     print('The old signer must be off on all its hosts, also after a reboot: otherwise the validator signs twice.')
   }
   await confirm(cluster, yes, 'repeat the command with --yes')
-  await outwaitSigner(engine, address, place)
+  await waitOutOldSigner(engine, address, place)
   if (!isDeepStrictEqual(readLasting(), before))
     throw refusal('the sign state has changed, so the old signer still runs', 'stop it, then repeat the command')
   checkIsMaster(config)
   writeOrder(dataFolder, place, chain)
-  await orderTaken(config)
+  await waitForOrderApplied(config)
   if (json === true) printJson({ node, cluster, signedUpTo: place })
   else print(`${node} continues. Next: move the key, or its shards, from the hosts of the old signer to your backup.`)
 }

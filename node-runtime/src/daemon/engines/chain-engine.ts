@@ -30,7 +30,7 @@ export interface ChainEngine {
   /** Only an engine whose votes the cluster signs has these (SG1). */
   readonly signing?: {
     /** The machine's answer to a request for a signature. */
-    take(send: Extract<NodeSend, { kind: 'signature' | 'notSigned' }>): void
+    onAnswer(send: Extract<NodeSend, { kind: 'signature' | 'notSigned' }>): void
     /** SG7: a message about the key of the validator. */
     readonly onKey: SharedKey['onPeer']
     /** SH: a message of another holder of a share of that key. */

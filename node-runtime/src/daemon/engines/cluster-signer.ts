@@ -1,4 +1,7 @@
-/** Answers the engine's requests to sign: runs the `SignGate` of the core, with the files, the chain and the machine of this node (SG3). */
+/**
+ * SG3: answers the engine's sign requests. Runs the core's `SignGate`, and does its IO: the operator's files, reads of
+ * the engine's chain, and inputs to the node's state machine.
+ */
 
 import { setTimeout as sleep } from 'node:timers/promises'
 import type { Instant, NodeId } from '@baton/shared/base/ids'
@@ -29,16 +32,16 @@ import type { SignRequests } from './sign-requests.ts'
 export interface ClusterSignerPorts {
   readonly state: () => NodeState
   readonly requests: Pick<SignRequests, 'sign' | 'signedBefore' | 'fork' | 'refuseAll'>
-  /** Resolves when the running commit of the machine has ended. */
+  /** Resolves when the node's current write to disk has been committed. */
   readonly committed: () => Promise<void>
-  /** Of the CometBFT node. */
+  /** The home folder of the CometBFT node. */
   readonly home: string
   readonly dataFolder: string
   readonly awaitsAdoption?: boolean
-  /** Why the engine is not in step with its chain; null when it is. */
+  /** Why the engine is not caught up with its chain; null when it is. */
   readonly behind: () => string | null
   readonly chain: () => Promise<SignedChain>
-  /** The version of the link with a node; null without a link. */
+  /** The protocol version of the link with a node; null if there is no link. */
   readonly protocolOf: (node: NodeId) => number | null
   readonly now: () => Instant
   readonly log: Pick<Log, 'warn'>
@@ -47,8 +50,10 @@ export interface ClusterSignerPorts {
 export class ClusterSigner {
   readonly #ports: ClusterSignerPorts
   readonly #gate: SignGate
-  /** The date of the order on this host, and the last signature in the log when the node found that order. */
-  #found: { readonly at: number; readonly last: SignPlace | null } | null = null
+  /**
+   * The date of the operator's order on this host, and the log's last signature when this node first saw that order.
+   */
+  #orderSeen: { readonly at: number; readonly last: SignPlace | null } | null = null
 
   constructor(ports: ClusterSignerPorts) {
     const { state, home, dataFolder, behind, now, awaitsAdoption = false } = ports
@@ -67,54 +72,60 @@ export class ClusterSigner {
     })
   }
 
-  /** Why nothing is signed, as last found. */
+  /** Why the gate refuses to sign, as of its last check; null if it does not refuse. */
   get objection(): string | null {
     const { objection } = this.#gate
     return objection && describeObjection(objection)
   }
 
-  /** Nothing is signed before an operator has given an order. */
+  /** Whether the gate will go on refusing until an operator gives an order, and no such order is on this host yet. */
   needsOperator(): boolean {
     const { objection, needsOperator } = this.#gate
-    if (objection?.kind === 'other-chain') return this.#ordered()?.to !== objection.fork.to
-    return needsOperator && this.#order() === null && this.#ordered() === null
+    if (objection?.kind === 'other-chain') return this.#orderedFork()?.to !== objection.fork.to
+    return needsOperator && this.#order() === null && this.#orderedFork() === null
   }
 
-  /** No request of this height can be signed any more. */
-  hasClosed(height: number): boolean {
+  /** Whether the log records the last possible round of this height, so that nothing more can be signed at it. */
+  isHeightClosed(height: number): boolean {
     const { last } = signStateOf(this.#ports.state())
     return last?.height === height && last.round === LAST_ROUND
   }
 
-  /** SG11: why this node could not take over with an engine in this chain; null if it could. A master says it when it refuses. */
+  /**
+   * SG11: why this node could not take over while its engine runs the chain `to`; null if it could. Always null on the
+   * master, which reports a wrong chain when it refuses a request.
+   */
   objectionToChain(to: string): string | null {
     const state = this.#ports.state()
     const { chain: from = to } = signStateOf(state)
     if (from === to || state.election.own?.node === state.config.election.node) return null
-    const ordered = this.#ordered()
-    if (ordered?.from === from && ordered.to === to) return null
+    const orderedFork = this.#orderedFork()
+    if (orderedFork?.from === from && orderedFork.to === to) return null
     const hasLeft = stateInChain(signStateOf(state), to) !== null
     return hasLeft
       ? `it runs the chain ${to}, which the cluster has left for ${from}. Give it the new genesis and data`
       : describeObjection({ kind: 'other-chain', fork: { from, to } })
   }
 
-  /** SG9: an operator has just said on this host that no other signer runs. */
+  /** SG9: whether an operator has recently confirmed on this host that no other signer runs. */
   isConfirmed(): boolean {
     const order = this.#order()
     return order !== null && isFresh(order, Date.now())
   }
 
-  /** Call it often. Another node may have applied the fork as master. A master that signs has no use for the order, also if it is this node. */
-  forgetDoneOrders(): void {
+  /**
+   * Deletes the operator's fork file once the log shows the fork, and the order file once the cluster has signed past
+   * the order. The master that did so may be another node, so call this often on every node.
+   */
+  deleteFinishedOrders(): void {
     const { state, dataFolder } = this.#ports
     const signState = signStateOf(state())
-    const ordered = this.#ordered()
-    if (ordered !== null && ordered.to === signState.chain) deleteFork(dataFolder)
+    const orderedFork = this.#orderedFork()
+    if (orderedFork !== null && orderedFork.to === signState.chain) deleteFork(dataFolder)
     const order = this.#order()
     if (order === null) return
-    if (this.#found?.at !== order.at) this.#found = { at: order.at, last: signState.last }
-    if (isSuperseded(order, this.#found.last, signState)) deleteOrder(dataFolder)
+    if (this.#orderSeen?.at !== order.at) this.#orderSeen = { at: order.at, last: signState.last }
+    if (isSuperseded(order, this.#orderSeen.last, signState)) deleteOrder(dataFolder)
   }
 
   mastershipBegan(): void {
@@ -126,12 +137,16 @@ export class ClusterSigner {
     this.#ports.requests.refuseAll()
   }
 
-  /** @param logging called when the request has passed the gate, and the log is about to take it */
-  async ask(request: SignRequest, logging?: () => void): Promise<SignAnswer> {
+  /**
+   * Decides a sign request. The answer allows a signature only when its log entry is held (on the disks of the required
+   * set).
+   * @param beforeLogWrite called when the gate and the sign rules allow the request, just before it goes to the log
+   */
+  async ask(request: SignRequest, beforeLogWrite?: () => void): Promise<SignAnswer> {
     const work = this.#gate.answer(request)
     let next = work.next()
     while (next.done !== true) {
-      if (next.value.kind === 'sign' && logging !== undefined && this.#logTakes(request)) logging()
+      if (next.value.kind === 'sign' && beforeLogWrite !== undefined && this.#rulesAllow(request)) beforeLogWrite()
       next = await this.#perform(next.value).then(
         (result) => work.next(result),
         (error: unknown) => work.throw(error),
@@ -140,18 +155,18 @@ export class ClusterSigner {
     return next.value
   }
 
-  #logTakes(request: SignRequest): boolean {
+  #rulesAllow(request: SignRequest): boolean {
     const state = this.#ports.state()
     return !('why' in signRules(signStateOf(state), request, state.guard.token))
   }
 
-  #ordered(): Fork | null {
+  #orderedFork(): Fork | null {
     return ifReadable(() => readFork(this.#ports.dataFolder))
   }
 
   #order(): SignedUpTo | null {
     const order = ifReadable(() => readOrder(this.#ports.dataFolder))
-    return order !== null && isForChain(order, this.#ordered()?.to ?? signStateOf(this.#ports.state()).chain)
+    return order !== null && isForChain(order, this.#orderedFork()?.to ?? signStateOf(this.#ports.state()).chain)
       ? order
       : null
   }
@@ -191,7 +206,7 @@ export class ClusterSigner {
   }
 }
 
-/** The gate tells of a file that cannot be read. */
+/** Treats an unreadable file as missing. The gate reads the same files, and reports the error. */
 function ifReadable<T>(read: () => T | null): T | null {
   try {
     return read()

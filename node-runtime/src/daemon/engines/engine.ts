@@ -112,7 +112,7 @@ export function openEngine(node: Node, code: EngineModule<EngineConfig> | null):
   node.onPeer('shares', (from, message) => signing?.onShares(from, message))
   node.on('linkOpened', (peer) => peers.linkOpened(peer))
   node.on('output', (output) => {
-    if (output.kind === 'signature' || output.kind === 'notSigned') signing?.take(output)
+    if (output.kind === 'signature' || output.kind === 'notSigned') signing?.onAnswer(output)
     if (output.kind !== 'mastership') return
     if (output.master) engine.promote()
     // A master that is granted its own next epoch leads again in the same step, and its chain need not notice. But a signer must answer the

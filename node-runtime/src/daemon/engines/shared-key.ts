@@ -1,6 +1,7 @@
 /**
- * The key with which all nodes of the cluster sign for their foreign engine. A node that has none asks the others. Links are encrypted, and a node has one
- * only with a certificate of the owner (ID2, ID5).
+ * Distributes the validator's whole key within the cluster: a node without the key requests it from the other nodes.
+ * The key travels over the peer links, which are encrypted and need a node certificate from the cluster's owner (ID2,
+ * ID5).
  */
 import { setTimeout as sleep } from 'node:timers/promises'
 import type { ClusterId, NodeId } from '@baton/shared/base/ids'
@@ -11,17 +12,17 @@ import type { KeyFile } from './cometbft/key-file.ts'
 
 export interface SharedKeyPorts {
   readonly file: Pick<KeyFile, 'exists' | 'read' | 'write'>
-  /** SH5: such a node neither wants nor gives the whole key. */
+  /** SH5: whether this node has a share of the key. A node with a share neither requests nor sends the whole key. */
   readonly hasShare: () => boolean
   readonly cluster: ClusterId
   readonly links: () => readonly LinkedPeer[]
   readonly send: (to: NodeId, message: PeerMessage) => void
-  /** Why this is no key; null when it is one. */
+  /** Why the text is not a valid key file; null if it is valid. */
   readonly objection: (text: string) => string | null
   readonly log: Log
 }
 
-const ASK_MS = 1_000
+const REQUEST_EVERY_MS = 1_000
 
 export class SharedKey {
   readonly #ports: SharedKeyPorts
@@ -32,19 +33,23 @@ export class SharedKey {
     this.#ports = ports
   }
 
-  /** The other nodes were asked, and this one still has neither key nor share. */
+  /** Whether this node has requested the key from the other nodes, and still has neither the key nor a share. */
   get isAwaited(): boolean {
     return this.#isAwaited
   }
 
-  /** Resolves with true when the file or a share is there, and with false when the node stops before. */
-  async there(): Promise<boolean> {
+  /**
+   * Requests the key from the other nodes every second, until this node has the key file or a share.
+   * @returns false if the node stops first
+   */
+  async waitForKeyOrShare(): Promise<boolean> {
     const { file, hasShare, send } = this.#ports
     const { signal } = this.#stopped
     while (!file.exists() && !hasShare() && !signal.aborted) {
       this.#isAwaited = true
-      for (const { node, protocol } of this.#own()) if (protocol >= ENGINE_KEY_SINCE) send(node, { t: 'wantEngineKey' })
-      await sleep(ASK_MS, undefined, { signal }).catch(() => undefined)
+      for (const { node, protocol } of this.#clusterPeers())
+        if (protocol >= ENGINE_KEY_SINCE) send(node, { t: 'wantEngineKey' })
+      await sleep(REQUEST_EVERY_MS, undefined, { signal }).catch(() => undefined)
     }
     this.#isAwaited = false
     return !signal.aborted
@@ -52,14 +57,14 @@ export class SharedKey {
 
   onPeer(from: NodeId, message: Extract<PeerMessage, { t: 'wantEngineKey' | 'engineKey' }>): void {
     const { file, hasShare, send, objection, log } = this.#ports
-    if (hasShare() || !this.#own().some(({ node }) => node === from)) return
+    if (hasShare() || !this.#clusterPeers().some(({ node }) => node === from)) return
     if (message.t === 'wantEngineKey') {
       if (!file.exists()) return
       log.warn({ event: 'engine-key-given', peer: from }, `${from} gets the key of the validator`)
       send(from, { t: 'engineKey', key: file.read() })
       return
     }
-    // An answer to an earlier request, or one that nobody has made.
+    // Ignore a key that this node does not need: it is a late answer, or was never requested.
     if (file.exists() || this.#stopped.signal.aborted) return
     const why = objection(message.key)
     if (why === null) file.write(message.key)
@@ -70,7 +75,7 @@ export class SharedKey {
     this.#stopped.abort()
   }
 
-  #own(): readonly LinkedPeer[] {
+  #clusterPeers(): readonly LinkedPeer[] {
     return this.#ports.links().filter(({ cluster }) => cluster === this.#ports.cluster)
   }
 }

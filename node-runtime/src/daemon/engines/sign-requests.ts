@@ -1,4 +1,4 @@
-/** Takes requests to sign from a foreign engine to the node's machine, and its answers back. */
+/** Passes the engine's sign requests to the node's state machine, and returns the machine's answers as promises. */
 
 import type { SignAnswer } from '@baton/shared/core/mastership/signer/sign-gate'
 import type { NodeInput, NodeSend } from '@baton/shared/core/node/io'
@@ -14,46 +14,49 @@ export class SignRequests {
   #lastRequest = 0
   #isWaiting = false
 
-  /** @param waitMsMax how long a request waits for its log entry; null: without a limit */
+  /** @param waitMsMax how long a request waits for the standbys to store its log entry; null for no limit */
   constructor(enqueue: (input: NodeInput) => void, waitMsMax: number | null = null) {
     this.#enqueue = enqueue
     this.#deadline = waitMsMax === null ? null : { ms: waitMsMax, late: () => NOT_HELD }
   }
 
-  /** The log entry of a request is not held yet. CometBFT sends one request at a time, so the next one comes only after this one was given up. */
+  /**
+   * Whether a request still waits for the standbys to store its log entry. Further requests are refused meanwhile:
+   * CometBFT sends one request at a time, so another arrives only if the first has timed out.
+   */
   get isWaiting(): boolean {
     return this.#isWaiting
   }
 
-  /** Resolves when the log entry of the signature is held, or with the refusal. */
+  /** Resolves when the signature's log entry is held (on the disks of the required set), or with a refusal. */
   sign(ask: SignRequest): Promise<SignAnswer> {
-    return this.#ask((request) => ({ kind: 'signRequest', request, ask }))
+    return this.#submit((request) => ({ kind: 'signRequest', request, ask }))
   }
 
-  /** SG3: says what the cluster has signed at most. */
+  /** SG3: records in the log the highest height, round and step that the validator may have signed so far. */
   signedBefore(place: SignPlace, lock: SignLock | null, corrects = false): Promise<SignAnswer> {
-    return this.#ask((request) => ({ kind: 'signedBefore', request, place, lock, corrects }))
+    return this.#submit((request) => ({ kind: 'signedBefore', request, place, lock, corrects }))
   }
 
-  /** SG11 */
+  /** SG11: records in the log that the validator moves to another chain id. */
   fork(fork: Fork): Promise<SignAnswer> {
-    return this.#ask((request) => ({ kind: 'fork', request, fork }))
+    return this.#submit((request) => ({ kind: 'fork', request, fork }))
   }
 
-  take(send: Extract<NodeSend, { kind: 'signature' | 'notSigned' }>): void {
+  onAnswer(send: Extract<NodeSend, { kind: 'signature' | 'notSigned' }>): void {
     if (send.request === this.#lastRequest) this.#isWaiting = false
     const answer: SignAnswer =
       send.kind === 'signature' ? { signs: true, date: send.date } : { signs: false, why: send.why, last: send.last }
     this.#answers.settle(send.request, answer)
   }
 
-  /** Call when the mastership ends: the machine will not answer for log entries that are not held yet. */
+  /** Refuses all open requests. Call it when this node stops being master: the state machine will not answer them. */
   refuseAll(): void {
     this.#isWaiting = false
     this.#answers.settleAll({ signs: false, why: 'this node is no longer master', last: null })
   }
 
-  #ask(input: (request: number) => NodeInput): Promise<SignAnswer> {
+  #submit(input: (request: number) => NodeInput): Promise<SignAnswer> {
     if (this.#isWaiting) return Promise.resolve(NOT_HELD)
     this.#isWaiting = true
     this.#lastRequest += 1

@@ -1,4 +1,4 @@
-/** Whether the program and the folder of a CometBFT engine can work on this host. */
+/** Checks that the program, the folder and the key of a CometBFT engine can work on this host. */
 import { spawnSync } from 'node:child_process'
 import { existsSync } from 'node:fs'
 import { BatonError } from '@baton/shared/base/errors'
@@ -18,23 +18,32 @@ export function checkProgram(program: string, args: readonly string[] = ['start'
   const options = { encoding: 'utf8', timeout: HELP_MS_MAX, killSignal: 'SIGKILL' } as const
   const { error, status, stdout, stderr } = spawnSync(program, [...args, '--help'], options)
   if (error === undefined && `${stdout}${stderr}`.includes('--priv_validator_laddr')) return
-  const said = status === 0 ? '' : lastLineOf(`${stdout}${stderr}`)
+  const lastLine = status === 0 ? '' : lastLineOf(`${stdout}${stderr}`)
   const why =
     error === undefined
-      ? `\`${[program, ...args].join(' ')} --help\` does not show --priv_validator_laddr${said && `, and fails: ${said}`}`
+      ? `\`${[program, ...args].join(' ')} --help\` does not show --priv_validator_laddr${lastLine && `, and fails: ${lastLine}`}`
       : `${program} cannot be run: ${reasonOf(error)}`
   throw new BatonError('CONFIG_INVALID', why, {
     remedy: 'name the daemon of the chain, such as gaiad or cometbft, by its path or by a name in $PATH',
   })
 }
 
-/** Returns warnings: the node may run without its unit. @param folder of baton.toml @throws BatonError CONFIG_INVALID */
+/**
+ * Checks the engine's setup, and whether the node's systemd unit could reach the engine's files. The latter gives only
+ * warnings, because the node may run without that unit.
+ * @param folder the folder of `baton.toml`
+ * @returns warnings
+ * @throws BatonError CONFIG_INVALID
+ */
 export function checkHost(engine: CometbftConfig, folder: string): readonly string[] {
   const used = { program: programOf(engine), folder: engine.home }
   return [...checkSetup(engine), ...(engine.remote === null ? outOfReach(folder, used) : [])]
 }
 
-/** Returns what may be wrong. @throws BatonError CONFIG_INVALID for what is */
+/**
+ * @returns warnings about settings that may be wrong
+ * @throws BatonError CONFIG_INVALID for a setting that is certainly wrong
+ */
 function checkSetup(engine: CometbftConfig): readonly string[] {
   const home = homeAt(engine.home)
   const key = new KeyFile(engine)

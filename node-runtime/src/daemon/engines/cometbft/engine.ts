@@ -1,4 +1,7 @@
-/** A CometBFT node beside a Baton node. Baton is its signer, so it votes only while its node is master. */
+/**
+ * Runs and watches the CometBFT process of a Baton node, and decides whether it is caught up with its chain. Baton is
+ * its remote signer, so the process votes only while the Baton node is master.
+ */
 
 import { rmSync } from 'node:fs'
 import { basename, join } from 'node:path'
@@ -19,44 +22,55 @@ import { preparedSocketPath, socketPath } from './link/socket-path.ts'
 import { keepSignState } from './own-signer.ts'
 import { EngineProcess } from './process.ts'
 import { roundTimeIn } from './round-time.ts'
-import { consensusOf, decidedHeight, isAlone, isLate, type Misconduct, signedBy, statusOf } from './rpc.ts'
+import { consensusOf, decidedHeight, isAlone, isTimeout, type Misconduct, signedBy, statusOf } from './rpc.ts'
 import { cometbftSigner, type SignerPorts } from './signer.ts'
 import { StandingWatch } from './standing.ts'
-import { believedHeight, Standstill, type Symptom } from './standstill.ts'
+import { estimatePeerHeight, Standstill, type Symptom } from './standstill.ts'
 import { StopFile } from './stop-file.ts'
 import { awaitedUpgrade } from './upgrade-halt.ts'
 
-export interface CometbftPorts extends Pick<SignerPorts, 'ask' | 'asked' | 'signing'> {
+export interface CometbftPorts extends Pick<SignerPorts, 'ask' | 'onAnswered' | 'signing'> {
   readonly config: CometbftConfig
-  /** Asked at the start. */
+  /** Returns the validator's public key and address. Called once, by `start`. */
   readonly validator: () => Validator
   readonly dataFolder: string
-  /** `behind()` may have another answer now. */
+  /** Called when the result of `behind()` has changed. */
   readonly changed: () => void
-  /** SG11: why the node could not take over in this chain; null if it could. */
+  /** SG11: why the node could not take over while its engine runs this chain; null if it could. */
   readonly objectionToChain: (chain: string) => string | null
-  /** A request would be refused again, so a restart is of no use. */
+  /** Whether the signer would refuse the next request too, so that restarting the process would not help. */
   readonly wouldRefuse: () => boolean
-  /** Told for each decided block for which a vote was signed. */
+  /**
+   * Called for each decided block that this node has signed a vote for. `counted`: the block's commit has that vote.
+   */
   readonly voted: (counted: boolean) => void
-  /** A block proves that a validator has signed twice. */
+  /** Called when a block has evidence that a validator has signed twice. */
   readonly evidence: (misconduct: Misconduct, isOwn: boolean) => void
-  /** The last block that the engine of another node of the cluster has executed; 0 when it does not count. */
+  /**
+   * The highest block that the engine of another node of the cluster has executed; 0 if there is none to compare with.
+   */
   readonly othersHeight: () => number
   /** The last height that the cluster has signed. */
   readonly signedHeight: () => number
   readonly log: Log
 }
 
-const LOOK_MS = 500
-/** A node asks at least this often whether its peers have blocks that it lacks. */
+const POLL_MS = 500
+/** The engine's height is compared with the heights of its peers at least this often. */
 const COMPARE_MS = 2_000
-const WAKE_MS = 15_000
-/** How long the process then takes at most until it answers. */
-const WAKING_MS = 10_000
-/** Longer than the pause before the next start, so that a process which ends again and again shows its reason all the time. */
+/** The shortest time from a deliberate restart to a restart for a missing vote. */
+const RESTART_GAP_MS = 15_000
+/** How long the process may take to answer again after a deliberate restart. */
+const RESTART_GRACE_MS = 10_000
+/**
+ * How long the reason for an exit of the process is reported. It exceeds the pause before the next start, so that a
+ * process in a crash loop shows its reason all the time.
+ */
 const ENDED_MS = 10_000
-/** The check finds the votes of the master, and ends the process. SG3 does its work. */
+/**
+ * Turns off CometBFT's own check for double signing, which would find the master's votes and end a standby's process.
+ * The sign gate does this check instead (SG3).
+ */
 export const NO_DOUBLE_SIGN_CHECK = '--consensus.double_sign_check_height=0'
 
 const HANGS = {
@@ -69,9 +83,9 @@ const HANGS = {
 interface Finding {
   /** Why the engine could not vote; null when it could. */
   readonly behind: string | null
-  /** Default: none. */
+  /** The sign of a hang that the process shows. Default: `'none'`. */
   readonly symptom?: Symptom
-  /** It is not started again, whatever its symptom. */
+  /** If true, the process is not restarted, whatever its symptom. */
   readonly isLeftAlone?: boolean
 }
 
@@ -79,28 +93,28 @@ export class CometbftEngine implements Omit<ChainEngine, 'heldBack'> {
   readonly #ports: CometbftPorts
   readonly #url: string
   readonly #address: SignerLinkPorts['address']
-  /** Null when something else runs the process. */
+  /** The CometBFT process; null if Baton does not run it. */
   readonly #process: EngineProcess | null = null
   #key: Validator | null = null
   #signer: SignerLink | null = null
   #behind: string | null = 'it has not answered yet'
   #height = 0
-  /** The height that its consensus was last seen at. */
-  #working = 0
+  /** The height that the engine's consensus was deciding at the last poll. */
+  #consensusHeight = 0
   #earliest = 0
   #standing: StandingWatch | null = null
   #changedAt = 0
   #inStepAt = 0
-  /** Of the last process, until the next one answers. */
+  /** Why and when the last process exited. Cleared when the next process answers. */
   #ended: { readonly why: string; readonly at: number } | null = null
   readonly #standstill: Standstill
   #timer: NodeJS.Timeout | null = null
-  /** This process of the engine has been compared with its peers. */
+  /** Whether the current process has been compared with its peers since it started. */
   #compared = false
   #isMaster = false
   readonly #votes = new CountedVotes(() => performance.now())
   readonly #blockSync = new BlockSync()
-  #wokenAt = Number.NEGATIVE_INFINITY
+  #deliberateRestartAt = Number.NEGATIVE_INFINITY
 
   /** @throws BatonError CONFIG_INVALID */
   constructor(ports: CometbftPorts) {
@@ -115,7 +129,7 @@ export class CometbftEngine implements Omit<ChainEngine, 'heldBack'> {
     const socket = preparedSocketPath(dataFolder)
     this.#address = { path: socket }
     keepSignState(homeAt(config.home))
-    // CometBFT prefers these to `--home`.
+    // Remove these variables, because CometBFT prefers them to `--home`.
     const { CMTHOME: _, TMHOME: __, ...environment } = process.env
     this.#process = new EngineProcess({
       program: config.program,
@@ -123,16 +137,16 @@ export class CometbftEngine implements Omit<ChainEngine, 'heldBack'> {
       args: [...startArguments(config), '--priv_validator_laddr', `unix://${socket}`, NO_DOUBLE_SIGN_CHECK],
       environment,
       ...engineProcessOf(dataFolder),
-      // CometBFT leaves the file behind, and does not start while it exists.
+      // CometBFT leaves its socket file behind, and does not start while that file exists.
       prepare: () => rmSync(preparedSocketPath(dataFolder), { force: true }),
       started: (pid) => log.info({ event: 'engine-started', pid }, `${programOf(config)} runs as process ${pid}`),
       ended: (why) => {
         this.#compared = false
         this.#standstill.shows('none')
-        if (this.#isWaking()) return
+        if (this.#isRestarting()) return
         this.#ended = { why, at: performance.now() }
         log.error({ event: 'engine-ended', why }, why)
-        this.#set(why)
+        this.#setBehind(why)
       },
     })
   }
@@ -144,7 +158,7 @@ export class CometbftEngine implements Omit<ChainEngine, 'heldBack'> {
       validator,
       signing,
       ask,
-      asked,
+      onAnswered,
       evidence,
       log,
     } = this.#ports
@@ -164,29 +178,31 @@ export class CometbftEngine implements Omit<ChainEngine, 'heldBack'> {
       answer: cometbftSigner({
         key,
         signing,
-        shown: () => this.#blockSync.shown(key),
+        reportedKey: () => this.#blockSync.shown(key),
         ask,
         screen: (message) => remote && screen({ chain: remote.chain, ...heights }, message),
-        asked: (request, said, ms, isLogged) => {
-          this.#standstill.asked(request.round, said.signs ? null : request.height)
-          // SP4: a master that gets no parts of signatures gives way like one whose votes do not arrive.
+        onAnswered: (request, answer, ms, isLogged) => {
+          this.#standstill.asked(request.round, answer.signs ? null : request.height)
+          // SP4: count the vote as signed even if the holders of shares gave no signature. It is then missing in the
+          // chain, and this master hands over like any master whose votes do not arrive.
           if (isLogged) this.#votes.signed(request)
-          asked(request, said, ms, isLogged)
+          onAnswered(request, answer, ms, isLogged)
         },
       }),
       lost: () => {
         this.#blockSync.linkLost()
-        // Also a supervisor that Baton has started may start another process.
+        // Compare with the peers again: the process may have been replaced, also by a supervisor that Baton has
+        // started.
         this.#compared = false
         if (remote === null) return
-        this.#set('its connection to the signer has ended')
+        this.#setBehind('its connection to the signer has ended')
       },
       failed: (error) =>
         log.warn({ event: 'engine-signer', error: String(error) }, `the engine's signer: ${error.message}`),
     })
     this.#signer.start()
     void this.#process?.start()
-    this.#look()
+    this.#pollEngine()
   }
 
   missedBlocks(): number {
@@ -206,7 +222,7 @@ export class CometbftEngine implements Omit<ChainEngine, 'heldBack'> {
     return this.#behind
   }
 
-  /** Its last block. */
+  /** The height of the engine's last block. */
   get height(): number {
     return this.#height
   }
@@ -216,7 +232,7 @@ export class CometbftEngine implements Omit<ChainEngine, 'heldBack'> {
     return report && { ...report, signed: this.#ports.signedHeight() }
   }
 
-  /** What the chain shows of this validator. */
+  /** Searches the chain's recent blocks for this validator's last vote. */
   signed(): Promise<SignedChain> {
     assert(this.#key !== null, 'the engine asks after its start')
     return signedBy(this.#url, this.#key.address, this.#earliest)
@@ -230,29 +246,30 @@ export class CometbftEngine implements Omit<ChainEngine, 'heldBack'> {
     this.#signer?.stop()
   }
 
-  #look(): void {
+  #pollEngine(): void {
     this.#timer = setTimeout(async () => {
-      const found = await this.#judge().catch((error) => this.#unanswered(error))
+      const found = await this.#checkStatus().catch((error) => this.#findingWithoutRpc(error))
       const { behind, symptom = 'none', isLeftAlone } = await this.#exceptUpgrade(found)
       if (this.#timer === null) return
       this.#standstill.shows(symptom)
       if (behind === null) this.#blockSync.inStep()
-      if (behind === null || !this.#isWaking()) this.#set(behind)
+      if (behind === null || !this.#isRestarting()) this.#setBehind(behind)
       if (!isLeftAlone) this.#restartIfHung()
-      this.#wake()
+      this.#restartIfVoteMissing()
       this.#countVotes()
-      this.#look()
-    }, LOOK_MS)
+      this.#pollEngine()
+    }, POLL_MS)
   }
 
-  async #judge(): Promise<Finding> {
+  async #checkStatus(): Promise<Finding> {
     const { remote } = this.#ports.config
     if (this.#process?.isStopped) return { behind: 'an operator has stopped it, until baton cometbft start' }
     if (remote !== null && !this.#signer?.isUp)
       return { behind: `it asks for no signatures at ${formatAddress(remote.signer)}` }
     const { chain, earliest, height, date, catchingUp } = await statusOf(this.#url)
     this.#ended = null
-    // Another process may answer at the address of the RPC, or this one may run without its signer.
+    // An answer from the RPC is not enough: another process may have that port, or the process may run without its
+    // signer.
     if (this.#signer?.isSilent) return { behind: `${this.#url} answers, but no process asks for signatures` }
     if (remote !== null && chain !== remote.chain)
       return { behind: `it runs the chain ${chain}, and engine.chain is ${remote.chain}` }
@@ -267,39 +284,46 @@ export class CometbftEngine implements Omit<ChainEngine, 'heldBack'> {
     if (catchingUp) return { behind: `it fetches blocks, and is at height ${height}` }
     const isSettled = performance.now() - Math.min(this.#changedAt, this.#inStepAt) < COMPARE_MS
     if (this.#compared && this.#behind === null && isSettled) return { behind: null }
-    return this.#judgeConsensus(height, this.#standstill.isFresh(Date.now() - date))
+    return this.#checkConsensus(height, this.#standstill.isFresh(Date.now() - date))
   }
 
-  async #judgeConsensus(height: number, isFresh: boolean): Promise<Finding> {
+  async #checkConsensus(height: number, isFresh: boolean): Promise<Finding> {
     const standstill = this.#standstill
-    const consensus = await consensusOf(this.#url).catch((error) => (isLate(error) ? null : Promise.reject(error)))
+    const consensus = await consensusOf(this.#url).catch((error) => (isTimeout(error) ? null : Promise.reject(error)))
     if (consensus === null) {
-      // A busy process does not tell of its peers. It may have stored another block during the wait.
+      // A busy process does not report its peers. Read its height again, since it may have stored a block during the
+      // timeout.
       const { height: stored } = await statusOf(this.#url)
-      return this.#judgeHang('busy', stored, this.#ports.othersHeight())
+      return this.#checkHang('busy', stored, this.#ports.othersHeight())
     }
     const { own, claimed } = consensus
-    this.#working = own
-    const peers = believedHeight(claimed, isFresh)
-    // CometBFT stores a block, executes it and goes to the next height in one step. A failure in between ends its consensus, but not its RPC.
-    if (own <= height) return this.#judgeHang('halted', height, peers - 1)
+    this.#consensusHeight = own
+    const peers = estimatePeerHeight(claimed, isFresh)
+    // CometBFT stores a block, executes it and moves to the next height in one step. A failure in between halts its
+    // consensus, while its RPC still answers.
+    if (own <= height) return this.#checkHang('halted', height, peers - 1)
     if (!this.#compared) standstill.time = roundTimeIn(this.#ports.config.home)
-    // A node that has not heard its peers yet takes itself for up to date, and asks for votes at heights that are long decided.
+    // Until it has heard from a peer, CometBFT believes that it is up to date, and asks to sign heights that were
+    // decided long ago.
     this.#compared ||= peers > 0 || (await isAlone(this.#url))
     if (!this.#compared) return { behind: 'it has not heard its peers yet' }
     if (peers <= own) {
       this.#inStepAt = performance.now()
       return { behind: standstill.isTrusted() ? null : `it has hung at height ${height}` }
     }
-    if (!isFresh && this.#blockSync.behind(height, peers)) this.#restartSo('fetches its blocks by block sync')
+    if (!isFresh && this.#blockSync.behind(height, peers)) this.#restartDeliberately('fetches its blocks by block sync')
     standstill.shows('outrun')
     const isBrief = standstill.mayLack(peers - own)
     const why = `it is at height ${height}, and its peers are at ${peers - 1}`
     return { behind: this.#behind === null && isBrief ? null : why, symptom: 'outrun' }
   }
 
-  /** The whole chain may be as slow, unless others have a later block. @param decided the last block of the others; 0 when it is unknown */
-  #judgeHang(symptom: 'busy' | 'halted', height: number, decided: number): Finding {
+  /**
+   * Decides whether a busy or halted process counts as behind. It gets a grace period, because the whole chain may be
+   * just as slow, unless other nodes already have a later block.
+   * @param decided the last block of the other nodes; 0 if it is unknown
+   */
+  #checkHang(symptom: 'busy' | 'halted', height: number, decided: number): Finding {
     this.#standstill.shows(symptom)
     const isExcused = this.#standstill.isExcused(this.#isMaster) && decided <= height
     return { behind: isExcused ? this.#behind : `it ${HANGS[symptom]} at height ${height}`, symptom }
@@ -309,18 +333,29 @@ export class CometbftEngine implements Omit<ChainEngine, 'heldBack'> {
     if ((found.symptom ?? 'none') === 'none') return found
     const { config, dataFolder } = this.#ports
     const process = this.#process && engineProcessOf(dataFolder)
-    const why = await awaitedUpgrade({ home: config.home, stored: this.#height, working: this.#working, process })
+    const why = await awaitedUpgrade({
+      home: config.home,
+      stored: this.#height,
+      working: this.#consensusHeight,
+      process,
+    })
     return why === null ? found : { ...found, behind: found.behind && why, isLeftAlone: true }
   }
 
-  /** A process that starts has no RPC yet, but it pings its signer. */
-  #unanswered(error: unknown): Finding {
+  /**
+   * The finding when the RPC does not answer. A process that is starting has no RPC yet but pings its signer, so it
+   * does not count as hung.
+   */
+  #findingWithoutRpc(error: unknown): Finding {
     if (this.#ended !== null && performance.now() - this.#ended.at < ENDED_MS) return { behind: this.#ended.why }
-    const isSilent = isLate(error) || (this.#signer?.isUp === true && this.#signer.isSilent)
+    const isSilent = isTimeout(error) || (this.#signer?.isUp === true && this.#signer.isSilent)
     return { behind: `it ${HANGS.silent}`, symptom: isSilent ? 'silent' : 'none' }
   }
 
-  /** The last block may still get votes. */
+  /**
+   * Checks whether this master's votes are in the commits. The last block is skipped, because its commit may still get
+   * votes.
+   */
   #countVotes(): void {
     if (!this.#isMaster) return
     for (const height of this.#votes.due(this.#height - 1)) {
@@ -335,20 +370,23 @@ export class CometbftEngine implements Omit<ChainEngine, 'heldBack'> {
     const symptom = this.#standstill.takeRestart(this.#isMaster)
     if (symptom === null) return
     const why = `it ${HANGS[symptom]} at height ${this.#height}`
-    this.#set(why)
+    this.#setBehind(why)
     this.#restart(`because ${why}`)
   }
 
-  /** A chain that needs this validator stalls after a refused signature, until its process starts again. */
-  #wake(): void {
+  /**
+   * Restarts the process if the chain has stalled after a refused signature. CometBFT asks for each vote only once, so
+   * a chain that needs this vote waits until the process restarts.
+   */
+  #restartIfVoteMissing(): void {
     if (!this.#isMaster || !this.#standstill.lacksSignature(this.#height)) return
     if (this.#behind !== null || !this.#standstill.hasStalled) return
-    if (performance.now() - this.#wokenAt < WAKE_MS || this.#ports.wouldRefuse()) return
-    this.#restartSo('asks again for the vote without which the chain has stalled')
+    if (performance.now() - this.#deliberateRestartAt < RESTART_GAP_MS || this.#ports.wouldRefuse()) return
+    this.#restartDeliberately('asks again for the vote without which the chain has stalled')
   }
 
-  #restartSo(purpose: string): void {
-    this.#wokenAt = performance.now()
+  #restartDeliberately(purpose: string): void {
+    this.#deliberateRestartAt = performance.now()
     this.#restart(`so that it ${purpose}`)
   }
 
@@ -360,30 +398,36 @@ export class CometbftEngine implements Omit<ChainEngine, 'heldBack'> {
     this.#process?.restart()
   }
 
-  /** The process starts again on purpose, which is no reason to hand over. */
-  #isWaking(): boolean {
-    return this.#process !== null && performance.now() - this.#wokenAt < WAKING_MS
+  /**
+   * Whether a deliberate restart is under way. The engine does not count as behind meanwhile, so the master does not
+   * hand over.
+   */
+  #isRestarting(): boolean {
+    return this.#process !== null && performance.now() - this.#deliberateRestartAt < RESTART_GRACE_MS
   }
 
-  #set(behind: string | null): void {
+  #setBehind(behind: string | null): void {
     if (behind === this.#behind) return
     this.#behind = behind
     this.#ports.changed()
   }
 }
 
-/** The program that `engine.program` names, also behind `env NAME=value`. */
+/** The program that `engine.program` names, skipping a prefix such as `env NAME=value`. */
 export function programOf({ program, args = [] }: CometbftConfig): string {
   const [behind] = basename(program) === 'env' ? args.filter((word) => !word.includes('=')) : []
   return behind === undefined || behind.startsWith('-') ? program : behind
 }
 
-/** Options of the command `start` stand after it, so `engine.program` may name it. */
+/**
+ * The arguments that start the engine. `engine.program` may already contain `start`, so that it can give options after
+ * that word.
+ */
 export function startArguments({ args = [], home }: CometbftConfig): readonly string[] {
   return [...args, ...(args.includes('start') ? [] : ['start']), '--home', home]
 }
 
-/** How to find the process of an engine that this node has started. */
+/** The pid file, the marker argument and the stop file of the CometBFT process that this node starts. */
 export function engineProcessOf(dataFolder: string) {
   return {
     pidFile: join(dataFolder, 'engine.pid'),

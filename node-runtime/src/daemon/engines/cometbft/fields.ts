@@ -6,11 +6,11 @@ const LENGTH_BYTES_MAX = 5
 export interface Field {
   readonly number: number
   readonly type: WireType
-  /** As encoded, without the tag. */
+  /** The encoded value of the field, without its tag. */
   readonly raw: Uint8Array
 }
 
-/** @throws Error when the bytes are no protobuf message */
+/** @throws Error if the bytes are not a protobuf message */
 export function fieldsOf(message: Uint8Array): readonly Field[] {
   const reader = new BinaryReader(message)
   const fields: Field[] = []
@@ -44,7 +44,7 @@ export function fixedField(number: number, value: number): Field {
   return { number, type: WireType.Bit64, raw: new BinaryWriter().sfixed64(value).finish() }
 }
 
-/** Reads the last field with a number, as protobuf requires. */
+/** A parsed protobuf message. If a field number occurs several times, the last one counts, as protobuf requires. */
 export class Message {
   readonly fields: readonly Field[]
 
@@ -56,7 +56,7 @@ export class Message {
     return this.#last(number) !== undefined
   }
 
-  /** Empty when the field is missing. */
+  /** The bytes of a field; empty if the field is missing. */
   bytes(number: number): Uint8Array {
     const field = this.#last(number)
     return field === undefined ? new Uint8Array(0) : this.#reader(field, WireType.LengthDelimited).bytes()
@@ -66,7 +66,10 @@ export class Message {
     return new TextDecoder('utf-8', { fatal: true }).decode(this.bytes(number))
   }
 
-  /** Zero when the field is missing. @throws Error when the number is beyond what JavaScript can hold */
+  /**
+   * The value of an integer field; zero if the field is missing.
+   * @throws Error if the value is not a safe integer in JavaScript
+   */
   integer(number: number): number {
     const field = this.#last(number)
     const value = field === undefined ? 0 : Number(this.#reader(field, WireType.Varint).int64())
@@ -89,7 +92,10 @@ export function delimited(message: Uint8Array): Uint8Array {
   return new BinaryWriter().bytes(message).finish()
 }
 
-/** Reads the first of the messages with their lengths. Null while it is incomplete. @throws Error when it is longer than `bytesMax` */
+/**
+ * Reads the first length-prefixed message of a stream; null while that message is incomplete.
+ * @throws Error if the message is longer than `bytesMax`
+ */
 export function firstFrame(
   bytes: Uint8Array,
   bytesMax: number,

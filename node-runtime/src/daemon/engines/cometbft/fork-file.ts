@@ -1,4 +1,7 @@
-/** The fork that an operator has ordered on this host (SG11). The node applies it as master, and deletes the file when its log shows the fork. */
+/**
+ * SG11: the file in which `baton cometbft fork` orders the move to another chain id. The node applies the fork when it
+ * is master, and deletes the file once its log shows the fork.
+ */
 import { existsSync, rmSync } from 'node:fs'
 import { join } from 'node:path'
 import { LIMITS } from '@baton/shared/base/limits'
@@ -16,7 +19,10 @@ export function writeFork(dataFolder: string, { from, to }: Fork): void {
   giveToOwnerOfFolder(fileIn(dataFolder))
 }
 
-/** Null when there is none. @throws BatonError CONFIG_INVALID */
+/**
+ * The fork that is ordered on this host; null if there is none.
+ * @throws BatonError CONFIG_INVALID
+ */
 export function readFork(dataFolder: string): Fork | null {
   const file = fileIn(dataFolder)
   if (!existsSync(file)) return null

@@ -1,4 +1,4 @@
-/** The folder of a CometBFT node: what Baton reads there. */
+/** Reads the home folder of a CometBFT node: its configuration, sign state, genesis and node key. */
 import { existsSync, statSync } from 'node:fs'
 import { join, resolve } from 'node:path'
 import { BatonError } from '@baton/shared/base/errors'
@@ -11,7 +11,7 @@ import { readText } from '../../../platform/text/read-text.ts'
 import { validatorKeyOf } from './key.ts'
 import type { CometbftConfig } from './kind.ts'
 
-/** What `config.toml` says, with absolute paths. */
+/** The settings of CometBFT's `config.toml` that Baton needs, with absolute paths. */
 export interface Home {
   readonly folder: string
   readonly configFile: string
@@ -20,15 +20,18 @@ export interface Home {
   readonly genesisFile: string
   readonly nodeKeyFile: string
   readonly databases: string
-  /** An address, or the name of one that is built in. The Cosmos SDK ignores it. */
+  /** `proxy_app`: an address, or the name of a built-in application. The Cosmos SDK ignores this setting. */
   readonly application: string
   readonly indexer: string
   readonly p2p: { readonly laddr: string; readonly peers: string; readonly privatePeers: string }
-  /** `http://host:port`; null without `config.toml`, or without an RPC over plain TCP. */
+  /** The RPC as `http://host:port`; null if `config.toml` is missing, or the RPC does not use plain TCP. */
   readonly rpc: string | null
-  /** Where it listens for a remote signer; empty when it signs by itself. */
+  /** The address at which CometBFT listens for a remote signer; empty if it signs with its own key file. */
   readonly signer: string
-  /** The node refuses to start while recent blocks have votes of its validator. */
+  /**
+   * Whether `double_sign_check_height` is set: CometBFT then refuses to start if recent blocks have its validator's
+   * votes.
+   */
   readonly checksDoubleSign: boolean
 }
 
@@ -41,7 +44,7 @@ export const DEFAULT_FILES = {
 } as const
 
 const count = z.coerce.number().pipe(z.int().min(0))
-/** With the defaults of CometBFT. */
+/** The part of `config.toml` that Baton reads, with CometBFT's defaults. */
 const configSchema = z.object({
   priv_validator_key_file: z.string().default(DEFAULT_FILES.priv_validator_key_file),
   priv_validator_state_file: z.string().default(DEFAULT_FILES.priv_validator_state_file),
@@ -67,8 +70,10 @@ const configSchema = z.object({
     .prefault({}),
   consensus: z.object({ double_sign_check_height: count.default(0) }).prefault({}),
 })
-/** Coercion alone would take `null` and an empty text for 0, which means that nothing was signed. */
-const written = z.union([
+/**
+ * A number in a sign state file. `z.coerce` would turn `null` or an empty string into 0, which means "nothing signed".
+ */
+const storedCount = z.union([
   z.int().min(0),
   z
     .string()
@@ -76,17 +81,20 @@ const written = z.union([
     .transform(Number),
 ])
 const stateSchema = z.object({
-  height: written,
-  round: written.default(0),
-  step: written.default(0),
+  height: storedCount,
+  round: storedCount.default(0),
+  step: storedCount.default(0),
   signature: z.string().nullish(),
   signbytes: z.string().nullish(),
 })
 const genesisSchema = z.object({ chain_id: z.string() })
-/** A genesis with the exported state of a chain can be larger than a text in memory. */
+/** The largest genesis that is parsed. One with a chain's exported state can exceed the size limit of a string. */
 const GENESIS_BYTES_MAX = 256 * 2 ** 20
 
-/** A folder without `config.toml` has the default files. @throws BatonError CONFIG_INVALID */
+/**
+ * Reads the settings of a CometBFT folder. Without `config.toml`, the defaults apply.
+ * @throws BatonError CONFIG_INVALID
+ */
 export function homeAt(folder: string): Home {
   const configFile = join(folder, 'config', 'config.toml')
   const exists = existsSync(configFile)
@@ -113,7 +121,10 @@ export function homeAt(folder: string): Home {
   }
 }
 
-/** `http://host:port` of the RPC. @throws BatonError CONFIG_INVALID */
+/**
+ * The address of the engine's RPC, as `http://host:port`.
+ * @throws BatonError CONFIG_INVALID
+ */
 export function rpcOf({ home, remote, program }: CometbftConfig): string {
   if (remote !== null) return remote.rpc
   const { rpc, configFile } = homeAt(home)
@@ -128,7 +139,11 @@ export function rpcOf({ home, remote, program }: CometbftConfig): string {
   })
 }
 
-/** What this folder's own signer has signed last; null when its file is missing or names nothing. @throws BatonError CONFIG_INVALID */
+/**
+ * The last height, round and step in the folder's `priv_validator_state.json`; null if the file is missing or has no
+ * vote.
+ * @throws BatonError CONFIG_INVALID
+ */
 export function signedInFile(home: Home): SignPlace | null {
   const state = stateOf(home)
   if (state === null || state.height === 0) return null
@@ -136,14 +151,20 @@ export function signedInFile(home: Home): SignPlace | null {
   return { height, round, step: SIGN_STEPS[step - 1] ?? 'precommit' }
 }
 
-/** The last signature of this folder's own signer, if its file has one. @throws BatonError CONFIG_INVALID */
+/**
+ * The last signature in the folder's `priv_validator_state.json`, and the signed bytes; null if there are none.
+ * @throws BatonError CONFIG_INVALID
+ */
 export function signatureInFile(home: Home): { readonly bytes: Buffer; readonly signature: Buffer } | null {
   const { signbytes, signature } = stateOf(home) ?? {}
   if (!signbytes || !signature) return null
   return { bytes: Buffer.from(signbytes, 'hex'), signature: Buffer.from(signature, 'base64') }
 }
 
-/** How its peers know the node; null without its key. @throws BatonError CONFIG_INVALID */
+/**
+ * The node's id in the P2P network; null if it has no `node_key.json`.
+ * @throws BatonError CONFIG_INVALID
+ */
 export function nodeIdOf({ nodeKeyFile }: Home): string | null {
   if (!existsSync(nodeKeyFile)) return null
   const { priv_key } = readAs(nodeKeyFile, JSON.parse)
@@ -151,7 +172,10 @@ export function nodeIdOf({ nodeKeyFile }: Home): string | null {
   return validatorKeyOf(JSON.stringify({ priv_key, pub_key }), nodeKeyFile).address.toLowerCase()
 }
 
-/** Null when the genesis is missing, or too large. @throws BatonError CONFIG_INVALID */
+/**
+ * The chain id in the folder's genesis; null if the genesis is missing or too large.
+ * @throws BatonError CONFIG_INVALID
+ */
 export function chainOf({ genesisFile }: Home): string | null {
   if (!existsSync(genesisFile) || statSync(genesisFile).size > GENESIS_BYTES_MAX) return null
   return genesisSchema.safeParse(readAs(genesisFile, JSON.parse)).data?.chain_id ?? null
@@ -161,7 +185,10 @@ function stateOf({ stateFile }: Home): z.infer<typeof stateSchema> | null {
   return existsSync(stateFile) ? stateIn(stateFile) : null
 }
 
-/** Reads a sign state of CometBFT, Horcrux or tmkms. @throws BatonError CONFIG_INVALID */
+/**
+ * Reads a sign state of CometBFT, Horcrux or tmkms.
+ * @throws BatonError CONFIG_INVALID
+ */
 export function stateIn(stateFile: string): z.infer<typeof stateSchema> {
   const read = readAs(stateFile, (text) => parseJson(stateSchema, text, 'CONFIG_INVALID', stateFile))
   if (read.ok) return read.value
@@ -171,7 +198,7 @@ export function stateIn(stateFile: string): z.infer<typeof stateSchema> {
   })
 }
 
-/** `laddr` is a list. */
+/** The URL of the first TCP address in `laddr`, which is a comma-separated list. */
 function urlOf(laddr: string): string | null {
   const [, host, port] = /(?:^|,) *tcp:\/\/([^,]*):(\d+) *(?:,|$)/.exec(laddr) ?? []
   if (host === undefined) return null
@@ -184,7 +211,7 @@ export function readAs<Value>(file: string, read: (text: string) => Value): Valu
     return read(readText(file))
   } catch (error) {
     if (error instanceof BatonError) throw error
-    // The message of a syntax error quotes the text, which may be a key.
+    // Do not pass on the message of a syntax error: it quotes the file, which may hold a key.
     const why = error instanceof SyntaxError ? 'it is no JSON' : reasonOf(error).split('\n')[0]
     throw new BatonError('CONFIG_INVALID', `${file} cannot be read: ${why}`)
   }

@@ -7,7 +7,7 @@ import { sharePaths } from '../shares/share-paths.ts'
 import type { Home } from './home.ts'
 import type { CometbftConfig } from './kind.ts'
 import { storedNodes } from './last-signed.ts'
-import { TAKEN } from './own-signer.ts'
+import { ADOPTED_SUFFIX } from './own-signer.ts'
 
 export interface KeyCopy {
   readonly host: string
@@ -25,7 +25,7 @@ export function keyCopies(config: NodeConfig & { readonly engine: CometbftConfig
   const hostOf = (name: string) => parseAddress(own.find(({ node }) => node === name)?.address ?? '')?.host
   const shares = sharePaths(dataFolder)
   return [
-    ...[engine.keyFile, home.keyFile + TAKEN, ...shares]
+    ...[engine.keyFile, home.keyFile + ADOPTED_SUFFIX, ...shares]
       .filter(existsSync)
       .map((file) => ({ host: 'this host', file })),
     ...others.map((node) => ({
@@ -35,7 +35,7 @@ export function keyCopies(config: NodeConfig & { readonly engine: CometbftConfig
     })),
     {
       host: 'where you ran adopt',
-      file: `priv_validator_key.json${TAKEN} in the old folder, unless you have moved it`,
+      file: `priv_validator_key.json${ADOPTED_SUFFIX} in the old folder, unless you have moved it`,
     },
     { host: 'where you ran init', file: 'nodes/n1/validator.key.json, unless you have deleted it' },
   ]

@@ -1,6 +1,7 @@
 /**
- * The file with the key of the validator, encrypted if there is a passphrase: scrypt and AES-256-GCM. A plain file is encrypted when the node starts, so an
- * operator can just put `priv_validator_key.json` there.
+ * A file that holds the validator's key, or a share of it. With a passphrase, the file is encrypted (scrypt,
+ * AES-256-GCM). The node encrypts a plain file when it starts, so an operator can simply copy `priv_validator_key.json`
+ * to this path.
  */
 import { existsSync } from 'node:fs'
 import { BatonError } from '@baton/shared/base/errors'
@@ -13,7 +14,7 @@ import { envelopeSchema, seal, unseal } from '../../../setup/identity/sealed-tex
 import type { CometbftConfig } from './kind.ts'
 
 const FORMAT = 'baton-sealed-key/1'
-/** 16 MiB and 50 ms for each guess. */
+/** The scrypt parameters: each guess of the passphrase costs 16 MiB and about 50 ms. */
 const COST = { N: 2 ** 14, r: 8, p: 1 } as const
 const PASSPHRASE_CHARACTERS_MIN = 16
 
@@ -22,8 +23,11 @@ const sealedSchema = envelopeSchema(COST).extend({ format: z.literal(FORMAT), se
 export class KeyFile {
   readonly path: string
   readonly #passphraseFile: string | null
-  /** Decrypting takes too long for a running master. The process has the key in its memory anyway. */
-  #read: string | null = null
+  /**
+   * The decrypted text is cached, because scrypt would stall a running master. The process has the key in memory
+   * anyway.
+   */
+  #cachedText: string | null = null
 
   constructor({ keyFile, passphraseFile }: Pick<CometbftConfig, 'keyFile' | 'passphraseFile'>) {
     this.path = keyFile
@@ -32,25 +36,32 @@ export class KeyFile {
 
   exists(): boolean {
     if (existsSync(this.path)) return true
-    this.#read = null
+    this.#cachedText = null
     return false
   }
 
-  /** The key as CometBFT writes it. @throws BatonError CONFIG_INVALID */
+  /**
+   * Returns the decrypted text of the file.
+   * @throws BatonError CONFIG_INVALID
+   */
   read(): string {
-    if (this.#read !== null && this.exists()) return this.#read
+    if (this.#cachedText !== null && this.exists()) return this.#cachedText
     const text = readText(this.path)
-    this.#read = isSealed(text) ? this.#open(text) : text
-    return this.#read
+    this.#cachedText = isSealed(text) ? this.#decrypt(text) : text
+    return this.#cachedText
   }
 
   /** @throws BatonError CONFIG_INVALID, STORAGE_FAILED */
   write(text: string): void {
-    replaceFile(this.path, this.#passphraseFile === null ? text : this.#sealed(text), true)
-    this.#read = text
+    replaceFile(this.path, this.#passphraseFile === null ? text : this.#encrypt(text), true)
+    this.#cachedText = text
   }
 
-  /** Encrypts a plain file if there is a passphrase. Returns a warning if the file is read-only. @throws BatonError CONFIG_INVALID, STORAGE_FAILED */
+  /**
+   * Encrypts the file if it is plain and a passphrase is configured.
+   * @returns a warning if the file is read-only and so stays plain; otherwise null
+   * @throws BatonError CONFIG_INVALID, STORAGE_FAILED
+   */
   seal(): string | null {
     if (this.#passphraseFile === null || !this.exists()) return null
     const text = readText(this.path)
@@ -60,7 +71,10 @@ export class KeyFile {
     return null
   }
 
-  /** False when the passphrase is out of reach: only the service may have it. @throws BatonError CONFIG_INVALID for a wrong one */
+  /**
+   * False if this process does not see the passphrase file, which may exist only for the node's service.
+   * @throws BatonError CONFIG_INVALID if the passphrase is too short
+   */
   canOpen(): boolean {
     if (this.#passphraseFile === null) return true
     if (!existsSync(this.#passphraseFile)) return false
@@ -68,11 +82,11 @@ export class KeyFile {
     return true
   }
 
-  #sealed(text: string): string {
+  #encrypt(text: string): string {
     return `${JSON.stringify({ format: FORMAT, ...seal(text, this.#passphrase(), COST) }, null, 2)}\n`
   }
 
-  #open(text: string): string {
+  #decrypt(text: string): string {
     const read = parseJson(sealedSchema, text, 'CONFIG_INVALID', this.path)
     if (!read.ok) throw new BatonError('CONFIG_INVALID', `${this.path} is damaged: it is no encrypted key`)
     const passphrase = this.#passphrase()

@@ -1,22 +1,22 @@
-/** The files in which signers keep the whole key of a validator. */
+/** Reads a validator's whole key from the key file of another signer: CometBFT, Horcrux or tmkms. */
 import { createPrivateKey } from 'node:crypto'
 import { BatonError } from '@baton/shared/base/errors'
 import { readAs } from './home.ts'
 import { validatorKeyOf } from './key.ts'
 
 const SEED_BYTES = 32
-/** Of tmkms: the hash of a seed, alone or with the public key. */
+/** The lengths of an expanded key of tmkms: the hash of a seed, alone or with the public key. */
 const EXPANDED_BYTES = [64, 96]
-/** PKCS #8 for Ed25519, up to the seed. */
-const BEFORE_SEED = Buffer.from('302e020100300506032b657004220420', 'hex')
+/** The bytes that precede the seed in the PKCS #8 encoding of an Ed25519 key. */
+const PKCS8_PREFIX = Buffer.from('302e020100300506032b657004220420', 'hex')
 const BASE64 = /^[A-Za-z0-9+/]+={0,2}$/
-/** The field with the secret, in Horcrux 3 and in earlier versions. */
+/** Matches the secret field of a Horcrux shard, under its name in Horcrux 3 and in earlier versions. */
 const HORCRUX_SHARD = /"(?:privateShard|secret_share)"/
 const USE_BACKUP = 'name the backup of priv_validator_key.json from which it was made'
 
 /**
- * Reads `priv_validator_key.json`, which a single Horcrux signer has too, or the key of tmkms' softsign.
- * @returns the text of a `priv_validator_key.json`
+ * Reads a `priv_validator_key.json`, which Horcrux also uses in single-signer mode, or a softsign key of tmkms.
+ * @returns the key as the text of a `priv_validator_key.json`
  * @throws BatonError CONFIG_INVALID
  */
 export function wholeKeyIn(file: string): string {
@@ -46,6 +46,6 @@ function keyText(seed: Buffer): string {
 }
 
 function publicKeyOf(seed: Buffer): Buffer {
-  const key = createPrivateKey({ key: Buffer.concat([BEFORE_SEED, seed]), format: 'der', type: 'pkcs8' })
+  const key = createPrivateKey({ key: Buffer.concat([PKCS8_PREFIX, seed]), format: 'der', type: 'pkcs8' })
   return Buffer.from(key.export({ format: 'jwk' }).x!, 'base64url')
 }

@@ -1,4 +1,4 @@
-/** The key of a CometBFT validator, as `priv_validator_key.json` holds it. */
+/** Parses a validator's key in the format of CometBFT's `priv_validator_key.json`, and signs with it. */
 import { createHash, createPrivateKey, generateKeyPairSync, sign, verify } from 'node:crypto'
 import { BatonError } from '@baton/shared/base/errors'
 import { parseJson } from '@baton/shared/base/json-text'
@@ -7,7 +7,7 @@ import type { KeyFile } from './key-file.ts'
 
 export interface Validator {
   readonly publicKey: Uint8Array
-  /** As it appears in commits. */
+  /** The validator's address in upper-case hex, as it appears in commits. */
   readonly address: string
 }
 
@@ -57,7 +57,7 @@ export function validatorKeyOf(text: string, file: string): ValidatorKey {
   }
 }
 
-/** The file of a new key, which is no validator's. */
+/** The text of a key file with a new random key, for places where CometBFT needs a key that is not the validator's. */
 export function standInKey(): string {
   const { x, d } = generateKeyPairSync('ed25519').privateKey.export({ format: 'jwk' })
   const [publicKey, seed] = [Buffer.from(x!, 'base64url'), Buffer.from(d!, 'base64url')]

@@ -1,4 +1,6 @@
-/** The CometBFT node beside this one, with this node as its signer (SG1 to SG3). */
+/**
+ * Connects the parts that make this node the signer of its CometBFT process: engine, keys and sign gate (SG1 to SG3).
+ */
 
 import { signStateOf } from '@baton/shared/core/node/log/signatures'
 import { isLeading } from '@baton/shared/core/node/state'
@@ -11,16 +13,20 @@ import { CometbftEngine } from './engine.ts'
 import type { CometbftConfig } from './kind.ts'
 import { ValidatorKeys } from './validator-keys.ts'
 
-/** SG6: CometBFT follows no blocks while it waits for a signature. Shorter than the time after which it counts as hung. */
+/**
+ * SG6: how long a sign request may wait for the standbys. CometBFT processes no blocks while it waits for a signature,
+ * so the request must fail before the process counts as hung.
+ */
 const SIGN_MS_MAX = 15_000
-const ORDER_LOOK_MS = 1_000
+const ORDER_POLL_MS = 1_000
 const NO_KEY =
   'it starts when this node has the key of the validator. Start a node that has the key, or add a share: baton cometbft add-share'
 
 export function open(config: CometbftConfig, node: Node, { changed, othersHeight }: EngineContext): ChainEngine {
   const { state, enqueue, metrics, log } = node
   const { dataFolder } = node.config
-  // A chain that needs a refused vote waits for a restart of the process, which Baton can do only for its own.
+  // Time out only if Baton runs the process. A chain that needs the refused vote stalls until the process restarts, and
+  // Baton cannot restart a remote one.
   const requests = new SignRequests(enqueue, config.remote === null ? SIGN_MS_MAX : null)
   const signer = new ClusterSigner({
     state,
@@ -35,26 +41,27 @@ export function open(config: CometbftConfig, node: Node, { changed, othersHeight
     now: node.clock.now,
     log,
   })
-  node.job({ everyMs: ORDER_LOOK_MS }, () => signer.forgetDoneOrders())
+  node.job({ everyMs: ORDER_POLL_MS }, () => signer.deleteFinishedOrders())
   const refusal = new LastingRefusal(node.clock.now)
   const engine: CometbftEngine = new CometbftEngine({
     config,
     validator: () => keys.validator(),
     signing: (ask, bytes) => keys.signing(ask, bytes),
     dataFolder,
-    ask: (request, logging) => signer.ask(request, logging),
+    ask: (request, beforeLogWrite) => signer.ask(request, beforeLogWrite),
     objectionToChain: (chain) => signer.objectionToChain(chain),
-    asked({ height }, answer, ms) {
-      // The state shows a mastership before `promote`, and the refusals of a standby are no news.
+    onAnswered({ height }, answer, ms) {
+      // Only a master's refusals count: a standby refuses every request. The state is checked here, because it shows a
+      // new mastership before `promote` is called.
       if (isLeading(state())) refusal.answered(height, answer)
       else refusal.forget()
       metrics.add('baton_signatures_total', 1, { outcome: answer.signs ? 'signed' : 'refused' })
       if (answer.signs) metrics.observe('baton_signature_seconds', ms / 1_000)
     },
     changed,
-    // A process that waits for a signature is not at fault.
+    // A process that waits for its signature falls behind through no fault of its own, so do not compare heights then.
     othersHeight: () => (requests.isWaiting ? 0 : othersHeight()),
-    wouldRefuse: () => signer.needsOperator() || signer.hasClosed(engine.height + 1) || requests.isWaiting,
+    wouldRefuse: () => signer.needsOperator() || signer.isHeightClosed(engine.height + 1) || requests.isWaiting,
     voted: (counted) => metrics.add('baton_engine_votes_total', 1, { outcome: counted ? 'counted' : 'missed' }),
     signedHeight: () => signStateOf(state()).last?.height ?? 0,
     evidence(misconduct, isOwn) {
@@ -68,12 +75,12 @@ export function open(config: CometbftConfig, node: Node, { changed, othersHeight
   const keys = new ValidatorKeys(config, node, () => engine.chain()?.standing ?? null, changed)
   return {
     start() {
-      void keys.whole
-        .there()
-        .then((there) => there && engine.start())
+      void keys.wholeKey
+        .waitForKeyOrShare()
+        .then((canSign) => canSign && engine.start())
         .catch(node.fail)
     },
-    behind: () => (keys.whole.isAwaited ? NO_KEY : (engine.behind() ?? keys.shares.lack)),
+    behind: () => (keys.wholeKey.isAwaited ? NO_KEY : (engine.behind() ?? keys.shares.whyCannotSign)),
     chain: () => engine.chain(),
     isConfirmed: () => signer.isConfirmed(),
     missedBlocks: () => engine.missedBlocks(),
@@ -95,8 +102,8 @@ export function open(config: CometbftConfig, node: Node, { changed, othersHeight
     heldBack: () =>
       isLeading(state()) ? (signer.objection ?? keys.shares.failure ?? refusal.why(engine.height)) : null,
     signing: {
-      take: (send) => requests.take(send),
-      onKey: (from, message) => keys.whole.onPeer(from, message),
+      onAnswer: (send) => requests.onAnswer(send),
+      onKey: (from, message) => keys.wholeKey.onPeer(from, message),
       onShares: (from, message) => keys.shares.onPeer(from, message),
     },
   }

@@ -1,4 +1,7 @@
-/** What an operator tells a running node about its validator (SG3). The node applies it as master, and then deletes the file. */
+/**
+ * SG3: the file in which a command leaves an operator's order for the running node: how far the validator has signed.
+ * The node applies the order when it is master, and then deletes the file.
+ */
 
 import { existsSync, rmSync } from 'node:fs'
 import { join } from 'node:path'
@@ -16,7 +19,7 @@ const schema = z.object({
   chain: z.string().optional(),
 })
 
-/** @param chain null if it is not known */
+/** @param chain the chain id that the order is for; null if it is unknown */
 export function writeOrder(
   dataFolder: string,
   place: SignPlace | null,
@@ -28,13 +31,16 @@ export function writeOrder(
   giveToOwnerOfFolder(fileIn(dataFolder))
 }
 
-/** Null when there is none. @throws Error when it cannot be read */
+/**
+ * The order on this host; null if there is none.
+ * @throws Error if the file cannot be read
+ */
 export function readOrder(dataFolder: string): SignedUpTo | null {
   const file = fileIn(dataFolder)
   try {
     return existsSync(file) ? schema.parse(JSON.parse(readText(file))) : null
   } catch (error) {
-    // The node deletes it while a command waits for that.
+    // The file may vanish during the read: the node deletes it while a command polls for that.
     if (existsSync(file)) throw error
     return null
   }

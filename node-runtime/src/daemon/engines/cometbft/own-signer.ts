@@ -1,4 +1,6 @@
-/** Moves a validator between CometBFT's own signer and Baton: its key, and the place of its last signature. */
+/**
+ * Moves a validator between CometBFT's own file signer and Baton: its key, and its last signed height, round and step.
+ */
 
 import { existsSync, realpathSync } from 'node:fs'
 import { dirname } from 'node:path'
@@ -17,40 +19,46 @@ import type { CometbftConfig } from './kind.ts'
 import { refusal } from './refusal.ts'
 import { chainSignedIn } from './sign-bytes.ts'
 
-export const TAKEN = '.under-baton'
-const REPLACED = '.before-release'
+/** Added to the name of the copy of the key that `adopt` leaves in the old folder. */
+export const ADOPTED_SUFFIX = '.under-baton'
+/** Added to the name of the key file that `release` replaces. */
+const REPLACED_SUFFIX = '.before-release'
 const OTHER_FOLDER = 'name the folder in which the validator of this cluster has signed so far'
 const WITH_ITS_STATE = 'stop that signer, and name the file with its sign state as --sign-state'
 const WITHOUT_STATE =
   'stop every other signer of the validator, put its key at engine.key, and run baton cometbft confirm-fenced on the master'
 
-/** The key of the validator in this folder, whose sign state can be trusted. @throws BatonError BAD_REQUEST, CONFIG_INVALID */
+/**
+ * Returns the key of the validator in a CometBFT folder, after checking that the folder's sign state can be trusted.
+ * @throws BatonError BAD_REQUEST, CONFIG_INVALID
+ */
 export function validatorIn(home: Home, engine: CometbftConfig): ValidatorKey {
   const { folder, keyFile, stateFile, signer } = home
   if (signer !== '' && (engine.remote === null || !signer.endsWith(formatAddress(engine.remote.signer)))) {
     throw refusal(`${folder} has a remote signer at ${signer}, which alone knows the last vote`, WITH_ITS_STATE)
   }
-  const own = new KeyFile(engine)
-  const wanted = own.exists() ? readValidatorKey(own).address : null
-  const files = [keyFile + TAKEN, keyFile].filter(existsSync)
+  const batonKeyFile = new KeyFile(engine)
+  const batonAddress = batonKeyFile.exists() ? readValidatorKey(batonKeyFile).address : null
+  const files = [keyFile + ADOPTED_SUFFIX, keyFile].filter(existsSync)
   if (files.length === 0) throw refusal(`${folder} has no validator, since there is no ${keyFile}`, OTHER_FOLDER)
-  const key = files.map(keyAt).find(({ address }) => address === (wanted ?? address))
+  const key = files.map(keyAt).find(({ address }) => address === (batonAddress ?? address))
   if (key === undefined) throw refusal(`${engine.keyFile} is not the key in ${folder}`, OTHER_FOLDER)
-  if (own.exists() && existsSync(keyFile) && realpathSync(own.path) === realpathSync(keyFile)) {
+  if (batonKeyFile.exists() && existsSync(keyFile) && realpathSync(batonKeyFile.path) === realpathSync(keyFile)) {
     throw refusal(`engine.key is ${keyFile}, which must lose the key`, 'set engine.key to a file outside that folder')
   }
   checkSameChain(home, engine)
   if (!existsSync(stateFile)) throw refusal(`there is no ${stateFile}, so the last vote is unknown`, WITHOUT_STATE)
-  if (!fitsState(home, key)) {
+  if (!matchesSignState(home, key)) {
     throw refusal(`${stateFile} has the signature of another key, so the last vote is unknown`, WITHOUT_STATE)
   }
   if (signedInFile(home) !== null) return key
-  // Every node has a key, also one that is no validator.
-  if (wanted === null) {
+  // Every CometBFT folder has a key, even that of a full node. So a key that has signed nothing may not be a
+  // validator's.
+  if (batonAddress === null) {
     const remedy = `${OTHER_FOLDER}. For a validator that is new, copy its key to ${engine.keyFile}`
     throw refusal(`the key in ${folder} has signed nothing`, remedy)
   }
-  if (!holds(home, key))
+  if (!folderHasKey(home, key))
     throw refusal(`${stateFile} names no vote, and may have been reset without the key`, WITHOUT_STATE)
   return key
 }
@@ -62,7 +70,10 @@ export function checkSameChain(home: Home, engine: CometbftConfig): void {
   throw refusal(`${home.folder} is for the chain ${chain}, and this cluster for ${ownChain}`, OTHER_FOLDER)
 }
 
-/** The text of the key with which this folder signs now. @throws BatonError BAD_REQUEST, CONFIG_INVALID */
+/**
+ * The text of the key file with which a CometBFT folder currently signs.
+ * @throws BatonError BAD_REQUEST, CONFIG_INVALID
+ */
 export function ownKeyIn(home: Home): string {
   const { folder, keyFile, signer } = home
   const refuse = (why: string, remedy = 'name the folder of the validator, or the file with its key as --key') =>
@@ -73,32 +84,44 @@ export function ownKeyIn(home: Home): string {
   }
   if (!existsSync(keyFile)) throw refuse(`${folder} has no validator, since there is no ${keyFile}`)
   const key = keyAt(keyFile)
-  if (!fitsState(home, key)) throw refuse(`${keyFile} is not the key that has signed last in ${folder}`)
+  if (!matchesSignState(home, key)) throw refuse(`${keyFile} is not the key that has signed last in ${folder}`)
   return readText(keyFile)
 }
 
-/** Takes the key out of the folder, so that no process there can sign. Can be repeated. @throws BatonError BAD_REQUEST, CONFIG_INVALID, STORAGE_FAILED */
+/**
+ * Moves the key from a CometBFT folder to Baton, and puts a random key in its place, so that a process started there
+ * cannot sign. A renamed copy stays in the folder. Safe to repeat.
+ * @throws BatonError BAD_REQUEST, CONFIG_INVALID, STORAGE_FAILED
+ */
 export function takeKey(home: Home, engine: CometbftConfig): void {
   const key = validatorIn(home, engine)
-  const isThere = holds(home, key)
-  if (isThere) writeSecret(home.keyFile + TAKEN, readText(home.keyFile))
-  const own = new KeyFile(engine)
-  if (!own.exists()) {
-    own.write(readText(home.keyFile + TAKEN))
-    giveToOwnerOfFolder(own.path)
+  const isInFolder = folderHasKey(home, key)
+  if (isInFolder) writeSecret(home.keyFile + ADOPTED_SUFFIX, readText(home.keyFile))
+  const batonKeyFile = new KeyFile(engine)
+  if (!batonKeyFile.exists()) {
+    batonKeyFile.write(readText(home.keyFile + ADOPTED_SUFFIX))
+    giveToOwnerOfFolder(batonKeyFile.path)
   }
-  if (isThere) writeSecret(home.keyFile, standInKey())
+  if (isInFolder) writeSecret(home.keyFile, standInKey())
   else keepSignState(home)
 }
 
-/** CometBFT resets its sign state when it starts without a key file, also with a remote signer. @throws BatonError STORAGE_FAILED */
+/**
+ * Puts a random key into a folder that has a sign state but no key. CometBFT resets its sign state when it starts
+ * without a key file, even with a remote signer.
+ * @throws BatonError STORAGE_FAILED
+ */
 export function keepSignState({ keyFile, stateFile }: Home): void {
   if (!existsSync(keyFile) && existsSync(stateFile)) writeSecret(keyFile, standInKey())
 }
 
-/** Gives the key and what was signed back to CometBFT's own signer. A higher place in its file stays, unless it is of another chain. @throws BatonError CONFIG_INVALID, STORAGE_FAILED */
-export function giveKey(home: Home, own: KeyFile, last: SignPlace, chain: string | null): void {
-  const key = readValidatorKey(own)
+/**
+ * Gives the key and the last signed height, round and step back to CometBFT's own signer. If its state file is already
+ * further ahead in the same chain, that file is kept.
+ * @throws BatonError CONFIG_INVALID, STORAGE_FAILED
+ */
+export function giveKey(home: Home, batonKeyFile: KeyFile, last: SignPlace, chain: string | null): void {
+  const key = readValidatorKey(batonKeyFile)
   const signed = signatureInFile(home)
   const chainInFile = signed && chainSignedIn(signed.bytes)
   const isOfOtherChain = chain !== null && chainInFile !== null && chainInFile !== chain
@@ -107,19 +130,22 @@ export function giveKey(home: Home, own: KeyFile, last: SignPlace, chain: string
     const state = { height: String(last.height), round: last.round, step: SIGN_STEPS.indexOf(last.step) + 1 }
     writeSecret(home.stateFile, `${JSON.stringify(state, null, 2)}\n`)
   }
-  if (holds(home, key)) return
-  if (existsSync(home.keyFile)) writeSecret(home.keyFile + REPLACED, readText(home.keyFile))
-  writeSecret(home.keyFile, own.read())
+  if (folderHasKey(home, key)) return
+  if (existsSync(home.keyFile)) writeSecret(home.keyFile + REPLACED_SUFFIX, readText(home.keyFile))
+  writeSecret(home.keyFile, batonKeyFile.read())
 }
 
-/** The folder's key may be of a type that Baton cannot use. */
-function holds({ keyFile }: Home, { publicKey }: ValidatorKey): boolean {
+/**
+ * Whether the folder's key file has this key. Compares only public keys, because the folder's key may be of a type that
+ * Baton cannot parse.
+ */
+function folderHasKey({ keyFile }: Home, { publicKey }: ValidatorKey): boolean {
   if (!existsSync(keyFile)) return false
   const { data } = keySchema.safeParse(readAs(keyFile, JSON.parse))
   return data !== undefined && Buffer.from(data.pub_key.value, 'base64').equals(publicKey)
 }
 
-function fitsState(home: Home, key: ValidatorKey): boolean {
+function matchesSignState(home: Home, key: ValidatorKey): boolean {
   const last = signatureInFile(home)
   return last === null || key.verify(last.bytes, last.signature)
 }

@@ -1,6 +1,6 @@
 /**
- * Messages between a CometBFT node and its remote signer (`privval.Message` of versions 0.38, 0.39 and 1.0). The node asks, and Baton answers in the same
- * order.
+ * Parses and encodes the messages between CometBFT and its remote signer (`privval.Message` of versions 0.38, 0.39 and
+ * 1.0). CometBFT sends requests, and Baton answers them in order.
  */
 
 import { sha256 } from '@baton/shared/base/crypto/hash-node'
@@ -18,22 +18,31 @@ import {
   VOTE_TYPES,
 } from './sign-bytes.ts'
 
-/** Numbers of the messages in the oneof. */
+/** The protobuf field numbers of the requests and the answers in `privval.Message`. */
 const ASK = { publicKey: 1, vote: 3, proposal: 5, ping: 7, bytes: 9 } as const
 const ANSWER = { publicKey: 2, vote: 4, proposal: 6, ping: 8, bytes: 10 } as const
 const ED25519 = 1
 /** The code of a `RemoteSignerError`. CometBFT only logs it. */
 const REFUSED = 1
-/** CometBFT reads at most 10 KiB of an answer. It takes only the signatures and the date from it, so a long vote extension is left out. */
+/**
+ * The largest field that an answer copies from its request. CometBFT reads at most 10 KiB of an answer, and uses only
+ * its signatures and timestamp, so a long vote extension is left out.
+ */
 const FIELD_BYTES_MAX = 8 * 1_024
 
-/** A request to sign, and its answers. */
+/** A parsed sign request, with functions that encode its possible answers. */
 export interface SignAsk {
   readonly chain: string
   readonly request: SignRequest
-  /** What must be signed: the vote or proposal, then any extension. @param date as it was signed first */
+  /**
+   * The bytes to sign: the vote or proposal, then any vote extension.
+   * @param date the timestamp to sign with; for a repeated request, that of the first signature
+   */
   texts(date: Uint8Array): readonly Uint8Array[]
-  /** @param signatures one for each text */
+  /**
+   * Encodes the answer that carries the signatures.
+   * @param signatures one for each item of `texts`
+   */
   signed(signatures: readonly Uint8Array[], date: Uint8Array): Uint8Array
   refused(why: string): Uint8Array
 }
@@ -41,11 +50,13 @@ export interface SignAsk {
 export type Ask =
   | { readonly ask: 'publicKey'; readonly chain: string }
   | { readonly ask: 'ping' }
-  /** Since 1.0, for the application: any bytes, so also a vote. */
+  /**
+   * Since CometBFT 1.0, the application can ask to sign arbitrary bytes. Baton refuses, because they could be a vote.
+   */
   | { readonly ask: 'bytes' }
   | ({ readonly ask: 'sign' } & SignAsk)
 
-/** @throws Error when the bytes are no request that a signer answers */
+/** @throws Error if the bytes are not a valid request to a signer */
 export function readAsk(bytes: Uint8Array): Ask {
   const message = new Message(bytes)
   if (message.has(ASK.ping)) return { ask: 'ping' }
@@ -56,7 +67,7 @@ export function readAsk(bytes: Uint8Array): Ask {
   const wrapped = new Message(message.bytes(ASK[act]))
   const [signed, chain] = [wrapped.bytes(1), wrapped.text(2)]
   const ask = act === 'vote' ? voteAsk(signed, chain) : proposalAsk(signed, chain)
-  // The log of the cluster would refuse it.
+  // Check the limits of a log entry here, because the cluster's log could not store a request beyond them.
   if (ask.request.date.length > LIMITS.signDateBytes) throw new Error('the date is too long')
   if (chain.length > LIMITS.signChainCharacters) throw new Error('the id of the chain is too long')
   const { height, round } = ask.request
@@ -68,7 +79,7 @@ export function pong(): Uint8Array {
   return messageOf([bytesField(ANSWER.ping, new Uint8Array(0))])
 }
 
-/** Each version reads its own fields, and skips the others. */
+/** Encodes the public key both for CometBFT before 1.0 and since 1.0. Each version skips the fields of the other. */
 export function publicKeyAnswer({ publicKey }: Validator): Uint8Array {
   const before1 = bytesField(1, messageOf([bytesField(ED25519, publicKey)]))
   const since1 = [bytesField(3, publicKey), textField(4, 'ed25519')]
@@ -83,7 +94,7 @@ function voteAsk(bytes: Uint8Array, chain: string): SignAsk {
   const vote = new Message(bytes)
   const step = stepOf(vote.integer(VOTE.type))
   const block = blockOf(vote.bytes(VOTE.block))
-  // Now, because a malformed extension must be refused before the cluster's log has the vote.
+  // Parse the extension now: a malformed one must be refused before the cluster's log records the vote.
   const extension = step === 'precommit' && block !== null ? extensionSignBytes(vote, chain) : null
   return {
     chain,
@@ -99,7 +110,7 @@ function voteAsk(bytes: Uint8Array, chain: string): SignAsk {
     texts: (date) => [delimited(canonicalVote(vote, chain, date)), ...(extension === null ? [] : [extension])],
     signed(signatures, date) {
       const fields = signatures.map((one, at) => bytesField(at === 0 ? VOTE.signature : VOTE.extensionSignature, one))
-      return answer('vote', [...dated(vote, VOTE, date), ...fields])
+      return answer('vote', [...withDate(vote, VOTE, date), ...fields])
     },
     refused: (why) => refusal('vote', vote, why),
   }
@@ -120,7 +131,7 @@ function proposalAsk(bytes: Uint8Array, chain: string): SignAsk {
     },
     texts: (date) => [delimited(canonicalProposal(proposal, chain, date))],
     signed: ([signature], date) =>
-      answer('proposal', [...dated(proposal, PROPOSAL, date), bytesField(PROPOSAL.signature, signature!)]),
+      answer('proposal', [...withDate(proposal, PROPOSAL, date), bytesField(PROPOSAL.signature, signature!)]),
     refused: (why) => refusal('proposal', proposal, why),
   }
 }
@@ -131,8 +142,8 @@ function stepOf(type: number): SignStep {
   return step
 }
 
-/** The fields as they were asked for, with the date under which they are signed, and without any signature. */
-function dated(message: Message, numbers: typeof VOTE | typeof PROPOSAL, date: Uint8Array): readonly Field[] {
+/** The fields of the request, with its timestamp replaced by the one that was signed, and without any signature. */
+function withDate(message: Message, numbers: typeof VOTE | typeof PROPOSAL, date: Uint8Array): readonly Field[] {
   const unsigned = message.fields.filter(
     ({ number }) => number !== numbers.signature && !(numbers === VOTE && number === VOTE.extensionSignature),
   )
@@ -141,14 +152,14 @@ function dated(message: Message, numbers: typeof VOTE | typeof PROPOSAL, date: U
 
 function answer(act: 'vote' | 'proposal', signed: readonly Field[]): Uint8Array {
   const fields = signed.toSorted((a, b) => a.number - b.number)
-  return messageOf([bytesField(ANSWER[act], messageOf([repeated(fields)]))])
+  return messageOf([bytesField(ANSWER[act], messageOf([copyOfRequest(fields)]))])
 }
 
 function refusal(act: 'vote' | 'proposal', { fields }: Message, why: string): Uint8Array {
-  return messageOf([bytesField(ANSWER[act], messageOf([repeated(fields), errorField(why)]))])
+  return messageOf([bytesField(ANSWER[act], messageOf([copyOfRequest(fields), errorField(why)]))])
 }
 
-function repeated(fields: readonly Field[]): Field {
+function copyOfRequest(fields: readonly Field[]): Field {
   return bytesField(1, messageOf(fields.filter(({ raw }) => raw.length <= FIELD_BYTES_MAX)))
 }
 

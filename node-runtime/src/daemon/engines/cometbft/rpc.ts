@@ -1,4 +1,4 @@
-/** Asks a CometBFT node how far it is. */
+/** The client for CometBFT's RPC: heights, commits, validators and evidence. */
 
 import https from 'node:https'
 import { READ_LIMITS } from '@baton/shared/base/read-limits'
@@ -23,7 +23,7 @@ const statusSchema = z.object({
     validator_info: z.object({ address: z.string() }),
   }),
 })
-/** A peer that has just connected has no state yet. */
+/** A peer in `/dump_consensus_state`. One that has just connected has no `peer_state` yet. */
 const peerSchema = z.object({
   node_address: z.string().default(''),
   peer_state: z.object({ round_state: z.object({ height }) }).nullish(),
@@ -35,7 +35,7 @@ const consensusSchema = z.object({
   }),
 })
 
-/** A chain without blocks leaves its height out. */
+/** The answer of `/abci_info`. It omits the height while the chain has no blocks. */
 const applicationSchema = z.object({
   result: z.object({
     response: z.object({ last_block_height: height.default(0), last_block_app_hash: z.string().nullish() }),
@@ -49,21 +49,24 @@ const commitSchema = z.object({
     }),
   }),
 })
-const several = z.array(z.object({ address: z.string() })).nullish()
-/** Two votes of one validator, or an attack on a light client by several. Version 1.0 has renamed their list. */
+const validatorList = z.array(z.object({ address: z.string() })).nullish()
+/**
+ * One item of evidence: two votes of one validator, or an attack on a light client by several validators. CometBFT 1.0
+ * renamed the list of those validators.
+ */
 const proofSchema = z.object({
   type: z.string(),
   value: z.object({
     vote_a: z.object({ validator_address: z.string() }).optional(),
-    ByzantineValidators: several,
-    byzantine_validators: several,
+    ByzantineValidators: validatorList,
+    byzantine_validators: validatorList,
   }),
 })
 const blockSchema = z.object({
   result: z.object({ block: z.object({ evidence: z.object({ evidence: z.array(proofSchema).nullable() }) }) }),
 })
 const genesisSchema = z.object({ result: z.object({ genesis: z.object({ initial_height: height }) }) })
-/** The SHA-256 of nothing. */
+/** The `evidence_hash` of a block without evidence: the SHA-256 of no bytes. */
 const NO_EVIDENCE = 'E3B0C44298FC1C149AFBF4C8996FB92427AE41E4649B934CA495991B7852B855'
 const validatorsSchema = z.object({ result: z.object({ total: z.coerce.number() }) })
 const validatorSchema = z.object({ address: z.string(), voting_power: z.coerce.number().default(0) })
@@ -73,22 +76,22 @@ const SET_PAGE = 100
 const SET_PAGES_MAX = 100
 const querySchema = z.object({ result: z.object({ response: z.object({ value: z.string().nullish() }) }) })
 const stepSchema = z.object({ result: z.object({ round_state: z.object({ 'height/round/step': z.string() }) }) })
-/** Round 0, and the step NewHeight or NewRound. */
+/** Matches round 0 with the step NewHeight (1) or NewRound (2). */
 const BEFORE_PROPOSAL = /\/0\/([12])$/
-/** Of a validator without a vote in the commit. */
+/** The `block_id_flag` of a validator that has no vote in a commit. */
 const ABSENT = 1
-/** A validator that has signed nothing in so many blocks counts as one that does not sign. */
-const LOOK_BACK = 10
+/** How many recent blocks are searched for a validator's vote. Without a vote in them, it counts as not signing. */
+const RECENT_BLOCKS = 10
 
 export interface ChainStatus {
   readonly chain: string
-  /** The node has no older blocks. */
+  /** The lowest height whose block the node has. */
   readonly earliest: number
   readonly height: number
-  /** The date of the last block, in Unix ms. */
+  /** The timestamp of the last block, in Unix ms. */
   readonly date: number
   readonly catchingUp: boolean
-  /** The address of the node's own key. */
+  /** The address of the validator whose key the node or its remote signer has. */
   readonly validator: string
 }
 
@@ -107,7 +110,10 @@ export async function statusOf(url: string): Promise<ChainStatus> {
   }
 }
 
-/** The last block that the node's own application has executed, and its hash after it. @throws Error when the node does not answer */
+/**
+ * The height of the last block that the node's application has executed, and the app hash after it.
+ * @throws Error when the node does not answer
+ */
 export async function resultOf(url: string): Promise<{ readonly height: number; readonly result: string }> {
   const { response } = applicationSchema.parse(await get(`${url}/abci_info`)).result
   return {
@@ -116,21 +122,28 @@ export async function resultOf(url: string): Promise<{ readonly height: number; 
   }
 }
 
-/** The height before the one that the node works on: a chain need not begin at 1. @throws Error when the node does not answer */
+/**
+ * The last decided height. For a chain without blocks that is `initial_height - 1`, which need not be 0.
+ * @throws Error when the node does not answer
+ */
 export async function decidedHeight(url: string): Promise<number> {
   const { height } = await resultOf(url)
   return height > 0 ? height : genesisSchema.parse(await get(`${url}/genesis`)).result.genesis.initial_height - 1
 }
 
 export interface Consensus {
-  /** The height that the node works on. */
+  /** The height that the node's consensus is deciding. */
   readonly own: number
-  /** Those that its peers claim, as far as they have said them. */
+  /** The heights that the node's peers claim to be deciding. Peers that have not reported one are left out. */
   readonly claimed: readonly number[]
   readonly peerIds: readonly string[]
 }
 
-/** The node answers only between two steps of its consensus, so not while it executes a block. @throws Error when the node does not answer */
+/**
+ * Reads the consensus state. CometBFT answers this only between two steps of consensus, so not while it executes a
+ * block.
+ * @throws Error when the node does not answer
+ */
 export async function consensusOf(url: string): Promise<Consensus> {
   const { round_state, peers } = consensusSchema.parse(await get(`${url}/dump_consensus_state`)).result
   return {
@@ -140,28 +153,32 @@ export async function consensusOf(url: string): Promise<Consensus> {
   }
 }
 
-/** Whether a question has failed because its answer took too long. */
-export function isLate(error: unknown): boolean {
+/** Whether an RPC call failed by a timeout. */
+export function isTimeout(error: unknown): boolean {
   return (error as Error).name === 'AbortError'
 }
 
 /**
- * Uses only what a node answers while it waits for its signer: its application and blocks, and nothing of its consensus.
- * @param earliest the node has no older blocks: after state sync or pruning, or in a chain that does not begin at 1
+ * Searches the recent blocks for the validator's last vote. It does not read the consensus state, because CometBFT does
+ * not answer that while it waits for its signer.
+ * @param earliest the node's lowest block: above 1 after state sync or pruning, or if the chain began at a later height
  * @throws Error when the node does not answer
  */
 export async function signedBy(url: string, address: string, earliest: number): Promise<SignedChain> {
-  // First, so that the date is of no later block than `height`.
+  // Read the status first, so that its timestamp cannot belong to a block after `height`.
   const stored = await statusOf(url)
   const { height } = await resultOf(url)
   const date = stored.height <= height ? stored.date : 0
-  for (let at = height; at > Math.max(0, earliest - 1, height - LOOK_BACK); at--) {
+  for (let at = height; at > Math.max(0, earliest - 1, height - RECENT_BLOCKS); at--) {
     if ((await commitAt(url, at)).signers.includes(address)) return { height, date, signed: at }
   }
   return { height, date, signed: 0 }
 }
 
-/** `signers`: addresses of the validators whose votes are in the commit of this block. @throws Error when the node does not answer */
+/**
+ * Reads the commit of a block. `signers` are the addresses of the validators that have a vote in it.
+ * @throws Error when the node does not answer
+ */
 export async function commitAt(
   url: string,
   at: number,
@@ -173,7 +190,7 @@ export async function commitAt(
   return { signers, hasEvidence: header.evidence_hash !== NO_EVIDENCE }
 }
 
-/** A proof that the chain has accepted in the block at `height`. */
+/** Evidence of misbehavior that the chain has included in the block at `height`. */
 export interface Misconduct {
   readonly height: number
   readonly type: string
@@ -189,19 +206,28 @@ export async function evidenceAt(url: string, height: number): Promise<readonly 
   })
 }
 
-/** Whether the chain has no other validator. @throws Error when the node does not answer */
+/**
+ * Whether the chain has only one validator.
+ * @throws Error when the node does not answer
+ */
 export async function isAlone(url: string): Promise<boolean> {
   const { result } = validatorsSchema.parse(await get(`${url}/validators?per_page=1`))
   return result.total === 1
 }
 
-/** Whether the validator is in the set for the next block. @throws Error when the node does not answer */
+/**
+ * Whether the validator is in the set for the next block.
+ * @throws Error when the node does not answer
+ */
 export async function isInSet(url: string, address: string): Promise<boolean> {
   for await (const one of validatorsOf(url)) if (one.address === address) return true
   return false
 }
 
-/** Whether the validator has a third of the power or more, so that no block is decided without it. @throws Error when the node does not answer */
+/**
+ * Whether the validator has a third of the power or more, so that no block is decided without it.
+ * @throws Error when the node does not answer
+ */
 export async function isIndispensable(url: string, address: string): Promise<boolean> {
   const power = { own: 0, all: 0 }
   for await (const one of validatorsOf(url)) {
@@ -219,15 +245,19 @@ async function* validatorsOf(url: string): AsyncGenerator<z.output<typeof valida
   }
 }
 
-/** A value in the store of a module of the Cosmos SDK. Empty when there is none, as in other applications. @throws Error when the node does not answer */
+/**
+ * Reads a value from the store of a Cosmos SDK module. Empty if there is none, or the application is not built on the
+ * SDK.
+ * @throws Error when the node does not answer
+ */
 export async function storedValue(url: string, module: string, key: Buffer): Promise<Buffer> {
   const answer = await get(`${url}/abci_query?path=%22/store/${module}/key%22&data=0x${key.toString('hex')}`)
   return Buffer.from(querySchema.parse(answer).result.response.value ?? '', 'base64')
 }
 
 /**
- * Whether the node waits to begin the next block, as with `create_empty_blocks = false`. Null during `timeout_commit`, which also follows each start of
- * the process: only the step after it tells.
+ * Whether the node waits for transactions before it begins the next block, as with `create_empty_blocks = false`. Null
+ * during `timeout_commit`, which also follows each start of the process: only the step after it shows the answer.
  * @throws Error when the node does not answer
  */
 export async function awaitsTransactions(url: string): Promise<boolean | null> {
@@ -236,7 +266,7 @@ export async function awaitsTransactions(url: string): Promise<boolean | null> {
   return step === '1' ? null : step === '2'
 }
 
-/** `fetch` takes more CPU time, for which a signature may have to wait. */
+/** Uses `http.get`, because `fetch` takes more CPU time on the main thread, which could delay a signature. */
 function get(url: string): Promise<unknown> {
   const client = url.startsWith('https:') ? https : http
   return new Promise((resolve, reject) => {

@@ -1,4 +1,7 @@
-/** Stops a validator that still has its own signer, at the moment at which the cluster can continue with the least loss. */
+/**
+ * For `baton cometbft adopt`: stops a validator that still signs with its own key file, at the moment when the cluster
+ * can continue with the fewest missed votes.
+ */
 
 import { readFileSync, statSync } from 'node:fs'
 import { join } from 'node:path'
@@ -20,41 +23,56 @@ import { endProcess } from './process.ts'
 import { refusal } from './refusal.ts'
 import { consensusOf, isAlone, resultOf, signedBy, statusOf } from './rpc.ts'
 
-const LOOK_MS = 10
-/** A chain that has stalled, or does not pause between blocks, has no best moment. */
+const POLL_MS = 10
+/** How long to wait for a pause between two blocks. A chain that has stalled, or that never pauses, offers none. */
 const PAUSE_MS_MAX = 15_000
-/** A chain without empty blocks may not ask for a vote that soon. */
-const TAKEN = { lookMs: 100, msMax: 10_000 } as const
-/** A process that is ready may lack a few blocks for a moment, or be too busy to answer. */
-const IN_STEP = { blocksBehindMax: 3, lookMs: 200, msMax: 10_000 } as const
+/**
+ * How long to wait for the node to apply an order. It does so at the next sign request, which may come much later in a
+ * chain without empty blocks.
+ */
+const ORDER_WAIT = { pollMs: 100, msMax: 10_000 } as const
+/**
+ * Limits of the wait for a CometBFT process to catch up. Even a healthy one may briefly lack a few blocks, or be too
+ * busy to answer.
+ */
+const CATCH_UP = { blocksBehindMax: 3, pollMs: 200, msMax: 10_000 } as const
 
-/** The process that has the blocks of this folder open. Null when there is none, or the system does not show it. */
-export function runningIn({ databases }: Home): number | null {
+/**
+ * The id of the process that has locked this folder's block store; null if there is none, or the system does not show
+ * it.
+ */
+export function pidRunningIn({ databases }: Home): number | null {
   return lockHolder(join(databases, 'blockstore.db', 'LOCK'))
 }
 
-/** For a process that `runningIn` cannot see, such as one in another container. @throws BatonError BAD_REQUEST when the validator still answers */
+/**
+ * Checks over RPC that the old validator has stopped, because `pidRunningIn` cannot see a process in another container.
+ * @throws BatonError BAD_REQUEST if the validator still answers
+ */
 export async function checkStopped(
   { dataFolder, engine }: NodeConfig & { readonly engine: CometbftConfig },
   home: Home,
 ): Promise<void> {
   const { address } = validatorIn(home, engine)
   const ownRpc = engine.remote?.rpc ?? homeAt(engine.home).rpc
-  // The node's own engine shows the same validator.
+  // If the node's own engine runs at that RPC address, it reports the same validator, so an answer would prove nothing.
   if (home.rpc === null || (home.rpc === ownRpc && masterIn(dataFolder) !== null)) return
   const status = await statusOf(home.rpc).catch(() => null)
   if (status?.validator !== address) return
   throw refusal(`the validator of ${home.folder} still answers at ${home.rpc}`, 'stop it, then repeat the command')
 }
 
-/** @throws BatonError BAD_REQUEST when nobody would vote after the process has been stopped */
+/**
+ * Checks that this node can vote as soon as the old validator's process `pid` is stopped.
+ * @throws BatonError BAD_REQUEST if it cannot
+ */
 export async function checkSuccessor(
   config: NodeConfig & { readonly engine: CometbftConfig },
   home: Home,
   pid: number,
 ): Promise<void> {
   const { node, engine } = config
-  if (runningIn(homeAt(engine.home)) === pid)
+  if (pidRunningIn(homeAt(engine.home)) === pid)
     throw refusal(`process ${pid} runs in ${home.folder}, the folder of ${node}`, 'stop it first')
   if (!maySignal(pid)) throw refusal(`process ${pid} belongs to another user`, 'stop it, then repeat the command')
   checkIsMaster(config)
@@ -63,7 +81,7 @@ export async function checkSuccessor(
   if (url === home.rpc) {
     throw refusal(`${home.folder} and the engine of ${node} both use ${url}`, `give ${engine.home} ports of its own`)
   }
-  const inChain = await whenInStep(url, address, () => signedInFile(home)?.height ?? 0)
+  const inChain = await waitUntilCaughtUp(url, address, () => signedInFile(home)?.height ?? 0)
   if (inChain === null) {
     throw refusal(`the CometBFT process of ${node} is not in step with the chain`, 'wait until it has all blocks')
   }
@@ -83,45 +101,52 @@ export function checkIsMaster({ node, dataFolder }: NodeConfig): void {
   if (master !== node) throw refusal(`${master} is master`, `switch over to ${node}`)
 }
 
-/** What the engine at `url` shows of the validator, once it has the last blocks. Null when it does not get them soon. */
-export async function whenInStep(
+/**
+ * Waits until the engine at `url` has the latest blocks, and returns what its chain shows of the validator; null on a
+ * timeout.
+ */
+export async function waitUntilCaughtUp(
   url: string,
   address: string,
   signedHeight: () => number,
 ): Promise<SignedChain | null> {
-  for (const end = performance.now() + IN_STEP.msMax; performance.now() < end; await sleep(IN_STEP.lookMs)) {
+  for (const end = performance.now() + CATCH_UP.msMax; performance.now() < end; await sleep(CATCH_UP.pollMs)) {
     const signed = signedHeight()
     const status = await statusOf(url).catch(() => null)
-    if (status === null || status.catchingUp || status.height < signed - IN_STEP.blocksBehindMax) continue
+    if (status === null || status.catchingUp || status.height < signed - CATCH_UP.blocksBehindMax) continue
     const inChain = await signedBy(url, address, status.earliest).catch(() => null)
     if (inChain !== null) return inChain
   }
   return null
 }
 
-/** Whether the engine has no other peers than the old validator and the nodes of its cluster, although the chain has other validators. */
+/**
+ * Whether the engine's only peers are the old validator and the nodes of its own cluster, although the chain has other
+ * validators.
+ */
 export async function hasNoOwnPeer(engine: CometbftConfig, old: Home): Promise<boolean> {
   const url = rpcOf(engine)
-  const inside = [
+  const ownPeers = [
     nodeIdOf(old),
     ...homeAt(engine.home)
       .p2p.privatePeers.split(',')
       .map((id) => id.trim()),
   ]
   const consensus = await consensusOf(url).catch(() => null)
-  return consensus?.peerIds.every((id) => inside.includes(id)) === true && !(await isAlone(url).catch(() => false))
+  return consensus?.peerIds.every((id) => ownPeers.includes(id)) === true && !(await isAlone(url).catch(() => false))
 }
 
 /**
- * Waits until the engine of the cluster has the block that the validator has precommitted last: then no lock of the old process matters, and the pause
- * before the next block is left for the change. Returns what was signed last; null when that is not known.
- * @throws BatonError BAD_REQUEST when the process does not end
+ * Stops the old validator's process once the cluster's engine has the block that this validator precommitted last. The
+ * old process then holds no lock that matters, and the cluster can take over in the pause before the next block.
+ * @returns the last signed height, round and step; null if they are unknown
+ * @throws BatonError BAD_REQUEST if the process does not end
  */
 export async function stopBetweenBlocks(engine: CometbftConfig, home: Home, pid: number): Promise<SignPlace | null> {
   const url = rpcOf(engine)
-  // The present pause may be almost over.
+  // Wait for the pause after a later block, because the current pause may be almost over.
   const first = signedInFile(home)?.height ?? 0
-  for (const end = performance.now() + PAUSE_MS_MAX; performance.now() < end; await sleep(LOOK_MS)) {
+  for (const end = performance.now() + PAUSE_MS_MAX; performance.now() < end; await sleep(POLL_MS)) {
     const decided = (await resultOf(url).catch(() => null))?.height ?? 0
     const last = signedInFile(home)
     if (decided > first && last?.height === decided && last.step === 'precommit') break
@@ -132,13 +157,16 @@ export async function stopBetweenBlocks(engine: CometbftConfig, home: Home, pid:
   if (!hasEnded())
     throw new BatonError('BAD_REQUEST', `process ${pid} does not end`, { remedy: 'stop it, then repeat the command' })
   const after = signedInFile(home)
-  // A supervisor may have put back an older file.
+  // Distrust a sign state that has gone backwards: a supervisor may have restored an older file.
   return after === null || (before !== null && comparePlaces(after, before) < 0) ? null : after
 }
 
-/** Waits until the node has taken the order to continue. @throws BatonError BAD_REQUEST when it is master no more, so that nobody votes */
-export async function orderTaken({ node, dataFolder }: NodeConfig): Promise<void> {
-  for (const end = performance.now() + TAKEN.msMax; performance.now() < end; await sleep(TAKEN.lookMs)) {
+/**
+ * Waits, for a limited time, until the node has applied the operator's order and deleted its file.
+ * @throws BatonError BAD_REQUEST if the node is no longer master, so that the validator does not vote
+ */
+export async function waitForOrderApplied({ node, dataFolder }: NodeConfig): Promise<void> {
+  for (const end = performance.now() + ORDER_WAIT.msMax; performance.now() < end; await sleep(ORDER_WAIT.pollMs)) {
     if (readOrder(dataFolder) === null) return
   }
   if (masterIn(dataFolder) === node) return
@@ -151,7 +179,7 @@ export async function orderTaken({ node, dataFolder }: NodeConfig): Promise<void
   )
 }
 
-/** The master as a running node knows it; null when the node does not run. */
+/** The master according to the node that runs in this data folder; null if the node does not run. */
 export function masterIn(dataFolder: string): string | null {
   const file = join(dataFolder, DATABASE_FILE)
   if (lockHolder(file) === null) return null
@@ -165,7 +193,8 @@ function lockHolder(file: string): number | null {
   if (wanted === null || statOf('/proc/locks') === null) return null
   const locks = readFileSync('/proc/locks', 'utf8').matchAll(/^\d+: \w+ +\w+ +\w+ +([1-9]\d*) \w+:\w+:(\d+) /gm)
   const pids = [...locks].filter(([, , inode]) => BigInt(inode!) === wanted.ino).map(([, pid]) => Number(pid))
-  // Some file systems have another device number in that list, so the open files decide. Those of other users cannot be read.
+  // Some file systems show another device number in `/proc/locks`, so confirm by the open files of the process. A
+  // process of another user is accepted unconfirmed, because its open files cannot be read.
   const hasOpen = (pid: number) =>
     openFilesOf(pid)
       .map(statOf)

@@ -1,4 +1,4 @@
-/** SH2: how the holder of a share reads a request of CometBFT that its master passes on. */
+/** SH2: the master forwards CometBFT's request unchanged to the holders of shares, and each holder parses it itself. */
 
 import { LIMITS } from '@baton/shared/base/limits'
 import type { ReadAsk } from '@baton/shared/core/mastership/signer/shares/ports'

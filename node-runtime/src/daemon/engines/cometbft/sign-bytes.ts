@@ -1,4 +1,4 @@
-/** What a CometBFT validator signs: the canonical form of a vote, a proposal or a vote extension. */
+/** Builds the bytes that a CometBFT validator signs: the canonical form of a vote, a proposal or a vote extension. */
 
 import { sha256 } from '@baton/shared/base/crypto/hash-node'
 import type { Hash } from '@baton/shared/base/ids'
@@ -14,7 +14,7 @@ import {
   varintField,
 } from './fields.ts'
 
-/** Numbers of the fields of `Vote` and `Proposal` in `tendermint.types`. */
+/** The protobuf field numbers of `Vote` and `Proposal` in `tendermint.types`. */
 export const VOTE = {
   type: 1,
   height: 2,
@@ -30,7 +30,10 @@ export const PROPOSAL = { type: 1, height: 2, round: 3, polRound: 4, block: 5, d
 export const VOTE_TYPES = { prevote: 1, precommit: 2 } as const
 const PROPOSAL_TYPE = 32
 
-/** The fields of the canonical form, with the date as it is encoded in the request. */
+/**
+ * Encodes a `CanonicalVote`.
+ * @param date the encoded timestamp; null leaves it out, for comparing votes regardless of their timestamps
+ */
 export function canonicalVote(vote: Message, chain: string, date: Uint8Array | null): Uint8Array {
   const block = canonicalBlock(vote.bytes(VOTE.block))
   return messageOf([
@@ -56,7 +59,10 @@ export function canonicalProposal(proposal: Message, chain: string, date: Uint8A
   ])
 }
 
-/** The application may extend a repeated precommit differently, so an extension is signed each time, as CometBFT does. */
+/**
+ * The bytes to sign for a vote extension. The application may extend a repeated precommit differently, so the extension
+ * is signed anew each time, as CometBFT's own signer does.
+ */
 export function extensionSignBytes(vote: Message, chain: string): Uint8Array {
   const extension = vote.bytes(VOTE.extension)
   return delimited(
@@ -69,7 +75,7 @@ export function extensionSignBytes(vote: Message, chain: string): Uint8Array {
   )
 }
 
-/** The chain that the signed bytes of a vote or proposal name; null if they are malformed. */
+/** The chain id in the signed bytes of a vote or proposal; null if they are malformed. */
 export function chainSignedIn(bytes: Uint8Array): string | null {
   try {
     const frame = firstFrame(bytes, bytes.length)
@@ -80,13 +86,13 @@ export function chainSignedIn(bytes: Uint8Array): string | null {
   }
 }
 
-/** Names the block of a vote or proposal; null for none. */
+/** A hash that identifies the block of a vote or proposal; null for a nil vote. */
 export function blockOf(id: Uint8Array): Hash | null {
   const block = canonicalBlock(id)
   return block === null ? null : sha256(block)
 }
 
-/** Null for the block id of a nil vote. */
+/** Encodes a `CanonicalBlockID`; null for the empty block id of a nil vote. */
 function canonicalBlock(id: Uint8Array): Uint8Array | null {
   const block = new Message(id)
   const parts = new Message(block.bytes(2))
@@ -103,7 +109,7 @@ function chainField(number: number, chain: string): readonly Field[] {
   return chain === '' ? [] : [textField(number, chain)]
 }
 
-/** Protobuf leaves out zeros. */
+/** Omits a field whose value is zero, as protobuf does. */
 function nonZero(value: number, field: (value: number) => Field): readonly Field[] {
   return value === 0 ? [] : [field(value)]
 }

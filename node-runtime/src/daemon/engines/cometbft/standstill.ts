@@ -140,7 +140,7 @@ export class Standstill {
  * The height that the chain works on; 0 without claims. A peer can claim any height, so a node with a fresh block believes what half of its peers have
  * reached. Otherwise it believes the furthest: the others may hang as it does, or be the other nodes of its cluster.
  */
-export function believedHeight(claimed: readonly number[], hasFreshBlock: boolean): number {
+export function estimatePeerHeight(claimed: readonly number[], hasFreshBlock: boolean): number {
   const sorted = claimed.toSorted((a, b) => a - b)
   return sorted.at(hasFreshBlock ? Math.floor(sorted.length / 2) : -1) ?? 0
 }

@@ -1,4 +1,7 @@
-/** What this node signs with: the whole key of its validator as long as it has that, and then its share (SH5). */
+/**
+ * Chooses what this node signs with: the validator's whole key as long as the node has it, and otherwise its share
+ * (SH5).
+ */
 import type { Node } from '../../node.ts'
 import { SharedKey } from '../shared-key.ts'
 import { KeyShares } from '../shares/key-shares.ts'
@@ -9,38 +12,38 @@ import type { CometbftConfig } from './kind.ts'
 import { engineAskOf, readEngineAsk } from './share-ask.ts'
 import { type SignerPorts, signWithKey } from './signer.ts'
 
-/** What the node's own engine shows; null while it is not in step. */
-type Seen = () => { readonly id: string; readonly height: number } | null
+/** Returns the chain id and last height of the node's own engine; null while the engine is not caught up. */
+type EngineTip = () => { readonly id: string; readonly height: number } | null
 
 export class ValidatorKeys {
-  readonly whole: SharedKey
+  readonly wholeKey: SharedKey
   readonly shares: KeyShares
   readonly #file: KeyFile
   #key: ValidatorKey | null = null
 
   /** @throws BatonError CONFIG_INVALID, STORAGE_FAILED */
-  constructor(config: CometbftConfig, node: Node, seen: Seen, changed: () => void) {
+  constructor(config: CometbftConfig, node: Node, engineTip: EngineTip, changed: () => void) {
     const { log, send } = node
     this.#file = new KeyFile(config)
-    // A wrong file is told at once.
-    this.#wholeKey()
-    const plain = this.#file.seal()
-    if (plain !== null) log.warn({ event: 'engine-key-plain' }, plain)
-    let configured: string | null | undefined
+    // Read the key now, so that a bad file stops the start.
+    this.#loadWholeKey()
+    const warning = this.#file.seal()
+    if (warning !== null) log.warn({ event: 'engine-key-plain' }, warning)
+    let configuredChain: string | null | undefined
     this.shares = new KeyShares(node, {
-      whole: this.#file,
+      wholeKey: this.#file,
       passphraseFile: config.passphraseFile,
       changed,
-      retired: () => this.#forgetDeletedKey(),
+      onWholeKeyDeleted: () => this.#forgetDeletedKey(),
       publicKey: () => (this.#file.exists() ? publicKeyIn(this.#file) : null),
       chain() {
-        if (configured === undefined) configured = config.remote?.chain ?? chainOf(homeAt(config.home))
-        return seen()?.id ?? configured
+        if (configuredChain === undefined) configuredChain = config.remote?.chain ?? chainOf(homeAt(config.home))
+        return engineTip()?.id ?? configuredChain
       },
       read: readEngineAsk,
-      decided: (chain) => (seen()?.id === chain ? seen()!.height : null),
+      decided: (chain) => (engineTip()?.id === chain ? engineTip()!.height : null),
     })
-    this.whole = new SharedKey({
+    this.wholeKey = new SharedKey({
       file: this.#file,
       hasShare: () => this.shares.publicKey !== null,
       cluster: node.config.cluster,
@@ -51,9 +54,12 @@ export class ValidatorKeys {
     })
   }
 
-  /** Call it when `whole.there()` has resolved. @throws BatonError CONFIG_INVALID */
+  /**
+   * The validator's public key and address. Call it only after `wholeKey.waitForKeyOrShare()` has resolved with true.
+   * @throws BatonError CONFIG_INVALID
+   */
   validator(): Validator {
-    const publicKey = (this.#wholeKey()?.publicKey ?? this.shares.publicKey)!
+    const publicKey = (this.#loadWholeKey()?.publicKey ?? this.shares.publicKey)!
     return { publicKey, address: addressOf(publicKey) }
   }
 
@@ -61,18 +67,19 @@ export class ValidatorKeys {
     this.#forgetDeletedKey()
     if (this.#key !== null) return signWithKey(this.#key)(ask, bytes)
     const collect = (date: Uint8Array) => this.shares.sign(engineAskOf(bytes, date))
-    let early: ReturnType<typeof collect> | null = null
+    let startedEarly: ReturnType<typeof collect> | null = null
     return {
       begin() {
-        early = collect(ask.request.date)
+        startedEarly = collect(ask.request.date)
       },
-      // A repeated request gets the date of the first.
-      finish: (date) => (early !== null && Buffer.compare(date, ask.request.date) === 0 ? early : collect(date)),
+      // A repeated request is signed with the timestamp of the first request. If that differs, collect again.
+      finish: (date) =>
+        startedEarly !== null && Buffer.compare(date, ask.request.date) === 0 ? startedEarly : collect(date),
     }
   }
 
   async stop(): Promise<void> {
-    this.whole.stop()
+    this.wholeKey.stop()
     await this.shares.stop()
   }
 
@@ -80,7 +87,7 @@ export class ValidatorKeys {
     if (this.#key !== null && this.shares.publicKey !== null && !this.#file.exists()) this.#key = null
   }
 
-  #wholeKey(): ValidatorKey | null {
+  #loadWholeKey(): ValidatorKey | null {
     if (this.#file.exists()) this.#key ??= readValidatorKey(this.#file)
     return this.#key
   }

@@ -1,4 +1,7 @@
-/** The cryptography of shares: FROST(Ed25519, SHA-512) of RFC 9591, by `@noble/curves`. The signatures are ordinary ones of Ed25519. */
+/**
+ * The cryptography of key shares: FROST(Ed25519, SHA-512) of RFC 9591, from `@noble/curves`. The result is an ordinary
+ * Ed25519 signature.
+ */
 import { createHash, createPrivateKey, createPublicKey, hkdfSync, sign, verify } from 'node:crypto'
 import { sha256 } from '@baton/shared/base/crypto/hash-node'
 import type { NodeId } from '@baton/shared/base/ids'
@@ -26,11 +29,15 @@ export const frost: FROST =
         H2: '',
       })
 
-/** One file for each node. @param seed the private key of RFC 8032 */
+/**
+ * Splits the validator's key, as a trusted dealer, into one share file for each node.
+ * @param seed the private key of RFC 8032
+ */
 export function splitKey(seed: Uint8Array, nodes: readonly NodeId[], threshold: number): readonly ShareFile[] {
   const scalar = ed25519.Point.Fn.toBytes(ed25519.utils.getExtendedPublicKey(seed).scalar)
   const dealt = frost.trustedDealer({ min: threshold, max: nodes.length }, undefined, scalar)
-  // The same in every split, so that holders can check each other's entries during a renewal.
+  // Derive the voucher keys from the seed, so that they are the same in every split. Holders can then verify each
+  // other's entries while the shares are being renewed.
   const voucherKeys = nodes.map((node) => new Uint8Array(hkdfSync('sha512', seed, '', `baton voucher ${node}`, 32)))
   const shared = {
     createdAt: new Date().toISOString(),
@@ -49,7 +56,10 @@ export function splitKey(seed: Uint8Array, nodes: readonly NodeId[], threshold: 
   }))
 }
 
-/** The hash of all that the files of one split have in common, so a changed file is of another split. */
+/**
+ * The id of a split: a hash of the public fields that all its share files have in common. A file with a changed public
+ * field therefore belongs to another split.
+ */
 export function splitOf({ createdAt, commitments, holders }: ShareFile): string {
   const listed = holders.map(({ node, publicShare, voucherKey }) => [node, publicShare, voucherKey])
   return sha256(Buffer.from(JSON.stringify([createdAt, commitments, listed]))).slice(0, SPLIT_CHARACTERS)
@@ -59,7 +69,10 @@ export function publicKeyOf({ commitments }: ShareFile): Uint8Array {
   return bytesOf(commitments[0]!)
 }
 
-/** @throws Error if the secrets of the file do not fit its public part */
+/**
+ * Turns a share file into the `Share` that the core signs with. The secret values stay inside its closures.
+ * @throws Error if the file's secret values do not match its public values
+ */
 export function shareOf(file: ShareFile): Share {
   const holders = file.holders.map(({ node }) => node)
   const idOf = (node: string) => identifierAt(holders.indexOf(node as NodeId))
@@ -75,7 +88,10 @@ export function shareOf(file: ShareFile): Share {
   const publicOf = (x: string) => createPublicKey({ key: jwk(x), format: 'jwk' })
   const voucherKeys = new Map(file.holders.map(({ node, voucherKey }) => [node, publicOf(voucherKey)]))
   const d = Buffer.from(file.secret.voucherKey, 'hex').toString('base64url')
-  const own = createPrivateKey({ key: { ...voucherKeys.get(file.node)!.export({ format: 'jwk' }), d }, format: 'jwk' })
+  const ownVoucherKey = createPrivateKey({
+    key: { ...voucherKeys.get(file.node)!.export({ format: 'jwk' }), d },
+    format: 'jwk',
+  })
   const validator = publicOf(file.commitments[0]!)
   const listOf = (signers: Signers) =>
     Object.entries(signers).map(([node, commitment]) => {
@@ -101,17 +117,17 @@ export function shareOf(file: ShareFile): Share {
       const byId = Object.fromEntries(Object.entries(parts).map(([node, part]) => [idOf(node), bytesOf(part)]))
       const signature = orNull(() => frost.aggregate(group, listOf(signers), text, byId))
       if (signature !== null && verify(null, text, validator, signature)) return { signature }
-      const isRight = (node: string) =>
+      const isValidPart = (node: string) =>
         orNull(() => frost.verifyShare(group, listOf(signers), text, idOf(node), byId[idOf(node)]!)) === true
-      return { liars: holders.filter((node) => node !== file.node && node in parts && !isRight(node)) }
+      return { liars: holders.filter((node) => node !== file.node && node in parts && !isValidPart(node)) }
     },
-    vouch: (entry) => hex(sign(null, textOf(entry), own)),
+    vouch: (entry) => hex(sign(null, textOf(entry), ownVoucherKey)),
     isVouched({ entry, by, voucher }) {
       const key = voucherKeys.get(by)
       return key !== undefined && verify(null, textOf(entry), key, bytesOf(voucher))
     },
   }
-  if (createPublicKey(own).equals(voucherKeys.get(file.node)!)) return share
+  if (createPublicKey(ownVoucherKey).equals(voucherKeys.get(file.node)!)) return share
   throw new Error('the key for vouchers does not fit')
 }
 
@@ -125,7 +141,10 @@ function identifierAt(place: number): string {
   return frost.Identifier.fromNumber(place + 1)
 }
 
-/** The library throws at every malformed value, and these come from other nodes. */
+/**
+ * Returns null in place of an exception. The FROST library throws on any malformed value, and the values come from
+ * other nodes.
+ */
 function orNull<Value>(compute: () => Value): Value | null {
   try {
     return compute()

@@ -1,4 +1,7 @@
-/** SH: runs the `Holder` of the core with this node's shares, links and disk. SH5: deletes what the newest share replaces. */
+/**
+ * Runs the core's `Holder` with this node's key shares, links and disk (SH1 to SH4). Deletes the whole key and older
+ * shares once every holder has the newest share (SH5).
+ */
 import { rmSync, statSync } from 'node:fs'
 import type { NodeId } from '@baton/shared/base/ids'
 import { isUnheard } from '@baton/shared/core/mastership/election/detection'
@@ -18,77 +21,80 @@ import { deleteShare, openShare, type StoredShare } from './share-folder.ts'
 import { sharePaths, sharesFolder } from './share-paths.ts'
 
 export interface KeySharesPorts extends Pick<SharePorts, 'read' | 'decided'> {
-  readonly whole: Pick<KeyFile, 'exists' | 'path'>
+  readonly wholeKey: Pick<KeyFile, 'exists' | 'path'>
   readonly passphraseFile: string | null
-  /** `lack` has another answer. */
+  /** Called when `whyCannotSign` has changed. */
   readonly changed: () => void
-  /** SH5: the file with the whole key is deleted. */
-  readonly retired: () => void
-  /** Of the whole key, if its file can be read. */
+  /** SH5: called after the file with the whole key has been deleted. */
+  readonly onWholeKeyDeleted: () => void
+  /** The public key of the whole key; null if its file is missing or unreadable. */
   readonly publicKey: () => Uint8Array | null
   /** The id of the chain for which the node's engine is set up. */
   readonly chain: () => string | null
 }
 
-/** A holder stays named for so long. */
+/** How long the alert `key-shares` keeps naming a holder that has misbehaved. */
 const BLAMED_MS = 10 * 60_000
-const FAILURES_TOLD = 3
+const FAILURES_BEFORE_REPORT = 3
 
 export class KeyShares {
   readonly #node: Node
   readonly #ports: KeySharesPorts
   readonly #disk: RecordFiles
   #holder: Holder | null = null
-  /** Newest first. */
+  /** This node's usable shares, newest first. */
   #stored: readonly StoredShare[] = []
-  /** Files that cannot be used. Each is tried again when it, or its owner, has changed. */
+  /** The share files that could not be opened. A file is tried again when its content, mode or owner changes. */
   readonly #unusable = new Map<string, { readonly why: string; readonly changedAt: number | undefined }>()
-  #lack: string | null = null
+  #whyCannotSign: string | null = null
   readonly #blamed = new Map<NodeId, { readonly why: string; readonly at: number }>()
-  /** The last requests of this master that got no signature. */
+  /** How many requests in a row this master has failed to get signed, and why the last one failed. */
   #failures: { readonly why: string; readonly count: number } | null = null
 
   constructor(node: Node, ports: KeySharesPorts) {
     this.#node = node
     this.#ports = ports
     this.#disk = new RecordFiles(sharesFolder(node.config.dataFolder), (chain) => chain === ports.chain(), node.fail)
-    const look = node.job({ everyMs: HOLDER_POLL_MS, firstMs: 'rest' }, () => this.#holder?.poll())
+    const poll = node.job({ everyMs: HOLDER_POLL_MS, firstMs: 'rest' }, () => this.#holder?.poll())
     node.job({ everyMs: HOLDER_OFFER_MS }, () => {
       this.#load()
       if (this.#holder === null) return
-      look.wake(0)
+      poll.wake(0)
       this.#holder.broadcastOffers()
-      this.#retire()
-      const lack = this.#findLack()
-      if (lack === this.#lack) return
-      this.#lack = lack
+      this.#deleteReplacedSecrets()
+      const whyCannotSign = this.#findWhyCannotSign()
+      if (whyCannotSign === this.#whyCannotSign) return
+      this.#whyCannotSign = whyCannotSign
       ports.changed()
     })
     node.on('linkOpened', (peer) => this.#holder?.linkOpened(peer.node))
-    // A new master needs the commitments at once.
+    // Send a new master the nonce commitments now, so that its first signature does not wait for the next poll.
     node.on('event', ({ kind }) => kind === 'tokenSeen' && this.#holder?.poll())
-    node.alert('key-shares', () => this.#troubles().join('. ') || null)
+    node.alert('key-shares', () => this.#alertReasons().join('. ') || null)
     this.#load()
   }
 
-  /** Null without a share. */
+  /** The validator's public key; null if this node has no share. */
   get publicKey(): Uint8Array | null {
     return this.#stored[0]?.publicKey ?? null
   }
 
-  /** Null while the node has the whole key. */
+  /** The share that this node signs with; null while it still has the whole key. */
   get inUse(): StoredShare['share'] | null {
-    return this.#ports.whole.exists() ? null : (this.#stored[0]?.share ?? null)
+    return this.#ports.wholeKey.exists() ? null : (this.#stored[0]?.share ?? null)
   }
 
-  /** SH4: why this node could not sign as master with its shares; null when it could. */
-  get lack(): string | null {
-    return this.#lack
+  /** SH4: why this node could not sign with its shares if it were master; null if it could. */
+  get whyCannotSign(): string | null {
+    return this.#whyCannotSign
   }
 
-  /** Why this master gets no signatures. Holders rightly refuse the rest of a height after a switch. */
+  /**
+   * Why this master gets no signatures, once several requests in a row have failed. A few failures are normal: after a
+   * change of master, the holders may refuse the rest of the height.
+   */
   get failure(): string | null {
-    return this.#failures !== null && this.#failures.count >= FAILURES_TOLD ? this.#failures.why : null
+    return this.#failures !== null && this.#failures.count >= FAILURES_BEFORE_REPORT ? this.#failures.why : null
   }
 
   forgetFailures(): void {
@@ -107,7 +113,7 @@ export class KeyShares {
     const message = readShareMessage(text)
     if (message === null) this.#node.refused(from, 'PEER_MALFORMED', 'a message about shares that cannot be read')
     else if (this.#holder !== null) this.#holder.onMessage(from, message)
-    // A node without a share has agreed to nothing.
+    // A node without a share has signed nothing. It replies anyway, so that the sender need not wait for it.
     else if (message.k === 'echo') this.#send(from, { k: 'echoed', id: message.id, last: null })
   }
 
@@ -115,8 +121,8 @@ export class KeyShares {
     return this.#disk.close()
   }
 
-  #findLack(): string | null {
-    if (this.#ports.whole.exists()) return null
+  #findWhyCannotSign(): string | null {
+    if (this.#ports.wholeKey.exists()) return null
     if (this.#stored.length === 0)
       return `its share is missing in ${sharesFolder(this.#node.config.dataFolder)}: renew the shares (baton cometbft split)`
     return this.#holder!.collector.lacksUsableSplit()
@@ -129,16 +135,16 @@ export class KeyShares {
     const paths = sharePaths(config.dataFolder)
     this.#stored = this.#stored.filter(({ path }) => paths.includes(path))
     const changedAt = (path: string) => statSync(path, { throwIfNoEntry: false })?.ctimeMs
-    for (const [path, tried] of this.#unusable) if (tried.changedAt !== changedAt(path)) this.#unusable.delete(path)
+    for (const [path, attempt] of this.#unusable) if (attempt.changedAt !== changedAt(path)) this.#unusable.delete(path)
     for (const path of paths) {
       if (this.#unusable.has(path) || this.#stored.some((one) => one.path === path)) continue
-      const tried = changedAt(path)
+      const attempt = changedAt(path)
       try {
         const added = this.#open(path)
         this.#stored = [...this.#stored, added].sort((a, b) => b.createdAt.localeCompare(a.createdAt))
         log.info({ event: 'share-taken', split: added.share.split }, `this node has a share of ${added.share.split}`)
       } catch (error) {
-        this.#unusable.set(path, { why: (error as Error).message, changedAt: tried })
+        this.#unusable.set(path, { why: (error as Error).message, changedAt: attempt })
       }
     }
     if (this.#stored.length === 0 || this.#holder !== null) return
@@ -180,9 +186,10 @@ export class KeyShares {
     }
   }
 
-  #retire(): void {
+  /** SH5: deletes older shares and the whole key, once every other holder reports a share of the newest split. */
+  #deleteReplacedSecrets(): void {
     const { log } = this.#node
-    const { whole } = this.#ports
+    const { wholeKey } = this.#ports
     const [newest, ...older] = this.#stored
     if (newest === undefined || this.#holder!.collector.holdersWithout(newest.share).length > 0) return
     for (const stored of older) {
@@ -190,30 +197,30 @@ export class KeyShares {
       log.info({ event: 'share-deleted', split: stored.share.split }, `the share of ${stored.share.split} is deleted`)
     }
     this.#stored = [newest]
-    if (!whole.exists() || !this.#mayDeleteWholeKey()) return
-    rmSync(whole.path)
-    this.#ports.retired()
+    if (!wholeKey.exists() || !this.#mayDeleteWholeKey()) return
+    rmSync(wholeKey.path)
+    this.#ports.onWholeKeyDeleted()
     log.info({ event: 'engine-key-deleted' }, 'every holder has its share, so the whole key is deleted')
   }
 
   #mayDeleteWholeKey(): boolean {
-    const { whole, publicKey } = this.#ports
-    return canReplace(whole.path) && Buffer.compare(publicKey() ?? Buffer.of(), this.publicKey!) === 0
+    const { wholeKey, publicKey } = this.#ports
+    return canReplace(wholeKey.path) && Buffer.compare(publicKey() ?? Buffer.of(), this.publicKey!) === 0
   }
 
-  #troubles(): readonly string[] {
-    const { whole } = this.#ports
+  #alertReasons(): readonly string[] {
+    const { wholeKey } = this.#ports
     const now = this.#node.clock.now()
     for (const [node, { at }] of this.#blamed) if (now - at >= BLAMED_MS) this.#blamed.delete(node)
     const newest = this.#stored[0]?.share
     const without = newest === undefined ? [] : this.#holder!.collector.holdersWithout(newest)
-    const kept = whole.exists() ? 'the whole key' : this.#stored.length > 1 ? 'an older share' : null
+    const kept = wholeKey.exists() ? 'the whole key' : this.#stored.length > 1 ? 'an older share' : null
     const keeps = kept === null ? '' : `, so this node keeps ${kept}`
-    const isStuck = newest !== undefined && whole.exists() && !this.#mayDeleteWholeKey()
+    const isStuck = newest !== undefined && wholeKey.exists() && !this.#mayDeleteWholeKey()
     return [
       ...[...this.#blamed].map(([node, { why }]) => `${node} may be taken or broken: ${why}`),
       ...(without.length > 0 ? [`${without.join(', ')}: silent, or without a share of ${newest!.split}${keeps}`] : []),
-      ...(isStuck ? [`${whole.path} is read-only, or not the key of these shares: remove it yourself`] : []),
+      ...(isStuck ? [`${wholeKey.path} is read-only, or not the key of these shares: remove it yourself`] : []),
       ...[...this.#unusable.values()].map(({ why }) => why),
     ]
   }

@@ -1,6 +1,6 @@
 /**
- * SH2: what this holder has agreed to, one file for each chain. A file has two slots that are written in turn, so a write that a power cut tears leaves
- * the entry before it.
+ * SH2: stores what this holder of a key share has agreed to sign, in one file for each chain. A file has two slots that
+ * are written in turn, so a write that is torn by a power cut leaves the previous record intact.
  */
 import { existsSync, readFileSync } from 'node:fs'
 import { type FileHandle, open } from 'node:fs/promises'
@@ -24,9 +24,9 @@ const slotSchema = z.object({
     .optional(),
 })
 
-interface OfChain {
+interface ChainRecord {
   recorded: Recorded
-  /** Of the last write. */
+  /** The sequence number of the last write. It selects the slot, and tells which slot is newer. */
   number: number
   isDirty: boolean
   file: FileHandle | null
@@ -36,7 +36,7 @@ export class RecordFiles implements Pick<SharePorts['disk'], 'read' | 'write' | 
   readonly #folder: string
   readonly #isOwnChain: (chain: string) => boolean
   readonly #fail: (error: unknown) => void
-  readonly #chains = new Map<string, OfChain>()
+  readonly #chains = new Map<string, ChainRecord>()
   #writes: Promise<void> = Promise.resolve()
 
   constructor(folder: string, isOwnChain: (chain: string) => boolean, fail: (error: unknown) => void) {
@@ -46,16 +46,16 @@ export class RecordFiles implements Pick<SharePorts['disk'], 'read' | 'write' | 
   }
 
   read(chain: string): Recorded | null {
-    return this.#of(chain)?.recorded ?? null
+    return this.#recordOf(chain)?.recorded ?? null
   }
 
   write(chain: string, recorded: Recorded): void {
-    const known = Object.assign(this.#of(chain)!, { recorded, isDirty: true })
-    this.#writes = this.#writes.then(() => this.#flush(chain, known))
+    const record = Object.assign(this.#recordOf(chain)!, { recorded, isDirty: true })
+    this.#writes = this.#writes.then(() => this.#flush(chain, record))
     this.#writes.catch(this.#fail)
   }
 
-  /** After a failed write, never. */
+  /** Calls `done` when all earlier writes are on disk. After a failed write, `done` is never called. */
   synced(done: () => void): void {
     this.#writes.then(() => done()).catch(this.#fail)
   }
@@ -66,9 +66,9 @@ export class RecordFiles implements Pick<SharePorts['disk'], 'read' | 'write' | 
     for (const { file } of this.#chains.values()) await file?.close()
   }
 
-  #of(chain: string): OfChain | null {
-    const known = this.#chains.get(chain)
-    if (known !== undefined) return known
+  #recordOf(chain: string): ChainRecord | null {
+    const record = this.#chains.get(chain)
+    if (record !== undefined) return record
     const path = this.#pathOf(chain)
     if (!existsSync(path) && !this.#isOwnChain(chain)) return null
     const slots = existsSync(path) ? slotsOf(readFileSync(path)) : []
@@ -82,21 +82,21 @@ export class RecordFiles implements Pick<SharePorts['disk'], 'read' | 'write' | 
     return found
   }
 
-  async #flush(chain: string, known: OfChain): Promise<void> {
-    if (!known.isDirty) return
+  async #flush(chain: string, record: ChainRecord): Promise<void> {
+    if (!record.isDirty) return
     const path = this.#pathOf(chain)
-    if (known.file === null && !existsSync(path)) replaceFile(path, ' '.repeat(2 * SLOT_BYTES), true)
-    known.file ??= await open(path, 'r+')
-    known.isDirty = false
-    known.number += 1
-    const text = JSON.stringify({ number: known.number, ...known.recorded })
+    if (record.file === null && !existsSync(path)) replaceFile(path, ' '.repeat(2 * SLOT_BYTES), true)
+    record.file ??= await open(path, 'r+')
+    record.isDirty = false
+    record.number += 1
+    const text = JSON.stringify({ number: record.number, ...record.recorded })
     const slot = Buffer.alloc(SLOT_BYTES, ' ')
     slot.write(sha256(Buffer.from(text)) + text)
-    await known.file.write(slot, 0, SLOT_BYTES, (known.number % 2) * SLOT_BYTES)
-    await known.file.datasync()
+    await record.file.write(slot, 0, SLOT_BYTES, (record.number % 2) * SLOT_BYTES)
+    await record.file.datasync()
   }
 
-  /** The id of a chain is any text. */
+  /** The file is named by a hash, because a chain id may contain any character. */
   #pathOf(chain: string): string {
     return join(this.#folder, `${sha256(Buffer.from(chain)).slice(0, 32)}.agreed`)
   }

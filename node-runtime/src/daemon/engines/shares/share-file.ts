@@ -1,11 +1,14 @@
-/** The file with one node's share of a validator's key. */
+/** The format of the file that holds one node's share of a validator's key. */
 import { BatonError } from '@baton/shared/base/errors'
 import * as id from '@baton/shared/base/id-schemas'
 import { parseJson } from '@baton/shared/base/json-text'
 import { z } from 'zod'
 
 export const SHARE_FORMAT = 'baton-key-share/1'
-/** With fewer, the loss of one host would stop the validator, or one host would have the key. */
+/**
+ * The smallest number of holders. With two, either the loss of one host would stop the validator, or one host could
+ * sign alone.
+ */
 export const HOLDERS_LEAST = 3
 
 const bytes = z.string().regex(/^[0-9a-f]{64}$/)
@@ -14,7 +17,10 @@ const schema = z
     format: z.literal(SHARE_FORMAT),
     node: id.nodeId,
     createdAt: z.iso.datetime(),
-    /** Of the polynomial: as many as must sign. The first is the validator's public key. */
+    /**
+     * The commitments to the coefficients of the secret polynomial. Their number is the threshold, and the first is the
+     * validator's public key.
+     */
     commitments: z.array(bytes),
     holders: z.array(z.object({ node: id.nodeId, publicShare: bytes, voucherKey: bytes })).min(HOLDERS_LEAST),
     secret: z.object({ share: bytes, voucherKey: bytes }),
@@ -30,7 +36,7 @@ export function readShareFile(text: string, path: string): ShareFile {
   throw damagedShare(path)
 }
 
-/** Quotes nothing, because the file is secret. */
+/** The error for an invalid share file. It quotes nothing from the file, because the content is secret. */
 export function damagedShare(path: string): BatonError {
   return new BatonError('CONFIG_INVALID', `${path} is no share of a key, or is damaged`, {
     why: 'a node checks its share against the public part of the split',

@@ -1,4 +1,6 @@
-/** The shares that a node has, in its data folder. They are encrypted like the whole key. */
+/**
+ * Opens and deletes the key shares in a node's data folder. With a passphrase, they are encrypted like the whole key.
+ */
 import { rmSync } from 'node:fs'
 import { BatonError } from '@baton/shared/base/errors'
 import type { NodeId } from '@baton/shared/base/ids'

@@ -1,4 +1,6 @@
-/** Where a node keeps its shares. Loads none of their cryptography. */
+/**
+ * The paths of a node's key shares. This file is separate so that code which needs only the paths does not load FROST.
+ */
 import { existsSync, readdirSync } from 'node:fs'
 import { join } from 'node:path'
 

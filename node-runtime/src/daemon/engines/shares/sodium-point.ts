@@ -1,6 +1,7 @@
 /**
- * Points of Ed25519 for the FROST of `@noble/curves`, computed by libsodium, which is ten times as fast. The library multiplies by adding and doubling, and
- * a native call for each step would be slow. So a point is a sum of known points with their factors, and is computed only when its bytes are needed.
+ * Ed25519 points for the FROST of `@noble/curves`, computed by libsodium, which is ten times as fast. The FROST library
+ * multiplies by adding and doubling, and a native call for each of those steps would be slow. So a point is kept as a
+ * sum of known points times scalars, and is computed only when its bytes are needed.
  */
 import { createRequire } from 'node:module'
 import { ed25519 } from '@noble/curves/ed25519.js'
@@ -15,7 +16,7 @@ export interface Sodium {
 const { Fn, Fp, BASE, ZERO } = ed25519.Point
 const [BASE_BYTES, ZERO_BYTES] = [BASE.toBytes(), ZERO.toBytes()]
 
-/** Null when the optional package `sodium-native` cannot be loaded. */
+/** The `Point` class that uses libsodium; null if the optional package `sodium-native` cannot be loaded. */
 export function sodiumPoint(): typeof ed25519.Point | null {
   try {
     return pointOf(createRequire(import.meta.url)('sodium-native') as Sodium) as unknown as typeof ed25519.Point
@@ -49,7 +50,7 @@ function pointOf(sodium: Sodium) {
     static readonly fromAffine = unused
     static readonly fromHex = unused
 
-    /** Only points of the subgroup of prime order, so that factors count modulo that order. */
+    /** Accepts only points of the prime-order subgroup, so that scalars can be reduced modulo that order. */
     static fromBytes(bytes: Uint8Array): Point {
       if (!sodium.crypto_core_ed25519_is_valid_point(bytes)) throw new RangeError('no point of the subgroup')
       return new Point([[bytes.slice(), 1n]])
@@ -68,7 +69,10 @@ function pointOf(sodium: Sodium) {
       return new Point([...sum])
     }
 
-    /** For secret factors: libsodium multiplies at once, in constant time. */
+    /**
+     * Multiplies by a secret scalar. Unlike `multiplyUnsafe`, it calls libsodium immediately, which takes constant
+     * time.
+     */
     multiply(factor: bigint): Point {
       return new Point([[times(this === Point.BASE ? BASE_BYTES : this.toBytes(), factor), 1n]])
     }

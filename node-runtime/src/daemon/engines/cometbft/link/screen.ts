@@ -1,6 +1,7 @@
 /**
- * Limits what a process can get signed that Baton knows only by its address. A vote for another chain could count there, and one for a far height would
- * silence the validator until that height (SG1).
+ * Checks the requests of a CometBFT process that Baton reaches over TCP, and so cannot authenticate. A vote for another
+ * chain id could be used on that chain, and a vote for a far height would silence the validator until that height
+ * (SG1).
  */
 import { HEIGHTS_AHEAD } from '@baton/shared/core/mastership/signer/sign-gate'
 import type { SignAsk } from '../privval.ts'
@@ -11,7 +12,7 @@ export interface ScreenPorts {
   readonly readHeight: () => Promise<number>
 }
 
-/** Why the request is not signed; null when the cluster may decide it. */
+/** Why the request must be refused; null if it may go on to the sign gate. */
 export async function screen(
   ports: ScreenPorts,
   { chain, request }: Pick<SignAsk, 'chain' | 'request'>,
