@@ -1,4 +1,7 @@
-/** `baton cometbft init`: writes a cluster for a validator that runs already, and changes nothing in that validator's folder. */
+/**
+ * `baton cometbft init`: writes the folders of a cluster for an existing validator. It changes nothing in that
+ * validator's own folder.
+ */
 
 import { existsSync } from 'node:fs'
 import { join, relative, resolve } from 'node:path'
@@ -42,10 +45,10 @@ export type CometbftInitOptions = Options['cometbft']['init']
 const CLUSTER = 'validator'
 const TOKEN = 'operator.token'
 const DAEMONS = 'daemons'
-/** MJ1 */
+/** MJ1: with at least this many hosts, the nodes elect their master by majority, and need no control plane. */
 const OWN_ARBITER_FROM = 3
 
-/** What the next steps depend on. */
+/** What `init` has written. The instructions that it prints depend on these values. */
 interface Written {
   readonly files: NetworkFiles
   readonly homes: readonly NewHome[]
@@ -58,7 +61,10 @@ interface Written {
   readonly warnings: readonly string[]
 }
 
-/** @param named folder of the validator @throws BatonError BAD_REQUEST, CONFIG_INVALID, STORAGE_FAILED */
+/**
+ * @param named the validator's CometBFT folder
+ * @throws BatonError BAD_REQUEST, CONFIG_INVALID, STORAGE_FAILED
+ */
 export async function cometbftInit(named: string, options: CometbftInitOptions): Promise<void> {
   const { hosts, daemons } = layoutOf(options)
   const isApart = options.daemons !== undefined
@@ -77,7 +83,7 @@ export async function cometbftInit(named: string, options: CometbftInitOptions):
     })
   const program = options.program.includes('/') ? resolve(options.program) : options.program
   checkProgram(program)
-  const doubts = options.key === undefined ? [] : await compareKey(old, key, options.key)
+  const keyWarnings = options.key === undefined ? [] : await compareKey(old, key, options.key)
   const chain = isApart ? await chainIdOf(old) : null
 
   const homes = newHomes(old, daemons[0]!.peer.host, daemons)
@@ -101,11 +107,12 @@ export async function cometbftInit(named: string, options: CometbftInitOptions):
     authorityUrl,
     ...(authorityUrl === null ? {} : { worker: await bundledWorker() }),
     preset: options.preset,
-    // SG9. Two hosts would stop voting with either of them.
+    // SG9: with `required`, a master never signs alone. Two hosts get `preferred`, because the loss of either host
+    // would otherwise stop the votes.
     policy: { durability: hosts.length < OWN_ARBITER_FROM ? 'preferred' : 'required' },
     settings: (node) => ({ engine: engineOf(node), history: VALIDATOR_HISTORY }),
     moreFiles: [
-      ...homes.flatMap((home, at) => placed(home, daemons[at]!, program)),
+      ...homes.flatMap((home, at) => filesOfHome(home, daemons[at]!, program)),
       { path: join('nodes', daemons[0]!.name, ENGINE_FILES.key), content: key, secret: true },
     ],
     now,
@@ -114,7 +121,7 @@ export async function cometbftInit(named: string, options: CometbftInitOptions):
   const tokenId = await writeToken(files, now, validUntil)
   const { folder } = files.nodes[0]!
   const warnings = [
-    ...doubts,
+    ...keyWarnings,
     ...(isApart ? [] : outOfReach(folder, { program, folder: join(folder, ENGINE_FILES.home) })),
   ]
   if (options.json !== true)
@@ -148,7 +155,11 @@ function layoutOf(options: CometbftInitOptions): { hosts: readonly Host[]; daemo
   return { hosts, daemons: apart.map((host, at) => daemonApart(nameOf(at), host)) }
 }
 
-/** Any 32 bytes are a key of tmkms, also those with which it identifies itself. Returns a warning if the daemon cannot tell. */
+/**
+ * Checks that the running daemon votes with this key. Any 32 bytes parse as a tmkms key, including the identity key of
+ * tmkms itself, so the file alone proves nothing.
+ * @returns a warning if the daemon does not answer
+ */
 async function compareKey({ folder, rpc }: Home, key: string, file: string): Promise<readonly string[]> {
   const { address } = validatorKeyOf(key, file)
   const status = rpc === null ? null : await statusOf(rpc).catch(() => null)
@@ -162,7 +173,7 @@ async function compareKey({ folder, rpc }: Home, key: string, file: string): Pro
   )
 }
 
-/** The daemon also knows it when the genesis is too large to be read. */
+/** Reads the chain id from the genesis, or asks the daemon if the genesis is too large to parse. */
 async function chainIdOf(old: Home): Promise<string> {
   const chain = chainOf(old) ?? (old.rpc === null ? null : await statusOf(old.rpc).catch(() => null))?.chain
   if (chain !== undefined) return chain
@@ -171,17 +182,20 @@ async function chainIdOf(old: Home): Promise<string> {
   })
 }
 
-function placed({ files }: NewHome, { name, isApart }: NewNode, program: string): readonly NewFile[] {
+function filesOfHome({ files }: NewHome, { name, isApart }: NewNode, program: string): readonly NewFile[] {
   const within = (folder: string) => (file: NewFile) => ({ ...file, path: join(folder, file.path) })
   const inNode = within(join('nodes', name, ENGINE_FILES.home))
   if (isApart !== true) return files.map(inNode)
   const unit = { path: DAEMON_UNIT, content: daemonUnit(program, name) }
-  // The signer reads the timeouts of the chain from its copy of the settings.
+  // The signer's host gets a copy of `config.toml`, from which Baton reads the chain's timeouts.
   const settings = files.filter(({ path }) => path === CONFIG_PATH)
   return [...[...files, unit].map(within(join(DAEMONS, name))), ...settings.map(inNode)]
 }
 
-/** It ends with the certificates, so their alert also stands for the token. Returns its id. */
+/**
+ * Writes an operator token. It expires together with the node certificates, so their expiry alert covers the token too.
+ * @returns the token's id
+ */
 async function writeToken(
   { folder, genesis, owners }: NetworkFiles,
   issuedAt: number,

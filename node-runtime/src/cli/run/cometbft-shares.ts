@@ -1,4 +1,4 @@
-/** `baton cometbft split` and `add-share`: the key of a validator becomes shares, and each host gets its own (SH). */
+/** `baton cometbft split` and `add-share`: split a validator's key into shares, and install one share on a host. */
 
 import { rmSync } from 'node:fs'
 import { join, resolve } from 'node:path'
@@ -77,20 +77,21 @@ export async function addShare(named: string, options: Options['cometbft']['addS
   const refuse = (why: string, remedy: string) =>
     new BatonError('BAD_REQUEST', `${why}: nothing was changed`, { remedy })
   const arbiter = config.genesis.clusters.find(({ cluster }) => cluster === config.cluster)?.arbiter
-  const left = arbiter?.kind === 'majority' ? arbiter.members.filter((one) => !holders.includes(one.node)) : []
-  if (left.length > 0)
+  const withoutShare = arbiter?.kind === 'majority' ? arbiter.members.filter((one) => !holders.includes(one.node)) : []
+  if (withoutShare.length > 0)
     throw refuse(
-      `the split ${name} has no share for ${left[0]!.node}`,
+      `the split ${name} has no share for ${withoutShare[0]!.node}`,
       'split the key again, for every node of the cluster',
     )
   const path = sharePath(dataFolder, name)
   const others = sharePaths(dataFolder).filter((other) => other !== path)
   if (others.length >= SPLITS_MOST)
     throw refuse(`${node} has ${others.length} shares already`, 'give every other node its share of the last split')
-  // Only the service may have the passphrase. The node then makes these checks.
-  const whole = new KeyFile(engine)
-  const stored = whole.canOpen() ? others.map((other) => openShare(other, node, engine.passphraseFile)) : []
-  const known = whole.canOpen() && whole.exists() ? readValidatorKey(whole) : stored[0]
+  // The passphrase may be visible only to the node's service. In that case these checks are skipped, and the node
+  // checks the key when it loads the share.
+  const wholeKeyFile = new KeyFile(engine)
+  const stored = wholeKeyFile.canOpen() ? others.map((other) => openShare(other, node, engine.passphraseFile)) : []
+  const known = wholeKeyFile.canOpen() && wholeKeyFile.exists() ? readValidatorKey(wholeKeyFile) : stored[0]
   if (known !== undefined && Buffer.compare(known.publicKey, added.publicKey) !== 0)
     throw refuse(`${named} is a share of another key than this node's`, 'split the key of this validator')
   if (stored.some(({ createdAt }) => createdAt > added.createdAt))
@@ -98,7 +99,9 @@ export async function addShare(named: string, options: Options['cometbft']['addS
 
   for (const folder of [dataFolder, sharesFolder(dataFolder)])
     if (makeFolder(folder, 0o700)) giveToOwnerOfFolder(folder)
-  new KeyFile({ keyFile: path, passphraseFile: whole.canOpen() ? engine.passphraseFile : null }).write(readText(file))
+  new KeyFile({ keyFile: path, passphraseFile: wholeKeyFile.canOpen() ? engine.passphraseFile : null }).write(
+    readText(file),
+  )
   giveToOwnerOfFolder(path)
   const isDeleted = file !== path && canReplace(file)
   if (isDeleted) rmSync(file)

@@ -1,4 +1,7 @@
-/** `baton cometbft`: a validator comes under Baton, leaves it, or signs again after its log was lost. */
+/**
+ * `baton cometbft adopt`, `release` and `confirm-fenced`: move a validator to Baton, move it back, or let it sign again
+ * after the cluster has lost its log.
+ */
 
 import { existsSync, statSync } from 'node:fs'
 import { resolve } from 'node:path'
@@ -46,7 +49,10 @@ const BEFORE_FIRST_VOTE: SignPlace = { height: 0, round: 0, step: 'precommit' }
 const WITHOUT_VOTE =
   'The other validators must decide the next block alone, and that cannot be taken back. If they are too few, use --signed-up-to instead.'
 
-/** @param named folder of the CometBFT node that has signed so far @throws BatonError CONFIG_INVALID, BAD_REQUEST, STORAGE_FAILED */
+/**
+ * @param named the folder of the CometBFT node that has signed so far
+ * @throws BatonError CONFIG_INVALID, BAD_REQUEST, STORAGE_FAILED
+ */
 export async function adopt(named: string | undefined, options: Options['cometbft']['adopt']): Promise<void> {
   const { config: file, yes, json, signState } = options
   if (signState !== undefined) return adoptFromSigner(named, signState, options)
@@ -68,7 +74,9 @@ export async function adopt(named: string | undefined, options: Options['cometbf
   await checkStopped(config, home)
   const place = signedInFile(home)
   if (json !== true) {
-    print(`The cluster ${cluster} will sign for the validator of ${home.folder}, and continue after ${nameOf(place)}.`)
+    print(
+      `The cluster ${cluster} will sign for the validator of ${home.folder}, and continue after ${describePlace(place)}.`,
+    )
     print(`Its key moves to ${engine.keyFile}. The CometBFT process of ${home.folder} must be stopped, and stay so.`)
   }
   await confirm(cluster, yes, 'repeat the command with --yes')
@@ -101,9 +109,9 @@ async function adoptRunning(
     for (const warning of warnings) print(`warning: ${warning}`)
   }
   await confirm(cluster, yes, 'repeat the command with --yes')
-  // The answer may have taken long.
+  // Check again, because the operator may have taken a long time to confirm.
   await checkSuccessor(config, home, pid)
-  // First, so that a process which a supervisor starts again cannot sign.
+  // Move the key before stopping the process, so that it cannot sign if a supervisor restarts it.
   takeKey(home, engine)
   if (pidRunningIn(home) !== pid)
     throw new BatonError('BAD_REQUEST', `process ${pid} has ended meanwhile`, { remedy: 'repeat the command' })
@@ -124,18 +132,18 @@ async function adoptFromSigner(
   if (named !== undefined) checkSameChain(homeAt(resolve(named)), engine)
   const [address, chain] = [ownAddress(config), configuredChain(engine)]
   const place = signedInFiles(files, chain)
-  // A pipe, as from `kubectl exec`, can be read only once.
-  const lasting = files.filter((one) => statSync(one).isFile())
-  const readLasting = () => (lasting.length === 0 ? null : signedInFiles(lasting, chain))
-  const before = lasting.length === files.length ? place : readLasting()
+  // Only regular files are read a second time: a pipe, as from `kubectl exec`, can be read only once.
+  const regularFiles = files.filter((one) => statSync(one).isFile())
+  const readRegularFiles = () => (regularFiles.length === 0 ? null : signedInFiles(regularFiles, chain))
+  const before = regularFiles.length === files.length ? place : readRegularFiles()
   checkIsMaster(config)
   if (json !== true) {
-    print(`The cluster ${cluster} will sign for the validator ${address}, and continue after ${nameOf(place)}.`)
+    print(`The cluster ${cluster} will sign for the validator ${address}, and continue after ${describePlace(place)}.`)
     print('The old signer must be off on all its hosts, also after a reboot: otherwise the validator signs twice.')
   }
   await confirm(cluster, yes, 'repeat the command with --yes')
   await waitOutOldSigner(engine, address, place)
-  if (!isDeepStrictEqual(readLasting(), before))
+  if (!isDeepStrictEqual(readRegularFiles(), before))
     throw refusal('the sign state has changed, so the old signer still runs', 'stop it, then repeat the command')
   checkIsMaster(config)
   writeOrder(dataFolder, place, chain)
@@ -149,7 +157,7 @@ export async function release(options: CometbftOptions): Promise<void> {
   const { config: file, yes, json, signedUpTo, fenced = [] } = options
   const config = withEngine(file)
   const { cluster, engine } = config
-  // Refuses a folder in which the engine cannot have run.
+  // Called for its check: it throws for a folder in which the engine cannot have run.
   rpcOf(engine)
   const home = homeAt(engine.home)
   if (!existsSync(engine.keyFile) && sharePaths(config.dataFolder).length > 0)
@@ -157,38 +165,38 @@ export async function release(options: CometbftOptions): Promise<void> {
       'this node has only a share of the key',
       `copy the key from your backup to ${engine.keyFile}, with mode 0600`,
     )
-  const said = placeOf(signedUpTo)
+  const declared = parsePlace(signedUpTo)
   const chain = configuredChain(engine)
-  const before = lastSigned(config, said, chain)
+  const before = lastSigned(config, declared, chain)
   await checkOthersStopped(config, fenced)
   if (json !== true) {
-    print(`The CometBFT node in ${home.folder} gets the key back, and continues after ${nameOf(before)}.`)
+    print(`The CometBFT node in ${home.folder} gets the key back, and continues after ${describePlace(before)}.`)
     print(
       `All nodes of the cluster ${cluster} must stay stopped, also after a reboot: otherwise the validator signs twice.`,
     )
   }
   await confirm(cluster, yes, 'repeat the command with --yes')
-  // A node may have started while the question was open.
+  // Check again, because a node may have started while the operator was confirming.
   await checkOthersStopped(config, fenced)
-  // A killed node leaves its process running.
+  // Stop any CometBFT process that a killed Baton node has left running.
   await endProcessesWith(engineProcessOf(config.dataFolder).mark)
-  const place = lastSigned(config, said, chain)
+  const place = lastSigned(config, declared, chain)
   giveKey(home, new KeyFile(engine), place, chain)
   const copies = keyCopies(config, home)
   if (json === true) return printJson({ cluster, home: home.folder, signedUpTo: place, copies })
   print(`The key is in ${home.keyFile}. These copies remain. Delete them when the validator votes again:`)
   for (const { host, file } of copies) print(`  ${host}: ${file}`)
   print('Snapshots and lost disks of these hosts have the key too. The copies of baton backup do not.')
-  print(`Next: ${startOf(engine, home)}`)
+  print(`Next: ${startInstruction(engine, home)}`)
 }
 
 /** @throws BatonError CONFIG_INVALID, BAD_REQUEST, STORAGE_FAILED */
 export async function confirmFenced({ config: file, yes, json, signedUpTo }: CometbftOptions): Promise<void> {
   const { node, cluster, dataFolder, engine } = withEngine(file)
-  const place = placeOf(signedUpTo)
+  const place = parsePlace(signedUpTo)
   await (place === null ? checkOthersSuffice(engine) : checkReached(engine, place))
   if (json !== true) {
-    const when = place === null ? 'from the second height after the present one on' : `after ${nameOf(place)}`
+    const when = place === null ? 'from the second height after the present one on' : `after ${describePlace(place)}`
     print(`The cluster ${cluster} will sign again, ${when}.`)
     if (place === null) print(WITHOUT_VOTE)
     print(
@@ -211,16 +219,16 @@ function withoutPeers(node: string, { configFile }: Home): string {
   return `${node} has no peer besides the old validator and its own cluster, so it may lose the chain when that validator stops. Add other nodes of the chain to p2p.persistent_peers in ${configFile}, and run baton cometbft restart.`
 }
 
-function placeOf(said: string | undefined): SignPlace | null {
-  if (said === undefined) return null
-  const [, height, round = LAST_ROUND] = /^(\d{1,15})(?:\/(\d{1,9}))?$/.exec(said) ?? []
+function parsePlace(declared: string | undefined): SignPlace | null {
+  if (declared === undefined) return null
+  const [, height, round = LAST_ROUND] = /^(\d{1,15})(?:\/(\d{1,9}))?$/.exec(declared) ?? []
   if (height !== undefined) return { height: Number(height), round: Number(round), step: 'precommit' }
-  throw new BatonError('BAD_REQUEST', `--signed-up-to ${shellWord(said)} is no height`, {
+  throw new BatonError('BAD_REQUEST', `--signed-up-to ${shellWord(declared)} is no height`, {
     remedy: 'give a height, such as 1200, or a height and a round, such as 1200/3',
   })
 }
 
-function startOf(engine: CometbftConfig, home: Home): string {
+function startInstruction(engine: CometbftConfig, home: Home): string {
   const { program, remote } = engine
   if (remote !== null && !existsSync(home.genesisFile))
     return `stop the daemon at ${remote.signer.host}, move ${home.keyFile} and ${home.stateFile} into its folder, clear priv_validator_laddr in its config.toml, and start it`
@@ -250,6 +258,6 @@ export function withEngine(
   return { ...loaded.value, engine }
 }
 
-function nameOf(place: SignPlace | null): string {
+function describePlace(place: SignPlace | null): string {
   return place === null ? 'nothing, since its sign state names no vote' : `the ${place.step} of height ${place.height}`
 }

@@ -1,4 +1,7 @@
-/** What a pod gets of a node's folder: every file that `baton.toml` names, and that file with the paths and addresses of the pod. */
+/**
+ * Collects what a pod needs from a node's folder: every file that `baton.toml` names, including the validator's key,
+ * and `baton.toml` itself with the pod's paths and addresses.
+ */
 
 import { existsSync, readdirSync, readFileSync, statSync } from 'node:fs'
 import { basename, dirname, extname, isAbsolute, join } from 'node:path'
@@ -17,23 +20,32 @@ import { bytesOf, claimFolder, FILES_BYTES_MAX, VOLUME_FOLDER } from './workload
 export interface NodeFiles {
   readonly publicFiles: Readonly<Record<string, string>>
   readonly secretFiles: Readonly<Record<string, Buffer>>
-  /** The folders that must outlast the volume of the node. */
+  /** The folders that need a volume claim of their own, because they must outlast the node's volume. */
   readonly claims: readonly string[]
-  /** Where the daemon of a validator listens for its peers; null if the pod has none. */
+  /** The P2P port of the validator's chain daemon; null if the pod runs none. */
   readonly daemonPort: number | null
   readonly warnings: readonly string[]
 }
 
-/** The daemon writes its folder, so `baton kubernetes prepare` copies this one into the volume. */
+/**
+ * The read-only source of the chain daemon's folder. The daemon must write to its folder, so `baton kubernetes prepare`
+ * copies this one into the volume.
+ */
 export const ENGINE_SEED = ENGINE_FILES.home
 export const ENGINE_HOME = `${VOLUME_FOLDER}/${ENGINE_FILES.home}`
-/** The daemon's settings, keys and genesis. It fills its address book itself. */
+/**
+ * Matches the chain daemon's settings, keys and genesis. The address book is left out, because the daemon fills it
+ * itself.
+ */
 const SEEDED = /^(?!addrbook\.json$)[A-Za-z0-9][\w.-]*\.(json|toml)$/
 
-/** A user and password in an address, such as that of a proxy. */
+/** Matches a user name and password in a URL, such as that of a proxy. */
 const CREDENTIALS = /:\/\/[^\s"/]*@/
 
-/** @param names under which clients reach the API in Kubernetes @throws BatonError BAD_REQUEST, CONFIG_UNREADABLE */
+/**
+ * @param names the host names under which clients reach the API in Kubernetes
+ * @throws BatonError BAD_REQUEST, CONFIG_UNREADABLE
+ */
 export function nodeFiles(config: NodeConfig, names: readonly string[]): NodeFiles {
   const { node, api, engine, listen, advertise, dataFolder, applicationFile } = config
   if (existsSync(join(dataFolder, KEY_FILE))) {
@@ -99,7 +111,7 @@ export function nodeFiles(config: NodeConfig, names: readonly string[]): NodeFil
     ...(engine !== null && { engine: engineTable(config, engine, table('engine'), take) }),
   }
   const text = `${stringify(changed).trim()}\n`
-  // The address of a webhook is often its password.
+  // The URL of a webhook often contains its secret, so a configuration with alerts goes into the Secret.
   const isSecret = config.alerts !== null || CREDENTIALS.test(text)
   if (isSecret) secretFiles[CONFIG_FILE] = Buffer.from(text)
   const daemon = engine === null ? null : daemonFiles(node, engine, FILES_BYTES_MAX - bytesOf(secretFiles))
@@ -136,7 +148,7 @@ function engineTable(
       },
     )
   }
-  // The other nodes get the key from the one that has it.
+  // A node without the validator's key gets it later from a node that has it.
   if (existsSync(keyFile)) take(ENGINE_FILES.key, keyFile)
   const [program, ...args] = [written.program ?? []].flat() as string[]
   const inImage = program === undefined || isAbsolute(program) ? program : basename(program)

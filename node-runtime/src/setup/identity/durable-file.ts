@@ -1,10 +1,14 @@
-/** Small files that are replaced, and must be complete after a crash (BK5). */
+/** BK5: replaces small files atomically, so that they are complete after a crash. */
 import { writeFileSync } from 'node:fs'
 import { BatonError } from '@baton/shared/base/errors'
 import { reasonOf } from '../../platform/files/file-error.ts'
 import { PartialOutput } from '../../platform/files/whole-output.ts'
 
-/** Replaces the file or leaves it unchanged. Mode 0600 when `secret`. @throws BatonError STORAGE_FAILED */
+/**
+ * Replaces the file completely, or leaves it unchanged.
+ * @param secret gives the file mode 0600
+ * @throws BatonError STORAGE_FAILED
+ */
 export function replaceFile(file: string, content: string, secret = false): void {
   const output = new PartialOutput(file)
   try {

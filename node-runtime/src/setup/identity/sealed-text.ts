@@ -1,9 +1,9 @@
-/** Text that is encrypted with a passphrase (scrypt, AES-256-GCM), for key files. */
+/** Encrypts the text of a key file with a passphrase (scrypt, AES-256-GCM). */
 import { createCipheriv, createDecipheriv, randomBytes, scryptSync } from 'node:crypto'
 import { fromBase64Url, toBase64Url, toUtf8 } from '@baton/shared/base/crypto/bytes'
 import { z } from 'zod'
 
-/** What each guess of a passphrase costs: 128 × N × r bytes of memory, and the time to fill them. */
+/** The scrypt parameters. Each guess of a passphrase costs 128 × N × r bytes of memory, and the time to fill them. */
 export interface ScryptCost {
   readonly N: number
   readonly r: number
@@ -13,7 +13,7 @@ export interface ScryptCost {
 const MEMORY_BYTES = 256 * 1024 * 1024
 const bytes = (length: number) => z.string().refine((text) => fromBase64Url(text)?.length === length)
 
-/** @param most upper limits: a file from elsewhere must not exhaust the memory of the host */
+/** @param most the highest scrypt parameters to accept, so that a crafted file cannot exhaust the host's memory */
 export function envelopeSchema(most: ScryptCost) {
   return z.object({
     kdf: z.object({
@@ -29,17 +29,17 @@ export function envelopeSchema(most: ScryptCost) {
 
 export type Envelope = z.infer<ReturnType<typeof envelopeSchema>>
 
-/** @param readable stored beside the text, and authenticated with it */
+/** @param associatedData text that is stored unencrypted beside the ciphertext, and is authenticated with it */
 export function seal(
   text: string,
   passphrase: string,
   cost: ScryptCost,
-  readable = '',
+  associatedData = '',
 ): Envelope & { readonly sealed: string } {
   const salt = randomBytes(16)
   const iv = randomBytes(12)
   const cipher = createCipheriv('aes-256-gcm', derive(passphrase, salt, cost), iv)
-  cipher.setAAD(toUtf8(readable))
+  cipher.setAAD(toUtf8(associatedData))
   const sealed = Buffer.concat([cipher.update(text, 'utf8'), cipher.final()])
   return {
     kdf: { name: 'scrypt', n: cost.N, r: cost.r, p: cost.p, salt: toBase64Url(salt) },
@@ -48,16 +48,16 @@ export function seal(
   }
 }
 
-/** @throws Error when the passphrase is wrong or a byte has changed */
-export function unseal({ kdf, cipher }: Envelope, sealed: string, passphrase: string, readable = ''): string {
+/** @throws Error if the passphrase is wrong, or the stored data was modified */
+export function unseal({ kdf, cipher }: Envelope, sealed: string, passphrase: string, associatedData = ''): string {
   const key = derive(passphrase, fromBase64Url(kdf.salt)!, { N: kdf.n, r: kdf.r, p: kdf.p })
   const decipher = createDecipheriv('aes-256-gcm', key, fromBase64Url(cipher.iv)!)
-  decipher.setAAD(toUtf8(readable))
+  decipher.setAAD(toUtf8(associatedData))
   decipher.setAuthTag(fromBase64Url(cipher.tag)!)
   return Buffer.concat([decipher.update(fromBase64Url(sealed) ?? Buffer.alloc(0)), decipher.final()]).toString('utf8')
 }
 
-/** NFKC: the same characters typed on another keyboard must give the same passphrase. */
+/** Normalizes the passphrase (NFKC), so that the same characters typed on another keyboard give the same key. */
 function derive(passphrase: string, salt: Uint8Array, cost: ScryptCost): Buffer {
   return scryptSync(passphrase.normalize('NFKC'), salt, 32, { ...cost, maxmem: MEMORY_BYTES })
 }
