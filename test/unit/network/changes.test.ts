@@ -24,7 +24,7 @@ import { warningsOf } from '../../../node-runtime/src/operator/network/founding/
 import { undisputed } from '../../../node-runtime/src/operator/network/listed-peers.ts'
 import type { MemberFile } from '../../../node-runtime/src/operator/network/member-file.ts'
 import { newGenesis } from '../../../node-runtime/src/operator/network/new-genesis.ts'
-import { believed } from '../../../node-runtime/src/setup/identity/known-notices.ts'
+import { verifiedNotices } from '../../../node-runtime/src/setup/identity/known-notices.ts'
 import { overviewOf } from '../console/overviews.ts'
 import { keyOf, member } from './member-files.ts'
 
@@ -39,7 +39,7 @@ const parties = {
   clusters: [await member('c1'), await member('c2'), await member('c3'), await member('c4')],
 }
 const GENESIS = newGenesis(parties, {})
-const { trust } = await believed(GENESIS, [])
+const { trust } = await verifiedNotices(GENESIS, [])
 const C5 = await member('c5', 'x')
 
 function proposal(what: Motion, of: MemberFile | null = null): Proposal {

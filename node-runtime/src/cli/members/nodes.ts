@@ -9,7 +9,7 @@ import type { BatonClient } from '../../client/baton-client.ts'
 import { factsOf } from '../../client/chain-facts.ts'
 import { withNetwork } from '../../client/with-network.ts'
 import type { OutputOptions } from '../../platform/program/command-io.ts'
-import { believed, type KnownNotices } from '../../setup/identity/known-notices.ts'
+import { type KnownNotices, verifiedNotices } from '../../setup/identity/known-notices.ts'
 
 export interface NodeOptions extends OutputOptions {
   readonly url?: readonly string[]
@@ -62,7 +62,7 @@ export async function askMembers(client: BatonClient, genesis: Genesis, least = 
   const end = performance.now() + RETRY_MS
   for (;;) {
     const answer = await client.members()
-    const known = await believed(genesis, (await client.provenMembers()).notices)
+    const known = await verifiedNotices(genesis, (await client.provenMembers()).notices)
     const set = newestSet(known.trust.members)
     if (set.hash === answer.set.hash && set.number >= least) return { ...known, answer: { ...answer, set } }
     if (performance.now() > end) {

@@ -21,7 +21,7 @@ import { confirm } from '../../platform/program/confirm.ts'
 import { systemdUnit } from '../../platform/program/systemd-unit.ts'
 import { type Address, formatAddress, parseAddress } from '../../platform/sockets/address.ts'
 import { readText } from '../../platform/text/read-text.ts'
-import { believed, keepNotices, noticesIn } from '../../setup/identity/known-notices.ts'
+import { keepNotices, noticesIn, verifiedNotices } from '../../setup/identity/known-notices.ts'
 import { ownerSigner, signAsOwner } from '../../setup/identity/owner-signer.ts'
 import { withSource } from '../owner/policy/source.ts'
 import { withEngine } from './cometbft.ts'
@@ -53,7 +53,7 @@ export async function replaceHost(name: string, options: ReplaceOptions): Promis
 
   const { urls, notices } = await askRemaining(sibling, node, names.length, options.url)
   if (options.force !== true) await checkIsAway(sibling, node, urls)
-  const known = await believed(genesis, [
+  const known = await verifiedNotices(genesis, [
     ...new Set([...(await noticesIn(genesis, options.ownerChanges)).statements, ...notices]),
   ])
   const lostKeys = keysOfArbiterNode(known.trust, cluster, node)

@@ -23,7 +23,7 @@ import { StoredFolder } from '../../daemon/store/stored-folder.ts'
 import { reasonOf } from '../../platform/files/file-error.ts'
 import { isDamaged } from '../../platform/files/storage-error.ts'
 import { storedNotices } from '../../setup/config/stored-notices.ts'
-import { believed } from '../../setup/identity/known-notices.ts'
+import { verifiedNotices } from '../../setup/identity/known-notices.ts'
 import type { ModuleSources } from './agreed-applications.ts'
 import { type CheckedBlocks, checkBlocks } from './check-blocks.ts'
 import { type CheckedState, checkState } from './check-state.ts'
@@ -158,7 +158,7 @@ async function trustIn(folder: string, { chain }: StoredFolder, { genesis, notic
   const book = new NoticeBook(genesis)
   await book.believe(notices, [...storedNotices(folder), ...proofs], null)
   // Only the caller's own continuations excuse a change that is missing.
-  const { continuations = [] } = (await believed(genesis, notices)).trust
+  const { continuations = [] } = (await verifiedNotices(genesis, notices)).trust
   const lost = firstUnproven(notices, { members: book.members, continuations })
   if (lost === null) return book.trust
   throw new BatonError(

@@ -17,7 +17,7 @@ export interface KnownNotices {
 
 /** @throws BatonError UNREACHABLE */
 export async function askNotices(client: Pick<IdentityClient, 'notices'>, genesis: Genesis): Promise<KnownNotices> {
-  return believed(genesis, await client.notices())
+  return verifiedNotices(genesis, await client.notices())
 }
 
 /** Genesis with the owner keys of `--owner-changes`. @throws BatonError as `noticesIn` */
@@ -31,7 +31,7 @@ export async function ownersOf(genesis: Genesis, file: string | undefined): Prom
  * @throws BatonError CONFIG_UNREADABLE, STATEMENT_INVALID
  */
 export async function noticesIn(genesis: Genesis, file: string | undefined): Promise<KnownNotices> {
-  if (file === undefined) return believed(genesis, [])
+  if (file === undefined) return verifiedNotices(genesis, [])
   const lines = readStatements('--owner-changes', file)
   const { refused, ...known } = await judged(genesis, lines)
   if (refused.length === 0) return known
@@ -53,7 +53,7 @@ export async function keepNotices(
 }
 
 /** Leaves out what does not verify. */
-export async function believed(genesis: Genesis, lines: readonly Jws[]): Promise<KnownNotices> {
+export async function verifiedNotices(genesis: Genesis, lines: readonly Jws[]): Promise<KnownNotices> {
   const { trust, statements } = await judged(genesis, lines)
   return { trust, statements }
 }

@@ -21,7 +21,7 @@ import { isAsked, neededFor } from '@baton/shared/formats/members/signers'
 import type { BookTrust } from '@baton/shared/trust/notice-book'
 import type { SignBytes } from '@baton/shared/trust/statements'
 import { z } from 'zod'
-import { believed } from '../../../setup/identity/known-notices.ts'
+import { verifiedNotices } from '../../../setup/identity/known-notices.ts'
 import { countingOwnerKeys } from '../../../setup/identity/owner-signer.ts'
 import { readPublicFile } from '../../../setup/identity/public-file.ts'
 import { type MemberFile, printable, verifiedMember } from '../member-file.ts'
@@ -118,7 +118,7 @@ function describes(member: MemberFile | null, what: Motion): boolean {
 
 /** Needs no network. @throws BatonError as `proposalAfter` */
 export async function proposalIn(genesis: Genesis, file: ChangeFile, now: number): Promise<Proposal> {
-  return proposalAfter((await believed(genesis, file.notices)).trust, file, now)
+  return proposalAfter((await verifiedNotices(genesis, file.notices)).trust, file, now)
 }
 
 /** @throws BatonError BAD_REQUEST when the change cannot follow the known ones; STATEMENT_INVALID when a key has signed it that is not asked */

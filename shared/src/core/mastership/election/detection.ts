@@ -58,11 +58,11 @@ export function suspicion(state: ElectionState, now: Instant): Suspicion | null 
   const lost = lostSince(state)
   if (lost !== null && now - lost >= state.config.recoverAfterMs) return { kind: 'lost', since: lost }
   if (master.node === state.config.node) return { kind: 'own' }
-  return calledOn(state, master) ?? noticed(state, master, now) ?? outdone(state, now)
+  return calledOn(state, master) ?? noticed(state, master, now) ?? unfitMaster(state, now)
 }
 
 /** SP2: only a standby that is current replaces a master that runs. */
-function outdone(state: ElectionState, now: Instant): Suspicion | null {
+function unfitMaster(state: ElectionState, now: Instant): Suspicion | null {
   if (!isMoveDue(state, now) || state.log.restarted !== undefined) return null
   return registry(state)?.syncSet.includes(state.config.node) === true ? { kind: 'unfit' } : null
 }
