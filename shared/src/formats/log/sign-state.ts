@@ -63,6 +63,6 @@ export interface SignState extends ChainSignState {
 export interface Fork {
   readonly from: string
   readonly to: string
-  /** True if the current sign state may belong to either chain, so that it must apply to both. */
+  /** True if the current sign state may belong to `from` or to `to`. It then applies to both chains. */
   readonly bindsBoth?: boolean
 }

@@ -63,8 +63,8 @@ const RESTART_GAP_MS = 15_000
 /** How long the process may take to answer again after a deliberate restart. */
 const RESTART_GRACE_MS = 10_000
 /**
- * How long the reason for an exit of the process is reported. It exceeds the pause before the next start, so that a
- * process in a crash loop shows its reason all the time.
+ * After the process has exited, the status shows the reason for this long. That is longer than the pause before the next
+ * start, so a process in a crash loop always shows its reason.
  */
 const ENDED_MS = 10_000
 /**
@@ -183,8 +183,8 @@ export class CometbftEngine implements Omit<ChainEngine, 'heldBack'> {
         screen: (message) => remote && screen({ chain: remote.chain, ...heights }, message),
         onAnswered: (request, answer, ms, isLogged) => {
           this.#standstill.asked(request.round, answer.signs ? null : request.height)
-          // SP4: count the vote as signed even if the holders of shares gave no signature. It is then missing in the
-          // chain, and this master hands over like any master whose votes do not arrive.
+          // SP4: `#votes` looks for each logged vote in the chain, and makes this master hand over if they stay missing.
+          // It also gets the votes that the holders of shares failed to sign, so that this failure causes a handover too.
           if (isLogged) this.#votes.signed(request)
           onAnswered(request, answer, ms, isLogged)
         },

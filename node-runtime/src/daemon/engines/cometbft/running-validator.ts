@@ -162,8 +162,8 @@ export async function stopBetweenBlocks(engine: CometbftConfig, home: Home, pid:
 }
 
 /**
- * Waits, for a limited time, until the node has applied the operator's order and deleted its file.
- * @throws BatonError BAD_REQUEST if the node is no longer master, so that the validator does not vote
+ * Waits, for a limited time, until the node has applied the operator's order and deleted the order's file.
+ * @throws BatonError BAD_REQUEST if the node is no longer master. The validator then does not vote.
  */
 export async function waitForOrderApplied({ node, dataFolder }: NodeConfig): Promise<void> {
   for (const end = performance.now() + ORDER_WAIT.msMax; performance.now() < end; await sleep(ORDER_WAIT.pollMs)) {

@@ -295,8 +295,8 @@ function* findObjection(view: SignerView, fence: Fence, request: SignRequest): S
 }
 
 /**
- * Whether the sign state belongs to the request's chain and needs no update, as far as that can be seen without reading
- * the chain.
+ * Whether the gate may skip its full check: the sign state belongs to the request's chain, is not far above the request,
+ * and no chain id is due to be added to it.
  */
 function fitsState(view: SignerView, request: SignRequest): boolean {
   const { last, chain = request.chain } = view.signState()

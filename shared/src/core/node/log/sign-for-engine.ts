@@ -1,4 +1,7 @@
-/** SG1: what this cluster signs for a foreign engine. The entry of a signature is held before the signature leaves (GU2). */
+/**
+ * SG1: writes to the log what this cluster signs for an engine such as CometBFT. A signature is allowed only when its
+ * log entry is held, that is, on the disks of the required set (GU2).
+ */
 
 import type { LogIndex } from '../../../base/ids.ts'
 import { afterFork, afterLoss } from '../../mastership/signer/sign-chains.ts'
@@ -20,12 +23,12 @@ export function signForEngine(step: CurrentStep, { request, ask }: Extract<NodeI
     refuse(step, request, decision.why)
     return
   }
-  // The first signature may not have left yet, so a repeated one waits for an entry of its own.
+  // A repeated request also waits for a log entry of its own, because the first request's entry may not be held yet.
   const [state, date] = decision.kind === 'sign' ? [decision.state, ask.date] : [known, decision.date]
   writeEntry(step, { kind: 'signature', state }, { kind: 'signature', request, date })
 }
 
-/** SG3: an operator, or the file of an earlier signer, says what the cluster has signed at most. */
+/** SG3: records how far the validator may have signed, according to an operator, a state file or the chain. */
 export function signedBefore(
   step: CurrentStep,
   { request, place, lock, corrects }: Extract<NodeInput, { kind: 'signedBefore' }>,
@@ -41,7 +44,7 @@ export function signedBefore(
   }
 }
 
-/** SG11 */
+/** SG11: records in the log that the validator moves to another chain id. */
 export function forkSignState(step: CurrentStep, { request, fork }: Extract<NodeInput, { kind: 'fork' }>): void {
   const state = afterFork(signStateOf(step.state), fork)
   if (!isLeading(step.state)) refuse(step, request, 'this node is not master')
@@ -53,13 +56,18 @@ function refuse(step: CurrentStep, request: number, why: string): void {
   step.send.push({ kind: 'notSigned', request, why, last: signStateOf(step.state).last })
 }
 
-/** RG6: the log of a recovering master may lack signatures of its predecessors. */
+/**
+ * RG6: marks the sign state as incomplete, because a recovering master's log may lack signatures of earlier masters.
+ */
 export function loseSignatures(step: CurrentStep): void {
   const state = afterLoss(signStateOf(step.state))
   if (step.state.config.signs === true) writeEntry(step, { kind: 'signature', state }, null)
 }
 
-/** GU6: writes the newest signature again before heights above it are compacted, so that an idle engine does not hold up compaction. */
+/**
+ * GU6: appends the newest sign state again if its entry is at or below `upTo`. Compaction must keep that entry, so an
+ * idle engine would otherwise block compaction.
+ */
 export function renewSignature(step: CurrentStep, upTo: LogIndex): void {
   const newest = step.state.log.signatures.at(-1)
   if (newest !== undefined && newest.index <= upTo) writeEntry(step, { kind: 'signature', state: newest.state }, null)

@@ -1,4 +1,4 @@
-/** SG1: the `signature` entries of the log. Each holds everything that binds the next signature, so only the newest one counts. */
+/** SG1: the `signature` entries of the log. Each holds the whole sign state, so only the newest one counts. */
 
 import type { LogIndex } from '../../../base/ids.ts'
 import type { SignState } from '../../../formats/log/sign-state.ts'
@@ -11,14 +11,14 @@ export function signStateOf({ log }: { readonly log: Pick<LogState, 'signatures'
   return log.signatures.at(-1)?.state ?? NOTHING_SIGNED
 }
 
-/** Entries up to the held one can no longer be truncated, so only the newest of them is kept. */
+/** Remembers a new `signature` entry. Held entries can no longer be truncated, so only the newest of those is kept. */
 export function keepSignature(step: CurrentStep, logged: LoggedSignature): void {
   const first = newestHeld(step.state)
   const signatures = step.state.log.signatures.filter(({ index }) => first === null || index >= first)
   setLog(step, { signatures: [...signatures, logged] })
 }
 
-/** The first entry that compaction must leave in the log (GU6). */
+/** GU6: the index of the oldest `signature` entry that compaction must leave in the log. */
 export function firstSignature(state: NodeState): number {
   return newestHeld(state) ?? state.log.signatures[0]?.index ?? Number.POSITIVE_INFINITY
 }

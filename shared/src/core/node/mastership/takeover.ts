@@ -1,12 +1,17 @@
 /**
- * CometBFT asks for each vote once. If a standby refuses it just before it takes over, the vote is lost, and a chain that needs it stalls. So the
- * standby of a dead master lets a request wait. The rules of SG1 to SG3 apply after the wait.
+ * CometBFT asks for each vote only once. If a standby refuses a request just before it takes over, that vote is lost,
+ * and a chain that needs it stalls. So the standby of a dead master lets a request wait. The rules SG1 to SG3 apply
+ * after the wait.
  */
 import type { Instant } from '../../../base/ids.ts'
 import { heardAsMasterAt } from '../../mastership/election/detection.ts'
 import { isLeading, type NodeState } from '../state.ts'
 
-/** From the master's last heartbeat. CometBFT follows no blocks while it waits, so a master that is only silent is not waited for. */
+/**
+ * How long a standby may hold back a sign request of its engine in order to answer it as master, counted from the old
+ * master's last heartbeat. CometBFT processes no blocks while it waits. So the standby holds a request only after the
+ * master's link has closed, when the takeover is quick. A silent master takes longer to replace, and may still be alive.
+ */
 const TAKEOVER_MS = 1_000
 
 export function isTakingOver(state: NodeState, now: Instant): boolean {

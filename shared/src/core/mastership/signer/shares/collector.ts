@@ -175,8 +175,9 @@ export class Collector {
   }
 
   /**
-   * SH3: whether a new master must still wait for the other holders. The previous master may have signed together with
-   * a dishonest holder. Its offer under the new token proves that it has stepped down, and carries its last entry.
+   * SH3: whether a new master must still wait for an `offer` message under its own token from any other holder. One of
+   * them may be the previous master, which may have signed together with a dishonest holder. That message proves that
+   * the previous master has stepped down, and carries the last entry that it has signed.
    */
   #awaitsHolders({ entry, tries, at }: Job): boolean {
     if (hasToken({ token: this.#awaitedToken }, entry.token)) return false

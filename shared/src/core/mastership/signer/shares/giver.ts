@@ -18,7 +18,7 @@ export class Giver {
   /** SH1: the unused nonces of each split. They exist only in this map, and serve only the master that has `#token`. */
   readonly #nonces = new Map<string, readonly Nonce[]>()
   #token: Token | null = null
-  /** The master's request that is not answered yet. Until it is answered, offers carry no commitments. */
+  /** The master's request that is not answered yet. Until it is answered, offers carry no nonce commitments. */
   #openAsk: Ask | null = null
 
   constructor(ports: SharePorts, record: ShareRecord, echoes: Echoes) {

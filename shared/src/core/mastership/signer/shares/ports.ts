@@ -43,8 +43,8 @@ export interface Recorded {
   readonly last: Vouched | null
   readonly lock: SignLock | null
   /**
-   * The holder signs nothing at or below this height, round and step, because a conflicting vote may exist there. The
-   * one exception is the content `except` at exactly this height, round and step.
+   * The holder signs nothing at or below this height, round and step, because a conflicting vote may exist there. If
+   * `except` is a hash, the holder may still sign that content at exactly this height, round and step.
    */
   readonly closed?: (SignPlace & { readonly except: Hash | null }) | undefined
 }

@@ -62,8 +62,8 @@ export class ShareRecord {
 
   /**
    * Stores the entry if it is above the last entry. It does so even if the entry conflicts with the lock, because
-   * another holder may have signed it. If the entry repeats the last one with another node's voucher, the new voucher
-   * is stored.
+   * another holder may have signed it. An entry comes with a voucher: one node's signature that it has agreed to the
+   * entry. If another node vouches for the last entry again, the newer voucher replaces the stored one.
    */
   store(vouched: Vouched): void {
     const { disk, blame } = this.#ports
