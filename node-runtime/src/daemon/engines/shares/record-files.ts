@@ -92,7 +92,9 @@ export class RecordFiles implements Pick<SharePorts['disk'], 'read' | 'write' | 
     const text = JSON.stringify({ number: record.number, ...record.recorded })
     const slot = Buffer.alloc(SLOT_BYTES, ' ')
     slot.write(sha256(Buffer.from(text)) + text)
-    await record.file.write(slot, 0, SLOT_BYTES, (record.number % 2) * SLOT_BYTES)
+    const { bytesWritten } = await record.file.write(slot, 0, SLOT_BYTES, (record.number % 2) * SLOT_BYTES)
+    if (bytesWritten !== SLOT_BYTES)
+      throw new Error(`${path}: only ${bytesWritten} of ${SLOT_BYTES} bytes were written`)
     await record.file.datasync()
   }
 
