@@ -111,6 +111,7 @@ test.each([
   ['no JSON', 'not a key', /pub_key and priv_key/],
   ['a key of another type', JSON.stringify(recorded.key).replace('PrivKeyEd25519', 'PrivKeySecp256k1'), /Secp256k1/],
   ['a pair that does not fit', JSON.stringify(recorded.key).replace('vEbimnT', 'vEbimnU'), /does not fit/],
+  ['a damaged seed', JSON.stringify(recorded.key).replace('oH1Qc36', 'oH1Qc37'), /is damaged/],
 ])('%s is refused as a key, with the reason', (_, text, why) => {
   const file = join(folder, 'wrong.json')
   writeFileSync(file, text)

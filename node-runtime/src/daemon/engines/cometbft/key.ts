@@ -16,7 +16,9 @@ export interface ValidatorKey extends Validator {
   verify(bytes: Uint8Array, signature: Uint8Array): boolean
 }
 
-const SEED_BYTES = 32
+export const SEED_BYTES = 32
+/** The bytes that precede the seed in the PKCS #8 encoding of an Ed25519 key. */
+const PKCS8_PREFIX = Buffer.from('302e020100300506032b657004220420', 'hex')
 const ADDRESS_BYTES = 20
 
 export const keySchema = z.object({
@@ -46,8 +48,14 @@ export function validatorKeyOf(text: string, file: string): ValidatorKey {
   if (bytes.length !== 2 * SEED_BYTES || !bytes.subarray(SEED_BYTES).equals(publicKey)) {
     throw refuse('the private key does not fit the public one')
   }
-  const x = publicKey.toString('base64url')
-  const d = bytes.subarray(0, SEED_BYTES).toString('base64url')
+  const seed = bytes.subarray(0, SEED_BYTES)
+  // Node does not compare the two halves, and would make signatures that nobody accepts.
+  if (!publicKeyOf(seed).equals(publicKey)) {
+    throw new BatonError('CONFIG_INVALID', `${file} is damaged: its private key does not fit the public one`, {
+      remedy: 'use another copy of the key',
+    })
+  }
+  const [x, d] = [publicKey.toString('base64url'), seed.toString('base64url')]
   const key = createPrivateKey({ key: { kty: 'OKP', crv: 'Ed25519', x, d }, format: 'jwk' })
   return {
     publicKey,
@@ -67,6 +75,11 @@ export function standInKey(): string {
     priv_key: { type: 'tendermint/PrivKeyEd25519', value: Buffer.concat([seed, publicKey]).toString('base64') },
   }
   return `${JSON.stringify(file, null, 2)}\n`
+}
+
+export function publicKeyOf(seed: Buffer): Buffer {
+  const key = createPrivateKey({ key: Buffer.concat([PKCS8_PREFIX, seed]), format: 'der', type: 'pkcs8' })
+  return Buffer.from(key.export({ format: 'jwk' }).x!, 'base64url')
 }
 
 export function addressOf(publicKey: Uint8Array): string {
