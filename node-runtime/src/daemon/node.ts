@@ -196,7 +196,7 @@ export async function createNode(
     clock,
     thresholdMs: () => driver.state.election.settings.suspectAfterMs,
     onStall(ms) {
-      driver.enqueueFirst({ kind: 'stalled', ms })
+      driver.enqueue({ kind: 'stalled', ms })
       hooks.emit('stalled', ms)
     },
   })

@@ -1,7 +1,6 @@
 /**
- * One host: its disk, its process and the driver's loop in virtual time. Waiting inputs are processed as one batch.
- * What they stream leaves at once. Their writes are committed together, and only then does the rest leave. A crash
- * before the commit loses the writes, but not the streams.
+ * One host: its disk, and its process in virtual time. The process runs the daemon's `StepScheduler`, which decides the order
+ * of inputs and what waits for a commit. A crash before the commit loses the writes, but not what has left already.
  */
 
 import { sha256 } from '@baton/shared/base/crypto/hash-node'
@@ -25,8 +24,8 @@ import { NO_TOKEN } from '@baton/shared/core/mastership/election/known'
 import type { NodeStep } from '@baton/shared/core/node/current-step'
 import type { NodeContext, NodeEvent, NodeInput, NodeSend } from '@baton/shared/core/node/io'
 import { nodeStep } from '@baton/shared/core/node/machine'
-import { LastWords } from '@baton/shared/core/node/mastership/last-words'
 import type { NodeState } from '@baton/shared/core/node/state'
+import { StepScheduler } from '@baton/shared/core/node/step-scheduler'
 import type { NodeWrite } from '@baton/shared/core/node/store'
 import type { NumberedPolicy } from '@baton/shared/formats/genesis/cluster-policy'
 import { MemoryDisk, MemoryStore } from '../memory-store.ts'
@@ -35,7 +34,7 @@ import { certificateIn, damaged } from './decoded.ts'
 import type { HostPorts } from './host-ports.ts'
 import { modulesBeside } from './modules.ts'
 
-/** What a master considers held. Checked against the disks when the batch leaves. */
+/** What a master considers held. Checked against the disks when its step is released. */
 export interface HeldClaim {
   readonly token: Token
   readonly index: LogIndex
@@ -44,9 +43,7 @@ export interface HeldClaim {
   readonly barrier: LogIndex
 }
 
-const BATCH_MAX = 256
 const LAZY_COMMIT_MS = 25
-const PROMISES_NOTHING: ReadonlySet<NodeWrite['kind']> = new Set(['block', 'transaction', 'state', 'bucket', 'compact'])
 
 export class Host {
   readonly node: NodeId
@@ -112,15 +109,19 @@ export class Host {
   durableToken: Token | null = null
   /** Log entries from this index on are not committed. */
   #uncommittedFrom = Number.POSITIVE_INFINITY
-  #queue: { readonly input: NodeInput; readonly taken: (() => void) | undefined }[] = []
+  /** Each process has its own. */
+  #scheduler = this.#newScheduler()
   #due = false
   #committing = false
+  /** Some writes are applied and not committed. */
+  #isDirty = false
   #lazyCommitDue = false
   #afterThaw: (() => void) | null = null
   #claimed: HeldClaim | null = null
+  /** The claims of steps that are not released yet. */
+  readonly #claims = new Map<NodeStep, HeldClaim>()
   readonly #timers = new Map<string, number>()
   #timerId = 0
-  #lastWords = new LastWords()
   readonly #ports: HostPorts
 
   constructor(node: NodeId, cluster: ClusterId, site: SiteId, ports: HostPorts, place: string = node) {
@@ -154,13 +155,14 @@ export class Host {
     this.life += 1
     this.#timers.clear()
     this.mempool.clear()
-    this.#queue = []
+    this.#scheduler.stop()
+    this.#scheduler = this.#newScheduler()
     this.#due = false
     this.#committing = false
     this.#lazyCommitDue = false
     this.#afterThaw = null
     this.#claimed = null
-    this.#lastWords = new LastWords()
+    this.#claims.clear()
     this.store.close()
     this.droppedDecisions.clear()
     this.durableTip = this.disk.tip
@@ -245,7 +247,7 @@ export class Host {
   /** @param taken called after the batch with this input */
   feed(input: NodeInput, taken?: () => void): void {
     if (!this.alive) return
-    this.#queue.push({ input, taken })
+    this.#scheduler.enqueue(input, taken)
     this.#wake()
   }
 
@@ -263,7 +265,7 @@ export class Host {
   }
 
   #wake(): void {
-    if (this.#due || this.#committing || this.frozen || this.#queue.length === 0) return
+    if (this.#due || this.#committing || this.frozen || this.#scheduler.queued === 0) return
     this.#due = true
     this.after(this.slowness.processorMs, () => {
       this.#due = false
@@ -271,40 +273,43 @@ export class Host {
     })
   }
 
+  #newScheduler(): StepScheduler {
+    return new StepScheduler({
+      now: () => this.clock.now(),
+      state: () => this.state,
+      step: (input) => this.#step(input),
+      release: (step) => this.#release(step),
+      // The links of a world have no buffer.
+      flush() {},
+    })
+  }
+
   #batch(): void {
-    const leaving: (() => void)[] = []
-    let promises = false
-    let derived = false
+    const scheduler = this.#scheduler
     const { life } = this
-    const batch = this.#queue.splice(0, BATCH_MAX)
-    for (const { input } of batch) {
-      const step = this.#step(input)
-      if (step === null) return
-      for (const send of step.stream ?? []) this.#ports.perform(this, send)
-      if (this.life !== life) return
-      this.#apply(step.write)
-      for (const write of step.write) {
-        if (PROMISES_NOTHING.has(write.kind)) derived = true
-        else promises = true
-      }
-      leaving.push(...this.#leaving(step))
-    }
-    const leave = () => {
-      for (const act of leaving) {
-        act()
-        if (this.life !== life) return
-      }
-    }
-    if (promises) this.#commit(leave)
+    const needsCommit = scheduler.runBatch()
+    if (this.life !== life) return
+    if (needsCommit) this.#commit(() => scheduler.committed())
     else {
-      if (derived) this.#commitLazily()
-      leave()
+      if (this.#isDirty) this.#commitLazily()
       this.#wake()
     }
-    if (this.life === life) for (const { taken } of batch) taken?.()
+    scheduler.notifyTaken()
   }
 
   #step(input: NodeInput): NodeStep | null {
+    const { life } = this
+    const step = this.#runMachine(input)
+    if (step === null) return null
+    for (const send of step.stream ?? []) this.#ports.perform(this, send)
+    if (this.life !== life) return null
+    this.#apply(step.write)
+    const held = this.#heldClaim(step)
+    if (held !== null) this.#claims.set(step, held)
+    return step
+  }
+
+  #runMachine(input: NodeInput): NodeStep | null {
     const before = this.state
     try {
       const step = nodeStep(before, input, this.context())
@@ -333,20 +338,22 @@ export class Host {
     }
   }
 
-  /** What one step does after the commit, in order. */
-  #leaving(step: NodeStep): readonly (() => void)[] {
-    const acts: (() => void)[] = []
-    const held = this.#heldClaim(step)
-    if (held !== null) acts.push(() => this.#ports.held(this, held))
-    for (const send of step.send) acts.push(() => this.#send(send))
-    for (const { name, after } of step.timers) acts.push(() => this.#setTimer(name, after))
-    const at = this.#ports.schedule.now
-    for (const event of step.events) this.events.push({ at, event })
-    return acts
+  #release(step: NodeStep): void {
+    const { life } = this
+    const held = this.#claims.get(step)
+    if (held !== undefined) {
+      this.#claims.delete(step)
+      this.#ports.held(this, held)
+    }
+    for (const send of step.send) {
+      this.#send(send)
+      if (this.life !== life) return
+    }
+    for (const { name, after } of step.timers) this.#setTimer(name, after)
+    for (const event of step.events) this.events.push({ at: this.#ports.schedule.now, event })
   }
 
   #send(send: NodeSend): void {
-    this.#lastWords.note(send)
     if (send.kind !== 'self') this.#ports.perform(this, send)
     else if (send.input.kind === 'goOn')
       this.after(this.#ports.sliceMs + (this.slowness.sliceMs ?? 0), () => this.feed(send.input))
@@ -374,6 +381,7 @@ export class Host {
     }
     if (writes.length === 0) return
     this.store.apply(writes)
+    this.#isDirty = true
     if (writes.some(({ kind }) => kind === 'truncate' || kind === 'resetLog' || kind === 'compact'))
       this.#ports.diskChanged(this)
   }
@@ -386,7 +394,7 @@ export class Host {
     }
   }
 
-  #commit(leave: () => void): void {
+  #commit(release: () => void): void {
     const finish = () => {
       if (this.diskFault !== 'none') {
         this.#commitFails()
@@ -396,10 +404,10 @@ export class Host {
       this.#uncommittedFrom = Number.POSITIVE_INFINITY
       this.#committing = false
       if (this.frozen) {
-        this.#afterThaw = leave
+        this.#afterThaw = release
         return
       }
-      leave()
+      release()
       this.#wake()
     }
     const ms = this.#ports.commitMs() * this.diskSlowness + this.slowness.diskMs
@@ -417,8 +425,7 @@ export class Host {
     const everyMs = this.clock.inTrueMs(this.state.election.config.heartbeatMs)
     if (leftMs <= everyMs) return
     this.after(everyMs, () => {
-      const isAsked = this.#queue.some(({ input }) => input.kind === 'wantReport')
-      const sends = this.frozen ? [] : this.#lastWords.again(this.state, this.clock.now(), { since, isAsked })
+      const sends = this.frozen ? [] : this.#scheduler.repeatsDuringCommit(since)
       for (const send of sends) this.#ports.perform(this, send)
       if (this.clock.now() - since < LIMITS.backgroundSyncMs) this.#repeatLastWords(since, leftMs - everyMs)
     })
@@ -442,6 +449,7 @@ export class Host {
 
   #committed(): void {
     this.store.commit()
+    this.#isDirty = false
     this.droppedDecisions.clear()
     this.durableTip = this.disk.tip
     this.durableToken = this.disk.own?.token ?? null

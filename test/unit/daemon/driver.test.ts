@@ -149,7 +149,7 @@ test('[EL2] a signed act passes the inputs that wait, but neither a stall nor an
   const signed = { kind: 'signed', token: { generation: 0, epoch: 0 } }
   const last = take(driver, noted('waiting', { kind: 'execute' }))
   driver.enqueue(noted('first', signed))
-  driver.enqueueFirst(noted('stall', { kind: 'stalled', ms: 1 }))
+  driver.enqueue(noted('stall', { kind: 'stalled', ms: 1 }))
   driver.enqueue(noted('second', signed))
   sync.resolve()
   await driver.committed
