@@ -92,6 +92,17 @@ test('no file of shared imports itself over others, also not through types', () 
   expect(circlesIn(new Map(files.map((file) => [file.path, filesImportedBy(file)])))).toEqual([])
 })
 
+test('no file of the daemon imports itself over others, also not through types, except the type of the settings of an engine', () => {
+  // The `kind.ts` of an engine declares its settings, and loads on demand the code that takes them.
+  const settings = /^import type \{[^}]*\} from '\.\/kind\.ts'$/gm
+  const files = sourceFiles('node-runtime/src/daemon', /\.ts$/)
+  const imports = files.map(
+    ({ path, text }) => [path, filesImportedBy({ path, text: text.replace(settings, '') })] as const,
+  )
+  expect(files.length).toBeGreaterThan(100)
+  expect(circlesIn(new Map(imports))).toEqual([])
+})
+
 test('the search for circles finds one', () => {
   const imports = new Map([
     ['a', ['b']],

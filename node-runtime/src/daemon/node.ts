@@ -1,58 +1,30 @@
-/** One running node, as its features see it. `life.ts` lists the features, and CONTRIBUTING.md shows how to write one. */
+/** One running node, as its features see it. `create-node.ts` builds it, `life.ts` lists the features, and CONTRIBUTING.md shows how to write one. */
 
-import type { Clock } from '@baton/shared/base/clock'
-import { sha256 } from '@baton/shared/base/crypto/hash-node'
 import type { ErrorCode } from '@baton/shared/base/errors'
-import type { Hash, NodeId } from '@baton/shared/base/ids'
-import type { Log } from '@baton/shared/base/log'
+import type { NodeId } from '@baton/shared/base/ids'
 import type { ChainState } from '@baton/shared/core/chain/chain'
-import { lackedModule, nextApplication } from '@baton/shared/core/chain/execution/module-votes'
-import { openNode } from '@baton/shared/core/node/open'
-import type { NodeState } from '@baton/shared/core/node/state'
 import type { PeerMessage } from '@baton/shared/formats/peer-messages'
 import type { NodeAlertCode } from '@baton/shared/insight/alerts'
-import { TimeSlices } from '../api/time-slices.ts'
-import { systemClock } from '../platform/clock.ts'
-import { freeOnePiece, withReserve } from '../platform/files/reserve.ts'
-import { Lateness } from '../platform/lateness.ts'
-import { type MemoryBudget, memoryBudget } from '../platform/memory-budget.ts'
-import type { Metrics } from '../platform/metrics/metrics.ts'
+import type { TimeSlices } from '../api/time-slices.ts'
+import type { Lateness } from '../platform/lateness.ts'
+import type { MemoryBudget } from '../platform/memory-budget.ts'
 import type { ReportLimit } from '../platform/metrics/table.ts'
-import { VERSION } from '../platform/program/version.ts'
 import type { NodeFiles } from '../platform/sockets/open-files.ts'
-import { nodeFiles } from '../platform/sockets/open-files.ts'
-import type { StallDetector } from '../platform/stall-detector.ts'
-import { stallDetector } from '../platform/stall-detector.ts'
 import type { ApiTexts } from '../setup/config/api-secrets.ts'
-import type { NodeConfig } from '../setup/config/types.ts'
 import type { NodeIdentity } from '../setup/identity/load-identity.ts'
-import { NodeNotices } from '../setup/identity/node-notices.ts'
-import { withFaultLog } from './chain/application/log-faults.ts'
-import { fetchModule } from './chain/application/module-transfer.ts'
-import { lacksFirstModule, NodeApplications } from './chain/application/node-applications.ts'
-import { Credentials } from './chain/verification/credentials.ts'
-import { coreConfig } from './core-config.ts'
-import { Driver } from './driver.ts'
-import type { Hooks } from './hooks.ts'
-import { createHooks } from './hooks.ts'
-import { openChain } from './host/open-chain.ts'
-import { underThisKey } from './host/under-this-key.ts'
+import type { NodeNotices } from '../setup/identity/node-notices.ts'
+import type { NodeApplications } from './chain/application/node-applications.ts'
+import type { Credentials } from './chain/verification/credentials.ts'
+import type { Driver } from './driver.ts'
 import type { TlsLinks } from './links/peer-links.ts'
-import { RefusalLog } from './links/refusal-log.ts'
-import { tellRejected } from './links/rejected-inputs.ts'
-import { logNotice } from './membership/log-notice.ts'
-import { openIdentity } from './membership/open-identity.ts'
-import type { Outbox } from './outbox.ts'
+import type { RefusalLog } from './links/refusal-log.ts'
+import type { NodeBase } from './node-base.ts'
 import type { Timing } from './policy-in-force.ts'
-import { timingInForce } from './policy-in-force.ts'
-import { Alerts } from './status/alerts.ts'
-import { BackgroundWork } from './status/background-work.ts'
-import { startMetrics } from './status/node-metrics.ts'
+import type { Alerts } from './status/alerts.ts'
+import type { BackgroundWork } from './status/background-work.ts'
 import type { SqliteStore } from './store/sqlite-store.ts'
-import { openSqliteStore } from './store/sqlite-store.ts'
 
-export interface Node extends Hooks {
-  readonly config: NodeConfig
+export interface Node extends NodeBase {
   /** The timings of the policy that is in force. */
   readonly timing: () => Timing
   readonly identity: NodeIdentity
@@ -65,14 +37,11 @@ export interface Node extends Hooks {
   readonly files: NodeFiles
   readonly memory: MemoryBudget
   readonly carried: CarriedOver
-  readonly clock: Clock
   /** The share of the thread that clients and other long work get. */
   readonly slices: TimeSlices
   /** `measureSpeed` probes it. */
   readonly lateness: Lateness
 
-  /** The state of the machine. */
-  readonly state: () => NodeState
   readonly enqueue: Driver['enqueue']
   readonly driver: Pick<Driver, 'committed' | 'commitExecuted'>
   /** Throws until the feature `links` is built. */
@@ -82,9 +51,7 @@ export interface Node extends Hooks {
   /** Counts and logs a message of a peer that was refused. */
   readonly refused: (from: NodeId, code: ErrorCode, why: string) => void
 
-  readonly log: Log
   readonly refusals: RefusalLog
-  readonly metrics: Metrics
   readonly reached: ReportLimit
   /** The alert is active while `why` returns a message. */
   readonly alert: (code: NodeAlertCode, why: () => string | null) => void
@@ -106,136 +73,4 @@ export interface CarriedOver {
   missedBlocks?: number
   /** LM7: a stop frees the redo files, which must not count as room to go on. The `step` that did not fit comes again. */
   diskStop?: { readonly step: number } | null
-}
-
-/** What is built from the node, and so exists only after it. */
-export interface LaterParts extends Pick<Node, 'links' | 'send' | 'fail'> {
-  readonly outbox: () => Outbox
-  /** Told as soon as the store is open, so that a start that fails can close it. */
-  readonly opened: (store: SqliteStore) => void
-}
-
-export interface OpenedNode {
-  readonly node: Node
-  /** Only the owner of the node starts and stops these. */
-  readonly driver: Driver
-  readonly stalls: StallDetector
-}
-
-/** @throws BatonError IDENTITY_INVALID, DATA_FOLDER_IN_USE, STORAGE_DAMAGED, CONFIG_INVALID … */
-export async function createNode(
-  config: NodeConfig,
-  log: Log,
-  carried: CarriedOver,
-  { links, send, fail, outbox, opened }: LaterParts,
-): Promise<OpenedNode> {
-  const { genesis, dataFolder } = config
-  const memory = memoryBudget(config.memory.budgetMiB)
-  freeOnePiece(dataFolder)
-  const clock = systemClock
-  const hooks = createHooks(clock, fail)
-  const notices = new NodeNotices({ genesis, dataFolder, onTaken: (notice) => logNotice(log, notice) })
-  carried.identity ??= await openIdentity(config, notices.trust, clock.wallNow, log)
-  const { identity } = carried
-  const peers = config.peers.map(({ node, ...peer }) => [node, peer] as const)
-  const fetch = (module: Hash) => fetchModule(module, { config, tls: identity.tls, trust: notices.trust, peers, log })
-  if (lacksFirstModule(config)) await fetch(genesis.module!)
-  const applications = await NodeApplications.open(config, (application, isModule) =>
-    withFaultLog(application, { log, now: clock.now, isModule }),
-  )
-  const { application, modules } = applications
-  const clusters = notices.trust.clusters.map(({ cluster }) => cluster)
-  const metrics = startMetrics(VERSION, clusters)
-  const store = withReserve(dataFolder, () =>
-    openSqliteStore({
-      folder: dataFolder,
-      injectFsyncMs: config.injectFsyncMs,
-      hasThread: true,
-      segmentBytes: memory.segmentBytes,
-      cacheKiB: memory.cacheKiB,
-      onCommit(ms, waitedMs) {
-        metrics.observe('baton_commit_seconds', ms / 1_000)
-        hooks.emit('committed', ms, waitedMs)
-      },
-    }),
-  )
-  opened(store)
-  freeOnePiece(dataFolder)
-  const { genesisState, chain } = openChain(config, application, store)
-  if (nextApplication(chain, applications) === null) {
-    await fetch(lackedModule(chain, applications)!.module)
-    await applications.look()
-  }
-  // Throws if the node lacks the module of its next block.
-  applications.next(chain)
-  notices.follow(chain.members)
-  const refusals = new RefusalLog({ log, clock, job: hooks.job })
-  const files = nodeFiles(config)
-  const { warning, ...numbers } = files
-  if (warning !== null) log.warn({ event: 'few-open-files', ...numbers }, warning)
-
-  const stored = underThisKey(store.load(), identity)
-  const driver: Driver = new Driver(openNode(coreConfig(config, notices.trust), stored, chain, sha256, clock.now()), {
-    now: clock.now,
-    hash: sha256,
-    store,
-    application,
-    modules,
-    perform(output, to) {
-      outbox().perform(output, to)
-      hooks.emit('output', output)
-    },
-    checkStall: () => void stalls.check(),
-    stepped: () => hooks.emit('stepped'),
-    flush: () => links().flush(),
-    observe: (event) => hooks.emit('event', event),
-    rejected: (rejection, input) => tellRejected({ metrics, refusals, log }, rejection, input),
-    fail,
-  })
-  const stalls = stallDetector({
-    clock,
-    thresholdMs: () => driver.state.election.settings.suspectAfterMs,
-    onStall(ms) {
-      driver.enqueue({ kind: 'stalled', ms })
-      hooks.emit('stalled', ms)
-    },
-  })
-  const state = () => driver.state
-  const reached: ReportLimit = (limit) => metrics.add('baton_limit_reached_total', 1, { limit })
-  const alerts = new Alerts({ ...hooks, config, clock, state, metrics, log })
-  const node: Node = {
-    ...hooks,
-    config,
-    timing: () => timingInForce(config, notices.trust),
-    identity,
-    notices,
-    credentials: new Credentials(notices.trust),
-    applications,
-    store,
-    genesisState,
-    files,
-    memory,
-    carried,
-    clock,
-    slices: new TimeSlices(reached),
-    lateness: new Lateness(),
-    state,
-    enqueue: (input, taken) => driver.enqueue(input, taken),
-    driver,
-    links,
-    send,
-    refused(from, code, why) {
-      metrics.add('baton_rejected_inputs_total', 1, { code })
-      refusals.refused({ event: 'peer-message-refused', kind: code, source: from, code, why })
-    },
-    log,
-    refusals,
-    metrics,
-    reached,
-    alert: (code, why) => alerts.watch(code, why),
-    alerts,
-    work: new BackgroundWork({ ...hooks, clock, alerts }),
-    fail,
-  }
-  return { node, driver, stalls }
 }

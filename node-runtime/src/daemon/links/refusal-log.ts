@@ -5,7 +5,7 @@
 
 import { EventBudget } from '@baton/shared/base/event-budget'
 import { LIMITS } from '@baton/shared/base/limits'
-import type { Node } from '../node.ts'
+import type { NodeBase } from '../node-base.ts'
 
 export interface LoggedRefusal {
   readonly event:
@@ -33,14 +33,14 @@ export interface LoggedRefusal {
 const SETTLE_EVERY_MS = 60_000
 
 export class RefusalLog {
-  readonly #node: Pick<Node, 'log' | 'clock'>
+  readonly #node: Pick<NodeBase, 'log' | 'clock'>
   readonly #budget = new EventBudget<string>({
     told: 1,
     windowMs: LIMITS.attemptWindowMs,
     sources: LIMITS.attemptsRecorded,
   })
 
-  constructor(node: Pick<Node, 'log' | 'clock' | 'job'>) {
+  constructor(node: Pick<NodeBase, 'log' | 'clock' | 'job'>) {
     this.#node = node
     node.job({ everyMs: SETTLE_EVERY_MS }, () => this.settle())
   }

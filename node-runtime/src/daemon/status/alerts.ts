@@ -8,11 +8,11 @@ import type { NodeEvent } from '@baton/shared/core/node/io'
 import { isGivenUp, isLeading, type NodeState, tipHeight } from '@baton/shared/core/node/state'
 import type { NodeAlertCode } from '@baton/shared/insight/alerts'
 import { ALERT_CODES, ALERTS, hasTrait } from '@baton/shared/insight/alerts'
-import type { Node } from '../node.ts'
+import type { NodeBase } from '../node-base.ts'
 import { explainFallback } from './event-log.ts'
 import type { Reason } from './health.ts'
 
-type Host = Pick<Node, 'config' | 'clock' | 'state' | 'metrics' | 'log' | 'job' | 'emit'>
+type Host = Pick<NodeBase, 'config' | 'clock' | 'state' | 'metrics' | 'log' | 'job' | 'emit'>
 
 /** A problem raises an alert only after this time, so that a link that breaks for a moment does not. */
 const RAISE_AFTER_MS = 3_000
@@ -122,7 +122,7 @@ export class Alerts {
 }
 
 /** Raises the alerts that events of the machine show. */
-export function alertByEvents({ on, state, alerts }: Node): void {
+export function alertByEvents({ on, state, alerts }: NodeBase & { readonly alerts: Alerts }): void {
   on('event', (event) => {
     const alert = alertShownBy(event, state())
     if (alert !== null) alerts.raise(alert)

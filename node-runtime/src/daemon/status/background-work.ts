@@ -4,7 +4,8 @@ import type { Instant } from '@baton/shared/base/ids'
 import { LIMITS } from '@baton/shared/base/limits'
 import type { StuckCode } from '@baton/shared/insight/alerts'
 import { ALERTS } from '@baton/shared/insight/alerts'
-import type { Node } from '../node.ts'
+import type { NodeBase } from '../node-base.ts'
+import type { Alerts } from './alerts.ts'
 
 /** Each has a row `…-stuck` in the table of alerts. */
 export type Work = StuckCode extends `${infer Name}-stuck` ? Name : never
@@ -23,7 +24,7 @@ export class BackgroundWork {
   readonly #obstacles = new Map<Work, { readonly since: Instant; readonly why: string }>()
   readonly #watched = new Map<Work, () => string | null>()
 
-  constructor({ clock, alerts, status }: Pick<Node, 'clock' | 'alerts' | 'status'>) {
+  constructor({ clock, alerts, status }: Pick<NodeBase, 'clock' | 'status'> & { readonly alerts: Alerts }) {
     this.#now = clock.now
     alerts.watchAll(() => this.stuck().map(({ work, why }) => ({ code: `${work}-stuck`, why })))
     status('stuck', () => this.stuck())

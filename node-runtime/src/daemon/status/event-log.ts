@@ -10,7 +10,7 @@ import type { ElectionEvent } from '@baton/shared/core/mastership/election/outpu
 import type { NodeEvent } from '@baton/shared/core/node/io'
 import { isLeading, type NodeState } from '@baton/shared/core/node/state'
 import type { Standing } from '@baton/shared/formats/members/member-list'
-import type { Node } from '../node.ts'
+import type { NodeBase } from '../node-base.ts'
 import { needsEveryNode } from './wait.ts'
 
 type Level = 'debug' | 'info' | 'warn' | 'error'
@@ -40,7 +40,7 @@ const STANDINGS: Readonly<Record<Standing, string>> = {
 }
 
 /** @param fetchesBlocks see `misleads` */
-export function logEvents({ log, clock, state, on }: Node, fetchesBlocks: () => boolean): void {
+export function logEvents({ log, clock, state, on }: NodeBase, fetchesBlocks: () => boolean): void {
   const logEvent = eventLog(log, clock.now)
   on('event', (event) => misleads(event, state(), fetchesBlocks()) || logEvent(event))
 }

@@ -20,7 +20,7 @@ import {
 import { peekGrant } from '@baton/shared/trust/credential'
 import { policyOf } from '@baton/shared/trust/policy-changes'
 import type { Node } from '../node.ts'
-import type { ServiceSources } from './node-service.ts'
+import type { ServiceSources } from './service-sources.ts'
 import { waitOf } from './wait.ts'
 
 export function nodeOverview(host: Node, sources: ServiceSources): Overview {

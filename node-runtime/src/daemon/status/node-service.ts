@@ -20,37 +20,17 @@ import type {
   NodeService,
   NodeStatus,
 } from '../../api/node-service.ts'
-import type { OperatorService } from '../../api/operator-service.ts'
 import { VERSION } from '../../platform/program/version.ts'
 import type { NodeConfig } from '../../setup/config/types.ts'
-import type { BlockRepair } from '../chain/snapshots/block-repair.ts'
-import type { Engine } from '../engines/engine.ts'
 import { isValidatorOnly } from '../engines/validator-only.ts'
 import type { Greetings } from '../links/greetings.ts'
-import type { AddressBook } from '../membership/address-book.ts'
-import type { Membership } from '../membership/membership.ts'
 import type { Node } from '../node.ts'
-import type { AvailabilityRecorder } from './availability/recorder.ts'
-import type { AskToStop } from './can-stop.ts'
-import type { ChainWatch } from './chain-watch.ts'
 import { type HeardLinks, whyStale } from './cut-off.ts'
 import { healthOf, quarantineOf, syncSetOf, validatorHealth } from './health.ts'
 import { membersStatus } from './members.ts'
 import { nodeOverview } from './node-overview.ts'
-import { type Disks, whyNotReady } from './readiness.ts'
-
-export interface ServiceSources {
-  readonly membership: Pick<Membership, 'takeNotice' | 'departure'> & { readonly book: Pick<AddressBook, 'peers'> }
-  readonly greetings: Greetings
-  readonly engine: Pick<Engine, 'reports'>
-  /** MJ1; null: the authority keeps the registry. */
-  readonly operators: OperatorService | null
-  readonly availability: Pick<AvailabilityRecorder, 'view' | 'runAt'>
-  readonly repair: Pick<BlockRepair, 'failed'>
-  readonly chain: Pick<ChainWatch, 'otherResults'>
-  readonly askToStop: AskToStop
-  readonly disks: Disks
-}
+import { whyNotReady } from './readiness.ts'
+import type { ServiceSources } from './service-sources.ts'
 
 export function nodeService(host: Node, sources: ServiceSources): NodeService {
   const { state, store, applications, config, clock, notices, links } = host

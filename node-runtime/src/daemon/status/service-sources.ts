@@ -1,0 +1,25 @@
+/** The features that the API's view of a node reads. */
+
+import type { OperatorService } from '../../api/operator-service.ts'
+import type { BlockRepair } from '../chain/snapshots/block-repair.ts'
+import type { Engine } from '../engines/engine.ts'
+import type { Greetings } from '../links/greetings.ts'
+import type { AddressBook } from '../membership/address-book.ts'
+import type { Membership } from '../membership/membership.ts'
+import type { AvailabilityRecorder } from './availability/recorder.ts'
+import type { AskToStop } from './can-stop.ts'
+import type { ChainWatch } from './chain-watch.ts'
+import type { Disks } from './readiness.ts'
+
+export interface ServiceSources {
+  readonly membership: Pick<Membership, 'takeNotice' | 'departure'> & { readonly book: Pick<AddressBook, 'peers'> }
+  readonly greetings: Greetings
+  readonly engine: Pick<Engine, 'reports'>
+  /** MJ1; null: the authority keeps the registry. */
+  readonly operators: OperatorService | null
+  readonly availability: Pick<AvailabilityRecorder, 'view' | 'runAt'>
+  readonly repair: Pick<BlockRepair, 'failed'>
+  readonly chain: Pick<ChainWatch, 'otherResults'>
+  readonly askToStop: AskToStop
+  readonly disks: Disks
+}
