@@ -125,7 +125,7 @@ function runWorld(spec: RunSpec, { failsQuietly = false }: RunOptions): RunResul
   }
   const founded = world.run(FOUNDED_WITHIN_MS, () => broke() || isFounded(world))
   let areChangesMade = () => true
-  let retention = { dropped: 0, taken: 0 }
+  let retention = { dropped: 0, keptLastCopy: 0, taken: 0 }
   if (founded) {
     const hasOwnJudge = spec.staying === true || spec.givesUp !== undefined || spec.validator === true
     if (spec.blocksKept !== undefined && !hasOwnJudge) retention = playRetention(world, new Random(seed * 16 + 13))
@@ -173,6 +173,7 @@ function runWorld(spec: RunSpec, { failsQuietly = false }: RunOptions): RunResul
     reached: {
       ...Object.fromEntries(trace.reached),
       ...(retention.dropped > 0 && { 'blocks dropped': retention.dropped }),
+      ...(retention.keptLastCopy > 0 && { 'last copy kept': retention.keptLastCopy }),
       ...(retention.taken > 0 && { 'state taken after dropped blocks': retention.taken }),
     },
     story: stage.story,

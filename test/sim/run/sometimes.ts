@@ -40,6 +40,7 @@ export const SOMETIMES: readonly string[] = [
   'standby-kept',
   'bucket split',
   'blocks dropped',
+  'last copy kept',
   'state taken after dropped blocks',
   'becomes observer',
   'becomes voter',

@@ -200,8 +200,8 @@ export class Watch {
     this.#breach('MJ1 one sequence of decisions', `${cluster}: ${sentence}`)
   }
 
-  droppedTooMuch(sentence: string): void {
-    this.#breach('RT1 a node keeps what it must', sentence)
+  droppedTooMuch(invariant: Extract<InvariantName, `${'RT' | 'AR'}${string}`>, sentence: string): void {
+    this.#breach(invariant, sentence)
   }
 
   reports(host: Host, report: ResultReport): void {

@@ -454,6 +454,11 @@ export class World {
     this.#links.clog(this.host(from), this.host(to))
   }
 
+  /** True when a message between these two would arrive soon. */
+  flows(a: Host, b: Host): boolean {
+    return this.#links.flows(a.node, b.node)
+  }
+
   /** Sends a message that the machine of this node has not made. */
   inject(from: Host, to: NodeId, message: PeerMessage): void {
     this.#links.send(from, to, message)

@@ -34,6 +34,8 @@ export type InvariantName =
   | 'LE38 a module executes from its agreed height on'
   | 'LE50 the state tree follows from its leaves and the height'
   | 'RT1 a node keeps what it must'
+  | 'RT6 the last copy of a block stays'
+  | 'AR1 a block stays until it is archived'
   | 'one block per height'
   | 'one result per height'
   | 'an acknowledged transaction stays in the chain'

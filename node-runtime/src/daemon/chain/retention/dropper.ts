@@ -11,6 +11,7 @@ import { isSelfContained } from '@baton/shared/core/chain/execution/earlier-reco
 import { beginOf } from '@baton/shared/core/chain/execution/rules-votes'
 import { firstUnarchived, readArchived } from '@baton/shared/core/chain/retention/copies'
 import { type Dropped, droppedBlocks, dropStep } from '@baton/shared/core/chain/retention/dropping'
+import { NeededBlocks } from '@baton/shared/core/chain/retention/needed-blocks'
 import { firstBlock } from '@baton/shared/core/chain/state/first-block'
 import { setNow } from '@baton/shared/core/node/voters'
 import type { Pause } from '../../../platform/jobs.ts'
@@ -32,9 +33,9 @@ export interface DropperPorts {
 
 type Retention = NonNullable<NodeConfig['retention']>
 
-const LOOK_MS = 1_000
+const POLL_MS = 1_000
 const BACKLOG_MS = 50
-const FLUSH_LOOK_MS = 200
+const FLUSH_POLL_MS = 200
 const SOURCE = 'retention'
 /** Dropping a transaction or a block changes up to two pages of the tables, which the journal holds. */
 const JOURNAL_BYTES = 8_192
@@ -45,41 +46,32 @@ export class Dropper {
   readonly #node: Node
   readonly #retention: Retention
   readonly #ports: DropperPorts
+  readonly #needed = new NeededBlocks(LIMITS.lastCopyGraceMs)
   #hasDropped = false
-  /** Null while another copy lasts. */
-  #graceEndsAt: number | null = null
 
   constructor(node: Node, retention: Retention, ports: DropperPorts) {
     this.#node = node
     this.#retention = retention
     this.#ports = ports
-    node.job({ everyMs: LOOK_MS }, () => this.#look())
+    node.job({ everyMs: POLL_MS }, () => this.#dropIfDue())
   }
 
-  async #look(): Promise<Pause> {
-    const { store, work } = this.#node
-    if (!this.#ports.copies.hasHeard || this.#isInGrace()) {
+  async #dropIfDue(): Promise<Pause> {
+    const { store, work, clock } = this.#node
+    const { copies, isDiskShort } = this.#ports
+    if (!copies.hasHeard || !this.#needed.mayDrop(copies.lastCopy !== null, isDiskShort(), clock.now())) {
       work.note('retention', null)
-      return LOOK_MS
+      return POLL_MS
     }
     try {
-      if (droppedBlocks(store.space().chain) !== droppedBlocks(store)) return FLUSH_LOOK_MS
+      if (droppedBlocks(store.space().chain) !== droppedBlocks(store)) return FLUSH_POLL_MS
       const hasMore = await this.#round()
       work.note('retention', this.#obstacle())
-      return hasMore ? BACKLOG_MS : LOOK_MS
+      return hasMore ? BACKLOG_MS : POLL_MS
     } catch (error) {
       work.note('retention', messageOf(error))
-      return LOOK_MS
+      return POLL_MS
     }
-  }
-
-  /** RT6. A disk that was short ends the grace for good: the room that dropping frees must not begin it again. */
-  #isInGrace(): boolean {
-    const now = this.#node.clock.now()
-    if (this.#ports.copies.lastCopy === null) this.#graceEndsAt = null
-    else if (this.#ports.isDiskShort()) this.#graceEndsAt = now
-    else this.#graceEndsAt ??= now + LIMITS.lastCopyGraceMs
-    return now < (this.#graceEndsAt ?? now)
   }
 
   /** Returns whether more is due. */
@@ -107,11 +99,17 @@ export class Dropper {
   *#step(excessBytes: number, transactions: number, flushed: number): LongWork<Dropped> {
     const { store, state, driver, metrics, jobs } = this.#node
     const { copies, isDiskShort, neededByPeers } = this.#ports
-    const forOthers = Math.min(neededByPeers(), this.#graceEndsAt === null ? copies.firstWithoutCopy : flushed)
+    const needed = this.#needed.first({
+      flushed,
+      unarchived: this.#unarchived(),
+      neededByPeers: neededByPeers(),
+      firstWithoutCopy: copies.firstWithoutCopy,
+      isDiskShort: isDiskShort(),
+    })
     const dropped = yield* dropStep(sha256, store, {
       keepMs: this.#retention.keepMs,
       excessBytes,
-      needed: Math.min(flushed, this.#unarchived(), isDiskShort() ? flushed : forOthers),
+      needed,
       transactions,
       chain: state().chain,
       heartbeatBlockMs: setNow(state()).policy.heartbeatBlockMs,
@@ -150,7 +148,7 @@ export class Dropper {
     }
     const first = firstBlock(store)
     if (
-      this.#graceEndsAt === null &&
+      this.#needed.waitsForCopy &&
       first === this.#ports.copies.firstWithoutCopy &&
       store.tip() - first > LIMITS.blocksKept
     ) {

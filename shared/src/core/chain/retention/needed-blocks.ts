@@ -1,0 +1,123 @@
+/** RT6, RT7, AR1: decides which blocks a node must keep, whatever its retention says. The daemon and the simulator both run these classes. */
+
+import type { ClusterId, Instant, NodeId } from '../../../base/ids.ts'
+import type { Keeping } from '../../../formats/peer-messages.ts'
+import { dropsLastCopy, firstWithoutCopy } from './copies.ts'
+
+export interface CopyTerms {
+  /** The blocks that this node has now. */
+  readonly own: () => Keeping
+  /** False for a node that drops no blocks, or that may drop their last copy. */
+  readonly needsCopy: boolean
+  /** The time in which the peers report a block, also after a start. */
+  readonly reportMs: number
+  /** How long the report of a peer counts after its link has closed. */
+  readonly rememberMs: number
+}
+
+export interface PeerReport {
+  readonly keeping: Keeping
+  readonly cluster: ClusterId
+  /** When the link closed; null while it is open. */
+  readonly lostAt: Instant | null
+}
+
+/** What one process knows of the blocks that its peers keep or archive. */
+export class KnownCopies {
+  readonly #terms: CopyTerms
+  readonly #reports = new Map<NodeId, PeerReport>()
+  readonly #startedAt: Instant
+  /** When the first block of this node last had a lasting copy, or the process started. */
+  #copiedAt: Instant
+
+  constructor(terms: CopyTerms, now: Instant) {
+    this.#terms = terms
+    this.#startedAt = this.#copiedAt = now
+  }
+
+  get reports(): ReadonlyMap<NodeId, PeerReport> {
+    return this.#reports
+  }
+
+  get others(): readonly Keeping[] {
+    return [...this.#reports.values()].map(({ keeping }) => keeping)
+  }
+
+  /** Whether the peers have had the time to report since the start. */
+  hasHeard(now: Instant): boolean {
+    return now - this.#startedAt >= this.#terms.reportMs
+  }
+
+  record(peer: NodeId, cluster: ClusterId, keeping: Keeping): void {
+    this.#reports.set(peer, { keeping, cluster, lostAt: null })
+  }
+
+  linkClosed(peer: NodeId, now: Instant): void {
+    const report = this.#reports.get(peer)
+    if (report?.lostAt === null) this.#reports.set(peer, { ...report, lostAt: now })
+  }
+
+  forgetLostPeers(now: Instant): void {
+    for (const [peer, { lostAt }] of this.#reports) {
+      if (lostAt !== null && now - lostAt > this.#terms.rememberMs) this.#reports.delete(peer)
+    }
+  }
+
+  /** Infinite if the blocks may go without a copy. */
+  firstWithoutCopy(): number {
+    return this.#terms.needsCopy ? firstWithoutCopy(this.#terms.own(), this.others) : Number.POSITIVE_INFINITY
+  }
+
+  /** Notes whether the first block has a lasting copy now. Returns true if it has had none for `reportMs`, which raises the alert. */
+  checkLastCopy(now: Instant): boolean {
+    if (!this.#terms.needsCopy || !dropsLastCopy(this.#terms.own(), this.others)) this.#copiedAt = now
+    return now - this.#copiedAt >= this.#terms.reportMs
+  }
+}
+
+/** Each bound is the first block that must stay for one reason, or infinite. */
+export interface BlockNeeds {
+  /** The last block of the tables. A peer takes the state of that block. */
+  readonly flushed: number
+  /** AR1. */
+  readonly unarchived: number
+  /** RT7: the first block after a state that a peer is taking. */
+  readonly neededByPeers: number
+  /** RT6. */
+  readonly firstWithoutCopy: number
+  readonly isDiskShort: boolean
+}
+
+export class NeededBlocks {
+  readonly #graceMs: number
+  /** Null while the alert `last-copy` is off. */
+  #graceEndsAt: number | null = null
+
+  /** @param graceMs how long the alert must last before the last copy may go */
+  constructor(graceMs: number) {
+    this.#graceMs = graceMs
+  }
+
+  /** False from the start of the alert on: then the grace protects the last copy, until it ends. */
+  get waitsForCopy(): boolean {
+    return this.#graceEndsAt === null
+  }
+
+  /**
+   * Call this before each round of dropping. Returns false while the node must drop nothing.
+   * A short disk ends the grace until the alert ends: the room that dropping frees must not restart the grace.
+   */
+  mayDrop(isLastCopy: boolean, isDiskShort: boolean, now: Instant): boolean {
+    if (!isLastCopy) this.#graceEndsAt = null
+    else if (isDiskShort) this.#graceEndsAt = now
+    else this.#graceEndsAt ??= now + this.#graceMs
+    return now >= (this.#graceEndsAt ?? now)
+  }
+
+  /** The `needed` of `dropStep`, in a round that `mayDrop` has allowed. */
+  first({ flushed, unarchived, neededByPeers, firstWithoutCopy, isDiskShort }: BlockNeeds): number {
+    const forItself = Math.min(flushed, unarchived)
+    if (isDiskShort) return forItself
+    return Math.min(forItself, neededByPeers, this.waitsForCopy ? firstWithoutCopy : Number.POSITIVE_INFINITY)
+  }
+}

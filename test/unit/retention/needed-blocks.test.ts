@@ -1,0 +1,58 @@
+import type { ClusterId, Height, Instant, NodeId } from '@baton/shared/base/ids'
+import { KnownCopies, NeededBlocks } from '@baton/shared/core/chain/retention/needed-blocks'
+import type { Keeping } from '@baton/shared/formats/peer-messages'
+import { expect, test } from 'vitest'
+
+const [REPORT_MS, REMEMBER_MS, GRACE_MS] = [5, 100, 1_000]
+const PEER = 'c2-n1' as NodeId
+const NEEDS = { flushed: 90, unarchived: 80, neededByPeers: 70, firstWithoutCopy: 60, isDiskShort: false }
+
+const at = (ms: number) => ms as Instant
+function keeping(height: number, lasts: boolean): Keeping {
+  return { t: 'keeping', first: 1 as Height, height: height as Height, drops: !lasts, lasts, archived: null }
+}
+function knownCopies(needsCopy = true): KnownCopies {
+  return new KnownCopies(
+    { own: () => keeping(50, false), needsCopy, reportMs: REPORT_MS, rememberMs: REMEMBER_MS },
+    at(0),
+  )
+}
+
+test('[RT6] the copy of a peer counts for a bounded time after its link has closed, and then the alert begins', () => {
+  const known = knownCopies()
+  known.record(PEER, 'c2' as ClusterId, keeping(30, true))
+  known.linkClosed(PEER, at(10))
+  known.linkClosed(PEER, at(20))
+  const after = (ms: number) => {
+    known.forgetLostPeers(at(10 + ms))
+    return [known.firstWithoutCopy(), known.checkLastCopy(at(10 + ms))]
+  }
+  expect(after(REMEMBER_MS)).toEqual([31, false])
+  expect(after(REMEMBER_MS + 1)).toEqual([1, false])
+  expect(after(REMEMBER_MS + REPORT_MS)).toEqual([1, true])
+})
+
+test('[RT6] a node that may drop the last copy neither waits nor warns', () => {
+  const known = knownCopies(false)
+  expect([known.firstWithoutCopy(), known.checkLastCopy(at(GRACE_MS))]).toEqual([Number.POSITIVE_INFINITY, false])
+})
+
+test('[RT6] the last copy may go only after the grace, and each new alert has a new grace', () => {
+  const needed = new NeededBlocks(GRACE_MS)
+  const mayDrop = (isLastCopy: boolean, ms: number) => needed.mayDrop(isLastCopy, false, at(ms))
+  expect([mayDrop(false, 0), needed.first(NEEDS)]).toEqual([true, NEEDS.firstWithoutCopy])
+  expect([mayDrop(true, 1), mayDrop(true, GRACE_MS), mayDrop(true, GRACE_MS + 1)]).toEqual([false, false, true])
+  expect(needed.first(NEEDS)).toBe(NEEDS.neededByPeers)
+  expect([mayDrop(false, 2 * GRACE_MS), mayDrop(true, 3 * GRACE_MS)]).toEqual([true, false])
+})
+
+test('[RT6] a short disk ends the grace, and the room that dropping frees does not restart it', () => {
+  const needed = new NeededBlocks(GRACE_MS)
+  expect([false, true, false].map((isShort, ms) => needed.mayDrop(true, isShort, at(ms)))).toEqual([false, true, true])
+})
+
+test('[AR1, RT7] on a short disk nothing stays for other nodes, but what is not flushed or not archived stays', () => {
+  const needed = new NeededBlocks(GRACE_MS)
+  expect(needed.first({ ...NEEDS, isDiskShort: true })).toBe(NEEDS.unarchived)
+  expect(needed.first({ ...NEEDS, isDiskShort: true, flushed: 75 })).toBe(75)
+})
