@@ -14,6 +14,8 @@ import { PLACEMENT_MUTANTS } from './placement-mutants.ts'
 import { POLICY_MUTANTS } from './policy-mutants.ts'
 import { RECOVERY_MUTANTS } from './recovery-mutants.ts'
 import { REGISTRY_MUTANTS } from './registry-mutants.ts'
+import { RETENTION_MUTANTS } from './retention-mutants.ts'
+import { SCHEDULER_MUTANTS } from './scheduler-mutants.ts'
 import { SIGNER_MUTANTS } from './signer-mutants.ts'
 import { SWITCHOVER_MUTANTS } from './switchover-mutants.ts'
 
@@ -35,4 +37,6 @@ export const MUTANTS: readonly Mutant[] = [
   ...CONTINUATION_MUTANTS,
   ...LEDGER_MUTANTS,
   ...PLACEMENT_MUTANTS,
+  ...SCHEDULER_MUTANTS,
+  ...RETENTION_MUTANTS,
 ]

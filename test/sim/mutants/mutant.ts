@@ -40,6 +40,8 @@ export interface Wanted {
   readonly commitMs?: number
   /** Few entries in a message, for defects that show only while a part of a log has arrived. */
   readonly appendEntries?: number
+  /** For defects that show only while nodes drop old blocks. */
+  readonly blocksKept?: number
   /** For defects that show only with foreign engines, or only without. */
   readonly engines?: boolean
   /** For defects that show only after certain changes of the members. */

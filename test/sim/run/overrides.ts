@@ -22,6 +22,7 @@ export interface Overrides {
   readonly loadEveryMs?: number
   readonly appendEntries?: number
   readonly commitMs?: number
+  readonly blocksKept?: number
   readonly network?: readonly [clusters: number, nodes: number] | undefined
   readonly engines?: boolean
   /** Whether the members change; default: as drawn, but not with `focus`. */

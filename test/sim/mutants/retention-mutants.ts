@@ -1,0 +1,50 @@
+/** Defects of the decision which blocks must stay. */
+import { type Mutant, mutant, type Wanted } from './mutant.ts'
+
+const FILE = 'chain/retention/needed-blocks.ts'
+const DROPPING: Wanted = { focus: [], network: [4, 1], safetyMs: 5_000, plan: [], blocksKept: 2 }
+
+const OF_LAST_COPY: readonly Mutant[] = [
+  mutant(
+    'last-copy-dropped',
+    'a node drops blocks that no peer keeps or archives, before any alert',
+    FILE,
+    'this.waitsForCopy ? firstWithoutCopy : Number.POSITIVE_INFINITY',
+    'Number.POSITIVE_INFINITY',
+  ),
+  mutant(
+    'last-copy-without-grace',
+    'the last copy goes as soon as its alert begins',
+    FILE,
+    'now + this.#graceMs',
+    'now',
+  ),
+  mutant(
+    'dropping-peer-counts',
+    'the blocks of a peer count as a copy although that peer drops them too',
+    'chain/retention/copies.ts',
+    '...(lasts ? [{ from: first, to: height }] : []),',
+    '{ from: first, to: height },',
+  ),
+]
+
+const DEFECTS: readonly Mutant[] = [
+  ...OF_LAST_COPY.map((defect): Mutant => ({ ...defect, by: 'RT6 the last copy of a block stays' })),
+  {
+    ...mutant(
+      'dropped-before-archived',
+      'a node drops blocks that its archive lacks',
+      FILE,
+      'Math.min(flushed, unarchived)',
+      'flushed',
+    ),
+    by: 'AR1 a block stays until it is archived',
+  },
+]
+
+/** Only the seeds with changes of the members always have ledger rules that allow dropping. */
+export const RETENTION_MUTANTS: readonly Mutant[] = DEFECTS.map((defect) => ({
+  ...defect,
+  wants: DROPPING,
+  ofChanges: true,
+}))
