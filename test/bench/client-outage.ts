@@ -105,8 +105,13 @@ async function strike(
 }
 
 /** Begins writes at a steady rate, whatever becomes of earlier ones. `stop` waits for all answers, and rejects if a write has failed. */
-export async function steadyWriter({ files: { genesis } }: DemoNetwork, urls: readonly string[], perSecond: number) {
-  const client = new BatonClient({ urls, genesis })
+export async function steadyWriter(
+  { files: { genesis } }: Pick<DemoNetwork, 'files'>,
+  urls: readonly string[],
+  perSecond: number,
+  Client = BatonClient,
+) {
+  const client = new Client({ urls, genesis })
   const submit = await participants(genesis.network, client)
   /** In the order of their acknowledgements. */
   const writes: { readonly beganAt: number; readonly endedAt: number }[] = []

@@ -3,6 +3,7 @@
  *
  *     npm run bench -- --runs 20 --only kill,member-kill,freeze,site,throughput,bulk,footprint,growth,standby,pressure --load-minutes 10 --fsync 0,5
  *     npm run bench -- --only client --runs 9
+ *     npm run bench -- --only against-release --without-dalek
  *     npm run bench -- --only steady --load-minutes 10
  *     npm run bench -- --only age --age-minutes 120
  *     npm run bench -- --only busy-host --load-minutes 30
@@ -112,7 +113,7 @@ const file = join(folder, `${new Date().toISOString().replaceAll(':', '-').slice
 const results: { readonly part: string; readonly injectFsyncMs: number; readonly figures: unknown }[] = []
 for (const part of parts) {
   for (const injectFsyncMs of Object.hasOwn(ON_EACH_DISK, part) ? values.fsync.split(',').map(Number) : [0]) {
-    const { figures, rows } = await PARTS[part]!({ ...settings, injectFsyncMs })
+    const { figures, rows, hasPassed } = await PARTS[part]!({ ...settings, injectFsyncMs })
     const heading = injectFsyncMs === 0 ? part : `${part}, with ${injectFsyncMs} ms added to every fsync`
     console.log(
       [
@@ -122,6 +123,7 @@ for (const part of parts) {
         ...rows.map(({ what, measured }) => `| ${what} | ${measured} |`),
       ].join('\n'),
     )
+    if (!hasPassed) process.exitCode = 1
     results.push({ part, injectFsyncMs, figures })
     // After each part, so that a failure of a later one loses nothing.
     writeFileSync(file, `${JSON.stringify({ machine, results }, null, 2)}\n`)

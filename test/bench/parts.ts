@@ -1,6 +1,7 @@
 /** The parts of the bench, by their names in `--only`. */
 
 import type { TimingPreset } from '@baton/shared/formats/genesis/genesis'
+import { againstReleaseRows, isAsFastAsRelease, measureAgainstRelease } from './against-release.ts'
 import { ageRows, measureAge } from './age.ts'
 import { measureBackup } from './backup.ts'
 import type { BenchOptions } from './bench-network.ts'
@@ -53,6 +54,8 @@ export interface Settings {
 export interface Measured {
   readonly figures: unknown
   readonly rows: readonly rows.Row[]
+  /** If false, the bench exits with 1. */
+  readonly hasPassed: boolean
 }
 
 type Part = (settings: Settings) => Promise<Measured>
@@ -119,8 +122,9 @@ export const ONCE: Readonly<Record<string, Part>> = {
   registry: part(({ registry }) => measureRegistry(registry), rows.registryRows),
 }
 
-/** They need programs that have to be installed first, or much time and disk, and run once, when they are named. */
+/** They need programs that have to be installed first, or much time and disk, or can fail the run. They run once, when they are named. */
 export const FOREIGN: Readonly<Record<string, Part>> = {
+  'against-release': part(measureAgainstRelease, againstReleaseRows, isAsFastAsRelease),
   age: part(({ ageMinutes }) => measureAge(ageMinutes), ageRows),
   cometbft: part(({ runs }) => measureCometbft(runs), rows.cometbftRows),
   'cometbft-shares': part(({ runs }) => measureShares(runs), rows.sharesRows),
@@ -148,10 +152,11 @@ export const FOREIGN: Readonly<Record<string, Part>> = {
 function part<Figures>(
   measure: (settings: Settings) => Promise<Figures>,
   rowsOf: (figures: Figures, machine: Machine) => readonly rows.Row[],
+  passes: (figures: Figures) => boolean = () => true,
 ): Part {
   return async (settings) => {
     const figures = await measure(settings)
-    return { figures, rows: rowsOf(figures, settings.machine) }
+    return { figures, rows: rowsOf(figures, settings.machine), hasPassed: passes(figures) }
   }
 }
 
