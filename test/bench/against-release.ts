@@ -31,7 +31,8 @@ const RELEASE = RELEASES.at(-1)!
 /** No pair begins later than this after the start. */
 const RUN_MS_MAX = 170_000
 const WRITES_PER_SECOND = 50
-const WARM_UP_WRITES = 10
+/** A new client checks a node for silence only 500 ms after its first call. An earlier fault would measure that wait, and not the failover. */
+const WARM_UP_WRITES = 30
 const WAIT_MS_MAX = 30_000
 const ATTEMPTS_MAX = 10
 /** Bundled packages call `require`. A killed node writes no compile cache at its exit, and without one its restarts take most of the run. */
