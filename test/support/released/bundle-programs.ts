@@ -30,7 +30,7 @@ const onlyCommandsOfClients: Plugin = {
   name: 'only-commands-of-clients',
   setup({ onResolve }) {
     onResolve({ filter: /\.ts$/ }, ({ kind, path, importer }) => {
-      const isCommand = kind === 'dynamic-import' && /\/cli\/(.*commands|program)\.ts$/.test(importer)
+      const isCommand = kind === 'dynamic-import' && /\/cli\/(.*commands|program|run\/main)\.ts$/.test(importer)
       return isCommand && !/\/(submit|query)\.ts$/.test(path) ? { external: true } : undefined
     })
   },
