@@ -1,4 +1,4 @@
-/** RG2, RC3: a fallback excuses a contradiction, so it must be the last resort. A cluster that may sign alone for an engine has none, and recovers only on an operator's word. */
+/** RG2, RC3: a fallback excuses a contradiction, so it must be the last resort. A cluster that may sign alone for an engine has none unless it is the only member, and recovers only on an operator's word. */
 
 import type { ClusterId, NodeId } from '@baton/shared/base/ids'
 import type { RegistryInput, RegistryStep } from '@baton/shared/core/mastership/registry/messages'
@@ -8,6 +8,7 @@ import type { NodeInput } from '@baton/shared/core/node/io'
 import type { NodeState } from '@baton/shared/core/node/state'
 import type { Host } from '../host.ts'
 import type { Scene } from './scene.ts'
+import { seatsAt } from './voters.ts'
 
 /** The clock of a node may run this much faster than true time. */
 const CLOCK_RATE_MAX = 1.01
@@ -50,7 +51,8 @@ export class Fallbacks {
 
   #objection(host: Host, state: NodeState): string | null {
     const { config, chain } = state
-    if (maySignAlone(state)) return 'but its cluster signs for an engine'
+    const isOnlyMember = seatsAt(this.#scene.voters.series, chain.tip.height + 1).present.length === 1
+    if (maySignAlone(state) && !isOnlyMember) return 'but its cluster signs for an engine'
     const stillMs = this.#scene.now() - (this.#movedAt.get(host) ?? 0)
     if (stillMs * CLOCK_RATE_MAX < config.election.recoverAfterMs) {
       return `but its chain has stood still for only ${stillMs.toFixed(0)} ms`
