@@ -22,6 +22,7 @@ import { mkdirSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { parseArgs } from 'node:util'
 import { TIMING_PRESETS, type TimingPreset } from '@baton/shared/formats/genesis/genesis'
+import { lockMachine } from '../checks/lock.ts'
 import { measureMachine } from './machine.ts'
 import { FOREIGN, ON_EACH_DISK, ONCE } from './parts.ts'
 import { publishedProgram } from './program.ts'
@@ -88,6 +89,7 @@ const rate = {
   load: { requests: count('requests'), keys: count('keys'), seconds: count('seconds') },
 }
 
+await lockMachine('npm run bench')
 const machine = measureMachine(await publishedProgram(!withoutDalek))
 console.log(`${machine.cores} × ${machine.model}, ${machine.memoryMB} MB, Node ${machine.node}`)
 console.log(

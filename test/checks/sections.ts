@@ -62,7 +62,7 @@ export const NPM_TEST: readonly Section[] = [
     minutesMax: 10,
     files: [
       ...UNIT.filter((file) => findSlowMeans(file).length === 0),
-      ...files('scenario/**/*', 'unit/node/ten-years'),
+      ...files('scenario/**/*', 'unit/node/ten-years', 'unit/work/calls'),
     ],
   },
   // Each of these files starts workerd or a network of processes, so only a few run here.
@@ -81,7 +81,7 @@ export const LANDING: readonly Section[] = [
     commands: ['node test/verifier/main.ts --seed 1 --cases 30000'],
     files: long('verifier'),
   },
-  { name: 'more-e2e', minutesMax: 15, needs: ['cargo'], files: without(E2E, filesOf(NPM_TEST)) },
+  { name: 'more-e2e', minutesMax: 15, needs: ['cargo', 'strace'], files: without(E2E, filesOf(NPM_TEST)) },
   { name: 'shellcheck', minutesMax: 2, needs: ['shellcheck'], commands: [`shellcheck ${SCRIPTS.join(' ')}`] },
   { name: 'corpus', minutesMax: 10, commands: ['node test/sim/main.ts --first 1 --seeds 20'] },
   { name: 'traces', minutesMax: 5, files: files('model/*') },
@@ -117,6 +117,7 @@ function fullParts(): readonly Part[] {
     { name: 'fuzz', commands: [`node test/fuzz/main.ts --seed ${SEED}`] },
     { name: 'signatures', needs: ['cargo'], commands: [`node test/verifier/main.ts --seed ${SEED} --cases 1000000`] },
     { name: 'model', commands: [`node test/model/main.ts --seed ${SEED}`] },
+    { name: 'speed', commands: ['node test/bench/main.ts --only against-release --without-dalek'] },
     { name: 'console', needs: ['chromium'], files: without(files('console/*'), landing) },
     {
       name: 'engines',

@@ -15,7 +15,6 @@ const sources = sourceFiles('test', /\.ts$/).filter(({ path }) => !path.startsWi
 const OTHER_PROGRAMS = [
   'vitest.config.ts',
   'test/checks/main.ts',
-  'test/bench/main.ts',
   'test/bench/availability.ts',
   'test/console/measure.ts',
   'test/support/released/make-data.ts',

@@ -1,66 +1,14 @@
 /**
- * Bundles the programs of the checkout in which it runs: the command `run`, the client and the Worker. The first two are without the packages that they
- * use. Also keeps the published types, and a program for the Java library, which needs Maven.
+ * Keeps the programs and the published types of the checkout in which it runs, and a program for the Java library, which needs Maven.
  * Argument: the folder to write into. CONTRIBUTING.md says when to run it.
  */
 import { copyFileSync, mkdirSync, mkdtempSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join, resolve } from 'node:path'
-import { build, type Plugin } from 'esbuild'
-import { bundledWorker } from '../../../node-runtime/src/operator/control-plane/bundled-worker.ts'
+import { BUNDLERS } from './bundle-programs.ts'
 import { compileJavaProgram, JAVA_PROGRAM } from './java-program.ts'
 import { packFolder, writePacked } from './packed.ts'
 import { buildPublishedTypes } from './published-types.ts'
-
-const ROOT = join(import.meta.dirname, '../../..')
-/** All threads of the node run this one file. The data with which a thread is started tells which one it is. */
-const RUN = `import { isMainThread, workerData } from 'node:worker_threads'
-import { run } from './node-runtime/src/cli/run/run.ts'
-if (isMainThread) await run({ config: process.argv.at(-1) })
-else if (workerData?.answers) await import('./node-runtime/src/daemon/store/flush-thread.ts')
-else if (workerData) await import('./node-runtime/src/daemon/chain/snapshots/copy-thread.ts')
-else await import('./node-runtime/src/daemon/chain/api-thread/main.ts')`
-
-/** The library. Run as a program, it is the command `baton`. */
-const CLIENT = `export * from './node-runtime/src/client/index.ts'
-if (import.meta.main) await import('./node-runtime/src/cli/main.ts')`
-
-const apiThreadInside: Plugin = {
-  name: 'api-thread-inside',
-  setup({ onLoad }) {
-    onLoad({ filter: /daemon\/chain\/api-thread\/file\.ts$/ }, () => ({
-      contents: 'export const API_THREAD_FILE = import.meta.filename',
-    }))
-  },
-}
-
-/** Each command is imported when it is called. Those that clients do not use are left out. */
-const onlyCommandsOfClients: Plugin = {
-  name: 'only-commands-of-clients',
-  setup({ onResolve }) {
-    onResolve({ filter: /\.ts$/ }, ({ kind, path, importer }) => {
-      const isCommand = kind === 'dynamic-import' && /\/cli\/(.*commands|program|run\/main)\.ts$/.test(importer)
-      return isCommand && !/\/(submit|query)\.ts$/.test(path) ? { external: true } : undefined
-    })
-  },
-}
-
-async function bundled(contents: string, plugin: Plugin): Promise<Uint8Array> {
-  const { outputFiles } = await build({
-    absWorkingDir: ROOT,
-    stdin: { contents, resolveDir: ROOT },
-    bundle: true,
-    write: false,
-    platform: 'node',
-    format: 'esm',
-    target: 'node24',
-    minifyWhitespace: true,
-    plugins: [plugin],
-    packages: 'external',
-    alias: { '@baton/shared': join(ROOT, 'shared/src') },
-  })
-  return outputFiles[0]!.contents
-}
 
 async function keepJavaProgram(to: string): Promise<void> {
   const folder = mkdtempSync(join(tmpdir(), 'baton-java-'))
@@ -76,8 +24,6 @@ async function keepJavaProgram(to: string): Promise<void> {
 
 const out = resolve(process.argv[2] ?? '')
 mkdirSync(out, { recursive: true })
-writePacked(join(out, 'run.js'), await bundled(RUN, apiThreadInside))
-writePacked(join(out, 'client.js'), await bundled(CLIENT, onlyCommandsOfClients))
-writePacked(join(out, 'worker.js'), Buffer.from(await bundledWorker()))
+for (const [name, bundle] of Object.entries(BUNDLERS)) writePacked(join(out, name), await bundle())
 writePacked(join(out, 'types.json'), Buffer.from(JSON.stringify(buildPublishedTypes())))
 await keepJavaProgram(join(out, 'java'))

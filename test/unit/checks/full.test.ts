@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest'
-import { RESULTS_FILE } from '../../checks/full/results.ts'
 import { processOf } from '../../../node-runtime/src/platform/program/process-of.ts'
+import { RESULTS_FILE } from '../../checks/full/results.ts'
 import { SmallProject, unitProgram } from './small-project.ts'
 
 const command = (name: string) => `node test/${name}.mjs`
