@@ -31,6 +31,12 @@ describe('the page for auditors', () => {
     expect(listed.filter((path) => !importers.includes(path))).toEqual([])
   })
 
+  test('names every command and file of the daemon that reads or writes an order or a fork', () => {
+    const users = product.filter((file) => filesImportedBy(file).some((path) => /\/(order|fork)-file\.ts$/.test(path)))
+    expect(users).not.toEqual([])
+    expect(users.map(({ path }) => path).filter((path) => !firstColumnOf(text).includes(path))).toEqual([])
+  })
+
   test('names every file in the folders of the signer and of shares', () => {
     const named = firstColumnOf(text)
     const inFolders = product

@@ -1,4 +1,4 @@
-/** `baton cometbft state` and `baton cometbft fork`: what the validator has signed in each chain, and its way into a new one (SG11). */
+/** `baton cometbft state` and `baton cometbft fork`: show what the validator has signed in each chain, and move it to a new chain id (SG11). */
 
 import { existsSync } from 'node:fs'
 import { join } from 'node:path'
@@ -18,7 +18,10 @@ import { signStatesIn } from '../../trial/local-network/cometbft/signatures.ts'
 import { withEngine } from './cometbft.ts'
 import type { Options } from './commands.ts'
 
-/** The node may run, or be stopped. @throws BatonError CONFIG_INVALID */
+/**
+ * Prints the sign state of each chain. It works whether the node runs or not.
+ * @throws BatonError CONFIG_INVALID
+ */
 export async function state({ config: file, json }: Options['cometbft']['state']): Promise<void> {
   const { node, cluster, dataFolder, engine } = withEngine(file)
   const logged = loggedIn(dataFolder)
@@ -57,7 +60,7 @@ export async function fork({ config: file, from, to, yes, json }: Options['comet
   const logged = loggedIn(dataFolder)
   checkFork({ from, to }, configuredChain(engine))
   if (logged.chain === to) {
-    // A fork that is called off before it was applied.
+    // The operator cancels a fork that the cluster has not applied yet.
     deleteFork(dataFolder)
     if (json === true) return printJson({ node, cluster, from, to })
     return printLines(`The cluster ${cluster} signs for ${to} already, as the log of ${node} has it.`)
@@ -77,7 +80,7 @@ export async function fork({ config: file, from, to, yes, json }: Options['comet
     )
   }
   await confirm(cluster, yes, 'repeat the command with --yes')
-  // Its height is one of the old chain.
+  // A pending order must not apply to the new chain: its height belongs to the old one.
   if (readFork(dataFolder)?.to !== to) deleteOrder(dataFolder)
   writeFork(dataFolder, { from, to })
   if (json === true) return printJson({ node, cluster, from, to })
@@ -87,7 +90,7 @@ export async function fork({ config: file, from, to, yes, json }: Options['comet
   )
 }
 
-/** A mistyped id would show only when the new chain has begun without the validator. */
+/** Checks the chain ids now. Otherwise a mistyped id would show only when the new chain has begun without the validator. */
 function checkFork({ from, to }: Fork, configured: string | null): void {
   for (const [option, id] of [
     ['--from', from],

@@ -1,4 +1,4 @@
-/** Which chain the daemon of a node is set up for, and how far that chain is. For commands. */
+/** For commands: which chain a node's CometBFT daemon is set up for, and whether an operator's order fits that chain. */
 import { HEIGHTS_AHEAD } from '@baton/shared/core/mastership/signer/sign-gate'
 import type { SignPlace } from '@baton/shared/formats/log/sign-state'
 import { chainOf, homeAt, rpcOf } from './home.ts'
@@ -6,12 +6,15 @@ import type { CometbftConfig } from './kind.ts'
 import { refusal } from './refusal.ts'
 import { type ChainStatus, isIndispensable, statusOf } from './rpc.ts'
 
-/** Null when its genesis is missing, or too large to read. @throws BatonError CONFIG_INVALID */
+/**
+ * The chain id of the daemon; null if its genesis is missing, or too large to read.
+ * @throws BatonError CONFIG_INVALID
+ */
 export function configuredChain({ remote, home }: CometbftConfig): string | null {
   return remote?.chain ?? chainOf(homeAt(home))
 }
 
-/** Null when the daemon does not answer. */
+/** The status that the daemon reports; null if it does not answer. */
 export async function runningChain(engine: CometbftConfig): Promise<ChainStatus | null> {
   try {
     return await statusOf(rpcOf(engine))
@@ -20,7 +23,10 @@ export async function runningChain(engine: CometbftConfig): Promise<ChainStatus 
   }
 }
 
-/** SG11: the node checks this too, but only when it is master. @throws BatonError BAD_REQUEST */
+/**
+ * SG11: refuses a declared height that is far above the chain. The node checks this too, but only when it is master.
+ * @throws BatonError BAD_REQUEST
+ */
 export async function checkReached(engine: CometbftConfig, place: SignPlace | null): Promise<void> {
   const status = place && (await runningChain(engine))
   // A chain without blocks need not begin at 1.
@@ -32,7 +38,11 @@ export async function checkReached(engine: CometbftConfig, place: SignPlace | nu
   )
 }
 
-/** SG3: an order without a height leaves the next block to the other validators, and cannot be taken back. @throws BatonError BAD_REQUEST */
+/**
+ * SG3: refuses if the chain needs this validator's vote. After an order without a height, the other validators must
+ * decide the next block alone, and the order cannot be taken back.
+ * @throws BatonError BAD_REQUEST
+ */
 export async function checkOthersSuffice(engine: CometbftConfig): Promise<void> {
   const status = await runningChain(engine)
   if (status === null || !(await isIndispensable(rpcOf(engine), status.validator).catch(() => false))) return

@@ -1,4 +1,4 @@
-/** What the cluster has signed last, as the data folder of a stopped node says. */
+/** Reads the cluster's last signature from the data folder of a stopped node. */
 
 import { existsSync } from 'node:fs'
 import { join } from 'node:path'
@@ -18,38 +18,46 @@ import { refusal } from './refusal.ts'
 
 type Node = Pick<NodeConfig, 'dataFolder' | 'node'>
 
-const SAY_IT = 'name the last height that the validator can have signed, with --signed-up-to'
+const DECLARE_HEIGHT = 'name the last height that the validator can have signed, with --signed-up-to'
 
 /**
- * @param said by an operator, for a node that does not know. A higher place in the log counts all the same.
- * @param chain SG11: in which; null: in the present one
- * @throws BatonError DATA_FOLDER_IN_USE, BAD_REQUEST when the node does not know
+ * The highest height, round and step that this node knows as signed.
+ * @param declared the last signature according to an operator. If the log has a higher one, that is returned.
+ * @param chain SG11: the chain id to look up; null for the chain that the cluster signs for now
+ * @throws BatonError DATA_FOLDER_IN_USE, or BAD_REQUEST if nothing is declared and the log may be incomplete
  */
-export function lastSigned({ dataFolder, node }: Node, said: SignPlace | null, chain: string | null = null): SignPlace {
+export function lastSigned(
+  { dataFolder, node }: Node,
+  declared: SignPlace | null,
+  chain: string | null = null,
+): SignPlace {
   const { master, state: logged } = logIn(dataFolder)
   const fork = readFork(dataFolder)
   const state = (fork && afterFork(logged, fork)) ?? logged
   const inChain = chain === null ? state : stateInChain(state, chain)
   const { last, lost } = inChain ?? { last: null, lost: state.lost }
-  // An adoption that the node has not taken into its log yet.
+  // The order of `adopt` counts too, if the node has not yet written it to its log.
   const order = readOrder(dataFolder)
   const isOwn = order?.chain === undefined ? inChain === state : isForChain(order, chain ?? state.chain)
   const adopted = isOwn ? (order?.place ?? null) : null
-  const places = [last, adopted, said].filter((place) => place !== null)
-  if (said === null) {
-    const elsewhere = `run this command on the host of ${master ?? 'the last master'}. If that is lost, ${SAY_IT}`
+  const places = [last, adopted, declared].filter((place) => place !== null)
+  if (declared === null) {
+    const elsewhere = `run this command on the host of ${master ?? 'the last master'}. If that is lost, ${DECLARE_HEIGHT}`
     if (master === null) throw refusal(`${dataFolder} has no log of what the cluster has signed`, elsewhere)
     if (master !== node) throw refusal(`${master} was the last master, and knows best what was signed`, elsewhere)
-    if (lost) throw refusal('the cluster has lost the log of what it signed', SAY_IT)
+    if (lost) throw refusal('the cluster has lost the log of what it signed', DECLARE_HEIGHT)
     const where = chain === null ? '' : ` in the chain ${chain}`
     if (places.length === 0)
-      throw refusal(`the cluster has never signed${where}, so it does not know the last vote`, SAY_IT)
+      throw refusal(`the cluster has never signed${where}, so it does not know the last vote`, DECLARE_HEIGHT)
   }
   const { height, round, step } = places.toSorted(comparePlaces).at(-1)!
   return { height, round, step }
 }
 
-/** The other nodes of the cluster that this node has stored, also those that have joined later. @throws BatonError DATA_FOLDER_IN_USE */
+/**
+ * The cluster's other nodes according to the data folder, which also has those that joined after genesis.
+ * @throws BatonError DATA_FOLDER_IN_USE
+ */
 export function storedNodes(dataFolder: string): readonly NodeId[] {
   return logIn(dataFolder).nodes
 }
