@@ -50,8 +50,9 @@ function trustLines(genesis: Genesis): readonly string[] {
     ...(ownArbiter.length === 0
       ? []
       : [
-          '  It cannot choose their masters. It can falsely report them silent, which is one condition for a recovery.',
-          '  It can reuse operator tokens that it has seen, and with one of the role owner make them contradict their votes.',
+          '  It grants none of their masterships. It can falsely report them silent, which is one condition for a recovery.',
+          '  It can reuse operator tokens that it has seen, and with one of the roles operator or owner make them contradict their votes.',
+          '  So their operators must send these tokens only to their own arbiter nodes.',
         ]),
     ...(canBreakAgreement
       ? [`A DISHONEST CONTROL PLANE CAN BREAK AGREEMENT, for all members: ${count}.`]

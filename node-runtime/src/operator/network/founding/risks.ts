@@ -33,7 +33,7 @@ export interface ControlPlaneTrust {
   readonly dependent: readonly string[]
   /** A grant of the control plane is not valid for them (MJ1). */
   readonly ownArbiter: readonly string[]
-  /** More than f members are dependent, so agreement is guaranteed only with an honest control plane. */
+  /** More than f members are dependent, so agreement is guaranteed only with an honest control plane. False holds only while the others keep their operator tokens from it. */
   readonly canBreakAgreement: boolean
 }
 
