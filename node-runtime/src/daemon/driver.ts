@@ -82,7 +82,7 @@ export class Driver {
   enqueue(input: NodeInput, taken?: () => void): void {
     if (this.#stopped) return
     // LM5: no input may be lost, and peers cannot fill the queue. So the machine has stood still for very long, or this program has a bug.
-    if (this.queued >= LIMITS.driverInputs) {
+    if (this.queued >= LIMITS.driverInputs && input.kind !== 'stalled') {
       const why = this.#isCommitting ? 'a write to the disk does not end' : 'they come faster than it takes them'
       this.#fail(new AssertionFailure(`${this.queued} inputs wait for the node's machine: ${why}`))
       return

@@ -1,7 +1,7 @@
 /** The driver with the real machine of a master that is alone, over a disk whose syncs end when the test says so. */
 import { setImmediate as iteration } from 'node:timers/promises'
 import { sha256 } from '@baton/shared/base/crypto/hash-node'
-import type { Instant, NodeId, UnixMs } from '@baton/shared/base/ids'
+import type { Instant, Ms, NodeId, UnixMs } from '@baton/shared/base/ids'
 import { LIMITS } from '@baton/shared/base/limits'
 import type { NodeInput, NodeSend } from '@baton/shared/core/node/io'
 import type { NodeState } from '@baton/shared/core/node/state'
@@ -221,6 +221,14 @@ test('[LM5] the shares of all links stay below the bound of the queue', () => {
   // A link has two lines, and the last message of a line may make two inputs.
   const share = 2 * (LIMITS.linkInputs + 1)
   expect(LIMITS.clusters * LIMITS.nodesPerCluster * share).toBeLessThan(0.9 * LIMITS.driverInputs)
+})
+
+test('[EL2] a full queue still takes the report of a stall', async () => {
+  const { driver, failures } = await proposing()
+  while (driver.queued < LIMITS.driverInputs) driver.enqueue({ kind: 'wantReport' })
+  driver.enqueue({ kind: 'stalled', ms: 1_000 as Ms })
+  expect([driver.queued, failures]).toEqual([LIMITS.driverInputs + 1, []])
+  driver.stop()
 })
 
 test('[LM5] a node whose queue is full ends, and does not go on without an input', async () => {
