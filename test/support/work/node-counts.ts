@@ -10,6 +10,8 @@ import type { Counts } from './golden-counts.ts'
 
 /** The period of the heartbeat block, so that the window has one at any phase. */
 const IDLE_MS = 10_000
+/** The number of immediates varies with the load, because a busy node takes more inputs in one batch. So it has only a ceiling, at three times the usual count. */
+const IDLE_IMMEDIATES_MAX = 500
 const WRITES = 41
 /** A line of strace, such as `7 pwrite64(21</data/node.db-redo>, ""..., 512, 0) = 512`. */
 const TRACED_CALL = /^\d+ +(\w+)\(\d+<([^>]*)>.* = (\d+)$/gm
@@ -37,14 +39,20 @@ async function countIn(network: E2eNetwork, folder: string): Promise<Counts> {
   const nodes = Object.entries({ master, standby }).map(([role, node]) => ({
     role,
     timers: join(folder, `${node}.timers`),
+    immediates: join(folder, `${node}.immediates`),
     trace: join(folder, `${node}.strace`),
   }))
 
   const [idleFrom, before] = [performance.now(), nodes.map(({ timers }) => statSync(timers).size)]
+  const immediatesBefore = nodes.map(({ immediates }) => statSync(immediates).size)
   await sleep(IDLE_MS)
   const windows = (performance.now() - idleFrom) / IDLE_MS
   for (const [at, { role, timers }] of nodes.entries())
     counts[`${role}, timers in ten idle seconds`] = Math.round((statSync(timers).size - before[at]!) / windows)
+  for (const [at, { role, immediates }] of nodes.entries()) {
+    const count = Math.round((statSync(immediates).size - immediatesBefore[at]!) / windows)
+    if (count > IDLE_IMMEDIATES_MAX) throw new Error(`the idle ${role} has run ${count} immediates in ten seconds`)
+  }
 
   const [client, pair] = [network.client([master]), await generateKeyPair()]
   const ends = [nodes.map(({ trace }) => statSync(trace).size)]

@@ -1,4 +1,7 @@
-/** RT6, RT7, AR1: decides which blocks a node must keep, whatever its retention says. The daemon and the simulator both run these classes. */
+/**
+ * RT6, RT7, AR1: decides which blocks a node must keep, whatever its retention says. The daemon and the simulator both run these classes. No simulated
+ * peer fetches earlier blocks, so only unit tests cover `neededByPeers`.
+ */
 
 import type { ClusterId, Instant, NodeId } from '../../../base/ids.ts'
 import type { Keeping } from '../../../formats/peer-messages.ts'
