@@ -16,6 +16,8 @@ const pair = await generateKeyPair()
 const payment = { kind: 'put', key: 'invoice', value: 'paid' } as const
 let network: E2eNetwork
 let early: { readonly id: Hash }
+/** The height at which the nodes `AWAY` were killed. */
+let awayAt: number
 
 const firstOf = async (name: string) => (await network.status(name))?.blocks?.first ?? 0
 
@@ -33,6 +35,17 @@ async function write(blocks: number): Promise<void> {
     const value = `${block}`.padEnd(30_000, 'x')
     const report = (at: number) => [0, 1].map((part) => ({ kind: 'put', key: `report/${at}/${part}`, value }) as const)
     await Promise.all([0, 1].map((at) => client.execute(pair, report(at))))
+  }
+}
+
+/** Writes until none of these nodes can send a peer the blocks that follow `height`. */
+async function writeUntilDropped(names: readonly string[], height: number): Promise<void> {
+  for (const name of names) {
+    while ((await firstOf(name)) <= height + 10) await write(10)
+    // Peers get dropped blocks until a flush has removed their rows. The next round of dropping waits for that flush.
+    await write(5)
+    const first = await firstOf(name)
+    while ((await firstOf(name)) === first) await write(10)
   }
 }
 
@@ -59,6 +72,7 @@ test('[RT6] every node warns before the last copy goes, until one node archives'
 
 test('[AR1] a node that is killed while it archives and drops loses no block', async () => {
   for (const name of AWAY) await network.node(name).kill()
+  awayAt = (await network.status(STEADY))!.height
   const [writing, random] = [write(150), new Random(7)]
   for (const first of [0, 1, 20]) {
     await vi.waitUntil(async () => (await firstOf(KILLED)) > first, SLOWLY)
@@ -79,6 +93,7 @@ test('[AR1] a node that is killed while it archives and drops loses no block', a
 }, 280_000)
 
 test('[RT7] a member that was away for longer than all keep blocks takes the state, and votes', async () => {
+  await writeUntilDropped([STEADY, KILLED, 'c3-n1'], awayAt)
   const { configFile } = network.node(AWAY[0]).files
   writeFileSync(
     configFile,
@@ -122,13 +137,7 @@ test('[RT2, RT3] what is dropped is not here, and still executes once', async ()
 test('[RT8] a member that is behind the retention of all others ends a halt of the chain', async () => {
   const { height } = (await network.status(STEADY))!
   await network.node(AWAY[1]).kill()
-  for (const name of [STEADY, 'c3-n1']) {
-    while ((await firstOf(name)) <= height + 10) await write(10)
-    // Peers get dropped blocks until a flush has removed their rows. The next round of dropping waits for that flush.
-    await write(5)
-    const first = await firstOf(name)
-    while ((await firstOf(name)) === first) await write(10)
-  }
+  await writeUntilDropped([STEADY, 'c3-n1'], height)
   await network.node(KILLED).kill()
   const takenBefore = statesTaken()
   for (const name of AWAY) network.start(name)
