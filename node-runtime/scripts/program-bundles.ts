@@ -20,12 +20,14 @@ export const NODE_BUNDLES: Bundles = {
   'copy-thread.js': 'daemon/chain/snapshots/copy-thread.ts',
   'flush-thread.js': 'daemon/store/flush-thread.ts',
   'end-command.js': 'daemon/engines/exec/end-command.ts',
+  'hsm-process.js': 'daemon/engines/hsm/hsm-process.ts',
+  'confine-process.js': 'daemon/engines/cometbft/confine-process.ts',
 }
 
 export const ALL_BUNDLES: Bundles = { ...NODE_BUNDLES, 'other-commands.js': 'cli/other-commands.ts' }
 
 /** They contain native code. Only the commands that run a control plane need the first two, which are large. */
-const EXTERNAL = ['miniflare', 'esbuild', 'sodium-native']
+const EXTERNAL = ['miniflare', 'esbuild', 'sodium-native', 'koffi']
 
 /** Otherwise ws loads the native packages bufferutil and utf-8-validate, if any folder above the installation has them. */
 const WITHOUT_WS_ADDONS = { 'process.env.WS_NO_BUFFER_UTIL': 'true', 'process.env.WS_NO_UTF_8_VALIDATE': 'true' }

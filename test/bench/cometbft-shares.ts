@@ -1,13 +1,17 @@
-/** Measures a validator with shares on three hosts: how long a signature takes, and how many blocks of 1 s a lost master costs. */
+/** Measures a validator on three hosts: how long a signature takes with each kind of key, and how many blocks of 1 s a lost master costs with shares. */
+import { readFileSync, writeFileSync } from 'node:fs'
+import { join } from 'node:path'
 import { setTimeout as sleep } from 'node:timers/promises'
 import { neededCometbft } from '../../node-runtime/src/trial/local-network/cometbft/program.ts'
+import { keyUri, PIN, softHsm } from '../support/engines/softhsm.ts'
+import { stopCleanly } from '../support/engines/stop.ts'
 import { threeHosts } from '../support/engines/three-hosts.ts'
 import { nextVote } from './cometbft.ts'
 import { signingTimes } from './cometbft-signing.ts'
 import { type Summary, summarize } from './statistics.ts'
 
 export interface SharesFigures {
-  readonly signatureMs: { readonly whole: Summary; readonly shares: Summary }
+  readonly signatureMs: Readonly<Record<'whole' | 'SoftHSM' | 'shares', Summary>>
   /** Blocks without the vote, for each lost master. */
   readonly missed: Summary
 }
@@ -17,16 +21,31 @@ const STEADY_MS = 40_000
 /** @throws BatonError CONFIG_INVALID when CometBFT is not installed */
 export async function measureShares(runs: number): Promise<SharesFigures> {
   neededCometbft()
-  const { network, chain, ready, votes, lose, giveShares } = await threeHosts(1_000, 'lan')
+  const { network, chain, keyFile, ready, votes, lose, giveShares } = await threeHosts(1_000, 'lan')
   const waits = async () => {
     await votes()
     const sinceMs = Date.now()
     await sleep(STEADY_MS)
     return summarize(signingTimes(chain.home((await network.master('c1')).name).folder, sinceMs))
   }
+  const restartWith = async (change: (settings: string) => string) => {
+    for (const { files } of network.nodes) {
+      await stopCleanly(network.node(files.node))
+      writeFileSync(files.configFile, change(readFileSync(files.configFile, 'utf8')))
+      network.start(files.node)
+      await ready()
+    }
+  }
   try {
     await ready()
     const whole = await waits()
+    const [key, pinFile] = [readFileSync(keyFile, 'utf8'), join(network.files.folder, 'hsm.pin')]
+    process.env.SOFTHSM2_CONF = softHsm(join(network.files.folder, 'hsm'), key)
+    writeFileSync(pinFile, PIN, { mode: 0o600 })
+    const inHsm = `\nkey = "${keyUri(pinFile)}"\npublicKey = "${JSON.parse(key).pub_key.value}"\n#`
+    await restartWith((settings) => settings.replace(/\n(?=key = ".*validator.key.json")/, inHsm))
+    const SoftHSM = await waits()
+    await restartWith((settings) => settings.replace(inHsm, '\n'))
     await giveShares()
     const shares = await waits()
     const missed: number[] = []
@@ -42,7 +61,7 @@ export async function measureShares(runs: number): Promise<SharesFigures> {
       await ready()
       await votes()
     }
-    return { signatureMs: { whole, shares }, missed: summarize(missed) }
+    return { signatureMs: { whole, SoftHSM, shares }, missed: summarize(missed) }
   } finally {
     await network.stop()
   }

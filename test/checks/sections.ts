@@ -72,7 +72,12 @@ export const NPM_TEST: readonly Section[] = [
 
 export const LANDING: readonly Section[] = [
   { name: 'test', minutesMax: 20, commands: ['npm test'] },
-  { name: 'more-unit', minutesMax: 15, needs: ['strace'], files: without(UNIT, filesOf(NPM_TEST)) },
+  {
+    name: 'more-unit',
+    minutesMax: 15,
+    needs: ['strace', 'softhsm', 'opensc'],
+    files: without(UNIT, filesOf(NPM_TEST)),
+  },
   { name: 'more-worker', minutesMax: 10, files: without(WORKER, filesOf(NPM_TEST)) },
   {
     name: 'verifier',
@@ -96,9 +101,9 @@ export const FULL = fullParts()
 function fullParts(): readonly Part[] {
   const landing = filesOf(LANDING)
   const [hangs, votes] = [long('cometbft-hangs'), long('cometbft-votes', 'cometbft-results')]
-  const hosts = long('cometbft-shares', 'cometbft-move', 'cometbft-fork')
+  const hosts = long('cometbft-shares', 'cometbft-move', 'cometbft-fork', 'cometbft-no-key')
   const java = long('java-*', 'generated-clients')
-  const versions = ['cometbft-0.38', 'cometbft-0.39', 'cometbft-1.0'] as const
+  const versions = ['cometbft-0.38', 'cometbft-0.39', 'cometbft-0.40', 'cometbft-1.0'] as const
   const named: readonly Part[] = [
     {
       name: 'properties',
@@ -129,7 +134,7 @@ function fullParts(): readonly Part[] {
       needs: versions,
       files: without(long('*cometbft*'), [...landing, ...hangs, ...votes, ...hosts]),
     },
-    { name: 'hosts', needs: versions, files: hosts },
+    { name: 'hosts', needs: [...versions, 'softhsm'], files: hosts },
     { name: 'hangs', needs: versions, files: hangs },
     { name: 'votes', needs: versions, files: votes },
     {

@@ -23,6 +23,7 @@ interface Tool {
 const TOOLS = {
   'cometbft-0.38': cometbft(INSTALL_COMETBFT, cometbftProgram() ?? undefined),
   'cometbft-0.39': cometbft(INSTALL_COMETBFT.replace(/@.*/, '@v0.39.4'), process.env.COMETBFT_039),
+  'cometbft-0.40': cometbft(INSTALL_COMETBFT.replace(/@.*/, '@v0.40.1'), process.env.COMETBFT_040),
   'cometbft-1.0': cometbft(INSTALL_COMETBFT.replace(/@.*/, '@v1.0.1'), process.env.COMETBFT_1),
   etcd: unpacked(['etcd', 'etcdctl'], 'etcd-server etcd-client'),
   nginx: unpacked(['nginx'], 'nginx'),
@@ -79,7 +80,7 @@ const TOOLS = {
 export type ToolName = keyof typeof TOOLS
 
 /** The variables by which tests find the tools. */
-export function toolEnvironment(): Record<'PATH' | 'COMETBFT' | 'COMETBFT_039' | 'COMETBFT_1' | 'PYTHONPATH', string> {
+export function toolEnvironment(): Record<'PATH' | 'PYTHONPATH' | `COMETBFT${'' | '_039' | '_040' | '_1'}`, string> {
   const cached = [TOOLS.etcd, TOOLS.promtool].map(({ folder }) => join(folder!, 'usr/bin'))
   return {
     // kubectl must fit the API server.
@@ -93,6 +94,7 @@ export function toolEnvironment(): Record<'PATH' | 'COMETBFT' | 'COMETBFT_039' |
     PYTHONPATH: [TOOLS['python-cryptography'].folder, process.env.PYTHONPATH ?? []].flat().join(delimiter),
     COMETBFT: TOOLS['cometbft-0.38'].programs[0]!,
     COMETBFT_039: TOOLS['cometbft-0.39'].programs[0]!,
+    COMETBFT_040: TOOLS['cometbft-0.40'].programs[0]!,
     COMETBFT_1: TOOLS['cometbft-1.0'].programs[0]!,
   }
 }

@@ -44,7 +44,7 @@ describe('the package', () => {
     const packed = JSON.parse(readFileSync(join(installed, 'package.json'), 'utf8')) as Record<string, unknown>
     expect(packed).toMatchObject({ name: '@baton/node', engines: { node: '>=24' } })
     expect(packed.dependencies).toBeUndefined()
-    expect(Object.keys(packed.optionalDependencies as object)).toEqual(['miniflare', 'sodium-native'])
+    expect(Object.keys(packed.optionalDependencies as object)).toEqual(['koffi', 'miniflare', 'sodium-native'])
     const scripts = Object.keys((packed.scripts ?? {}) as object)
     expect(scripts.filter((name) => /^(pre|post)?install$|^prepare$/.test(name))).toEqual([])
     const pages = ['CHANGELOG.md', 'LICENSE', 'README.md', 'SECURITY.md']

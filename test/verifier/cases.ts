@@ -10,7 +10,7 @@ import type { PublicKey } from '@baton/shared/base/ids'
 import { LIMITS } from '@baton/shared/base/limits'
 import { ed25519 } from '@noble/curves/ed25519.js'
 import { bytesToNumberLE, numberToBytesLE } from '@noble/curves/utils.js'
-import type { Sodium } from '../../node-runtime/src/daemon/engines/shares/sodium-point.ts'
+import type { Sodium } from '../../node-runtime/src/daemon/engines/shares/frost-sodium.ts'
 import { Random } from '../support/world/random.ts'
 
 export interface Case extends SignedMessage {

@@ -80,7 +80,8 @@ export const imageLibraries = (arch: Architecture) => conda(arch.ofConda, arch.i
 export const oldestGlibc = (arch: Architecture) => sysrootIn(conda(arch.ofConda, arch.oldestGlibc), arch)
 export const node = (arch: Architecture) => npm(`node-linux-${arch.ofNode}@${NODE_VERSION}`, arch.nodeIntegrity)
 
-export function workerd({ workerd: name }: Architecture): string {
+/** A package of the lock file that npm installs only on the processor that it is for. */
+export function lockedPackage(name: string): string {
   const { version, integrity } = LOCKED[`node_modules/${name}`] as Record<'version' | 'integrity', string>
   return npm(`${name}@${version}`, integrity)
 }

@@ -54,7 +54,7 @@ export function npmPart(program: Bundled): Part {
 }
 
 export function partsFor(arch: inputs.Architecture, program: Bundled, build: Build): Parts {
-  const baton = together([withVerifier(program, arch), nodeRuntime(arch), sodium(arch)])
+  const baton = together([withVerifier(program, arch), nodeRuntime(arch), sodium(arch), koffi(arch)])
   const controlPlane = together([{ files: program.demo, components: [] }, miniflare(arch)])
   return {
     baton: withNotices('baton', baton, build),
@@ -139,8 +139,18 @@ function sodium({ ofNode }: inputs.Architecture): Part {
   ])
 }
 
+function koffi({ ofNode }: inputs.Architecture): Part {
+  const name = `@koromix/koffi-linux-${ofNode}`
+  const [folder, to, addon] = [inputs.lockedPackage(name), `node_modules/${name}`, `linux_${ofNode}/koffi.node`]
+  const { files, components } = together(withDependencies('koffi'))
+  const scripts = ['package.json', 'index.js'].map((file) => ({ path: `${to}/${file}`, from: join(folder, file) }))
+  // The rest of the package is the source of the addon.
+  const loader = files.filter(({ path }) => /\.(cjs|json|txt)$/.test(path))
+  return { files: [...loader, ...scripts, native(`${to}/${addon}`, join(folder, addon))], components }
+}
+
 function miniflare(arch: inputs.Architecture): Part {
-  const [folder, to] = [inputs.workerd(arch), `node_modules/${arch.workerd}`]
+  const [folder, to] = [inputs.lockedPackage(arch.workerd), `node_modules/${arch.workerd}`]
   const workerd = [
     { path: `${to}/package.json`, from: join(folder, 'package.json') },
     native(`${to}/bin/workerd`, join(folder, 'bin/workerd')),

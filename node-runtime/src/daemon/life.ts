@@ -101,6 +101,7 @@ export async function startLife(config: NodeConfig, log: Log, carried: CarriedOv
     revoked: () => node.alerts.reasons().find(({ code }) => code === 'revoked')?.why ?? null,
     askToStop: async (takesTurn) => (await parts.status.service.canStop(takesTurn)).why,
     async stopCleanly() {
+      if (stopping === null) parts.engine.leave()
       if (stopping === null && isLeading(node.state())) await cleanStop(node)
       await node.driver.committed
       await stopOnce()

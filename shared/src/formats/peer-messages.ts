@@ -14,8 +14,13 @@ import type { Proposal, Vote } from './votes/messages.ts'
  * 6: adds `showLog`, `logShown`, `wantActs`, `acts`, `wantState`, `statePage`, `wantEngineKey` and `engineKey`.
  * 7: Baton 0.3.0. Frames travel in the packets of `flow.ts`; adds `addresses`, `members`, `attendance`, `delayed`, `engineReport`, the page `piece`, two fields of `wantHeight`, and `nodes` and `policy` in `heartbeat`.
  * 8: Baton 0.4.0. Adds `fitness`, `speed`, `room`, `shares`, `keeping`, `canStop`, `canStopReply` and `noTurn`, the page `result`, continuations in `members`, chain ids in log entries, and lateness in receipts.
+ * 9: Baton 0.5.0. Adds `stops`, the earlier steps of a round in log entries, and `shard` in `shares`.
  */
-export const PEER_PROTOCOL = { min: 5, max: 8 } as const
+export const PEER_PROTOCOL = { min: 5, max: 9 } as const
+/** The first version that reads the earlier steps of a round in a `signature` entry (SG1). */
+export const SIGNED_ROUND_SINCE = 9
+/** The first version that takes a shard of Horcrux as its share (SH6). */
+export const SHARDS_SINCE = 9
 /** The first version that reads continuations (RC5). */
 export const CONTINUATIONS_SINCE = 8
 /** The first version that reads the chain id of a `signature` entry (SG11). */
@@ -360,6 +365,12 @@ export interface NoTurn {
   readonly t: 'noTurn'
 }
 
+/** SG13: the sender's machine has stopped for good, with `token` as its highest. Only a node that signs for an engine sends it. */
+export interface Stops {
+  readonly t: 'stops'
+  readonly token: Token
+}
+
 /** AV1: the votes for the blocks `from` to `to`. The clusters in `missing` have not voted. Unless the run is `complete`, the others are unknown. */
 export interface VoteRun {
   readonly from: number
@@ -441,6 +452,7 @@ export type PeerMessage =
   | CanStop
   | CanStopReply
   | NoTurn
+  | Stops
   | Attendance
   | Keeping
   | Executed

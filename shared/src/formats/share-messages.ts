@@ -22,6 +22,11 @@ export interface Vouched {
   readonly entry: ShareEntry
   readonly by: NodeId
   readonly voucher: string
+  /**
+   * The validator's signatures of the earlier steps of the entry's round. No holder signs below its last entry, so a new
+   * master repeats those steps with these. The voucher does not cover them: they are verified when they are used.
+   */
+  readonly earlier?: readonly string[] | undefined
 }
 
 /**
@@ -31,6 +36,8 @@ export interface Vouched {
 export interface EngineAsk {
   readonly bytes: string
   readonly date: string
+  /** True if the master wants no signature of the vote extension. */
+  readonly skipsExtension?: boolean | undefined
 }
 
 /** The nonce commitments of each holder in a session, by node: one for each message that a request may need signed. */
@@ -48,6 +55,8 @@ export type ShareMessage =
       readonly last: Vouched | null
       /** True if content that conflicts with `last` may have been signed at the same height, round and step. */
       readonly isContested?: boolean | undefined
+      /** The chain and the last height of the sender's engine; missing while that is not caught up. */
+      readonly tip?: { readonly chain: string; readonly height: number } | undefined
     }
   | {
       readonly k: 'ask'
@@ -57,6 +66,7 @@ export type ShareMessage =
       readonly ask: EngineAsk
       readonly voucher: string
       readonly commitments: Commitments
+      readonly earlier?: Vouched['earlier']
     }
   | { readonly k: 'parts'; readonly id: number; readonly parts: readonly string[]; readonly voucher: string }
   | { readonly k: 'refusal'; readonly id: number; readonly why: string }
@@ -66,6 +76,19 @@ export type ShareMessage =
    */
   | { readonly k: 'echo'; readonly id: number; readonly vouched: Vouched }
   | { readonly k: 'echoed'; readonly id: number; readonly last: Vouched | null }
+
+/** SH6: the public values of a node's shard of Horcrux. The nodes exchange them until each has made its share. */
+export interface ShardMessage {
+  readonly k: 'shard'
+  /** The number of the cosigner, from 1. */
+  readonly index: number
+  readonly publicShare: string
+  readonly voucherKey: string
+  /** The split that the sender has derived from the values of all nodes; null while it lacks some. */
+  readonly split: string | null
+  /** True if the sender has made its share, and only replies. */
+  readonly isDone: boolean
+}
 
 export type ShareMessageOf<Kind extends ShareMessage['k']> = Extract<ShareMessage, { readonly k: Kind }>
 

@@ -107,7 +107,7 @@ const TABLE = {
     blocksHome: true,
     traits: ['of-engine'],
     meaning:
-      'The [CometBFT process](cometbft.md) or [other engine](engines.md) of this node does not run, hangs, or lacks blocks. The node cannot take over.',
+      'The [CometBFT process](cometbft.md) or [other engine](engines.md) of this node does not run, hangs, or lacks blocks, or the node lacks its share or a working [HSM](hsm.md). The node cannot take over.',
     remedy: 'The message says why; see also the log of the engine.',
   },
   'signs-nothing': {

@@ -25,7 +25,7 @@ export function votingPhrase({ state, why, chain }: Voting): string {
     case 'jailed':
       return 'is jailed by its chain. Mend the cause, then send the unjail transaction'
     case 'out-of-set':
-      return 'is not in the validator set of its chain. Check its stake, and that engine.key is the key of the validator'
+      return 'is not in the validator set of its chain. Check its stake, and that its consensus key is the one that this cluster has'
     case 'held-back':
       return `does not vote, because ${plain(why ?? '').replace(/\.$/, '')}`
     case 'misses':

@@ -6,7 +6,7 @@ import { decodeFields } from '../base/codec/decode-fields.ts'
 import { type FieldReader, MalformedField } from '../base/codec/field-reader.ts'
 import { LIMITS } from '../base/limits.ts'
 import { decodeContent } from '../formats/log/content-codec.ts'
-import { PEER_PROTOCOL, type PeerMessage, SIGN_CHAINS_SINCE } from '../formats/peer-messages.ts'
+import { PEER_PROTOCOL, type PeerMessage, SIGN_CHAINS_SINCE, SIGNED_ROUND_SINCE } from '../formats/peer-messages.ts'
 import { type FormatsBefore, PEER_MESSAGES_BEFORE } from './peer-messages-before.ts'
 import { type MessageFormat, PEER_MESSAGES, type PeerFormats } from './peer-messages-codec.ts'
 
@@ -69,15 +69,17 @@ const CODEC = peerCodec(PEER_PROTOCOL, PEER_MESSAGES, PEER_MESSAGES_BEFORE)
 
 /** Encodes in the agreed version. Null when that version lacks the message (PV2). */
 export function encodePeerAs(version: number, message: PeerMessage): Uint8Array | null {
-  return version < SIGN_CHAINS_SINCE && namesChain(message) ? null : CODEC.encode(version, message)
+  return version < SIGNED_ROUND_SINCE && hasNewerSignState(message, version) ? null : CODEC.encode(version, message)
 }
 
 /** SG11: an older node would store and acknowledge an entry that it cannot read, and as master go on from the signature before it. */
-function namesChain(message: PeerMessage): boolean {
+function hasNewerSignState(message: PeerMessage, version: number): boolean {
   if (message.t !== 'append' && message.t !== 'logShown' && message.t !== 'legacy') return false
   return message.entries.some(({ kind, body }) => {
     const content = kind === 'signature' ? decodeContent(kind, body) : null
-    return content?.ok === true && content.value.kind === 'signature' && content.value.state.chain !== undefined
+    if (content?.ok !== true || content.value.kind !== 'signature') return false
+    const { chain, earlier } = content.value.state
+    return earlier !== undefined || (chain !== undefined && version < SIGN_CHAINS_SINCE)
   })
 }
 

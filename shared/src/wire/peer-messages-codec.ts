@@ -411,6 +411,7 @@ export const PEER_MESSAGES: PeerFormats = {
     read: (f) => ({ t: 'canStopReply', request: f.count(), obstacle: f.text(LIMITS.whyCharacters) }),
   },
   noTurn: { number: 57, write: () => [], read: () => ({ t: 'noTurn' }) },
+  stops: { number: 58, write: (m) => part.writeToken(m.token), read: (f) => ({ t: 'stops', token: f.token() }) },
   attendance: {
     number: 50,
     write: (m) => [

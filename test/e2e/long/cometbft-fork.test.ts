@@ -1,5 +1,5 @@
 /** A chain begins anew under another id, and older clusters get their chain id. The chain needs the vote of the cluster, so each block proves it. */
-import { copyFileSync, readFileSync } from 'node:fs'
+import { copyFileSync, readFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { expect, onTestFinished, test } from 'vitest'
 import type { Health } from '../../../node-runtime/src/api/node-service.ts'
@@ -103,9 +103,35 @@ test(
     const last = (await stateAt(master)).signedUpTo
     expect((await on(master, 'release', '--yes')).errors).toContain('backup')
     copyFileSync(backup, join(network.node(master).files.folder, 'validator.key.json'))
-    expect(await on(master, 'release', '--yes')).toMatchObject({ status: 0 })
+    const states = []
+    for (const name of names.filter((one) => one !== master)) {
+      states.push('--sign-state', join(network.files.folder, `${name}.json`))
+      writeFileSync(states.at(-1)!, JSON.stringify(await stateAt(name)))
+    }
+    expect(await on(master, 'release', '--yes', ...states)).toMatchObject({ status: 0 })
     const written = JSON.parse(readFileSync(join(chain.home(master).folder, 'data/priv_validator_state.json'), 'utf8'))
     expect(written.height).toBe(String(last.height))
+  },
+)
+
+test(
+  '[SH5, PV2] a cluster of 0.4.0 with shares is upgraded while it votes, and holders of both versions sign together',
+  LONG,
+  async () => {
+    const released = await startReleasedNetwork(RELEASES[3]!, { clusters: [3], majorities: ['c1'], ...TWO_VALIDATORS })
+    network = released.network
+    onTestFinished(() => network.stop())
+    await enginesReady(network)
+    await giveShares(network, join(chain.home('c1-n1').folder, 'config/priv_validator_key.json'))
+    // The master comes second: it signs with one holder of each version, and its successor with one of 0.4.0.
+    const { name: master } = await network.master('c1')
+    const others = network.files.nodes.map(({ node }) => node).filter((node) => node !== master)
+    for (const node of [others[0]!, master, others[1]!]) {
+      await released.upgradeNode(node)
+      await enginesReady(network)
+      await goesOn()
+    }
+    expect(await chain.evidence('v2', await goesOn())).toEqual([])
   },
 )
 

@@ -44,7 +44,7 @@ function wordsOf(text: string, start: string): string[] {
     .slice(1)
 }
 
-test('[CLI27, SG3] one command writes a cluster that takes over a running validator, and fails over by itself', {
+test('[CLI27, SG3, SH5] one command writes a cluster with shares that takes over a running validator, and fails over by itself', {
   timeout: 400_000,
 }, async () => {
   chain = await CometbftChain.create(
@@ -69,10 +69,18 @@ test('[CLI27, SG3] one command writes a cluster that takes over a running valida
   expect(init).toMatchObject({ status: 0, errors: '' })
   const printed = (start: string) => wordsOf(init.output.replaceAll('/var/lib/baton', `${here.cluster}/nodes`), start)
 
+  const key = join(chain.home('old').folder, 'config/priv_validator_key.json')
+  const split = printed('baton cometbft split').map((word) => (word.endsWith('.json') ? key : word))
+  expect(await baton(...split, '--out', join(folder, 'shares'))).toMatchObject({ status: 0 })
+
   watchdog.start()
   for (const node of ['n1', 'n2', 'n3']) {
     const own = join(here.cluster!, 'nodes', node)
     const files = { node, folder: own, configFile: join(own, 'baton.toml'), dataFolder: join(own, 'data') } as NodeFiles
+    const addShare = printed('baton cometbft add-share').map((word) =>
+      word.replace('NODE', node).replace('FILE', join(folder, `shares/${node}.share.json`)),
+    )
+    expect(await baton(...addShare)).toMatchObject({ status: 0 })
     expect(await baton('config', 'check', files.configFile)).toMatchObject({ status: 0 })
     const options = { logFile: join(own, 'node.log'), environment: {}, watchdog, onEvent() {}, onDeath() {} }
     nodes.push(new NodeProcess(files, options))
@@ -87,7 +95,7 @@ test('[CLI27, SG3] one command writes a cluster that takes over a running valida
     return baton(...printed('baton cometbft adopt'), '--yes')
   }
   await expect.poll(adopted, SOON).toMatchObject({ status: 0 })
-  expect(chain.runs('old')).toBe(false)
+  expect([chain.runs('old'), logOf(0).includes('engine-key-')]).toEqual([false, false])
   await chain.allVote('v2')
 
   const reasons = async () =>

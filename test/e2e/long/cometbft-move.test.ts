@@ -3,152 +3,37 @@
  * validator-hosts.md. The old signer is a small one of the tests, which writes its sign state as Horcrux or tmkms does.
  */
 import { type ChildProcess, spawn } from 'node:child_process'
-import { cpSync, existsSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
-import { tmpdir } from 'node:os'
+import { cpSync, existsSync, readFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
-import { SIGN_STEPS, type SignPlace } from '@baton/shared/formats/log/sign-state'
-import { afterEach, beforeEach, expect, test } from 'vitest'
-import type { NodeStatus } from '../../../node-runtime/src/api/node-service.ts'
-import type { NodeFiles } from '../../../node-runtime/src/operator/network/init.ts'
-import { CometbftChain, killEngine } from '../../../node-runtime/src/trial/local-network/cometbft/chain.ts'
-import { freePorts } from '../../../node-runtime/src/trial/local-network/free-ports.ts'
-import { NodeProcess } from '../../../node-runtime/src/trial/local-network/node-process.ts'
-import { Watchdog } from '../../../node-runtime/src/trial/local-network/watchdog.ts'
-import { batonWithin } from '../../support/e2e/command.ts'
-import { ForgetfulSigner } from '../../support/engines/forgetful-signer.ts'
+import { SIGN_STEPS } from '@baton/shared/formats/log/sign-state'
+import { expect, onTestFinished, test } from 'vitest'
+import {
+  address,
+  addresses,
+  adoptAt,
+  allReady,
+  at,
+  baton,
+  chain,
+  type Host,
+  logOf,
+  lose,
+  masterAmong,
+  NAMES,
+  OK,
+  oldKeyFile,
+  SOON,
+  start,
+  startChain,
+  statesOf,
+  statusOf,
+  stopOldSigner,
+  types,
+} from '../../support/engines/move.ts'
 import { VERSIONS } from '../../support/engines/versions.ts'
-import { page, shellBlocksOf } from '../../tidy/markdown.ts'
 
-const SOON = { timeout: 60_000, interval: 500 }
-const NAMES = ['n1', 'n2', 'n3'] as const
 const OLD_TOKEN = 'cluster/owners/operator.token'
-const OK = { status: 0 }
 const { program } = VERSIONS[0]
-
-interface Host {
-  readonly process: NodeProcess
-  readonly folder: string
-  readonly config: string
-  readonly api: string
-}
-
-let folder: string
-let chain: CometbftChain
-let oldSigner: ForgetfulSigner
-/** The old signer has signed last at `height`, and signs nothing above `heightMax`. */
-let old: { height: number; heightMax: number; hasRefused: boolean }
-let watchdog: Watchdog
-let hosts: Host[]
-let daemons: Map<string, ChildProcess>
-let supervisor: NodeJS.Timeout | undefined
-const at = (...path: string[]) => join(folder, ...path)
-const baton = (...words: string[]) => batonWithin(SOON.timeout, ...words)
-
-beforeEach(() => {
-  folder = mkdtempSync(join(tmpdir(), 'baton-move-'))
-  hosts = []
-  daemons = new Map()
-  watchdog = new Watchdog()
-  watchdog.start()
-})
-
-afterEach(async ({ task }) => {
-  clearInterval(supervisor)
-  for (const host of hosts) await lose(host)
-  for (const daemon of daemons.values()) daemon.kill('SIGKILL')
-  oldSigner?.stop()
-  chain?.stop()
-  watchdog.stop()
-  if (task.result?.state === 'fail') console.log(`the logs are in ${folder}`)
-  else rmSync(folder, { recursive: true, force: true, maxRetries: 5 })
-})
-
-/** Types the command of a page that begins so, with the words of this test in place of those of the example. */
-function types(path: string, start: string, words: Readonly<Record<string, string>>, ...more: string[]) {
-  const lines = shellBlocksOf(page(`docs/${path}.md`).text).flatMap(({ text }) =>
-    text.replaceAll('\\\n', '').split('\n'),
-  )
-  const line = lines.map((each) => each.trim()).find((each) => each.startsWith(`baton ${start}`))!
-  const here: Readonly<Record<string, string>> = { '~/.gaia': chain.home('old').folder, gaiad: program, ...words }
-  const [, ...typed] = line
-    .split(/ +/)
-    .map((word) => here[word] ?? (/^cluster(\/|$)|^next\./.test(word) ? at(word) : word))
-  return baton(...typed, ...more)
-}
-
-/** `127.0.0.1:PORT`, with five free ports from there on. */
-async function address(): Promise<string> {
-  const ports = await freePorts(5)
-  return ports[4]! - ports[0]! === 4 ? `127.0.0.1:${ports[0]}` : address()
-}
-
-const addresses = async () => [await address(), await address(), await address()]
-
-/** Starts a chain in which the validator `c1` has a remote signer, which keeps `state.json`. */
-async function startChain(others: readonly string[], stateOf: (place: SignPlace) => object): Promise<void> {
-  const validators = Object.fromEntries([['c1', ['old']], ...others.map((name) => [name, [name]])])
-  chain = await CometbftChain.create(at('chain'), validators, 1_000, program)
-  old = { height: 0, heightMax: Number.POSITIVE_INFINITY, hasRefused: false }
-  oldSigner = new ForgetfulSigner(chain.home('old'), (place) => {
-    old.hasRefused ||= place.height > old.heightMax
-    if (old.hasRefused) return false
-    old.height = place.height
-    writeFileSync(at('state.json'), JSON.stringify(stateOf(place)))
-    return true
-  })
-  chain.configure(chain.home('old'), { priv_validator_laddr: oldSigner.options[1]! })
-  for (const { name } of chain.homes) chain.start(name)
-  await chain.reaches('old', 2)
-}
-
-/** At the end of a height, so that the chain has every vote of the old signer. */
-async function stopOldSigner(): Promise<void> {
-  old.heightMax = old.height
-  await expect.poll(() => old.hasRefused, SOON).toBe(true)
-}
-
-const oldKeyFile = () => join(chain.home('old').folder, 'config/priv_validator_key.json')
-
-function start(own: string, typed: string): Host {
-  const config = join(own, 'baton.toml')
-  const files = { node: own, folder: own, configFile: config, dataFolder: join(own, 'data') } as NodeFiles
-  const process = new NodeProcess(files, {
-    logFile: join(own, 'node.log'),
-    environment: {},
-    watchdog,
-    onEvent() {},
-    onDeath() {},
-  })
-  process.start()
-  const host = { process, folder: own, config, api: typed.replace(/\d+$/, (port) => String(Number(port) + 1)) }
-  hosts.push(host)
-  return host
-}
-
-async function lose({ process }: Host): Promise<void> {
-  await process.kill()
-  killEngine(process.files.dataFolder)
-}
-
-const statusOf = async ({ api }: Host) => (await (await fetch(`http://${api}/v1/status`)).json()) as NodeStatus
-const logOf = (host: Host) => readFileSync(join(host.folder, 'node.log'), 'utf8')
-const isReady = (host: Host) =>
-  logOf(host).lastIndexOf('"engine-ready"') > logOf(host).lastIndexOf('"event":"engine-behind"')
-const allReady = (...some: Host[]) => expect.poll(() => some.every(isReady), SOON).toBe(true)
-
-async function masterAmong(some: readonly Host[]): Promise<Host> {
-  let master: Host | undefined
-  const look = async () => {
-    const roles = await Promise.all(some.map(async (host) => (await statusOf(host)).role))
-    master = some[roles.indexOf('master')]
-    return master
-  }
-  await expect.poll(look, SOON).toBeDefined()
-  return master!
-}
-
-const adoptAt = ({ config }: Host, state = at('state.json')) =>
-  types('remote-signers', 'cometbft adopt', { 'state.json': state, 'baton.toml': config }, '--yes')
 
 function replace(lost: string, host: string, sibling: string, ...more: string[]) {
   const words = { n2: lost, 'val4.example.org': host, 'n1/baton.toml': sibling }
@@ -221,7 +106,8 @@ test('[CLI27, SG3, SG6, MJ1] from Horcrux, in a chain that needs the vote: a sna
   const running = [...remaining, fresh]
   const last = await masterAmong(running)
   await Promise.all(running.map(lose))
-  const { output } = await baton('cometbft', 'release', '--config', last.config, '--yes')
+  const states = await statesOf(running.filter((host) => host !== last))
+  const { output } = await baton('cometbft', 'release', '--config', last.config, '--yes', ...states)
   expect(output).toContain(`this host: ${join(last.folder, 'validator.key.json')}`)
   expect(output.match(/127.0.0.1: the file that engine.key of n\d names/g)).toHaveLength(2)
 })
@@ -242,10 +128,15 @@ test('[CLI27, SG3, MJ1, ID8] from tmkms to signers apart from their daemons: a l
   const init = await types('signers-apart', 'cometbft init', words, '--key', at('consensus.key'))
   expect(init).toMatchObject({ ...OK, errors: '' })
   // As chain.service does.
-  supervisor = setInterval(() => {
+  const daemons = new Map<string, ChildProcess>()
+  const supervisor = setInterval(() => {
     for (const name of NAMES.filter((each) => daemons.get(each)?.exitCode !== null))
       daemons.set(name, spawn(program, ['start', '--home', at('cluster/daemons', name)], { stdio: 'ignore' }))
   }, 1_000)
+  onTestFinished(() => {
+    clearInterval(supervisor)
+    for (const daemon of daemons.values()) daemon.kill('SIGKILL')
+  })
   const first = NAMES.map((name, index) => start(at('cluster/nodes', name), typed[index]!))
   await allReady(...first)
   cpSync(at('state.json'), at('early.json'))

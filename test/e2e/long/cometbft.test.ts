@@ -1,4 +1,5 @@
 /** A CometBFT validator comes under Baton, survives faults there, and leaves again. Three plain validators decide with it. */
+
 import { join } from 'node:path'
 import { afterAll, beforeAll, expect, test } from 'vitest'
 import { adopt } from '../../../node-runtime/src/cli/run/cometbft.ts'
@@ -10,6 +11,7 @@ import { waitFor } from '../../../node-runtime/src/trial/local-network/wait.ts'
 import { batonWithin } from '../../support/e2e/command.ts'
 import { E2eNetwork } from '../../support/e2e/network.ts'
 import { enginesReady } from '../../support/engines/ready.ts'
+import { stopCleanly } from '../../support/engines/stop.ts'
 import { page, shellBlocksOf } from '../../tidy/markdown.ts'
 
 const PLAIN = ['v2', 'v3', 'v4'] as const
@@ -120,8 +122,7 @@ test('[SG1, SG3] a validator changes to Baton and back, and votes on through los
 
   missed.released = await missedDuring(async () => {
     const other = network.nodes.find(({ files }) => files.node !== third.name)!
-    await other.kill()
-    await network.node(third.name).kill()
+    for (const node of [other, network.node(third.name)]) await stopCleanly(node)
     await types('baton cometbft release', network.node(third.name).files.configFile)
     chain.start(third.name)
   })

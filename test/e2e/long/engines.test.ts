@@ -6,7 +6,7 @@ import { cometbftMember } from '../../support/engines/cometbft.ts'
 import { embeddedMember } from '../../support/engines/embedded.ts'
 import { EtcdMember } from '../../support/engines/etcd.ts'
 import type { Member } from '../../support/engines/member.ts'
-import { VERSIONS } from '../../support/engines/versions.ts'
+import { ALL_VERSIONS } from '../../support/engines/versions.ts'
 
 interface Context {
   readonly network: E2eNetwork
@@ -15,7 +15,7 @@ interface Context {
 
 const MEMBERS = [
   ['embedded', embeddedMember],
-  ...VERSIONS.map(({ version, program }) => [`cometbft ${version}`, () => cometbftMember(program)] as const),
+  ...ALL_VERSIONS.map(({ version, program }) => [`cometbft ${version}`, () => cometbftMember(program)] as const),
   ['etcd', () => new EtcdMember()],
 ] as const
 

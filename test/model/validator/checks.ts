@@ -5,11 +5,12 @@ import { SIGNER_MUTANTS } from '../../sim/mutants/signer-mutants.ts'
 import type { Check } from '../report.ts'
 import type { FenceBounds } from './fence.ts'
 import { load } from './load.ts'
+import type { OrdersBounds } from './orders.ts'
 import type { SharesBounds } from './shares.ts'
 
 export interface ValidatorSearch {
   readonly name: string
-  readonly bounds: FenceBounds | SharesBounds
+  readonly bounds: FenceBounds | OrdersBounds | SharesBounds
   readonly patches?: Mutant['patches']
   /** The violation that it must find. */
   readonly finds?: RegExp
@@ -20,6 +21,7 @@ export interface ValidatorSearch {
 }
 
 const FENCE: FenceBounds = { epochs: 2, blocks: 2 }
+const ORDERS: OrdersBounds = { heights: 7, orders: 2 }
 const shares = (more: Partial<SharesBounds> = {}): SharesBounds => ({
   asks: 2,
   switches: 0,
@@ -60,12 +62,18 @@ const TWICE = /is signed twice/
 
 const SOUND: readonly ValidatorSearch[] = [
   {
-    name: '[SG9] no height is signed twice across a fence',
+    name: '[SG9, SG13] no height is signed twice across a fence, or after a release',
     bounds: FENCE,
     reaches: [
       'two hosts recover and sign, while the master is away',
       'two hosts take over and sign, while the master is away',
+      'a master stops last, and releases the key',
     ],
+  },
+  {
+    name: '[SG12] no order makes the cluster sign beside a signer that the chain shows',
+    bounds: ORDERS,
+    reaches: ['the cluster signs after the other signer'],
   },
   {
     name: '[SH1, SH2, SH3] no liar gets two contents signed, or a nonce used twice, across a switch',
@@ -108,6 +116,47 @@ const inSigner = (name: string, what: string, file: string, find: string, replac
 const DEFECTS: readonly ValidatorSearch[] = [
   ...['no-fence', 'fence-not-awaited', 'old-blocks-end-abstention'].map((name) => defect(ofSimulator(name), FENCE)),
   defect(inSigner('blocks-not-counted', 'a master trusts its clock alone', 'sign-gate', 'height < until || '), FENCE),
+  ...['release-trusts-own-log', 'stops-last-unheard'].map((name) => defect(ofSimulator(name), FENCE)),
+  defect(
+    inSigner(
+      'higher-token-ignored',
+      'a master stops last although a node has left it',
+      'release',
+      'compareTokens(theirs, token) > 0',
+      'false',
+    ),
+    FENCE,
+  ),
+  defect(
+    inSigner(
+      'recovery-not-excluded',
+      'a master without a standby always stops last',
+      'release',
+      ' && (!othersCanRecover || stopped.size > 0)',
+    ),
+    FENCE,
+  ),
+  defect(
+    inSigner(
+      'lost-log-released',
+      'release believes a log that is marked as lost',
+      'release',
+      'state.lost && ',
+      'false && ',
+    ),
+    FENCE,
+  ),
+  defect(ofSimulator('confirmation-obeyed'), ORDERS),
+  defect(
+    inSigner(
+      'one-block-suffices',
+      'one block without the vote shows that a signer has stopped',
+      'sign-gate',
+      'BLOCKS_WITHOUT_VOTE = 2',
+      'BLOCKS_WITHOUT_VOTE = 1',
+    ),
+    ORDERS,
+  ),
   defect(ofSimulator('nonce-used-twice'), shares(), /a nonce signs once/),
   defect(ofSimulator('holder-trusts-master'), shares({ stops: 1 })),
   defect(ofSimulator('no-echo'), shares()),
@@ -179,6 +228,7 @@ const ASSUMPTIONS: readonly ValidatorSearch[] = (
     { ...FENCE, without: 'a right clock or an engine in step' },
     { ...FENCE, without: 'requests near the chain' },
     { ...FENCE, without: 'booting an old disk' },
+    { ...ORDERS, without: 'a vote of a running signer in one of two blocks' },
     shares({ stops: 1, without: 'the link' }),
     shares({ stops: 2, without: 'hearing the last signature' }),
     shares({ stops: 1, putBacks: 1, without: 'a running holder beside an old disk' }),
@@ -208,7 +258,9 @@ export async function checkValidator({
   const { states, violation } =
     'epochs' in bounds
       ? (await load('fence', patches)).searchFence(bounds, reached)
-      : (await load('shares', patches)).searchShares(bounds, reached)
+      : 'orders' in bounds
+        ? (await load('orders', patches)).searchOrders(bounds, reached)
+        : (await load('shares', patches)).searchShares(bounds, reached)
   const unreached = reaches.filter((witness) => !reached.has(witness))
   const passed = unreached.length === 0 && (finds?.test(violation?.broken.join() ?? '') ?? violation === null)
   const found = violation === null ? [] : [`${violation.broken.join()} after: ${violation.history.join('; ')}`]

@@ -2,6 +2,7 @@
 
 import type { Hash, NodeId, Token } from '@baton/shared/base/ids'
 import { heldIndex } from '@baton/shared/core/mastership/guard/held'
+import { decideRelease, stopsLast } from '@baton/shared/core/mastership/signer/release'
 import { afterLoss } from '@baton/shared/core/mastership/signer/sign-chains'
 import { SignGate } from '@baton/shared/core/mastership/signer/sign-gate'
 import { comparePlaces, NOT_SIGNED_HERE, signRules } from '@baton/shared/core/mastership/signer/sign-rules'
@@ -176,7 +177,30 @@ export function searchFence(bounds: FenceBounds, reached: Set<string>): Found {
     depth: Number.POSITIVE_INFINITY,
     fingerprint,
     stepsOf: (cluster) => [...stepsOf(cluster)],
-    broken: () => [],
+    broken: (_, cluster) => NODES.flatMap((self) => wrongReleases(cluster, self, reached)),
+  })
+}
+
+/** SG13: some of the other nodes stop cleanly now, and the rest are killed. Then this master stops, and releases the key. */
+function wrongReleases({ nodes, signed }: Cluster, self: NodeId, reached: Set<string>): readonly string[] {
+  const { lead, epoch, state } = nodes[self]!
+  if (lead === null) return []
+  const others = NODES.filter((node) => node !== self)
+  const tokenOf = (of: number) => ({ generation: 0, epoch: of }) as Token
+  return [[], ...others.map((node) => [node]), others].flatMap((stopping) => {
+    const hasStoppedLast = stopsLast({
+      token: tokenOf(epoch),
+      standbys: lead.standby === null ? [] : [lead.standby],
+      othersCanRecover: true,
+      stopped: new Map(stopping.map((node) => [node, tokenOf(nodes[node]!.epoch)])),
+      seesLaterVote: false,
+    })
+    const unknown = new Map(others.map((node) => [node, null]))
+    const decision = decideRelease({ own: fromJson(state), hasStoppedLast, others: unknown, declared: null })
+    if (decision.kind !== 'continue-after') return []
+    reached.add('a master stops last, and releases the key')
+    const height = Math.max(...Object.keys(signed).map(Number))
+    return height > decision.place.height ? `SG13: height ${height} is signed twice after a release on ${self}` : []
   })
 }
 
@@ -209,6 +233,7 @@ function startGate() {
     signState: () => now.state,
     isTakingOver: () => false,
     hasFenced: isFenced,
+    isStalled: () => false,
     behind: () => null,
     order: () => null,
     fork: () => null,

@@ -97,7 +97,9 @@ export function startHolder({ self, life, recorded, master }: Start): Running<In
         if (to === LIAR) toLiar(message)
         else if (own.isLinked) output.sent.push(toJson({ kind: 'message', from: self, message }))
       },
+      flush: () => {},
       disk: {
+        ageMs: () => 0,
         read: () => own.recorded,
         write: (_, written) => Object.assign(own, { recorded: written }),
         synced: (done) => [take({ kind: 'sync' }, output), done()],

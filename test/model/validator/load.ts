@@ -7,6 +7,7 @@ import { bundle, type Patch } from '../../sim/jobs/bundle.ts'
 
 interface Modules {
   readonly fence: typeof import('./fence.ts')
+  readonly orders: typeof import('./orders.ts')
   readonly shares: typeof import('./shares.ts')
 }
 

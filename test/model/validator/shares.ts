@@ -77,7 +77,8 @@ export function searchShares(bounds: SharesBounds, reached: Set<string>): Found 
 
   function witness({ master, left }: World, other: Host, input: Json<Input>): void {
     if (other.process === null) reached.add('a master signs while the other honest host is down')
-    if (nameOf(input).endsWith(LIAR)) return
+    // Without a message, the holder has repeated a signature that it had.
+    if (fromJson(input).kind !== 'message' || nameOf(input).endsWith(LIAR)) return
     reached.add('the honest holders sign')
     if (master.token.epoch > 1) reached.add('the honest holders sign after a switch')
     if (left.putBacks < budget.putBacks) reached.add('the honest holders sign after a disk was put back')

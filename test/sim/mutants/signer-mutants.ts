@@ -36,6 +36,45 @@ const OF_FENCE = [
   ),
 ].map((defect): Mutant => ({ ...defect, by: 'SG1 one signature for each height, round and step' }))
 
+const RELEASE = 'mastership/signer/release.ts'
+const OF_COMMANDS = [
+  mutant(
+    'release-trusts-own-log',
+    'release believes a node that it was the last master',
+    RELEASE,
+    'unknown.length > 0 && !hasStoppedLast',
+    'false',
+  ),
+  mutant(
+    'release-ignores-other-states',
+    'release reads only the log of its own node',
+    RELEASE,
+    'states.map(({ last }) => last)',
+    '[own.last]',
+  ),
+  mutant(
+    'stops-last-unheard',
+    'a master that was cut off marks that it has stopped last',
+    RELEASE,
+    'standbys.every((node) => stopped.has(node)) && (!othersCanRecover || stopped.size > 0)',
+    'true',
+  ),
+  mutant(
+    'confirmation-obeyed',
+    'the cluster signs after an order while the chain shows another signer',
+    GATE,
+    'isDeclared && hasRecentVote(read) && !view.isStalled()',
+    'false',
+  ),
+  mutant(
+    'order-checked-once',
+    'a master does not read the chain again while it waits for a declared height',
+    GATE,
+    'if (isOnlyNamed(state)) return false',
+    '',
+  ),
+]
+
 const ofShares = (name: string, what: string, file: string, find: string, replace: string) =>
   mutant(name, what, `mastership/signer/shares/${file}.ts`, find, replace)
 const OF_SHARES = [
@@ -67,7 +106,7 @@ const OF_SHARES = [
 ]
 
 export const SIGNER_MUTANTS: readonly Mutant[] = [
-  ...[...OF_FENCE, ...OF_SHARES].map((defect) => ({ ...defect, validator: true })),
+  ...[...OF_FENCE, ...OF_COMMANDS, ...OF_SHARES].map((defect) => ({ ...defect, validator: true })),
   mutant(
     'signs-a-place-twice',
     'another vote for the same height, round and step is signed',

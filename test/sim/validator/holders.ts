@@ -27,6 +27,9 @@ export interface HolderHost {
   holder: Holder | null
   disk: Recorded
   master: Master | null
+  /** Its engine fetches blocks. */
+  isSyncing?: boolean
+  diskAgeMs?: number
 }
 
 /** `step height/round block`, such as `prevote 7/0 a`. */
@@ -98,9 +101,11 @@ export class Holders {
         patienceMs: () => PATIENCE_MS,
         now: () => this.schedule.now as Instant,
         read,
-        decided: () => this.height,
+        decided: () => (host.isSyncing === true ? null : this.height),
         send: (to, message) => this.send(host.node, to, message),
+        flush: () => {},
         disk: {
+          ageMs: () => host.diskAgeMs ?? 0,
           read: () => recorded,
           write: (_, written) => {
             recorded = written
@@ -192,8 +197,9 @@ export function symbolicShare(
     isCommitment: () => true,
     combine(signers, text, parts) {
       const liars = (Object.keys(signers) as NodeId[]).filter((node) => parts[node] !== partOf(node, signers, text))
-      return liars.length === 0 ? { signature: text } : { liars }
+      return liars.length === 0 ? { signature: `signed ${Buffer.from(text)}` } : { liars }
     },
+    isSignature: (signature, text) => signature === `signed ${Buffer.from(text)}`,
     vouch: (entry) => voucherOf(self, entry),
     isVouched: ({ entry, by, voucher }) => voucher === voucherOf(by, entry),
   }

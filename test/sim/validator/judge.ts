@@ -8,6 +8,7 @@ import { Random } from '../../support/world/random.ts'
 import type { World } from '../../support/world/world.ts'
 import type { Stage } from '../faults/stage.ts'
 import { heal, type Stuck, tidyUp } from '../run/liveness.ts'
+import { confirmWrongly, tryRelease } from './operator.ts'
 
 const BLOCK_MS = 500
 const VOTES_WITHIN_MS = 30_000
@@ -127,6 +128,22 @@ export function loseHostAndJudge(stage: Stage, engines: Engines, seed: number, b
     }
     stage.told('lostHost', `${lost.node}, ${isCutOff ? 'cut off' : 'dead'}, ${moment}`)
     if (!signAgain(left)) return stuck('the validator does not vote after the loss of one host')
+  }
+  for (const command of ['confirm-fenced', 'release'] as const) {
+    engines.behind.clear()
+    engines.lagging.clear()
+    heal(world, { nodes: new Set(), clusters: new Set() })
+    if (!signAgain(hosts)) return stuck('the validator does not vote, although all hosts are well')
+    if (broke()) return null
+    const before = world.watch.signedHeight(hosts[0]!.cluster)
+    if (command === 'release') tryRelease(stage, random)
+    else
+      confirmWrongly(
+        stage,
+        engines,
+        random,
+        () => world.watch.signedHeight(hosts[0]!.cluster) > before + HEIGHTS_SIGNED,
+      )
   }
   return null
 }

@@ -114,6 +114,7 @@ export const PEER_SAMPLES: { readonly [T in PeerMessage['t']]: Extract<PeerMessa
   canStop: { t: 'canStop', request: 3, takesTurn: true },
   canStopReply: { t: 'canStopReply', request: 3, obstacle: 'the arbiter is out of reach' },
   noTurn: { t: 'noTurn' },
+  stops: { t: 'stops', token },
   shares: { t: 'shares', message: '{}' },
   engineReport: { t: 'engineReport', report: '{}' },
   wantEngineKey: { t: 'wantEngineKey' },

@@ -199,6 +199,7 @@ export const PEER_ARBITRARIES: { readonly [T in PeerMessage['t']]: Arbitrary<Of<
     obstacle: fc.string({ maxLength: 40 }),
   }),
   noTurn: any<Of<'noTurn'>>({ t: fc.constant('noTurn') }),
+  stops: any<Of<'stops'>>({ t: fc.constant('stops'), token }),
   shares: any<Of<'shares'>>({ t: fc.constant('shares'), message: fc.string({ maxLength: 40 }) }),
   engineReport: any<Of<'engineReport'>>({ t: fc.constant('engineReport'), report: fc.string({ maxLength: 40 }) }),
   wantEngineKey: any<Of<'wantEngineKey'>>({ t: fc.constant('wantEngineKey') }),

@@ -30,6 +30,8 @@ const OPERATOR_MS = 1_000
 const BEHIND = { share: 0.1, heightsMax: 4 } as const
 /** How often a frozen process is checked for its thaw. */
 const FROZEN_MS = 50
+/** How long a chain must be without a block to count as stalled. */
+const STALLED_MS = 1_200
 
 /** The chain of one cluster's validator. */
 interface EngineChain {
@@ -37,6 +39,8 @@ interface EngineChain {
   height: number
   /** The last height whose block has a vote of another signer. */
   signedElsewhere: number
+  /** Another signer votes at every height. */
+  hasOtherSigner: boolean
   /** How long a node takes to read it. */
   readMs: number
   /** When each block was decided, if the chain goes on by itself. */
@@ -120,7 +124,25 @@ export class Engines {
     const height = this.#workingHeight(cluster) + BEHIND.heightsMax + 2
     for (const at of [height - 2, height - 1, height]) this.#world.watch.signedElsewhere(cluster, at)
     Object.assign(chain, { height, signedElsewhere: height - 1, readMs })
+    chain.dates.set(height - 1, this.#world.now)
     return height
+  }
+
+  /** Like `signElsewhere`, but the other signer goes on until the returned function is called. */
+  runOtherSigner(cluster: ClusterId): () => void {
+    this.signElsewhere(cluster, 0)
+    const chain = Object.assign(this.#chain(cluster), { hasOtherSigner: true })
+    return () => void Object.assign(chain, { hasOtherSigner: false })
+  }
+
+  /** The height that the chain is deciding. */
+  heightOf(cluster: ClusterId): number {
+    return this.#workingHeight(cluster)
+  }
+
+  /** An operator's command leaves an order on this host. */
+  order(host: Host, place: SignedUpTo['place']): void {
+    this.#process(host).order = { place, at: this.#world.now }
   }
 
   /** The node lets this request be signed. */
@@ -162,7 +184,7 @@ export class Engines {
     const block = step === 'proposal' ? this.#random.pick(BLOCKS) : this.#random.pick([...BLOCKS, null])
     const content = sha256(Buffer.from(`${step} ${block}`))
     const date = Uint8Array.of(1, this.#random.integer(200))
-    const ask = { height, round: this.#random.integer(4), step, content, block, date }
+    const ask = { height, round: this.#random.integer(4), step, content, block, date, mayKeepRound: true }
     if (asks.alive && !asks.frozen && !this.behind.has(asks)) this.#run(asks, this.#process(asks).gate.answer(ask))
   }
 
@@ -225,6 +247,10 @@ export class Engines {
       isTakingOver: () => isTakingOver(host.state, host.clock.now()),
       hasFenced: () => (neverSignsAlone(host.state) ? hasFenced(host.state) : null),
       behind: () => (this.behind.has(host) ? 'it is down' : null),
+      isStalled: () => {
+        const { dates, height } = this.#chain(host.cluster)
+        return this.#world.now - (dates.get(height - 1) ?? 0) >= STALLED_MS
+      },
       // The operator's word is there only while it is true.
       order: () => (signStateOf(host.state).lost && !this.#isFenced(host) ? null : process.order),
       fork: () => null,
@@ -248,6 +274,10 @@ export class Engines {
     if (this.#world.now < this.standsUntil) return
     const chain = this.#chain(cluster)
     if (height >= chain.height) chain.dates.set(height, this.#world.now)
+    for (; chain.hasOtherSigner && chain.height <= height; chain.height++) {
+      chain.signedElsewhere = chain.height
+      this.#world.watch.signedElsewhere(cluster, chain.height + 1)
+    }
     chain.height = Math.max(chain.height, height + 1)
   }
 
@@ -257,7 +287,13 @@ export class Engines {
   }
 
   #chain(cluster: ClusterId): EngineChain {
-    const chain = this.#chains.get(cluster) ?? { height: 1, signedElsewhere: 0, readMs: 0, dates: new Map() }
+    const chain = this.#chains.get(cluster) ?? {
+      height: 1,
+      signedElsewhere: 0,
+      hasOtherSigner: false,
+      readMs: 0,
+      dates: new Map(),
+    }
     this.#chains.set(cluster, chain)
     return chain
   }

@@ -12,7 +12,7 @@ import type { RegistryState } from '@baton/shared/core/mastership/registry/types
 import type { NodeStep } from '@baton/shared/core/node/current-step'
 import type { NodeInput, NodeSend, UnsignedAct } from '@baton/shared/core/node/io'
 import type { NodeState } from '@baton/shared/core/node/state'
-import type { SignRequest } from '@baton/shared/formats/log/sign-state'
+import type { SignPlace, SignRequest } from '@baton/shared/formats/log/sign-state'
 import type { PeerMessage } from '@baton/shared/formats/peer-messages'
 import type { Resignation, ResultReport } from '@baton/shared/formats/statements/types'
 import { stateViolations } from '../consensus/invariants.ts'
@@ -292,6 +292,11 @@ export class Watch {
   /** Another signer than the cluster has used the key of its validator. */
   signedElsewhere(cluster: ClusterId, height: number): void {
     this.#signatures.signedElsewhere(cluster, height)
+  }
+
+  /** Another signer gets the key of this host's cluster, and continues after `place`. */
+  released(host: Host, place: SignPlace): void {
+    this.#signatures.released(host, place)
   }
 
   /** The highest height at which a cluster has signed for its foreign engine. */

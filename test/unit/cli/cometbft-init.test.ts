@@ -7,10 +7,11 @@ import { tmpdir } from 'node:os'
 import { dirname, join } from 'node:path'
 import { BatonError } from '@baton/shared/base/errors'
 import { parse } from 'smol-toml'
-import { afterEach, beforeEach, expect, onTestFinished, test } from 'vitest'
+import { afterEach, beforeEach, expect, onTestFinished, test, vi } from 'vitest'
 import { type CometbftInitOptions, cometbftInit } from '../../../node-runtime/src/cli/run/cometbft-init.ts'
 import { replaceHost } from '../../../node-runtime/src/cli/run/cometbft-replace-host.ts'
 import { configCheck } from '../../../node-runtime/src/cli/run/config-check.ts'
+import { riskySettings } from '../../../node-runtime/src/daemon/engines/cometbft/chain-support.ts'
 import { homeAt, nodeIdOf } from '../../../node-runtime/src/daemon/engines/cometbft/home.ts'
 import { standInKey } from '../../../node-runtime/src/daemon/engines/cometbft/key.ts'
 import { homeInPlaceOf } from '../../../node-runtime/src/daemon/engines/cometbft/new-home.ts'
@@ -18,6 +19,7 @@ import { explainError } from '../../../node-runtime/src/platform/program/explain
 import { systemdUnit } from '../../../node-runtime/src/platform/program/systemd-unit.ts'
 import { outOfReach } from '../../../node-runtime/src/platform/program/unit-reach.ts'
 import { freePorts } from '../../../node-runtime/src/trial/local-network/free-ports.ts'
+import { horcruxShards } from '../../support/engines/horcrux.ts'
 
 const KEY = standInKey()
 let path: string
@@ -204,4 +206,48 @@ test.each([
 test('[CLI1] a refusal of a cluster that is its own arbiter says when to try again, too', () => {
   const refusal = new BatonError('SETTLING', 'too soon', { details: { retryAfterMs: 4_200 } })
   expect(explainError(refusal).remedy).toMatch(/is possible in 5 s$/)
+})
+
+const PUBLIC = JSON.parse(KEY).pub_key
+test.each([
+  ['its folder', null],
+  ['show-validator', JSON.stringify(PUBLIC)],
+  ['show-validator of the Cosmos SDK', JSON.stringify({ '@type': '/cosmos.crypto.ed25519.PubKey', key: PUBLIC.value })],
+  ['a shard of Horcrux', horcruxShards(KEY, 2, 3)[0]!],
+])('[CLI27, SH5] with --shares, no node gets the key, and each gets the public key from %s', async (_, text) => {
+  if (text !== null) write('public.json', text)
+  await init({ shares: true, ...(text !== null && { key: join(path, 'public.json') }) })
+  expect(parse(read('out/nodes/n2/baton.toml'))).toMatchObject({ engine: { publicKey: PUBLIC.value } })
+  expect(
+    globSync('out/**/*.json', { cwd: path }).filter((file) => read(file).includes(JSON.parse(KEY).priv_key.value)),
+  ).toEqual([])
+})
+
+test.each(['cometbft/PubKeyMlDsa65', 'tendermint/PubKeySecp256k1'])(
+  '[CLI27] a key of type %s is refused with its cause',
+  async (type) => {
+    write('old/secret.json', JSON.stringify({ pub_key: { ...PUBLIC, type }, priv_key: { ...PUBLIC, type } }))
+    for (const options of [{}, { shares: true }] as const)
+      await expect(init(options)).rejects.toThrow(`has a key of type ${type}`)
+  },
+)
+
+test('[CLI27] a daemon that asks for signatures of raw bytes is refused with its cause', async () => {
+  write('simd', `${read('simd')}# COMET::RAW_BYTES::SIGN\n`)
+  await expect(init()).rejects.toThrow('asks its signer to sign raw bytes')
+  expect(existsSync(join(path, 'out'))).toBe(false)
+})
+
+test('[CLI27] adaptive sync is turned off for the new daemons, and it and libp2p are named', async () => {
+  write(
+    'old/config/config.toml',
+    `${read('old/config/config.toml')}\n[p2p.libp2p]\nenabled = true\n[blocksync]\nadaptive_sync = true\n`,
+  )
+  const printed = vi.spyOn(process.stdout, 'write').mockReturnValue(true)
+  onTestFinished(() => printed.mockRestore())
+  await init()
+  expect(`${printed.mock.calls}`).toMatch(/adaptive_sync turned off.*ignores persistent_peers/)
+  const warnings = (folder: string) =>
+    riskySettings(homeAt(join(path, folder))).map((text) => /adaptive_sync|libp2p/.exec(text)![0])
+  expect([warnings('old'), warnings('out/nodes/n1/engine')]).toEqual([['adaptive_sync', 'libp2p'], ['libp2p']])
 })

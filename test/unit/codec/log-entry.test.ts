@@ -110,3 +110,19 @@ test('[SG11, PV2] a sign state with a chain id has stored bytes, and is sent to 
   expect([isSent(6, named), isSent(7, named), isSent(8, named)]).toEqual([false, false, true])
   expect([isSent(6, CONTENTS.signature), isSent(7, CONTENTS.signature)]).toEqual([true, true])
 })
+
+test('[SG1] a sign state with the earlier steps of its round keeps its bytes, and goes to no node before 0.5.0', () => {
+  const earlier = [{ step: 'prevote', content: HASH_B, date: Uint8Array.of(8, 2) }] as const
+  const contents = [{}, { chain: 'b' }].map(
+    (more) => ({ kind: 'signature', state: { ...CONTENTS.signature.state, ...more, earlier } }) as const,
+  )
+  expectGolden('sign-state-round', { bodies: contents.map((content) => toHex(encodeContent(content))) })
+  for (const content of contents) {
+    expect(decodeContent('signature', encodeContent(content))).toEqual({ ok: true, value: content })
+    const [after, entries] = [{ index: 41 as LogIndex, hash: HASH_B }, [{ ...entryOf(content), hash: HASH_A }]]
+    const sent = [8, 9].map((version) =>
+      encodePeerAs(version, { t: 'append', token, after, entries, held: after.index }),
+    )
+    expect(sent.map((frame) => frame !== null)).toEqual([false, true])
+  }
+})

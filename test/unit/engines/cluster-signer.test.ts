@@ -45,6 +45,7 @@ class Master {
       state: () =>
         ({
           config: {},
+          restart: { nodes: [] },
           election: { own: null, peers: new Map(), role: { kind: 'follower' } },
           guard: { role: { kind: this.role } },
           log: { signatures: [{ index: 1 as LogIndex, state: this.state }] },
@@ -65,6 +66,7 @@ class Master {
       home: folder,
       dataFolder: folder,
       behind: () => this.behind,
+      isStalled: () => false,
       chain: () => this.readChain(),
       committed: async () => {},
       protocolOf: () => null,

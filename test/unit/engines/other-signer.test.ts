@@ -15,7 +15,7 @@ import {
   waitOutOldSigner,
 } from '../../../node-runtime/src/daemon/engines/cometbft/other-signer.ts'
 import { splitKey, splitOf } from '../../../node-runtime/src/daemon/engines/shares/frost.ts'
-import { sharePath, sharesFolder } from '../../../node-runtime/src/daemon/engines/shares/share-paths.ts'
+import { nextSharePath, sharesFolder } from '../../../node-runtime/src/daemon/engines/shares/share-paths.ts'
 
 const folder = mkdtempSync(join(tmpdir(), 'baton-states-'))
 afterAll(() => rmSync(folder, { recursive: true }))
@@ -63,7 +63,7 @@ test('[SG3] a node that has only a share knows its validator', () => {
   const nodes = ['n1', 'n2', 'n3'] as NodeId[]
   const [share] = splitKey(Buffer.from(key.priv_key.value, 'base64').subarray(0, 32), nodes, 2)
   mkdirSync(sharesFolder(folder))
-  writeFileSync(sharePath(folder, splitOf(share!)), JSON.stringify(share), { mode: 0o600 })
+  writeFileSync(nextSharePath(folder, splitOf(share!)), JSON.stringify(share), { mode: 0o600 })
   const config = { node: 'n1', dataFolder: folder, engine: { passphraseFile: null } }
   expect(ownAddress(config as Parameters<typeof ownAddress>[0])).toBe(key.address)
 })

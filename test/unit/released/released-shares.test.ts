@@ -1,8 +1,10 @@
 /** The folders of a validator whose three hosts have signed with shares of its key, in one chain and then in its fork, until they lost power. */
+
 import { verify } from 'node:crypto'
 import { existsSync } from 'node:fs'
+import type { NodeId } from '@baton/shared/base/ids'
 import { stateInChain } from '@baton/shared/core/mastership/signer/sign-chains'
-import { signRules } from '@baton/shared/core/mastership/signer/sign-rules'
+import { NOTHING_SIGNED, signRules } from '@baton/shared/core/mastership/signer/sign-rules'
 import { decodeContent } from '@baton/shared/formats/log/content-codec'
 import { assert, describe, expect, test } from 'vitest'
 import { isCometbft } from '../../../node-runtime/src/daemon/engines/cometbft/kind.ts'
@@ -38,7 +40,7 @@ describe.each(WITH_VERSION_4)('the validator with shares of version $version', {
       const parts = Object.fromEntries(two.map(({ node, nonce }) => [node, nonce.sign(signers, text)!]))
       const combined = two[0]!.share.combine(signers, text, parts)
       assert('signature' in combined)
-      expect(verify(null, text, { key, format: 'jwk' }, combined.signature)).toBe(true)
+      expect(verify(null, text, { key, format: 'jwk' }, Buffer.from(combined.signature, 'hex'))).toBe(true)
     }
   })
 
@@ -58,7 +60,8 @@ describe.each(WITH_VERSION_4)('the validator with shares of version $version', {
   })
 
   test.each(chains)('[SG11] the master knows its last signature in the chain $id', ({ id, decided, signed }) => {
-    expect(lastSigned(unpack(master), null, id)).toEqual(signed)
+    const others = new Map(NODES.filter((node) => node !== master).map((node) => [node as NodeId, NOTHING_SIGNED]))
+    expect(lastSigned(unpack(master), null, id, others)).toEqual(signed)
     expect(signed.height).toBeGreaterThanOrEqual(decided)
   })
 

@@ -96,6 +96,7 @@ class Validator {
       signState: () => this.state,
       isTakingOver: () => false,
       hasFenced: () => null,
+      isStalled: () => false,
       behind: () => null,
       order: () => this.order,
       fork: () => this.fork,

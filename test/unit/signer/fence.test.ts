@@ -25,6 +25,7 @@ function recovering(last: SignState['last'] = LAST, more: Partial<SignState> = {
     signState: () => ({ last, lock: null, lost: seen.recorded === null, ...more }),
     isTakingOver: () => false,
     hasFenced: () => seen.hasFenced,
+    isStalled: () => false,
     behind: () => null,
     order: () => order,
     fork: () => null,

@@ -1,8 +1,18 @@
 /** SH: what the holders of shares do when their master lies. */
 import type { NodeId, Token } from '@baton/shared/base/ids'
+import type { Share } from '@baton/shared/core/mastership/signer/shares/ports'
 import type { ShareMessage } from '@baton/shared/formats/share-messages'
 import { expect, test } from 'vitest'
-import { askOf, Holders, PATIENCE_MS, read, SPLIT, voucherOf } from '../../sim/validator/holders.ts'
+import {
+  askOf,
+  CHAIN,
+  type HolderHost,
+  Holders,
+  PATIENCE_MS,
+  read,
+  SPLIT,
+  voucherOf,
+} from '../../sim/validator/holders.ts'
 import { playHolders } from '../../sim/validator/liar.ts'
 import { Random } from '../../support/world/random.ts'
 
@@ -98,6 +108,98 @@ test('[SH2] a holder agrees to no far height, also while its engine is not in st
   expect(ask(b, 'prevote 5000/0 a')).toContain('far below')
   world.height = null
   expect([ask(b, 'prevote 5000/0 a'), ask(b, 'prevote 9/0 a')]).toEqual([expect.stringContaining('far below'), 'parts'])
+})
+
+test('[SH2] a holder agrees to no height that its engine has long seen decided, also while that restarts', () => {
+  const { world, b, ask, run } = underLiar()
+  world.height = 50
+  run()
+  world.height = null
+  expect([ask(b, 'prevote 49/0 a'), ask(b, 'precommit 50/0 a')]).toEqual(['height 49 is long decided', 'parts'])
+})
+
+/** Three honest holders at height 9,000. `signs` returns the signature, or why there is none. */
+function honest() {
+  const world = new Holders(new Random(1), 3, 2, false)
+  const [a, b, c] = world.honest as [HolderHost, HolderHost, HolderHost]
+  const run = (ms: number) => world.schedule.run(ms, () => false)
+  let epoch = 0
+  const elect = ({ node }: HolderHost) => {
+    const token = { generation: 0, epoch: ++epoch } as Token
+    for (const host of world.honest) host.master = { node, token }
+    run(4_000)
+  }
+  const signs = ({ holder }: HolderHost, text: string) => {
+    let result = ''
+    holder!.collector.sign(askOf(text), (collected) => {
+      result = `${collected}`
+    })
+    run(4_500)
+    return result
+  }
+  world.height = 9_000
+  return { world, a, b, c, elect, signs }
+}
+
+test('[SH2] two hosts sign although the engine of one has never been in step', () => {
+  const { world, a, b, c, elect, signs } = honest()
+  b.holder = null
+  world.start(Object.assign(c, { isSyncing: true }))
+  elect(a)
+  expect(signs(a, 'prevote 9001/0 a')).toBe('signed prevote 9001/0 a')
+})
+
+test('[SH2] a holder whose engine is not in step allows for the time in which it was down', () => {
+  const { world, a, b, c, elect, signs } = honest()
+  elect(a)
+  signs(a, 'prevote 9001/0 a')
+  b.holder = null
+  world.start(Object.assign(c, { isSyncing: true, diskAgeMs: 3_600_000 }))
+  world.height = 12_600
+  elect(a)
+  expect(signs(a, 'prevote 12601/0 a')).toBe('signed prevote 12601/0 a')
+})
+
+test('[SH2] a new holder whose engine is not in step believes the lowest height that another holder claims', () => {
+  const { world, b, run, ask } = underLiar()
+  world.start(Object.assign(world.honest[0]!, { isSyncing: true }))
+  const offer = { k: 'offer', token: null, splits: [], last: null, tip: { chain: CHAIN, height: 5_000 } } as const
+  world.send(world.liar!, b, offer)
+  run(4_000)
+  expect([ask(b, 'prevote 5000/0 a'), ask(b, 'prevote 2/0 a')]).toEqual([expect.stringContaining('far below'), 'parts'])
+})
+
+test.each([false, true])(
+  '[SH4] a new master repeats every step of the round, and no other content (restarted: %s)',
+  (restarts) => {
+    const { world, a, b, c, elect, signs } = honest()
+    const round = ['proposal', 'prevote', 'precommit'].map((step) => `${step} 9001/0 a`)
+    elect(a)
+    for (const text of round) signs(a, text)
+    a.holder = null
+    for (const host of restarts ? [b, c] : []) world.start(host)
+    elect(b)
+    expect(signs(b, 'prevote 9001/0 nil')).not.toContain('signed prevote')
+    expect([...round, ...round].map((text) => signs(b, text))).toEqual(
+      [...round, ...round].map((text) => `signed ${text}`),
+    )
+  },
+)
+
+test('[SH5] a holder that has the same two splits in the other order keeps a node from deleting either', () => {
+  const { world, c } = underLiar()
+  const { holder } = world.honest[0]!
+  const share = { split: SPLIT, holders: [c] } as unknown as Share
+  const waitsAfter = (...names: string[]) => {
+    holder!.onMessage(c, {
+      k: 'offer',
+      token: null,
+      splits: names.map((split) => ({ split, commitments: null })),
+      last: null,
+    })
+    return holder!.collector.holdersWithoutNewest(share)
+  }
+  expect([waitsAfter('other', SPLIT), waitsAfter(SPLIT, 'other')]).toEqual([[c], []])
 })
 
 test('[SH3, SH4] a holder that answers just in time delays few signatures by much', () => {

@@ -1,4 +1,5 @@
 import type { Epoch, Generation, Hash } from '@baton/shared/base/ids'
+import { afterLoss } from '@baton/shared/core/mastership/signer/sign-chains'
 import { NOTHING_SIGNED, type SignDecision, signRules } from '@baton/shared/core/mastership/signer/sign-rules'
 import type { SignRequest, SignState, SignStep } from '@baton/shared/formats/log/sign-state'
 import fc from 'fast-check'
@@ -96,4 +97,25 @@ test('[SG1, SG2] whatever is asked and whoever leads, no two contents share a pl
     }),
     { numRuns: 500, seed: seedOr(15) },
   )
+})
+
+test('[SG1] every step of the present round is repeated with its date, until the next round or a loss of the log', () => {
+  const cluster = new Cluster()
+  cluster.state = { ...NOTHING_SIGNED, earlier: [] }
+  const steps = ['proposal', 'prevote', 'precommit'] as const
+  for (const [at, step] of steps.entries()) cluster.ask(5, 0, step, A, at)
+  cluster.epoch++
+  expect(steps.map((step) => cluster.ask(5, 0, step, A, 9))).toEqual(
+    [0, 1, 2].map((at) => ({ kind: 'repeat', date: Uint8Array.of(at) })),
+  )
+  expect(cluster.ask(5, 0, 'prevote', null).kind).toBe('refuse')
+  expect(afterLoss(cluster.state).earlier).toEqual([])
+  cluster.ask(5, 1, 'precommit', A)
+  expect([cluster.ask(5, 0, 'prevote', A).kind, cluster.ask(5, 1, 'prevote', A).kind]).toEqual(['refuse', 'refuse'])
+})
+
+test('[SG1] the log begins to keep the round only when every node can read that', () => {
+  const after = (more: object) => signRules(NOTHING_SIGNED, { ...ask(5, 0, 'prevote', A), ...more }, token(1))
+  expect(after({})).not.toHaveProperty('state.earlier')
+  expect(after({ mayKeepRound: true })).toHaveProperty('state.earlier', [])
 })

@@ -1,21 +1,18 @@
 /** `baton cometbft state` and `baton cometbft fork`: show what the validator has signed in each chain, and move it to a new chain id (SG11). */
 
-import { existsSync } from 'node:fs'
-import { join } from 'node:path'
 import { LIMITS } from '@baton/shared/base/limits'
 import { afterFork, stateInChain } from '@baton/shared/core/mastership/signer/sign-chains'
 import { LAST_ROUND } from '@baton/shared/core/mastership/signer/sign-gate'
-import { isOnlyNamed, NOTHING_SIGNED } from '@baton/shared/core/mastership/signer/sign-rules'
-import type { ChainSignState, Fork, SignPlace, SignState } from '@baton/shared/formats/log/sign-state'
+import { isOnlyNamed } from '@baton/shared/core/mastership/signer/sign-rules'
+import type { ChainSignState, Fork, SignPlace } from '@baton/shared/formats/log/sign-state'
 import { configuredChain, runningChain } from '../../daemon/engines/cometbft/engine-chain.ts'
 import { deleteFork, readFork, writeFork } from '../../daemon/engines/cometbft/fork-file.ts'
+import { isStoppedWithLog, ownerOf } from '../../daemon/engines/cometbft/last-signed.ts'
 import { deleteOrder, readOrder } from '../../daemon/engines/cometbft/order-file.ts'
 import { refusal } from '../../daemon/engines/cometbft/refusal.ts'
-import { DATABASE_FILE } from '../../daemon/store/schema.ts'
 import { printJson, printLines } from '../../platform/program/command-io.ts'
 import { confirm } from '../../platform/program/confirm.ts'
-import { signStatesIn } from '../../trial/local-network/cometbft/signatures.ts'
-import { withEngine } from './cometbft.ts'
+import { loggedIn, withEngine } from './cometbft.ts'
 import type { Options } from './commands.ts'
 
 /**
@@ -23,7 +20,9 @@ import type { Options } from './commands.ts'
  * @throws BatonError CONFIG_INVALID
  */
 export async function state({ config: file, json }: Options['cometbft']['state']): Promise<void> {
-  const { node, cluster, dataFolder, engine } = withEngine(file)
+  const config = withEngine(file)
+  const { node, cluster, dataFolder, engine } = config
+  const stopped = isStoppedWithLog(dataFolder)
   const logged = loggedIn(dataFolder)
   const { chain = null, former = [] } = logged
   const [fork, order, running] = [readFork(dataFolder), readOrder(dataFolder), await runningChain(engine)]
@@ -33,6 +32,8 @@ export async function state({ config: file, json }: Options['cometbft']['state']
     return printJson({
       node,
       cluster,
+      owner: ownerOf(config),
+      stopped,
       ...chains,
       daemon,
       orders: { fork, signedUpTo: order && { place: order.place } },
@@ -110,10 +111,6 @@ function checkFork({ from, to }: Fork, configured: string | null): void {
     `this node is set up for the chain ${configured}, not for ${to}`,
     'first give its daemon the new genesis, and correct engine.chain if baton.toml has it',
   )
-}
-
-function loggedIn(dataFolder: string): SignState {
-  return (existsSync(join(dataFolder, DATABASE_FILE)) && signStatesIn(dataFolder).at(-1)) || NOTHING_SIGNED
 }
 
 function figuresOf(chain: string | null, { last, lock, lost }: ChainSignState) {

@@ -7,14 +7,12 @@ import { existsSync } from 'node:fs'
 import { join, relative, resolve } from 'node:path'
 import { BatonError } from '@baton/shared/base/errors'
 import { isoDate } from '@baton/shared/base/iso-date'
+import { ADAPTIVE_SYNC, checkRequests, LIBP2P } from '../../daemon/engines/cometbft/chain-support.ts'
 import { checkProgram } from '../../daemon/engines/cometbft/check-setup.ts'
 import { DAEMON_UNIT, daemonUnit } from '../../daemon/engines/cometbft/daemon-unit.ts'
 import { chainOf, type Home, homeAt } from '../../daemon/engines/cometbft/home.ts'
-import { validatorKeyOf } from '../../daemon/engines/cometbft/key.ts'
-import { wholeKeyIn } from '../../daemon/engines/cometbft/key-formats.ts'
 import { ENGINE_FILES } from '../../daemon/engines/cometbft/kind.ts'
 import { CONFIG_PATH, type NewHome, type NewNode, newHomes } from '../../daemon/engines/cometbft/new-home.ts'
-import { ownKeyIn } from '../../daemon/engines/cometbft/own-signer.ts'
 import { statusOf } from '../../daemon/engines/cometbft/rpc.ts'
 import { bundledWorker } from '../../operator/control-plane/bundled-worker.ts'
 import { VALIDATOR_HISTORY } from '../../operator/network/config-text.ts'
@@ -38,6 +36,7 @@ import {
   PORTS,
   wayTo,
 } from './cometbft-hosts.ts'
+import { type InitKey, keyForInit } from './cometbft-init-key.ts'
 import type { Options } from './commands.ts'
 
 export type CometbftInitOptions = Options['cometbft']['init']
@@ -53,6 +52,7 @@ interface Written {
   readonly files: NetworkFiles
   readonly homes: readonly NewHome[]
   readonly old: Home
+  readonly key: InitKey
   readonly program: string
   readonly authorityUrl: string | null
   readonly isApart: boolean
@@ -75,7 +75,7 @@ export async function cometbftInit(named: string, options: CometbftInitOptions):
     })
   }
   const old = homeAt(resolve(named))
-  const key = options.key === undefined ? ownKeyIn(old) : wholeKeyIn(options.key)
+  const key = await keyForInit(old, options)
   const missing = [old.configFile, old.genesisFile].find((file) => !existsSync(file))
   if (missing !== undefined)
     throw new BatonError('BAD_REQUEST', `there is no ${missing}`, {
@@ -83,14 +83,14 @@ export async function cometbftInit(named: string, options: CometbftInitOptions):
     })
   const program = options.program.includes('/') ? resolve(options.program) : options.program
   checkProgram(program)
-  const keyWarnings = options.key === undefined ? [] : await compareKey(old, key, options.key)
+  await checkRequests(program)
   const chain = isApart ? await chainIdOf(old) : null
 
   const homes = newHomes(old, daemons[0]!.peer.host, daemons)
   const engineOf = (node: string) => {
     const { peer } = daemons.find(({ name }) => name === node)!
     const daemon = chain === null ? { program } : { ...wayTo(peer), chain }
-    return { kind: 'cometbft', ...daemon, ...ENGINE_FILES, awaitAdoption: true }
+    return { kind: 'cometbft', ...daemon, ...ENGINE_FILES, ...key.settings, awaitAdoption: true }
   }
   const now = Date.now()
   const files = await createNetwork({
@@ -113,7 +113,9 @@ export async function cometbftInit(named: string, options: CometbftInitOptions):
     settings: (node) => ({ engine: engineOf(node), history: VALIDATOR_HISTORY }),
     moreFiles: [
       ...homes.flatMap((home, at) => filesOfHome(home, daemons[at]!, program)),
-      { path: join('nodes', daemons[0]!.name, ENGINE_FILES.key), content: key, secret: true },
+      ...(key.text === null
+        ? []
+        : [{ path: join('nodes', daemons[0]!.name, ENGINE_FILES.key), content: key.text, secret: true }]),
     ],
     now,
   })
@@ -121,15 +123,18 @@ export async function cometbftInit(named: string, options: CometbftInitOptions):
   const tokenId = await writeToken(files, now, validUntil)
   const { folder } = files.nodes[0]!
   const warnings = [
-    ...keyWarnings,
+    ...key.warnings,
+    ...(old.syncsAdaptively ? [`the new daemons have blocksync.adaptive_sync turned off: ${ADAPTIVE_SYNC}`] : []),
+    ...(old.usesLibp2p ? [`the validator enables p2p.libp2p: ${LIBP2P}`] : []),
     ...(isApart ? [] : outOfReach(folder, { program, folder: join(folder, ENGINE_FILES.home) })),
   ]
   if (options.json !== true)
-    return print(nextSteps({ files, homes, old, program, authorityUrl, isApart, validUntil, tokenId, warnings }))
+    return print(nextSteps({ files, homes, old, key, program, authorityUrl, isApart, validUntil, tokenId, warnings }))
   printJson({
     folder: files.folder,
     token: join(files.folder, 'owners', TOKEN),
     tokenId,
+    address: key.address,
     nodes: files.nodes.map(({ node, configFile, peerAddress, apiAddress }, at) => {
       const daemon = isApart && { daemon: join(files.folder, DAEMONS, node) }
       return { node, config: configFile, peer: peerAddress, api: apiAddress, engineId: homes[at]!.id, ...daemon }
@@ -153,24 +158,6 @@ function layoutOf(options: CometbftInitOptions): { hosts: readonly Host[]; daemo
     throw refuse(`--hosts names ${hosts.length}, and --daemons ${apart.length}`, 'name one daemon for each signer')
   checkTrusted(apart, options.trustNetwork)
   return { hosts, daemons: apart.map((host, at) => daemonApart(nameOf(at), host)) }
-}
-
-/**
- * Checks that the running daemon votes with this key. Any 32 bytes parse as a tmkms key, including the identity key of
- * tmkms itself, so the file alone proves nothing.
- * @returns a warning if the daemon does not answer
- */
-async function compareKey({ folder, rpc }: Home, key: string, file: string): Promise<readonly string[]> {
-  const { address } = validatorKeyOf(key, file)
-  const status = rpc === null ? null : await statusOf(rpc).catch(() => null)
-  if (status === null)
-    return [`the daemon of ${folder} does not answer, so check yourself that your validator has the address ${address}`]
-  if (status.validator === address) return []
-  throw new BatonError(
-    'BAD_REQUEST',
-    `${file} is the key of ${address}, and the daemon at ${rpc} votes as ${status.validator}: nothing was written`,
-    { remedy: 'name the consensus key of the validator, and the folder of a daemon that its signer serves' },
-  )
 }
 
 /** Reads the chain id from the genesis, or asks the daemon if the genesis is too large to parse. */
@@ -216,6 +203,7 @@ function nextSteps({
   files,
   homes,
   old,
+  key,
   program,
   authorityUrl,
   isApart,
@@ -248,9 +236,13 @@ function nextSteps({
     `Install ${program} on ${isApart ? 'the host of every daemon' : 'every host'}.`,
     applications.length > 0 && `Run an application of its own beside each daemon: ${applications.join(', ')}.`,
     'If the validator has sentries, add the ids above to their private_peer_ids and unconditional_peer_ids, and set allow_duplicate_ip.',
-    `Copy each folder of ${folder}/nodes/ to its host, and start it as its baton.service says. That of ${first.node} has the validator's key.${isApart ? '' : `\nOn a long or upgraded chain, first unpack a snapshot into its ${ENGINE_FILES.home}/data.`}`,
+    `Copy each folder of ${folder}/nodes/ to its host, and start it as its baton.service says.${key.kind === 'whole' ? ` That of ${first.node} has the validator's key.` : ''}${isApart ? '' : `\nOn a long or upgraded chain, first unpack a snapshot into its ${ENGINE_FILES.home}/data.`}`,
     isApart &&
       `Copy each folder of ${folder}/${DAEMONS}/ to its host, and start it as its ${DAEMON_UNIT} says.\nOn a long or upgraded chain, first unpack a snapshot into its data.`,
+    key.kind === 'shares' &&
+      `Split the key where its backup is:\n  baton cometbft split priv_validator_key.json --nodes ${nodes.map(({ node }) => node).join(',')}\nMove each share, or the shard of one cosigner of Horcrux, to its own host. There, as root:\n  baton cometbft add-share FILE --config /var/lib/baton/NODE/baton.toml`,
+    key.kind === 'hsm' &&
+      'On each host, write the PIN into the file that pin-source names, with mode 0600, and test the HSM as the user baton:\n  baton config check /var/lib/baton/NODE/baton.toml',
     `Wait until this reports no engine-behind. It reports signs-nothing until the cluster has adopted the validator.\n  baton status --url ${first.apiAddress}`,
     ...adoption,
     `Keep ${folder}/owners/ offline, and delete ${folder}/nodes/${isApart ? ` and ${folder}/${DAEMONS}/` : ''}.`,

@@ -110,13 +110,14 @@ function arbiterNodesBeside({ genesis, cluster, node: own, file }: Sibling, lost
 
 function newEngine({ engine, peers, advertise }: Sibling, node: NodeId, host: Address, typed?: string): NewEngine {
   const home = homeAt(engine.home)
+  const paths = engine.hsm === undefined ? ENGINE_FILES : { home: ENGINE_FILES.home }
   if (engine.remote !== null) {
     if (typed === undefined) throw refusal('the daemons run apart from the signers', `name that of ${node} as --daemon`)
     const { signer, rpc } = wayTo(hostsOf('--daemon', [typed], PORTS.daemon)[0]!)
     const files = existsSync(home.configFile)
       ? [{ path: CONFIG_PATH, content: readText(home.configFile), secret: true }]
       : []
-    return { settings: { ...ENGINE_FILES, signer, rpc }, files, daemon: null }
+    return { settings: { ...paths, signer, rpc }, files, daemon: null }
   }
   if (typed !== undefined) throw refusal('each node starts its own daemon', 'leave out --daemon')
   const missing = [home.configFile, home.genesisFile].find((file) => !existsSync(file))
@@ -125,7 +126,7 @@ function newEngine({ engine, peers, advertise }: Sibling, node: NodeId, host: Ad
   const next = daemonBeside(node, host)
   const lost = before && daemonBeside(node, before).peer
   const { id, files, lostId } = homeInPlaceOf(lost, home, parseAddress(advertise.peer)!.host, next)
-  return { settings: ENGINE_FILES, files, daemon: { id, lostId, address: formatAddress(next.peer) } }
+  return { settings: paths, files, daemon: { id, lostId, address: formatAddress(next.peer) } }
 }
 
 /** Without a majority beside the named node, a mistyped name would take the key of a node that the cluster still needs. */
@@ -221,7 +222,9 @@ function nextSteps(
       `Install ${programOf(engine)} on the new host, as on the others. On a long or upgraded chain, unpack a snapshot into ${ENGINE_FILES.home}/data.`,
     engine.passphraseFile !== null && 'Give the new host a passphrase, in the file that engine.passphrase names.',
     `Move the folder to the new host. Run baton config check baton.toml there, and start it as its baton.service says.`,
-    'If the cluster has shares, split the key again, and add the new share on every host: baton cometbft split. That also ends the share of the lost host.',
+    engine.hsm === undefined
+      ? 'If the cluster has shares, split the key again, and add the new share on every host: baton cometbft split. That also ends the share of the lost host.'
+      : 'Give the new host the HSM and the file with the PIN that engine.key names. Change the PIN that the lost host had.',
     `Wait until this reports no engine-behind:\n  baton status --url ${api}`,
     `For their next start, set the address of ${node} to "${peer}" in the baton.toml of ${remaining}.${inPeers}`,
   ].filter((step) => step !== false)

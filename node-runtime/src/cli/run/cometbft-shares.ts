@@ -1,25 +1,28 @@
 /** `baton cometbft split` and `add-share`: split a validator's key into shares, and install one share on a host. */
 
-import { rmSync } from 'node:fs'
-import { join, resolve } from 'node:path'
+import { existsSync, rmSync, statSync } from 'node:fs'
+import { dirname, join, resolve } from 'node:path'
 import { BatonError } from '@baton/shared/base/errors'
 import * as id from '@baton/shared/base/id-schemas'
 import type { NodeId } from '@baton/shared/base/ids'
 import { LIMITS } from '@baton/shared/base/limits'
 import { SPLITS_MOST } from '@baton/shared/formats/share-messages'
-import { giveToOwnerOfFolder } from '../../daemon/engines/cometbft/file-owner.ts'
-import { addressOf, readValidatorKey } from '../../daemon/engines/cometbft/key.ts'
+import { needsConfinement, testConfinement, type ValidatorNode } from '../../daemon/engines/cometbft/confinement.ts'
+import { engineProcessOf } from '../../daemon/engines/cometbft/engine.ts'
+import { readAs } from '../../daemon/engines/cometbft/home.ts'
+import { addressOf } from '../../daemon/engines/cometbft/key.ts'
 import { KeyFile } from '../../daemon/engines/cometbft/key-file.ts'
-import { wholeKeyIn } from '../../daemon/engines/cometbft/key-formats.ts'
+import { HORCRUX_SHARD, wholeKeyIn } from '../../daemon/engines/cometbft/key-formats.ts'
+import { ownAddress } from '../../daemon/engines/cometbft/other-signer.ts'
+import { refusal } from '../../daemon/engines/cometbft/refusal.ts'
 import { publicKeyOf, splitKey, splitOf } from '../../daemon/engines/shares/frost.ts'
+import { readShard } from '../../daemon/engines/shares/horcrux-shard.ts'
 import { HOLDERS_LEAST } from '../../daemon/engines/shares/share-file.ts'
-import { openShare } from '../../daemon/engines/shares/share-folder.ts'
-import { sharePath, sharePaths, sharesFolder } from '../../daemon/engines/shares/share-paths.ts'
-import { makeFolder } from '../../platform/files/make-folder.ts'
+import { parseShare, storeSecret, storeShare } from '../../daemon/engines/shares/share-folder.ts'
+import { isOfSplit, shardPath, sharePaths, sharesFolder } from '../../daemon/engines/shares/share-paths.ts'
 import { canReplace } from '../../platform/files/writable.ts'
 import { writeNewFiles } from '../../platform/files/write-files.ts'
 import { print, printJson } from '../../platform/program/command-io.ts'
-import { readText } from '../../platform/text/read-text.ts'
 import { shellWord } from '../../platform/text/shell-word.ts'
 import { withEngine } from './cometbft.ts'
 import type { Options } from './commands.ts'
@@ -72,41 +75,61 @@ export async function addShare(named: string, options: Options['cometbft']['addS
   const config = withEngine(options.config)
   const { node, dataFolder, engine } = config
   const file = resolve(named)
-  const added = openShare(file, node, null)
-  const { split: name, holders } = added.share
-  const refuse = (why: string, remedy: string) =>
-    new BatonError('BAD_REQUEST', `${why}: nothing was changed`, { remedy })
+  // Read only once: the file may be a pipe, as from `kubectl exec`.
+  const text = readAs(file, (read) => read)
+  const shard = HORCRUX_SHARD.test(text) ? readShard(text, file) : null
+  const added = shard === null ? parseShare(text, file, node) : null
+  const { split: name = null, holders = [] } = added?.share ?? {}
+  if (engine.hsm !== undefined) throw refusal(`${node} signs with an HSM`, 'set engine.key to the path of a file')
   const arbiter = config.genesis.clusters.find(({ cluster }) => cluster === config.cluster)?.arbiter
   const withoutShare = arbiter?.kind === 'majority' ? arbiter.members.filter((one) => !holders.includes(one.node)) : []
-  if (withoutShare.length > 0)
-    throw refuse(
+  if (name !== null && withoutShare.length > 0)
+    throw refusal(
       `the split ${name} has no share for ${withoutShare[0]!.node}`,
       'split the key again, for every node of the cluster',
     )
-  const path = sharePath(dataFolder, name)
-  const others = sharePaths(dataFolder).filter((other) => other !== path)
+  const others = sharePaths(dataFolder).filter((other) => name === null || !isOfSplit(other, name))
   if (others.length >= SPLITS_MOST)
-    throw refuse(`${node} has ${others.length} shares already`, 'give every other node its share of the last split')
-  // The passphrase may be visible only to the node's service. In that case these checks are skipped, and the node
+    throw refusal(`${node} has ${others.length} shares already`, 'give every other node its share of the last split')
+  // The passphrase may be visible only to the node's service. In that case this check is skipped, and the node
   // checks the key when it loads the share.
   const wholeKeyFile = new KeyFile(engine)
-  const stored = wholeKeyFile.canOpen() ? others.map((other) => openShare(other, node, engine.passphraseFile)) : []
-  const known = wholeKeyFile.canOpen() && wholeKeyFile.exists() ? readValidatorKey(wholeKeyFile) : stored[0]
-  if (known !== undefined && Buffer.compare(known.publicKey, added.publicKey) !== 0)
-    throw refuse(`${named} is a share of another key than this node's`, 'split the key of this validator')
-  if (stored.some(({ createdAt }) => createdAt > added.createdAt))
-    throw refuse(`${node} has a share of a later split than ${name}`, 'delete the file, or split the key again')
+  const isOpen = wholeKeyFile.canOpen()
+  const known =
+    engine.publicKey !== undefined || (isOpen && (wholeKeyFile.exists() || others.length > 0))
+      ? ownAddress(config)
+      : null
+  if (known !== null && known !== addressOf((shard ?? added!).publicKey))
+    throw refusal(`${named} is a share of another key than this node's`, 'split the key of this validator')
 
-  for (const folder of [dataFolder, sharesFolder(dataFolder)])
-    if (makeFolder(folder, 0o700)) giveToOwnerOfFolder(folder)
-  new KeyFile({ keyFile: path, passphraseFile: wholeKeyFile.canOpen() ? engine.passphraseFile : null }).write(
-    readText(file),
-  )
-  giveToOwnerOfFolder(path)
-  const isDeleted = file !== path && canReplace(file)
+  const wasConfined = needsConfinement(config)
+  const passphraseFile = isOpen ? engine.passphraseFile : null
+  if (name === null) storeSecret(dataFolder, shardPath(dataFolder), text, passphraseFile)
+  else storeShare(dataFolder, name, text, passphraseFile)
+  const isDeleted =
+    dirname(file) !== sharesFolder(dataFolder) &&
+    !file.startsWith('/dev/') &&
+    statSync(file).isFile() &&
+    canReplace(file)
   if (isDeleted) rmSync(file)
-  if (options.json === true) return printJson({ node, split: name, holders, deleted: isDeleted })
-  print(`${node} has its share of ${name}.${isDeleted ? ` ${named} is deleted.` : ''}`)
-  print(`When ${holders.join(', ')} all run with theirs, each node deletes the whole key and its older shares.`)
+  const warnings = await daemonWarnings(config, wasConfined)
+  if (options.json === true) return printJson({ node, split: name, holders, deleted: isDeleted, warnings })
+  print(
+    `${node} has ${shard === null ? `its share of ${name}` : `shard ${shard.index} of Horcrux`}.${isDeleted ? ` ${named} is deleted.` : ''}`,
+  )
+  if (shard !== null) print('When all nodes of the cluster run with their shards, each makes its shard a share.')
+  else print(`When ${holders.join(', ')} all run with theirs, each node deletes the whole key and its older shares.`)
   print('Until then, baton status shows the alert key-shares.')
+  for (const warning of warnings) print(`warning: ${warning}`)
+}
+
+/** SH7: says so if the chain's daemon can read the share. */
+async function daemonWarnings(config: ValidatorNode, wasConfined: boolean): Promise<readonly string[]> {
+  if (config.engine.remote !== null) return []
+  const warning = await testConfinement(config)
+  if (warning !== null) return [warning]
+  if (wasConfined || !existsSync(engineProcessOf(config.dataFolder).pidFile)) return []
+  return [
+    "the chain's daemon can read the share until its next start: restart the nodes one at a time, or run the signers apart",
+  ]
 }

@@ -4,12 +4,13 @@
  */
 
 import { existsSync, statSync } from 'node:fs'
-import { resolve } from 'node:path'
+import { join, resolve } from 'node:path'
 import { isDeepStrictEqual } from 'node:util'
 import { BatonError } from '@baton/shared/base/errors'
 import { LAST_ROUND } from '@baton/shared/core/mastership/signer/sign-gate'
 import { FENCED_FOR_MS } from '@baton/shared/core/mastership/signer/sign-orders'
-import type { SignPlace } from '@baton/shared/formats/log/sign-state'
+import { NOTHING_SIGNED } from '@baton/shared/core/mastership/signer/sign-rules'
+import type { SignPlace, SignState } from '@baton/shared/formats/log/sign-state'
 import { engineProcessOf, NO_DOUBLE_SIGN_CHECK, startArguments } from '../../daemon/engines/cometbft/engine.ts'
 import { checkOthersSuffice, checkReached, configuredChain } from '../../daemon/engines/cometbft/engine-chain.ts'
 import { giveToOwnerOfFolder } from '../../daemon/engines/cometbft/file-owner.ts'
@@ -17,11 +18,22 @@ import { type Home, homeAt, rpcOf, signedInFile } from '../../daemon/engines/com
 import { keyCopies } from '../../daemon/engines/cometbft/key-copies.ts'
 import { KeyFile } from '../../daemon/engines/cometbft/key-file.ts'
 import { type CometbftConfig, isCometbft } from '../../daemon/engines/cometbft/kind.ts'
-import { lastSigned } from '../../daemon/engines/cometbft/last-signed.ts'
+import { lastSigned, statesIn } from '../../daemon/engines/cometbft/last-signed.ts'
 import { writeOrder } from '../../daemon/engines/cometbft/order-file.ts'
-import { ownAddress, signedInFiles, waitOutOldSigner } from '../../daemon/engines/cometbft/other-signer.ts'
+import {
+  checkNoOtherSigner,
+  ownAddress,
+  signedInFiles,
+  waitOutOldSigner,
+} from '../../daemon/engines/cometbft/other-signer.ts'
 import { checkOthersStopped } from '../../daemon/engines/cometbft/others-stopped.ts'
-import { checkSameChain, giveKey, takeKey, validatorIn } from '../../daemon/engines/cometbft/own-signer.ts'
+import {
+  checkSameChain,
+  giveKey,
+  giveSignState,
+  takeKey,
+  validatorIn,
+} from '../../daemon/engines/cometbft/own-signer.ts'
 import { endProcessesWith } from '../../daemon/engines/cometbft/process.ts'
 import { refusal } from '../../daemon/engines/cometbft/refusal.ts'
 import {
@@ -33,17 +45,20 @@ import {
   stopBetweenBlocks,
   waitForOrderApplied,
 } from '../../daemon/engines/cometbft/running-validator.ts'
+import { stoppedLastAt } from '../../daemon/engines/cometbft/stop-order.ts'
 import { sharePaths } from '../../daemon/engines/shares/share-paths.ts'
 import { loadConfig } from '../../daemon/load-config.ts'
+import { DATABASE_FILE } from '../../daemon/store/schema.ts'
 import { makeFolder } from '../../platform/files/make-folder.ts'
 import { print, printJson } from '../../platform/program/command-io.ts'
 import { confirm } from '../../platform/program/confirm.ts'
 import { shellWord } from '../../platform/text/shell-word.ts'
 import type { IdentityFiles } from '../../setup/config/check-files.ts'
 import type { NodeConfig } from '../../setup/config/types.ts'
+import { signStatesIn } from '../../trial/local-network/cometbft/signatures.ts'
 import type { Options } from './commands.ts'
 
-type CometbftOptions = Options['cometbft']['release']
+type CometbftOptions = Omit<Options['cometbft']['release'], 'signState'>
 
 const BEFORE_FIRST_VOTE: SignPlace = { height: 0, round: 0, step: 'precommit' }
 const WITHOUT_VOTE =
@@ -77,7 +92,8 @@ export async function adopt(named: string | undefined, options: Options['cometbf
     print(
       `The cluster ${cluster} will sign for the validator of ${home.folder}, and continue after ${describePlace(place)}.`,
     )
-    print(`Its key moves to ${engine.keyFile}. The CometBFT process of ${home.folder} must be stopped, and stay so.`)
+    const moved = needsWholeKey(config) ? `moves to ${engine.keyFile}` : 'is replaced with a new one'
+    print(`Its key ${moved}. The CometBFT process of ${home.folder} must be stopped, and stay so.`)
   }
   await confirm(cluster, yes, 'repeat the command with --yes')
   if (!isDeepStrictEqual(signedInFile(home), place)) {
@@ -86,7 +102,7 @@ export async function adopt(named: string | undefined, options: Options['cometbf
     })
   }
   if (makeFolder(dataFolder, 0o700)) giveToOwnerOfFolder(dataFolder)
-  takeKey(home, engine)
+  takeKey(home, engine, needsWholeKey(config))
   writeOrder(dataFolder, place ?? BEFORE_FIRST_VOTE, configuredChain(engine))
   if (json === true) printJson({ node, cluster, signedUpTo: place })
   else print(`${node} signs as soon as it runs and is master.`)
@@ -112,14 +128,18 @@ async function adoptRunning(
   // Check again, because the operator may have taken a long time to confirm.
   await checkSuccessor(config, home, pid)
   // Move the key before stopping the process, so that it cannot sign if a supervisor restarts it.
-  takeKey(home, engine)
+  takeKey(home, engine, needsWholeKey(config))
   if (pidRunningIn(home) !== pid)
     throw new BatonError('BAD_REQUEST', `process ${pid} has ended meanwhile`, { remedy: 'repeat the command' })
   const place = await stopBetweenBlocks(engine, home, pid)
-  writeOrder(dataFolder, place, configuredChain(engine))
+  writeOrder(dataFolder, place, configuredChain(engine), Date.now(), true)
   await waitForOrderApplied(config)
   if (json === true) printJson({ node, cluster, signedUpTo: place, stopped: pid, warnings })
   else print(`Process ${pid} has ended, and ${node} continues. Next: disable the service that has started it.`)
+}
+
+function needsWholeKey({ engine, dataFolder }: ReturnType<typeof withEngine>): boolean {
+  return engine.publicKey === undefined && sharePaths(dataFolder).length === 0
 }
 
 async function adoptFromSigner(
@@ -153,24 +173,32 @@ async function adoptFromSigner(
 }
 
 /** @throws BatonError CONFIG_INVALID, BAD_REQUEST, DATA_FOLDER_IN_USE, STORAGE_FAILED */
-export async function release(options: CometbftOptions): Promise<void> {
-  const { config: file, yes, json, signedUpTo, fenced = [] } = options
+export async function release(options: Options['cometbft']['release']): Promise<void> {
+  const { config: file, yes, json, signedUpTo, fenced = [], signState = [] } = options
   const config = withEngine(file)
   const { cluster, engine } = config
   // Called for its check: it throws for a folder in which the engine cannot have run.
   rpcOf(engine)
   const home = homeAt(engine.home)
-  if (!existsSync(engine.keyFile) && sharePaths(config.dataFolder).length > 0)
+  const staysInHsm = engine.hsm !== undefined && !existsSync(engine.keyFile)
+  if (!existsSync(engine.keyFile) && !needsWholeKey(config) && !staysInHsm)
     throw refusal(
       'this node has only a share of the key',
       `copy the key from your backup to ${engine.keyFile}, with mode 0600`,
     )
   const declared = parsePlace(signedUpTo)
   const chain = configuredChain(engine)
-  const before = lastSigned(config, declared, chain)
+  const brought = statesIn(signState, config, chain)
   await checkOthersStopped(config, fenced)
+  const before = lastSigned(config, declared, chain, brought)
   if (json !== true) {
-    print(`The CometBFT node in ${home.folder} gets the key back, and continues after ${describePlace(before)}.`)
+    const gets = staysInHsm ? 'the sign state' : 'the key back'
+    print(`The CometBFT node in ${home.folder} gets ${gets}, and continues after ${describePlace(before)}.`)
+    const stoppedAt = stoppedLastAt(config.dataFolder)
+    if (stoppedAt !== null)
+      print(
+        `${config.node} has stopped last, at ${stoppedAt.toISOString()}. If another node has run since, answer no, and bring its --sign-state.`,
+      )
     print(
       `All nodes of the cluster ${cluster} must stay stopped, also after a reboot: otherwise the validator signs twice.`,
     )
@@ -180,7 +208,12 @@ export async function release(options: CometbftOptions): Promise<void> {
   await checkOthersStopped(config, fenced)
   // Stop any CometBFT process that a killed Baton node has left running.
   await endProcessesWith(engineProcessOf(config.dataFolder).mark)
-  const place = lastSigned(config, declared, chain)
+  const place = lastSigned(config, declared, chain, brought)
+  if (staysInHsm) {
+    giveSignState(home, place, chain)
+    if (json === true) return printJson({ cluster, home: home.folder, signedUpTo: place, copies: [] })
+    return print(`The key stays in the HSM. Next: give ${home.stateFile} to the signer that takes over.`)
+  }
   giveKey(home, new KeyFile(engine), place, chain)
   const copies = keyCopies(config, home)
   if (json === true) return printJson({ cluster, home: home.folder, signedUpTo: place, copies })
@@ -195,6 +228,7 @@ export async function confirmFenced({ config: file, yes, json, signedUpTo }: Com
   const { node, cluster, dataFolder, engine } = withEngine(file)
   const place = parsePlace(signedUpTo)
   await (place === null ? checkOthersSuffice(engine) : checkReached(engine, place))
+  await checkNoOtherSigner(engine, place, () => loggedIn(dataFolder).last)
   if (json !== true) {
     const when = place === null ? 'from the second height after the present one on' : `after ${describePlace(place)}`
     print(`The cluster ${cluster} will sign again, ${when}.`)
@@ -213,6 +247,11 @@ export async function confirmFenced({ config: file, yes, json, signedUpTo }: Com
   print(
     'Next: watch baton status. If another node is master and reports signs-nothing, repeat this command on its host.',
   )
+}
+
+/** The sign state in the log of a node, which may run. */
+export function loggedIn(dataFolder: string): SignState {
+  return (existsSync(join(dataFolder, DATABASE_FILE)) && signStatesIn(dataFolder).at(-1)) || NOTHING_SIGNED
 }
 
 function withoutPeers(node: string, { configFile }: Home): string {

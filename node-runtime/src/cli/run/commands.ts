@@ -181,8 +181,10 @@ function addCometbft(program: Command) {
     )
     .option(
       '--key <file>',
-      'for a validator with a remote signer: its priv_validator_key.json, or the softsign key of tmkms',
+      'for a validator with a remote signer: its priv_validator_key.json, or the softsign key of tmkms; with --shares or --hsm, a file with its public key',
     )
+    .option('--shares', 'put the key on no host: each node gets a share, or a shard of Horcrux, with add-share')
+    .option('--hsm <uri>', 'sign with the key in an HSM that this PKCS#11 URI names')
     .option(
       '--daemons <names>',
       'run the daemons on these hosts, one for each of --hosts, which then only sign; HOST:PORT for other ports than 7102 to 7105',
@@ -261,7 +263,7 @@ function addCometbft(program: Command) {
   const addShare = group
     .command('add-share')
     .description('give a node its share of the key, also while it runs; the file is then deleted')
-    .argument('<file>', 'the file that split has written for this node')
+    .argument('<file>', 'the file that split has written for this node, or the shard of one cosigner of Horcrux')
     .requiredOption('--config <file>', 'the TOML file of the node')
     .option('--json', 'print one JSON object')
   addShare.action(lazy(async () => (await import('./cometbft-shares.ts')).addShare))
@@ -275,6 +277,11 @@ function addCometbft(program: Command) {
       '--fenced <nodes>',
       'nodes that are off for good and whose hosts do not answer, separated by commas',
       listOf,
+    )
+    .option(
+      '--sign-state <file>',
+      'what `state --json` has printed on another stopped node; needed for each unless this node has stopped last',
+      collect,
     )
   release.action(lazy(async () => (await import('./cometbft.ts')).release))
   shared(group.command('confirm-fenced'))

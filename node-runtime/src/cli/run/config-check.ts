@@ -1,6 +1,5 @@
 import { X509Certificate } from 'node:crypto'
 import { existsSync } from 'node:fs'
-import { dirname } from 'node:path'
 import { isoDate } from '@baton/shared/base/iso-date'
 import type { Trust } from '@baton/shared/trust/authority-keys'
 import { lacksFirstModule, NodeApplications } from '../../daemon/chain/application/node-applications.ts'
@@ -22,7 +21,7 @@ import { NodeNotices } from '../../setup/identity/node-notices.ts'
 
 const END_MS = 1_000
 
-/** HO4: reads what a start reads, with the same code, and writes nothing. @throws BatonError CONFIG_UNREADABLE, CONFIG_INVALID, IDENTITY_INVALID, APPLICATION_INVALID */
+/** HO4: reads what a start reads, with the same code, and writes nothing but the note that an HSM has refused a PIN. @throws BatonError CONFIG_UNREADABLE, CONFIG_INVALID, IDENTITY_INVALID, APPLICATION_INVALID */
 export async function configCheck(file: string, { json }: OutputOptions): Promise<void> {
   const loaded = loadConfig(file)
   if (!loaded.ok) throw loaded.error
@@ -133,6 +132,7 @@ function hostWarnings(config: NodeConfig): readonly string[] {
 }
 
 /** Returns warnings. @throws BatonError CONFIG_INVALID */
-async function checkEngine({ engine, file }: NodeConfig): Promise<readonly string[]> {
-  return (engine && (await engineKind(engine).checkHost?.(engine, dirname(file)))) ?? []
+async function checkEngine(config: NodeConfig): Promise<readonly string[]> {
+  const { engine } = config
+  return (engine && (await engineKind(engine).checkHost?.(engine, config))) ?? []
 }

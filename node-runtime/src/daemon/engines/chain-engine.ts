@@ -1,4 +1,4 @@
-import type { NodeId } from '@baton/shared/base/ids'
+import type { NodeId, Token } from '@baton/shared/base/ids'
 import type { Share } from '@baton/shared/core/mastership/signer/shares/ports'
 import type { NodeSend } from '@baton/shared/core/node/io'
 import type { ChainReport } from '@baton/shared/formats/engine-report'
@@ -26,6 +26,8 @@ export interface ChainEngine {
   missedBlocks?(): number
   /** This node's share of a validator's key; null if it signs with the whole key. */
   share?(): Share | null
+  /** SG13: the process has been told to end. A master has not resigned yet. */
+  leave?(): void
   stop(): Promise<void>
   /** Only an engine whose votes the cluster signs has these (SG1). */
   readonly signing?: {
@@ -35,6 +37,8 @@ export interface ChainEngine {
     readonly onKey: SharedKey['onPeer']
     /** SH: a message of another holder of a share of that key. */
     readonly onShares: (from: NodeId, message: SharesMessage) => void
+    /** SG13: another node has stopped. */
+    readonly onStops: (from: NodeId, token: Token) => void
   }
 }
 

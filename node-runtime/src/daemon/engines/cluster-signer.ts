@@ -23,7 +23,7 @@ import { isTakingOver } from '@baton/shared/core/node/mastership/takeover'
 import { hasFenced, neverSignsAlone } from '@baton/shared/core/node/recovery/fence'
 import type { NodeState } from '@baton/shared/core/node/state'
 import type { Fork, SignPlace, SignRequest } from '@baton/shared/formats/log/sign-state'
-import { SIGN_CHAINS_SINCE } from '@baton/shared/formats/peer-messages'
+import { SIGN_CHAINS_SINCE, SIGNED_ROUND_SINCE } from '@baton/shared/formats/peer-messages'
 import { deleteFork, readFork } from './cometbft/fork-file.ts'
 import { homeAt, signedInFile } from './cometbft/home.ts'
 import { deleteOrder, readOrder } from './cometbft/order-file.ts'
@@ -40,6 +40,7 @@ export interface ClusterSignerPorts {
   readonly awaitsAdoption?: boolean
   /** Why the engine is not caught up with its chain; null when it is. */
   readonly behind: () => string | null
+  readonly isStalled: () => boolean
   readonly chain: () => Promise<SignedChain>
   /** The protocol version of the link with a node; null if there is no link. */
   readonly protocolOf: (node: NodeId) => number | null
@@ -56,7 +57,7 @@ export class ClusterSigner {
   #orderSeen: { readonly at: number; readonly last: SignPlace | null } | null = null
 
   constructor(ports: ClusterSignerPorts) {
-    const { state, home, dataFolder, behind, now, awaitsAdoption = false } = ports
+    const { state, home, dataFolder, behind, isStalled, now, awaitsAdoption = false } = ports
     this.#ports = ports
     this.#gate = new SignGate({
       awaitsAdoption,
@@ -64,9 +65,10 @@ export class ClusterSigner {
       isTakingOver: () => isTakingOver(state(), now()),
       hasFenced: () => (neverSignsAlone(state()) ? hasFenced(state()) : null),
       behind,
+      isStalled,
       order: () => readOrder(dataFolder),
       fork: () => readFork(dataFolder),
-      chainIdBlockers: () => this.#chainIdBlockers(),
+      chainIdBlockers: () => this.#nodesBefore(SIGN_CHAINS_SINCE),
       signedInFile: () => signedInFile(homeAt(home)),
       wallClock: () => Date.now(),
     })
@@ -140,13 +142,15 @@ export class ClusterSigner {
   /**
    * Decides a sign request. The answer allows a signature only when its log entry is held (on the disks of the required
    * set).
-   * @param beforeLogWrite called when the gate and the sign rules allow the request, just before it goes to the log
+   * @param beforeLogWrite called when the gate and the sign rules allow the request, just before it goes to the log, with
+   * the timestamp that will be signed
    */
-  async ask(request: SignRequest, beforeLogWrite?: () => void): Promise<SignAnswer> {
-    const work = this.#gate.answer(request)
+  async ask(request: SignRequest, beforeLogWrite?: (date: Uint8Array) => void): Promise<SignAnswer> {
+    const work = this.#gate.answer(this.#mayBeginToKeepRound() ? { ...request, mayKeepRound: true } : request)
     let next = work.next()
     while (next.done !== true) {
-      if (next.value.kind === 'sign' && beforeLogWrite !== undefined && this.#rulesAllow(request)) beforeLogWrite()
+      const date = next.value.kind === 'sign' && beforeLogWrite !== undefined ? this.#allowedDate(request) : null
+      if (date !== null) beforeLogWrite!(date)
       next = await this.#perform(next.value).then(
         (result) => work.next(result),
         (error: unknown) => work.throw(error),
@@ -155,9 +159,17 @@ export class ClusterSigner {
     return next.value
   }
 
-  #rulesAllow(request: SignRequest): boolean {
+  /** The timestamp with which the sign rules allow the request; null if they refuse it. */
+  #allowedDate(request: SignRequest): Uint8Array | null {
     const state = this.#ports.state()
-    return !('why' in signRules(signStateOf(state), request, state.guard.token))
+    const decision = signRules(signStateOf(state), request, state.guard.token)
+    return decision.kind === 'repeat' ? decision.date : decision.kind === 'sign' ? request.date : null
+  }
+
+  #mayBeginToKeepRound(): boolean {
+    if (signStateOf(this.#ports.state()).earlier !== undefined) return false
+    const { older, away } = this.#nodesBefore(SIGNED_ROUND_SINCE)
+    return older.length + away.length === 0
   }
 
   #orderedFork(): Fork | null {
@@ -171,14 +183,15 @@ export class ClusterSigner {
       : null
   }
 
-  #chainIdBlockers(): ReturnType<SignerView['chainIdBlockers']> {
+  /** The other nodes that speak, or may speak, an earlier version of the peer protocol. */
+  #nodesBefore(version: number): ReturnType<SignerView['chainIdBlockers']> {
     const { protocolOf } = this.#ports
     const { restart, election, config } = this.#ports.state()
     const nodes = [...new Set([...restart.nodes, ...election.peers.keys()])].filter(
       (node) => node !== config.election.node && !election.revoked.has(node),
     )
     return {
-      older: nodes.filter((node) => (protocolOf(node) ?? SIGN_CHAINS_SINCE) < SIGN_CHAINS_SINCE),
+      older: nodes.filter((node) => (protocolOf(node) ?? version) < version),
       away: nodes.filter((node) => protocolOf(node) === null),
     }
   }

@@ -1,5 +1,6 @@
 import { sep } from 'node:path'
 import type { EngineConfig, EngineSettings } from '../../setup/config/engine-table.ts'
+import type { NodeConfig } from '../../setup/config/types.ts'
 import type { EngineModule } from './chain-engine.ts'
 
 /**
@@ -14,7 +15,7 @@ export interface EngineKind<Table = object, Config extends EngineConfig = Engine
   /** How much longer than usual the engine may take to stop. */
   stopMs?(config: Config): number
   /** For `baton config check`: whether the engine can run on this host. Returns warnings. @throws BatonError CONFIG_INVALID */
-  checkHost?(config: Config, folder: string): Promise<readonly string[]>
+  checkHost?(config: Config, node: NodeConfig): Promise<readonly string[]>
   /** SG7: the table for a node that joins, without what belongs to this node alone. */
   tableForJoiner(config: Config, portable: PortablePaths): Table
   /** What the operator of a node that joins must still put on its host. Paths start at the folder of the node. */

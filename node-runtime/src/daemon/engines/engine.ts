@@ -16,7 +16,7 @@ import { engineKind } from './kinds.ts'
 import { PeerEngines, TELL_MS } from './peer-engines.ts'
 import { isValidatorOnly } from './validator-only.ts'
 
-export interface Engine extends Required<Pick<ChainEngine, 'start' | 'stop' | 'share'>> {
+export interface Engine extends Required<Pick<ChainEngine, 'start' | 'leave' | 'stop' | 'share'>> {
   /** Undefined while this node knows of no engine in its cluster. */
   readonly report: () => EngineReport | undefined
   /** Of this node and the others of its cluster, as far as they are fresh. */
@@ -110,6 +110,7 @@ export function openEngine(node: Node, code: EngineModule<EngineConfig> | null):
   node.onPeer('wantEngineKey', (from, message) => signing?.onKey(from, message))
   node.onPeer('engineKey', (from, message) => signing?.onKey(from, message))
   node.onPeer('shares', (from, message) => signing?.onShares(from, message))
+  node.onPeer('stops', (from, { token }) => signing?.onStops(from, token))
   node.on('linkOpened', (peer) => peers.linkOpened(peer))
   node.on('output', (output) => {
     if (output.kind === 'signature' || output.kind === 'notSigned') signing?.onAnswer(output)
@@ -125,6 +126,7 @@ export function openEngine(node: Node, code: EngineModule<EngineConfig> | null):
       engine.start()
       if (settings === null && engine.behind() !== null) changed()
     },
+    leave: () => engine.leave?.(),
     stop: () => engine.stop(),
     report,
     reports,

@@ -12,7 +12,7 @@ import type { KeyFile } from './cometbft/key-file.ts'
 
 export interface SharedKeyPorts {
   readonly file: Pick<KeyFile, 'exists' | 'read' | 'write'>
-  /** SH5: whether this node has a share of the key. A node with a share neither requests nor sends the whole key. */
+  /** SH5: whether this node signs with a share or an HSM. It then neither requests nor sends the whole key. */
   readonly hasShare: () => boolean
   readonly cluster: ClusterId
   readonly links: () => readonly LinkedPeer[]

@@ -9,6 +9,7 @@ import { BatonError } from '@baton/shared/base/errors'
 import { parse, stringify, type TomlTable } from 'smol-toml'
 import { DEFAULT_FILES, homeAt } from '../../daemon/engines/cometbft/home.ts'
 import { type CometbftConfig, ENGINE_FILES, isCometbft } from '../../daemon/engines/cometbft/kind.ts'
+import { formatKeyUri } from '../../daemon/engines/hsm/key-uri.ts'
 import { sharePaths, sharesFolder } from '../../daemon/engines/shares/share-paths.ts'
 import { reasonOf } from '../../platform/files/file-error.ts'
 import { type Address, formatAddress, isLoopback, parseAddress } from '../../platform/sockets/address.ts'
@@ -62,7 +63,8 @@ export function nodeFiles(config: NodeConfig, names: readonly string[]): NodeFil
       'BAD_REQUEST',
       `${node} signs with a share in ${sharesFolder(dataFolder)}, which its pod would not get`,
       {
-        remedy: 'keep this validator on its hosts, or first go back to the whole key: see docs/shares.md',
+        remedy:
+          'write the manifests from folders without shares, and add each share in its pod: see docs/kubernetes.md',
       },
     )
   }
@@ -135,7 +137,7 @@ function programWarnings(node: string, engine: TomlTable): readonly string[] {
 
 function engineTable(
   { node }: NodeConfig,
-  { keyFile, passphraseFile, remote }: CometbftConfig,
+  { keyFile, passphraseFile, remote, hsm }: CometbftConfig,
   written: TomlTable,
   take: (name: string, file: string) => string,
 ): TomlTable {
@@ -155,7 +157,7 @@ function engineTable(
   return {
     ...written,
     home: ENGINE_HOME,
-    key: ENGINE_FILES.key,
+    key: hsm === undefined ? ENGINE_FILES.key : formatKeyUri({ ...hsm, pinFile: take('engine.pin', hsm.pinFile) }),
     ...(passphraseFile !== null && { passphrase: take('engine.passphrase', passphraseFile) }),
     ...(inImage !== undefined && { program: args.length === 0 ? inImage : [inImage, ...args] }),
   }

@@ -22,7 +22,11 @@ export interface SignRequest extends SignPlace {
   readonly block: Hash | null
   /** The timestamp of the vote or proposal, in the engine's own encoding. */
   readonly date: Uint8Array
+  /** True if every node of the cluster can read a sign state with `earlier`, so that the log may begin to keep it. */
+  readonly mayKeepRound?: boolean
 }
+
+export type SignedStep = Pick<SignRequest, 'step' | 'content' | 'date'>
 
 /**
  * A block that a master has precommitted, with that master's token. It binds later masters at the same height (SG2).
@@ -35,7 +39,7 @@ export interface SignLock {
 
 /** What the cluster has signed in one chain. */
 export interface ChainSignState {
-  readonly last: (SignPlace & Pick<SignRequest, 'content' | 'date'>) | null
+  readonly last: (SignPlace & SignedStep) | null
   readonly lock: SignLock | null
   /**
    * True if log entries are lost, so that the cluster may have signed more than `last`. It then signs nothing until an
@@ -57,6 +61,11 @@ export interface SignState extends ChainSignState {
   readonly chain?: string
   /** The states of the chains that the cluster has left, oldest first. Missing if there are none. */
   readonly former?: readonly FormerChain[]
+  /**
+   * The steps before `last` that the cluster has signed in the same round. Missing in entries from versions before
+   * 0.5.0, and until every node of the cluster runs a later version.
+   */
+  readonly earlier?: readonly SignedStep[]
 }
 
 /** The validator's move from one chain id to another. */

@@ -49,6 +49,7 @@ export type InvariantName =
   | 'SG1 one signature for each height, round and step'
   | 'SG2 the lock of an engine survives a switch'
   | 'SG3 nothing is signed where another signer has signed'
+  | 'SG13 a released key continues after every signature'
   | 'RG3 a master that is heard is not replaced'
   | 'RG5 required durability needs two disks'
   | 'PO4 a stricter policy outlasts a switch'

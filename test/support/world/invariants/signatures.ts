@@ -2,8 +2,9 @@
 
 import { toHex } from '@baton/shared/base/crypto/bytes'
 import { type ClusterId, compareTokens, formatToken, type Hash, sameToken, type Token } from '@baton/shared/base/ids'
+import { comparePlaces, nameOfPlace } from '@baton/shared/core/mastership/signer/sign-rules'
 import type { NodeStep } from '@baton/shared/core/node/current-step'
-import type { SignLock, SignRequest } from '@baton/shared/formats/log/sign-state'
+import type { SignLock, SignPlace, SignRequest } from '@baton/shared/formats/log/sign-state'
 import { contentOf } from '../decoded.ts'
 import type { Host } from '../host.ts'
 import type { Scene } from './scene.ts'
@@ -14,8 +15,8 @@ interface Signed {
   /** The requests that masters have logged. A disk does not show under which token: compaction writes the newest one again. */
   readonly logged: Set<string>
   lock: SignLock | null
-  /** The highest height with a signature. */
-  height: number
+  /** The highest place with a signature. */
+  last: SignPlace | null
   /** The heights at which another signer has used the key. */
   readonly elsewhere: Set<number>
 }
@@ -29,7 +30,14 @@ export class Signatures {
   }
 
   highest(cluster: ClusterId): number {
-    return this.#of(cluster).height
+    return this.#of(cluster).last?.height ?? 0
+  }
+
+  released({ node, cluster }: Host, place: SignPlace): void {
+    const { last } = this.#of(cluster)
+    if (last === null || comparePlaces(place, last) >= 0) return
+    const what = `release on ${node} continues after ${nameOfPlace(place)}, and ${nameOfPlace(last)} is signed`
+    this.#scene.breach('SG13 a released key continues after every signature', what)
   }
 
   signedElsewhere(cluster: ClusterId, height: number): void {
@@ -62,7 +70,7 @@ export class Signatures {
       this.#scene.breach('SG3 nothing is signed where another signer has signed', `${host.node} signs ${place}`)
     }
     signed.places.set(place, what)
-    signed.height = Math.max(signed.height, height)
+    if (signed.last === null || comparePlaces(ask, signed.last) > 0) signed.last = ask
     const { lock } = signed
     const binds = lock !== null && lock.height === height && compareTokens(lock.token, token) < 0
     const against = (locked: Hash) =>
@@ -79,7 +87,7 @@ export class Signatures {
   #of(cluster: ClusterId): Signed {
     const known = this.#signed.get(cluster)
     if (known !== undefined) return known
-    const none = { places: new Map(), logged: new Set<string>(), lock: null, height: 0, elsewhere: new Set<number>() }
+    const none = { places: new Map(), logged: new Set<string>(), lock: null, last: null, elsewhere: new Set<number>() }
     this.#signed.set(cluster, none)
     return none
   }

@@ -1,13 +1,17 @@
 /** Checks that the program, the folder and the key of a CometBFT engine can work on this host. */
 import { spawnSync } from 'node:child_process'
 import { existsSync } from 'node:fs'
+import { dirname } from 'node:path'
 import { BatonError } from '@baton/shared/base/errors'
 import { reasonOf } from '../../../platform/files/file-error.ts'
 import { outOfReach } from '../../../platform/program/unit-reach.ts'
+import { HsmKey, SLOW } from '../hsm/hsm-key.ts'
 import { lastLineOf } from '../last-line.ts'
+import { riskySettings } from './chain-support.ts'
+import { needsConfinement, testConfinement, type ValidatorNode } from './confinement.ts'
 import { programOf, startArguments } from './engine.ts'
 import { homeAt, rpcOf } from './home.ts'
-import { readValidatorKey } from './key.ts'
+import { checkConfiguredKey, readValidatorKey, validatorOf } from './key.ts'
 import { KeyFile } from './key-file.ts'
 import type { CometbftConfig } from './kind.ts'
 
@@ -31,13 +35,34 @@ export function checkProgram(program: string, args: readonly string[] = ['start'
 /**
  * Checks the engine's setup, and whether the node's systemd unit could reach the engine's files. The latter gives only
  * warnings, because the node may run without that unit.
- * @param folder the folder of `baton.toml`
  * @returns warnings
  * @throws BatonError CONFIG_INVALID
  */
-export function checkHost(engine: CometbftConfig, folder: string): readonly string[] {
+export async function checkHost(config: ValidatorNode): Promise<readonly string[]> {
+  const { engine, file } = config
   const used = { program: programOf(engine), folder: engine.home }
-  return [...checkSetup(engine), ...(engine.remote === null ? outOfReach(folder, used) : [])]
+  return [
+    checkSetup(engine),
+    riskySettings(homeAt(engine.home)),
+    engine.remote === null ? outOfReach(dirname(file), used) : [],
+    await checkHsm(config),
+    (needsConfinement(config) ? await testConfinement(config) : null) ?? [],
+  ].flat()
+}
+
+/**
+ * SG14: logs in, and signs a text that is no vote.
+ * @returns a warning if the PIN is not there
+ * @throws BatonError CONFIG_INVALID
+ */
+async function checkHsm({ engine: { hsm, publicKey }, dataFolder }: ValidatorNode): Promise<readonly string[]> {
+  if (hsm === undefined) return []
+  if (!existsSync(hsm.pinFile)) return [`the HSM token ${hsm.token} is not tested, because there is no ${hsm.pinFile}`]
+  const key = new HsmKey(hsm, validatorOf(publicKey!), dataFolder)
+  for (let count = 0; count < SLOW.inRow && (count === 0 || key.problem === null); count++) await key.test()
+  key.stop()
+  if (key.problem === null) return []
+  throw new BatonError('CONFIG_INVALID', key.problem, { remedy: 'see docs/hsm.md' })
 }
 
 /**
@@ -47,7 +72,7 @@ export function checkHost(engine: CometbftConfig, folder: string): readonly stri
 function checkSetup(engine: CometbftConfig): readonly string[] {
   const home = homeAt(engine.home)
   const key = new KeyFile(engine)
-  if (key.canOpen() && key.exists()) readValidatorKey(key)
+  if (key.canOpen() && key.exists()) checkConfiguredKey(engine, readValidatorKey(key))
   if (engine.remote !== null) {
     const why = `set double_sign_check_height = 0 in ${home.configFile}: with it, a standby refuses to start`
     return home.checksDoubleSign ? [why] : []

@@ -20,17 +20,22 @@ import { screen } from './link/screen.ts'
 import { SignerLink, type SignerLinkPorts } from './link/signer-link.ts'
 import { preparedSocketPath, socketPath } from './link/socket-path.ts'
 import { keepSignState } from './own-signer.ts'
-import { EngineProcess } from './process.ts'
-import { roundTimeIn } from './round-time.ts'
+import { EngineProcess, type ProcessPorts } from './process.ts'
+import { roundTimeIn, stalledAfterMs } from './round-time.ts'
 import { consensusOf, decidedHeight, isAlone, isTimeout, type Misconduct, signedBy, statusOf } from './rpc.ts'
 import { cometbftSigner, type SignerPorts } from './signer.ts'
 import { StandingWatch } from './standing.ts'
 import { estimatePeerHeight, Standstill, type Symptom } from './standstill.ts'
 import { StopFile } from './stop-file.ts'
 import { awaitedUpgrade } from './upgrade-halt.ts'
+import { VoteExtensions } from './vote-extensions.ts'
 
-export interface CometbftPorts extends Pick<SignerPorts, 'ask' | 'onAnswered' | 'signing'> {
+export interface CometbftPorts
+  extends Pick<SignerPorts, 'ask' | 'onAnswered' | 'signing'>,
+    Pick<ProcessPorts, 'launcher'> {
   readonly config: CometbftConfig
+  /** Whether a signature takes so long that it pays to find out if the chain needs one for vote extensions. */
+  readonly isSigningCostly: () => boolean
   /** Returns the validator's public key and address. Called once, by `start`. */
   readonly validator: () => Validator
   readonly dataFolder: string
@@ -136,6 +141,7 @@ export class CometbftEngine implements Omit<ChainEngine, 'heldBack'> {
       name: programOf(config),
       args: [...startArguments(config), '--priv_validator_laddr', `unix://${socket}`, NO_DOUBLE_SIGN_CHECK],
       environment,
+      ...(ports.launcher && { launcher: ports.launcher }),
       ...engineProcessOf(dataFolder),
       // CometBFT leaves its socket file behind, and does not start while that file exists.
       prepare: () => rmSync(preparedSocketPath(dataFolder), { force: true }),
@@ -159,6 +165,7 @@ export class CometbftEngine implements Omit<ChainEngine, 'heldBack'> {
       signing,
       ask,
       onAnswered,
+      isSigningCostly,
       evidence,
       log,
     } = this.#ports
@@ -173,6 +180,7 @@ export class CometbftEngine implements Omit<ChainEngine, 'heldBack'> {
     })
     this.#standing.start()
     const heights = { knownHeight: () => this.#height, readHeight: () => decidedHeight(this.#url) }
+    const extensions = new VoteExtensions(this.#url)
     this.#signer = new SignerLink({
       address: this.#address,
       answer: cometbftSigner({
@@ -180,17 +188,21 @@ export class CometbftEngine implements Omit<ChainEngine, 'heldBack'> {
         signing,
         reportedKey: () => this.#blockSync.shown(key),
         ask,
+        hasNoExtensions: (height) => extensions.areOffAt(height),
         screen: (message) => remote && screen({ chain: remote.chain, ...heights }, message),
         onAnswered: (request, answer, ms, isLogged) => {
           this.#standstill.asked(request.round, answer.signs ? null : request.height)
           // SP4: `#votes` looks for each logged vote in the chain, and makes this master hand over if they stay missing.
           // It also gets the votes that the holders of shares failed to sign, so that this failure causes a handover too.
           if (isLogged) this.#votes.signed(request)
+          if (answer.signs && request.step === 'prevote' && isSigningCostly())
+            setImmediate(() => extensions.read(request.height))
           onAnswered(request, answer, ms, isLogged)
         },
       }),
       lost: () => {
         this.#blockSync.linkLost()
+        extensions.forget()
         // Compare with the peers again: the process may have been replaced, also by a supervisor that Baton has
         // started.
         this.#compared = false
@@ -225,6 +237,16 @@ export class CometbftEngine implements Omit<ChainEngine, 'heldBack'> {
   /** The height of the engine's last block. */
   get height(): number {
     return this.#height
+  }
+
+  /** Whether this node has seen no new block for so long that the chain cannot be deciding. */
+  get isStalled(): boolean {
+    return performance.now() - this.#changedAt >= stalledAfterMs(this.#standstill.time.firstMs)
+  }
+
+  /** The last height at which the chain has a vote of the validator, as far as this node has read it; otherwise 0. */
+  get lastVote(): number {
+    return this.#standing?.lastVote() ?? 0
   }
 
   chain(): ChainReport | null {

@@ -33,6 +33,9 @@ export interface Home {
    * votes.
    */
   readonly checksDoubleSign: boolean
+  /** `blocksync.adaptive_sync` and `p2p.libp2p.enabled`, since CometBFT 0.39. */
+  readonly syncsAdaptively: boolean
+  readonly usesLibp2p: boolean
 }
 
 export const DEFAULT_FILES = {
@@ -44,6 +47,11 @@ export const DEFAULT_FILES = {
 } as const
 
 const count = z.coerce.number().pipe(z.int().min(0))
+/** CometBFT also reads a flag from a text or a number. */
+const isOn = z
+  .unknown()
+  .optional()
+  .transform((value) => /^(?:1|t|true)$/i.test(String(value)))
 /** The part of `config.toml` that Baton reads, with CometBFT's defaults. */
 const configSchema = z.object({
   priv_validator_key_file: z.string().default(DEFAULT_FILES.priv_validator_key_file),
@@ -58,8 +66,10 @@ const configSchema = z.object({
       laddr: z.string().default('tcp://0.0.0.0:26656'),
       persistent_peers: z.string().default(''),
       private_peer_ids: z.string().default(''),
+      libp2p: z.object({ enabled: isOn }).prefault({}),
     })
     .prefault({}),
+  blocksync: z.object({ adaptive_sync: isOn }).prefault({}),
   tx_index: z.object({ indexer: z.string().default('kv') }).prefault({}),
   rpc: z
     .object({
@@ -102,7 +112,7 @@ export function homeAt(folder: string): Home {
   if (!read.success) {
     throw new BatonError('CONFIG_INVALID', `${configFile} has a wrong ${read.error.issues[0]!.path.join('.')}`)
   }
-  const { rpc, p2p, consensus, tx_index, ...files } = read.data
+  const { rpc, p2p, consensus, blocksync, tx_index, ...files } = read.data
   const isPlain = rpc.tls_cert_file === '' || rpc.tls_key_file === ''
   return {
     folder,
@@ -118,6 +128,8 @@ export function homeAt(folder: string): Home {
     rpc: exists && isPlain ? urlOf(rpc.laddr) : null,
     signer: files.priv_validator_laddr,
     checksDoubleSign: consensus.double_sign_check_height > 0,
+    syncsAdaptively: blocksync.adaptive_sync,
+    usesLibp2p: p2p.libp2p.enabled,
   }
 }
 

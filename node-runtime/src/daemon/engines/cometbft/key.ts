@@ -1,9 +1,10 @@
 /** Parses a validator's key in the format of CometBFT's `priv_validator_key.json`, and signs with it. */
-import { createHash, createPrivateKey, generateKeyPairSync, sign, verify } from 'node:crypto'
+import { createHash, createPrivateKey, createPublicKey, generateKeyPairSync, sign, verify } from 'node:crypto'
 import { BatonError } from '@baton/shared/base/errors'
 import { parseJson } from '@baton/shared/base/json-text'
 import { z } from 'zod'
 import type { KeyFile } from './key-file.ts'
+import type { CometbftConfig } from './kind.ts'
 
 export interface Validator {
   readonly publicKey: Uint8Array
@@ -42,7 +43,7 @@ export function validatorKeyOf(text: string, file: string): ValidatorKey {
   const read = parseJson(keySchema, text, 'CONFIG_INVALID', file)
   if (!read.ok) throw refuse('it needs pub_key and priv_key, each with type and value')
   const { pub_key, priv_key } = read.value
-  if (priv_key.type !== 'tendermint/PrivKeyEd25519') throw refuse(`keys of type ${priv_key.type} are not supported`)
+  if (priv_key.type !== 'tendermint/PrivKeyEd25519') throw unsupportedKey(file, priv_key.type)
   const bytes = Buffer.from(priv_key.value, 'base64')
   const publicKey = Buffer.from(pub_key.value, 'base64')
   if (bytes.length !== 2 * SEED_BYTES || !bytes.subarray(SEED_BYTES).equals(publicKey)) {
@@ -55,14 +56,44 @@ export function validatorKeyOf(text: string, file: string): ValidatorKey {
       remedy: 'use another copy of the key',
     })
   }
-  const [x, d] = [publicKey.toString('base64url'), seed.toString('base64url')]
-  const key = createPrivateKey({ key: { kty: 'OKP', crv: 'Ed25519', x, d }, format: 'jwk' })
   return {
-    publicKey,
-    address: addressOf(publicKey),
-    sign: (message) => sign(null, message, key),
-    verify: (message, signature) => verify(null, message, key, signature),
+    ...validatorOf(publicKey),
+    sign: signerOf(seed),
+    verify: (message, signature) => isSignedBy(signature, message, publicKey),
   }
+}
+
+/** @throws BatonError CONFIG_INVALID if `engine.publicKey` is set, and the key file has another key */
+export function checkConfiguredKey({ publicKey, keyFile }: CometbftConfig, key: Validator | null): void {
+  if (publicKey === undefined || key === null || Buffer.compare(publicKey, key.publicKey) === 0) return
+  throw new BatonError(
+    'CONFIG_INVALID',
+    `${keyFile} is the key of ${key.address}, and engine.publicKey that of ${addressOf(publicKey)}`,
+    {
+      remedy: 'remove the file, or correct the setting',
+    },
+  )
+}
+
+export function validatorOf(publicKey: Uint8Array): Validator {
+  return { publicKey, address: addressOf(publicKey) }
+}
+
+export function signerOf(seed: Buffer): (message: Uint8Array) => Uint8Array {
+  const key = privateKeyOf(seed)
+  return (message) => sign(null, message, key)
+}
+
+export function isSignedBy(signature: Uint8Array, message: Uint8Array, publicKey: Uint8Array): boolean {
+  const x = Buffer.from(publicKey).toString('base64url')
+  return verify(null, message, createPublicKey({ key: { kty: 'OKP', crv: 'Ed25519', x }, format: 'jwk' }), signature)
+}
+
+export function unsupportedKey(source: string, type: string): BatonError {
+  return new BatonError('CONFIG_INVALID', `${source} has a key of type ${type}: such keys are not supported`, {
+    why: 'Baton signs only with keys of type Ed25519',
+    remedy: 'keep this validator with its present signer',
+  })
 }
 
 /** The text of a key file with a new random key, for places where CometBFT needs a key that is not the validator's. */
@@ -78,8 +109,11 @@ export function standInKey(): string {
 }
 
 export function publicKeyOf(seed: Buffer): Buffer {
-  const key = createPrivateKey({ key: Buffer.concat([PKCS8_PREFIX, seed]), format: 'der', type: 'pkcs8' })
-  return Buffer.from(key.export({ format: 'jwk' }).x!, 'base64url')
+  return Buffer.from(privateKeyOf(seed).export({ format: 'jwk' }).x!, 'base64url')
+}
+
+function privateKeyOf(seed: Buffer) {
+  return createPrivateKey({ key: Buffer.concat([PKCS8_PREFIX, seed]), format: 'der', type: 'pkcs8' })
 }
 
 export function addressOf(publicKey: Uint8Array): string {

@@ -10,14 +10,20 @@ import { type EngineConfig, engineProblem, resolveProgram } from '../../../setup
 import type { Problem } from '../../../setup/config/problems.ts'
 import { address, command, flag, pathText, url, withoutEndSlash } from '../../../setup/config/values.ts'
 import { type EngineKind, NODE_FOLDER, type PortablePaths, replaceFolder } from '../engine-kind.ts'
+import { formatKeyUri, type HsmObject, isKeyUri, parseKeyUri } from '../hsm/key-uri.ts'
 
 /** Where `baton cometbft init` and `baton join` put the folder and the key, in the folder of a node. */
 export const ENGINE_FILES = { home: 'engine', key: 'validator.key.json' } as const
 const LOOPBACK = '127.0.0.1'
+const PUBLIC_KEY = "must be the validator's Ed25519 key in base64, as the daemon's show-validator prints it"
 
 const schema = z.object({
   home: pathText,
   key: pathText,
+  publicKey: z
+    .string(PUBLIC_KEY)
+    .regex(/^[A-Za-z0-9+/]{43}=$/, PUBLIC_KEY)
+    .optional(),
   passphrase: pathText.optional(),
   program: z
     .union([pathText, command], 'must be a program in quotes, or a list: the program and its arguments')
@@ -36,6 +42,10 @@ export interface CometbftConfig {
   readonly home: string
   /** File with the validator's key. */
   readonly keyFile: string
+  /** SG14: the key is in this HSM, and only `release` uses `keyFile`. */
+  readonly hsm?: HsmObject
+  /** Set for a node that signs with a share or an HSM, and never asks for the whole key. */
+  readonly publicKey?: Uint8Array
   /** Null: the key is not encrypted. */
   readonly passphraseFile: string | null
   /** SG3: an empty sign state signs nothing without an order. */
@@ -53,12 +63,15 @@ export const cometbft: EngineKind<Table, CometbftConfig> = {
   check,
   checkFiles,
   resolve(table, { folder, dataFolder }) {
-    const { home, key, passphrase, program: written = 'cometbft', signer, rpc, chain, awaitAdoption } = table
+    const { home, key, publicKey, passphrase, program: written = 'cometbft', signer, rpc, chain, awaitAdoption } = table
     const [program, ...args] = [written].flat()
+    const hsm = isKeyUri(key) ? (parseKeyUri(key) as HsmObject) : null
     return {
       kind: 'cometbft',
       home: resolve(folder, home),
-      keyFile: placeOf(resolve(folder, key), resolve(dataFolder, ENGINE_FILES.key)),
+      keyFile: placeOf(resolve(folder, hsm === null ? key : ENGINE_FILES.key), resolve(dataFolder, ENGINE_FILES.key)),
+      ...(hsm !== null && { hsm: { ...hsm, pinFile: resolve(folder, hsm.pinFile) } }),
+      ...(publicKey !== undefined && { publicKey: Buffer.from(publicKey, 'base64') }),
       passphraseFile: passphrase === undefined ? null : resolve(folder, passphrase),
       ...(awaitAdoption === true && { awaitsAdoption: true }),
       program: resolveProgram(folder, program!),
@@ -69,7 +82,7 @@ export const cometbft: EngineKind<Table, CometbftConfig> = {
   },
   signs: true,
   load: () => import('./open.ts'),
-  checkHost: async (config, folder) => (await import('./check-setup.ts')).checkHost(config, folder),
+  checkHost: async (engine, node) => (await import('./check-setup.ts')).checkHost({ ...node, engine }),
   tableForJoiner,
   stepsForJoiner,
 }
@@ -80,6 +93,11 @@ export function isCometbft(engine: EngineConfig | null): engine is CometbftConfi
 
 function checkFiles({ key }: Partial<Table>, folder: string): readonly Problem[] {
   const absolute = (path: string) => resolve(folder, path)
+  const hsm = key !== undefined && isKeyUri(key) ? parseKeyUri(key) : null
+  if (typeof hsm === 'string') return []
+  // The file may exist only for the node's service.
+  if (hsm !== null)
+    return existsSync(absolute(hsm.pinFile)) ? checkSecret(['engine', 'key'], hsm.pinFile, 'a PIN', absolute) : []
   // The file is missing until `baton cometbft adopt` writes it.
   if (key === undefined || !existsSync(absolute(key))) return []
   return checkSecret(['engine', 'key'], key, 'the key of a validator', absolute)
@@ -87,7 +105,18 @@ function checkFiles({ key }: Partial<Table>, folder: string): readonly Problem[]
 
 function check(table: Partial<Table>): readonly Problem[] {
   const lacksProgram = [table.program].flat()[0] === ''
-  return [...checkSigner(table), ...(lacksProgram ? [engineProblem('program', 'must begin with a program')] : [])]
+  return [
+    ...checkHsm(table),
+    ...checkSigner(table),
+    ...(lacksProgram ? [engineProblem('program', 'must begin with a program')] : []),
+  ]
+}
+
+function checkHsm({ key, publicKey }: Partial<Table>): readonly Problem[] {
+  if (key === undefined || !isKeyUri(key)) return []
+  const hsm = parseKeyUri(key)
+  if (typeof hsm === 'string') return [engineProblem('key', hsm)]
+  return publicKey === undefined ? [engineProblem('key', 'names an HSM, and so needs engine.publicKey')] : []
 }
 
 function checkSigner(table: Partial<Table>): readonly Problem[] {
@@ -110,10 +139,12 @@ function checkSigner(table: Partial<Table>): readonly Problem[] {
 }
 
 function tableForJoiner(config: CometbftConfig, portable: PortablePaths): Table {
-  const { home, passphraseFile, program, args = [], remote, awaitsAdoption } = config
+  const { home, passphraseFile, program, args = [], remote, awaitsAdoption, hsm, publicKey } = config
   const withNewHome = args.map((argument) => replaceFolder(argument, home, `${NODE_FOLDER}/${ENGINE_FILES.home}`))
   return {
     ...ENGINE_FILES,
+    ...(hsm && { key: formatKeyUri({ ...hsm, pinFile: portable.file(hsm.pinFile) }) }),
+    ...(publicKey && { publicKey: Buffer.from(publicKey).toString('base64') }),
     ...(awaitsAdoption && { awaitAdoption: true }),
     ...(passphraseFile === null ? {} : { passphrase: portable.file(passphraseFile) }),
     ...(remote === null ? { program: portable.command([program, ...withNewHome]) } : onOwnHost(remote)),
@@ -128,7 +159,7 @@ function onOwnHost({ signer, rpc, chain }: NonNullable<CometbftConfig['remote']>
   return { signer: formatAddress({ ...signer, host }), rpc: url.href.replace(/\/$/, ''), chain }
 }
 
-function stepsForJoiner({ home, passphrase, program = [], signer, rpc }: Table): readonly string[] {
+function stepsForJoiner({ home, key, publicKey, passphrase, program = [], signer, rpc }: Table): readonly string[] {
   const words = [program].flat().map((word) => shellWord(word))
   return [
     signer === undefined
@@ -138,6 +169,13 @@ function stepsForJoiner({ home, passphrase, program = [], signer, rpc }: Table):
     ...(passphrase === undefined
       ? []
       : [`Write a passphrase of at least 16 characters to ${passphrase}, with mode 0600.`]),
-    'Do not copy the key of the validator: the node gets it from its cluster.',
+    keyStep(key, publicKey),
   ]
+}
+
+function keyStep(key: string, publicKey: string | undefined): string {
+  if (isKeyUri(key)) return 'Give this host the HSM and the file with the PIN that engine.key names, with mode 0600.'
+  return publicKey === undefined
+    ? 'Do not copy the key of the validator: the node gets it from its cluster.'
+    : 'Split the key again for all nodes, and add the new share on every host: baton cometbft split.'
 }

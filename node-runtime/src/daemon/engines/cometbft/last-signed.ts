@@ -1,37 +1,59 @@
-/** Reads the cluster's last signature from the data folder of a stopped node. */
+/** Reads the cluster's last signature from the data folders of its stopped nodes. */
 
 import { existsSync } from 'node:fs'
 import { join } from 'node:path'
+import * as id from '@baton/shared/base/id-schemas'
 import type { NodeId } from '@baton/shared/base/ids'
+import { decideRelease, type StoredSignState } from '@baton/shared/core/mastership/signer/release'
 import { afterFork, stateInChain } from '@baton/shared/core/mastership/signer/sign-chains'
 import { isForChain } from '@baton/shared/core/mastership/signer/sign-orders'
 import { comparePlaces, NOTHING_SIGNED } from '@baton/shared/core/mastership/signer/sign-rules'
 import { signStateOf } from '@baton/shared/core/node/log/signatures'
 import { decodeContent } from '@baton/shared/formats/log/content-codec'
-import type { SignPlace, SignState } from '@baton/shared/formats/log/sign-state'
+import { SIGN_STEPS, type SignPlace, type SignState } from '@baton/shared/formats/log/sign-state'
+import { z } from 'zod'
 import type { NodeConfig } from '../../../setup/config/types.ts'
 import { DATABASE_FILE } from '../../store/schema.ts'
 import { readStoredNode } from '../../store/sqlite-store.ts'
 import { readFork } from './fork-file.ts'
+import { readAs } from './home.ts'
 import { readOrder } from './order-file.ts'
 import { refusal } from './refusal.ts'
+import { masterIn } from './running-validator.ts'
+import { stoppedLastAt } from './stop-order.ts'
 
 type Node = Pick<NodeConfig, 'dataFolder' | 'node'>
 
 const DECLARE_HEIGHT = 'name the last height that the validator can have signed, with --signed-up-to'
 
+const chainState = z.object({
+  chain: z.string().nullable(),
+  signedUpTo: z.object({ height: z.int().min(0), round: z.int().min(0), step: z.enum(SIGN_STEPS) }).nullable(),
+  lost: z.boolean(),
+})
+/** What `baton cometbft state --json` prints. */
+const printedState = chainState.extend({
+  node: id.nodeId,
+  cluster: z.string(),
+  owner: z.string(),
+  stopped: z.boolean(),
+  former: z.array(chainState),
+})
+
 /**
- * The highest height, round and step that this node knows as signed.
- * @param declared the last signature according to an operator. If the log has a higher one, that is returned.
+ * SG13: the last signature of the cluster, after which another signer may continue.
+ * @param declared the last signature according to an operator. If a log has a higher one, that is returned.
  * @param chain SG11: the chain id to look up; null for the chain that the cluster signs for now
- * @throws BatonError DATA_FOLDER_IN_USE, or BAD_REQUEST if nothing is declared and the log may be incomplete
+ * @param brought the sign states of other nodes
+ * @throws BatonError DATA_FOLDER_IN_USE, or BAD_REQUEST if nothing is declared and the logs may be incomplete
  */
 export function lastSigned(
   { dataFolder, node }: Node,
   declared: SignPlace | null,
   chain: string | null = null,
+  brought: ReadonlyMap<NodeId, StoredSignState> = new Map(),
 ): SignPlace {
-  const { master, state: logged } = logIn(dataFolder)
+  const { master, nodes, state: logged } = logIn(dataFolder)
   const fork = readFork(dataFolder)
   const state = (fork && afterFork(logged, fork)) ?? logged
   const inChain = chain === null ? state : stateInChain(state, chain)
@@ -39,19 +61,74 @@ export function lastSigned(
   // The order of `adopt` counts too, if the node has not yet written it to its log.
   const order = readOrder(dataFolder)
   const isOwn = order?.chain === undefined ? inChain === state : isForChain(order, chain ?? state.chain)
-  const adopted = isOwn ? (order?.place ?? null) : null
-  const places = [last, adopted, declared].filter((place) => place !== null)
-  if (declared === null) {
-    const elsewhere = `run this command on the host of ${master ?? 'the last master'}. If that is lost, ${DECLARE_HEIGHT}`
-    if (master === null) throw refusal(`${dataFolder} has no log of what the cluster has signed`, elsewhere)
-    if (master !== node) throw refusal(`${master} was the last master, and knows best what was signed`, elsewhere)
-    if (lost) throw refusal('the cluster has lost the log of what it signed', DECLARE_HEIGHT)
-    const where = chain === null ? '' : ` in the chain ${chain}`
-    if (places.length === 0)
+  const known = [last, isOwn ? (order?.place ?? null) : null].filter((place) => place !== null)
+  const elsewhere = `run this command on the host of ${master ?? 'the last master'}. If that is lost, ${DECLARE_HEIGHT}`
+  if (master === null && declared === null)
+    throw refusal(`${dataFolder} has no log of what the cluster has signed`, elsewhere)
+  const others = [...nodes, ...brought.keys(), master ?? node].filter((other) => other !== node)
+  const decision = decideRelease({
+    own: { last: known.toSorted(comparePlaces).at(-1) ?? null, lost },
+    hasStoppedLast: stoppedLastAt(dataFolder) !== null,
+    others: new Map(others.map((other) => [other, brought.get(other) ?? null])),
+    declared,
+  })
+  switch (decision.kind) {
+    case 'continue-after':
+      return decision.place
+    case 'log-lost':
+      throw refusal('the cluster has lost the log of what it signed', DECLARE_HEIGHT)
+    case 'never-signed': {
+      const where = chain === null ? '' : ` in the chain ${chain}`
       throw refusal(`the cluster has never signed${where}, so it does not know the last vote`, DECLARE_HEIGHT)
+    }
+    case 'unknown-states': {
+      const names = decision.nodes.join(', ')
+      const why =
+        master === node
+          ? `${node} has not stopped cleanly after the other nodes`
+          : `${master} was the last master that ${node} knows`
+      const bring = `run baton cometbft state --json on the hosts of ${names}, and give each output here as --sign-state`
+      throw refusal(`${why}, so ${names} may have signed more`, `${bring}. If a host is lost, ${DECLARE_HEIGHT}`)
+    }
   }
-  const { height, round, step } = places.toSorted(comparePlaces).at(-1)!
-  return { height, round, step }
+}
+
+/**
+ * Reads what `baton cometbft state --json` has printed on other hosts.
+ * @throws BatonError BAD_REQUEST, CONFIG_INVALID
+ */
+export function statesIn(
+  files: readonly string[],
+  config: NodeConfig,
+  chain: string | null,
+): Map<NodeId, StoredSignState> {
+  const again = 'stop that node, and run baton cometbft state --json on its host'
+  const states = new Map<NodeId, StoredSignState>()
+  for (const file of files) {
+    const read = printedState.safeParse(readAs(file, JSON.parse)).data
+    if (read === undefined) throw refusal(`${file} is no sign state of a node of version 0.5.0 or later`, again)
+    if (read.cluster !== config.cluster || read.owner !== ownerOf(config))
+      throw refusal(`${file} is of another cluster`, again)
+    if (!read.stopped) throw refusal(`${file} was written while ${read.node} ran, or had no log`, again)
+    if (states.has(read.node)) throw refusal(`two files have the sign state of ${read.node}`, 'give the newer one')
+    const inChain = [read, ...read.former].find((one) => chain === null || (one.chain ?? chain) === chain)
+    states.set(read.node, { last: inChain?.signedUpTo ?? null, lost: (inChain ?? read).lost })
+  }
+  return states
+}
+
+/** Tells clusters of one name apart: `init` calls each of them `validator`. */
+export function ownerOf({ genesis, cluster }: Pick<NodeConfig, 'genesis' | 'cluster'>): string {
+  return genesis.clusters.find((one) => one.cluster === cluster)?.ownerKeys[0] ?? genesis.network
+}
+
+/** Whether this folder has a log, and its node does not run. */
+export function isStoppedWithLog(dataFolder: string): boolean {
+  try {
+    return masterIn(dataFolder) === null && logIn(dataFolder).master !== null
+  } catch {
+    return false
+  }
 }
 
 /**
@@ -63,7 +140,7 @@ export function storedNodes(dataFolder: string): readonly NodeId[] {
 }
 
 interface Stored {
-  readonly master: string | null
+  readonly master: NodeId | null
   readonly nodes: readonly NodeId[]
   readonly state: SignState
 }

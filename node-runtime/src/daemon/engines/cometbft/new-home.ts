@@ -77,6 +77,7 @@ export function newHomes(old: Home, host: string, nodes: readonly NewNode[]): re
       // Its trusted block is long past.
       statesync: { enable: false },
       consensus: { wal_file: 'data/cs.wal/wal', double_sign_check_height: 0 },
+      ...(old.syncsAdaptively && { blocksync: { adaptive_sync: false } }),
       // Its database would get every block twice.
       ...(old.indexer === 'psql' ? { tx_index: { indexer: 'null' } } : {}),
       instrumentation: { prometheus: false },

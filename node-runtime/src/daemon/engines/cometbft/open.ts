@@ -9,8 +9,10 @@ import type { ChainEngine, EngineContext } from '../chain-engine.ts'
 import { ClusterSigner } from '../cluster-signer.ts'
 import { LastingRefusal } from '../lasting-refusal.ts'
 import { SignRequests } from '../sign-requests.ts'
+import { confiningCommand, needsConfinement, testConfinement, type ValidatorNode } from './confinement.ts'
 import { CometbftEngine } from './engine.ts'
 import type { CometbftConfig } from './kind.ts'
+import { StopOrder } from './stop-order.ts'
 import { ValidatorKeys } from './validator-keys.ts'
 
 /**
@@ -36,6 +38,7 @@ export function open(config: CometbftConfig, node: Node, { changed, othersHeight
     awaitsAdoption: config.awaitsAdoption === true,
     dataFolder,
     behind: () => engine.behind(),
+    isStalled: () => engine.isStalled,
     chain: () => engine.signed(),
     protocolOf: (peer) => node.links().protocolOf(peer),
     now: node.clock.now,
@@ -47,6 +50,8 @@ export function open(config: CometbftConfig, node: Node, { changed, othersHeight
     config,
     validator: () => keys.validator(),
     signing: (ask, bytes) => keys.signing(ask, bytes),
+    isSigningCostly: () => keys.isCostly,
+    launcher: launcherOf({ ...node.config, engine: config }, log),
     dataFolder,
     ask: (request, beforeLogWrite) => signer.ask(request, beforeLogWrite),
     objectionToChain: (chain) => signer.objectionToChain(chain),
@@ -73,6 +78,7 @@ export function open(config: CometbftConfig, node: Node, { changed, othersHeight
     log,
   })
   const keys = new ValidatorKeys(config, node, () => engine.chain()?.standing ?? null, changed)
+  const stopOrder = new StopOrder(node)
   return {
     start() {
       void keys.wholeKey
@@ -80,7 +86,7 @@ export function open(config: CometbftConfig, node: Node, { changed, othersHeight
         .then((canSign) => canSign && engine.start())
         .catch(node.fail)
     },
-    behind: () => (keys.wholeKey.isAwaited ? NO_KEY : (engine.behind() ?? keys.shares.whyCannotSign)),
+    behind: () => (keys.wholeKey.isAwaited ? NO_KEY : (engine.behind() ?? keys.whyCannotSign)),
     chain: () => engine.chain(),
     isConfirmed: () => signer.isConfirmed(),
     missedBlocks: () => engine.missedBlocks(),
@@ -95,7 +101,9 @@ export function open(config: CometbftConfig, node: Node, { changed, othersHeight
       signer.mastershipEnded()
       engine.demote()
     },
+    leave: () => stopOrder.leave(engine.lastVote),
     async stop() {
+      stopOrder.announce()
       signer.mastershipEnded()
       await Promise.all([keys.stop(), engine.stop()])
     },
@@ -105,6 +113,19 @@ export function open(config: CometbftConfig, node: Node, { changed, othersHeight
       onAnswer: (send) => requests.onAnswer(send),
       onKey: (from, message) => keys.wholeKey.onPeer(from, message),
       onShares: (from, message) => keys.shares.onPeer(from, message),
+      onStops: (from, token) => stopOrder.onStops(from, token),
     },
+  }
+}
+
+/** SH7: returns the words that precede the daemon's command. If this host cannot confine the daemon, it runs all the same. */
+function launcherOf(config: ValidatorNode, log: Node['log']): () => Promise<readonly string[]> {
+  let isPossible = false
+  return async () => {
+    if (!needsConfinement(config)) return []
+    const warning = isPossible ? null : await testConfinement(config)
+    isPossible = warning === null
+    if (warning !== null) log.warn({ event: 'engine-unconfined' }, warning)
+    return isPossible ? confiningCommand(config) : []
   }
 }

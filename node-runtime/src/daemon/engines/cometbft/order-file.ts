@@ -17,6 +17,7 @@ const schema = z.object({
   place: z.object({ height: z.int().min(0), round: z.int().min(0), step: z.enum(SIGN_STEPS) }).nullable(),
   at: z.int().min(0),
   chain: z.string().optional(),
+  hasStoppedSigner: z.boolean().optional(),
 })
 
 /** @param chain the chain id that the order is for; null if it is unknown */
@@ -25,8 +26,15 @@ export function writeOrder(
   place: SignPlace | null,
   chain: string | null = null,
   at = Date.now(),
+  hasStoppedSigner = false,
 ): void {
-  const order = { format: 'baton-signed-up-to/1', place, at, ...(chain !== null && { chain }) }
+  const order = {
+    format: 'baton-signed-up-to/1',
+    place,
+    at,
+    ...(chain !== null && { chain }),
+    ...(hasStoppedSigner && { hasStoppedSigner }),
+  }
   replaceFile(fileIn(dataFolder), `${JSON.stringify(order)}\n`)
   giveToOwnerOfFolder(fileIn(dataFolder))
 }

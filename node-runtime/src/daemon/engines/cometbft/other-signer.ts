@@ -4,31 +4,24 @@
  */
 
 import { setTimeout as sleep } from 'node:timers/promises'
-import { comparePlaces } from '@baton/shared/core/mastership/signer/sign-rules'
+import { BLOCKS_WITHOUT_VOTE, hasRecentVote } from '@baton/shared/core/mastership/signer/sign-gate'
+import { comparePlaces, nameOfPlace } from '@baton/shared/core/mastership/signer/sign-rules'
 import { SIGN_STEPS, type SignPlace } from '@baton/shared/formats/log/sign-state'
 import type { NodeConfig } from '../../../setup/config/types.ts'
 import { openShare } from '../shares/share-folder.ts'
 import { sharePaths } from '../shares/share-paths.ts'
+import { runningChain } from './engine-chain.ts'
 import { rpcOf, stateIn } from './home.ts'
 import { addressOf, readValidatorKey } from './key.ts'
 import { KeyFile } from './key-file.ts'
 import type { CometbftConfig } from './kind.ts'
 import { refusal } from './refusal.ts'
-import { roundTimeIn } from './round-time.ts'
+import { roundTimeIn, stalledAfterMs } from './round-time.ts'
+import { signedBy, undecidedVoteOf } from './rpc.ts'
 import { waitUntilCaughtUp } from './running-validator.ts'
 import { chainSignedIn } from './sign-bytes.ts'
 
 const POLL_MS = 100
-/**
- * How many blocks must lack the old signer's vote. One is not enough, because the last block's commit may still get
- * more votes.
- */
-const BLOCKS_WITHOUT_VOTE = 2
-/**
- * How long the chain must be without a new block to count as stalled. A height needs a second round when the stopped
- * validator is the proposer.
- */
-const STALLED_AFTER = { rounds: 2, msMin: 10_000 } as const
 const COPY_AGAIN = 'stop the old signer on all its hosts, and only then copy its sign state'
 
 /**
@@ -36,6 +29,7 @@ const COPY_AGAIN = 'stop the old signer on all its hosts, and only then copy its
  * @throws BatonError CONFIG_INVALID
  */
 export function ownAddress({ node, dataFolder, engine }: NodeConfig & { readonly engine: CometbftConfig }): string {
+  if (engine.publicKey !== undefined) return addressOf(engine.publicKey)
   const [share] = sharePaths(dataFolder)
   if (share === undefined) return readValidatorKey(new KeyFile(engine)).address
   return addressOf(openShare(share, node, engine.passphraseFile).publicKey)
@@ -74,7 +68,7 @@ function placeIn(file: string, chain: string | null): SignPlace {
  */
 export async function waitOutOldSigner(engine: CometbftConfig, address: string, place: SignPlace): Promise<void> {
   const url = rpcOf(engine)
-  const stalledMs = Math.max(STALLED_AFTER.msMin, STALLED_AFTER.rounds * roundTimeIn(engine.home).firstMs)
+  const stalledMs = stalledAfterMs(roundTimeIn(engine.home).firstMs)
   // Count from the higher of two heights: the copy may be outdated, and the chain may lack the signer's last votes.
   let startHeight: number | undefined
   for (let seen = { height: -1, at: 0 }; ; await sleep(POLL_MS)) {
@@ -89,6 +83,46 @@ export async function waitOutOldSigner(engine: CometbftConfig, address: string, 
     startHeight ??= Math.max(place.height, height)
     if (height >= startHeight + BLOCKS_WITHOUT_VOTE) return
     if (height > seen.height) seen = { height, at: performance.now() }
-    else if (performance.now() - seen.at >= stalledMs) return
+    else if (performance.now() - seen.at >= stalledMs) return checkUndecidedVote(url, address, place, COPY_AGAIN)
   }
+}
+
+/**
+ * SG12: compares an operator's confirmation with the chain, and waits while that cannot show yet whether another signer
+ * runs. It checks nothing if the daemon of this node cannot tell: the master checks again before it signs.
+ * @param declared the last signature according to the operator; null for the height that the chain is deciding
+ * @param logged returns the last signature in the log of this node
+ * @throws BatonError BAD_REQUEST if the chain contradicts the operator
+ */
+export async function checkNoOtherSigner(
+  engine: CometbftConfig,
+  declared: SignPlace | null,
+  logged: () => SignPlace | null,
+): Promise<void> {
+  const status = await runningChain(engine)
+  if (status === null || status.catchingUp) return
+  const [url, stalledMs] = [rpcOf(engine), stalledAfterMs(roundTimeIn(engine.home).firstMs)]
+  const remedy = 'find the other signer of this validator, and stop it for good'
+  // A signer that has just been stopped may have voted for the next block.
+  const limit = declared?.height ?? status.height + 1
+  for (let seen = { height: status.height, at: status.date }; ; await sleep(POLL_MS)) {
+    const inChain = await signedBy(url, status.validator, status.earliest).catch(() => null)
+    if (inChain === null || inChain.signed <= (logged()?.height ?? 0)) break
+    if (inChain.signed > limit) {
+      const orCorrect = declared === null ? '' : ', or correct --signed-up-to'
+      throw refusal(`the validator has signed height ${inChain.signed} without this cluster`, remedy + orCorrect)
+    }
+    if (inChain.height > seen.height) seen = { height: inChain.height, at: Date.now() }
+    if (!hasRecentVote(inChain) || Date.now() - seen.at >= stalledMs) break
+  }
+  if (declared === null) return
+  const known = [declared, logged() ?? declared].toSorted(comparePlaces)[1]!
+  await checkUndecidedVote(url, status.validator, known, `${remedy}. Then name at least that round in --signed-up-to`)
+}
+
+/** A stalled chain has no block with the validator's last votes, but the daemon may have received them. */
+async function checkUndecidedVote(url: string, address: string, known: SignPlace, remedy: string): Promise<void> {
+  const vote = await undecidedVoteOf(url, address).catch(() => null)
+  if (vote !== null && comparePlaces(vote, known) > 0)
+    throw refusal(`the daemon has received ${nameOfPlace(vote)} from this validator`, remedy)
 }

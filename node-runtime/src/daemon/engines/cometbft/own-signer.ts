@@ -13,7 +13,7 @@ import { readText } from '../../../platform/text/read-text.ts'
 import { replaceFile } from '../../../setup/identity/durable-file.ts'
 import { giveToOwnerOfFolder } from './file-owner.ts'
 import { chainOf, type Home, homeAt, readAs, signatureInFile, signedInFile } from './home.ts'
-import { keySchema, readValidatorKey, standInKey, type ValidatorKey, validatorKeyOf } from './key.ts'
+import { addressOf, keySchema, readValidatorKey, standInKey, type ValidatorKey, validatorKeyOf } from './key.ts'
 import { KeyFile } from './key-file.ts'
 import type { CometbftConfig } from './kind.ts'
 import { refusal } from './refusal.ts'
@@ -38,11 +38,13 @@ export function validatorIn(home: Home, engine: CometbftConfig): ValidatorKey {
     throw refusal(`${folder} has a remote signer at ${signer}, which alone knows the last vote`, WITH_ITS_STATE)
   }
   const batonKeyFile = new KeyFile(engine)
-  const batonAddress = batonKeyFile.exists() ? readValidatorKey(batonKeyFile).address : null
+  const publicKey = engine.publicKey ?? (batonKeyFile.exists() ? readValidatorKey(batonKeyFile).publicKey : null)
+  const batonAddress = publicKey && addressOf(publicKey)
   const files = [keyFile + ADOPTED_SUFFIX, keyFile].filter(existsSync)
   if (files.length === 0) throw refusal(`${folder} has no validator, since there is no ${keyFile}`, OTHER_FOLDER)
   const key = files.map(keyAt).find(({ address }) => address === (batonAddress ?? address))
-  if (key === undefined) throw refusal(`${engine.keyFile} is not the key in ${folder}`, OTHER_FOLDER)
+  if (key === undefined)
+    throw refusal(`${engine.publicKey ? 'engine.publicKey' : engine.keyFile} is not the key in ${folder}`, OTHER_FOLDER)
   if (batonKeyFile.exists() && existsSync(keyFile) && realpathSync(batonKeyFile.path) === realpathSync(keyFile)) {
     throw refusal(`engine.key is ${keyFile}, which must lose the key`, 'set engine.key to a file outside that folder')
   }
@@ -79,7 +81,8 @@ export function ownKeyIn(home: Home): string {
   const refuse = (why: string, remedy = 'name the folder of the validator, or the file with its key as --key') =>
     new BatonError('BAD_REQUEST', `${why}: nothing was written`, { remedy })
   if (signer !== '') {
-    const remedy = 'give --key with the backup of priv_validator_key.json, or with the softsign key of tmkms'
+    const remedy =
+      'add --shares, or give --key with the backup of priv_validator_key.json, or with the softsign key of tmkms'
     throw refuse(`${folder} has a remote signer at ${signer}, which has the key`, remedy)
   }
   if (!existsSync(keyFile)) throw refuse(`${folder} has no validator, since there is no ${keyFile}`)
@@ -91,14 +94,15 @@ export function ownKeyIn(home: Home): string {
 /**
  * Moves the key from a CometBFT folder to Baton, and puts a random key in its place, so that a process started there
  * cannot sign. A renamed copy stays in the folder. Safe to repeat.
+ * @param needsKey false for a node that signs with a share or an HSM, which gets no copy
  * @throws BatonError BAD_REQUEST, CONFIG_INVALID, STORAGE_FAILED
  */
-export function takeKey(home: Home, engine: CometbftConfig): void {
+export function takeKey(home: Home, engine: CometbftConfig, needsKey = true): void {
   const key = validatorIn(home, engine)
   const isInFolder = folderHasKey(home, key)
   if (isInFolder) writeSecret(home.keyFile + ADOPTED_SUFFIX, readText(home.keyFile))
   const batonKeyFile = new KeyFile(engine)
-  if (!batonKeyFile.exists()) {
+  if (needsKey && !batonKeyFile.exists()) {
     batonKeyFile.write(readText(home.keyFile + ADOPTED_SUFFIX))
     giveToOwnerOfFolder(batonKeyFile.path)
   }
@@ -116,12 +120,22 @@ export function keepSignState({ keyFile, stateFile }: Home): void {
 }
 
 /**
- * Gives the key and the last signed height, round and step back to CometBFT's own signer. If its state file is already
- * further ahead in the same chain, that file is kept.
+ * Gives the key and the last signed height, round and step back to CometBFT's own signer.
  * @throws BatonError CONFIG_INVALID, STORAGE_FAILED
  */
 export function giveKey(home: Home, batonKeyFile: KeyFile, last: SignPlace, chain: string | null): void {
   const key = readValidatorKey(batonKeyFile)
+  giveSignState(home, last, chain)
+  if (folderHasKey(home, key)) return
+  if (existsSync(home.keyFile)) writeSecret(home.keyFile + REPLACED_SUFFIX, readText(home.keyFile))
+  writeSecret(home.keyFile, batonKeyFile.read())
+}
+
+/**
+ * Writes the folder's state file, unless that is already further ahead in the same chain.
+ * @throws BatonError CONFIG_INVALID, STORAGE_FAILED
+ */
+export function giveSignState(home: Home, last: SignPlace, chain: string | null): void {
   const signed = signatureInFile(home)
   const chainInFile = signed && chainSignedIn(signed.bytes)
   const isOfOtherChain = chain !== null && chainInFile !== null && chainInFile !== chain
@@ -130,9 +144,6 @@ export function giveKey(home: Home, batonKeyFile: KeyFile, last: SignPlace, chai
     const state = { height: String(last.height), round: last.round, step: SIGN_STEPS.indexOf(last.step) + 1 }
     writeSecret(home.stateFile, `${JSON.stringify(state, null, 2)}\n`)
   }
-  if (folderHasKey(home, key)) return
-  if (existsSync(home.keyFile)) writeSecret(home.keyFile + REPLACED_SUFFIX, readText(home.keyFile))
-  writeSecret(home.keyFile, batonKeyFile.read())
 }
 
 /**

@@ -1,6 +1,6 @@
 /**
- * Parses and encodes the messages between CometBFT and its remote signer (`privval.Message` of versions 0.38, 0.39 and
- * 1.0). CometBFT sends requests, and Baton answers them in order.
+ * Parses and encodes the messages between CometBFT and its remote signer (`privval.Message` of versions 0.38 to 0.40
+ * and 1.0). CometBFT sends requests, and Baton answers them in order.
  */
 
 import { sha256 } from '@baton/shared/base/crypto/hash-node'
@@ -22,6 +22,8 @@ import {
 const ASK = { publicKey: 1, vote: 3, proposal: 5, ping: 7, bytes: 9 } as const
 const ANSWER = { publicKey: 2, vote: 4, proposal: 6, ping: 8, bytes: 10 } as const
 const ED25519 = 1
+/** The field `skip_extension_signing` of a `SignVoteRequest`, since CometBFT 1.0. */
+const SKIP_EXTENSION = 3
 /** The code of a `RemoteSignerError`. CometBFT only logs it. */
 const REFUSED = 1
 /**
@@ -34,6 +36,8 @@ const FIELD_BYTES_MAX = 8 * 1_024
 export interface SignAsk {
   readonly chain: string
   readonly request: SignRequest
+  /** True if only the first item of `texts` needs a signature. */
+  readonly skipsExtension?: boolean
   /**
    * The bytes to sign: the vote or proposal, then any vote extension.
    * @param date the timestamp to sign with; for a repeated request, that of the first signature
@@ -41,7 +45,7 @@ export interface SignAsk {
   texts(date: Uint8Array): readonly Uint8Array[]
   /**
    * Encodes the answer that carries the signatures.
-   * @param signatures one for each item of `texts`
+   * @param signatures one for each item of `texts` that needs one
    */
   signed(signatures: readonly Uint8Array[], date: Uint8Array): Uint8Array
   refused(why: string): Uint8Array
@@ -72,7 +76,7 @@ export function readAsk(bytes: Uint8Array): Ask {
   if (chain.length > LIMITS.signChainCharacters) throw new Error('the id of the chain is too long')
   const { height, round } = ask.request
   if (height < 0 || round < 0 || round >= 2 ** 31) throw new Error(`there is no height ${height}, round ${round}`)
-  return { ask: 'sign', ...ask }
+  return { ask: 'sign', ...ask, skipsExtension: act === 'vote' && wrapped.integer(SKIP_EXTENSION) !== 0 }
 }
 
 export function pong(): Uint8Array {
@@ -88,6 +92,11 @@ export function publicKeyAnswer({ publicKey }: Validator): Uint8Array {
 
 export function bytesRefused(): Uint8Array {
   return messageOf([bytesField(ANSWER.bytes, messageOf([errorField('Baton signs only votes and proposals')]))])
+}
+
+/** The bytes that need a signature. */
+export function wantedTexts({ texts, skipsExtension }: Pick<SignAsk, 'texts' | 'skipsExtension'>, date: Uint8Array) {
+  return texts(date).slice(0, skipsExtension === true ? 1 : undefined)
 }
 
 function voteAsk(bytes: Uint8Array, chain: string): SignAsk {

@@ -11,6 +11,8 @@ export interface ProcessPorts {
   /** Of the program, in messages. */
   readonly name: string
   readonly args: readonly string[]
+  /** Returns a command that runs the words after it, or none. Called before each start. */
+  readonly launcher?: () => Promise<readonly string[]>
   /** Holds the process id, for the commands of an operator. */
   readonly pidFile: string
   /** One of `args`, which only the daemon of this node has. A supervisor such as Cosmovisor passes it on to its child. */
@@ -54,13 +56,15 @@ export class EngineProcess {
   /** First ends a daemon that has outlived its node or its supervisor: it still has the ports and the database. */
   async start(): Promise<void> {
     await this.#end()
+    const launcher = (await this.#ports.launcher?.().catch((error: Error) => error)) ?? []
     if (this.#stopping) return
     const { stopFile } = this.#ports
     this.#isStopped = stopFile.exists()
     if (this.#isStopped) return this.#stayStopped()
     this.#looks ??= setInterval(() => stopFile.exists() && this.#stopForOperator(), STOP_FILE_LOOK_MS)
     this.#begun = performance.now()
-    const child = this.#spawn()
+    if (launcher instanceof Error) return this.#startLater(this.#cannotStart(launcher))
+    const child = this.#spawn(launcher)
     if (child !== null) this.#watch(child)
   }
 
@@ -109,11 +113,12 @@ export class EngineProcess {
   }
 
   /** `spawn` throws some errors itself, such as that for a program which is just being written. */
-  #spawn(): ChildProcess | null {
+  #spawn(launcher: readonly string[]): ChildProcess | null {
     const { program, args, environment, prepare } = this.#ports
     try {
       prepare()
-      return spawn(program, args, { env: environment, stdio: ['ignore', 'pipe', 'pipe'] })
+      const [first, ...words] = [...launcher, program, ...args]
+      return spawn(first!, words, { env: environment, stdio: ['ignore', 'pipe', 'pipe'] })
     } catch (error) {
       this.#startLater(this.#cannotStart(error as Error))
       return null

@@ -49,3 +49,8 @@ function timeoutsIn(file: string): z.infer<typeof timeoutsSchema> {
     return timeoutsSchema.parse({})
   }
 }
+
+/** How long a chain must be without a new block to count as stalled. One round passes whenever a proposer is down. */
+export function stalledAfterMs(roundMs: number): number {
+  return Math.max(10_000, 2 * roundMs)
+}

@@ -3,6 +3,7 @@
 import https from 'node:https'
 import { READ_LIMITS } from '@baton/shared/base/read-limits'
 import type { SignedChain } from '@baton/shared/core/mastership/signer/sign-gate'
+import type { SignPlace } from '@baton/shared/formats/log/sign-state'
 import { z } from 'zod'
 import { http } from '../../../platform/http/node-http.ts'
 import { wholeAnswer } from '../../../platform/http/whole-answer.ts'
@@ -13,14 +14,14 @@ const TIMEOUT_MS = 2_000
 const height = z.coerce.number().pipe(z.int().min(0))
 const statusSchema = z.object({
   result: z.object({
-    node_info: z.object({ network: z.string() }),
+    node_info: z.object({ network: z.string(), version: z.string().default('') }),
     sync_info: z.object({
       earliest_block_height: height,
       latest_block_height: height,
       latest_block_time: z.string(),
       catching_up: z.boolean(),
     }),
-    validator_info: z.object({ address: z.string() }),
+    validator_info: z.object({ address: z.string(), pub_key: z.unknown().optional() }),
   }),
 })
 /** A peer in `/dump_consensus_state`. One that has just connected has no `peer_state` yet. */
@@ -76,6 +77,18 @@ const SET_PAGE = 100
 const SET_PAGES_MAX = 100
 const querySchema = z.object({ result: z.object({ response: z.object({ value: z.string().nullish() }) }) })
 const stepSchema = z.object({ result: z.object({ round_state: z.object({ 'height/round/step': z.string() }) }) })
+const votesSchema = z.array(z.string()).nullable()
+const roundsSchema = z.object({
+  result: z.object({
+    round_state: z.object({
+      'height/round/step': z.string(),
+      height_vote_set: z.array(z.object({ round: z.coerce.number(), prevotes: votesSchema, precommits: votesSchema })),
+    }),
+  }),
+})
+const parametersSchema = z.object({
+  result: z.object({ consensus_params: z.object({ abci: z.object({ vote_extensions_enable_height: height }) }) }),
+})
 /** Matches round 0 with the step NewHeight (1) or NewRound (2). */
 const BEFORE_PROPOSAL = /\/0\/([12])$/
 /** The `block_id_flag` of a validator that has no vote in a commit. */
@@ -108,6 +121,37 @@ export async function statusOf(url: string): Promise<ChainStatus> {
     catchingUp,
     validator: result.validator_info.address,
   }
+}
+
+/**
+ * The node's version of CometBFT, and the public key of its validator as CometBFT writes it in JSON.
+ * @throws Error when the node does not answer
+ */
+export async function identityOf(url: string): Promise<{ readonly version: string; readonly publicKey: unknown }> {
+  const { node_info, validator_info } = statusSchema.parse(await get(`${url}/status`)).result
+  return { version: node_info.version.replace(/^v/, ''), publicKey: validator_info.pub_key }
+}
+
+/** @throws Error when the node does not answer, or is of version 1.0 or later */
+export async function extensionsEnabledAt(url: string, at: number): Promise<boolean> {
+  const { abci } = parametersSchema.parse(await get(`${url}/consensus_params?height=${at}`)).result.consensus_params
+  return abci.vote_extensions_enable_height > 0 && abci.vote_extensions_enable_height <= at
+}
+
+/**
+ * The validator's last vote that the node has received for the height that it is deciding; null if there is none.
+ * @throws Error when the node does not answer
+ */
+export async function undecidedVoteOf(url: string, address: string): Promise<SignPlace | null> {
+  const state = roundsSchema.parse(await get(`${url}/consensus_state`)).result.round_state
+  const height = Number.parseInt(state['height/round/step'], 10)
+  // A vote is shown as `Vote{INDEX:ADDRESS HEIGHT/ROUND/…`, with the first six bytes of the address.
+  const isOwn = (vote: string) => vote.includes(`:${address.slice(0, 12)} `)
+  const { round, precommits } =
+    state.height_vote_set
+      .toSorted((a, b) => a.round - b.round)
+      .findLast((one) => one.prevotes?.some(isOwn) || one.precommits?.some(isOwn)) ?? {}
+  return round === undefined ? null : { height, round, step: precommits?.some(isOwn) ? 'precommit' : 'prevote' }
 }
 
 /**

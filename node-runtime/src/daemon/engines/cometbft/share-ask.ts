@@ -3,10 +3,10 @@
 import { LIMITS } from '@baton/shared/base/limits'
 import type { ReadAsk } from '@baton/shared/core/mastership/signer/shares/ports'
 import type { EngineAsk } from '@baton/shared/formats/share-messages'
-import { readAsk } from './privval.ts'
+import { readAsk, wantedTexts } from './privval.ts'
 
-export function engineAskOf(request: Uint8Array, date: Uint8Array): EngineAsk {
-  return { bytes: Buffer.from(request).toString('base64'), date: Buffer.from(date).toString('base64') }
+export function engineAskOf(request: Uint8Array, date: Uint8Array, skipsExtension = false): EngineAsk {
+  return { bytes: Buffer.from(request).toString('base64'), date: Buffer.from(date).toString('base64'), skipsExtension }
 }
 
 export function readEngineAsk(ask: EngineAsk): ReadAsk | string {
@@ -15,7 +15,9 @@ export function readEngineAsk(ask: EngineAsk): ReadAsk | string {
     const read = readAsk(Buffer.from(ask.bytes, 'base64'))
     if (read.ask !== 'sign' || date.length > LIMITS.signDateBytes) return 'that is no vote or proposal'
     const { date: _, ...request } = read.request
-    return { request: { ...request, chain: read.chain }, texts: read.texts(date) }
+    // Only the master's word counts here: a master of version 0.4.0 wants a part for the extension in any case.
+    const texts = wantedTexts({ texts: read.texts, skipsExtension: ask.skipsExtension === true }, date)
+    return { request: { ...request, chain: read.chain }, texts }
   } catch (error) {
     return `the request cannot be read: ${(error as Error).message}`
   }

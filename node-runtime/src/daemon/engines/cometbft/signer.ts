@@ -2,27 +2,30 @@
  * Answers the requests that CometBFT sends to its remote signer. It signs only what the cluster has allowed and logged
  * (SG1 to SG3).
  */
-import type { Collected } from '@baton/shared/core/mastership/signer/shares/collector'
 import type { SignAnswer } from '@baton/shared/core/mastership/signer/sign-gate'
 import type { SignRequest } from '@baton/shared/formats/log/sign-state'
 import type { Validator, ValidatorKey } from './key.ts'
-import { bytesRefused, pong, publicKeyAnswer, readAsk, type SignAsk } from './privval.ts'
+import { bytesRefused, pong, publicKeyAnswer, readAsk, type SignAsk, wantedTexts } from './privval.ts'
 
-/** Makes the signatures for one request, with the whole key or with shares. */
+/** One signature for each text that needs one, or why there are none. */
+type Signatures = readonly Uint8Array[] | string
+
+/** Makes the signatures for one request: with the whole key, with shares, or in an HSM. */
 export interface Signing {
   /**
    * Called just before the request goes to the log, so that collecting partial signatures can overlap with replication.
+   * @param date the timestamp that the log is about to allow
    */
-  readonly begin?: () => void
+  readonly begin?: (date: Uint8Array) => void
   /**
    * Called when the request's log entry is held. Returns the signatures with the timestamp `date`, or why there are
    * none.
    */
-  readonly finish: (date: Uint8Array) => Promise<Collected> | Collected
+  readonly finish: (date: Uint8Array) => Promise<Signatures> | Signatures
 }
 
 export function signWithKey(key: ValidatorKey): SignerPorts['signing'] {
-  return (ask) => ({ finish: (date) => ask.texts(date).map((text) => key.sign(text)) })
+  return (ask) => ({ finish: (date) => wantedTexts(ask, date).map((text) => key.sign(text)) })
 }
 
 export interface SignerPorts {
@@ -31,7 +34,9 @@ export interface SignerPorts {
   readonly signing: (ask: SignAsk, bytes: Uint8Array) => Signing
   /** The public key to report when CometBFT asks for it. Default: `key`. */
   readonly reportedKey?: () => Validator
-  readonly ask: (request: SignRequest, beforeLogWrite?: () => void) => Promise<SignAnswer>
+  readonly ask: (request: SignRequest, beforeLogWrite?: Signing['begin']) => Promise<SignAnswer>
+  /** Whether the chain is known to have no vote extensions at this height. */
+  readonly hasNoExtensions?: (height: number) => boolean
   /**
    * A check before the request reaches the cluster. Gives the reason for a refusal, or null to let the request pass.
    */
@@ -48,6 +53,7 @@ export function cometbftSigner({
   signing,
   reportedKey,
   ask,
+  hasNoExtensions,
   screen,
   onAnswered,
 }: SignerPorts): (request: Uint8Array) => Promise<Uint8Array> {
@@ -63,7 +69,8 @@ export function cometbftSigner({
       default: {
         const startedAt = performance.now()
         const why = (await screen?.(message)) ?? null
-        const { begin, finish } = signing(message, bytes)
+        const skipsExtension = message.skipsExtension === true || hasNoExtensions?.(message.request.height) === true
+        const { begin, finish } = signing({ ...message, skipsExtension }, bytes)
         const refusal = (text: string): SignAnswer => ({ signs: false, why: text, last: null })
         const logged = why === null ? await ask(message.request, begin) : refusal(why)
         const signatures = logged.signs ? await finish(logged.date) : []

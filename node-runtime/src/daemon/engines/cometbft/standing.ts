@@ -6,6 +6,7 @@ import {
   type Standing,
 } from '@baton/shared/formats/engine-report'
 import { Message } from './fields.ts'
+import { stalledAfterMs } from './round-time.ts'
 import {
   awaitsTransactions,
   type ChainStatus,
@@ -35,8 +36,6 @@ export interface StandingPorts {
 const LOOK_MS = 1_000
 /** Longer than a look that waits in vain for a busy application. */
 const FRESH_MS = 8_000
-/** One round passes whenever a proposer is down. */
-const STALLED = { rounds: 2, msMin: 10_000 } as const
 /** Keys in the store `staking` of the Cosmos SDK, and the field of a validator there. */
 const STAKING = { validator: 0x21, operatorByConsensusAddress: 0x22, jailedField: 3 } as const
 
@@ -73,6 +72,10 @@ export class StandingWatch {
   /** Undefined for a block that has not been read. */
   hasVote(height: number): boolean | undefined {
     return this.#blocks.hasVote(height)
+  }
+
+  lastVote(): number {
+    return this.#blocks.lastVote
   }
 
   report(): Omit<ChainReport, 'signed'> | null {
@@ -137,7 +140,7 @@ export class StandingWatch {
   /** Null when the process cannot tell yet. */
   async #hasStalled(stillMs: number): Promise<boolean | null> {
     const { url, roundMs } = this.#ports
-    if (stillMs < Math.max(STALLED.msMin, STALLED.rounds * roundMs())) return false
+    if (stillMs < stalledAfterMs(roundMs())) return false
     const isIdle = await awaitsTransactions(url).catch(() => false)
     return isIdle === null ? null : !isIdle
   }
@@ -168,6 +171,8 @@ class RecentBlocks {
   #height = 0
   #evidence = 0
   #accusedAt: number | null = null
+  /** The last height that has been read and has the vote of the validator. */
+  lastVote = 0
 
   constructor(url: string, address: string, found: (misconduct: Misconduct, isOwn: boolean) => void) {
     this.#url = url
@@ -189,6 +194,7 @@ class RecentBlocks {
       }
       this.#height = height
       this.#voted.set(height, signers.includes(this.#address))
+      if (this.#voted.get(height)) this.lastVote = height
     }
   }
 

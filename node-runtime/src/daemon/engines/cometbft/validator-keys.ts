@@ -1,24 +1,38 @@
 /**
- * Chooses what this node signs with: the validator's whole key as long as the node has it, and otherwise its share
- * (SH5).
+ * Chooses what this node signs with: an HSM if `engine.key` names one (SG14), else the validator's whole key as long as
+ * the node has it, and otherwise its share (SH5).
  */
 import type { Node } from '../../node.ts'
+import { HsmKey } from '../hsm/hsm-key.ts'
 import { SharedKey } from '../shared-key.ts'
 import { KeyShares } from '../shares/key-shares.ts'
 import { chainOf, homeAt } from './home.ts'
-import { addressOf, readValidatorKey, type Validator, type ValidatorKey, validatorKeyOf } from './key.ts'
+import {
+  checkConfiguredKey,
+  readValidatorKey,
+  type Validator,
+  type ValidatorKey,
+  validatorKeyOf,
+  validatorOf,
+} from './key.ts'
 import { KeyFile } from './key-file.ts'
 import type { CometbftConfig } from './kind.ts'
+import { wantedTexts } from './privval.ts'
 import { engineAskOf, readEngineAsk } from './share-ask.ts'
 import { type SignerPorts, signWithKey } from './signer.ts'
 
 /** Returns the chain id and last height of the node's own engine; null while the engine is not caught up. */
 type EngineTip = () => { readonly id: string; readonly height: number } | null
 
+/** How often a node tests its HSM, so that a standby knows before it is needed. */
+const HSM_TEST_MS = 3_000
+
 export class ValidatorKeys {
   readonly wholeKey: SharedKey
   readonly shares: KeyShares
   readonly #file: KeyFile
+  readonly #configured: Uint8Array | null
+  readonly #hsm: HsmKey | null = null
   #key: ValidatorKey | null = null
 
   /** @throws BatonError CONFIG_INVALID, STORAGE_FAILED */
@@ -26,7 +40,13 @@ export class ValidatorKeys {
     const { log, send } = node
     this.#file = new KeyFile(config)
     // Read the key now, so that a bad file stops the start.
-    this.#loadWholeKey()
+    checkConfiguredKey(config, this.#loadWholeKey())
+    this.#configured = config.publicKey ?? null
+    if (config.hsm !== undefined) {
+      const hsm = new HsmKey(config.hsm, validatorOf(this.#configured!), node.config.dataFolder, changed)
+      node.job({ everyMs: HSM_TEST_MS, firstMs: 0 }, () => void hsm.test().catch(node.fail))
+      this.#hsm = hsm
+    }
     const warning = this.#file.seal()
     if (warning !== null) log.warn({ event: 'engine-key-plain' }, warning)
     let configuredChain: string | null | undefined
@@ -36,6 +56,7 @@ export class ValidatorKeys {
       changed,
       onWholeKeyDeleted: () => this.#forgetDeletedKey(),
       publicKey: () => (this.#file.exists() ? publicKeyIn(this.#file) : null),
+      configuredKey: this.#configured,
       chain() {
         if (configuredChain === undefined) configuredChain = config.remote?.chain ?? chainOf(homeAt(config.home))
         return engineTip()?.id ?? configuredChain
@@ -45,7 +66,7 @@ export class ValidatorKeys {
     })
     this.wholeKey = new SharedKey({
       file: this.#file,
-      hasShare: () => this.shares.publicKey !== null,
+      hasShare: () => this.#configured !== null || this.shares.publicKey !== null,
       cluster: node.config.cluster,
       links: () => node.links().open(),
       send,
@@ -59,27 +80,40 @@ export class ValidatorKeys {
    * @throws BatonError CONFIG_INVALID
    */
   validator(): Validator {
-    const publicKey = (this.#loadWholeKey()?.publicKey ?? this.shares.publicKey)!
-    return { publicKey, address: addressOf(publicKey) }
+    return validatorOf((this.#configured ?? this.#loadWholeKey()?.publicKey ?? this.shares.publicKey)!)
+  }
+
+  /** Why this node should not be master; null if it can sign. */
+  get whyCannotSign(): string | null {
+    return this.#hsm === null ? this.shares.whyCannotSign : this.#hsm.problem
+  }
+
+  /** Whether each signature takes milliseconds. */
+  get isCostly(): boolean {
+    return this.#hsm !== null || this.#key === null
   }
 
   readonly signing: SignerPorts['signing'] = (ask, bytes) => {
+    const hsm = this.#hsm
+    if (hsm !== null) return { finish: (date) => hsm.sign(wantedTexts(ask, date)) }
     this.#forgetDeletedKey()
     if (this.#key !== null) return signWithKey(this.#key)(ask, bytes)
-    const collect = (date: Uint8Array) => this.shares.sign(engineAskOf(bytes, date))
-    let startedEarly: ReturnType<typeof collect> | null = null
+    const collect = async (date: Uint8Array) => {
+      const collected = await this.shares.sign(engineAskOf(bytes, date, ask.skipsExtension))
+      return typeof collected === 'string' ? collected : collected.map((one) => Buffer.from(one, 'hex'))
+    }
+    let early: { readonly date: Uint8Array; readonly signatures: ReturnType<typeof collect> } | null = null
     return {
-      begin() {
-        startedEarly = collect(ask.request.date)
+      begin(date) {
+        early = { date, signatures: collect(date) }
       },
-      // A repeated request is signed with the timestamp of the first request. If that differs, collect again.
-      finish: (date) =>
-        startedEarly !== null && Buffer.compare(date, ask.request.date) === 0 ? startedEarly : collect(date),
+      finish: (date) => (early !== null && Buffer.compare(date, early.date) === 0 ? early.signatures : collect(date)),
     }
   }
 
   async stop(): Promise<void> {
     this.wholeKey.stop()
+    this.#hsm?.stop()
     await this.shares.stop()
   }
 

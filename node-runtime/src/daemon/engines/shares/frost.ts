@@ -1,33 +1,22 @@
 /**
- * The cryptography of key shares: FROST(Ed25519, SHA-512) of RFC 9591, from `@noble/curves`. The result is an ordinary
- * Ed25519 signature.
+ * The cryptography of key shares: FROST(Ed25519, SHA-512) of RFC 9591. The result is an ordinary Ed25519 signature.
  */
-import { createHash, createPrivateKey, createPublicKey, hkdfSync, sign, verify } from 'node:crypto'
+import { hkdfSync, randomBytes } from 'node:crypto'
 import { sha256 } from '@baton/shared/base/crypto/hash-node'
 import type { NodeId } from '@baton/shared/base/ids'
 import type { Share, Signers } from '@baton/shared/core/mastership/signer/shares/ports'
 import type { ShareEntry } from '@baton/shared/formats/share-messages'
-import { createFROST, type FROST } from '@noble/curves/abstract/frost.js'
 import { ed25519, ed25519_FROST } from '@noble/curves/ed25519.js'
+import { isSignedBy, publicKeyOf as publicKeyOfSeed, signerOf } from '../cometbft/key.ts'
+import { type Commitment, identifierOf, librarySigner } from './frost-library.ts'
+import { loadSodium, type Sodium, sodiumSigner } from './frost-sodium.ts'
 import { SHARE_FORMAT, type ShareFile } from './share-file.ts'
-import { sodiumPoint } from './sodium-point.ts'
 
 const POINT_BYTES = 32
+const SIGNATURE_BYTES = 64
 const SPLIT_CHARACTERS = 16
 const hex = (bytes: Uint8Array) => Buffer.from(bytes).toString('hex')
 const bytesOf = (text: string) => new Uint8Array(Buffer.from(text, 'hex'))
-
-const nativePoint = sodiumPoint()
-const Point = nativePoint ?? ed25519.Point
-export const frost: FROST =
-  nativePoint === null
-    ? ed25519_FROST
-    : createFROST({
-        name: 'FROST-ED25519-SHA512-v1',
-        Point: nativePoint,
-        hash: (bytes) => new Uint8Array(createHash('sha512').update(bytes).digest()),
-        H2: '',
-      })
 
 /**
  * Splits the validator's key, as a trusted dealer, into one share file for each node.
@@ -35,7 +24,7 @@ export const frost: FROST =
  */
 export function splitKey(seed: Uint8Array, nodes: readonly NodeId[], threshold: number): readonly ShareFile[] {
   const scalar = ed25519.Point.Fn.toBytes(ed25519.utils.getExtendedPublicKey(seed).scalar)
-  const dealt = frost.trustedDealer({ min: threshold, max: nodes.length }, undefined, scalar)
+  const dealt = ed25519_FROST.trustedDealer({ min: threshold, max: nodes.length }, undefined, scalar)
   // Derive the voucher keys from the seed, so that they are the same in every split. Holders can then verify each
   // other's entries while the shares are being renewed.
   const voucherKeys = nodes.map((node) => new Uint8Array(hkdfSync('sha512', seed, '', `baton voucher ${node}`, 32)))
@@ -44,7 +33,7 @@ export function splitKey(seed: Uint8Array, nodes: readonly NodeId[], threshold: 
     commitments: dealt.public.commitments.map(hex),
     holders: nodes.map((node, at) => ({
       node,
-      publicShare: hex(dealt.public.verifyingShares[identifierAt(at)]!),
+      publicShare: hex(dealt.public.verifyingShares[identifierOf(at + 1)]!),
       voucherKey: hex(ed25519.getPublicKey(voucherKeys[at]!)),
     })),
   }
@@ -52,7 +41,7 @@ export function splitKey(seed: Uint8Array, nodes: readonly NodeId[], threshold: 
     format: SHARE_FORMAT,
     node,
     ...shared,
-    secret: { share: hex(dealt.secretShares[identifierAt(at)]!.signingShare), voucherKey: hex(voucherKeys[at]!) },
+    secret: { share: hex(dealt.secretShares[identifierOf(at + 1)]!.signingShare), voucherKey: hex(voucherKeys[at]!) },
   }))
 }
 
@@ -74,75 +63,86 @@ export function publicKeyOf({ commitments }: ShareFile): Uint8Array {
  * @throws Error if the file's secret values do not match its public values
  */
 export function shareOf(file: ShareFile): Share {
+  return shareWith(loadSodium(), file)
+}
+
+/** @param sodium null: the FROST library does all arithmetic */
+export function shareWith(sodium: Sodium | null, file: ShareFile): Share {
   const holders = file.holders.map(({ node }) => node)
-  const idOf = (node: string) => identifierAt(holders.indexOf(node as NodeId))
-  const [split, threshold] = [splitOf(file), file.commitments.length]
-  const secret = { identifier: idOf(file.node), signingShare: bytesOf(file.secret.share) }
+  const idOf = (node: string) => holders.indexOf(node as NodeId) + 1
   const group = {
-    signers: { min: threshold, max: holders.length },
     commitments: file.commitments.map(bytesOf),
-    verifyingShares: Object.fromEntries(file.holders.map((one) => [idOf(one.node), bytesOf(one.publicShare)])),
-  } as Parameters<FROST['aggregate']>[0]
-  frost.validateSecret(secret, group)
-  const jwk = (x: string) => ({ kty: 'OKP', crv: 'Ed25519', x: Buffer.from(x, 'hex').toString('base64url') })
-  const publicOf = (x: string) => createPublicKey({ key: jwk(x), format: 'jwk' })
-  const voucherKeys = new Map(file.holders.map(({ node, voucherKey }) => [node, publicOf(voucherKey)]))
-  const d = Buffer.from(file.secret.voucherKey, 'hex').toString('base64url')
-  const ownVoucherKey = createPrivateKey({
-    key: { ...voucherKeys.get(file.node)!.export({ format: 'jwk' }), d },
-    format: 'jwk',
-  })
-  const validator = publicOf(file.commitments[0]!)
-  const listOf = (signers: Signers) =>
-    Object.entries(signers).map(([node, commitment]) => {
-      const [hiding, binding] = pointsOf(commitment)
-      return { identifier: idOf(node), hiding, binding }
-    }) as Parameters<FROST['aggregate']>[1]
+    publicShares: file.holders.map(({ publicShare }) => bytesOf(publicShare)),
+  }
+  const [id, secret] = [idOf(file.node), bytesOf(file.secret.share)]
+  const library = librarySigner(group, id, secret)
+  const signer = sodium === null ? library : sodiumSigner(sodium, group, id, secret)
+  const voucherKeys = new Map(file.holders.map(({ node, voucherKey }) => [node, bytesOf(voucherKey)]))
+  const voucherSeed = Buffer.from(file.secret.voucherKey, 'hex')
+  if (!publicKeyOfSeed(voucherSeed).equals(voucherKeys.get(file.node)!))
+    throw new Error('the key for vouchers does not fit')
+  const { sign: signVoucher, verify } = plainSignatures(sodium, voucherSeed)
+  const listOf = (signers: Signers): readonly Commitment[] =>
+    Object.entries(signers).map(([node, commitment]) => ({ id: idOf(node), ...pointsOf(commitment) }))
   const textOf = ({ chain, height, round, step, content, block, token }: ShareEntry) =>
     Buffer.from(JSON.stringify([chain, height, round, step, content, block, token.generation, token.epoch]))
 
-  const share: Share = {
-    split,
-    threshold,
+  return {
+    split: splitOf(file),
+    threshold: file.commitments.length,
     holders,
     nonce() {
-      const { nonces, commitments } = frost.commit(secret)
+      const { hiding, binding, sign } = signer.commit(randomBytes)
       return {
-        commitment: hex(commitments.hiding) + hex(commitments.binding),
-        sign: (signers, text) => orNull(() => hex(frost.signShare(secret, group, nonces, listOf(signers), text))),
+        commitment: hex(hiding) + hex(binding),
+        sign: (signers, text) => orNull(() => hex(sign(listOf(signers), text))),
       }
     },
-    isCommitment: (commitment) => orNull(() => pointsOf(commitment).map((one) => Point.fromBytes(one))) !== null,
+    isCommitment: (commitment) => orNull(() => Object.values(pointsOf(commitment)).every(isPoint)) === true,
     combine(signers, text, parts) {
-      const byId = Object.fromEntries(Object.entries(parts).map(([node, part]) => [idOf(node), bytesOf(part)]))
-      const signature = orNull(() => frost.aggregate(group, listOf(signers), text, byId))
-      if (signature !== null && verify(null, text, validator, signature)) return { signature }
+      const partOf = (node: string) => bytesOf(parts[node] ?? '')
+      const signature = orNull(() => signer.aggregate(listOf(signers), text, Object.keys(signers).map(partOf)))
+      if (signature !== null) return { signature: hex(signature) }
       const isValidPart = (node: string) =>
-        orNull(() => frost.verifyShare(group, listOf(signers), text, idOf(node), byId[idOf(node)]!)) === true
+        orNull(() => library.isValidPart(listOf(signers), text, idOf(node), partOf(node))) === true
       return { liars: holders.filter((node) => node !== file.node && node in parts && !isValidPart(node)) }
     },
-    vouch: (entry) => hex(sign(null, textOf(entry), ownVoucherKey)),
-    isVouched({ entry, by, voucher }) {
-      const key = voucherKeys.get(by)
-      return key !== undefined && verify(null, textOf(entry), key, bytesOf(voucher))
-    },
+    isSignature: (signature, text) => verify(bytesOf(signature), text, group.commitments[0]!),
+    vouch: (entry) => hex(signVoucher(textOf(entry))),
+    isVouched: ({ entry, by, voucher }) =>
+      voucherKeys.has(by) && verify(bytesOf(voucher), textOf(entry), voucherKeys.get(by)!),
   }
-  if (createPublicKey(ownVoucherKey).equals(voucherKeys.get(file.node)!)) return share
-  throw new Error('the key for vouchers does not fit')
+
+  function isPoint(bytes: Uint8Array): boolean {
+    if (sodium !== null) return sodium.crypto_core_ed25519_is_valid_point(bytes)
+    const point = ed25519.Point.fromBytes(bytes)
+    return !point.is0() && point.isTorsionFree()
+  }
 }
 
-function pointsOf(commitment: string): readonly [Uint8Array, Uint8Array] {
+/** Ordinary Ed25519 signatures, for vouchers. libsodium takes less than half the time of OpenSSL. */
+function plainSignatures(sodium: Sodium | null, seed: Buffer) {
+  if (sodium === null) return { sign: signerOf(seed), verify: isSignedBy }
+  const pair = Buffer.concat([seed, publicKeyOfSeed(seed)])
+  return {
+    sign(text: Uint8Array): Uint8Array {
+      const signature = new Uint8Array(SIGNATURE_BYTES)
+      sodium.crypto_sign_detached(signature, text, pair)
+      return signature
+    },
+    verify: (signature: Uint8Array, text: Uint8Array, publicKey: Uint8Array) =>
+      signature.length === SIGNATURE_BYTES && sodium.crypto_sign_verify_detached(signature, text, publicKey),
+  }
+}
+
+function pointsOf(commitment: string): Omit<Commitment, 'id'> {
   const bytes = bytesOf(commitment)
   if (bytes.length !== 2 * POINT_BYTES) throw new RangeError('a commitment has two points')
-  return [bytes.slice(0, POINT_BYTES), bytes.slice(POINT_BYTES)]
-}
-
-function identifierAt(place: number): string {
-  return frost.Identifier.fromNumber(place + 1)
+  return { hiding: bytes.slice(0, POINT_BYTES), binding: bytes.slice(POINT_BYTES) }
 }
 
 /**
- * Returns null in place of an exception. The FROST library throws on any malformed value, and the values come from
+ * Returns null in place of an exception. FROST throws on any malformed value, and the values come from
  * other nodes.
  */
 function orNull<Value>(compute: () => Value): Value | null {

@@ -9,15 +9,16 @@ import type { Collected } from '@baton/shared/core/mastership/signer/shares/coll
 import { HOLDER_OFFER_MS, HOLDER_POLL_MS, Holder } from '@baton/shared/core/mastership/signer/shares/holder'
 import type { SharePorts } from '@baton/shared/core/mastership/signer/shares/ports'
 import { patienceMs } from '@baton/shared/formats/genesis/waits'
-import type { SharesMessage } from '@baton/shared/formats/peer-messages'
-import type { EngineAsk, ShareMessage } from '@baton/shared/formats/share-messages'
+import { SHARDS_SINCE, type SharesMessage } from '@baton/shared/formats/peer-messages'
+import type { EngineAsk, ShardMessage, ShareMessage } from '@baton/shared/formats/share-messages'
 import { readShareMessage } from '@baton/shared/wire/share-messages'
 import { canReplace } from '../../../platform/files/writable.ts'
 import { whyNoSodium } from '../../chain/verifier/libraries.ts'
 import type { Node } from '../../node.ts'
 import { KeyFile } from '../cometbft/key-file.ts'
 import { RecordFiles } from './record-files.ts'
-import { deleteShare, openShare, type StoredShare } from './share-folder.ts'
+import { ShardExchange } from './shard-exchange.ts'
+import { deleteShare, newestFirst, openShare, type StoredShare } from './share-folder.ts'
 import { sharePaths, sharesFolder } from './share-paths.ts'
 
 export interface KeySharesPorts extends Pick<SharePorts, 'read' | 'decided'> {
@@ -29,6 +30,8 @@ export interface KeySharesPorts extends Pick<SharePorts, 'read' | 'decided'> {
   readonly onWholeKeyDeleted: () => void
   /** The public key of the whole key; null if its file is missing or unreadable. */
   readonly publicKey: () => Uint8Array | null
+  /** `engine.publicKey` of a node that signs only with shares. */
+  readonly configuredKey: Uint8Array | null
   /** The id of the chain for which the node's engine is set up. */
   readonly chain: () => string | null
 }
@@ -41,6 +44,7 @@ export class KeyShares {
   readonly #node: Node
   readonly #ports: KeySharesPorts
   readonly #disk: RecordFiles
+  readonly #shards: ShardExchange
   #holder: Holder | null = null
   /** This node's usable shares, newest first. */
   #stored: readonly StoredShare[] = []
@@ -55,13 +59,24 @@ export class KeyShares {
     this.#node = node
     this.#ports = ports
     this.#disk = new RecordFiles(sharesFolder(node.config.dataFolder), (chain) => chain === ports.chain(), node.fail)
+    const { node: self, cluster, peers, dataFolder } = node.config
+    this.#shards = new ShardExchange({
+      self,
+      others: peers.flatMap((peer) => (peer.cluster === cluster && peer.node !== self ? peer.node : [])),
+      dataFolder,
+      passphraseFile: ports.passphraseFile,
+      newestShare: () => this.#stored[0],
+      send: (to, message) => (node.links().protocolOf(to) ?? 0) >= SHARDS_SINCE && this.#send(to, message),
+    })
     const poll = node.job({ everyMs: HOLDER_POLL_MS, firstMs: 'rest' }, () => this.#holder?.poll())
     node.job({ everyMs: HOLDER_OFFER_MS }, () => {
+      this.#shards.advance()
       this.#load()
-      if (this.#holder === null) return
-      poll.wake(0)
-      this.#holder.broadcastOffers()
-      this.#deleteReplacedSecrets()
+      if (this.#holder !== null) {
+        poll.wake(0)
+        this.#holder.broadcastOffers()
+        this.#deleteReplacedSecrets()
+      }
       const whyCannotSign = this.#findWhyCannotSign()
       if (whyCannotSign === this.#whyCannotSign) return
       this.#whyCannotSign = whyCannotSign
@@ -72,6 +87,7 @@ export class KeyShares {
     node.on('event', ({ kind }) => kind === 'tokenSeen' && this.#holder?.poll())
     node.alert('key-shares', () => this.#alertReasons().join('. ') || null)
     this.#load()
+    this.#whyCannotSign = this.#findWhyCannotSign()
   }
 
   /** The validator's public key; null if this node has no share. */
@@ -112,6 +128,7 @@ export class KeyShares {
   onPeer(from: NodeId, { message: text }: SharesMessage): void {
     const message = readShareMessage(text)
     if (message === null) this.#node.refused(from, 'PEER_MALFORMED', 'a message about shares that cannot be read')
+    else if (message.k === 'shard') this.#shards.onMessage(from, message)
     else if (this.#holder !== null) this.#holder.onMessage(from, message)
     // A node without a share has signed nothing. It replies anyway, so that the sender need not wait for it.
     else if (message.k === 'echo') this.#send(from, { k: 'echoed', id: message.id, last: null })
@@ -122,9 +139,12 @@ export class KeyShares {
   }
 
   #findWhyCannotSign(): string | null {
-    if (this.#ports.wholeKey.exists()) return null
-    if (this.#stored.length === 0)
-      return `its share is missing in ${sharesFolder(this.#node.config.dataFolder)}: renew the shares (baton cometbft split)`
+    const { wholeKey, configuredKey } = this.#ports
+    if ((this.#holder === null && configuredKey === null) || wholeKey.exists()) return null
+    if (this.#stored.length === 0) {
+      const remedy = 'add it (baton cometbft add-share), or renew the shares (baton cometbft split)'
+      return this.#shards.problem ?? `its share is missing in ${sharesFolder(this.#node.config.dataFolder)}: ${remedy}`
+    }
     return this.#holder!.collector.lacksUsableSplit()
       ? 'it has no share of the split that the other holders have'
       : null
@@ -141,7 +161,7 @@ export class KeyShares {
       const attempt = changedAt(path)
       try {
         const added = this.#open(path)
-        this.#stored = [...this.#stored, added].sort((a, b) => b.createdAt.localeCompare(a.createdAt))
+        this.#stored = [...this.#stored, added].sort(newestFirst)
         log.info({ event: 'share-taken', split: added.share.split }, `this node has a share of ${added.share.split}`)
       } catch (error) {
         this.#unusable.set(path, { why: (error as Error).message, changedAt: attempt })
@@ -154,15 +174,15 @@ export class KeyShares {
   }
 
   #open(path: string): StoredShare {
-    const { passphraseFile, publicKey } = this.#ports
+    const { passphraseFile, publicKey, configuredKey } = this.#ports
     const stored = openShare(path, this.#node.config.node, passphraseFile)
-    if (Buffer.compare(stored.publicKey, publicKey() ?? this.publicKey ?? stored.publicKey) !== 0)
+    if (Buffer.compare(stored.publicKey, configuredKey ?? publicKey() ?? this.publicKey ?? stored.publicKey) !== 0)
       throw new Error(`${path} is a share of another validator's key: delete it`)
     new KeyFile({ keyFile: path, passphraseFile }).seal()
     return stored
   }
 
-  #send(to: NodeId, message: ShareMessage): void {
+  #send(to: NodeId, message: ShareMessage | ShardMessage): void {
     this.#node.send(to, { t: 'shares', message: JSON.stringify(message) })
   }
 
@@ -178,6 +198,7 @@ export class KeyShares {
       read: this.#ports.read,
       decided: this.#ports.decided,
       send: (to, message) => this.#send(to, message),
+      flush: () => this.#node.links().flush(),
       disk: this.#disk,
       blame: (peer, why) => {
         if (this.#blamed.get(peer)?.why !== why) log.warn({ event: 'holder-blamed', peer, why }, `${peer}: ${why}`)
@@ -186,12 +207,12 @@ export class KeyShares {
     }
   }
 
-  /** SH5: deletes older shares and the whole key, once every other holder reports a share of the newest split. */
+  /** SH5: deletes older shares and the whole key, once every other holder reports the same split as its newest. */
   #deleteReplacedSecrets(): void {
     const { log } = this.#node
     const { wholeKey } = this.#ports
     const [newest, ...older] = this.#stored
-    if (newest === undefined || this.#holder!.collector.holdersWithout(newest.share).length > 0) return
+    if (newest === undefined || this.#holder!.collector.holdersWithoutNewest(newest.share).length > 0) return
     for (const stored of older) {
       deleteShare(stored)
       log.info({ event: 'share-deleted', split: stored.share.split }, `the share of ${stored.share.split} is deleted`)
@@ -213,14 +234,18 @@ export class KeyShares {
     const now = this.#node.clock.now()
     for (const [node, { at }] of this.#blamed) if (now - at >= BLAMED_MS) this.#blamed.delete(node)
     const newest = this.#stored[0]?.share
-    const without = newest === undefined ? [] : this.#holder!.collector.holdersWithout(newest)
+    const without = newest === undefined ? [] : this.#holder!.collector.holdersWithoutNewest(newest)
     const kept = wholeKey.exists() ? 'the whole key' : this.#stored.length > 1 ? 'an older share' : null
     const keeps = kept === null ? '' : `, so this node keeps ${kept}`
     const isStuck = newest !== undefined && wholeKey.exists() && !this.#mayDeleteWholeKey()
     return [
       ...[...this.#blamed].map(([node, { why }]) => `${node} may be taken or broken: ${why}`),
-      ...(without.length > 0 ? [`${without.join(', ')}: silent, or without a share of ${newest!.split}${keeps}`] : []),
+      ...(without.length > 0
+        ? [`${without.join(', ')}: silent, or without ${newest!.split} as the newest share${keeps}`]
+        : []),
       ...(isStuck ? [`${wholeKey.path} is read-only, or not the key of these shares: remove it yourself`] : []),
+      ...(this.#shards.problem === null ? [] : [this.#shards.problem]),
+      ...this.#disk.damaged().map((path) => `${path} is damaged: delete it while the other holders run`),
       ...[...this.#unusable.values()].map(({ why }) => why),
     ]
   }

@@ -2,7 +2,7 @@
  * The paths of a node's key shares. This file is separate so that code which needs only the paths does not load FROST.
  */
 import { existsSync, readdirSync } from 'node:fs'
-import { join } from 'node:path'
+import { basename, join } from 'node:path'
 
 const ENDING = '.share.json'
 
@@ -10,8 +10,24 @@ export function sharesFolder(dataFolder: string): string {
   return join(dataFolder, 'shares')
 }
 
-export function sharePath(dataFolder: string, split: string): string {
-  return join(sharesFolder(dataFolder), split + ENDING)
+/** SH5: the path for a share that becomes the newest of this node. The name has its position among those added here. */
+export function nextSharePath(dataFolder: string, split: string): string {
+  const position = Math.max(-1, ...sharePaths(dataFolder).map(positionOf)) + 1
+  return join(sharesFolder(dataFolder), `${split}${position === 0 ? '' : `.${position}`}${ENDING}`)
+}
+
+/** 0 for the first share of a node, and for every share that version 0.4.0 has added. */
+export function positionOf(path: string): number {
+  return Number(/^\w+\.(\d+)\./.exec(basename(path))?.[1] ?? 0)
+}
+
+export function isOfSplit(path: string, split: string): boolean {
+  return basename(path).startsWith(`${split}.`)
+}
+
+/** SH6: where a shard of Horcrux lies until the node has made it a share. */
+export function shardPath(dataFolder: string): string {
+  return join(sharesFolder(dataFolder), 'horcrux.shard.json')
 }
 
 export function sharePaths(dataFolder: string): readonly string[] {

@@ -5,6 +5,7 @@
 
 import { LIMITS } from '../../../base/limits.ts'
 import type { ChainSignState, Fork, SignState } from '../../../formats/log/sign-state.ts'
+import { withoutEarlierSteps } from './sign-rules.ts'
 
 /**
  * The sign state after a fork. A state without a chain id counts as the state of `from`, so a fork with `to === from`
@@ -26,6 +27,7 @@ export function afterFork(state: SignState, { from, to, bindsBoth }: Fork): Sign
     lost: opened.lost,
     chain: to,
     former: formerChains.slice(-LIMITS.formerChains),
+    ...(state.earlier && { earlier: [] }),
   }
 }
 
@@ -37,9 +39,9 @@ export function stateInChain(state: SignState, chain: string): ChainSignState | 
 
 /**
  * RG6: marks the state of every chain as incomplete, because the master whose log is lost may have signed in any of
- * them.
+ * them. It may also have replaced the last entries of this log, so the earlier steps of the round are not repeated.
  */
 export function afterLoss(state: SignState): SignState {
   const former = state.former?.map((one) => ({ ...one, lost: true }))
-  return { ...state, lost: true, ...(former && { former }) }
+  return { ...withoutEarlierSteps(state), lost: true, ...(former && { former }) }
 }

@@ -57,6 +57,8 @@ export type SignObjection =
   | { readonly kind: 'log-ahead'; readonly state: SignState; readonly request: SignRequest }
   /** The chain has a vote of the validator that the log lacks. `isFirst`: the cluster knows of no signature at all. */
   | { readonly kind: 'signed-elsewhere'; readonly height: number; readonly isFirst: boolean }
+  /** SG12: the previous signer has voted at `height`, which is too recent to show that it has stopped. */
+  | { readonly kind: 'may-still-run'; readonly height: number }
 
 /**
  * What the gate reads from its node. The gate reads again after each task, because any value may have changed
@@ -78,6 +80,8 @@ export interface SignerView {
   readonly hasFenced: () => boolean | null
   /** Why the engine is not caught up with its chain; null when it is. */
   readonly behind: () => string | null
+  /** Whether the engine has been without a new block for longer than the chain's timeouts explain. */
+  readonly isStalled: () => boolean
   /**
    * The operator's order on this host, which says up to where the validator has signed; null if there is none. May
    * throw.
@@ -117,12 +121,12 @@ export type SignTask =
 
 export type SignWork<Result> = Generator<SignTask, Result, unknown>
 
-/**
- * SG9: the time at which this master first saw all earlier masters fenced, and its engine's last height just after
- * that.
- */
+/** What one mastership knows about the signers before it. */
 interface Fence {
+  /** SG9: when this master first saw all earlier masters fenced, and its engine's last height just after that. */
   seen: { readonly at: number; readonly height: number } | null
+  /** SG12: whether the last order that this master has applied came from a command that stopped the previous signer. */
+  hasStoppedSigner?: boolean
   /** Set when a new mastership begins. That mastership must not rely on this fence. */
   isOver?: true
 }
@@ -132,8 +136,13 @@ interface Fence {
  * first block. The second shows that the engine is not merely catching up.
  */
 const BLOCKS_AFTER_FENCE = 2
+/**
+ * SG12: how many blocks in a row must lack the validator's vote to show that a signer has stopped. One is not enough,
+ * because the last block's commit may still get more votes.
+ */
+export const BLOCKS_WITHOUT_VOTE = 2
 /** The objections that can end without an operator. */
-const TRANSIENT: readonly SignObjection['kind'][] = ['engine-behind', 'unreadable', 'not-recorded']
+const TRANSIENT: readonly SignObjection['kind'][] = ['engine-behind', 'unreadable', 'not-recorded', 'may-still-run']
 const TAKEOVER_POLL_MS = 10
 const REMEDY = 'stop every other signer of this validator, then run baton cometbft confirm-fenced'
 
@@ -258,6 +267,8 @@ export function describeObjection(objection: SignObjection): string {
       ]
       return remedies.join('. ')
     }
+    case 'may-still-run':
+      return `block ${objection.height} has a vote of the previous signer, so the cluster waits for ${BLOCKS_WITHOUT_VOTE} blocks without one`
     case 'signed-elsewhere': {
       const remedy = objection.isFirst ? `run baton cometbft adopt, or ${REMEDY}` : REMEDY
       return `the validator has signed height ${objection.height} without this cluster: ${remedy}`
@@ -272,7 +283,7 @@ function forkCommand({ from, to }: Fork): string {
 function* findObjection(view: SignerView, fence: Fence, request: SignRequest): SignWork<SignObjection | null> {
   const behind = view.behind()
   if (behind !== null) return { kind: 'engine-behind', why: behind }
-  const unapplied = (yield* applyFork(view, fence, request)) ?? (yield* applyOrder(view, request))
+  const unapplied = (yield* applyFork(view, fence, request)) ?? (yield* applyOrder(view, fence, request))
   if (unapplied !== null) return unapplied
   const state = view.signState()
   const { last, lost, former } = state
@@ -282,24 +293,37 @@ function* findObjection(view: SignerView, fence: Fence, request: SignRequest): S
   const awaitsAdoption = isEmpty && view.awaitsAdoption === true
   // Ignore CometBFT's own state file after a fork. CometBFT has had no key since the adoption, so the file belongs to
   // an earlier chain.
-  const inFile = isEmpty && former === undefined && !awaitsAdoption ? view.signedInFile() : null
-  if (isFarAbove(inFile, request)) return { kind: 'named-ahead', height: inFile!.height, request }
-  const unrecorded = inFile === null ? null : yield* recordPlace(inFile)
-  if (unrecorded !== null) return unrecorded
-  const { signed } = yield* readChain()
-  if (signed > lastHeight(view))
-    return { kind: 'signed-elsewhere', height: signed, isFirst: isEmpty && inFile === null }
+  const inFile = former === undefined && !awaitsAdoption ? view.signedInFile() : null
+  if (isEmpty && isFarAbove(inFile, request)) return { kind: 'named-ahead', height: inFile!.height, request }
+  const read = yield* readChain()
+  if (read.signed > Math.max(lastHeight(view), isEmpty ? (inFile?.height ?? 0) : 0))
+    return { kind: 'signed-elsewhere', height: read.signed, isFirst: isEmpty && inFile === null }
   if (awaitsAdoption) return { kind: 'not-adopted' }
+  // The file is ahead of the log before the first signature, and if CometBFT has signed by itself after a release.
+  const isFileAhead =
+    inFile !== null && !isFarAbove(inFile, request) && (last === null || comparePlaces(inFile, last) > 0)
+  const unrecorded = isFileAhead ? yield* recordPlace(inFile) : null
+  if (unrecorded !== null) return unrecorded
+  // SG12: whoever has declared the last signature may be wrong that its signer has stopped, so the chain must show it.
+  const isDeclared = isOnlyNamed(view.signState()) && fence.hasStoppedSigner !== true
+  if (isDeclared && hasRecentVote(read) && !view.isStalled()) return { kind: 'may-still-run', height: read.signed }
   const chain = chainIdToAdd(view, request)
   return chain === null ? null : yield* writeToLog({ kind: 'fork', fork: { from: chain, to: chain } })
 }
 
+/** SG12: whether the validator's last vote in the chain is too recent to show that its signer has stopped. */
+export function hasRecentVote({ height, signed }: SignedChain): boolean {
+  return signed > 0 && height < signed + BLOCKS_WITHOUT_VOTE
+}
+
 /**
- * Whether the gate may skip its full check: the sign state belongs to the request's chain, is not far above the request,
- * and no chain id is due to be added to it.
+ * Whether the gate may skip its full check: the last signature is the cluster's own, belongs to the request's chain and
+ * is not far above the request, and no chain id is due to be added to the sign state.
  */
 function fitsState(view: SignerView, request: SignRequest): boolean {
-  const { last, chain = request.chain } = view.signState()
+  const state = view.signState()
+  const { last, chain = request.chain } = state
+  if (isOnlyNamed(state)) return false
   return chain === request.chain && !isFarAbove(last, request) && chainIdToAdd(view, request) === null
 }
 
@@ -373,7 +397,7 @@ function* waitOutLoss(view: SignerView, fence: Fence): SignWork<SignObjection | 
 }
 
 /** Records in the log what an operator's order declares as signed, and then deletes the order. */
-function* applyOrder(view: SignerView, request: SignRequest): SignWork<SignObjection | null> {
+function* applyOrder(view: SignerView, fence: Fence, request: SignRequest): SignWork<SignObjection | null> {
   const order = view.order()
   if (order === null || !isForChain(order, request.chain)) return null
   const isRecent = isFresh(order, view.wallClock())
@@ -388,6 +412,7 @@ function* applyOrder(view: SignerView, request: SignRequest): SignWork<SignObjec
     const isCovered = !lost && !corrects && last !== null && comparePlaces(place, last) <= 0
     const unrecorded = isCovered ? null : yield* recordPlace(place, corrects)
     if (unrecorded !== null) return unrecorded
+    fence.hasStoppedSigner = isRecent && order.hasStoppedSigner === true
   }
   yield { kind: 'deleteOrder' }
   return null

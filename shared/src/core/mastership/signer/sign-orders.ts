@@ -22,6 +22,8 @@ export interface SignedUpTo {
   readonly at: number
   /** SG11: the chain id that the order is for. An order without one applies to every chain. */
   readonly chain?: string | undefined
+  /** True if the command has itself stopped the previous signer and taken its key. Otherwise the chain must confirm it. */
+  readonly hasStoppedSigner?: boolean | undefined
 }
 
 export function isFresh({ at }: SignedUpTo, wallClock: number): boolean {

@@ -7,6 +7,7 @@ import { compareTokens, type Hash, type Token } from '../../../base/ids.ts'
 import type { ChainSignState } from '../../../formats/log/sign-state.ts'
 import {
   SIGN_STEPS,
+  type SignedStep,
   type SignLock,
   type SignPlace,
   type SignRequest,
@@ -49,8 +50,10 @@ export function signRules(signState: SignState, request: SignRequest, token: Tok
   if (chain !== undefined && request.chain !== chain)
     return { kind: 'refuse', why: `the cluster signs for the chain ${chain}` }
   if (lost) return { kind: 'refuse', why: 'the cluster has lost the log entry of what it signed' }
+  const inRound = signedInRound(signState, request)
+  const repeated = inRound.find((one) => one.step === step && one.content === content)
+  if (repeated !== undefined) return { kind: 'repeat', date: repeated.date }
   const order = last === null ? 1 : comparePlaces(request, last)
-  if (last !== null && order === 0 && content === last.content) return { kind: 'repeat', date: last.date }
   if (last !== null && order <= 0) {
     return { kind: 'refuse', why: `${nameOfPlace(request)} is not after ${nameOfPlace(last)}, which was signed` }
   }
@@ -62,7 +65,25 @@ export function signRules(signState: SignState, request: SignRequest, token: Tok
   // precommit may never reach the network.
   const locks = step === 'precommit' && block !== null && earlierLock === null
   const next = locks ? { height, block, token } : lock?.height === height ? lock : null
-  return { kind: 'sign', state: { ...signState, last: { height, round, step, content, date }, lock: next } }
+  const state = { ...signState, last: { height, round, step, content, date }, lock: next }
+  const keepsRound = signState.earlier !== undefined || request.mayKeepRound === true
+  return { kind: 'sign', state: keepsRound ? { ...state, earlier: inRound } : state }
+}
+
+/** The steps that the cluster has signed in the round of `place`; none unless that is the round of its last signature. */
+function signedInRound(state: SignState, place: SignPlace): readonly SignedStep[] {
+  const { last, earlier = [] } = state
+  if (last === null || !isSameRound(last, place) || isOnlyNamed(state)) return []
+  return [...earlier, { step: last.step, content: last.content, date: last.date }]
+}
+
+/** Empties `earlier`, whose steps belong to the round of `last`, and must be known to be the validator's only ones there. */
+export function withoutEarlierSteps(state: SignState): SignState {
+  return state.earlier === undefined ? state : { ...state, earlier: [] }
+}
+
+export function isSameRound(a: SignPlace, b: SignPlace): boolean {
+  return a.height === b.height && a.round === b.round
 }
 
 /**
@@ -78,6 +99,6 @@ export function comparePlaces(a: SignPlace, b: SignPlace): number {
   return a.height - b.height || a.round - b.round || SIGN_STEPS.indexOf(a.step) - SIGN_STEPS.indexOf(b.step)
 }
 
-function nameOfPlace({ height, round, step }: SignPlace): string {
+export function nameOfPlace({ height, round, step }: SignPlace): string {
   return `the ${step} of height ${height}, round ${round}`
 }

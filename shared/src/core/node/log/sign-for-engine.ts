@@ -5,7 +5,13 @@
 
 import type { LogIndex } from '../../../base/ids.ts'
 import { afterFork, afterLoss } from '../../mastership/signer/sign-chains.ts'
-import { comparePlaces, isOnlyNamed, NOT_SIGNED_HERE, signRules } from '../../mastership/signer/sign-rules.ts'
+import {
+  comparePlaces,
+  isOnlyNamed,
+  NOT_SIGNED_HERE,
+  signRules,
+  withoutEarlierSteps,
+} from '../../mastership/signer/sign-rules.ts'
 import type { CurrentStep } from '../current-step.ts'
 import type { NodeInput } from '../io.ts'
 import { isLeading } from '../state.ts'
@@ -39,7 +45,8 @@ export function signedBefore(
   if (!isLeading(step.state)) refuse(step, request, 'this node is not master')
   else if (later !== null && !known.lost) refuse(step, request, 'the cluster has signed more since')
   else {
-    const state = { ...known, last: later ?? { ...place, ...NOT_SIGNED_HERE }, lock: lock ?? known.lock, lost: false }
+    const last = later ?? { ...place, ...NOT_SIGNED_HERE }
+    const state = { ...withoutEarlierSteps(known), last, lock: lock ?? known.lock, lost: false }
     writeEntry(step, { kind: 'signature', state }, { kind: 'signature', request, date: NOT_SIGNED_HERE.date })
   }
 }

@@ -33,9 +33,10 @@ export class Outgoing {
     this.#ports = ports
   }
 
-  /** Call it only while the link is open. What was held back leaves before any other message. */
+  /** Call it only while the link is open. What was held back leaves before any other message of the machine. */
   send(to: NodeId, message: PeerMessage): boolean {
     if (message.t === 'append' && this.#gather(to, message)) return true
+    if (message.t === 'shares') return this.#ports.sendNow(to, message)
     if (message.t === 'executed') {
       this.#results.set(to, message)
       return true

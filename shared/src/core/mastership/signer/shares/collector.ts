@@ -6,7 +6,16 @@
  */
 
 import { type Instant, type NodeId, sameToken, type Token } from '../../../../base/ids.ts'
-import type { Commitments, EngineAsk, ShareEntry, ShareMessageOf } from '../../../../formats/share-messages.ts'
+import { SIGN_STEPS } from '../../../../formats/log/sign-state.ts'
+import {
+  type Commitments,
+  type EngineAsk,
+  type ShareEntry,
+  type ShareMessageOf,
+  SPLITS_MOST,
+  type Vouched,
+} from '../../../../formats/share-messages.ts'
+import { isSameRound } from '../sign-rules.ts'
 import type { Echoes } from './echoes.ts'
 import { signersOf } from './giver.ts'
 import type { Nonce, Share, SharePorts } from './ports.ts'
@@ -16,7 +25,7 @@ import type { ShareRecord } from './record.ts'
  * One signature for each message of the request (the vote or proposal, then any vote extension), or the reason for the
  * failure.
  */
-export type Collected = readonly Uint8Array[] | string
+export type Collected = readonly string[] | string
 
 /** How long the master collects partial signatures for one request. CometBFT waits 5 s for its signer. */
 const COLLECT_MS = 4_000
@@ -28,7 +37,7 @@ const OFFER_FRESH_MS = 4_000
  */
 const ASK_LOST_MS = 2_000
 
-interface Offer extends Pick<ShareMessageOf<'offer'>, 'token' | 'splits'> {
+interface Offer extends Pick<ShareMessageOf<'offer'>, 'token' | 'splits' | 'last'> {
   readonly at: Instant
 }
 
@@ -45,6 +54,8 @@ interface Job {
   readonly entry: ShareEntry
   readonly texts: readonly Uint8Array[]
   readonly voucher: string
+  /** The signatures of the earlier steps of the round, which the holders store with the entry. */
+  readonly earlier: readonly string[]
   readonly at: Instant
   readonly sessions: Map<number, Session>
   /** For each other holder, the number of sessions that the master may still start with it. */
@@ -70,7 +81,8 @@ export class Collector {
    * (SH3).
    */
   #awaitedToken: Token | null = null
-  #lastSigned: { readonly key: string; readonly signature: Uint8Array } | null = null
+  /** The signatures that this node has released in one round, one for each step. */
+  #released: readonly { readonly entry: ShareEntry; readonly date: string; readonly signature: string }[] = []
 
   constructor(ports: SharePorts, record: ShareRecord, echoes: Echoes) {
     this.#ports = ports
@@ -78,11 +90,21 @@ export class Collector {
     this.#echoes = echoes
   }
 
-  /** The other holders that have not recently reported a share of the same split as this share. */
-  holdersWithout({ holders, split }: Share): readonly NodeId[] {
+  /**
+   * SH5: the other holders that have not recently reported this split as their newest. Two nodes that were given two
+   * splits in opposite orders must not each delete the one that the other keeps.
+   */
+  holdersWithoutNewest(share: Share): readonly NodeId[] {
+    return this.#holdersWithout(share, 1)
+  }
+
+  /** The other holders that have not recently reported this split among their `newest` splits. */
+  #holdersWithout({ holders, split }: Share, newest = SPLITS_MOST): readonly NodeId[] {
     const { self, now } = this.#ports
     const has = (offer?: Offer) =>
-      offer !== undefined && now() - offer.at < OFFER_FRESH_MS && offer.splits.some((one) => one.split === split)
+      offer !== undefined &&
+      now() - offer.at < OFFER_FRESH_MS &&
+      offer.splits.slice(0, newest).some((one) => one.split === split)
     return holders.filter((node) => node !== self && !has(this.#offers.get(node)))
   }
 
@@ -104,7 +126,7 @@ export class Collector {
     this.#fail('a later request has come')
     const [currentMaster, parsed] = [master(), read(ask)]
     const share =
-      shares().find((one) => one.holders.length - this.holdersWithout(one).length >= one.threshold) ?? shares()[0]
+      shares().find((one) => one.holders.length - this.#holdersWithout(one).length >= one.threshold) ?? shares()[0]
     if (currentMaster?.node !== self || share === undefined) {
       done('this node is not master, or has no share')
       return
@@ -116,17 +138,19 @@ export class Collector {
     const entry = { ...parsed.request, token: currentMaster.token }
     const objection = this.#record.objection(entry)
     if (objection !== null) {
-      done(objection)
+      const stored = this.#storedSignature(share, entry, parsed.texts)
+      done(stored === undefined ? objection : [this.#release(entry, ask, stored)])
       return
     }
+    const earlier = this.#earlierSignatures(entry)
     const tries = new Map(share.holders.filter((node) => node !== self).map((node) => [node, share.holders.length]))
     const progress = { at: now(), sessions: new Map(), tries, refusals: new Map() }
-    this.#job = { share, ask, entry, texts: parsed.texts, voucher: share.vouch(entry), done, ...progress }
+    this.#job = { share, ask, entry, texts: parsed.texts, voucher: share.vouch(entry), earlier, done, ...progress }
     this.advance()
   }
 
-  onOffer(from: NodeId, { token, splits }: ShareMessageOf<'offer'>): void {
-    this.#offers.set(from, { token, splits, at: this.#ports.now() })
+  onOffer(from: NodeId, { token, splits, last }: ShareMessageOf<'offer'>): void {
+    this.#offers.set(from, { token, splits, last, at: this.#ports.now() })
     this.advance()
   }
 
@@ -201,8 +225,8 @@ export class Collector {
   }
 
   #startSession(job: Job, others: readonly (readonly [NodeId, readonly string[]])[]): void {
-    const { self, send } = this.#ports
-    const { share, ask, entry, voucher, texts, tries } = job
+    const { self, send, flush } = this.#ports
+    const { share, ask, entry, voucher, earlier, texts, tries } = job
     const nonces = texts.map(() => share.nonce())
     const commitments = Object.fromEntries([...others, [self, nonces.map(({ commitment }) => commitment)]])
     const id = ++this.#sessions
@@ -210,14 +234,15 @@ export class Collector {
     for (const [node, offered] of others) {
       this.#used.set(node, { commitment: offered[0]!, at: this.#ports.now() })
       tries.set(node, tries.get(node)! - 1)
-      send(node, { k: 'ask', id, split: share.split, token: entry.token, ask, voucher, commitments })
+      send(node, { k: 'ask', id, split: share.split, token: entry.token, ask, voucher, commitments, earlier })
     }
+    flush()
   }
 
   #finish(job: Job, { commitments, nonces, parts }: Session): void {
     const { self, disk } = this.#ports
-    const { share, entry, texts } = job
-    const vouched = [...parts].map(([by, { voucher }]) => ({ entry, by, voucher }))
+    const { share, entry, texts, earlier } = job
+    const vouched = [...parts].map(([by, { voucher }]) => ({ entry, by, voucher, earlier }))
     const liars = new Set(vouched.filter((one) => !share.isVouched(one)).map(({ by }) => by))
     if (liars.size === 0) {
       // Check the record again: another holder may have reported a conflicting entry meanwhile. This node's partial
@@ -244,18 +269,35 @@ export class Collector {
       return
     }
     this.#job = null
-    const collected = [this.#firstSignatureOf(job, signatures[0]!), ...signatures.slice(1)]
+    const collected = [this.#release(entry, job.ask, signatures[0]!), ...signatures.slice(1)]
     disk.synced(() => job.done(collected))
   }
 
   /**
-   * Returns the first signature that was made for this vote and timestamp. Each FROST session yields a different
-   * signature, and CometBFT treats two signatures of one vote as a fault.
+   * Remembers a signature, and returns the first one that was made for this vote and timestamp. Each FROST session
+   * yields a different signature, and CometBFT treats two signatures of one vote as a fault.
    */
-  #firstSignatureOf({ entry, ask }: Job, signature: Uint8Array): Uint8Array {
-    const key = `${entry.content} ${ask.date}`
-    if (this.#lastSigned?.key !== key) this.#lastSigned = { key, signature }
-    return this.#lastSigned.signature
+  #release(entry: ShareEntry, { date }: EngineAsk, signature: string): string {
+    const first = this.#released.find((one) => one.entry.content === entry.content && one.date === date)
+    if (first !== undefined) return first.signature
+    const others = this.#released.filter((one) => isSameRound(one.entry, entry) && one.entry.step !== entry.step)
+    this.#released = [...others, { entry, date, signature }]
+    return signature
+  }
+
+  /** The signatures of the steps before `entry` in its round: those that this node has released, then those of its record. */
+  #earlierSignatures(entry: ShareEntry): readonly string[] {
+    const released = this.#released.filter((one) => isSameRound(one.entry, entry) && one.entry.step !== entry.step)
+    const stored = earlierIn(this.#record.last(entry.chain), entry)
+    return [...new Set([...released.map(({ signature }) => signature), ...stored])].slice(0, SIGN_STEPS.length - 1)
+  }
+
+  /** A signature of this very request that some holder has stored. Repeating it signs nothing new, so no rule applies. */
+  #storedSignature(share: Share, entry: ShareEntry, texts: Job['texts']): string | undefined {
+    const lasts = [this.#record.last(entry.chain), ...[...this.#offers.values()].map(({ last }) => last)]
+    const released = this.#released.map(({ signature }) => signature)
+    const known = new Set([...released, ...lasts.flatMap((last) => earlierIn(last, entry))])
+    return texts.length === 1 ? [...known].find((signature) => share.isSignature(signature, texts[0]!)) : undefined
   }
 
   #exclude(job: Job, node: NodeId, why: string): void {
@@ -269,6 +311,10 @@ export class Collector {
     this.#job = null
     job?.done(why)
   }
+}
+
+function earlierIn(last: Vouched | null, entry: ShareEntry): readonly string[] {
+  return last !== null && isSameRound(last.entry, entry) ? (last.earlier ?? []) : []
 }
 
 function hasToken(one: { readonly token: Token | null } | null | undefined, token: Token): boolean {

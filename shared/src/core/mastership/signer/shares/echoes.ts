@@ -6,13 +6,10 @@
 
 import type { Instant, NodeId } from '../../../../base/ids.ts'
 import type { ShareMessageOf, Vouched } from '../../../../formats/share-messages.ts'
+import { LINKS_OPEN_MS } from './heights.ts'
 import type { SharePorts } from './ports.ts'
 import { rulesOut, type ShareRecord } from './record.ts'
 
-/**
- * For this long after its start, a node waits for every holder, because it does not know yet which ones are reachable.
- */
-const LINKS_OPEN_MS = 3_000
 /**
  * How long a holder waits for the reply to an echo. `always` and `reserve` are multiples of the cluster's `patience`
  * timeout. Each peer gets `always` for every reply, and extra time from its `reserve`, which refills in `refillMs`. So

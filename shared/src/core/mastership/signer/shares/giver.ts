@@ -69,8 +69,8 @@ export class Giver {
    * @returns why this holder refuses, or null
    */
   #startSigning(from: NodeId, ask: Ask): string | null {
-    const { self, shares, master, read, disk } = this.#ports
-    const { id, split, token, voucher, commitments } = ask
+    const { self, shares, master, read, disk, flush } = this.#ports
+    const { id, split, token, voucher, commitments, earlier } = ask
     const currentMaster = master()
     if (currentMaster?.node !== from || !sameToken(currentMaster.token, token))
       return `it does not know ${from} as its master`
@@ -81,7 +81,7 @@ export class Giver {
     const parsed = read(ask.ask)
     if (typeof parsed === 'string') return parsed
     const entry = { ...parsed.request, token }
-    const vouched = { entry, by: from, voucher }
+    const vouched = { entry, by: from, voucher, earlier }
     if (!share.isVouched(vouched)) return 'the master has not vouched for this request'
     const objection = this.#record.objection(entry)
     this.#record.store(vouched)
@@ -106,6 +106,7 @@ export class Giver {
       stepDone,
     )
     // Compute the partial signatures while the write to disk and the echo are in progress.
+    flush()
     parts.push(...parsed.texts.flatMap((text, at) => nonces[at]!.sign(signersOf(commitments, at), text) ?? []))
     stepDone(parts.length === parsed.texts.length ? null : 'the commitments are unusable')
     return null
@@ -113,6 +114,8 @@ export class Giver {
 
   #answer(to: NodeId, answer: ShareMessageOf<'parts' | 'refusal'>): void {
     this.#ports.send(to, answer)
+    // The offer needs new nonces, which the answer must not wait for.
+    this.#ports.flush()
     this.offer(to)
   }
 }

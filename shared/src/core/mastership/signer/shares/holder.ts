@@ -42,8 +42,6 @@ export class Holder {
 
   /** Sends an offer to every other holder. */
   broadcastOffers(): void {
-    // Called for its side effect: the record notes the engine's current height.
-    this.#record.maxHeight()
     for (const node of this.#others()) this.#giver.offer(node)
   }
 

@@ -32,7 +32,9 @@ export interface Share {
     signers: Signers,
     text: Uint8Array,
     parts: Readonly<Record<string, string>>,
-  ): { readonly signature: Uint8Array } | { readonly liars: readonly NodeId[] }
+  ): { readonly signature: string } | { readonly liars: readonly NodeId[] }
+  /** Whether this is a signature of `text` under the validator's public key. */
+  isSignature(signature: string, text: Uint8Array): boolean
   /** Signs the entry with this holder's own voucher key, so that other holders can prove who has agreed to it. */
   vouch(entry: ShareEntry): string
   isVouched(vouched: Vouched): boolean
@@ -70,9 +72,13 @@ export interface SharePorts {
   /** Parses a request of the engine. Returns a string with the reason if it is not a valid vote or proposal. */
   readonly read: (ask: EngineAsk) => ReadAsk | string
   readonly send: (to: NodeId, message: ShareMessage) => void
+  /** Sends the queued messages now. Called before long computations, which would hold them up. */
+  readonly flush: () => void
   readonly disk: {
-    /** The stored record of a chain; null if this node is not set up for that chain. */
+    /** The stored record of a chain; null if this node is not set up for that chain, or the record is damaged. */
     read(chain: string): Recorded | null
+    /** How long before the start of this process the record of a chain was last written. */
+    ageMs(chain: string): number
     /**
      * Replaces the record of a chain. `read` returns the new record at once, but it is not durable until `synced` calls
      * back.

@@ -3,58 +3,39 @@
  * the cluster's log (SG1, SG2), but trusts neither that log nor the master.
  */
 
-import { type Hash, type Instant, type NodeId, sameToken } from '../../../../base/ids.ts'
+import { type Hash, type NodeId, sameToken } from '../../../../base/ids.ts'
 import type { ShareEntry, ShareMessageOf, Vouched } from '../../../../formats/share-messages.ts'
 import { comparePlaces, signRules } from '../sign-rules.ts'
+import { Heights } from './heights.ts'
 import type { Recorded, SharePorts } from './ports.ts'
 
 /** The record ignores timestamps: two votes that differ only in their timestamps are not double signing. */
 const NO_DATE = new Uint8Array(0)
-/**
- * Limits how far above its own engine a holder signs, because an entry for a far height would silence the validator
- * until then. The limit is `heights`, plus one height for each `blockMsLeast` since the engine was last caught up.
- */
-const AHEAD = { heights: 100, blockMsLeast: 100 } as const
 
 export class ShareRecord {
   readonly #ports: SharePorts
   /** The chain id of the entry that was stored last; at first, the chain id of the node's engine. */
   #chain: string | null
-  /** For each chain, the last height that this process has seen, and when it saw that height. */
-  readonly #lastSeenHeights = new Map<string, { readonly height: number; readonly at: Instant }>()
+  readonly #heights: Heights
   /** The holders that have sent an offer since this process started. */
   readonly #offerSeenFrom = new Set<NodeId>()
 
   constructor(ports: SharePorts, chain: string | null) {
     this.#ports = ports
     this.#chain = chain
+    this.#heights = new Heights(ports)
   }
 
   last(chain = this.#chain): Vouched | null {
     return chain === null ? null : (this.#ports.disk.read(chain)?.last ?? null)
   }
 
-  /**
-   * The highest height that this holder would sign now. Call it regularly: it also notes when the engine was last
-   * caught up.
-   */
-  maxHeight(chain = this.#chain): number {
-    if (chain === null) return 0
-    const { decided, now } = this.#ports
-    const seen = decided(chain)
-    // A chain without blocks may begin at any height, so no limit applies yet.
-    if (seen === 0) return Number.POSITIVE_INFINITY
-    const height = seen ?? (this.#lastSeenHeights.has(chain) ? undefined : this.last(chain)?.entry.height)
-    if (height !== undefined) this.#lastSeenHeights.set(chain, { height, at: now() })
-    const lastSeen = this.#lastSeenHeights.get(chain)
-    return lastSeen === undefined ? 0 : lastSeen.height + AHEAD.heights + (now() - lastSeen.at) / AHEAD.blockMsLeast
-  }
-
   /** Why this holder must not help to sign the entry; null if it may. */
   objection(entry: ShareEntry): string | null {
     const recorded = this.#ports.disk.read(entry.chain)
-    if (recorded === null) return 'its engine is not set up for that chain'
-    if (entry.height > this.maxHeight(entry.chain)) return `its own engine is far below height ${entry.height}`
+    if (recorded === null) return 'its engine is not set up for that chain, or its record is damaged'
+    if (entry.height > this.#heights.ceiling(entry.chain)) return `its own engine is far below height ${entry.height}`
+    if (entry.height < this.#heights.floor(entry.chain)) return `height ${entry.height} is long decided`
     if (isClosed(recorded, entry)) return `something else may be signed already at height ${entry.height}`
     const decision = applySignRules(recorded, entry)
     return 'why' in decision ? decision.why : null
@@ -69,7 +50,7 @@ export class ShareRecord {
     const { disk, blame } = this.#ports
     const { entry } = vouched
     const recorded = disk.read(entry.chain)
-    if (recorded === null || entry.height > this.maxHeight(entry.chain)) return
+    if (recorded === null || entry.height > this.#heights.ceiling(entry.chain)) return
     this.#chain = entry.chain
     const { last } = recorded
     if (last?.by === vouched.by && isEquivocation(last.entry, entry))
@@ -98,7 +79,8 @@ export class ShareRecord {
    * snapshot. So the first offer of each holder since the start is binding at any height, and even if the voucher is
    * this node's own.
    */
-  onOffer(from: NodeId, { last, isContested }: ShareMessageOf<'offer'>): void {
+  onOffer(from: NodeId, { last, isContested, tip }: ShareMessageOf<'offer'>): void {
+    this.#heights.onClaim(from, tip)
     if (!this.#offerSeenFrom.has(from) && last !== null && this.isVouchedByOther(from, last))
       this.#close(last.entry, isContested === true ? null : last.entry.content)
     this.#offerSeenFrom.add(from)
@@ -106,9 +88,10 @@ export class ShareRecord {
   }
 
   /** The fields that describe this record in an offer to another holder. */
-  offerFields(): Pick<ShareMessageOf<'offer'>, 'last' | 'isContested'> {
+  offerFields(): Pick<ShareMessageOf<'offer'>, 'last' | 'isContested' | 'tip'> {
     const last = this.last()
-    return { last, isContested: last !== null && isClosed(this.#ports.disk.read(last.entry.chain)!, last.entry) }
+    const isContested = last !== null && isClosed(this.#ports.disk.read(last.entry.chain)!, last.entry)
+    return { last, isContested, tip: this.#chain === null ? undefined : this.#heights.readTip(this.#chain) }
   }
 
   /** Whether the entry has a valid voucher from another node than its sender, `from`. */

@@ -1,0 +1,60 @@
+/**
+ * SH7: keeps the chain's daemon away from the node's share or PIN. Every host runs the same daemon under the node's user,
+ * so one bad release of it could otherwise read enough shares to have the key.
+ */
+import { execFile } from 'node:child_process'
+import { readdirSync } from 'node:fs'
+import { tmpdir } from 'node:os'
+import { basename, dirname, extname, join } from 'node:path'
+import type { NodeConfig } from '../../../setup/config/types.ts'
+import { lastLineOf } from '../last-line.ts'
+import { sharePaths } from '../shares/share-paths.ts'
+import type { Confinement } from './confine-process.ts'
+import type { CometbftConfig } from './kind.ts'
+import { socketPath } from './link/socket-path.ts'
+
+export type ValidatorNode = Pick<NodeConfig, 'file' | 'dataFolder' | 'keyFile' | 'genesisFile' | 'applicationFile'> & {
+  readonly engine: CometbftConfig
+}
+
+/** Its source in a checkout, and a bundle of its own in the package. */
+const PROGRAM = join(import.meta.dirname, `confine-process${extname(import.meta.filename)}`)
+/** These programs start the daemon as another user, which a confined process cannot do. */
+const CHANGES_USER = ['sudo', 'doas']
+/** A share or a shard that an operator has brought, and not yet added. */
+const BROUGHT = /shar[ed]\.json$/
+
+/** A node with the whole key is left alone: shares protect nothing while that is on a host. */
+export function needsConfinement({ engine, dataFolder }: ValidatorNode): boolean {
+  if (engine.remote !== null || CHANGES_USER.includes(basename(engine.program))) return false
+  return engine.publicKey !== undefined || sharePaths(dataFolder).length > 0
+}
+
+/** The command that confines itself, and then runs the words that follow it. */
+export function confiningCommand(config: ValidatorNode): readonly [string, ...string[]] {
+  const { file, dataFolder, keyFile, genesisFile, applicationFile, engine } = config
+  const brought = readdirSync(dirname(file)).flatMap((name) => (BROUGHT.test(name) ? join(dirname(file), name) : []))
+  const secrets = [dataFolder, keyFile, engine.keyFile, engine.passphraseFile, engine.hsm?.pinFile, ...brought]
+  // Whoever changes one of these files chooses what the node runs at its next start.
+  const trusted = [file, genesisFile, applicationFile]
+  const confinement: Confinement = {
+    hidden: [...secrets, ...trusted].filter((path) => typeof path === 'string'),
+    home: engine.home,
+    sockets: dirname(socketPath(dataFolder)),
+    temporary: tmpdir(),
+  }
+  return [process.execPath, '--disable-sigusr1', PROGRAM, JSON.stringify(confinement)]
+}
+
+/** Tries the confinement on this host. Returns a warning if it does not work. */
+export function testConfinement(config: ValidatorNode): Promise<string | null> {
+  const [program, ...args] = confiningCommand(config)
+  const secret = config.engine.hsm === undefined ? 'share' : 'PIN'
+  return new Promise((resolve) =>
+    execFile(program, args, (error, _, said) => {
+      const why = lastLineOf(said) || error?.message
+      const remedy = 'To prevent that, run the signers apart from the daemons: see docs/signers-apart.md'
+      resolve(error && `the chain's daemon can read the ${secret} of this node (${why}). ${remedy}`)
+    }),
+  )
+}

@@ -1,0 +1,45 @@
+/** Parses the PKCS#11 URI (RFC 7512) by which `engine.key` names a key in an HSM. */
+
+/** A private key in a token of an HSM. */
+export interface HsmObject {
+  /** The path of the vendor's PKCS#11 library. */
+  readonly module: string
+  /** The label of the token. */
+  readonly token: string
+  /** The label of the key. */
+  readonly object: string
+  readonly pinFile: string
+}
+
+const SCHEME = 'pkcs11:'
+const FORM = `${SCHEME}token=LABEL;object=LABEL?module-path=LIBRARY&pin-source=FILE`
+const NAMES = ['token', 'object', 'module-path', 'pin-source'] as const
+
+export function isKeyUri(text: string): boolean {
+  return text.startsWith(SCHEME)
+}
+
+/** Returns the object, or what is wrong with the URI. That text quotes no value, because one may be a PIN. */
+export function parseKeyUri(uri: string): HsmObject | string {
+  const values = new Map<string, string>()
+  for (const part of uri.slice(SCHEME.length).split(/[;?&]/)) {
+    const [, name = '', value = ''] = /^([\w-]+)=(.+)$/.exec(part) ?? []
+    if (name === 'pin-value') return 'must not contain the PIN: put it into a file, and name that as pin-source'
+    if (part === 'type=private') continue
+    if (!NAMES.some((known) => known === name) || values.has(name)) return `must have the form ${FORM}`
+    try {
+      values.set(name, decodeURIComponent(value))
+    } catch {
+      return `has a wrong escape in ${name}: write a percent sign as %25`
+    }
+  }
+  const [token, object, module, pin] = NAMES.map((name) => values.get(name))
+  if (!token || !object || !module || !pin) return `must have the form ${FORM}`
+  if (!module.startsWith('/')) return 'must have an absolute module-path'
+  return { module, token, object, pinFile: pin.replace(/^file:(?:\/\/)?/, '') }
+}
+
+export function formatKeyUri({ module, token, object, pinFile }: HsmObject): string {
+  const escaped = (text: string) => encodeURIComponent(text).replaceAll('%2F', '/')
+  return `${SCHEME}token=${escaped(token)};object=${escaped(object)}?module-path=${escaped(module)}&pin-source=${escaped(pinFile)}`
+}

@@ -1,0 +1,133 @@
+/** Logs in to a PKCS#11 token, and signs with an Ed25519 key in it. Every call may block for good, or crash the process. */
+import type { Koffi } from '../../../platform/program/koffi.ts'
+import type { HsmObject } from './key-uri.ts'
+
+export interface Login extends Omit<HsmObject, 'pinFile'> {
+  readonly pin: string
+  /** True if the token has not answered an earlier login with this PIN, and so may have counted it as wrong. */
+  readonly isInDoubt: boolean
+}
+
+export class WrongPin extends Error {}
+
+/** The position of each function in `CK_FUNCTION_LIST`, and its parameters: `n` is a number, `p` a pointer. */
+const FUNCTIONS = {
+  C_Initialize: [0, 'p'],
+  C_GetSlotList: [4, 'npp'],
+  C_GetTokenInfo: [6, 'np'],
+  C_OpenSession: [12, 'nnppp'],
+  C_Login: [18, 'nnpn'],
+  C_FindObjectsInit: [26, 'npn'],
+  C_FindObjects: [27, 'npnp'],
+  C_FindObjectsFinal: [28, 'n'],
+  C_SignInit: [42, 'npn'],
+  C_Sign: [43, 'npnpp'],
+} as const
+const [CKA_CLASS, CKA_LABEL, CKO_PRIVATE_KEY, CKU_USER, CKM_EDDSA] = [0, 3, 3, 1, 0x1057]
+const [CKF_OS_LOCKING_OK, CKF_SERIAL_SESSION] = [2, 4]
+/** The layout of `CK_TOKEN_INFO`, and its flags about the user's PIN. */
+const TOKEN_INFO = { bytes: 256, labelBytes: 32, flagsAt: 96 } as const
+const PIN_FLAGS = { countLow: 0x10000, finalTry: 0x20000, locked: 0x40000 } as const
+const WRONG_PIN = [0xa0, 0xa1, 0xa2]
+const RESULTS: Readonly<Record<number, string>> = {
+  5: 'CKR_GENERAL_ERROR',
+  6: 'CKR_FUNCTION_FAILED',
+  48: 'CKR_DEVICE_ERROR',
+  50: 'CKR_DEVICE_REMOVED',
+  96: 'CKR_KEY_HANDLE_INVALID',
+  99: 'CKR_KEY_TYPE_INCONSISTENT',
+  104: 'CKR_KEY_FUNCTION_NOT_PERMITTED',
+  112: 'CKR_MECHANISM_INVALID',
+  130: 'CKR_OBJECT_HANDLE_INVALID',
+  163: 'CKR_PIN_EXPIRED',
+  164: 'CKR_PIN_LOCKED',
+  179: 'CKR_SESSION_HANDLE_INVALID',
+  224: 'CKR_TOKEN_NOT_PRESENT',
+  257: 'CKR_USER_NOT_LOGGED_IN',
+}
+/** The size of `CK_ULONG` and of a pointer on the 64-bit systems that Baton runs on. */
+const WORD = 8
+const [SLOTS_MAX, SIGNATURE_BYTES] = [1_024, 64]
+
+/**
+ * @returns a function that signs
+ * @throws WrongPin, or an Error whose message continues the words "the HSM token NAME"
+ */
+export function logIn(koffi: Koffi, login: Login): (text: Uint8Array) => Uint8Array {
+  const call = functionsOf(koffi, login.module)
+  // `CK_C_INITIALIZE_ARGS` without callbacks.
+  call('C_Initialize', words(0, 0, 0, 0, CKF_OS_LOCKING_OK, 0))
+  const [slots, count] = [Buffer.alloc(SLOTS_MAX * WORD), words(SLOTS_MAX)]
+  call('C_GetSlotList', 1, slots, count)
+  const tokens = Array.from({ length: Number(wordAt(count)) }, (_, at) => wordAt(slots, at)).flatMap((slot) => {
+    const info = Buffer.alloc(TOKEN_INFO.bytes)
+    call('C_GetTokenInfo', slot, info)
+    const label = info.toString('utf8', 0, TOKEN_INFO.labelBytes).replace(/[ \0]+$/, '')
+    return label === login.token ? [{ slot, flags: info.readUInt32LE(TOKEN_INFO.flagsAt) }] : []
+  })
+  if (tokens.length !== 1) throw new Error(tokens.length === 0 ? 'is missing' : 'has the label of another token')
+  const { slot, flags } = tokens[0]!
+  if (flags & PIN_FLAGS.locked) throw new Error('is locked: its security officer must set a new PIN')
+  if (flags & PIN_FLAGS.finalTry || (login.isInDoubt && flags & PIN_FLAGS.countLow))
+    throw new Error("has counted wrong PINs, and Baton does not risk locking it: log in once with the vendor's tool")
+
+  const opened = words(0)
+  call('C_OpenSession', slot, CKF_SERIAL_SESSION, null, null, opened)
+  const [session, pin, label] = [wordAt(opened), Buffer.from(login.pin), Buffer.from(login.object)]
+  call('C_Login', session, CKU_USER, pin, pin.length)
+
+  const attribute = (type: number, value: Buffer) => {
+    const copy = koffi.alloc('uint8_t', value.length)
+    koffi.encode(copy, 'uint8_t', value, value.length)
+    return [type, koffi.address(copy), value.length]
+  }
+  const [keys, found] = [words(0, 0), words(0)]
+  call(
+    'C_FindObjectsInit',
+    session,
+    words(...attribute(CKA_CLASS, words(CKO_PRIVATE_KEY)), ...attribute(CKA_LABEL, label)),
+    2,
+  )
+  call('C_FindObjects', session, keys, 2, found)
+  call('C_FindObjectsFinal', session)
+  if (wordAt(found) !== 1n)
+    throw new Error(`has ${wordAt(found) === 0n ? 'no' : 'more than one'} private key ${login.object}`)
+
+  return (text) => {
+    const signature = Buffer.alloc(SIGNATURE_BYTES)
+    call('C_SignInit', session, words(CKM_EDDSA, 0, 0), wordAt(keys))
+    call('C_Sign', session, text, text.length, signature, words(SIGNATURE_BYTES))
+    return signature
+  }
+}
+
+/** A library need not export any function but `C_GetFunctionList`. */
+function functionsOf(koffi: Koffi, module: string) {
+  const list = [null]
+  try {
+    koffi.load(module).func('unsigned long C_GetFunctionList(_Out_ void **list)')(list)
+  } catch (error) {
+    throw new Error(`cannot be reached by ${module}: ${(error as Error).message}`)
+  }
+  const functions = new Map(
+    Object.entries(FUNCTIONS).map(([name, [position, parameters]]) => {
+      const types = [...parameters].map((kind) => (kind === 'n' ? 'unsigned long' : 'void *'))
+      // The list begins with its version, which is padded to a word.
+      const pointer = koffi.decode(list[0], WORD * (position + 1), 'void *')
+      return [name, koffi.decode(pointer, koffi.proto('unsigned long', types))]
+    }),
+  )
+  return (name: keyof typeof FUNCTIONS, ...values: unknown[]): void => {
+    const result = Number(functions.get(name)(...values))
+    if (name === 'C_Login' && WRONG_PIN.includes(result)) throw new WrongPin()
+    if (result !== 0) throw new Error(`fails in ${name} with ${RESULTS[result] ?? `0x${result.toString(16)}`}`)
+  }
+}
+
+function words(...values: readonly (number | bigint)[]): Buffer {
+  return Buffer.from(BigUint64Array.from(values, BigInt).buffer)
+}
+
+function wordAt(buffer: Buffer, index = 0): bigint {
+  return buffer.readBigUInt64LE(index * WORD)
+}
