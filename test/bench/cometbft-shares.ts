@@ -16,7 +16,7 @@ export interface SharesFigures {
   readonly missed: Summary
 }
 
-const STEADY_MS = 40_000
+const STEADY_MS = 30_000
 
 /** @throws BatonError CONFIG_INVALID when CometBFT is not installed */
 export async function measureShares(runs: number): Promise<SharesFigures> {

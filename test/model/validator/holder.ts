@@ -90,6 +90,8 @@ export function startHolder({ self, life, recorded, master }: Start): Running<In
       // Waiting for the liar gains nothing: it may say at once that it knows nothing.
       hears: (node) => node === other && own.isLinked,
       patienceMs: () => PATIENCE_MS,
+      // Time stands, so a head start would never end.
+      hedgeMs: () => 0,
       now: () => now as Instant,
       read,
       decided: () => 1,

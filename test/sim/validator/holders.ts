@@ -99,6 +99,7 @@ export class Holders {
         master: () => host.master,
         hears: (node) => this.#hostOf(node)?.holder !== null,
         patienceMs: () => PATIENCE_MS,
+        hedgeMs: () => 2.5 * this.#delayMs,
         now: () => this.schedule.now as Instant,
         read,
         decided: () => (host.isSyncing === true ? null : this.height),

@@ -61,6 +61,8 @@ export interface CometbftPorts
 }
 
 const POLL_MS = 500
+/** An RPC call right after a prevote would delay the process while it stores and sends that vote. */
+const AFTER_PREVOTE_MS = 20
 /** The engine's height is compared with the heights of its peers at least this often. */
 const COMPARE_MS = 2_000
 /** The shortest time from a deliberate restart to a restart for a missing vote. */
@@ -196,7 +198,7 @@ export class CometbftEngine implements Omit<ChainEngine, 'heldBack'> {
           // It also gets the votes that the holders of shares failed to sign, so that this failure causes a handover too.
           if (isLogged) this.#votes.signed(request)
           if (answer.signs && request.step === 'prevote' && isSigningCostly())
-            setImmediate(() => extensions.read(request.height))
+            setTimeout(() => extensions.read(request.height), AFTER_PREVOTE_MS).unref()
           onAnswered(request, answer, ms, isLogged)
         },
       }),

@@ -38,6 +38,8 @@ export interface KeySharesPorts extends Pick<SharePorts, 'read' | 'decided'> {
 
 /** How long the alert `key-shares` keeps naming a holder that has misbehaved. */
 const BLAMED_MS = 10 * 60_000
+/** The next poll asks the other holders, so a holder that stalls delays one signature by at most 75 ms. */
+const HEDGE_MS = 25
 const FAILURES_BEFORE_REPORT = 3
 
 export class KeyShares {
@@ -194,6 +196,7 @@ export class KeyShares {
       master: () => state().election.own,
       hears: (node) => state().peers.links.has(node) && !isUnheard(state().election, node, clock.now()),
       patienceMs: () => patienceMs(state().election.config),
+      hedgeMs: () => HEDGE_MS,
       now: clock.now,
       read: this.#ports.read,
       decided: this.#ports.decided,

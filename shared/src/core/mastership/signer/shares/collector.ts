@@ -1,8 +1,8 @@
 /**
  * SH4: the master's side of signing with key shares. The master starts a FROST session with any holders that have
  * offered unused commitments, and starts another session whenever enough holders are free again. A silent or dishonest
- * holder therefore spoils only the session that it is in, and the master needs no timeout to find the holders that
- * work.
+ * holder therefore spoils only the session that it is in. To save the others the work, the holders of the last
+ * signature get a short head start.
  */
 
 import { type Instant, type NodeId, sameToken, type Token } from '../../../../base/ids.ts'
@@ -36,6 +36,8 @@ const OFFER_FRESH_MS = 4_000
  * lost.
  */
 const ASK_LOST_MS = 2_000
+/** For one of so many requests, no holder gets a head start, so that a faster one is found. */
+const RACE_EVERY = 32
 
 interface Offer extends Pick<ShareMessageOf<'offer'>, 'token' | 'splits' | 'last'> {
   readonly at: Instant
@@ -76,6 +78,9 @@ export class Collector {
   readonly #used = new Map<NodeId, { readonly commitment: string; readonly at: Instant }>()
   #job: Job | null = null
   #sessions = 0
+  #requests = 0
+  /** The holders that get the head start. Empty: none does. */
+  #favorites: readonly NodeId[] = []
   /**
    * The token of the mastership in which this node has finished waiting for the first offers of the other holders
    * (SH3).
@@ -143,6 +148,7 @@ export class Collector {
       return
     }
     const earlier = this.#earlierSignatures(entry)
+    if (++this.#requests % RACE_EVERY === 0) this.#favorites = []
     const tries = new Map(share.holders.filter((node) => node !== self).map((node) => [node, share.holders.length]))
     const progress = { at: now(), sessions: new Map(), tries, refusals: new Map() }
     this.#job = { share, ask, entry, texts: parsed.texts, voucher: share.vouch(entry), earlier, done, ...progress }
@@ -194,8 +200,15 @@ export class Collector {
       return
     }
     if (this.#awaitsHolders(job)) return
-    const free = willing.flatMap((node) => this.#freeOffer(job, node))
+    const isAsked = (node: NodeId) => !this.#hasHeadStart(job) || this.#favorites.includes(node)
+    const free = willing.filter(isAsked).flatMap((node) => this.#freeOffer(job, node))
     while (free.length >= share.threshold - 1) this.#startSession(job, free.splice(0, share.threshold - 1))
+  }
+
+  #hasHeadStart({ at, share, tries, refusals }: Job): boolean {
+    const { now, hedgeMs, hears } = this.#ports
+    const ready = this.#favorites.filter((node) => tries.has(node) && hears(node))
+    return ready.length === share.threshold - 1 && refusals.size === 0 && now() - at < hedgeMs()
   }
 
   /**
@@ -269,6 +282,7 @@ export class Collector {
       return
     }
     this.#job = null
+    this.#favorites = [...parts.keys()]
     const collected = [this.#release(entry, job.ask, signatures[0]!), ...signatures.slice(1)]
     disk.synced(() => job.done(collected))
   }

@@ -66,6 +66,8 @@ export interface SharePorts {
   /** Whether the given node is reachable: its link is open, and its heartbeats arrive. */
   readonly hears: (node: NodeId) => boolean
   readonly patienceMs: () => number
+  /** How long the master waits for the holders of its last signature before it asks the others too. */
+  readonly hedgeMs: () => number
   readonly now: () => Instant
   /** The last height of this chain that the node's own engine has; null while the engine is not caught up. */
   readonly decided: (chain: string) => number | null
