@@ -169,7 +169,7 @@ function checkGreen(): void {
   })
   if (status === 0) return
   const remedy =
-    'Run .ci/full until it is green, and commit .ci/results.jsonl. Or give --unchecked, which the files then say'
+    'Run .ci/full, fix what has failed or is flaky, and commit .ci/results.jsonl. Or give --unchecked, which the files then say'
   throw new ReleaseError(`this tree has not passed its checks. ${remedy}:\n${`${stdout}${stderr}`.trimEnd()}`)
 }
 

@@ -637,7 +637,7 @@ const TABLE = {
     blocksHome: false,
     traits: ['starts-at-zero', 'quoted'],
     meaning:
-      "A holder of a share of the validator's key is silent, lacks its share, or lies. Or this node cannot use a share.",
+      "A holder of a share of the validator's key is silent, lacks its share, or lies. Or this node cannot use a share, or cannot hide its share or PIN from the chain's daemon.",
     remedy:
       'Start the named node, or add its share. If it lies, replace its host and [renew the shares](shares.md#renew-the-shares).',
   },

@@ -7,8 +7,10 @@ import { type ShardMessage, type ShareMessage, SPLITS_MOST, TEXTS_MOST } from '.
 
 const short = z.string().max(256)
 const texts = z.array(short).max(TEXTS_MOST)
+/** Exact, because a holder stores these in a record of a fixed size. */
+const signature = z.string().regex(/^[0-9a-f]{128}$/)
 const earlier = z
-  .array(short)
+  .array(signature)
   .max(SIGN_STEPS.length - 1)
   .optional()
 const point = z.string().regex(/^[0-9a-f]{64}$/)
@@ -25,7 +27,7 @@ export const vouchedSchema = z.object({
     token: id.token,
   }),
   by: id.nodeId,
-  voucher: short,
+  voucher: signature,
   earlier,
 })
 
@@ -42,11 +44,11 @@ const schema: z.ZodType<ShareMessage | ShardMessage> = z.discriminatedUnion('k',
     split: short,
     token: id.token,
     ask: z.object({ bytes: z.string(), date: short, skipsExtension: z.boolean().optional() }),
-    voucher: short,
+    voucher: signature,
     commitments: z.record(id.nodeId, texts),
     earlier,
   }),
-  numbered('parts').extend({ parts: texts, voucher: short }),
+  numbered('parts').extend({ parts: texts, voucher: signature }),
   numbered('refusal').extend({ why: id.why }),
   numbered('echo').extend({ vouched: vouchedSchema }),
   numbered('echoed').extend({ last: vouchedSchema.nullable() }),

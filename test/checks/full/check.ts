@@ -35,7 +35,10 @@ export async function checkFull(args: readonly string[], project: Project): Prom
 }
 
 async function passes(args: readonly string[], { root, parts, unitMsMax, lock }: Project): Promise<boolean> {
-  if (args.includes('--help')) throw new Refusal(USAGE)
+  if (args.includes('--help')) {
+    console.log(USAGE)
+    return true
+  }
   if (!existsSync(join(root, '.git')))
     throw new Refusal(`${root} is no clone: .ci/full asks git which files belong to the project`)
   const all = unitsOf(parts)

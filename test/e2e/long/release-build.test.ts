@@ -117,4 +117,20 @@ test('[PKG5] the same commit gives the same bytes from another folder, user, uma
     said: expect.stringMatching(/has not passed its checks[\s\S]*: 0 of \d+ passed.*NOT green/),
   })
   expect(existsSync(join(clone, 'changed'))).toBe(false)
+
+  // Results that say that every unit has passed on this tree.
+  const listed = `import { FULL } from './test/checks/sections.ts'
+    import { unitsOf } from './test/checks/full/status.ts'
+    import { Tree } from './test/checks/full/tree.ts'
+    const tree = new Tree(process.cwd())
+    for (const { name } of unitsOf(FULL)) console.log(JSON.stringify({ unit: name, key: tree.keyOf(name), outcome: 'passed', seconds: 1 }))`
+  writeFileSync(
+    join(clone, '.ci/results.jsonl'),
+    done([...asOther, node[0]!, '--input-type=module', '--eval', listed], where),
+  )
+  expect(attempt([...command, '--dirty', '--only', 'npm', '--out', 'green'], where)).toMatchObject({
+    status: 0,
+    said: expect.not.stringContaining('UNCHECKED'),
+  })
+  expect(existsSync(join(clone, 'green/UNCHECKED.txt'))).toBe(false)
 })

@@ -6,15 +6,18 @@ import type { AddressInfo } from 'node:net'
 import { tmpdir } from 'node:os'
 import { dirname, join } from 'node:path'
 import { BatonError } from '@baton/shared/base/errors'
+import type { NodeId } from '@baton/shared/base/ids'
 import { parse } from 'smol-toml'
 import { afterEach, beforeEach, expect, onTestFinished, test, vi } from 'vitest'
 import { type CometbftInitOptions, cometbftInit } from '../../../node-runtime/src/cli/run/cometbft-init.ts'
 import { replaceHost } from '../../../node-runtime/src/cli/run/cometbft-replace-host.ts'
+import { addShare } from '../../../node-runtime/src/cli/run/cometbft-shares.ts'
 import { configCheck } from '../../../node-runtime/src/cli/run/config-check.ts'
 import { riskySettings } from '../../../node-runtime/src/daemon/engines/cometbft/chain-support.ts'
 import { homeAt, nodeIdOf } from '../../../node-runtime/src/daemon/engines/cometbft/home.ts'
 import { standInKey } from '../../../node-runtime/src/daemon/engines/cometbft/key.ts'
 import { homeInPlaceOf } from '../../../node-runtime/src/daemon/engines/cometbft/new-home.ts'
+import { readShard, shareFromShards } from '../../../node-runtime/src/daemon/engines/shares/horcrux-shard.ts'
 import { explainError } from '../../../node-runtime/src/platform/program/explain-error.ts'
 import { systemdUnit } from '../../../node-runtime/src/platform/program/systemd-unit.ts'
 import { outOfReach } from '../../../node-runtime/src/platform/program/unit-reach.ts'
@@ -250,4 +253,19 @@ test('[CLI27] adaptive sync is turned off for the new daemons, and it and libp2p
   const warnings = (folder: string) =>
     riskySettings(homeAt(join(path, folder))).map((text) => /adaptive_sync|libp2p/.exec(text)![0])
   expect([warnings('old'), warnings('out/nodes/n1/engine')]).toEqual([['adaptive_sync', 'libp2p'], ['libp2p']])
+})
+
+test('[SH6] a host takes no second shard', async () => {
+  await init({ shares: true })
+  const [config, shards] = [join(path, 'out/nodes/n1/baton.toml'), horcruxShards(KEY, 2, 3)]
+  const add = (text: string) => {
+    write('shard.json', text)
+    return addShare(join(path, 'shard.json'), { config, json: true })
+  }
+  await add(shards[0]!)
+  await expect(add(shards[1]!)).rejects.toThrow('n1 has shard 1 already')
+  const all = new Map(shards.map((text, at) => [`n${at + 1}` as NodeId, readShard(text, 'shard')]))
+  await add(JSON.stringify(shareFromShards('n1' as NodeId, all.get('n1' as NodeId)!, all)))
+  await expect(add(shards[1]!)).rejects.toThrow('shard 2 is the share of n2')
+  await expect(add(horcruxShards(standInKey(), 2, 3)[0]!)).rejects.toThrow('a share of another key')
 })

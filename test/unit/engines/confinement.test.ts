@@ -15,6 +15,8 @@ const SECRETS = [
   'n1/data/shares/a.share.json',
   'n1/node.key.json',
   'n1/baton.toml',
+  'n1/baton.service',
+  'n1/node.certificate.jws',
   'n1/n1.share.json',
   'credentials/passphrase',
 ]
@@ -42,7 +44,9 @@ function host() {
     dataFolder: at('n1/data'),
     keyFile: at('n1/node.key.json'),
     genesisFile: at('n1/genesis.json'),
+    certificateFile: at('n1/node.certificate.jws'),
     applicationFile: null,
+    api: { files: {} },
     engine,
   }
   const works = (script: string) => {

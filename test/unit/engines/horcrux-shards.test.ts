@@ -54,10 +54,12 @@ test.each([
   expect(validatorKeyOf(KEY, 'the key').verify(TEXT, Buffer.from(signature, 'hex'))).toBe(true)
 })
 
-test('[SH6] a new host with the shard of a lost one gets a share of the same split', () => {
+test('[SH6] a new host with the shard of a lost one gets a share of the same split, and one with another shard says so', () => {
   const shards = horcruxShards(KEY, 2, 3)
   const { hosts, hostOf, run } = cluster(shards)
   run()
+  hosts[1] = hostOf(hosts[1]!.self, shards[2]!)
+  expect(run()[1]).toMatch(/n. has shard 3, n. has shard 3/)
   hosts[1] = hostOf(hosts[1]!.self, shards[1]!)
   run()
   expect(hosts[1].stored()!.share.split).toBe(hosts[0]!.stored()!.share.split)

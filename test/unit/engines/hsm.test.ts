@@ -60,7 +60,7 @@ test('[SG14] a wrong PIN reaches the token once, also across a restart, and a co
   const hasCounted = () => `${tool('--list-token-slots')}`.includes('user PIN count low')
   writeFileSync(join(folder, 'pin'), '314158')
   const first = await tested()
-  expect([first.problem, hasCounted()]).toEqual([expect.stringContaining('has refused the PIN'), true])
+  expect([first.problem, hasCounted()]).toEqual([expect.stringContaining('has not accepted the PIN'), true])
   tool('--token-label', 'validator', '--login', '--pin', PIN, '--list-objects')
   await first.test()
   expect([(await tested()).problem, hasCounted()]).toEqual([first.problem, false])
@@ -95,9 +95,49 @@ test('[SG14] a token is slow after three slow signatures in a row, and still sig
     await sleep(300)
     process.kill(childPid(), 'SIGCONT')
     expect(await signed).toEqual([VALIDATOR.sign(TEXT)])
-    problems.push(key.problem)
+    problems.push(key.slowness)
   }
   expect([problems[0], problems[2]]).toEqual([null, 'the HSM token validator takes more than 250 ms for a signature'])
+})
+
+test('[SG14] a PIN is not tried again after a login that the token has not answered, unless it has worked before', async () => {
+  // A library that passes every call to SoftHSM. While the file `fails` exists, it notes each login, and returns CKR_FUNCTION_FAILED.
+  const [source, module, fails] = ['proxy.c', 'proxy.so', 'fails'].map((name) => join(folder, name)) as [
+    string,
+    string,
+    string,
+  ]
+  writeFileSync(
+    source,
+    `#include <dlfcn.h>
+    #include <fcntl.h>
+    #include <string.h>
+    #include <unistd.h>
+    static void *list[69];
+    static long (*real)(long, long, void *, long);
+    static long login(long a, long b, void *c, long d) {
+      int file = open("${fails}", O_WRONLY | O_APPEND);
+      return file < 0 ? real(a, b, c, d) : 5 + write(file, "x", 1);
+    }
+    long C_GetFunctionList(void **result) {
+      void *own;
+      ((long (*)(void **))dlsym(dlopen("${MODULE}", RTLD_NOW | RTLD_DEEPBIND), "C_GetFunctionList"))(&own);
+      memcpy(list, own, sizeof list);
+      real = list[19];
+      list[19] = login;
+      *result = list;
+      return 0;
+    }`,
+  )
+  execFileSync('cc', ['-shared', '-fPIC', '-o', module, source])
+  const proven = await tested({ module })
+  writeFileSync(fails, '')
+  process.kill(childPid(), 'SIGKILL')
+  for (let count = 0; count < 3; count++) await proven.test()
+  expect([proven.problem, readFileSync(fails, 'utf8')]).toEqual([expect.stringContaining('CKR_FUNCTION_FAILED'), 'xx'])
+  writeFileSync(fails, '')
+  for (const key of [await tested({ module }), await tested({ module })]) await key.test()
+  expect(readFileSync(fails, 'utf8')).toBe('x')
 })
 
 test('[SG14] a URI keeps any label, and is refused without quoting a PIN', () => {

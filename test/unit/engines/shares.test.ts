@@ -6,6 +6,7 @@ import { join } from 'node:path'
 import type { NodeId } from '@baton/shared/base/ids'
 import type { Recorded, Share } from '@baton/shared/core/mastership/signer/shares/ports'
 import type { ShareEntry } from '@baton/shared/formats/share-messages'
+import { readShareMessage } from '@baton/shared/wire/share-messages'
 import { ed25519 } from '@noble/curves/ed25519.js'
 import { expect, test } from 'vitest'
 import { split } from '../../../node-runtime/src/cli/run/cometbft-shares.ts'
@@ -226,4 +227,27 @@ test('[SH5] the newest share is the one that was added last, whatever the clock 
     return stored.sort(newestFirst).map(({ createdAt }) => createdAt.slice(0, 4))
   }
   expect([late, early, late].map(yearsAfter)).toEqual([['2090'], ['1990', '2090'], ['2090', '1990']])
+})
+
+test('[SH2] a message cannot make a record larger than its slot', () => {
+  const entry = {
+    chain: 'c',
+    height: 1,
+    round: 0,
+    step: 'prevote',
+    content: 'a'.repeat(64),
+    block: null,
+    token: { generation: 0, epoch: 1 },
+  }
+  const signature = 'b'.repeat(128)
+  const isRead = (more: object) =>
+    readShareMessage(
+      JSON.stringify({ k: 'echo', id: 1, vouched: { entry, by: 'n1', voucher: signature, ...more } }),
+    ) !== null
+  const padded = `${signature}${'\u0001'.repeat(128)}`
+  expect([{ earlier: [signature] }, { voucher: padded }, { earlier: [padded] }].map(isRead)).toEqual([
+    true,
+    false,
+    false,
+  ])
 })

@@ -36,7 +36,7 @@ export async function state({ config: file, json }: Options['cometbft']['state']
       stopped,
       ...chains,
       daemon,
-      orders: { fork, signedUpTo: order && { place: order.place } },
+      orders: { fork, signedUpTo: order && { place: order.place, chain: order.chain } },
     })
   }
   printLines(

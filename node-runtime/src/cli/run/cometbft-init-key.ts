@@ -52,10 +52,11 @@ export async function keyForInit(old: Home, options: Options['cometbft']['init']
 }
 
 /** With a remote signer, the key in the folder is not the validator's, so this asks the daemon. */
-async function publicKeyOf({ rpc, signer, keyFile, folder }: Home): Promise<Uint8Array> {
+async function publicKeyOf(home: Home): Promise<Uint8Array> {
+  const { rpc, signer, keyFile, folder } = home
   const identity = rpc === null || signer === '' ? null : await identityOf(rpc).catch(() => null)
   if (identity !== null) return parsePublicKey(identity.publicKey, `the daemon at ${rpc}`)
-  if (signer === '' && existsSync(keyFile)) return publicKeyIn(keyFile)
+  if (signer === '' && existsSync(keyFile)) return validatorKeyOf(ownKeyIn(home), keyFile).publicKey
   const remedy =
     "start its daemon, or give --key with a shard of Horcrux, or with the output of the daemon's show-validator"
   throw refuse(`${folder} does not show the public key of the validator`, remedy)

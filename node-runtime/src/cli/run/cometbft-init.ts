@@ -13,6 +13,7 @@ import { DAEMON_UNIT, daemonUnit } from '../../daemon/engines/cometbft/daemon-un
 import { chainOf, type Home, homeAt } from '../../daemon/engines/cometbft/home.ts'
 import { ENGINE_FILES } from '../../daemon/engines/cometbft/kind.ts'
 import { CONFIG_PATH, type NewHome, type NewNode, newHomes } from '../../daemon/engines/cometbft/new-home.ts'
+import { ADOPTED_SUFFIX } from '../../daemon/engines/cometbft/own-signer.ts'
 import { statusOf } from '../../daemon/engines/cometbft/rpc.ts'
 import { bundledWorker } from '../../operator/control-plane/bundled-worker.ts'
 import { VALIDATOR_HISTORY } from '../../operator/network/config-text.ts'
@@ -228,7 +229,7 @@ function nextSteps({
         ]
       : [
           `On the host of ${first.node}, as root:\n  baton cometbft adopt ${shellWord(old.folder)} ${config}\nIf another node is master, first:\n  ${switchover}`,
-          'Disable the service of the old validator.',
+          `Disable the service of the old validator, and move ${shellWord(old.keyFile + ADOPTED_SUFFIX)} to your backup.`,
         ]
   const steps = [
     authorityUrl !== null &&
@@ -249,7 +250,7 @@ function nextSteps({
   ].filter((step) => step !== false)
   const rows = nodes.map(({ node, peerAddress }, at) => [node, peerAddress, homes[at]!.id])
   return [
-    `A cluster for the validator of ${old.folder} is written to ${folder}/. The validator is unchanged.`,
+    `A cluster for the validator ${key.address} of ${old.folder} is written to ${folder}/. The validator is unchanged.`,
     `Its certificates and the operator's token (id ${tokenId}) end on ${isoDate(validUntil).slice(0, 10)}. The alert certificate-expires pages 30 days before.`,
     ...warnings.map((warning) => `warning: ${warning}`),
     '',

@@ -223,7 +223,7 @@ function nextSteps(
     engine.passphraseFile !== null && 'Give the new host a passphrase, in the file that engine.passphrase names.',
     `Move the folder to the new host. Run baton config check baton.toml there, and start it as its baton.service says.`,
     engine.hsm === undefined
-      ? 'If the cluster has shares, split the key again, and add the new share on every host: baton cometbft split. That also ends the share of the lost host.'
+      ? 'If the cluster has shares, split the key again, and add the new share on every host: baton cometbft split. That also ends the share of the lost host.\nWith the shards of Horcrux and no backup of the key, add the shard of the lost host on the new one instead. The share on the lost disk then stays valid.'
       : 'Give the new host the HSM and the file with the PIN that engine.key names. Change the PIN that the lost host had.',
     `Wait until this reports no engine-behind:\n  baton status --url ${api}`,
     `For their next start, set the address of ${node} to "${peer}" in the baton.toml of ${remaining}.${inPeers}`,

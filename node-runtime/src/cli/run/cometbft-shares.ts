@@ -16,9 +16,9 @@ import { HORCRUX_SHARD, wholeKeyIn } from '../../daemon/engines/cometbft/key-for
 import { ownAddress } from '../../daemon/engines/cometbft/other-signer.ts'
 import { refusal } from '../../daemon/engines/cometbft/refusal.ts'
 import { publicKeyOf, splitKey, splitOf } from '../../daemon/engines/shares/frost.ts'
-import { readShard } from '../../daemon/engines/shares/horcrux-shard.ts'
+import { readShard, type Shard } from '../../daemon/engines/shares/horcrux-shard.ts'
 import { HOLDERS_LEAST } from '../../daemon/engines/shares/share-file.ts'
-import { parseShare, storeSecret, storeShare } from '../../daemon/engines/shares/share-folder.ts'
+import { openShare, parseShare, storeSecret, storeShare } from '../../daemon/engines/shares/share-folder.ts'
 import { isOfSplit, shardPath, sharePaths, sharesFolder } from '../../daemon/engines/shares/share-paths.ts'
 import { canReplace } from '../../platform/files/writable.ts'
 import { writeNewFiles } from '../../platform/files/write-files.ts'
@@ -102,6 +102,8 @@ export async function addShare(named: string, options: Options['cometbft']['addS
   if (known !== null && known !== addressOf((shard ?? added!).publicKey))
     throw refusal(`${named} is a share of another key than this node's`, 'split the key of this validator')
 
+  if (shard !== null && isOpen) checkOnlyShard(config, shard)
+
   const wasConfined = needsConfinement(config)
   const passphraseFile = isOpen ? engine.passphraseFile : null
   if (name === null) storeSecret(dataFolder, shardPath(dataFolder), text, passphraseFile)
@@ -121,6 +123,32 @@ export async function addShare(named: string, options: Options['cometbft']['addS
   else print(`When ${holders.join(', ')} all run with theirs, each node deletes the whole key and its older shares.`)
   print('Until then, baton status shows the alert key-shares.')
   for (const warning of warnings) print(`warning: ${warning}`)
+}
+
+/** Two shards on one host could sign alone. */
+function checkOnlyShard(
+  { node, dataFolder, engine: { passphraseFile } }: ReturnType<typeof withEngine>,
+  shard: Shard,
+): void {
+  const remedy = 'delete that file from this host, and bring it to its own'
+  for (const path of sharePaths(dataFolder)) {
+    const [holder = node] =
+      [...openShare(path, node, passphraseFile).publicShards].find(
+        ([, one]) => one.publicShare === shard.publicShare,
+      ) ?? []
+    if (holder !== node)
+      throw refusal(
+        `shard ${shard.index} is the share of ${holder}, and a host with two shares could sign alone`,
+        remedy,
+      )
+  }
+  const waiting = new KeyFile({ keyFile: shardPath(dataFolder), passphraseFile })
+  const before = waiting.exists() ? readShard(waiting.read(), waiting.path) : shard
+  if (before.publicShare !== shard.publicShare)
+    throw refusal(
+      `${node} has shard ${before.index} already`,
+      `${remedy}. If shard ${before.index} was the mistake, remove ${waiting.path} first`,
+    )
 }
 
 /** SH7: says so if the chain's daemon can read the share. */

@@ -28,6 +28,7 @@ import {
 } from '../../daemon/engines/cometbft/other-signer.ts'
 import { checkOthersStopped } from '../../daemon/engines/cometbft/others-stopped.ts'
 import {
+  ADOPTED_SUFFIX,
   checkSameChain,
   giveKey,
   giveSignState,
@@ -105,7 +106,7 @@ export async function adopt(named: string | undefined, options: Options['cometbf
   takeKey(home, engine, needsWholeKey(config))
   writeOrder(dataFolder, place ?? BEFORE_FIRST_VOTE, configuredChain(engine))
   if (json === true) printJson({ node, cluster, signedUpTo: place })
-  else print(`${node} signs as soon as it runs and is master.`)
+  else print(`${node} signs as soon as it runs and is master. ${keyLeftIn(home)}`)
 }
 
 async function adoptRunning(
@@ -135,7 +136,14 @@ async function adoptRunning(
   writeOrder(dataFolder, place, configuredChain(engine), Date.now(), true)
   await waitForOrderApplied(config)
   if (json === true) printJson({ node, cluster, signedUpTo: place, stopped: pid, warnings })
-  else print(`Process ${pid} has ended, and ${node} continues. Next: disable the service that has started it.`)
+  else
+    print(
+      `Process ${pid} has ended, and ${node} continues. Next: disable the service that has started it. ${keyLeftIn(home)}`,
+    )
+}
+
+function keyLeftIn({ keyFile }: Home): string {
+  return `The whole key is still in ${keyFile}${ADOPTED_SUFFIX}: move it to your backup.`
 }
 
 function needsWholeKey({ engine, dataFolder }: ReturnType<typeof withEngine>): boolean {

@@ -25,7 +25,7 @@ import type { NodeState } from '@baton/shared/core/node/state'
 import type { Fork, SignPlace, SignRequest } from '@baton/shared/formats/log/sign-state'
 import { SIGN_CHAINS_SINCE, SIGNED_ROUND_SINCE } from '@baton/shared/formats/peer-messages'
 import { deleteFork, readFork } from './cometbft/fork-file.ts'
-import { homeAt, signedInFile } from './cometbft/home.ts'
+import { chainInFile, homeAt, signedInFile } from './cometbft/home.ts'
 import { deleteOrder, readOrder } from './cometbft/order-file.ts'
 import type { SignRequests } from './sign-requests.ts'
 
@@ -69,7 +69,8 @@ export class ClusterSigner {
       order: () => readOrder(dataFolder),
       fork: () => readFork(dataFolder),
       chainIdBlockers: () => this.#nodesBefore(SIGN_CHAINS_SINCE),
-      signedInFile: () => signedInFile(homeAt(home)),
+      signedInFile: (chain) =>
+        chain === undefined || chainInFile(homeAt(home)) === chain ? signedInFile(homeAt(home)) : null,
       wallClock: () => Date.now(),
     })
   }

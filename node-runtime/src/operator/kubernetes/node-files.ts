@@ -10,7 +10,7 @@ import { parse, stringify, type TomlTable } from 'smol-toml'
 import { DEFAULT_FILES, homeAt } from '../../daemon/engines/cometbft/home.ts'
 import { type CometbftConfig, ENGINE_FILES, isCometbft } from '../../daemon/engines/cometbft/kind.ts'
 import { formatKeyUri } from '../../daemon/engines/hsm/key-uri.ts'
-import { sharePaths, sharesFolder } from '../../daemon/engines/shares/share-paths.ts'
+import { shardPath, sharePaths, sharesFolder } from '../../daemon/engines/shares/share-paths.ts'
 import { reasonOf } from '../../platform/files/file-error.ts'
 import { type Address, formatAddress, isLoopback, parseAddress } from '../../platform/sockets/address.ts'
 import { readText } from '../../platform/text/read-text.ts'
@@ -58,7 +58,7 @@ export function nodeFiles(config: NodeConfig, names: readonly string[]): NodeFil
       },
     )
   }
-  if (sharePaths(dataFolder).length > 0) {
+  if (sharePaths(dataFolder).length > 0 || existsSync(shardPath(dataFolder))) {
     throw new BatonError(
       'BAD_REQUEST',
       `${node} signs with a share in ${sharesFolder(dataFolder)}, which its pod would not get`,

@@ -52,7 +52,7 @@ export async function checkHost(config: ValidatorNode): Promise<readonly string[
 
 /**
  * SG14: logs in, and signs a text that is no vote.
- * @returns a warning if the PIN is not there
+ * @returns a warning if the PIN is not there, or the token is slow
  * @throws BatonError CONFIG_INVALID
  */
 async function checkHsm({ engine: { hsm, publicKey }, dataFolder }: ValidatorNode): Promise<readonly string[]> {
@@ -60,8 +60,8 @@ async function checkHsm({ engine: { hsm, publicKey }, dataFolder }: ValidatorNod
   if (!existsSync(hsm.pinFile)) return [`the HSM token ${hsm.token} is not tested, because there is no ${hsm.pinFile}`]
   const key = new HsmKey(hsm, validatorOf(publicKey!), dataFolder)
   for (let count = 0; count < SLOW.inRow && (count === 0 || key.problem === null); count++) await key.test()
-  key.stop()
-  if (key.problem === null) return []
+  await key.stop()
+  if (key.problem === null) return key.slowness === null ? [] : [key.slowness]
   throw new BatonError('CONFIG_INVALID', key.problem, { remedy: 'see docs/hsm.md' })
 }
 

@@ -24,6 +24,8 @@ const [CREATE_RULESET, ADD_RULE, RESTRICT_SELF] = [444, 445, 446]
 const [ASK_VERSION, PATH_BENEATH, PR_SET_NO_NEW_PRIVS, F_SETFD, O_PATH] = [1, 1, 38, 2, 0o10000000]
 /** The bits of `LANDLOCK_ACCESS_FS_*`. Version 1 would forbid moving a file to another folder; version 3 adds `truncate`. */
 const ACCESS = { execute: 1, write: 2, read: 4, list: 8, makeSocket: 512, truncate: 1 << 14, ofVersion2: (1 << 14) - 1 }
+/** Keeps the daemon from sending signals to the node. */
+const SCOPE_SIGNAL = { bit: 2, since: 6 }
 const OF_FILES = ACCESS.execute | ACCESS.write | ACCESS.read | ACCESS.truncate
 
 const koffi = loadKoffi() ?? fail(NO_KOFFI)
@@ -47,7 +49,8 @@ function confine({ home, sockets, temporary, ...named }: Confinement): void {
   const version = checked(syscall(CREATE_RULESET, 0, 0, ASK_VERSION, 0))
   if (version < 2) fail('Landlock needs Linux 5.19 or later')
   const all = ACCESS.ofVersion2 | (version > 2 ? ACCESS.truncate : 0)
-  const ruleset = checked(withPointerFirst(CREATE_RULESET, BigUint64Array.of(BigInt(all)), 8, 0))
+  const handled = BigUint64Array.from([all, 0, version < SCOPE_SIGNAL.since ? 0 : SCOPE_SIGNAL.bit], BigInt)
+  const ruleset = checked(withPointerFirst(CREATE_RULESET, handled, handled.byteLength, 0))
   const allow = (path: string, access: number) => {
     const file = ifPossible(() => openSync(path, O_PATH))
     if (file === undefined) return

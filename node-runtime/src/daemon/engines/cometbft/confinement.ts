@@ -13,7 +13,11 @@ import type { Confinement } from './confine-process.ts'
 import type { CometbftConfig } from './kind.ts'
 import { socketPath } from './link/socket-path.ts'
 
-export type ValidatorNode = Pick<NodeConfig, 'file' | 'dataFolder' | 'keyFile' | 'genesisFile' | 'applicationFile'> & {
+export type ValidatorNode = Pick<
+  NodeConfig,
+  'file' | 'dataFolder' | 'keyFile' | 'certificateFile' | 'genesisFile' | 'applicationFile'
+> & {
+  readonly api: Pick<NodeConfig['api'], 'files'>
   readonly engine: CometbftConfig
 }
 
@@ -21,22 +25,22 @@ export type ValidatorNode = Pick<NodeConfig, 'file' | 'dataFolder' | 'keyFile' |
 const PROGRAM = join(import.meta.dirname, `confine-process${extname(import.meta.filename)}`)
 /** These programs start the daemon as another user, which a confined process cannot do. */
 const CHANGES_USER = ['sudo', 'doas']
-/** A share or a shard that an operator has brought, and not yet added. */
-const BROUGHT = /shar[ed]\.json$/
+/** In the node's folder: a share or shard that is not added yet, the secret of a webhook, and the unit that root installs. */
+const BY_NAME = /(shar[ed]\.json|\.secret|\.service)$/
 
 /** A node with the whole key is left alone: shares protect nothing while that is on a host. */
 export function needsConfinement({ engine, dataFolder }: ValidatorNode): boolean {
-  if (engine.remote !== null || CHANGES_USER.includes(basename(engine.program))) return false
+  if (engine.remote !== null) return false
   return engine.publicKey !== undefined || sharePaths(dataFolder).length > 0
 }
 
 /** The command that confines itself, and then runs the words that follow it. */
 export function confiningCommand(config: ValidatorNode): readonly [string, ...string[]] {
-  const { file, dataFolder, keyFile, genesisFile, applicationFile, engine } = config
-  const brought = readdirSync(dirname(file)).flatMap((name) => (BROUGHT.test(name) ? join(dirname(file), name) : []))
-  const secrets = [dataFolder, keyFile, engine.keyFile, engine.passphraseFile, engine.hsm?.pinFile, ...brought]
+  const { file, dataFolder, keyFile, certificateFile, genesisFile, applicationFile, api, engine } = config
+  const byName = readdirSync(dirname(file)).flatMap((name) => (BY_NAME.test(name) ? join(dirname(file), name) : []))
+  const secrets = [dataFolder, keyFile, engine.keyFile, engine.passphraseFile, engine.hsm?.pinFile, ...byName]
   // Whoever changes one of these files chooses what the node runs at its next start.
-  const trusted = [file, genesisFile, applicationFile]
+  const trusted = [file, certificateFile, genesisFile, applicationFile, ...Object.values(api.files)]
   const confinement: Confinement = {
     hidden: [...secrets, ...trusted].filter((path) => typeof path === 'string'),
     home: engine.home,
@@ -47,14 +51,16 @@ export function confiningCommand(config: ValidatorNode): readonly [string, ...st
 }
 
 /** Tries the confinement on this host. Returns a warning if it does not work. */
-export function testConfinement(config: ValidatorNode): Promise<string | null> {
+export async function testConfinement(config: ValidatorNode): Promise<string | null> {
+  const { program: daemon, hsm } = config.engine
   const [program, ...args] = confiningCommand(config)
-  const secret = config.engine.hsm === undefined ? 'share' : 'PIN'
-  return new Promise((resolve) =>
-    execFile(program, args, (error, _, said) => {
-      const why = lastLineOf(said) || error?.message
-      const remedy = 'To prevent that, run the signers apart from the daemons: see docs/signers-apart.md'
-      resolve(error && `the chain's daemon can read the ${secret} of this node (${why}). ${remedy}`)
-    }),
-  )
+  const why = CHANGES_USER.includes(basename(daemon))
+    ? `unless ${daemon} starts it as another user`
+    : await new Promise((resolve) =>
+        execFile(program, args, (error, _, said) => resolve(error && (lastLineOf(said) || error.message))),
+      )
+  const remedy = 'To prevent that, run the signers apart from the daemons: see docs/signers-apart.md'
+  return why === null
+    ? null
+    : `the chain's daemon can read the ${hsm ? 'PIN' : 'share'} of this node (${why}). ${remedy}`
 }

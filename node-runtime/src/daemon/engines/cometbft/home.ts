@@ -10,6 +10,7 @@ import { reasonOf } from '../../../platform/files/file-error.ts'
 import { readText } from '../../../platform/text/read-text.ts'
 import { validatorKeyOf } from './key.ts'
 import type { CometbftConfig } from './kind.ts'
+import { chainSignedIn } from './sign-bytes.ts'
 
 /** The settings of CometBFT's `config.toml` that Baton needs, with absolute paths. */
 export interface Home {
@@ -171,6 +172,15 @@ export function signatureInFile(home: Home): { readonly bytes: Buffer; readonly 
   const { signbytes, signature } = stateOf(home) ?? {}
   if (!signbytes || !signature) return null
   return { bytes: Buffer.from(signbytes, 'hex'), signature: Buffer.from(signature, 'base64') }
+}
+
+/**
+ * The chain id of the last signature in the folder's `priv_validator_state.json`; null if the file does not show it.
+ * @throws BatonError CONFIG_INVALID
+ */
+export function chainInFile(home: Home): string | null {
+  const signed = signatureInFile(home)
+  return signed && chainSignedIn(signed.bytes)
 }
 
 /**

@@ -177,5 +177,5 @@ function keyStep(key: string, publicKey: string | undefined): string {
   if (isKeyUri(key)) return 'Give this host the HSM and the file with the PIN that engine.key names, with mode 0600.'
   return publicKey === undefined
     ? 'Do not copy the key of the validator: the node gets it from its cluster.'
-    : 'Split the key again for all nodes, and add the new share on every host: baton cometbft split.'
+    : 'Split the key again for all nodes, and add the new share on every host: baton cometbft split. That needs the backup of the key, also after a move with the shards of Horcrux.'
 }

@@ -26,9 +26,10 @@ type Node = Pick<NodeConfig, 'dataFolder' | 'node'>
 
 const DECLARE_HEIGHT = 'name the last height that the validator can have signed, with --signed-up-to'
 
+const place = z.object({ height: z.int().min(0), round: z.int().min(0), step: z.enum(SIGN_STEPS) }).nullable()
 const chainState = z.object({
   chain: z.string().nullable(),
-  signedUpTo: z.object({ height: z.int().min(0), round: z.int().min(0), step: z.enum(SIGN_STEPS) }).nullable(),
+  signedUpTo: place,
   lost: z.boolean(),
 })
 /** What `baton cometbft state --json` prints. */
@@ -38,6 +39,7 @@ const printedState = chainState.extend({
   owner: z.string(),
   stopped: z.boolean(),
   former: z.array(chainState),
+  orders: z.object({ signedUpTo: z.object({ place, chain: z.string().optional() }).nullable() }),
 })
 
 /**
@@ -53,7 +55,7 @@ export function lastSigned(
   chain: string | null = null,
   brought: ReadonlyMap<NodeId, StoredSignState> = new Map(),
 ): SignPlace {
-  const { master, nodes, state: logged } = logIn(dataFolder)
+  const { master, nodes, state: logged, isOld } = logIn(dataFolder)
   const fork = readFork(dataFolder)
   const state = (fork && afterFork(logged, fork)) ?? logged
   const inChain = chain === null ? state : stateInChain(state, chain)
@@ -61,14 +63,13 @@ export function lastSigned(
   // The order of `adopt` counts too, if the node has not yet written it to its log.
   const order = readOrder(dataFolder)
   const isOwn = order?.chain === undefined ? inChain === state : isForChain(order, chain ?? state.chain)
-  const known = [last, isOwn ? (order?.place ?? null) : null].filter((place) => place !== null)
   const elsewhere = `run this command on the host of ${master ?? 'the last master'}. If that is lost, ${DECLARE_HEIGHT}`
   if (master === null && declared === null)
     throw refusal(`${dataFolder} has no log of what the cluster has signed`, elsewhere)
   const others = [...nodes, ...brought.keys(), master ?? node].filter((other) => other !== node)
   const decision = decideRelease({
-    own: { last: known.toSorted(comparePlaces).at(-1) ?? null, lost },
-    hasStoppedLast: stoppedLastAt(dataFolder) !== null,
+    own: { last: highest(last, isOwn ? order?.place : null), lost: lost || isOld },
+    hasStoppedLast: master === node && stoppedLastAt(dataFolder) !== null,
     others: new Map(others.map((other) => [other, brought.get(other) ?? null])),
     declared,
   })
@@ -76,7 +77,10 @@ export function lastSigned(
     case 'continue-after':
       return decision.place
     case 'log-lost':
-      throw refusal('the cluster has lost the log of what it signed', DECLARE_HEIGHT)
+      throw refusal(
+        isOld ? `the log of ${node} is from a backup, or incomplete` : 'the cluster has lost the log of what it signed',
+        DECLARE_HEIGHT,
+      )
     case 'never-signed': {
       const where = chain === null ? '' : ` in the chain ${chain}`
       throw refusal(`the cluster has never signed${where}, so it does not know the last vote`, DECLARE_HEIGHT)
@@ -109,12 +113,27 @@ export function statesIn(
     if (read === undefined) throw refusal(`${file} is no sign state of a node of version 0.5.0 or later`, again)
     if (read.cluster !== config.cluster || read.owner !== ownerOf(config))
       throw refusal(`${file} is of another cluster`, again)
-    if (!read.stopped) throw refusal(`${file} was written while ${read.node} ran, or had no log`, again)
+    if (!read.stopped)
+      throw refusal(
+        `${file} was written while ${read.node} ran, or had no complete log`,
+        `${again}. If it was stopped, ${DECLARE_HEIGHT}`,
+      )
     if (states.has(read.node)) throw refusal(`two files have the sign state of ${read.node}`, 'give the newer one')
     const inChain = [read, ...read.former].find((one) => chain === null || (one.chain ?? chain) === chain)
-    states.set(read.node, { last: inChain?.signedUpTo ?? null, lost: (inChain ?? read).lost })
+    const order = read.orders.signedUpTo
+    const adopted = (order?.chain ?? chain) === chain || chain === null ? order?.place : null
+    states.set(read.node, { last: highest(inChain?.signedUpTo, adopted), lost: (inChain ?? read).lost })
   }
   return states
+}
+
+function highest(...places: readonly (SignPlace | null | undefined)[]): SignPlace | null {
+  return (
+    places
+      .filter((one) => one != null)
+      .toSorted(comparePlaces)
+      .at(-1) ?? null
+  )
 }
 
 /** Tells clusters of one name apart: `init` calls each of them `validator`. */
@@ -122,10 +141,11 @@ export function ownerOf({ genesis, cluster }: Pick<NodeConfig, 'genesis' | 'clus
   return genesis.clusters.find((one) => one.cluster === cluster)?.ownerKeys[0] ?? genesis.network
 }
 
-/** Whether this folder has a log, and its node does not run. */
+/** Whether this folder has a complete log, and its node does not run. */
 export function isStoppedWithLog(dataFolder: string): boolean {
   try {
-    return masterIn(dataFolder) === null && logIn(dataFolder).master !== null
+    const stored = masterIn(dataFolder) === null ? logIn(dataFolder) : null
+    return stored !== null && stored.master !== null && !stored.isOld
   } catch {
     return false
   }
@@ -143,16 +163,23 @@ interface Stored {
   readonly master: NodeId | null
   readonly nodes: readonly NodeId[]
   readonly state: SignState
+  /** EL6: the log may lack entries that this node has acknowledged, as after a restore from a backup. */
+  readonly isOld: boolean
 }
 
 function logIn(folder: string): Stored {
-  if (!existsSync(join(folder, DATABASE_FILE))) return { master: null, nodes: [], state: NOTHING_SIGNED }
-  const { own, nodes, entries } = readStoredNode(folder)
+  if (!existsSync(join(folder, DATABASE_FILE))) return { master: null, nodes: [], state: NOTHING_SIGNED, isOld: false }
+  const { own, nodes, entries, resyncNeeded } = readStoredNode(folder)
   const signatures = entries
     .filter(({ kind }) => kind === 'signature')
     .flatMap(({ index, kind, body }) => {
       const entry = decodeContent(kind, body)
       return entry.ok && entry.value.kind === 'signature' ? [{ index, state: entry.value.state }] : []
     })
-  return { master: own?.node ?? null, nodes: nodes ?? [], state: signStateOf({ log: { signatures } }) }
+  return {
+    master: own?.node ?? null,
+    nodes: nodes ?? [],
+    state: signStateOf({ log: { signatures } }),
+    isOld: resyncNeeded,
+  }
 }

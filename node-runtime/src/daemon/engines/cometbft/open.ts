@@ -2,6 +2,7 @@
  * Connects the parts that make this node the signer of its CometBFT process: engine, keys and sign gate (SG1 to SG3).
  */
 
+import { LIMITS } from '@baton/shared/base/limits'
 import { signStateOf } from '@baton/shared/core/node/log/signatures'
 import { isLeading } from '@baton/shared/core/node/state'
 import type { Node } from '../../node.ts'
@@ -51,7 +52,7 @@ export function open(config: CometbftConfig, node: Node, { changed, othersHeight
     validator: () => keys.validator(),
     signing: (ask, bytes) => keys.signing(ask, bytes),
     isSigningCostly: () => keys.isCostly,
-    launcher: launcherOf({ ...node.config, engine: config }, log),
+    launcher: launcherOf({ ...node.config, engine: config }, node),
     dataFolder,
     ask: (request, beforeLogWrite) => signer.ask(request, beforeLogWrite),
     objectionToChain: (chain) => signer.objectionToChain(chain),
@@ -89,7 +90,8 @@ export function open(config: CometbftConfig, node: Node, { changed, othersHeight
     behind: () => (keys.wholeKey.isAwaited ? NO_KEY : (engine.behind() ?? keys.whyCannotSign)),
     chain: () => engine.chain(),
     isConfirmed: () => signer.isConfirmed(),
-    missedBlocks: () => engine.missedBlocks(),
+    // SP4: a node with a slow HSM gives way to a quicker one, and stays electable if there is none.
+    missedBlocks: () => (keys.isSlow ? LIMITS.missedBlocks : engine.missedBlocks()),
     share: () => keys.shares.inUse,
     promote() {
       signer.mastershipBegan()
@@ -119,11 +121,13 @@ export function open(config: CometbftConfig, node: Node, { changed, othersHeight
 }
 
 /** SH7: returns the words that precede the daemon's command. If this host cannot confine the daemon, it runs all the same. */
-function launcherOf(config: ValidatorNode, log: Node['log']): () => Promise<readonly string[]> {
+function launcherOf(config: ValidatorNode, { log, alert }: Node): () => Promise<readonly string[]> {
   let isPossible = false
+  let warning: string | null = null
+  alert('key-shares', () => warning)
   return async () => {
     if (!needsConfinement(config)) return []
-    const warning = isPossible ? null : await testConfinement(config)
+    warning = isPossible ? null : await testConfinement(config)
     isPossible = warning === null
     if (warning !== null) log.warn({ event: 'engine-unconfined' }, warning)
     return isPossible ? confiningCommand(config) : []

@@ -117,7 +117,12 @@ export async function checkNoOtherSigner(
   }
   if (declared === null) return
   const known = [declared, logged() ?? declared].toSorted(comparePlaces)[1]!
-  await checkUndecidedVote(url, status.validator, known, `${remedy}. Then name at least that round in --signed-up-to`)
+  await checkUndecidedVote(
+    url,
+    status.validator,
+    known,
+    'start the host that has signed it, if you can. Otherwise name at least that round in --signed-up-to. That cannot be taken back, and a chain that needs the precommit of that round then stalls for good',
+  )
 }
 
 /** A stalled chain has no block with the validator's last votes, but the daemon may have received them. */

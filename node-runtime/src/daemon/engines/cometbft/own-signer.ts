@@ -12,12 +12,11 @@ import { formatAddress } from '../../../platform/sockets/address.ts'
 import { readText } from '../../../platform/text/read-text.ts'
 import { replaceFile } from '../../../setup/identity/durable-file.ts'
 import { giveToOwnerOfFolder } from './file-owner.ts'
-import { chainOf, type Home, homeAt, readAs, signatureInFile, signedInFile } from './home.ts'
+import { chainInFile, chainOf, type Home, homeAt, readAs, signatureInFile, signedInFile } from './home.ts'
 import { addressOf, keySchema, readValidatorKey, standInKey, type ValidatorKey, validatorKeyOf } from './key.ts'
 import { KeyFile } from './key-file.ts'
 import type { CometbftConfig } from './kind.ts'
 import { refusal } from './refusal.ts'
-import { chainSignedIn } from './sign-bytes.ts'
 
 /** Added to the name of the copy of the key that `adopt` leaves in the old folder. */
 export const ADOPTED_SUFFIX = '.under-baton'
@@ -136,9 +135,7 @@ export function giveKey(home: Home, batonKeyFile: KeyFile, last: SignPlace, chai
  * @throws BatonError CONFIG_INVALID, STORAGE_FAILED
  */
 export function giveSignState(home: Home, last: SignPlace, chain: string | null): void {
-  const signed = signatureInFile(home)
-  const chainInFile = signed && chainSignedIn(signed.bytes)
-  const isOfOtherChain = chain !== null && chainInFile !== null && chainInFile !== chain
+  const isOfOtherChain = chain !== null && (chainInFile(home) ?? chain) !== chain
   const inFile = isOfOtherChain ? null : signedInFile(home)
   if (inFile === null || comparePlaces(last, inFile) > 0) {
     const state = { height: String(last.height), round: last.round, step: SIGN_STEPS.indexOf(last.step) + 1 }

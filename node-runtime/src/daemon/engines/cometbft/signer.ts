@@ -69,7 +69,9 @@ export function cometbftSigner({
       default: {
         const startedAt = performance.now()
         const why = (await screen?.(message)) ?? null
-        const skipsExtension = message.skipsExtension === true || hasNoExtensions?.(message.request.height) === true
+        const { step, height } = message.request
+        const skipsExtension =
+          step === 'precommit' && (message.skipsExtension === true || hasNoExtensions?.(height) === true)
         const { begin, finish } = signing({ ...message, skipsExtension }, bytes)
         const refusal = (text: string): SignAnswer => ({ signs: false, why: text, last: null })
         const logged = why === null ? await ask(message.request, begin) : refusal(why)

@@ -45,6 +45,7 @@ export class ValidatorKeys {
     if (config.hsm !== undefined) {
       const hsm = new HsmKey(config.hsm, validatorOf(this.#configured!), node.config.dataFolder, changed)
       node.job({ everyMs: HSM_TEST_MS, firstMs: 0 }, () => void hsm.test().catch(node.fail))
+      node.alert('slow-node', () => hsm.slowness)
       this.#hsm = hsm
     }
     const warning = this.#file.seal()
@@ -88,6 +89,10 @@ export class ValidatorKeys {
     return this.#hsm === null ? this.shares.whyCannotSign : this.#hsm.problem
   }
 
+  get isSlow(): boolean {
+    return this.#hsm?.slowness != null
+  }
+
   /** Whether each signature takes milliseconds. */
   get isCostly(): boolean {
     return this.#hsm !== null || this.#key === null
@@ -113,8 +118,7 @@ export class ValidatorKeys {
 
   async stop(): Promise<void> {
     this.wholeKey.stop()
-    this.#hsm?.stop()
-    await this.shares.stop()
+    await Promise.all([this.shares.stop(), this.#hsm?.stop()])
   }
 
   #forgetDeletedKey(): void {

@@ -30,8 +30,9 @@ export class HsmKey {
   #test: Promise<void> | null = null
   #failure: string | null = 'has not answered yet'
   #speed = { isSlow: false, contrary: 0 }
-  /** The PIN of the last login, until the token has said whether it is right. */
-  #unconfirmedPin: string | null = null
+  /** The PIN with which this process has logged in. It may be tried again after a failure of the token. */
+  #acceptedPin: string | null = null
+  #login: Promise<unknown> | null = null
   #isStopped = false
 
   /** @param changed called when `problem` has changed */
@@ -42,10 +43,16 @@ export class HsmKey {
     this.#changed = changed
   }
 
-  /** Why another node should sign; null if the token works. */
+  /** Why the token does not sign; null if it does. */
   get problem(): string | null {
-    const why = this.#failure ?? (this.#speed.isSlow ? `takes more than ${SLOW.ms} ms for a signature` : null)
-    return why && `the HSM token ${this.#object.token} ${why}`
+    return this.#failure && `the HSM token ${this.#object.token} ${this.#failure}`
+  }
+
+  /** Null unless the token is slow. */
+  get slowness(): string | null {
+    return this.#speed.isSlow
+      ? `the HSM token ${this.#object.token} takes more than ${SLOW.ms} ms for a signature`
+      : null
   }
 
   /** Returns one signature for each text, or why there are none. */
@@ -67,8 +74,10 @@ export class HsmKey {
     return this.#test
   }
 
-  stop(): void {
+  /** Lets a login end first, because its PIN would otherwise stay noted as wrong. */
+  async stop(): Promise<void> {
     this.#isStopped = true
+    await this.#login
     this.#child?.kill('SIGKILL')
   }
 
@@ -85,7 +94,7 @@ export class HsmKey {
 
   async #logIn(): Promise<void> {
     const { pinFile, ...object } = this.#object
-    const refused = `has refused the PIN in ${pinFile}. Baton tries a PIN once: correct the file, or delete ${this.#wrongPins.path} to try it again`
+    const refused = `has not accepted the PIN in ${pinFile}. Baton tries a PIN once: correct the file, or delete ${this.#wrongPins.path} to try it again`
     let pin: string
     try {
       pin = readText(pinFile).replace(/\r?\n$/, '')
@@ -96,21 +105,27 @@ export class HsmKey {
         `needs a PIN, and ${(error as NodeJS.ErrnoException).path ?? pinFile} cannot be read: ${reasonOf(error)}`,
       )
     }
+    // SIGUSR1 would open Node's debugger, which gives the PIN to every user of the host.
     this.#child = fork(PROGRAM, {
-      execArgv: [],
+      execArgv: ['--disable-sigusr1'],
       serialization: 'advanced',
       stdio: ['ignore', 'ignore', 'ignore', 'ipc'],
     })
     this.#child.on('error', () => undefined)
-    const isInDoubt = this.#unconfirmedPin === pin
-    this.#unconfirmedPin = pin
-    const answer = await this.#ask({ ...object, pin, isInDoubt }, LIMIT_MS.login)
-    if ('why' in answer && answer.isWrongPin !== true) return this.#fail(answer.why)
-    this.#unconfirmedPin = null
-    this.#isLoggedIn = 'signature' in answer
-    if (this.#isLoggedIn) return
-    this.#wrongPins.add(pin)
-    this.#fail(refused)
+    const opened = await this.#ask(object, LIMIT_MS.login)
+    if ('why' in opened) return this.#fail(opened.why)
+    // Note a new PIN first: the token may count it as wrong without an answer, or this process may end meanwhile.
+    const isNew = pin !== this.#acceptedPin
+    if (isNew) this.#wrongPins.set(pin, true)
+    const login = this.#ask(pin, LIMIT_MS.login)
+    this.#login = login
+    const answer = await login
+    const isCounted = 'why' in answer && (answer.pin === 'wrong' || (answer.pin === 'unknown' && isNew))
+    if (isNew !== isCounted) this.#wrongPins.set(pin, isCounted)
+    if (isCounted) this.#acceptedPin = null
+    if ('why' in answer) return this.#fail(isCounted ? refused : answer.why)
+    this.#acceptedPin = pin
+    this.#isLoggedIn = true
   }
 
   async #sign(text: Uint8Array): Promise<Uint8Array | null> {
@@ -137,10 +152,10 @@ export class HsmKey {
         child.off('message', settle).off('exit', ended)
         resolve(answer)
       }
-      const ended = () => settle({ why: 'has ended the process that talks to it' })
+      const ended = () => settle({ why: 'has ended the process that talks to it', pin: 'unknown' })
       // If this process has stood still, the answer may be waiting. `setImmediate` lets it in first.
       const timer = setTimeout(
-        () => setImmediate(settle, { why: `does not answer within ${limitMs / 1_000} s` }),
+        () => setImmediate(settle, { why: `does not answer within ${limitMs / 1_000} s`, pin: 'unknown' }),
         limitMs,
       )
       child.on('message', settle).on('exit', ended)

@@ -2,13 +2,16 @@
 import type { Koffi } from '../../../platform/program/koffi.ts'
 import type { HsmObject } from './key-uri.ts'
 
-export interface Login extends Omit<HsmObject, 'pinFile'> {
-  readonly pin: string
-  /** True if the token has not answered an earlier login with this PIN, and so may have counted it as wrong. */
-  readonly isInDoubt: boolean
+export interface Session {
+  /** Logs in, and finds the key. */
+  logIn(pin: string): void
+  sign(text: Uint8Array): Uint8Array
 }
 
-export class WrongPin extends Error {}
+/** The token has not accepted the PIN. Unless `isWrong`, it is unknown whether it has counted a wrong one. */
+export class LoginFailure extends Error {
+  isWrong = false
+}
 
 /** The position of each function in `CK_FUNCTION_LIST`, and its parameters: `n` is a number, `p` a pointer. */
 const FUNCTIONS = {
@@ -27,8 +30,10 @@ const [CKA_CLASS, CKA_LABEL, CKO_PRIVATE_KEY, CKU_USER, CKM_EDDSA] = [0, 3, 3, 1
 const [CKF_OS_LOCKING_OK, CKF_SERIAL_SESSION] = [2, 4]
 /** The layout of `CK_TOKEN_INFO`, and its flags about the user's PIN. */
 const TOKEN_INFO = { bytes: 256, labelBytes: 32, flagsAt: 96 } as const
-const PIN_FLAGS = { countLow: 0x10000, finalTry: 0x20000, locked: 0x40000 } as const
+const PIN_FLAGS = { finalTry: 0x20000, locked: 0x40000 } as const
 const WRONG_PIN = [0xa0, 0xa1, 0xa2]
+/** These results of a login show that the PIN has not reached the token. */
+const TOKEN_GONE = [50, 179, 224]
 const RESULTS: Readonly<Record<number, string>> = {
   5: 'CKR_GENERAL_ERROR',
   6: 'CKR_FUNCTION_FAILED',
@@ -39,6 +44,7 @@ const RESULTS: Readonly<Record<number, string>> = {
   104: 'CKR_KEY_FUNCTION_NOT_PERMITTED',
   112: 'CKR_MECHANISM_INVALID',
   130: 'CKR_OBJECT_HANDLE_INVALID',
+  160: 'CKR_PIN_INCORRECT',
   163: 'CKR_PIN_EXPIRED',
   164: 'CKR_PIN_LOCKED',
   179: 'CKR_SESSION_HANDLE_INVALID',
@@ -50,11 +56,11 @@ const WORD = 8
 const [SLOTS_MAX, SIGNATURE_BYTES] = [1_024, 64]
 
 /**
- * @returns a function that signs
- * @throws WrongPin, or an Error whose message continues the words "the HSM token NAME"
+ * Finds the token, and opens a session without using the PIN. This and the session throw errors whose messages continue
+ * the words "the HSM token NAME".
  */
-export function logIn(koffi: Koffi, login: Login): (text: Uint8Array) => Uint8Array {
-  const call = functionsOf(koffi, login.module)
+export function openSession(koffi: Koffi, object: Omit<HsmObject, 'pinFile'>): Session {
+  const call = functionsOf(koffi, object.module)
   // `CK_C_INITIALIZE_ARGS` without callbacks.
   call('C_Initialize', words(0, 0, 0, 0, CKF_OS_LOCKING_OK, 0))
   const [slots, count] = [Buffer.alloc(SLOTS_MAX * WORD), words(SLOTS_MAX)]
@@ -63,41 +69,39 @@ export function logIn(koffi: Koffi, login: Login): (text: Uint8Array) => Uint8Ar
     const info = Buffer.alloc(TOKEN_INFO.bytes)
     call('C_GetTokenInfo', slot, info)
     const label = info.toString('utf8', 0, TOKEN_INFO.labelBytes).replace(/[ \0]+$/, '')
-    return label === login.token ? [{ slot, flags: info.readUInt32LE(TOKEN_INFO.flagsAt) }] : []
+    return label === object.token ? [{ slot, flags: info.readUInt32LE(TOKEN_INFO.flagsAt) }] : []
   })
   if (tokens.length !== 1) throw new Error(tokens.length === 0 ? 'is missing' : 'has the label of another token')
   const { slot, flags } = tokens[0]!
   if (flags & PIN_FLAGS.locked) throw new Error('is locked: its security officer must set a new PIN')
-  if (flags & PIN_FLAGS.finalTry || (login.isInDoubt && flags & PIN_FLAGS.countLow))
+  if (flags & PIN_FLAGS.finalTry)
     throw new Error("has counted wrong PINs, and Baton does not risk locking it: log in once with the vendor's tool")
 
   const opened = words(0)
   call('C_OpenSession', slot, CKF_SERIAL_SESSION, null, null, opened)
-  const [session, pin, label] = [wordAt(opened), Buffer.from(login.pin), Buffer.from(login.object)]
-  call('C_Login', session, CKU_USER, pin, pin.length)
-
+  const session = wordAt(opened)
   const attribute = (type: number, value: Buffer) => {
     const copy = koffi.alloc('uint8_t', value.length)
     koffi.encode(copy, 'uint8_t', value, value.length)
     return [type, koffi.address(copy), value.length]
   }
   const [keys, found] = [words(0, 0), words(0)]
-  call(
-    'C_FindObjectsInit',
-    session,
-    words(...attribute(CKA_CLASS, words(CKO_PRIVATE_KEY)), ...attribute(CKA_LABEL, label)),
-    2,
-  )
-  call('C_FindObjects', session, keys, 2, found)
-  call('C_FindObjectsFinal', session)
-  if (wordAt(found) !== 1n)
-    throw new Error(`has ${wordAt(found) === 0n ? 'no' : 'more than one'} private key ${login.object}`)
-
-  return (text) => {
-    const signature = Buffer.alloc(SIGNATURE_BYTES)
-    call('C_SignInit', session, words(CKM_EDDSA, 0, 0), wordAt(keys))
-    call('C_Sign', session, text, text.length, signature, words(SIGNATURE_BYTES))
-    return signature
+  return {
+    logIn(pin) {
+      call('C_Login', session, CKU_USER, Buffer.from(pin), Buffer.byteLength(pin))
+      const wanted = [attribute(CKA_CLASS, words(CKO_PRIVATE_KEY)), attribute(CKA_LABEL, Buffer.from(object.object))]
+      call('C_FindObjectsInit', session, words(...wanted.flat()), wanted.length)
+      call('C_FindObjects', session, keys, 2, found)
+      call('C_FindObjectsFinal', session)
+      if (wordAt(found) !== 1n)
+        throw new Error(`has ${wordAt(found) === 0n ? 'no' : 'more than one'} private key ${object.object}`)
+    },
+    sign(text) {
+      const signature = Buffer.alloc(SIGNATURE_BYTES)
+      call('C_SignInit', session, words(CKM_EDDSA, 0, 0), wordAt(keys))
+      call('C_Sign', session, text, text.length, signature, words(SIGNATURE_BYTES))
+      return signature
+    },
   }
 }
 
@@ -119,8 +123,10 @@ function functionsOf(koffi: Koffi, module: string) {
   )
   return (name: keyof typeof FUNCTIONS, ...values: unknown[]): void => {
     const result = Number(functions.get(name)(...values))
-    if (name === 'C_Login' && WRONG_PIN.includes(result)) throw new WrongPin()
-    if (result !== 0) throw new Error(`fails in ${name} with ${RESULTS[result] ?? `0x${result.toString(16)}`}`)
+    if (result === 0) return
+    const why = `fails in ${name} with ${RESULTS[result] ?? `0x${result.toString(16)}`}`
+    if (name !== 'C_Login' || TOKEN_GONE.includes(result)) throw new Error(why)
+    throw Object.assign(new LoginFailure(why), { isWrong: WRONG_PIN.includes(result) })
   }
 }
 

@@ -1,4 +1,4 @@
-/** SG14: remembers the PINs that a token has refused, also through a restart, so that none is tried again. */
+/** SG14: remembers the PINs that a token has been given and has not accepted, also through a restart, so that none is tried again. */
 import { existsSync } from 'node:fs'
 import { join } from 'node:path'
 import { sha256 } from '@baton/shared/base/crypto/hash-node'
@@ -28,13 +28,15 @@ export class WrongPins {
     return this.#unwritten.has(pin) || this.#text().includes(this.#lineOf(pin))
   }
 
-  add(pin: string): void {
+  set(pin: string, isWrong: boolean): void {
+    this.#unwritten.delete(pin)
     try {
+      const text = this.#text().replaceAll(this.#lineOf(pin), '') + (isWrong ? this.#lineOf(pin) : '')
       if (makeFolder(this.#dataFolder, 0o700)) giveToOwnerOfFolder(this.#dataFolder)
-      replaceFile(this.path, this.#text() + this.#lineOf(pin), true)
+      replaceFile(this.path, text, true)
       giveToOwnerOfFolder(this.path)
     } catch {
-      this.#unwritten.add(pin)
+      if (isWrong) this.#unwritten.add(pin)
     }
   }
 

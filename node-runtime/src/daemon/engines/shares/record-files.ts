@@ -115,6 +115,7 @@ export class RecordFiles implements Pick<SharePorts['disk'], 'read' | 'ageMs' | 
     record.number += 1
     const text = JSON.stringify({ number: record.number, ...record.recorded })
     const slot = Buffer.alloc(SLOT_BYTES, ' ')
+    if (HASH_CHARACTERS + Buffer.byteLength(text) > SLOT_BYTES) throw new Error(`${path}: the record is too large`)
     slot.write(sha256(Buffer.from(text)) + text)
     const bytesWritten = writeSync(record.file, slot, 0, SLOT_BYTES, (record.number % 2) * SLOT_BYTES)
     if (bytesWritten !== SLOT_BYTES)

@@ -55,8 +55,8 @@ export class ShardExchange {
     else if (!message.isDone) {
       const { share, publicShards } = newestShare() ?? {}
       // Reply only for a split that the sender's shard belongs to.
-      if (publicShards?.get(from)?.publicShare !== message.publicShare) return
-      send(from, { k: 'shard', ...publicShards.get(self)!, split: share!.split, isDone: true })
+      if (![...(publicShards?.values() ?? [])].some(({ publicShare }) => publicShare === message.publicShare)) return
+      send(from, { k: 'shard', ...publicShards!.get(self)!, split: share!.split, isDone: true })
     }
   }
 

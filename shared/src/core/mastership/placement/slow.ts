@@ -66,7 +66,7 @@ export const PARTS: Readonly<Record<SpeedPart, PartRule>> = {
     // To miss so many blocks has taken long enough.
     lastsMs: 0,
     describe: (node, { figure }) =>
-      `the chain of the engine has decided ${figure} blocks in a row without the votes from ${node}`,
+      `the chain of the engine has decided ${figure} blocks in a row without the votes from ${node}, or that node's HSM is slow`,
   },
 }
 

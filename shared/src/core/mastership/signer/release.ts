@@ -14,7 +14,7 @@ export interface StoppingMaster {
   readonly standbys: readonly NodeId[]
   /** SG9: whether the other nodes could together recover and sign, with no operator. */
   readonly othersCanRecover: boolean
-  /** The nodes that have said that they stop, and have not been linked since, each with its highest token. */
+  /** The nodes that have said that they stop, and have been seen to be down ever since, each with its highest token. */
   readonly stopped: ReadonlyMap<NodeId, Token>
   /** Whether its engine's chain has a vote of the validator that its log lacks. */
   readonly seesLaterVote: boolean

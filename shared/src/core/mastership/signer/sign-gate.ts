@@ -94,8 +94,11 @@ export interface SignerView {
    * that cannot read it. `away` are not connected, so their version is unknown.
    */
   readonly chainIdBlockers: () => { readonly older: readonly string[]; readonly away: readonly string[] }
-  /** The last signature in CometBFT's own `priv_validator_state.json`; null if there is none. May throw. */
-  readonly signedInFile: () => SignPlace | null
+  /**
+   * The last signature in CometBFT's own `priv_validator_state.json`; null if there is none. May throw.
+   * @param chain if given, the file counts only if its signed bytes name this chain
+   */
+  readonly signedInFile: (chain?: string) => SignPlace | null
   readonly wallClock: () => number
 }
 
@@ -291,9 +294,8 @@ function* findObjection(view: SignerView, fence: Fence, request: SignRequest): S
   if (lost) return yield* waitOutLoss(view, fence)
   const isEmpty = hasNeverSigned(state)
   const awaitsAdoption = isEmpty && view.awaitsAdoption === true
-  // Ignore CometBFT's own state file after a fork. CometBFT has had no key since the adoption, so the file belongs to
-  // an earlier chain.
-  const inFile = former === undefined && !awaitsAdoption ? view.signedInFile() : null
+  // After a fork, CometBFT's own state file may belong to an earlier chain.
+  const inFile = awaitsAdoption ? null : view.signedInFile(former && state.chain)
   if (isEmpty && isFarAbove(inFile, request)) return { kind: 'named-ahead', height: inFile!.height, request }
   const read = yield* readChain()
   if (read.signed > Math.max(lastHeight(view), isEmpty ? (inFile?.height ?? 0) : 0))

@@ -83,7 +83,8 @@ export class ShareRecord {
     this.#heights.onClaim(from, tip)
     if (!this.#offerSeenFrom.has(from) && last !== null && this.isVouchedByOther(from, last))
       this.#close(last.entry, isContested === true ? null : last.entry.content)
-    this.#offerSeenFrom.add(from)
+    // A record that cannot be read has not taken the offer in.
+    if (last === null || this.#ports.disk.read(last.entry.chain) !== null) this.#offerSeenFrom.add(from)
     this.storeRelayed(from, last)
   }
 
