@@ -6,10 +6,12 @@ import type { AddressInfo } from 'node:net'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import type { NodeId } from '@baton/shared/base/ids'
+import type { SignPlace } from '@baton/shared/formats/log/sign-state'
 import { afterAll, expect, onTestFinished, test } from 'vitest'
 import { standInKey } from '../../../node-runtime/src/daemon/engines/cometbft/key.ts'
 import type { CometbftConfig } from '../../../node-runtime/src/daemon/engines/cometbft/kind.ts'
 import {
+  checkNoOtherSigner,
   ownAddress,
   signedInFiles,
   waitOutOldSigner,
@@ -26,6 +28,7 @@ function read(...states: readonly object[]) {
   return signedInFiles(files)
 }
 
+const placeAt = (height: number, round = 0) => ({ height, round, step: 'precommit' }) as const
 const block_id = { hash: 'AB'.repeat(32), parts: { total: 1, hash: 'CD'.repeat(32) } }
 const horcrux = (height: number, step: number) => {
   return { height: String(height), round: '2', step, nonce_public: null, signature: 'c2ln', signbytes: '6B08' }
@@ -68,8 +71,14 @@ test('[SG3] a node that has only a share knows its validator', () => {
   expect(ownAddress(config as Parameters<typeof ownAddress>[0])).toBe(key.address)
 })
 
-/** A chain at height 70 that decides a block whenever its application is asked, with the validator's vote up to `signed`. Returns its last height. */
-async function outwaitIn(signed: number): Promise<number> {
+/**
+ * A chain at height 70 that decides a block whenever its application is asked, with the validator's vote up to `signed`. Its daemon has received the
+ * validator's prevote of round 1 at height 90. Returns its last height after `check`.
+ */
+async function outwaitIn(
+  signed: number,
+  check = (engine: CometbftConfig) => waitOutOldSigner(engine, 'AB', placeAt(70)),
+): Promise<number> {
   let height = 69
   const server = createServer(({ url = '' }, answer) => {
     if (url === '/abci_info') height += 1
@@ -81,13 +90,17 @@ async function outwaitIn(signed: number): Promise<number> {
       validator_info: { address: 'AB' },
       response: { last_block_height: height },
       signed_header: { header: { evidence_hash: '' }, commit: { signatures } },
+      round_state: {
+        'height/round/step': '90/1/4',
+        height_vote_set: [{ round: 1, prevotes: ['nil-Vote', 'Vote{1:AB 90/01/…}'], precommits: [] }],
+      },
     }
     answer.end(JSON.stringify({ result }))
   }).listen(0, '127.0.0.1')
   onTestFinished(() => void server.close())
   await once(server, 'listening')
   const remote = { rpc: `http://127.0.0.1:${(server.address() as AddressInfo).port}` }
-  await waitOutOldSigner({ home: folder, remote } as CometbftConfig, 'AB', { height: 70, round: 0, step: 'precommit' })
+  await check({ home: folder, remote } as CometbftConfig)
   return height
 }
 
@@ -97,6 +110,21 @@ test('[SG3] the cluster continues only when the chain has passed what the old si
 
 test('[SG3] a sign state is refused when its signer still votes, or has voted after the copy', async () => {
   await expect(outwaitIn(71)).rejects.toThrow('has signed height 71, and the sign state ends at 70')
+})
+
+test('[SG12] confirm-fenced waits for two blocks without the vote, and refuses if the votes go on', async () => {
+  const confirm = (logged: number) => (engine: CometbftConfig) =>
+    checkNoOtherSigner(engine, null, () => placeAt(logged))
+  expect([await outwaitIn(70, confirm(50)), await outwaitIn(99, confirm(99))]).toEqual([72, 70])
+  await expect(outwaitIn(99, confirm(50))).rejects.toThrow('has signed height 71 without this cluster')
+})
+
+test('[SG12] --signed-up-to is refused below a vote that the daemon has received, unless the log has that vote', async () => {
+  const confirm = (declared: SignPlace, logged: SignPlace | null) =>
+    outwaitIn(0, (engine) => checkNoOtherSigner(engine, declared, () => logged))
+  await expect(confirm(placeAt(90), placeAt(89))).rejects.toThrow('has received the prevote of height 90, round 1')
+  await confirm(placeAt(90, 1), null)
+  await confirm(placeAt(89), placeAt(90, 1))
 })
 
 test('[SG11] a sign state with a vote in another chain is refused', () => {

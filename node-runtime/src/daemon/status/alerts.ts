@@ -85,7 +85,8 @@ export class Alerts {
   look(): void {
     const now = this.#node.clock.now()
     const alarming = this.reasons().filter(({ code }) => ALERTS[code].notify !== null)
-    const active = new Map(alarming.map(({ code, why }) => [code, why]))
+    const active = new Map<NodeAlertCode, string>()
+    for (const { code, why } of alarming) active.set(code, active.has(code) ? `${active.get(code)}. ${why}` : why)
     for (const code of [...this.#since.keys()]) if (!active.has(code)) this.#since.delete(code)
     for (const [code, why] of active) {
       const since = this.#since.get(code) ?? now
