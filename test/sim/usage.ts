@@ -12,7 +12,7 @@ What is run:
   --network 4x3                   clusters x nodes, instead of a drawn size
   --without kill,cut              leaves out these kinds of faults; also "majorities" (arbiter nodes) and "changes" (of members)
   --changes                       every seed changes the members (default: half of them)
-  --validator                     every seed has one validator, which loses a host, twice, and must vote with no operator
+  --validator                     every seed has one validator, which loses a host, twice, and must vote with no operator; then an operator errs
   --giving-up                     every seed restores all nodes from backups that are older than changes of the members
   --staying                       in every seed the faults stay (default: in a quarter of them, unless an option of this list is given)
   --safety MS                     duration of the safety mode in ms, instead of a drawn one

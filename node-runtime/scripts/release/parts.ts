@@ -4,7 +4,15 @@ import { basename, dirname, join, relative } from 'node:path'
 import manifest from '../../package.json' with { type: 'json' }
 import { DALEK_FILE } from '../../src/daemon/chain/verifier/libraries.ts'
 import { bundlePackage, COPIED, DEMO_FILES, LICENCES_FILE, ROOT } from '../bundle.ts'
-import { type Component, licenceFiles, licenceTexts, manifestsOf, npmComponent, standardText } from '../components.ts'
+import {
+  type Component,
+  licenceFiles,
+  licenceTexts,
+  manifestsOf,
+  npmComponent,
+  npmPurl,
+  standardText,
+} from '../components.ts'
 import { packagedPage } from '../package-readme.ts'
 import { type Build, below, type Entry, filesIn } from './files.ts'
 import { inlinedInMiniflare } from './inlined.ts'
@@ -146,7 +154,12 @@ function koffi({ ofNode }: inputs.Architecture): Part {
   const scripts = ['package.json', 'index.js'].map((file) => ({ path: `${to}/${file}`, from: join(folder, file) }))
   // The rest of the package is the source of the addon.
   const loader = files.filter(({ path }) => /\.(cjs|json|txt)$/.test(path))
-  return { files: [...loader, ...scripts, native(`${to}/${addon}`, join(folder, addon))], components }
+  // The package of the addon has no license file of its own.
+  const ofAddon = { ...components[0]!, name, purl: npmPurl(name, components[0]!.version) }
+  return {
+    files: [...loader, ...scripts, native(`${to}/${addon}`, join(folder, addon))],
+    components: [...components, ofAddon],
+  }
 }
 
 function miniflare(arch: inputs.Architecture): Part {

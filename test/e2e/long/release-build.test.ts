@@ -60,7 +60,7 @@ test('[PKG5] one command builds every form for both processors, and the manual c
     .trim()
     .split('\n')
   // The field of an ELF file that names the processor.
-  expect(native.map((file) => readFileSync(file).readUInt16LE(18))).toEqual([0xb7, 0xb7, 0xb7, 0xb7])
+  expect(native.map((file) => readFileSync(file).readUInt16LE(18))).toEqual([0xb7, 0xb7, 0xb7, 0xb7, 0xb7])
 
   const typed = ['bash', '-ec', shellBlocksOf(sectionOf(page('docs/install.md').text, 'Check the files'))[0]!.text]
   writeFileSync(join(first, 'signers'), `release ${readFileSync(`${key}.pub`, 'utf8')}`)

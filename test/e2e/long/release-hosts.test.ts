@@ -162,7 +162,7 @@ test('[PKG6] the archive runs a node as any user, and the npm package installs a
   )
 })
 
-test('[PKG6] with glibc 2.28, the verifier loads, and the check says why libsodium does not', () => {
+test('[PKG6] with glibc 2.28, the verifier and koffi load, and the check says why libsodium does not', () => {
   const [sysroot, libraries] = [oldestGlibc(ARCHITECTURES.amd64), imageLibraries(ARCHITECTURES.amd64)]
   const mounts = Object.entries({
     '/lib64': join(sysroot, 'lib64'),
@@ -172,9 +172,11 @@ test('[PKG6] with glibc 2.28, the verifier loads, and the check says why libsodi
   })
   const sandbox = ['bwrap', '--unshare-net', '--dev', '/dev', '--proc', '/proc', '--setenv', 'LD_LIBRARY_PATH', '/gcc']
   const check = ['/baton/libexec/node', '/baton/dist/baton.js', 'config', 'check', '/node/baton.toml']
-  expect(
-    done([...sandbox, ...mounts.flatMap(([to, from]) => ['--ro-bind', from, to]), ...check], { env: BARE }),
-  ).toMatch(/verifier +curve25519-dalek; no libsodium, because .*GLIBC_2\.33' not found/)
+  const inSandbox = (command: readonly string[]) =>
+    done([...sandbox, ...mounts.flatMap(([to, from]) => ['--ro-bind', from, to]), ...command], { env: BARE })
+  expect(inSandbox(check)).toMatch(/verifier +curve25519-dalek; no libsodium, because .*GLIBC_2\.33' not found/)
+  const confinement = JSON.stringify({ hidden: ['/node'], home: '/gcc', sockets: '/gcc', temporary: '/gcc' })
+  expect(inSandbox([check[0]!, '/baton/dist/confine-process.js', confinement, check[0]!, '--version'])).toMatch(/^v24/)
 })
 
 test('[PKG6] the images run a control plane and a node as process 1, without root, shell or a writable root', async () => {
