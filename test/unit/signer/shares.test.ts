@@ -115,7 +115,7 @@ test('[SH2] a holder agrees to no height that its engine has long seen decided, 
   world.height = 50
   run()
   world.height = null
-  expect([ask(b, 'prevote 49/0 a'), ask(b, 'precommit 50/0 a')]).toEqual(['height 49 is long decided', 'parts'])
+  expect([ask(b, 'prevote 39/0 a'), ask(b, 'precommit 40/0 a')]).toEqual(['height 39 is long decided', 'parts'])
 })
 
 /** Three honest holders at height 9,000. `signs` returns the signature, or why there is none. */
@@ -240,6 +240,10 @@ test('[SH4] a node is left behind when the other holders have only a later split
     return holder!.collector.lacksUsableSplit()
   }
   expect([renews(world.liar!), renews(c)]).toEqual([false, true])
+})
+
+test('[SH2, SH4] holders sign although a liar delays each signature by some blocks', () => {
+  expect([67_000_175, 67_000_315, 67_001_184].flatMap((seed) => playHolders(seed))).toEqual([])
 })
 
 test('[SH2, SH3, SH4] no liar gets two contents signed, or stops the others, in 30 seeds', () => {

@@ -1,6 +1,6 @@
 /**
  * SH2: the heights at which a holder helps to sign. An entry for a far height would silence the validator until then. A
- * vote for a decided height is of no use to the chain, and may contradict one that this holder has no record of.
+ * vote for a long decided height is of no use to the chain, and may contradict one that this holder has no record of.
  */
 
 import type { Instant, NodeId } from '../../../../base/ids.ts'
@@ -9,6 +9,8 @@ import type { SharePorts } from './ports.ts'
 
 /** The ceiling is `heights` above the last known height, plus one for each `blockMsLeast` since that was known. */
 const AHEAD = { heights: 100, blockMsLeast: 100 } as const
+/** A signature may take seconds while a holder is slow, and the chain goes on meanwhile. */
+const HEIGHTS_BEHIND = 10
 /** For this long after its start, a node does not know yet which holders are reachable. */
 export const LINKS_OPEN_MS = 3_000
 
@@ -41,10 +43,9 @@ export class Heights {
     this.#claims.set(from, tip)
   }
 
-  /** The last decided height is allowed, because its commit still takes late precommits. */
   floor(chain: string): number {
     this.readTip(chain)
-    return this.#decided.get(chain) ?? 0
+    return (this.#decided.get(chain) ?? 0) - HEIGHTS_BEHIND
   }
 
   ceiling(chain: string): number {
