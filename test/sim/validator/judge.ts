@@ -135,15 +135,8 @@ export function loseHostAndJudge(stage: Stage, engines: Engines, seed: number, b
     heal(world, { nodes: new Set(), clusters: new Set() })
     if (!signAgain(hosts)) return stuck('the validator does not vote, although all hosts are well')
     if (broke()) return null
-    const before = world.watch.signedHeight(hosts[0]!.cluster)
     if (command === 'release') tryRelease(stage, random)
-    else
-      confirmWrongly(
-        stage,
-        engines,
-        random,
-        () => world.watch.signedHeight(hosts[0]!.cluster) > before + HEIGHTS_SIGNED,
-      )
+    else confirmWrongly(stage, engines, random)
   }
   return null
 }

@@ -16,7 +16,7 @@ import type { Stage } from '../faults/stage.ts'
  * Another signer runs, and the operator declares that it has stopped, as `confirm-fenced` and `adopt` let one do. At the
  * end it does stop, and the operator says so until the validator votes.
  */
-export function confirmWrongly({ world, hosts }: Stage, engines: Engines, random: Random, votes: () => boolean): void {
+export function confirmWrongly({ world, hosts }: Stage, engines: Engines, random: Random): void {
   const { cluster } = hosts[0]!
   const stop = engines.runOtherSigner(cluster)
   for (let orders = 1 + random.integer(3); orders > 0; orders--) {
@@ -29,6 +29,8 @@ export function confirmWrongly({ world, hosts }: Stage, engines: Engines, random
     world.run(random.between(0, 1_500))
   }
   stop()
+  const stoppedAt = engines.heightOf(cluster)
+  const votes = () => world.watch.signedHeight(cluster) > stoppedAt
   for (let tries = 0; tries < 3 && !world.run(3_000 * tries, votes); tries++)
     for (const host of hosts) engines.order(host, null)
 }
