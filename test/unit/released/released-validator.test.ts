@@ -1,5 +1,7 @@
 /** The folders of a CometBFT validator of a released version, after both of its hosts have lost power. */
 
+import type { NodeId } from '@baton/shared/base/ids'
+import { NOTHING_SIGNED } from '@baton/shared/core/mastership/signer/sign-rules'
 import { signRules } from '@baton/shared/core/mastership/signer/sign-rules'
 import { decodeContent } from '@baton/shared/formats/log/content-codec'
 import { assert, describe, expect, test } from 'vitest'
@@ -19,7 +21,8 @@ describe.each(LATER)('the validator of version $version', (release) => {
   const unpack = (node: string) => unpackReleased({ ...release, node: `validator/${node}` }, temporaryFolder())
 
   test('[SG3] the master knows its last signature', () => {
-    expect(lastSigned(unpack(master), null)).toEqual(signed)
+    const others = new Map([[standby as NodeId, NOTHING_SIGNED]])
+    expect(lastSigned(unpack(master), null, null, others)).toEqual(signed)
     expect(signed.height).toBeGreaterThanOrEqual(decided)
   })
 
