@@ -1,8 +1,7 @@
 /** The folders of a CometBFT validator of a released version, after both of its hosts have lost power. */
 
 import type { NodeId } from '@baton/shared/base/ids'
-import { NOTHING_SIGNED } from '@baton/shared/core/mastership/signer/sign-rules'
-import { signRules } from '@baton/shared/core/mastership/signer/sign-rules'
+import { NOTHING_SIGNED, signRules } from '@baton/shared/core/mastership/signer/sign-rules'
 import { decodeContent } from '@baton/shared/formats/log/content-codec'
 import { assert, describe, expect, test } from 'vitest'
 import { readValidatorKey } from '../../../node-runtime/src/daemon/engines/cometbft/key.ts'
