@@ -100,7 +100,7 @@ test('[SG14] a token is slow after three slow signatures in a row, and still sig
   expect([problems[0], problems[2]]).toEqual([null, 'the HSM token validator takes more than 250 ms for a signature'])
 })
 
-test('[SG14] a PIN is not tried again after a login that the token has not answered, unless it has worked before', async () => {
+test('[SG14] a PIN is not tried again after a login that the token has not answered, and only once if it has worked before', async () => {
   // A library that passes every call to SoftHSM. While the file `fails` exists, it notes each login, and returns CKR_FUNCTION_FAILED.
   const [source, module, fails] = ['proxy.c', 'proxy.so', 'fails'].map((name) => join(folder, name)) as [
     string,
@@ -133,8 +133,11 @@ test('[SG14] a PIN is not tried again after a login that the token has not answe
   const proven = await tested({ module })
   writeFileSync(fails, '')
   process.kill(childPid(), 'SIGKILL')
+  for (let count = 0; count < 2; count++) await proven.test()
+  expect([proven.problem, readFileSync(fails, 'utf8')]).toEqual([expect.stringContaining('CKR_FUNCTION_FAILED'), 'x'])
   for (let count = 0; count < 3; count++) await proven.test()
-  expect([proven.problem, readFileSync(fails, 'utf8')]).toEqual([expect.stringContaining('CKR_FUNCTION_FAILED'), 'xx'])
+  expect([proven.problem, readFileSync(fails, 'utf8')]).toEqual([expect.stringContaining('tries a PIN once'), 'xx'])
+  rmSync(/delete (\S+) to try/.exec(proven.problem!)![1]!)
   writeFileSync(fails, '')
   for (const key of [await tested({ module }), await tested({ module })]) await key.test()
   expect(readFileSync(fails, 'utf8')).toBe('x')

@@ -1,20 +1,17 @@
 /** Starts the flush thread, and waits for it. */
-import { join } from 'node:path'
+
 import { inspect } from 'node:util'
 import { MessageChannel, type MessagePort, receiveMessageOnPort, Worker } from 'node:worker_threads'
 import { AssertionFailure } from '@baton/shared/base/assert'
 import { BatonError } from '@baton/shared/base/errors'
 import { noteHangingThread } from '../../platform/program/end-process.ts'
+import { scriptBeside } from '../../platform/program/entry.ts'
 import { threadHeap } from '../../platform/program/thread-heap.ts'
 import type { FlushSettings } from './flush.ts'
 import type { FlushAnswer, FlushRequest, FlushThreadData } from './flush-thread.ts'
 import type { Salt } from './redo-file.ts'
 
-/** Its source in a checkout, and a bundle of its own in the package. */
-const THREAD_FILE = join(
-  import.meta.dirname,
-  import.meta.filename.endsWith('.ts') ? 'flush-thread.ts' : 'flush-thread.js',
-)
+const THREAD_FILE = scriptBeside(import.meta, 'flush-thread')
 /** The time for one request. A thread that waits does not learn that the other one has ended. Counted in steps, so that a pause of the whole process is no failure. */
 const LIMIT = { stepMs: 100, steps: 1_200 } as const
 

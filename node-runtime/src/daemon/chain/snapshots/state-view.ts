@@ -1,12 +1,12 @@
 /** The state of one height, as it was committed, while the node goes on executing blocks. A thread copies it, and reads the pages (LM4). */
 import { statSync } from 'node:fs'
 import { rm } from 'node:fs/promises'
-import { join } from 'node:path'
 import { Worker } from 'node:worker_threads'
 import { encodeCanonical } from '@baton/shared/base/codec/cbor'
 import type { Height, NodeId } from '@baton/shared/base/ids'
 import { LIMITS } from '@baton/shared/base/limits'
 import { STATE_RANGES } from '@baton/shared/core/chain/state/state-pages'
+import { scriptBeside } from '../../../platform/program/entry.ts'
 import { threadHeap } from '../../../platform/program/thread-heap.ts'
 import { VERSION } from '../../../platform/program/version.ts'
 import { connectThreads } from '../../../platform/thread-calls.ts'
@@ -14,11 +14,7 @@ import type { CopySettings, KeyRange } from '../../store/state-copy.ts'
 import { compareKeys } from '../../store/stored-view.ts'
 import type { CopyCalls, CopyThreadData } from './copy-thread.ts'
 
-/** Its source in a checkout, and a bundle of its own in the package. */
-const THREAD_FILE = join(
-  import.meta.dirname,
-  import.meta.filename.endsWith('.ts') ? 'copy-thread.ts' : 'copy-thread.js',
-)
+const THREAD_FILE = scriptBeside(import.meta, 'copy-thread')
 
 export class StateView {
   /** 0 until `opened` has resolved. */

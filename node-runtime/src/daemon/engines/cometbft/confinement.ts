@@ -5,7 +5,8 @@
 import { execFile } from 'node:child_process'
 import { readdirSync } from 'node:fs'
 import { tmpdir } from 'node:os'
-import { basename, dirname, extname, join } from 'node:path'
+import { basename, dirname, join } from 'node:path'
+import { scriptBeside } from '../../../platform/program/entry.ts'
 import type { NodeConfig } from '../../../setup/config/types.ts'
 import { lastLineOf } from '../last-line.ts'
 import { sharePaths } from '../shares/share-paths.ts'
@@ -21,8 +22,7 @@ export type ValidatorNode = Pick<
   readonly engine: CometbftConfig
 }
 
-/** Its source in a checkout, and a bundle of its own in the package. */
-const PROGRAM = join(import.meta.dirname, `confine-process${extname(import.meta.filename)}`)
+const PROGRAM = scriptBeside(import.meta, 'confine-process')
 /** These programs start the daemon as another user, which a confined process cannot do. */
 const CHANGES_USER = ['sudo', 'doas']
 /** In the node's folder: a share or shard that is not added yet, the secret of a webhook, and the unit that root installs. */

@@ -3,7 +3,8 @@ import { type ChildProcess, spawn } from 'node:child_process'
 import { randomUUID } from 'node:crypto'
 import { once } from 'node:events'
 import { readFile, rm, writeFile } from 'node:fs/promises'
-import { extname, join } from 'node:path'
+import { join } from 'node:path'
+import { scriptBeside } from '../../../platform/program/entry.ts'
 import { watchLastLine } from '../last-line.ts'
 import type { CommandName, ExecConfig } from './kind.ts'
 import { endFamily, type Family, leaderOf, MARK } from './processes.ts'
@@ -25,8 +26,7 @@ const MAY_LEAVE_PROCESSES: readonly CommandName[] = ['promote', 'demote']
 const END_WITH_THE_NODE: readonly CommandName[] = ['fence', 'promote']
 /** Waits until its input closes. Then it kills the process group `$1`, and runs the other arguments. A shell waits with far less memory than Node. */
 const GUARD = 'read -r _; kill -s KILL -- "-$1"; shift; exec "$@"'
-/** Its source in a checkout, and a bundle of its own in the package. */
-const END_COMMAND = join(import.meta.dirname, `end-command${extname(import.meta.filename)}`)
+const END_COMMAND = scriptBeside(import.meta, 'end-command')
 
 export class Commands {
   readonly #config: Omit<ExecConfig, 'kind'>

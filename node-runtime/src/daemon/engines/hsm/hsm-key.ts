@@ -1,15 +1,14 @@
 /** SG14: the validator's key in an HSM. Signs through a child process, and knows whether the token works. */
 import { type ChildProcess, fork } from 'node:child_process'
-import { extname, join } from 'node:path'
 import { reasonOf } from '../../../platform/files/file-error.ts'
+import { scriptBeside } from '../../../platform/program/entry.ts'
 import { readText } from '../../../platform/text/read-text.ts'
 import { isSignedBy, type Validator } from '../cometbft/key.ts'
 import type { HsmAnswer, HsmRequest } from './hsm-process.ts'
 import type { HsmObject } from './key-uri.ts'
 import { WrongPins } from './wrong-pins.ts'
 
-/** Its source in a checkout, and a bundle of its own in the package. */
-const PROGRAM = join(import.meta.dirname, `hsm-process${extname(import.meta.filename)}`)
+const PROGRAM = scriptBeside(import.meta, 'hsm-process')
 /** CometBFT waits 5 s for its signer, and a request may need two signatures. */
 const LIMIT_MS = { login: 15_000, sign: 2_000 } as const
 /** A token counts as slow after so many slow signatures in a row, and until as many in a row are quick. */
@@ -30,7 +29,7 @@ export class HsmKey {
   #test: Promise<void> | null = null
   #failure: string | null = 'has not answered yet'
   #speed = { isSlow: false, contrary: 0 }
-  /** The PIN with which this process has logged in. It may be tried again after a failure of the token. */
+  /** The PIN of the last login, if that succeeded. It gets one more try after an unclear answer. */
   #acceptedPin: string | null = null
   #login: Promise<unknown> | null = null
   #isStopped = false
@@ -105,12 +104,16 @@ export class HsmKey {
         `needs a PIN, and ${(error as NodeJS.ErrnoException).path ?? pinFile} cannot be read: ${reasonOf(error)}`,
       )
     }
-    // SIGUSR1 would open Node's debugger, which gives the PIN to every user of the host.
-    this.#child = fork(PROGRAM, {
-      execArgv: ['--disable-sigusr1'],
-      serialization: 'advanced',
-      stdio: ['ignore', 'ignore', 'ignore', 'ipc'],
-    })
+    try {
+      // SIGUSR1 would open Node's debugger, which gives the PIN to every user of the host.
+      this.#child = fork(PROGRAM, {
+        execArgv: ['--disable-sigusr1'],
+        serialization: 'advanced',
+        stdio: ['ignore', 'ignore', 'ignore', 'ipc'],
+      })
+    } catch (error) {
+      return this.#fail(`needs a process of its own, which does not start: ${reasonOf(error)}`)
+    }
     this.#child.on('error', () => undefined)
     const opened = await this.#ask(object, LIMIT_MS.login)
     if ('why' in opened) return this.#fail(opened.why)
@@ -122,7 +125,7 @@ export class HsmKey {
     const answer = await login
     const isCounted = 'why' in answer && (answer.pin === 'wrong' || (answer.pin === 'unknown' && isNew))
     if (isNew !== isCounted) this.#wrongPins.set(pin, isCounted)
-    if (isCounted) this.#acceptedPin = null
+    if ('why' in answer && answer.pin !== 'not-counted') this.#acceptedPin = null
     if ('why' in answer) return this.#fail(isCounted ? refused : answer.why)
     this.#acceptedPin = pin
     this.#isLoggedIn = true

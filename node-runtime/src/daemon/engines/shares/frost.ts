@@ -1,7 +1,9 @@
 /**
  * The cryptography of key shares: FROST(Ed25519, SHA-512) of RFC 9591. The result is an ordinary Ed25519 signature.
  */
+
 import { hkdfSync, randomBytes } from 'node:crypto'
+import { toHex } from '@baton/shared/base/crypto/bytes'
 import { sha256 } from '@baton/shared/base/crypto/hash-node'
 import type { NodeId } from '@baton/shared/base/ids'
 import type { Share, Signers } from '@baton/shared/core/mastership/signer/shares/ports'
@@ -15,7 +17,6 @@ import { SHARE_FORMAT, type ShareFile } from './share-file.ts'
 const POINT_BYTES = 32
 const SIGNATURE_BYTES = 64
 const SPLIT_CHARACTERS = 16
-const hex = (bytes: Uint8Array) => Buffer.from(bytes).toString('hex')
 const bytesOf = (text: string) => new Uint8Array(Buffer.from(text, 'hex'))
 
 /**
@@ -30,18 +31,21 @@ export function splitKey(seed: Uint8Array, nodes: readonly NodeId[], threshold: 
   const voucherKeys = nodes.map((node) => new Uint8Array(hkdfSync('sha512', seed, '', `baton voucher ${node}`, 32)))
   const shared = {
     createdAt: new Date().toISOString(),
-    commitments: dealt.public.commitments.map(hex),
+    commitments: dealt.public.commitments.map(toHex),
     holders: nodes.map((node, at) => ({
       node,
-      publicShare: hex(dealt.public.verifyingShares[identifierOf(at + 1)]!),
-      voucherKey: hex(ed25519.getPublicKey(voucherKeys[at]!)),
+      publicShare: toHex(dealt.public.verifyingShares[identifierOf(at + 1)]!),
+      voucherKey: toHex(ed25519.getPublicKey(voucherKeys[at]!)),
     })),
   }
   return nodes.map((node, at) => ({
     format: SHARE_FORMAT,
     node,
     ...shared,
-    secret: { share: hex(dealt.secretShares[identifierOf(at + 1)]!.signingShare), voucherKey: hex(voucherKeys[at]!) },
+    secret: {
+      share: toHex(dealt.secretShares[identifierOf(at + 1)]!.signingShare),
+      voucherKey: toHex(voucherKeys[at]!),
+    },
   }))
 }
 
@@ -94,21 +98,21 @@ export function shareWith(sodium: Sodium | null, file: ShareFile): Share {
     nonce() {
       const { hiding, binding, sign } = signer.commit(randomBytes)
       return {
-        commitment: hex(hiding) + hex(binding),
-        sign: (signers, text) => orNull(() => hex(sign(listOf(signers), text))),
+        commitment: toHex(hiding) + toHex(binding),
+        sign: (signers, text) => orNull(() => toHex(sign(listOf(signers), text))),
       }
     },
     isCommitment: (commitment) => orNull(() => Object.values(pointsOf(commitment)).every(isPoint)) === true,
     combine(signers, text, parts) {
       const partOf = (node: string) => bytesOf(parts[node] ?? '')
       const signature = orNull(() => signer.aggregate(listOf(signers), text, Object.keys(signers).map(partOf)))
-      if (signature !== null) return { signature: hex(signature) }
+      if (signature !== null) return { signature: toHex(signature) }
       const isValidPart = (node: string) =>
         orNull(() => library.isValidPart(listOf(signers), text, idOf(node), partOf(node))) === true
       return { liars: holders.filter((node) => node !== file.node && node in parts && !isValidPart(node)) }
     },
     isSignature: (signature, text) => verify(bytesOf(signature), text, group.commitments[0]!),
-    vouch: (entry) => hex(signVoucher(textOf(entry))),
+    vouch: (entry) => toHex(signVoucher(textOf(entry))),
     isVouched: ({ entry, by, voucher }) =>
       voucherKeys.has(by) && verify(bytesOf(voucher), textOf(entry), voucherKeys.get(by)!),
   }

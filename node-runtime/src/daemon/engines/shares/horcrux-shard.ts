@@ -2,7 +2,9 @@
  * SH6: makes a share from a shard of Horcrux. Both are Shamir shares of the key's scalar at 1, 2, 3 and so on. A share
  * also has the commitments to the polynomial, which follow from the public values of the shards.
  */
+
 import { hkdfSync } from 'node:crypto'
+import { toHex } from '@baton/shared/base/crypto/bytes'
 import { BatonError } from '@baton/shared/base/errors'
 import type { NodeId } from '@baton/shared/base/ids'
 import { LIMITS } from '@baton/shared/base/limits'
@@ -23,7 +25,6 @@ export interface Shard extends PublicShard {
 const { Point } = ed25519
 const { Fn } = Point
 const schema = z.object({ privateShard: z.base64(), id: z.int().min(1).max(LIMITS.nodesPerCluster) })
-const hex = (bytes: Uint8Array) => Buffer.from(bytes).toString('hex')
 
 /** @throws BatonError CONFIG_INVALID, which quotes nothing of the secret text */
 export function readShard(text: string, path: string): Shard {
@@ -37,8 +38,8 @@ export function readShard(text: string, path: string): Shard {
       index: id,
       publicKey,
       publicShare: Point.BASE.multiply(Fn.fromBytes(share)).toHex(),
-      voucherKey: hex(publicKeyOf(voucherSeed)),
-      secret: { share: hex(share), voucherKey: hex(voucherSeed) },
+      voucherKey: toHex(publicKeyOf(voucherSeed)),
+      secret: { share: toHex(share), voucherKey: toHex(voucherSeed) },
     }
   } catch {
     throw new BatonError('CONFIG_INVALID', `${path} is no shard of Horcrux 3, or is damaged`, {
@@ -62,7 +63,7 @@ export function shareFromShards(
     const given = sorted.map(([name, { index }]) => `${name} has shard ${index}`).join(', ')
     return `each of at least ${HOLDERS_LEAST} nodes needs the shard of another cosigner, from 1 on, and ${given}`
   }
-  const commitments = commitmentsThrough([hex(own.publicKey), ...sorted.map(([, { publicShare }]) => publicShare)])
+  const commitments = commitmentsThrough([toHex(own.publicKey), ...sorted.map(([, { publicShare }]) => publicShare)])
   if (commitments === null || commitments.length >= sorted.length || 2 * commitments.length <= sorted.length)
     return 'the shards are not of one key and one run of Horcrux, or their threshold is no majority that can lose a host'
   const holders = sorted.map(([name, { publicShare, voucherKey }]) => ({ node: name, publicShare, voucherKey }))

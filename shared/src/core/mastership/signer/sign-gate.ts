@@ -128,7 +128,7 @@ export type SignWork<Result> = Generator<SignTask, Result, unknown>
 interface Fence {
   /** SG9: when this master first saw all earlier masters fenced, and its engine's last height just after that. */
   seen: { readonly at: number; readonly height: number } | null
-  /** SG12: whether the last order that this master has applied came from a command that stopped the previous signer. */
+  /** SG12: whether the last place that this master has recorded came from a command that stopped the previous signer. */
   hasStoppedSigner?: boolean
   /** Set when a new mastership begins. That mastership must not rely on this fence. */
   isOver?: true
@@ -306,6 +306,7 @@ function* findObjection(view: SignerView, fence: Fence, request: SignRequest): S
     inFile !== null && !isFarAbove(inFile, request) && (last === null || comparePlaces(inFile, last) > 0)
   const unrecorded = isFileAhead ? yield* recordPlace(inFile) : null
   if (unrecorded !== null) return unrecorded
+  if (isFileAhead) fence.hasStoppedSigner = false
   // SG12: whoever has declared the last signature may be wrong that its signer has stopped, so the chain must show it.
   const isDeclared = isOnlyNamed(view.signState()) && fence.hasStoppedSigner !== true
   if (isDeclared && hasRecentVote(read) && !view.isStalled()) return { kind: 'may-still-run', height: read.signed }
