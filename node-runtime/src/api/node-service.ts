@@ -32,6 +32,7 @@ import type { ClusterPolicy, Genesis } from '@baton/shared/formats/genesis/genes
 import type { Change, ExecutedChange, Motion } from '@baton/shared/formats/members/change'
 import type { MemberSet } from '@baton/shared/formats/members/member-list'
 import type { Needed } from '@baton/shared/formats/members/signers'
+import type { Failure, NodeErrors } from '@baton/shared/formats/node-errors'
 import type { VoteRun } from '@baton/shared/formats/peer-messages'
 import type { QuarantineView } from '@baton/shared/formats/registry-view'
 import type { Overview, RoundTrips } from '@baton/shared/insight/overview'
@@ -241,6 +242,9 @@ export interface NodeStatus {
   readonly resync: string | null
   /** Why this node is barred from election (RG9); null when it is not. */
   readonly quarantine: QuarantineView | null
+  /** Of the nodes of this cluster (PL2, PL4). Missing while its arbiter counts none, and in answers of older versions. */
+  readonly errors?: readonly NodeErrors[] | undefined
+  readonly failures?: readonly Failure[] | undefined
   /** `site`: where the control plane runs, if it has said so since this node started. */
   readonly authority: {
     readonly connected: boolean

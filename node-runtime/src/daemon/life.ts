@@ -161,7 +161,7 @@ async function build(
     repair: snapshots.repair,
   })
   planMoves(node, mastership.arbiter, isFull)
-  measureSpeed(node, engine)
+  measureSpeed(node, engine, isFull)
   watchMemory(node)
   watchOwnerKey(node)
   endBeforeUnknownRules(node)

@@ -65,6 +65,7 @@ export class Outbox {
       case 'confirm':
       case 'recovered':
       case 'verified':
+      case 'masterError':
         void arbiter.request(unsignedRequest(send))
         return
       case 'claim':

@@ -6,15 +6,19 @@
 /** No divisor of 100 ms, the period in which Linux throttles a container. */
 export const PROBE_MS = 43
 
+function threadWorkMs(): number {
+  const { user, system } = process.threadCpuUsage()
+  return (user + system) / 1_000
+}
+
 export class ProcessorWait {
   #last: { readonly at: number; readonly workedMs: number } | null = null
   #waitedMs = 0
   #probes = 0
 
   /** Call it `PROBE_MS` after the last call. */
-  probe(at: number): void {
-    const { user, system } = process.threadCpuUsage()
-    const [last, workedMs] = [this.#last, (user + system) / 1_000]
+  probe(at: number, workedMs = threadWorkMs()): void {
+    const last = this.#last
     this.#last = { at, workedMs }
     if (last === null) return
     this.#waitedMs += Math.max(0, at - last.at - PROBE_MS - 2 * (workedMs - last.workedMs))

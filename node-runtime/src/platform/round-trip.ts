@@ -3,6 +3,9 @@
 /** With fewer answers than `least`, all may have been late. */
 const ANSWERS = { least: 3, kept: 16 }
 
+/** SP4: the figure of a node's speed is the fastest of so many pings, which take as many seconds. */
+export const PINGS = 6
+
 export class RoundTrip {
   readonly #answersMs: number[] = []
 

@@ -305,17 +305,29 @@ export const LIMITS = {
   busyForgetMs: 30_000 as Ms,
   busyFactor: 5,
   busyPatiences: 3,
-  /** SP4: a node is slow if a figure is so many times that of another node, and at least `slowLeastMs`, or `missedBlocks`. */
+  /** SP4: a node is slow if a figure is so many times that of another node, and at least `slowLeastMs`. `slowEngine` is the figure of a slow HSM. */
   slowFactor: 5,
   slowLeastMs: 20 as Ms,
-  missedBlocks: 10,
+  slowEngine: 10,
   /** SP4: from this figure on, a standby is replaced also by a node at the site of its master. */
   slowSevereMs: 50 as Ms,
   measureEveryMs: 1_000 as Ms,
-  /** SP4: a node that has been slow for so long is a problem; then it loses its place; and so long after its last slow figure it may have one again. */
+  /** SP4: a node that has been slow for so long in all is a problem; then it loses its place; and so long after its last slow figure it may have one again. */
   slowAlertMs: 3_000 as Ms,
   slowLastsMs: 10_000 as Ms,
   slowForgetMs: 30_000 as Ms,
+  /** PL1: from this wait on, votes count as late although no figure explains it; and from this wait on as missed. */
+  lateVoteMs: 150 as Ms,
+  missedVoteMs: 1_000 as Ms,
+  /** PL2: a standby reports an error at most this often, and the arbiter takes one that comes sooner than `errorRepeatMs` for the same. */
+  errorEveryMs: 3_000 as Ms,
+  errorRepeatMs: 1_500 as Ms,
+  /** PL2: a master is replaced at so many errors. They are forgotten so long after the last one. */
+  errorThreshold: 3,
+  errorForgetMs: 60_000 as Ms,
+  /** PL4: how long a new master is on trial, and how long a node waits after each failure in a row. */
+  trialMs: 60_000 as Ms,
+  failureWait: { firstMs: 30_000, mostMs: 3_600_000 },
   /** EL9: a master goes home when nothing was wrong for this long, times the changes of master that its cluster has had within `homeForgetMs`. */
   homeAfterMs: 300_000 as Ms,
   homeForgetMs: (6 * 3_600_000) as Ms,

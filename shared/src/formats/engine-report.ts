@@ -1,4 +1,4 @@
-/** What a node tells the control plane and its cluster about its foreign engine. No grant or order depends on it. */
+/** What a node tells the control plane and its cluster about its foreign engine. A standby judges its master by it (PL1). */
 import type { NodeId } from '../base/ids.ts'
 
 /** Longer hashes are cut. */
@@ -35,7 +35,19 @@ export interface ChainReport {
   readonly accusedAt: number | null
   /** Absent while the node cannot tell, and before 0.3.0. */
   readonly standing?: Standing | undefined
+  /** How many peers the engine has. Absent while the node cannot tell, and before 0.5.0. */
+  readonly peers?: number | undefined
+  /** For the height that the chain is deciding, the engine has votes of other validators, but not the last one that the cluster has signed. */
+  readonly lacksVote?: boolean | undefined
 }
+
+/** SG15: the last votes that a node has signed for a height that its engine has not decided in time, encoded and in base64. */
+export interface StrandedVotes {
+  readonly height: number
+  readonly votes: readonly string[]
+}
+
+export const STRANDED_VOTES = { count: 4, characters: 3_000 } as const
 
 export interface EngineReport {
   /**
@@ -47,6 +59,11 @@ export interface EngineReport {
   readonly problem: string | null
   /** Null when the engine does not tell, or does not answer now. */
   readonly chain: ChainReport | null
+}
+
+/** What the nodes of a cluster tell each other. */
+export interface PeerEngineReport extends EngineReport {
+  readonly stranded?: StrandedVotes | undefined
 }
 
 export interface NodeEngine extends EngineReport {

@@ -14,9 +14,11 @@ import type { Proposal, Vote } from './votes/messages.ts'
  * 6: adds `showLog`, `logShown`, `wantActs`, `acts`, `wantState`, `statePage`, `wantEngineKey` and `engineKey`.
  * 7: Baton 0.3.0. Frames travel in the packets of `flow.ts`; adds `addresses`, `members`, `attendance`, `delayed`, `engineReport`, the page `piece`, two fields of `wantHeight`, and `nodes` and `policy` in `heartbeat`.
  * 8: Baton 0.4.0. Adds `fitness`, `speed`, `room`, `shares`, `keeping`, `canStop`, `canStopReply` and `noTurn`, the page `result`, continuations in `members`, chain ids in log entries, and lateness in receipts.
- * 9: Baton 0.5.0. Adds `stops`, the earlier steps of a round in log entries, and `shard` in `shares`.
+ * 9: Baton 0.5.0. Adds `stops`, `votesSeen`, `delivery`, the earlier steps of a round in log entries, and `shard` in `shares`.
  */
 export const PEER_PROTOCOL = { min: 5, max: 9 } as const
+/** The first version that times the votes of other members (PL1). */
+export const VOTES_SEEN_SINCE = 9
 /** The first version that reads the earlier steps of a round in a `signature` entry (SG1). */
 export const SIGNED_ROUND_SINCE = 9
 /** The first version that takes a shard of Horcrux as its share (SH6). */
@@ -152,6 +154,27 @@ export interface SpeedMessage {
   readonly speed: Speed
   /** With how many masters of other voters the sender has a link. */
   readonly masters: number
+}
+/** PL1: from a master to the nodes of another voter, every second while that voter's votes are late or the chain stands. */
+export interface VotesSeen {
+  readonly t: 'votesSeen'
+  /** The token of the receiver's master. */
+  readonly about: Token
+  /** How much later than its own prevotes the sender gets those of that master. */
+  readonly lateMs: number
+  /** The figure is of the last second, and neither the other members nor the sender itself are nearly as late. */
+  readonly standsOut: boolean
+  /** The sender's last executed block, and its result. */
+  readonly height: Height
+  readonly result: Hash
+}
+/** PL1: to the nodes of the own cluster, every second while it has something to say. */
+export interface DeliveryMessage {
+  readonly t: 'delivery'
+  /** The nodes whose API has answered the sender before, and does not now. */
+  readonly unserved: readonly NodeId[]
+  /** The master of this token has reached the threshold of errors, and the sender could do better. */
+  readonly failed: Token | null
 }
 /** FL3: the sender's next act at this height waits for a block that is still crossing a link. Repeated while the block moves. */
 export interface Delayed {
@@ -424,6 +447,8 @@ export type PeerMessage =
   | Delayed
   | FitnessMessage
   | SpeedMessage
+  | VotesSeen
+  | DeliveryMessage
   | EpochAck
   | WantBlock
   | LogTransfer

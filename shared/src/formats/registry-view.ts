@@ -13,6 +13,7 @@ import type {
   UnixMs,
   Version,
 } from '../base/ids.ts'
+import type { ErrorLists } from './node-errors.ts'
 
 /** A node as the authority knows it. */
 export interface NodeView {
@@ -63,7 +64,7 @@ export interface SwitchoverView {
   readonly until: UnixMs
   /** The authority has checked that the switchover is possible: node `to` can claim. */
   readonly due: boolean
-  /** A split demands it (SP2), so the limits of EL8 do not apply. */
+  /** A split or the errors of the master demand it (SP2, PL3), so the limits of EL8 do not apply. */
   readonly forced?: true | undefined
 }
 
@@ -92,7 +93,7 @@ export interface LastClean {
 }
 
 /** The registry of one cluster as nodes and operators see it. */
-export interface RegistryView {
+export interface RegistryView extends ErrorLists {
   readonly network: NetworkId
   readonly cluster: ClusterId
   readonly generation: Generation

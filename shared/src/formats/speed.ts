@@ -5,7 +5,7 @@
  * - `processor`: the ms that the process waits for a processor when it has work. Its own work does not count.
  * - `members`: the round trip in ms to the nearest other members.
  * - `master`: the round trip in ms to the master of its cluster.
- * - `engine`: how many blocks in a row the chain of its engine has decided without its votes, now or when it was last master.
+ * - `engine`: 10 while its HSM is slow, and otherwise 0. A node of 0.4.0 also says 10 for ten minutes after its engine has missed ten blocks.
  */
 export const SPEED_PARTS = ['disk', 'processor', 'members', 'master', 'engine'] as const
 export type SpeedPart = (typeof SPEED_PARTS)[number]
@@ -13,5 +13,5 @@ export type SpeedPart = (typeof SPEED_PARTS)[number]
 /** Whole numbers, and less is better. Null: not measured. */
 export type Speed = { readonly [Part in SpeedPart]: number | null }
 
-/** Of a node whose program is too old to say. It may still take over from a master whose engine misses blocks. */
+/** Of a node whose program is too old to say. It may still take over from a master whose HSM is slow. */
 export const UNTOLD_SPEED: Speed = { disk: null, processor: null, members: null, master: null, engine: 0 }

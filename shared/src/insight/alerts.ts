@@ -294,7 +294,8 @@ const TABLE = {
     notify: 'page',
     blocksHome: true,
     traits: ['own-problem'],
-    meaning: 'The master was ordered away, but stays master, because no other node can take over.',
+    meaning:
+      'The master was ordered away, but stays master, because no other node can take over. The arbiter also raises it while a master has [too many errors](moves.md) and no standby could do better.',
     remedy:
       '`baton explain c1` says why. Start the standby (`systemctl start baton` on its host), or end a pause (`baton resume c1`).',
   },
@@ -535,7 +536,7 @@ const TABLE = {
     blocksHome: false,
     traits: ['starts-at-zero', 'quoted'],
     meaning:
-      'A node is [clearly slower](splits.md#a-node-is-slow) than another node of its cluster. The message has the figures. The node and its master raise it.',
+      'A node is [clearly slower](moves.md#slow-nodes) than another node of its cluster. The message has the figures. The node and its master raise it.',
     remedy:
       'Check the disk, the load or the line of that host. Until then, faster nodes are master and standby, if there are enough.',
   },
@@ -606,7 +607,7 @@ const TABLE = {
     notify: 'page',
     blocksHome: true,
     meaning: 'The node and its master have different results.',
-    remedy: 'Compare their programs. If the master is wrong, the control plane orders a switch.',
+    remedy: 'Compare their programs. If the other members agree with this node, it [takes over](moves.md).',
   },
   'log-damaged': {
     health: 'unhealthy',

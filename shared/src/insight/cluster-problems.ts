@@ -2,6 +2,7 @@
 
 import { LIMITS } from '../base/limits.ts'
 import { holdsVote, waitLine } from '../core/mastership/registry/operators/explain-wait.ts'
+import { describeErrors, dueErrors } from '../formats/node-errors.ts'
 import { alertRow, codesWith } from './alerts.ts'
 import { type ClusterOutcome, withoutMaster } from './cluster-outcome.ts'
 import {
@@ -110,10 +111,11 @@ function ofCluster(overview: Overview, facts: ClusterFacts, now: ClusterOutcome)
     !isLed || isWaiting || recovering || pause !== null || frozen !== null || reasons.includes('no-control-plane')
   // An auditor needs no standby.
   const needsStandby = facts.observer !== true || nodes.length > 1
+  const due = facts.switchover?.due ? undefined : dueErrors(facts, facts.master.epoch, overview.at)
   const details: { [Code in ProblemCode]?: string | null | undefined } = {
     paused: pause && `${pause.by}: ${pause.why}`,
     frozen,
-    'order-waits': orders[0]?.why,
+    'order-waits': orders[0]?.why ?? (due && describeErrors(due)),
     'master-waits': wait,
     'master-down': wait,
     recovering: wait,
@@ -128,7 +130,7 @@ function ofCluster(overview: Overview, facts: ClusterFacts, now: ClusterOutcome)
       isLed && !recovering && !isWaiting && now.reasons.some((one) => one !== 'cut-off' && one !== 'no-side'),
     recovering,
     frozen: frozen !== null,
-    'order-waits': orders.length > 0,
+    'order-waits': orders.length > 0 || due !== undefined,
     paused: pause !== null,
     'no-failover': needsStandby && knowsRegistry(facts) && outcome !== 'fails-over' && !isExplained,
   }).map((code) => {

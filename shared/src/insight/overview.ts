@@ -5,6 +5,7 @@ import { areLinked } from '../core/mastership/placement/sides.ts'
 import type { EngineReport } from '../formats/engine-report.ts'
 import type { NumberedPolicy } from '../formats/genesis/cluster-policy.ts'
 import type { ClusterPolicy, GenesisCluster } from '../formats/genesis/genesis.ts'
+import { type ErrorLists, listsAt } from '../formats/node-errors.ts'
 import type { OrderView, PauseView, QuarantineView, RegistryView, SwitchoverView } from '../formats/registry-view.ts'
 import type { Wait } from '../formats/wait.ts'
 import type { Split } from '../wire/split.ts'
@@ -52,7 +53,7 @@ export interface NodeFacts {
   readonly health: readonly { readonly code: string; readonly why: string }[]
 }
 
-export interface ClusterFacts {
+export interface ClusterFacts extends ErrorLists {
   readonly cluster: ClusterId
   /** It follows the chain, and does not vote. */
   readonly observer?: true
@@ -244,6 +245,7 @@ export function registryFacts(
     pause: paused,
     switchover,
     orders,
+    ...listsAt(view, now),
   }
 }
 

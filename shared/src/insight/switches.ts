@@ -37,6 +37,7 @@ export const SWITCH_EVENTS: readonly RegistryEventKind[] = [
   'revoked',
   'switchover-due',
   'side-chosen',
+  'master-failed',
   'recovery-ended',
   'recovery-fallback',
 ]
@@ -52,10 +53,11 @@ export function switchesIn(events: readonly ChainedEvent[]): readonly Switch[] {
     const id = given?.kind === 'ordered' ? given.order : given?.kind === 'planned' ? given.switchover : undefined
     const asked = id === undefined ? undefined : earlier.find((event) => idOf(event) === id)
     const isSplit = asked?.event === 'side-chosen'
-    const by = asked === undefined || isSplit || asked.evidence?.kind === 'order' ? null : asked.who
+    const hasFailed = asked?.event === 'master-failed'
+    const by = asked === undefined || isSplit || hasFailed || asked.evidence?.kind === 'order' ? null : asked.who
     const from = earlier.find(({ event }) => event === 'granted')?.who ?? null
-    const untilGrant = grant.outageMs ?? (isSplit ? null : claimedOutage(given))
-    const cause = isSplit ? 'split' : causeOf(given, grant.why)
+    const untilGrant = grant.outageMs ?? (isSplit || hasFailed ? null : claimedOutage(given))
+    const cause = isSplit ? 'split' : hasFailed ? 'ordered' : causeOf(given, grant.why)
     const recovers = cause === 'lost' || cause === 'restart-recovery'
     const later = recovers ? log.slice(0, index).reverse() : []
     const end = later.find(({ event }) => event === 'recovery-ended' || event === 'recovery-fallback')

@@ -1,8 +1,8 @@
 /** The link of a node to its cluster's authority: one outbound WebSocket, with HTTP as fallback. */
 
 import type { ErrorCode } from '../base/errors.ts'
-import type { ClusterId, Instant, Jws, NodeId, SiteId, Token, Version } from '../base/ids.ts'
-import type { SilenceElsewhere, ToAuthority } from '../core/mastership/registry/node-requests.ts'
+import type { ClusterId, Instant, Jws, NodeId, SiteId, Version } from '../base/ids.ts'
+import type { SilenceElsewhere, ToAuthority, UnsignedRequest } from '../core/mastership/registry/node-requests.ts'
 import type { RegistryView } from '../formats/registry-view.ts'
 import type { FromAuthority } from './control.ts'
 
@@ -10,10 +10,7 @@ import type { FromAuthority } from './control.ts'
 export type ControlRequest =
   | { readonly t: 'claim'; readonly claim: Jws }
   | { readonly t: 'reshape'; readonly reshape: Jws }
-  | { readonly t: 'confirm'; readonly token: Token }
-  | Omit<Extract<ToAuthority, { readonly t: 'recovered' }>, 'request'>
-  | Omit<Extract<ToAuthority, { readonly t: 'verified' }>, 'request'>
-  | Omit<Extract<ToAuthority, { readonly t: 'switchover' }>, 'request'>
+  | UnsignedRequest
 
 /** Messages without an answer, or answered only by an event. */
 export type ControlNotice = Extract<

@@ -10,8 +10,9 @@ import { failure, type Result } from '../base/result.ts'
 import type { OperatorAction, Outcome, RegistryEvent } from '../core/mastership/registry/messages.ts'
 import type { ToAuthority } from '../core/mastership/registry/node-requests.ts'
 import type { EngineReport } from '../formats/engine-report.ts'
-import { CHAIN_ID_CHARACTERS, RESULT_CHARACTERS } from '../formats/engine-report.ts'
+import { CHAIN_ID_CHARACTERS, RESULT_CHARACTERS, STRANDED_VOTES } from '../formats/engine-report.ts'
 import { FITNESS } from '../formats/fitness.ts'
+import { DELIVERY_ERRORS } from '../formats/node-errors.ts'
 import { credential } from '../formats/statements/schemas.ts'
 import { WAIT_KINDS } from '../formats/wait.ts'
 import type { FromAuthority } from './control.ts'
@@ -41,6 +42,8 @@ const chainReportSchema = z.object({
   evidence: id.count,
   accusedAt: id.count.nullable(),
   standing: standingSchema.optional(),
+  peers: id.count.optional(),
+  lacksVote: z.boolean().optional(),
 })
 
 export const engineReportSchema = z.object({
@@ -48,6 +51,12 @@ export const engineReportSchema = z.object({
   kind: z.string().max(64).optional() as z.ZodOptional<z.ZodType<NonNullable<EngineReport['kind']>, string>>,
   problem: id.why.nullable(),
   chain: chainReportSchema.nullable(),
+})
+
+export const peerEngineReportSchema = engineReportSchema.extend({
+  stranded: z
+    .object({ height: id.count, votes: z.array(z.base64().max(STRANDED_VOTES.characters)).max(STRANDED_VOTES.count) })
+    .optional(),
 })
 
 export const nodeViewSchema = z.object({
@@ -88,6 +97,41 @@ export const switchoverViewSchema = z.object({
   forced: z.literal(true).optional(),
 })
 
+/** A newer version may count other kinds. */
+const KINDS_MAX = 32
+const tally = {
+  counts: z.record(z.string().regex(NAME_PATTERN), id.count).refine((all) => Object.keys(all).length <= KINDS_MAX),
+  score: id.count,
+  threshold: id.count,
+}
+
+export const severitySchema = z.literal([0, 1, 2])
+
+export const nodeErrorsSchema = z.object({
+  node: id.nodeId,
+  epoch: id.epoch,
+  from: z.enum(['standby', 'members']),
+  ...tally,
+  why: id.why,
+  at: id.unixMs,
+  until: id.unixMs,
+})
+
+export const failureSchema = z.object({
+  node: id.nodeId,
+  why: id.why,
+  severity: severitySchema,
+  times: id.count,
+  at: id.unixMs,
+  retryAt: id.unixMs,
+  until: id.unixMs,
+})
+
+export const errorLists = {
+  errors: z.array(nodeErrorsSchema).max(2 * LIMITS.nodesPerCluster),
+  failures: z.array(failureSchema).max(LIMITS.nodesPerCluster),
+}
+
 const holdSchema = z.object({ node: id.nodeId.nullable(), since: id.unixMs, until: id.unixMs, why: id.why })
 
 export const registryViewSchema = z.object({
@@ -108,6 +152,8 @@ export const registryViewSchema = z.object({
   pause: z.object({ by: id.why, why: id.why, until: id.unixMs }).nullable(),
   switchover: switchoverViewSchema.nullable().optional(),
   holds: z.array(holdSchema).max(LIMITS.nodesPerCluster).optional(),
+  errors: errorLists.errors.optional(),
+  failures: errorLists.failures.optional(),
   frozen: id.why.nullable(),
   reshape: id.jws.nullable().optional(),
   recorded: id.jws.nullable().optional(),
@@ -138,6 +184,7 @@ const operatorActionSchema: z.ZodType<OperatorAction> = z.discriminatedUnion('ac
 
 const edgeAskSchema = z.discriminatedUnion('kind', [
   z.object({ kind: z.literal('order'), order: orderViewSchema, bars: z.boolean() }),
+  z.object({ kind: z.literal('tally'), node: id.nodeId, token: id.token, ...tally, forMs: id.count.max(86_400_000) }),
   z.object({
     kind: z.literal('operator'),
     authorization: id.jws,
@@ -258,6 +305,14 @@ export const toAuthoritySchema = z.discriminatedUnion('t', [
     id: id.nonce,
     to: id.nodeId,
     why: id.why,
+  }),
+  z.object({
+    t: z.literal('masterError'),
+    request: id.count,
+    token: id.token,
+    error: z.enum(DELIVERY_ERRORS),
+    why: id.why,
+    couldDoBetter: z.boolean(),
   }),
   z.object({ t: z.literal('shown'), credential: credential.nullable(), reshape: id.jws.nullable() }),
   z.object({ t: z.literal('results'), report: id.jws }),

@@ -13,10 +13,13 @@ import { isChainNotice } from '../trust/continuation-notice.ts'
 /**
  * 3: Baton 0.1.0.
  * 4: adds `switchover`.
+ * 5: Baton 0.5.0. Adds `masterError`, and `tally` in `ask`.
  */
-export const CONTROL_PROTOCOL = { min: 3, max: 4 } as const
+export const CONTROL_PROTOCOL = { min: 3, max: 5 } as const
 /** The first version with `switchover` (EL8). */
 export const SWITCHOVER_SINCE = 4
+/** The first version whose nodes take a `tally` (PL2). */
+export const TALLY_SINCE = 5
 
 /** From the authority to a node. */
 export type FromAuthority =

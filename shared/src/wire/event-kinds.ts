@@ -21,6 +21,10 @@ export type IdentityEventKind =
 /** The compiler reports a missing kind. */
 const KINDS: { readonly [Kind in RegistryEventKind | IdentityEventKind | 'alert-raised']: true } = {
   created: true,
+  'error-counted': true,
+  'error-refused': true,
+  'errors-cleared': true,
+  'master-failed': true,
   'member-added': true,
   'member-changed': true,
   granted: true,

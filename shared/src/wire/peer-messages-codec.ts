@@ -395,6 +395,27 @@ export const PEER_MESSAGES: PeerFormats = {
       return { t: 'speed', speed, masters: f.count() }
     },
   },
+  votesSeen: {
+    number: 59,
+    write: (m) => [...part.writeToken(m.about), m.lateMs, m.standsOut, m.height, hashToBytes(m.result)],
+    read: (f) => ({
+      t: 'votesSeen',
+      about: f.token(),
+      lateMs: f.count(),
+      standsOut: f.boolean(),
+      height: f.height(),
+      result: f.hash(),
+    }),
+  },
+  delivery: {
+    number: 60,
+    write: (m) => [m.unserved, m.failed && part.writeToken(m.failed)],
+    read: (f) => ({
+      t: 'delivery',
+      unserved: f.list(LIMITS.nodesPerCluster, (names) => names.node()),
+      failed: f.nullable(() => f.array((parts) => parts.token())),
+    }),
+  },
   engineReport: {
     number: 41,
     write: (m) => [m.report],

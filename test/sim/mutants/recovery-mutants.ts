@@ -118,7 +118,7 @@ export const RECOVERY_MUTANTS: readonly Mutant[] = [
   mutant(
     'to-and-fro',
     'a running master can be switched back at once',
-    'mastership/registry/eligibility/switches.ts',
+    'mastership/registry/planner/limits.ts',
     'if (last !== null) {',
     'if (last?.from === null) {',
   ),

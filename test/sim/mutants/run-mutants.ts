@@ -134,6 +134,7 @@ function* tasks(
       givingUp,
       validator,
       staying: staying !== undefined,
+      ailing: staying?.ailments !== undefined,
       ...wanted,
     }
     const drawn = { ...specOf(FIRST_SEED + n, overrides), ...staying, ...(by && { goesOn: true }) }

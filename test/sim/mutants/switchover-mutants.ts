@@ -78,7 +78,7 @@ const ALL: readonly Mutant[] = [
     what: 'a planned switch back does not wait for the settle time',
     patches: [
       {
-        file: 'shared/src/core/mastership/registry/eligibility/switches.ts',
+        file: 'shared/src/core/mastership/registry/planner/limits.ts',
         find: "(evidence.kind === 'resigned' || evidence.kind === 'planned') && !isForced",
         replace: "evidence.kind === 'resigned' && !isForced",
       },

@@ -34,6 +34,8 @@ export interface Overrides {
   readonly real?: boolean
   /** Whether the faults stay; default: as drawn, but only without other overrides. */
   readonly staying?: boolean
+  /** Whether the faults that stay are ailments; default: as drawn. */
+  readonly ailing?: boolean
   /** The seed gives up blocks, and no other override applies. */
   readonly givingUp?: boolean
   /** The seed has one validator that loses a host. Only `without` and `safetyMs` apply as well. */
@@ -41,13 +43,25 @@ export interface Overrides {
 }
 
 export function specOf(seed: number, overrides: Overrides = {}): RunSpec {
-  const { without = [], focus, network, engines, changes, plan, staying, givingUp, validator, ...rest } = overrides
+  const {
+    without = [],
+    focus,
+    network,
+    engines,
+    changes,
+    plan,
+    staying,
+    ailing,
+    givingUp,
+    validator,
+    ...rest
+  } = overrides
   if (givingUp === true) return drawGivingUpSpec(seed)
   if (validator === true) {
     const spec = drawValidatorSpec(seed)
     return { ...spec, faults: ratesWithout(spec.faults, without), safetyMs: overrides.safetyMs ?? spec.safetyMs }
   }
-  if (staying ?? (staysBroken(seed) && Object.keys(overrides).length === 0)) return drawStayingSpec(seed)
+  if (staying ?? (staysBroken(seed) && Object.keys(overrides).length === 0)) return drawStayingSpec(seed, ailing)
   const drawn = drawSpec(seed)
   const rates =
     focus === undefined ? drawn.faults : Object.fromEntries(focus.map((kind) => [kind, FAULT_KINDS[kind].weight * 6]))
@@ -84,12 +98,12 @@ function ratesWithout(rates: RunSpec['faults'], without: readonly string[]): Run
 /** The command that reproduces the same run. */
 export function replayCommand(
   seed: number,
-  { without = [], safetyMs, network, liveness, changes, staying, givingUp, validator }: Overrides,
+  { without = [], safetyMs, network, liveness, changes, staying, ailing, givingUp, validator }: Overrides,
 ): string {
   const parts = [`npm run sim -- --seed ${seed}`]
   if (network !== undefined) parts.push(`--network ${network.join('x')}`)
   if (without.length > 0) parts.push(`--without ${without.join(',')}`)
-  if (staying === true) parts.push('--staying')
+  if (staying === true) parts.push(ailing === true ? '--ailing' : '--staying')
   if (givingUp === true) parts.push('--giving-up')
   if (validator === true) parts.push('--validator')
   if (changes === true) parts.push('--changes')

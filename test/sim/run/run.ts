@@ -16,7 +16,8 @@ import { WIDE_MBIT } from '../faults/narrow-wires.ts'
 import { Stage } from '../faults/stage.ts'
 import { Traitors } from '../faults/traitors.ts'
 import { giveUpAndJudge } from '../giving-up/judge.ts'
-import { strikeAndJudge } from '../staying/judge.ts'
+import { strikeAndJudge, type Verdict } from '../staying/judge.ts'
+import { sickenAndJudge } from '../staying/service.ts'
 import { loseHostAndJudge, playChain } from '../validator/judge.ts'
 import { playHolders } from '../validator/liar.ts'
 import { makeChanges } from './changes.ts'
@@ -98,6 +99,7 @@ function runWorld(spec: RunSpec, { failsQuietly = false }: RunOptions): RunResul
     holdsBack: spec.holdsBack ?? false,
     ...(spec.rules2From === undefined ? {} : { rules2From: spec.rules2From }),
     ...(spec.faults.narrowBurst === undefined ? {} : { wire: { mbit: WIDE_MBIT, delayMs: 1 } }),
+    ...(spec.ailments?.includes('narrowUplink') && { wire: { mbit: WIDE_MBIT, delayMs: 0, isUplink: true } }),
     rules3: spec.rules3 ?? false,
     rules4: spec.rules4 ?? false,
     changes: spec.changes ?? [],
@@ -140,7 +142,7 @@ function runWorld(spec: RunSpec, { failsQuietly = false }: RunOptions): RunResul
     for (const [kind, rate] of Object.entries(faults)) strikeOften(stage, kind as FaultKind, rate, seed)
     world.run(spec.safetyMs, broke)
   }
-  const verdict = founded && spec.staying === true ? strikeAndJudge(stage, seed, spec.strikes) : null
+  const verdict = founded && spec.staying === true ? judgeStaying(stage, spec) : null
   const differs = founded && spec.givesUp !== undefined ? giveUpAndJudge(stage, seed, spec.givesUp) : null
   const misses = founded && spec.validator === true && !broke() ? loseHostAndJudge(stage, engines!, seed, broke) : null
   stage.end()
@@ -179,6 +181,10 @@ function runWorld(spec: RunSpec, { failsQuietly = false }: RunOptions): RunResul
     story: stage.story,
     world: violations.length === 0 ? '' : (stuck?.world ?? describeWorld(world)),
   }
+}
+
+function judgeStaying(stage: Stage, { seed, ailments, strikes }: RunSpec): Verdict {
+  return ailments === undefined ? strikeAndJudge(stage, seed, strikes) : sickenAndJudge(stage, seed, ailments)
 }
 
 function isFounded(world: World): boolean {

@@ -5,6 +5,7 @@ import type { PlannedChange } from '../../support/world/plan.ts'
 import { Random } from '../../support/world/random.ts'
 import { DRAWN_APART, FAULT_KINDS, type FaultKind, NEVER_DRAWN } from '../faults/kinds.ts'
 import type { GivingUp } from '../giving-up/spec.ts'
+import type { Ailment } from '../staying/ailments.ts'
 import { aimedFaults, aimedNetwork, SIGNS_EVERY_MS } from './aim.ts'
 import { drawChanges } from './changes.ts'
 
@@ -78,6 +79,8 @@ export interface RunSpec {
   readonly staying?: boolean
   /** The kinds of faults that stay, in their order; default: drawn ones. */
   readonly strikes?: readonly string[]
+  /** Instead of those, these faults leave the nodes running and linked. */
+  readonly ailments?: readonly Ailment[]
   /** The seed gives up blocks, and `giving-up/judge.ts` makes its changes and judges it. */
   readonly givesUp?: GivingUp
   /** The seed has one validator and no operator, and `validator/judge.ts` judges it. */

@@ -16,7 +16,7 @@ import { excuseFor } from './non-guarantees.ts'
 import { afterAnySwitches, findFaster, findPlacement, findVoter, type TrueWorld } from './oracle.ts'
 
 /** From the last change of the faults, with the preset `lan` and up to seven members. */
-const RUNS_WITHIN_MS = 45_000
+export const RUNS_WITHIN_MS = 45_000
 /** Longer than any wait of the product before a move. */
 const CALM_MS = 20_000
 /** The chain runs, and a member votes, if that was last seen at most so long ago. */

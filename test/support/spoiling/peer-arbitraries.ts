@@ -104,6 +104,15 @@ export const PEER_ARBITRARIES: { readonly [T in PeerMessage['t']]: Arbitrary<Of<
     speed: fc.record({ disk: figure, processor: figure, members: figure, master: figure, engine: figure }),
     masters: fc.nat(),
   }),
+  votesSeen: any<Of<'votesSeen'>>({
+    t: fc.constant('votesSeen'),
+    about: token,
+    lateMs: count,
+    standsOut: fc.boolean(),
+    height: count,
+    result: hash,
+  }),
+  delivery: any<Of<'delivery'>>({ t: fc.constant('delivery'), unserved: list(name), failed: fc.option(token) }),
   fitness: any<Of<'fitness'>>({
     t: fc.constant('fitness'),
     fitness: fc.constantFrom(...FITNESS),

@@ -16,6 +16,7 @@ import {
 } from '@baton/shared/base/ids'
 import { createAudit, step } from '@baton/shared/core/mastership/audit/machine'
 import { decidedHeight } from '@baton/shared/core/mastership/audit/members'
+import { raisedCounters } from '@baton/shared/core/mastership/audit/tallies'
 import type {
   ActiveOrder,
   AuditInput,
@@ -225,6 +226,8 @@ export class WorldDirectory {
     this.state = done.state
     for (const { order } of done.write) this.#orderOnDisk = order
     this.#ports.stepped(before, input, done)
+    for (const { stored, tally } of raisedCounters(before, done.state, this.#ports.schedule.now))
+      this.#carry(() => this.#ports.authorities.get(stored.by.cluster)!.input({ kind: 'tally', ...tally }))
     for (const send of done.send) this.#tell(send)
   }
 

@@ -12,6 +12,8 @@ export interface HostPorts {
   readonly schedule: Schedule
   readonly application: () => Application
   /** Duration of one commit. */
+  /** From [0, 1). */
+  readonly draw: () => number
   readonly commitMs: () => number
   /** EL11: whether work on a block pauses here, and how long it then takes until its next slice. */
   readonly isSliceOver: () => boolean

@@ -80,6 +80,14 @@ export class Host {
     processorMs: 0,
     linkMs: 0,
   }
+  /** The share of its commits that `slowness.diskMs` delays. */
+  slowShare = 1
+  /** The share of its packets to and from other members that must be sent again. */
+  uplinkLoss = 0
+  isApiHung = false
+  isSignerSlow = false
+  /** Gets the time of each commit. */
+  onCommit: ((ms: number) => void) | null = null
   /** ID8: nodes whose key is revoked, as stored on its disk. After a wipe the host is told again. */
   revoked: ReadonlySet<NodeId> = new Set()
   /** MB42: the proofs of changes on its disk. A disk that is replaced has none. */
@@ -410,7 +418,9 @@ export class Host {
       release()
       this.#wake()
     }
-    const ms = this.#ports.commitMs() * this.diskSlowness + this.slowness.diskMs
+    const isSlowed = this.slowShare === 1 || this.#ports.draw() < this.slowShare
+    const ms = this.#ports.commitMs() * this.diskSlowness + (isSlowed ? this.slowness.diskMs : 0)
+    this.onCommit?.(ms)
     if (ms === 0) {
       finish()
       return

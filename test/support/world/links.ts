@@ -54,6 +54,8 @@ interface SmallFrames {
 
 /** Until a node dials again. */
 const REDIAL_MS = 500
+/** Until TCP sends a lost packet again. The messages behind it wait. */
+const RESEND_MS = 200
 
 export interface LinksPorts {
   readonly schedule: Schedule
@@ -80,6 +82,8 @@ export class Links {
   readonly #swallowing = new Map<string, object>()
   readonly #smallFrames = new Map<string, SmallFrames>()
   adversity: Adversity | null = null
+  /** The share of packets that are lost, and sent again. */
+  loss = 0
   /** Names that two hosts share. */
   readonly #twins = new Map<NodeId, Twins>()
   /** A message to several peers is encoded and decoded once. */
@@ -133,7 +137,7 @@ export class Links {
     if (this.#links.has(key) || !this.#ports.admits(a, b)) return
     const link: Link = { ends: [a, b], open: true, arrival: [0, 0], waiting: [[], []], flows: [] }
     const { wire } = this.#ports
-    if (wire !== null && a.site !== b.site) link.flows.push(this.#flowOf(link, 0, wire), this.#flowOf(link, 1, wire))
+    if (wire?.joins(a, b) === true) link.flows.push(this.#flowOf(link, 0, wire), this.#flowOf(link, 1, wire))
     this.#links.set(key, link)
     this.#ports.opened(a, b)
     this.#ports.opened(b, a)
@@ -298,9 +302,8 @@ export class Links {
   #carryOver(link: Link, from: Host, arrived: (receiver: Host) => void, outOfOrder: boolean): void {
     const end = link.ends[0] === from ? 0 : 1
     const receiver = link.ends[1 - end]!
-    const { schedule, latencyMs, draw } = this.#ports
-    const soonest =
-      schedule.now + latencyMs() + from.slowness.linkMs + receiver.slowness.linkMs + (outOfOrder ? 20 * draw() : 0)
+    const { schedule, draw } = this.#ports
+    const soonest = this.#arrivalOf(from, receiver) + (outOfOrder ? 20 * draw() : 0)
     const at = outOfOrder ? soonest : Math.max(soonest, link.arrival[end])
     if (!outOfOrder) link.arrival[end] = at
     const { life } = receiver
@@ -316,6 +319,21 @@ export class Links {
       else if (receiver.alive) arrived(receiver)
     }
     schedule.after(at - schedule.now, arrive)
+  }
+
+  #arrivalOf(from: Host, to: Host): number {
+    const { schedule, latencyMs, draw } = this.#ports
+    const loss = this.loss + (from.cluster === to.cluster ? 0 : from.uplinkLoss + to.uplinkLoss)
+    const lostMs = loss > 0 && draw() < loss ? RESEND_MS : 0
+    return schedule.now + latencyMs() + from.slowness.linkMs + to.slowness.linkMs + lostMs
+  }
+
+  /** How long a ping would take now. It waits behind what the link is carrying. */
+  pingMs(a: Host, b: Host): number {
+    const { now } = this.#ports.schedule
+    const link = this.linkOf(a, b.node)!
+    const ways = link.ends.map((from, end) => Math.max(this.#arrivalOf(from, link.ends[1 - end]!), link.arrival[end]!))
+    return ways[0]! + ways[1]! - 2 * now + (a.slowness.processorMs + b.slowness.processorMs) / 4
   }
 
   /** The copy of `to` that `from` reaches. */

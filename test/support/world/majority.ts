@@ -208,7 +208,7 @@ export class WorldMajority implements WorldAuthority {
   input(input: RegistryInput): void {
     if (input.kind === 'foreignSilence') {
       for (const arbiterNode of this.#arbiterNodes.values()) arbiterNode.feed(input)
-    } else if (input.kind === 'order' || input.kind === 'operator' || input.kind === 'policy') {
+    } else if (['order', 'tally', 'operator', 'policy'].includes(input.kind)) {
       const asked = [...this.#arbiterNodes.values()].find(({ state, host }) => state?.up === true && !host.frozen)
       asked?.feed({ kind: 'ask', ask: input })
     }

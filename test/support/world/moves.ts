@@ -1,9 +1,11 @@
-/** SP4, EL9: each process measures its speed, and runs the `PlannedMoves` of the core. A world has no alerts, so its masters go home in more situations than those of a daemon. */
+/** SP4, PL1, EL9: each process measures, and runs the `PlannedMoves` of the core. A world has no alerts, so its masters go home in more situations than those of a daemon. */
 
 import type { Ms, UnixMs } from '@baton/shared/base/ids'
 import { LIMITS } from '@baton/shared/base/limits'
 import { PlannedMoves } from '@baton/shared/core/node/moves/planned-moves'
+import type { NodeEngine } from '@baton/shared/formats/engine-report'
 import type { Edge } from './edge.ts'
+import { Gauges } from './gauges.ts'
 import type { Host } from './host.ts'
 import type { Links } from './links.ts'
 import type { World } from './world.ts'
@@ -11,6 +13,7 @@ import type { World } from './world.ts'
 interface Process {
   readonly life: number
   readonly moves: PlannedMoves
+  readonly gauges: Gauges
   /** How many events of the host it has seen. */
   observed: number
 }
@@ -18,8 +21,8 @@ interface Process {
 export class WorldMoves {
   /** How long a master waits. Null: no master goes home. */
   homeAfterMs: Ms | null = null
-  /** Nodes whose engines miss blocks. */
-  readonly missingBlocks = new Set<string>()
+  /** What the engine of a host and those of its cluster report to it. */
+  enginesOf: (host: Host) => readonly NodeEngine[] = () => []
   readonly #world: World
   readonly #links: Links
   readonly #edge: Edge
@@ -32,29 +35,24 @@ export class WorldMoves {
     this.#edge = edge
   }
 
-  /** From now on, every host measures its speed and looks. */
+  /** From now on, every host measures and looks. */
   measure(): void {
     const world = this.#world
     for (const host of world.hosts.values()) {
-      const roundTrips = this.#links.peersOf(host).map((peer) => [peer.node, roundTripMs(host, peer)] as const)
-      const { diskMs, processorMs } = host.slowness
-      const missedBlocks = this.missingBlocks.has(host.node) ? LIMITS.missedBlocks : 0
-      const figures = { diskMs: diskMs + 1, processorMs, roundTripsMs: new Map(roundTrips), missedBlocks }
-      host.feed({ kind: 'measured', ...figures, lateMs: host.slowness.processorMs }, () => this.look(host))
+      if (host.alive && !host.frozen) host.feed(this.#process(host).gauges.read(), () => this.look(host))
     }
     world.after(LIMITS.measureEveryMs, () => this.measure())
   }
 
   look(host: Host): void {
-    const afterMs = this.homeAfterMs ?? (Number.POSITIVE_INFINITY as Ms)
     if (!host.alive || host.frozen) return
     const { homecomings } = this.#world.watch
-    const process = this.#process(host, afterMs)
+    const process = this.#process(host)
     for (const { event } of host.events.slice(process.observed)) process.moves.observe(event)
     process.observed = host.events.length
     homecomings.looks(host)
     for (const step of process.moves.look()) {
-      if (step.kind === 'goes-home') homecomings.asks(host, afterMs)
+      if (step.kind === 'goes-home') homecomings.asks(host, this.homeAfterMs!)
       else if (step.kind !== 'gives-way') continue
       const id = `home-${++this.#requests}`
       const { token } = host.state.guard
@@ -68,11 +66,13 @@ export class WorldMoves {
     }
   }
 
-  #process(host: Host, homeAfterMs: Ms): Process {
+  #process(host: Host): Process {
     const known = this.#processes.get(host)
     if (known?.life === host.life) return known
     const { cluster, site, clock, life } = host
     const { founder } = this.#world.clusters.find((one) => one.cluster === cluster)!
+    const homeAfterMs = this.homeAfterMs ?? (Number.POSITIVE_INFINITY as Ms)
+    const gauges = new Gauges(host, this.#links, () => this.enginesOf(host))
     const moves = new PlannedMoves(
       { cluster, site, home: { founder }, homeAfterMs },
       {
@@ -84,12 +84,8 @@ export class WorldMoves {
         isFull: () => false,
       },
     )
-    const process = { life, moves, observed: host.events.length }
+    const process = { life, moves, gauges, observed: host.events.length }
     this.#processes.set(host, process)
     return process
   }
-}
-
-function roundTripMs(a: Host, b: Host): number {
-  return 1 + 2 * (a.slowness.linkMs + b.slowness.linkMs) + (a.slowness.processorMs + b.slowness.processorMs) / 4
 }

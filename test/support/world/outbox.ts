@@ -126,6 +126,7 @@ export class Outbox {
       case 'confirm':
       case 'recovered':
       case 'verified':
+      case 'masterError':
         edge.request(host, unsignedRequest(send))
         return
       case 'claim':

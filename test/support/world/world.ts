@@ -185,6 +185,7 @@ export class World {
       schedule,
       application: () => this.application,
       commitMs: () => (options.commitMs ?? 0) * disk.next() ** 2,
+      draw: () => disk.next(),
       isSliceOver: () => sliceMs > 0 && slices.chance(0.5),
       sliceMs,
       perform: (host: Host, send: NodeSend) => {
@@ -467,6 +468,11 @@ export class World {
   /** Null: reliable links, as the core is promised. */
   setLinkAdversity(adversity: Adversity | null): void {
     this.#links.adversity = adversity
+  }
+
+  /** This share of the packets on all links must be sent again. */
+  losePackets(share: number): void {
+    this.#links.loss = share
   }
 
   /** Closes and reopens every open link. */

@@ -36,7 +36,7 @@ function wire() {
 
 test('a message of several frames arrives whole, and a repeated frame is refused', async () => {
   const { line, ends } = wire()
-  const [a, b] = await Promise.all(ends.map(secretConnection))
+  const [a, b] = await Promise.all(ends.map((end) => secretConnection(end)))
   const long = randomBytes(2 ** 20)
   b!.send(long)
   expect(long.equals(await a!.receive(long.length))).toBe(true)

@@ -1,4 +1,5 @@
 /** Timeouts and blocks follow what recent heights have taken under load, and nothing else. */
+
 import type { NodeId } from '@baton/shared/base/ids'
 import { LIMITS } from '@baton/shared/base/limits'
 import { LAN_TIMEOUTS } from '@baton/shared/core/chain/consensus/timeouts'
@@ -10,6 +11,7 @@ import { proposedBytes } from '@baton/shared/core/node/peers/traffic'
 import { underLoadMs } from '@baton/shared/core/node/under-load'
 import { describe, expect, onTestFinished, test, vi } from 'vitest'
 import { unsettled, violations } from '../../support/world/checks.ts'
+import { NOTHING_MEASURED } from '../../support/world/gauges.ts'
 import { Host } from '../../support/world/host.ts'
 import type { WorldOptions } from '../../support/world/network.ts'
 import { World } from '../../support/world/world.ts'
@@ -32,9 +34,7 @@ function slowDown(world: World, processorMs: number): void {
 }
 
 function measure(world: World): void {
-  const figures = { diskMs: null, processorMs: null, roundTripsMs: new Map(), missedBlocks: 0 }
-  for (const host of world.hosts.values())
-    host.feed({ kind: 'measured', ...figures, lateMs: host.slowness.processorMs })
+  for (const host of world.hosts.values()) host.feed({ ...NOTHING_MEASURED, lateMs: host.slowness.processorMs })
 }
 
 /** Makes blocks of one record, one after the other. Returns the rounds in which they were decided. */

@@ -5,8 +5,9 @@ import type { MeasuredNode, Yardstick } from '@baton/shared/core/mastership/plac
 import { slownessOf } from '@baton/shared/core/mastership/placement/slow'
 import { explainSlow } from '@baton/shared/core/node/peers/speed'
 import { describe, expect, test } from 'vitest'
-import { diskMsOf } from '../../../node-runtime/src/daemon/mastership/measure-speed.ts'
+import { CommitTimes } from '../../../node-runtime/src/daemon/mastership/commit-times.ts'
 import { violations } from '../../support/world/checks.ts'
+import { NOTHING_MEASURED } from '../../support/world/gauges.ts'
 import type { WorldOptions } from '../../support/world/network.ts'
 import { epochOf, settledWorld, syncSetOf } from '../../support/world/settled.ts'
 import type { World } from '../../support/world/world.ts'
@@ -89,13 +90,13 @@ test('[SP4] a slow master does not give way to a node that lacks a link with ano
   expect(epochOf(world, 'c1')).toBe(1)
 })
 
-test('[SP4] a master whose engine misses blocks gives way also without a quorum, but not to a node that has missed them too', () => {
+test('[SP4] a master with a slow HSM is replaced also without a quorum, but not by a node whose HSM is slow too', () => {
   const world = measured({ clusters: 2, nodes: 2, policy: { settleTimeMs: 1_000 } })
   for (const { node } of world.nodesOf('c2')) world.kill(node)
   for (const host of world.nodesOf('c1')) host.state = { ...host.state, config: { ...host.state.config, engine: true } }
-  world.moves.missingBlocks.add('c1-n1')
-  expect(world.run(5_000, () => world.masterOf('c1')?.node === 'c1-n2')).toBe(true)
-  world.moves.missingBlocks.add('c1-n2')
+  world.host('c1-n1').isSignerSlow = true
+  expect(world.run(15_000, () => world.masterOf('c1')?.node === 'c1-n2')).toBe(true)
+  world.host('c1-n2').isSignerSlow = true
   world.run(60_000)
   expect(epochOf(world, 'c1')).toBe(2)
 })
@@ -117,7 +118,7 @@ test('[SP3] one member that answers late moves no master of another member', () 
   const roundTripsMs = new Map(others.map((node) => [node, node.startsWith('c4') ? 5_000 : 1]))
   for (let second = 0; second < 15; second++) {
     world.inject(world.host('c1-n2'), host.node, { t: 'speed', speed, masters: 3 })
-    host.feed({ kind: 'measured', diskMs: 1, processorMs: 0, lateMs: 0, roundTripsMs, missedBlocks: 0 })
+    host.feed({ ...NOTHING_MEASURED, diskMs: 1, processorMs: 0, roundTripsMs })
     world.run(1_000)
   }
   expect(alertOf(world, 'c1-n1')).toBeNull()
@@ -155,6 +156,20 @@ test('[SP4] a standby with a slow link is named although no third node can be co
   slowDown(world, ['c1-n2'], { linkMs: 100 })
   world.run(10_000)
   expect(alertOf(world, 'c1-n1')).toContain('c1-n2 is slow: its round trip to other nodes takes 201 ms')
+})
+
+function diskMsOf(commits: readonly Parameters<CommitTimes['add']>[0][], now: number): number | null {
+  const times = new CommitTimes()
+  for (const commit of commits) times.add(commit)
+  return times.diskMs(now)
+}
+
+test.each([
+  ['every second commit is slow', (at: number) => (at % 2 === 0 ? 180 : 0), 77],
+  ['one commit has stalled', (at: number) => (at === 20 ? 2_000 : 0), 0],
+])('[SP4] the figure of a disk on which %s', (_, msAt, figure) => {
+  const commits = Array.from({ length: 24 }, (_, at) => ({ at, ms: msAt(at), waitedMs: msAt(at) }))
+  expect(Math.round(diskMsOf(commits, 24)!)).toBe(figure)
 })
 
 test.each([

@@ -1,6 +1,7 @@
 /** Metrics of one cluster as its authority sees it. */
 
 import type { EngineReport } from '@baton/shared/formats/engine-report'
+import { errorSamples } from '@baton/shared/formats/node-errors'
 import type { ClusterExplanation } from '@baton/shared/insight/explain-cluster'
 import { votes } from '@baton/shared/insight/voting'
 import type { ClusterStatus } from '../objects/authority-api.ts'
@@ -49,6 +50,19 @@ export const CLUSTER_METRICS: Readonly<Record<string, { readonly help: string; r
   baton_cluster_barred_nodes: {
     help: 'Number of nodes barred from election',
     read: ({ state }) => one(state?.bars.length),
+  },
+  baton_cluster_errors: {
+    help: 'Errors that count against a node, by kind and by who has seen them; absent without any',
+    read: (_, lists) => errorSamples(lists),
+  },
+  baton_cluster_errors_threshold_ratio: {
+    help: 'The errors of a node as a share of their threshold; a master is replaced at 1',
+    read: (_, { errors = [] }) =>
+      errors.map(({ node, from, score, threshold }) => ({ value: score / threshold, labels: { node, from } })),
+  },
+  baton_cluster_node_failures: {
+    help: 'How often in a row a node has failed as master; absent after a good trial',
+    read: (_, { failures = [] }) => failures.map(({ node, times }) => ({ value: times, labels: { node } })),
   },
   baton_cluster_engine_voting: {
     help: '1 while the cluster votes in the chain of its foreign engine; absent while that is unknown',

@@ -5,7 +5,7 @@ import type { ClusterId, Jws, NodeId, PublicKey, SiteId, UnixMs, Version } from 
 import type { Result } from '@baton/shared/base/result'
 import type { ForeignSilenceOf } from '@baton/shared/core/mastership/audit/types'
 import type { ChainedEvent } from '@baton/shared/core/mastership/registry/event-chain'
-import type { OperatorAction, RegistryEvent } from '@baton/shared/core/mastership/registry/messages'
+import type { MastersTally, OperatorAction, RegistryEvent } from '@baton/shared/core/mastership/registry/messages'
 import type { OrderView, RegistryView } from '@baton/shared/formats/registry-view'
 import type { OperatorToken } from '@baton/shared/formats/statements/types'
 import type { ClusterExplanation } from '@baton/shared/insight/explain-cluster'
@@ -184,6 +184,8 @@ export interface AuthorityApi {
   unread(cluster: ClusterId, request: UnreadRequest, source: string): Promise<Result<null>>
   /** How long the masters of other clusters have seen no vote of this cluster, as combined by the directory (RG6). */
   foreignSilence(cluster: ClusterId, silence: ForeignSilenceOf): Promise<Result<null>>
+  /** The errors that the directory has counted against the master (NW5, PL2). */
+  tally(cluster: ClusterId, tally: MastersTally): Promise<Result<null>>
   /** A switch that the directory orders (NW5, RG9). Repeats are idempotent. */
   order(cluster: ClusterId, order: OrderView, bars: boolean): Promise<Result<OrderAnswer>>
   /** The new master table from the directory (NW2). */

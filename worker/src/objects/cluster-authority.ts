@@ -6,6 +6,7 @@ import type { ClusterId, Jws } from '@baton/shared/base/ids'
 import { failure, type Result, success } from '@baton/shared/base/result'
 import type { ForeignSilenceOf } from '@baton/shared/core/mastership/audit/types'
 import type { ChainedEvent } from '@baton/shared/core/mastership/registry/event-chain'
+import type { MastersTally } from '@baton/shared/core/mastership/registry/messages'
 import { whyUnknown } from '@baton/shared/core/membership/standing'
 import { asAdmitted, memberIn, newestSet } from '@baton/shared/formats/members/member-list'
 import type { OrderView } from '@baton/shared/formats/registry-view'
@@ -176,6 +177,13 @@ export class ClusterAuthority extends DurableObject<Env> implements AuthorityApi
   async foreignSilence(cluster: ClusterId, silence: ForeignSilenceOf): Promise<Result<null>> {
     return this.#with(cluster, (authority) => {
       authority.foreignSilence(silence)
+      return success(null)
+    })
+  }
+
+  async tally(cluster: ClusterId, tally: MastersTally): Promise<Result<null>> {
+    return this.#with(cluster, async (authority) => {
+      await authority.tally(tally)
       return success(null)
     })
   }

@@ -5,7 +5,7 @@ import { HASH_PATTERN } from '@baton/shared/base/ids'
 import { clusterPolicySchema } from '@baton/shared/formats/genesis/cluster'
 import { genesisSchema } from '@baton/shared/formats/genesis/schema'
 import { votingSchema } from '@baton/shared/insight/voting-schema'
-import { engineReportSchema, registryViewSchema } from '@baton/shared/wire/control-schemas'
+import { engineReportSchema, errorLists, registryViewSchema } from '@baton/shared/wire/control-schemas'
 import { splitSchema } from '@baton/shared/wire/split-schema'
 import { z } from 'zod'
 import type { RouteName } from '../route-table.ts'
@@ -219,6 +219,10 @@ const status = z.object({
   stalled: flag,
   resync: text.nullable(),
   quarantine: anyObject.nullable(),
+  errors: errorLists.errors.optional().describe('The errors that count against the nodes of this cluster.'),
+  failures: errorLists.failures
+    .optional()
+    .describe('Its nodes that have failed as master, each with the count that caused the switch.'),
   authority: z.object({
     connected: flag,
     heardMsAgo: z.number().nullable(),

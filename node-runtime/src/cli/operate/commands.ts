@@ -136,7 +136,7 @@ export function addEvictAndClear(parent: Command): void {
     .option(...YES)
     .action(lazy(async () => (await import('./evict.ts')).evict))
   asOperation(parent.command('clear'))
-    .description('lift the bar on a node, so that it can be elected again')
+    .description('lift the bar on a node, so that it can be elected again, and forget its errors')
     .argument('<node>')
     .option(...YES)
     .action(lazy(async () => (await import('./clear.ts')).clear))

@@ -1,7 +1,7 @@
 import type { NodeId, Token } from '@baton/shared/base/ids'
 import type { Share } from '@baton/shared/core/mastership/signer/shares/ports'
 import type { NodeSend } from '@baton/shared/core/node/io'
-import type { ChainReport } from '@baton/shared/formats/engine-report'
+import type { ChainReport, NodeEngine, StrandedVotes } from '@baton/shared/formats/engine-report'
 import type { SharesMessage } from '@baton/shared/formats/peer-messages'
 import type { Node } from '../node.ts'
 import type { SharedKey } from './shared-key.ts'
@@ -22,8 +22,10 @@ export interface ChainEngine {
   chain(): ChainReport | null
   /** SG9: an operator has just said on this host that no other signer runs. */
   isConfirmed?(): boolean
-  /** SP4: how many blocks in a row lack the votes that this node has signed. Missing if the engine does not tell. */
-  missedBlocks?(): number
+  /** SP4: its HSM is slow. The node stays electable. */
+  isSignerSlow?(): boolean
+  /** SG15. */
+  stranded?(): StrandedVotes | undefined
   /** This node's share of a validator's key; null if it signs with the whole key. */
   share?(): Share | null
   /** SG13: the process has been told to end. A master has not resigned yet. */
@@ -45,8 +47,9 @@ export interface ChainEngine {
 export interface EngineContext {
   /** Call it when `behind()` may have another answer. */
   readonly changed: () => void
-  /** The last block that the engine of another node of the cluster has executed; 0 when none tells. */
-  readonly othersHeight: () => number
+  /** What the other nodes of the cluster report of their engines, as far as it is fresh. */
+  readonly others: () => readonly NodeEngine[]
+  readonly strandedElsewhere: () => readonly StrandedVotes[]
 }
 
 export interface EngineModule<Config> {

@@ -9,7 +9,7 @@ import { votingOf } from '@baton/shared/insight/voting'
 import type { EngineConfig } from '../../setup/config/engine-table.ts'
 import type { NodeConfig } from '../../setup/config/types.ts'
 import type { Node } from '../node.ts'
-import type { ChainEngine, EngineModule } from './chain-engine.ts'
+import type { ChainEngine, EngineContext, EngineModule } from './chain-engine.ts'
 import { EngineNodes } from './engine-nodes.ts'
 import { watchEngine } from './engine-status.ts'
 import { engineKind } from './kinds.ts'
@@ -21,7 +21,7 @@ export interface Engine extends Required<Pick<ChainEngine, 'start' | 'leave' | '
   readonly report: () => EngineReport | undefined
   /** Of this node and the others of its cluster, as far as they are fresh. */
   readonly reports: () => readonly NodeEngine[]
-  readonly missedBlocks: () => number
+  readonly isSignerSlow: () => boolean
   /** How long `stop` may take. */
   readonly stopMs: number
 }
@@ -79,9 +79,9 @@ export function openEngine(node: Node, code: EngineModule<EngineConfig> | null):
     if (goesOn() !== chainGoesOn || isConfirmed() !== wasConfirmed) tellMachine()
   })
   const { dataFolder, cluster } = config
-  const othersHeight = (): number => Math.max(0, ...peers.reports().map(({ chain }) => chain?.height ?? 0))
+  const context: EngineContext = { changed, others: () => peers.reports(), strandedElsewhere: () => peers.stranded() }
   const others = new EngineNodes(dataFolder, (why) => node.work.note('engine-list', why))
-  const engine = settings && code ? code.open(settings, node, { changed, othersHeight }) : missingEngine(others)
+  const engine = settings && code ? code.open(settings, node, context) : missingEngine(others)
   const { signing } = engine
   const report = (): EngineReport | undefined => {
     const problem = (engine.behind() ?? engine.heldBack())?.slice(0, LIMITS.whyCharacters) ?? null
@@ -94,7 +94,8 @@ export function openEngine(node: Node, code: EngineModule<EngineConfig> | null):
     if (wasBehind !== (engine.behind() !== null)) changed()
   }
   const linked = () => node.links().open()
-  const peers = new PeerEngines({ state, send, refused, linked, cluster, own: report, heard, now: clock.now })
+  const stranded = () => engine.stranded?.()
+  const peers = new PeerEngines({ state, send, refused, linked, cluster, own: report, stranded, heard, now: clock.now })
   const reports = (): readonly NodeEngine[] => {
     const own = report()
     return own === undefined ? [] : [{ node: config.node, ...own }, ...peers.reports()]
@@ -130,7 +131,7 @@ export function openEngine(node: Node, code: EngineModule<EngineConfig> | null):
     stop: () => engine.stop(),
     report,
     reports,
-    missedBlocks: () => engine.missedBlocks?.() ?? 0,
+    isSignerSlow: () => engine.isSignerSlow?.() ?? false,
     share: () => engine.share?.() ?? null,
     stopMs: STOP_MS + ((settings && engineKind(settings).stopMs?.(settings)) ?? 0),
   }

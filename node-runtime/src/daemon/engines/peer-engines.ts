@@ -4,9 +4,9 @@ import type { ErrorCode } from '@baton/shared/base/errors'
 import type { ClusterId, Instant, NodeId } from '@baton/shared/base/ids'
 import { signStateOf } from '@baton/shared/core/node/log/signatures'
 import type { NodeState } from '@baton/shared/core/node/state'
-import type { EngineReport, NodeEngine } from '@baton/shared/formats/engine-report'
+import type { EngineReport, NodeEngine, PeerEngineReport, StrandedVotes } from '@baton/shared/formats/engine-report'
 import { ENGINE_REPORT_SINCE, type EngineReportMessage } from '@baton/shared/formats/peer-messages'
-import { engineReportSchema } from '@baton/shared/wire/control-schemas'
+import { peerEngineReportSchema } from '@baton/shared/wire/control-schemas'
 import type { LinkedPeer } from '@baton/shared/wire/peer-links'
 
 export interface PeerEnginesPorts {
@@ -16,6 +16,7 @@ export interface PeerEnginesPorts {
   readonly send: (to: NodeId, message: EngineReportMessage) => void
   /** Undefined while this node knows of no engine in its cluster. */
   readonly own: () => EngineReport | undefined
+  readonly stranded?: () => StrandedVotes | undefined
   readonly heard: (node: NodeId, hasEngine: boolean) => void
   readonly refused: (from: NodeId, code: ErrorCode, why: string) => void
   readonly now: () => Instant
@@ -27,7 +28,7 @@ const FRESH_MS = 4 * TELL_MS
 
 export class PeerEngines {
   readonly #ports: PeerEnginesPorts
-  readonly #told = new Map<NodeId, { readonly report: EngineReport; readonly at: Instant }>()
+  readonly #told = new Map<NodeId, { readonly report: PeerEngineReport; readonly at: Instant }>()
   /** The last height that the cluster had signed at the last look. */
   #signed: number | undefined
 
@@ -66,8 +67,15 @@ export class PeerEngines {
     return this.#peers().flatMap(({ node, protocol }) => {
       if (protocol < ENGINE_REPORT_SINCE) return this.#byHeartbeat(node)
       const told = this.#told.get(node)
-      return told !== undefined && this.#isFresh(told.at) ? [{ node, ...told.report }] : []
+      if (told === undefined || !this.#isFresh(told.at)) return []
+      const { stranded: _, ...report } = told.report
+      return [{ node, ...report }]
     })
+  }
+
+  /** SG15. A vote stays valid, so the report need not be fresh. */
+  stranded(): readonly StrandedVotes[] {
+    return [...this.#told.values()].flatMap(({ report }) => report.stranded ?? [])
   }
 
   /** An older node tells only whether it is electable, which includes its engine. */
@@ -88,7 +96,8 @@ export class PeerEngines {
   }
 
   #tell(node: NodeId, report: EngineReport | undefined): void {
-    this.#ports.send(node, { t: 'engineReport', report: report === undefined ? '' : JSON.stringify(report) })
+    const text = report === undefined ? '' : JSON.stringify({ ...report, stranded: this.#ports.stranded?.() })
+    this.#ports.send(node, { t: 'engineReport', report: text })
   }
 
   #isFresh(at: Instant): boolean {
@@ -100,9 +109,9 @@ export class PeerEngines {
   }
 }
 
-function reportIn(text: string): EngineReport | null {
+function reportIn(text: string): PeerEngineReport | null {
   try {
-    return engineReportSchema.parse(JSON.parse(text))
+    return peerEngineReportSchema.parse(JSON.parse(text))
   } catch {
     return null
   }

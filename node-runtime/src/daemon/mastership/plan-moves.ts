@@ -1,4 +1,4 @@
-/** SP4, EL9: asks the arbiter for the planned switchovers with which a master gives way to a faster node or to one with room (LM7), or goes home. */
+/** PL3: asks the arbiter for the planned switchovers with which a master gives way to a node with room (LM7), or goes home (EL9). */
 
 import { randomBytes } from 'node:crypto'
 import type { NodeId } from '@baton/shared/base/ids'

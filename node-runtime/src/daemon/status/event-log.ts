@@ -95,6 +95,10 @@ export function describe(event: NodeEvent): Line {
           : `neither ${nodes.join(', ')} nor the masters of ${clusters.join(', ')} answer: this master keeps its sync set, so that the cluster can continue on either side of a split`
       return line('warn', 'standby-kept', { nodes, clusters }, sentence)
     }
+    case 'master-error': {
+      const { master, error, why } = event
+      return line('warn', 'master-error', { master, error }, `this standby counts an error of its master: ${why}`)
+    }
     case 'log-outdated': {
       const sentence = `this node has an old disk: ${event.why}. It does not vote, and a node with a complete log takes over`
       return line('error', 'log-outdated', { ...event.token, why: event.why }, sentence)

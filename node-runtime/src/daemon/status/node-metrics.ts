@@ -9,6 +9,7 @@ import type { NodeEvent } from '@baton/shared/core/node/io'
 import { isLeading, type NodeState, tipHeight } from '@baton/shared/core/node/state'
 import { patienceMs } from '@baton/shared/formats/genesis/waits'
 import { type MemberList, newestSet } from '@baton/shared/formats/members/member-list'
+import { type ErrorLists, errorSamples, listsAt } from '@baton/shared/formats/node-errors'
 import { ALERT_CODES, hasTrait } from '@baton/shared/insight/alerts'
 import { createMetrics, type Metrics } from '../../platform/metrics/metrics.ts'
 import { SHARED_LIMITS } from '../../platform/metrics/table.ts'
@@ -40,7 +41,7 @@ function codesOf(owners: readonly ErrorOwner[]): readonly ErrorCode[] {
 }
 
 /** The metrics of the node's machine. */
-export function measureMachine({ metrics, state, on, onEvent }: Node): void {
+export function measureMachine({ metrics, state, on, onEvent, clock }: Node): void {
   let master = state().election.own?.node
   on('event', (event) => countEvent(metrics, event))
   onEvent('tokenSeen', ({ own }) => {
@@ -51,6 +52,7 @@ export function measureMachine({ metrics, state, on, onEvent }: Node): void {
   on('metrics', () => {
     refreshGauges(metrics, state())
     refreshMembers(metrics, state().chain.members)
+    refreshErrors(metrics, listsAt(state().election.view ?? {}, clock.wallNow()))
   })
 }
 
@@ -75,6 +77,20 @@ function refreshGauges(metrics: Metrics, state: NodeState): void {
   metrics.set('baton_log_held_index', guard.role.kind === 'leading' ? guard.role.held : guard.knownHeld)
   metrics.set('baton_sync_set_nodes', syncSetOf(state).length)
   metrics.set('baton_height', tipHeight(state))
+}
+
+function refreshErrors(metrics: Metrics, lists: ErrorLists): void {
+  for (const name of ['baton_errors', 'baton_errors_threshold_ratio', 'baton_node_failures'] as const)
+    metrics.clear(name)
+  // Prometheus often has a label `node` for the target itself.
+  for (const {
+    value,
+    labels: { node, ...labels },
+  } of errorSamples(lists))
+    metrics.set('baton_errors', value, { of: node, ...labels })
+  for (const { node, from, score, threshold } of lists.errors ?? [])
+    metrics.set('baton_errors_threshold_ratio', score / threshold, { of: node, from })
+  for (const { node, times } of lists.failures ?? []) metrics.set('baton_node_failures', times, { of: node })
 }
 
 function refreshMembers(metrics: Metrics, members: MemberList): void {

@@ -12,6 +12,7 @@ import { newestLines } from '@baton/shared/core/membership/exchange'
 import { isCurrent, isLeading, type NodeState, tipHeight } from '@baton/shared/core/node/state'
 import { hasLeft } from '@baton/shared/core/node/voters'
 import { patienceMs } from '@baton/shared/formats/genesis/waits'
+import { listsAt } from '@baton/shared/formats/node-errors'
 import type {
   KnownNode,
   MasterAddress,
@@ -99,6 +100,7 @@ export function nodeService(host: Node, sources: ServiceSources): NodeService {
       current: isCurrent(state()),
       electable: electable(election),
       quarantine: quarantineOf(state()),
+      ...listsAt(election.view ?? {}, clock.wallNow()),
       stalled: isStalled(),
       resync: state().log.resync,
       uptimeMs: Math.round(clock.now() - startedAt),

@@ -1,10 +1,13 @@
 /** What `baton status` prints: a few named nodes, or a whole network. */
 
+import { errorLines } from '@baton/shared/core/mastership/registry/operators/explain-errors'
 import { codesWith, hasTrait } from '@baton/shared/insight/alerts'
 import { diagnosisLines, problemLine, remedyLines, summaryOf } from '@baton/shared/insight/describe-diagnosis'
 import type { Diagnosis } from '@baton/shared/insight/diagnosis'
 import { diagnose } from '@baton/shared/insight/diagnosis'
+import type { Overview } from '@baton/shared/insight/overview'
 import type { Problem } from '@baton/shared/insight/problem'
+import { plain } from '@baton/shared/insight/voting-lines'
 import type { NodeStatus } from '../../api/node-service.ts'
 import { apiCredentials } from '../../client/api-credentials.ts'
 import { ApiToken } from '../../client/api-token.ts'
@@ -50,7 +53,8 @@ export async function viewNodes(urls: readonly string[], json: boolean): Promise
   const nodes = told.flatMap(({ url, answer }): Surveyed[] =>
     answer === null ? [] : [{ ...answer.status, url, answer, why: '', linked: null }],
   )
-  const diagnosis = diagnose(overviewOfSurvey(nodes))
+  const overview = overviewOfSurvey(nodes)
+  const diagnosis = diagnose(overview)
   const found = { silent, absent: absentOf(votings, statuses), diagnosis }
   if (json) return { lines: told.map((one) => JSON.stringify(toJson(one))), ...found }
   const explained = told.flatMap(({ answer }) => {
@@ -62,6 +66,7 @@ export async function viewNodes(urls: readonly string[], json: boolean): Promise
     '',
     nodeTable(told, diagnosis),
     ...explained,
+    ...countedLines(overview),
     ...policyLines(statuses),
     ...ownChainLines(diagnosis, statuses),
     ...diskLines(statuses),
@@ -95,6 +100,7 @@ export async function viewNetwork(surveyor: Surveyor, start: Start, json: boolea
     [...headLines(diagnosis, statuses), ...members],
     [networkTable(nodes, running, diagnosis)],
     furtherLines(diagnosis),
+    countedLines(overview),
     [...unreachedLines(nodes, beyond), ...problemLines(nodes, saidAbove, running)],
     policyLines(statuses),
     [
@@ -107,6 +113,10 @@ export async function viewNetwork(surveyor: Surveyor, start: Start, json: boolea
     ],
   ].filter((part) => part.length > 0)
   return { lines: [parts.map((part) => part.join('\n')).join('\n\n')], ...found }
+}
+
+function countedLines({ clusters, at }: Overview): readonly string[] {
+  return clusters.flatMap((facts) => errorLines(facts, at)).map(plain)
 }
 
 /** The line about the votes of an engine says the same as its problem, with figures and remedy. */

@@ -61,6 +61,21 @@ export const METRICS = {
   baton_log_durable_index: { type: 'gauge', help: 'Last log entry on stable storage here', labels: [] },
   baton_log_held_index: { type: 'gauge', help: 'Last log entry held by the required set', labels: [] },
   baton_sync_set_nodes: { type: 'gauge', help: 'Nodes in the sync set', labels: [] },
+  baton_errors: {
+    type: 'gauge',
+    help: 'Errors that count against a node of this cluster, by kind and by who has seen them; absent without any',
+    labels: ['of', 'from', 'kind'],
+  },
+  baton_errors_threshold_ratio: {
+    type: 'gauge',
+    help: 'The errors of a node of this cluster as a share of their threshold; a master is replaced at 1',
+    labels: ['of', 'from'],
+  },
+  baton_node_failures: {
+    type: 'gauge',
+    help: 'How often in a row a node of this cluster has failed as master; absent after a good trial',
+    labels: ['of'],
+  },
   baton_commit_seconds: {
     type: 'histogram',
     help: 'Time of a group commit, its fsync included',

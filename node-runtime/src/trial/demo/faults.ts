@@ -6,6 +6,7 @@
 import { assert } from '@baton/shared/base/assert'
 import type { ClusterId } from '@baton/shared/base/ids'
 import { clusterOf } from '@baton/shared/formats/genesis/schema'
+import { describeTally } from '@baton/shared/formats/node-errors'
 import { describeSplit } from '@baton/shared/insight/describe-split'
 import type { OpenSplit } from '@baton/shared/wire/split'
 import type { NodeFiles } from '../../operator/network/init.ts'
@@ -169,14 +170,23 @@ export async function spoilMaster(network: DemoNetwork, cluster: string, tell: T
   tell(`${files.node}, master of ${cluster} under epoch ${epoch}, now computes wrong results`)
   const atMs = nowMs()
   makeWrong(files)
-  await network.switched([{ cluster, epoch }])
-  const barred = await waitFor(
-    `the bar on ${files.node}`,
+  const errors = await waitFor(
+    `the errors of ${files.node}`,
     BAR_MS_MAX,
-    async () => (await quarantineOf(files)) ?? undefined,
+    async () => (await readStatus(files))?.errors?.find((one) => one.epoch === epoch && one.score >= one.threshold),
     STATUS_POLL_MS,
   )
-  tell(`the directory has ordered a new master of ${cluster} (${barred.why}): ${files.node} executes every block again`)
+  tell(`the error counter of ${files.node} has reached its threshold: ${describeTally(errors)}`)
+  await network.switched([{ cluster, epoch }])
+  const counter = errors.from === 'members' ? 'the directory' : 'its standby'
+  tell(`${cluster} has a new master, by the count of ${counter}: ${files.node} executes every block again`)
+  if (errors.from === 'members')
+    await waitFor(
+      `the bar on ${files.node}`,
+      BAR_MS_MAX,
+      async () => (await quarantineOf(files)) ?? undefined,
+      STATUS_POLL_MS,
+    )
   await node.kill()
   putRight(files)
   node.start()

@@ -26,6 +26,10 @@ export function setPeers(step: CurrentStep, change: Partial<NodeState['peers']>)
   step.state = { ...step.state, peers: { ...step.state.peers, ...change } }
 }
 
+export function setDelivery(step: CurrentStep, change: Partial<NodeState['delivery']>): void {
+  step.state = { ...step.state, delivery: { ...step.state.delivery, ...change } }
+}
+
 export function setLog(step: CurrentStep, change: Partial<NodeState['log']>): void {
   step.state = { ...step.state, log: { ...step.state.log, ...change } }
 }

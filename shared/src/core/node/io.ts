@@ -5,10 +5,12 @@
 
 import type { ClusterId, Credential, Hash, Height, NodeId, Round, SiteId, Token, Version } from '../../base/ids.ts'
 import type { DatedMoment, HashFunction } from '../../base/step.ts'
+import type { NodeEngine } from '../../formats/engine-report.ts'
 import type { NumberedPolicy } from '../../formats/genesis/cluster-policy.ts'
 import type { Fork, SignLock, SignPlace, SignRequest } from '../../formats/log/sign-state.ts'
 import type { Continuation } from '../../formats/members/continuation.ts'
 import type { Standing } from '../../formats/members/member-list.ts'
+import type { DeliveryError } from '../../formats/node-errors.ts'
 import type { Lane, PeerMessage } from '../../formats/peer-messages.ts'
 import type { RegistryView } from '../../formats/registry-view.ts'
 import type { KnownSyncSet, RecordedReshape } from '../../formats/statements/recorded-sync-set.ts'
@@ -25,7 +27,7 @@ import type { MissedRun, ResultEntry } from '../mastership/audit/types.ts'
 import type { ElectionInput } from '../mastership/election/inputs.ts'
 import type { ElectionEvent } from '../mastership/election/outputs.ts'
 import type { GuardEvent } from '../mastership/guard/machine-types.ts'
-import type { RecoveredBy } from '../mastership/registry/messages.ts'
+import type { MasterError, RecoveredBy } from '../mastership/registry/messages.ts'
 import type { ToAuthority } from '../mastership/registry/node-requests.ts'
 import type { LogReader } from '../mastership/store.ts'
 import type { BlockFacts } from './facts.ts'
@@ -70,6 +72,8 @@ export type PlainPeerMessage = Extract<
       | 'delayed'
       | 'fitness'
       | 'speed'
+      | 'votesSeen'
+      | 'delivery'
       | 'wantBlock'
       | 'epochAck'
       | 'legacy'
@@ -81,6 +85,25 @@ export type PlainPeerMessage = Extract<
       | 'executed'
   }
 >
+
+/** SP4, PL1: what the driver has measured, every `measureEveryMs`. */
+export interface Measured {
+  readonly kind: 'measured'
+  readonly diskMs: number | null
+  readonly processorMs: number | null
+  /** FL5: how long an input may have waited for this process lately, also for its own work. */
+  readonly lateMs: number
+  readonly roundTripsMs: ReadonlyMap<NodeId, number>
+  readonly isSignerSlow: boolean
+  /** LM7: this node takes no new transactions. */
+  readonly isFull: boolean
+  /** The nodes of this cluster whose API has answered before, and does not now. */
+  readonly unserved: readonly NodeId[]
+  /** The linked nodes whose programs time no votes. */
+  readonly older: readonly NodeId[]
+  /** Of this node and the others of its cluster, as far as they are fresh. */
+  readonly engines: readonly NodeEngine[]
+}
 
 type ElectionOnly = FromArbiter | 'revoked' | 'stalled' | 'handover' | 'resign' | 'resignationSigned'
 type FromArbiter = 'challenged' | 'heardByAuthority' | 'wantReport' | 'sessionClosed'
@@ -182,16 +205,7 @@ export type NodeInput =
   | { readonly kind: 'fork'; readonly request: number; readonly fork: Fork }
   /** SG4: whether the foreign engine of this node is in step with its chain. SG9: whether that chain goes on without this cluster. */
   | { readonly kind: 'engine'; readonly ready: boolean; readonly goesOn?: boolean; readonly isConfirmed?: boolean }
-  /** SP4: the figures of `Speed`, every `measureEveryMs`. */
-  | {
-      readonly kind: 'measured'
-      readonly diskMs: number | null
-      readonly processorMs: number | null
-      /** FL5: how long an input may have waited for this process lately, also for its own work. */
-      readonly lateMs: number
-      readonly roundTripsMs: ReadonlyMap<NodeId, number>
-      readonly missedBlocks: number
-    }
+  | Measured
   /** Answer to `verifyCertificate`. */
   | {
       readonly kind: 'certified'
@@ -226,9 +240,10 @@ export type NodeSend =
   | { readonly kind: 'confirm'; readonly message: Extract<ToAuthority, { t: 'confirm' }> }
   | { readonly kind: 'claim'; readonly request: number; readonly claim: Claim }
   | { readonly kind: 'reshape'; readonly token: Token; readonly syncSet: readonly NodeId[]; readonly version: Version }
-  /** RC3, RG9: requests to the arbiter. The driver feeds the registry in the answer as `view`. */
+  /** RC3, RG9, PL2: requests to the arbiter. The driver feeds the registry in the answer as `view`. */
   | { readonly kind: 'recovered'; readonly token: Token; readonly by: RecoveredBy }
   | { readonly kind: 'verified'; readonly token: Token; readonly height: Height }
+  | { readonly kind: 'masterError'; readonly error: MasterError }
   | { readonly kind: 'signResignation'; readonly resignation: Resignation }
   /** GU2: the entry of this act is held. Sign the act with the node key and feed it back as `signed`. */
   | { readonly kind: 'sign'; readonly token: Token; readonly act: UnsignedAct }
@@ -355,6 +370,8 @@ export type NodeEvent =
   | { readonly kind: 'chain-given-up'; readonly height: Height; readonly why: string }
   /** GU4: this node and the master of its cluster have different results at this height. The next certificates show which of them is wrong. */
   | { readonly kind: 'differs-from-master'; readonly height: Height; readonly own: Hash; readonly master: Hash }
+  /** PL2: this standby holds an error against its master. */
+  | { readonly kind: 'master-error'; readonly master: NodeId; readonly error: DeliveryError; readonly why: string }
   | { readonly kind: 'catching-up'; readonly from: Height; readonly to: Height; readonly peer: NodeId }
 
 export interface NodeContext extends DatedMoment, Applications {

@@ -10,6 +10,7 @@ import type { RegistryView } from '../../formats/registry-view.ts'
 import type { TimeoutKind } from '../chain/consensus/timeouts.ts'
 import { afterStep } from './after-step.ts'
 import { beginStep, type CurrentStep, type NodeStep } from './current-step.ts'
+import { lookAtDelivery } from './delivery/watch.ts'
 import { executeNext, receiveCertified } from './heights/execute.ts'
 import {
   beginRound,
@@ -149,6 +150,7 @@ function handle(step: CurrentStep, input: NodeInput): void {
     case 'measured':
       noteMeasured(step, input)
       noteLateness(step, input.lateMs)
+      lookAtDelivery(step, input)
       return
     case 'signedBefore':
       signedBefore(step, input)

@@ -11,6 +11,7 @@ import { NO_TOKEN } from '../mastership/election/known.ts'
 import { initialElection } from '../mastership/election/machine.ts'
 import { extend } from '../mastership/guard/log.ts'
 import type { GuardState } from '../mastership/guard/state.ts'
+import { BLANK_DELIVERY } from './delivery/types.ts'
 import { NO_FACTS } from './facts.ts'
 import { blankHeights } from './heights/types.ts'
 import { lowersHeight } from './log/interpret.ts'
@@ -109,6 +110,7 @@ export function openNode(
     chain,
     results: blankResults(now),
     peers: { ...BLANK_PEERS, masterships: new Map(stored.masterships.map((one) => [one.cluster as ClusterId, one])) },
+    delivery: BLANK_DELIVERY,
     recovery: null,
     log: {
       ...BLANK_LOG,

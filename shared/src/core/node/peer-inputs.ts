@@ -5,6 +5,7 @@ import type { NodeId } from '../../base/ids.ts'
 import { reject, setTimer } from '../../base/step.ts'
 import { patienceMs } from '../../formats/genesis/waits.ts'
 import type { CurrentStep } from './current-step.ts'
+import { hearDelivery, hearVotesSeen } from './delivery/told.ts'
 import { receiveWantBlock } from './heights/height.ts'
 import { awaitTurnsOf } from './heights/lost-turns.ts'
 import type { NodeInput, PlainPeerMessage } from './io.ts'
@@ -63,6 +64,9 @@ export function receivePlain(step: CurrentStep, from: NodeId, message: PlainPeer
     case 'fitness':
       hearFitness(step, from, message)
       return
+    case 'votesSeen':
+      hearVotesSeen(step, from, message)
+      return
     case 'wantBlock':
       receiveWantBlock(step, from, message.height)
       return
@@ -87,6 +91,9 @@ export function receivePlain(step: CurrentStep, from: NodeId, message: PlainPeer
       return
     case 'speed':
       hearSpeed(step, from, message)
+      return
+    case 'delivery':
+      hearDelivery(step, from, message)
       return
     case 'preVote':
       runElection(step, { kind: 'preVote', from, message })

@@ -9,6 +9,7 @@ import { heardOf } from '../mastership/election/known.ts'
 import type { ElectionConfig, ElectionState } from '../mastership/election/types.ts'
 import type { GuardPolicy, GuardState } from '../mastership/guard/state.ts'
 import type { Home } from '../mastership/home.ts'
+import type { DeliveryState } from './delivery/types.ts'
 import type { HeightsState } from './heights/types.ts'
 import type { LogState } from './log/types.ts'
 import type { MastershipState } from './mastership/types.ts'
@@ -44,6 +45,7 @@ export interface NodeState {
   readonly chain: ChainState
   readonly results: ResultsState
   readonly peers: PeersState
+  readonly delivery: DeliveryState
   /** Set while this node leads in recovery and must not vote (RC2). */
   readonly recovery: Recovery | null
   readonly log: LogState

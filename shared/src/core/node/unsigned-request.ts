@@ -4,7 +4,7 @@ import type { UnsignedRequest } from '../mastership/registry/node-requests.ts'
 import type { NodeSend } from './io.ts'
 
 export function unsignedRequest(
-  send: Extract<NodeSend, { kind: 'confirm' | 'recovered' | 'verified' }>,
+  send: Extract<NodeSend, { kind: 'confirm' | 'recovered' | 'verified' | 'masterError' }>,
 ): UnsignedRequest {
   switch (send.kind) {
     case 'confirm':
@@ -13,5 +13,7 @@ export function unsignedRequest(
       return { t: 'recovered', token: send.token, by: send.by }
     case 'verified':
       return { t: 'verified', token: send.token, height: send.height }
+    case 'masterError':
+      return { t: 'masterError', ...send.error }
   }
 }

@@ -8,7 +8,14 @@ import { LIMITS } from '../../base/limits.ts'
 import type { Created } from '../../core/mastership/registry/types.ts'
 import { clusterPolicySchema } from '../../formats/genesis/cluster.ts'
 import { grant } from '../../formats/statements/schemas.ts'
-import { nodeViewSchema, orderViewSchema, quarantineViewSchema, switchoverViewSchema } from '../control-schemas.ts'
+import {
+  errorLists,
+  nodeViewSchema,
+  orderViewSchema,
+  quarantineViewSchema,
+  severitySchema,
+  switchoverViewSchema,
+} from '../control-schemas.ts'
 
 const nodes = LIMITS.nodesPerCluster
 
@@ -60,6 +67,12 @@ const registrySchema = z.discriminatedUnion('status', [
       last: z.object({ at: id.unixMs, from: id.nodeId.nullable() }).nullable(),
       living: z.array(id.unixMs).max(4_000),
     }),
+    planner: z
+      .object({
+        ...errorLists,
+        trial: z.object({ node: id.nodeId, epoch: id.epoch, severity: severitySchema, until: id.unixMs }).nullable(),
+      })
+      .optional(),
     fenced: z.object({ ...operatorWord, at: id.unixMs.optional() }).nullable(),
     dataLoss: z.object({ ...operatorWord, at: id.unixMs.optional(), node: id.nodeId }).nullable(),
     lastGrant: grant.omit({ network: true, cluster: true }).extend({ certificate: id.jws }),

@@ -15,8 +15,8 @@ interface Plan {
   /** Null: any node. */
   readonly to: NodeId | null
   readonly at: number
-  /** A split demands it (SP2). */
-  readonly bySplit?: true
+  /** A split or the errors of the master demand it (SP2, PL3). */
+  readonly isForced?: true
 }
 
 /** Events that accept an operator's request for a switch. */
@@ -56,7 +56,8 @@ export class Rulings {
     if (input.kind === 'switchover' && step.rejected === undefined) {
       this.#planned.set(cluster, { id: input.id, to: input.to, at: clock.wall() })
     }
-    if (step.events.some(({ event }) => event === 'side-chosen')) this.#moved(before, step)
+    if (step.events.some(({ event }) => event === 'side-chosen' || event === 'master-failed'))
+      this.#moved(before, input, step)
     if (step.events.some(({ event }) => event === 'switchover-due')) this.#fallsDue(cluster, clock.wall())
     for (const write of step.write) {
       if (write.kind !== 'grant' || input.kind !== 'claim') continue
@@ -103,7 +104,7 @@ export class Rulings {
     const last = this.#switched.get(registry.cluster)
     const isForced = registry.orders.length > 0 || resignation?.unable === true
     const unforced = (evidence.kind === 'resigned' || evidence.kind === 'planned') && !isForced
-    const back = unforced && last?.from === node && this.#planned.get(registry.cluster)?.bySplit !== true
+    const back = unforced && last?.from === node && this.#planned.get(registry.cluster)?.isForced !== true
     if (!back || wall < last.at || wall - last.at >= registry.policy.settleTimeMs) return
     this.#scene.breach(
       'EL8 no switch back within the settle time',
@@ -118,14 +119,18 @@ export class Rulings {
     if (action.act === 'cancel-switchover') this.#planned.delete(cluster)
   }
 
-  /** The directory moves a master only if that reports that it is stranded. */
-  #moved({ hearing }: RegistryState, { state: { registry } }: RegistryStep): void {
+  /** A master is moved only if it reports that it is stranded, or to a standby that has reported its error. */
+  #moved({ hearing }: RegistryState, input: RegistryInput, { state: { registry } }: RegistryStep): void {
     if (registry.status !== 'founded' || registry.switchover?.to == null) return
     const { id, to } = registry.switchover
-    this.#planned.set(registry.cluster, { id, to, at: LONG_AGO, bySplit: true })
+    this.#planned.set(registry.cluster, { id, to, at: LONG_AGO, isForced: true })
+    if (input.kind === 'masterError' && input.node === to && input.couldDoBetter) return
     const report = hearing.reports.get(registry.master)
     if (report?.stranded === true) return
-    this.#scene.breach('SP3 a master moves only on its own word', `${registry.master} is to be replaced by ${to}`)
+    this.#scene.breach(
+      'SP3 a master moves only on the word of its own cluster',
+      `${registry.master} is to be replaced by ${to}`,
+    )
   }
 
   /** After this, no grant is too early. Arbiter nodes (MJ1) have different clocks, and one of them has reached the time. */

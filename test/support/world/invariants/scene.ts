@@ -82,7 +82,7 @@ export type InvariantName =
   | 'EL8 a planned switch matches its request'
   | 'EL9 a master waits before it goes home'
   | 'EL9 one cluster at a time goes home'
-  | 'SP3 a master moves only on its own word'
+  | 'SP3 a master moves only on the word of its own cluster'
   | 'RC2 a recovering cluster signs nothing'
   | 'RC3 a recovery that ends by all logs has every signed act'
   | 'RC3 a fallback is the last resort'

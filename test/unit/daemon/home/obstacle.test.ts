@@ -42,9 +42,9 @@ test('[EL9] an alert of the master keeps it where it is', () => {
 
 test('[EL9] only an electable node of the sync set can take over at home', () => {
   const there = world.host('c1-n2').site
-  expect(findHeir(state, there, () => false)).toBe('c1-n2')
-  expect(findHeir(state, there, (node) => node === 'c1-n2')).toBeNull()
-  expect(findHeir(state, 'elsewhere' as SiteId, () => false)).toBeNull()
-  expect(findHeir(withStandby({ electable: false }), there, () => false)).toBeNull()
-  expect(findHeir(withView({ syncSet: ['c1-n1' as NodeId] }), there, () => false)).toBeNull()
+  expect(findHeir(state, there, () => false, time)).toBe('c1-n2')
+  expect(findHeir(state, there, (node) => node === 'c1-n2', time)).toBeNull()
+  expect(findHeir(state, 'elsewhere' as SiteId, () => false, time)).toBeNull()
+  expect(findHeir(withStandby({ electable: false }), there, () => false, time)).toBeNull()
+  expect(findHeir(withView({ syncSet: ['c1-n1' as NodeId] }), there, () => false, time)).toBeNull()
 })

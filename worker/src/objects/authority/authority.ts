@@ -8,10 +8,11 @@ import { failure, type Result } from '@baton/shared/base/result'
 import type { ForeignSilenceOf } from '@baton/shared/core/mastership/audit/types'
 import { alertOf } from '@baton/shared/core/mastership/registry/alerts'
 import type { ChainedEvent } from '@baton/shared/core/mastership/registry/event-chain'
-import type { RegistryInput } from '@baton/shared/core/mastership/registry/messages'
+import type { MastersTally, RegistryInput } from '@baton/shared/core/mastership/registry/messages'
 import { operatorInput, type ToAuthority, unsignedInput } from '@baton/shared/core/mastership/registry/node-requests'
 import type { OrderView } from '@baton/shared/formats/registry-view'
 import { claimInput, reshapeInput } from '@baton/shared/trust/signed-requests'
+import { TALLY_SINCE } from '@baton/shared/wire/control'
 import { parseToAuthority } from '@baton/shared/wire/control-schemas'
 import { EventLog } from '../../adapters/event-log.ts'
 import type { Sql } from '../../adapters/sql.ts'
@@ -335,6 +336,13 @@ export class Authority {
     this.#decide({ kind: 'foreignSilence', reporters, clusters, silentForMs })
   }
 
+  /** PL2: the arbiter nodes store it, if the cluster has them. */
+  async tally(tally: MastersTally): Promise<void> {
+    const input = { kind: 'tally', ...tally } as const
+    if (this.#remote === null) this.#decide(input)
+    else await this.#remote.asks.ask(input, TALLY_SINCE)
+  }
+
   async order(order: OrderView, bars: boolean): Promise<OrderAnswer> {
     if (this.#remote !== null) return this.#remote.order(order, bars)
     const { id, node, cause, why } = order
@@ -391,6 +399,7 @@ export class Authority {
       case 'recovered':
       case 'verified':
       case 'switchover':
+      case 'masterError':
         return this.#decide(unsignedInput(node, { channel: id, request: message.request }, message))
       case 'shown':
         return this.#witnesses.shown(socket, open, message)

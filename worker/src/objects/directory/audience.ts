@@ -32,7 +32,7 @@ export interface AudienceParts {
   /** Null when no webhook is configured. */
   readonly webhook: AlertWebhook | null
   readonly diagnose: AlertPostParts['diagnose']
-  readonly authorityOf: (cluster: ClusterId) => Pick<AuthorityApi, 'order' | 'foreignSilence'>
+  readonly authorityOf: (cluster: ClusterId) => Pick<AuthorityApi, 'order' | 'foreignSilence' | 'tally'>
   /** Keeps the object alive until the work is done, without waiting for it. */
   readonly meanwhile: (work: Promise<void>) => void
 }
@@ -64,6 +64,8 @@ export class Audience {
       ...parts,
       budget: this.#budget,
       alert: (seq) => this.#alerts.enter(seq, 'too-many-suspects'),
+      // Not repeated after an error: the next one brings the whole count.
+      counted: (cluster, tally) => this.#withoutAnswer(cluster, authorityOf(cluster).tally(cluster, tally)),
     })
     this.#orders = new Orders({
       audit: this.#audit,
@@ -135,8 +137,11 @@ export class Audience {
     }
     // Not repeated after an error: while the silence lasts, the audit sends it again.
     const { cluster, reporters, clusters, silentForMs } = send
-    const told = authorityOf(cluster).foreignSilence(cluster, { reporters, clusters, silentForMs })
-    meanwhile(
+    this.#withoutAnswer(cluster, authorityOf(cluster).foreignSilence(cluster, { reporters, clusters, silentForMs }))
+  }
+
+  #withoutAnswer(cluster: ClusterId, told: Promise<unknown>): void {
+    this.#parts.meanwhile(
       told.then(
         () => undefined,
         (error) => console.warn('an authority could not be reached', cluster, error),

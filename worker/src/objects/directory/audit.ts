@@ -1,6 +1,6 @@
 /**
  * Runs the audit machine over the directory's database. Reports are kept only in memory, because written rows are the
- * largest cost of the platform. The active order is written, and every finding becomes an event (RG11).
+ * largest cost of the platform. The active order and each counted error are written, and every finding becomes an event (RG11).
  */
 
 import { assert } from '@baton/shared/base/assert'
@@ -11,6 +11,7 @@ import type { ClusterId, Hash, Height, Jws } from '@baton/shared/base/ids'
 import { brokenInvariants } from '@baton/shared/core/mastership/audit/invariants'
 import { createAudit, step } from '@baton/shared/core/mastership/audit/machine'
 import { decidedHeight } from '@baton/shared/core/mastership/audit/members'
+import { raisedCounters } from '@baton/shared/core/mastership/audit/tallies'
 import type {
   ActiveOrder,
   AuditEvent,
@@ -18,8 +19,10 @@ import type {
   AuditState,
   AuditStep,
   AuditWrite,
+  StoredCounter,
 } from '@baton/shared/core/mastership/audit/types'
 import type { WitnessContext } from '@baton/shared/core/mastership/placement/witness'
+import type { MastersTally } from '@baton/shared/core/mastership/registry/messages'
 import { continuationsHash } from '@baton/shared/core/membership/history'
 import { formerMember } from '@baton/shared/core/membership/standing'
 import { auditPolicyOf } from '@baton/shared/formats/genesis/audit'
@@ -39,6 +42,7 @@ import type { Verified } from './reports.ts'
 import { SaidResults } from './said-results.ts'
 
 const ACTIVE_ORDER = 'standing-order'
+const counterKey = (cluster: ClusterId) => `errors-of-${cluster}`
 
 export interface AuditParts {
   readonly sql: Sql
@@ -50,6 +54,8 @@ export interface AuditParts {
   readonly budget: EventBudget<ClusterId>
   /** Must be called in the transaction of the event. */
   readonly alert: (seq: number) => void
+  /** Called when the errors of a master have risen, and are stored. */
+  readonly counted: (cluster: ClusterId, tally: MastersTally) => void
 }
 
 export class Audit {
@@ -102,7 +108,10 @@ export class Audit {
     const present = masters.all().filter(({ cluster }) => formerMember(trust, cluster) === null)
     const inputs: readonly AuditInput[] = [
       { kind: 'members', members: trust.members ?? this.#state.members },
-      ...present.map((master) => ({ kind: 'master', by: reporterOf(master), recovering: master.recovering }) as const),
+      ...present.map((master) => {
+        const stored = this.#state.counters.has(master.cluster) ? undefined : this.#storedCounter(master.cluster)
+        return { kind: 'master', by: reporterOf(master), recovering: master.recovering, stored } as const
+      }),
     ]
     const steps = inputs.map((input) => this.#step({ input }))
     this.#version = version
@@ -116,6 +125,18 @@ export class Audit {
    */
   take(verified: Verified, notes: readonly object[] = []): readonly AuditStep[] {
     return [...this.learnMasters(), ...this.#learnPolicy(), this.#step(verified, notes)]
+  }
+
+  /** A counter counts by the policy and on the chain under which it was stored (PO8, RC5). */
+  #storedCounter(cluster: ClusterId): StoredCounter | undefined {
+    const text = readMeta(this.#parts.sql, counterKey(cluster))
+    const stored = text === null ? undefined : (JSON.parse(text) as StoredCounter & { readonly under: string })
+    return stored?.under === this.#terms() ? stored : undefined
+  }
+
+  #terms(): string {
+    const { threshold, weights } = this.#state.policy
+    return JSON.stringify([threshold, weights, this.#continued])
   }
 
   /** RC5: results, errors and members may be those of blocks that are given up. */
@@ -155,8 +176,11 @@ export class Audit {
       ...done.write.map(({ order }) => eventOf(order, this.#state.activeOrder)),
       ...notes,
     ]
-    if (events.length > 0 || done.write.length > 0) {
+    const raised = raisedCounters(this.#state, done.state, now)
+    if (events.length > 0 || done.write.length > 0 || raised.length > 0) {
       sql.transaction(() => {
+        for (const { stored } of raised)
+          writeMeta(sql, counterKey(stored.by.cluster), JSON.stringify({ ...stored, under: this.#terms() }))
         for (const write of done.write) this.#write(write)
         for (const event of events) {
           const seq = appendEvent(sql, clock.wallNow(), event)
@@ -165,6 +189,7 @@ export class Audit {
       })
     }
     this.#state = done.state
+    for (const { stored, tally } of raised) this.#parts.counted(stored.by.cluster, tally)
     return done
   }
 

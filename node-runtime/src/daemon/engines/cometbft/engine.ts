@@ -8,17 +8,19 @@ import { basename, join } from 'node:path'
 import { assert } from '@baton/shared/base/assert'
 import type { Log } from '@baton/shared/base/log'
 import type { SignedChain } from '@baton/shared/core/mastership/signer/sign-gate'
-import type { ChainReport } from '@baton/shared/formats/engine-report'
+import type { ChainReport, NodeEngine, StrandedVotes as Shown } from '@baton/shared/formats/engine-report'
+import type { SignPlace } from '@baton/shared/formats/log/sign-state'
 import { formatAddress } from '../../../platform/sockets/address.ts'
 import type { ChainEngine } from '../chain-engine.ts'
 import { BlockSync } from './block-sync.ts'
-import { CountedVotes } from './counted-votes.ts'
+import { cutOffBeside } from './cut-off.ts'
 import { homeAt, rpcOf } from './home.ts'
 import type { Validator } from './key.ts'
 import type { CometbftConfig } from './kind.ts'
 import { screen } from './link/screen.ts'
 import { SignerLink, type SignerLinkPorts } from './link/signer-link.ts'
 import { preparedSocketPath, socketPath } from './link/socket-path.ts'
+import { OpenVotes } from './open-votes.ts'
 import { keepSignState } from './own-signer.ts'
 import { EngineProcess, type ProcessPorts } from './process.ts'
 import { roundTimeIn, stalledAfterMs } from './round-time.ts'
@@ -27,6 +29,7 @@ import { cometbftSigner, type SignerPorts } from './signer.ts'
 import { StandingWatch } from './standing.ts'
 import { estimatePeerHeight, Standstill, type Symptom } from './standstill.ts'
 import { StopFile } from './stop-file.ts'
+import { StrandedVotes } from './stranded-votes.ts'
 import { awaitedUpgrade } from './upgrade-halt.ts'
 import { VoteExtensions } from './vote-extensions.ts'
 
@@ -51,12 +54,11 @@ export interface CometbftPorts
   readonly voted: (counted: boolean) => void
   /** Called when a block has evidence that a validator has signed twice. */
   readonly evidence: (misconduct: Misconduct, isOwn: boolean) => void
-  /**
-   * The highest block that the engine of another node of the cluster has executed; 0 if there is none to compare with.
-   */
-  readonly othersHeight: () => number
-  /** The last height that the cluster has signed. */
-  readonly signedHeight: () => number
+  /** The engines of the other nodes of the cluster, if this one can be compared with them now. */
+  readonly others: () => readonly NodeEngine[]
+  readonly strandedElsewhere: () => readonly Shown[]
+  /** The last place that the cluster has signed. */
+  readonly lastSigned: () => SignPlace | null
   readonly log: Log
 }
 
@@ -94,6 +96,8 @@ interface Finding {
   readonly symptom?: Symptom
   /** If true, the process is not restarted, whatever its symptom. */
   readonly isLeftAlone?: boolean
+  /** SG15: its votes would reach nobody, so it gets no signature. */
+  readonly isCutOff?: boolean
 }
 
 export class CometbftEngine implements Omit<ChainEngine, 'heldBack'> {
@@ -119,7 +123,11 @@ export class CometbftEngine implements Omit<ChainEngine, 'heldBack'> {
   /** Whether the current process has been compared with its peers since it started. */
   #compared = false
   #isMaster = false
-  readonly #votes = new CountedVotes(() => performance.now())
+  #isCutOff = false
+  readonly #votes = new OpenVotes()
+  #stranded: StrandedVotes | null = null
+  /** At the last comparison with them. */
+  #peers: number | undefined
   readonly #blockSync = new BlockSync()
   #deliberateRestartAt = Number.NEGATIVE_INFINITY
 
@@ -181,6 +189,15 @@ export class CometbftEngine implements Omit<ChainEngine, 'heldBack'> {
       evidence,
     })
     this.#standing.start()
+    const stranded = new StrandedVotes({
+      url: this.#url,
+      address: key.address,
+      lastSigned: this.#ports.lastSigned,
+      shown: this.#ports.strandedElsewhere,
+      listenAddress: () => (remote === null ? homeAt(this.#ports.config.home).p2p.laddr : null),
+      log,
+    })
+    this.#stranded = stranded
     const heights = { knownHeight: () => this.#height, readHeight: () => decidedHeight(this.#url) }
     const extensions = new VoteExtensions(this.#url)
     this.#signer = new SignerLink({
@@ -190,12 +207,15 @@ export class CometbftEngine implements Omit<ChainEngine, 'heldBack'> {
         signing,
         reportedKey: () => this.#blockSync.shown(key),
         ask,
+        onVote: (height, vote) => stranded.signed(height, vote),
         hasNoExtensions: (height) => extensions.areOffAt(height),
-        screen: (message) => remote && screen({ chain: remote.chain, ...heights }, message),
+        screen: (message) =>
+          this.#isCutOff
+            ? Promise.resolve('the engine is cut off from its chain')
+            : remote && screen({ chain: remote.chain, ...heights }, message),
         onAnswered: (request, answer, ms, isLogged) => {
           this.#standstill.asked(request.round, answer.signs ? null : request.height)
-          // SP4: `#votes` looks for each logged vote in the chain, and makes this master hand over if they stay missing.
-          // It also gets the votes that the holders of shares failed to sign, so that this failure causes a handover too.
+          // A vote that the holders of shares have failed to sign counts as missed.
           if (isLogged) this.#votes.signed(request)
           if (answer.signs && request.step === 'prevote' && isSigningCostly())
             setTimeout(() => extensions.read(request.height), AFTER_PREVOTE_MS).unref()
@@ -219,8 +239,8 @@ export class CometbftEngine implements Omit<ChainEngine, 'heldBack'> {
     this.#pollEngine()
   }
 
-  missedBlocks(): number {
-    return this.#votes.missed()
+  stranded(): Shown | undefined {
+    return this.#stranded?.shown(this.#height)
   }
 
   promote(): void {
@@ -253,7 +273,8 @@ export class CometbftEngine implements Omit<ChainEngine, 'heldBack'> {
 
   chain(): ChainReport | null {
     const report = this.#standing?.report() ?? null
-    return report && { ...report, signed: this.#ports.signedHeight() }
+    const signed = this.#ports.lastSigned()?.height ?? 0
+    return report && { ...report, signed, peers: this.#peers, ...(this.#stranded?.lacksVote && { lacksVote: true }) }
   }
 
   /** Searches the chain's recent blocks for this validator's last vote. */
@@ -275,12 +296,15 @@ export class CometbftEngine implements Omit<ChainEngine, 'heldBack'> {
       const found = await this.#checkStatus().catch((error) => this.#findingWithoutRpc(error))
       const { behind, symptom = 'none', isLeftAlone } = await this.#exceptUpgrade(found)
       if (this.#timer === null) return
+      this.#isCutOff = found.isCutOff === true
       this.#standstill.shows(symptom)
       if (behind === null) this.#blockSync.inStep()
       if (behind === null || !this.#isRestarting()) this.#setBehind(behind)
       if (!isLeftAlone) this.#restartIfHung()
-      this.#restartIfVoteMissing()
       this.#countVotes()
+      if (behind === null) await this.#stranded?.look(this.#height, this.#isMaster)
+      if (this.#timer === null) return
+      this.#restartIfVoteMissing()
       this.#pollEngine()
     }, POLL_MS)
   }
@@ -308,19 +332,24 @@ export class CometbftEngine implements Omit<ChainEngine, 'heldBack'> {
     if (catchingUp) return { behind: `it fetches blocks, and is at height ${height}` }
     const isSettled = performance.now() - Math.min(this.#changedAt, this.#inStepAt) < COMPARE_MS
     if (this.#compared && this.#behind === null && isSettled) return { behind: null }
-    return this.#checkConsensus(height, this.#standstill.isFresh(Date.now() - date))
+    return this.#checkConsensus(chain, height, this.#standstill.isFresh(Date.now() - date))
   }
 
-  async #checkConsensus(height: number, isFresh: boolean): Promise<Finding> {
+  async #checkConsensus(chain: string, height: number, isFresh: boolean): Promise<Finding> {
     const standstill = this.#standstill
     const consensus = await consensusOf(this.#url).catch((error) => (isTimeout(error) ? null : Promise.reject(error)))
     if (consensus === null) {
       // A busy process does not report its peers. Read its height again, since it may have stored a block during the
       // timeout.
       const { height: stored } = await statusOf(this.#url)
-      return this.#checkHang('busy', stored, this.#ports.othersHeight())
+      return this.#checkHang(
+        'busy',
+        stored,
+        Math.max(0, ...this.#ports.others().map(({ chain }) => chain?.height ?? 0)),
+      )
     }
-    const { own, claimed } = consensus
+    const { own, claimed, peerIds } = consensus
+    this.#peers = peerIds.length
     this.#consensusHeight = own
     const peers = estimatePeerHeight(claimed, isFresh)
     // CometBFT stores a block, executes it and moves to the next height in one step. A failure in between halts its
@@ -332,6 +361,9 @@ export class CometbftEngine implements Omit<ChainEngine, 'heldBack'> {
     this.#compared ||= peers > 0 || (await isAlone(this.#url))
     if (!this.#compared) return { behind: 'it has not heard its peers yet' }
     if (peers <= own) {
+      const daemon = { chain, height: own - 1, peers: peerIds.length, isMaster: this.#isMaster }
+      const cutOff = cutOffBeside(daemon, this.#ports.others())
+      if (cutOff !== null) return { behind: cutOff, isCutOff: true }
       this.#inStepAt = performance.now()
       return { behind: standstill.isTrusted() ? null : `it has hung at height ${height}` }
     }
@@ -386,7 +418,7 @@ export class CometbftEngine implements Omit<ChainEngine, 'heldBack'> {
       const counted = this.#standing?.hasVote(height)
       if (counted === undefined) continue
       this.#ports.voted(counted)
-      this.#votes.decided(height, counted)
+      this.#votes.decided(height)
     }
   }
 

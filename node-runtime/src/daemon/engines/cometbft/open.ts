@@ -2,7 +2,6 @@
  * Connects the parts that make this node the signer of its CometBFT process: engine, keys and sign gate (SG1 to SG3).
  */
 
-import { LIMITS } from '@baton/shared/base/limits'
 import { signStateOf } from '@baton/shared/core/node/log/signatures'
 import { isLeading } from '@baton/shared/core/node/state'
 import type { Node } from '../../node.ts'
@@ -25,7 +24,8 @@ const ORDER_POLL_MS = 1_000
 const NO_KEY =
   'it starts when this node has the key of the validator. Start a node that has the key, or add a share: baton cometbft add-share'
 
-export function open(config: CometbftConfig, node: Node, { changed, othersHeight }: EngineContext): ChainEngine {
+export function open(config: CometbftConfig, node: Node, context: EngineContext): ChainEngine {
+  const { changed, others, strandedElsewhere } = context
   const { state, enqueue, metrics, log } = node
   const { dataFolder } = node.config
   // Time out only if Baton runs the process. A chain that needs the refused vote stalls until the process restarts, and
@@ -66,10 +66,11 @@ export function open(config: CometbftConfig, node: Node, { changed, othersHeight
     },
     changed,
     // A process that waits for its signature falls behind through no fault of its own, so do not compare heights then.
-    othersHeight: () => (requests.isWaiting ? 0 : othersHeight()),
+    others: () => (requests.isWaiting ? [] : others()),
+    strandedElsewhere,
     wouldRefuse: () => signer.needsOperator() || signer.isHeightClosed(engine.height + 1) || requests.isWaiting,
     voted: (counted) => metrics.add('baton_engine_votes_total', 1, { outcome: counted ? 'counted' : 'missed' }),
-    signedHeight: () => signStateOf(state()).last?.height ?? 0,
+    lastSigned: () => signStateOf(state()).last,
     evidence(misconduct, isOwn) {
       const who = isOwn ? 'this validator' : misconduct.validators.join(', ')
       const why = `block ${misconduct.height} of the engine's chain proves that ${who} has signed twice`
@@ -90,8 +91,8 @@ export function open(config: CometbftConfig, node: Node, { changed, othersHeight
     behind: () => (keys.wholeKey.isAwaited ? NO_KEY : (engine.behind() ?? keys.whyCannotSign)),
     chain: () => engine.chain(),
     isConfirmed: () => signer.isConfirmed(),
-    // SP4: a node with a slow HSM gives way to a quicker one, and stays electable if there is none.
-    missedBlocks: () => (keys.isSlow ? LIMITS.missedBlocks : engine.missedBlocks()),
+    isSignerSlow: () => keys.isSlow,
+    stranded: () => engine.stranded(),
     share: () => keys.shares.inUse,
     promote() {
       signer.mastershipBegan()

@@ -17,7 +17,7 @@ import { KeyFile } from './key-file.ts'
 import type { CometbftConfig } from './kind.ts'
 import { refusal } from './refusal.ts'
 import { roundTimeIn, stalledAfterMs } from './round-time.ts'
-import { signedBy, undecidedVoteOf } from './rpc.ts'
+import { signedBy, undecidedVotesOf } from './rpc.ts'
 import { waitUntilCaughtUp } from './running-validator.ts'
 import { chainSignedIn } from './sign-bytes.ts'
 
@@ -127,7 +127,7 @@ export async function checkNoOtherSigner(
 
 /** A stalled chain has no block with the validator's last votes, but the daemon may have received them. */
 async function checkUndecidedVote(url: string, address: string, known: SignPlace, remedy: string): Promise<void> {
-  const vote = await undecidedVoteOf(url, address).catch(() => null)
+  const vote = (await undecidedVotesOf(url, address).catch(() => null))?.own ?? null
   if (vote !== null && comparePlaces(vote, known) > 0)
     throw refusal(`the daemon has received ${nameOfPlace(vote)} from this validator`, remedy)
 }

@@ -94,6 +94,11 @@ export function bytesRefused(): Uint8Array {
   return messageOf([bytesField(ANSWER.bytes, messageOf([errorField('Baton signs only votes and proposals')]))])
 }
 
+/** The encoded vote in an answer of `SignAsk.signed`. */
+export function voteIn(answer: Uint8Array): Uint8Array {
+  return new Message(new Message(answer).bytes(ANSWER.vote)).bytes(1)
+}
+
 /** The bytes that need a signature. */
 export function wantedTexts({ texts, skipsExtension }: Pick<SignAsk, 'texts' | 'skipsExtension'>, date: Uint8Array) {
   return texts(date).slice(0, skipsExtension === true ? 1 : undefined)

@@ -14,7 +14,7 @@ const TIMEOUT_MS = 2_000
 const height = z.coerce.number().pipe(z.int().min(0))
 const statusSchema = z.object({
   result: z.object({
-    node_info: z.object({ network: z.string(), version: z.string().default('') }),
+    node_info: z.object({ network: z.string(), version: z.string().default(''), listen_addr: z.string().default('') }),
     sync_info: z.object({
       earliest_block_height: height,
       latest_block_height: height,
@@ -139,10 +139,23 @@ export async function extensionsEnabledAt(url: string, at: number): Promise<bool
 }
 
 /**
- * The validator's last vote that the node has received for the height that it is deciding; null if there is none.
+ * The address that the node gives to its peers.
  * @throws Error when the node does not answer
  */
-export async function undecidedVoteOf(url: string, address: string): Promise<SignPlace | null> {
+export async function peerAddressOf(url: string): Promise<string> {
+  return statusSchema.parse(await get(`${url}/status`)).result.node_info.listen_addr
+}
+
+/** The votes that a node has received for the height that it is deciding. */
+export interface UndecidedVotes {
+  readonly height: number
+  /** The last one of the validator; null if there is none. */
+  readonly own: SignPlace | null
+  readonly hasOthers: boolean
+}
+
+/** @throws Error when the node does not answer */
+export async function undecidedVotesOf(url: string, address: string): Promise<UndecidedVotes> {
   const state = roundsSchema.parse(await get(`${url}/consensus_state`)).result.round_state
   const height = Number.parseInt(state['height/round/step'], 10)
   // A vote is shown as `Vote{INDEX:ADDRESS HEIGHT/ROUND/…`, with the first six bytes of the address.
@@ -151,7 +164,12 @@ export async function undecidedVoteOf(url: string, address: string): Promise<Sig
     state.height_vote_set
       .toSorted((a, b) => a.round - b.round)
       .findLast((one) => one.prevotes?.some(isOwn) || one.precommits?.some(isOwn)) ?? {}
-  return round === undefined ? null : { height, round, step: precommits?.some(isOwn) ? 'precommit' : 'prevote' }
+  const all = state.height_vote_set.flatMap((one) => [...(one.prevotes ?? []), ...(one.precommits ?? [])])
+  return {
+    height,
+    own: round === undefined ? null : { height, round, step: precommits?.some(isOwn) ? 'precommit' : 'prevote' },
+    hasOthers: all.some((vote) => vote.startsWith('Vote{') && !isOwn(vote)),
+  }
 }
 
 /**

@@ -5,7 +5,7 @@
 import type { SignAnswer } from '@baton/shared/core/mastership/signer/sign-gate'
 import type { SignRequest } from '@baton/shared/formats/log/sign-state'
 import type { Validator, ValidatorKey } from './key.ts'
-import { bytesRefused, pong, publicKeyAnswer, readAsk, type SignAsk, wantedTexts } from './privval.ts'
+import { bytesRefused, pong, publicKeyAnswer, readAsk, type SignAsk, voteIn, wantedTexts } from './privval.ts'
 
 /** One signature for each text that needs one, or why there are none. */
 type Signatures = readonly Uint8Array[] | string
@@ -35,6 +35,8 @@ export interface SignerPorts {
   /** The public key to report when CometBFT asks for it. Default: `key`. */
   readonly reportedKey?: () => Validator
   readonly ask: (request: SignRequest, beforeLogWrite?: Signing['begin']) => Promise<SignAnswer>
+  /** Gets each vote with its signatures. */
+  readonly onVote?: (height: number, vote: Uint8Array) => void
   /** Whether the chain is known to have no vote extensions at this height. */
   readonly hasNoExtensions?: (height: number) => boolean
   /**
@@ -56,6 +58,7 @@ export function cometbftSigner({
   hasNoExtensions,
   screen,
   onAnswered,
+  onVote,
 }: SignerPorts): (request: Uint8Array) => Promise<Uint8Array> {
   return async (bytes) => {
     const message = readAsk(bytes)
@@ -78,9 +81,10 @@ export function cometbftSigner({
         const signatures = logged.signs ? await finish(logged.date) : []
         const answer = typeof signatures === 'string' ? refusal(signatures) : logged
         onAnswered(message.request, answer, performance.now() - startedAt, logged.signs)
-        return answer.signs
-          ? message.signed(signatures as Uint8Array[], answer.date)
-          : message.refused(refusalText(answer))
+        if (!answer.signs) return message.refused(refusalText(answer))
+        const signed = message.signed(signatures as Uint8Array[], answer.date)
+        if (step !== 'proposal') onVote?.(height, voteIn(signed))
+        return signed
       }
     }
   }

@@ -80,6 +80,7 @@ const REQUEST_NAMES: Record<UnsignedRequest['t'], string> = {
   recovered: 'the end of recovery',
   verified: 'the end of the bar on this node',
   switchover: 'the planned switchover',
+  masterError: 'an error of the master',
 }
 
 export class ArbiterNode implements Arbiter, ArbiterNodeHandler {
@@ -248,6 +249,11 @@ export class ArbiterNode implements Arbiter, ArbiterNodeHandler {
     const { mirror } = this.#ports
     if (ask.kind === 'operator') {
       void this.#operateFor(request, ask)
+      return
+    }
+    if (ask.kind === 'tally') {
+      this.#ask(ask)
+      mirror.answer(request, { ok: true })
       return
     }
     const { order, bars } = ask

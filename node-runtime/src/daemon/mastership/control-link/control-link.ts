@@ -109,6 +109,7 @@ class WebSocketControlLink implements ControlLink {
       case 'recovered':
       case 'verified':
       case 'switchover':
+      case 'masterError':
         return unreachable('there is no session with the authority')
     }
   }

@@ -4,6 +4,7 @@ import { BatonError } from '@baton/shared/base/errors'
 import { listOf } from '@baton/shared/base/json-text'
 import { LIMITS } from '@baton/shared/base/limits'
 import type { Overview } from '@baton/shared/insight/overview'
+import { errorLists } from '@baton/shared/wire/control-schemas'
 import { splitSchema } from '@baton/shared/wire/split-schema'
 import { z } from 'zod'
 import { rankOf, type Stale } from '../../../api/stale.ts'
@@ -53,7 +54,13 @@ const roundTripsSchema = z.object({
 export const overviewSchema = z.looseObject({
   network: z.string(),
   clusters: z
-    .array(z.looseObject({ nodes: listOf(nodeSchema, { max: LIMITS.clusters * LIMITS.nodesPerCluster }) }))
+    .array(
+      z.looseObject({
+        nodes: listOf(nodeSchema, { max: LIMITS.clusters * LIMITS.nodesPerCluster }),
+        errors: errorLists.errors.optional().catch(undefined),
+        failures: errorLists.failures.optional().catch(undefined),
+      }),
+    )
     .max(LIMITS.clusters),
   roundTrips: z.array(roundTripsSchema).max(1).default([]),
   split: splitSchema.nullable().default(null),

@@ -7,27 +7,34 @@ import type { ErrorKind } from '../../../formats/genesis/audit-policy.ts'
 import { presentClusters, presentVoters } from './members.ts'
 import type { AuditEvent, AuditInput, AuditState, AuditStep, CountedError, Counter, Reporter } from './types.ts'
 
-/** Starts a new counter for a higher token, and ends an order against the previous master. Under the same token only `recovering` can change. */
+/** Starts a new counter for a higher token, or goes on with the stored one, and ends an order against the previous master. Under the same token only `recovering` can change. */
 export function beginCounter(state: AuditState, input: Extract<AuditInput, { kind: 'master' }>): AuditStep {
-  const { by, recovering } = input
+  const { by, recovering, stored } = input
   if (!presentClusters(state).includes(by.cluster)) return unchanged(state, unknown(by.cluster))
   const known = state.counters.get(by.cluster)
   const order = known === undefined ? 1 : compareTokens(by, known.by)
   if (order < 0 || (order === 0 && known?.recovering === recovering)) return unchanged(state)
   if (order === 0) return unchanged(withCounter(state, { ...known!, recovering }))
+  const { errors = [], counted = [] } = stored !== undefined && sameToken(stored.by, by) ? stored : {}
+  const passed = scoreOf(state, errors) >= state.policy.threshold
   const fresh: Counter = {
     by,
     recovering,
-    errors: [],
-    passed: false,
-    ordered: false,
+    errors,
+    passed,
+    ordered:
+      state.activeOrder !== null &&
+      passed &&
+      !isAfter(by, state.activeOrder.by) &&
+      state.activeOrder.by.node === by.node,
     // Heights that were decided before this grant do not count against the new master.
     missed: { height: known?.missed.height ?? 0, inARow: 0 },
-    counted: [],
+    counted,
     accused: new Map(),
   }
   const ended = state.activeOrder !== null && isAfter(by, state.activeOrder.by)
-  const next = withCounter({ ...state, activeOrder: ended ? null : state.activeOrder }, fresh)
+  const passes = passed ? new Map(state.passes).set(by.cluster, errors.at(-1)!.at) : state.passes
+  const next = withCounter({ ...state, passes, activeOrder: ended ? null : state.activeOrder }, fresh)
   return stepOf(next, { write: ended ? [{ kind: 'activeOrder', order: null }] : [] })
 }
 

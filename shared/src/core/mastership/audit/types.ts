@@ -50,7 +50,13 @@ export interface ConsensusAct {
 /** The driver verifies signatures, certificates and grants before a step, and accepts reports only from current masters. */
 export type AuditInput =
   /** The master with the highest token that the directory knows for its cluster. */
-  | { readonly kind: 'master'; readonly by: Reporter; readonly recovering: boolean }
+  | {
+      readonly kind: 'master'
+      readonly by: Reporter
+      readonly recovering: boolean
+      /** The last counter of this cluster that the directory has stored. */
+      readonly stored?: StoredCounter | undefined
+    }
   /** The list with all changes that the directory has verified. A list without a further change is ignored. */
   | { readonly kind: 'members'; readonly members: MemberList }
   /** Up to `LIMITS.resultsPerReport` heights. A repeat changes nothing. */
@@ -115,6 +121,9 @@ export interface Counter {
   readonly accused: ReadonlyMap<ClusterId, readonly string[]>
 }
 
+/** PL2: what outlasts a restart of the directory. */
+export type StoredCounter = Pick<Counter, 'by' | 'errors' | 'counted'>
+
 /** An order for an authority (RG9). Stored completely, so that the directory can send it again after a restart. */
 export interface ActiveOrder {
   readonly by: Reporter
@@ -155,7 +164,7 @@ export interface ForeignSilenceOf {
   readonly silentForMs: number
 }
 
-/** The only stored part of the state: no second order may be given while one is active. Everything else is reported again. */
+/** No second order may be given while one is active. Besides this, only counters are stored (`tallies.ts`). Everything else is reported again. */
 export type AuditWrite = { readonly kind: 'activeOrder'; readonly order: ActiveOrder | null }
 
 export type AuditSend =

@@ -1,4 +1,4 @@
-/** The clean switch and the resignation of a stalled master (EL2): seal, sign, hand over. */
+/** The clean switch: seal, sign, hand over. */
 
 import { formatToken, type Ms, type NodeId, sameToken } from '../../../base/ids.ts'
 import { LIMITS } from '../../../base/limits.ts'

@@ -3,10 +3,8 @@
 import { type Ms, sameToken } from '../../../base/ids.ts'
 import { setState } from '../../../base/step.ts'
 import { patienceMs } from '../../../formats/genesis/waits.ts'
-import { successor } from './candidates.ts'
 import type { CurrentStep } from './current-step.ts'
 import { NO_TOKEN, registry } from './known.ts'
-import { startResigning } from './resignation.ts'
 
 /** A tick that is late by more than `suspectAfter` shows a stall before the driver's own measurement does. */
 export function noticeStall(step: CurrentStep): void {
@@ -20,15 +18,10 @@ export function onStalled(step: CurrentStep, ms: number): void {
   if (ms < settings.suspectAfterMs) return
   setState(step, { awakeSince: step.now, lastTickAt: step.now, tickLateMs: ms })
   step.events.push({ kind: 'ownStall', ms: Math.floor(ms) as Ms })
-  // A shorter stall is left to the standby and the arbiter: if they have not replaced this master, a switch would only add to the pause.
+  // The master does not resign: it works again, so a switch would only add to the pause.
   if (role.kind !== 'master' || ms < patienceMs(config)) return
   // Messages that queued up during the stall may carry a higher token. Until this master has looked for one, it calls itself stalled.
   setState(step, { unsureSince: step.now })
-  const heir = successor(step, null).node
-  if (authority.linkUp && heir !== null) {
-    startResigning(step, heir, false, `stalled for ${Math.floor(ms)} ms`)
-    return
-  }
   if (!authority.linkUp) return
   const { request } = counters
   setState(step, { counters: { ...counters, request: request + 1 } })

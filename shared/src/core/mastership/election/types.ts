@@ -178,7 +178,7 @@ export type Role =
     }
   | { readonly kind: 'master'; readonly token: Token; readonly since: Instant }
   /**
-   * EL2 and the clean switch: `sealing` until the guard releases nothing more, `signing` until the resignation is signed, then
+   * The clean switch: `sealing` until the guard releases nothing more, `signing` until the resignation is signed, then
    * `handingOver`.
    */
   | {

@@ -61,12 +61,11 @@ export const PARTS: Readonly<Record<SpeedPart, PartRule>> = {
   },
   master: timed(1, (ms) => `its round trip to the master takes ${ms} ms`),
   engine: {
-    least: () => LIMITS.missedBlocks,
+    least: () => LIMITS.slowEngine,
     isSevere: () => true,
-    // To miss so many blocks has taken long enough.
+    // The node has waited for several slow signatures already.
     lastsMs: 0,
-    describe: (node, { figure }) =>
-      `the chain of the engine has decided ${figure} blocks in a row without the votes from ${node}, or that node's HSM is slow`,
+    describe: (node) => `${node} is slow: its HSM takes too long, or its engine has missed blocks`,
   },
 }
 

@@ -1,9 +1,11 @@
 /** Alerts: the events and states of a registry that need an operator. */
 
+import { dueErrors } from '../../../formats/node-errors.ts'
 import { whyFrozen } from './eligibility/freeze.ts'
 import { heirs } from './eligibility/heirs.ts'
 import type { RegistryContext, RegistryEvent } from './messages.ts'
 import type { Explanation } from './operators/explain.ts'
+import { memoryOf } from './planner/memory.ts'
 import type { RegistryState } from './types.ts'
 
 export type AuthorityAlert =
@@ -37,6 +39,7 @@ export function alertOf({ event, evidence }: RegistryEvent): AuthorityAlert | nu
       return 'token-conflict'
     case 'ordered':
     case 'evicted':
+    case 'master-failed':
       return 'switch-ordered'
     case 'order-waits':
       return 'order-waits'
@@ -71,7 +74,9 @@ export function activeAlerts(
   const still = whyFrozen(registry)
   if (still !== null) active.push({ code: 'cluster-frozen', why: still })
   if (registry.status !== 'founded') return active
-  if (registry.orders.length > 0 && heirs(registry, hearing, context).length === 0) {
+  const hasFailed =
+    !registry.switchover?.due && dueErrors(memoryOf(registry), registry.epoch, context.wallClock) !== undefined
+  if (hasFailed || (registry.orders.length > 0 && heirs(registry, hearing, context).length === 0)) {
     const why = `${registry.master} must be replaced, but stays master until a standby can take over. See: baton explain ${registry.cluster}`
     active.push({ code: 'order-waits', why })
   }

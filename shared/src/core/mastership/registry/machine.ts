@@ -10,9 +10,7 @@ import { order } from './eligibility/orders.ts'
 import { endExpiredPause } from './eligibility/pause.ts'
 import { found } from './grants/granted.ts'
 import { claim } from './grants/granting.ts'
-import { move } from './grants/move.ts'
 import { tendSwitchover } from './grants/switchover.ts'
-import { switchover } from './grants/switchover-by-master.ts'
 import type { RegistryContext, RegistryInput, RegistryStep } from './messages.ts'
 import { create, registerNode } from './nodes/registration.ts'
 import { flushReports, hearForeignSilence, hearReport } from './nodes/reports.ts'
@@ -20,6 +18,9 @@ import { revoke } from './nodes/revoke.ts'
 import { closeSession, openSession } from './nodes/sessions.ts'
 import { operator } from './operators/operator.ts'
 import { directoryKnows, shown } from './operators/restore.ts'
+import { countError, noteTally } from './planner/errors.ts'
+import { move } from './planner/side.ts'
+import { switchover } from './planner/wish.ts'
 import { changePolicy } from './policy.ts'
 import { type Request, refuse, refuseRequest } from './refused-request.ts'
 import { recovered } from './sync-set/recovered.ts'
@@ -55,6 +56,8 @@ export const TRANSITIONS: {
     recovered: refuseRequest,
     verified: refuseRequest,
     switchover: refuseRequest,
+    masterError: refuseRequest,
+    tally: notCreated,
     order: notCreated,
     operator: refuseRequest,
     shown: notCreated,
@@ -77,6 +80,8 @@ export const TRANSITIONS: {
     recovered: refuseRequest,
     verified: refuseRequest,
     switchover: refuseRequest,
+    masterError: refuseRequest,
+    tally: notFounded,
     order: notFounded,
     operator,
     shown,
@@ -99,6 +104,8 @@ export const TRANSITIONS: {
     recovered: unlessStill(recovered),
     verified: unlessStill(verified),
     switchover: unlessStill(switchover),
+    masterError: unlessStill(countError),
+    tally: noteTally,
     order,
     operator,
     shown,

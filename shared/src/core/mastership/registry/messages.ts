@@ -19,6 +19,7 @@ import type { EngineReport } from '../../../formats/engine-report.ts'
 import type { LastingFitness } from '../../../formats/fitness.ts'
 import type { NumberedPolicy } from '../../../formats/genesis/cluster-policy.ts'
 import type { ClusterPolicy } from '../../../formats/genesis/genesis.ts'
+import type { DeliveryError, Tally } from '../../../formats/node-errors.ts'
 import type { OrderView, SwitchoverView } from '../../../formats/registry-view.ts'
 import type {
   Claim,
@@ -84,7 +85,7 @@ export type OperatorAction =
   /** A planned switchover at `at`, or at once if that time has passed. `to` null: to the best standby at that time. */
   | { readonly act: 'switchover'; readonly id: string; readonly to: NodeId | null; readonly at: UnixMs }
   | { readonly act: 'cancel-switchover' }
-  /** Lifts the bar on a node (RG9). */
+  /** Lifts the bar on a node (RG9), and forgets its errors (PL4). */
   | { readonly act: 'clear'; readonly node: NodeId }
   | { readonly act: 'pause'; readonly until: UnixMs }
   | { readonly act: 'resume' }
@@ -110,6 +111,22 @@ export type RecoveredBy =
   | { readonly kind: 'height'; readonly height: number }
   /** With `missing`, a fallback: the logs of these nodes were not read. */
   | { readonly kind: 'log'; readonly from: NodeId; readonly missing?: readonly NodeId[] | undefined }
+
+/** PL2: a standby says that the master of `token` has failed to deliver. */
+export interface MasterError {
+  readonly token: Token
+  readonly error: DeliveryError
+  readonly why: string
+  /** The standby is shown to work where its master fails. */
+  readonly couldDoBetter: boolean
+}
+
+/** NW5: the errors that the directory has counted against the master of `token`. They count for another `forMs`. */
+export interface MastersTally extends Tally {
+  readonly node: NodeId
+  readonly token: Token
+  readonly forMs: number
+}
 
 /** The driver has verified every statement and certificate in an input before the step (ID5). */
 export type RegistryInput =
@@ -172,6 +189,8 @@ export type RegistryInput =
       readonly to: NodeId
       readonly why: string
     }
+  | ({ readonly kind: 'masterError'; readonly from: RequestRef; readonly node: NodeId } & MasterError)
+  | ({ readonly kind: 'tally' } & MastersTally)
   /** An order of the directory: a node has reached the threshold of errors (NW5, RG9). */
   | ({
       readonly kind: 'order'
@@ -276,6 +295,11 @@ export type RegistryEventKind =
   | 'verified'
   | 'verified-repeated'
   | 'verified-refused'
+  | 'error-counted'
+  | 'error-refused'
+  | 'errors-cleared'
+  /** Raises an alert: the errors of the master demand a switch, which is due now (PL3). */
+  | 'master-failed'
   | 'ordered'
   | 'order-refused'
   /** Raises an alert: a master was ordered to be replaced, but no standby can take over. */

@@ -4,6 +4,8 @@ import type { Credential, Jws, NodeId, Token, Version } from '../../../base/ids.
 import type { OrderView } from '../../../formats/registry-view.ts'
 import type { OperatorToken } from '../../../formats/statements/types.ts'
 import type {
+  MasterError,
+  MastersTally,
   OperatorInput,
   Outcome,
   RecoveredBy,
@@ -40,6 +42,7 @@ export type ToAuthority =
       readonly to: NodeId
       readonly why: string
     }
+  | ({ readonly t: 'masterError'; readonly request: number } & MasterError)
   /**
    * RG8: sent once at the start of a session. The node's highest verified grant of the cluster, and the newest sync-set
    * statement under it that the registry has recorded.
@@ -69,11 +72,12 @@ export type ToAuthority =
   | { readonly t: 'here'; readonly question: string }
 
 /**
- * An order of the directory (NW5), or an operation with the operator's own token: the arbiter nodes do not accept
+ * An order or a tally of the directory (NW5), or an operation with the operator's own token: the arbiter nodes do not accept
  * the word of the control plane alone (ID7).
  */
 export type EdgeAsk =
   | { readonly kind: 'order'; readonly order: OrderView; readonly bars: boolean }
+  | ({ readonly kind: 'tally' } & MastersTally)
   | ({ readonly kind: 'operator'; readonly authorization: Jws } & Pick<OperatorInput, 'why' | 'action' | 'against'>)
 
 export type SilenceElsewhere = Omit<ForeignSilence, 'at'>
@@ -87,7 +91,7 @@ type WithoutNumber<Request> = Request extends unknown ? Omit<Request, 'request'>
 
 /** A request without a signature. The arbiter knows the node that asks by its session. */
 export type UnsignedRequest = WithoutNumber<
-  Extract<ToAuthority, { t: 'confirm' | 'recovered' | 'verified' | 'switchover' }>
+  Extract<ToAuthority, { t: 'confirm' | 'recovered' | 'verified' | 'switchover' | 'masterError' }>
 >
 
 export function unsignedInput(node: NodeId, from: RequestRef, request: UnsignedRequest): RegistryInput {
@@ -101,6 +105,10 @@ export function unsignedInput(node: NodeId, from: RequestRef, request: UnsignedR
       return { kind: 'verified', ...common, height: request.height }
     case 'switchover':
       return { kind: 'switchover', ...common, id: request.id, to: request.to, why: request.why }
+    case 'masterError': {
+      const { error, why, couldDoBetter } = request
+      return { kind: 'masterError', ...common, error, why, couldDoBetter }
+    }
   }
 }
 

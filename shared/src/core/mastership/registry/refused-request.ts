@@ -13,6 +13,7 @@ const REFUSED: { readonly [Name in Request['kind']]: RegistryEventKind } = {
   recovered: 'recovery-end-refused',
   verified: 'verified-refused',
   switchover: 'switchover-refused',
+  masterError: 'error-refused',
   operator: 'operator-refused',
 }
 
@@ -43,6 +44,7 @@ export function evidenceOf(input: Request): RegistryEvidence {
     case 'reshape':
       return { kind: 'reshape', reshape: input.reshape }
     case 'confirm':
+    case 'masterError':
       return { kind: 'token', token: input.token }
     case 'recovered':
       return { kind: 'recovered', token: input.token, by: input.by }
@@ -72,6 +74,7 @@ function whoAsks(input: Request): string {
     case 'recovered':
     case 'verified':
     case 'switchover':
+    case 'masterError':
       return input.node
     case 'operator':
       return input.by

@@ -16,6 +16,7 @@ import type {
 import type { LastingFitness } from '../../../formats/fitness.ts'
 import type { NumberedPolicy } from '../../../formats/genesis/cluster-policy.ts'
 import type { ClusterPolicy } from '../../../formats/genesis/genesis.ts'
+import type { Failure, NodeErrors, Severity } from '../../../formats/node-errors.ts'
 import type {
   LastClean,
   NodeView,
@@ -85,6 +86,21 @@ export interface Switches {
   readonly living: readonly UnixMs[]
 }
 
+/** PL4: the first time of a master that the planner has brought. */
+export interface Trial {
+  readonly node: NodeId
+  readonly epoch: Epoch
+  /** How badly the master before it did. */
+  readonly severity: Severity
+  readonly until: UnixMs
+}
+
+export interface PlannerMemory {
+  readonly errors: readonly NodeErrors[]
+  readonly failures: readonly Failure[]
+  readonly trial: Trial | null
+}
+
 export interface RecordedChange extends Pick<NumberedPolicy, 'sequence' | 'issuedAt'> {
   /** While durability is `required`: all policies from this number on have had it (PO4). */
   readonly requiredSince: number
@@ -141,6 +157,8 @@ export interface FoundedRegistry extends Registered {
   /** A planned switchover, requested under the recorded token. Any grant ends it (EL8). */
   readonly switchover: SwitchoverView | null
   readonly switches: Switches
+  /** Missing until there is something to remember. */
+  readonly planner?: PlannerMemory | undefined
   /** An operator has confirmed that the previous master's hosts are fenced (RG6, `recovery: 'operator'`). */
   readonly fenced: OperatorWord | null
   /** An operator lets this node become a recovering master at once: without the waiting time of RG6, and even if its log is incomplete. */

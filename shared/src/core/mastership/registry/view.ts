@@ -4,7 +4,8 @@ import type { Credential } from '../../../base/ids.ts'
 import type { ListedNode, RegistryView } from '../../../formats/registry-view.ts'
 import type { Grant, RecordedSyncSet } from '../../../formats/statements/types.ts'
 import { whyFrozen } from './eligibility/freeze.ts'
-import { holdsOf } from './eligibility/switches.ts'
+import { holdsOf } from './planner/limits.ts'
+import { memoryOf } from './planner/memory.ts'
 import type { FoundedRegistry, RegisteredNode, StoredGrant } from './types.ts'
 
 /** `credential` is the signed form of `registry.lastGrant`. */
@@ -12,6 +13,7 @@ export function viewOf(registry: FoundedRegistry, credential: Credential): Regis
   const { network, cluster, generation, epoch, version, master, syncSet, coming, recovery, bars, orders, pause } =
     registry
   const { quarantine, switchover, policyChange } = registry
+  const { errors, failures } = memoryOf(registry)
   const nodes = [...registry.members.values()].sort((a, b) => (a.node < b.node ? -1 : 1)).map(nodeView)
   return {
     network,
@@ -31,6 +33,8 @@ export function viewOf(registry: FoundedRegistry, credential: Credential): Regis
     pause,
     switchover,
     holds: holdsOf(registry),
+    errors,
+    failures,
     frozen: whyFrozen(registry),
     reshape: registry.reshape,
     ...(policyChange === undefined ? {} : { policy: policyChange.sequence }),

@@ -20,6 +20,7 @@ import { nextApplication } from '../../chain/execution/module-votes.ts'
 import { isBeyondRules } from '../../chain/execution/rules-votes.ts'
 import type { Block, CommitCertificate, TokenEntry } from '../../chain/types.ts'
 import { type CurrentStep, sendTo, setHeights } from '../current-step.ts'
+import { noteArrival, timeVotes } from '../delivery/arrivals.ts'
 import { type BlockFacts, coversCredentials, NO_FACTS, withKnown } from '../facts.ts'
 import type { NodeInput, SignedAct } from '../io.ts'
 import { keepBody } from '../log/interpret.ts'
@@ -119,6 +120,7 @@ export function receiveVote(step: CurrentStep, input: Extract<NodeInput, { kind:
   if (!screenVote(step, from, vote, verified)) return
   noteHeight(step, from, vote.height - 1)
   noteActing(step, vote.cluster, from)
+  noteArrival(step, vote)
   // A master that floods must not cost the others their votes.
   const place = hasEarlyRoom(step.state, vote.height) ? placeOfArrival(step, vote.height) : placeOf(step, vote.height)
   const before = step.state.consensus
@@ -326,6 +328,7 @@ export function receiveSigned(step: CurrentStep, signed: SignedAct): void {
     // All peers get the same object, so that the driver encodes it only once.
     const message = { t: 'vote', vote: signed.vote } as const
     for (const to of masters) step.stream.push({ kind: 'peer', to, message })
+    if (signed.vote.type === 'prevote') timeVotes(step, signed.vote)
     if (placeOf(step, signed.vote.height) === 'current') runConsensus(step, { kind: 'vote', vote: signed.vote })
     return
   }

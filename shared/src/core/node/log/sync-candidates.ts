@@ -1,12 +1,15 @@
 /** Which nodes of the cluster the master may add to its sync set, best first (EL4, EL7). */
 
-import type { Instant, NodeId } from '../../../base/ids.ts'
+import type { NodeId } from '../../../base/ids.ts'
+import type { DatedMoment } from '../../../base/step.ts'
 import { FITNESS } from '../../../formats/fitness.ts'
+import { dueErrors } from '../../../formats/node-errors.ts'
 import { homeSite } from '../../mastership/home.ts'
 import { isUnfit } from '../../mastership/placement/single-move.ts'
 import type { CurrentStep } from '../current-step.ts'
+import { wouldDoNoWorse } from '../delivery/told.ts'
 import { saidBy } from '../peers/fitness.ts'
-import { lastingSlowness, wouldDoNoWorse } from '../peers/speed.ts'
+import { lastingSlowness } from '../peers/speed.ts'
 import type { NodeState } from '../state.ts'
 import { waits } from './back-off.ts'
 import { runGuard } from './run-guard.ts'
@@ -15,7 +18,7 @@ import { runGuard } from './run-guard.ts'
 export function offerCandidates(step: CurrentStep): void {
   const role = step.state.guard.role
   if (role.kind !== 'leading') return
-  const nodes = additionCandidates(step.state, step.context.now)
+  const nodes = additionCandidates(step.state, step.context)
   if (nodes.length === role.candidates.length && nodes.every((node, place) => node === role.candidates[place])) return
   runGuard(step, { kind: 'candidates', nodes })
 }
@@ -27,11 +30,12 @@ export function offerCandidates(step: CurrentStep): void {
  *
  * SG4: a signer takes any other node as a last choice. Holding the log needs no engine, and engines often fail together.
  * SP2: a master that cannot do its job wants its successor as a standby: the node that the directory has chosen, or else the fittest.
- * SP4: severely slow nodes come last, and a slow master wants a standby to which it can give way.
+ * SP4, PL3: severely slow nodes come last, and a master that is slow or has failed wants a standby that can do better.
  * Otherwise nodes at another site than the master's come first, so that the loss of one site never takes both. Of these, nodes that are not slow come
  * first, then those at the home site, because a master can only go home to its standby. Then the announced coming standby (EL7), priority and name decide.
  */
-function additionCandidates(state: NodeState, now: Instant): readonly NodeId[] {
+function additionCandidates(state: NodeState, moment: DatedMoment): readonly NodeId[] {
+  const { now, wallClock } = moment
   const { election } = state
   const view = election.view
   if (view === null || !(election.authority.linkUp || stallsAlone(state))) return []
@@ -40,7 +44,8 @@ function additionCandidates(state: NodeState, now: Instant): readonly NodeId[] {
   const coming = election.grant?.coming ?? null
   const chosen = view.switchover?.forced === true ? view.switchover.to : null
   const needsFitter = isUnfit(state.peers.told.fitness)
-  const isSlow = lastingSlowness(state, election.config.node) !== null
+  const needsHeir =
+    lastingSlowness(state, election.config.node) !== null || dueErrors(view, view.epoch, wallClock) !== undefined
   const isElectable = (node: NodeId) => election.peers.get(node)?.heartbeat?.electable === true
   const rank = (node: NodeId): readonly number[] => {
     const registered = arbiterNodes.get(node)
@@ -51,7 +56,7 @@ function additionCandidates(state: NodeState, now: Instant): readonly NodeId[] {
       node === chosen ? 0 : 1,
       needsFitter ? -FITNESS.indexOf(saidBy(state, node).fitness) : 0,
       slow?.isSevere === true ? 1 : 0,
-      isSlow && !wouldDoNoWorse(state, node) ? 1 : 0,
+      needsHeir && !wouldDoNoWorse(state, node, moment) ? 1 : 0,
       registered?.site === election.config.site ? 1 : 0,
       slow === null ? 0 : 1,
       away ? 1 : 0,

@@ -1,8 +1,9 @@
-/** SP4, EL9: what speaks against a planned switch now, and which node could take over. */
+/** LM7, EL9: what speaks against a planned switch now, and which node could take over. */
 
-import type { Instant, NodeId, SiteId, UnixMs } from '../../../base/ids.ts'
+import type { NodeId, SiteId, UnixMs } from '../../../base/ids.ts'
+import type { DatedMoment } from '../../../base/step.ts'
 import { byPriority } from '../../mastership/registry/eligibility/electable.ts'
-import { wouldDoNoWorse } from '../peers/speed.ts'
+import { wouldDoNoWorse } from '../delivery/told.ts'
 import type { NodeState } from '../state.ts'
 import { setNow } from '../voters.ts'
 
@@ -13,11 +14,7 @@ const BLOCKS_MISSED = 3
  * Why this is no time to go home; null when there is no obstacle.
  * @param alert the code of an active alert that keeps a master where it is
  */
-export function findObstacle(
-  state: NodeState,
-  alert: string | null,
-  { now, wallClock }: { readonly now: Instant; readonly wallClock: UnixMs },
-): string | null {
+export function findObstacle(state: NodeState, alert: string | null, { now, wallClock }: DatedMoment): string | null {
   const { election, heights } = state
   const { view, peers } = election
   if (alert !== null) return `alert ${alert}`
@@ -46,12 +43,17 @@ export function foreseenRefusal({ election: { view } }: NodeState, wallClock: Un
  * @param site null: anywhere
  * @param isFull LM7: whether the node has said that its disk takes no new transactions
  */
-export function findHeir(state: NodeState, site: SiteId | null, isFull: (node: NodeId) => boolean): NodeId | null {
+export function findHeir(
+  state: NodeState,
+  site: SiteId | null,
+  isFull: (node: NodeId) => boolean,
+  moment: DatedMoment,
+): NodeId | null {
   const { view, peers, config } = state.election
   const able = (view?.members ?? []).filter(({ node, site: its }) => {
     const peer = peers.get(node)
     const isStandby = node !== config.node && view?.syncSet.includes(node) && peer?.linkUp && peer.heartbeat?.electable
-    return (site === null || its === site) && isStandby && !isFull(node) && wouldDoNoWorse(state, node)
+    return (site === null || its === site) && isStandby && !isFull(node) && wouldDoNoWorse(state, node, moment)
   })
   const [best] = able.sort(byPriority)
   return best?.node ?? null

@@ -1,18 +1,28 @@
 /**
- * When a master that can do its job asks for a planned switchover, because a standby would do it better: the master is slow (SP4) or its disk is full (LM7), or else it is away
- * from home (EL9). Follows the events of one process, and says what to do at each look.
+ * When a master that delivers asks the planner for a switchover (PL3): its disk is full (LM7), or else it is away from home (EL9).
+ * Follows the events of one process, and says what to do at each look.
  */
 
 import { pauseAfter } from '../../../base/backoff.ts'
-import type { ClusterId, Instant, Ms, NodeId, SiteId, UnixMs } from '../../../base/ids.ts'
+import {
+  type ClusterId,
+  type Instant,
+  type Ms,
+  type NodeId,
+  type SiteId,
+  sameToken,
+  type UnixMs,
+} from '../../../base/ids.ts'
 import { LIMITS } from '../../../base/limits.ts'
+import type { DatedMoment } from '../../../base/step.ts'
 import { newestSet, presentIn } from '../../../formats/members/member-list.ts'
+import { waitOf } from '../../../formats/node-errors.ts'
 import { type Home, homeSite } from '../../mastership/home.ts'
 import { isUnfit } from '../../mastership/placement/single-move.ts'
-import { describeSlowness } from '../../mastership/placement/slow.ts'
+import { fresh } from '../delivery/told.ts'
 import type { NodeEvent } from '../io.ts'
 import { switchesWithin } from '../peers/fitness.ts'
-import { lastingSlowness } from '../peers/speed.ts'
+import { countsAsSlow } from '../peers/speed.ts'
 import { isLeading, type NodeState } from '../state.ts'
 import { findHeir, findObstacle, foreseenRefusal } from './obstacle.ts'
 import { beginMemory, type HomeMemory, type HomeView, waitMs, wayHome } from './way-home.ts'
@@ -60,7 +70,7 @@ export class PlannedMoves {
   #isClaimPlanned = false
   /** The last home site without a node that was reported. */
   #emptySite: SiteId | null = null
-  /** The requests to give way, while this master is slow or full. */
+  /** The requests to give way, while the reason lasts. */
   #asked: { readonly at: Instant; readonly times: number } | null = null
 
   constructor(config: MovesConfig, sources: MovesSources) {
@@ -80,21 +90,15 @@ export class PlannedMoves {
   }
 
   #giveWay(): readonly MoveStep[] {
-    const [state, now] = [this.#sources.state(), this.#sources.now()]
-    const { node } = state.config.election
-    const slow = isLeading(state) ? lastingSlowness(state, node) : null
-    const isFull = isLeading(state) && this.#sources.isFull(node)
-    if (slow === null && !isFull) this.#asked = null
-    const isSlowStill = slow !== null && slow.seenAt === state.peers.speeds.told.get(node)?.at
-    if (!isSlowStill && !isFull) return []
-    // An unfit master gains nothing, unless an engine goes on without this network.
-    if (isUnfit(state.peers.told.fitness) && state.config.engine !== true) return []
-    if (foreseenRefusal(state, this.#sources.wallClock()) !== null) return []
-    const [to, asked] = [findHeir(state, null, this.#sources.isFull), this.#asked]
-    if (to === null || (asked !== null && now - asked.at < pauseAfter(asked.times, ASK_AGAIN))) return []
-    this.#asked = { at: now, times: (asked?.times ?? 0) + 1 }
-    const why = isSlowStill ? describeSlowness(node, slow) : `the disk of ${node} is nearly full`
-    return [{ kind: 'gives-way', to, why, isRepeat: asked !== null }]
+    const { state: read, now: clock, wallClock, isFull } = this.#sources
+    const [state, moment] = [read(), { now: clock(), wallClock: wallClock() }]
+    const wish = isLeading(state) ? wishToLeave(state, isFull, moment) : null
+    const asked = this.#asked
+    if (wish === null) this.#asked = null
+    if (wish?.to == null || foreseenRefusal(state, moment.wallClock) !== null) return []
+    if (asked !== null && moment.now - asked.at < pauseAfter(asked.times, ASK_AGAIN)) return []
+    this.#asked = { at: moment.now, times: (asked?.times ?? 0) + 1 }
+    return [{ kind: 'gives-way', to: wish.to, why: wish.why, isRepeat: asked !== null }]
   }
 
   #goHome(): readonly HomeStep[] {
@@ -124,6 +128,8 @@ export class PlannedMoves {
     const home = homeSite(config.home, nodes)
     const atHome = new Set(nodes.flatMap(({ node, site }) => (site === home ? [node] : [])))
     const time = { now: sources.now(), wallClock: sources.wallClock() }
+    const isWell = (node: NodeId) =>
+      !countsAsSlow(state, node) && waitOf(state.election.view ?? {}, node, time.wallClock) === undefined
     const isAway = home !== null && home !== config.site && isLeading(state)
     return {
       ...time,
@@ -134,9 +140,25 @@ export class PlannedMoves {
       cluster: config.cluster,
       clusters: presentIn(newestSet(state.chain.members)).map(({ cluster }) => cluster),
       masters: new Map([...state.peers.masterships].map(([cluster, { node }]) => [cluster, node])),
-      links: new Map([...sources.links()].filter(([node]) => atHome.has(node) && !state.peers.speeds.slow.has(node))),
-      heir: isAway ? findHeir(state, home, sources.isFull) : null,
+      links: new Map([...sources.links()].filter(([node]) => atHome.has(node) && isWell(node))),
+      heir: isAway ? findHeir(state, home, sources.isFull, time) : null,
       obstacle: isAway ? findObstacle(state, sources.blockingAlert(), time) : null,
     }
   }
+}
+
+/** Why this master should give way, and to which node, if there is one. */
+function wishToLeave(state: NodeState, isFull: MovesSources['isFull'], moment: DatedMoment) {
+  const { node } = state.config.election
+  // PL2: an arbiter of 0.4.0 counts no errors, so the master passes on the verdict of its standby.
+  for (const [to, { failed }] of state.election.view?.errors === undefined
+    ? fresh(state.delivery.told, moment.now)
+    : []) {
+    if (failed !== null && sameToken(failed, state.guard.token))
+      return { to, why: `${to} has counted too many errors of ${node}` }
+  }
+  if (!isFull(node)) return null
+  // An unfit master gains nothing, unless an engine goes on without this network.
+  const gainsNothing = isUnfit(state.peers.told.fitness) && state.config.engine !== true
+  return { to: gainsNothing ? null : findHeir(state, null, isFull, moment), why: `the disk of ${node} is nearly full` }
 }

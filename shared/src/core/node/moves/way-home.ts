@@ -18,7 +18,7 @@ export interface HomeView {
   readonly clusters: readonly ClusterId[]
   /** The master of each cluster. Its own new epoch, as after a restart, is no change of master. */
   readonly masters: ReadonlyMap<ClusterId, NodeId>
-  /** The links with the nodes of this cluster at its home site. A node that was away has a new one, and a slow node counts as away. */
+  /** The links with the nodes of this cluster at its home site. A node that was away has a new one, and one that is slow or waits after a failure counts as away. */
   readonly links: ReadonlyMap<NodeId, object>
   /** The standby at home that could take over; null: there is none, or this node is not a master away from home. */
   readonly heir: NodeId | null

@@ -7,22 +7,20 @@ import type { SpeedMessage } from '../../../formats/peer-messages.ts'
 import type { Speed, SpeedPart } from '../../../formats/speed.ts'
 import { SPEED_PARTS, UNTOLD_SPEED } from '../../../formats/speed.ts'
 import { siteOf } from '../../mastership/election/candidates.ts'
-import { isBelow } from '../../mastership/placement/single-move.ts'
 import { describeSlowness, PARTS, slownessOf } from '../../mastership/placement/slow.ts'
 import type { CurrentStep } from '../current-step.ts'
 import { sendTo, setPeers } from '../current-step.ts'
-import type { NodeInput } from '../io.ts'
+import type { Measured } from '../io.ts'
 import type { NodeState } from '../state.ts'
 import { isLeading } from '../state.ts'
 import { votersNow } from '../voters.ts'
-import { saidBy } from './fitness.ts'
 import { linkedMasters } from './masters.ts'
 import type { SlowNode, Speeds } from './types.ts'
 
-type Measured = Extract<NodeInput, { readonly kind: 'measured' }>
-
 /** A figure is the median of so many measurements. */
 const MEASUREMENTS = 5
+/** A second without slowness makes up for this part of a slow one. So a fault that comes and goes adds up. */
+const FORGIVEN = 0.25
 
 export function hearSpeed(step: CurrentStep, from: NodeId, { speed, masters }: SpeedMessage): void {
   const { speeds } = step.state.peers
@@ -48,15 +46,19 @@ export function lastingSlowness({ peers }: NodeState, node: NodeId): SlowNode | 
   return slow !== undefined && hasLasted(slow) ? slow : null
 }
 
-/** Whether that node, as master in place of this one, would be as fit, reach as many masters, and not be slow. */
-export function wouldDoNoWorse(state: NodeState, node: NodeId): boolean {
-  const { speeds, told } = state.peers
-  const reaches = (speeds.told.get(node)?.masters ?? Number.POSITIVE_INFINITY) >= linkedMasters(state).length
-  return reaches && !speeds.slow.has(node) && !isBelow(saidBy(state, node).fitness, told.fitness)
+/** Why this node was slow at the last look; null if it was not. */
+export function slownessNow({ peers: { speeds }, config }: NodeState, node: NodeId): SlowNode | null {
+  const slow = speeds.slow.get(node)
+  return slow !== undefined && slow.seenAt === speeds.told.get(config.election.node)?.at ? slow : null
 }
 
-function hasLasted({ part, since, seenAt }: SlowNode): boolean {
-  return seenAt - since >= PARTS[part].lastsMs
+/** Whether this node is slow now, or has lost its place for that. */
+export function countsAsSlow(state: NodeState, node: NodeId): boolean {
+  return (slownessNow(state, node) ?? lastingSlowness(state, node)) !== null
+}
+
+function hasLasted({ part, forMs }: SlowNode): boolean {
+  return forMs >= PARTS[part].lastsMs
 }
 
 /** Of the slow nodes, an alert names this one, and on a master all. */
@@ -64,7 +66,7 @@ export function explainSlow(state: NodeState): string | null {
   const named = [...state.peers.speeds.slow].filter(
     ([node, slow]) =>
       (node === state.config.election.node || isLeading(state)) &&
-      (hasLasted(slow) || slow.seenAt - slow.since >= LIMITS.slowAlertMs),
+      (hasLasted(slow) || (slow.forMs >= LIMITS.slowAlertMs && slownessNow(state, node) !== null)),
   )
   return named.map(([node, slow]) => describeSlowness(node, slow)).join('. ') || null
 }
@@ -85,25 +87,30 @@ function findSlow(state: NodeState, told: Speeds['told'], now: Instant): Speeds[
     hasOthers: votersNow(state).some((voter) => voter !== config.cluster),
   }
   const before = peers.speeds.slow
-  const slow = new Map([...before].filter(([, one]) => hasLasted(one) && now - one.seenAt < LIMITS.slowForgetMs))
+  const slow = new Map<NodeId, SlowNode>()
+  for (const [node, one] of before) {
+    const forMs = hasLasted(one) ? one.forMs : one.forMs - FORGIVEN * LIMITS.measureEveryMs
+    if (forMs >= 0 && now - one.seenAt < LIMITS.slowForgetMs) slow.set(node, { ...one, forMs })
+  }
   for (const one of nodes) {
     const slowness = slownessOf(one, nodes, by)
     if (slowness === null) continue
-    const { since = now, isSevere = false } = before.get(one.node) ?? {}
+    const known = before.get(one.node)
+    const forMs = known === undefined ? 0 : known.forMs + LIMITS.measureEveryMs
     // A figure near the limit must not change the standby again and again.
-    slow.set(one.node, { ...slowness, isSevere: isSevere || slowness.isSevere, since, seenAt: now })
+    slow.set(one.node, { ...slowness, isSevere: known?.isSevere === true || slowness.isSevere, forMs, seenAt: now })
   }
   return slow
 }
 
-function speedOf(state: NodeState, { diskMs, processorMs, roundTripsMs, missedBlocks }: Measured): Speed {
+function speedOf(state: NodeState, { diskMs, processorMs, roundTripsMs, isSignerSlow }: Measured): Speed {
   const { own } = state.election
   return {
     disk: diskMs,
     processor: processorMs,
     members: roundTripToMembers(state, roundTripsMs),
     master: own === null ? null : (roundTripsMs.get(own.node) ?? null),
-    engine: missedBlocks,
+    engine: isSignerSlow ? LIMITS.slowEngine : 0,
   }
 }
 

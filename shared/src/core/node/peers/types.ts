@@ -52,9 +52,10 @@ export interface Witnesses extends ActQuestions {
   readonly seen: readonly (Vote | Proposal)[]
 }
 
-/** A node that was slow at each look from `since` to `seenAt`. After `slowLastsMs`, looks may be missing in between. */
+/** A node that was last slow at the look at `seenAt`. */
 export interface SlowNode extends Slowness {
-  readonly since: Instant
+  /** How long it has been slow, less a part of the time in between. */
+  readonly forMs: number
   readonly seenAt: Instant
 }
 

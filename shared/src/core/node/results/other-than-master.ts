@@ -3,9 +3,9 @@
  * stays electable, since only certificates show which result is the network's.
  */
 
-import type { Hash, Height, NodeId } from '../../../base/ids.ts'
+import { type Hash, type Height, type NodeId, sameToken } from '../../../base/ids.ts'
 import { type CurrentStep, sendTo, setResults } from '../current-step.ts'
-import { isLeading, tipHeight } from '../state.ts'
+import { isLeading, type NodeState, tipHeight } from '../state.ts'
 
 export function tellResult(step: CurrentStep, height: Height, result: Hash): void {
   const { config, peers } = step.state
@@ -25,6 +25,11 @@ export function hearResult(
   setResults(step, { masterResult: { height, result } })
 }
 
+/** The height at which this node has another result than its present master; null if none is known. */
+export function differsFromMasterAt({ results: { otherThanMaster }, guard }: NodeState): Height | null {
+  return otherThanMaster !== null && sameToken(otherThanMaster.token, guard.token) ? otherThanMaster.height : null
+}
+
 /** Compares once the master's result has arrived and this node has executed that height. */
 export function compareWithMaster(step: CurrentStep): void {
   const { chain } = step.state
@@ -32,6 +37,9 @@ export function compareWithMaster(step: CurrentStep): void {
   if (masterResult === null || masterResult.height > tipHeight(step.state)) return
   setResults(step, { masterResult: null })
   const { height, result } = masterResult
-  if (isLeading(step.state) || height < tipHeight(step.state) || result === chain.tip.result) return
+  if (isLeading(step.state) || height < tipHeight(step.state)) return
+  const otherThanMaster = result === chain.tip.result ? null : { token: step.state.guard.token, height }
+  if (otherThanMaster !== step.state.results.otherThanMaster) setResults(step, { otherThanMaster })
+  if (otherThanMaster === null) return
   step.events.push({ kind: 'differs-from-master', height, own: chain.tip.result, master: result })
 }

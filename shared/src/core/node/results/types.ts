@@ -1,5 +1,5 @@
 /** The types of the state that a node keeps about the results of its blocks. */
-import type { ClusterId, Hash, Height, Instant } from '../../../base/ids.ts'
+import type { ClusterId, Hash, Height, Instant, Token } from '../../../base/ids.ts'
 import type { Continuation } from '../../../formats/members/continuation.ts'
 
 export interface Verifying {
@@ -20,6 +20,8 @@ export interface ResultsState {
   readonly givenUpFrom: Height | null
   /** The result that this cluster's master has announced for a height that this node has not executed yet (GU4). */
   readonly masterResult: { readonly height: Height; readonly result: Hash } | null
+  /** This node has another result at `height` than the master of `token`. Null: the last ones were the same. */
+  readonly otherThanMaster: { readonly token: Token; readonly height: Height } | null
   /** RG9: set while this node is barred and has yet to prove that its results match the network's. */
   readonly verifying: Verifying | null
   /** RG6: when each other cluster was last heard. One that was never heard counts from `leadingSince`. */
@@ -33,6 +35,7 @@ export function blankResults(now: Instant): ResultsState {
     continuations: [],
     givenUpFrom: null,
     masterResult: null,
+    otherThanMaster: null,
     verifying: null,
     heardAt: new Map(),
     leadingSince: now,

@@ -1,5 +1,5 @@
 /**
- * CometBFT's SecretConnection, which it speaks with a signer over TCP. It encrypts, but does not tell who is on the other side: CometBFT makes a new
+ * CometBFT's SecretConnection, which it speaks with its peers, and with a signer over TCP. It encrypts, but does not tell who is on the other side: CometBFT makes a new
  * identity at each start, and accepts any.
  */
 import {
@@ -24,8 +24,12 @@ const LENGTH_BYTES = 4
 const DATA_BYTES = 1_024
 const TAG_BYTES = 16
 
-/** Both sides do the same. @throws Error when the other side does not complete the handshake */
-export async function secretConnection(plain: Channel): Promise<Channel> {
+/**
+ * Both sides do the same.
+ * @param onIdentity gets the public key under which the other side knows this one
+ * @throws Error when the other side does not complete the handshake
+ */
+export async function secretConnection(plain: Channel, onIdentity?: (publicKey: Uint8Array) => void): Promise<Channel> {
   const { publicKey, privateKey } = generateKeyPairSync('x25519')
   const own = bytesOf(publicKey)
   plain.send(messageOf([bytesField(1, own)]))
@@ -43,18 +47,20 @@ export async function secretConnection(plain: Channel): Promise<Channel> {
   transcript.append('EPHEMERAL_LOWER_PUBLIC_KEY', isLower ? own : other)
   transcript.append('EPHEMERAL_UPPER_PUBLIC_KEY', isLower ? other : own)
   transcript.append('DH_SECRET', secret)
-  await exchangeProofs(channel, transcript.challenge('SECRET_CONNECTION_MAC', KEY_BYTES))
+  const identity = await exchangeProofs(channel, transcript.challenge('SECRET_CONNECTION_MAC', KEY_BYTES))
+  onIdentity?.(identity)
   return channel
 }
 
-/** With a new key: that of the validator signs votes and proposals only. */
-async function exchangeProofs(channel: Channel, challenge: Uint8Array): Promise<void> {
+/** With a new key, which it returns: that of the validator signs votes and proposals only. */
+async function exchangeProofs(channel: Channel, challenge: Uint8Array): Promise<Uint8Array> {
   const { publicKey, privateKey } = generateKeyPairSync('ed25519')
   const identity = messageOf([bytesField(1, bytesOf(publicKey))])
   channel.send(messageOf([bytesField(1, identity), bytesField(2, sign(null, challenge, privateKey))]))
   const proof = new Message(await channel.receive())
   const other = keyOf('Ed25519', new Message(proof.bytes(1)).bytes(1))
   if (!verify(null, challenge, other, proof.bytes(2))) throw new Error('the handshake has a wrong signature')
+  return bytesOf(publicKey)
 }
 
 function sealer(plain: Channel, key: Uint8Array): (bytes: Uint8Array) => void {

@@ -80,7 +80,8 @@ function OneCluster({ seen, facts }: Shown) {
             heightOf(one),
             candidacy(one),
             <>
-              {one.obstacles.includes('barred') && button('clear', one.node)}{' '}
+              {(one.obstacles.includes('barred') || facts.failures?.some(({ node }) => node === one.node)) &&
+                button('clear', one.node)}{' '}
               {!one.bar?.evicted && button('evict', one.node)}
             </>,
           ])}

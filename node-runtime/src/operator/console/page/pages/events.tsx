@@ -14,7 +14,7 @@ import { place } from '../state/session.ts'
 import { span, t, time } from '../text/language.ts'
 
 const GROUPS = new Map<'switches' | 'acts' | 'refusals', typeof EVENT_KINDS>([
-  ['switches', ['granted', 'switchover-done', 'switchover-dropped', 'recovery-ended']],
+  ['switches', ['granted', 'master-failed', 'switchover-done', 'switchover-dropped', 'recovery-ended']],
   [
     'acts',
     [
@@ -26,6 +26,7 @@ const GROUPS = new Map<'switches' | 'acts' | 'refusals', typeof EVENT_KINDS>([
       'ordered',
       'evicted',
       'bar-lifted',
+      'errors-cleared',
       'revoked',
       'policy-changed',
       'fencing-confirmed',

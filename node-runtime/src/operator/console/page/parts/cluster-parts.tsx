@@ -1,5 +1,6 @@
 /** What several pages show of a cluster. */
 
+import { describeErrors } from '@baton/shared/formats/node-errors'
 import type { StopReason } from '@baton/shared/insight/cluster-outcome'
 import { hasRunningMaster, isCutOff, lags } from '@baton/shared/insight/cluster-problems'
 import { OUTSIDE } from '@baton/shared/insight/control-plane-site'
@@ -86,38 +87,47 @@ export function whyStops(reasons: readonly StopReason[]): string {
   return reasons.map((code) => t().stops[code]).join(t().words.separator)
 }
 
-/** Operations and orders that still have an effect. */
+/** Operations, orders and errors that still have an effect. */
 export function InEffect({ clusters }: { clusters: readonly ClusterFacts[] }) {
   const { inEffect, operation, now } = t()
-  const lines = clusters.flatMap(({ cluster, pause, switchover, orders, nodes, policy }) => {
-    const who = operators.value.some((one) => one.cluster === cluster) && (
-      <a href={href('events', { log: cluster, kind: 'acts' })}>{inEffect.who}</a>
-    )
-    const line = (says: string, why: string | undefined, more: typeof who = false) => (
-      <li key={cluster + says + why}>
-        <ClusterLink name={cluster} /> · {says}{' '}
-        {why && (
-          <q>
-            <Said text={why} />
-          </q>
-        )}{' '}
-        {more}
-      </li>
-    )
-    return [
-      ...(pause ? [line(inEffect.paused(pause.by, time(pause.until)), pause.why)] : []),
-      ...(switchover
-        ? [line(inEffect.planned(switchover.by, switchover.to ?? operation.best, time(switchover.at)), switchover.why)]
-        : []),
-      ...orders.map(({ node, why }) => line(inEffect.ordered(node), why, who)),
-      ...nodes
-        .filter(({ obstacles }) => obstacles.includes('barred'))
-        .map(({ node, bar }) => {
-          const endsByItself = !bar?.evicted && policy.barsEnd !== 'operator' && (bar?.verified ?? null) === null
-          return line(inEffect[endsByItself ? 'untilVerified' : 'untilCleared'](node), bar?.why, who)
-        }),
-    ]
-  })
+  const lines = clusters.flatMap(
+    ({ cluster, pause, switchover, orders, nodes, policy, errors = [], failures = [] }) => {
+      const who = operators.value.some((one) => one.cluster === cluster) && (
+        <a href={href('events', { log: cluster, kind: 'acts' })}>{inEffect.who}</a>
+      )
+      const line = (says: string, why: string | undefined, more: typeof who = false) => (
+        <li key={cluster + says + why}>
+          <ClusterLink name={cluster} /> · {says}{' '}
+          {why && (
+            <q>
+              <Said text={why} />
+            </q>
+          )}{' '}
+          {more}
+        </li>
+      )
+      return [
+        ...(pause ? [line(inEffect.paused(pause.by, time(pause.until)), pause.why)] : []),
+        ...(switchover
+          ? [
+              line(
+                inEffect.planned(switchover.by, switchover.to ?? operation.best, time(switchover.at)),
+                switchover.why,
+              ),
+            ]
+          : []),
+        ...errors.map((one) => line(inEffect.errors(one.node, one.score, one.threshold), describeErrors(one))),
+        ...failures.map(({ node, at, why }) => line(inEffect.failed(node, time(at)), why)),
+        ...orders.map(({ node, why }) => line(inEffect.ordered(node), why, who)),
+        ...nodes
+          .filter(({ obstacles }) => obstacles.includes('barred'))
+          .map(({ node, bar }) => {
+            const endsByItself = !bar?.evicted && policy.barsEnd !== 'operator' && (bar?.verified ?? null) === null
+            return line(inEffect[endsByItself ? 'untilVerified' : 'untilCleared'](node), bar?.why, who)
+          }),
+      ]
+    },
+  )
   return lines.length === 0 ? null : (
     <Card title={now.inEffect}>
       <ul class="lines">{lines}</ul>

@@ -123,7 +123,7 @@ export const en = {
     waits: 'waits',
     inStep: 'in step',
     lag: (blocks: number) => `lag ${blocks}`,
-    inEffect: 'Paused, planned, ordered, barred',
+    inEffect: 'Paused, planned, ordered, barred, failed',
   },
   engine: {
     title: (name: string) => `${name} in the chain of its engine`,
@@ -145,6 +145,9 @@ export const en = {
   },
   diagnosis: DIAGNOSIS_TEXTS,
   inEffect: {
+    errors: (node: string, score: number, threshold: number) =>
+      `${node} has ${score} of the ${threshold} errors at which a master is replaced.`,
+    failed: (node: string, at: string) => `${node} has failed as master at ${at}. Its next mastership is a trial.`,
     paused: (by: string, until: string) => `${by} has paused switches until ${until}.`,
     planned: (by: string, to: string, at: string) => `${by} has planned a switchover to ${to} for ${at}.`,
     ordered: (node: string) => `An order to replace ${node} is active.`,

@@ -123,7 +123,7 @@ export const zh: Dictionary = {
     waits: '等待中',
     inStep: '已同步',
     lag: (blocks) => `落后 ${blocks} 块`,
-    inEffect: '暂停、计划、指令与禁选',
+    inEffect: '暂停、计划、指令、禁选与故障',
   },
   engine: {
     title: (name) => `${name} 在其引擎链上`,
@@ -244,6 +244,8 @@ export const zh: Dictionary = {
     mayMoveElsewhere: '也可能只是作出应答的节点被隔离，而链仍在别处出块：请再从另一个站点查看。',
   },
   inEffect: {
+    errors: (node, score, threshold) => `${node} 已有 ${score} 个错误；达到 ${threshold} 个时主节点将被替换。`,
+    failed: (node, at) => `${node} 于 ${at} 担任主节点时出现故障。它下次担任主节点时将先试用。`,
     paused: (by, until) => `${by} 已暂停切换，直到 ${until}。`,
     planned: (by, to, at) => `${by} 计划于 ${at} 切换到 ${to}。`,
     ordered: (node) => `已下令更换 ${node}。`,

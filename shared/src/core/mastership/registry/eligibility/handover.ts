@@ -3,9 +3,9 @@
 import type { NodeId, UnixMs } from '../../../../base/ids.ts'
 import type { RegistryView } from '../../../../formats/registry-view.ts'
 import type { Refusal } from '../messages.ts'
+import { isForced, settlingFor } from '../planner/limits.ts'
 import { electionRefusal, refusal } from './electable.ts'
 import { pauseAt } from './pause.ts'
-import { isForced, settlingFor } from './switches.ts'
 
 const NEVER = Number.POSITIVE_INFINITY as UnixMs
 

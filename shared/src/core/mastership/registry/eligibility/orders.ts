@@ -12,6 +12,7 @@ import type {
   RegistryStep,
 } from '../messages.ts'
 import { changed, eventOf } from '../outcome.ts'
+import { withFailure } from '../planner/memory.ts'
 import type { FoundedRegistry, RegistryState } from '../types.ts'
 import { withBar } from './bars.ts'
 import { refusal } from './electable.ts'
@@ -85,8 +86,13 @@ export function order(state: Founded, input: Input<'order'>, context: RegistryCo
     const event = eventOf('order-refused', registry, { who: node, why: verdict.refusal.why, code, evidence })
     return stepOf(state, { events: [event], rejected: { code, why: verdict.refusal.why } })
   }
-  const next = { ...state, registry: verdict.registry }
-  const { write, send } = changed(verdict.registry)
-  const ordered = eventOf('ordered', verdict.registry, { who: node, why, evidence })
+  // PL4. A bar lasts until the node has shown that it works.
+  const hasFailed = input.bars === false && node === registry.master
+  const next = {
+    ...state,
+    registry: hasFailed ? withFailure(verdict.registry, why, 2, context.wallClock) : verdict.registry,
+  }
+  const { write, send } = changed(next.registry)
+  const ordered = eventOf('ordered', next.registry, { who: node, why, evidence })
   return stepOf(next, { write: [write], send: [send], events: [ordered, ...waitingEvents(next, given, context)] })
 }

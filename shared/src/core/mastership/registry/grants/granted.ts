@@ -1,9 +1,9 @@
 /** RG2: how a grant changes the registry, and the first grant to the founder. */
 import type { Epoch, Generation, Version } from '../../../../base/ids.ts'
 import { stepOf } from '../../../../base/step.ts'
-import { NO_SWITCHES } from '../eligibility/switches.ts'
 import type { RegistryContext, RegistryStep } from '../messages.ts'
 import { changed, eventOf, masterActed } from '../outcome.ts'
+import { NO_SWITCHES } from '../planner/limits.ts'
 import type {
   FoundedRegistry,
   Recovery,

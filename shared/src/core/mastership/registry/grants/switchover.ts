@@ -16,10 +16,10 @@ import {
 } from '../eligibility/electable.ts'
 import { frozenRefusal } from '../eligibility/freeze.ts'
 import { pauseAt } from '../eligibility/pause.ts'
-import { holdsOf, settlingFor } from '../eligibility/switches.ts'
 import type { OperatorAction, Refusal, RegistryContext, RegistryEvent, RegistryStep } from '../messages.ts'
 import type { Operator, Ruling } from '../operators/ruling.ts'
 import { changed, eventOf } from '../outcome.ts'
+import { holdsOf, settlingFor } from '../planner/limits.ts'
 import type { FoundedRegistry, Hearing, RegistryState } from '../types.ts'
 
 type Founded = RegistryState & { readonly registry: FoundedRegistry }
@@ -57,12 +57,14 @@ function take(registry: FoundedRegistry, switchover: SwitchoverView, afterMs: nu
 /**
  * The node that could take over from the living master now: `to`, or else the best standby by priority and name. Returns a refusal if there is
  * none. Makes every check in advance that would refuse the claim.
+ * @param isForced the limits of EL8 do not apply
  */
 export function heirOf(
   registry: FoundedRegistry,
   hearing: Hearing,
   to: NodeId | null,
   wallClock: UnixMs,
+  isForced = false,
 ): { readonly node: NodeId } | Refusal {
   const pause = pauseAt(registry, wallClock)
   if (pause !== null) {
@@ -71,13 +73,16 @@ export function heirOf(
   if (registry.recovery !== null) return refusal('NOT_ELECTABLE', 'the cluster is recovering')
   if (registry.orders.length > 0)
     return refusal('NOT_ELECTABLE', 'an order against the master already demands a switch')
-  if (to !== null) return heirRefusal(registry, hearing, to, wallClock) ?? { node: to }
+  const against = (node: NodeId) =>
+    heirRefusal(registry, hearing, node, wallClock) ??
+    (isForced ? null : settlingFor(holdsOf(registry), node, wallClock))
+  if (to !== null) return against(to) ?? { node: to }
   const standbys = registry.syncSet.filter((node) => node !== registry.master)
-  const able = standbys.filter((node) => heirRefusal(registry, hearing, node, wallClock) === null)
+  const able = standbys.filter((node) => against(node) === null)
   const [best] = bestFirst(registry, able)
   if (best !== undefined) return { node: best }
   const first = standbys[0]
-  const why = first === undefined ? null : heirRefusal(registry, hearing, first, wallClock)
+  const why = first === undefined ? null : against(first)
   return why ?? refusal('NOT_ELECTABLE', 'the sync set has no standby')
 }
 
@@ -95,7 +100,7 @@ function heirRefusal(registry: FoundedRegistry, hearing: Hearing, node: NodeId, 
   if (hearing.sessions.get(node)?.state !== 'open') {
     return refusal('NOT_ELECTABLE', `${node} has no session with the authority`)
   }
-  return settlingFor(holdsOf(registry), node, wallClock)
+  return null
 }
 
 /** On each tick: marks a switchover as due when its time has come, and drops one that is not possible or was not done in time. */

@@ -2,6 +2,7 @@
 
 import { formatToken, type Instant, type NodeId } from '../../../../base/ids.ts'
 import { describeLag, describePolicy } from '../../../../formats/genesis/cluster-policy.ts'
+import { type ErrorLists, listsAt } from '../../../../formats/node-errors.ts'
 import { areLinked } from '../../placement/sides.ts'
 import { electionRefusal, hasRestarted, logIsShort } from '../eligibility/electable.ts'
 import { whyFrozen } from '../eligibility/freeze.ts'
@@ -11,7 +12,9 @@ import { permissionsInForce } from '../eligibility/permissions.ts'
 import { heirOf } from '../grants/switchover.ts'
 import type { RegistryContext } from '../messages.ts'
 import { freshReport } from '../nodes/cut.ts'
+import { memoryOf } from '../planner/memory.ts'
 import { type Created, type FoundedRegistry, type Hearing, type RegistryState, tokenOf } from '../types.ts'
+import { errorLines } from './explain-errors.ts'
 import { type ExplainContext, lostLogLines, recoveryLine, waitLines } from './explain-recovery.ts'
 import { holdsVote } from './explain-wait.ts'
 import { heardInSessionAt, reportedWait, silentAfterMs, standbyLastHeard } from './presence.ts'
@@ -23,7 +26,7 @@ export interface CandidateView {
   readonly missing: readonly string[]
 }
 
-export interface Explanation {
+export interface Explanation extends ErrorLists {
   /** Whether a standby could take over if the master died now. */
   readonly couldFailOver: boolean
   readonly to: NodeId | null
@@ -75,9 +78,11 @@ export function explain(
       ...restoreLines(registry),
       masterLine(registry, hearing, masterHeardMs),
       ...candidates.map(candidateLine),
+      ...errorLines(memoryOf(registry), context.wallClock),
       ...activeOperations(registry, hearing, context),
       ...policyLines(registry, hearing, context),
     ],
+    ...listsAt(memoryOf(registry), context.wallClock),
     candidates,
     switchover: switchoverNow(registry, hearing, context, ofEngine),
     masterHeardMs,

@@ -8,6 +8,7 @@ import { judgeOrder, waitingEvents } from '../eligibility/orders.ts'
 import { pauseAt } from '../eligibility/pause.ts'
 import { askSwitchover } from '../grants/switchover.ts'
 import type { OperatorAction, Refusal, RegistryContext, RegistryEventKind } from '../messages.ts'
+import { withoutErrors } from '../planner/memory.ts'
 import type { Created, FoundedRegistry, RegistryState } from '../types.ts'
 import { raise } from './restore.ts'
 import { acceptIncomplete } from './restore-adopt.ts'
@@ -58,11 +59,13 @@ export const FOUNDED: { readonly [Name in OperatorAction['act']]: Cell<FoundedRe
     if (registry.switchover === null) return { ruling: 'repeat', why: 'no switchover is planned' }
     return change(registry, 'switchover-cancelled', { switchover: null })
   },
-  clear: ({ registry }, { node }) => {
+  clear: ({ registry }, { node }, _operator, { wallClock }) => {
     const wrong = barRefusal(registry, node)
     if (wrong !== null) return { ruling: 'refuse', refusal: wrong }
-    if (!registry.bars.includes(node)) return { ruling: 'repeat', why: `${node} is not barred` }
-    return { ruling: 'change', registry: withoutBar(registry, node), event: 'bar-lifted' }
+    const cleared = withoutErrors(registry, node, wallClock)
+    if (registry.bars.includes(node))
+      return { ruling: 'change', registry: withoutBar(cleared ?? registry, node), event: 'bar-lifted' }
+    return cleared === null ? { ruling: 'repeat', why: `${node} is not barred` } : change(cleared, 'errors-cleared', {})
   },
   pause: ({ registry }, { until }, { by, why }, { wallClock }) => {
     if (until <= wallClock || until - wallClock > LIMITS.pauseMs) {

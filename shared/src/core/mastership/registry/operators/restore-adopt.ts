@@ -3,7 +3,7 @@ import { assert } from '../../../../base/assert.ts'
 import { type Epoch, sameToken, type Token, type Version } from '../../../../base/ids.ts'
 import { ordersAfter } from '../eligibility/orders.ts'
 import { type Best, bestOf } from '../eligibility/restore-best.ts'
-import { switchesAfterRestore } from '../eligibility/switches.ts'
+import { switchesAfterRestore } from '../planner/limits.ts'
 import type { Created, FoundedRegistry, KnownGrant, Recovery, StoredGrant } from '../types.ts'
 
 /**

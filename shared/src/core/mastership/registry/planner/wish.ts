@@ -1,11 +1,13 @@
-/** EL8: a planned switchover that the master itself asks for, for example to go home. The same checks apply as for an operator's. */
+/** PL3: a planned switchover that a master asks for although it delivers, for example to go home. It has the limits of an operator's, and is a trial. */
 import { sameToken } from '../../../../base/ids.ts'
 import { LIMITS } from '../../../../base/limits.ts'
+import { waitOf } from '../../../../formats/node-errors.ts'
+import { askSwitchover } from '../grants/switchover.ts'
 import type { RegistryContext, RegistryInput, RegistryStep } from '../messages.ts'
 import { carryOut } from '../operators/operator.ts'
 import { refuse } from '../refused-request.ts'
 import { type FoundedRegistry, type RegistryState, tokenOf } from '../types.ts'
-import { askSwitchover } from './switchover.ts'
+import { memoryOf, withTrial } from './memory.ts'
 
 type Founded = RegistryState & { readonly registry: FoundedRegistry }
 type Input = Extract<RegistryInput, { readonly kind: 'switchover' }>
@@ -22,8 +24,18 @@ export function switchover(state: Founded, input: Input, context: RegistryContex
     const why = `${planned.by} has planned a switchover: ${planned.why}`
     return refuse(state, input, { code: 'NOT_ELECTABLE', why, retryAfterMs: null })
   }
+  const { wallClock } = context
+  const failure = waitOf(memoryOf(registry), to, wallClock)
+  if (failure !== undefined) {
+    const why = `${to} has failed as master: ${failure.why}`
+    return refuse(state, input, { code: 'SETTLING', why, retryAfterMs: failure.retryAt - wallClock })
+  }
   const why = input.why.slice(0, LIMITS.operatorTextCharacters)
-  const asked = { act: 'switchover', id, to, at: context.wallClock } as const
+  const asked = { act: 'switchover', id, to, at: wallClock } as const
   const ruling = askSwitchover(state, asked, { by, why }, context)
-  return carryOut(state, input, ruling, { by, why, repeated: 'switchover-repeated' })
+  const tried =
+    ruling.ruling === 'change' && ruling.registry.status === 'founded'
+      ? { ...ruling, registry: withTrial(ruling.registry, to, 0, wallClock) }
+      : ruling
+  return carryOut(state, input, tried, { by, why, repeated: 'switchover-repeated' })
 }

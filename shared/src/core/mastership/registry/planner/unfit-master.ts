@@ -5,7 +5,7 @@ import { moveInMs } from '../../placement/single-move.ts'
 import type { RegistryContext } from '../messages.ts'
 import { currentReport, freshReport } from '../nodes/cut.ts'
 import type { FoundedRegistry, Hearing } from '../types.ts'
-import { hasJustSwitched } from './switches.ts'
+import { hasJustSwitched } from './limits.ts'
 
 /** How long the claimant must still wait, and the grounds for a grant. Null if it may not replace the master. */
 export function judgeMove(

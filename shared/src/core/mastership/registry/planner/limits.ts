@@ -1,12 +1,12 @@
-/** EL8: limits how often a living master is replaced. Never delays the replacement of a dead master, or of one with an order against it. */
+/** EL8: limits how often a living master is replaced. Never delays the replacement of a dead master, or of one that fails. */
 
 import type { Instant, NodeId, UnixMs } from '../../../../base/ids.ts'
 import type { Hold, RegistryView } from '../../../../formats/registry-view.ts'
 import type { Claim, Resignation } from '../../../../formats/statements/types.ts'
+import { refusal } from '../eligibility/electable.ts'
+import { masterSessionHasClosed, silenceRefusal } from '../eligibility/hearing.ts'
 import type { Refusal, RegistryContext } from '../messages.ts'
 import type { FoundedRegistry, Hearing, KnownGrant, Switches } from '../types.ts'
-import { refusal } from './electable.ts'
-import { masterSessionHasClosed, silenceRefusal } from './hearing.ts'
 
 const HOUR_MS = 3_600_000
 
@@ -95,7 +95,7 @@ function isUnforced({ claim: { evidence }, resignation }: Claimed, registry: Fou
   )
 }
 
-/** An order against the master or a split demands the switch, or the master cannot go on. */
+/** An order, a split or the errors of the master demand the switch, or the master cannot go on. */
 export function isForced(
   { orders, switchover }: Pick<RegistryView, 'orders' | 'switchover'>,
   isUnable: boolean,

@@ -1,0 +1,57 @@
+/** PL4: what the planner remembers: errors, the nodes that have failed as master, and its last move. The caller raises the version. */
+import { pauseAfter } from '../../../../base/backoff.ts'
+import type { Epoch, NodeId, UnixMs } from '../../../../base/ids.ts'
+import { LIMITS } from '../../../../base/limits.ts'
+import { inForce, type NodeErrors, type Severity } from '../../../../formats/node-errors.ts'
+import type { FoundedRegistry, PlannerMemory, Trial } from '../types.ts'
+
+const BLANK: PlannerMemory = { errors: [], failures: [], trial: null }
+
+export function memoryOf({ planner }: FoundedRegistry): PlannerMemory {
+  return planner ?? BLANK
+}
+
+/** The trial of the present master; null if no move of the planner has brought it, or the trial is over. */
+export function runningTrial(registry: FoundedRegistry, wallClock: UnixMs): Trial | null {
+  const { trial } = memoryOf(registry)
+  return trial?.node === registry.master && trial.epoch === registry.epoch && wallClock < trial.until ? trial : null
+}
+
+export function withErrors(registry: FoundedRegistry, entry: NodeErrors, wallClock: UnixMs): FoundedRegistry {
+  const memory = memoryOf(registry)
+  const others = inForce(memory.errors, wallClock).filter(
+    ({ node, from }) => node !== entry.node || from !== entry.from,
+  )
+  return { ...registry, planner: { ...memory, errors: [...others, entry] } }
+}
+
+/** The present master has failed. Each failure in a row doubles its wait. */
+export function withFailure(registry: FoundedRegistry, why: string, severity: Severity, at: UnixMs): FoundedRegistry {
+  const memory = memoryOf(registry)
+  const { master: node } = registry
+  const known = inForce(memory.failures, at)
+  const times = (known.find((one) => one.node === node)?.times ?? 0) + 1
+  const retryAt = (at + pauseAfter(times, LIMITS.failureWait)) as UnixMs
+  const failure = { node, why, severity, times, at, retryAt, until: (retryAt + LIMITS.homeForgetMs) as UnixMs }
+  return { ...registry, planner: { ...memory, failures: [...known.filter((one) => one.node !== node), failure] } }
+}
+
+/**
+ * The next epoch is a trial of `node`. Its earlier failure lapses with the trial, unless it fails again.
+ * @param severity how badly the present master does
+ */
+export function withTrial(registry: FoundedRegistry, node: NodeId, severity: Severity, at: UnixMs): FoundedRegistry {
+  const memory = memoryOf(registry)
+  const until = (at + LIMITS.trialMs) as UnixMs
+  const failures = inForce(memory.failures, at).map((one) => (one.node === node ? { ...one, retryAt: at, until } : one))
+  const trial = { node, epoch: (registry.epoch + 1) as Epoch, severity, until }
+  return { ...registry, planner: { ...memory, failures, trial } }
+}
+
+/** An operator clears the node. Null if nothing is remembered of it. */
+export function withoutErrors(registry: FoundedRegistry, node: NodeId, wallClock: UnixMs): FoundedRegistry | null {
+  const { errors, failures, trial } = memoryOf(registry)
+  if (![...inForce(errors, wallClock), ...inForce(failures, wallClock)].some((one) => one.node === node)) return null
+  const isOther = (one: { readonly node: NodeId }) => one.node !== node
+  return { ...registry, planner: { errors: errors.filter(isOther), failures: failures.filter(isOther), trial } }
+}

@@ -1,0 +1,59 @@
+/** The types of the state that a node keeps about what masters deliver. */
+import type { ClusterId, Height, Instant, NodeId, Round, Token } from '../../../base/ids.ts'
+import type { DeliveryMessage, VotesSeen } from '../../../formats/peer-messages.ts'
+import { NEVER } from '../peers/types.ts'
+
+/** A prevote of this master that another cluster has not matched yet. */
+export interface Awaited {
+  readonly height: Height
+  readonly round: Round
+  readonly since: Instant
+}
+
+/** How long this master has waited for the votes of another master. */
+export interface Arrivals {
+  readonly token: Token
+  readonly awaited: Awaited | null
+  /** The last waits in ms, oldest first. */
+  readonly waits: readonly number[]
+  /** A wait has ended since the last look. */
+  readonly isFresh: boolean
+}
+
+/** What a standby has seen of the master of `token`. */
+export interface Watch {
+  readonly token: Token
+  /** Whether each of the last looks has found a fault, since the last error. */
+  readonly looks: readonly boolean[]
+  /** The number of errors, and when the last was reported. */
+  readonly errors: number
+  readonly reportedAt: Instant
+  /** How many blocks the cluster was behind the other members at the last look. */
+  readonly gap: number
+  /** The height of this node's engine when it first saw it under this token. */
+  readonly engineFrom: number | null
+}
+
+type Told<Message> = ReadonlyMap<NodeId, Omit<Message, 't'> & { readonly at: Instant }>
+
+export interface DeliveryState {
+  /** On a master. */
+  readonly arrivals: ReadonlyMap<ClusterId, Arrivals>
+  readonly timedAt: Instant
+  /** The last words of the masters of other clusters about this one. */
+  readonly seen: Told<VotesSeen>
+  /** The last words of the nodes of this cluster, this one included. */
+  readonly told: Told<DeliveryMessage>
+  readonly watch: Watch | null
+  /** The last results of this node's engine, by height. */
+  readonly engineResults: ReadonlyMap<number, string>
+}
+
+export const BLANK_DELIVERY: DeliveryState = {
+  arrivals: new Map(),
+  timedAt: NEVER,
+  seen: new Map(),
+  told: new Map(),
+  watch: null,
+  engineResults: new Map(),
+}
