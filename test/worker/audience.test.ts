@@ -72,6 +72,7 @@ async function onStage(work: (stage: Stage) => Promise<void>, more: Partial<Audi
           return cluster === CLUSTERS[0] ? stage.answer : TAKEN
         },
         foreignSilence: async () => success(null),
+        tally: async () => success(null),
       }),
       meanwhile: (promise) => void under.push(promise),
       ...more,

@@ -243,7 +243,7 @@ export class TestNode {
   }
 
   /** Sends a request about a token that needs no statement. The token may be part of a whole view. */
-  async ask(message: Unnumbered<'confirm' | 'recovered' | 'verified' | 'switchover'>): Promise<Reply> {
+  async ask(message: Unnumbered<'confirm' | 'recovered' | 'verified' | 'switchover' | 'masterError'>): Promise<Reply> {
     this.#request += 1
     const request = this.#request
     const { generation, epoch } = message.token

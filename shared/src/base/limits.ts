@@ -317,7 +317,7 @@ export const LIMITS = {
   slowLastsMs: 10_000 as Ms,
   slowForgetMs: 30_000 as Ms,
   /** PL1: from this wait on, votes count as late although no figure explains it; and from this wait on as missed. */
-  lateVoteMs: 150 as Ms,
+  lateVoteMs: 100 as Ms,
   missedVoteMs: 1_000 as Ms,
   /** PL2: a standby reports an error at most this often, and the arbiter takes one that comes sooner than `errorRepeatMs` for the same. */
   errorEveryMs: 3_000 as Ms,
@@ -327,6 +327,8 @@ export const LIMITS = {
   errorForgetMs: 60_000 as Ms,
   /** PL4: how long a new master is on trial, and how long a node waits after each failure in a row. */
   trialMs: 60_000 as Ms,
+  /** PL4: a new fault of a master ends the wait of its standby after so long. */
+  lastingFaultMs: 20_000 as Ms,
   failureWait: { firstMs: 30_000, mostMs: 3_600_000 },
   /** EL9: a master goes home when nothing was wrong for this long, times the changes of master that its cluster has had within `homeForgetMs`. */
   homeAfterMs: 300_000 as Ms,

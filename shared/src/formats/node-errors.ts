@@ -42,10 +42,10 @@ export interface Failure {
   /** The count that caused the switch, and its last error. */
   readonly why: string
   readonly severity: Severity
-  /** Its failures since its last trial without one. */
+  /** How often it has failed, each time within six hours of the last wait. */
   readonly times: number
   readonly at: UnixMs
-  /** Before then it replaces only a master that does worse. */
+  /** Before then it replaces only a master that does worse, or has a new fault. */
   readonly retryAt: UnixMs
   readonly until: UnixMs
 }

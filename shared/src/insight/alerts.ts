@@ -297,7 +297,7 @@ const TABLE = {
     meaning:
       'The master was ordered away, but stays master, because no other node can take over. The arbiter also raises it while a master has [too many errors](moves.md) and no standby could do better.',
     remedy:
-      '`baton explain c1` says why. Start the standby (`systemctl start baton` on its host), or end a pause (`baton resume c1`).',
+      '`baton explain c1` says why. Start the standby (`systemctl start baton` on its host), end a pause (`baton resume c1`), or end the wait of a standby that has failed as master (`baton clear c1-n2`).',
   },
   'no-standby': {
     health: 'unhealthy',

@@ -312,6 +312,7 @@ export const toAuthoritySchema = z.discriminatedUnion('t', [
     token: id.token,
     error: z.enum(DELIVERY_ERRORS),
     why: id.why,
+    forMs: id.count,
     couldDoBetter: z.boolean(),
   }),
   z.object({ t: z.literal('shown'), credential: credential.nullable(), reshape: id.jws.nullable() }),

@@ -245,6 +245,10 @@ test('operating.md looks at a cluster, and switches it', async () => {
   ])
 })
 
+test('moves.md clears a node', async () => {
+  await reader.follow('docs/moves.md', [{ command: 'baton clear', answer: 'c1' }])
+})
+
 test('alerts.md checks the signature of a webhook', async () => {
   const body = '{"format":"baton-alert/1"}'
   await reader.follow('docs/alerts.md', [

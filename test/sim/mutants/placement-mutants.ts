@@ -3,6 +3,8 @@ import { type Mutant, mutant } from './mutant.ts'
 
 const SINGLE_MOVE = 'mastership/placement/single-move.ts'
 
+const PLANNER = 'mastership/registry/planner'
+
 const ALL: readonly Mutant[] = [
   mutant(
     'no-single-move',
@@ -48,10 +50,52 @@ const ALL: readonly Mutant[] = [
   ),
   mutant(
     'slow-master-stays',
-    'a slow master never gives way',
-    'node/moves/planned-moves.ts',
-    'const slow = isLeading(state) ? lastingSlowness(state, node) : null',
-    'const slow = isLeading(state) ? null : lastingSlowness(state, node)',
+    'the figures of a master do not explain its late votes',
+    'node/delivery/faults.ts',
+    'const slow = slownessNow(state, master)',
+    'const slow = slownessNow(state, state.config.election.node)',
+  ),
+  mutant(
+    'votes-not-timed',
+    'no master tells another member that its votes are late',
+    'node/delivery/watch.ts',
+    '  tellLateVotes(step)\n',
+    '',
+  ),
+  mutant(
+    'result-not-compared',
+    'a standby does not hold a wrong result against its master',
+    'node/delivery/faults.ts',
+    'if (height === null) return null',
+    'if (height === null || height >= 0) return null',
+  ),
+  mutant(
+    'api-not-probed',
+    'a standby does not hold a silent API against its master',
+    'node/delivery/watch.ts',
+    'isUnserved(state, master, now) ? notServing(master) : null',
+    'isUnserved(state, node, now) ? notServing(master) : null',
+  ),
+  mutant(
+    'engine-not-compared',
+    'a standby does not compare the engine of its master with its own',
+    'node/delivery/engine-faults.ts',
+    'if (own.problem !== null || chain === null',
+    'if (own.problem === null || chain === null',
+  ),
+  mutant(
+    'errors-not-kept',
+    'the arbiter forgets each error with the next',
+    `${PLANNER}/errors.ts`,
+    'const { counts = {}, score = 0 } = known ?? {}',
+    'const { counts = {} } = known ?? {}\n  const score = 0',
+  ),
+  mutant(
+    'failure-forgotten',
+    'a node that has failed as master need not wait',
+    `${PLANNER}/memory.ts`,
+    '(at + pauseAfter(times, LIMITS.failureWait)) as UnixMs',
+    'at',
   ),
   mutant(
     'link-without-trial',
@@ -71,6 +115,12 @@ const SITUATIONS: Readonly<Record<string, Partial<Mutant>>> = {
   'no-side': { staying: { clusters: 5, strikes: ['deadMember', 'partedSites'] } },
   'slow-standby-stays': { staying: { strikes: ['slowNode'] } },
   'slow-master-stays': { staying: { strikes: ['slowNode'] } },
+  'votes-not-timed': { staying: { clusters: 4, nodes: 2, ailments: ['maintenance', 'lossyUplink'] } },
+  'result-not-compared': { staying: { clusters: 4, nodes: 2, ailments: ['maintenance', 'wrongResults'] } },
+  'api-not-probed': { staying: { clusters: 1, nodes: 2, ailments: ['hungApi'] } },
+  'engine-not-compared': { staying: { clusters: 1, nodes: 2, ailments: ['failingEngine'] } },
+  'errors-not-kept': { staying: { clusters: 1, nodes: 2, ailments: ['hungApi'] } },
+  'failure-forgotten': { staying: { clusters: 2, nodes: 2, ailments: ['narrowUplink'] } },
   'link-without-trial': { staying: { clusters: 3, strikes: ['lostHost'] } },
 }
 

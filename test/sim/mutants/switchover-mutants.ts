@@ -82,7 +82,7 @@ const ALL: readonly Mutant[] = [
         find: "(evidence.kind === 'resigned' || evidence.kind === 'planned') && !isForced",
         replace: "evidence.kind === 'resigned' && !isForced",
       },
-      { file: SWITCHOVER, find: 'return settlingFor(holdsOf(registry), node, wallClock)', replace: 'return null' },
+      { file: SWITCHOVER, find: 'settlingFor(holdsOf(registry), node, wallClock)', replace: 'null' },
     ],
   },
 ]

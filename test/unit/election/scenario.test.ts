@@ -62,17 +62,14 @@ describe('a cluster of three', () => {
     expect(world.registry().epoch).toBe(2)
   })
 
-  it('[EL2] lets a master that was stalled, and woke up before it was replaced, hand over', () => {
-    const { world, since } = settled()
+  it('[EL2] keeps a master that was stalled, and woke up before it was replaced', () => {
+    const { world } = settled()
     world.freeze(A)
     world.advance(LAN.suspectAfterMs + 2 * LAN.heartbeatMs)
     expect(world.role(B)).not.toBe('master')
     world.thaw(A)
-    world.until(() => world.role(B) === 'master', 100)
-    expect(masterAfter(world, B, since)).toBeLessThan(LAN.suspectAfterMs + 4 * LAN.heartbeatMs)
-    expect(world.claims.at(-1)!.claim.evidence.kind).toBe('resigned')
     world.advance(5_000)
-    expect(world.registry().epoch).toBe(2)
+    expect([world.role(A), world.registry().epoch]).toEqual(['master', 1])
   })
 
   it('[EL2] does not suspect the master because of a silence during which this node was stalled itself', () => {

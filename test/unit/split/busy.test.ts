@@ -36,6 +36,8 @@ describe.each([
     (node) => {
       const keeps = (before: readonly number[]) => {
         const world = start()
+        // The arbiter's grace after its start.
+        world.run(2_000)
         pause(world, node, [...before, 850])
         expect(violations(world)).toEqual([])
         return epochOf(world, 'c1') === 1 && syncSetOf(world, 'c1').join() === 'c1-n1,c1-n2'

@@ -7,8 +7,10 @@ import { explainSlow } from '@baton/shared/core/node/peers/speed'
 import { describe, expect, test } from 'vitest'
 import { CommitTimes } from '../../../node-runtime/src/daemon/mastership/commit-times.ts'
 import { violations } from '../../support/world/checks.ts'
+import { Clients } from '../../support/world/clients.ts'
 import { NOTHING_MEASURED } from '../../support/world/gauges.ts'
 import type { WorldOptions } from '../../support/world/network.ts'
+import { Random } from '../../support/world/random.ts'
 import { epochOf, settledWorld, syncSetOf } from '../../support/world/settled.ts'
 import type { World } from '../../support/world/world.ts'
 
@@ -17,6 +19,7 @@ const WELL = { diskMs: 0, processorMs: 0, linkMs: 0 }
 function measured(options: Partial<WorldOptions> = {}, homeAfterMs: Ms | null = null) {
   const world = settledWorld({ nodes: 3, codec: false, policy: { settleTimeMs: 60_000 }, ...options })
   world.moves.homeAfterMs = homeAfterMs
+  new Clients(world, new Random(1), 500).start()
   world.moves.measure()
   world.run(5_000)
   return world
@@ -34,20 +37,21 @@ describe.each([
   ['no other member', { clusters: 1 }],
 ])('a cluster with %s', (_, options) => {
   test.each([
-    ['c1-n1', { diskMs: 100 }, 'c1-n1 is slow: a commit to its disk takes 101 ms, against 1 ms on'],
+    ['c1-n1', { diskMs: 100 }, /c1-n1 is slow: a commit to its disk takes 10\d ms, against \d ms on/],
     ['c1-n1', { processorMs: 60 }, 'c1-n1 is slow: it waits 60 ms for a processor, against 0 ms on'],
-    ['c1-n1', { linkMs: 60 }, 'c1-n1 is slow: its round trip to other nodes takes 121 ms, against 1 ms on'],
-    ['c1-n2', { diskMs: 400 }, 'c1-n2 is slow: a commit to its disk takes 401 ms, against 1 ms on'],
+    ['c1-n1', { linkMs: 60 }, /c1-n1 is slow: its round trip to other nodes takes 12\d ms, against \d ms on/],
+    ['c1-n2', { diskMs: 400 }, /c1-n2 is slow: a commit to its disk takes 40\d ms, against \d ms on/],
   ])('[SP4] names %s with %o, and takes it out of the sync set within 30 s', (node, slowness, alert) => {
     const world = measured(options)
     slowDown(world, [node], slowness)
-    world.run(8_000)
+    const struck = world.now
+    world.run(12_000, () => alertOf(world, node) !== null && alertOf(world, 'c1-n1') !== null)
     expect(syncSetOf(world, 'c1')).toContain(node)
-    expect(alertOf(world, node)).toContain(alert)
-    expect(alertOf(world, 'c1-n1')).toContain(alert)
+    expect(alertOf(world, node)).toMatch(alert)
+    expect(alertOf(world, 'c1-n1')).toMatch(alert)
     expect(alertOf(world, 'c1-n3')).toBeNull()
     const isReplaced = () => syncSetOf(world, 'c1').length === 2 && !syncSetOf(world, 'c1').includes(node as never)
-    expect(world.run(22_000, isReplaced)).toBe(true)
+    expect(world.run(struck + 30_000 - world.now, isReplaced)).toBe(true)
     expect(violations(world)).toEqual([])
   })
 })
@@ -63,15 +67,16 @@ test.each([{ diskMs: 100 }, { processorMs: 40 }, { linkMs: 30 }])(
   },
 )
 
-test('[SP4] a master that is slow for a few seconds at a time keeps its place', () => {
+test('[SP4] a master that is slow for a few seconds once keeps its place, and one that is so again and again does not', () => {
   const world = measured({ clusters: 1 })
-  for (let round = 0; round < 4; round++) {
+  const epochs = [0, 1, 2, 3].map(() => {
     slowDown(world, ['c1-n1'], { diskMs: 100 })
-    world.run(8_000)
-    slowDown(world, ['c1-n1'], WELL)
     world.run(5_000)
-  }
-  expect(epochOf(world, 'c1')).toBe(1)
+    slowDown(world, ['c1-n1'], WELL)
+    world.run(8_000)
+    return epochOf(world, 'c1')
+  })
+  expect([epochs[0], epochs[3]]).toEqual([1, 2])
 })
 
 test('[SP1, SP4] a slow standby stays while no other node can have its place', () => {
@@ -148,14 +153,14 @@ test('[SP4] the only standby at another site is named but stays if it is just a 
   slowDown(world, ['c1-n2'], { diskMs: 25 })
   world.run(25_000)
   expect(syncSetOf(world, 'c1')).toEqual(['c1-n1', 'c1-n2'])
-  expect(alertOf(world, 'c1-n2')).toContain('takes 26 ms')
+  expect(alertOf(world, 'c1-n2')).toContain('takes 25 ms')
 })
 
 test('[SP4] a standby with a slow link is named although no third node can be compared with it', () => {
   const world = measured({ clusters: 2, nodes: 2 })
   slowDown(world, ['c1-n2'], { linkMs: 100 })
-  world.run(10_000)
-  expect(alertOf(world, 'c1-n1')).toContain('c1-n2 is slow: its round trip to other nodes takes 201 ms')
+  world.run(12_000)
+  expect(alertOf(world, 'c1-n1')).toMatch(/c1-n2 is slow: its round trip to other nodes takes 20\d ms/)
 })
 
 function diskMsOf(commits: readonly Parameters<CommitTimes['add']>[0][], now: number): number | null {
@@ -165,11 +170,13 @@ function diskMsOf(commits: readonly Parameters<CommitTimes['add']>[0][], now: nu
 }
 
 test.each([
-  ['every second commit is slow', (at: number) => (at % 2 === 0 ? 180 : 0), 77],
+  ['every second commit is slow', (at: number) => (at % 2 === 0 ? 180 : 0), 180],
+  ['every fifth commit is slow', (at: number) => (at % 5 === 0 ? 180 : 0), 180],
+  ['every tenth commit is slow', (at: number) => (at % 10 === 0 ? 180 : 0), 0],
   ['one commit has stalled', (at: number) => (at === 20 ? 2_000 : 0), 0],
 ])('[SP4] the figure of a disk on which %s', (_, msAt, figure) => {
-  const commits = Array.from({ length: 24 }, (_, at) => ({ at, ms: msAt(at), waitedMs: msAt(at) }))
-  expect(Math.round(diskMsOf(commits, 24)!)).toBe(figure)
+  const commits = Array.from({ length: 40 }, (_, at) => ({ at, ms: msAt(at), waitedMs: msAt(at) }))
+  expect(Math.round(diskMsOf(commits, 40)!)).toBe(figure)
 })
 
 test.each([

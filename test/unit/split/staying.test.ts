@@ -132,6 +132,19 @@ test('[SP1] no master drops its standby for a quorum that needs a master without
   expect(judge.verdict(15_000)).toMatchObject({ stuck: null, outcome: 'runs' })
 })
 
+test.each([0, 80, 170])(
+  '[SP1] no standby is dropped for a master that has just lost its arbiter nodes (after %i ms)',
+  (phaseMs) => {
+    const { world, judge } = judged({ nodes: 3, layout: 'two-company', majorities: 1, syncReplicas: 2 })
+    const half = ['c1-n1', 'c2-n1', 'c2-n3', 'c3-n1', 'c3-n3', 'c4-n2', 'c4-n3']
+    world.run(phaseMs)
+    judge.strike((wreck) => wreck.breakLinks('closed', (a, b) => half.includes(a.node) && !half.includes(b.node)))
+    judge.run(2_000)
+    expect(syncSetOf(world, 'c3')).toContain('c3-n2')
+    expect(judge.verdict(15_000)).toMatchObject({ stuck: null, outcome: 'runs' })
+  },
+)
+
 test.each([1, 2])('[SP1] a removal that has waited for the control plane needs its quorum again (%i)', (seed) => {
   const { world, judge } = judged({ seed, jitterMs: 10 })
   const half = ['c1-n1', 'c2-n1', 'c3-n1']

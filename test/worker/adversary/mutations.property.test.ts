@@ -169,7 +169,15 @@ const STATEMENTS: { readonly [T in ToAuthority['t']]?: readonly [string, Stateme
   findings: ['findings', 'findings'],
 }
 
-const REQUESTS: readonly ToAuthority['t'][] = ['claim', 'reshape', 'confirm', 'recovered', 'verified', 'switchover']
+const REQUESTS: readonly ToAuthority['t'][] = [
+  'claim',
+  'reshape',
+  'confirm',
+  'recovered',
+  'verified',
+  'switchover',
+  'masterError',
+]
 
 async function spoiltFrame(
   node: TestNode,

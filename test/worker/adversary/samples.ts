@@ -196,6 +196,10 @@ export const FRAMES: Frames = {
   switchover: async ({ node, known: { generation, epoch } }) => {
     return { t: 'switchover', request: 900_007, token: { generation, epoch }, id: 's-1', to: node, why: 'it goes home' }
   },
+  masterError: async ({ known: { generation, epoch } }) => {
+    const error = { error: 'late-votes', why: 'its votes are late', forMs: 0, couldDoBetter: true } as const
+    return { t: 'masterError', request: 900_008, token: { generation, epoch }, ...error }
+  },
   shown: async ({ known: { credential, reshape = null } }) => ({ t: 'shown', credential, reshape }),
   here: async () => ({ t: 'here', question: 'nobody has asked' }),
   results: async (node) => ({

@@ -2,13 +2,15 @@
 import { connect } from 'node:net'
 import { pauseAfter } from '@baton/shared/base/backoff'
 import type { NodeId } from '@baton/shared/base/ids'
-import { parseAddress } from '../../platform/sockets/address.ts'
+import { isLoopback, parseAddress } from '../../platform/sockets/address.ts'
 import type { Node } from '../node.ts'
 
 const EVERY_MS = 2_000
 const ANSWER_MS = 2_000
 /** A firewall may keep the nodes from each other's API on purpose. */
 const UNREACHED = { firstMs: EVERY_MS, mostMs: 60_000 }
+/** After ten minutes, another node's API counts as behind such a firewall. That node goes on probing it itself. */
+const FAILURES_MAX = 300
 
 interface Known {
   readonly address: string
@@ -26,7 +28,8 @@ export function probeApis({ state, config, clock, job }: Pick<Node, 'state' | 'c
     const others: readonly NodeId[] = syncSet.includes(config.node) ? syncSet : []
     const { peers } = state().election
     // A node that is down has no API either, and the election attends to that.
-    return members.filter(({ node }) => node === config.node || (others.includes(node) && peers.get(node)?.linkUp))
+    const isProbed = (node: NodeId) => others.includes(node) && peers.get(node)?.linkUp === true
+    return members.filter((one) => one.node === config.node || (isProbed(one.node) && !isOnlyOnItsHost(one)))
   }
   job({ everyMs: EVERY_MS }, async () => {
     const nodes = probed()
@@ -37,14 +40,20 @@ export function probeApis({ state, config, clock, job }: Pick<Node, 'state' | 'c
       const before = known.get(node)?.address === address ? known.get(node) : undefined
       if (before !== undefined && clock.now() < before.againAt) return
       const answers = await answersAt(address)
-      const hasAnswered = answers || before?.hasAnswered === true
       const failures = answers ? 0 : (before?.failures ?? 0) + 1
+      const hasAnswered = answers || (before?.hasAnswered === true && (node === config.node || failures < FAILURES_MAX))
       const againAt = hasAnswered ? 0 : clock.now() + pauseAfter(failures, UNREACHED)
       known.set(node, { address, hasAnswered, failures, againAt })
     })
     await Promise.all(probes)
   })
   return (): readonly NodeId[] => [...known].flatMap(([node, one]) => (one.hasAnswered && one.failures > 0 ? node : []))
+}
+
+/** A probe of such an address would reach this host. */
+function isOnlyOnItsHost({ apiAddress, peerAddress }: { readonly apiAddress: string; readonly peerAddress: string }) {
+  const isLocal = (text: string) => isLoopback(parseAddress(text)?.host ?? '')
+  return isLocal(apiAddress) && !isLocal(peerAddress)
 }
 
 /**

@@ -1,8 +1,8 @@
 /** SP4: the figure of the disk, from the times of the last commits. */
 import { LIMITS } from '@baton/shared/base/limits'
 
-/** The figure is the mean of the last commits without the slowest eighth. So it shows a disk that is slow every other time, but no single stall. */
-const COMMITS = { kept: 24, least: 3, leftOut: 1 / 8, keptMs: 120_000 }
+/** The figure is the slowest of the last commits without the slowest eighth. A block takes several commits, so a disk that is slow more often than that delays most blocks. */
+const COMMITS = { kept: 40, least: 3, leftOut: 1 / 8, keptMs: 120_000 }
 
 /** The disk has taken at most `ms`, and at least `waitedMs`: in between, this thread had other work. */
 interface Commit {
@@ -22,8 +22,9 @@ export class CommitTimes {
   diskMs(now: number): number | null {
     const recent = this.#commits.filter(({ at }) => now - at < COMMITS.keptMs)
     if (recent.length < COMMITS.least) return null
-    const counted = recent.sort((a, b) => b.ms - a.ms).slice(Math.ceil(COMMITS.leftOut * recent.length))
-    const mean = (field: keyof Commit) => counted.reduce((sum, commit) => sum + commit[field], 0) / counted.length
-    return mean('ms') < LIMITS.slowLeastMs || mean('waitedMs') >= mean('ms') / 2 ? mean('ms') : null
+    const figure = (field: keyof Commit) =>
+      recent.map((commit) => commit[field]).sort((a, b) => b - a)[Math.ceil(COMMITS.leftOut * recent.length)]!
+    const ms = figure('ms')
+    return ms < LIMITS.slowLeastMs || figure('waitedMs') >= ms / 2 ? ms : null
   }
 }

@@ -195,6 +195,7 @@ export class CometbftEngine implements Omit<ChainEngine, 'heldBack'> {
       lastSigned: this.#ports.lastSigned,
       shown: this.#ports.strandedElsewhere,
       listenAddress: () => (remote === null ? homeAt(this.#ports.config.home).p2p.laddr : null),
+      onHanded: () => this.#standstill.helped(),
       log,
     })
     this.#stranded = stranded

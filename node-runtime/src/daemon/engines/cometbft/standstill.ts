@@ -64,6 +64,11 @@ export class Standstill {
     this.#since = this.#now()
   }
 
+  /** The process was given what it waited for, and gets a round to go on. */
+  helped(): void {
+    this.#activeAt = this.#now()
+  }
+
   /** Whether the last request for the block after this one was refused. A chain without blocks need not begin at 1. */
   lacksSignature(decided: number): boolean {
     return this.#refusedAt !== null && (decided === 0 || this.#refusedAt === decided + 1)

@@ -24,6 +24,8 @@ export interface StrandedPorts {
   readonly shown: () => readonly Shown[]
   /** The address at which the daemon listens for peers; null if its configuration is not on this host. */
   readonly listenAddress: () => string | null
+  /** Called once for each height at which the daemon has taken votes. */
+  readonly onHanded: () => void
   readonly log: Log
 }
 
@@ -35,6 +37,7 @@ export class StrandedVotes {
   #last: { readonly place: SignPlace; readonly since: number } | null = null
   #lacksVote = false
   #handedAt = Number.NEGATIVE_INFINITY
+  #handedHeight = 0
 
   constructor(ports: StrandedPorts) {
     this.#ports = ports
@@ -90,6 +93,8 @@ export class StrandedVotes {
         { host, port: address.port },
         votes.map((vote) => Buffer.from(vote, 'base64')),
       )
+      if (height !== this.#handedHeight) this.#ports.onHanded()
+      this.#handedHeight = height
       const sentence = `the engine has got the votes for height ${height} that an earlier master has signed and could not send`
       log.info({ event: 'engine-votes-handed', height }, sentence)
     } catch (error) {

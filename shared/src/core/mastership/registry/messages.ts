@@ -117,6 +117,8 @@ export interface MasterError {
   readonly token: Token
   readonly error: DeliveryError
   readonly why: string
+  /** For how long it has found errors without a break. */
+  readonly forMs: number
   /** The standby is shown to work where its master fails. */
   readonly couldDoBetter: boolean
 }

@@ -106,8 +106,8 @@ export function unsignedInput(node: NodeId, from: RequestRef, request: UnsignedR
     case 'switchover':
       return { kind: 'switchover', ...common, id: request.id, to: request.to, why: request.why }
     case 'masterError': {
-      const { error, why, couldDoBetter } = request
-      return { kind: 'masterError', ...common, error, why, couldDoBetter }
+      const { error, why, forMs, couldDoBetter } = request
+      return { kind: 'masterError', ...common, error, why, forMs, couldDoBetter }
     }
   }
 }

@@ -1,12 +1,15 @@
 /** PL1: a master times the prevotes of the other members against its own, and tells the nodes of a member whose votes are late. */
 import { type ClusterId, type Instant, sameToken } from '../../../base/ids.ts'
 import { LIMITS } from '../../../base/limits.ts'
+import { faultsTolerated } from '../../../base/quorum.ts'
 import type { Vote } from '../../../formats/votes/messages.ts'
+import { proposer } from '../../chain/consensus/proposer.ts'
 import { allVotes } from '../../chain/consensus/vote-keeper.ts'
 import { type CurrentStep, sendTo, setDelivery } from '../current-step.ts'
 import { votingMasters } from '../peers/masters.ts'
 import { isLeading, type NodeState, tipHeight } from '../state.ts'
-import type { Arrivals } from './types.ts'
+import { votersNow } from '../voters.ts'
+import type { Arrivals, Awaited } from './types.ts'
 
 /** A fast chain is only sampled. */
 const TIME_EVERY_MS = 100
@@ -21,6 +24,7 @@ export function timeVotes(step: CurrentStep, { height, round }: Vote): void {
   const { now } = step.context
   if (now - delivery.timedAt < TIME_EVERY_MS || consensus.kind !== 'running' || consensus.height !== height) return
   const voted = new Set(allVotes(consensus.votes).flatMap((vote) => (vote.round >= round ? vote.cluster : [])))
+  const awaited = { height, round, proposer: proposer(consensus.setting.roster.clusters, height, round), since: now }
   const arrivals = new Map<ClusterId, Arrivals>()
   for (const { cluster, node, generation, epoch } of votingMasters(step.state)) {
     const known = delivery.arrivals.get(cluster) ?? {
@@ -30,10 +34,8 @@ export function timeVotes(step: CurrentStep, { height, round }: Vote): void {
       isFresh: false,
     }
     const isAhead = voted.has(cluster) || (peers.heights.get(node) ?? 0) >= height
-    arrivals.set(
-      cluster,
-      isAhead ? ended(known, now) : { ...known, awaited: known.awaited ?? { height, round, since: now } },
-    )
+    const waiting = { ...known, awaited: known.awaited ?? awaited }
+    arrivals.set(cluster, isAhead ? ended(cluster, waiting, waiting.awaited, now) : waiting)
   }
   setDelivery(step, { arrivals, timedAt: now })
 }
@@ -44,12 +46,27 @@ export function noteArrival(step: CurrentStep, { cluster, height, round }: Vote)
   const known = arrivals.get(cluster)
   const awaited = known?.awaited ?? null
   if (awaited === null || height < awaited.height || (height === awaited.height && round < awaited.round)) return
-  setDelivery(step, { arrivals: new Map(arrivals).set(cluster, ended(known!, step.context.now)) })
+  setDelivery(step, { arrivals: new Map(arrivals).set(cluster, ended(cluster, known!, awaited, step.context.now)) })
 }
 
-function ended({ token, awaited, waits }: Arrivals, now: Instant): Arrivals {
-  const ms = awaited === null ? 0 : now - awaited.since
-  return { token, awaited: null, waits: [...waits.slice(1 - WAITS.kept), ms], isFresh: true }
+function ended(cluster: ClusterId, { token, waits }: Arrivals, { since, proposer }: Awaited, now: Instant): Arrivals {
+  // The vote of a proposer travels with its block, so it is never late against that of this master.
+  if (proposer === cluster) return { token, awaited: null, waits, isFresh: true }
+  return { token, awaited: null, waits: [...waits.slice(1 - WAITS.kept), { ms: now - since, proposer }], isFresh: true }
+}
+
+/** A proposer can send its block late to one member, whose vote is then truly late. So the turns of as many proposers as may lie are left out. */
+function countedWaits(waits: Arrivals['waits'], liars: number): readonly number[] {
+  const turns = [...Map.groupBy(waits, (wait) => wait.proposer).values()].map((own) => own.map(({ ms }) => ms))
+  const honest = turns.sort((a, b) => sum(b) - sum(a)).slice(liars)
+  return honest
+    .flat()
+    .sort((a, b) => b - a)
+    .slice(WAITS.leftOut)
+}
+
+function sum(figures: readonly number[]): number {
+  return figures.reduce((all, one) => all + one, 0)
 }
 
 /** Called at each look. While the chain stands, every member is told, because it may stand for a wrong result. */
@@ -92,9 +109,10 @@ function ofPresentMasters(state: NodeState, now: Instant): readonly (readonly [C
 }
 
 /** A vote that is still missing counts for as long as the chain has waited for it, or has gone on without it. The time of an idle chain does not count. */
-function figureOf({ consensus, delivery }: NodeState, { awaited, waits, isFresh }: Arrivals, now: Instant) {
-  const counted = waits.toSorted((a, b) => a - b).slice(0, -WAITS.leftOut)
-  const meanMs = counted.reduce((sum, ms) => sum + ms, 0) / Math.max(1, counted.length)
+function figureOf(state: NodeState, { awaited, waits, isFresh }: Arrivals, now: Instant) {
+  const { consensus, delivery } = state
+  const counted = countedWaits(waits, faultsTolerated(votersNow(state).length))
+  const meanMs = sum(counted) / Math.max(1, counted.length)
   const isWaiting = consensus.kind === 'running' && consensus.height === awaited?.height
   const openMs = awaited === null ? 0 : (isWaiting ? now : delivery.timedAt) - awaited.since
   const isMissing = openMs >= LIMITS.missedVoteMs

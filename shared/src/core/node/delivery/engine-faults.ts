@@ -34,10 +34,14 @@ export function engineFault(master: NodeId, { own, others, results, from }: Engi
 
   const result = its === null ? undefined : results.get(its.height)
   if (its !== null && result !== undefined && result !== its.result) {
-    const isShared = others.some((other) => other.chain?.height === its.height && other.chain.result === result)
+    const sharing = (hash: string) =>
+      others.filter(({ node, chain: one }) => node !== master && one?.height === its.height && one.result === hash)
+        .length
     const why = `the engine of ${master} has another application hash at height ${its.height} than the other nodes`
     // An engine executes the next block only if that block confirms its hash. And a chain would not stall for the hash of a standby.
-    if (isShared || chain.height > its.height || standing.stalled) return { error: 'result-mismatch', why }
+    const lead = sharing(result) - sharing(its.result)
+    if (lead > 0 || chain.height > its.height || (lead === 0 && standing.stalled))
+      return { error: 'result-mismatch', why }
   }
   if (standing.membership !== 'in') return null
   const missed = Math.min(standing.missedInRow, standing.height - from - 2)

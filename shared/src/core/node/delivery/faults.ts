@@ -23,6 +23,9 @@ export interface Fault {
 /** A master that lacks so many blocks does not follow its chain. */
 export const BLOCKS_BEHIND = 3
 
+/** No vote waits for more commits or round trips of a standby. */
+const COMMITS_OF_VOTE = 10
+
 /** What the masters of the other voters say of this cluster's master. */
 export interface Testimony {
   readonly words: readonly Omit<VotesSeen, 't'>[]
@@ -72,8 +75,11 @@ export function lateVotes(
   if ((isUnfit(fitness) || ability !== 'yes') && config.engine !== true) return null
   const slow = slownessNow(state, master)
   const cause = slow === null ? '' : `; ${describeSlowness(master, slow)}`
-  const isHeldUp = (node: NodeId) => node !== master && (isUnheard(election, node, now) || countsAsSlow(state, node))
+  const lateMs = vouched(testimony, (word) => word.lateMs)
   // The master waits for its standbys, so a slow or silent one makes its votes late, too.
+  const explainedMs = (node: NodeId) =>
+    COMMITS_OF_VOTE * (countsAsSlow(state, node) ? state.peers.speeds.slow.get(node)!.figure : 0)
+  const isHeldUp = (node: NodeId) => node !== master && (isUnheard(election, node, now) || explainedMs(node) > lateMs)
   if (isCatchingUp || (slow === null && election.view?.syncSet.some(isHeldUp) === true)) return null
 
   const clearMs = vouched(testimony, ({ lateMs, standsOut }) => (standsOut ? lateMs : 0))
@@ -84,7 +90,6 @@ export function lateVotes(
       ? { error: 'behind', why: `${master} is ${gap} blocks behind the other members${cause}` }
       : { error: 'missed-votes', why: `the other members wait ${clearMs} ms for a vote of ${master}${cause}` }
   }
-  const lateMs = vouched(testimony, (word) => word.lateMs)
   if (isClear || (slow !== null && lateMs >= LIMITS.slowLeastMs))
     return { error: 'late-votes', why: `the votes of ${master} reach the other members ${lateMs} ms late${cause}` }
   // Where no member can time the votes, the figures must do.

@@ -7,6 +7,7 @@ import { NEVER } from '../peers/types.ts'
 export interface Awaited {
   readonly height: Height
   readonly round: Round
+  readonly proposer: ClusterId
   readonly since: Instant
 }
 
@@ -14,8 +15,8 @@ export interface Awaited {
 export interface Arrivals {
   readonly token: Token
   readonly awaited: Awaited | null
-  /** The last waits in ms, oldest first. */
-  readonly waits: readonly number[]
+  /** The last waits, oldest first, with the proposer of each round. */
+  readonly waits: readonly { readonly ms: number; readonly proposer: ClusterId }[]
   /** A wait has ended since the last look. */
   readonly isFresh: boolean
 }
@@ -28,9 +29,11 @@ export interface Watch {
   /** The number of errors, and when the last was reported. */
   readonly errors: number
   readonly reportedAt: Instant
+  /** The first of the errors that have followed each other without a break. */
+  readonly since: Instant
   /** How many blocks the cluster was behind the other members at the last look. */
   readonly gap: number
-  /** The height of this node's engine when it first saw it under this token. */
+  /** The height of this node's engine when it first saw it under this token, or lower after a fork. */
   readonly engineFrom: number | null
 }
 

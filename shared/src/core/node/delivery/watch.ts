@@ -58,17 +58,19 @@ function watchMaster(step: CurrentStep, master: NodeId, measured: Measured): voi
   const testimony = testimonyOf(state, measured.older, now)
   const gap = gapOf(state, testimony)
   const own = measured.engines.find((engine) => engine.node === node)
-  const engineFrom = before.engineFrom ?? own?.chain?.standing?.height ?? null
+  const height = own?.chain?.standing?.height
+  const engineFrom = height === undefined ? before.engineFrom : Math.min(before.engineFrom ?? height, height)
   const others = measured.engines.filter((engine) => engine !== own)
   const ofEngine =
     own === undefined || engineFrom === null
       ? null
       : engineFault(master, { own, others, results: state.delivery.engineResults, from: engineFrom })
-  const fault =
-    wrongResult(state, master, testimony) ??
-    ofEngine ??
-    (isUnserved(state, master, now) ? notServing(master) : null) ??
-    lateVotes(state, master, testimony, { now, isCatchingUp: gap < before.gap })
+  const ofVotes = lateVotes(state, master, testimony, { now, isCatchingUp: gap < before.gap })
+  const ofApi = isUnserved(state, master, now) ? notServing(master) : null
+  const faults = [wrongResult(state, master, testimony), ofEngine, ofApi, ofVotes].filter((one) => one !== null)
+  // A fault that this node shares must not hide one that it could mend.
+  const better = faults.find((one) => couldDoBetter(state, master, one, measured, now))
+  const fault = better ?? faults[0] ?? null
   const looks = [...before.looks, fault !== null].slice(-LOOKS.kept)
   const isSure = fault?.error === 'result-mismatch' || looks.filter(Boolean).length >= LOOKS.faulty
   // Looks come up to half an interval early or late.
@@ -79,17 +81,23 @@ function watchMaster(step: CurrentStep, master: NodeId, measured: Measured): voi
   }
   const errors = now - before.reportedAt < LIMITS.errorForgetMs ? before.errors + 1 : 1
   const { token } = before
-  const isBetter = couldDoBetter(state, master, fault, measured, now)
-  setDelivery(step, { watch: { token, looks: [], errors: isBetter ? errors : 0, reportedAt: now, gap, engineFrom } })
+  const isBetter = better !== undefined
+  const since = now - before.reportedAt < 2 * LIMITS.errorEveryMs ? before.since : now
+  setDelivery(step, {
+    watch: { token, looks: [], errors: isBetter ? errors : 0, reportedAt: now, since, gap, engineFrom },
+  })
   step.events.push({ kind: 'master-error', master, ...fault })
   // An older arbiter counts nothing. The master then asks for a switchover itself.
   if (state.election.view?.errors !== undefined)
-    step.send.push({ kind: 'masterError', error: { token, ...fault, couldDoBetter: isBetter } })
+    step.send.push({
+      kind: 'masterError',
+      error: { token, ...fault, forMs: Math.round(now - since), couldDoBetter: isBetter },
+    })
 }
 
 function watchOf({ delivery: { watch }, guard: { token } }: NodeState): Watch {
   if (watch !== null && sameToken(watch.token, token)) return watch
-  return { token, looks: [], errors: 0, reportedAt: NEVER, gap: 0, engineFrom: null }
+  return { token, looks: [], errors: 0, reportedAt: NEVER, since: NEVER, gap: 0, engineFrom: null }
 }
 
 function notServing(master: NodeId): Fault {

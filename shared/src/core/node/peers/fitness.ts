@@ -3,6 +3,7 @@
 import { pauseAfter } from '../../../base/backoff.ts'
 import type { ClusterId, Instant, NodeId } from '../../../base/ids.ts'
 import type { Ability, Fitness } from '../../../formats/fitness.ts'
+import { patienceMs } from '../../../formats/genesis/waits.ts'
 import type { FitnessMessage } from '../../../formats/peer-messages.ts'
 import { lasting } from '../../mastership/election/comparison.ts'
 import { isUnheard } from '../../mastership/election/detection.ts'
@@ -107,14 +108,20 @@ function measureAbility(state: NodeState, now: Instant): Ability {
   const holds = ({ acked }: { readonly acked: { readonly index: number } }) => acked.index >= barrier
   if (guard.policy.durability === 'required' && ![...followers.values()].some(holds)) return 'no'
   const { answeredAt, wasStalled } = election.authority
-  const isBacked = !wasStalled && answeredAt !== null && now - answeredAt < election.config.suspectAfterMs
+  const { suspectAfterMs, heartbeatMs } = election.config
+  const answerAgeMs = wasStalled || answeredAt === null ? Number.POSITIVE_INFINITY : now - answeredAt
+  const { syncSet } = guard.role.required
   // A link can fail in one direction.
-  const isMissing = (node: NodeId) =>
-    isUnheard(election, node, now) ||
-    (election.peers.get(node)?.heartbeat?.heardMasterMs ?? 0) >= election.config.suspectAfterMs
-  if (isBacked || !guard.role.required.syncSet.some(isMissing)) {
+  const missesStandbyFor = (ms: number) =>
+    syncSet.some(
+      (node) => isUnheard(election, node, now, ms) || (election.peers.get(node)?.heartbeat?.heardMasterMs ?? 0) >= ms,
+    )
+  if (answerAgeMs < suspectAfterMs || !missesStandbyFor(suspectAfterMs)) {
+    // SP1: the fault that took a standby may have taken the arbiter too. Only an answer that is newer than the loss shows otherwise.
+    const isUntested = missesStandbyFor(patienceMs(election.config) / 2) && !missesStandbyFor(answerAgeMs + heartbeatMs)
     // SP1: no quorum has answered this master, although its links may not have closed yet.
-    return log.keeping?.isTold === true && log.keeping.quorumSince === null ? 'unsure' : 'yes'
+    const lacksQuorum = log.keeping?.isTold === true && log.keeping.quorumSince === null
+    return isUntested || lacksQuorum ? 'unsure' : 'yes'
   }
   // Other nodes can carry a reshape to the control plane (RG12), but not to arbiter nodes.
   return (state.config.arbiterNodes?.length ?? 0) > 0 ? 'no' : 'unsure'

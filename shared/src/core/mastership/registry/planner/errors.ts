@@ -32,7 +32,7 @@ export function countError(state: Founded, input: Input<'masterError'>, context:
   const errors = isRepeat ? known : withOneMore(registry, known, input, wallClock)
   const severity = input.error === 'late-votes' ? 1 : 2
   const isDue = errors.score >= errors.threshold || severity > (runningTrial(registry, wallClock)?.severity ?? 2)
-  const moves = isDue && input.couldDoBetter && mayTakeOver(state, input.node, severity, wallClock)
+  const moves = isDue && input.couldDoBetter && mayTakeOver(state, input, severity, wallClock)
   // While no node can take over, a write only keeps the errors from lapsing.
   const isKnown = known !== undefined && known.score >= known.threshold && wallClock < (known.at + known.until) / 2
   if (!moves && (isRepeat || isKnown)) return stepOf(state, { send: [accepted(input.from)] })
@@ -78,10 +78,19 @@ function withOneMore(
   return { node, epoch, from: 'standby', ...tally, why: why.slice(0, operatorTextCharacters), at, until }
 }
 
-/** PL4: a node that has failed waits, unless the master does worse than it did. The other limits are for moves that are not needed. */
-function mayTakeOver({ registry, hearing }: Founded, node: NodeId, severity: Severity, wallClock: UnixMs): boolean {
+/** PL4: a node that has failed waits. The other limits are for moves that are not needed. */
+function mayTakeOver(
+  { registry, hearing }: Founded,
+  { node, forMs }: Input<'masterError'>,
+  severity: Severity,
+  wallClock: UnixMs,
+): boolean {
   if (registry.switchover?.due === true || 'code' in heirOf(registry, hearing, node, wallClock, true)) return false
-  return severity > (waitOf(memoryOf(registry), node, wallClock)?.severity ?? 0)
+  const failure = waitOf(memoryOf(registry), node, wallClock)
+  if (failure === undefined || severity > failure.severity) return true
+  // A fault that began after the master's trial is not the one for which that node has failed.
+  const isNew = wallClock - forMs > failure.at + LIMITS.trialMs
+  return severity === failure.severity && isNew && forMs >= LIMITS.lastingFaultMs
 }
 
 function moveTo(state: Founded, to: NodeId, errors: NodeErrors, severity: Severity, at: UnixMs): RegistryStep {

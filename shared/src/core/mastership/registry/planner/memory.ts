@@ -25,11 +25,16 @@ export function withErrors(registry: FoundedRegistry, entry: NodeErrors, wallClo
   return { ...registry, planner: { ...memory, errors: [...others, entry] } }
 }
 
-/** The present master has failed. Each failure in a row doubles its wait. */
+/** Also those that are no longer shown: a fault that comes and goes must not begin with the shortest wait each time. */
+function remembered({ failures }: PlannerMemory, wallClock: UnixMs) {
+  return failures.filter(({ retryAt }) => wallClock < retryAt + LIMITS.homeForgetMs)
+}
+
+/** The present master has failed. Each failure doubles its wait. */
 export function withFailure(registry: FoundedRegistry, why: string, severity: Severity, at: UnixMs): FoundedRegistry {
   const memory = memoryOf(registry)
   const { master: node } = registry
-  const known = inForce(memory.failures, at)
+  const known = remembered(memory, at)
   const times = (known.find((one) => one.node === node)?.times ?? 0) + 1
   const retryAt = (at + pauseAfter(times, LIMITS.failureWait)) as UnixMs
   const failure = { node, why, severity, times, at, retryAt, until: (retryAt + LIMITS.homeForgetMs) as UnixMs }
@@ -37,21 +42,23 @@ export function withFailure(registry: FoundedRegistry, why: string, severity: Se
 }
 
 /**
- * The next epoch is a trial of `node`. Its earlier failure lapses with the trial, unless it fails again.
+ * The next epoch is a trial of `node`. Its earlier failure is shown until the trial ends.
  * @param severity how badly the present master does
  */
 export function withTrial(registry: FoundedRegistry, node: NodeId, severity: Severity, at: UnixMs): FoundedRegistry {
   const memory = memoryOf(registry)
   const until = (at + LIMITS.trialMs) as UnixMs
-  const failures = inForce(memory.failures, at).map((one) => (one.node === node ? { ...one, retryAt: at, until } : one))
+  const failures = remembered(memory, at).map((one) => (one.node === node ? { ...one, retryAt: at, until } : one))
   const trial = { node, epoch: (registry.epoch + 1) as Epoch, severity, until }
   return { ...registry, planner: { ...memory, failures, trial } }
 }
 
-/** An operator clears the node. Null if nothing is remembered of it. */
+/** An operator clears the node. Null if nothing is remembered of it. The directory goes on counting for a present master, so its count stays in view. */
 export function withoutErrors(registry: FoundedRegistry, node: NodeId, wallClock: UnixMs): FoundedRegistry | null {
-  const { errors, failures, trial } = memoryOf(registry)
-  if (![...inForce(errors, wallClock), ...inForce(failures, wallClock)].some((one) => one.node === node)) return null
-  const isOther = (one: { readonly node: NodeId }) => one.node !== node
-  return { ...registry, planner: { errors: errors.filter(isOther), failures: failures.filter(isOther), trial } }
+  const memory = memoryOf(registry)
+  const [counted, failed] = [inForce(memory.errors, wallClock), remembered(memory, wallClock)]
+  const errors = counted.filter((one) => one.node !== node || (one.from === 'members' && one.epoch === registry.epoch))
+  const failures = failed.filter((one) => one.node !== node)
+  if (errors.length === counted.length && failures.length === failed.length) return null
+  return { ...registry, planner: { ...memory, errors, failures } }
 }

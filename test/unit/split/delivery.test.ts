@@ -1,0 +1,86 @@
+/** PL1: masters that run and deliver badly, in the simulator's world. */
+import { describe, expect, test } from 'vitest'
+import { miscounting } from '../../sim/faults/miscounting.ts'
+import { violations } from '../../support/world/checks.ts'
+import { Clients } from '../../support/world/clients.ts'
+import type { WorldOptions } from '../../support/world/network.ts'
+import { Random } from '../../support/world/random.ts'
+import { epochOf, settledWorld } from '../../support/world/settled.ts'
+import type { World } from '../../support/world/world.ts'
+
+/** With four members, c4 is down, so the chain needs the vote of c1. */
+function measured(options: Partial<WorldOptions> = {}, isNeeded = true) {
+  const world = settledWorld({ nodes: 2, codec: false, policy: { settleTimeMs: 60_000 }, ...options })
+  if (isNeeded) for (const { node } of world.nodesOf('c4')) world.kill(node)
+  new Clients(world, new Random(1), 500).start()
+  world.moves.measure()
+  world.run(3_000)
+  return world
+}
+
+const errorsOf = (world: World) => world.host('c1-n2').state.election.view?.errors ?? []
+const isMoved = (world: World) => world.run(30_000, () => world.masterOf('c1')?.node === 'c1-n2')
+
+function loseUplink(world: World): void {
+  world.host('c1-n1').uplinkLoss = 0.6
+}
+
+function hangApi(world: World, node = 'c1-n1'): void {
+  world.host(node).isApiHung = true
+}
+
+describe.each([
+  ['the control plane', {}],
+  ['its own arbiter', { nodes: 3, majorities: 1 }],
+])('a cluster with %s', (_, options) => {
+  test.each([
+    ['result-mismatch', (world: World) => world.miscount('c1-n1', miscounting(world.application))],
+    ['not-serving', hangApi],
+    ['late-votes', loseUplink],
+  ])('[PL1, PL2] counts %s, and replaces its master within 30 s', (kind, strike) => {
+    const world = measured(options)
+    strike(world)
+    expect(isMoved(world)).toBe(true)
+    expect(errorsOf(world)).toMatchObject([{ node: 'c1-n1', score: 3, counts: { [kind]: expect.any(Number) } }])
+    expect(violations(world)).toEqual([])
+  })
+})
+
+test('[PL1] a standby with wrong results accuses no master', () => {
+  const world = measured()
+  world.miscount('c1-n2', miscounting(world.application))
+  world.run(20_000)
+  expect([epochOf(world, 'c1'), errorsOf(world)]).toEqual([1, []])
+})
+
+test.each([3, 4])('[PL1, SP3] one of %i members that calls every vote missing moves no master', (clusters) => {
+  const world = measured({ clusters }, false)
+  const { guard, chain } = world.host('c1-n1').state
+  const lie = { about: guard.token, lateMs: 9_000, standsOut: true, height: 9_999 as never, result: chain.tip.result }
+  for (let second = 0; second < 15; second++) {
+    world.inject(world.host('c3-n1'), world.host('c1-n2').node, { t: 'votesSeen', ...lie })
+    world.run(1_000)
+  }
+  expect([epochOf(world, 'c1'), errorsOf(world)]).toEqual([1, []])
+})
+
+test('[PL1, EL2] hosts that stall together count no error, and switch nothing', () => {
+  const world = measured()
+  const hosts = [...world.hosts.values()].filter(({ alive }) => alive)
+  for (let stall = 0; stall < 4; stall++) {
+    for (const { node } of hosts) world.freeze(node)
+    world.run(2_000)
+    for (const { node } of hosts) world.thaw(node)
+    world.run(4_000)
+  }
+  expect([['c1', 'c2', 'c3'].map((cluster) => epochOf(world, cluster)), errorsOf(world)]).toEqual([[1, 1, 1], []])
+})
+
+test('[PL3] an API that hangs on every node moves no master, and hides no other fault', () => {
+  const world = measured()
+  for (const node of ['c1-n1', 'c1-n2']) hangApi(world, node)
+  world.run(15_000)
+  expect([epochOf(world, 'c1'), errorsOf(world)]).toMatchObject([1, [{ score: 3 }]])
+  world.miscount('c1-n1', miscounting(world.application))
+  expect(isMoved(world)).toBe(true)
+})
