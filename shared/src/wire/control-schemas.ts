@@ -107,7 +107,7 @@ const tally = {
 
 export const severitySchema = z.literal([0, 1, 2])
 
-export const nodeErrorsSchema = z.object({
+const nodeErrorsSchema = z.object({
   node: id.nodeId,
   epoch: id.epoch,
   from: z.enum(['standby', 'members']),
@@ -117,7 +117,7 @@ export const nodeErrorsSchema = z.object({
   until: id.unixMs,
 })
 
-export const failureSchema = z.object({
+const failureSchema = z.object({
   node: id.nodeId,
   why: id.why,
   severity: severitySchema,

@@ -48,7 +48,7 @@ test.each(VERSIONS)(
     await expect.poll(async () => (await network.master('c1')).name, SOON).toBe('c1-n2')
     await chain.allVote('v2')
     const { lines } = await askArbiter(network, 'c1', (arbiter) => arbiter.explain('c1'))
-    expect(lines).toContainEqual(expect.stringMatching(/^c1-n1 has failed as master.*3 × missed-votes/))
+    expect(lines).toContainEqual(expect.stringMatching(/^c1-n1 failed as master.*3 × missed-votes/))
     expect(network.events('c1-n2').map(({ event }) => event)).toContain('engine-votes-handed')
   },
 )

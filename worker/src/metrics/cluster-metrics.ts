@@ -61,7 +61,7 @@ export const CLUSTER_METRICS: Readonly<Record<string, { readonly help: string; r
       errors.map(({ node, from, score, threshold }) => ({ value: score / threshold, labels: { node, from } })),
   },
   baton_cluster_node_failures: {
-    help: 'How often in a row a node has failed as master; absent after a good trial',
+    help: 'How often a node has failed as master lately; absent after a good trial',
     read: (_, { failures = [] }) => failures.map(({ node, times }) => ({ value: times, labels: { node } })),
   },
   baton_cluster_engine_voting: {

@@ -73,7 +73,7 @@ export const METRICS = {
   },
   baton_node_failures: {
     type: 'gauge',
-    help: 'How often in a row a node of this cluster has failed as master; absent after a good trial',
+    help: 'How often a node of this cluster has failed as master lately; absent after a good trial',
     labels: ['of'],
   },
   baton_commit_seconds: {

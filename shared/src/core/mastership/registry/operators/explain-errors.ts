@@ -1,5 +1,4 @@
 /** PL2, PL4: the errors and failures of a cluster in sentences, for every view of an operator. */
-import { isoDate } from '../../../../base/iso-date.ts'
 import { describeErrors, type ErrorLists, inForce, type NodeErrors } from '../../../../formats/node-errors.ts'
 
 export function errorLines({ errors, failures }: ErrorLists, wallClock: number): readonly string[] {
@@ -12,14 +11,18 @@ export function errorLines({ errors, failures }: ErrorLists, wallClock: number):
       (one) => `Errors of ${one.node} in epoch ${one.epoch}, ${SOURCES[one.from]}: ${describeErrors(one)}.`,
     ),
     ...failed.map(({ node, why, at, retryAt }) => {
-      const next = wallClock < retryAt ? `It gets a trial from ${timeOf(retryAt)} on` : 'Its next mastership is a trial'
-      return `${node} has failed as master at ${timeOf(at)}: ${why}. ${next}. Once it is mended: baton clear ${node}`
+      const next =
+        wallClock < retryAt
+          ? `It gets a trial in ${spanOf(retryAt - wallClock)} at the earliest`
+          : 'Its next mastership is a trial'
+      return `${node} failed as master ${spanOf(wallClock - at)} ago: ${why}. ${next}. Once it is mended: baton clear ${node}`
     }),
   ]
 }
 
 const SOURCES = { standby: 'seen by its standby', members: 'seen by the other members' } as const
 
-function timeOf(at: number): string {
-  return `${isoDate(at).slice(0, 19).replace('T', ' ')} UTC`
+function spanOf(ms: number): string {
+  const seconds = Math.max(0, Math.ceil(ms / 1_000))
+  return seconds < 120 ? `${seconds} s` : `${Math.round(seconds / 60)} min`
 }
