@@ -7,6 +7,7 @@ import type { ClusterId, Ms } from '@baton/shared/base/ids'
 import type { SignedTransaction } from '@baton/shared/core/chain/types'
 import type { FoundedRegistry } from '@baton/shared/core/mastership/registry/types'
 import { describeWorld, unsettled } from '../../support/world/checks.ts'
+import type { Host } from '../../support/world/host.ts'
 import { Random } from '../../support/world/random.ts'
 import type { World } from '../../support/world/world.ts'
 import type { Stage } from '../faults/stage.ts'
@@ -142,12 +143,13 @@ function allowedSwitches({ ailing, restarts }: Ward): number {
   return 3 * ailing.size + 2 * restarts + (ailing.size > 0 ? 2 : 0)
 }
 
-function couldAllBeWell({ world, ailing }: Ward): boolean {
+function couldAllBeWell({ world, ailing, chain }: Ward): boolean {
   return runningClusters(world).every((cluster) => {
     const hosts = world.nodesOf(cluster)
     const { syncReplicas } = (world.authorities.get(cluster)!.state.registry as FoundedRegistry).policy
-    // A node with wrong results is not added to a sync set.
-    const quick = hosts.filter((host) => ailing.get(host) !== 'in the sync set' && !host.miscounts)
+    // A node with wrong results or a cut-off daemon could not take over, so it is no well standby.
+    const couldTakeOver = (host: Host) => !host.miscounts && (chain?.faults.get(host) ?? 'votes') === 'votes'
+    const quick = hosts.filter((host) => ailing.get(host) !== 'in the sync set' && couldTakeOver(host))
     const isSlowed = hosts.some((host) => ailing.get(host) === 'in the sync set')
     return hosts.some((host) => !ailing.has(host)) && (!isSlowed || quick.length > syncReplicas)
   })

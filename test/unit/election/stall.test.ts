@@ -2,11 +2,11 @@ import { describe, expect, it } from 'vitest'
 import { A, B, C, HEARTBEAT, LoneNode, SUSPECT_AFTER, token } from './lone-node.ts'
 
 describe('stalls of this node', () => {
-  it('[EL2] a master that was stalled stops its guard and hands over to the electable standby', () => {
+  it('[EL2] a master that was stalled does not resign, because it works again', () => {
     const node = new LoneNode().leading()
     node.feed({ kind: 'stalled', ms: SUSPECT_AFTER + 1 })
-    expect(node.of('sealGuard')).toEqual([{ kind: 'sealGuard', token: token(2) }])
-    expect(node.state.role).toMatchObject({ kind: 'resigning', to: C, phase: 'sealing' })
+    expect([node.of('sealGuard'), node.role()]).toEqual([[], 'master'])
+    expect(node.of('confirm')[0]?.message).toMatchObject({ t: 'confirm', token: token(2) })
   })
 
   it("[EL2] a stall is noticed by the node's own late tick, whatever input comes first afterwards", () => {
@@ -17,7 +17,6 @@ describe('stalls of this node', () => {
       from: C,
       message: { t: 'preVote', token: token(2), attempt: 1, durableIndex: 100 as never, lost: false },
     })
-    expect(node.role()).toBe('resigning')
     expect(node.messages('preVoteAnswer')[0]?.message).toMatchObject({ granted: true })
   })
 

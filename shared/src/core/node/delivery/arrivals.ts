@@ -1,5 +1,5 @@
-/** PL1: a master times the prevotes of the other members against its own, and tells the nodes of a member whose votes are late. */
-import { type ClusterId, type Instant, sameToken } from '../../../base/ids.ts'
+/** PL1: a master times the votes of the other members against its own, and tells the nodes of a member whose votes are late. */
+import { type ClusterId, type Height, type Instant, sameToken } from '../../../base/ids.ts'
 import { LIMITS } from '../../../base/limits.ts'
 import { faultsTolerated } from '../../../base/quorum.ts'
 import type { Vote } from '../../../formats/votes/messages.ts'
@@ -7,6 +7,7 @@ import { proposer } from '../../chain/consensus/proposer.ts'
 import { allVotes } from '../../chain/consensus/vote-keeper.ts'
 import { type CurrentStep, sendTo, setDelivery } from '../current-step.ts'
 import { votingMasters } from '../peers/masters.ts'
+import { tellResult } from '../results/other-than-master.ts'
 import { isLeading, type NodeState, tipHeight } from '../state.ts'
 import { votersNow } from '../voters.ts'
 import type { Arrivals, Awaited } from './types.ts'
@@ -18,13 +19,19 @@ const WAITS = { kept: 16, leftOut: 2 }
 /** A wait stands out if it is so many times that for the quickest member, and so many times the lateness of this process. */
 const STANDS_OUT = { ofOthers: LIMITS.slowFactor, ofOwn: 20 }
 
-/** This master has sent a prevote. */
-export function timeVotes(step: CurrentStep, { height, round }: Vote): void {
+/** This master has sent a vote. */
+export function timeVotes(step: CurrentStep, { height, round, type }: Vote): void {
   const { consensus, delivery, peers } = step.state
   const { now } = step.context
   if (now - delivery.timedAt < TIME_EVERY_MS || consensus.kind !== 'running' || consensus.height !== height) return
-  const voted = new Set(allVotes(consensus.votes).flatMap((vote) => (vote.round >= round ? vote.cluster : [])))
-  const awaited = { height, round, proposer: proposer(consensus.setting.roster.clusters, height, round), since: now }
+  const awaited = {
+    height,
+    round,
+    type,
+    proposer: proposer(consensus.setting.roster.clusters, height, round),
+    since: now,
+  }
+  const voted = new Set(allVotes(consensus.votes).flatMap((vote) => (isBefore(vote, awaited) ? [] : vote.cluster)))
   const arrivals = new Map<ClusterId, Arrivals>()
   for (const { cluster, node, generation, epoch } of votingMasters(step.state)) {
     const known = delivery.arrivals.get(cluster) ?? {
@@ -34,35 +41,71 @@ export function timeVotes(step: CurrentStep, { height, round }: Vote): void {
       isFresh: false,
     }
     const isAhead = voted.has(cluster) || (peers.heights.get(node) ?? 0) >= height
-    const waiting = { ...known, awaited: known.awaited ?? awaited }
+    const waiting = { ...known, awaited: stillAwaited(known, height) ?? awaited }
     arrivals.set(cluster, isAhead ? ended(cluster, waiting, waiting.awaited, now) : waiting)
   }
   setDelivery(step, { arrivals, timedAt: now })
 }
 
 /** A vote of another cluster has arrived. */
-export function noteArrival(step: CurrentStep, { cluster, height, round }: Vote): void {
+export function noteArrival(step: CurrentStep, vote: Vote): void {
+  const { cluster, height, round, type } = vote
   const { arrivals } = step.state.delivery
+  const { now } = step.context
   const known = arrivals.get(cluster)
-  const awaited = known?.awaited ?? null
-  if (awaited === null || height < awaited.height || (height === awaited.height && round < awaited.round)) return
-  setDelivery(step, { arrivals: new Map(arrivals).set(cluster, ended(cluster, known!, awaited, step.context.now)) })
+  if (known === undefined) return
+  const awaited = stillAwaited(known, height)
+  const set = (next: Arrivals) => setDelivery(step, { arrivals: new Map(arrivals).set(cluster, next) })
+  if (awaited === null) {
+    if (lacksBlockOf(step.state, vote))
+      set({ ...known, awaited: { height, round, type, proposer: cluster, since: now } })
+    return
+  }
+  if (!isBefore(vote, awaited) && !lacksBlockOf(step.state, vote)) set(ended(cluster, known, awaited, now))
 }
 
-function ended(cluster: ClusterId, { token, waits }: Arrivals, { since, proposer }: Awaited, now: Instant): Arrivals {
-  // The vote of a proposer travels with its block, so it is never late against that of this master.
-  if (proposer === cluster) return { token, awaited: null, waits, isFresh: true }
-  return { token, awaited: null, waits: [...waits.slice(1 - WAITS.kept), { ms: now - since, proposer }], isFresh: true }
+function isBefore({ height, round, type }: Vote, awaited: Awaited): boolean {
+  if (height !== awaited.height) return height < awaited.height
+  return round === awaited.round ? type === 'prevote' && awaited.type === 'precommit' : round < awaited.round
 }
 
-/** A proposer can send its block late to one member, whose vote is then truly late. So the turns of as many proposers as may lie are left out. */
-function countedWaits(waits: Arrivals['waits'], liars: number): readonly number[] {
-  const turns = [...Map.groupBy(waits, (wait) => wait.proposer).values()].map((own) => own.map(({ ms }) => ms))
-  const honest = turns.sort((a, b) => sum(b) - sum(a)).slice(liars)
-  return honest
-    .flat()
-    .sort((a, b) => b - a)
-    .slice(WAITS.leftOut)
+/** A member that learns of a decision first sends no precommit for it. */
+function stillAwaited({ awaited }: Arrivals, height: Height): Awaited | null {
+  return awaited?.type === 'precommit' && awaited.height < height ? null : awaited
+}
+
+/** On a narrow line, the prevote of a proposer overtakes its block. The wait then lasts until this master can prevote too. */
+function lacksBlockOf({ consensus }: NodeState, { cluster, height, round, type }: Vote): boolean {
+  if (type !== 'prevote' || consensus.kind !== 'running' || consensus.progress.step !== 'propose') return false
+  const isPresent = consensus.height === height && consensus.round === round
+  return isPresent && proposer(consensus.setting.roster.clusters, height, round) === cluster
+}
+
+function ended(
+  cluster: ClusterId,
+  { token, waits }: Arrivals,
+  { since, type, proposer }: Awaited,
+  now: Instant,
+): Arrivals {
+  const ms = now - since
+  // A proposer is ahead in its own turn, and so is the precommit of a member whose prevote was awaited. That says nothing of its line.
+  const isTold = (proposer !== cluster && type === 'prevote') || ms >= LIMITS.slowLeastMs
+  return {
+    token,
+    awaited: null,
+    waits: isTold ? [...waits.slice(1 - WAITS.kept), { ms, type, proposer }] : waits,
+    isFresh: true,
+  }
+}
+
+/** A proposer can send its block late to one member, whose vote is then truly late. So the turns of as many others as may lie are left out. */
+function countedWaits(cluster: ClusterId, waits: Arrivals['waits'], liars: number): readonly number[] {
+  const turns = Map.groupBy(waits, (wait) => wait.proposer)
+  const total = (of: ClusterId) => sum(turns.get(of)!.map(({ ms }) => ms))
+  const others = [...turns.keys()].filter((one) => one !== cluster)
+  const suspects = others.sort((a, b) => total(b) - total(a)).slice(0, liars)
+  const counted = waits.flatMap(({ ms, proposer }) => (suspects.includes(proposer) ? [] : ms))
+  return counted.sort((a, b) => b - a).slice(WAITS.leftOut)
 }
 
 function sum(figures: readonly number[]): number {
@@ -77,11 +120,19 @@ export function tellLateVotes(step: CurrentStep): void {
   if (delivery.arrivals.size === 0) return
   const arrivals = isLeading(state) ? ofPresentMasters(state, now) : []
   setDelivery(step, { arrivals: new Map(arrivals.map(([cluster, one]) => [cluster, { ...one, isFresh: false }])) })
-  const figures = arrivals.map(([cluster, one]) => ({ cluster, token: one.token, ...figureOf(state, one, now) }))
+  const figures = arrivals.map(([cluster, one]) => ({
+    cluster,
+    token: one.token,
+    ...figureOf(state, cluster, one, now),
+  }))
   const stands = consensus.kind === 'running' && now - heights.heightSince >= LIMITS.missedVoteMs
+  // A standby that has started since does not know this result.
+  if (stands && isLeading(state)) tellResult(step, tipHeight(state), chain.tip.result)
   for (const { cluster, token, lateMs, isFresh } of figures) {
     if (lateMs < LIMITS.slowLeastMs && !stands) continue
-    const others = figures.flatMap((other) => (other.cluster === cluster ? [] : other.lateMs))
+    const others = arrivals.flatMap(([other, one]) =>
+      other === cluster ? [] : figureOf(state, other, without(cluster, one), now).lateMs,
+    )
     const usualMs = STANDS_OUT.ofOthers * (others.length === 0 ? 0 : Math.min(...others))
     const standsOut = isFresh && lateMs >= Math.max(usualMs, STANDS_OUT.ofOwn * heights.lateMs)
     const seen = {
@@ -94,6 +145,13 @@ export function tellLateVotes(step: CurrentStep): void {
     } as const
     for (const [peer, of] of peers.links) if (of === cluster) sendTo(step, peer, seen)
   }
+}
+
+/** A late member also holds up the others: their precommits, and their prevotes in its turns. */
+function without(late: ClusterId, arrivals: Arrivals): Arrivals {
+  const isFree = ({ type, proposer }: Pick<Awaited, 'type' | 'proposer'>) => type === 'prevote' && proposer !== late
+  const { awaited, waits } = arrivals
+  return { ...arrivals, awaited: awaited !== null && isFree(awaited) ? awaited : null, waits: waits.filter(isFree) }
 }
 
 /** A new master begins without the waits for its predecessor, and a stall of this process is no wait. */
@@ -109,9 +167,9 @@ function ofPresentMasters(state: NodeState, now: Instant): readonly (readonly [C
 }
 
 /** A vote that is still missing counts for as long as the chain has waited for it, or has gone on without it. The time of an idle chain does not count. */
-function figureOf(state: NodeState, { awaited, waits, isFresh }: Arrivals, now: Instant) {
+function figureOf(state: NodeState, cluster: ClusterId, { awaited, waits, isFresh }: Arrivals, now: Instant) {
   const { consensus, delivery } = state
-  const counted = countedWaits(waits, faultsTolerated(votersNow(state).length))
+  const counted = countedWaits(cluster, waits, faultsTolerated(votersNow(state).length))
   const meanMs = sum(counted) / Math.max(1, counted.length)
   const isWaiting = consensus.kind === 'running' && consensus.height === awaited?.height
   const openMs = awaited === null ? 0 : (isWaiting ? now : delivery.timedAt) - awaited.since

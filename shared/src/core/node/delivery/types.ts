@@ -1,12 +1,14 @@
 /** The types of the state that a node keeps about what masters deliver. */
 import type { ClusterId, Height, Instant, NodeId, Round, Token } from '../../../base/ids.ts'
 import type { DeliveryMessage, VotesSeen } from '../../../formats/peer-messages.ts'
+import type { VoteType } from '../../../formats/votes/messages.ts'
 import { NEVER } from '../peers/types.ts'
 
-/** A prevote of this master that another cluster has not matched yet. */
+/** A vote of this master that another cluster has not matched yet, or a block that lags behind the prevote of that cluster. */
 export interface Awaited {
   readonly height: Height
   readonly round: Round
+  readonly type: VoteType
   readonly proposer: ClusterId
   readonly since: Instant
 }
@@ -15,8 +17,8 @@ export interface Awaited {
 export interface Arrivals {
   readonly token: Token
   readonly awaited: Awaited | null
-  /** The last waits, oldest first, with the proposer of each round. */
-  readonly waits: readonly { readonly ms: number; readonly proposer: ClusterId }[]
+  /** The last waits, oldest first. */
+  readonly waits: readonly (Pick<Awaited, 'type' | 'proposer'> & { readonly ms: number })[]
   /** A wait has ended since the last look. */
   readonly isFresh: boolean
 }

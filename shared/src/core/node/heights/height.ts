@@ -328,7 +328,7 @@ export function receiveSigned(step: CurrentStep, signed: SignedAct): void {
     // All peers get the same object, so that the driver encodes it only once.
     const message = { t: 'vote', vote: signed.vote } as const
     for (const to of masters) step.stream.push({ kind: 'peer', to, message })
-    if (signed.vote.type === 'prevote') timeVotes(step, signed.vote)
+    timeVotes(step, signed.vote)
     if (placeOf(step, signed.vote.height) === 'current') runConsensus(step, { kind: 'vote', vote: signed.vote })
     return
   }

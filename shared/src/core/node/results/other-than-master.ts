@@ -38,6 +38,7 @@ export function compareWithMaster(step: CurrentStep): void {
   setResults(step, { masterResult: null })
   const { height, result } = masterResult
   if (isLeading(step.state) || height < tipHeight(step.state)) return
+  if (result !== chain.tip.result && differsFromMasterAt(step.state) === height) return
   const otherThanMaster = result === chain.tip.result ? null : { token: step.state.guard.token, height }
   if (otherThanMaster !== step.state.results.otherThanMaster) setResults(step, { otherThanMaster })
   if (otherThanMaster === null) return
