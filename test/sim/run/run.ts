@@ -137,6 +137,8 @@ function runWorld(spec: RunSpec, { failsQuietly = false }: RunOptions): RunResul
     clients.start()
     if (spec.rules4 === true && spec.givesUp === undefined) playRival(world, new Random(seed * 16 + 11), spec.safetyMs)
     engines?.start()
+    // SG9: a cluster that has never signed needs an operator after a lost log.
+    if (spec.validator === true) world.run(FOUNDED_WITHIN_MS, () => engines!.signedHeights.size > 0)
     if (spec.validator === true) playChain(stage, engines!, seed)
     else engines?.confirmFencing()
     for (const [kind, rate] of Object.entries(faults)) strikeOften(stage, kind as FaultKind, rate, seed)

@@ -264,7 +264,9 @@ export class Engines {
   }
 
   /** RG6: no earlier master can sign any more. A network of one cluster has nobody who would tell such a master that it is replaced. */
-  #isFenced({ node, cluster }: Host): boolean {
+  #isFenced({ node, cluster, state }: Host): boolean {
+    // SG9: an earlier master finds no second disk.
+    if (neverSignsAlone(state) && hasFenced(state)) return true
     const others = this.#world.nodesOf(cluster).filter((other) => other.node !== node)
     const hasPeers = this.#world.members.plannedVoters.every((voters) => voters.length > 1 && voters.includes(cluster))
     return hasPeers && others.every(({ alive, state }) => !alive || !isLeading(state))
