@@ -9,8 +9,8 @@ const EVERY_MS = 2_000
 const ANSWER_MS = 2_000
 /** A firewall may keep the nodes from each other's API on purpose. */
 const UNREACHED = { firstMs: EVERY_MS, mostMs: 60_000 }
-/** After ten minutes, another node's API counts as behind such a firewall. That node goes on probing it itself. */
-const FAILURES_MAX = 300
+/** Two lost packets can fail one probe. After ten minutes, another node's API counts as behind such a firewall; that node goes on probing it itself. */
+const FAILURES = { least: 2, most: 300 }
 
 interface Known {
   readonly address: string
@@ -41,13 +41,15 @@ export function probeApis({ state, config, clock, job }: Pick<Node, 'state' | 'c
       if (before !== undefined && clock.now() < before.againAt) return
       const answers = await answersAt(address)
       const failures = answers ? 0 : (before?.failures ?? 0) + 1
-      const hasAnswered = answers || (before?.hasAnswered === true && (node === config.node || failures < FAILURES_MAX))
+      const hasAnswered =
+        answers || (before?.hasAnswered === true && (node === config.node || failures < FAILURES.most))
       const againAt = hasAnswered ? 0 : clock.now() + pauseAfter(failures, UNREACHED)
       known.set(node, { address, hasAnswered, failures, againAt })
     })
     await Promise.all(probes)
   })
-  return (): readonly NodeId[] => [...known].flatMap(([node, one]) => (one.hasAnswered && one.failures > 0 ? node : []))
+  return (): readonly NodeId[] =>
+    [...known].flatMap(([node, one]) => (one.hasAnswered && one.failures >= FAILURES.least ? node : []))
 }
 
 /** A probe of such an address would reach this host. */

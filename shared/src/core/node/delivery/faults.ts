@@ -92,8 +92,9 @@ export function lateVotes(
   }
   if (isClear || (slow !== null && lateMs >= LIMITS.slowLeastMs))
     return { error: 'late-votes', why: `the votes of ${master} reach the other members ${lateMs} ms late${cause}` }
-  // Where no member can time the votes, the figures must do.
-  const isUntimed = slow !== null && (testimony.isMissing || slow.part === 'engine')
+  // Where no member can time the votes, the figures must do. Members that speak of no late vote say that the chain stands, which leaves nothing to time.
+  const stands = testimony.words.length >= testimony.needed
+  const isUntimed = slow !== null && (testimony.isMissing || stands || slow.part === 'engine')
   return isUntimed ? { error: 'late-votes', why: describeSlowness(master, slow) } : null
 }
 
