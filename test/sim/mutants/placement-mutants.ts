@@ -120,7 +120,7 @@ const SITUATIONS: Readonly<Record<string, Partial<Mutant>>> = {
   'api-not-probed': { staying: { clusters: 1, nodes: 2, ailments: ['hungApi'] } },
   'engine-not-compared': { staying: { clusters: 1, nodes: 2, ailments: ['failingEngine'] } },
   'errors-not-kept': { staying: { clusters: 1, nodes: 2, ailments: ['hungApi'] } },
-  'failure-forgotten': { staying: { clusters: 2, nodes: 2, ailments: ['narrowUplink'] } },
+  'failure-forgotten': { staying: { clusters: 1, nodes: 2, ailments: ['allVotesLost'] } },
   'link-without-trial': { staying: { clusters: 3, strikes: ['lostHost'] } },
 }
 

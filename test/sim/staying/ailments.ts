@@ -13,11 +13,16 @@ export class Ward {
   readonly chain: ForeignChain | null
   /** Each of them may cause a switch. */
   restarts = 0
+  /** Every master of the first cluster fails, and looks well as a standby. */
+  isHopeless = false
 
   constructor(world: World, kinds: readonly Ailment[], random: Random) {
     this.world = world
     const timing = { isNeeded: random.chance(0.5), blockMs: random.pick([500, 1_000, 5_000]) }
-    this.chain = kinds.includes('failingEngine') ? new ForeignChain(world, world.clusters[0]!.cluster, timing) : null
+    this.chain =
+      kinds.includes('failingEngine') || kinds.includes('allVotesLost')
+        ? new ForeignChain(world, world.clusters[0]!.cluster, timing)
+        : null
   }
 
   /** Mostly the master of the first cluster, so that a second fault hits its successor. */
@@ -86,6 +91,12 @@ export const AILMENTS = {
   }),
 
   // These make no node worse than another.
+  allVotesLost(ward) {
+    const { world, chain } = ward
+    for (const host of world.nodesOf(world.clusters[0]!.cluster)) chain!.faults.set(host, 'votes')
+    ward.isHopeless = true
+    return 'on every host'
+  },
   commonLoss({ world }) {
     world.losePackets(0.02)
     return '2 %'

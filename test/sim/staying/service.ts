@@ -23,6 +23,8 @@ const WINDOW_MS = 10_000
 const TRIAL_MS = { own: 20_000, foreign: 40_000 }
 /** The median wait may be so many times that of before, and so much longer. */
 const SLOWER = { times: 3, ms: 60 }
+/** Where no master can help, each of three nodes may be tried, and then one again every half minute. */
+const HOPELESS_SWITCHES = 6
 const WRITE_EVERY_MS = 500
 const LOOK_MS = 20
 
@@ -113,7 +115,7 @@ export function sickenAndJudge(stage: Stage, seed: number, kinds: readonly Ailme
   )
   const moves = grants.map(({ node, at }) => `${node} at ${Math.round(at)}`).join(', ')
   if (grants.length > allowedSwitches(ward)) return failed('does not stay calm with ailing nodes', moves)
-  if (!couldAllBeWell(ward)) return { stuck: null, outcome: 'no well placement' }
+  if (ward.isHopeless || !couldAllBeWell(ward)) return { stuck: null, outcome: 'no well placement' }
 
   const trials = grants.filter(({ node }) => ward.ailing.has(world.host(node)))
   const trialMs = ward.chain === null ? TRIAL_MS.own : TRIAL_MS.foreign
@@ -139,8 +141,8 @@ export function sickenAndJudge(stage: Stage, seed: number, kinds: readonly Ailme
 }
 
 /** An ailing node is left once, and may then get one trial at home, and another with a second fault. A restart costs a failover and the way home. */
-function allowedSwitches({ ailing, restarts }: Ward): number {
-  return 3 * ailing.size + 2 * restarts + (ailing.size > 0 ? 2 : 0)
+function allowedSwitches({ ailing, restarts, isHopeless }: Ward): number {
+  return 3 * ailing.size + 2 * restarts + (ailing.size > 0 ? 2 : 0) + (isHopeless ? HOPELESS_SWITCHES : 0)
 }
 
 function couldAllBeWell({ world, ailing, chain }: Ward): boolean {

@@ -31,6 +31,7 @@ function drawAiling({ majorities: _, ...spec }: RunSpec, random: Random): RunSpe
     ...(['commonLoss', 'commonStalls'] as const).filter(() => random.chance(0.15)),
     ...new Set(Array.from({ length: random.pick([0, 1, 1, 1, 1, 1, 1, 1, 2, 2]) }, () => random.pick(kinds))),
     ...(random.chance(0.15) ? (['restart'] as const) : []),
+    ...(random.chance(0.05) ? (['allVotesLost'] as const) : []),
   ]
   const hasOwnArbiter = nodes >= 3 && random.chance(0.3)
   return {
