@@ -38,7 +38,7 @@ testPlacement(async (options) => {
   return { network, votes }
 })
 
-test('[SP4] a master whose votes reach the chain too late gives way, once', { timeout: 240_000 }, async () => {
+test('[PL1] a master whose votes reach the chain too late is replaced, once', { timeout: 240_000 }, async () => {
   // This daemon hears the others at once, and looks only once a minute for what it should send.
   const { network, chain } = await startValidator({ clusters: [2], preset: 'metro' }, ['v2', 'v3', 'v4'], (made) =>
     made.configure(made.home('c1-n1'), { peer_gossip_sleep_duration: '1m' }),
@@ -46,9 +46,10 @@ test('[SP4] a master whose votes reach the chain too late gives way, once', { ti
   onTestFinished(() => network.stop())
   await enginesReady(network)
   expect(await network.master('c1', 2)).toEqual({ name: 'c1-n2', epoch: 2 })
-  expect(network.events('c1-n1').filter(({ event }) => event === 'gives-way')).toMatchObject([
-    { to: 'c1-n2', msg: expect.stringContaining('10 blocks in a row without the votes from c1-n1') },
-  ])
+  expect(network.events('c1-n2').findLast(({ event }) => event === 'master-error')).toMatchObject({
+    error: 'missed-votes',
+    msg: expect.stringContaining('blocks lack the votes that c1-n1 has signed'),
+  })
   await chain.allVote('v2')
   expect(await network.epochs()).toEqual({ c1: 2 })
   expect(await chain.evidence('v2', await chain.height('v2'))).toEqual([])
