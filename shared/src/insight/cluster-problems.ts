@@ -135,7 +135,8 @@ function ofCluster(overview: Overview, facts: ClusterFacts, now: ClusterOutcome)
     'no-failover': needsStandby && knowsRegistry(facts) && outcome !== 'fails-over' && !isExplained,
   }).map((code) => {
     const isHeldUp = remedy !== undefined && (code === 'master-down' || code === 'not-voting')
-    return problem(code, cluster, cluster, { detail: details[code] ?? null, remedy: isHeldUp ? remedy : code })
+    const usual = code === 'order-waits' && pause !== null ? 'paused' : code
+    return problem(code, cluster, cluster, { detail: details[code] ?? null, remedy: isHeldUp ? remedy : usual })
   })
 }
 

@@ -82,7 +82,8 @@ export const DIAGNOSIS_TEXTS: DiagnosisTexts = {
       'Bring it back. Until then, only clusters with their own arbiter can fail over or drop a standby.',
     'cluster-unknown': 'See the log of the control plane.',
     frozen: 'Follow the steps that baton explain CLUSTER prints.',
-    'order-waits': 'Make sure that a well standby runs. It takes over by itself.',
+    'order-waits':
+      'Make sure that a well standby runs. It takes over by itself; if it has failed as master, after its wait or baton clear NODE.',
     paused: 'Run baton resume CLUSTER when the work is done.',
     'node-waits': 'Stop no other node of its cluster until this has ended.',
     'no-failover': 'baton explain CLUSTER says what is missing.',

@@ -45,6 +45,7 @@ export function strikeAndJudge(stage: Stage, seed: number, kinds?: readonly stri
   const judge = new Judge(stage.world)
   stage.world.run(30_000, () => unsettled(stage.world).length === 0)
   judge.run(random.between(1_000, 3_000))
+  const struck = stage.world.now
   for (let left = kinds?.length ?? random.pick([1, 2, 2, 3, 3, 4]); left > 0; left--) {
     const kind = kinds?.at(-left) ?? random.pick(Object.keys(STAYING_FAULTS))
     judge.strike((wreck) => stage.told(kind, STAYING_FAULTS[kind]!(wreck, random, drawBreak(random))))
@@ -64,7 +65,11 @@ export function strikeAndJudge(stage: Stage, seed: number, kinds?: readonly stri
       judge.run(random.pick(PAUSES_MS))
     }
   }
-  return judge.verdict()
+  const verdict = judge.verdict()
+  const hasMoved = [...stage.world.authorities.values()].some(({ grants }) =>
+    grants.some(({ node, at }, place) => at >= struck && node !== grants[place - 1]?.node),
+  )
+  return verdict.outcome === 'runs' && hasMoved ? { ...verdict, outcome: 'runs after a move' } : verdict
 }
 
 export class Judge {

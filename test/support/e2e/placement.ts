@@ -80,7 +80,8 @@ export function testPlacement(start: (options: E2eOptions) => Promise<Placed>): 
         isStarved = false
         await starving
       }
-      expect(network.events(name).filter(({ event }) => event === 'gives-way')).toHaveLength(1)
+      const errors = network.nodes.flatMap(({ files }) => network.events(files.node))
+      expect(errors.filter(({ event, master }) => event === 'master-error' && master === name)).not.toEqual([])
     })
 
     test('[SP2] replaces a master that reaches its own cluster and no other member', LONG, async () => {

@@ -148,6 +148,15 @@ test('[PL4] a trial at home ends with its first error, and one without an error 
   expect(lines(cluster)).toEqual([])
 })
 
+test('[PL4] a node that an operator makes master again is no longer shown as failed after a minute', () => {
+  const cluster = foundedCluster({ settleTimeMs: 1_000 })
+  replace(cluster)
+  cluster.now += 5_000
+  expect(cluster.handOver(A)).toEqual({ ok: true })
+  cluster.now += 60_000
+  expect(lines(cluster)).toEqual([])
+})
+
 test('[PL2, NW5] `clear` hides no error that the directory goes on counting', () => {
   const cluster = foundedCluster()
   const tally = { counts: { 'result-mismatch': 2 }, score: 2, threshold: 3, forMs: 60_000 }

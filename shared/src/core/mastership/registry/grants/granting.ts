@@ -13,6 +13,7 @@ import type { RegistryContext, RegistryInput, RegistryStep, RegistryWrite } from
 import { flushReports } from '../nodes/reports.ts'
 import { accepted, eventOf } from '../outcome.ts'
 import { switchesAfter } from '../planner/limits.ts'
+import { memoryAfterGrant } from '../planner/memory.ts'
 import { evidenceOf, refuse } from '../refused-request.ts'
 import { type FoundedRegistry, type RegistryState, type StoredGrant, tokenOf } from '../types.ts'
 import { judgeClaim } from './claim.ts'
@@ -62,6 +63,7 @@ export function claim(state: Founded, input: Input<'claim'>, context: RegistryCo
   const next: FoundedRegistry = {
     ...registry,
     ...replacedByGrant(grant),
+    ...memoryAfterGrant(registry, who, context.wallClock),
     recovery,
     orders: ordersAfter(registry, who),
     pause: pauseAt(registry, context.wallClock),

@@ -14,7 +14,7 @@ export function errorLines({ errors, failures }: ErrorLists, wallClock: number):
       const next =
         wallClock < retryAt
           ? `It gets a trial in ${spanOf(retryAt - wallClock)} at the earliest`
-          : 'Its next mastership is a trial'
+          : 'It may be master again, on trial'
       return `${node} failed as master ${spanOf(wallClock - at)} ago: ${why}. ${next}. Once it is mended: baton clear ${node}`
     }),
   ]

@@ -65,7 +65,9 @@ export const FOUNDED: { readonly [Name in OperatorAction['act']]: Cell<FoundedRe
     const cleared = withoutErrors(registry, node, wallClock)
     if (registry.bars.includes(node))
       return { ruling: 'change', registry: withoutBar(cleared ?? registry, node), event: 'bar-lifted' }
-    return cleared === null ? { ruling: 'repeat', why: `${node} is not barred` } : change(cleared, 'errors-cleared', {})
+    return cleared === null
+      ? { ruling: 'repeat', why: `${node} is not barred, and has no errors to forget` }
+      : change(cleared, 'errors-cleared', {})
   },
   pause: ({ registry }, { until }, { by, why }, { wallClock }) => {
     if (until <= wallClock || until - wallClock > LIMITS.pauseMs) {

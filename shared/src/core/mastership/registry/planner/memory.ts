@@ -2,7 +2,7 @@
 import { pauseAfter } from '../../../../base/backoff.ts'
 import type { Epoch, NodeId, UnixMs } from '../../../../base/ids.ts'
 import { LIMITS } from '../../../../base/limits.ts'
-import { inForce, type NodeErrors, type Severity } from '../../../../formats/node-errors.ts'
+import { type Failure, inForce, type NodeErrors, type Severity } from '../../../../formats/node-errors.ts'
 import type { FoundedRegistry, PlannerMemory, Trial } from '../types.ts'
 
 const BLANK: PlannerMemory = { errors: [], failures: [], trial: null }
@@ -42,15 +42,27 @@ export function withFailure(registry: FoundedRegistry, why: string, severity: Se
 }
 
 /**
- * The next epoch is a trial of `node`. Its earlier failure is shown until the trial ends.
+ * The next epoch is a trial of `node`.
  * @param severity how badly the present master does
  */
 export function withTrial(registry: FoundedRegistry, node: NodeId, severity: Severity, at: UnixMs): FoundedRegistry {
   const memory = memoryOf(registry)
   const until = (at + LIMITS.trialMs) as UnixMs
-  const failures = remembered(memory, at).map((one) => (one.node === node ? { ...one, retryAt: at, until } : one))
   const trial = { node, epoch: (registry.epoch + 1) as Epoch, severity, until }
-  return { ...registry, planner: { ...memory, failures, trial } }
+  return { ...registry, planner: { ...memory, trial } }
+}
+
+/** `node` is master again, for whatever reason. Its earlier failure is shown for the time of a trial. */
+export function memoryAfterGrant(
+  { planner }: FoundedRegistry,
+  node: NodeId,
+  at: UnixMs,
+): Pick<FoundedRegistry, 'planner'> {
+  if (planner === undefined) return {}
+  const until = (at + LIMITS.trialMs) as UnixMs
+  const isShown = (one: Failure) => one.node === node && until < one.until
+  const failures = remembered(planner, at).map((one) => (isShown(one) ? { ...one, retryAt: at, until } : one))
+  return { planner: { ...planner, failures } }
 }
 
 /** An operator clears the node. Null if nothing is remembered of it. The directory goes on counting for a present master, so its count stays in view. */
