@@ -78,7 +78,7 @@ async function onStage(work: (stage: Stage) => Promise<void>, more: Partial<Audi
       ...more,
     })
     await work(Object.assign(stage, { audience }))
-    storage.sql.exec("DELETE FROM meta WHERE key = 'standing-order'")
+    storage.sql.exec("DELETE FROM meta WHERE key = 'standing-order' OR key LIKE 'errors-of-%'")
   })
 }
 
