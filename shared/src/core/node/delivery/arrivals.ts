@@ -126,6 +126,8 @@ export function tellLateVotes(step: CurrentStep): void {
     ...figureOf(state, cluster, one, now),
   }))
   const stands = consensus.kind === 'running' && now - heights.heightSince >= LIMITS.missedVoteMs
+  // Over its own slow line, every vote is late.
+  const hasSlowLine = peers.speeds.slow.get(state.config.election.node)?.part === 'members'
   // A standby that has started since does not know this result.
   if (stands && isLeading(state)) tellResult(step, tipHeight(state), chain.tip.result)
   for (const { cluster, token, lateMs, isFresh } of figures) {
@@ -134,7 +136,7 @@ export function tellLateVotes(step: CurrentStep): void {
       other === cluster ? [] : figureOf(state, other, without(cluster, one), now).lateMs,
     )
     const usualMs = STANDS_OUT.ofOthers * (others.length === 0 ? 0 : Math.min(...others))
-    const standsOut = isFresh && lateMs >= Math.max(usualMs, STANDS_OUT.ofOwn * heights.lateMs)
+    const standsOut = isFresh && !hasSlowLine && lateMs >= Math.max(usualMs, STANDS_OUT.ofOwn * heights.lateMs)
     const seen = {
       t: 'votesSeen',
       about: token,
