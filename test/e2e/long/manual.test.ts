@@ -19,6 +19,7 @@ const ELSEWHERE = [
   'docs/drills.md',
   'docs/firewalls.md',
   'docs/founding.md',
+  'docs/hsm.md',
   'docs/install.md',
   'docs/java.md',
   'docs/members.md',
@@ -382,7 +383,7 @@ function startFrom(network: string, node: string): void {
 }
 
 function keyIn(output: string): string {
-  return /\b[\w-]{43}\b/.exec(output)![0]
+  return /(?<![\w-])[\w-]{43}(?![\w-])/.exec(output)![0]
 }
 
 function takeTarball(): void {
