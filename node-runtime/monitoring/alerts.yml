@@ -17,14 +17,14 @@ groups:
       - alert: BatonNoNodeScraped
         expr: absent(baton_height{job="baton"})
         for: 1m
-        labels: { severity: page }
+        labels: { severity: warn }
         annotations:
           summary: "Prometheus has the metrics of no node: all nodes are down, or none of their alerts is seen"
           remedy: "run baton status; if the nodes run, check the job baton on the page Targets of Prometheus: its name, its token and its certificates"
       - alert: BatonClusterNotScraped
         expr: up{job=~"baton-clusters.*"} == 0 or (up{job=~"baton-clusters.*"} unless on (job, instance) baton_cluster_can_fail_over) or (absent(up{job=~"baton-clusters.*"}) and on () last_over_time(baton_authority_connected[5m]))
         for: 1m
-        labels: { severity: page }
+        labels: { severity: warn }
         annotations:
           summary: "Prometheus lacks the metrics of a cluster from the control plane: nobody sees whether the cluster can fail over"
           remedy: "the page Targets of Prometheus shows the error of the job baton-clusters. After 401, replace its token; otherwise run baton control-plane check"
@@ -45,20 +45,20 @@ groups:
     rules:
       - alert: BatonValidatorOutOfSet
         expr: max by (instance) (baton_alert{job="baton",code="out-of-set"}) == 1
-        labels: { severity: page }
+        labels: { severity: warn }
         annotations:
           summary: "the validator of {{ $labels.instance }} is jailed, or not in the validator set"
           remedy: "baton status --url {{ $labels.instance }} says which. Mend the cause before you unjail it"
       - alert: BatonValidatorNotVoting
         expr: max by (instance) (baton_alert{job="baton",code=~"not-voting|engine-stalled"}) == 1
-        labels: { severity: page }
+        labels: { severity: warn }
         annotations:
           summary: "the cluster of {{ $labels.instance }} does not vote in the chain of its engine"
           remedy: "the first line of baton status --url {{ $labels.instance }} says why"
       - alert: BatonValidatorUnknown
         expr: max by (instance) (baton_engine_ready) unless max by (instance) (baton_engine_voting)
         for: 30s
-        labels: { severity: page }
+        labels: { severity: warn }
         annotations:
           summary: "{{ $labels.instance }} cannot tell whether its cluster votes in the chain of its engine"
           remedy: "run baton status at another node of the cluster, and read the log of the engine"
@@ -73,7 +73,7 @@ groups:
       # Made from the table of alerts (docs/alerts.md in the manual).
       - alert: BatonNodeAlert
         expr: max by (instance, code) (baton_alert{job="baton",code!~"activation-stuck|archive-gap|archive-stuck|availability-stuck|block-damaged|catch-up-stuck|checkpoint-stuck|cut-off|direct-link-stuck|disk-watch-stuck|engine-list-stuck|engine-stalled|history-stuck|index-stuck|key-shares|last-copy|members-stuck|memory-short|missed-blocks|needs-every-node|not-voting|out-of-set|paused|recovery-fallback|relay-stuck|reload-stuck|renewal-stuck|repair-stuck|retention-stuck|scan-stuck|slow-node|snapshot-stuck|split|timing-tight|votes-unknown|webhook-stuck"}) == 1
-        labels: { severity: page }
+        labels: { severity: warn }
         annotations:
           summary: "{{ $labels.instance }} reports the alert {{ $labels.code }}"
           remedy: "baton status --json --url {{ $labels.instance }} shows the reason, baton explain CLUSTER whether its cluster can still fail over"
@@ -93,13 +93,13 @@ groups:
       # End of the made rules.
       - alert: BatonNodeRunsTwice
         expr: max by (instance) (baton_alert{job="baton",code="identity-in-use"}) == 1
-        labels: { severity: page }
+        labels: { severity: warn }
         annotations:
           summary: "two processes run with the key of one node, reported by {{ $labels.instance }}: the later one is refused, the chain continues"
           remedy: "the log of {{ $labels.instance }} names both hosts: stop the copy. If nobody made a copy, the key is stolen: baton node revoke"
       - alert: BatonRecoveryFallback
         expr: max by (instance) (baton_alert{job="baton",code="recovery-fallback"}) == 1
-        labels: { severity: page }
+        labels: { severity: warn }
         annotations:
           summary: "{{ $labels.instance }} has ended a recovery without some logs, because the chain stood still: with an old disk it may contradict a vote"
           remedy: "check whether a disk of its cluster was put back to a snapshot or backup. If one was, tell the other members"
@@ -112,7 +112,7 @@ groups:
           remedy: "stop no node of that cluster, and bring the arbiter back"
       - alert: BatonNetworkSplit
         expr: max by (instance) (baton_alert{job="baton",code=~"split|cut-off"}) == 1
-        labels: { severity: page }
+        labels: { severity: warn }
         annotations:
           summary: "{{ $labels.instance }} reports that the network is split: nodes run, but do not reach each other"
           remedy: "baton status says whether and where the chain continues: mend the connection between the sites"
@@ -132,13 +132,13 @@ groups:
       - alert: BatonNodeStalled
         expr: last_over_time(baton_stalled[5m]) == 1
         for: 5s
-        labels: { severity: page }
+        labels: { severity: warn }
         annotations:
           summary: "{{ $labels.instance }} is master, but its sync set does not acknowledge its records: its cluster does not vote"
           remedy: "baton status names the nodes that it waits for: check their links and disks; with durability = required the cluster waits until a standby is back"
       - alert: BatonChainStands
         expr: increase(baton_height[5m]) == 0 unless on (job, instance) last_over_time(baton_block_due[5m]) == 0
-        labels: { severity: page }
+        labels: { severity: warn }
         annotations:
           summary: "{{ $labels.instance }} has executed no block for five minutes: the chain may have stopped, or this node is cut off from it"
           remedy: "baton status names the members that do not vote, baton explain CLUSTER says what each of them lacks"
@@ -198,7 +198,7 @@ groups:
       - alert: BatonEvidence
         # increase() alone misses what was counted while the node was not scraped.
         expr: increase(baton_evidence_total[10m]) > 0 or (baton_evidence_total > 0 unless baton_evidence_total == last_over_time(baton_evidence_total[1d] offset 10m))
-        labels: { severity: page }
+        labels: { severity: warn }
         annotations:
           summary: "a master of {{ $labels.cluster }} has signed two conflicting messages: the cluster counts as faulty"
           remedy: "inform that member: its master runs twice or is compromised"
@@ -207,40 +207,40 @@ groups:
       - alert: BatonCannotFailOver
         expr: last_over_time(baton_cluster_can_fail_over[5m]) == 0
         for: 1m
-        labels: { severity: page }
+        labels: { severity: warn }
         annotations:
           summary: "{{ $labels.cluster }} cannot fail over: if its master died now, the cluster would stop voting"
           remedy: "baton explain {{ $labels.cluster }} shows what is missing"
       - alert: BatonMasterSilent
         expr: baton_cluster_master_heard_seconds > 10
-        labels: { severity: page }
+        labels: { severity: warn }
         annotations:
           summary: "the control plane has not heard the master of {{ $labels.cluster }} for {{ $value }} s: the cluster may not be voting"
           remedy: "baton explain {{ $labels.cluster }} shows why no other node has taken over"
       - alert: BatonMasterUnheard
         expr: baton_cluster_epoch unless baton_cluster_master_heard_seconds
         for: 1m
-        labels: { severity: page }
+        labels: { severity: warn }
         annotations:
           summary: "the control plane has not heard the master of {{ $labels.cluster }} since it started: the cluster may not be voting"
           remedy: "baton explain {{ $labels.cluster }} shows why no other node has taken over"
       - alert: BatonClusterFrozen
         expr: baton_cluster_frozen == 1
-        labels: { severity: page }
+        labels: { severity: warn }
         annotations:
           summary: "the registry of {{ $labels.cluster }} is frozen: the master continues, but no other node can take over"
           remedy: "baton events {{ $labels.cluster }} shows the cause; then run baton restore raise-generation {{ $labels.cluster }}"
       - alert: BatonRecovering
         expr: last_over_time(baton_cluster_recovering[5m]) == 1
         for: 2m
-        labels: { severity: page }
+        labels: { severity: warn }
         annotations:
           summary: "{{ $labels.cluster }} lacks a log and does not vote until it has recovered"
           remedy: "baton explain {{ $labels.cluster }} shows what the recovery waits for"
       - alert: BatonOrderWaits
         expr: last_over_time(baton_cluster_orders[5m]) > 0
         for: 1m
-        labels: { severity: page }
+        labels: { severity: warn }
         annotations:
           summary: "the master of {{ $labels.cluster }} must be replaced, but no other node can take over: it stays master"
           remedy: "bring a standby back: baton explain {{ $labels.cluster }} shows what is missing"
@@ -264,3 +264,97 @@ groups:
         annotations:
           summary: "{{ $labels.cluster }} has begun {{ $value }} epochs within an hour: its master changes or restarts often"
           remedy: "baton events {{ $labels.cluster }} shows the reason of each switch"
+  # Only these rules page: one for each cause, whatever the number of nodes. baton:page_due is the time at which a cause pages. Of causes that begin
+  # within about three minutes, only the one that is due first pages.
+  - name: baton-pages
+    rules:
+      - record: baton:page_due
+        expr: (max(baton:page_due{cause="BatonSafetyAtRisk"}) or vector(time() + 0)) and on () (ALERTS{alertstate="firing",alertname=~"Baton(Evidence|NodeRunsTwice|RecoveryFallback)"} or ALERTS{alertstate="firing",alertname="BatonNodeAlert",code=~"identity-in-use|owner-key-claimed|revoked-master|signed-twice|token-conflict"})
+        labels: { cause: BatonSafetyAtRisk }
+      - record: baton:page_due
+        expr: (max(baton:page_due{cause="BatonDiskFull"}) or vector(time() + 11)) and on () (ALERTS{alertstate="firing",alertname="BatonNodeAlert",code=~"disk-full|disk-stopped"})
+        labels: { cause: BatonDiskFull }
+      - record: baton:page_due
+        expr: (max(baton:page_due{cause="BatonResultsDiffer"}) or vector(time() + 12)) and on () (ALERTS{alertstate="firing",alertname="BatonNodeAlert",code=~"differs-from-master|differs-from-network|history-differs"})
+        labels: { cause: BatonResultsDiffer }
+      - record: baton:page_due
+        expr: (max(baton:page_due{cause="BatonPartition"}) or vector(time() + 13)) and on () (ALERTS{alertstate="firing",alertname=~"Baton(NetworkSplit)"} or ALERTS{alertstate="firing",alertname="BatonNodeAlert",code=~"side-lost"})
+        labels: { cause: BatonPartition }
+      - record: baton:page_due
+        expr: (max(baton:page_due{cause="BatonChainStalled"}) or vector(time() + 29)) and on () (ALERTS{alertstate="firing",alertname=~"Baton(ChainStands)"} or ALERTS{alertstate="firing",alertname="BatonNodeAlert",code=~"chain-stands|no-quorum"})
+        labels: { cause: BatonChainStalled }
+      - record: baton:page_due
+        expr: (max(baton:page_due{cause="BatonVoteLost"}) or vector(time() + 30)) and on () (ALERTS{alertstate="firing",alertname=~"Baton(MasterSilent|MasterUnheard|NodeStalled|Recovering|ValidatorNotVoting|ValidatorOutOfSet|ValidatorUnknown)"} or ALERTS{alertstate="firing",alertname="BatonNodeAlert",code=~"former-member|no-master|recovering|recovery-stuck|returning|signs-nothing|stalled"})
+        labels: { cause: BatonVoteLost }
+      - record: baton:page_due
+        expr: (max(baton:page_due{cause="BatonArbiterLost"}) or vector(time() + 55)) and on () (ALERTS{alertstate="firing",alertname=~"Baton(ClusterFrozen)"} or ALERTS{alertstate="firing",alertname="BatonNodeAlert",code=~"authority-down|cluster-frozen|no-majority"})
+        labels: { cause: BatonArbiterLost }
+      - record: baton:page_due
+        expr: (max(baton:page_due{cause="BatonNotMonitored"}) or vector(time() + 57)) and on () (ALERTS{alertstate="firing",alertname=~"Baton(ClusterNotScraped|NoNodeScraped)"})
+        labels: { cause: BatonNotMonitored }
+      - record: baton:page_due
+        expr: (max(baton:page_due{cause="BatonRedundancyLost"}) or vector(time() + 112)) and on () (ALERTS{alertstate="firing",alertname=~"Baton(CannotFailOver|OrderWaits)"} or ALERTS{alertstate="firing",alertname="BatonNodeAlert",code!~"identity-in-use|owner-key-claimed|revoked-master|signed-twice|token-conflict|disk-full|disk-stopped|differs-from-master|differs-from-network|history-differs|side-lost|chain-stands|no-quorum|former-member|no-master|recovering|recovery-stuck|returning|signs-nothing|stalled|authority-down|cluster-frozen|no-majority|application-missing|certificate-expires|clock-off|date-wrong|disk-fills|program-old"})
+        labels: { cause: BatonRedundancyLost }
+      - record: baton:page_due
+        expr: (max(baton:page_due{cause="BatonDeadlineNear"}) or vector(time() + 114)) and on () (ALERTS{alertstate="firing",alertname="BatonNodeAlert",code=~"application-missing|certificate-expires|clock-off|date-wrong|disk-fills|program-old"})
+        labels: { cause: BatonDeadlineNear }
+      - alert: BatonSafetyAtRisk
+        expr: max(baton:page_due{cause="BatonSafetyAtRisk"}) <= time()
+        labels: { severity: page }
+        annotations:
+          summary: "a key may be in use twice, or a member may contradict a vote"
+          remedy: "run baton status, and follow its line To do. The alerts with the severity warn name the nodes"
+      - alert: BatonDiskFull
+        expr: max(baton:page_due{cause="BatonDiskFull"}) <= time() unless on () (scalar(baton:page_due{cause="BatonDiskFull"}) - last_over_time(baton:page_due{cause!~"BatonDiskFull|BatonDeadlineNear"}[2m]) > 0 < 191)
+        labels: { severity: page }
+        annotations:
+          summary: "the disk of a node is full: it refuses transactions, or has stopped"
+          remedy: "run baton status, and follow its line To do. The alerts with the severity warn name the nodes"
+      - alert: BatonResultsDiffer
+        expr: max(baton:page_due{cause="BatonResultsDiffer"}) <= time() unless on () (scalar(baton:page_due{cause="BatonResultsDiffer"}) - last_over_time(baton:page_due{cause!~"BatonResultsDiffer|BatonDeadlineNear"}[2m]) > 0 < 192)
+        labels: { severity: page }
+        annotations:
+          summary: "nodes have different results or histories"
+          remedy: "run baton status, and follow its line To do. The alerts with the severity warn name the nodes"
+      - alert: BatonPartition
+        expr: max(baton:page_due{cause="BatonPartition"}) <= time() unless on () (scalar(baton:page_due{cause="BatonPartition"}) - last_over_time(baton:page_due{cause!~"BatonPartition|BatonDeadlineNear"}[2m]) > 0 < 193)
+        labels: { severity: page }
+        annotations:
+          summary: "nodes run, but do not reach each other"
+          remedy: "run baton status, and follow its line To do. The alerts with the severity warn name the nodes"
+      - alert: BatonChainStalled
+        expr: max(baton:page_due{cause="BatonChainStalled"}) <= time() unless on () (scalar(baton:page_due{cause="BatonChainStalled"}) - last_over_time(baton:page_due{cause!~"BatonChainStalled|BatonDeadlineNear"}[2m]) > 0 < 209)
+        labels: { severity: page }
+        annotations:
+          summary: "the chain has stalled, or these nodes are cut off from it"
+          remedy: "run baton status, and follow its line To do. The alerts with the severity warn name the nodes"
+      - alert: BatonVoteLost
+        expr: max(baton:page_due{cause="BatonVoteLost"}) <= time() unless on () (scalar(baton:page_due{cause="BatonVoteLost"}) - last_over_time(baton:page_due{cause!~"BatonVoteLost|BatonDeadlineNear"}[2m]) > 0 < 210)
+        labels: { severity: page }
+        annotations:
+          summary: "a member or validator does not vote"
+          remedy: "run baton status, and follow its line To do. The alerts with the severity warn name the nodes"
+      - alert: BatonArbiterLost
+        expr: max(baton:page_due{cause="BatonArbiterLost"}) <= time() unless on () (scalar(baton:page_due{cause="BatonArbiterLost"}) - last_over_time(baton:page_due{cause!~"BatonArbiterLost|BatonDeadlineNear"}[2m]) > 0 < 235)
+        labels: { severity: page }
+        annotations:
+          summary: "the arbiter of a cluster is unreachable or frozen, so a failover may have to wait"
+          remedy: "run baton status, and follow its line To do. The alerts with the severity warn name the nodes"
+      - alert: BatonNotMonitored
+        expr: max(baton:page_due{cause="BatonNotMonitored"}) <= time() unless on () (scalar(baton:page_due{cause="BatonNotMonitored"}) - last_over_time(baton:page_due{cause!~"BatonNotMonitored|BatonDeadlineNear"}[2m]) > 0 < 237)
+        labels: { severity: page }
+        annotations:
+          summary: "Prometheus does not get the metrics: the nodes are down, or their alerts are not seen"
+          remedy: "run baton status, and follow its line To do. The alerts with the severity warn name the nodes"
+      - alert: BatonRedundancyLost
+        expr: max(baton:page_due{cause="BatonRedundancyLost"}) <= time() unless on () (scalar(baton:page_due{cause="BatonRedundancyLost"}) - last_over_time(baton:page_due{cause!~"BatonRedundancyLost|BatonDeadlineNear"}[2m]) > 0 < 292)
+        labels: { severity: page }
+        annotations:
+          summary: "a node is not well, so the next fault may cost a vote"
+          remedy: "run baton status, and follow its line To do. The alerts with the severity warn name the nodes"
+      - alert: BatonDeadlineNear
+        expr: max(baton:page_due{cause="BatonDeadlineNear"}) <= time() unless on () (scalar(baton:page_due{cause="BatonDeadlineNear"}) - last_over_time(baton:page_due{cause!~"BatonDeadlineNear"}[2m]) > 0 < 294)
+        labels: { severity: page }
+        annotations:
+          summary: "a node will stop unless somebody acts: its disk, certificate, clock, program or module"
+          remedy: "run baton status, and follow its line To do. The alerts with the severity warn name the nodes"

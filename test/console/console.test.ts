@@ -415,7 +415,7 @@ describe('faults while the page is open', () => {
     )
     await screenshot(page, 'cluster-killed')
     await go(page, 'now')
-    await shows(page.locator('main'), `${node.files.node} is down. The chain moves. Start it`)
+    await shows(page.locator('main'), `${node.files.node} is unreachable. The chain moves. Start ${node.files.node}`)
   })
 
   test('[API12] a node that asks for a token serves the page, which asks for it', async () => {
@@ -437,7 +437,10 @@ describe('faults while the page is open', () => {
     await scene.network.stopAuthority()
     await shows(verdict(central), /The control plane does not answer\. What you see is from \d{4}-/)
     await expectAccessible(central, 'now-stale')
-    await shows(page.locator('main'), 'The control plane is out of reach. The chain moves. Bring it back')
+    await shows(
+      page.locator('main'),
+      'The control plane is out of reach. The chain moves. Bring the control plane back',
+    )
     await go(page, 'cluster?name=c1')
     await shows(verdict(page), 'c1 could not fail over now. Why: it needs the control plane')
     await go(page, 'cluster?name=c4')

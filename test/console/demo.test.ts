@@ -46,6 +46,6 @@ test('the demo prints the address of its console, and is steered from there', as
   await shows(page.locator('.figures'), /grows.*in reach.*failover: 4/)
   await steer('c1', 'Stop the control plane')
   await steer('c1', 'Kill its master’s site')
-  await shows(page.locator('main'), /Site . is down.*The chain has stalled\..*Bring the control plane back/)
+  await shows(page.locator('main'), /Site . is unreachable.*The chain has stalled\..*Bring the control plane back/)
   await screenshot(page, 'demo-broken')
 }, 480_000)

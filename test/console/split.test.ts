@@ -29,7 +29,7 @@ test('[SP2, RC4] the console predicts a split, shows it, and names the way out w
   await Promise.all(network.nodes.filter(({ files }) => files.site === 'x').map((node) => node.kill()))
   await expect.poll(status).toContain('  baton recovery continue c4\n')
   await go(page, 'now')
-  await shows(verdict(page), /^Site x is down.* The chain has stalled/)
+  await shows(verdict(page), /^Site x is unreachable.* The chain has stalled/)
   await shows(page.locator('main'), /The side that ran the chain is not heard.* baton recovery continue c1/)
   await shows(page.locator('.figures'), 'has stalled')
   await expectAccessible(page, 'now-side-lost')

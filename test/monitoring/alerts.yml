@@ -2,7 +2,7 @@
 rule_files: [../../node-runtime/monitoring/alerts.yml]
 evaluation_interval: 15s
 tests:
-  - name: the first conflicting vote of a cluster pages, because its counter starts at 0
+  - name: the first conflicting vote of a cluster alerts, because its counter starts at 0
     interval: 15s
     input_series:
       - series: baton_evidence_total{job="baton",instance="c1-n1:7101",cluster="c2"}
@@ -15,7 +15,7 @@ tests:
       - eval_time: 3m
         alertname: BatonEvidence
         exp_alerts:
-          - exp_labels: { severity: page, job: baton, instance: "c1-n1:7101", cluster: c2 }
+          - exp_labels: { severity: warn, job: baton, instance: "c1-n1:7101", cluster: c2 }
             exp_annotations:
               summary: "a master of c2 has signed two conflicting messages: the cluster counts as faulty"
               remedy: "inform that member: its master runs twice or is compromised"
@@ -36,7 +36,7 @@ tests:
               summary: "c1-n1:7101 drops lines of its stdout: the node runs on, but its log has gaps"
               remedy: "free space on the disk of the log, or start the program that reads it"
 
-  - name: a cluster without a master pages, as its nodes see it
+  - name: a cluster without a master alerts, as its nodes see it
     interval: 15s
     input_series:
       - series: baton_alert{job="baton",instance="c1-n1:7101",code="no-master"}
@@ -47,12 +47,12 @@ tests:
       - eval_time: 2m
         alertname: BatonNodeAlert
         exp_alerts:
-          - exp_labels: { severity: page, instance: "c1-n1:7101", code: no-master }
+          - exp_labels: { severity: warn, instance: "c1-n1:7101", code: no-master }
             exp_annotations:
               summary: "c1-n1:7101 reports the alert no-master"
               remedy: "baton status --json --url c1-n1:7101 shows the reason, baton explain CLUSTER whether its cluster can still fail over"
 
-  - name: a cluster without a master pages, as the control plane sees it
+  - name: a cluster without a master alerts, as the control plane sees it
     interval: 15s
     input_series:
       - series: baton_cluster_epoch{job="baton-clusters",instance="baton.example.org:443",network="trade",cluster="c1"}
@@ -66,7 +66,7 @@ tests:
         alertname: BatonMasterSilent
         exp_alerts:
           - exp_labels:
-              { severity: page, job: baton-clusters, instance: "baton.example.org:443", network: trade, cluster: c1 }
+              { severity: warn, job: baton-clusters, instance: "baton.example.org:443", network: trade, cluster: c1 }
             exp_annotations:
               summary: "the control plane has not heard the master of c1 for 30 s: the cluster may not be voting"
               remedy: "baton explain c1 shows why no other node has taken over"
@@ -75,7 +75,7 @@ tests:
         alertname: BatonMasterUnheard
         exp_alerts:
           - exp_labels:
-              { severity: page, job: baton-clusters, instance: "baton.example.org:443", network: trade, cluster: c1 }
+              { severity: warn, job: baton-clusters, instance: "baton.example.org:443", network: trade, cluster: c1 }
             exp_annotations:
               summary: "the control plane has not heard the master of c1 since it started: the cluster may not be voting"
               remedy: "baton explain c1 shows why no other node has taken over"
@@ -113,12 +113,12 @@ tests:
       - eval_time: 1m
         alertname: BatonNetworkSplit
         exp_alerts:
-          - exp_labels: { severity: page, instance: "c1-n2:7101" }
+          - exp_labels: { severity: warn, instance: "c1-n2:7101" }
             exp_annotations:
               summary: "c1-n2:7101 reports that the network is split: nodes run, but do not reach each other"
               remedy: "baton status says whether and where the chain continues: mend the connection between the sites"
 
-  - name: a fallback pages at once, and says what to check
+  - name: a fallback alerts at once, and says what to check
     interval: 15s
     input_series:
       - series: baton_alert{job="baton",instance="c1-n1:7101",code="recovery-fallback"}
@@ -129,12 +129,12 @@ tests:
       - eval_time: 45s
         alertname: BatonRecoveryFallback
         exp_alerts:
-          - exp_labels: { severity: page, instance: "c1-n1:7101" }
+          - exp_labels: { severity: warn, instance: "c1-n1:7101" }
             exp_annotations:
               summary: "c1-n1:7101 has ended a recovery without some logs, because the chain stood still: with an old disk it may contradict a vote"
               remedy: "check whether a disk of its cluster was put back to a snapshot or backup. If one was, tell the other members"
 
-  - name: a restart with a short recovery pages nobody, and a master that needs every node only warns
+  - name: a restart with a short recovery alerts nobody, and a master that needs every node only warns
     interval: 15s
     input_series:
       - series: baton_cluster_recovering{job="baton-clusters",instance="baton.example.org:443",network="trade",cluster="c1"}
@@ -204,21 +204,21 @@ tests:
       - eval_time: 2m
         alertname: BatonValidatorNotVoting
         exp_alerts:
-          - exp_labels: { severity: page, instance: "n1:7101" }
+          - exp_labels: { severity: warn, instance: "n1:7101" }
             exp_annotations:
               summary: "the cluster of n1:7101 does not vote in the chain of its engine"
               remedy: "the first line of baton status --url n1:7101 says why"
       - eval_time: 2m
         alertname: BatonValidatorOutOfSet
         exp_alerts:
-          - exp_labels: { severity: page, instance: "n1:7101" }
+          - exp_labels: { severity: warn, instance: "n1:7101" }
             exp_annotations:
               summary: "the validator of n1:7101 is jailed, or not in the validator set"
               remedy: "baton status --url n1:7101 says which. Mend the cause before you unjail it"
       - eval_time: 4m
         alertname: BatonValidatorUnknown
         exp_alerts:
-          - exp_labels: { severity: page, instance: "n1:7101" }
+          - exp_labels: { severity: warn, instance: "n1:7101" }
             exp_annotations:
               summary: "n1:7101 cannot tell whether its cluster votes in the chain of its engine"
               remedy: "run baton status at another node of the cluster, and read the log of the engine"

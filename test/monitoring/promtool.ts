@@ -2,6 +2,7 @@
  * Lets Prometheus itself judge what the package gives it: the alert rules, what they report in the scenes of `alerts.yml` and `scrapes.yml` and for
  * every code, the queries of the dashboard, and the configuration in docs/operating.md.
  */
+
 import { spawnSync } from 'node:child_process'
 import { mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
@@ -11,6 +12,7 @@ import { blocksOf, page } from '../tidy/markdown.ts'
 import { ROOT } from '../tidy/source-files.ts'
 import { everyCodeScenes } from './every-code.ts'
 import { RULES_FILE, withGeneralRules } from './general-rules.ts'
+import { incidentScenes } from './incidents.ts'
 
 const RULES = join(ROOT, RULES_FILE)
 
@@ -19,6 +21,7 @@ try {
   promtool('check', 'rules', RULES)
   for (const scenes of ['alerts.yml', 'scrapes.yml']) promtool('test', 'rules', join(import.meta.dirname, scenes))
   promtool('test', 'rules', written('every-code.yml', everyCodeScenes(RULES, ALERTS)))
+  promtool('test', 'rules', written('incidents.yml', incidentScenes(RULES)))
   promtool('test', 'rules', withNewRows())
   promtool('check', 'rules', dashboardAsRules())
   promtool('check', 'config', documentedConfig())
@@ -40,7 +43,7 @@ function written(name: string, content: object): string {
 
 /** A new row needs no rule of its own, and a code of a newer program pages. */
 function withNewRows(): string {
-  const row = { health: 'warning', blocksHome: false, meaning: '', remedy: '' } as const
+  const row = { health: 'warning', blocksHome: false, fix: [], meaning: '', remedy: '' } as const
   const known = { 'new-page': { ...row, notify: 'page' }, 'new-warning': { ...row, notify: 'warn' } } as const
   const rules = join(folder, 'new-rules.yml')
   writeFileSync(rules, withGeneralRules(readFileSync(RULES, 'utf8'), { ...ALERTS, ...known }))

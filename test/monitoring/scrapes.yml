@@ -11,7 +11,7 @@ tests:
       - { series: 'up{job="baton-clusters",instance="cp:443"}', values: 1x4 0x9 1x5 }
       - { series: 'baton_cluster_can_fail_over{job="baton-clusters",instance="cp:443",cluster="c1"}', values: 1x4 stale _x9 1x5 }
     promql_expr_test:
-      - expr: &firing count by (alertname) (ALERTS{alertstate="firing"})
+      - expr: &firing count by (alertname) (ALERTS{alertstate="firing",severity="warn"})
         eval_time: 4m
       - expr: *firing
         eval_time: 6m
@@ -65,7 +65,7 @@ tests:
           - { labels: '{alertname="BatonClusterNotScraped"}', value: 1 }
           - { labels: '{alertname="BatonNoNodeScraped"}', value: 1 }
 
-  - name: a validator without a control plane pages only when it cannot fail over, whatever Baton's own chain does
+  - name: a validator without a control plane alerts only when it cannot fail over, whatever Baton's own chain does
     interval: 1m
     input_series:
       - { series: 'up{job="baton",instance="n1"}', values: 1x20 }
@@ -80,7 +80,7 @@ tests:
         exp_samples:
           - { labels: '{alertname="BatonCannotFailOver"}', value: 1 }
 
-  - name: an idle chain pages only when a block is due, and so does a node that does not tell
+  - name: an idle chain alerts only when a block is due, and so does a node that does not tell
     interval: 1m
     input_series:
       - { series: 'baton_height{job="baton",instance="n1"}', values: 7x20 }
@@ -96,7 +96,7 @@ tests:
         exp_samples:
           - { labels: '{alertname="BatonChainStands"}', value: 2 }
 
-  - name: no node answers, which pages
+  - name: no node answers, which alerts
     interval: 1m
     input_series:
       - { series: 'up{job="baton-clusters",instance="cp:443"}', values: 1x20 }
@@ -112,7 +112,7 @@ tests:
           - { labels: '{alertname="BatonNodeDown"}', value: 1 }
           - { labels: '{alertname="BatonNoNodeScraped"}', value: 1 }
 
-  - name: a cluster that cannot fail over pages although every second scrape fails
+  - name: a cluster that cannot fail over alerts although every second scrape fails
     interval: 1m
     input_series:
       - { series: 'up{job="baton",instance="n1"}', values: 1x20 }
@@ -165,7 +165,7 @@ tests:
       - expr: *firing
         eval_time: 135m
 
-  - name: a conflicting vote that was counted while the node was not scraped pages once
+  - name: a conflicting vote that was counted while the node was not scraped alerts once
     interval: 1m
     input_series:
       - { series: 'up{job="baton-clusters",instance="cp:443"}', values: 1x60 }

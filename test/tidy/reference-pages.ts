@@ -19,7 +19,7 @@ const ALERT_COLUMNS = `## All alerts
 
 - **/health** is the status with which a node answers while it has this problem. With 200, the problem is listed as a warning. "master" means 503 on the
   master, and 200 on other nodes. Where the column is empty, only the control plane raises the alert.
-- **Prometheus** is the severity that the rules of the package give it. Where the column is empty, the alert has no gauge.
+- **Prometheus** says whether it counts towards a [page](#pages), or only warns. Where the column is empty, the alert has no gauge.
 - **home** says whether a master with this problem still [goes home](operating.md#masters-go-home).`
 
 export function alertSections(): string {

@@ -316,6 +316,8 @@ export interface CanStopAnswer {
   /** It is master, or hears its master. */
   readonly linked: boolean
   readonly canStop: boolean
+  /** The codes in its `/health`. Missing before 0.5.0. */
+  readonly alerts?: readonly string[]
   readonly why: string | null
 }
 

@@ -267,6 +267,8 @@ export const LIMITS = {
   eventWaitMs: 25_000 as Ms,
   /** Alerts that wait for the webhook of one sender, attempts for each alert, and the timeout of one attempt. */
   alertsWaiting: 64,
+  /** Codes in the message `faults`. */
+  toldFaults: 16,
   alertAttempts: 8,
   alertAttemptMs: 5_000 as Ms,
   /** Refused operator calls to one cluster that are recorded as events in one minute. Further ones are counted (ID7). */

@@ -14,7 +14,7 @@ import type { Proposal, Vote } from './votes/messages.ts'
  * 6: adds `showLog`, `logShown`, `wantActs`, `acts`, `wantState`, `statePage`, `wantEngineKey` and `engineKey`.
  * 7: Baton 0.3.0. Frames travel in the packets of `flow.ts`; adds `addresses`, `members`, `attendance`, `delayed`, `engineReport`, the page `piece`, two fields of `wantHeight`, and `nodes` and `policy` in `heartbeat`.
  * 8: Baton 0.4.0. Adds `fitness`, `speed`, `room`, `shares`, `keeping`, `canStop`, `canStopReply` and `noTurn`, the page `result`, continuations in `members`, chain ids in log entries, and lateness in receipts.
- * 9: Baton 0.5.0. Adds `stops`, `votesSeen`, `delivery`, the earlier steps of a round in log entries, and `shard` in `shares`.
+ * 9: Baton 0.5.0. Adds `stops`, `votesSeen`, `delivery`, `faults`, the earlier steps of a round in log entries, and `shard` in `shares`.
  */
 export const PEER_PROTOCOL = { min: 5, max: 9 } as const
 /** The first version that times the votes of other members (PL1). */
@@ -388,6 +388,12 @@ export interface NoTurn {
   readonly t: 'noTurn'
 }
 
+/** DG5: to the nodes of the own cluster, on a new link and at each change: the alerts that make the sender unwell. */
+export interface Faults {
+  readonly t: 'faults'
+  readonly codes: readonly string[]
+}
+
 /** SG13: the sender's machine has stopped for good, with `token` as its highest. Only a node that signs for an engine sends it. */
 export interface Stops {
   readonly t: 'stops'
@@ -477,6 +483,7 @@ export type PeerMessage =
   | CanStop
   | CanStopReply
   | NoTurn
+  | Faults
   | Stops
   | Attendance
   | Keeping

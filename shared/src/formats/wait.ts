@@ -36,4 +36,6 @@ export interface Wait {
   readonly fallbackMs?: number | undefined
   /** The chain cannot advance without this cluster, so no height ends its recovery. */
   readonly isNeeded?: boolean | undefined
+  /** Every log of the last sync set is incomplete, so none ends the recovery. */
+  readonly hasNoLog?: boolean | undefined
 }

@@ -2,7 +2,9 @@
  * Every alert of a node and of the control plane, and what follows from it. `/health` lists problems in the order of this table. The general rules for
  * Prometheus and docs/alerts.md are made from it: `UPDATE_MANUAL=1 npm run test:tidy`.
  */
+
 import type { AuthorityAlert } from '../core/mastership/registry/alerts.ts'
+import type { Act } from '../formats/remedy.ts'
 
 export interface AlertRow {
   /**
@@ -18,10 +20,16 @@ export interface AlertRow {
   readonly traits?: readonly AlertTrait[]
   /** HI1: what stuck background work means. Its message begins with this. */
   readonly effect?: string
+  /** DG4: what ends it, and what to try next. Empty: it reports something that is over. */
+  readonly fix: readonly AlertFix[]
+  /** The key of baton.toml that `fix-setting` means. */
+  readonly setting?: string
   /** For the manual, in Markdown. */
   readonly meaning: string
   readonly remedy: string
 }
+
+export type AlertFix = Act | 'wait' | 'rebuild'
 
 export type AlertTrait =
   /** About the chain of an engine. It also counts after the member has left Baton's own chain. */
@@ -42,6 +50,8 @@ export type AlertTrait =
   | 'sign-of-cut'
   /** `baton status` quotes its message, because the code does not say what ends it. */
   | 'quoted'
+  /** A warning that can keep the node from catching up or taking over, and so explains such a problem. */
+  | 'holds-up'
 
 function stuck(effect: string, ...traits: readonly AlertTrait[]) {
   return {
@@ -62,6 +72,7 @@ const TABLE = {
     blocksHome: true,
     rule: 'BatonValidatorNotVoting',
     traits: ['of-engine', 'starts-at-zero', 'of-voting'],
+    fix: ['fix-engine'],
     meaning:
       "The last three blocks of the engine's chain lack the vote of the cluster, or the engine of its master cannot take part.",
     remedy: "`baton explain` shows the master and each engine. Check the peers of the master's engine.",
@@ -72,6 +83,7 @@ const TABLE = {
     blocksHome: true,
     rule: 'BatonValidatorOutOfSet',
     traits: ['of-engine', 'starts-at-zero', 'of-voting'],
+    fix: ['decide'],
     meaning: 'The validator is jailed, or not in the validator set.',
     remedy: 'Mend the cause, then unjail the validator. Otherwise check its stake and `engine.key`.',
   },
@@ -81,6 +93,7 @@ const TABLE = {
     blocksHome: true,
     rule: 'BatonValidatorNotVoting',
     traits: ['of-engine', 'starts-at-zero', 'of-voting'],
+    fix: ['fix-engine'],
     meaning: 'The engines get no new block: their chain has stalled, or they are cut off from it.',
     remedy: 'Compare the height with that of another validator; check the sentries.',
   },
@@ -90,6 +103,7 @@ const TABLE = {
     blocksHome: true,
     rule: 'BatonValidatorUnknown',
     traits: ['of-engine', 'starts-at-zero', 'of-voting'],
+    fix: ['fix-engine'],
     meaning: 'No node can tell whether the cluster votes.',
     remedy: 'Check the master, and the RPC of each engine.',
   },
@@ -98,6 +112,8 @@ const TABLE = {
     notify: 'page',
     blocksHome: true,
     traits: ['of-engine'],
+    fix: ['fix-setting'],
+    setting: '[engine]',
     meaning: 'The cluster has an engine, and this node has none, so it is not elected.',
     remedy: '[Give it the engine](engines.md#a-node-without-the-engine).',
   },
@@ -106,6 +122,7 @@ const TABLE = {
     notify: 'page',
     blocksHome: true,
     traits: ['of-engine'],
+    fix: ['fix-engine'],
     meaning:
       'The [CometBFT process](cometbft.md) or [other engine](engines.md) of this node does not run, hangs, or lacks blocks, or the node lacks its share or a working [HSM](hsm.md). The node cannot take over.',
     remedy: 'The message says why; see also the log of the engine.',
@@ -115,6 +132,7 @@ const TABLE = {
     notify: 'page',
     blocksHome: true,
     traits: ['of-engine'],
+    fix: ['decide'],
     meaning:
       'The master refuses the requests of its CometBFT process: it does not know all that the validator has signed, the process runs another chain, or the refusals have lasted for ten seconds.',
     remedy: 'The message says why, and names the command: [refused requests](sign-state.md#refused-requests).',
@@ -125,6 +143,7 @@ const TABLE = {
     blocksHome: false,
     rule: 'BatonValidatorMissesBlocks',
     traits: ['of-engine', 'starts-at-zero', 'of-voting'],
+    fix: [],
     meaning: 'At least five of the last 100 blocks lack the vote of the validator.',
     remedy: 'If the master has not changed, check the load of its host, and its line.',
   },
@@ -134,6 +153,7 @@ const TABLE = {
     health: 'unhealthy',
     notify: 'page',
     blocksHome: true,
+    fix: ['decide'],
     meaning:
       'The member of this node has left the network, or was ejected. The node gets no blocks, and serves the chain as it was.',
     remedy: 'Stop the node when its copy is not needed any more.',
@@ -144,6 +164,7 @@ const TABLE = {
     blocksHome: true,
     rule: 'BatonNetworkSplit',
     traits: ['starts-at-zero', 'own-problem'],
+    fix: ['fix-network'],
     meaning: 'The network is [split](splits.md), and the chain continues on the side of this node.',
     remedy: 'Mend the connection.',
   },
@@ -152,6 +173,7 @@ const TABLE = {
     notify: 'page',
     blocksHome: true,
     traits: ['own-problem'],
+    fix: ['decide'],
     meaning: 'The nodes that ran the chain are silent, and the others cannot continue by themselves.',
     remedy: '`baton status` names them, and [the ways out](splits.md#if-the-chosen-side-is-lost).',
   },
@@ -161,6 +183,7 @@ const TABLE = {
     blocksHome: true,
     rule: 'BatonNetworkSplit',
     traits: ['starts-at-zero', 'own-problem'],
+    fix: ['fix-network'],
     meaning:
       'The network is split, and this node reaches too few masters. The message says whether the chain continues elsewhere. It takes the place of `no-quorum`, `stalled` and `not-following`.',
     remedy: 'Mend the connection.',
@@ -170,6 +193,7 @@ const TABLE = {
     notify: 'page',
     blocksHome: true,
     traits: ['own-problem', 'of-ledger'],
+    fix: ['wait', 'decide'],
     meaning:
       'The chain has stalled: a block is due, and has not come for five seconds. The message names the members that do not vote, or have other results.',
     remedy: '[Start here](operating.md#something-is-wrong-start-here).',
@@ -179,6 +203,7 @@ const TABLE = {
     notify: 'page',
     blocksHome: true,
     traits: ['sign-of-cut', 'of-ledger'],
+    fix: ['wait', 'fix-network'],
     meaning:
       'The node hears too few masters for a block. Either the chain has stalled, or the node is cut off from it.',
     remedy: '`baton status` names the nodes and sites without a link.',
@@ -187,6 +212,7 @@ const TABLE = {
     health: 'unhealthy',
     notify: 'page',
     blocksHome: true,
+    fix: ['wait', 'fix-network'],
     meaning: 'A majority of the arbiter nodes is unreachable. A failover, and the removal of a lost standby, wait.',
     remedy: 'Start the other arbiter nodes; check the links to them.',
   },
@@ -195,6 +221,7 @@ const TABLE = {
     notify: 'page',
     blocksHome: true,
     traits: ['own-problem'],
+    fix: ['wait', 'decide'],
     meaning: 'The node knows no master of its cluster yet.',
     remedy: '`baton explain`. Start the other nodes.',
   },
@@ -202,6 +229,7 @@ const TABLE = {
     health: 'unhealthy',
     notify: 'page',
     blocksHome: true,
+    fix: ['decide'],
     meaning: 'The owner has revoked the key of this node. The node gets no links, and cannot become master.',
     remedy: 'If that was a mistake, [give the node a new key](keys.md#replace-the-key-of-a-node).',
   },
@@ -210,6 +238,8 @@ const TABLE = {
     notify: 'page',
     blocksHome: true,
     traits: ['quoted'],
+    fix: ['fix-network', 'fix-setting'],
+    setting: 'authority.url',
     meaning:
       'The control plane is unreachable, or refuses the node. A failover, and the removal of a lost standby, wait unless a linked node reaches the control plane.',
     remedy:
@@ -219,6 +249,7 @@ const TABLE = {
     health: 'unhealthy',
     notify: 'page',
     blocksHome: true,
+    fix: ['wait', 'decide'],
     meaning: "The node's log is incomplete. The node copies the log again, and cannot be elected meanwhile.",
     remedy: 'Wait.',
   },
@@ -227,6 +258,7 @@ const TABLE = {
     notify: 'page',
     blocksHome: true,
     traits: ['of-wait', 'quoted'],
+    fix: ['wait', 'decide'],
     meaning: "A restarted follower does not know the highest epoch yet, or is a standby without its master's log.",
     remedy: 'Start the nodes that the message names: [restarts](restarts.md#what-a-restarted-node-waits-for).',
   },
@@ -235,6 +267,7 @@ const TABLE = {
     notify: 'page',
     blocksHome: true,
     traits: ['of-wait', 'quoted'],
+    fix: ['wait', 'decide'],
     meaning: 'A restarted master waits for other nodes, and does not vote yet.',
     remedy: 'Start the nodes that the message names: [restarts](restarts.md#what-a-restarted-node-waits-for).',
   },
@@ -244,6 +277,7 @@ const TABLE = {
     blocksHome: true,
     rule: 'BatonNeedsEveryNode',
     traits: ['starts-at-zero', 'of-wait'],
+    fix: ['wait', 'decide'],
     meaning: 'The master has restarted without its arbiter, and votes only while every node of its cluster runs.',
     remedy: 'Bring the arbiter back. Stop no node meanwhile.',
   },
@@ -252,6 +286,7 @@ const TABLE = {
     notify: 'page',
     blocksHome: true,
     traits: ['own-problem', 'quoted'],
+    fix: ['wait', 'decide'],
     meaning: 'The master may lack votes of its predecessor, and does not vote yet.',
     remedy: 'Wait, or start the nodes that the message names, which ends the recovery early.',
   },
@@ -260,6 +295,7 @@ const TABLE = {
     notify: 'page',
     blocksHome: true,
     traits: ['of-wait', 'sign-of-cut', 'quoted'],
+    fix: ['wait', 'fix-host'],
     meaning: "A node that the master needs does not acknowledge the entries of the master's log.",
     remedy:
       'Check process, disk and link of the node that the message names. With `durability = "required"`, the cluster does not vote until a standby acknowledges.',
@@ -269,6 +305,7 @@ const TABLE = {
     notify: 'page',
     blocksHome: true,
     traits: ['sign-of-cut'],
+    fix: ['wait', 'fix-network'],
     meaning: "The node does not receive its master's log, or does not hear its master.",
     remedy: 'Check the link to the master, port 7100.',
   },
@@ -276,6 +313,7 @@ const TABLE = {
     health: 'unhealthy',
     notify: 'page',
     blocksHome: true,
+    fix: ['decide'],
     meaning:
       'Two grants name different masters for one token, or a node was granted against what its master had signed.',
     remedy:
@@ -286,6 +324,7 @@ const TABLE = {
     notify: 'page',
     blocksHome: true,
     traits: ['own-problem', 'quoted'],
+    fix: ['decide'],
     meaning: 'The node is barred.',
     remedy: '[Barred nodes](operating.md#barred-nodes).',
   },
@@ -294,6 +333,7 @@ const TABLE = {
     notify: 'page',
     blocksHome: true,
     traits: ['own-problem'],
+    fix: ['decide'],
     meaning:
       'The master was ordered away, but stays master, because no other node can take over. The arbiter also raises it while a master has [too many errors](moves.md) and no standby could do better.',
     remedy:
@@ -304,6 +344,7 @@ const TABLE = {
     notify: 'page',
     blocksHome: true,
     traits: ['own-problem'],
+    fix: ['wait', 'decide'],
     meaning: 'The master is alone in its sync set.',
     remedy: 'Start its standby; check the link between them.',
   },
@@ -312,6 +353,7 @@ const TABLE = {
     notify: 'page',
     blocksHome: true,
     traits: ['own-problem'],
+    fix: ['decide'],
     meaning: 'The registry grants nothing.',
     remedy: '[restore.md](restore.md).',
   },
@@ -320,6 +362,7 @@ const TABLE = {
     notify: null,
     blocksHome: true,
     traits: ['own-problem'],
+    fix: ['decide'],
     meaning: 'An operator has paused switches.',
     remedy: '`baton resume`, if the pause was forgotten.',
   },
@@ -327,6 +370,7 @@ const TABLE = {
     health: 'unhealthy',
     notify: 'page',
     blocksHome: true,
+    fix: ['decide'],
     meaning: 'The certificate ends within 30 days, or is signed by an owner key that was replaced.',
     remedy: '[Renew it](keys.md#renew-a-certificate).',
   },
@@ -334,6 +378,7 @@ const TABLE = {
     health: 'unhealthy',
     notify: 'page',
     blocksHome: true,
+    fix: ['decide'],
     meaning: "The master's key is revoked. Its votes count until another node has taken over.",
     remedy: 'Make sure that another node can: `baton explain`.',
   },
@@ -342,6 +387,7 @@ const TABLE = {
     notify: 'warn',
     blocksHome: false,
     rule: 'BatonBlockDamaged',
+    fix: ['wait', 'fix-host'],
     meaning:
       'A stored block differs from what the network has signed. The node does not serve it, and [fetches it again](nodes.md#damaged-blocks).',
     remedy: 'Check the disk.',
@@ -351,6 +397,8 @@ const TABLE = {
     notify: 'warn',
     blocksHome: false,
     traits: ['starts-at-zero', 'of-ledger', 'quoted'],
+    fix: ['fix-setting'],
+    setting: 'history.lastCopy',
     meaning:
       'This node [drops old blocks](retention.md#the-last-copy), or will, and no node that it knows keeps or archives them. It waits for an hour, unless its disk is short.',
     remedy: 'Let one node archive them or keep all. If they may go, set `history.lastCopy = "drop"`.',
@@ -360,6 +408,7 @@ const TABLE = {
     notify: 'warn',
     blocksHome: false,
     traits: ['starts-at-zero', 'of-ledger', 'quoted'],
+    fix: ['decide'],
     meaning:
       'The [archive](archives.md#a-gap) folder lacks blocks that this node does not have. The message names them.',
     remedy: 'Bring their files into the folder. If they are kept elsewhere, or are lost, set `archive.from`.',
@@ -368,6 +417,7 @@ const TABLE = {
   // Background work (HI1).
   'history-stuck': {
     ...stuck('the earlier blocks cannot be fetched, so this node does not serve them', 'of-ledger'),
+    fix: ['decide'],
     meaning:
       'No peer gives the [earlier blocks](nodes.md#how-a-new-node-gets-the-chain). The message has the reason of each peer.',
     remedy:
@@ -375,74 +425,89 @@ const TABLE = {
   },
   'archive-stuck': {
     ...stuck('this node cannot archive its blocks, so it drops none of them'),
+    fix: ['fix-files', 'fix-setting'],
+    setting: 'archive.folder',
     meaning: 'The [archive](archives.md) folder is missing, full, read-only or silent, or a stored block is damaged.',
     remedy: 'The message says which. Act before the disk of the node is full.',
   },
   'retention-stuck': {
     ...stuck('this node cannot drop enough blocks, so its database grows', 'of-disk'),
+    fix: ['decide'],
     meaning: 'The node cannot keep its [retention](retention.md).',
     remedy: 'The message says why, and what to do.',
   },
   'snapshot-stuck': {
     ...stuck('the state of a peer cannot be taken, so this node executes all blocks that it lacks'),
+    fix: ['fix-network', 'decide'],
     meaning: 'The state of a peer cannot be taken. Meanwhile the node executes the blocks that it lacks.',
     remedy: 'The message says why. Check the links and the disk.',
   },
   'catch-up-stuck': {
-    ...stuck('this node gets none of the blocks that it lacks'),
+    ...stuck('this node gets none of the blocks that it lacks', 'holds-up'),
+    fix: ['fix-network', 'decide'],
     meaning: 'The node is behind, and gets no block.',
     remedy: 'Check its links, and that a peer has the block that the message names.',
   },
   'repair-stuck': {
     ...stuck('a damaged block cannot be replaced'),
+    fix: ['decide', 'rebuild'],
     meaning: 'No peer gives the damaged block, or the damage lies in the database file around it.',
     remedy: 'Start a node that has all blocks, or [rebuild this one](nodes.md#rebuild-a-node), as the message says.',
   },
   'scan-stuck': {
     ...stuck('the stored blocks cannot be checked for damage'),
+    fix: ['fix-host'],
     meaning: 'The stored blocks cannot be read for their check.',
     remedy: 'Check the disk.',
   },
   'index-stuck': {
     ...stuck('the index of transactions does not grow, so searches miss new transactions', 'of-ledger'),
+    fix: ['free-space', 'decide'],
     meaning: 'The [index](reading.md#find-transactions) does not grow, so searches miss new transactions.',
     remedy: 'The message says why. Mostly: free space.',
   },
   'renewal-stuck': {
     ...stuck('the certificate of this node cannot be renewed'),
+    fix: ['decide'],
     meaning: "The renewal of the node's certificate is due, and fails.",
     remedy: 'The message says why. [Renew it by hand](keys.md#renew-a-certificate) before it expires.',
   },
   'reload-stuck': {
     ...stuck('a file under [api] cannot be taken, so its old content stays in use'),
+    fix: ['fix-files'],
     meaning:
       'A changed certificate, key or list under `[api]` [is refused](host.md#files-that-are-read-again). The old content stays in use, also a token that should have ended.',
     remedy: 'The message names the file. Mend it before the next start.',
   },
   'disk-watch-stuck': {
     ...stuck('the free space of the disk is not known, so nothing warns before it is full', 'of-disk'),
+    fix: ['decide'],
     meaning:
       'The node cannot measure the disk of its data folder. It does not refuse transactions before that disk is full.',
     remedy: 'Watch the disk by other means, or use a file system that reports its size.',
   },
   'checkpoint-stuck': {
     ...stuck('the journal of the database is not emptied, so it grows and commits become slower'),
+    fix: ['decide'],
     meaning: 'The journal of the database stays above 256 MiB. It grows, and commits become slower.',
     remedy: 'End the program that reads `node.db`.',
   },
   'engine-list-stuck': {
     ...stuck('the list of the nodes that have an engine cannot be stored, so a restart would forget it'),
+    fix: ['fix-files', 'free-space'],
     meaning:
       'The node cannot store [which nodes have an engine](engines.md#a-node-without-the-engine). It would forget that in a restart.',
     remedy: 'The message names the file. Check the permissions of the data folder.',
   },
   'availability-stuck': {
     ...stuck('the record of availability cannot be saved, so a restart loses its newest part', 'of-ledger'),
+    fix: ['fix-files', 'free-space'],
     meaning: 'The [record of availability](availability.md) cannot be saved. A restart loses its newest part.',
     remedy: 'Check the space and the permissions of the data folder.',
   },
   'members-stuck': {
     ...stuck('this node and the control plane cannot exchange a change of the members'),
+    fix: ['decide'],
     meaning:
       'This node cannot give a change of the members to the control plane, or cannot get one from it. Until then a newcomer gets no master, and a former member keeps its sessions.',
     remedy:
@@ -452,29 +517,36 @@ const TABLE = {
     health: 'warning',
     notify: 'page',
     blocksHome: false,
+    fix: ['decide'],
     meaning:
       'The chain of this node contradicts a change of the members that the node or the control plane has a proof of. Blocks were lost, and no [continuation](restarts.md#give-up-blocks) has given them up. Newcomers cannot start, and proofs may not verify.',
     remedy: 'See [when the histories differ](restarts.md#when-the-histories-differ).',
   },
   'activation-stuck': {
     ...stuck('this observer was promoted, but does not get its vote'),
+    fix: ['decide'],
     meaning:
       'The member was promoted, but this master cannot show that it has caught up, so the member stays an observer.',
     remedy: 'The message says why.',
   },
   'relay-stuck': {
     ...stuck('this node has no session with a relay, so no link can use that relay'),
+    fix: ['fix-network', 'fix-setting'],
+    setting: 'links.relays',
     meaning:
       'The node has no session with one of its [relays](firewalls.md). Links that need a relay depend on the others.',
     remedy: 'The message says why. Start the relay, or check the firewall and the proxy.',
   },
   'direct-link-stuck': {
     ...stuck('the direct way to these nodes is cut, and their links depend on a relay'),
+    fix: ['fix-network'],
     meaning: 'The direct way to the named nodes is cut, and their links go through a relay.',
     remedy: 'Check the firewalls and the lines between them. The links return by themselves.',
   },
   'webhook-stuck': {
     ...stuck('alerts do not reach the webhook'),
+    fix: ['fix-network', 'fix-setting'],
+    setting: '[alerts]',
     meaning: 'The [webhook](#webhook) does not accept alerts.',
     remedy: 'Check the receiver, its address and the proxy.',
   },
@@ -485,6 +557,7 @@ const TABLE = {
     notify: 'page',
     blocksHome: true,
     traits: ['of-disk', 'quoted'],
+    fix: ['free-space'],
     meaning: 'The disk is full. The node neither votes nor stores blocks, and only answers reads.',
     remedy: '[Make room](disk.md#make-room). The node then goes on by itself.',
   },
@@ -492,7 +565,8 @@ const TABLE = {
     health: 'warning',
     notify: 'page',
     blocksHome: true,
-    traits: ['quoted'],
+    traits: ['quoted', 'holds-up'],
+    fix: ['free-space'],
     meaning: 'The disk is nearly full. The node votes, but refuses new transactions with `STORAGE_FULL`.',
     remedy: '[Make room](disk.md#make-room).',
   },
@@ -500,6 +574,7 @@ const TABLE = {
     health: 'warning',
     notify: 'page',
     blocksHome: true,
+    fix: ['free-space'],
     meaning:
       'The disk [will be full](disk.md#the-forecast) within seven days, or a tenth of it is left, or 16 GB of a large one.',
     remedy: '[Make room](disk.md#make-room).',
@@ -509,6 +584,7 @@ const TABLE = {
     notify: 'warn',
     blocksHome: false,
     traits: ['starts-at-zero'],
+    fix: ['fix-host'],
     meaning:
       'The process has nearly all of its [budget of memory](memory.md). In a container, the system kills it at the limit.',
     remedy: 'Give it more memory. If it has an application of your own, check what that keeps.',
@@ -517,6 +593,7 @@ const TABLE = {
     health: 'warning',
     notify: 'page',
     blocksHome: true,
+    fix: ['fix-host'],
     meaning:
       "The host's clock differs from the control plane's by more than a minute. From five minutes on, the node's certificate is not renewed.",
     remedy: 'Set the clock, and let a time service keep it right.',
@@ -526,6 +603,7 @@ const TABLE = {
     notify: 'page',
     blocksHome: false,
     traits: ['of-ledger'],
+    fix: ['decide'],
     meaning:
       "The date of the chain is more than an hour ahead of the host's clock. Quotas do not begin anew, and changes of the members expire at once.",
     remedy: 'If the clock is right, see [a chain with a wrong date](upgrades.md#a-chain-with-a-wrong-date).',
@@ -535,6 +613,7 @@ const TABLE = {
     notify: 'warn',
     blocksHome: false,
     traits: ['starts-at-zero', 'quoted'],
+    fix: ['fix-host'],
     meaning:
       'A node is [clearly slower](moves.md#slow-nodes) than another node of its cluster. The message has the figures. The node and its master raise it.',
     remedy:
@@ -546,6 +625,7 @@ const TABLE = {
     blocksHome: false,
     rule: 'BatonTimingTight',
     traits: ['starts-at-zero'],
+    fix: ['decide'],
     meaning:
       'For 15 s, a round trip has been [too long for the timings](configuration.md#timing-presets). The message names the preset that fits.',
     remedy:
@@ -555,6 +635,8 @@ const TABLE = {
     health: 'warning',
     notify: 'page',
     blocksHome: true,
+    traits: ['holds-up'],
+    fix: ['upgrade'],
     meaning:
       "The members have agreed on a new version of the ledger rules, which the node's program does not know. The node stops before the first height of that version.",
     remedy: 'Install the newest Baton on this host before that height: [upgrades](upgrades.md).',
@@ -563,6 +645,8 @@ const TABLE = {
     health: 'warning',
     notify: 'page',
     blocksHome: true,
+    traits: ['holds-up'],
+    fix: ['decide'],
     meaning:
       'The members have agreed on a module of the application that the node does not have. The node is not elected, and stops before the first height of that module.',
     remedy:
@@ -572,6 +656,7 @@ const TABLE = {
     health: 'warning',
     notify: 'page',
     blocksHome: false,
+    fix: ['decide'],
     meaning:
       "The other members have agreed that this member's owner key is lost. After a waiting time, another key can take over.",
     remedy: 'If the key is not lost, the owner [objects](members.md#object) at once.',
@@ -582,6 +667,7 @@ const TABLE = {
     health: 'unhealthy',
     notify: 'page',
     blocksHome: true,
+    fix: ['decide'],
     meaning: 'The recovery cannot end, and the chain has stalled.',
     remedy: '[Master and standby are both lost](operating.md#master-and-standby-are-both-lost).',
   },
@@ -591,6 +677,7 @@ const TABLE = {
     blocksHome: true,
     rule: 'BatonRecoveryFallback',
     traits: ['starts-at-zero', 'of-ledger'],
+    fix: [],
     meaning: 'A master went on without some logs. With an old disk, the member may contradict a vote.',
     remedy: '[Check the disks](restarts.md#a-fallback).',
   },
@@ -598,6 +685,7 @@ const TABLE = {
     health: 'unhealthy',
     notify: 'page',
     blocksHome: true,
+    fix: ['rebuild', 'decide'],
     meaning:
       'The node computed another result than the network, or has blocks that the network has [given up](restarts.md#give-up-blocks).',
     remedy: 'Correct its program if that is the cause, then [rebuild it](nodes.md#rebuild-a-node).',
@@ -606,6 +694,7 @@ const TABLE = {
     health: 'unhealthy',
     notify: 'page',
     blocksHome: true,
+    fix: ['wait', 'decide'],
     meaning: 'The node and its master have different results.',
     remedy: 'Compare their programs. If the other members agree with this node, it [takes over](moves.md).',
   },
@@ -613,6 +702,7 @@ const TABLE = {
     health: 'unhealthy',
     notify: 'page',
     blocksHome: true,
+    fix: ['wait', 'fix-host'],
     meaning: 'The log on disk is damaged.',
     remedy: 'The node copies the log again. Check the disk.',
   },
@@ -620,6 +710,7 @@ const TABLE = {
     health: 'unhealthy',
     notify: 'page',
     blocksHome: true,
+    fix: ['wait', 'decide'],
     meaning: 'The disk of the node, or of its master, is an old copy.',
     remedy: 'The node gets its log back by itself. If the message names the master: `baton failover`.',
   },
@@ -628,6 +719,7 @@ const TABLE = {
     notify: 'page',
     blocksHome: true,
     traits: ['starts-at-zero'],
+    fix: ['decide'],
     meaning: 'Two processes run with the key of one node. The later process is refused.',
     remedy:
       'Stop the copy; the message says where it runs. If nobody made a copy, the key is stolen: [revoke it](keys.md#revoke).',
@@ -637,6 +729,7 @@ const TABLE = {
     notify: 'warn',
     blocksHome: false,
     traits: ['starts-at-zero', 'quoted'],
+    fix: ['decide'],
     meaning:
       "A holder of a share of the validator's key is silent, lacks its share, or lies. Or this node cannot use a share, or cannot hide its share or PIN from the chain's daemon.",
     remedy:
@@ -646,6 +739,7 @@ const TABLE = {
     health: 'warning',
     notify: 'page',
     blocksHome: true,
+    fix: ['decide'],
     meaning: 'A block of the CometBFT chain proves that this validator has signed twice.',
     remedy: "Find and stop the other signer that has the validator's key.",
   },
@@ -656,6 +750,7 @@ const TABLE = {
     notify: 'page',
     blocksHome: false,
     rule: 'BatonCannotFailOver',
+    fix: ['decide'],
     meaning: 'If the master died now, no node would take over.',
     remedy: '`baton explain` says what is missing.',
   },
@@ -663,6 +758,7 @@ const TABLE = {
     health: null,
     notify: 'webhook',
     blocksHome: false,
+    fix: ['decide'],
     meaning: 'The master was ordered away, by an operator or because of its errors.',
     remedy: '`baton events` says why. Check that node.',
   },
@@ -670,6 +766,7 @@ const TABLE = {
     health: null,
     notify: 'webhook',
     blocksHome: false,
+    fix: ['decide'],
     meaning: 'A planned switchover was not possible.',
     remedy: '`baton explain`, then request it again.',
   },
@@ -677,6 +774,7 @@ const TABLE = {
     health: null,
     notify: 'webhook',
     blocksHome: false,
+    fix: ['fix-network'],
     meaning: 'The network is split, and the master moves to the side where the chain continues.',
     remedy: '[Mend the connection](splits.md).',
   },
@@ -684,6 +782,7 @@ const TABLE = {
     health: null,
     notify: 'webhook',
     blocksHome: false,
+    fix: [],
     meaning: 'An operator has allowed a node to take over without the lost log entries.',
     remedy: 'Nothing, if this was intended.',
   },
@@ -691,6 +790,7 @@ const TABLE = {
     health: null,
     notify: 'webhook',
     blocksHome: false,
+    fix: ['decide'],
     meaning: 'Masters of more than f clusters have errors, so no switch is ordered automatically.',
     remedy: 'Compare the programs and results of the members, then use `baton failover` where needed.',
   },
@@ -699,6 +799,7 @@ const TABLE = {
     notify: 'warn',
     blocksHome: false,
     rule: 'BatonWorkStuck',
+    fix: ['decide'],
     meaning:
       'The control plane cannot put the master of this cluster into the master table. Clients that read the table find the old master.',
     remedy: 'The log of the control plane has the reason.',

@@ -14,7 +14,7 @@ import {
   type Overview,
   reachEachOther,
 } from './overview.ts'
-import type { Problem, ProblemCode } from './problem.ts'
+import type { Finding, ProblemCode } from './problem.ts'
 import { problem } from './problem.ts'
 import { mastersApart } from './split.ts'
 import { missesMany, type Voting, votingIn } from './voting.ts'
@@ -36,7 +36,7 @@ export function clusterProblems(
   facts: ClusterFacts,
   now: ClusterOutcome,
   moves: boolean,
-): readonly Problem[] {
+): readonly Finding[] {
   return [
     ...ofEngine(facts),
     ...[...ofMember(facts), ...ofCluster(overview, facts, now)].map((one) =>
@@ -49,6 +49,16 @@ export function clusterProblems(
 /** The registry keeps nodes that were taken out of service. */
 export function isRetired({ up, bar, obstacles }: NodeFacts): boolean {
   return !up && (bar?.evicted === true || obstacles.includes('revoked'))
+}
+
+/** A node that hangs shows that its host and its site are up. */
+export function hasProcess({ up, silence }: NodeFacts): boolean {
+  return up || silence === 'hangs'
+}
+
+export function unheardOf(nodes: readonly NodeFacts[]): Pick<Finding, 'unheard' | 'isDown'> {
+  const isDown = nodes.every(({ silence }) => silence === 'refused')
+  return { unheard: nodes.map(({ node }) => node), ...(isDown && { isDown }) }
 }
 
 export function lags({ up, lag }: NodeFacts): boolean {
@@ -73,16 +83,16 @@ export function hasRunningMaster({ nodes }: ClusterFacts): boolean {
   return nodes.some(({ role, up }) => role === 'master' && up)
 }
 
-function ofEngine(facts: ClusterFacts): readonly Problem[] {
+function ofEngine(facts: ClusterFacts): readonly Finding[] {
   const voting = votingIn(facts)
   if (voting === null) return []
   const code = OF_VOTING[voting.state] ?? (missesMany(voting) ? 'engine-misses' : null)
   return code === null ? [] : [problem(code, facts.cluster, facts.cluster, { detail: voting.why })]
 }
 
-function ofMember({ cluster, nodes }: ClusterFacts): readonly Problem[] {
-  if (nodes.length === 0 || nodes.some(({ up }) => up)) return []
-  return [problem('member-down', cluster, cluster, { unheard: nodes.map(({ node }) => node) })]
+function ofMember({ cluster, nodes }: ClusterFacts): readonly Finding[] {
+  if (nodes.length === 0 || nodes.some(hasProcess)) return []
+  return [problem('member-down', cluster, cluster, unheardOf(nodes))]
 }
 
 /** What keeps a standby from taking over, or a master from going on alone. The quickest to mend comes first. */
@@ -93,7 +103,7 @@ const OF_REASON = [
   ['no-majority', 'no-majority'],
 ] as const
 
-function ofCluster(overview: Overview, facts: ClusterFacts, now: ClusterOutcome): readonly Problem[] {
+function ofCluster(overview: Overview, facts: ClusterFacts, now: ClusterOutcome): readonly Finding[] {
   const { cluster, nodes, pause, frozen, orders, recovering } = facts
   if (facts.source === 'nobody') return [problem('cluster-unknown', cluster, cluster)]
   if (facts.master === null) {
@@ -145,13 +155,15 @@ function ofNode(
   of: ClusterFacts,
   facts: NodeFacts,
   moves: boolean,
-): readonly Problem[] {
+): readonly Finding[] {
   const { cluster } = of
-  const { node, role, up, bar, obstacles, waits, health } = facts
+  const { node, role, up, bar, obstacles, waits, health, silence, blockers = [] } = facts
   if (isRetired(facts)) return []
   const codes = namesOf({
     'node-waits': waits !== undefined && !holdsVote(waits) && !(role === 'standby' && !hasRunningMaster(of)),
-    'node-down': !up && role !== 'master',
+    'node-cannot-start': !up && blockers.length > 0,
+    'node-hangs': !up && silence === 'hangs',
+    'node-down': !hasProcess(facts) && blockers.length === 0 && role !== 'master',
     'node-cut-off': missesMaster(of, facts) && !split,
     'node-barred': obstacles.includes('barred'),
     'node-old-policy': lacksPolicy(of, facts),
@@ -170,20 +182,20 @@ function ofNode(
     ...(waits === undefined ? [] : codesWith('of-wait')),
   ]
   const own = health.filter(({ code }) => !said.includes(code))
-  const details = { 'node-barred': bar?.why, 'node-waits': waits && waitLine(waits, node, cluster) }
+  const broken = role === 'master' || !moves
+  const more: { [Code in ProblemCode]?: Partial<Finding> } = {
+    'node-barred': { detail: bar?.why ?? null },
+    'node-waits': { detail: waits === undefined ? null : waitLine(waits, node, cluster) },
+    'node-cannot-start': { broken, detail: blockers.map(({ why }) => why).join('; ') },
+    'node-hangs': { broken },
+    'node-down': silence === 'refused' ? { isDown: true } : {},
+  }
   return [
-    ...codes.map((code) =>
-      problem(
-        code,
-        cluster,
-        node,
-        code === 'node-barred' || code === 'node-waits' ? { detail: details[code] ?? null } : {},
-      ),
-    ),
+    ...codes.map((code) => problem(code, cluster, node, { nodes: [node], ...more[code] })),
     ...own.map(({ code, why }) => {
       // If the chain stands, the alert of a master says more than the stall itself.
       const broken = chain?.stands === true && role === 'master' && alertRow(code)?.health === 'unhealthy'
-      return problem('node-unhealthy', cluster, node, { broken, detail: `${code}: ${why}`, alert: code })
+      return problem('node-unhealthy', cluster, node, { broken, nodes: [node], detail: `${code}: ${why}`, alert: code })
     }),
   ]
 }

@@ -1,10 +1,13 @@
 /** A diagnosis in lines of English: what is wrong, what that means for the chain, and what to do. */
-import type { DiagnosisSummary } from '../formats/diagnosis-summary.ts'
-import type { Diagnosis } from './diagnosis.ts'
-import { effectText, problemText, remedyText } from './diagnosis-sentences.ts'
+import type { DiagnosisSummary, ProblemSummary } from '../formats/diagnosis-summary.ts'
+import { type Diagnosis, isWell } from './diagnosis.ts'
+import { alertAdvice, effectText, problemText, remedyTexts } from './diagnosis-sentences.ts'
 import { DIAGNOSIS_TEXTS } from './diagnosis-texts.ts'
 import type { Problem } from './problem.ts'
 import { plain } from './voting-lines.ts'
+
+/** Bounds the problems in an alert, and the evidence of each. */
+const LISTED_MAX = 16
 
 /** With the words of the node or operator, for a terminal. */
 export function problemLine(problem: Problem): string {
@@ -13,10 +16,8 @@ export function problemLine(problem: Problem): string {
 }
 
 export function remedyLines(problem: Problem): readonly string[] {
-  return [
-    `To do: ${remedyText(problem, DIAGNOSIS_TEXTS)}`,
-    ...(problem.commands ?? []).map((command) => `  ${command}`),
-  ]
+  const lines = [...remedyTexts(problem, DIAGNOSIS_TEXTS), alertAdvice(problem) ?? []].flat()
+  return lines.map((line, at) => `${at === 0 ? 'To do: ' : '  '}${plain(line)}`)
 }
 
 /** @param effect takes the place of the sentence about the chain, for a caller that knows more figures */
@@ -36,5 +37,28 @@ export function diagnosisLines(
 export function summaryOf(diagnosis: Diagnosis): DiagnosisSummary {
   const { chain, problems } = diagnosis
   const { code = null, subject = null } = problems[0] ?? {}
-  return { chain, cause: code, subject, text: diagnosisLines(diagnosis).join('\n') }
+  const listed = problems
+    .filter(({ repeats }) => !repeats)
+    .slice(0, LISTED_MAX)
+    .map(summarize)
+  return {
+    chain,
+    cause: code,
+    subject,
+    text: diagnosisLines(diagnosis).join('\n'),
+    well: isWell(diagnosis),
+    problems: listed,
+  }
+}
+
+function summarize({ code, alert, subject, cluster, nodes, evidence, plan }: Problem): ProblemSummary {
+  return {
+    code,
+    ...(alert && { alert }),
+    subject,
+    cluster,
+    nodes,
+    evidence: evidence.slice(0, LISTED_MAX),
+    remedy: plan,
+  }
 }

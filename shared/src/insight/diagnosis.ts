@@ -2,14 +2,17 @@
 
 import type { ClusterId, SiteId } from '../base/ids.ts'
 import { quorum } from '../base/quorum.ts'
+import { hasTrait } from './alerts.ts'
 import { type ClusterOutcome, NO_LOSS } from './cluster-outcome.ts'
 import { clusterProblems, hasRunningMaster } from './cluster-problems.ts'
 import { explainLoss } from './loss.ts'
 import { hasWholeView, networkProblems } from './network-problems.ts'
 import { type ClusterFacts, type Overview, votersOf } from './overview.ts'
-import { causeFirst, type Problem, problem } from './problem.ts'
+import { causeFirst, type Finding, type Problem, problem } from './problem.ts'
+import { advise } from './remedies.ts'
 import { mastersApart } from './split.ts'
 import { type Voting, validatorOf, votes } from './voting.ts'
+import { isWarning } from './well.ts'
 
 export interface Diagnosis {
   /** Of Baton's own chain, or with `validator` of that validator's chain. It `moves` only if a node says so, and enough masters can vote. */
@@ -32,6 +35,28 @@ export function diagnose(overview: Overview): Diagnosis {
   const found = diagnoseNetwork(overview)
   const voting = validatorOf(overview)
   return voting === null ? found : ofValidator(found, overview.clusters[0]!.cluster, voting)
+}
+
+/** DG5: the chain moves, and nothing is left to do or to wait for. */
+export function isWell({ chain, validator = 'votes', problems }: Diagnosis): boolean {
+  return chain === 'moves' && validator === 'votes' && problems.every(({ plan }) => plan.steps.length === 0)
+}
+
+/**
+ * DG4: a problem that would end by itself may be held up by a fault that will not, in its own cluster or, while the chain has stalled, in any.
+ * That fault goes before it. So does what a silent node has shown, before the problems that only say that the node is not heard.
+ */
+function rootsFirst(problems: readonly Problem[], moves: boolean): readonly Problem[] {
+  const needsOperator = ({ plan }: Problem) => plan.steps.some(({ kind }) => kind !== 'wait')
+  const explains = (root: Problem, effect: Problem) => {
+    const isSeen = root.code === 'node-cannot-start' || root.code === 'node-hangs'
+    if (isSeen && effect.nodes.includes(root.nodes[0]!) && !effect.code.startsWith('control-plane')) return true
+    if (!needsOperator(root) || needsOperator(effect) || root.repeats || root.code === 'no-failover') return false
+    if (isWarning(root) && !hasTrait(root.alert ?? '', 'holds-up')) return false
+    return !moves || root.cluster === null || root.cluster === effect.cluster
+  }
+  const ordered = new Set(problems.flatMap((effect) => [...problems.filter((root) => explains(root, effect)), effect]))
+  return [...ordered].sort((a, b) => Number(a.plan.steps.length === 0) - Number(b.plan.steps.length === 0))
 }
 
 function ofValidator({ problems }: Diagnosis, cluster: ClusterId, voting: Voting): Diagnosis {
@@ -77,7 +102,10 @@ function diagnoseNetwork(overview: Overview): Diagnosis {
       chain !== 'moves' && !hasWholeView(overview) && (isAlone || unheard.length >= quorum(voters.length)),
     silent: silent.map(({ cluster }) => cluster),
     hasEngine: clusters.some(({ nodes }) => nodes.some(({ engine }) => engine !== undefined)),
-    problems: withRepeats(found.sort(causeFirst), clusters),
+    problems: rootsFirst(
+      withRepeats(found.sort(causeFirst), clusters).map((one) => advise(one, overview, now)),
+      chain === 'moves',
+    ),
   }
 }
 
@@ -98,7 +126,7 @@ function cannotVote(facts: ClusterFacts, { outcome }: ClusterOutcome): boolean {
 }
 
 /** A lost master keeps its own line while its cluster has a running node, because its remedy says why that node does not take over. */
-function withRepeats(problems: readonly Problem[], clusters: readonly ClusterFacts[]): readonly Problem[] {
+function withRepeats(problems: readonly Finding[], clusters: readonly ClusterFacts[]): readonly Finding[] {
   const said = new Set<string>()
   return problems.map((one) => {
     const nodes = clusters.find(({ cluster }) => cluster === one.cluster)?.nodes ?? []

@@ -1,11 +1,20 @@
 /** The problems that concern more than one cluster. */
 
 import type { NodeId } from '../base/ids.ts'
+import { quorum } from '../base/quorum.ts'
 import type { ClusterOutcome } from './cluster-outcome.ts'
-import { hasRunningMaster, isRetired } from './cluster-problems.ts'
+import { hasProcess, hasRunningMaster, isRetired, unheardOf } from './cluster-problems.ts'
 import { controlPlaneSiteOf } from './control-plane-site.ts'
-import { knowsRegistry, type NodeFacts, type Overview, sitesOf } from './overview.ts'
-import { type Problem, problem } from './problem.ts'
+import {
+  type ClusterFacts,
+  hasAlert,
+  knowsRegistry,
+  type NodeFacts,
+  type Overview,
+  sitesOf,
+  votersOf,
+} from './overview.ts'
+import { type Finding, problem } from './problem.ts'
 import { mastersApart } from './split.ts'
 import { validatorOf } from './voting.ts'
 
@@ -16,12 +25,13 @@ export function networkProblems(
   overview: Overview,
   now: readonly ClusterOutcome[],
   lacksVotes: boolean,
-): readonly Problem[] {
+): readonly Finding[] {
   return [
     ...ofUnheard(overview, lacksVotes),
     ...ofResults(overview),
     ...ofLinks(overview, lacksVotes),
     ...ofControlPlane(overview, now),
+    ...ofLostLogs(overview),
   ]
 }
 
@@ -30,53 +40,54 @@ export function hasWholeView({ clusters, split, isSplitTold }: Overview): boolea
   return isSplitTold === true || Boolean(split) || clusters.some(({ source }) => source === 'control-plane')
 }
 
-function ofUnheard(overview: Overview, broken: boolean): readonly Problem[] {
+function ofUnheard(overview: Overview, broken: boolean): readonly Finding[] {
   const { network, clusters, controlPlaneUp } = overview
   const all = clusters.flatMap(({ nodes }) => nodes).filter((node) => !isRetired(node))
-  const [up, down] = [all.filter(({ up }) => up), all.filter(({ up }) => !up)]
+  const [up, down] = [all.filter(hasProcess), all.filter((node) => !hasProcess(node))]
   // A cluster of which nothing is known may have a running node at any site.
   if (down.length === 0 || clusters.some(({ source }) => source === 'nobody')) return []
   if (up.length === 0) return [problem('nobody-heard', null, network, { unheard: names(down) })]
   const sites = sitesOf(down).filter((site) => !sitesOf(up).includes(site))
   const isOneSite = sites.length === 1 && sitesOf(down).length === 1
-  const isOneMember = clusters.length > 1 && clusters.filter(({ nodes }) => nodes.some(({ up }) => up)).length === 1
-  if (isOneMember && !isOneSite && !hasWholeView(overview)) {
+  const isOneMember = clusters.length > 1 && clusters.filter(({ nodes }) => nodes.some(hasProcess)).length === 1
+  if (isOneMember && !isOneSite && !hasWholeView(overview) && !unheardOf(down).isDown) {
     return [problem('alone', null, names(up).join(', '), { unheard: names(down) })]
   }
   return sites.flatMap((site) => {
     const code = !controlPlaneUp && site === controlPlaneSiteOf(overview) ? 'control-site-down' : 'site-down'
-    const unheard = names(down.filter((node) => node.site === site))
+    const unheard = down.filter((node) => node.site === site)
     // Each host of a validator is a site of its own, and the problem of its node says more.
     if (code === 'site-down' && unheard.length === 1 && validatorOf(overview) !== null) return []
-    return problem(code, null, site, { broken, unheard })
+    return problem(code, null, site, { broken, ...unheardOf(unheard) })
   })
 }
 
 /** While the chain moves, its certificates show who is wrong, and that node has an alert. */
-function ofResults({ chain, clusters }: Overview): readonly Problem[] {
+function ofResults({ chain, clusters }: Overview): readonly Finding[] {
   const telling = clusters
     .flatMap(({ nodes }) => nodes)
     .filter(({ up, otherResults = [] }) => up && otherResults.length > 0)
   const groups = [...Map.groupBy(telling, ({ otherResults }) => otherResults!.toSorted().join(', '))]
   const [largest] = groups.sort(([, a], [, b]) => b.length - a.length)
   if (chain?.stands !== true || largest === undefined) return []
-  return [problem('results-differ', null, `${names(largest[1]).join(', ')} ≠ ${largest[0]}`)]
+  const nodes = largest[1][0]!.otherResults!
+  return [problem('results-differ', null, `${names(largest[1]).join(', ')} ≠ ${largest[0]}`, { nodes })]
 }
 
-function ofLinks(overview: Overview, lacksVotes: boolean): readonly Problem[] {
+function ofLinks(overview: Overview, lacksVotes: boolean): readonly Finding[] {
   const { split } = overview
   if (split?.state === 'side-lost') {
     const commands = split.clusters.map((cluster) => `baton recovery continue ${cluster}`)
-    return [problem('side-lost', null, split.lost.join(', '), { commands })]
+    return [problem('side-lost', null, split.lost.join(', '), { commands, nodes: split.lost })]
   }
   if (split) return [problem(OF_SPLIT[split.state], null, split.sites.join(', '))]
   const { pairs, cutOff } = mastersApart(overview)
   if (pairs.length === 0 || cutOff !== null) return []
   const subject = pairs.map((pair) => names(pair).join(' ↔ ')).join(', ')
-  return [problem('masters-unlinked', null, subject, { broken: lacksVotes })]
+  return [problem('masters-unlinked', null, subject, { broken: lacksVotes, nodes: [...new Set(names(pairs.flat()))] })]
 }
 
-function ofControlPlane(overview: Overview, now: readonly ClusterOutcome[]): readonly Problem[] {
+function ofControlPlane(overview: Overview, now: readonly ClusterOutcome[]): readonly Finding[] {
   const { network, clusters, controlPlaneUp, noControlPlane } = overview
   if (controlPlaneUp || noControlPlane === true) return []
   const waiting = clusters.filter((facts, at) =>
@@ -86,6 +97,23 @@ function ofControlPlane(overview: Overview, now: readonly ClusterOutcome[]): rea
   )
   if (waiting.length === 0) return [problem('control-plane-down', null, network)]
   return [problem('control-plane-needed', null, waiting.map(({ cluster }) => cluster).join(', '))]
+}
+
+/** RC4: a cluster without a complete log recovers by the blocks of the others, and these are too few to decide one. */
+function ofLostLogs(overview: Overview): readonly Finding[] {
+  const voters = votersOf(overview)
+  const lost = voters.filter(hasLostLog)
+  if (lost.length === 0 || voters.length - lost.length >= quorum(voters.length) || validatorOf(overview)) return []
+  const commands = lost.map(({ cluster }) => `baton recovery continue ${cluster}`)
+  const nodes = names(lost.flatMap((facts) => facts.nodes))
+  return [problem('logs-lost', null, lost.map(({ cluster }) => cluster).join(', '), { commands, nodes })]
+}
+
+function hasLostLog({ nodes }: ClusterFacts): boolean {
+  if (nodes.some(({ waits }) => waits?.hasNoLog === true)) return true
+  const syncSet = nodes.filter(({ role }) => role !== 'ordinary')
+  const isShort = (node: NodeFacts) => node.obstacles.includes('log-incomplete') || hasAlert(node, 'resync')
+  return syncSet.length > 0 && syncSet.every((node) => node.up && isShort(node))
 }
 
 function names(nodes: readonly NodeFacts[]): readonly NodeId[] {

@@ -7,6 +7,7 @@ import type { NumberedPolicy } from '../formats/genesis/cluster-policy.ts'
 import type { ClusterPolicy, GenesisCluster } from '../formats/genesis/genesis.ts'
 import { type ErrorLists, listsAt } from '../formats/node-errors.ts'
 import type { OrderView, PauseView, QuarantineView, RegistryView, SwitchoverView } from '../formats/registry-view.ts'
+import type { Step } from '../formats/remedy.ts'
 import type { Wait } from '../formats/wait.ts'
 import type { Split } from '../wire/split.ts'
 
@@ -24,6 +25,15 @@ export type Obstacle =
   | 'no-session'
   | 'unelectable'
 
+/** What a connection to the API of a silent node has shown. */
+export type Silence = 'refused' | 'hangs' | 'unreachable'
+
+/** What keeps a node from starting. */
+export interface Blocker {
+  readonly why: string
+  readonly step: Step
+}
+
 export interface NodeFacts {
   readonly node: NodeId
   readonly site: SiteId | null
@@ -31,6 +41,9 @@ export interface NodeFacts {
   readonly role: 'master' | 'standby' | 'ordinary' | 'follower'
   /** Whether it is heard now. */
   readonly up: boolean
+  /** Only `baton status` tries a connection, and only on the node's own host can it find `blockers`. */
+  readonly silence?: Silence | undefined
+  readonly blockers?: readonly Blocker[] | undefined
   /** How long the control plane has not heard it, itself or through other nodes. Nodes do not tell. */
   readonly unheardMs?: number
   /** The nodes with which it has a link. Null: it misses none with a master or with its sync set. Absent: it does not tell now. */
@@ -208,6 +221,10 @@ export function knowsRegistry({ source }: ClusterFacts): boolean {
 /** False only if one of the two says so. */
 export function reachEachOther(a: NodeFacts, b: NodeFacts): boolean {
   return areLinked({ node: a.node, links: a.links ?? null }, { node: b.node, links: b.links ?? null })
+}
+
+export function hasAlert({ health }: NodeFacts, code: string): boolean {
+  return health.some((one) => one.code === code)
 }
 
 export function sitesOf(nodes: readonly NodeFacts[]): readonly SiteId[] {

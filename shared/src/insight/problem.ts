@@ -1,6 +1,7 @@
 /** One thing that is wrong in a network, as a code, and the order in which such things are said. */
 
 import type { ClusterId, NodeId } from '../base/ids.ts'
+import type { Remedy } from '../formats/remedy.ts'
 import { alertRow } from './alerts.ts'
 
 /** They explain problems of many clusters. They come first, also while the chain moves. */
@@ -15,9 +16,12 @@ const OF_NETWORK = [
   'split-stalls',
   'split',
   'control-plane-needed',
+  'logs-lost',
 ] as const
 /** A vote is missing now. */
 const BROKEN = [
+  'node-cannot-start',
+  'node-hangs',
   'engine-jailed',
   'engine-out-of-set',
   'master-cut-off',
@@ -56,7 +60,8 @@ const ORDER = [...OF_NETWORK, ...BROKEN, ...AT_RISK, 'chain-stands'] as const
 export type ProblemCode = (typeof ORDER)[number]
 export type RemedyCode = ProblemCode | 'no-majority' | 'validator-recovering'
 
-export interface Problem {
+/** A problem before its remedy is chosen. */
+export interface Finding {
   readonly code: ProblemCode
   /** It costs a vote now. */
   readonly broken: boolean
@@ -73,26 +78,36 @@ export interface Problem {
   readonly commands?: readonly string[]
   /** It sums up that these nodes are not heard. Each has a problem of its own too. */
   readonly unheard?: readonly NodeId[]
+  /** The nodes that it concerns, where these are neither `unheard` nor all of its cluster or network. */
+  readonly nodes?: readonly NodeId[]
+  /** The hosts of these nodes have shown that no process runs. Otherwise the nodes are only not heard. */
+  readonly isDown?: true
   /** An earlier problem says it already, so people are not shown this one. */
   readonly repeats?: true
+}
+
+export interface Problem extends Finding {
+  readonly nodes: readonly NodeId[]
+  readonly evidence: readonly string[]
+  readonly plan: Remedy
 }
 
 export function problem(
   code: ProblemCode,
   cluster: ClusterId | null,
   subject: string,
-  more: Partial<Problem> = {},
-): Problem {
+  more: Partial<Finding> = {},
+): Finding {
   const broken = code !== 'split' && !(AT_RISK as readonly string[]).includes(code)
   return { code, broken, cluster, subject, detail: null, remedy: code, ...more }
 }
 
-export function isOfNetwork({ code }: Problem): boolean {
+export function isOfNetwork({ code }: Finding): boolean {
   return (OF_NETWORK as readonly string[]).includes(code)
 }
 
-export function causeFirst(a: Problem, b: Problem): number {
-  const tier = (one: Problem) => (isOfNetwork(one) ? 0 : one.broken ? 1 : 2)
-  const pages = ({ alert = '' }: Problem) => Number(alertRow(alert)?.notify === 'page')
+export function causeFirst(a: Finding, b: Finding): number {
+  const tier = (one: Finding) => (isOfNetwork(one) ? 0 : one.broken ? 1 : 2)
+  const pages = ({ alert = '' }: Finding) => Number(alertRow(alert)?.notify === 'page')
   return tier(a) - tier(b) || ORDER.indexOf(a.code) - ORDER.indexOf(b.code) || pages(b) - pages(a)
 }

@@ -252,6 +252,7 @@ const waitSchema = z.object({
   height: id.count.optional(),
   fallbackMs: id.count.optional(),
   isNeeded: z.boolean().optional(),
+  hasNoLog: z.boolean().optional(),
 })
 
 /** A node's report to its arbiter, whichever kind that is (RG3). */

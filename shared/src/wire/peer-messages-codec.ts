@@ -432,6 +432,11 @@ export const PEER_MESSAGES: PeerFormats = {
     read: (f) => ({ t: 'canStopReply', request: f.count(), obstacle: f.text(LIMITS.whyCharacters) }),
   },
   noTurn: { number: 57, write: () => [], read: () => ({ t: 'noTurn' }) },
+  faults: {
+    number: 61,
+    write: (m) => [m.codes],
+    read: (f) => ({ t: 'faults', codes: f.list(LIMITS.toldFaults, (item) => item.text(LIMITS.whyCharacters)) }),
+  },
   stops: { number: 58, write: (m) => part.writeToken(m.token), read: (f) => ({ t: 'stops', token: f.token() }) },
   attendance: {
     number: 50,

@@ -116,6 +116,7 @@ export const PEER_SAMPLES: { readonly [T in PeerMessage['t']]: Extract<PeerMessa
   canStop: { t: 'canStop', request: 3, takesTurn: true },
   canStopReply: { t: 'canStopReply', request: 3, obstacle: 'the arbiter is out of reach' },
   noTurn: { t: 'noTurn' },
+  faults: { t: 'faults', codes: ['authority-down'] },
   stops: { t: 'stops', token },
   shares: { t: 'shares', message: '{}' },
   engineReport: { t: 'engineReport', report: '{}' },

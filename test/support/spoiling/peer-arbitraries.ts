@@ -208,6 +208,10 @@ export const PEER_ARBITRARIES: { readonly [T in PeerMessage['t']]: Arbitrary<Of<
     obstacle: fc.string({ maxLength: 40 }),
   }),
   noTurn: any<Of<'noTurn'>>({ t: fc.constant('noTurn') }),
+  faults: any<Of<'faults'>>({
+    t: fc.constant('faults'),
+    codes: fc.array(fc.string({ maxLength: 20 }), { maxLength: 4 }),
+  }),
   stops: any<Of<'stops'>>({ t: fc.constant('stops'), token }),
   shares: any<Of<'shares'>>({ t: fc.constant('shares'), message: fc.string({ maxLength: 40 }) }),
   engineReport: any<Of<'engineReport'>>({ t: fc.constant('engineReport'), report: fc.string({ maxLength: 40 }) }),

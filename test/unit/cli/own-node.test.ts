@@ -6,8 +6,11 @@ import { join } from 'node:path'
 import type { UnixMs } from '@baton/shared/base/ids'
 import { expect, onTestFinished, test } from 'vitest'
 import { writeStopReason } from '../../../node-runtime/src/daemon/membership/twins/stop-reason.ts'
-import { ownNodes, whySilent } from '../../../node-runtime/src/operator/status/own-node.ts'
+import { blockersOf } from '../../../node-runtime/src/operator/status/blockers.ts'
+import { ownNodes } from '../../../node-runtime/src/operator/status/own-node.ts'
 import { certificateOf } from '../daemon/membership-fixture.ts'
+
+const whySilent = (...given: Parameters<typeof blockersOf>) => blockersOf(...given).map(({ why }) => why)
 
 test('a host says why its own node is silent: a taken port, an expired certificate, or the reason with which it stopped itself', async () => {
   const folder = mkdtempSync(join(tmpdir(), 'baton-own-'))

@@ -15,6 +15,8 @@ class Cluster implements Fleet {
       { role, startedAt: 0, version: 'old' },
     ]),
   )
+  /** By the version of a node. */
+  alerts: Record<string, string[]> = {}
   refusal: string | null = null
   afterRestart = (_node: string) => {}
 
@@ -27,6 +29,7 @@ class Cluster implements Fleet {
             role,
             startedAt,
             version,
+            alerts: this.alerts[version],
             process: `${startedAt}`,
             problem: this.now < startedAt + START_MS ? 'it starts' : null,
           }
@@ -162,3 +165,18 @@ test.each(['-oOption:7100', 'a;b:7100', '$(a):7100', 'a b:7100'])(
     await expect(Hosts.open({ members, urls: [] } as never)).rejects.toThrow(/names no host/)
   },
 )
+
+test('[DG5] a roll stops at a node that is worse than before, also when it is run again', async () => {
+  const cluster = new Cluster()
+  cluster.alerts = { new: ['authority-down'] }
+  for (const plan of [{}, {}, { to: 'new' }])
+    await expect(cluster.roll(plan).run()).rejects.toThrow(/n3 reports authority-down/)
+  expect(new Set(cluster.done)).toEqual(new Set(['n3 as ordinary']))
+})
+
+test('[DG5] a roll goes on with a fault that all nodes had, and with a warning about load', async () => {
+  const cluster = new Cluster()
+  cluster.alerts = { old: ['authority-down'], new: ['authority-down', 'slow-node'] }
+  await cluster.roll().run()
+  expect(cluster.done).toEqual(WHOLE)
+})

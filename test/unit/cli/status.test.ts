@@ -74,7 +74,8 @@ const url = (index: number) => `127.0.0.1:${apis[index]!.address.port}`
 const NETWORK = `No other member is heard by c1-n1, c1-n2.
 It is unknown whether the chain moves: height 9, last block 0.4 s ago.
 Perhaps only the nodes that answer are cut off, and the chain moves without them: look from another site too.
-To do: Check the network of this member. If that is in order, start the nodes of the others.
+To do: Fix the network of c1-n1, c1-n2: lines, firewalls and proxies.
+  If that does not help: Start c2-n1, c2-n2.
 
 CLUSTER  NODE   SITE  ROLE     EPOCH  HEIGHT  LAG  SYNC SET  HEALTH
 c1       c1-n1  x     master   1      9       0    c1-n1     ok
@@ -234,7 +235,9 @@ c1-n1  no link with site y (c1-n2): check`)
     expect(await printed(lost, lost), 'the nodes reach a quorum').not.toContain('recovery continue')
     for (const service of services)
       service.health = () => ({ healthy: false, reasons: [{ code: 'side-lost', why: '' }] })
-    expect(await printed(lost, lost)).toMatch(/then nothing is lost.*\n {2}baton recovery continue c2\n/)
+    expect(await printed(lost, lost)).toMatch(
+      /Then nothing is lost.*\n.*lost for good.*\n {2}baton recovery continue c2\n/,
+    )
     expect(await printed(lost, null)).not.toContain('recovery continue')
     known = { ...known, nodes: known.nodes.map((node) => ({ ...node, linked: true })) }
     expect(await printed(lost, lost)).not.toContain('recovery continue')
@@ -270,7 +273,8 @@ c1-n1  no link with site y (c1-n2): check`)
     expect(status).toBe(69)
     expect(stdout).toBe(`The nodes that answer do not know the master of c1.
 It is unknown whether the chain moves: height 7, last block 0.4 s ago.
-To do: Check the links to its nodes. A new cluster has no master until its founder runs and reaches its arbiter.
+To do: Start all its nodes. A new cluster has no master until its founder runs.
+  If that does not help: Fix the network of c1-n2: lines, firewalls and proxies.
 
 CLUSTER  NODE         SITE  ROLE     EPOCH  HEIGHT  SYNC SET  HEALTH
 c1       c1-n2        x     standby  1      7       c1-n2     stalled

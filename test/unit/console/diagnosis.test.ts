@@ -116,11 +116,12 @@ test.each(ALERT_CODES.filter((code) => ALERTS[code].traits?.join().match(/own-pr
 
 test('[DG2] the alert of a newer program is shown too', () => {
   const found = diagnose(overviewOf({ 'c2-n2': { health: [{ code: 'constructor', why: 'new' }] } }))
-  expect(summaryOf(found)).toEqual({
+  expect(summaryOf(found)).toMatchObject({
+    well: false,
     chain: 'moves',
     cause: 'node-unhealthy',
     subject: 'c2-n2',
-    text: 'c2-n2 reports a problem. (constructor: new)\nThe chain moves.\nTo do: See its log.',
+    text: 'c2-n2 reports a problem. (constructor: new)\nThe chain moves.\nTo do: See docs/alerts.md.',
   })
 })
 
@@ -130,8 +131,70 @@ test('[DG2] one master that is cut off does not outvote the others on whether th
 })
 
 test('[DG2] a drill names the lost site first, but not the site that it has crashed itself', () => {
-  expect(problemLines(overviewOf(X_DOWN))[0]).toBe('Site x is down: none of its nodes is heard.')
+  expect(problemLines(overviewOf(X_DOWN))[0]).toBe('Site x is unreachable: none of its nodes is heard.')
   expect(problemLines(overviewOf(X_DOWN), ({ cluster }) => cluster === null)).toEqual([])
   const neverLed = overviewOf({ c4: { master: null }, ...down(/c4/) })
-  expect(problemLines(neverLed, ({ broken }) => broken)).toEqual(['c4 is down: none of its nodes is heard.'])
+  expect(problemLines(neverLed, ({ broken }) => broken)).toEqual(['c4 is unreachable: none of its nodes is heard.'])
+})
+
+const alerts = (...codes: string[]) => ({ health: codes.map((code) => ({ code, why: code })) })
+const silent = (silence: string) => nodesWith(({ site }) => site === 'x', { up: false, silence })
+const RESTORED = nodesWith(() => true, alerts('resync'))
+const SETTING = { why: 'a typo', step: { kind: 'act', act: 'fix-setting', on: ['c1-n1'], what: 'log.level' } }
+
+test.each<[string, Record<string, object>, object, RegExp]>([
+  ['hosts that refuse are down', silent('refused'), {}, /^Site x is down.*To do: Start c1-n1/s],
+  ['silent hosts are only unreachable', silent('unreachable'), {}, /^Site x is unreachable.*Fix the network/s],
+  ['nodes that hang are no lost site', silent('hangs'), {}, /^c1-n1 hangs.*To do: Restart c1-n1;/s],
+  [
+    'a node is not started before its setting is right',
+    { 'c1-n1': { up: false, silence: 'refused', blockers: [SETTING] } },
+    {},
+    /^c1-n1 cannot start.*To do: Correct log.level in the baton.toml of c1-n1. Start c1-n1.$/s,
+  ],
+  [
+    'nobody waits after a restore of all nodes',
+    RESTORED,
+    STANDS,
+    /To do: Make sure that no earlier.*\n {2}baton recovery continue c1\n/,
+  ],
+  [
+    'no block is given up while a node is down',
+    { ...RESTORED, ...down(/c4-n3/) },
+    STANDS,
+    /To do: Start c4-n3\..*\n.*lost for good/,
+  ],
+  [
+    'one restored member recovers by itself',
+    nodesWith(({ node }) => node.startsWith('c1'), alerts('resync')),
+    {},
+    /To do: Wait: .* within \d+ s/,
+  ],
+  [
+    'a full disk comes before the stall that it causes',
+    { 'c1-n1': alerts('stalled'), 'c1-n2': alerts('disk-stopped') },
+    STANDS,
+    /To do: Free space on c1-n2/,
+  ],
+  [
+    'a control plane that others reach is not blamed',
+    { 'c1-n2': alerts('authority-down') },
+    {},
+    /To do: Fix the network of c1-n2.*\n.*authority.url/,
+  ],
+  [
+    'a rebuild names its host',
+    { 'c1-n2': alerts('differs-from-network') },
+    {},
+    /Stop c1-n2. On c1-n2, run:\n {2}baton rebuild --config baton.toml\n {2}Start c1-n2/,
+  ],
+])('[DG4] %s', (_, changes, rest, expected) => {
+  expect(diagnosisLines(diagnose(overviewOf(changes, rest))).join('\n')).toMatch(expected)
+})
+
+test('[DG5] a fault keeps a drill from beginning, a warning does not, and with neither is the network well', () => {
+  const seen = [[], ['disk-fills'], ['log-damaged']].map((codes) => overviewOf({ 'c1-n3': alerts(...codes) }))
+  expect(seen.map((one) => problemLines(one).length)).toEqual([0, 0, 1])
+  expect(seen.map((one) => summaryOf(diagnose(one)).well)).toEqual([true, false, false])
+  expect(summaryOf(diagnose(overviewOf({}, { chain: null }))).well).toBe(false)
 })

@@ -35,7 +35,7 @@ const down = (names: RegExp) => withNodes(WHOLE, names, { up: false })
 const switchover = (id: string) => ({ switchover: { id, due: false } })
 
 test.each<[string, Overview, Partial<DrillOptions>, object?]>([
-  ['c1-n3 is down', down(/c1-n3/), {}],
+  ['c1-n3 is unreachable', down(/c1-n3/), {}],
   ['c4 could not fail over', down(/c4-n2/), {}],
   ['c1-n2 lags', withNodes(WHOLE, /c1-n2/, { lag: 1_000 }), {}],
   ['control plane is out of reach', { ...WHOLE, controlPlaneUp: false }, {}],
@@ -81,7 +81,7 @@ test.each<[string, string[], Partial<DrillOptions>]>([
 test('[DR4] the nodes that a drill has stopped are no fault, and any other is one', () => {
   const { plan } = planned(WHOLE, ['c1'], { site: 'x', ...CRASH })
   expect(faultsOf(down(/c1-n3/), plan)).toEqual([])
-  expect(faultsOf(down(/c1-n3|c2-n3/), plan)).toEqual(['c2-n3 is down.'])
+  expect(faultsOf(down(/c1-n3|c2-n3/), plan)).toEqual(['c2-n3 is unreachable.'])
 })
 
 test('[DR2] a switch has ended when the new master itself says that the chain of its engine has gone on with its vote', async () => {

@@ -36,9 +36,11 @@ test('[SG10] the diagnosis of a network with one validator is about that validat
 
 test('[SG10] a lost host of a validator is named as a node', () => {
   expect(said(validator({}, { 'c1-n3': { up: false, engine: undefined } }))).toEqual([
-    'c1-n3 is down.',
+    'c1-n3 is unreachable.',
     'The validator votes.',
-    'To do: Start it, or check its network.',
+    'To do: Start c1-n3.',
+    '  If that does not help: Fix the network of c1-n3: lines, firewalls and proxies. On c1-n3, run:',
+    '  baton status',
   ])
 })
 

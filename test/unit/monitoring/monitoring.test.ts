@@ -34,6 +34,10 @@ const LABELS = new Set([
   'code',
   'node',
   'session',
+  // Of the rules that page.
+  'alertname',
+  'alertstate',
+  'cause',
 ])
 
 const parts = rules.split(/^ {6}- alert: /m).slice(1)

@@ -135,6 +135,7 @@ export const explanationSchema = z
     candidates: z.array(z.object({ node: z.string(), inSyncSet: z.boolean(), missing: z.array(z.string()) })),
     switchover: z.object({ to: z.string().nullable(), why: z.string().nullable() }),
     masterHeardMs: z.number().nullable(),
+    shortLogs: z.array(z.string()).optional().openapi({ description: 'The nodes that report an incomplete log.' }),
     listenedMs: z
       .number()
       .openapi({ description: 'Time since the start of the authority. It has heard nothing earlier.' }),
@@ -247,6 +248,8 @@ export const overviewSchema = z
       cause: z.string().nullable(),
       subject: z.string().nullable(),
       text: z.string(),
+      well: z.boolean().optional(),
+      problems: z.array(z.looseObject({ code: z.string(), subject: z.string() })).optional(),
     }),
   })
   .openapi('Overview')

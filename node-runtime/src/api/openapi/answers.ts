@@ -326,7 +326,10 @@ const health = named(
   z.object({ healthy: flag, reasons, warnings: reasons.optional(), voting: votingSchema.optional() }),
 )
 const hasRole = named('Role', z.object({ node: text, role, cutOff: flag }))
-const canStop = named('CanStop', z.object({ node: text, role, linked: flag, canStop: flag, why: text.nullable() }))
+const canStop = named(
+  'CanStop',
+  z.object({ node: text, role, linked: flag, canStop: flag, why: text.nullable(), alerts: z.array(text).optional() }),
+)
 const registry = named('Registry', z.object(registryViewSchema.shape))
 
 /** Of a refused operation. */

@@ -60,9 +60,10 @@ function addSubmit(program: Command) {
     .option('--trim', 'for tables: remove spaces around cells, and invisible characters')
     .option('--accept <doubts>', `sign as written despite these doubts: ${DOUBT_KINDS.join(', ')}`, acceptOption)
     .option('--seal-for <reader>', 'seal every record, so that only this account opens it; can be repeated', collect)
+    .option('--archive <folder>', 'to resume a run whose blocks the nodes have dropped: an archive that has them')
     .option(
       '--genesis <file>',
-      'for sealing: genesis document, from which the keys of readers are proven',
+      'for sealing and --archive: genesis document, from which keys and blocks are proven',
       'genesis.json',
     )
     .option(...APPLICATION_OPTION)

@@ -1,7 +1,8 @@
 /** AR4: `--archive` of `query`, `block` and `export`. */
 
 import { BatonError } from '@baton/shared/base/errors'
-import type { Hash, Jws } from '@baton/shared/base/ids'
+import type { Hash, Height, Jws } from '@baton/shared/base/ids'
+import type { Receipt } from '@baton/shared/core/chain/types'
 import type { Genesis } from '@baton/shared/formats/genesis/genesis'
 import { isContinuationNotice } from '@baton/shared/trust/continuation-notice'
 import type { BatonClient } from '../../client/baton-client.ts'
@@ -28,6 +29,25 @@ export async function readArchive({ archive: path, ownerChanges }: ArchiveOption
     notices: archive.notices,
     prover: () => new Prover(genesis, archive.trust, { ...NO_STATE, ...sources }),
   }
+}
+
+/** Null: the blocks from `first` to `until` prove that the transaction was not executed. @throws BatonError NOT_HERE, and as `readArchive` */
+export async function archivedReceipt(
+  options: ArchiveOptions,
+  genesis: Genesis,
+  id: Hash,
+  first: number,
+  until: number,
+): Promise<Receipt | null> {
+  const { source } = await readArchive(options, genesis)
+  // The index of an archive is not certified, so only the blocks can show that a transaction is missing.
+  for (let next = first as Height | null; next !== null; ) {
+    const page = await source.blocks(next, until)
+    const found = page.blocks.flatMap(({ transactions }) => transactions).find((one) => one.id === id)
+    if (found !== undefined) return found.receipt
+    next = page.next
+  }
+  return null
 }
 
 /**

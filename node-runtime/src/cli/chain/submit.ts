@@ -13,6 +13,7 @@ import { CLEAR, Report } from '../../ledger-tools/submit/report.ts'
 import { type ResumeOptions, resume } from '../../ledger-tools/submit/resume.ts'
 import { Sealing } from '../../ledger-tools/submit/sealing.ts'
 import { sendLines, withoutKey } from '../../ledger-tools/submit/send-lines.ts'
+import type { Archived } from '../../ledger-tools/submit/settle.ts'
 import { summarize, type Tally } from '../../ledger-tools/submit/tally.ts'
 import { type Terminal, terminalOf } from '../../ledger-tools/submit/terminal.ts'
 import { EXIT_STATUS } from '../../platform/program/exit-status.ts'
@@ -73,6 +74,7 @@ export async function submitFile(file: string, options: SubmitOptions, surroundi
       plan,
       lines: source.ahead,
       terminal,
+      archived: archivedIn(options),
     })
     const stopped = surroundings.onSending()
     stopped.addEventListener('abort', () => {
@@ -96,6 +98,16 @@ export async function submitFile(file: string, options: SubmitOptions, surroundi
     stopWatching()
     await sealing.close()
   }
+}
+
+function archivedIn({ archive, genesis }: SubmitOptions): Archived | undefined {
+  if (archive === undefined) return undefined
+  return async (...asked) =>
+    (await import('./from-archive.ts')).archivedReceipt(
+      { archive },
+      (await trusted(genesis, undefined)).genesis,
+      ...asked,
+    )
 }
 
 /** Null: none is given. */

@@ -70,10 +70,15 @@ async function listen(client: AuthorityClient, cluster: string) {
   const found = await lookUntil(LISTENS_WITHIN_MS, async (waitedMs) => {
     const { state, heard } = await founded(client, cluster)
     // Asked second, so that a restart between the two questions shows. An earlier version has listened for as long as it has answered.
-    const { masterHeardMs, listenedMs = waitedMs } = await client.explain(cluster)
+    const { masterHeardMs, listenedMs = waitedMs, shortLogs = [] } = await client.explain(cluster)
     // Another node may hear a master that does not reach the arbiter itself.
     const isLed = masterHeardMs !== null && masterHeardMs < LIMITS.lostAfterMs
-    const alive = isLed ? state.master : state.syncSet.find((node) => isHeard(heard, node, LIMITS.lostAfterMs))
+    const running = [
+      ...(isLed ? [state.master] : []),
+      ...state.syncSet.filter((node) => isHeard(heard, node, LIMITS.lostAfterMs)),
+    ]
+    // A restored node runs, but cannot lead with its incomplete log.
+    const alive = running.find((node) => !shortLogs.includes(node))
     return alive !== undefined || listenedMs >= LIMITS.lostAfterMs ? { state, heard, alive } : null
   })
   if (found !== null) return found

@@ -7,6 +7,7 @@ import { Pending } from '../../platform/pending.ts'
 import type { Engine } from '../engines/engine.ts'
 import type { DiskRoomWatch } from '../host/disk-room.ts'
 import type { Node } from '../node.ts'
+import { exchangeFaults } from './peer-faults.ts'
 
 /** How long the other nodes wait for a node that has taken the turn, unless it starts again. */
 export const TURN_MS = 60_000
@@ -22,6 +23,7 @@ export function answerCanStop(
 ): AskToStop {
   const { config, state, clock, send, links, log, notices, carried } = node
   const questions = new Pending<string | null, NodeId>()
+  const faultsOf = exchangeFaults(node)
   let requests = 0
   let turn: Turn | null = null
   /** Anybody may look, so all who do so at the same time share one question. */
@@ -31,7 +33,7 @@ export function answerCanStop(
     const { arbiter } = notices.trust.clusters.find(({ cluster }) => cluster === config.cluster) ?? {}
     const arbiters = arbiter?.members.map((member) => member.node) ?? null
     const now = clock.now()
-    const facts = { now, wallClock: clock.wallNow(), arbiters, share: engine.share(), turn }
+    const facts = { now, wallClock: clock.wallNow(), arbiters, share: engine.share(), turn, faultsOf }
     const obstacle = stopObstacle(state(), asking, facts)
     if (obstacle !== null || !takesTurn) return obstacle
     if (turn?.node !== asking || now >= turn.until)

@@ -8,10 +8,11 @@ import { isLeading, type NodeState } from '@baton/shared/core/node/state'
 import type { PauseView, QuarantineView } from '@baton/shared/formats/registry-view'
 import type { Wait } from '@baton/shared/formats/wait'
 import type { NodeAlertCode } from '@baton/shared/insight/alerts'
-import { ALERTS, hasTrait } from '@baton/shared/insight/alerts'
+import { hasTrait } from '@baton/shared/insight/alerts'
 import { describeLostSide, describeSplit } from '@baton/shared/insight/describe-split'
 import type { Voting } from '@baton/shared/insight/voting'
 import { votes } from '@baton/shared/insight/voting'
+import { isFault } from '@baton/shared/insight/well'
 import type { Split } from '@baton/shared/wire/split'
 import type { Health } from '../../api/node-service.ts'
 import { type HeardLinks, isMasterUnheard, whyNoQuorum } from './cut-off.ts'
@@ -45,8 +46,7 @@ export interface HealthPorts {
 }
 
 export function healthOf(said: readonly Reason[], isFollower = false): Health {
-  const isWarning = ({ code }: Reason) =>
-    ALERTS[code].health === 'warning' || (isFollower && ALERTS[code].health === 'unhealthy-master')
+  const isWarning = ({ code }: Reason) => !isFault(code, isFollower)
   const reasons = said.filter((one) => !isWarning(one))
   return { healthy: reasons.length === 0, reasons, warnings: said.filter(isWarning) }
 }

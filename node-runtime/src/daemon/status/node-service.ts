@@ -165,7 +165,14 @@ export function nodeService(host: Node, sources: ServiceSources): NodeService {
       const why = await sources.askToStop(takesTurn)
       const leader = state().election.own?.node
       const linked = leader !== undefined && (leader === config.node || links().isHeard(leader))
-      return { node: config.node, role: role(), linked, canStop: why === null, why }
+      return {
+        node: config.node,
+        role: role(),
+        linked,
+        canStop: why === null,
+        why,
+        alerts: host.alerts.reasons().map(({ code }) => code),
+      }
     },
     metrics() {
       host.emit('metrics')

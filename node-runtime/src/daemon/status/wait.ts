@@ -5,7 +5,7 @@ import { faultsTolerated } from '@baton/shared/base/quorum'
 import { requiredOthers, unheldFor } from '@baton/shared/core/mastership/guard/held'
 import { awaited } from '@baton/shared/core/mastership/guard/returning'
 import { policyIn } from '@baton/shared/core/node/policies'
-import { awaitsFallback, mayFallBack, missingLogs } from '@baton/shared/core/node/recovery/ending'
+import { awaitsFallback, lastClean, mayFallBack, missingLogs } from '@baton/shared/core/node/recovery/ending'
 import { couldFence } from '@baton/shared/core/node/recovery/fence'
 import { unheardNodes } from '@baton/shared/core/node/restart/known-nodes'
 import { silentClusters } from '@baton/shared/core/node/restart/master'
@@ -99,6 +99,7 @@ function ofRecovery(
     ...(horizon === null ? {} : { height: horizon + 1 }),
     ...(awaitsFallback(state, now) ? { fallbackMs: Math.max(0, Math.ceil(leftMs)) } : {}),
     ...(isVoter(state) && faultsTolerated(votersNow(state).length) === 0 ? { isNeeded: true } : {}),
+    ...(lastClean(state)?.syncSet.length === 0 ? { hasNoLog: true } : {}),
   }
 }
 

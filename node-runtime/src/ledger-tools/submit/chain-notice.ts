@@ -3,6 +3,7 @@
 import { BatonError } from '@baton/shared/base/errors'
 import type { BatonClient } from '../../client/baton-client.ts'
 import { retryableCode } from '../../client/retry.ts'
+import { lacksResult } from '../../client/tries.ts'
 import { oneLine } from '../../platform/text/inert.ts'
 import type { Tally } from './tally.ts'
 
@@ -37,6 +38,14 @@ export function watchChain(client: StatusClient, tally: Tally, write: (text: str
  */
 export async function withChain(error: unknown, client: StatusClient, goOn: string): Promise<unknown> {
   if (!(error instanceof BatonError) || !retryableCode(error.code) || error.code.startsWith('STORAGE')) return error
+  if (lacksResult(error)) {
+    const remedy = `read its result with: baton query transaction ${error.details.id} --archive FOLDER --genesis genesis.json. Then remove its line, and ${goOn}`
+    return new BatonError(error.code, error.message, {
+      why: 'the nodes have dropped its block',
+      remedy,
+      details: error.details,
+    })
+  }
   const why = await whyStalled(client)
   const { code, message, details } = error
   if (why === null) {

@@ -11,7 +11,7 @@ import type { Plan } from './plan.ts'
 import { type Journal, NO_JOURNAL, type Progress } from './progress.ts'
 import { newRun, ownProgress, ProgressFile, type Submitter } from './progress-file.ts'
 import { claimPayments, confirmReading, confirmRestart, executableIn, outdated, signersOf } from './repeats.ts'
-import { settle } from './settle.ts'
+import { type Archived, settle } from './settle.ts'
 import { formatCount } from './tally.ts'
 import type { Terminal } from './terminal.ts'
 
@@ -35,6 +35,7 @@ export interface Resuming {
   /** Reads the input from its beginning, and leaves it to be read again. */
   readonly lines: () => AsyncIterable<InputLine>
   readonly terminal: Terminal
+  readonly archived?: Archived | undefined
 }
 
 export interface Resumed {
@@ -69,7 +70,9 @@ export async function resume(resuming: Resuming): Promise<Resumed> {
     const { progress } = begun
     const doneBefore = progress.executed.copy()
     const settled =
-      pair === null ? new Map() : await settle({ client, pair, progress, planned: plan?.lines ?? null, terminal })
+      pair === null
+        ? new Map()
+        : await settle({ client, pair, progress, planned: plan?.lines ?? null, terminal, archived: resuming.archived })
     if (plan !== null) tellRemoved(progress.executed.missingIn(plan.lines), terminal)
     if (plan !== null) tellDuplicates(plan.duplicates, terminal)
     return { journal: journalOf(begun, resuming), doneBefore, settled, close }

@@ -6,12 +6,15 @@ import { HASH_PATTERN, type Hash } from '@baton/shared/base/ids'
 import { LIMITS } from '@baton/shared/base/limits'
 import { decodeBundle } from '@baton/shared/core/chain/codec/bundle'
 import { joinSignature } from '@baton/shared/core/chain/codec/transaction'
+import type { OwnedAction } from '@baton/shared/core/chain/transactions/actions'
 import type { Receipt } from '@baton/shared/core/chain/types'
+import { hasReference } from '@baton/shared/core/ledger/owned/references'
+import { stringify } from '../../api/answer.ts'
 import type { BatonClient } from '../../client/baton-client.ts'
 import { HEIGHTS_AHEAD } from '../../client/chain-facts.ts'
 import { nullFor } from '../../client/proof-source.ts'
 import { isNotHere } from '../../client/retry.ts'
-import { isFinal } from '../../client/tries.ts'
+import { isFinal, lacksResult } from '../../client/tries.ts'
 import { allEnded } from '../../platform/at-once.ts'
 import { type SigningKey, signWith } from '../../setup/identity/signing-key.ts'
 import type { Counts } from './counts.ts'
@@ -20,6 +23,8 @@ import type { Sent } from './progress-entries.ts'
 import { isAboutActions, outcomeOf, ownReceipt, stillOpen } from './send-group.ts'
 import type { Terminal } from './terminal.ts'
 
+const SHOWN_CHARACTERS = 200
+
 export interface Settling {
   readonly client: Pick<BatonClient, 'submit' | 'block' | 'transaction' | 'transactionState'>
   readonly pair: SigningKey
@@ -27,7 +32,11 @@ export interface Settling {
   /** The lines of the input; null when it can be read only once. */
   readonly planned: Counts | null
   readonly terminal: Terminal
+  readonly archived?: Archived | undefined
 }
+
+/** The proven receipt from an archive. Null: the archive has all these heights, and not the transaction. @throws BatonError NOT_HERE */
+export type Archived = (id: Hash, first: number, until: number) => Promise<Receipt | null>
 
 /** Returns the receipts of the lines that turn out to be executed, by digest. @throws BatonError when an outcome stays unknown */
 export async function settle(settling: Settling): Promise<Map<string, Receipt[]>> {
@@ -36,6 +45,7 @@ export async function settle(settling: Settling): Promise<Map<string, Receipt[]>
   const receipts = new Map<string, Receipt[]>()
   const settled = wanted.map(async (sent) => {
     const receipt = await sendAgain(settling, sent)
+    if (receipt === 'open') return
     if (receipt?.ok !== true) return progress.dropped(sent.sent)
     progress.done(sent.sent, sent.lines)
     for (const [at, digest] of sent.lines.entries()) {
@@ -84,31 +94,63 @@ async function isStillSent(sent: Sent, removed: number, terminal: Terminal): Pro
   return true
 }
 
-/** Null: it has not been executed, and never will be. */
-async function sendAgain({ client, pair }: Settling, sent: Sent): Promise<Receipt | null> {
+/** Null: it will never be executed again, and its lines are to be sent anew. `open`: it stays in the progress file. */
+type Settled = Receipt | null | 'open'
+
+async function sendAgain(settling: Settling, sent: Sent): Promise<Settled> {
+  const { client, pair } = settling
   const unsigned = fromBase64Url(sent.unsigned)!
-  const outcome = await outcomeOf(client, joinSignature(unsigned, await signWith(pair, unsigned)))
+  const outcome = await outcomeOf(client, joinSignature(unsigned, await signWith(pair, unsigned))).catch(
+    (error: unknown) => {
+      if (lacksResult(error)) return null
+      throw error
+    },
+  )
+  if (outcome === null) return withoutBlocks(settling, sent)
   if ('receipt' in outcome) return outcome.receipt
   const { error } = outcome
-  if (error.message.startsWith('EXPIRED:')) return afterExpiry(client, sent, error)
+  if (error.message.startsWith('EXPIRED:')) return afterExpiry(settling, sent, error)
   if (sent.pays ? isFinal(error) : isAboutActions(error)) return null
   throw stillOpen(sent.sent, error)
 }
 
-/** A node without earlier blocks knows an executed transaction only for a while. Afterwards it calls it expired, like one that never came. */
-async function afterExpiry(client: Settling['client'], sent: Sent, { message }: BatonError): Promise<Receipt | null> {
+/** Its actions, and the heights at which it can have been executed. A transaction of format 1 has no last height. */
+function contentOf(sent: Sent) {
   const bundle = decodeBundle(fromBase64Url(sent.unsigned)!)
-  if (!bundle.ok) return null
-  const { until } = bundle.value
-  const first = Math.max(1, until - HEIGHTS_AHEAD)
+  if (!bundle.ok) return { actions: [], first: 1, until: Number.POSITIVE_INFINITY }
+  const { actions, until } = bundle.value
+  return { actions, first: Math.max(1, until - HEIGHTS_AHEAD), until }
+}
+
+/** A node without earlier blocks knows an executed transaction only for a while. Afterwards it calls it expired, like one that never came. */
+async function afterExpiry(settling: Settling, sent: Sent, { message }: BatonError): Promise<Settled> {
+  const { client } = settling
+  const { first, until } = contentOf(sent)
   const next = Number(/the next block has (\d+)/.exec(message)?.[1])
-  if (next <= first + LIMITS.transactionHeights) return null
+  if (!Number.isFinite(until) || next <= first + LIMITS.transactionHeights) return null
   for (const height of [first, until]) {
-    if ((await client.block(height).catch(nullFor('NOT_FOUND'))) !== null) continue
-    const why = `the node lacks block ${height}, so it cannot tell whether transaction ${sent.sent} of an earlier run was executed`
-    throw new BatonError('NOT_FOUND', why, { remedy: 'run the same command with --url of a node that has all blocks' })
+    const block = await client.block(height).catch(nullFor('NOT_FOUND')).catch(nullFor('NOT_HERE'))
+    if (block === null) return withoutBlocks(settling, sent)
   }
   return (await decidedAs(client, sent.sent, first))?.receipt ?? null
+}
+
+/** The transaction cannot execute any more, and the nodes have dropped the blocks that say whether it has. */
+async function withoutBlocks({ archived, planned, progress }: Settling, sent: Sent): Promise<Settled> {
+  const { actions, first, until } = contentOf(sent)
+  const endsWithOnce = sent.lines.length === 1 && actions.at(-1)?.kind === 'once'
+  // The ledger keeps references for good, and refuses those that it has executed.
+  if (endsWithOnce || (actions.length > 0 && actions.every((action) => hasReference(action as OwnedAction))))
+    return null
+  if (planned !== null && sent.lines.every((digest) => planned.of(digest) <= progress.executed.of(digest)))
+    return 'open'
+  if (archived !== undefined) return archived(sent.sent as Hash, first, until)
+  const why = `the node lacks block ${first} or later ones, so it cannot tell whether transaction ${sent.sent} of an earlier run was executed`
+  const lines = actions.map((action) => stringify(action).slice(0, SHOWN_CHARACTERS)).join(', ')
+  throw new BatonError('NOT_FOUND', why, {
+    why: 'its lines have no reference, so sending them again could execute them twice',
+    remedy: `add --archive FOLDER, or --url of a node that has all blocks. If nobody has these blocks, check its lines against the balances and records, and remove them from the file: ${lines}`,
+  })
 }
 
 export interface Decided {

@@ -1,19 +1,17 @@
 /** Whether a network has its full redundancy, by its diagnosis. */
 
+import { problemLine } from '@baton/shared/insight/describe-diagnosis'
 import { diagnose } from '@baton/shared/insight/diagnosis'
 import { problemText } from '@baton/shared/insight/diagnosis-sentences'
 import { DIAGNOSIS_TEXTS } from '@baton/shared/insight/diagnosis-texts'
 import { type ClusterFacts, type Overview, sitesOf } from '@baton/shared/insight/overview'
 import type { Problem } from '@baton/shared/insight/problem'
+import { isWarning } from '@baton/shared/insight/well'
 import type { Plan } from './format.ts'
-
-/** A warning of a node that costs a vote or a failover shows as another problem too. */
-const WARNINGS: readonly Problem['code'][] = ['node-unhealthy', 'engine-misses']
 
 /** What the network lacks, as sentences, the cause first. @param counts which problems of single nodes and clusters matter */
 export function problemLines(overview: Overview, counts: (problem: Problem) => boolean = () => true): string[] {
   const { problems } = diagnose(overview)
-  const isWarning = ({ code, broken }: Problem) => WARNINGS.includes(code) || (code === 'masters-unlinked' && !broken)
   const lacks = problems.filter((one) => one.unheard === undefined && !isWarning(one) && counts(one))
   const lost: readonly string[] = lacks.flatMap(({ code, cluster, subject, repeats }) => {
     if (code === 'node-down') return [subject]
@@ -23,7 +21,7 @@ export function problemLines(overview: Overview, counts: (problem: Problem) => b
   const sumsUp = ({ unheard = [], repeats }: Problem) => !repeats && unheard.some((node) => lost.includes(node))
   return problems
     .filter((one) => sumsUp(one) || (lacks.includes(one) && !one.repeats))
-    .map((one) => problemText(one, DIAGNOSIS_TEXTS))
+    .map((one) => (one.alert === undefined ? problemText(one, DIAGNOSIS_TEXTS) : problemLine(one)))
 }
 
 /** What the network lacks for this drill to begin, or to end. */

@@ -1,11 +1,19 @@
 /** EL13, as a command asks a node. */
 
 import { BatonError } from '@baton/shared/base/errors'
+import { listOf } from '@baton/shared/base/json-text'
 import { z } from 'zod'
 import type { Endpoint } from '../../client/endpoint.ts'
 
 export const canStopSchema = z
-  .object({ node: z.string(), role: z.string(), linked: z.boolean(), canStop: z.boolean(), why: z.string().nullable() })
+  .object({
+    node: z.string(),
+    role: z.string(),
+    linked: z.boolean(),
+    canStop: z.boolean(),
+    why: z.string().nullable(),
+    alerts: listOf(z.string()).optional(),
+  })
   .refine(({ canStop, why }) => canStop === (why === null))
 
 export type ToldCanStop = z.output<typeof canStopSchema>

@@ -13,6 +13,8 @@ export interface Running {
   readonly version: string
   /** Why it does not do its work now; null if it does. */
   readonly problem: string | null
+  /** The codes in its `/health`. A pod before 0.5.0 does not tell. */
+  readonly alerts?: readonly string[] | undefined
 }
 
 export interface Silent {

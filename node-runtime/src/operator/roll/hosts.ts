@@ -15,6 +15,7 @@ import { normalizeUrl } from '../../client/node-url.ts'
 import { parseAddress } from '../../platform/sockets/address.ts'
 import { isHost } from '../network/host-option.ts'
 import { askNode, type Told } from '../status/ask-node.ts'
+import { problemsOf } from '../status/render.ts'
 import { askCanStop } from './ask-can-stop.ts'
 import type { Fleet, Seen } from './fleet.ts'
 import { stopped } from './roll.ts'
@@ -75,7 +76,11 @@ export class Hosts implements Fleet {
       const { role, version, uptimeMs } = answer.status
       const process = this.#processOf(node, askedAt, uptimeMs)
       const startedAt = Date.now() - uptimeMs
-      return [node, { kind: 'running', role, version, process, startedAt, problem: problemOf(answer.status, top) }]
+      const alerts = problemsOf(answer.health).map(({ code }) => code)
+      return [
+        node,
+        { kind: 'running', role, version, process, startedAt, alerts, problem: problemOf(answer.status, top) },
+      ]
     })
     return new Map(seen)
   }

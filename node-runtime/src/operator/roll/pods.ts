@@ -184,7 +184,15 @@ export class Pods implements Fleet {
     this.#told.set(node, told.value)
     const problem = isReady(pod) ? null : `the pod ${name} is not ready`
     const startedAt = Date.parse(state.running.startedAt)
-    return { kind: 'running', role: told.value.role, process, startedAt, version: container.image, problem }
+    return {
+      kind: 'running',
+      role: told.value.role,
+      process,
+      startedAt,
+      version: container.image,
+      problem,
+      alerts: told.value.alerts,
+    }
   }
 
   async #must(args: readonly string[]): Promise<void> {

@@ -1,6 +1,7 @@
 /** Restarts the nodes of a cluster one at a time, the master last. It keeps no state, so it can be run again at any point. */
 
 import { BatonError, commandCode } from '@baton/shared/base/errors'
+import { comesWithSetup, isFault } from '@baton/shared/insight/well'
 import type { Fleet, Running, Seen } from './fleet.ts'
 
 export interface RollPlan {
@@ -46,6 +47,8 @@ export class Roll {
   readonly #processes = new Map<string, string>()
   /** Null while it may change. */
   #master: string | null = null
+  /** The alerts that a restarted node may have. */
+  #tolerated: readonly string[] = []
   readonly restarted: string[] = []
 
   constructor(plan: RollPlan, ports: RollPorts) {
@@ -98,6 +101,9 @@ export class Roll {
   async #begin(): Promise<void> {
     const all = await this.#look()
     const { first, without } = this.#plan
+    const alerts = [...this.#seen.values()].flatMap((seen) => (seen.kind === 'running' ? [seen.alerts ?? []] : []))
+    // An alert of the setup that only some nodes have may come from an earlier run, and this run would carry it to the others.
+    this.#tolerated = alerts.flat().filter((code) => !comesWithSetup(code) || alerts.every((its) => its.includes(code)))
     if (this.#seen.size < 2) {
       throw new BatonError(
         commandCode('ROLL_STOPPED'),
@@ -224,7 +230,19 @@ export class Roll {
   #unwell(): string | null {
     const [node, seen] = [...this.#seen].find(([, { problem }]) => problem !== null) ?? []
     if (seen !== undefined) return `${node}: ${seen.problem}`
-    return this.#masters().length === 1 ? null : 'not exactly one of the nodes is master'
+    return this.#masters().length === 1 ? this.#worse() : 'not exactly one of the nodes is master'
+  }
+
+  /** DG5: a node that has had its restart must be as well as the cluster was before. */
+  #worse(): string | null {
+    for (const [node, seen] of this.#seen) {
+      if (seen.kind !== 'running' || !this.#isDone(node)) continue
+      const counts = (code: string) => isFault(code, seen.role !== 'master') || comesWithSetup(code)
+      const codes = (seen.alerts ?? []).filter((code) => counts(code) && !this.#tolerated.includes(code))
+      if (codes.length > 0)
+        return `${node} reports ${codes.join(', ')} after its restart. baton status has the remedy; if another restart fixes it, add --first ${node}`
+    }
+    return null
   }
 
   #answers(node: string): boolean {

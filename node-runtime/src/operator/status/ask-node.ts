@@ -2,7 +2,7 @@
 
 import { BatonError, messageOf } from '@baton/shared/base/errors'
 import { listOf } from '@baton/shared/base/json-text'
-import type { Overview } from '@baton/shared/insight/overview'
+import type { Overview, Silence } from '@baton/shared/insight/overview'
 import { z } from 'zod'
 import type { Health, NodeStatus } from '../../api/node-service.ts'
 import type { ApiToken } from '../../client/api-token.ts'
@@ -31,6 +31,8 @@ export interface Told {
   readonly why: string
   /** Set if the node answers, but not to this client: TLS, token or name do not fit. */
   readonly remedy?: string | undefined
+  /** Unset if something has answered, or its host was not tried. */
+  readonly silence?: Silence | undefined
   /** What the request has failed with. */
   readonly cause?: unknown
   /** The nodes that this one knows, with itself. */
@@ -38,6 +40,7 @@ export interface Told {
 }
 
 const ANSWER_MS = 2_000
+const PROBE_MS = 400
 
 const problemsSchema = listOf(z.object({ code: z.string(), why: z.string() }))
 /** What the row of a node needs. */
@@ -60,6 +63,7 @@ export async function askNode(url: string, token: ApiToken, tls: ClientTls | und
   const client = new BatonClient({ ...shown, urls: [url], attemptMs: ANSWER_MS, retryForMs: 0 })
   const options = { tls, token, connections: 1, attemptMs: ANSWER_MS }
   const endpoint = new Endpoint(normalizeUrl(url, tls === undefined ? 'http' : 'https'), options)
+  const began = performance.now()
   try {
     const [status, health, nodes, seen] = await Promise.all([
       client.status(),
@@ -79,10 +83,20 @@ export async function askNode(url: string, token: ApiToken, tls: ClientTls | und
     }
   } catch (error) {
     const why = oneLine(messageOf(error))
-    return { url, answer: null, why, remedy: remedyOf(error), cause: error, nodes: [] }
+    const remedy = remedyOf(error)
+    const silence = remedy === undefined ? await silenceAt(endpoint.url, performance.now() - began) : undefined
+    return { url, answer: null, why, remedy, silence, cause: error, nodes: [] }
   } finally {
     await Promise.all([client.close(), endpoint.close()])
   }
+}
+
+/** An address that has failed quickly and is open is not that of a node that hangs: a proxy or another program has answered. */
+async function silenceAt(url: string, waitedMs: number): Promise<Silence | undefined> {
+  const { hostname, port, protocol } = new URL(url)
+  const seen = await probeAddress(`${hostname}:${port || (protocol === 'https:' ? 443 : 80)}`, PROBE_MS)
+  if (seen === 'open') return waitedMs > ANSWER_MS / 2 ? 'hangs' : undefined
+  return seen === 'refused' ? 'refused' : 'unreachable'
 }
 
 /** Null if the host accepts or refuses a connection in time, which it does however busy its node is. @param address `host:port` */

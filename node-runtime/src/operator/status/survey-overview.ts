@@ -27,11 +27,19 @@ export function overviewOfSurvey(nodes: readonly Surveyed[]): Overview {
     .filter(([name]) => !known.some(({ cluster }) => cluster === name))
     .map(([name, own]) => bareCluster(name, own, membersIn(statuses)?.observers ?? []))
   const surveyed = (facts: NodeFacts): NodeFacts => {
-    const { answer = null, linked = null, site = null } = nodes.find(({ node }) => node === facts.node) ?? {}
+    const {
+      answer = null,
+      linked = null,
+      site = null,
+      silence,
+      blockers,
+    } = nodes.find(({ node }) => node === facts.node) ?? {}
     return {
       ...facts,
       site: facts.site ?? (site as SiteId | null),
       up: facts.up || answer !== null || linked !== null || running.includes(facts.node),
+      silence,
+      blockers,
       ...(answer && { health: problemsOf(answer.health), engine: answer.status.engine ?? facts.engine }),
     }
   }
@@ -41,7 +49,8 @@ export function overviewOfSurvey(nodes: readonly Surveyed[]): Overview {
     at: Date.now() as UnixMs,
     node: null,
     ...merged,
-    controlPlaneUp: statuses.some(({ authority }) => authority?.connected !== false),
+    // Without an answer, nothing speaks against the control plane.
+    controlPlaneUp: statuses.length === 0 || statuses.some(({ authority }) => authority?.connected !== false),
     chain: chain && { ...chain, stands: chain.stands !== null },
     clusters: [...known, ...others].map((facts) => ({ ...facts, nodes: facts.nodes.map(surveyed) })),
     split: merged?.split ?? split,

@@ -3,6 +3,7 @@
 import { isErrorCode } from '@baton/shared/base/errors'
 import { compareTokens, type Token } from '@baton/shared/base/ids'
 import { LIMITS } from '@baton/shared/base/limits'
+import type { NodeFacts } from '@baton/shared/insight/overview'
 import { apiCredentials } from '../../client/api-credentials.ts'
 import { ApiToken } from '../../client/api-token.ts'
 import { normalizeUrl } from '../../client/node-url.ts'
@@ -12,7 +13,7 @@ import { type Answer, askNode, silentHost, type Told } from './ask-node.ts'
 import { membersIn } from './members-line.ts'
 
 /** A node of the network. */
-export interface Surveyed {
+export interface Surveyed extends Pick<NodeFacts, 'silence' | 'blockers'> {
   readonly cluster: string
   readonly node: string
   /** Null: no node in reach knows it. */
@@ -99,11 +100,12 @@ export class Surveyor {
         tried.add(apiAddress!)
         const url = `${this.#scheme}${apiAddress}`
         const lost = links.has(key) ? null : await silentHost(apiAddress!, unlinkedMs)
-        const one = lost === null ? await askAt(url) : { url, answer: null, why: lost, nodes: [] }
+        const one: Told =
+          lost === null ? await askAt(url) : { url, answer: null, why: lost, silence: 'unreachable', nodes: [] }
         told.push(one)
         learn(one)
         const why = one.answer === null ? one.why : `another node answers at ${one.url}: ${one.answer.status.node}`
-        silent.set(key, { cluster, node, url: one.url, answer: null, why })
+        silent.set(key, { cluster, node, url: one.url, answer: null, why, silence: one.silence })
       }
       await Promise.all(next.map(ask))
     }

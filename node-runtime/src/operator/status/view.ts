@@ -27,7 +27,7 @@ import {
   votingLines,
   votingsIn,
 } from './network-lines.ts'
-import { type OwnNode, whySilent } from './own-node.ts'
+import type { OwnNode } from './own-node.ts'
 import { networkTable, nodeTable, problemLines } from './render.ts'
 import { mastersElsewhere, type Start } from './start.ts'
 import type { Survey, Surveyed, Surveyor } from './survey.ts'
@@ -76,7 +76,7 @@ export async function viewNodes(urls: readonly string[], json: boolean): Promise
 }
 
 export async function viewNetwork(surveyor: Surveyor, start: Start, json: boolean): Promise<View> {
-  const survey = withReasons(await surveyFrom(surveyor, start), start.own)
+  const survey = await withReasons(await surveyFrom(surveyor, start), start.own)
   const { asked, nodes } = survey
   const statuses = nodes.flatMap(({ answer }) => answer?.status ?? [])
   const members = membersLines([...statuses, ...asked.flatMap(({ answer }) => answer?.status ?? [])])
@@ -87,7 +87,10 @@ export async function viewNetwork(surveyor: Surveyor, start: Start, json: boolea
   const diagnosis = diagnose(overview)
   const found = { silent, absent: absentOf(votingsIn(statuses), own), diagnosis }
   if (json) return { lines: networkJson(survey, diagnosis), ...found }
-  if (statuses.length === 0) return { lines: [nodeTable(asked, diagnosis), ...members], ...found }
+  if (statuses.length === 0) {
+    const head = nodes.length === 0 ? [] : [...diagnosisLines(diagnosis), '']
+    return { lines: [...head, nodeTable(asked, diagnosis), ...members], ...found }
+  }
   const { split = null } = overview
   const saidAbove = [
     ...codesWith('of-voting'),
@@ -181,19 +184,28 @@ function othersOf(nodes: readonly Surveyed[], own: readonly OwnNode[]): readonly
 }
 
 /** Adds what this host shows about its own silent nodes. */
-function withReasons({ asked, nodes }: Survey, own: readonly OwnNode[]): Survey {
-  const explain = (why: string, node: OwnNode | undefined) =>
-    node === undefined ? why : [why, ...whySilent(node, Date.now())].join('; ')
-  return {
-    asked: asked.map((told) => {
-      const node = own.find(({ url }) => url === told.url)
-      return told.answer === null ? { ...told, why: explain(told.why, node) } : told
-    }),
-    nodes: nodes.map((one) => {
-      const node = own.find(({ node, cluster }) => node === one.node && cluster === one.cluster)
-      return one.answer === null ? { ...one, why: explain(one.why, node) } : one
-    }),
+async function withReasons(survey: Survey, own: readonly OwnNode[]): Promise<Survey> {
+  let { asked, nodes } = survey
+  for (const one of own) {
+    const told = asked.find(({ url }) => url === one.url)
+    if (told?.answer !== null) continue
+    // Loads the whole configuration, which a status of well nodes does not need.
+    const blockers = (await import('./blockers.ts')).blockersOf(one, Date.now())
+    const explained = (why: string) =>
+      [why, ...blockers.map((found) => found.why), 'its log says more: journalctl -u baton'].join('; ')
+    const { cluster, node, url } = one
+    const known = nodes.find((other) => other.node === node && other.cluster === cluster)
+    const silent = known ?? { cluster, node, url, site: null, answer: null, why: told.why, linked: null }
+    const seen = {
+      ...silent,
+      why: explained(silent.why),
+      silence: blockers.length > 0 ? 'refused' : told.silence,
+      blockers,
+    } as const
+    asked = asked.map((other) => (other === told ? { ...told, why: explained(told.why) } : other))
+    if (silent.answer === null) nodes = known === undefined ? [...nodes, seen] : nodes.with(nodes.indexOf(known), seen)
   }
+  return { asked, nodes }
 }
 
 /** One object for each node that was asked. The first one also has the whole network. */

@@ -77,17 +77,23 @@ const noFastCbor: Plugin = {
   },
 }
 
-/** The page does not show what an alert means: the node says that. Of `health` and `notify`, it asks only for the gravest value. */
+/** The page does not show what an alert means: the node says that. Of `notify`, it asks only for the gravest value. */
 const shortAlerts: Plugin = {
   name: 'short-alerts',
   setup({ onLoad }) {
-    const rows = Object.entries(ALERTS).map(([code, { health, notify, traits, remedy }]) => [
+    const rows = Object.entries(ALERTS).map(([code, { health, notify, traits, fix, setting, remedy }]) => [
       code,
       {
-        ...(health === 'unhealthy' && { health }),
+        health,
+        fix,
+        setting,
         ...(notify === 'page' && { notify }),
         traits,
-        remedy: remedy.replaceAll('`', ''),
+        // The page shows no alert that only repeats a problem of the diagnosis, and no advice beside a wait.
+        remedy:
+          health === null || fix[0] === 'wait' || traits?.some((one) => one === 'own-problem' || one === 'of-voting')
+            ? ''
+            : remedy.replaceAll('`', ''),
       },
     ])
     onLoad({ filter: /insight.alerts\.ts$/ }, ({ path }) => ({

@@ -45,6 +45,9 @@ const nodeSchema = z.looseObject({
   otherResults: listOf(z.string()).optional(),
   obstacles: listOf(z.string()),
   health: listOf(anyObject),
+  // Only this host may name steps for its operator.
+  silence: z.undefined().optional().catch(undefined),
+  blockers: z.undefined().optional().catch(undefined),
 })
 const roundTripsSchema = z.object({
   site: z.string(),

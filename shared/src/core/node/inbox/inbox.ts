@@ -42,6 +42,7 @@ export const FEATURE_MESSAGES = [
   'canStop',
   'canStopReply',
   'noTurn',
+  'faults',
   'stops',
   'attendance',
   'keeping',

@@ -26,6 +26,8 @@ export interface StopFacts extends DatedMoment {
   /** Null unless the key of a validator is split. */
   readonly share: Pick<Share, 'holders' | 'threshold'> | null
   readonly turn: Turn | null
+  /** DG5: the faults that a node has and its master has not. */
+  readonly faultsOf?: (node: NodeId) => readonly string[]
 }
 
 /** Why the cluster cannot lose `node` now; null if it can. */
@@ -66,7 +68,12 @@ export function stopObstacle(state: NodeState, node: NodeId, facts: StopFacts): 
   const needs = node === master ? 'no other node could become master' : `${master} could not go on without its standby`
   if (!isArbiterHeard) return `the arbiter is out of reach, so ${needs}`
   if (view.frozen !== null) return `the registry is frozen or being restored, so ${needs}`
-  if (node === master) return successor({ ...facts, state: election }, null, true).why ?? null
+  if (node === master) {
+    const next = successor({ ...facts, state: election }, null, true)
+    if (next.node === null) return next.why
+    const faults = facts.faultsOf?.(next.node) ?? []
+    return faults.length === 0 ? null : `the standby ${next.node} is not well: ${faults.join(', ')}`
+  }
   return election.log.engineBehind === true ? `the engine of the master ${master} cannot take part` : null
 }
 

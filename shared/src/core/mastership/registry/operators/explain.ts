@@ -39,6 +39,8 @@ export interface Explanation extends ErrorLists {
   readonly masterHeardMs: number | null
   /** Time since the start of the arbiter, which knows of no silence that is longer. */
   readonly listenedMs: number
+  /** EL6: the nodes that report an incomplete log. Missing if there are none, and before 0.5.0. */
+  readonly shortLogs?: readonly NodeId[]
 }
 
 const RESTARTED = 'it has restarted, so it needs the whole log of a leading master first, or a recovery'
@@ -52,6 +54,7 @@ export function explain(
   context: ExplainContext,
   ofEngine: EngineObstacle = () => null,
 ): Explanation {
+  const shortLogs = [...hearing.reports.keys()].filter((node) => logIsShort(hearing, node))
   const listenedMs = Math.round(context.now - hearing.startedAt)
   if (registry.status !== 'founded') {
     const unknown =
@@ -87,6 +90,7 @@ export function explain(
     switchover: switchoverNow(registry, hearing, context, ofEngine),
     masterHeardMs,
     listenedMs,
+    ...(shortLogs.length > 0 && { shortLogs }),
   }
 }
 

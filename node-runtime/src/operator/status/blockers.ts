@@ -1,0 +1,108 @@
+/** What the host of a silent node shows about why the node does not start. */
+
+import { readdirSync, readlinkSync, realpathSync, type Stats, statfsSync, statSync } from 'node:fs'
+import { dirname, join } from 'node:path'
+import { isoDate } from '@baton/shared/base/iso-date'
+import type { Blocker } from '@baton/shared/insight/overview'
+import { act, decide } from '@baton/shared/insight/steps'
+import { portHolder } from '../../daemon/host/port-holder.ts'
+import { loadConfig } from '../../daemon/load-config.ts'
+import { readStopReason } from '../../daemon/membership/twins/stop-reason.ts'
+import { LOCK_FILE } from '../../platform/files/folder-lock.ts'
+import { openFilesOf, processIds } from '../../platform/program/process-of.ts'
+import { parseAddress } from '../../platform/sockets/address.ts'
+import type { LocatedProblem } from '../../setup/config/problems.ts'
+import { laterCertificateFile, peekFile } from '../../setup/identity/identity-files.ts'
+import type { OwnNode } from './own-node.ts'
+
+/** With less, SQLite may be unable to open its journal. */
+const START_BYTES = 4_000_000
+
+/** None for a node whose process runs. */
+export function blockersOf(own: OwnNode, now: number): readonly Blocker[] {
+  if (attempt(() => hasProcess(own))) return []
+  const checks = [closedFile, wrongSetting, takenPort, fullDisk, expiredCertificate, ownStop]
+  return checks.flatMap((check) => attempt(() => check(own, now)) ?? [])
+}
+
+/** Only the user of the node may be allowed to read its folder. */
+function attempt<T>(check: () => T): T | null {
+  try {
+    return check()
+  } catch {
+    return null
+  }
+}
+
+function hasProcess({ dataFolder }: OwnNode): boolean {
+  const lock = realpathSync(join(dataFolder, LOCK_FILE))
+  return processIds().some((pid) => openFilesOf(pid).some((link) => attempt(() => readlinkSync(link)) === lock))
+}
+
+/** The node runs as the owner of its folders. If one of them belongs to root, the other one counts. */
+function userOf({ file, dataFolder }: OwnNode): Stats {
+  const folders = [dataFolder, dirname(file)].flatMap((path) => attempt(() => statSync(path)) ?? [])
+  return folders.find(({ uid }) => uid !== 0) ?? folders[0]!
+}
+
+/** Another user is refused files that the node can read, and does not see its process. */
+function seesAsNode(own: OwnNode): boolean {
+  return [0, userOf(own).uid].includes(process.geteuid?.() ?? 0)
+}
+
+function closedFile(own: OwnNode): Blocker | null {
+  const { uid, gid } = userOf(own)
+  if (uid === 0) return null
+  const names = attempt(() => readdirSync(own.dataFolder)) ?? []
+  const closed = ['', ...names.filter((name) => /\.(db|lock|json|jsonl|jws|pem)\b|^modules$/.test(name))].find(
+    (name) => {
+      const file = statSync(join(own.dataFolder, name))
+      const needs = name === '' || /\.(db|lock)\b/.test(name) ? 0o6 : 0o4
+      return ((file.mode >> (file.uid === uid ? 6 : file.gid === gid ? 3 : 0)) & needs) !== needs
+    },
+  )
+  if (closed === undefined) return null
+  const why = `user ${uid}, who owns the node's folder, may not use ${join(own.dataFolder, closed)}`
+  return { why, step: act('fix-files', [own.node], own.dataFolder) }
+}
+
+function wrongSetting(own: OwnNode): Blocker | null {
+  if (!seesAsNode(own) || attempt(() => closedFile(own)) !== null) return null
+  const loaded = loadConfig(own.file, 'there', 'to-come')
+  if (loaded.ok) return null
+  const problems = (loaded.error.details.problems ?? []) as readonly LocatedProblem[]
+  const places = problems.flatMap(({ key, line }) => key || (line === null ? [] : `line ${line}`))
+  return { why: loaded.error.message.replace(/\s+/g, ' '), step: act('fix-setting', [own.node], places.join(', ')) }
+}
+
+function takenPort(own: OwnNode): Blocker | null {
+  const taken = own.listens.flatMap((address) => {
+    const port = parseAddress(address)?.port
+    const holder = port === undefined ? null : portHolder(port)
+    return holder === null ? [] : `port ${port} is taken by ${holder}`
+  })
+  if (taken.length === 0 || !seesAsNode(own)) return null
+  return { why: `${taken.join(', ')}: stop it or change [listen]`, step: act('fix-setting', [own.node], '[listen]') }
+}
+
+function fullDisk({ node, dataFolder }: OwnNode): Blocker | null {
+  const { bavail, bsize } = statfsSync(dataFolder)
+  const free = bavail * bsize
+  if (free >= START_BYTES) return null
+  return {
+    why: `the disk of ${dataFolder} has only ${Math.floor(free / 1e6)} MB free`,
+    step: act('free-space', [node], dataFolder),
+  }
+}
+
+function expiredCertificate({ node, certificateFile, dataFolder }: OwnNode, now: number): Blocker | null {
+  const certificate = peekFile(laterCertificateFile(certificateFile, dataFolder))
+  if (certificate === null || certificate.expiresAt > now) return null
+  const why = `its certificate expired at ${isoDate(certificate.expiresAt)}: have the owner sign a new one (baton node certify), and install it (baton key install)`
+  return { why, step: decide('keys.md#renew-a-certificate', [node]) }
+}
+
+function ownStop({ dataFolder }: OwnNode): Blocker | null {
+  const stopped = readStopReason(dataFolder)
+  return stopped && { why: `it has stopped itself: ${stopped.code}: ${stopped.why}`, step: act('fence', []) }
+}

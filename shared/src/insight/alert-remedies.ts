@@ -1,0 +1,27 @@
+/** DG4: the steps that end an alert of a node, from the `fix` of its row. */
+
+import type { Remedy, Step } from '../formats/remedy.ts'
+import { type AlertFix, alertRow } from './alerts.ts'
+import type { ClusterFacts } from './overview.ts'
+import { act, decide, rebuild, remedy, settle } from './steps.ts'
+
+export function remedyOfAlert(code: string, node: string, cluster: ClusterFacts): Remedy {
+  const { fix: [first, second] = ['decide'], setting } = alertRow(code) ?? {}
+  const stepsOf = (fix: AlertFix | undefined): readonly Step[] => {
+    switch (fix) {
+      case undefined:
+        return []
+      case 'wait':
+        return [settle([cluster])]
+      case 'rebuild':
+        return rebuild(node)
+      case 'decide':
+        return [decide('alerts.md', [node])]
+      case 'fix-setting':
+        return [act(fix, [node], setting), act('restart', [node])]
+      default:
+        return [act(fix, [node])]
+    }
+  }
+  return remedy(stepsOf(first), stepsOf(second))
+}

@@ -1,0 +1,191 @@
+/** DG4: for each problem, the nodes that it concerns, what was seen, and the steps that end it. */
+
+import { CONFIRM_SIGNER } from '../core/mastership/registry/operators/explain-wait.ts'
+import type { Remedy, Step } from '../formats/remedy.ts'
+import { remedyOfAlert } from './alert-remedies.ts'
+import { type ClusterOutcome, withoutMaster } from './cluster-outcome.ts'
+import { isRetired } from './cluster-problems.ts'
+import { type ClusterFacts, hasAlert, type NodeFacts, type Overview } from './overview.ts'
+import type { Finding, Problem } from './problem.ts'
+import { act, decide, operate, rebuild, remedy, revive, runOn, settle } from './steps.ts'
+
+/** The time that a node which catches up is given for each block. */
+const BLOCK_MS = 100
+
+const SEEN = {
+  refused: 'its host refuses connections to its API',
+  hangs: 'its API accepts connections and does not answer',
+  unreachable: 'its host does not answer this host',
+} as const
+
+interface Scene {
+  readonly overview: Overview
+  readonly found: Finding
+  /** The nodes that the problem names, or else those of its cluster or network. */
+  readonly nodes: readonly NodeFacts[]
+}
+
+/** @param now of each cluster, without a further loss */
+export function advise(found: Finding, overview: Overview, now: readonly ClusterOutcome[]): Problem {
+  const at = overview.clusters.findIndex(({ cluster }) => cluster === found.cluster)
+  const cluster = overview.clusters[at]
+  const all = nodesOf(cluster === undefined ? overview.clusters : [cluster])
+  const named = found.nodes ?? found.unheard
+  const nodes = named === undefined ? all : all.filter(({ node }) => named.includes(node))
+  const scene = { overview, found, nodes }
+  const plan = cluster === undefined ? ofNetwork(scene) : ofCluster(scene, cluster, now[at]!)
+  return { ...found, nodes: named ?? names(nodes), evidence: evidenceOf(scene), plan }
+}
+
+function evidenceOf({ overview: { chain }, found, nodes }: Scene): readonly string[] {
+  const ofNode = ({ node, role, up, silence, height, health }: NodeFacts) => {
+    if (!up) return `${node} is not heard${silence === undefined ? '' : `, and ${SEEN[silence]}`}`
+    const alerts = health.length === 0 ? '' : `, and reports ${health.map(({ code }) => code).join(', ')}`
+    return `${node} is ${role}${height === null ? '' : ` at height ${height}`}${alerts}`
+  }
+  const ofChain = found.broken && chain?.stands === true ? [`no block follows height ${chain.height}`] : []
+  return [...(found.detail === null ? [] : [found.detail]), ...ofChain, ...nodes.map(ofNode)]
+}
+
+function ofNetwork({ overview, found, nodes }: Scene): Remedy {
+  const { clusters } = overview
+  const down = nodesOf(clusters).filter(({ up }) => !up)
+  const giveUp = [
+    act('fence', names(down)),
+    ...(found.commands ?? []).map((command) => operate(command.split(' ').at(-1)!, command)),
+  ]
+  switch (found.code) {
+    case 'nobody-heard':
+    case 'site-down':
+      return revive(nodes)
+    case 'alone':
+      return remedy([act('fix-network', names(nodesOf(clusters).filter(({ up }) => up)))], revive(nodes).steps)
+    case 'control-site-down':
+      return remedy([act('start-control-plane', []), ...revive(nodes).steps], [decide('control-plane.md')])
+    case 'control-plane-down':
+    case 'control-plane-needed':
+      return reachControlPlane(overview, nodes)
+    case 'side-lost':
+    case 'logs-lost':
+      // A node that is down may have the logs and blocks that would be given up.
+      return down.length === 0 ? remedy(giveUp) : remedy(revive(down).steps, giveUp)
+    case 'results-differ':
+      return remedy(names(nodes).flatMap(rebuild), [decide('applications.md')])
+    case 'chain-stands':
+      return remedy([settle(clusters)], [decide('operating.md')])
+    default:
+      return remedy([act('fix-network', found.nodes ?? [])])
+  }
+}
+
+function ofCluster(scene: Scene, cluster: ClusterFacts, now: ClusterOutcome): Remedy {
+  const { overview, found, nodes } = scene
+  const name = cluster.cluster
+  const on = names(nodes)
+  const master = names(cluster.nodes.filter(({ role }) => role === 'master'))
+  const explain = [operate(name, `baton explain ${name}`)]
+  const waits = remedy([settle([cluster])], explain)
+  switch (found.code) {
+    case 'node-cannot-start':
+    case 'node-hangs':
+    case 'node-down':
+    case 'member-down':
+      return revive(nodes)
+    case 'master-down':
+    case 'master-waits':
+    case 'node-waits':
+    case 'not-voting':
+    case 'recovering':
+      return ofObstacle(overview, cluster, now) ?? waits
+    case 'no-master':
+    case 'master-unknown':
+      return ofObstacle(overview, cluster, now) ?? remedy([act('start', [])], [act('fix-network', on)])
+    case 'no-failover':
+      if (nodesOf([cluster]).every(({ role, obstacles }) => role === 'master' || obstacles.includes('no-failover')))
+        return remedy([decide('keys.md#join-a-new-node')])
+      return ofObstacle(overview, cluster, withoutMaster(overview, cluster)) ?? waits
+    case 'order-waits': {
+      const failed = (cluster.failures ?? []).filter(({ node }) => !master.includes(node))
+      const clear = failed.map(({ node }) => operate(name, `baton clear ${node}`))
+      const heldUp = ofObstacle(overview, cluster, withoutMaster(overview, cluster))
+      return heldUp ?? remedy([act('fix-host', master)], clear.length > 0 ? clear : explain)
+    }
+    case 'paused':
+      return remedy([operate(name, `baton resume ${name}`)])
+    case 'frozen':
+      return remedy([decide('restore.md')])
+    case 'master-cut-off':
+      return remedy([act('fix-network', master)])
+    case 'node-cut-off':
+      return remedy([act('fix-network', [...on, ...master])])
+    case 'node-barred': {
+      const clear = [operate(name, `baton clear ${found.subject}`)]
+      const needsOperator = nodes.some(({ bar }) => bar !== null && (bar.evicted || bar.verified !== null))
+      return needsOperator ? remedy(clear) : remedy([settle([cluster])], clear)
+    }
+    case 'node-lags':
+      return remedy([settle([cluster], BLOCK_MS * (nodes[0]?.lag ?? 0))], [act('fix-host', on)])
+    case 'node-old-policy':
+      return nodes[0]?.policyNumber === null ? remedy([act('upgrade', on)]) : waits
+    case 'node-unhealthy':
+      return remedyOfAlert(found.alert ?? '', found.subject, cluster)
+    case 'engine-absent':
+    case 'engine-unknown':
+      return ofObstacle(overview, cluster, now) ?? remedy([act('fix-engine', master)], explain)
+    case 'engine-stalled':
+      return remedy([act('fix-engine', on)])
+    case 'engine-misses':
+      return remedy([], [act('fix-host', master)])
+    case 'cluster-unknown':
+      return remedy([decide('control-plane.md')])
+    default:
+      return remedy([decide('validator-status.md')])
+  }
+}
+
+/** What only an operator can remove, the quickest first. Null: the cluster goes on by itself. */
+function ofObstacle(overview: Overview, facts: ClusterFacts, { reasons }: ClusterOutcome): Remedy | null {
+  const { cluster } = facts
+  const nodes = nodesOf([facts])
+  if (reasons.includes('paused')) return remedy([operate(cluster, `baton resume ${cluster}`)])
+  if (reasons.includes('frozen')) return remedy([decide('restore.md')])
+  const isCutOff = !overview.controlPlaneUp || nodes.some((node) => hasAlert(node, 'authority-down'))
+  if (reasons.includes('no-control-plane') && isCutOff) return reachControlPlane(overview, nodes)
+  const down = nodes.filter(({ up }) => !up)
+  const override = overrideOf(facts, reasons.includes('needs-fencing'))
+  const lastResort = override === null ? [] : [act('fence', names(down)), override]
+  if (down.length > 0) {
+    const { steps, otherwise } = revive(down)
+    return remedy(steps, [...otherwise, ...lastResort])
+  }
+  if (reasons.includes('no-majority')) return remedy([act('fix-network', names(nodes))])
+  const isStuck = nodes.some((node) => hasAlert(node, 'recovery-stuck'))
+  // With all members back, the chain may end the recovery without a risk.
+  const elsewhere = nodesOf(overview.clusters).filter(({ up }) => !up)
+  if (!isStuck) return null
+  return elsewhere.length === 0 ? remedy(lastResort) : remedy(revive(elsewhere).steps, lastResort)
+}
+
+/** The command with which an operator lets the cluster go on without its lost nodes. */
+function overrideOf({ cluster, nodes }: ClusterFacts, needsFencing: boolean): Step | null {
+  if (nodes.some((node) => hasAlert(node, 'recovery-stuck'))) return operate(cluster, `baton recovery end ${cluster}`)
+  const waiting = nodes.find(({ waits }) => waits !== undefined && waits.recovery !== 'automatic')
+  if (waiting?.waits?.recovery === 'signer') return runOn(waiting.node, CONFIRM_SIGNER)
+  return needsFencing || waiting !== undefined ? operate(cluster, `baton recovery confirm-fenced ${cluster}`) : null
+}
+
+/** A control plane that any node reaches is well, so the fault is with the other nodes. */
+function reachControlPlane({ controlPlaneUp }: Overview, nodes: readonly NodeFacts[]): Remedy {
+  const cutOff = names(nodes.filter((node) => hasAlert(node, 'authority-down')))
+  const setting = cutOff.length === 0 ? [] : [act('fix-setting', cutOff, 'authority.url'), act('restart', cutOff)]
+  const network = act('fix-network', cutOff)
+  return controlPlaneUp ? remedy([network], setting) : remedy([act('start-control-plane', [])], [network, ...setting])
+}
+
+function nodesOf(clusters: readonly ClusterFacts[]): readonly NodeFacts[] {
+  return clusters.flatMap(({ nodes }) => nodes).filter((node) => !isRetired(node))
+}
+
+function names(nodes: readonly NodeFacts[]) {
+  return nodes.map(({ node }) => node)
+}

@@ -1,0 +1,60 @@
+/** The steps from which remedies are made (DG4). */
+
+import type { Act, Remedy, Step } from '../formats/remedy.ts'
+import type { ClusterFacts, NodeFacts } from './overview.ts'
+
+/** Covers guarantee 8 on a LAN, and the seconds until an alert ends. */
+const SETTLE_MS = 60_000
+
+export function remedy(steps: readonly Step[], otherwise: readonly Step[] = []): Remedy {
+  return { steps, otherwise }
+}
+
+export function act(act: Act, on: readonly string[], what?: string): Step {
+  return { kind: 'act', act, on, ...(what === undefined ? {} : { what }) }
+}
+
+export function decide(page: string, on: readonly string[] = []): Step {
+  return act('decide', on, `docs/${page}`)
+}
+
+export function runOn(node: string, command: string): Step {
+  return { kind: 'run', command, on: node }
+}
+
+export function operate(cluster: string, command: string): Step {
+  return { kind: 'run', command, on: null, cluster }
+}
+
+/** Long enough for a switch and a recovery in each of these clusters. */
+export function settle(clusters: readonly ClusterFacts[], moreMs = 0): Step {
+  const longest = Math.max(0, ...clusters.map(({ policy }) => policy.masterTtlMs + policy.recoverAfterMs))
+  return { kind: 'wait', withinMs: Math.ceil((SETTLE_MS + longest + moreMs) / 10_000) * 10_000 }
+}
+
+export function rebuild(node: string): readonly Step[] {
+  return [act('stop', [node]), runOn(node, 'baton rebuild --config baton.toml'), act('start', [node])]
+}
+
+/** Brings back nodes that nobody hears, by what was seen of each. */
+export function revive(nodes: readonly NodeFacts[]): Remedy {
+  const named = (is: (node: NodeFacts) => boolean) => nodes.filter(is).map(({ node }) => node)
+  const ofSome = (kind: Act, names: readonly string[]) => (names.length === 0 ? [] : [act(kind, names)])
+  const hung = named(({ silence }) => silence === 'hangs')
+  const others = named(({ silence }) => silence !== 'hangs')
+  const unseen = named(({ silence }) => silence !== 'hangs' && silence !== 'refused')
+  const unexamined = named(({ blockers }) => blockers === undefined)
+  const examined = named(({ blockers, silence }) => blockers?.length === 0 && silence === 'refused')
+  return remedy(
+    [
+      ...nodes.flatMap(({ blockers = [] }) => blockers.map(({ step }) => step)),
+      ...ofSome('restart', hung),
+      ...ofSome('start', others),
+    ],
+    [
+      ...ofSome('fix-network', unseen),
+      ...unexamined.map((node) => runOn(node, 'baton status')),
+      ...examined.map((node) => decide('host.md#logs', [node])),
+    ],
+  )
+}

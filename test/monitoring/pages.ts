@@ -1,0 +1,123 @@
+/** The rules that page: one for each cause, over the alerts of the other rules. */
+
+interface Cause {
+  readonly name: string
+  readonly summary: string
+  /** The rules that show it, without `Baton`, and the codes of `BatonNodeAlert`. */
+  readonly rules?: string
+  readonly codes?: string
+  /** It pages after this time. A root cause waits less than its effects, and so takes their place. */
+  readonly seconds: number
+}
+
+/** Causes that begin within this time of each other are one incident. */
+const INCIDENT_SECONDS = 180
+/** It pages beside any other cause. */
+const ALWAYS = 'BatonSafetyAtRisk'
+/** It takes the place of no other cause. */
+const HARMLESS = 'BatonDeadlineNear'
+/** It also has the codes that no cause names, such as those of a newer program. */
+const REST = 'BatonRedundancyLost'
+
+export const CAUSES: readonly Cause[] = [
+  {
+    name: ALWAYS,
+    summary: 'a key may be in use twice, or a member may contradict a vote',
+    rules: 'Evidence|NodeRunsTwice|RecoveryFallback',
+    codes: 'identity-in-use|owner-key-claimed|revoked-master|signed-twice|token-conflict',
+    seconds: 0,
+  },
+  {
+    name: 'BatonDiskFull',
+    summary: 'the disk of a node is full: it refuses transactions, or has stopped',
+    codes: 'disk-full|disk-stopped',
+    seconds: 11,
+  },
+  {
+    name: 'BatonResultsDiffer',
+    summary: 'nodes have different results or histories',
+    codes: 'differs-from-master|differs-from-network|history-differs',
+    seconds: 12,
+  },
+  {
+    name: 'BatonPartition',
+    summary: 'nodes run, but do not reach each other',
+    rules: 'NetworkSplit',
+    codes: 'side-lost',
+    seconds: 13,
+  },
+  {
+    name: 'BatonChainStalled',
+    summary: 'the chain has stalled, or these nodes are cut off from it',
+    rules: 'ChainStands',
+    codes: 'chain-stands|no-quorum',
+    seconds: 29,
+  },
+  {
+    name: 'BatonVoteLost',
+    summary: 'a member or validator does not vote',
+    rules: 'MasterSilent|MasterUnheard|NodeStalled|Recovering|ValidatorNotVoting|ValidatorOutOfSet|ValidatorUnknown',
+    codes: 'former-member|no-master|recovering|recovery-stuck|returning|signs-nothing|stalled',
+    seconds: 30,
+  },
+  {
+    name: 'BatonArbiterLost',
+    summary: 'the arbiter of a cluster is unreachable or frozen, so a failover may have to wait',
+    rules: 'ClusterFrozen',
+    codes: 'authority-down|cluster-frozen|no-majority',
+    seconds: 55,
+  },
+  {
+    name: 'BatonNotMonitored',
+    summary: 'Prometheus does not get the metrics: the nodes are down, or their alerts are not seen',
+    rules: 'ClusterNotScraped|NoNodeScraped',
+    seconds: 57,
+  },
+  {
+    name: REST,
+    summary: 'a node is not well, so the next fault may cost a vote',
+    rules: 'CannotFailOver|OrderWaits',
+    seconds: 112,
+  },
+  {
+    name: HARMLESS,
+    summary: 'a node will stop unless somebody acts: its disk, certificate, clock, program or module',
+    codes: 'application-missing|certificate-expires|clock-off|date-wrong|disk-fills|program-old',
+    seconds: 114,
+  },
+]
+
+export function pageRules(): string {
+  return [...CAUSES.map(record), ...CAUSES.map(page)].join('')
+}
+
+const due = (name: string) => `baton:page_due{cause="${name}"}`
+
+/** The time at which the cause pages. It keeps its value while the cause lasts. */
+function record({ name, rules, codes, seconds }: Cause): string {
+  const firing = (filter: string) => `ALERTS{alertstate="firing",${filter}}`
+  const ofCodes =
+    name === REST ? `code!~"${CAUSES.flatMap((one) => one.codes ?? []).join('|')}"` : codes && `code=~"${codes}"`
+  const signs = [
+    rules && firing(`alertname=~"Baton(${rules})"`),
+    ofCodes && firing(`alertname="BatonNodeAlert",${ofCodes}`),
+  ]
+  return `\
+      - record: baton:page_due
+        expr: (max(${due(name)}) or vector(time() + ${seconds})) and on () (${signs.filter(Boolean).join(' or ')})
+        labels: { cause: ${name} }
+`
+}
+
+function page({ name, summary, seconds }: Cause): string {
+  const lead = `scalar(${due(name)}) - last_over_time(baton:page_due{cause!~"${[...new Set([name, HARMLESS])].join('|')}"}[2m])`
+  const unless = name === ALWAYS ? '' : ` unless on () (${lead} > 0 < ${INCIDENT_SECONDS + seconds})`
+  return `\
+      - alert: ${name}
+        expr: max(${due(name)}) <= time()${unless}
+        labels: { severity: page }
+        annotations:
+          summary: "${summary}"
+          remedy: "run baton status, and follow its line To do. The alerts with the severity warn name the nodes"
+`
+}
