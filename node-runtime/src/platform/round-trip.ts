@@ -19,6 +19,12 @@ export class RoundTrip {
     return this.#answersMs.length < ANSWERS.least ? null : Math.min(...this.#answersMs.slice(-answers))
   }
 
+  /** PL1: with what lost packets and queues add. */
+  get usualMs(): number {
+    const last = this.#answersMs.slice(-PINGS)
+    return last.reduce((sum, ms) => sum + ms, 0) / Math.max(1, last.length)
+  }
+
   /** An answer has come `ms` after its question. */
   answered(ms: number): void {
     if (this.#answersMs.push(ms) > ANSWERS.kept) this.#answersMs.shift()

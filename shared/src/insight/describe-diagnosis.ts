@@ -1,13 +1,21 @@
 /** A diagnosis in lines of English: what is wrong, what that means for the chain, and what to do. */
+
 import type { DiagnosisSummary, ProblemSummary } from '../formats/diagnosis-summary.ts'
 import { type Diagnosis, isWell } from './diagnosis.ts'
 import { alertAdvice, effectText, problemText, remedyTexts } from './diagnosis-sentences.ts'
 import { DIAGNOSIS_TEXTS } from './diagnosis-texts.ts'
+import type { NodeFacts, Overview } from './overview.ts'
 import type { Problem } from './problem.ts'
 import { plain } from './voting-lines.ts'
 
 /** Bounds the problems in an alert, and the evidence of each. */
 const LISTED_MAX = 16
+
+const SEEN = {
+  refused: 'its host refuses connections to its API',
+  hangs: 'its API accepts connections and does not answer',
+  unreachable: 'its host does not answer this host',
+} as const
 
 /** With the words of the node or operator, for a terminal. */
 export function problemLine(problem: Problem): string {
@@ -40,7 +48,7 @@ export function summaryOf(diagnosis: Diagnosis): DiagnosisSummary {
   const listed = problems
     .filter(({ repeats }) => !repeats)
     .slice(0, LISTED_MAX)
-    .map(summarize)
+    .map((one) => summarize(one, diagnosis.overview))
   return {
     chain,
     cause: code,
@@ -51,14 +59,26 @@ export function summaryOf(diagnosis: Diagnosis): DiagnosisSummary {
   }
 }
 
-function summarize({ code, alert, subject, cluster, nodes, evidence, plan }: Problem): ProblemSummary {
+function summarize(problem: Problem, overview: Overview): ProblemSummary {
+  const { code, alert, subject, cluster, nodes, plan } = problem
   return {
     code,
     ...(alert && { alert }),
     subject,
     cluster,
     nodes,
-    evidence: evidence.slice(0, LISTED_MAX),
+    evidence: evidenceOf(problem, overview).slice(0, LISTED_MAX),
     remedy: plan,
   }
+}
+
+function evidenceOf(found: Problem, { chain, clusters }: Overview): readonly string[] {
+  const nodes = clusters.flatMap((facts) => facts.nodes).filter(({ node }) => found.nodes.includes(node))
+  const ofNode = ({ node, role, up, silence, height, health }: NodeFacts) => {
+    if (!up) return `${node} is not heard${silence === undefined ? '' : `, and ${SEEN[silence]}`}`
+    const alerts = health.length === 0 ? '' : `, and reports ${health.map(({ code }) => code).join(', ')}`
+    return `${node} is ${role}${height === null ? '' : ` at height ${height}`}${alerts}`
+  }
+  const ofChain = found.broken && chain?.stands === true ? [`no block follows height ${chain.height}`] : []
+  return [...(found.detail === null ? [] : [found.detail]), ...ofChain, ...nodes.map(ofNode)]
 }

@@ -29,6 +29,8 @@ export interface Diagnosis {
   readonly validator?: 'votes' | 'absent' | 'unknown'
   /** The first one is the cause. Without any, all is well only if the chain moves. */
   readonly problems: readonly Problem[]
+  /** What they were found in. */
+  readonly overview: Overview
 }
 
 export function diagnose(overview: Overview): Diagnosis {
@@ -59,7 +61,7 @@ function rootsFirst(problems: readonly Problem[], moves: boolean): readonly Prob
   return [...ordered].sort((a, b) => Number(a.plan.steps.length === 0) - Number(b.plan.steps.length === 0))
 }
 
-function ofValidator({ problems }: Diagnosis, cluster: ClusterId, voting: Voting): Diagnosis {
+function ofValidator({ problems, overview }: Diagnosis, cluster: ClusterId, voting: Voting): Diagnosis {
   const validator = votes(voting) ? 'votes' : voting.state === 'unknown' ? 'unknown' : 'absent'
   return {
     chain: voting.chain === null ? 'unknown' : voting.chain.stalled ? 'stands' : 'moves',
@@ -67,6 +69,7 @@ function ofValidator({ problems }: Diagnosis, cluster: ClusterId, voting: Voting
     mayMoveElsewhere: false,
     silent: validator === 'absent' ? [cluster] : [],
     hasEngine: true,
+    overview,
     validator,
     problems: problems
       // The master describes a recovery only if that waits for an operator.
@@ -96,6 +99,7 @@ function diagnoseNetwork(overview: Overview): Diagnosis {
   const unheard = voters.filter(({ nodes }) => nodes.some(({ up }) => !up))
   const isAlone = found.some(({ code }) => code === 'alone')
   return {
+    overview,
     chain,
     side: chain === 'moves' && split?.state === 'continues' ? split.side : [],
     mayMoveElsewhere:

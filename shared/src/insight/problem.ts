@@ -88,7 +88,6 @@ export interface Finding {
 
 export interface Problem extends Finding {
   readonly nodes: readonly NodeId[]
-  readonly evidence: readonly string[]
   readonly plan: Remedy
 }
 

@@ -1,4 +1,4 @@
-/** DG4: for each problem, the nodes that it concerns, what was seen, and the steps that end it. */
+/** DG4: for each problem, the nodes that it concerns, and the steps that end it. */
 
 import { CONFIRM_SIGNER } from '../core/mastership/registry/operators/explain-wait.ts'
 import type { Remedy, Step } from '../formats/remedy.ts'
@@ -11,12 +11,6 @@ import { act, decide, operate, rebuild, remedy, revive, runOn, settle } from './
 
 /** The time that a node which catches up is given for each block. */
 const BLOCK_MS = 100
-
-const SEEN = {
-  refused: 'its host refuses connections to its API',
-  hangs: 'its API accepts connections and does not answer',
-  unreachable: 'its host does not answer this host',
-} as const
 
 interface Scene {
   readonly overview: Overview
@@ -34,17 +28,7 @@ export function advise(found: Finding, overview: Overview, now: readonly Cluster
   const nodes = named === undefined ? all : all.filter(({ node }) => named.includes(node))
   const scene = { overview, found, nodes }
   const plan = cluster === undefined ? ofNetwork(scene) : ofCluster(scene, cluster, now[at]!)
-  return { ...found, nodes: named ?? names(nodes), evidence: evidenceOf(scene), plan }
-}
-
-function evidenceOf({ overview: { chain }, found, nodes }: Scene): readonly string[] {
-  const ofNode = ({ node, role, up, silence, height, health }: NodeFacts) => {
-    if (!up) return `${node} is not heard${silence === undefined ? '' : `, and ${SEEN[silence]}`}`
-    const alerts = health.length === 0 ? '' : `, and reports ${health.map(({ code }) => code).join(', ')}`
-    return `${node} is ${role}${height === null ? '' : ` at height ${height}`}${alerts}`
-  }
-  const ofChain = found.broken && chain?.stands === true ? [`no block follows height ${chain.height}`] : []
-  return [...(found.detail === null ? [] : [found.detail]), ...ofChain, ...nodes.map(ofNode)]
+  return { ...found, nodes: named ?? names(nodes), plan }
 }
 
 function ofNetwork({ overview, found, nodes }: Scene): Remedy {

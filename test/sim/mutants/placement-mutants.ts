@@ -59,7 +59,7 @@ const ALL: readonly Mutant[] = [
     'votes-not-timed',
     'no master tells another member that its votes are late',
     'node/delivery/watch.ts',
-    '  tellLateVotes(step)\n',
+    '  tellLateVotes(step, measured)\n',
     '',
   ),
   mutant(

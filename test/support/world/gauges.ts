@@ -14,6 +14,7 @@ export const NOTHING_MEASURED: Measured = {
   processorMs: null,
   lateMs: 0,
   roundTripsMs: new Map(),
+  usualTripsMs: new Map(),
   isSignerSlow: false,
   isFull: false,
   unserved: [],
@@ -45,9 +46,9 @@ export class Gauges {
     const lateMs = Math.max(host.slowness.processorMs, host.state.election.tickLateMs)
     this.#probedAt += PROBE_MS + host.slowness.processorMs
     this.#processor.probe(this.#probedAt, 0)
-    const roundTrips = peers.flatMap((peer): [NodeId, number][] => {
-      const ms = this.#ping(peer)
-      return ms === null ? [] : [[peer.node, ms]]
+    const roundTrips = peers.flatMap((peer): [NodeId, RoundTrip][] => {
+      const trip = this.#ping(peer)
+      return trip === null ? [] : [[peer.node, trip]]
     })
     const syncSet = host.state.election.view?.syncSet ?? []
     const probed = syncSet.includes(host.node) ? peers.filter(({ node }) => syncSet.includes(node)) : []
@@ -56,20 +57,21 @@ export class Gauges {
       diskMs: this.#commits.diskMs(host.clock.now()),
       processorMs: this.#processor.takeMs(),
       lateMs,
-      roundTripsMs: new Map(roundTrips),
+      roundTripsMs: new Map(roundTrips.map(([node, trip]) => [node, trip.ofLast(PINGS)!])),
+      usualTripsMs: new Map(roundTrips.map(([node, trip]) => [node, trip.usualMs])),
       isSignerSlow: host.isSignerSlow,
       unserved: [host, ...probed].flatMap(({ node, isApiHung }) => (isApiHung ? node : [])),
       engines: this.#engines(),
     }
   }
 
-  #ping(peer: Host): number | null {
+  #ping(peer: Host): RoundTrip | null {
     const link = this.#links.linkOf(this.#host, peer.node)
     if (link === undefined) return null
     const roundTrip = this.#roundTrips.get(link) ?? new RoundTrip()
     this.#roundTrips.set(link, roundTrip)
     do roundTrip.answered(this.#links.pingMs(this.#host, peer))
     while (roundTrip.ms === null)
-    return roundTrip.ofLast(PINGS)
+    return roundTrip
   }
 }

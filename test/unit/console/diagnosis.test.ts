@@ -192,6 +192,14 @@ test.each<[string, Record<string, object>, object, RegExp]>([
   expect(diagnosisLines(diagnose(overviewOf(changes, rest))).join('\n')).toMatch(expected)
 })
 
+test('[DG4] a problem has its evidence and its steps as data', () => {
+  const { problems } = summaryOf(diagnose(overviewOf({ 'c1-n3': { up: false, silence: 'hangs' } })))
+  const evidence = ['c1-n3 is not heard, and its API accepts connections and does not answer']
+  expect(problems).toMatchObject([
+    { code: 'node-hangs', evidence, remedy: { steps: [{ kind: 'act', act: 'restart', on: ['c1-n3'] }] } },
+  ])
+})
+
 test('[DG5] a fault keeps a drill from beginning, a warning does not, and with neither is the network well', () => {
   const seen = [[], ['disk-fills'], ['log-damaged']].map((codes) => overviewOf({ 'c1-n3': alerts(...codes) }))
   expect(seen.map((one) => problemLines(one).length)).toEqual([0, 0, 1])

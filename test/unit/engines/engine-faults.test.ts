@@ -49,3 +49,11 @@ test.each([
 ])('[SG4] the daemon of a master that %s', (_, peers, other, why) => {
   expect(cutOffBeside({ chain: 'chain', height: 100, peers, isMaster: true }, [other])).toBe(why)
 })
+
+test('[SG4] a daemon that is far ahead disables a standby only if it has peers, and no third daemon agrees with the standby', () => {
+  const beside = (...others: NodeEngine[]) =>
+    cutOffBeside({ chain: 'chain', height: 100, peers: 9, isMaster: false }, others)
+  expect(beside(daemon('n1', { height: 999 }))).toContain('gets no blocks')
+  expect(beside(daemon('n1', { height: 999, peers: 0 }))).toBeNull()
+  expect(beside(daemon('n1', { height: 999 }), daemon('n3'))).toBeNull()
+})

@@ -164,3 +164,20 @@ test('[PL2, NW5] `clear` hides no error that the directory goes on counting', ()
   cluster.operator({ act: 'clear', node: A })
   expect(lines(cluster)).toEqual([expect.stringContaining('seen by the other members: 2 × result-mismatch (2 of 3)')])
 })
+
+test('[PL4] a fault of 24 s that returns on every master causes at most twenty switches in three hours', () => {
+  const cluster = foundedCluster()
+  for (const end = cluster.now + 3 * 3_600_000; cluster.now < end; cluster.now += 61_000) {
+    for (let forMs = 0; forMs < 24_000 && cluster.registry.switchover === null; forMs += 3_000)
+      report(cluster, { forMs })
+    if (cluster.registry.switchover !== null) takeOver(cluster)
+  }
+  expect(cluster.registry.epoch - 1).toBeLessThanOrEqual(20)
+})
+
+test('[PL4] a new lasting fault ends the wait of a standby, also if it is milder than the failure of that standby', () => {
+  const cluster = foundedCluster()
+  for (let moves = 0; moves < 6; moves++) replace(cluster)
+  cluster.now += 61_000
+  expect(replace(cluster, { error: 'late-votes' })).toBe(24_000)
+})

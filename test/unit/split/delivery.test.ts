@@ -84,3 +84,18 @@ test('[PL3] an API that hangs on every node moves no master, and hides no other 
   world.miscount('c1-n1', miscounting(world.application))
   expect(isMoved(world)).toBe(true)
 })
+
+test('[PL1] two masters with wrong results are both replaced, although only one master agrees with their standbys', () => {
+  const world = measured()
+  for (const node of ['c1-n1', 'c2-n1']) world.miscount(node, miscounting(world.application))
+  expect(
+    world.run(45_000, () => ['c1', 'c2'].every((cluster) => world.masterOf(cluster)?.node === `${cluster}-n2`)),
+  ).toBe(true)
+})
+
+test('[PL1] of two members, the one with a lossy line does not move the master of the other', () => {
+  const world = measured({ clusters: 2 }, false)
+  loseUplink(world)
+  world.run(45_000)
+  expect([epochOf(world, 'c1'), epochOf(world, 'c2')]).toEqual([2, 1])
+})

@@ -223,6 +223,10 @@ class TlsPeerLinks implements TlsLinks {
     return this.#links.get(to)?.roundTripMs(pings) ?? null
   }
 
+  usualTripMs(to: NodeId): number {
+    return this.#links.get(to)?.usualTripMs() ?? 0
+  }
+
   isOpen(to: NodeId): boolean {
     return this.#links.has(to)
   }

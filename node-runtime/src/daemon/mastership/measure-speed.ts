@@ -37,6 +37,7 @@ export function measureSpeed(
       processorMs: processor.takeMs(),
       lateMs: node.lateness.ms(node.clock.now()),
       roundTripsMs: new Map(roundTrips),
+      usualTripsMs: new Map(peers.map((peer) => [peer.node, links.usualTripMs(peer.node)])),
       isSignerSlow: engine.isSignerSlow(),
       isFull: isFull(node.config.node),
       unserved: unserved(),

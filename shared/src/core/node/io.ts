@@ -94,6 +94,8 @@ export interface Measured {
   /** FL5: how long an input may have waited for this process lately, also for its own work. */
   readonly lateMs: number
   readonly roundTripsMs: ReadonlyMap<NodeId, number>
+  /** The mean of the same pings, which shows lost packets and queues. */
+  readonly usualTripsMs: ReadonlyMap<NodeId, number>
   readonly isSignerSlow: boolean
   /** LM7: this node takes no new transactions. */
   readonly isFull: boolean

@@ -15,7 +15,10 @@ export function cutOffBeside({ chain, height, peers, isMaster }: Daemon, others:
   const linked = inStep.find((other) => (other.chain!.peers ?? 0) > 0 && other.chain!.height >= height)
   if (peers === 0 && linked !== undefined) return `it has no peers, and that of ${linked.node} has`
   // Connections that a firewall drops stay open for up to two minutes. A master is judged by its standby meanwhile (PL1).
-  const ahead = isMaster ? undefined : inStep.find((other) => other.chain!.height >= height + BLOCKS_BEHIND)
+  const withPeers = inStep.filter((other) => other.chain!.peers !== 0)
+  // One daemon that reports a wrong height must not disable two that agree.
+  const isBehindAll = withPeers.every((other) => other.chain!.height >= height + BLOCKS_BEHIND)
+  const ahead = !isMaster && isBehindAll ? withPeers[0] : undefined
   return ahead === undefined
     ? null
     : `it is at height ${height} and gets no blocks from its peers, while that of ${ahead.node} does`

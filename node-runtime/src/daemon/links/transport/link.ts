@@ -168,6 +168,10 @@ export class Link {
     return this.#flow?.width ?? null
   }
 
+  usualTripMs(): number {
+    return this.#roundTrip.usualMs
+  }
+
   roundTripMs(pings?: number): number | null {
     return this.#roundTrip.ofLast(pings)
   }

@@ -77,25 +77,24 @@ const noFastCbor: Plugin = {
   },
 }
 
-/** The page does not show what an alert means: the node says that. Of `notify`, it asks only for the gravest value. */
+const SHOWN_TRAITS = ['of-voting', 'own-problem', 'of-wait', 'holds-up']
+
+/** The page shows the message of the node and the steps, and none of the texts of a row. Of `notify`, it asks only for the gravest value. */
 const shortAlerts: Plugin = {
   name: 'short-alerts',
   setup({ onLoad }) {
-    const rows = Object.entries(ALERTS).map(([code, { health, notify, traits, fix, setting, remedy }]) => [
-      code,
-      {
-        health,
-        fix,
-        setting,
-        ...(notify === 'page' && { notify }),
-        traits,
-        // The page shows no alert that only repeats a problem of the diagnosis, and no advice beside a wait.
-        remedy:
-          health === null || fix[0] === 'wait' || traits?.some((one) => one === 'own-problem' || one === 'of-voting')
-            ? ''
-            : remedy.replaceAll('`', ''),
-      },
-    ])
+    const rows = Object.entries(ALERTS)
+      .filter(([, { health }]) => health !== null)
+      .map(([code, { health, notify, traits, fix, setting }]) => [
+        code,
+        {
+          health,
+          ...(notify === 'page' && { notify }),
+          traits: traits?.filter((one) => SHOWN_TRAITS.includes(one)),
+          fix,
+          setting,
+        },
+      ])
     onLoad({ filter: /insight.alerts\.ts$/ }, ({ path }) => ({
       loader: 'ts',
       contents: readFileSync(path, 'utf8').replace(/(?<=^const TABLE = )\{.*?^\}/ms, () =>

@@ -1,4 +1,5 @@
 /** PL1: a master times the votes of the other members against its own, and tells the nodes of a member whose votes are late. */
+
 import { type ClusterId, type Height, type Instant, sameToken } from '../../../base/ids.ts'
 import { LIMITS } from '../../../base/limits.ts'
 import { faultsTolerated } from '../../../base/quorum.ts'
@@ -6,6 +7,7 @@ import type { Vote } from '../../../formats/votes/messages.ts'
 import { proposer } from '../../chain/consensus/proposer.ts'
 import { allVotes } from '../../chain/consensus/vote-keeper.ts'
 import { type CurrentStep, sendTo, setDelivery } from '../current-step.ts'
+import type { Measured } from '../io.ts'
 import { votingMasters } from '../peers/masters.ts'
 import { tellResult } from '../results/other-than-master.ts'
 import { isLeading, type NodeState, tipHeight } from '../state.ts'
@@ -16,8 +18,8 @@ import type { Arrivals, Awaited } from './types.ts'
 const TIME_EVERY_MS = 100
 /** The figure is the mean of the last waits without the longest, so that a lost packet or one stall does not show. */
 const WAITS = { kept: 16, leftOut: 2 }
-/** A wait stands out if it is so many times that for the quickest member, and so many times the lateness of this process. */
-const STANDS_OUT = { ofOthers: LIMITS.slowFactor, ofOwn: 20 }
+/** A wait stands out if it is so many times that for the quickest member, the lateness of this process, and the best line to that member. */
+const STANDS_OUT = { ofOthers: LIMITS.slowFactor, ofOwn: 20, ofLine: 3 }
 
 /** This master has sent a vote. */
 export function timeVotes(step: CurrentStep, { height, round, type }: Vote): void {
@@ -113,7 +115,7 @@ function sum(figures: readonly number[]): number {
 }
 
 /** Called at each look. While the chain stands, every member is told, because it may stand for a wrong result. */
-export function tellLateVotes(step: CurrentStep): void {
+export function tellLateVotes(step: CurrentStep, { usualTripsMs }: Measured): void {
   const { state } = step
   const { now } = step.context
   const { consensus, heights, chain, delivery, peers } = state
@@ -136,7 +138,12 @@ export function tellLateVotes(step: CurrentStep): void {
       other === cluster ? [] : figureOf(state, other, without(cluster, one), now).lateMs,
     )
     const usualMs = STANDS_OUT.ofOthers * (others.length === 0 ? 0 : Math.min(...others))
-    const standsOut = isFresh && !hasSlowLine && lateMs >= Math.max(usualMs, STANDS_OUT.ofOwn * heights.lateMs)
+    // If the lines to all nodes of that member are bad, another master there would be as late.
+    const trips = [...peers.links].flatMap(([peer, of]) => (of === cluster ? (usualTripsMs.get(peer) ?? 0) : []))
+    const standsOut =
+      isFresh &&
+      !hasSlowLine &&
+      lateMs >= Math.max(usualMs, STANDS_OUT.ofLine * Math.min(...trips), STANDS_OUT.ofOwn * heights.lateMs)
     const seen = {
       t: 'votesSeen',
       about: token,

@@ -57,8 +57,10 @@ export function wrongResult(state: NodeState, master: NodeId, { words, needed }:
   const height = differsFromMasterAt(state)
   if (height === null) return null
   const { tip } = state.chain
-  const agreeing = words.filter((word) => word.height === tip.height && word.result === tip.result)
-  if (tip.height <= height && agreeing.length < needed) return null
+  const waiting = words.filter((word) => word.height === tip.height)
+  // Other masters may be wrong too. While enough of them wait at this height, the word of one is worth a trial.
+  const isConfirmed = waiting.length >= needed && waiting.some((word) => word.result === tip.result)
+  if (tip.height <= height && !isConfirmed) return null
   return { error: 'result-mismatch', why: `${master} has another result at height ${height} than the other members` }
 }
 

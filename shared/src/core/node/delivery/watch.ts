@@ -21,7 +21,7 @@ import type { Watch } from './types.ts'
 const LOOKS = { faulty: 3, kept: 5 }
 
 export function lookAtDelivery(step: CurrentStep, measured: Measured): void {
-  tellLateVotes(step)
+  tellLateVotes(step, measured)
   tellCluster(step, measured)
   const { node } = step.state.config.election
   const own = measured.engines.find((engine) => engine.node === node)

@@ -4,7 +4,7 @@ import { quorum } from '@baton/shared/base/quorum'
 import { withoutMaster } from '@baton/shared/insight/cluster-outcome'
 import { controlPlaneSiteOf } from '@baton/shared/insight/control-plane-site'
 import type { Diagnosis } from '@baton/shared/insight/diagnosis'
-import { alertAdvice, effectText, problemText, remedyTexts } from '@baton/shared/insight/diagnosis-sentences'
+import { effectText, problemText, remedyTexts } from '@baton/shared/insight/diagnosis-sentences'
 import { betweenSites, knowsRegistry, type Overview, votersOf } from '@baton/shared/insight/overview'
 import type { Problem } from '@baton/shared/insight/problem'
 import { ClusterLink, InEffect, NodeState, placeText, Votings } from '../parts/cluster-parts.tsx'
@@ -96,10 +96,9 @@ function Problems({ list }: { list: readonly Problem[] }) {
 function Remedy({ of }: { of: Problem }) {
   const { cluster, detail } = of
   const [first, ...more] = remedyTexts(of, t().diagnosis)
-  const advice = alertAdvice(of)
   return (
     <>
-      {first} {advice && <Said text={advice} />} {cluster && <ClusterLink name={cluster} />}
+      {first} {cluster && <ClusterLink name={cluster} />}
       {more.map((line) => (
         <small key={line}>{line.startsWith('baton ') ? <code>{line}</code> : line}</small>
       ))}

@@ -13,7 +13,7 @@ export function errorLines({ errors, failures }: ErrorLists, wallClock: number):
     ...failed.map(({ node, why, at, retryAt }) => {
       const next =
         wallClock < retryAt
-          ? `It gets a trial in ${spanOf(retryAt - wallClock)} at the earliest`
+          ? `It may be master again in ${spanOf(retryAt - wallClock)}`
           : 'It may be master again, on trial'
       return `${node} failed as master ${spanOf(wallClock - at)} ago: ${why}. ${next}. Once it is mended: baton clear ${node}`
     }),

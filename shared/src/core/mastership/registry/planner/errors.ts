@@ -16,6 +16,7 @@ type Founded = RegistryState & { readonly registry: FoundedRegistry }
 type Input<Name extends RegistryInput['kind']> = Extract<RegistryInput, { readonly kind: Name }>
 
 const BY = 'the arbiter'
+const QUICK_RETURNS = 6
 
 /** A standby has seen its master fail to deliver. */
 export function countError(state: Founded, input: Input<'masterError'>, context: RegistryContext): RegistryStep {
@@ -90,7 +91,8 @@ function mayTakeOver(
   if (failure === undefined || severity > failure.severity) return true
   // A fault that began after the master's trial is not the one for which that node has failed.
   const isNew = wallClock - forMs > failure.at + LIMITS.trialMs
-  return severity === failure.severity && isNew && forMs >= LIMITS.lastingFaultMs
+  // A fault that returns on every master must not keep the cluster switching.
+  return isNew && forMs >= LIMITS.lastingFaultMs * 2 ** Math.max(0, failure.times - QUICK_RETURNS)
 }
 
 function moveTo(state: Founded, to: NodeId, errors: NodeErrors, severity: Severity, at: UnixMs): RegistryStep {
