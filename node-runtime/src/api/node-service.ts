@@ -226,6 +226,8 @@ export interface NodeStatus {
   readonly rules?: RulesStatus
   /** Missing in answers of older versions. */
   readonly application?: ApplicationStatus
+  /** LE55: while a chain with a module has stalled: for each transaction of the last block, its id and a digest of its receipt and writes. */
+  readonly outcomes?: readonly string[] | undefined
   /** PO6: the newest policy of its cluster that this node has. Missing in answers of older versions, which take no change. */
   readonly policy?: { readonly number: number } & ClusterPolicy
   /** Missing in answers of older versions. */

@@ -1,5 +1,6 @@
 /** Opens the identity, the applications and the store of a node, and builds its driver and the `Node` that the features get. */
 
+import { dirname } from 'node:path'
 import { sha256 } from '@baton/shared/base/crypto/hash-node'
 import type { Hash } from '@baton/shared/base/ids'
 import type { Log } from '@baton/shared/base/log'
@@ -17,13 +18,16 @@ import type { StallDetector } from '../platform/stall-detector.ts'
 import { stallDetector } from '../platform/stall-detector.ts'
 import type { NodeConfig } from '../setup/config/types.ts'
 import { NodeNotices } from '../setup/identity/node-notices.ts'
+import { bounded } from './chain/application/bounded.ts'
 import { withFaultLog } from './chain/application/log-faults.ts'
+import { installFrom } from './chain/application/module-folder.ts'
 import { fetchModule } from './chain/application/module-transfer.ts'
 import { lacksFirstModule, NodeApplications } from './chain/application/node-applications.ts'
 import { Credentials } from './chain/verification/credentials.ts'
 import { coreConfig } from './core-config.ts'
 import { Driver } from './driver.ts'
 import { createHooks } from './hooks.ts'
+import { takeDeaths } from './host/last-ends.ts'
 import { openChain } from './host/open-chain.ts'
 import { underThisKey } from './host/under-this-key.ts'
 import { RefusalLog } from './links/refusal-log.ts'
@@ -70,10 +74,12 @@ export async function createNode(
   const { identity } = carried
   const peers = config.peers.map(({ node, ...peer }) => [node, peer] as const)
   const fetch = (module: Hash) => fetchModule(module, { config, tls: identity.tls, trust: notices.trust, peers, log })
+  installFrom(dirname(config.file), dataFolder)
   if (lacksFirstModule(config)) await fetch(genesis.module!)
-  const applications = await NodeApplications.open(config, (application, isModule) =>
-    withFaultLog(application, { log, now: clock.now, isModule }),
-  )
+  const applications = await NodeApplications.open(config, (given, module) => {
+    const application = module === null ? given : bounded(given, { module, log, deaths: () => deaths.all })
+    return withFaultLog(application, { log, now: clock.now, isModule: module !== null, defer: process.nextTick })
+  })
   const { application, modules } = applications
   const clusters = notices.trust.clusters.map(({ cluster }) => cluster)
   const metrics = startMetrics(VERSION, clusters)
@@ -91,6 +97,12 @@ export async function createNode(
     }),
   )
   opened(store)
+  const deaths = takeDeaths(dataFolder)
+  if (deaths.last !== null) {
+    const { module, entry: action, sender, id: transaction } = deaths.last
+    const fields = { event: 'module-ended-node', module, action, sender, transaction }
+    log.error(fields, `the last process ended inside ${action} of the module, so this node refuses that call`)
+  }
   freeOnePiece(dataFolder)
   const { genesisState, chain } = openChain(config, application, store)
   if (nextApplication(chain, applications) === null) {

@@ -2,6 +2,7 @@ import { readFileSync } from 'node:fs'
 import { resolve } from 'node:path'
 import { BatonError } from '@baton/shared/base/errors'
 import { reasonOf } from '../platform/files/file-error.ts'
+import { giveBackAtExit } from '../platform/files/give-back.ts'
 import { decodeWhole } from '../platform/text/read-text.ts'
 import type { IdentityFiles } from '../setup/config/check-files.ts'
 import { type Changes, parseConfig } from '../setup/config/parse.ts'
@@ -33,5 +34,9 @@ export function loadConfig(
       }),
     }
   }
-  return parseConfig(text, file, ENGINE_KINDS, identity, changes)
+  const loaded = parseConfig(text, file, ENGINE_KINDS, identity, changes)
+  if (!loaded.ok) return loaded
+  const { dataFolder, keyFile, certificateFile } = loaded.value
+  giveBackAtExit(dataFolder, [file, keyFile, certificateFile])
+  return loaded
 }

@@ -6,7 +6,7 @@
 /** No divisor of 100 ms, the period in which Linux throttles a container. */
 export const PROBE_MS = 43
 
-function threadWorkMs(): number {
+export function threadWorkMs(): number {
   const { user, system } = process.threadCpuUsage()
   return (user + system) / 1_000
 }

@@ -6,6 +6,7 @@ import type { Finding, Problem, ProblemCode } from './problem.ts'
 
 type NotedCode = Extract<
   ProblemCode,
+  | 'results-differ'
   | 'side-lost'
   | 'logs-lost'
   | 'control-site-down'

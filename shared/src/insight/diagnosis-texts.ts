@@ -74,6 +74,7 @@ export const DIAGNOSIS_TEXTS: DiagnosisTexts = {
   nothing: 'Nothing now: this reports a past event.',
   otherwise: 'If that does not help:',
   notes: {
+    'results-differ': 'Then ask again. If its program or module differs, correct that before the start.',
     'side-lost':
       'Then nothing is lost. If they are only cut off, they still decide blocks, so fix their network. Going on without them gives up the blocks that only they have.',
     'logs-lost': 'A recovery needs the role owner, and gives up all blocks that no running node has.',

@@ -70,8 +70,9 @@ function ofResults({ chain, clusters }: Overview): readonly Finding[] {
   const groups = [...Map.groupBy(telling, ({ otherResults }) => otherResults!.toSorted().join(', '))]
   const [largest] = groups.sort(([, a], [, b]) => b.length - a.length)
   if (chain?.stands !== true || largest === undefined) return []
-  const nodes = largest[1][0]!.otherResults!
-  return [problem('results-differ', null, `${names(largest[1]).join(', ')} ≠ ${largest[0]}`, { nodes })]
+  const { otherResults: nodes = [], differsAt } = largest[1][0]!
+  const detail = `block ${chain.height}${differsAt === undefined ? '' : `, first in transaction ${differsAt}`}`
+  return [problem('results-differ', null, `${names(largest[1]).join(', ')} ≠ ${largest[0]}`, { nodes, detail })]
 }
 
 function ofLinks(overview: Overview, lacksVotes: boolean): readonly Finding[] {

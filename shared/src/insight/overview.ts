@@ -62,6 +62,10 @@ export interface NodeFacts {
   readonly policyNumber?: number | null
   /** While the chain stands: the masters whose result of the last block differs from its own. */
   readonly otherResults?: readonly NodeId[] | undefined
+  /** LE55: the first transaction of the last block whose outcome differs on one of those. */
+  readonly differsAt?: string | undefined
+  /** Its database is newer than its last block. */
+  readonly isRebuilt?: boolean
   /** Reasons and warnings of its `/health`, if the node itself was asked. */
   readonly health: readonly { readonly code: string; readonly why: string }[]
 }
@@ -165,6 +169,8 @@ export interface LastResult {
   readonly node: NodeId
   readonly height: number
   readonly result: string
+  /** As in the status of a node. */
+  readonly outcomes?: readonly string[]
 }
 
 /** Adds `otherResults`, from the results of several masters. */
@@ -173,7 +179,9 @@ export function withResults(overview: Overview, said: readonly LastResult[]): Ov
   const compared = (facts: NodeFacts): NodeFacts => {
     const own = top.find(({ node }) => node === facts.node)
     const others = top.filter(({ result }) => own !== undefined && result !== own.result)
-    return others.length === 0 ? facts : { ...facts, otherResults: others.map(({ node }) => node) }
+    if (others.length === 0) return facts
+    const first = own?.outcomes?.find((one, at) => others.some(({ outcomes }) => (outcomes?.[at] ?? one) !== one))
+    return { ...facts, otherResults: others.map(({ node }) => node), differsAt: first?.split(' ')[0] }
   }
   return { ...overview, clusters: overview.clusters.map((one) => ({ ...one, nodes: one.nodes.map(compared) })) }
 }

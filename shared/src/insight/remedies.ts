@@ -54,12 +54,28 @@ function ofNetwork({ overview, found, nodes }: Scene): Remedy {
       // A node that is down may have the logs and blocks that would be given up.
       return down.length === 0 ? remedy(giveUp) : remedy(revive(down).steps, giveUp)
     case 'results-differ':
-      return remedy(names(nodes).flatMap(rebuild), [decide('applications.md')])
+      return down.length > 0 ? revive(down) : rebuildNext(clusters, nodes)
     case 'chain-stands':
       return remedy([settle(clusters)], [decide('operating.md')])
     default:
       return remedy([act('fix-network', found.nodes ?? [])])
   }
+}
+
+/** LE55: rebuilt nodes execute the last block alike. So one after the other is rebuilt until the chain moves: the fewer members first, and masters last. */
+function rebuildNext(clusters: readonly ClusterFacts[], fewer: readonly NodeFacts[]): Remedy {
+  const page = [decide('applications.md#if-results-differ')]
+  const place = ({ nodes }: ClusterFacts) => Number(!nodes.some((node) => fewer.includes(node)))
+  // The only node of a cluster would lose its log.
+  const [next] = clusters
+    .filter(({ nodes }) => nodes.length > 1)
+    .sort((a, b) => place(a) - place(b))
+    .flatMap((cluster) =>
+      nodesOf([cluster]).toSorted((a, b) => Number(a.role === 'master') - Number(b.role === 'master')),
+    )
+    .filter(({ isRebuilt }) => !isRebuilt)
+  if (next === undefined) return remedy([settle(clusters)], page)
+  return remedy([runOn(next.node, 'baton can-stop --wait 5m'), ...rebuild(next.node)], page)
 }
 
 function ofCluster(scene: Scene, cluster: ClusterFacts, now: ClusterOutcome): Remedy {

@@ -200,6 +200,10 @@ const status = z.object({
   }),
   genesis: hash.describe('What a transaction of format 2 names.'),
   rules: z.object({ version: count, known: count, named: z.record(text, count), from: z.record(text, count) }),
+  outcomes: z
+    .array(text)
+    .optional()
+    .describe('While a chain with a module has stalled: id and digest of each transaction of the last block.'),
   application: z
     .object({
       first: hash.nullable(),

@@ -68,6 +68,7 @@ function addNetwork(program: Command) {
     .option('--nodes-per-cluster <count>', 'number of nodes in each cluster', wholeNumber, 3)
     .option('--host <name>', 'host name of all nodes, or a template such as {node}.{site}.example.org', '127.0.0.1')
     .option('--base-port <port>', 'first port; each node uses two', wholeNumber, 7100)
+    .option('--application <file>', "module of the network's own application; genesis names it, and each node gets it")
     .option(
       '--majority <clusters>',
       'clusters, separated by commas, or all: a majority of their own nodes decides which node is master, not the control plane; permanent',

@@ -1,4 +1,7 @@
 import { relative } from 'node:path'
+import { readModuleFile } from '../../daemon/chain/application/module-file.ts'
+import { install } from '../../daemon/chain/application/module-folder.ts'
+import { applicationIn } from '../../operator/application/trial-genesis.ts'
 import { bundledWorker } from '../../operator/control-plane/bundled-worker.ts'
 import { addressesFrom } from '../../operator/network/addresses.ts'
 import { createNetwork } from '../../operator/network/init.ts'
@@ -22,6 +25,7 @@ export async function networkInit(options: Options['network']['init']): Promise<
     ...(options.sites === undefined ? {} : { sites: options.sites }),
   })
   const clusters = withMajorities(planned, options.majority ?? [])
+  const module = options.application === undefined ? null : readModuleFile(options.application)
   const files = await createNetwork({
     network,
     out,
@@ -32,7 +36,9 @@ export async function networkInit(options: Options['network']['init']): Promise<
     worker: await bundledWorker(),
     ...clusterTermsOf(options),
     ...networkTermsOf(options),
+    ...(module && { application: await applicationIn(module.file) }),
   })
+  if (module !== null) for (const { dataFolder } of files.nodes) install(dataFolder, module)
   if (options.json) {
     printJson({
       network,

@@ -1,7 +1,7 @@
 /** `baton application install` (LE38): the operator's consent that this node runs a module once the members have agreed on it. */
 
 import { loadModule } from '../../daemon/chain/application/load.ts'
-import { readModuleFile } from '../../daemon/chain/application/module-file.ts'
+import { readModuleFile, readModuleInput } from '../../daemon/chain/application/module-file.ts'
 import { install } from '../../daemon/chain/application/module-folder.ts'
 import { loadConfig } from '../../daemon/load-config.ts'
 import { print, printJson } from '../../platform/program/command-io.ts'
@@ -15,7 +15,7 @@ export async function applicationInstall(
   const loaded = loadConfig(config)
   if (!loaded.ok) throw loaded.error
   const { node, genesis, dataFolder } = loaded.value
-  const modules = files.map(readModuleFile)
+  const modules = await Promise.all(files.map((file) => (file === '-' ? readModuleInput() : readModuleFile(file))))
   for (const module of modules) await loadModule(module, genesis)
   const installed = modules.map((module) => ({
     file: module.file,

@@ -7,6 +7,7 @@ import type { Surveyed } from '../../operator/status/survey.ts'
 import { print, printJson } from '../../platform/program/command-io.ts'
 import { formatTable } from '../../platform/text/table.ts'
 import type { Options } from './commands.ts'
+import { comingLines } from './module-plan.ts'
 import { surveyNodes } from './rules/survey-nodes.ts'
 
 /** @throws BatonError UNREACHABLE, PROTOCOL_VERSION */
@@ -35,8 +36,8 @@ export async function applicationShow({ url, json = false }: Options['applicatio
   }
   for (const { module, from } of agreed) {
     if (from < (inForce?.from ?? 0)) print(`${module} was in force from height ${from} on.`)
-    if (from > height + 1) print(`${module} begins at height ${from}. The chain is at ${height}.`)
   }
+  for (const line of comingLines(agreed, height)) print(line)
   for (const [member, { module, from }] of Object.entries(votes))
     print(`${member} has voted for ${module} from height ${from} on.`)
   if (modules.length === 0) return

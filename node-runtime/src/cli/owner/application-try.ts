@@ -9,6 +9,7 @@ import { NodeApplications } from '../../daemon/chain/application/node-applicatio
 import { loadConfig } from '../../daemon/load-config.ts'
 import { openReadOnlyChain } from '../../daemon/store/read-only-chain.ts'
 import { replay } from '../../operator/application/replay.ts'
+import { restartsOf } from '../../operator/application/restarts.ts'
 import { requireReadable } from '../../operator/backup/data-folder.ts'
 import { printable } from '../../operator/network/member-file.ts'
 import { print, printJson } from '../../platform/program/command-io.ts'
@@ -26,6 +27,7 @@ export async function applicationTry(
   const { genesis, dataFolder } = loaded.value
   const module = readModuleFile(file)
   const tried = await loadModule(module, genesis)
+  const restarted = await restartsOf(() => loadModule(module, genesis))
   const applications = await NodeApplications.open(loaded.value)
   requireReadable(dataFolder)
   const source = openReadOnlyChain(dataFolder)
@@ -44,9 +46,16 @@ export async function applicationTry(
     toldAt = performance.now()
     process.stderr.write(`block ${height} of ${of}\n`)
   }
-  const replayed = await replay({ genesis, source, applications, tried, blocks, scratch: tmpdir(), progress }).finally(
-    () => source.close(),
-  )
+  const replayed = await replay({
+    genesis,
+    source,
+    applications,
+    tried,
+    restarted,
+    blocks,
+    scratch: tmpdir(),
+    progress,
+  }).finally(() => source.close())
   if (json) return printJson({ module: module.hash, ...replayed })
   const { from, to, transactions, differing, shown } = replayed
   for (const { height, transaction, differences } of shown) {

@@ -12,6 +12,7 @@ import { ownerSigner } from '../../setup/identity/owner-signer.ts'
 import { loadGenesis } from '../genesis-option.ts'
 import { holdersOf } from './application-show.ts'
 import type { Options } from './commands.ts'
+import { comingLines, howToCancel, refusePostponing, whenLine } from './module-plan.ts'
 import { OLD_PROGRAM } from './rules/check-vote.ts'
 import { signVote } from './rules/sign-vote.ts'
 import { surveyNodes } from './rules/survey-nodes.ts'
@@ -38,6 +39,8 @@ export async function applicationVote(file: string, options: Options['applicatio
       },
     )
   }
+  const agreed = status.application?.agreed ?? []
+  refusePostponing(agreed, status.height, { module, from: at as Height })
   // A module that no node has loaded may be one that cannot run. It would stop the chain at its height, and no later vote could replace it.
   if (!yes || holdersOf(module, nodes).have.length === 0) checkVote(module, at, status.height, nodes)
   const action = { kind: 'vote-application', module, from: at as Height } as const
@@ -46,13 +49,18 @@ export async function applicationVote(file: string, options: Options['applicatio
   const { id, height, receipt } = await withNetwork({ url: urls }, (client) => client.submit(vote.transaction.bytes))
   if (!receipt.ok) throw new BatonError('TRANSACTION_REJECTED', `${receipt.code}: ${receipt.why}`)
   const { member, same, needed } = receipt.data as { member: string; same: number; needed: number }
-  if (json) return printJson({ id, height, cluster: member, module, at, same, needed })
+  const [stays, replaces] = [agreed.filter(({ from }) => from < at), agreed.filter(({ from }) => from >= at)]
+  if (json) return printJson({ id, height, cluster: member, module, at, same, needed, stays, replaces })
   print(`${member} has voted for the module ${module} from height ${at} on (block ${height}).`)
   print(
     same >= needed
       ? `The members agree: it begins at height ${at}.`
       : `${same} of the ${needed} votes that are needed name this module and height.`,
   )
+  print(whenLine(at, height, genesis.heartbeatBlockMs))
+  for (const line of comingLines(stays, height, genesis.heartbeatBlockMs)) print(`An earlier agreement stays: ${line}`)
+  for (const one of replaces) print(`With the agreement, ${one.module} no longer begins at height ${one.from}.`)
+  if (same >= needed) print(`Until then, ${howToCancel(agreed, at)}.`)
 }
 
 function checkVote(module: Hash, at: number, height: number, nodes: readonly Surveyed[]): void {

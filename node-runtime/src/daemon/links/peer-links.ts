@@ -80,6 +80,8 @@ export interface TlsLinks extends PeerLinks {
   answering(): Promise<readonly LinkedPeer[]>
   /** ID9: call it after a stall of this process. Nothing is sent on a link until its other side has confirmed the link. */
   confirm(): void
+  /** PL1: the mean of the last pings; 0 without any. */
+  usualTripMs(to: NodeId): number
 }
 
 export function peerLinks(options: PeerLinksOptions): TlsLinks {

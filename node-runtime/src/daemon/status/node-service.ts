@@ -3,6 +3,7 @@
 import { sha256 } from '@baton/shared/base/crypto/hash-node'
 import { BatonError } from '@baton/shared/base/errors'
 import type { ClusterId, Height, Jws, NodeId } from '@baton/shared/base/ids'
+import { BOUND, type MaybeBounded, Overrun } from '@baton/shared/core/chain/execution/module-bound'
 import { KNOWN_RULES, rulesAt } from '@baton/shared/core/chain/execution/rules-votes'
 import { answerYielding } from '@baton/shared/core/chain/proofs/queries'
 import { electable } from '@baton/shared/core/mastership/election/candidates'
@@ -133,8 +134,11 @@ export function nodeService(host: Node, sources: ServiceSources): NodeService {
     readableTip: () => tipHeight(state()),
     *query(path) {
       try {
-        const application = applications.next(state().chain)
-        const answer = yield* answerYielding(state().chain, path, { hash: sha256, reader: store, application })
+        const application: MaybeBounded = applications.next(state().chain)
+        const steps = answerYielding(state().chain, path, { hash: sha256, reader: store, application })
+        const answer = yield* application[BOUND]?.query(path, steps) ?? steps
+        if (answer instanceof Overrun)
+          throw new BatonError(answer.code === 'MODULE_BUSY' ? 'BUSY' : 'BAD_REQUEST', `${answer.code}: ${answer.why}`)
         if (!answer.ok) throw new BatonError(answer.code, answer.why)
         return answer.value
       } catch (error) {

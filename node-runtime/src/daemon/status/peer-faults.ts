@@ -12,7 +12,8 @@ export function exchangeFaults(node: Node): (peer: NodeId) => readonly string[] 
   const told = new Map<NodeId, readonly string[]>()
   const tell = (peer: NodeId) => send(peer, { t: 'faults', codes: [...raised].slice(0, LIMITS.toldFaults) })
   node.on('alert', (alert) => {
-    if (!isFault(alert.code, true)) return
+    // Of two different results, that of the master can be the wrong one.
+    if (!isFault(alert.code, true) || alert.code === 'differs-from-master') return
     if (alert.raised) raised.add(alert.code)
     else raised.delete(alert.code)
     for (const peer of state().election.peers.keys()) tell(peer)

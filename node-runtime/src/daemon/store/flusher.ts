@@ -6,6 +6,7 @@ import { AssertionFailure } from '@baton/shared/base/assert'
 import { BatonError } from '@baton/shared/base/errors'
 import { noteHangingThread } from '../../platform/program/end-process.ts'
 import { scriptBeside } from '../../platform/program/entry.ts'
+import { PULSE } from '../../platform/program/pulse.ts'
 import { threadHeap } from '../../platform/program/thread-heap.ts'
 import type { FlushSettings } from './flush.ts'
 import type { FlushAnswer, FlushRequest, FlushThreadData } from './flush-thread.ts'
@@ -91,6 +92,8 @@ export class FlushThread implements Flusher {
   }
 
   #step(): void {
+    // This wait has a limit of its own.
+    PULSE.beat('main')
     if (++this.#steps === LIMIT.steps) this.#ended(tooSlow(this.#folder))
   }
 

@@ -1,5 +1,5 @@
 /** RG9: puts the database of a node aside, so that its next start executes every block again from genesis. Nothing is deleted. */
-import { existsSync, linkSync, mkdirSync, renameSync } from 'node:fs'
+import { existsSync, linkSync, mkdirSync, readdirSync, renameSync } from 'node:fs'
 import { join } from 'node:path'
 import { BatonError } from '@baton/shared/base/errors'
 import { lockFolder } from '../../platform/files/folder-lock.ts'
@@ -40,8 +40,21 @@ export function keepDatabaseAside(folder: string, now: Date): string {
   return aside
 }
 
+/** Whether a database was put aside after this time. */
+export function hasAsideSince(folder: string, since: Date): boolean {
+  try {
+    return readdirSync(folder).some((name) => name.startsWith('aside-') && name > nameAt(since))
+  } catch {
+    return false
+  }
+}
+
+function nameAt(time: Date): string {
+  return `aside-${time.toISOString().replaceAll(':', '-')}`
+}
+
 function newFolder(folder: string, now: Date): string {
-  const aside = join(folder, `aside-${now.toISOString().replaceAll(':', '-')}`)
+  const aside = join(folder, nameAt(now))
   mkdirSync(aside, { mode: 0o700 })
   return aside
 }

@@ -26,7 +26,7 @@ export type Header = z.infer<typeof headerSchema>
 const digests = z.array(z.string().regex(DIGEST_PATTERN)).readonly()
 const entrySchema = z.union([
   /** The transaction is about to be sent. `unsigned` is its signed part in base64url: whoever reads the file cannot submit it. */
-  z.object({ sent: z.string(), lines: digests, pays: z.boolean(), unsigned: z.string() }),
+  z.object({ sent: z.string(), lines: digests, pays: z.boolean(), unsigned: z.string(), at: z.int().optional() }),
   /** These lines were executed in the transaction. Its id is empty if it is not one of this file. */
   z.object({ done: z.string(), lines: digests }),
   /** The transaction has changed nothing, and never will. */

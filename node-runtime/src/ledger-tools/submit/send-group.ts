@@ -73,7 +73,13 @@ async function send(sending: Sending, lines: LineGroup): Promise<Outcome | null>
   if (bytes instanceof BatonError) return { error: bytes }
   const [id, digests, pays] = [transactionId(sha256, bytes), lines.map(({ digest }) => digest), hasPayments(lines)]
   if (content.kind !== 'signed') {
-    await journal.sending({ sent: id, lines: digests, pays, unsigned: toBase64Url(transactionSignBytes({ bytes })) })
+    await journal.sending({
+      sent: id,
+      lines: digests,
+      pays,
+      unsigned: toBase64Url(transactionSignBytes({ bytes })),
+      at: Date.now(),
+    })
   }
   const outcome = await outcomeOf(client, bytes)
   if ('receipt' in outcome) {

@@ -1,5 +1,6 @@
 /** Finds the outcome of the transactions that an earlier run has left open, by sending them again (CLI7). */
 
+import { statSync } from 'node:fs'
 import { fromBase64Url } from '@baton/shared/base/crypto/bytes'
 import { BatonError } from '@baton/shared/base/errors'
 import { HASH_PATTERN, type Hash } from '@baton/shared/base/ids'
@@ -23,6 +24,7 @@ import type { Sent } from './progress-entries.ts'
 import { isAboutActions, outcomeOf, ownReceipt, stillOpen } from './send-group.ts'
 import type { Terminal } from './terminal.ts'
 
+const DAY_MS = 86_400_000
 const SHOWN_CHARACTERS = 200
 
 export interface Settling {
@@ -139,8 +141,12 @@ async function afterExpiry(settling: Settling, sent: Sent, { message }: BatonErr
 async function withoutBlocks({ archived, planned, progress }: Settling, sent: Sent): Promise<Settled> {
   const { actions, first, until } = contentOf(sent)
   const endsWithOnce = sent.lines.length === 1 && actions.at(-1)?.kind === 'once'
-  // The ledger keeps references for good, and refuses those that it has executed.
-  if (endsWithOnce || (actions.length > 0 && actions.every((action) => hasReference(action as OwnedAction))))
+  // The ledger refuses a reference that it has executed, for as long as it keeps it. Versions before 0.5.0 have noted no time.
+  const isKept = Date.now() - (sent.at ?? statSync(progress.file).birthtimeMs) < (LIMITS.referenceDays - 1) * DAY_MS
+  if (
+    isKept &&
+    (endsWithOnce || (actions.length > 0 && actions.every((action) => hasReference(action as OwnedAction))))
+  )
     return null
   if (planned !== null && sent.lines.every((digest) => planned.of(digest) <= progress.executed.of(digest)))
     return 'open'
@@ -148,7 +154,7 @@ async function withoutBlocks({ archived, planned, progress }: Settling, sent: Se
   const why = `the node lacks block ${first} or later ones, so it cannot tell whether transaction ${sent.sent} of an earlier run was executed`
   const lines = actions.map((action) => stringify(action).slice(0, SHOWN_CHARACTERS)).join(', ')
   throw new BatonError('NOT_FOUND', why, {
-    why: 'its lines have no reference, so sending them again could execute them twice',
+    why: 'its lines have no reference that the ledger still keeps, so sending them again could execute them twice',
     remedy: `add --archive FOLDER, or --url of a node that has all blocks. If nobody has these blocks, check its lines against the balances and records, and remove them from the file: ${lines}`,
   })
 }

@@ -28,6 +28,7 @@ import { peekGrant } from '@baton/shared/trust/credential'
 import type { SqliteStore } from '../../daemon/store/sqlite-store.ts'
 import { openSqliteStore } from '../../daemon/store/sqlite-store.ts'
 import { differences } from './differences.ts'
+import { KEEPS_STATE } from './restarts.ts'
 import { keyNamed } from './trial-genesis.ts'
 
 export interface Difference {
@@ -65,6 +66,8 @@ export interface HeightApplications {
 export interface ReplayOptions extends Stored {
   readonly applications: HeightApplications
   readonly tried: Application
+  /** From `restartsOf`. */
+  readonly restarted?: () => Application
   readonly blocks: number
 }
 
@@ -81,7 +84,7 @@ export async function replay(options: ReplayOptions): Promise<Replayed> {
   let [transactions, differing] = [0, 0]
   const wrong = await executeAgain(options, applications, to, (chain, decided, reader, application) => {
     if (decided.block.header.height < from) return
-    const found = compare(chain, decided, reader, [application, tried])
+    const found = compare(chain, decided, reader, [application, tried], options.restarted)
     transactions += decided.transactions.length
     differing += found.length
     shown.push(...found.slice(0, SHOWN - shown.length))
@@ -144,6 +147,7 @@ function compare(
   { block, transactions }: DecidedBlock,
   reader: ChainReader,
   both: readonly [Application, Application],
+  restarted?: () => Application,
 ): readonly Difference[] {
   const { height, time } = block.header
   const rules = rulesAt(chain.votes, height)
@@ -155,8 +159,9 @@ function compare(
     const run = (application: Application) =>
       runTransaction(signed, { id, height, index, time, rules }, state, application, workLimit)
     const [real, other] = [run(both[0]), run(both[1])]
+    const kept = restarted === undefined ? [] : differences(other, run(restarted()))
     state.apply(real.writes)
-    const found = differences(real, other)
+    const found = [...kept.map((one) => `${KEEPS_STATE} ${one}`), ...differences(real, other)]
     const thrown = other.fault === undefined ? [] : [`it throws: ${messageOf(other.fault.error)}`]
     return found.length === 0 ? [] : [{ height, transaction: id, differences: [...found, ...thrown] }]
   })

@@ -31,6 +31,7 @@ import { exportOf, sealedApplication } from '../../daemon/chain/application/load
 import { readModuleFile } from '../../daemon/chain/application/module-file.ts'
 import type { ApplicationModule } from '../../setup/application-module.ts'
 import { differences } from './differences.ts'
+import { KEEPS_STATE, restartsOf } from './restarts.ts'
 import { keyNamed, trialGenesis } from './trial-genesis.ts'
 
 /** A file is loaded as a node loads it, so its imports are checked too. */
@@ -53,7 +54,7 @@ export interface TestChain {
   /** The same name gives the same key. The name of a member gives its owner key. */
   key(name: string): PublicKey
   /**
-   * Executes a transaction in a block of its own, on two instances of the module. The second one has tried it before, as a master does.
+   * Executes a transaction in a block of its own, on two instances of the module. The second one has tried it before, as a master does. A third one has just started.
    * @throws what the module throws; an error that names the differences if the instances disagree
    */
   send(sender: PublicKey, actions: OwnedAction | Call | readonly (OwnedAction | Call)[]): TestResult
@@ -86,12 +87,12 @@ export async function testChain(
   return tested
 }
 
-type Instances = readonly [Application, Application]
+type Instances = readonly [first: Application, second: Application, restarted: () => Application]
 
 async function instancesOf(module: TestedModule, genesis: Genesis): Promise<Instances> {
   const [one, other] = [await instanceOf(module, genesis), await instanceOf(module, genesis)]
   if (one.name !== genesis.application) throw new Error(`the module is "${one.name}", and not "${genesis.application}"`)
-  return [one, other]
+  return [one, other, await restartsOf(() => instanceOf(module, genesis))]
 }
 
 async function instanceOf(module: TestedModule, genesis: Genesis): Promise<Application> {
@@ -125,7 +126,7 @@ class MemoryChain {
     if (!decoded.ok) throw new BatonError(decoded.code, decoded.why)
     const { value: signed } = decoded
     const { id } = signed
-    const [first, second] = this.instances
+    const [first, second, restarted] = this.instances
     const chain = { ...this.#chain, tip: { ...tip, time } }
     const check = checkTransaction(chain, signed, this.#reader, first)
     if (!check.ok) return { ...check, id, events: [] }
@@ -135,6 +136,8 @@ class MemoryChain {
     const [one, tried, other] = [run(first), run(second), run(second)]
     const [found = null] = [differences(one, tried), differences(one, other)].filter(({ length }) => length > 0)
     if (found !== null) throw new Error(`two executions of one transaction differ in ${found.join('; and in ')}`)
+    const kept = differences(one, run(restarted()))
+    if (kept.length > 0) throw new Error(`${KEEPS_STATE} ${kept.join('; and in ')}`)
     const { receipt, writes } = one
     for (const { key, value } of writes) this.#state.set(key, value)
     this.#executed.set(id, { transaction, receipt })
@@ -147,7 +150,7 @@ class MemoryChain {
 
   query(path: string): unknown {
     const view = { ...storedState(this.#reader, this.#chain), executed: (id: Hash) => this.#executed.get(id) ?? null }
-    const [one, other] = this.instances.map((application) => {
+    const [one, other] = [this.instances[0], this.instances[2]()].map((application) => {
       const outcome = application.query(path, view)
       if (!outcome.ok) throw new Error(`${outcome.code}: ${outcome.why}`)
       return outcome.value

@@ -7,6 +7,8 @@ import { existsSync, readdirSync, readFileSync, statSync } from 'node:fs'
 import { basename, dirname, extname, isAbsolute, join } from 'node:path'
 import { BatonError } from '@baton/shared/base/errors'
 import { parse, stringify, type TomlTable } from 'smol-toml'
+import { installedIn, pathOfModule, readInstalled } from '../../daemon/chain/application/module-folder.ts'
+import { lacksFirstModule } from '../../daemon/chain/application/node-applications.ts'
 import { DEFAULT_FILES, homeAt } from '../../daemon/engines/cometbft/home.ts'
 import { type CometbftConfig, ENGINE_FILES, isCometbft } from '../../daemon/engines/cometbft/kind.ts'
 import { formatKeyUri } from '../../daemon/engines/hsm/key-uri.ts'
@@ -117,13 +119,38 @@ export function nodeFiles(config: NodeConfig, names: readonly string[]): NodeFil
   const isSecret = config.alerts !== null || CREDENTIALS.test(text)
   if (isSecret) secretFiles[CONFIG_FILE] = Buffer.from(text)
   const daemon = engine === null ? null : daemonFiles(node, engine, FILES_BYTES_MAX - bytesOf(secretFiles))
+  const settings = { ...(!isSecret && { [CONFIG_FILE]: text }), 'genesis.json': readText(config.genesisFile) }
+  const modules = moduleFiles(config, FILES_BYTES_MAX - bytesOf(settings))
   return {
-    publicFiles: { ...(!isSecret && { [CONFIG_FILE]: text }), 'genesis.json': readText(config.genesisFile) },
+    publicFiles: { ...settings, ...modules.files },
     secretFiles: { ...secretFiles, ...daemon?.files },
     claims: [...new Set([archive === null ? [] : 'archive', source ?? []].flat())],
     daemonPort: daemon?.port ?? null,
-    warnings: [...programWarnings(node, table('engine')), ...(daemon?.warnings ?? [])],
+    warnings: [...modules.warnings, ...programWarnings(node, table('engine')), ...(daemon?.warnings ?? [])],
   }
+}
+
+/** The pod installs them when it starts. It cannot start without the module of genesis, so that one is never left out. */
+function moduleFiles(config: NodeConfig, roomBytes: number) {
+  const { node, dataFolder, genesis } = config
+  const files: Record<string, string> = {}
+  const warnings = lacksFirstModule(config)
+    ? [
+        `${node} lacks the module of genesis, so its pod starts only beside a node that has it: run baton application install, and write the manifests again`,
+      ]
+    : []
+  for (const hash of installedIn(dataFolder).toSorted(
+    (a, b) => Number(b === genesis.module) - Number(a === genesis.module),
+  )) {
+    const { bytes } = readInstalled(dataFolder, hash)
+    if (hash === genesis.module || bytesOf(files) + bytes.length <= roomBytes)
+      files[pathOfModule(hash)] = Buffer.from(bytes).toString()
+    else
+      warnings.push(
+        `the module ${hash} does not fit into the ConfigMap of ${node}: install it in the running pod (docs/applications.md)`,
+      )
+  }
+  return { files, warnings }
 }
 
 function programWarnings(node: string, engine: TomlTable): readonly string[] {

@@ -56,8 +56,10 @@ export function overviewOfSurvey(nodes: readonly Surveyed[]): Overview {
     split: merged?.split ?? split,
     isSplitTold: statuses.some((status) => status.split !== undefined),
   }
-  const results = statuses.flatMap(({ role, node, height, resultHash: result }) =>
-    role === 'master' && result ? { node, height, result } : [],
+  const results = statuses.flatMap(({ role, node, height, resultHash: result, outcomes }) =>
+    role === 'master' && result
+      ? { node, height, result, outcomes: Array.isArray(outcomes) ? outcomes.map(String) : [] }
+      : [],
   )
   return withResults(overview, results)
 }

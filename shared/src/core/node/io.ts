@@ -20,6 +20,7 @@ import type { BlockFault } from '../chain/blocks/judgement.ts'
 import type { LeftOut } from '../chain/blocks/trial.ts'
 import type { ConsensusTimeouts } from '../chain/consensus/timeouts.ts'
 import type { ConsensusEvent } from '../chain/consensus/types.ts'
+import type { BlockTrace } from '../chain/execution/execute-block.ts'
 import type { Applications } from '../chain/execution/module-votes.ts'
 import type { ChainReader } from '../chain/store.ts'
 import type { Block, CommitCertificate, Receipt, SignedTransaction } from '../chain/types.ts'
@@ -266,6 +267,7 @@ export type NodeSend =
       readonly certificate: CommitCertificate
       readonly receipts: readonly Receipt[]
       readonly result: Hash
+      readonly trace?: BlockTrace
     }
   /** NW4: report this to the directory. No part of the node waits for that. */
   | { readonly kind: 'result'; readonly entry: ResultEntry; readonly missed: readonly MissedRun[] }

@@ -32,7 +32,7 @@ export interface ApiThreadSettings
 
 export interface ApiThreadCalls {
   /** @throws BatonError PORT_TAKEN, CONFIG_INVALID */
-  open(settings: ApiThreadSettings): Promise<Address>
+  open(settings: ApiThreadSettings, pulse: SharedArrayBuffer): Promise<Address>
   /** API25: called at each change. Until the first call the node counts as cut off. */
   noteStale(stale: Stale | null): Promise<void>
   /** Reads certificates and tokens now. */

@@ -16,8 +16,10 @@ import type { Stale } from '../../../api/stale.ts'
 import { Jobs } from '../../../platform/jobs.ts'
 import type { ReportLimit, SharedLimit } from '../../../platform/metrics/table.ts'
 import { collectDeadBuffers } from '../../../platform/program/dead-buffers.ts'
+import { Pulse } from '../../../platform/program/pulse.ts'
 import { connectThreads } from '../../../platform/thread-calls.ts'
 import { storedNotices } from '../../../setup/config/stored-notices.ts'
+import { watchMainThread } from '../../host/thread-watch.ts'
 import type { NoteObstacle, Work } from '../../status/background-work.ts'
 import { deleteIndexFiles } from '../../store/index-file.ts'
 import { openReadOnlyChain, type ReadOnlyChain } from '../../store/read-only-chain.ts'
@@ -37,9 +39,10 @@ function runApiThread(port: NonNullable<typeof parentPort>): void {
   let api: ApiServer | undefined
   let index: TransactionIndex | null = null
   let stale: Stale | null = 'cut-off'
+  let endWatch: (() => void) | undefined
   const jobs = new Jobs()
   const calls: ApiThreadCalls = {
-    async open(settings) {
+    async open(settings, pulse) {
       const log = { info: logAs('info'), warn: logAs('warn'), error: logAs('error') }
       reader = openReadOnlyChain(settings.dataFolder)
       const inUse = (files: FilesInUse) => void mainThread.filesInUse(files)
@@ -74,6 +77,10 @@ function runApiThread(port: NonNullable<typeof parentPort>): void {
         )
       }
       jobs.start()
+      endWatch = watchMainThread(new Pulse(pulse), settings.dataFolder, {
+        node: settings.node,
+        cluster: settings.cluster,
+      })
       return api.address
     },
     async noteStale(why) {
@@ -81,6 +88,7 @@ function runApiThread(port: NonNullable<typeof parentPort>): void {
     },
     readAgain: async () => await access?.look(),
     async close() {
+      endWatch?.()
       jobs.stop()
       access?.stop()
       await api?.stop()

@@ -9,10 +9,13 @@ import { reportTo } from '../../../api/answer.ts'
 import { mainThreadOf } from '../../../api/main-thread.ts'
 import type { NodeService, TransactionService } from '../../../api/node-service.ts'
 import type { Stale } from '../../../api/stale.ts'
+import { noteHangingThread } from '../../../platform/program/end-process.ts'
+import { PULSE } from '../../../platform/program/pulse.ts'
 import { threadHeap } from '../../../platform/program/thread-heap.ts'
 import type { Address } from '../../../platform/sockets/address.ts'
 import { connectThreads } from '../../../platform/thread-calls.ts'
 import type { DiskRoomWatch } from '../../host/disk-room.ts'
+import { HANG_MS, watchApiThread } from '../../host/thread-watch.ts'
 import type { Node } from '../../node.ts'
 import type { BlockRepair } from '../snapshots/block-repair.ts'
 import type { ApiThreadCalls, ApiThreadSettings, MainThreadCalls } from './calls.ts'
@@ -140,7 +143,12 @@ export async function startApiThread(
     await worker.terminate()
   }
   try {
-    const address = await Promise.race([apiThread.open(settings), broken])
+    const address = await Promise.race([apiThread.open(settings, PULSE.memory), broken])
+    const endWatch = watchApiThread(PULSE, () => {
+      noteHangingThread()
+      fail(new AssertionFailure(`the API thread has hung for ${HANG_MS / 1_000} s`))
+    })
+    void ended.then(endWatch)
     broken.catch((error: unknown) => fail(new AssertionFailure(`the API thread has ended: ${inspect(error)}`)))
     return {
       address,

@@ -10,11 +10,12 @@ import type { TransactionPart } from '@baton/shared/core/chain/types'
 import { RECORDS_AND_TRANSFERS, RecordsAndTransfers } from '@baton/shared/core/ledger/built-in/records-and-transfers'
 import { ownedDemands } from '@baton/shared/core/ledger/owned/demands'
 import type { Genesis } from '@baton/shared/formats/genesis/genesis'
+import { TIMED_OUT, withinMs } from '../../../platform/program/time-limit.ts'
 import { APPLICATION_INTERFACE, type ApplicationModule } from '../../../setup/application-module.ts'
 import type { NodeConfig } from '../../../setup/config/types.ts'
 import type { ModuleFile } from './module-file.ts'
-import { importModule } from './module-file.ts'
-import { installSeal, sealed } from './sealed.ts'
+import { importModule, LOAD, tooSlow, withinLoadTime } from './module-file.ts'
+import { installSeal, leaveSeal, sealed } from './sealed.ts'
 import { withEachCall, withMethods } from './with-methods.ts'
 
 const METHODS = ['check', 'execute', 'query'] as const
@@ -105,7 +106,10 @@ async function created(
   }
   let application: unknown
   try {
-    application = await around(() => made.create!(context))
+    const creating = withinMs(LOAD.ms, () => around(() => made.create!(context)))
+    leaveSeal()
+    if (creating === TIMED_OUT) throw tooSlow()
+    application = await withinLoadTime(creating)
   } catch (error) {
     throw invalid(`the application ${file} could not be created: ${messageOf(error)}`, 'correct the module', error)
   }

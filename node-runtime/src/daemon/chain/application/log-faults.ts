@@ -25,7 +25,12 @@ const FAULTS = { told: 10, windowMs: 60_000 as Ms, sources: 5 }
 const ERROR_CHARACTERS = 2_000
 
 /** Has a value in the code of a module, also after an `await`. */
-const moduleCode = new AsyncLocalStorage<(error: unknown) => void>()
+const moduleCode = new AsyncLocalStorage<((error: unknown) => void) | undefined>()
+
+/** After a timer has stopped a call, which skips `finally`. */
+export function leaveModuleCode(): void {
+  moduleCode.enterWith(undefined)
+}
 
 /**
  * For the event `unhandledRejection`. A promise of a module that fails would otherwise end each node that executes the transaction. No result depends on it.
@@ -42,22 +47,32 @@ export interface FaultPorts {
   readonly now: Clock['now']
   /** The built-in application needs no check of its outcomes, which encodes each receipt a second time. */
   readonly isModule: boolean
+  readonly defer?: (write: () => void) => void
 }
 
 /** The same application, with the same receipts. */
-export function withFaultLog(given: Application, { log, now, isModule }: FaultPorts): Application {
+export function withFaultLog(
+  given: Application,
+  { log, now, isModule, defer = (write) => write() }: FaultPorts,
+): Application {
   const budget = new EventBudget<Method>(FAULTS)
   const rejected = (error: unknown) => moduleCode.exit(() => report('a promise', error))
   const application = isModule ? withEachCall(given, (run) => moduleCode.run(rejected, run)) : given
 
   function report(method: Method, error: unknown, context?: ExecutionContext): void {
     for (const { source, events } of budget.settle(now())) {
-      log.error({ event: 'application-faults-left-out', method: source, events }, `${events} more faults in ${source}`)
+      defer(() =>
+        log.error(
+          { event: 'application-faults-left-out', method: source, events },
+          `${events} more faults in ${source}`,
+        ),
+      )
     }
     if (!budget.spend(method, now())) return
     const place = context && { transaction: context.id, height: context.height }
     const fields = { event: 'application-fault', method, ...place, error: described(error) }
-    log.error(fields, `the application has failed in ${method}`)
+    // LE53: a timer may stop the code that runs now, and must not stop the logger.
+    defer(() => log.error(fields, `the application has failed in ${method}`))
   }
 
   /** The ledger makes a receipt of the error. */

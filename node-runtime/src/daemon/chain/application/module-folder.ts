@@ -50,6 +50,12 @@ export function install(dataFolder: string, { file, hash, bytes }: ModuleFile): 
   return true
 }
 
+/** Installs the modules that lie beside the configuration, as in a pod. @throws as `install` */
+export function installFrom(folder: string, dataFolder: string): void {
+  const has = installedIn(dataFolder)
+  for (const hash of installedIn(folder)) if (!has.includes(hash)) install(dataFolder, readInstalled(folder, hash))
+}
+
 /** Changes with the content, the owner and the mode of the file. */
 export function markOf(dataFolder: string, hash: Hash): string {
   const stats = statSync(fileOf(dataFolder, hash), { bigint: true, throwIfNoEntry: false })

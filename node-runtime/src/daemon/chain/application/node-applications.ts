@@ -13,7 +13,8 @@ import { readModuleFile } from './module-file.ts'
 import { installedIn, markOf, notedFirst, readInstalled } from './module-folder.ts'
 
 type Config = Pick<NodeConfig, 'genesis' | 'applicationFile' | 'dataFolder'>
-type Wrap = (application: Application, isModule: boolean) => Application
+/** `module` is null for the built-in application. */
+type Wrap = (application: Application, module: Hash | null) => Application
 
 export class NodeApplications implements Applications {
   readonly application: Application
@@ -36,7 +37,7 @@ export class NodeApplications implements Applications {
     const opened = new NodeApplications(
       config,
       wrap,
-      wrap(application, (genesis.module ?? configured) !== null),
+      wrap(application, genesis.module ?? configured?.hash ?? null),
       configured,
     )
     await opened.look()
@@ -63,7 +64,7 @@ export class NodeApplications implements Applications {
       if (this.failed.has(hash) && this.#tried.get(hash) === mark) continue
       this.#tried.set(hash, mark)
       try {
-        this.modules.set(hash, this.#wrap(await loadModule(readInstalled(dataFolder, hash), genesis), true))
+        this.modules.set(hash, this.#wrap(await loadModule(readInstalled(dataFolder, hash), genesis), hash))
         this.failed.delete(hash)
       } catch (error) {
         this.failed.set(hash, messageOf(error))

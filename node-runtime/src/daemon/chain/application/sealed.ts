@@ -91,3 +91,8 @@ function replace(owner: object, name: string, check: (given: readonly unknown[],
   })
   Reflect.set(owner, name, replaced)
 }
+
+/** After a timer has stopped a call, which skips `finally`. */
+export function leaveSeal(): void {
+  running = null
+}

@@ -19,6 +19,7 @@ import { makeFolder } from '../../../platform/files/make-folder.ts'
 import type { Node } from '../../node.ts'
 import { DATABASE_FILE } from '../../store/schema.ts'
 import { LargePages } from './large-pages.ts'
+import { LastBlock } from './last-block.ts'
 import { StateView } from './state-view.ts'
 
 const NOTHING = new Uint8Array(0)
@@ -37,11 +38,13 @@ export class StateServer {
   #pausedUntil = 0
   /** RT7: a peer that has taken a state gets as much time again for the blocks since. */
   #taken: { readonly height: number; readonly until: number }[] = []
+  readonly #lastBlock: LastBlock
   readonly #large = new LargePages()
 
   /** @param readFailed gets every error of a read of the chain */
   constructor(node: Node, readFailed: (error: unknown) => void) {
     this.#node = node
+    this.#lastBlock = new LastBlock(node)
     this.#readFailed = readFailed
     node.onPeer('wantState', (from, message) => void this.#serve(from, message))
   }
@@ -102,11 +105,16 @@ export class StateServer {
     if (!this.#openPages.has(from, 1) || (page === 'head' && this.#isTooOld(from))) return NOTHING
     this.#openPages.take(from, 1)
     try {
-      const view = height === 0 ? this.#newest(from) : this.#open().find((each) => each.height === height)
+      const view =
+        height === 0
+          ? this.#newest(from)
+          : this.#open().find((each) => [each.height, each.firstHeight].includes(height as Height))
       await view?.opened
       if (view === undefined || !view.isOpen || view.height < 2) return NOTHING
       view.use()
-      return page === 'head' ? this.#head(view.height) : ((await view.page(page, after)) ?? NOTHING)
+      if (page !== 'head') return (await view.page(page, after, height || view.height)) ?? NOTHING
+      if (view.height > 2) view.undo ??= this.#lastBlock.undo(view.height)
+      return this.#head(view.firstHeight)
     } finally {
       this.#openPages.giveBack(from, 1)
     }

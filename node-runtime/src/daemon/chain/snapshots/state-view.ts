@@ -1,4 +1,5 @@
 /** The state of one height, as it was committed, while the node goes on executing blocks. A thread copies it, and reads the pages (LM4). */
+
 import { statSync } from 'node:fs'
 import { rm } from 'node:fs/promises'
 import { Worker } from 'node:worker_threads'
@@ -10,15 +11,18 @@ import { scriptBeside } from '../../../platform/program/entry.ts'
 import { threadHeap } from '../../../platform/program/thread-heap.ts'
 import { VERSION } from '../../../platform/program/version.ts'
 import { connectThreads } from '../../../platform/thread-calls.ts'
-import type { CopySettings, KeyRange } from '../../store/state-copy.ts'
+import type { CopySettings, KeyRange, Rows } from '../../store/state-copy.ts'
 import { compareKeys } from '../../store/stored-view.ts'
 import type { CopyCalls, CopyThreadData } from './copy-thread.ts'
+import { type Undo, undonePage } from './last-block.ts'
 
 const THREAD_FILE = scriptBeside(import.meta, 'copy-thread')
 
 export class StateView {
   /** 0 until `opened` has resolved. */
   height = 0 as Height
+  /** LE55: with this, the view also serves the height before its own. */
+  undo: Undo | null = null
   /** Never rejects. */
   readonly opened: Promise<void>
   /** Resolves when the thread has ended and the copy is deleted, with the error that has ended the view, if any. */
@@ -58,6 +62,10 @@ export class StateView {
     return this.#isOpen
   }
 
+  get firstHeight(): Height {
+    return (this.undo === null ? this.height : this.height - 1) as Height
+  }
+
   /** Keeps the view open for another while, until a slow link could have carried all of it: no peer keeps a copy for good. */
   use(): void {
     const sizes = this.#files.map((file) => statSync(file, { throwIfNoEntry: false })?.size ?? 0)
@@ -67,12 +75,17 @@ export class StateView {
   }
 
   /** Null when the view has closed. */
-  async page(page: 'hashes' | 'leaves' | 'entries', after: string): Promise<Uint8Array | null> {
-    const rows = await this.#answer<unknown>(
-      page === 'entries'
-        ? this.#calls.entries(rangesAfter(after))
-        : this.#calls.buckets(page === 'hashes' ? 'hash' : 'leaves', Number(after)),
-    )
+  async page(page: keyof Undo, after: string, height: number = this.height): Promise<Uint8Array | null> {
+    const read = (from: string | number) =>
+      this.#answer<Rows<string | number>>(
+        typeof from === 'string'
+          ? this.#calls.entries(rangesAfter(from))
+          : this.#calls.buckets(page === 'hashes' ? 'hash' : 'leaves', from),
+      )
+    const from = page === 'entries' ? after : Number(after)
+    const rows = await (height < this.height && this.undo !== null
+      ? undonePage(this.undo[page], from, read)
+      : read(from))
     return rows === null ? null : encodeCanonical([rows])
   }
 

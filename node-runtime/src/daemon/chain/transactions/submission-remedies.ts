@@ -20,7 +20,9 @@ function submissionRemedy(code: ErrorCode): string {
 /** @param height API32: of the state in which the master has refused the transaction */
 export function submissionError(code: ErrorCode, message: string, height?: number): BatonError {
   return new BatonError(code, message, {
-    remedy: submissionRemedy(code),
+    remedy: message.startsWith('MODULE_LIMIT:')
+      ? 'Check its arguments, and tell whoever maintains the module.'
+      : submissionRemedy(code),
     details: height === undefined ? {} : { height },
   })
 }

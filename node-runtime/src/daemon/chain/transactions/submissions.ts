@@ -12,10 +12,11 @@ import { LIMITS } from '@baton/shared/base/limits'
 import { type LongWork, withoutYield } from '@baton/shared/base/long-work'
 import type { HashFunction } from '@baton/shared/base/step'
 import type { Application } from '@baton/shared/core/chain/application'
-import { admitTransaction } from '@baton/shared/core/chain/blocks/admit-transaction'
+import { type Admission, admitTransaction } from '@baton/shared/core/chain/blocks/admit-transaction'
 import { misfitIn } from '@baton/shared/core/chain/blocks/fits-chain'
 import { decodeReceipt, encodeReceipt } from '@baton/shared/core/chain/codec/receipt'
 import { decodeSigned, transactionId } from '@baton/shared/core/chain/codec/transaction'
+import { BOUND, type MaybeBounded } from '@baton/shared/core/chain/execution/module-bound'
 import { isRulesVote } from '@baton/shared/core/chain/execution/rules-votes'
 import type { ChainReader } from '@baton/shared/core/chain/store'
 import { memberActionOf, type Receipt, type SignedTransaction } from '@baton/shared/core/chain/types'
@@ -27,6 +28,7 @@ import { TimeSlices } from '../../../api/time-slices.ts'
 import { DEFAULT_LIMITS, type MemoryLimits, weightOf } from '../../../platform/memory-budget.ts'
 import type { ReportLimit } from '../../../platform/metrics/table.ts'
 import { verifyTransactions } from '../verification/transaction-signatures.ts'
+import { Admissions } from './admissions.ts'
 import type { Mempool } from './mempool.ts'
 import { forwardedError, forwardedWhy, submissionError, unknownOutcome } from './submission-remedies.ts'
 import { type Outcome, type Waiting, WaitingSubmissions } from './waiting-submissions.ts'
@@ -59,6 +61,7 @@ const SWEEP_MS = 250
 
 export class Submissions {
   readonly #ports: SubmissionPorts
+  readonly #admissions = new Admissions<Admission>({ goOn: (steps) => this.#slices.goOn(steps) })
   readonly #slices: TimeSlices
   readonly #waiting = new WaitingSubmissions()
   /** Submissions that are not answered yet, and their memory. */
@@ -170,7 +173,8 @@ export class Submissions {
     this.#receivedBytes.take(source, bytes)
     try {
       const fresh: SignedTransaction[] = []
-      await this.#slices.run('other masters', this.#decodeFresh(transactions, fresh))
+      const decode = () => this.#decodeFresh(transactions, fresh)
+      await this.#slices.run('other masters', this.#bound()?.sliced(decode) ?? decode())
       if (fresh.length === 0) return
       // A proposal often overtakes the gossip of its transactions. They are then verified with the block, and not a second time.
       const isWanted = (at: number) => !this.#ports.mempool.isProposed(fresh[at]!.id)
@@ -188,6 +192,7 @@ export class Submissions {
   /** Decodes the transactions that this master has not seen yet. */
   *#decodeFresh(transactions: readonly Uint8Array[], fresh: SignedTransaction[]): LongWork<void> {
     const { hash, reader, mempool } = this.#ports
+    fresh.length = 0
     for (const bytes of transactions) {
       const id = transactionId(hash, bytes)
       const isKnown = mempool.isProposed(id) || mempool.get(id) !== undefined
@@ -199,10 +204,23 @@ export class Submissions {
     }
   }
 
+  /** Undefined also on a node that lacks its module, whose admissions then fail. */
+  #bound() {
+    try {
+      return (this.#ports.application as MaybeBounded)[BOUND]
+    } catch {
+      return undefined
+    }
+  }
+
+  #admit(signed: SignedTransaction): Admission {
+    const { hash, state, reader, application } = this.#ports
+    return admitTransaction(hash, state().chain, signed, reader, application)
+  }
+
   #admits(signed: SignedTransaction): boolean {
     try {
-      const { hash, state, reader, application } = this.#ports
-      return admitTransaction(hash, state().chain, signed, reader, application).ok
+      return this.#admit(signed).ok
     } catch (error) {
       // A client would get the error as its answer. Faults of the application are logged where they are thrown.
       if (error instanceof AssertionFailure) throw error
@@ -317,19 +335,20 @@ export class Submissions {
 
   /** Puts a transaction into this master's mempool. Returns the answer if it is already executed and held, else null. */
   async #accept(signed: SignedTransaction): Promise<Submitted | null> {
-    const { hash, state, reader, application, verifier, mempool, spread, hasWork } = this.#ports
+    const { hash, state, verifier, mempool, spread, hasWork } = this.#ports
     if (mempool.get(signed.id) !== undefined) return null
-    const admission = admitTransaction(hash, state().chain, signed, reader, application)
+    const bound = this.#bound()
+    // LE54: an overrun counts against the sender, so a module gets only transactions with valid signatures.
+    if (bound !== undefined) requireValid(signed, await verifyTransactions(hash, verifier, [signed]))
+    const admission =
+      bound === undefined ? this.#admit(signed) : await this.#admissions.run(bound, () => this.#admit(signed))
     if (!admission.ok) throw submissionError(admission.code, admission.why, state().chain.tip.height)
     if (admission.kind === 'executed') {
       return admission.receipt.height <= this.#held ? submitted(admission.receipt) : null
     }
     const full = () => submissionError('MEMPOOL_FULL', `${mempool.size} transactions are already waiting`)
     if (!mempool.hasRoomFor(signed)) throw full()
-    const [valid] = await verifyTransactions(hash, verifier, [signed])
-    if (valid !== true) {
-      throw submissionError('TRANSACTION_SIGNATURE', `a signature of transaction ${signed.id} is not valid`)
-    }
+    if (bound === undefined) requireValid(signed, await verifyTransactions(hash, verifier, [signed]))
     const entered = this.#enter(signed)
     if (entered === 'full') throw full()
     if (entered === 'added') {
@@ -501,4 +520,8 @@ function submitted(receipt: Receipt): Submitted {
 function masterOf(state: NodeState): NodeId | null {
   const own = state.election.own
   return own === null || own.node === state.config.election.node ? null : own.node
+}
+
+function requireValid({ id }: SignedTransaction, [valid]: readonly unknown[]): void {
+  if (valid !== true) throw submissionError('TRANSACTION_SIGNATURE', `a signature of transaction ${id} is not valid`)
 }

@@ -32,8 +32,8 @@ export class KeyLooks {
     const look = lookOf(text)
     const twin = /[\u00A0\u2000-\u200A\u2010\u2011\u202F\u2212\u3000\uFF01-\uFF5E]/.exec(text)?.[0]
     if (twin !== undefined && ASCII.test(look)) {
-      const width = /[\uFF01-\uFF5E]/.test(twin) ? 'full-width ' : ''
-      return `looks like ${quoted(look)}, but has the ${width}character ${codeOf(twin)}: type it again`
+      const width = /[\uFF01-\uFF5E]/.test(twin) ? ', without full-width characters' : ''
+      return `looks like ${quoted(look)}, but has the character ${codeOf(twin)}: type it again${width}`
     }
     const latin = inLatinLetters(look)
     // Without a Latin letter beside them, these letters are Russian or Greek.

@@ -48,6 +48,7 @@ export function mergeOverviews(seen: readonly Overview[]): Overview {
         waits: own.waits,
         engine: own.engine ?? facts.engine,
         otherResults: own.otherResults ?? facts.otherResults,
+        ...(own.isRebuilt && { isRebuilt: true }),
         health: own.health,
       }
     })

@@ -11,6 +11,7 @@ import { decodeReceipt } from '../codec/receipt.ts'
 import { storedState } from '../execution/block-state.ts'
 import { checkCall } from '../execution/calls.ts'
 import { checkMemberAction } from '../execution/member-actions.ts'
+import { BOUND, type MaybeBounded } from '../execution/module-bound.ts'
 import { rulesAt } from '../execution/rules-votes.ts'
 import { TOO_MUCH_WORK, Work } from '../execution/work.ts'
 import { firstBlock, lacksIds } from '../state/first-block.ts'
@@ -34,7 +35,7 @@ export function admitTransaction(
   chain: Pick<ChainState, 'network' | 'genesis' | 'votes' | 'tip' | 'members'>,
   signed: SignedTransaction,
   reader: Pick<ChainReader, 'transaction' | 'stateValue'>,
-  application: Application,
+  application: MaybeBounded,
 ): Admission {
   const height = (chain.tip.height + 1) as Height
   const misfit = misfitIn(chain, height, signed)
@@ -54,9 +55,12 @@ export function admitTransaction(
   const action = memberActionOf(signed.transaction)
   const check =
     action === null
-      ? (checkWork(hash, chain, signed, reader, application) ?? checkTransaction(chain, signed, reader, application))
+      ? (checkWork(hash, chain, signed, reader, application) ??
+        application[BOUND]?.call(signed, 'admit', () => checkTransaction(chain, signed, reader, application)) ??
+        checkTransaction(chain, signed, reader, application))
       : checkMemberAction(hash, chain, reader, signed.transaction.sender, action)
-  return check.ok ? { ok: true, kind: 'new' } : failure('TRANSACTION_REJECTED', `${check.code}: ${check.why}`)
+  if (check.ok) return { ok: true, kind: 'new' }
+  return failure(check.code === 'MODULE_BUSY' ? 'BUSY' : 'TRANSACTION_REJECTED', `${check.code}: ${check.why}`)
 }
 
 /** HI4. The client libraries know such a refusal by these words. */
@@ -66,15 +70,16 @@ function doubtAbout({ why }: Misfit, reader: Pick<ChainReader, 'stateValue'>, ti
   return `. It may have been executed before height ${first}: only a node with the earlier blocks can tell`
 }
 
-/** LE36: before version 4 of the rules, nothing but a refusal limits the work of a transaction. */
+/** LE36: before version 4 of the rules, nothing but a refusal limits the work of a transaction. LE54: a suspect one is tried before it spreads. */
 function checkWork(
   hash: HashFunction,
   chain: Pick<ChainState, 'votes' | 'tip' | 'members'>,
   signed: SignedTransaction,
   reader: Pick<ChainReader, 'stateValue'>,
-  application: Application,
+  application: MaybeBounded,
 ): CheckResult | null {
-  if (rulesAt(chain.votes, (chain.tip.height + 1) as Height) >= 4) return null
+  if (rulesAt(chain.votes, (chain.tip.height + 1) as Height) >= 4 && application[BOUND]?.suspects(signed) !== true)
+    return null
   const objection = Trial.of(chain, chain.tip.time, { hash, reader, application })?.take(signed)
   return objection?.kind === 'harmful' ? applicationFailure(objection.code, objection.why) : null
 }

@@ -14,6 +14,7 @@ import type { ChainState } from '../chain.ts'
 import { BlockState } from '../execution/block-state.ts'
 import { isStoreError, isTooDeep, type Run, runTransaction, UNREADABLE } from '../execution/execute-transaction.ts'
 import { MemberChanges, NO_PLACE } from '../execution/member-actions.ts'
+import { BOUND, type MaybeBounded, type ModuleBound, Overrun, type Purpose } from '../execution/module-bound.ts'
 import { rulesAt } from '../execution/rules-votes.ts'
 import { PRICES, TOO_MUCH_WORK } from '../execution/work.ts'
 import type { ChainReader } from '../store.ts'
@@ -37,7 +38,7 @@ export interface Objection {
 export interface TrialContext {
   readonly hash: HashFunction
   readonly reader: Pick<ChainReader, 'stateValue'>
-  readonly application: Application
+  readonly application: MaybeBounded
 }
 
 type Chain = Pick<ChainState, 'tip' | 'votes' | 'members'>
@@ -50,8 +51,10 @@ export class Trial {
   work = 0
   readonly rules: number
   readonly #place: { readonly height: Height; readonly time: number; readonly rules: number }
-  readonly #state: BlockState
-  readonly #changing: MemberChanges
+  #state: BlockState
+  #changing: MemberChanges
+  readonly #anew: () => Trial
+  readonly #bound: ModuleBound | undefined
   readonly #application: Application
   readonly #tip: Chain['tip']
   /** What was taken, in order. An action about members has no run. */
@@ -71,20 +74,38 @@ export class Trial {
     this.#changing = new MemberChanges(hash, chain, reader, true)
     this.#application = application
     this.#tip = chain.tip
+    this.#bound = application[BOUND]
+    this.#anew = () => new Trial(chain, time, { hash, reader, application })
+  }
+
+  /** LE53: work on this trial, within the bound of its module. `begin` is called again, on an empty trial, if the bound has stopped the work. */
+  bounded<Result>(begin: () => LongWork<Result>): LongWork<Result> {
+    if (this.#bound === undefined) return begin()
+    return this.#bound.sliced(() => {
+      const empty = this.#anew()
+      this.#state = empty.#state
+      this.#changing = empty.#changing
+      this.work = this.#index = this.#taken.length = 0
+      return begin()
+    })
   }
 
   /**
    * Null: it is the next transaction of the block. Otherwise the copy stays as it was. Throws only when the store fails.
    * @param workLimit with less than a transaction may use, one that needs more is `later`
    */
-  take(signed: SignedTransaction, workLimit: number = LIMITS.transactionWork): Objection | null {
+  take(
+    signed: SignedTransaction,
+    workLimit: number = LIMITS.transactionWork,
+    purpose: Purpose = 'propose',
+  ): Objection | null {
     const { height, time, rules } = this.#place
     const { id, transaction } = signed
     const action = memberActionOf(transaction)
     try {
       const outcome =
         action === null
-          ? this.#run(signed, { id, height, index: this.#index, time, rules }, workLimit)
+          ? this.#run(signed, { id, height, index: this.#index, time, rules }, workLimit, purpose)
           : this.#change(transaction.sender, action)
       if (outcome !== null && 'kind' in outcome) return outcome
       this.#taken.push({ id, run: outcome })
@@ -113,8 +134,12 @@ export class Trial {
     return this.#taken.slice(0, differs === -1 ? undefined : differs).map(({ run }) => run)
   }
 
-  #run(signed: SignedTransaction, context: ExecutionContext, workLimit: number): Objection | Run {
-    const run = runTransaction(signed, context, this.#state, this.#application, workLimit)
+  #run(signed: SignedTransaction, context: ExecutionContext, workLimit: number, purpose: Purpose): Objection | Run {
+    const run =
+      this.#bound?.call(signed, purpose, () =>
+        runTransaction(signed, context, this.#state, this.#application, workLimit),
+      ) ?? runTransaction(signed, context, this.#state, this.#application, workLimit)
+    if (run instanceof Overrun) return { kind: 'harmful', code: run.code, why: run.why }
     const { receipt, writes, isAccepted, work } = run
     this.work += Math.min(work, workLimit)
     if (work > workLimit && workLimit < LIMITS.transactionWork) return LATER
@@ -149,6 +174,15 @@ export class Selection {
     this.#trial = trial
   }
 
+  /** As `Trial.bounded`. */
+  bounded<Result>(begin: () => LongWork<Result>): LongWork<Result> {
+    return this.#trial.bounded(() => {
+      this.leftOut.length = 0
+      this.#waiting.clear()
+      return begin()
+    })
+  }
+
   /** Heavy transactions cannot keep light ones out, nor actions about members. */
   readonly takes = (signed: SignedTransaction): boolean => {
     const { transaction, id } = signed
@@ -169,7 +203,7 @@ export class Selection {
 /** Why a cluster does not prevote a valid block; null if it may. Programs that know only version 3 propose `unpaid` transactions. */
 export function* objectionTo(trial: Trial, transactions: readonly SignedTransaction[]): LongWork<BlockRefusal | null> {
   for (const signed of transactions) {
-    const objection = trial.take(signed)
+    const objection = trial.take(signed, LIMITS.transactionWork, 'vote')
     if (objection?.kind === 'unpaid' && trial.rules < 4) trial.skip()
     else if (objection !== null) return refuse('work', `${signed.id}: ${objection.code}: ${objection.why}`)
     if (trial.work > LIMITS.blockWork) return refuse('work', 'its transactions need more work than a block may have')

@@ -8,7 +8,6 @@ import type { HashFunction } from '../../../base/step.ts'
 import type { ExecutedChange } from '../../../formats/members/change.ts'
 import { announcedAt } from '../../../formats/members/member-list.ts'
 import type { Mastership } from '../../../formats/statements/types.ts'
-import type { Application } from '../application.ts'
 import { writeTokenHistory } from '../blocks/token-history.ts'
 import { applyMasterships, credentialsOf, type TokenTable, tokensBefore } from '../blocks/tokens.ts'
 import { type ChainState, type ResultParts, resultHash } from '../chain.ts'
@@ -23,10 +22,13 @@ import type { ChainReader, LedgerWrite } from '../store.ts'
 import { type Block, memberActionOf, type Receipt, type SignedTransaction } from '../types.ts'
 import { BlockState } from './block-state.ts'
 import { earlierRecords } from './earlier-records.ts'
-import { checkedExecution, executeTransaction, type Run } from './execute-transaction.ts'
+import { checkedExecution, type Execution, executeTransaction, type Run } from './execute-transaction.ts'
 import { expiredRows, idChanges, repeatedReceipt } from './executed-ids.ts'
 import { MemberChanges } from './member-actions.ts'
+import { BOUND, type MaybeBounded } from './module-bound.ts'
 import { beginOf, countVotes, rulesAt, voteChanges, votesAfterChange, writeVotes } from './rules-votes.ts'
+
+const READS_IN_A_STEP = 64
 
 /** A decided block that continues the chain (`continuesChain`). */
 export interface DecidedBlock {
@@ -46,7 +48,7 @@ export interface ExecuteContext {
   /** Must see the writes of all earlier blocks. */
   readonly reader: ChainReader
   /** That of this height (`nextApplication`). */
-  readonly application: Application
+  readonly application: MaybeBounded
 }
 
 export interface ExecutedBlock {
@@ -57,9 +59,19 @@ export interface ExecutedBlock {
   /** In the order of the transactions. */
   readonly receipts: readonly Receipt[]
   readonly result: Hash
+  /** Only with a module. */
+  readonly trace?: BlockTrace | undefined
+}
+
+/** LE55: what is needed if the nodes turn out to have different results. */
+export interface BlockTrace {
+  /** The values that the block has overwritten in the state tree. */
+  readonly before: readonly (readonly [key: string, value: Uint8Array | null])[]
+  readonly runs: readonly (Execution & Partial<Pick<Run, 'writes'>>)[]
 }
 
 interface Executions {
+  readonly runs: BlockTrace['runs']
   readonly receipts: readonly Receipt[]
   readonly encoded: readonly Uint8Array[]
   readonly writes: readonly LedgerWrite[]
@@ -113,6 +125,10 @@ export function* executingBlock(
     ]
     for (const [key, value] of own) changes.set(key, value)
   }
+  const trace = context.application[BOUND] && {
+    before: yield* valuesBefore(changes.keys(), earlier.joining, reader),
+    runs: executions.runs,
+  }
   const receiptsRoot = merkleRoot(hash, executions.encoded)
   const opened = openedAt(chain.tree, beginOf(chain.votes, 4), header.height)
   const buckets = yield* changingState(hash, chain.tree, changes, reader, opened)
@@ -142,7 +158,20 @@ export function* executingBlock(
   const next = { ...chain, tip, members, tokens: tokens.value, nextTokens, treeVersion: chain.tree.version, votes }
   const broken = chainInvariants(chain, next)
   assert(broken.length === 0, `after block ${header.height}: ${broken.join(', ')}`)
-  return { chain: next, writes, receipts: executions.receipts, result }
+  return { chain: next, writes, receipts: executions.receipts, result, trace }
+}
+
+/** @param joining entries that were stored, and not yet in the tree */
+function* valuesBefore(
+  keys: Iterable<string>,
+  joining: ReadonlyMap<string, unknown>,
+  reader: ChainReader,
+): LongWork<BlockTrace['before']> {
+  const before: [string, Uint8Array | null][] = []
+  for (const key of keys) {
+    if (before.push([key, joining.has(key) ? null : reader.stateValue(key)]) % READS_IN_A_STEP === 0) yield
+  }
+  return before
 }
 
 function proofWrite(executed: ExecutedChange, { block, certificate }: DecidedBlock, tokens: TokenTable): LedgerWrite {
@@ -161,6 +190,7 @@ function* executeAll(
   const encoded: Uint8Array[] = []
   const writes: LedgerWrite[] = []
   const executed: SignedTransaction[] = []
+  const runs: Execution[] = []
   const first = new Map<Hash, number>()
   let { tried = [] } = decided
   for (const [index, signed] of decided.transactions.entries()) {
@@ -184,12 +214,13 @@ function* executeAll(
         : checkedExecution(changing.execute(signed.transaction.sender, action, place), place)
     first.set(id, index)
     executed.push(signed)
+    runs.push(execution)
     receipts.push(execution.receipt)
     encoded.push(execution.encoded)
     writes.push({ kind: 'transaction', id, height, index, receipt: execution.encoded })
     yield
   }
-  return { receipts, encoded, writes, executed }
+  return { receipts, encoded, writes, executed, runs }
 }
 
 function storedReceipt(bytes: Uint8Array): Receipt {

@@ -141,6 +141,10 @@ export function checkLastStateHead(
   const voters = votersAt(members, height)
   const agree = (one?: SaidResult) => one?.block === proof.hash && one.result === claimed.value.result
   const [agreeing, needed] = [voters.filter((voter) => agree(said.get(voter))), faultsTolerated(voters.length) + 1]
+  // LE55: a correct master is among those too, so the application is not deterministic, and neither result is the network's.
+  const differing = voters.filter((voter) => said.get(voter)?.block === proof.hash && !agreeing.includes(voter))
+  if (agreeing.length >= needed && differing.length >= needed)
+    return failure('PEER_UNEXPECTED', `the masters have different results of block ${height}`)
   if (agreeing.length >= needed) return claimed
   const why = `no block follows block ${height}, and ${agreeing.length} of ${needed} needed masters say the same result`
   return failure('PEER_UNEXPECTED', why)

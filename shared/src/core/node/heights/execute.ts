@@ -97,6 +97,7 @@ export function executeNext(step: CurrentStep, begun?: Executing): void {
     certificate: decided.certificate,
     receipts: done.receipts,
     result: done.result,
+    ...(done.trace && { trace: done.trace }),
   })
   sayResult(step, height, block.hash, done.result)
   followStanding(step, stood)

@@ -189,7 +189,12 @@ function tried(
   if (begun !== undefined) return runSlice(step, begun)
   const trial = beginTrial(step, block.header.time)
   if (trial === null) return null
-  return runSlice(step, { kind: 'trying', input, judged, steps: objectionTo(trial, facts.transactions ?? []) })
+  return runSlice(step, {
+    kind: 'trying',
+    input,
+    judged,
+    steps: trial.bounded(() => objectionTo(trial, facts.transactions ?? [])),
+  })
 }
 
 function beginTrial(step: CurrentStep, time: number): Trial | null {
@@ -293,18 +298,21 @@ function beginBuilding(step: CurrentStep, input: Building['input']): Building {
   const trial = beginTrial(step, time)
   const selection = trial === null ? null : new Selection(trial)
   const offered = [...input.transactions]
-  const steps = buildingProposal(
-    state.chain,
-    {
-      proposer: state.config.election.cluster,
-      transactions: offered,
-      takes: selection?.takes,
-      masterships: state.peers.masterships.values(),
-      lastCommit: commitOfTip(step),
-      time,
-    },
-    { hash: step.context.hash, reader: step.context.chain },
-  )
+  const lastCommit = commitOfTip(step)
+  const begin = () =>
+    buildingProposal(
+      state.chain,
+      {
+        proposer: state.config.election.cluster,
+        transactions: offered,
+        takes: selection?.takes,
+        masterships: state.peers.masterships.values(),
+        lastCommit,
+        time,
+      },
+      { hash: step.context.hash, reader: step.context.chain },
+    )
+  const steps = selection?.bounded(begin) ?? begin()
   const closesAt = step.context.now + underLoadMs(state, 'building', state.config.timeouts.proposeMs / 2)
   return { kind: 'building', input, steps, leftOut: selection?.leftOut ?? [], closesAt, close: () => offered.splice(0) }
 }

@@ -1,0 +1,51 @@
+/** LE38: what the agreements on modules will do, and when. */
+
+import { BatonError } from '@baton/shared/base/errors'
+import type { AgreedModule } from '@baton/shared/core/chain/execution/module-votes'
+
+/** About the most that a network on a LAN decides. */
+const BLOCKS_A_SECOND = 100
+
+/** @param idleMs between the blocks of an idle chain, if that is known */
+export function comingLines(agreed: readonly AgreedModule[], height: number, idleMs?: number): readonly string[] {
+  const coming = agreed.filter(({ from }) => from > height + 1)
+  return coming.map(({ module, from }) => `${module} begins at height ${from}. ${whenLine(from, height, idleMs)}`)
+}
+
+export function whenLine(at: number, height: number, idleMs?: number): string {
+  const idle = idleMs === undefined ? '' : `in about ${roughly((at - height) * idleMs)} while it is idle, and `
+  return `The chain is at ${height}. It gets there ${idle}in as little as ${roughly((1_000 * (at - height)) / BLOCKS_A_SECOND)} under load.`
+}
+
+function roughly(ms: number): string {
+  const units = [
+    [86_400_000, 'days'],
+    [3_600_000, 'hours'],
+    [60_000, 'min'],
+  ] as const
+  const [unit, name] = units.find(([size]) => ms >= 2 * size) ?? [1_000, 's']
+  return `${Math.max(1, Math.round(ms / unit))} ${name}`
+}
+
+export function howToCancel(agreed: readonly AgreedModule[], from: number): string {
+  const before = agreed.findLast((one) => one.from < from)?.module
+  const file =
+    before === undefined
+      ? 'a module that does what the present application does (docs/applications.md)'
+      : `the module ${before}`
+  return `to cancel it, the members vote for ${file} with --at ${from}. To postpone it, they cancel it first, and then vote for the later height`
+}
+
+/** An agreement replaces only those that would begin with it or later. @throws BatonError BAD_REQUEST */
+export function refusePostponing(
+  agreed: readonly AgreedModule[],
+  height: number,
+  { module, from }: AgreedModule,
+): void {
+  const before = agreed.findLast((one) => one.from < from)
+  if (before?.module !== module || before.from <= height + 1 || agreed.some((one) => one.from >= from)) return
+  throw new BatonError('BAD_REQUEST', `the members have agreed that this module begins at height ${before.from}`, {
+    why: 'a vote for a later height does not replace that agreement',
+    remedy: howToCancel(agreed, before.from),
+  })
+}

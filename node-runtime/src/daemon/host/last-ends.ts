@@ -1,0 +1,64 @@
+/** HO6: what a process leaves for the next one about a hang, or about a call that may end it. A disk that refuses these files ends no node. */
+
+import { readFileSync, renameSync, rmSync, writeFileSync } from 'node:fs'
+import { join } from 'node:path'
+import type { Death } from '@baton/shared/core/chain/execution/overruns'
+
+/** Exists only while a call into a module takes long. */
+const CALL_FILE = 'module-call.json'
+const DEATHS_FILE = 'module-deaths.json'
+const HANG_FILE = 'last-hang.json'
+const DEATHS_KEPT = 64
+
+export type ModuleDeath = Death & { readonly module: string }
+
+interface Hang {
+  readonly at: number
+  readonly afterMs: number
+  readonly where: string
+}
+
+export function noteLongCall(folder: string, call: ModuleDeath | null): void {
+  write(join(folder, CALL_FILE), call)
+}
+
+/** Call it with the lock of the folder. `last`: the call in which the last process has ended. */
+export function takeDeaths(folder: string): {
+  readonly all: readonly ModuleDeath[]
+  readonly last: ModuleDeath | null
+} {
+  const [last = null] = read<ModuleDeath>(join(folder, CALL_FILE))
+  const all = [read<ModuleDeath>(join(folder, DEATHS_FILE)), last ?? []].flat().slice(-DEATHS_KEPT)
+  if (last !== null && write(join(folder, DEATHS_FILE), all)) noteLongCall(folder, null)
+  return { all, last }
+}
+
+export function noteHang(folder: string, hang: Hang): void {
+  write(join(folder, HANG_FILE), hang)
+}
+
+export function lastHang(folder: string): Hang | undefined {
+  return read<Hang>(join(folder, HANG_FILE))[0]
+}
+
+function read<Content>(file: string): readonly Content[] {
+  try {
+    return [JSON.parse(readFileSync(file, 'utf8'))].flat().filter((one) => typeof one?.at === 'number')
+  } catch {
+    return []
+  }
+}
+
+/** Without a sync: the file must outlast a process, not a host. */
+function write(file: string, content: object | null): boolean {
+  try {
+    if (content === null) rmSync(file, { force: true })
+    else {
+      writeFileSync(`${file}.new`, JSON.stringify(content), { mode: 0o600 })
+      renameSync(`${file}.new`, file)
+    }
+    return true
+  } catch {
+    return false
+  }
+}

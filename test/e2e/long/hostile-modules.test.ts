@@ -1,0 +1,71 @@
+/** A stranger calls the bugs of a module again and again, while another client writes. */
+import { join } from 'node:path'
+import { setTimeout as sleep } from 'node:timers/promises'
+import { expect, onTestFinished, test } from 'vitest'
+import { generateKeyPair, ownAction } from '../../../node-runtime/src/client/index.ts'
+import { readModuleFile } from '../../../node-runtime/src/daemon/chain/application/module-file.ts'
+import { install } from '../../../node-runtime/src/daemon/chain/application/module-folder.ts'
+import { E2eNetwork, type E2eOptions } from '../../support/e2e/network.ts'
+
+const MODULE = join(import.meta.dirname, '../../support/samples/hostile-module.mjs')
+const STALL_MS_MAX = 5_000
+
+async function started(options: E2eOptions): Promise<E2eNetwork> {
+  const network = await E2eNetwork.start({
+    ...options,
+    module: MODULE,
+    prepare({ nodes }) {
+      for (const { dataFolder } of nodes) install(dataFolder, readModuleFile(MODULE))
+    },
+  })
+  onTestFinished(() => network.stop())
+  return network
+}
+
+test('[LE53, LE54] no bug of a module stalls other clients, and all nodes keep one result', async () => {
+  const network = await started({ clusters: [2, 2] })
+  const [client, stranger, ann] = [network.client(), network.client(), await generateKeyPair()]
+  const { ACTIONS } = (await import(MODULE)) as { ACTIONS: string[] }
+  await client.execute(ann, ownAction('loop', { n: 1 }))
+  let [longestMs, isOver] = [0, false]
+  const writing = (async () => {
+    for (; !isOver; await sleep(50)) {
+      const began = performance.now()
+      expect((await client.execute(ann, { kind: 'put', key: 'r', value: 'v' })).receipt.ok).toBe(true)
+      longestMs = Math.max(longestMs, performance.now() - began)
+    }
+  })()
+  for (const name of [...ACTIONS, 'query']) {
+    const call = async (at: number) =>
+      name === 'query'
+        ? stranger.query(`loop/${at}`)
+        : stranger.execute(await generateKeyPair(), ownAction(name, { n: 1e9 }))
+    await Promise.all(Array.from({ length: 12 }, (_, at) => expect(call(at), name).rejects.toThrow('MODULE_LIMIT')))
+  }
+  expect((await client.execute(ann, ownAction('loop', { n: 1 }))).receipt.ok).toBe(true)
+  isOver = true
+  await writing
+  console.log(`the longest write took ${Math.round(longestMs)} ms`, await network.epochs())
+  expect(longestMs).toBeLessThan(STALL_MS_MAX)
+  await network.whole()
+  await network.agreed()
+  const named = { module: readModuleFile(MODULE).hash, sender: expect.any(String), transaction: expect.any(String) }
+  const logged = network.nodes.flatMap(({ files }) => network.events(files.node))
+  expect(logged).toContainEqual(expect.objectContaining({ event: 'module-limit', action: 'pattern', ...named }))
+}, 240_000)
+
+test('[HO6] a node that a call has ended refuses that call after its start', async () => {
+  const environmentOf = () => ({ NODE_OPTIONS: '--max-old-space-size=400' })
+  const network = await started({ clusters: [1], environmentOf })
+  const client = network.client()
+  const refused = expect(client.execute(await generateKeyPair(), ownAction('fatal', { n: 0 }))).rejects.toThrow(
+    'has ended this node',
+  )
+  await network.ended('c1-n1', 60_000)
+  network.start('c1-n1', environmentOf())
+  await refused
+  expect(network.events('c1-n1')).toContainEqual(
+    expect.objectContaining({ event: 'module-ended-node', action: 'fatal' }),
+  )
+  expect((await client.execute(await generateKeyPair(), ownAction('loop', { n: 1 }))).receipt.ok).toBe(true)
+}, 180_000)

@@ -1,0 +1,81 @@
+import { Overrun } from '@baton/shared/core/chain/execution/module-bound'
+import { CALL_MS, Overruns } from '@baton/shared/core/chain/execution/overruns'
+import { expect, test } from 'vitest'
+import { refusePostponing } from '../../../node-runtime/src/cli/owner/module-plan.ts'
+import { undonePage } from '../../../node-runtime/src/daemon/chain/snapshots/last-block.ts'
+
+const overrun = new Overrun('MODULE_LIMIT', 'too long')
+const call = (sender: string, entry = 'plan', id = `of ${sender}`) => ({ id, sender, entries: ['accept', entry] })
+
+test.each([false, true])(
+  '[LE54] endless calls of ever new senders take about a fifth of the time (known before: %s)',
+  (areKnown) => {
+    const overruns = new Overruns()
+    for (let key = 0; areKnown && key < 9_000; key++) overruns.ended(`k${key}`, 0)
+    let [now, wastedMs] = [0, 0]
+    for (let key = 0; now < 60_000; key++, now += 10) {
+      const ms = overruns.allow(call(`k${key}`), 'propose', now)
+      if (ms instanceof Overrun) continue
+      ;[now, wastedMs] = [now + ms, wastedMs + ms]
+      overruns.exceeded(call(`k${key}`), 'propose', { entry: 'plan', ms, overrun }, now)
+      expect(overruns.allow(call('ann', 'put'), 'propose', now)).toBe(CALL_MS.full)
+    }
+    expect(wastedMs / now).toBeLessThan(0.25)
+    expect(overruns.allow(call('new'), 'propose', now + 61_000)).toBe(CALL_MS.full)
+  },
+)
+
+test('[LE54] a known sender keeps its limit, and a voter gives a refused transaction its own', () => {
+  const overruns = new Overruns()
+  overruns.ended('ann', 0)
+  overruns.exceeded(call('eve'), 'propose', { entry: 'plan', ms: 400, overrun }, 0)
+  const allowed = ['ann', 'bob', 'eve'].map((sender) => overruns.allow(call(sender), 'admit', 1))
+  expect([...allowed, overruns.allow(call('eve'), 'vote', 1)]).toEqual([CALL_MS.full, 21, overrun, CALL_MS.vote])
+})
+
+test('[HO6] one end of the node bans the sender for an hour, and two ban the action', () => {
+  const death = (sender: string) => ({ id: `of ${sender}`, sender, entry: 'plan', at: 0 })
+  const refused = (overruns: Overruns, now: number) =>
+    [call('eve'), call('eve', 'put', 'next'), call('ann'), call('ann', 'put')].map(
+      (one) => overruns.allow(one, 'admit', now) instanceof Overrun,
+    )
+  expect(refused(new Overruns([death('eve')]), 1)).toEqual([true, true, false, false])
+  const twice = new Overruns([death('eve'), death('joe')])
+  expect([refused(twice, 1), refused(twice, 3_600_000)]).toEqual([
+    [true, true, true, false],
+    [true, false, false, false],
+  ])
+})
+
+test.each([1, 2, 9])('[LE55] pages of %i rows give the rows from before the last block', async (size) => {
+  const [old, now] = [Uint8Array.of(0), Uint8Array.of(1)]
+  const rows = [2, 3, 4, 6].map((key) => [key, now] as const)
+  const changes = [
+    [1, old],
+    [2, null],
+    [3, null],
+    [6, old],
+    [8, old],
+  ] as const
+  const read = async (after: number) => rows.filter(([key]) => key > after).slice(0, size)
+  const all: (readonly [number, unknown])[] = []
+  for (let more = true; more; ) {
+    const page = (await undonePage<number>(changes, all.at(-1)?.[0] ?? -1, read))!
+    more = page.length > 0
+    all.push(...page)
+  }
+  expect(all).toEqual([
+    [1, old],
+    [4, now],
+    [6, old],
+    [8, old],
+  ])
+})
+
+test('[LE38] a vote that would not postpone a module is refused, and the steps that it names are not', () => {
+  const of = (module: string, from: number) => ({ module, from }) as never
+  const agreed = [of('old', 5), of('new', 100)]
+  expect(() => refusePostponing(agreed, 50, of('new', 900))).toThrow('begins at height 100')
+  expect(() => refusePostponing(agreed, 50, of('old', 100))).not.toThrow()
+  expect(() => refusePostponing([of('old', 5), of('old', 100)], 50, of('new', 900))).not.toThrow()
+})
