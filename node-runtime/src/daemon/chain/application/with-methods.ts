@@ -22,7 +22,11 @@ export function withEachCall(
   const methods = (['check', 'execute', 'canRead', 'query'] as const).flatMap((name) => {
     const method = application[name] as ((...given: unknown[]) => unknown) | undefined
     const entryOf = ([first]: unknown[]) =>
-      name === 'canRead' ? undefined : name === 'query' ? name : (first as TransactionPart).action.kind
+      name === 'canRead'
+        ? undefined
+        : name === 'query'
+          ? name
+          : (first as Partial<TransactionPart> | undefined)?.action?.kind
     return method === undefined
       ? []
       : [[name, (...given: unknown[]) => around(() => method.apply(application, given), entryOf(given))]]

@@ -1,9 +1,11 @@
 /** The state of the chain and its earlier blocks, given to other nodes and taken from them (LE20). */
+
 import type { Node } from '../../node.ts'
 import { catchUpObstacle } from '../../status/obstacles.ts'
 import type { Copies } from '../retention/copies.ts'
 import { BlockRepair } from './block-repair.ts'
 import { HistoryFetcher } from './history-fetcher.ts'
+import { LastBlock } from './last-block.ts'
 import { ServedBlocks } from './served-blocks.ts'
 import { StateQuestions } from './state-questions.ts'
 import { StateServer } from './state-server.ts'
@@ -24,7 +26,7 @@ export interface Snapshots {
 export function openSnapshots(node: Node, copies: Copies, restart: () => void): Snapshots {
   const questions = new StateQuestions(node)
   const repair = new BlockRepair(node, questions)
-  const server = new StateServer(node, repair.failed)
+  const server = new StateServer(node, repair.failed, new LastBlock(node))
   const taker = new StateTaker(node, questions, { restart, copies })
   if (node.config.fetchHistory) new HistoryFetcher(node, questions)
   const isTaking = () => taker.isTaking

@@ -19,7 +19,7 @@ import { makeFolder } from '../../../platform/files/make-folder.ts'
 import type { Node } from '../../node.ts'
 import { DATABASE_FILE } from '../../store/schema.ts'
 import { LargePages } from './large-pages.ts'
-import { LastBlock } from './last-block.ts'
+import type { LastBlock } from './last-block.ts'
 import { StateView } from './state-view.ts'
 
 const NOTHING = new Uint8Array(0)
@@ -38,13 +38,13 @@ export class StateServer {
   #pausedUntil = 0
   /** RT7: a peer that has taken a state gets as much time again for the blocks since. */
   #taken: { readonly height: number; readonly until: number }[] = []
-  readonly #lastBlock: LastBlock
+  readonly #lastBlock: Pick<LastBlock, 'undo'> | undefined
   readonly #large = new LargePages()
 
   /** @param readFailed gets every error of a read of the chain */
-  constructor(node: Node, readFailed: (error: unknown) => void) {
+  constructor(node: Node, readFailed: (error: unknown) => void, lastBlock?: Pick<LastBlock, 'undo'>) {
     this.#node = node
-    this.#lastBlock = new LastBlock(node)
+    this.#lastBlock = lastBlock
     this.#readFailed = readFailed
     node.onPeer('wantState', (from, message) => void this.#serve(from, message))
   }
@@ -113,7 +113,7 @@ export class StateServer {
       if (view === undefined || !view.isOpen || view.height < 2) return NOTHING
       view.use()
       if (page !== 'head') return (await view.page(page, after, height || view.height)) ?? NOTHING
-      if (view.height > 2) view.undo ??= this.#lastBlock.undo(view.height)
+      if (view.height > 2) view.undo ??= this.#lastBlock?.undo(view.height) ?? null
       return this.#head(view.firstHeight)
     } finally {
       this.#openPages.giveBack(from, 1)
