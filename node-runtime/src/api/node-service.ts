@@ -157,6 +157,16 @@ export interface HistoryStatus {
   /** Of this node and the linked ones that tell. */
   readonly member: Reach
   readonly network: Reach
+  /** RT9: it is fetching earlier blocks that it is to keep. */
+  readonly fetching?: true
+  readonly restoredFrom?: readonly ArchiveReach[]
+}
+
+/** AR5: how far an archive reached when a restored node started, and why the node has not executed all of it. */
+export interface ArchiveReach {
+  readonly folder: string
+  readonly to: number
+  readonly why: string | null
 }
 
 /** Whether the chain makes blocks, as one node sees it. */

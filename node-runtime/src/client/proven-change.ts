@@ -2,7 +2,7 @@
 
 import { BatonError } from '@baton/shared/base/errors'
 import type { Hash, Height } from '@baton/shared/base/ids'
-import type { PlainAction } from '@baton/shared/core/chain/transactions/actions'
+import type { OwnedAction } from '@baton/shared/core/chain/transactions/actions'
 import { lacks, notProven } from '../api/open-header.ts'
 import type { SigningKey } from '../setup/identity/signing-key.ts'
 import type { BatonClient } from './baton-client.ts'
@@ -27,7 +27,7 @@ export async function executed(
   client: BatonClient,
   key: SigningKey,
   { record }: { readonly record: string },
-  actions: readonly PlainAction[],
+  actions: readonly OwnedAction[],
   remedies: Readonly<Record<string, string>>,
 ): Promise<{ readonly transaction: Hash; readonly height: Height }> {
   // A node refuses at once what cannot succeed any more, and the ledger refuses the rest in a receipt.

@@ -23,6 +23,7 @@ import { withFaultLog } from './chain/application/log-faults.ts'
 import { installFrom } from './chain/application/module-folder.ts'
 import { fetchModule } from './chain/application/module-transfer.ts'
 import { lacksFirstModule, NodeApplications } from './chain/application/node-applications.ts'
+import { rollForward } from './chain/archive/roll-forward.ts'
 import { Credentials } from './chain/verification/credentials.ts'
 import { coreConfig } from './core-config.ts'
 import { Driver } from './driver.ts'
@@ -40,6 +41,7 @@ import { timingInForce } from './policy-in-force.ts'
 import { Alerts } from './status/alerts.ts'
 import { BackgroundWork } from './status/background-work.ts'
 import { startMetrics } from './status/node-metrics.ts'
+import { IS_BACKUP } from './store/schema.ts'
 import type { SqliteStore } from './store/sqlite-store.ts'
 import { openSqliteStore } from './store/sqlite-store.ts'
 
@@ -104,7 +106,13 @@ export async function createNode(
     log.error(fields, `the last process ended inside ${action} of the module, so this node refuses that call`)
   }
   freeOnePiece(dataFolder)
-  const { genesisState, chain } = openChain(config, application, store)
+  const { genesisState, chain: kept } = openChain(config, application, store)
+  const stored = underThisKey(store.load(), identity)
+  const isRestored = stored.resyncNeeded && stored.resyncWhy?.startsWith(IS_BACKUP) === true
+  if (isRestored) notices.follow(kept.members)
+  const rolled = isRestored ? await rollForward({ config, store, notices, applications, log }, kept) : null
+  const chain = rolled?.chain ?? kept
+  if (rolled !== null) carried.restoredFrom = rolled.reach
   if (nextApplication(chain, applications) === null) {
     await fetch(lackedModule(chain, applications)!.module)
     await applications.look()
@@ -117,7 +125,6 @@ export async function createNode(
   const { warning, ...numbers } = files
   if (warning !== null) log.warn({ event: 'few-open-files', ...numbers }, warning)
 
-  const stored = underThisKey(store.load(), identity)
   const driver: Driver = new Driver(openNode(coreConfig(config, notices.trust), stored, chain, sha256, clock.now()), {
     now: clock.now,
     hash: sha256,

@@ -147,13 +147,27 @@ async function build(
   const engine = openEngine(node, engineCode)
   const mastership = openMastership(node, membership, twins, engine)
   const copies = new Copies(node)
-  const snapshots = openSnapshots(node, copies, () => restart('taken'))
+  const snapshots = openSnapshots(
+    node,
+    copies,
+    () => restart('taken'),
+    () => disk.isShort,
+  )
   const { neededByPeers } = snapshots
   const ofDisk = { room: () => disk.roomToShrink, isDiskShort: () => disk.isShort }
   if (config.retention !== null) new Dropper(node, config.retention, { copies, ...ofDisk, neededByPeers })
   if (config.archive !== null) watchArchiveGaps(node, config.archive)
   const isFull = watchFullPeers(node, disk)
-  const status = openStatus(node, { membership, links, engine, mastership, disk, isFull, repair: snapshots.repair })
+  const status = openStatus(node, {
+    membership,
+    links,
+    engine,
+    mastership,
+    disk,
+    isFull,
+    copies,
+    repair: snapshots.repair,
+  })
   const api = openApi(node, {
     status: status.service,
     transactions: transactions.service,

@@ -5,6 +5,7 @@ import type { NodeId } from '@baton/shared/base/ids'
 import type { ChainState } from '@baton/shared/core/chain/chain'
 import type { PeerMessage } from '@baton/shared/formats/peer-messages'
 import type { NodeAlertCode } from '@baton/shared/insight/alerts'
+import type { ArchiveReach } from '../api/node-service.ts'
 import type { TimeSlices } from '../api/time-slices.ts'
 import type { Lateness } from '../platform/lateness.ts'
 import type { MemoryBudget } from '../platform/memory-budget.ts'
@@ -64,6 +65,10 @@ export interface Node extends NodeBase {
 
 /** What a node goes on with when it starts again in the same process. */
 export interface CarriedOver {
+  /** AR7: when the archive folder last had all that this node has noted as archived. */
+  archiveCheckedAt?: number
+  /** AR5: the archives that this node has read after its restore. */
+  restoredFrom?: readonly ArchiveReach[]
   /** EL13: this process may have the turn to stop. */
   hasAskedForTurn?: true
   /** HO4: these two are in use, whatever the operator's files contain by then. */

@@ -34,6 +34,9 @@ export function advise(found: Finding, overview: Overview, now: readonly Cluster
 function ofNetwork({ overview, found, nodes }: Scene): Remedy {
   const { clusters } = overview
   const down = nodesOf(clusters).filter(({ up }) => !up)
+  const gapped = names(
+    nodes.filter(({ health }) => health.some(({ why }) => String(why).startsWith('this restored node'))),
+  )
   const giveUp = [
     act('fence', names(down)),
     ...(found.commands ?? []).map((command) => operate(command.split(' ').at(-1)!, command)),
@@ -51,6 +54,8 @@ function ofNetwork({ overview, found, nodes }: Scene): Remedy {
       return reachControlPlane(overview, nodes)
     case 'side-lost':
     case 'logs-lost':
+      // AR5: an archive has blocks that would be given up.
+      if (gapped.length > 0) return remedy([decide('backup.md#after-the-loss-of-every-disk', gapped)], giveUp)
       // A node that is down may have the logs and blocks that would be given up.
       return down.length === 0 ? remedy(giveUp) : remedy(revive(down).steps, giveUp)
     case 'results-differ':

@@ -1,4 +1,4 @@
-import { mkdirSync, readFileSync, rmSync } from 'node:fs'
+import { existsSync, mkdirSync, readFileSync, renameSync, rmSync } from 'node:fs'
 import { open } from 'node:fs/promises'
 import { join } from 'node:path'
 import { gunzipSync } from 'node:zlib'
@@ -93,10 +93,13 @@ test('[AR1] a node waits for a folder that is missing, and goes on in one that w
       ...portsOf(network, folder),
       reader: Object.assign(network.store, { catchUp() {} }),
       log: node.log,
+      dataFolder: freshFolder(),
+      from: 1e12,
       note: (why) => void notes.push(why),
-      async archived(heights) {
+      async archived(heights, isChecked) {
+        if (isChecked) return
         archived.push(heights)
-        for (const file of filesIn(folder)) rmSync(file)
+        for (const file of blocksIn(folder)) rmSync(file)
       },
     },
     { add: node.job, isStopped: false },
@@ -134,3 +137,42 @@ test('[AR4] a node is filled from an archive, also past a damaged file', SLOWLY,
   store.close()
   expect(await verifyFolder(folder, { genesis, progress() {} })).toMatchObject({ blocks: 25, lacks: null })
 })
+
+test('[AR7] a lost file is written again, and nothing counts as archived in an empty mount point', SLOWLY, async () => {
+  const { network } = await changingChain(genesis)
+  const [folder, node] = [join(freshFolder(), 'archive'), testNode()]
+  const archived = vi.fn(async () => {})
+  let why: string | null = null
+  const reader = Object.assign(network.store, { catchUp() {} })
+  const note = (said: string | null) => {
+    why = said
+  }
+  keepArchive(
+    {
+      ...portsOf(network, folder),
+      reader,
+      log: node.log,
+      dataFolder: freshFolder(),
+      from: 1,
+      note,
+      archived,
+    },
+    { add: node.job, isStopped: false },
+  )
+  startJobs(node)
+  const [first] = await vi.waitUntil(
+    () => existsSync(folder) && blocksIn(folder).length > 1 && blocksIn(folder),
+    SLOWLY,
+  )
+  rmSync(first!)
+  await vi.waitUntil(() => existsSync(first!), SLOWLY)
+  renameSync(folder, `${folder}-away`)
+  mkdirSync(folder)
+  archived.mockClear()
+  await vi.waitUntil(() => why?.includes('is not the archive'), SLOWLY)
+  expect(archived).not.toHaveBeenCalled()
+})
+
+function blocksIn(folder: string): readonly string[] {
+  return filesIn(folder).filter((file) => file.endsWith('.blocks'))
+}

@@ -195,7 +195,7 @@ test(
     ])
     expect(await alertWith(17)).toEqual([])
     store.apply([writeArchived(folder, { from: 9 as Height, to: 19 as Height })])
-    expect(await alertWith(1)).toEqual([])
+    expect(await alertWith(1), 'a note does not bring a file back').toMatchObject([{ code: 'archive-gap' }])
   },
 )
 

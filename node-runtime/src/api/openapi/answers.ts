@@ -191,6 +191,8 @@ const status = z.object({
       archived: z.object({ from: count, to: count }).nullable(),
       member: z.object({ first: count, withArchives: count, copies: count }),
       network: z.object({ first: count, withArchives: count, copies: count }),
+      fetching: flag.optional(),
+      restoredFrom: z.array(z.object({ folder: text, to: count, why: text.nullable() })).optional(),
     })
     .optional(),
   stuck: z.array(z.object({ work: text, forMs: count, why: text })),

@@ -11,6 +11,7 @@ import { confirm } from '../../platform/program/confirm.ts'
 import { connected } from '../operator-connection.ts'
 import type { OperationOptions } from './commands.ts'
 import { founded } from './current-master.ts'
+import { sourceLines } from './known-sources.ts'
 import { lookUntil } from './look-until.ts'
 import { type Operation, perform } from './perform.ts'
 
@@ -31,7 +32,7 @@ export async function continueWithout(cluster: string, given: OperationOptions):
         why: options.reason,
         dryRun: true,
       })
-      process.stderr.write(`${dangerFor(cluster)}\n`)
+      process.stderr.write(`${await sourceLines(client, cluster)}\n${dangerFor(cluster)}\n`)
       await confirm(cluster, options.yes)
       // The lost nodes may have come back while the operator read that.
       next = await nextStep(client, cluster)

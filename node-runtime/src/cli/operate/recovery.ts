@@ -1,6 +1,8 @@
 /** `baton recovery`: for a cluster that has lost its master and its standby, or has restarted without one of them. */
+
 import { connected } from '../operator-connection.ts'
 import type { OperationOptions } from './commands.ts'
+import { sourceLines } from './known-sources.ts'
 import { connectAndPerform, perform } from './perform.ts'
 
 /** RG6. */
@@ -21,5 +23,11 @@ export async function allowDataLoss(node: string, options: OperationOptions): Pr
 /** RC4. */
 export async function endRecovery(cluster: string, options: OperationOptions): Promise<void> {
   const danger = `${cluster} will vote at once, although not all clusters know its new master. If the old one still runs, or the new one has an old disk, votes may conflict.`
-  await connectAndPerform(options, { name: 'end-recovery', cluster, danger })
+  await connected(options, async ({ client }) => {
+    await perform(
+      client,
+      { name: 'end-recovery', cluster, danger: `${await sourceLines(client, cluster)}\n${danger}` },
+      options,
+    )
+  })
 }

@@ -13,12 +13,14 @@ import { whyNotWritable } from '../../platform/files/writable.ts'
 import { memoryBudget } from '../../platform/memory-budget.ts'
 import { type OutputOptions, print, printJson } from '../../platform/program/command-io.ts'
 import { nodeFiles } from '../../platform/sockets/open-files.ts'
+import { formatDuration } from '../../platform/text/duration.ts'
 import { readText } from '../../platform/text/read-text.ts'
 import { whyOutOfDate } from '../../setup/config/pem.ts'
 import type { NodeConfig } from '../../setup/config/types.ts'
 import { checkExpiry, type ReadIdentity, readIdentity } from '../../setup/identity/load-identity.ts'
 import { NodeNotices } from '../../setup/identity/node-notices.ts'
 
+const SHORT_KEEP_MS = 3 * 3_600_000
 const END_MS = 1_000
 
 /** HO4: reads what a start reads, with the same code, and writes nothing but `data/wrong-pins`, around a login to an HSM (SG14). @throws BatonError CONFIG_UNREADABLE, CONFIG_INVALID, IDENTITY_INVALID, APPLICATION_INVALID */
@@ -121,9 +123,13 @@ function hostWarnings(config: NodeConfig): readonly string[] {
   const { certificate } = config.api.files
   const locked = whyNotWritable(dataFolder)
   const { archive, history } = config
+  const keepMs = config.retention?.keepMs ?? Infinity
   const closed = archive && whyNotWritable(archive.folder)
   const late = certificate === undefined ? null : whyOutOfDate(new X509Certificate(readText(certificate)), Date.now())
   return [
+    keepMs < SHORT_KEEP_MS
+      ? `history.keep is only ${formatDuration(keepMs)}: "m" means minutes, and six months are "180d"`
+      : null,
     locked && `this user cannot write the data folder ${dataFolder}: ${locked}`,
     closed && `this user cannot write the archive folder ${archive?.folder}: ${closed}`,
     history.from === undefined || existsSync(history.from) ? null : `there is no archive in ${history.from}`,

@@ -20,6 +20,7 @@ export function answerCanStop(
   node: Node,
   engine: Pick<Engine, 'share'>,
   disk: Pick<DiskRoomWatch, 'isStopped' | 'stayStopped'>,
+  ownObstacle: () => string | null = () => null,
 ): AskToStop {
   const { config, state, clock, send, links, log, notices, carried } = node
   const questions = new Pending<string | null, NodeId>()
@@ -49,6 +50,8 @@ export function answerCanStop(
       if (takesTurn) disk.stayStopped(TURN_MS)
       return null
     }
+    const own = ownObstacle()
+    if (own !== null) return own
     const master = state().election.own?.node
     if (master === undefined || master === config.node) return judge(config.node, takesTurn)
     if (links().protocolOf(master) === null) return `this node has no link with its master ${master}`

@@ -10,6 +10,7 @@ import { summaryOf } from '@baton/shared/insight/describe-diagnosis'
 import { diagnose } from '@baton/shared/insight/diagnosis'
 import type { Overview } from '@baton/shared/insight/overview'
 import type { NodeService } from '../../api/node-service.ts'
+import type { Copies } from '../chain/retention/copies.ts'
 import type { BlockRepair } from '../chain/snapshots/block-repair.ts'
 import type { Engine } from '../engines/engine.ts'
 import type { DiskRoomWatch } from '../host/disk-room.ts'
@@ -44,11 +45,12 @@ interface Features {
   readonly mastership: MastershipFeature
   readonly disk: DiskRoomWatch
   readonly isFull: Disks['isFull']
+  readonly copies: Pick<Copies, 'stopObstacle'>
   readonly repair: BlockRepair
 }
 
 export function openStatus(node: Node, features: Features): Status {
-  const { membership, links, engine, mastership, disk, isFull, repair } = features
+  const { membership, links, engine, mastership, disk, isFull, copies, repair } = features
   const { config, log, clock, state } = node
   const { control, arbiterNode, bridge } = mastership
   const { greetings, transport } = links
@@ -86,7 +88,7 @@ export function openStatus(node: Node, features: Features): Status {
 
   const availability = new AvailabilityRecorder(node, chain)
   const operators = arbiterNode?.operators ?? null
-  const askToStop = answerCanStop(node, engine, disk)
+  const askToStop = answerCanStop(node, engine, disk, () => copies.stopObstacle)
   const disks = { isStopped: () => disk.isStopped, isFull }
   const sources = { membership, greetings, engine, operators, availability, repair, chain, askToStop, disks }
   const service = nodeService(node, sources)

@@ -117,3 +117,6 @@ function pragma(database: DatabaseSync, name: 'user_version' | 'application_id')
 function hasTables(database: DatabaseSync): boolean {
   return database.prepare('SELECT 1 FROM sqlite_schema LIMIT 1').get() !== undefined
 }
+
+/** Begins the reason with which every version marks the log of a backup as incomplete. */
+export const IS_BACKUP = 'its data is a backup'

@@ -27,7 +27,7 @@ export class ArchiveSource implements Pick<ProofSource, 'transaction' | 'block'>
 
   constructor(archive: OpenArchive) {
     this.#archive = archive
-    this.to = archive.folder.files.reduce((most, { to }) => Math.max(most, to), 0) as Height
+    this.to = archive.folder.last
   }
 
   async block(height: Height): Promise<unknown> {

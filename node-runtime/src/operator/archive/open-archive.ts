@@ -10,13 +10,13 @@ import type { BookTrust } from '@baton/shared/trust/notice-book'
 import { requireProven } from '../../client/ask-changes.ts'
 import { ArchiveFile } from '../../daemon/chain/archive/archive-file.ts'
 import { ArchiveFolder } from '../../daemon/chain/archive/archive-folder.ts'
-import { archiveTrust, isMissing } from '../../daemon/chain/archive/archiver.ts'
-import { isDamagedFile } from '../../daemon/chain/archive/format.ts'
+import { archiveTrust } from '../../daemon/chain/archive/archiver.ts'
 import { reasonOf } from '../../platform/files/file-error.ts'
 
 export interface OpenArchive {
   /** Has at least one file. */
   readonly folder: ArchiveFolder
+  readonly genesis: Genesis
   /** Genesis with the changes of keys and members that any file has. They judge all files. */
   readonly trust: BookTrust
   readonly notices: readonly Jws[]
@@ -36,9 +36,9 @@ export async function openArchive(path: string, genesis: Genesis, known: readonl
       remedy: 'name the folder that has these files',
     })
   }
-  const believed = await archiveTrust(genesis, known, await reading(path, () => noticesOfAll(folder)))
+  const believed = await archiveTrust(genesis, known, await reading(path, () => folder.notices()))
   requireProven(known, believed.trust)
-  return { folder, ...believed }
+  return { folder, genesis, ...believed }
 }
 
 /** Gives an error of the file system its code. */
@@ -60,18 +60,4 @@ async function list(path: string, genesis: Hash): Promise<ArchiveFolder> {
   return file.head.genesis === genesis
     ? new ArchiveFolder(path, genesis, [{ path, from, to }])
     : new ArchiveFolder(path, genesis, [], [`it names the genesis ${file.head.genesis}`])
-}
-
-/** RC5: the file that reaches furthest may be of a chain that was given up. Only the files that were written later say so. */
-async function noticesOfAll(folder: ArchiveFolder): Promise<readonly Jws[]> {
-  const notices = new Set<Jws>()
-  for (const listed of folder.files.toReversed()) {
-    try {
-      await using file = await folder.open(listed)
-      for (const notice of file.head.notices) notices.add(notice)
-    } catch (error) {
-      if (!isDamagedFile(error) && !isMissing(error)) throw error
-    }
-  }
-  return [...notices]
 }

@@ -5,6 +5,7 @@ import type { Hash, Height } from '@baton/shared/base/ids'
 import type { Heights } from '@baton/shared/core/chain/retention/copies'
 import { gapsIn, type ListedFile } from '../../daemon/chain/archive/archive-folder.ts'
 import { damagedFile, isDamagedFile } from '../../daemon/chain/archive/format.ts'
+import { givenUpUnder } from '../../daemon/chain/archive/given-up.ts'
 import { type OpenArchive, reading } from './open-archive.ts'
 
 export interface VerifiedArchive {
@@ -19,16 +20,18 @@ export interface VerifiedArchive {
   /** The heights from 1 on that no whole file has. */
   readonly gaps: readonly Heights[]
   readonly damaged: readonly { readonly file: string; readonly why: string }[]
+  /** AR6: files that are whole, and do not count. */
+  readonly givenUp: readonly string[]
   readonly foreign: readonly string[]
 }
 
 /** @throws BatonError CONFIG_UNREADABLE; BAD_REQUEST for a later format */
 export async function verifyArchive(
-  { folder, trust }: OpenArchive,
+  { folder, trust, genesis }: OpenArchive,
   progress: (done: number, all: number) => void,
 ): Promise<VerifiedArchive> {
   const [whole, damaged]: [ListedFile[], VerifiedArchive['damaged'][number][]] = [[], []]
-  const end = folder.files.reduce((most, { to }) => Math.max(most, to), 0)
+  const givenUp: string[] = []
   /** The hashes of the blocks at which a file ends, or after which one begins. Where two files meet, both must name the same. */
   const seams = new Map<number, { readonly hash: Hash; readonly path: string } | null>(
     folder.files.flatMap(({ from, to }) => [[from - 1, null] as const, [to, null] as const]),
@@ -56,7 +59,7 @@ export async function verifyArchive(
             next.blocks++
             next.transactions += block.transactions.length
           }
-          progress(next.last!.height, end)
+          progress(next.last!.height, folder.last)
         })
       })
       for (const [height, hash] of named) {
@@ -69,9 +72,18 @@ export async function verifyArchive(
       sum = next
     } catch (error) {
       if (!isDamagedFile(error)) throw error
-      damaged.push({ file: basename(path), why: error.message })
+      if ((await reading(path, () => givenUpUnder(folder, listed, genesis, trust))) !== null)
+        givenUp.push(basename(path))
+      else damaged.push({ file: basename(path), why: error.message })
     }
   }
+  const keptOf = (from: number, to: number) =>
+    trust.continuations?.find(({ height }) => from <= height && height <= to)?.height ?? 0
+  // Blocks before the continuation must be in a file that counts.
+  const end = folder.files.reduce(
+    (most, { path, from, to }) => Math.max(most, !givenUp.includes(basename(path)) ? to : keptOf(from, to)),
+    0,
+  )
   const gaps = gapsIn([...whole, { from: (end + 1) as Height, to: (end + 1) as Height }])
-  return { files: whole.length, ...sum, gaps, damaged, foreign: folder.foreign }
+  return { files: whole.length, ...sum, gaps, damaged, givenUp, foreign: folder.foreign }
 }

@@ -6,7 +6,7 @@ import { DatabaseSync } from 'node:sqlite'
 import { BatonError } from '@baton/shared/base/errors'
 import { ARCHIVED_KEY } from '@baton/shared/core/chain/retention/copies'
 import type { CopyProgress } from '../../daemon/store/copy-database.ts'
-import { DATABASE_FILE } from '../../daemon/store/schema.ts'
+import { DATABASE_FILE, IS_BACKUP } from '../../daemon/store/schema.ts'
 import { StoredFolder } from '../../daemon/store/stored-folder.ts'
 import { isDamaged, storageError } from '../../platform/files/storage-error.ts'
 import { writeNewFolder } from '../../platform/files/write-files.ts'
@@ -38,7 +38,7 @@ async function fill(folder: string, data: string, progress: CopyProgress, mayBeI
   const names = await copyDataFolder(data, folder, progress, mayBeIncomplete)
   const time = new Date().toISOString()
   // The node will promise more after this moment.
-  markAsOld(folder, `its data is a backup of ${time}`)
+  markAsOld(folder, `${IS_BACKUP} of ${time}`)
   forgetArchive(folder)
   using copy = new StoredFolder(folder)
   return await writeManifest(folder, { node: copy.owner()?.node ?? null, height: copy.chain.tip(), time }, names)

@@ -9,12 +9,12 @@ export function historyLines(statuses: readonly NodeStatus[]): readonly string[]
   const told = statuses.flatMap(({ node, cluster, blocks, history }) =>
     history === undefined || blocks === undefined ? [] : [{ node, cluster, first: blocks.first, ...history }],
   )
-  const own = told.flatMap(({ node, first, keepMs, keepBytes, usedBytes, archived }) => {
+  const own = told.flatMap(({ node, first, keepMs, keepBytes, usedBytes, archived, fetching }) => {
     const bounds = boundsText({ keepMs, keepBytes })
     if (first === 1 && bounds === '' && archived === null) return []
     const keeps = bounds === '' ? '' : `, keeps ${bounds}`
     const archive = archived === null ? '' : `, has archived ${archived.from} to ${archived.to}`
-    return `  ${node} has the blocks from ${first} on in ${sizeText(usedBytes)}${keeps}${archive}.`
+    return `  ${node} has the blocks from ${first} on in ${sizeText(usedBytes)}${keeps}${archive}${fetching ? ', and is fetching earlier ones' : ''}.`
   })
   if (own.length === 0) return []
   const members = [...Map.groupBy(told, ({ cluster }) => cluster)].map(

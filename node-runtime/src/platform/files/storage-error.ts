@@ -1,4 +1,7 @@
 /** Translates errors of SQLite into storage error codes. */
+import { rmSync, writeFileSync } from 'node:fs'
+import { constants } from 'node:os'
+import { join } from 'node:path'
 import { AssertionFailure } from '@baton/shared/base/assert'
 import { BatonError } from '@baton/shared/base/errors'
 
@@ -10,6 +13,9 @@ const CONSTRAINT = 19
 const NOT_A_DATABASE = 26
 /** The WAL index could not grow, because the disk is full. */
 const IOERR_SHMSIZE = 4_874
+/** SQLite has this code for a quota, as for any failed write. */
+const IOERR_WRITE = 778
+const PROBE_BYTES = 65_536
 
 interface SqliteError extends Error {
   readonly errcode: number
@@ -37,13 +43,13 @@ export function isDiskFull(error: unknown): boolean {
 /** The error to throw instead of `error`. An error that comes neither from SQLite nor from a call of the system is returned unchanged. */
 export function storageError(error: unknown, folder: string, action: string): unknown {
   if (error instanceof Error && 'syscall' in error) {
-    const { code } = error as NodeJS.ErrnoException
-    return (code === 'ENOSPC' || code === 'EDQUOT' ? storageFull : storageFailed)({ folder, action }, error)
+    return (lacksSpace(error) ? storageFull : storageFailed)({ folder, action }, error)
   }
   if (!isSqliteError(error)) return error
   const details = { folder, action, sqlite: error.errcode }
   const primary = error.errcode & 0xff
-  if (primary === FULL || error.errcode === IOERR_SHMSIZE) return storageFull(details, error)
+  if (primary === FULL || error.errcode === IOERR_SHMSIZE || (error.errcode === IOERR_WRITE && isOverQuota(folder)))
+    return storageFull(details, error)
   if (isDamaged(error)) {
     return storageDamaged(folder, `the database is damaged (${action}): ${error.message}`, details, error)
   }
@@ -58,6 +64,27 @@ export function storageError(error: unknown, folder: string, action: string): un
   // A duplicate row, or one of the wrong type: the machines must never ask for such a write.
   if (primary === CONSTRAINT) return new AssertionFailure(`${action}: ${error.message}`)
   return storageFailed(details, error)
+}
+
+/** Node has no name for the error of a quota. */
+function lacksSpace(error: unknown): boolean {
+  const { code, errno } = error as NodeJS.ErrnoException
+  return code === 'ENOSPC' || code === 'EDQUOT' || errno === -constants.errno.EDQUOT
+}
+
+function isOverQuota(folder: string): boolean {
+  if (folder === '') return false
+  const file = join(folder, 'quota.probe')
+  try {
+    try {
+      writeFileSync(file, Buffer.alloc(PROBE_BYTES, 1), { flush: true })
+    } finally {
+      rmSync(file, { force: true })
+    }
+    return false
+  } catch (error) {
+    return lacksSpace(error)
+  }
 }
 
 type Details = { readonly folder: string; readonly action: string }

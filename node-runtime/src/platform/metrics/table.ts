@@ -160,6 +160,11 @@ export const METRICS = {
     labels: ['of'],
   },
   baton_archived_block: { type: 'gauge', help: 'Last block that this node has archived; 0: none', labels: [] },
+  baton_archive_lag_seconds: {
+    type: 'gauge',
+    help: 'Age of the first block that the archive lacks; 0 without an archive',
+    labels: [],
+  },
   baton_dropped_blocks_total: { type: 'counter', help: 'Old blocks that this node has dropped', labels: [] },
   baton_database_used_bytes: { type: 'gauge', help: 'Bytes of node.db that have rows', labels: [] },
   baton_database_reusable_bytes: {

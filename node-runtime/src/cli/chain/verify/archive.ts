@@ -65,7 +65,7 @@ function holesOutside({ gaps, first, last }: VerifiedArchive, from: number, to =
 }
 
 function linesOf(head: string, verified: VerifiedArchive, unknown: readonly string[]): readonly string[] {
-  const { files, first, last, blocks, transactions, gaps, damaged, foreign } = verified
+  const { files, first, last, blocks, transactions, gaps, damaged, givenUp, foreign } = verified
   const range =
     first && last && `, blocks ${first.height} (${isoDate(first.time)}) to ${last.height} (${isoDate(last.time)})`
   return [
@@ -73,6 +73,7 @@ function linesOf(head: string, verified: VerifiedArchive, unknown: readonly stri
     `checked: ${files} files, ${blocks} blocks with their certificates, ${transactions} receipts`,
     ...gaps.map(({ from, to }) => `gap: the blocks ${from} to ${to} are missing`),
     ...damaged.map(({ why }) => `damaged: ${why}`),
+    ...givenUp.map((file) => `given up: ${file} ends in a history that the members have given up, and proves nothing`),
     ...foreign.map((name) => `not checked: ${name}, which is of another network`),
     ...unknown.map((one) => `not checked: ${one}`),
     ...(last === null ? [] : [`result at height ${last.height}: ${last.result}`]),

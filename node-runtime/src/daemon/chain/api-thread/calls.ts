@@ -50,7 +50,7 @@ export interface MainThreadCalls extends MainThread {
   noteWork(work: Work, why: string | null): Promise<void>
   blockDamaged(height: Height, why: string): Promise<void>
   /** AR1: the archive folder has these blocks. */
-  archived(heights: Heights): Promise<void>
+  archived(heights: Heights | null, isChecked: boolean): Promise<void>
   /** Since the last call. */
   load(): Promise<NodeLoad>
 }

@@ -72,7 +72,18 @@ function runApiThread(port: NonNullable<typeof parentPort>): void {
         const writer = `${node}@${cluster}`
         const [notices, note] = [() => storedNotices(dataFolder), noteOf('archive')]
         keepArchive(
-          { ...archive, genesis, writer, reader, blocks, notices, log, note, archived: mainThread.archived },
+          {
+            ...archive,
+            dataFolder,
+            genesis,
+            writer,
+            reader,
+            blocks,
+            notices,
+            log,
+            note,
+            archived: mainThread.archived,
+          },
           jobs,
         )
       }

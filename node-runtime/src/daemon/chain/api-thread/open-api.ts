@@ -1,10 +1,10 @@
 /** The HTTP API of a node: the API thread, and what the main thread answers to it (API16). */
 
-import { inspect } from 'node:util'
+import { inspect, isDeepStrictEqual } from 'node:util'
 import { Worker } from 'node:worker_threads'
 import { AssertionFailure } from '@baton/shared/base/assert'
 import { LIMITS } from '@baton/shared/base/limits'
-import { writeArchived } from '@baton/shared/core/chain/retention/copies'
+import { readArchived, writeArchived } from '@baton/shared/core/chain/retention/copies'
 import { reportTo } from '../../../api/answer.ts'
 import { mainThreadOf } from '../../../api/main-thread.ts'
 import type { NodeService, TransactionService } from '../../../api/node-service.ts'
@@ -36,6 +36,7 @@ interface Services {
 
 /** Reads of the chain and the state ask anew. This is for all other answers. */
 const STALE_LOOK_MS = 250
+const END_MS = 4_000
 
 export function openApi(node: Node, { status, transactions, disk, repair }: Services): Api {
   const { config, log, metrics, refusals, work, carried, slices, state, fail } = node
@@ -71,9 +72,12 @@ export function openApi(node: Node, { status, transactions, disk, repair }: Serv
     },
     noteWork: async (name, why) => work.note(name, why),
     blockDamaged: async (height, why) => repair.found(height, why),
-    async archived(heights) {
+    async archived(heights, isChecked) {
       if (node.jobs.isStopped) return
-      node.store.apply([writeArchived(config.archive!.folder, heights)])
+      const { folder } = config.archive!
+      if (isChecked) carried.archiveCheckedAt = node.clock.now()
+      if (isDeepStrictEqual(heights, readArchived(node.store, folder))) return
+      node.store.apply([writeArchived(folder, heights)])
       node.driver.commitExecuted()
     },
     async load() {
@@ -138,9 +142,12 @@ export async function startApiThread(
   const broken = new Promise<never>((_, reject) => worker.on('error', reject))
   const ended = new Promise((resolve) => worker.once('exit', resolve))
   async function stop(): Promise<void> {
+    // A file system that hangs keeps the thread from ending.
+    const late = setTimeout(noteHangingThread, END_MS).unref()
     // The end of the thread closes whatever it could not close itself.
     await Promise.race([apiThread.close(), ended]).catch(() => undefined)
     await worker.terminate()
+    clearTimeout(late)
   }
   try {
     const address = await Promise.race([apiThread.open(settings, PULSE.memory), broken])

@@ -3,12 +3,12 @@
 import { readdir } from 'node:fs/promises'
 import { join } from 'node:path'
 import { BatonError } from '@baton/shared/base/errors'
-import type { Hash, Height } from '@baton/shared/base/ids'
+import type { Hash, Height, Jws } from '@baton/shared/base/ids'
 import type { ArchivedBlock } from '@baton/shared/core/chain/retention/archive-page'
 import type { Heights } from '@baton/shared/core/chain/retention/copies'
 import type { BookTrust } from '@baton/shared/trust/notice-book'
 import { ArchiveFile } from './archive-file.ts'
-import { readFileName, shortGenesis } from './format.ts'
+import { isDamagedFile, isMissing, readFileName, shortGenesis } from './format.ts'
 
 export interface ListedFile extends Heights {
   readonly path: string
@@ -39,6 +39,25 @@ export class ArchiveFolder {
       else if (named !== null) foreign.push(name)
     }
     return new ArchiveFolder(path, genesis, files, foreign)
+  }
+
+  /** The last block that a name promises; 0 without a file. */
+  get last(): Height {
+    return this.files.reduce((most, { to }) => Math.max(most, to), 0) as Height
+  }
+
+  /** Not verified. RC5: the file that reaches furthest may be of a chain that was given up. Only the files that were written later say so. */
+  async notices(): Promise<readonly Jws[]> {
+    const notices = new Set<Jws>()
+    for (const listed of this.files.toReversed()) {
+      try {
+        await using file = await this.open(listed)
+        for (const notice of file.head.notices) notices.add(notice)
+      } catch (error) {
+        if (!isDamagedFile(error) && !isMissing(error)) throw error
+      }
+    }
+    return [...notices]
   }
 
   /** Those that reach furthest come first. */

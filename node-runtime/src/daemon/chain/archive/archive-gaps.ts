@@ -1,7 +1,7 @@
 /** AR1: names the blocks that this node can no longer archive, and that no file in its folder has. */
 
 import type { Height } from '@baton/shared/base/ids'
-import { firstArchivable, type Heights, readArchived } from '@baton/shared/core/chain/retention/copies'
+import type { Heights } from '@baton/shared/core/chain/retention/copies'
 import { firstBlock } from '@baton/shared/core/chain/state/first-block'
 import type { NodeConfig } from '../../../setup/config/types.ts'
 import type { Node } from '../../node.ts'
@@ -18,7 +18,7 @@ export function watchArchiveGaps(node: Node, { folder, from }: NonNullable<NodeC
   if (config.fetchHistory && config.retention === null) return
 
   async function find(): Promise<readonly Heights[]> {
-    const own = firstArchivable(firstBlock(store), readArchived(store, folder))
+    const own = firstBlock(store)
     if (own <= from) return []
     // `archive-stuck` says why a folder cannot be read.
     const listing = await ArchiveFolder.list(folder, notices.trust.members.genesis).catch(() => null)

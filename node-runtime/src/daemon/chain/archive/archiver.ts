@@ -18,7 +18,7 @@ import { changeNotice } from '@baton/shared/trust/change-notice'
 import { type BookTrust, NoticeBook } from '@baton/shared/trust/notice-book'
 import { ArchiveFile } from './archive-file.ts'
 import { ArchiveFolder, type ListedFile } from './archive-folder.ts'
-import { damagedFile, fileName, isDamagedFile, shortGenesis } from './format.ts'
+import { damagedFile, fileName, isDamagedFile, isMissing, shortGenesis } from './format.ts'
 import { type BlockSource, inSlices, writeArchiveFile } from './write-file.ts'
 
 /** When a file ends. Nodes with the same bounds end their files at the same blocks. */
@@ -68,6 +68,20 @@ export class Archiver {
     this.#genesis = genesisHash(sha256, ports.genesis)
   }
 
+  list(): Promise<ArchiveFolder> {
+    return ArchiveFolder.list(this.#ports.folder, this.#genesis)
+  }
+
+  /** That of a file which this node would write now. */
+  async trust(): Promise<BookTrust> {
+    return (await archiveTrust(this.#ports.genesis, [], this.#notices())).trust
+  }
+
+  #notices(): Jws[] {
+    const { notices, reader } = this.#ports
+    return [...new Set([...notices(), ...[...storedChangeProofs(reader, 0)].map(changeNotice)])]
+  }
+
   /**
    * The file with this block. Null while the store has too few blocks for it.
    * @param isLast the store gets no further block, so its last file may be short
@@ -79,7 +93,7 @@ export class Archiver {
     const last = (reader.tip() - 1) as Height
     const to = from > last ? null : ((await inSlices(this.#endOfFile(from))) ?? (isLast ? last : null))
     if (to === null) return null
-    const listing = await ArchiveFolder.list(folder, this.#genesis)
+    const listing = await this.list()
     const damaged: string[] = []
     for (const listed of listing.with(from).filter((one) => one.to <= last)) {
       try {
@@ -112,9 +126,9 @@ export class Archiver {
   }
 
   async #write(from: Height, to: Height, damaged: readonly string[]): Promise<Archived | null> {
-    const { folder, writer, genesis, reader, blocks, goesOn } = this.#ports
+    const { folder, writer, genesis, blocks, goesOn } = this.#ports
     const partial = join(folder, `.${writer}-${shortGenesis(this.#genesis)}.partial`)
-    const notices = [...new Set([...this.#ports.notices(), ...[...storedChangeProofs(reader, 0)].map(changeNotice)])]
+    const notices = this.#notices()
     try {
       await rm(partial, { force: true })
       const wanted = { network: genesis.network, genesis: this.#genesis, from, to, notices }
@@ -159,10 +173,6 @@ export async function archiveTrust(
 ): Promise<{ readonly trust: BookTrust; readonly notices: readonly Jws[] }> {
   const book = new NoticeBook(genesis)
   return { notices: await book.believe(known, ofFile, null), trust: book.trust }
-}
-
-export function isMissing(error: unknown): boolean {
-  return (error as NodeJS.ErrnoException | undefined)?.code === 'ENOENT'
 }
 
 function exists(path: string): Promise<boolean> {

@@ -99,3 +99,7 @@ export function damagedFile(path: string, why: string, cause?: unknown): BatonEr
 export function isDamagedFile(error: unknown): error is BatonError {
   return error instanceof BatonError && error.code === 'STORAGE_DAMAGED' && 'file' in error.details
 }
+
+export function isMissing(error: unknown): boolean {
+  return (error as NodeJS.ErrnoException | undefined)?.code === 'ENOENT'
+}

@@ -3,24 +3,36 @@
 import { access, constants, mkdir } from 'node:fs/promises'
 import { pauseAfter } from '@baton/shared/base/backoff'
 import { BatonError } from '@baton/shared/base/errors'
+import type { Height } from '@baton/shared/base/ids'
 import type { Log } from '@baton/shared/base/log'
 import { firstUnarchived, type Heights, readArchived } from '@baton/shared/core/chain/retention/copies'
 import { firstBlock } from '@baton/shared/core/chain/state/first-block'
+import { isContinuationNotice } from '@baton/shared/trust/continuation-notice'
 import { reasonOf } from '../../../platform/files/file-error.ts'
 import type { Jobs } from '../../../platform/jobs.ts'
 import type { NoteObstacle } from '../../status/background-work.ts'
 import type { ReadOnlyChain } from '../../store/read-only-chain.ts'
-import { Archiver, type ArchiverPorts, isMissing } from './archiver.ts'
+import { gapsIn } from './archive-folder.ts'
+import { Archiver, type ArchiverPorts } from './archiver.ts'
+import { isMissing } from './format.ts'
+import { setGivenUpAside } from './given-up.ts'
+import { requireOwnArchive } from './identity.ts'
 
 export interface ArchivePorts extends Omit<ArchiverPorts, 'goesOn' | 'passedOver' | 'reader'> {
   readonly reader: ArchiverPorts['reader'] & Pick<ReadOnlyChain, 'catchUp'>
   readonly log: Pick<Log, 'info' | 'warn'>
   readonly note: NoteObstacle
-  /** The node may drop these blocks now. */
-  readonly archived: (heights: Heights) => Promise<void>
+  readonly dataFolder: string
+  /** The operator keeps the files of earlier blocks elsewhere. */
+  readonly from: number
+  /** `isChecked`: the folder has all these blocks now, so the node may drop them. */
+  readonly archived: (heights: Heights | null, isChecked: boolean) => Promise<void>
 }
 
 const LOOK_MS = 1_000
+/** How often the note of what is archived is compared with the folder. */
+const CHECK_MS = 5_000
+const TRUST_THE_TOOL = 'let it copy them instead, or set from = 999999999999 under [archive]'
 const PAUSES = { firstMs: 1_000, mostMs: 30_000 }
 /** A network folder can hang without an error. */
 const SILENT_MS = 10_000
@@ -32,6 +44,8 @@ export function keepArchive(ports: ArchivePorts, jobs: Pick<Jobs, 'add' | 'isSto
   /** Of the running work; null between two runs. */
   let wentOnAt: number | null = null
   let told = ''
+  /** A lost file is written again once. After that, this node goes on with new files, and drops nothing. */
+  let [rewrittenFrom, lostAgain] = [0, null as string | null]
   const warn = (event: string, why: string) => {
     if (why !== told) log.warn({ event, folder }, why)
     told = why
@@ -41,21 +55,55 @@ export function keepArchive(ports: ArchivePorts, jobs: Pick<Jobs, 'add' | 'isSto
     goesOn() {
       if (jobs.isStopped) throw new Error('this node stops')
       wentOnAt = performance.now()
-      if (failures === 0) note(null)
+      if (failures === 0) note(lostAgain)
     },
     passedOver: (why) => warn('archive-file-damaged', `${why}. This node writes its blocks anew`),
   })
+
+  let [checkedAt, continuations] = [Number.NEGATIVE_INFINITY, 0]
+  /** AR6, AR7: a file that is gone, or given up, is written again while this node has its blocks. */
+  async function checkFolder(): Promise<void> {
+    const known = ports.notices().filter(isContinuationNotice).length
+    if (known === continuations && performance.now() - checkedAt < CHECK_MS) return
+    if (known !== continuations) {
+      for (const file of await setGivenUpAside(await archiver.list(), ports.genesis, await archiver.trust()))
+        log.warn(
+          { event: 'archive-given-up', file },
+          `${file} ends in a history that was given up. ${file}.lost.jsonl lists what clients must submit again`,
+        )
+      continuations = known
+    }
+    if (archived !== null) {
+      const { from, to } = archived
+      const before = { from: 1 as Height, to: (Math.max(firstBlock(reader), from, ports.from) - 1) as Height }
+      const files = (await archiver.list()).files.filter((file) => file.from <= to)
+      const [gap] = gapsIn([before, ...files, { from: (to + 1) as Height, to }])
+      const lost = gap && `${folder} has lost the blocks ${gap.from} to ${gap.to}`
+      lostAgain =
+        gap?.from === rewrittenFrom ? `${lost} again. If a tool moves the files away, ${TRUST_THE_TOOL}` : null
+      if (gap !== undefined && lostAgain === null) {
+        warn('archive-file-lost', `${lost}. This node writes them anew`)
+        rewrittenFrom = gap.from
+        archived = gap.from > from ? { from, to: (gap.from - 1) as Height } : null
+      }
+      await ports.archived(archived, lostAgain === null)
+    }
+    checkedAt = performance.now()
+  }
 
   async function nextFile(): Promise<boolean> {
     // Later, a missing folder is a disk that is not mounted.
     if (archived === null) await mkdir(folder, 0o750).catch(() => undefined)
     await access(folder, constants.W_OK)
+    await requireOwnArchive(folder, ports.dataFolder)
     reader.catchUp()
+    await checkFolder()
     const file = await archiver.archive(firstUnarchived(firstBlock(reader), archived))
     if (file === null) return false
+    await requireOwnArchive(folder, ports.dataFolder)
     const { from, to, path, isWritten } = file
     const heights = { from: archived?.to === from - 1 ? archived.from : from, to }
-    await ports.archived(heights)
+    await ports.archived(heights, false)
     archived = heights
     told = ''
     log.info({ event: 'archived', from, to, file: path, isWritten }, `the blocks ${from} to ${to} are in ${path}`)
@@ -67,7 +115,7 @@ export function keepArchive(ports: ArchivePorts, jobs: Pick<Jobs, 'add' | 'isSto
     try {
       const hasMore = await nextFile()
       failures = 0
-      note(null)
+      note(lostAgain)
       return hasMore ? 0 : LOOK_MS
     } catch (error) {
       if (jobs.isStopped) return 'rest'

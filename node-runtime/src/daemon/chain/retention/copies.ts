@@ -1,8 +1,16 @@
 /** RT6: broadcasts which blocks this node has, and passes the reports of its peers to `KnownCopies`. */
 
+import { sha256 } from '@baton/shared/base/crypto/hash-node'
 import type { NodeId } from '@baton/shared/base/ids'
 import { LIMITS } from '@baton/shared/base/limits'
-import { canSend, mayGiveUpBlocks, reachOf, readArchived } from '@baton/shared/core/chain/retention/copies'
+import { dateOf } from '@baton/shared/core/chain/retention/block-age'
+import {
+  canSend,
+  firstUnarchived,
+  mayGiveUpBlocks,
+  reachOf,
+  readArchived,
+} from '@baton/shared/core/chain/retention/copies'
 import { KnownCopies, type PeerReport } from '@baton/shared/core/chain/retention/needed-blocks'
 import { firstBlock } from '@baton/shared/core/chain/state/first-block'
 import type { Keeping } from '@baton/shared/formats/peer-messages'
@@ -14,6 +22,9 @@ const BROADCAST_MS = 2_000
 const REPORT_MS = 5_000
 /** A peer that restarts raises no alert. */
 const REMEMBER_MS = 600_000
+/** A node counts as fetching for this long after its first block fell. Nodes that drop differ by less than this part of their blocks. */
+const FETCHING_MS = 10_000
+const LACKED_PART = 0.05
 
 export class Copies {
   readonly #node: Node
@@ -21,6 +32,8 @@ export class Copies {
   /** It has begun without blocks, and has not caught up since. */
   #isNew: boolean
   #lastBroadcast = ''
+  /** RT9: of this node and those of its cluster: the first block, and when it last fell, or was first told. */
+  readonly #firsts = new Map<NodeId, { readonly first: number; readonly fellAt: number }>()
 
   constructor(node: Node) {
     const { store, metrics, clock, config } = node
@@ -34,17 +47,22 @@ export class Copies {
     node.onPeer('keeping', (from, keeping) => {
       const peer = this.#linked().find((one) => one.node === from)
       if (peer !== undefined) this.#known.record(from, peer.cluster, keeping)
+      if (peer?.cluster === config.cluster) this.#noteFirst(from, keeping.first)
       this.#known.checkLastCopy(clock.now())
       this.#isNew &&= !this.#hasCaughtUp()
     })
     node.on('linkOpened', (peer) => void node.send(peer.node, this.own))
     node.on('linkClosed', (peer) => this.#known.linkClosed(peer, clock.now()))
+    node.on('linkClosed', (peer) => void this.#firsts.delete(peer))
+    this.#firsts.set(config.node, { first: firstBlock(store), fellAt: -Infinity })
+    node.alert('archive-gap', () => this.#unexecuted())
     node.job({ everyMs: BROADCAST_MS }, () => this.#broadcastRange())
     node.alert('last-copy', () => this.lastCopy)
     node.status('history', () => this.#status())
     node.on('metrics', () => {
       const { member, network, usedBytes, reusableBytes, archived } = this.#status()
       metrics.set('baton_archived_block', archived?.to ?? 0)
+      metrics.set('baton_archive_lag_seconds', this.#archiveLagMs() / 1_000)
       metrics.set('baton_chain_first_block', member.withArchives, { of: 'member' })
       metrics.set('baton_chain_first_block', network.withArchives, { of: 'network' })
       metrics.set('baton_database_used_bytes', usedBytes)
@@ -87,6 +105,48 @@ export class Copies {
     return keeping !== undefined && !canSend(keeping, height)
   }
 
+  /** Infinite for a peer that has not told. */
+  firstOf(peer: NodeId): number {
+    return this.#known.reports.get(peer)?.keeping.first ?? Infinity
+  }
+
+  /** RT9: why this node must not stop: it alone has blocks that another node of its cluster is still fetching. */
+  get stopObstacle(): string | null {
+    const { first, height, drops } = this.own
+    const others = [...this.#firsts].filter(([node]) => node !== this.#node.config.node)
+    const lacks = (its: number) => its - first > Math.max(LIMITS.blocksKept, LACKED_PART * (height - first))
+    const [fetching] = others.find(([node]) => this.#isFetching(node)) ?? []
+    if (!drops || fetching === undefined || !others.every(([, its]) => lacks(its.first))) return null
+    return `${fetching} is still fetching its kept blocks, and no other node of the cluster has those from ${first} on`
+  }
+
+  #noteFirst(node: NodeId, first: number): void {
+    const known = this.#firsts.get(node)
+    this.#firsts.set(node, {
+      first,
+      fellAt: known === undefined || first < known.first ? this.#node.clock.now() : known.fellAt,
+    })
+  }
+
+  #isFetching(node: NodeId): boolean {
+    return this.#node.clock.now() - this.#firsts.get(node)!.fellAt < FETCHING_MS
+  }
+
+  /** AR5: until the restored node has a log again. */
+  #unexecuted(): string | null {
+    const { carried, state } = this.#node
+    const source = carried.restoredFrom?.find(({ why }) => why !== null)
+    if (source === undefined || state().log.resync === null) return null
+    return `this restored node has not executed all blocks of the archive in ${source.folder}: ${source.why}. Fix that and restart the node, before any block is given up`
+  }
+
+  /** The age of the first block that the archive lacks. */
+  #archiveLagMs(): number {
+    const { store, config, clock } = this.#node
+    const date = config.archive && dateOf(sha256, store, firstUnarchived(firstBlock(store), this.own.archived))
+    return date === null ? 0 : Math.max(0, clock.wallNow() - date)
+  }
+
   #hasCaughtUp(): boolean {
     const [tip, others] = [this.#node.store.tip(), this.#known.others]
     return (
@@ -102,13 +162,18 @@ export class Copies {
     const { clock, send } = this.#node
     this.#known.forgetLostPeers(clock.now())
     const { own } = this
+    this.#noteFirst(this.#node.config.node, own.first)
     if (JSON.stringify(own) === this.#lastBroadcast) return
     this.#lastBroadcast = JSON.stringify(own)
     for (const { node } of this.#linked()) send(node, own)
   }
 
   #status(): HistoryStatus {
-    const { config, store } = this.#node
+    const {
+      config,
+      store,
+      carried: { restoredFrom },
+    } = this.#node
     const { own } = this
     const { usedBytes, reusableBytes } = store.space()
     const linked = [...this.#known.reports.values()].filter(({ lostAt }) => lostAt === null)
@@ -121,6 +186,8 @@ export class Copies {
       archived: own.archived,
       member: reach(linked.filter(({ cluster }) => cluster === config.cluster)),
       network: reach(linked),
+      ...(own.drops && this.#isFetching(config.node) && { fetching: true }),
+      ...(restoredFrom && { restoredFrom }),
     }
   }
 }

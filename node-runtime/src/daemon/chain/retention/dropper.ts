@@ -36,6 +36,8 @@ type Retention = NonNullable<NodeConfig['retention']>
 const POLL_MS = 1_000
 const BACKLOG_MS = 50
 const FLUSH_POLL_MS = 200
+/** AR7: an older check of the archive lets no block go. */
+const ARCHIVE_CHECK_MS = 15_000
 const SOURCE = 'retention'
 /** Dropping a transaction or a block changes up to two pages of the tables, which the journal holds. */
 const JOURNAL_BYTES = 8_192
@@ -124,8 +126,9 @@ export class Dropper {
 
   /** AR1. Infinite for a node without an archive. */
   #unarchived(): number {
-    const { store, config } = this.#node
+    const { store, config, carried, clock } = this.#node
     if (config.archive === null) return Number.POSITIVE_INFINITY
+    if (clock.now() - (carried.archiveCheckedAt ?? -Infinity) > ARCHIVE_CHECK_MS) return firstBlock(store)
     return firstUnarchived(firstBlock(store), readArchived(store, config.archive.folder))
   }
 

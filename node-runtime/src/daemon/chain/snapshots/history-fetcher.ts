@@ -126,7 +126,8 @@ export class HistoryFetcher {
     }
     writes.push(writeHistoryPlace({ ...place, next, changed }))
     if (next >= place.end) writes.push(...(await this.#linkedWith(changed, (place.end - 1) as Height)))
-    if (this.#node.jobs.isStopped || !this.isWanted) return
+    // RT9 may have moved the end meanwhile.
+    if (this.#node.jobs.isStopped || !this.isWanted || readHistoryPlace(store)?.end !== place.end) return
     store.apply(writes)
     driver.commitExecuted()
     this.#tokens = tokens

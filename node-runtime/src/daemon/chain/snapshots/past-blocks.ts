@@ -13,13 +13,29 @@ export const PAST_BLOCK_PAUSES: Pauses = { firstMs: 1_000, mostMs: 60_000 }
 
 /** At least the block `from`, verified from genesis. @throws Error with what is wrong with the peer's answer */
 export async function fetchPastBlocks(
-  { notices }: Node,
+  node: Node,
   questions: StateQuestions,
   peer: NodeId,
   from: Height,
 ): Promise<readonly CheckedPast[]> {
-  const page = await questions.ask(peer, 'history', from)
+  return (await fetchPastPage(node, questions, peer, from)).blocks
+}
+
+/** With the hash of the block after them, and the token table after that one. @param upTo asks that this is that block */
+export async function fetchPastPage(
+  { notices }: Node,
+  questions: StateQuestions,
+  peer: NodeId,
+  from: Height,
+  upTo?: number,
+) {
+  const page = await questions.ask(peer, 'history', from, `${upTo ?? ''}`)
   if (page.length === 0) throw new Error(`it does not give block ${from}`)
   const decoded = accepted(decodeHistoryPage(page))
-  return accepted(checkHistory(sha256, decoded, await openHeader(notices.trust, decoded.proof), from))
+  const proof = await openHeader(notices.trust, decoded.proof)
+  return {
+    blocks: accepted(checkHistory(sha256, decoded, proof, from)),
+    last: proof.hash,
+    credentials: decoded.proof.credentials,
+  }
 }

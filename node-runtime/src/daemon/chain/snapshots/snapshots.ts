@@ -5,6 +5,7 @@ import { catchUpObstacle } from '../../status/obstacles.ts'
 import type { Copies } from '../retention/copies.ts'
 import { BlockRepair } from './block-repair.ts'
 import { HistoryFetcher } from './history-fetcher.ts'
+import { fetchKeptBlocks } from './kept-blocks.ts'
 import { LastBlock } from './last-block.ts'
 import { ServedBlocks } from './served-blocks.ts'
 import { StateQuestions } from './state-questions.ts'
@@ -23,12 +24,13 @@ export interface Snapshots {
 }
 
 /** @param restart starts this node again, with the state that it has taken from a peer */
-export function openSnapshots(node: Node, copies: Copies, restart: () => void): Snapshots {
+export function openSnapshots(node: Node, copies: Copies, restart: () => void, isDiskShort: () => boolean): Snapshots {
   const questions = new StateQuestions(node)
   const repair = new BlockRepair(node, questions)
   const server = new StateServer(node, repair.failed, new LastBlock(node))
   const taker = new StateTaker(node, questions, { restart, copies })
   if (node.config.fetchHistory) new HistoryFetcher(node, questions)
+  if (node.config.fetchHistory && node.config.retention !== null) fetchKeptBlocks(node, questions, copies, isDiskShort)
   const isTaking = () => taker.isTaking
   node.work.watch('catch-up', catchUpObstacle(node.state, isTaking))
   return {

@@ -28,9 +28,9 @@ export class Sources {
   }
 
   /** A peer that has not failed, or else the one whose pause has been over for longest. So slow failures of some peers keep no other from its turn. */
-  next(): NodeId | undefined {
+  next(may: (node: NodeId) => boolean = () => true): NodeId | undefined {
     const dueAt = (node: NodeId) => this.#failures.get(node)?.dueAt ?? 0
-    const due = this.#able().filter((node) => dueAt(node) <= this.#node.clock.now())
+    const due = this.#able().filter((node) => may(node) && dueAt(node) <= this.#node.clock.now())
     return due.sort((a, b) => dueAt(a) - dueAt(b))[0]
   }
 

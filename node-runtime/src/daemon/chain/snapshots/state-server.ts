@@ -89,7 +89,13 @@ export class StateServer {
         from,
         withoutYield(() => this.#result(height as Height)),
       )
-    if (page === 'history') return (await slices.run(from, historyPage(sha256, store, height as Height))) ?? NOTHING
+    if (page === 'history')
+      return (
+        (await slices.run(
+          from,
+          historyPage(sha256, store, height as Height, Number.parseInt(after, 10) || undefined),
+        )) ?? NOTHING
+      )
     return slices.run(
       from,
       withoutYield(() => this.#page(from, page, height, after)),

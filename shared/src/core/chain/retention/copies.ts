@@ -35,18 +35,13 @@ export function readArchived(reader: Pick<ChainReader, 'stateValue'>, folder: st
   return stored?.folder === folder ? stored.heights : null
 }
 
-export function writeArchived(folder: string, { from, to }: Heights): LedgerWrite {
-  return { kind: 'state', key: ARCHIVED_KEY, value: encodeCanonical([folder, from, to]) }
+export function writeArchived(folder: string, heights: Heights | null): LedgerWrite {
+  return { kind: 'state', key: ARCHIVED_KEY, value: heights && encodeCanonical([folder, heights.from, heights.to]) }
 }
 
 /** AR1: the first block of a node that its archive lacks. */
 export function firstUnarchived(first: Height, archived: Heights | null): Height {
   return (archived !== null && archived.from <= first ? Math.max(first, archived.to + 1) : first) as Height
-}
-
-/** AR1: the first block from which on a node has archived all blocks, or still can. */
-export function firstArchivable(first: Height, archived: Heights | null): Height {
-  return (archived !== null && archived.to + 1 >= first ? Math.min(first, archived.from) : first) as Height
 }
 
 /** Back from the highest block that one of them has. @param nodes at least one */

@@ -44,8 +44,13 @@ export interface HistoryPage {
  * Blocks from `from` on: two of any size, and more while the page is small. Null when the store does not have two with everything that belongs to them.
  * Throws `STORAGE_DAMAGED` for one of the first two; a later damaged block only ends the page.
  */
-export function* historyPage(hash: HashFunction, reader: ChainReader, from: Height): LongWork<Uint8Array | null> {
-  const last = Math.min(reader.tip(), from + LIMITS.blockRange)
+export function* historyPage(
+  hash: HashFunction,
+  reader: ChainReader,
+  from: Height,
+  upTo = Infinity,
+): LongWork<Uint8Array | null> {
+  const last = Math.min(reader.tip(), upTo, from + LIMITS.blockRange)
   if (from < firstBlock(reader) || from >= last) return null
   const blocks: CheckedBlock[] = []
   let bytes = 0

@@ -1,0 +1,34 @@
+/** AR7: a path is not the storage behind it. An archive has a random id, and a node writes only where it finds the id that it knows. */
+
+import { randomUUID } from 'node:crypto'
+import { readFile, writeFile } from 'node:fs/promises'
+import { join } from 'node:path'
+import { BatonError } from '@baton/shared/base/errors'
+import { isMissing } from './format.ts'
+
+const IN_ARCHIVE = '.baton-archive'
+/** Has the id and the path. A backup leaves it out. */
+const IN_DATA = 'archive.id'
+
+/** A node that knows no id for this path takes the one there, or makes one. @throws BatonError STORAGE_FAILED; errors of the file system */
+export async function requireOwnArchive(folder: string, dataFolder: string): Promise<void> {
+  const [mark, note] = [join(folder, IN_ARCHIVE), join(dataFolder, IN_DATA)]
+  const [found, known] = [await textOf(mark), await textOf(note)]
+  if (known === `${found} ${folder}`) return
+  if (known.slice(known.indexOf(' ') + 1) === folder) {
+    throw new BatonError(
+      'STORAGE_FAILED',
+      `${folder} is not the archive that this node has written to. Mount its disk. If it is to take the place of that archive, delete ${note}`,
+    )
+  }
+  // Of two nodes that append at once, the first line counts.
+  if (found === '') await writeFile(mark, `${randomUUID()}\n`, { flag: 'a', flush: true })
+  await writeFile(note, `${await textOf(mark)} ${folder}\n`, { mode: 0o600, flush: true })
+}
+
+function textOf(file: string): Promise<string> {
+  return readFile(file, 'utf8').then(
+    (text) => text.split('\n')[0]!,
+    (error: unknown) => (isMissing(error) ? '' : Promise.reject(error)),
+  )
+}

@@ -1,0 +1,125 @@
+/** AR5: a node that is restored from a backup executes the later blocks of its archives, before it has a link. */
+
+import { sha256 } from '@baton/shared/base/crypto/hash-node'
+import { BatonError } from '@baton/shared/base/errors'
+import type { Height } from '@baton/shared/base/ids'
+import { openTransactions } from '@baton/shared/core/chain/blocks/open-transactions'
+import { continuesChain } from '@baton/shared/core/chain/blocks/validate-block'
+import type { ChainState } from '@baton/shared/core/chain/chain'
+import { executeBlock } from '@baton/shared/core/chain/execution/execute-block'
+import { lackedModule, nextApplication } from '@baton/shared/core/chain/execution/module-votes'
+import { isBeyondRules } from '@baton/shared/core/chain/execution/rules-votes'
+import type { ArchivedBlock } from '@baton/shared/core/chain/retention/archive-page'
+import type { ArchiveReach } from '../../../api/node-service.ts'
+import { reasonOf } from '../../../platform/files/file-error.ts'
+import type { Node } from '../../node.ts'
+import { accepted } from '../snapshots/accepted.ts'
+import { Credentials } from '../verification/credentials.ts'
+import { ArchiveFolder } from './archive-folder.ts'
+
+type Ports = Pick<Node, 'config' | 'store' | 'notices' | 'applications' | 'log'>
+
+/** For one read. A network folder can hang without an error. */
+const SILENT_MS = 30_000
+const PROGRESS_MS = 10_000
+
+/** @throws BatonError APPLICATION_INVALID when a block gets another result than the network has certified; what the store throws */
+export async function rollForward(ports: Ports, restored: ChainState) {
+  const { config, store, notices, log } = ports
+  const paths = new Set([config.history.from ?? [], config.archive?.folder ?? []].flat())
+  const sources = await Promise.all([...paths].map((path) => openSource(path, restored)))
+  // RC5: any file can show that the blocks of another were given up.
+  for (const source of sources) await notices.take(source.notices)
+  const credentials = new Credentials(notices.trust)
+  let [chain, toldAt] = [restored, performance.now()]
+  for (;;) {
+    const next = (chain.tip.height + 1) as Height
+    const source = sources.find(({ folder, why }) => why === null && folder.with(next).length > 0)
+    if (source === undefined) break
+    const refuse = (error: unknown) => {
+      source.why = whyOf(error)
+      return null
+    }
+    for (const past of (await inTime(source.folder.blocksFrom(next, notices.trust)).catch(refuse)) ?? []) {
+      const ready = await checked(ports, credentials, chain, past).catch(refuse)
+      if (ready === null) break
+      const executed = executeBlock(chain, ready.decided, {
+        hash: sha256,
+        reader: store,
+        application: ready.application,
+      })
+      if (executed.result !== past.result) throw otherResult(past)
+      store.apply(executed.writes)
+      chain = executed.chain
+    }
+    await store.commitInBackground()
+    if (performance.now() - toldAt < PROGRESS_MS) continue
+    toldAt = performance.now()
+    log.info(
+      { event: 'rolling-forward', height: chain.tip.height },
+      `this node has executed the archive up to block ${chain.tip.height}`,
+    )
+  }
+  const [from, { height }] = [restored.tip.height, chain.tip]
+  if (height > from)
+    log.info(
+      { event: 'rolled-forward', from, height },
+      `the archive has brought this node from block ${from} to ${height}`,
+    )
+  const reach = sources.map(({ folder: { path, last }, why }): ArchiveReach => {
+    return { folder: path, to: last, why: why ?? (last > height ? `it has no file with block ${height + 1}` : null) }
+  })
+  return { chain, reach }
+}
+
+async function openSource(path: string, { genesis, tip }: ChainState) {
+  try {
+    const folder = await inTime(ArchiveFolder.list(path, genesis))
+    const later = new ArchiveFolder(
+      path,
+      genesis,
+      folder.files.filter(({ to }) => to > tip.height),
+    )
+    const isForeign = folder.files.length === 0 && folder.foreign.length > 0
+    return { folder, notices: await inTime(later.notices()), why: isForeign ? 'it is of another network' : null }
+  } catch (error) {
+    return { folder: new ArchiveFolder(path, genesis, []), notices: [], why: whyOf(error) }
+  }
+}
+
+/** @throws Error with why this node cannot execute the block */
+async function checked(
+  { applications }: Ports,
+  credentials: Credentials,
+  chain: ChainState,
+  { block, certificate }: ArchivedBlock,
+) {
+  if (isBeyondRules(chain)) throw new Error(`block ${block.header.height} needs a newer version of Baton`)
+  const application = nextApplication(chain, applications)
+  if (application === null) throw applications.lacking(lackedModule(chain, applications)!)
+  const masterships = accepted(await credentials.verifyAll(block.credentials)).map(({ mastership }) => mastership)
+  const continued = continuesChain(chain, block, masterships, sha256)
+  if (!continued.ok) throw new Error(`block ${block.header.height} is not of this node's chain: ${continued.why}`)
+  const transactions = accepted(openTransactions(sha256, block.transactions))
+  return { application, decided: { block, transactions, masterships, certificate } }
+}
+
+function otherResult({ block }: ArchivedBlock): BatonError {
+  return new BatonError(
+    'APPLICATION_INVALID',
+    `block ${block.header.height} of the archive gets another result than the network has certified`,
+    {
+      remedy: 'give this node the application that the network ran, or restore a backup from after that block',
+    },
+  )
+}
+
+function whyOf(error: unknown): string {
+  return error instanceof BatonError ? error.message : reasonOf(error)
+}
+
+async function inTime<Result>(read: Promise<Result>): Promise<Result> {
+  const late = Promise.withResolvers<never>()
+  const timer = setTimeout(() => late.reject(new Error('it does not answer')), SILENT_MS)
+  return await Promise.race([read, late.promise]).finally(() => clearTimeout(timer))
+}
