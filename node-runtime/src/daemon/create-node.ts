@@ -78,8 +78,8 @@ export async function createNode(
   const fetch = (module: Hash) => fetchModule(module, { config, tls: identity.tls, trust: notices.trust, peers, log })
   installFrom(dirname(config.file), dataFolder)
   if (lacksFirstModule(config)) await fetch(genesis.module!)
-  const applications = await NodeApplications.open(config, (given, module) => {
-    const application = module === null ? given : bounded(given, { module, log, deaths: () => deaths.all })
+  const applications = await NodeApplications.open(config, async (given, module, load) => {
+    const application = module === null ? given : await bounded(given, { module, log, load, deaths: () => deaths.all })
     return withFaultLog(application, { log, now: clock.now, isModule: module !== null, defer: process.nextTick })
   })
   const { application, modules } = applications

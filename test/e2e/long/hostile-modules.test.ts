@@ -35,6 +35,7 @@ test('[LE53, LE54] no bug of a module stalls other clients, and all nodes keep o
       longestMs = Math.max(longestMs, performance.now() - began)
     }
   })()
+  for (let warm = 0; warm < 20; warm++) await stranger.query('record/r')
   for (const name of [...ACTIONS, 'query']) {
     const call = async (at: number) =>
       name === 'query'
@@ -45,7 +46,6 @@ test('[LE53, LE54] no bug of a module stalls other clients, and all nodes keep o
   expect((await client.execute(ann, ownAction('loop', { n: 1 }))).receipt.ok).toBe(true)
   isOver = true
   await writing
-  console.log(`the longest write took ${Math.round(longestMs)} ms`, await network.epochs())
   expect(longestMs).toBeLessThan(STALL_MS_MAX)
   await network.whole()
   await network.agreed()
@@ -53,6 +53,24 @@ test('[LE53, LE54] no bug of a module stalls other clients, and all nodes keep o
   const logged = network.nodes.flatMap(({ files }) => network.events(files.node))
   expect(logged).toContainEqual(expect.objectContaining({ event: 'module-limit', action: 'pattern', ...named }))
 }, 240_000)
+
+test('[LE54, LE56] a stopped call changes no result, and slow calls let other actions pass', async () => {
+  const network = await started({ clusters: [2] })
+  const client = network.client()
+  const call = async (name: string, n: number) => client.execute(await generateKeyPair(), ownAction(name, { n }))
+  const slow = Array.from({ length: 100 }, () =>
+    call('pattern', 22).then(
+      ({ height }) => height,
+      () => 0,
+    ),
+  )
+  await Promise.race(slow)
+  const { height } = await client.execute(await generateKeyPair(), { kind: 'put', key: 'r', value: 'v' })
+  expect(height).toBeLessThan(Math.max(...(await Promise.all(slow))))
+  await expect(call('lazy', 1e9)).rejects.toThrow('MODULE_LIMIT')
+  expect((await call('lazy', 1)).receipt.ok).toBe(true)
+  await network.agreed()
+}, 120_000)
 
 test('[HO6] a node that a call has ended refuses that call after its start', async () => {
   const environmentOf = () => ({ NODE_OPTIONS: '--max-old-space-size=400' })

@@ -44,6 +44,20 @@ function fatal(n) {
   JSON.parse(`[${'{},'.repeat(2e7).concat(...new Array(n).fill('{},'.repeat(2e7)))}0]`)
 }
 
+let table = null
+/** Correct, but for a stop in the middle. */
+const lazy = {
+  arguments: { n: 'count' },
+  execute({ n }) {
+    if (table === null) {
+      table = []
+      FAULTS.loop(n)
+      table.push(1)
+    }
+    return table.length === 1 ? { ok: true, writes: [] } : { ok: false, code: 'HALF', why: 'half a table' }
+  },
+}
+
 export default {
   interface: 1,
   create({ builtIn }) {
@@ -51,7 +65,10 @@ export default {
     return {
       name: ledger.name,
       snapshot: ledger.snapshot,
-      actions: Object.fromEntries(Object.entries({ ...FAULTS, fatal }).map(([name, fault]) => [name, actionOf(fault)])),
+      actions: {
+        lazy,
+        ...Object.fromEntries(Object.entries({ ...FAULTS, fatal }).map(([name, fault]) => [name, actionOf(fault)])),
+      },
       accept: (...given) => ledger.accept(...given),
       check: (...given) => ledger.check(...given),
       execute: (...given) => ledger.execute(...given),

@@ -11,7 +11,7 @@ test.each([false, true])(
   '[LE54] endless calls of ever new senders take about a fifth of the time (known before: %s)',
   (areKnown) => {
     const overruns = new Overruns()
-    for (let key = 0; areKnown && key < 9_000; key++) overruns.ended(`k${key}`, 0)
+    for (let key = 0; areKnown && key < 9_000; key++) overruns.ended(`k${key}`, 'propose', 0)
     let [now, wastedMs] = [0, 0]
     for (let key = 0; now < 60_000; key++, now += 10) {
       const ms = overruns.allow(call(`k${key}`), 'propose', now)
@@ -27,10 +27,21 @@ test.each([false, true])(
 
 test('[LE54] a known sender keeps its limit, and a voter gives a refused transaction its own', () => {
   const overruns = new Overruns()
-  overruns.ended('ann', 0)
+  overruns.ended('ann', 'propose', 0)
   overruns.exceeded(call('eve'), 'propose', { entry: 'plan', ms: 400, overrun }, 0)
   const allowed = ['ann', 'bob', 'eve'].map((sender) => overruns.allow(call(sender), 'admit', 1))
   expect([...allowed, overruns.allow(call('eve'), 'vote', 1)]).toEqual([CALL_MS.full, 21, overrun, CALL_MS.vote])
+})
+
+test('[LE54] a flood of endless queries leaves time for the other kinds, also for one that is new', () => {
+  const overruns = new Overruns()
+  for (let now = 0; now < 20_000; now += 10) {
+    const endless = call('loop', 'query', `loop/${now}`)
+    const ms = overruns.allow(endless, 'query', now)
+    if (!(ms instanceof Overrun)) overruns.exceeded(endless, 'query', { entry: 'query', ms, overrun }, now)
+    expect(overruns.allow(call('record', 'query'), 'query', now)).not.toBeInstanceOf(Overrun)
+  }
+  expect(overruns.allow(call('new', 'query'), 'query', 30_000), 'nothing is owed').toBe(CALL_MS.full)
 })
 
 test('[HO6] one end of the node bans the sender for an hour, and two ban the action', () => {

@@ -217,6 +217,16 @@ test('[SE5] readers are added and removed, and a new key takes over, with the sa
   expect(envelopeIn((await recordOf('shared')).value)!.digest).toBe(envelopeIn(before.value)!.digest)
 })
 
+test('[SE5] a record that two writers must sign is resealed by a proposal', async () => {
+  const [a, b] = [await newReader(), await newReader()]
+  const writers = { parties: [SELLER.publicKey, a.pair.publicKey].sort(), threshold: 2 }
+  await run(SELLER, sealFor('joint', a), { kind: 'give', key: 'joint', writers })
+  const { transaction } = await baton.resealRecord(client, SELLER, 'joint', a.key, { add: [b.name] })
+  expect(await textFor('joint', b.key)).toBe('NOT_A_READER')
+  await run(a.pair, { kind: 'approve', proposal: transaction! })
+  expect(await textFor('joint', b.key)).toBe(TEXT)
+})
+
 test('[SE6] an auditor verifies one version with genesis alone, and no other text', async () => {
   const a = await newReader()
   await run(SELLER, sealFor('audited', a), { ...sealFor('beside', a), value: 'a secret' })

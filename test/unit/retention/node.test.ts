@@ -64,7 +64,8 @@ test('[AR1, RT7] a node drops no block that its archive lacks, or that a peer ne
   const { store } = network
   const archived = (to: number) => store.apply([writeArchived('here', { from: 1 as Height, to: to as Height })])
   archived(5)
-  dropIn(network, { folder: 'here' }, { neededByPeers: () => 11 })
+  const node = dropIn(network, { folder: 'here' }, { neededByPeers: () => 11 }, { now: () => 0 })
+  node.carried.archiveCheckedAt = 0
   await vi.waitUntil(() => firstBlock(store) > 1, SLOWLY)
   expect(firstBlock(store)).toBe(6)
   archived(19)

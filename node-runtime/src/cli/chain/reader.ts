@@ -54,6 +54,12 @@ export async function reseal(record: string, options: Options['reader']['reseal'
   const pair = await clientKeyOf(options)
   const done = await withProvingClient(options, (client) => resealRecord(client, pair, record, keys, { add, remove }))
   if (options.json) return printJson({ key: record, ...done })
+  if (done.proposedUntil !== undefined) {
+    print(
+      `Several writers must sign ${record}, so version ${done.version} is proposed. Up to block ${done.proposedUntil}, the others approve it with this line for baton submit:`,
+    )
+    return print(JSON.stringify({ approve: { proposal: done.transaction } }))
+  }
   const already = done.transaction === null ? ' already' : ''
   print(`Version ${done.version} of ${record} is${already} sealed for the present keys of ${done.readers.join(', ')}.`)
   if (remove !== undefined) print('A reader that was removed can still open the earlier versions, with the same text.')

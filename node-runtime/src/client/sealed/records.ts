@@ -39,7 +39,11 @@ export interface Resealed {
   readonly version: number
   /** Null: the record was sealed for exactly these keys already, and is unchanged. */
   readonly transaction: Hash | null
+  /** Several writers must sign: `transaction` is a proposal, and `version` exists once they have approved it, up to this height. */
+  readonly proposedUntil?: Height
 }
+
+const PROPOSAL_HEIGHTS = 1_000_000
 
 const changeSchema = z.strictObject({
   add: z.array(readerName).default([]),
@@ -111,11 +115,14 @@ export async function resealRecord(
     return { readers, version: record.version, transaction: null }
   }
   const put = { kind: 'put', key, value: await seal(place, found, recipients), ifVersion: record.version } as const
-  const { transaction } = await executed(client, pair, { record: key }, [put], {
+  const until = (found.height + PROPOSAL_HEIGHTS) as Height
+  const isShared = (record.writers?.threshold ?? 1) > 1
+  const action = isShared ? ({ kind: 'propose', until, actions: [put] } as const) : put
+  const { transaction } = await executed(client, pair, { record: key }, [action], {
     NOT_AUTHORIZED: 'sign with a key of a writer: `baton query record` shows them',
     VERSION_CONFLICT: 'the record has been written meanwhile: read it, and repeat the change if it is still needed',
   })
-  return { readers, version: record.version + 1, transaction }
+  return { readers, version: record.version + 1, transaction, ...(isShared && { proposedUntil: until }) }
 }
 
 export function noRecord(key: string, version?: number): BatonError {

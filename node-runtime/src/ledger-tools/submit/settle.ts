@@ -1,6 +1,5 @@
 /** Finds the outcome of the transactions that an earlier run has left open, by sending them again (CLI7). */
 
-import { statSync } from 'node:fs'
 import { fromBase64Url } from '@baton/shared/base/crypto/bytes'
 import { BatonError } from '@baton/shared/base/errors'
 import { HASH_PATTERN, type Hash } from '@baton/shared/base/ids'
@@ -142,7 +141,7 @@ async function withoutBlocks({ archived, planned, progress }: Settling, sent: Se
   const { actions, first, until } = contentOf(sent)
   const endsWithOnce = sent.lines.length === 1 && actions.at(-1)?.kind === 'once'
   // The ledger refuses a reference that it has executed, for as long as it keeps it. Versions before 0.5.0 have noted no time.
-  const isKept = Date.now() - (sent.at ?? statSync(progress.file).birthtimeMs) < (LIMITS.referenceDays - 1) * DAY_MS
+  const isKept = sent.at !== undefined && Date.now() - sent.at < (LIMITS.referenceDays - 1) * DAY_MS
   if (
     isKept &&
     (endsWithOnce || (actions.length > 0 && actions.every((action) => hasReference(action as OwnedAction))))

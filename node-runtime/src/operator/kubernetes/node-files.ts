@@ -3,6 +3,7 @@
  * and `baton.toml` itself with the pod's paths and addresses.
  */
 
+import { isUtf8 } from 'node:buffer'
 import { existsSync, readdirSync, readFileSync, statSync } from 'node:fs'
 import { basename, dirname, extname, isAbsolute, join } from 'node:path'
 import { BatonError } from '@baton/shared/base/errors'
@@ -143,11 +144,11 @@ function moduleFiles(config: NodeConfig, roomBytes: number) {
     (a, b) => Number(b === genesis.module) - Number(a === genesis.module),
   )) {
     const { bytes } = readInstalled(dataFolder, hash)
-    if (hash === genesis.module || bytesOf(files) + bytes.length <= roomBytes)
+    if (isUtf8(bytes) && (hash === genesis.module || bytesOf(files) + bytes.length <= roomBytes))
       files[pathOfModule(hash)] = Buffer.from(bytes).toString()
     else
       warnings.push(
-        `the module ${hash} does not fit into the ConfigMap of ${node}: install it in the running pod (docs/applications.md)`,
+        `the module ${hash} ${isUtf8(bytes) ? '' : 'is not UTF-8, so it '}does not fit into the ConfigMap of ${node}: install it in the running pod (docs/applications.md)`,
       )
   }
   return { files, warnings }

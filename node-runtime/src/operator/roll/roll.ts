@@ -49,6 +49,8 @@ export class Roll {
   #master: string | null = null
   /** The alerts that a restarted node may have. */
   #tolerated: readonly string[] = []
+  /** The alerts of each node that has not had its restart. Undefined: its version does not tell them. */
+  readonly #before = new Map<string, readonly string[] | undefined>()
   readonly restarted: string[] = []
 
   constructor(plan: RollPlan, ports: RollPorts) {
@@ -104,6 +106,8 @@ export class Roll {
     const alerts = [...this.#seen.values()].flatMap((seen) => (seen.kind === 'running' ? [seen.alerts ?? []] : []))
     // An alert of the setup that only some nodes have may come from an earlier run, and this run would carry it to the others.
     this.#tolerated = alerts.flat().filter((code) => !comesWithSetup(code) || alerts.every((its) => its.includes(code)))
+    for (const [node, seen] of this.#seen)
+      if (seen.kind === 'running' && !this.#isDone(node)) this.#before.set(node, seen.alerts)
     if (this.#seen.size < 2) {
       throw new BatonError(
         commandCode('ROLL_STOPPED'),
@@ -237,7 +241,8 @@ export class Roll {
   #worse(): string | null {
     for (const [node, seen] of this.#seen) {
       if (seen.kind !== 'running' || !this.#isDone(node)) continue
-      const counts = (code: string) => isFault(code, seen.role !== 'master') || comesWithSetup(code)
+      const had = (code: string) => this.#before.has(node) && (this.#before.get(node)?.includes(code) ?? true)
+      const counts = (code: string) => isFault(code, seen.role !== 'master') || (comesWithSetup(code) && !had(code))
       const codes = (seen.alerts ?? []).filter((code) => counts(code) && !this.#tolerated.includes(code))
       if (codes.length > 0)
         return `${node} reports ${codes.join(', ')} after its restart. baton status has the remedy; if another restart fixes it, add --first ${node}`

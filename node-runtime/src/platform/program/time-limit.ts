@@ -1,9 +1,15 @@
 /** Stops synchronous code, also a regular expression, and a loop that catches errors. */
+import { setFlagsFromString } from 'node:v8'
 import { type Context, createContext, Script } from 'node:vm'
 
 export const TIMED_OUT = Symbol('timed out')
 
 let runner: { readonly script: Script; readonly context: Context } | undefined
+
+/** The optimizer of Node 24 can remove the check for interrupts from a loop that it unrolls. Call this before the code is hot. */
+export function keepLoopsStoppable(): void {
+  setFlagsFromString('--no-turboshaft-loop-unrolling')
+}
 
 /** No `finally` of the stopped code runs. Each call starts a thread for its timer. */
 export function withinMs<Result>(timeout: number, run: () => Result): Result | typeof TIMED_OUT {

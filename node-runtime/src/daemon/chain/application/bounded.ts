@@ -21,8 +21,9 @@ import { CALL_MS, type ModuleCall, Overruns } from '@baton/shared/core/chain/exe
 import { applicationActions, type SignedTransaction } from '@baton/shared/core/chain/types'
 import { threadWorkMs } from '../../../platform/processor-wait.ts'
 import { PULSE } from '../../../platform/program/pulse.ts'
-import { TIMED_OUT, withinMs } from '../../../platform/program/time-limit.ts'
+import { keepLoopsStoppable, TIMED_OUT, withinMs } from '../../../platform/program/time-limit.ts'
 import type { ModuleDeath } from '../../host/last-ends.ts'
+import { Instances } from './instances.ts'
 import { ALLOCATION_BYTES_MAX, watchAllocations } from './large-allocations.ts'
 import { leaveModuleCode } from './log-faults.ts'
 import { leaveSeal } from './sealed.ts'
@@ -35,23 +36,30 @@ const QUERY_FACTOR = 3
 const LOGGED = { told: 10, windowMs: 60_000 as Ms, sources: 8 }
 
 /** Of the bounded call that runs. `excess` counts also if the module catches the error. */
-let running: { entry: string; excess: string | null } | null = null
+let running: { entry: string; excess: string | null; spent: Map<string, number> | null } | null = null
 
 export interface BoundPorts {
   readonly module: string
   readonly log: Pick<Log, 'error'>
   /** Asked at the first call. */
   readonly deaths: () => readonly ModuleDeath[]
+  /** Another instance of the module. */
+  readonly load: () => Promise<Application>
 }
 
-export function bounded(application: Application, ports: BoundPorts): MaybeBounded {
+export async function bounded(application: Application, ports: BoundPorts): Promise<MaybeBounded> {
+  keepLoopsStoppable()
+  const instances = new Instances(application, await ports.load(), ports.load)
   PULSE.noteModule()
   watchAllocations((method) => {
     if (running === null) return
     running.excess ??= `needs more than ${ALLOCATION_BYTES_MAX / 2 ** 20} MiB in one ${method}()`
     throw new RangeError(running.excess)
   })
-  return withMethods(withEachCall(application, watched), { [BOUND]: new TimedBound(ports) } as Partial<MaybeBounded>)
+  const routed = instances.routed(() => running !== null)
+  return withMethods(withEachCall(routed, watched), {
+    [BOUND]: new TimedBound(ports, instances),
+  } as Partial<MaybeBounded>)
 }
 
 function watched<Result>(run: () => Result, entry?: string): Result {
@@ -60,12 +68,16 @@ function watched<Result>(run: () => Result, entry?: string): Result {
     running.entry = entry
     PULSE.at(entry)
   }
+  const { spent } = running
+  const began = spent === null ? 0 : performance.now()
   try {
     return run()
   } catch (error) {
     // The depth at which the stack ends differs between nodes, so it must not become a receipt.
     if (error instanceof RangeError && /call stack/.test(error.message)) running.excess ??= 'overflows the stack'
     throw error
+  } finally {
+    spent?.set(running.entry, (spent.get(running.entry) ?? 0) + performance.now() - began)
   }
 }
 
@@ -74,14 +86,28 @@ const now = () => performance.timeOrigin + performance.now()
 
 class TimedBound implements ModuleBound {
   readonly #ports: BoundPorts
+  readonly #instances: Instances
+  /** The time of each entry in the block that is being proposed. */
+  readonly #spent = new Map<string, number>()
   readonly #logged = new EventBudget<string>(LOGGED)
   #known: Overruns | undefined
   /** When the slice with the shared timer began; null outside one. */
   #sharedSince: number | null = null
   #sharesFrom = 0
 
-  constructor(ports: BoundPorts) {
+  constructor(ports: BoundPorts, instances: Instances) {
     this.#ports = ports
+    this.#instances = instances
+  }
+
+  get isIntact(): boolean {
+    return this.#instances.isIntact
+  }
+
+  hasTimeFor(signed: SignedTransaction): boolean {
+    for (const [entry, ms] of this.#spent)
+      if (ms > CALL_MS.block && callOf(signed).entries.includes(entry)) return false
+    return true
   }
 
   get #overruns(): Overruns {
@@ -102,10 +128,14 @@ class TimedBound implements ModuleBound {
   }
 
   *sliced<Result>(begin: () => LongWork<Result>): LongWork<Result> {
-    for (let steps = begin(); ; yield) {
+    const anew = () => {
+      this.#spent.clear()
+      return begin()
+    }
+    for (let steps = anew(); ; yield) {
       if (now() < this.#sharesFrom || !this.#overruns.isCalm(now())) return yield* steps
       const next = this.#shared(steps)
-      if (next === TIMED_OUT) steps = begin()
+      if (next === TIMED_OUT) steps = anew()
       else if (next.done === true) return next.value
     }
   }
@@ -128,7 +158,7 @@ class TimedBound implements ModuleBound {
   #shared<Result>(steps: LongWork<Result>) {
     this.#sharedSince = now()
     try {
-      const next = stoppable(SHARED.ms, () => slice(steps))
+      const next = this.#stoppable(SHARED.ms, () => slice(steps))
       if (next === TIMED_OUT) this.#sharesFrom = now() + SHARED.pauseMs
       return next
     } finally {
@@ -138,28 +168,45 @@ class TimedBound implements ModuleBound {
 
   /** @param limit null under the shared timer */
   #run<Result>(call: ModuleCall, purpose: Purpose, limit: number | null, run: () => Result): Result | Overrun {
-    const own = { entry: call.entries[0]!, excess: null as string | null }
+    const own = {
+      entry: call.entries[0]!,
+      excess: null as string | null,
+      spent: purpose === 'propose' ? this.#spent : null,
+    }
     const began = limit === null ? 0 : threadWorkMs()
     let result: Result | typeof TIMED_OUT = TIMED_OUT
     running = own
     PULSE.enter(this.#ports.module, call.id, call.sender)
     try {
-      result = limit === null ? run() : stoppable(limit, run)
+      result = limit === null ? run() : this.#stoppable(limit, run)
     } catch (error) {
       if (own.excess === null) throw error
     } finally {
+      if (own.excess !== null) this.#instances.stopped()
       running = null
       PULSE.leave()
     }
     const ms = limit === null ? 0 : threadWorkMs() - began
     const isLate = result === TIMED_OUT || ms > CALL_MS.vote
     if (!isLate && own.excess === null) {
-      if (purpose !== 'admit') this.#overruns.ended(call.sender, this.#sharedSince ?? now())
+      this.#overruns.ended(call.sender, purpose, this.#sharedSince ?? now())
       return result as Result
     }
     // A call that has hardly had the processor is not shown to be too long.
     const excess = own.excess ?? (ms > limit! / 4 ? `takes more than ${limit} ms` : null)
     return this.#exceeded(call, purpose, own.entry, isLate ? Math.max(ms, limit ?? 0) : ms, excess)
+  }
+
+  /** Does what the `finally` blocks around a call would have done. */
+  #stoppable<Result>(ms: number, run: () => Result): Result | typeof TIMED_OUT {
+    const result = withinMs(ms, run)
+    if (result !== TIMED_OUT) return result
+    if (running !== null) this.#instances.stopped()
+    running = null
+    PULSE.leave()
+    leaveSeal()
+    leaveModuleCode()
+    return result
   }
 
   #exceeded(call: ModuleCall, purpose: Purpose, entry: string, ms: number, excess: string | null): Overrun {
@@ -193,15 +240,4 @@ function slice<Result>(steps: LongWork<Result>) {
     const next = steps.next()
     if (next.done === true || performance.now() >= end) return next
   }
-}
-
-/** Does what the `finally` blocks around a call would have done. */
-function stoppable<Result>(ms: number, run: () => Result): Result | typeof TIMED_OUT {
-  const result = withinMs(ms, run)
-  if (result !== TIMED_OUT) return result
-  running = null
-  PULSE.leave()
-  leaveSeal()
-  leaveModuleCode()
-  return result
 }

@@ -22,15 +22,16 @@ const METHODS = ['check', 'execute', 'query'] as const
 
 /**
  * The application that a configuration names, as it is: its module can import others, and nothing is sealed.
+ * @param instance the end of its URL; another one runs the file anew
  * @throws BatonError APPLICATION_INVALID when the module cannot be loaded, fails, has a wrong interface, or is not the one of genesis
  */
-export async function loadApplication({
-  genesis,
-  applicationFile: file,
-}: Pick<NodeConfig, 'genesis' | 'applicationFile'>): Promise<Application> {
+export async function loadApplication(
+  { genesis, applicationFile: file }: Pick<NodeConfig, 'genesis' | 'applicationFile'>,
+  instance = '',
+): Promise<Application> {
   if (file === null)
     return ofGenesis(new RecordsAndTransfers(genesis), genesis, `the built-in application, ${RECORDS_AND_TRANSFERS}`)
-  const module = await imported(file, () => import(pathToFileURL(file).href))
+  const module = await imported(file, () => import(pathToFileURL(file).href + instance))
   return ofGenesis(await created(module, file, genesis), genesis, file)
 }
 

@@ -1,5 +1,6 @@
 /** LE38: the applications of one node: that of the first blocks, and the modules in its data folder. */
 
+import { randomUUID } from 'node:crypto'
 import { BatonError, messageOf } from '@baton/shared/base/errors'
 import type { Hash, Height } from '@baton/shared/base/ids'
 import type { Application } from '@baton/shared/core/chain/application'
@@ -13,8 +14,9 @@ import { readModuleFile } from './module-file.ts'
 import { installedIn, markOf, notedFirst, readInstalled } from './module-folder.ts'
 
 type Config = Pick<NodeConfig, 'genesis' | 'applicationFile' | 'dataFolder'>
-/** `module` is null for the built-in application. */
-type Wrap = (application: Application, module: Hash | null) => Application
+/** `module` is null for the built-in application. `load` makes another instance. */
+type Wrap = (application: Application, module: Hash | null, load: Load) => Application | Promise<Application>
+type Load = () => Promise<Application>
 
 export class NodeApplications implements Applications {
   readonly application: Application
@@ -33,11 +35,11 @@ export class NodeApplications implements Applications {
   static async open(config: Config, wrap: Wrap = (application) => application): Promise<NodeApplications> {
     const { genesis, applicationFile } = config
     const configured = applicationFile === null ? null : readModuleFile(applicationFile)
-    const application = await firstApplication(config, configured)
+    const load = loaderOfFirst(config, configured)
     const opened = new NodeApplications(
       config,
       wrap,
-      wrap(application, genesis.module ?? configured?.hash ?? null),
+      await wrap(await load(), genesis.module ?? configured?.hash ?? null, load),
       configured,
     )
     await opened.look()
@@ -64,7 +66,8 @@ export class NodeApplications implements Applications {
       if (this.failed.has(hash) && this.#tried.get(hash) === mark) continue
       this.#tried.set(hash, mark)
       try {
-        this.modules.set(hash, this.#wrap(await loadModule(readInstalled(dataFolder, hash), genesis), hash))
+        const load = () => loadModule(readInstalled(dataFolder, hash), genesis)
+        this.modules.set(hash, await this.#wrap(await load(), hash, load))
         this.failed.delete(hash)
       } catch (error) {
         this.failed.set(hash, messageOf(error))
@@ -90,13 +93,13 @@ export function lacksFirstModule({ genesis: { module }, dataFolder, applicationF
   return applicationFile === null || readModuleFile(applicationFile).hash !== module
 }
 
-async function firstApplication(config: Config, configured: ModuleFile | null): Promise<Application> {
+function loaderOfFirst(config: Config, configured: ModuleFile | null): Load {
   const { genesis, dataFolder } = config
   const installed = installedIn(dataFolder)
   const { module } = genesis
   if (module !== undefined) {
-    if (configured?.hash === module) return loadModule(configured, genesis)
-    if (installed.includes(module)) return loadModule(readInstalled(dataFolder, module), genesis)
+    if (configured?.hash === module) return () => loadModule(configured, genesis)
+    if (installed.includes(module)) return () => loadModule(readInstalled(dataFolder, module), genesis)
     const has = configured === null ? 'this node does not have it' : `${configured.file} is ${configured.hash}`
     throw lacking({ module, from: 1 as Height }, has)
   }
@@ -107,7 +110,13 @@ async function firstApplication(config: Config, configured: ModuleFile | null): 
       remedy: `${noted === null ? 'remove the setting' : `put back the module ${noted}`}: the node changes by itself at the agreed height`,
     })
   }
-  return loadApplication(config)
+  let loaded = 0
+  return async () => {
+    if (configured === null || loaded++ === 0) return loadApplication(config)
+    if (readModuleFile(configured.file).hash !== configured.hash)
+      throw new BatonError('APPLICATION_INVALID', `${configured.file} has changed since this node started`)
+    return loadApplication(config, `#${randomUUID()}`)
+  }
 }
 
 function lacking({ module, from }: AgreedModule, why: string): BatonError {

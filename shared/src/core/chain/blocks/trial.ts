@@ -58,7 +58,7 @@ export class Trial {
   readonly #application: Application
   readonly #tip: Chain['tip']
   /** What was taken, in order. An action about members has no run. */
-  readonly #taken: { readonly id: Hash; readonly run: Run | null }[] = []
+  readonly #taken: { readonly id: Hash; readonly run: Run | null; readonly isExact: boolean }[] = []
   #index = 0
 
   /** Null: version 1 has no quotas, and the first block of version 2 can be executed only with all that `earlierRecords` finds. */
@@ -108,7 +108,7 @@ export class Trial {
           ? this.#run(signed, { id, height, index: this.#index, time, rules }, workLimit, purpose)
           : this.#change(transaction.sender, action)
       if (outcome !== null && 'kind' in outcome) return outcome
-      this.#taken.push({ id, run: outcome })
+      this.#taken.push({ id, run: outcome, isExact: this.#bound?.isIntact !== false })
       this.#index++
       return null
     } catch (error) {
@@ -117,6 +117,10 @@ export class Trial {
       this.work += workLimit
       return { kind: 'harmful', code: 'UNREADABLE', why: messageOf(error) }
     }
+  }
+
+  hasTimeFor(signed: SignedTransaction): boolean {
+    return this.#bound?.hasTimeFor(signed) !== false
   }
 
   /** A transaction that is in the block though it is `unpaid` keeps its place. */
@@ -130,7 +134,7 @@ export class Trial {
    */
   runsOf(tip: Chain['tip'], time: number, transactions: readonly SignedTransaction[]): readonly (Run | null)[] {
     if (this.rules < 4 || tip !== this.#tip || time !== this.#place.time) return []
-    const differs = this.#taken.findIndex(({ id }, index) => id !== transactions[index]?.id)
+    const differs = this.#taken.findIndex(({ id, isExact }, index) => !isExact || id !== transactions[index]?.id)
     return this.#taken.slice(0, differs === -1 ? undefined : differs).map(({ run }) => run)
   }
 
@@ -139,7 +143,11 @@ export class Trial {
       this.#bound?.call(signed, purpose, () =>
         runTransaction(signed, context, this.#state, this.#application, workLimit),
       ) ?? runTransaction(signed, context, this.#state, this.#application, workLimit)
-    if (run instanceof Overrun) return { kind: 'harmful', code: run.code, why: run.why }
+    if (run instanceof Overrun) {
+      // The stack can end inside a read.
+      if (this.#state.storeFailure?.cause instanceof RangeError) this.#state.storeFailure = null
+      return { kind: 'harmful', code: run.code, why: run.why }
+    }
     const { receipt, writes, isAccepted, work } = run
     this.work += Math.min(work, workLimit)
     if (work > workLimit && workLimit < LIMITS.transactionWork) return LATER
@@ -190,10 +198,8 @@ export class Selection {
     const left = LIMITS.blockWork - work
     if (left < PRICES.change || this.#waiting.has(transaction.sender)) return false
     const light = Math.min(LIMITS.transactionWork, LIMITS.lightActionWork * actionsOf(transaction).length)
-    const objection = this.#trial.take(
-      signed,
-      work < LIMITS.proposedWork ? LIMITS.transactionWork : Math.min(light, left),
-    )
+    const limit = work < LIMITS.proposedWork ? LIMITS.transactionWork : Math.min(light, left)
+    const objection = this.#trial.hasTimeFor(signed) ? this.#trial.take(signed, limit) : LATER
     if (objection?.kind === 'later') this.#waiting.add(transaction.sender)
     else if (objection !== null) this.leftOut.push({ id, objection })
     return objection === null

@@ -25,6 +25,10 @@ export interface ModuleBound {
   /** Lets many calls share one timer. If that stops the work, it begins anew with a timer for each call. */
   sliced<Result>(begin: () => LongWork<Result>): LongWork<Result>
   query<Result>(path: string, steps: LongWork<Result>): LongWork<Result | Overrun>
+  /** LE56: whether a call gives what the execution of a block would. */
+  readonly isIntact: boolean
+  /** False when one of its actions has had its time in the block that is being proposed. */
+  hasTimeFor(signed: SignedTransaction): boolean
   /** Whether such a transaction has lately exceeded the bound. */
   suspects(signed: SignedTransaction): boolean
 }

@@ -19,8 +19,8 @@ export interface Death {
   readonly at: number
 }
 
-/** `full` is below `suspectAfter` of the preset `lan`, and far above the heaviest transaction of the built-in ledger. */
-export const CALL_MS = { full: 400, vote: 1_000, short: 20, perAction: 0.3 } as const
+/** `full` is below `suspectAfter` of the preset `lan`, and far above the heaviest transaction of the built-in ledger. `block`: for one action in a proposal. */
+export const CALL_MS = { full: 400, vote: 1_000, short: 20, perAction: 0.3, block: 100 } as const
 /** Calls that are stopped may take this part of the time, and so much at once. */
 const WASTE = { part: 0.2, mostMs: 1_000 }
 const SUSPECT_MS = 60_000
@@ -34,22 +34,25 @@ export class Overruns {
   readonly #refused = new Map<string, { readonly overrun: Overrun; readonly until: number; readonly ofVote: boolean }>()
   /** Senders whose calls ended in time while nothing was suspect. */
   readonly #known = new Set<string>()
+  /** Senders of a call that was stopped. */
+  readonly #wasters = new Set<string>()
   /** When the wasted time is paid off. */
   #paidAt = Number.NEGATIVE_INFINITY
   #calmAt = Number.NEGATIVE_INFINITY
+  readonly #bansEnd: number
 
   constructor(deaths: readonly Death[] = []) {
     this.#deaths = deaths
-    for (const { at } of deaths) this.#calmAt = Math.max(this.#calmAt, at + BAN_MS)
+    this.#bansEnd = Math.max(...deaths.map(({ at }) => at + BAN_MS))
   }
 
   /** Then every call gets its full time, unless it is `fatal`. */
   isCalm(now: number): boolean {
-    return now >= this.#calmAt
+    return now >= this.#calmAt && now >= this.#bansEnd
   }
 
   fatal(id: string): Overrun | null {
-    return this.#deaths.some((death) => death.id === id)
+    return this.#deaths.some((death) => death.id === id && death.entry !== 'query')
       ? new Overrun('MODULE_LIMIT', 'it has ended this node before')
       : null
   }
@@ -69,16 +72,16 @@ export class Overruns {
     if (banned !== null || suspect === undefined) return banned ?? CALL_MS.full
     const owedMs = (this.#paidAt - now) * WASTE.part
     const isKnown = this.#known.has(call.sender)
-    if (owedMs > (isKnown ? 2 : 1) * WASTE.mostMs)
+    if (owedMs > (isKnown ? 2 : this.#wasters.has(call.sender) ? 0.8 : 1) * WASTE.mostMs)
       return new Overrun('MODULE_BUSY', `too many calls of ${suspect} exceed their limit, so others must wait`)
-    if (isKnown && owedMs < WASTE.mostMs + CALL_MS.full) return CALL_MS.full
+    if (owedMs <= (isKnown ? WASTE.mostMs + CALL_MS.full : 0)) return CALL_MS.full
     return Math.ceil(CALL_MS.short + CALL_MS.perAction * call.entries.length)
   }
 
-  /** Only for a call that was executed, which admission does not do. */
-  ended(sender: string, now: number): void {
-    if (!this.isCalm(now) || this.#known.has(sender)) return
-    if (this.#known.add(sender).size > REMEMBERED) this.#known.delete(this.#known.values().next().value!)
+  /** Admission executes nothing. Anybody can make keys, but the kinds of queries are those of the module. */
+  ended(sender: string, purpose: Purpose, now: number): void {
+    if (purpose === 'admit' || this.#known.has(sender)) return
+    if (now >= this.#calmAt || (purpose === 'query' && !this.#wasters.has(sender))) remember(this.#known, sender)
   }
 
   exceeded(
@@ -94,17 +97,23 @@ export class Overruns {
     this.#calmAt = Math.max(this.#calmAt, until, this.#paidAt)
     if (overrun.code === 'MODULE_BUSY') return
     this.#known.delete(call.sender)
+    remember(this.#wasters, call.sender)
     this.#refused.set(call.id, { overrun, until, ofVote: purpose === 'vote' })
     if (this.#refused.size > REMEMBERED) this.#refused.delete(this.#refused.keys().next().value!)
   }
 
   /** Every transaction passes `accept`, so that is never banned. */
-  #banned({ sender, entries }: ModuleCall, now: number): Overrun | null {
+  #banned({ id, sender, entries }: ModuleCall, now: number): Overrun | null {
     const recent = this.#deaths.filter(({ at }) => now - at < BAN_MS)
     const entry = entries.find((one) => one !== 'accept' && recent.filter((death) => death.entry === one).length > 1)
-    const whose = entry ?? recent.find((death) => death.sender === sender)?.sender
+    const whose =
+      entry ?? recent.find((death) => (death.entry === 'query' ? death.id === id : death.sender === sender))?.sender
     return whose === undefined
       ? null
       : new Overrun('MODULE_LIMIT', `a call of ${whose} has ended this node within the last hour`)
   }
+}
+
+function remember(senders: Set<string>, sender: string): void {
+  if (senders.add(sender).size > REMEMBERED) senders.delete(senders.values().next().value!)
 }

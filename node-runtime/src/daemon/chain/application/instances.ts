@@ -1,0 +1,58 @@
+/**
+ * LE56: a call that is stopped can leave the memory of its module half changed, such as a table that is built at its first use. So the calls that can be
+ * stopped go to a second instance of the module, and decided blocks to one that is never stopped.
+ */
+
+import type { Application, OwnAction } from '@baton/shared/core/chain/application'
+import { withMethods } from './with-methods.ts'
+
+/** Node never frees an imported module, so the wait for a new instance doubles. */
+const RENEW_MS = { first: 100, most: 3_600_000 }
+
+export class Instances {
+  /** Whether no call into the second instance was stopped. */
+  isIntact = true
+  readonly #first: Application
+  #second: Application
+  readonly #load: () => Promise<Application>
+  #waitMs = RENEW_MS.first
+
+  constructor(first: Application, second: Application, load: () => Promise<Application>) {
+    this.#first = first
+    this.#second = second
+    this.#load = load
+  }
+
+  routed(canBeStopped: () => boolean): Application {
+    const first = this.#first
+    const chosen = () => (canBeStopped() ? this.#second : first)
+    const actions = Object.entries(first.actions ?? {}).map(([name, action]): [string, OwnAction] => [
+      name,
+      { arguments: action.arguments, execute: (...given) => chosen().actions![name]!.execute(...given) },
+    ])
+    return withMethods(first, {
+      actions: Object.fromEntries(actions),
+      check: (...given) => chosen().check(...given),
+      execute: (...given) => chosen().execute(...given),
+      query: (...given) => chosen().query(...given),
+      ...(first.accept && { accept: (...given) => chosen().accept!(...given) }),
+      ...(first.canRead && { canRead: (...given) => chosen().canRead!(...given) }),
+    })
+  }
+
+  stopped(): void {
+    if (!this.isIntact) return
+    this.isIntact = false
+    // The caller may still run under a timer.
+    process.nextTick(() => this.#renewLater())
+  }
+
+  #renewLater(): void {
+    const take = (loaded: Application) => {
+      this.#second = loaded
+      this.isIntact = true
+    }
+    setTimeout(() => this.#load().then(take, () => this.#renewLater()), this.#waitMs).unref()
+    this.#waitMs = Math.min(2 * this.#waitMs, RENEW_MS.most)
+  }
+}
