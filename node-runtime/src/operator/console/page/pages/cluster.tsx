@@ -132,7 +132,7 @@ function Readiness({ seen, facts }: Shown) {
       </Verdict>
     )
   return (
-    <Verdict tone="warn" says={diagnosis.problems['no-failover'](cluster)}>
+    <Verdict tone="warn" says={diagnosis.problems['no-failover'](cluster, false)}>
       {outcome === 'recovers' ? texts.recovery : texts.missing(whyStops(reasons))}
     </Verdict>
   )
