@@ -29,7 +29,7 @@ test('the first load has at most 60 kB with gzip in each language, the proof che
     expect(files['index.html']!.match(/chunk-\w+\.js/g)!.filter((ahead) => !first.has(ahead))).toEqual([])
     expect(bytes(first)).toBeLessThanOrEqual(60_000)
   }
-  for (const page of named(/^(availability|members|ledger|transaction|what-if)-/))
+  for (const page of named(/^(availability|events|members|ledger|transaction|what-if)-/))
     expect(bytes([page])).toBeLessThanOrEqual(5_000)
   expect(bytes(named(/^check-/))).toBeLessThanOrEqual(45_000)
   for (const [name, text] of Object.entries(files)) expect(text.includes('crypto.subtle.'), name).toBe(false)

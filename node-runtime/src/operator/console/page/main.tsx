@@ -4,7 +4,6 @@ import { effect } from '@preact/signals'
 import { type FunctionComponent, render } from 'preact'
 import { useErrorBoundary, useLayoutEffect, useRef } from 'preact/hooks'
 import { Cluster } from './pages/cluster.tsx'
-import { Events } from './pages/events.tsx'
 import { Now } from './pages/now.tsx'
 import { SignIn } from './pages/sign-in.tsx'
 import { Awaited, Mark, Refused, Said, Verdict } from './parts/elements.tsx'
@@ -29,7 +28,7 @@ const PAGES: { readonly [Name in PageName]?: FunctionComponent<{ seen: Overview 
     ledger: onDemand(() => import('./pages/ledger.tsx')),
     transaction: onDemand(() => import('./pages/transaction.tsx')),
   }),
-  events: Events,
+  events: onDemand(() => import('./pages/events.tsx')),
   ...(place === 'control-plane' && { 'sign-in': SignIn }),
 }
 const NAMES = Object.keys(PAGES) as readonly PageName[]

@@ -42,7 +42,7 @@ const GROUPS = new Map<'switches' | 'acts' | 'refusals', typeof EVENT_KINDS>([
 /** No cluster can have this name. */
 const NETWORK_LOG = '_network'
 
-export function Events({ seen }: { seen: Overview }) {
+export function Page({ seen }: { seen: Overview }) {
   const { events: texts, needsToken } = t()
   const { parameters } = route.value
   const clusters = operators.value.map(({ cluster }) => cluster).sort()
