@@ -397,7 +397,7 @@ const TABLE = {
     notify: 'warn',
     blocksHome: false,
     traits: ['starts-at-zero', 'of-ledger', 'quoted'],
-    fix: ['fix-setting'],
+    fix: ['decide', 'fix-setting'],
     setting: 'history.lastCopy',
     meaning:
       'This node [drops old blocks](retention.md#the-last-copy), or will, and no node that it knows keeps or archives them. It waits for an hour, unless its disk is short.',
@@ -408,7 +408,8 @@ const TABLE = {
     notify: 'warn',
     blocksHome: false,
     traits: ['starts-at-zero', 'of-ledger', 'quoted'],
-    fix: ['decide'],
+    fix: ['decide', 'fix-setting'],
+    setting: 'archive.from',
     meaning:
       'The [archive](archives.md#a-gap) folder lacks blocks that this node does not have. The message names them.',
     remedy: 'Bring their files into the folder. If they are kept elsewhere, or are lost, set `archive.from`.',

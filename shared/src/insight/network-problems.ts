@@ -56,8 +56,8 @@ function ofUnheard(overview: Overview, broken: boolean): readonly Finding[] {
   return sites.flatMap((site) => {
     const code = !controlPlaneUp && site === controlPlaneSiteOf(overview) ? 'control-site-down' : 'site-down'
     const unheard = down.filter((node) => node.site === site)
-    // Each host of a validator is a site of its own, and the problem of its node says more.
-    if (code === 'site-down' && unheard.length === 1 && validatorOf(overview) !== null) return []
+    // One silent node shows nothing about its site, and its own problem says more.
+    if (code === 'site-down' && unheard.length === 1) return []
     return problem(code, null, site, { broken, ...unheardOf(unheard) })
   })
 }

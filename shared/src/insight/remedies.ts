@@ -79,7 +79,9 @@ function rebuildNext(clusters: readonly ClusterFacts[], fewer: readonly NodeFact
       nodesOf([cluster]).toSorted((a, b) => Number(a.role === 'master') - Number(b.role === 'master')),
     )
     .filter(({ isRebuilt }) => !isRebuilt)
-  if (next === undefined) return remedy([settle(clusters)], page)
+  if (next === undefined) {
+    return nodesOf(clusters).some(({ isRebuilt }) => isRebuilt) ? remedy([settle(clusters)], page) : remedy(page)
+  }
   return remedy([runOn(next.node, 'baton can-stop --wait 5m'), ...rebuild(next.node)], page)
 }
 
@@ -102,8 +104,11 @@ function ofCluster(scene: Scene, cluster: ClusterFacts, now: ClusterOutcome): Re
     case 'not-voting':
     case 'recovering':
       return ofObstacle(overview, cluster, now) ?? waits
-    case 'no-master':
     case 'master-unknown':
+      // Its nodes run, so only the way to them is missing.
+      if (nodes.length > 0 && nodes.every(({ up }) => up)) return remedy([act('fix-network', on)], explain)
+      return ofObstacle(overview, cluster, now) ?? remedy([act('start', [])], [act('fix-network', on)])
+    case 'no-master':
       return ofObstacle(overview, cluster, now) ?? remedy([act('start', [])], [act('fix-network', on)])
     case 'no-failover':
       if (nodesOf([cluster]).every(({ role, obstacles }) => role === 'master' || obstacles.includes('no-failover')))

@@ -1,21 +1,11 @@
 /** Runs a network with the programs of a released version (`test/released`), and upgrades them one by one. */
-import { mkdirSync, mkdtempSync, readFileSync, symlinkSync, writeFileSync } from 'node:fs'
-import { dirname, join } from 'node:path'
+import { mkdtempSync, readFileSync, writeFileSync } from 'node:fs'
+import { join } from 'node:path'
 import { expect } from 'vitest'
 import type { NetworkFiles } from '../../../node-runtime/src/operator/network/init.ts'
 import { E2eNetwork, type E2eOptions } from '../e2e/network.ts'
-import { readPacked } from './packed.ts'
-import { RELEASES, type Release, releasedPath } from './releases.ts'
-
-const ROOT = join(import.meta.dirname, '../../..')
-
-/** The Worker of 0.1.0 reads its network from variables. The harness passes it to `deployWith`, as a folder of `baton control-plane write` does. */
-const DEPLOY_WITH_VARIABLES = `
-import { env as variablesOfWorker } from 'cloudflare:workers'
-export function deployWith({ genesis, authorityChanges }) {
-  Object.assign(variablesOfWorker, { GENESIS: genesis, AUTHORITY_CHANGES: authorityChanges })
-}
-`
+import type { Release } from './releases.ts'
+import { clientIn, isFirst, programIn, unpack, withoutApiNames, workerIn } from './unpack.ts'
 
 export interface ReleasedNetwork {
   readonly network: E2eNetwork
@@ -91,31 +81,6 @@ export async function releasedClient(release: Release, folder: string): Promise<
   return { library: await import(command), command }
 }
 
-const isFirst = ({ version }: Release) => version === '0.1.0'
-const programIn = (folder: string, { commit }: Release) => join(folder, `node-runtime/${commit}/run.mjs`)
-const clientIn = (folder: string, { commit }: Release) => join(folder, `node-runtime/${commit}/client.mjs`)
-const workerIn = (folder: string, { commit }: Release) => join(folder, `worker-${commit}.js`)
-
-/** A program finds the packages that it uses as the sources do: first those of the runtime, then those of the root. */
-function unpack(folder: string): void {
-  mkdirSync(join(folder, 'node-runtime'), { recursive: true })
-  for (const path of ['node_modules', 'node-runtime/node_modules']) symlinkSync(join(ROOT, path), join(folder, path))
-  for (const release of RELEASES) {
-    const own = dirname(programIn(folder, release))
-    mkdirSync(own)
-    // A node looks for these threads beside its program.
-    for (const thread of ['copy-thread.js', 'flush-thread.js']) symlinkSync('run.mjs', join(own, thread))
-    writeFileSync(clientIn(folder, release), readPacked(releasedPath(release, 'client.js')))
-    writeFileSync(programIn(folder, release), readPacked(releasedPath(release, 'run.js')))
-    const worker = readPacked(releasedPath(release, 'worker.js'))
-    writeFileSync(workerIn(folder, release), worker + (isFirst(release) ? DEPLOY_WITH_VARIABLES : ''))
-  }
-}
-
-/** 0.1.0 does not know this setting. */
 function removeApiNames({ nodes }: NetworkFiles): void {
-  for (const { configFile } of nodes) {
-    const text = readFileSync(configFile, 'utf8')
-    writeFileSync(configFile, text.replace(/^\[api\]\n(#.*\n)*names = \[\]\n/m, ''))
-  }
+  for (const { configFile } of nodes) writeFileSync(configFile, withoutApiNames(readFileSync(configFile, 'utf8')))
 }

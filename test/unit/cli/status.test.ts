@@ -300,7 +300,11 @@ c1-n2: its disk is slow
     for (const [at, service] of services.entries())
       service.status = () => statusOf(`c${at + 1}-n1`, { chain: STALLED, resultHash: `result ${at}` as never })
     const { stdout } = await runBaton(['status', '--url', `${url(0)},${url(1)}`])
-    expect(stdout).toMatch(/^Masters have different results of the last block: c1-n1 ≠ c2-n1\.\nTHE CHAIN HAS STALLED/)
+    expect(stdout).toMatch(
+      /^Masters have different results of the last block: c1-n1 ≠ c2-n1\. \(block 9\)\nTHE CHAIN HAS STALLED/,
+    )
+    // A cluster of one node cannot be rebuilt, and waiting does not help.
+    expect(stdout).toContain('To do: See docs/applications.md#if-results-differ.')
   })
 
   it('shows one view after the other with --watch, until it is interrupted', async () => {

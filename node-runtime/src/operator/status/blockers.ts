@@ -1,7 +1,7 @@
 /** What the host of a silent node shows about why the node does not start. */
 
 import { readdirSync, readlinkSync, realpathSync, type Stats, statfsSync, statSync } from 'node:fs'
-import { dirname, join } from 'node:path'
+import { basename, dirname, join } from 'node:path'
 import { isoDate } from '@baton/shared/base/iso-date'
 import type { Blocker } from '@baton/shared/insight/overview'
 import { act, decide } from '@baton/shared/insight/steps'
@@ -54,16 +54,18 @@ function closedFile(own: OwnNode): Blocker | null {
   const { uid, gid } = userOf(own)
   if (uid === 0) return null
   const names = attempt(() => readdirSync(own.dataFolder)) ?? []
-  const closed = ['', ...names.filter((name) => /\.(db|lock|json|jsonl|jws|pem)\b|^modules$/.test(name))].find(
-    (name) => {
-      const file = statSync(join(own.dataFolder, name))
-      const needs = name === '' || /\.(db|lock)\b/.test(name) ? 0o6 : 0o4
-      return ((file.mode >> (file.uid === uid ? 6 : file.gid === gid ? 3 : 0)) & needs) !== needs
-    },
-  )
-  if (closed === undefined) return null
-  const why = `user ${uid}, who owns the node's folder, may not use ${join(own.dataFolder, closed)}`
-  return { why, step: act('fix-files', [own.node], own.dataFolder) }
+  const inData = names.filter((name) => /\.(db|lock|json|jsonl|jws|pem)\b|^(applications|node\.reserve)$/.test(name))
+  const read = [own.file, own.genesisFile, own.keyFile, own.certificateFile]
+  const closed = [own.dataFolder, ...inData.map((name) => join(own.dataFolder, name)), ...read].filter((path) => {
+    const file = statSync(path, { throwIfNoEntry: false })
+    const needs = path === own.dataFolder || /\.(db|lock|reserve)\b/.test(basename(path)) ? 0o6 : 0o4
+    return file !== undefined && ((file.mode >> (file.uid === uid ? 6 : file.gid === gid ? 3 : 0)) & needs) !== needs
+  })
+  if (closed.length === 0) return null
+  const why = `user ${uid}, who owns the node's folder, may not use ${closed.join(', ')}`
+  // One copy by root often has several files of the data folder.
+  const what = closed.every((path) => path.startsWith(own.dataFolder)) ? own.dataFolder : closed.join(', ')
+  return { why, step: act('fix-files', [own.node], what) }
 }
 
 function wrongSetting(own: OwnNode): Blocker | null {

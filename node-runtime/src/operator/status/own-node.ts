@@ -21,6 +21,7 @@ export interface OwnNode {
   readonly dataFolder: string
   readonly authorityUrl: string | null
   readonly genesisFile: string
+  readonly keyFile: string
   readonly certificateFile: string
 }
 
@@ -29,6 +30,7 @@ const schema = z.object({
   cluster: z.string(),
   data: z.string().catch('data'),
   genesis: z.string().catch('genesis.json'),
+  key: z.string().catch(''),
   certificate: z.string().catch(''),
   listen: z.object({ api: z.string(), peer: z.string().optional() }),
   authority: z.object({ url: z.string() }).optional().catch(undefined),
@@ -38,7 +40,7 @@ const schema = z.object({
 export function ownNodes(places: readonly string[] = PLACES): readonly OwnNode[] {
   return globSync([...places]).flatMap((file) => {
     try {
-      const { node, cluster, data, genesis, certificate, listen, authority } = schema.parse(readable(readText(file)))
+      const { node, cluster, data, genesis, key, certificate, listen, authority } = schema.parse(readable(readText(file)))
       const address = parseAddress(listen.api)
       if (address === null) return []
       const url = formatAddress(isWildcard(address.host) ? { ...address, host: '127.0.0.1' } : address)
@@ -49,6 +51,7 @@ export function ownNodes(places: readonly string[] = PLACES): readonly OwnNode[]
           listens: [listen.api, listen.peer ?? []].flat(),
           dataFolder: absolute(data),
           genesisFile: absolute(genesis),
+          keyFile: absolute(key),
           certificateFile: absolute(certificate),
         },
       ]

@@ -1,0 +1,313 @@
+/** Maintenance of hosts and clusters, by the commands of the manual. */
+import { existsSync, mkdirSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
+import { join } from 'node:path'
+import { setTimeout as sleep } from 'node:timers/promises'
+import { VERSION } from '../../node-runtime/src/platform/program/version.ts'
+import type { Host } from './host.ts'
+import type { OperationKind, Scene, Stage } from './kinds.ts'
+import { get, run, within } from './process.ts'
+import { Violation } from './violation.ts'
+import { CONTROL_PLANE, CommandFailed, type World } from './world.ts'
+
+export const CONFIG = ['--config', 'baton.toml']
+const EFFECT_MS_MAX = 30_000
+/** The clients make about four blocks in a second. */
+const VOTE_AHEAD = 50
+
+export const HOST_OPERATIONS: Readonly<Record<string, OperationKind>> = {
+  backup: {
+    targets: ['node', 'cluster'],
+    lasts: true,
+    stages: ({ world, hosts }) => hosts.map((host) => backup(world, host)),
+  },
+  restore: { targets: ['node'], after: 'backup', stages: restore },
+  'restore-all': { targets: [], only: 'ledger', after: 'backup', isAlone: true, lasts: true, stages: restoreAll },
+  rebuild: { targets: ['node'], stages: (scene) => [whileStopped(scene, (host) => rebuild(scene.world, host))] },
+  roll: { targets: ['cluster'], stages: (scene) => [roll(scene)] },
+  switchover: { targets: ['cluster'], stages: switchover },
+  retention: {
+    targets: ['cluster'],
+    variants: ['10s', '10s', '40s', 'off'],
+    only: 'ledger',
+    lasts: true,
+    stages: (scene) => reconfigure(scene, { 'history.keep': scene.variant === 'off' ? undefined : scene.variant }),
+  },
+  archive: {
+    targets: ['cluster'],
+    only: 'ledger',
+    lasts: true,
+    stages: (scene) =>
+      reconfigure(scene, {
+        'archive.folder': scene.world.mountShare(),
+        'archive.every': '4s',
+        'archive.from': undefined,
+      }),
+  },
+  upgrade: { targets: [], only: 'ledger', isAlone: true, lasts: true, stages: upgrade },
+  policy: { targets: ['cluster'], stages: policy },
+  key: { targets: ['node'], stages: (scene) => certify(scene, true) },
+  certificate: { targets: ['node'], stages: (scene) => certify(scene, false) },
+  'new-host': { targets: ['node'], only: 'ledger', lasts: true, stages: newHost },
+}
+
+/** A command has said that it is done. Beside a fault, the stage is repeated. */
+export async function confirm(what: string, holds: () => unknown): Promise<void> {
+  if (!(await within(EFFECT_MS_MAX, holds))) throw new CommandFailed(`it is not so that ${what}`)
+}
+
+function backup(world: World, host: Host): Stage {
+  return async () => {
+    const folder = world.path('backups', `${host.name}-${world.nextNumber()}`)
+    await world.mustOn(host, 'backup', ...CONFIG, '--out', folder)
+    const { status, text } = await world.baton(['verify', folder, '--genesis', world.genesis])
+    // The manual names the cases in which the state of a backup is only partly proven.
+    if (status !== 0 && !text.startsWith('partly proven'))
+      throw new Violation('command', `a new backup is not valid: ${text}`)
+    host.backup = folder
+  }
+}
+
+function rebuild(world: World, host: Host): Promise<unknown> {
+  return world.mustOn(host, 'rebuild', '--yes', ...CONFIG)
+}
+
+function whileStopped({ world, hosts, wait }: Scene, work: (host: Host) => Promise<unknown>): Stage {
+  const host = hosts[0]!
+  return () =>
+    host.maintain(async () => {
+      if (!world.hosts.includes(host)) return
+      await world.mustOn(host, 'can-stop', '--wait', wait())
+      await host.stop()
+      try {
+        await work(host)
+      } finally {
+        await host.start()
+      }
+    })
+}
+
+function restore(scene: Scene): readonly Stage[] {
+  const { world, hosts } = scene
+  const host = hosts[0]!
+  const putBack = async () => {
+    host.emptyDisk()
+    try {
+      host.fillDisk(host.backup!)
+    } catch (cause) {
+      host.emptyDisk()
+      throw new CommandFailed(`the backup cannot be copied: ${cause}`)
+    }
+  }
+  const replaceDatabase = async () => {
+    await rebuild(world, host)
+    const copy = ['cp', join(host.backup!, 'node.db'), host.data]
+    if ((await run(copy, host.user)).status === 0) return
+    rmSync(join(host.data, 'node.db'), { force: true })
+    throw new CommandFailed('the backup cannot be copied')
+  }
+  // The data folder of a validator may have its key.
+  return [
+    ...(host.backup ? [] : [backup(world, host)]),
+    whileStopped(scene, world.layout.isValidator ? replaceDatabase : putBack),
+  ]
+}
+
+/** Every disk is lost. A host without a backup starts empty. */
+function restoreAll({ world, hosts, clients }: Scene): readonly Stage[] {
+  const lose = async () => {
+    await Promise.all(hosts.map((host) => host.powerOff()))
+    world.losses.add('every-disk')
+    // The manual says to mount the archives first, and a new disk is not full.
+    for (const fault of world.faults) if (fault.act !== 'fix-network') world.undo(fault)
+    clients!.giveUpAbove(Math.max(...hosts.map((host) => reachOf(world, host))))
+    for (const host of hosts) {
+      host.emptyDisk()
+      if (host.backup) host.fillDisk(host.backup)
+      for (const file of world.modules) await world.mustOn(host, 'application', 'install', file, ...CONFIG)
+    }
+    await Promise.all(hosts.map((host) => host.start()))
+  }
+  return [...(hosts.some((host) => host.backup) ? [] : [backup(world, hosts[0]!)]), lose]
+}
+
+/** The last block that the backup and the archive of a host have without a gap. */
+function reachOf(world: World, { backup, settings }: Host): number {
+  if (backup === null) return 0
+  const storage = world.shares.get(String(settings['archive.folder']))
+  const ranges = (storage === undefined ? [] : readdirSync(storage).sort())
+    .filter((name) => name.endsWith('.blocks'))
+    .map((name) => name.split('-').slice(-2).map(Number.parseFloat) as [number, number])
+  const { height } = JSON.parse(readFileSync(join(backup, 'backup.json'), 'utf8')) as { height: number }
+  return ranges.reduce((reach, [first, last]) => (first <= reach + 1 ? Math.max(reach, last) : reach), height)
+}
+
+/** @param before changes a host before its restart */
+function roll({ world, cluster, wait }: Scene, more: readonly string[] = [], before?: (host: Host) => void): Stage {
+  const [since, began] = [new Date().toISOString(), performance.now()]
+  return async () => {
+    const asks = world.path(`roll-${world.nextNumber()}`)
+    mkdirSync(asks)
+    const ssh = `cd ${asks}; touch "$BATON_NODE"; while [ -e "$BATON_NODE" ]; do sleep 0.2; done`
+    const options = ['--command', ssh, '--hold', '2s', '--wait', wait(), '--since', since, ...more]
+    let isOver = false
+    const rolling = world.must('roll', cluster, ...options, ...(await world.asOperator(cluster)))
+    const over = () => (isOver = true)
+    rolling.then(over, over)
+    const restarted: Host[] = []
+    for (; !isOver; await sleep(100)) {
+      const host = world.hostsOf(cluster).find(({ name }) => existsSync(join(asks, name)))
+      if (host === undefined) continue
+      // A node that was restarted with a typo is worse than before.
+      const worse = restarted.find((other) => other.hasReadTypo)
+      if (worse)
+        throw new Violation('command', `the roll goes on to ${host.name}, although ${worse.name} has come back worse`)
+      restarted.push(host)
+      before?.(host)
+      await host.maintain(() => host.restart())
+      rmSync(join(asks, host.name))
+    }
+    await rolling
+    const missed = world.hostsOf(cluster).find(({ startedAt }) => startedAt < began)
+    if (missed) throw new Violation('command', `the roll is done, and has not restarted ${missed.name}`)
+  }
+}
+
+function reconfigure(scene: Scene, settings: Host['settings']): readonly Stage[] {
+  for (const host of scene.hosts) host.configure(settings)
+  return [roll(scene)]
+}
+
+function switchover({ world, cluster, hosts }: Scene): readonly Stage[] {
+  const newest = async () => Math.max(...(await world.statuses(hosts)).map(({ epoch }) => epoch))
+  return [
+    async () => {
+      const epoch = await newest()
+      await world.must('switchover', cluster, ...(await world.asOperator(cluster)))
+      await confirm(`${cluster} has a new master`, async () => (await newest()) > epoch)
+    },
+  ]
+}
+
+function policy({ world, cluster }: Scene): readonly Stage[] {
+  return [
+    async () => {
+      const switches = 1_000 + world.nextNumber()
+      const where =
+        cluster === world.layout.arbiter ? ['--url', await world.urlOf(cluster)] : ['--authority-url', CONTROL_PLANE]
+      const change = ['--cluster', cluster, '--switches-per-hour', String(switches), '--reason', 'soak']
+      await world.must('policy', 'change', ...change, ...where, ...world.asOwner(cluster))
+      await confirm(`${cluster} has the new policy`, async () =>
+        (await world.statuses(world.hostsOf(cluster))).some((status) => status.policy?.switchesPerHour === switches),
+      )
+    },
+  ]
+}
+
+function certify(scene: Scene, hasNewKey: boolean): readonly Stage[] {
+  const { world, cluster, hosts } = scene
+  const host = hosts[0]!
+  const next = world.path('backups', `certificate-${world.nextNumber()}.jws`)
+  const sign = async () => {
+    const rotated = hasNewKey && (await world.mustOn(host, 'key', 'rotate', ...CONFIG, '--json'))
+    const key = rotated ? [`--key=${JSON.parse(rotated.output).publicKey}`] : []
+    await world.must(
+      'node',
+      'certify',
+      '--certificate',
+      host.path('node.certificate.jws'),
+      ...key,
+      '--out',
+      next,
+      ...world.asOwner(cluster),
+    )
+  }
+  return [sign, whileStopped(scene, () => world.mustOn(host, 'key', 'install', ...CONFIG, '--certificate', next))]
+}
+
+/** A new host joins, and the target is switched off for good. The arbiter nodes of a cluster are fixed, so such a cluster only gains a host. */
+function newHost(scene: Scene): readonly Stage[] {
+  const { world, cluster, hosts, wait } = scene
+  const old = hosts[0]!
+  const [node, port] = [`${cluster}-h${world.nextNumber()}`, world.nextPort()]
+  const [folder, tokenFile] = [world.path('nodes', node), world.path(`${node}.token`)]
+  const signed = ['--cluster', cluster, '--authority-url', CONTROL_PLANE, ...world.asOwner(cluster)]
+  const join = async () => {
+    writeFileSync(tokenFile, (await world.must('token', 'create', '--site', old.site, ...signed)).output, {
+      mode: 0o600,
+    })
+    await world.must(
+      'join',
+      '--token-file',
+      tokenFile,
+      '--data',
+      folder,
+      '--node',
+      node,
+      '--host',
+      '127.0.0.1',
+      '--base-port',
+      `${port}`,
+    )
+    const host = world.add({ node, cluster, site: old.site, folder, port })
+    host.configure(old.settings)
+    await host.start()
+  }
+  const isReady = async () => (await get(`http://127.0.0.1:${port + 1}/ready`))?.status === 200
+  const retire = () =>
+    old.maintain(async () => {
+      if (world.hosts.includes(old)) await world.mustOn(old, 'can-stop', '--wait', wait())
+      await world.must('node', 'revoke', old.name, '--reason', 'replaced', '--yes', ...signed)
+      await old.stop()
+      await world.remove(old)
+    })
+  const isArbiter = cluster === world.layout.arbiter && old.name.includes('-n')
+  return [join, () => confirm(`${node} is ready`, isReady), ...(isArbiter ? [] : [retire])]
+}
+
+/** From the release of the script to the program under test, and to the newest ledger rules. */
+function upgrade(scene: Scene): readonly Stage[] {
+  const { world, hosts, clients } = scene
+  const release = hosts[0]!.release
+  if (release === null) return []
+  const install = (host: Host) => {
+    host.release = null
+  }
+  const controlPlane = async () => {
+    world.controlPlane.program = world.product.baton
+    await world.controlPlane.restart()
+  }
+  const byHand = (host: Host) => async () => {
+    install(host)
+    await host.restart()
+    await confirm('all nodes are healthy', async () =>
+      (await Promise.all(hosts.map(({ api }) => get(`http://${api}/health`)))).every((one) => one?.status === 200),
+    )
+  }
+  // `baton roll` works from 0.3.0 on.
+  const nodes =
+    release.rules < 3
+      ? hosts.toReversed().map(byHand)
+      : world.founders.map((cluster) => roll({ ...scene, cluster }, ['--to', VERSION], install))
+  const vote = (version: number) => async () => {
+    const isInForce = async () => (await world.statuses()).some(({ rules }) => (rules?.version ?? 0) >= version)
+    await voteAt(world, (at) => ['rules', 'vote', String(version), '--at', at], isInForce)
+  }
+  const votes = [2, 3, 4].filter((version) => version > release.rules).map(vote)
+  return [controlPlane, ...nodes, ...votes, () => clients!.openAccounts()]
+}
+
+/** All founders vote for one height, and the chain reaches it. */
+export async function voteAt(
+  world: World,
+  words: (at: string) => readonly string[],
+  isInForce: () => Promise<boolean>,
+): Promise<void> {
+  if (await isInForce()) return
+  const at = String((await world.height()) + VOTE_AHEAD)
+  const url = ['--url', await world.urlOf()]
+  await Promise.all(
+    world.founders.map((cluster) => world.must(...words(at), '--yes', ...url, ...world.asOwner(cluster))),
+  )
+  await within(EFFECT_MS_MAX, isInForce)
+  await confirm(`the vote has taken effect at height ${at}`, isInForce)
+}

@@ -1,0 +1,277 @@
+/**
+ * An operator who knows only what `baton status --json` prints, and the judge of that diagnosis. The operator follows the steps of the first problem, and
+ * undoes a fault only when a step names it. The judge compares each claim with the truth.
+ */
+import { setTimeout as sleep } from 'node:timers/promises'
+import type { DiagnosisSummary, ProblemSummary } from '@baton/shared/formats/diagnosis-summary'
+import type { Step } from '@baton/shared/formats/remedy'
+import type { Host } from './host.ts'
+import { get, say } from './process.ts'
+import type { Service } from './service.ts'
+import { Violation } from './violation.ts'
+import type { World } from './world.ts'
+
+const WELL_MS_MAX = 300_000
+/** For so long after a change, a diagnosis may describe the time before it. */
+const STALE_MS = 20_000
+/** A followed remedy must have ended its problem by then. Some alerts end only after 30 s without their cause. */
+const HELP_MS = 45_000
+/** The operator gives a step this long before the next try. */
+const PATIENCE_MS = 4_000
+const PAUSE_MS = { least: 1_000, most: 4_000 }
+/** These alerts are true of a busy machine, which no operator of the run can change. */
+const OF_THE_MACHINE = ['slow-node', 'timing-tight']
+
+type Act = Extract<Step, { kind: 'act' }>
+type Command = Extract<Step, { kind: 'run' }>
+/** `failed`: the step was due, and has not had its effect. `needless`: the operator has found nothing to do. */
+type Result = 'done' | 'failed' | 'needless'
+
+/** How far the operator has got with one problem. */
+interface Progress {
+  readonly firstAt: number
+  /** When a step was last due. Null: none has been. */
+  triedAt: number | null
+  hasRunCommand: boolean
+}
+
+export class Operator {
+  /** The acts and commands that have had an effect. */
+  readonly followed = new Set<string>()
+  stepsDone = 0
+  readonly #world: World
+  readonly #serves: () => Promise<boolean>
+  #diagnosis = ''
+
+  /** @param serves whether the clients are served now */
+  constructor(world: World, serves: () => Promise<boolean>) {
+    this.#world = world
+    this.#serves = serves
+  }
+
+  /** @throws Violation */
+  async makeWell(): Promise<void> {
+    const began = performance.now()
+    const progress = new Map<string, Progress>()
+    for (;;) {
+      const buggy = this.#world.services.find(({ hasHadBug }) => hasHadBug)
+      if (buggy) throw new Violation('crash', `${buggy.name} has ended with the status of a bug`)
+      const askedAt = performance.now()
+      const { well, problems: [problem] = [] } = await this.#ask()
+      if (well === true && (await this.#isTrulyWell(askedAt))) break
+      if (well !== true && problem !== undefined) {
+        const key = JSON.stringify([problem.code, problem.alert, problem.subject, problem.remedy.steps])
+        if (!progress.has(key)) progress.set(key, { firstAt: askedAt, triedAt: null, hasRunCommand: false })
+        await this.#follow(problem, progress.get(key)!, askedAt)
+      }
+      const passedMs = performance.now() - began
+      if (passedMs > WELL_MS_MAX) throw this.#violation('remedy', `the network is not well after ${WELL_MS_MAX} ms`)
+      await sleep(Math.min(PAUSE_MS.most, Math.max(PAUSE_MS.least, (askedAt - this.#world.changedAt) / 4)))
+    }
+    this.#world.losses.clear()
+  }
+
+  /** An error of a command can name a fault too. */
+  readError(text: string): void {
+    for (const fault of this.#world.faults) {
+      if (fault.act !== 'fix-setting' || fault.since() !== null || !fault.isNamedIn(text)) continue
+      say(`  the operator undoes ${fault.name}, which the error names`)
+      this.#world.undo(fault)
+      this.stepsDone++
+    }
+  }
+
+  /** Asks a node that answers. If none does, the operator logs in to a host. */
+  async #ask(on?: Host): Promise<Partial<DiagnosisSummary>> {
+    const { hosts } = this.#world
+    const [first] = await this.#world.statuses()
+    const asked = on ? undefined : hosts.find(({ name }) => name === first?.node)
+    const { output, text } = await (asked
+      ? this.#world.baton(['status', '--json', '--url', asked.api])
+      : this.#world.baton(['status', '--json'], { ...(on ?? hosts[0]!).user, uid: 0 }))
+    const diagnosis: Partial<DiagnosisSummary> = JSON.parse(output.split('\n')[0] || '{}').network?.diagnosis ?? {
+      text,
+    }
+    const said = diagnosis.well === true ? 'well' : (diagnosis.text ?? '')
+    const shape = (one: string) => one.replace(/\b\d[\d.:]*/g, '')
+    if (shape(said) !== shape(this.#diagnosis))
+      say(`  status${on ? ` on ${on.name}` : ''}: ${said.replaceAll('\n', ' | ')}`)
+    this.#diagnosis = said
+    return diagnosis
+  }
+
+  /** False while Baton cannot have noticed a fault yet. @throws Violation if it should have */
+  async #isTrulyWell(askedAt: number): Promise<boolean> {
+    const { services, faults, hosts } = this.#world
+    const unwell = [
+      ...services
+        .filter(({ runs, isFrozen }) => !runs || isFrozen)
+        .map(({ name, changedAt }) => ({ name: `${name} does not run`, since: changedAt, noticeMs: STALE_MS })),
+      ...[...faults].flatMap(({ name, since, noticeMs }) =>
+        since() === null ? [] : { name, since: since()!, noticeMs },
+      ),
+    ]
+    const overdue = unwell.find(({ since, noticeMs }) => askedAt - Math.max(since, this.#world.changedAt) > noticeMs)
+    if (overdue) throw this.#violation('false-ok', overdue.name)
+    if (unwell.length > 0) return false
+    const lacks = (await Promise.all(hosts.map((host) => this.#lacks(host)))).flat()
+    if (!(await this.#serves())) lacks.push('a client waits')
+    if (lacks.length === 0) return true
+    if (askedAt - this.#settledAt() > HELP_MS) throw this.#violation('false-ok', lacks.join('; '))
+    return false
+  }
+
+  /** DG5: in a network that is well, every node is healthy, and each master with a standby could stop. */
+  async #lacks(host: Host): Promise<readonly string[]> {
+    const isMaster = (await host.status())?.role === 'master' && this.#world.hostsOf(host.cluster).length > 1
+    const paths = ['/health', ...(isMaster && host.release === null ? ['/can-stop'] : [])]
+    const answers = await Promise.all(paths.map((path) => get(`http://${host.api}${path}`)))
+    return answers.flatMap((answer, at) =>
+      answer?.status === 200 ? [] : `${paths[at]} of ${host.name} answers ${JSON.stringify(answer)}`,
+    )
+  }
+
+  async #follow(problem: ProblemSummary, progress: Progress, askedAt: number): Promise<void> {
+    const { steps, otherwise } = problem.remedy
+    const lastedMs = askedAt - Math.max(progress.firstAt, this.#world.changedAt)
+    const [first] = steps
+    if (first === undefined || OF_THE_MACHINE.includes(problem.alert ?? '')) return
+    if (first.kind === 'wait') {
+      if (lastedMs > first.withinMs) throw this.#violation('false-wait', `${problem.code} lasts for ${lastedMs | 0} ms`)
+      return
+    }
+    if (lastedMs > STALE_MS) this.#checkClaim(problem)
+    if (lastedMs > HELP_MS) {
+      if (progress.triedAt === null) throw this.#violation('cause', `no step for ${problem.code} finds anything to do`)
+      throw this.#violation('remedy', `the remedy for ${problem.code} was followed, and has not helped`)
+    }
+    if (askedAt - (progress.triedAt ?? 0) < PATIENCE_MS) return
+    // A command that has succeeded is not typed again.
+    const result = progress.hasRunCommand ? 'needless' : await this.#doAll(steps, problem)
+    progress.hasRunCommand ||= result === 'done' && steps.some(({ kind }) => kind === 'run')
+    const hasHelped = result === 'done' || (await this.#doOne(otherwise, problem))
+    if (hasHelped || result === 'failed') progress.triedAt = performance.now()
+  }
+
+  /** "Down" and "hangs" are observations, and must be true. */
+  #checkClaim({ code, nodes }: ProblemSummary): void {
+    const hosts = this.#named(nodes).filter(({ changedAt }) => performance.now() - changedAt > STALE_MS)
+    const saysDown = /^(?!The control plane)[^\n]* is down/.test(this.#diagnosis)
+    const wrong = hosts.find((host) => (code === 'node-hangs' ? !host.isFrozen : saysDown && host.runs))
+    if (wrong) throw this.#violation('cause', `that is not true of ${wrong.name}`)
+  }
+
+  async #doAll(steps: readonly Step[], problem: ProblemSummary): Promise<Result> {
+    const results: Result[] = []
+    for (const step of steps) {
+      const result = await this.#do(step, problem)
+      results.push(result)
+      // The steps after these rely on them.
+      const isCondition = step.kind === 'run' || (step.kind === 'act' && ['fix-setting', 'fence'].includes(step.act))
+      if (result !== 'done' && isCondition) break
+    }
+    return results.includes('failed') ? 'failed' : results.includes('done') ? 'done' : 'needless'
+  }
+
+  /** The steps of `otherwise` are alternatives, but for the restart after a setting and the commands after a fence. */
+  async #doOne(steps: readonly Step[], problem: ProblemSummary): Promise<boolean> {
+    const isAct = (step: Step | undefined, ...acts: string[]) => step?.kind === 'act' && acts.includes(step.act)
+    for (const [at, step] of steps.entries()) {
+      const begins = isAct(step, 'fix-setting', 'fence', 'stop')
+      if ((await this.#doAll(begins ? steps.slice(at) : [step], problem)) === 'done') return true
+      if (begins) break
+    }
+    return false
+  }
+
+  async #do(step: Step, problem: ProblemSummary): Promise<Result> {
+    if (step.kind === 'wait') return 'needless'
+    const result = await (step.kind === 'act' ? this.#act(step, problem) : this.#run(step))
+    if (result === 'needless') return result
+    const name = step.kind === 'act' ? step.act : /^baton( [a-z-]+)+(?![\w-])/.exec(step.command)![0]
+    say(`  the operator follows ${name} ${[step.on ?? []].flat().join(', ')}: ${result}`)
+    if (result === 'done') {
+      this.followed.add(name)
+      this.stepsDone++
+      this.#world.touch()
+    }
+    return result
+  }
+
+  async #act({ act, on, what = '' }: Act, problem: ProblemSummary): Promise<Result> {
+    const { controlPlane, faults, losses } = this.#world
+    const hosts = this.#named(on)
+    switch (act) {
+      case 'start':
+        return this.#each(
+          hosts.filter(({ runs }) => !runs),
+          (host) => host.start(),
+        )
+      case 'restart':
+        return this.#each(
+          hosts.filter(({ isFrozen }) => isFrozen || problem.code !== 'node-hangs'),
+          (host) => host.restart(),
+        )
+      case 'stop':
+        return losses.has('results') ? this.#each(hosts, (host) => host.stop().then(() => true)) : 'needless'
+      case 'start-control-plane':
+        return controlPlane.runs && !controlPlane.isFrozen
+          ? 'needless'
+          : this.#each([controlPlane], (one) => one.restart())
+      case 'fence':
+        return losses.has('every-disk') && hosts.every(({ runs }) => !runs) ? 'done' : 'needless'
+      default: {
+        const text = [what, ...problem.evidence].join('\n')
+        const isOnHosts = (own: readonly Host[]) => on.length === 0 || own.some((host) => hosts.includes(host))
+        const named = [...faults].filter((one) => one.act === act && isOnHosts(one.hosts) && one.isNamedIn(text))
+        for (const fault of named) this.#world.undo(fault)
+        return named.length > 0 || (act === 'fix-setting' && this.#agree(what, text, hosts)) ? 'done' : 'needless'
+      }
+    }
+  }
+
+  /** Some alerts ask whether blocks may be missing, and print the setting that says yes. */
+  #agree(key: string, text: string, hosts: readonly Host[]): boolean {
+    const value = new RegExp(`${key.split('.')[1]} = ("\\w+"|\\d+)`).exec(text)?.[1]
+    if (!['history.lastCopy', 'archive.from'].includes(key) || value === undefined) return false
+    if (hosts.every(({ settings }) => settings[key] === JSON.parse(value))) return false
+    for (const host of hosts) host.configure({ [key]: JSON.parse(value) })
+    this.#world.mayLackBlocks ||= key === 'history.lastCopy'
+    return true
+  }
+
+  async #run({ command, on, cluster }: Command): Promise<Result> {
+    const words = command.split(' ').slice(1)
+    const [host] = this.#named(on === null ? [] : [on])
+    if (words[0] === 'status') {
+      const { problems: [found] = [] } = await this.#ask(host)
+      return found?.code === 'node-cannot-start' ? this.#doAll(found.remedy.steps, found) : 'needless'
+    }
+    // This command prints more for a person to read, and changes nothing.
+    if (words[0] === 'explain') return 'needless'
+    if (words[0] === 'can-stop' && !this.#world.losses.has('results')) return 'needless'
+    const confirms = ['recovery', 'rebuild'].includes(words[0]!) ? ['--yes'] : []
+    const ran = await (host
+      ? this.#world.baton([...words, ...confirms], host.user)
+      : this.#world.baton([...words, ...confirms, ...(await this.#world.asOperator(cluster!))]))
+    if (ran.status !== 0) say(`  ${command}: ${ran.text}`)
+    return ran.status === 0 ? 'done' : 'failed'
+  }
+
+  async #each<T extends Service>(services: readonly T[], work: (one: T) => Promise<boolean>): Promise<Result> {
+    if (services.length === 0) return 'needless'
+    return (await Promise.all(services.map(work))).every(Boolean) ? 'done' : 'failed'
+  }
+
+  #named(names: readonly string[]): readonly Host[] {
+    return this.#world.hosts.filter(({ name }) => names.includes(name))
+  }
+
+  #settledAt(): number {
+    return Math.max(this.#world.changedAt, ...this.#world.services.map(({ changedAt }) => changedAt))
+  }
+
+  #violation(rule: Violation['rule'], why: string): Violation {
+    return new Violation(rule, `${why}. The diagnosis: ${this.#diagnosis.replaceAll('\n', ' | ')}`)
+  }
+}
