@@ -1,7 +1,7 @@
-import { abortAllDurableObjects } from 'cloudflare:test'
+import { abortAllDurableObjects, runInDurableObject } from 'cloudflare:test'
 import type { ClusterId } from '@baton/shared/base/ids'
 import { expect, test } from 'vitest'
-import { agree, allMasters, WRONG } from './audited.ts'
+import { agree, allMasters, directory, eventsOf, F, WRONG } from './audited.ts'
 import { eventually } from './eventually.ts'
 import { CLUSTERS } from './network.ts'
 import { view } from './operator-client.ts'
@@ -34,4 +34,24 @@ test('[PL2] an error that a standby reports survives a restart of the authority,
   expect(state?.errors).toMatchObject([{ node: a.node, from: 'standby', counts: { behind: 1 }, threshold: 3 }])
   expect(await (await view(b.cluster, '/explain')).text()).toContain('1 × behind (1 of 3): it lacks blocks')
   expect(await (await view(b.cluster, '/metrics')).text()).toMatch(/^baton_cluster_errors\{.*kind="behind".*\} 1$/m)
+})
+
+test('[NW5] a restart of the directory orders nothing while more than f masters are suspect', async () => {
+  const masters = await allMasters()
+  let height = 100
+  for (const wrong of masters.slice(0, F + 1)) {
+    const others = masters.filter((one) => one !== wrong)
+    for (let errors = 0; errors < 3; errors++) {
+      height += 1
+      await agree(others, height)
+      await agree([wrong], height, WRONG)
+    }
+  }
+  // As if an operator had resolved the order against the first of them.
+  await runInDurableObject(directory(), (_object, { storage }) => {
+    storage.sql.exec("DELETE FROM meta WHERE key = 'standing-order'")
+  })
+  await abortAllDurableObjects()
+  await agree(masters, height + 1)
+  expect(await eventsOf('order-given')).toHaveLength(1)
 })

@@ -41,8 +41,8 @@ export const AUDIT_MUTANTS: readonly Mutant[] = [
     'counters-survive-a-grant',
     'the errors of a master count against its successor',
     'mastership/audit/counters.ts',
-    'const { errors = [], counted = [] } =',
-    'const { errors = known?.errors ?? [], counted = [] } =',
+    'recovering,\n    errors: [],',
+    'recovering,\n    errors: known?.errors ?? [],',
   ),
   mutant(
     'agreement-of-one',

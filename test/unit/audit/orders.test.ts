@@ -1,5 +1,8 @@
+import type { Instant } from '@baton/shared/base/ids'
 import { LIMITS } from '@baton/shared/base/limits'
 import { createAudit } from '@baton/shared/core/mastership/audit/machine'
+import { raisedCounters } from '@baton/shared/core/mastership/audit/tallies'
+import type { StoredCounter } from '@baton/shared/core/mastership/audit/types'
 import { describe, expect, test } from 'vitest'
 import { founders } from '../../support/samples/member-lists.ts'
 import { AuditUnderTest, by, CLUSTERS, entry, SEVEN } from './fixture.ts'
@@ -210,5 +213,38 @@ describe('too many suspects', () => {
     errors(audit, 'c2', 3)
     expect(audit.orders).toEqual([])
     expect(audit.kinds()).toContain('too-many-suspects')
+  })
+})
+
+describe('a restart of the directory', () => {
+  /** Stores the counters as the directory does. */
+  function failing(...masters: readonly (readonly [cluster: string, errors: number, epoch?: number])[]) {
+    const audit = new AuditUnderTest()
+    const stored = new Map<string, StoredCounter>()
+    for (const [cluster, times, epoch = 1] of masters) {
+      audit.master(cluster, epoch)
+      for (let error = 0; error < times; error++) {
+        const before = audit.state
+        errors(audit, cluster, 1, epoch)
+        for (const one of raisedCounters(before, audit.state, audit.now as Instant)) stored.set(cluster, one.stored)
+      }
+    }
+    return (afterMs: number) => {
+      const restarted = new AuditUnderTest()
+      restarted.now += afterMs
+      for (const [cluster, , epoch] of masters) restarted.master(cluster, epoch)
+      restarted.send({ kind: 'stored', counters: [...stored.values()] })
+      return restarted
+    }
+  }
+
+  test('[NW5] orders a switch for stored errors only within their window', () => {
+    const restart = failing(['c2', 3])
+    expect([restart(WINDOW - 1).orders.length, restart(WINDOW).orders.length]).toEqual([1, 0])
+  })
+
+  test('[NW5] forgets no suspect, also if its master was replaced', () => {
+    const audit = failing(['c1', 3], ['c1', 1, 2], ['c2', 3])(1_000)
+    expect([audit.orders, audit.kinds()]).toEqual([[], ['too-many-suspects']])
   })
 })

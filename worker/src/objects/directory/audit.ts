@@ -106,12 +106,11 @@ export class Audit {
     if (version === this.#version) return []
     if (continuationsHash(sha256, trust.continuations ?? []) !== this.#continued) this.#beginAnew()
     const present = masters.all().filter(({ cluster }) => formerMember(trust, cluster) === null)
+    const stored = this.#version === -1 ? present.flatMap(({ cluster }) => this.#storedCounter(cluster) ?? []) : []
     const inputs: readonly AuditInput[] = [
       { kind: 'members', members: trust.members ?? this.#state.members },
-      ...present.map((master) => {
-        const stored = this.#state.counters.has(master.cluster) ? undefined : this.#storedCounter(master.cluster)
-        return { kind: 'master', by: reporterOf(master), recovering: master.recovering, stored } as const
-      }),
+      ...present.map((master) => ({ kind: 'master', by: reporterOf(master), recovering: master.recovering }) as const),
+      ...(stored.length === 0 ? [] : [{ kind: 'stored', counters: stored } as const]),
     ]
     const steps = inputs.map((input) => this.#step({ input }))
     this.#version = version

@@ -7,35 +7,47 @@ import type { ErrorKind } from '../../../formats/genesis/audit-policy.ts'
 import { presentClusters, presentVoters } from './members.ts'
 import type { AuditEvent, AuditInput, AuditState, AuditStep, CountedError, Counter, Reporter } from './types.ts'
 
-/** Starts a new counter for a higher token, or goes on with the stored one, and ends an order against the previous master. Under the same token only `recovering` can change. */
+/** Starts a new counter for a higher token, and ends an order against the previous master. Under the same token only `recovering` can change. */
 export function beginCounter(state: AuditState, input: Extract<AuditInput, { kind: 'master' }>): AuditStep {
-  const { by, recovering, stored } = input
+  const { by, recovering } = input
   if (!presentClusters(state).includes(by.cluster)) return unchanged(state, unknown(by.cluster))
   const known = state.counters.get(by.cluster)
   const order = known === undefined ? 1 : compareTokens(by, known.by)
   if (order < 0 || (order === 0 && known?.recovering === recovering)) return unchanged(state)
   if (order === 0) return unchanged(withCounter(state, { ...known!, recovering }))
-  const { errors = [], counted = [] } = stored !== undefined && sameToken(stored.by, by) ? stored : {}
-  const passed = scoreOf(state, errors) >= state.policy.threshold
   const fresh: Counter = {
     by,
     recovering,
-    errors,
-    passed,
-    ordered:
-      state.activeOrder !== null &&
-      passed &&
-      !isAfter(by, state.activeOrder.by) &&
-      state.activeOrder.by.node === by.node,
+    errors: [],
+    passed: false,
+    ordered: false,
     // Heights that were decided before this grant do not count against the new master.
     missed: { height: known?.missed.height ?? 0, inARow: 0 },
-    counted,
+    counted: [],
     accused: new Map(),
   }
   const ended = state.activeOrder !== null && isAfter(by, state.activeOrder.by)
-  const passes = passed ? new Map(state.passes).set(by.cluster, errors.at(-1)!.at) : state.passes
-  const next = withCounter({ ...state, passes, activeOrder: ended ? null : state.activeOrder }, fresh)
+  const next = withCounter({ ...state, activeOrder: ended ? null : state.activeOrder }, fresh)
   return stepOf(next, { write: ended ? [{ kind: 'activeOrder', order: null }] : [] })
+}
+
+/** PL2: takes all stored counters in one step, because one alone would look like the only suspect. */
+export function restoreCounters(
+  state: AuditState,
+  { counters }: Extract<AuditInput, { kind: 'stored' }>,
+  now: Instant,
+): AuditStep {
+  let next = state
+  for (const { by, errors, counted, passedAt } of counters) {
+    if (!presentClusters(state).includes(by.cluster)) continue
+    if (passedAt !== undefined) next = { ...next, passes: new Map(next.passes).set(by.cluster, passedAt) }
+    const counter = counterOf(state, by)
+    if (counter === null) continue
+    const passed = scoreOf(state, errors) >= state.policy.threshold
+    const ordered = state.activeOrder?.by.cluster === by.cluster
+    next = withCounter(next, { ...counter, errors, counted, passed, ordered })
+  }
+  return unchanged(forgetOld(next, now))
 }
 
 /** PO8: errors count by the policy under which they were made. So other weights or another threshold start every counter at zero, and order nothing. */

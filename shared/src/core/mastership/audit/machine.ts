@@ -7,7 +7,7 @@ import type { Moment } from '../../../base/step.ts'
 import { unchanged } from '../../../base/step.ts'
 import { AUDIT_DEFAULTS, type AuditPolicy } from '../../../formats/genesis/audit-policy.ts'
 import type { MemberList } from '../../../formats/members/member-list.ts'
-import { beginCounter, forgetOld, takePolicy } from './counters.ts'
+import { beginCounter, forgetOld, restoreCounters, takePolicy } from './counters.ts'
 import { accuse, prove } from './evidence.ts'
 import { learnMembers } from './members.ts'
 import { endOrder, order, orderTaken, sayAgain } from './orders.ts'
@@ -25,6 +25,7 @@ type Cell<Name extends InputName> = (
 /** The function that handles each input. The compiler reports a missing one. */
 export const TRANSITIONS: { readonly [Name in InputName]: Cell<Name> } = {
   master: beginCounter,
+  stored: restoreCounters,
   members: learnMembers,
   report: takeReport,
   evidence: prove,

@@ -21,7 +21,7 @@ export function raisedCounters(before: AuditState, after: AuditState, now: Insta
     const token = { generation: by.generation, epoch: by.epoch }
     const forMs = Math.max(0, Math.ceil(errors[0]!.at + windowMs - now))
     return {
-      stored: { by, errors, counted },
+      stored: { by, errors, counted, passedAt: after.passes.get(cluster) },
       tally: { node: by.node, token, counts, score: scoreOf(after, errors), threshold, forMs },
     }
   })

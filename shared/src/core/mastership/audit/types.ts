@@ -50,13 +50,9 @@ export interface ConsensusAct {
 /** The driver verifies signatures, certificates and grants before a step, and accepts reports only from current masters. */
 export type AuditInput =
   /** The master with the highest token that the directory knows for its cluster. */
-  | {
-      readonly kind: 'master'
-      readonly by: Reporter
-      readonly recovering: boolean
-      /** The last counter of this cluster that the directory has stored. */
-      readonly stored?: StoredCounter | undefined
-    }
+  | { readonly kind: 'master'; readonly by: Reporter; readonly recovering: boolean }
+  /** After a restart and the present masters: the last stored counter of each cluster. */
+  | { readonly kind: 'stored'; readonly counters: readonly StoredCounter[] }
   /** The list with all changes that the directory has verified. A list without a further change is ignored. */
   | { readonly kind: 'members'; readonly members: MemberList }
   /** Up to `LIMITS.resultsPerReport` heights. A repeat changes nothing. */
@@ -122,7 +118,10 @@ export interface Counter {
 }
 
 /** PL2: what outlasts a restart of the directory. */
-export type StoredCounter = Pick<Counter, 'by' | 'errors' | 'counted'>
+export interface StoredCounter extends Pick<Counter, 'by' | 'errors' | 'counted'> {
+  /** When this or an earlier master of the cluster last reached the threshold. */
+  readonly passedAt?: Instant | undefined
+}
 
 /** An order for an authority (RG9). Stored completely, so that the directory can send it again after a restart. */
 export interface ActiveOrder {
