@@ -46,6 +46,26 @@ describe.each([
   })
 })
 
+test.each([true, false])(
+  '[PL1] a master whose votes do not arrive is replaced within 30 s (needed: %s)',
+  (isNeeded) => {
+    const world = measured({ tamper: (_, __, message) => (message.t === 'vote' ? null : message) }, isNeeded)
+    world.host('c1-n1').traitor = true
+    expect(isMoved(world)).toBe(true)
+    expect(errorsOf(world)).toMatchObject([{ from: 'standby', counts: { 'missed-votes': 3 } }])
+  },
+)
+
+test('[PL2] under an arbiter that counts no errors, the standby counts, and its master asks for the switchover', () => {
+  const world = measured()
+  for (const host of world.nodesOf('c1')) {
+    const { errors: _, failures: __, ...view } = host.state.election.view!
+    host.state = { ...host.state, election: { ...host.state.election, view } }
+  }
+  hangApi(world)
+  expect([isMoved(world), errorsOf(world)]).toEqual([true, []])
+})
+
 test('[PL1] a standby with wrong results accuses no master', () => {
   const world = measured()
   world.miscount('c1-n2', miscounting(world.application))
@@ -63,6 +83,33 @@ test.each([3, 4])('[PL1, SP3] one of %i members that calls every vote missing mo
   }
   expect([epochOf(world, 'c1'), errorsOf(world)]).toEqual([1, []])
 })
+
+test.each([[['c1-n1']], [['c1-n1', 'c3-n1']]])(
+  '[PL1, FL3] a proposer that keeps %j waiting for a block that it never sends moves no master of theirs',
+  (held) => {
+    const tamper: WorldOptions['tamper'] = (_, to, message) =>
+      message.t === 'vote' || (message.t === 'proposal' && held.includes(to)) ? null : message
+    const world = measured({ tamper }, false)
+    for (const host of world.nodesOf('c4')) host.traitor = true
+    const { node: standby } = world.host('c1-n2')
+    for (let ms = 0; ms < 40_000; ms += 100) {
+      const liar = world.masterOf('c4') ?? world.host('c4-n1')
+      const { guard, chain } = world.host('c1-n1').state
+      const { height, result } = chain.tip
+      for (const node of held) world.inject(liar, world.host(node).node, { t: 'delayed', height: height + 1 })
+      world.inject(liar, standby, {
+        t: 'votesSeen',
+        about: guard.token,
+        lateMs: 9_000,
+        standsOut: true,
+        height,
+        result,
+      })
+      world.run(100)
+    }
+    expect([epochOf(world, 'c1'), errorsOf(world)]).toEqual([1, []])
+  },
+)
 
 test('[PL1, EL2] hosts that stall together count no error, and switch nothing', () => {
   const world = measured()

@@ -1,6 +1,6 @@
 /** PL1: a master times the votes of the other members against its own, and tells the nodes of a member whose votes are late. */
 
-import { type ClusterId, type Height, type Instant, sameToken } from '../../../base/ids.ts'
+import { type ClusterId, type Height, type Instant, type Round, sameToken } from '../../../base/ids.ts'
 import { LIMITS } from '../../../base/limits.ts'
 import { faultsTolerated } from '../../../base/quorum.ts'
 import type { Vote } from '../../../formats/votes/messages.ts'
@@ -8,6 +8,7 @@ import { proposer } from '../../chain/consensus/proposer.ts'
 import { allVotes } from '../../chain/consensus/vote-keeper.ts'
 import { type CurrentStep, sendTo, setDelivery } from '../current-step.ts'
 import type { Measured } from '../io.ts'
+import { longestDelayMs } from '../peers/extension.ts'
 import { votingMasters } from '../peers/masters.ts'
 import { tellResult } from '../results/other-than-master.ts'
 import { isLeading, type NodeState, tipHeight } from '../state.ts'
@@ -31,6 +32,7 @@ export function timeVotes(step: CurrentStep, { height, round, type }: Vote): voi
     round,
     type,
     proposer: proposer(consensus.setting.roster.clusters, height, round),
+    opener: proposer(consensus.setting.roster.clusters, height, 0 as Round),
     since: now,
   }
   const voted = new Set(allVotes(consensus.votes).flatMap((vote) => (isBefore(vote, awaited) ? [] : vote.cluster)))
@@ -60,7 +62,7 @@ export function noteArrival(step: CurrentStep, vote: Vote): void {
   const set = (next: Arrivals) => setDelivery(step, { arrivals: new Map(arrivals).set(cluster, next) })
   if (awaited === null) {
     if (lacksBlockOf(step.state, vote))
-      set({ ...known, awaited: { height, round, type, proposer: cluster, since: now } })
+      set({ ...known, awaited: { height, round, type, proposer: cluster, opener: cluster, since: now } })
     return
   }
   if (!isBefore(vote, awaited) && !lacksBlockOf(step.state, vote)) set(ended(cluster, known, awaited, now))
@@ -86,7 +88,7 @@ function lacksBlockOf({ consensus }: NodeState, { cluster, height, round, type }
 function ended(
   cluster: ClusterId,
   { token, waits }: Arrivals,
-  { since, type, proposer }: Awaited,
+  { since, type, proposer, opener }: Awaited,
   now: Instant,
 ): Arrivals {
   const ms = now - since
@@ -95,18 +97,18 @@ function ended(
   return {
     token,
     awaited: null,
-    waits: isTold ? [...waits.slice(1 - WAITS.kept), { ms, type, proposer }] : waits,
+    waits: isTold ? [...waits.slice(1 - WAITS.kept), { ms, type, proposer, opener }] : waits,
     isFresh: true,
   }
 }
 
 /** A proposer can send its block late to one member, whose vote is then truly late. So the turns of as many others as may lie are left out. */
 function countedWaits(cluster: ClusterId, waits: Arrivals['waits'], liars: number): readonly number[] {
-  const turns = Map.groupBy(waits, (wait) => wait.proposer)
+  const turns = Map.groupBy(waits, (wait) => wait.opener)
   const total = (of: ClusterId) => sum(turns.get(of)!.map(({ ms }) => ms))
   const others = [...turns.keys()].filter((one) => one !== cluster)
   const suspects = others.sort((a, b) => total(b) - total(a)).slice(0, liars)
-  const counted = waits.flatMap(({ ms, proposer }) => (suspects.includes(proposer) ? [] : ms))
+  const counted = waits.flatMap(({ ms, opener }) => (suspects.includes(opener) ? [] : ms))
   return counted.sort((a, b) => b - a).slice(WAITS.leftOut)
 }
 
@@ -178,10 +180,13 @@ function ofPresentMasters(state: NodeState, now: Instant): readonly (readonly [C
 /** A vote that is still missing counts for as long as the chain has waited for it, or has gone on without it. The time of an idle chain does not count. */
 function figureOf(state: NodeState, cluster: ClusterId, { awaited, waits, isFresh }: Arrivals, now: Instant) {
   const { consensus, delivery } = state
-  const counted = countedWaits(cluster, waits, faultsTolerated(votersNow(state).length))
+  const liars = faultsTolerated(votersNow(state).length)
+  const counted = countedWaits(cluster, waits, liars)
   const meanMs = sum(counted) / Math.max(1, counted.length)
   const isWaiting = consensus.kind === 'running' && consensus.height === awaited?.height
   const openMs = awaited === null ? 0 : (isWaiting ? now : delivery.timedAt) - awaited.since
-  const isMissing = openMs >= LIMITS.missedVoteMs
+  // FL3: a proposer that pretends to send its block keeps a member waiting for this long.
+  const heldMs = liars > 0 && awaited !== null && awaited.opener !== cluster ? longestDelayMs(awaited.round) : 0
+  const isMissing = openMs >= heldMs + LIMITS.missedVoteMs
   return { lateMs: Math.round(Math.max(meanMs, isMissing ? openMs : 0)), isFresh: isFresh || isMissing }
 }

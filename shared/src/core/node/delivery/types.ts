@@ -10,6 +10,8 @@ export interface Awaited {
   readonly round: Round
   readonly type: VoteType
   readonly proposer: ClusterId
+  /** The first proposer of the height. A member that it holds up is also late for the next round. */
+  readonly opener: ClusterId
   readonly since: Instant
 }
 
@@ -18,7 +20,7 @@ export interface Arrivals {
   readonly token: Token
   readonly awaited: Awaited | null
   /** The last waits, oldest first. */
-  readonly waits: readonly (Pick<Awaited, 'type' | 'proposer'> & { readonly ms: number })[]
+  readonly waits: readonly (Pick<Awaited, 'type' | 'proposer' | 'opener'> & { readonly ms: number })[]
   /** A wait has ended since the last look. */
   readonly isFresh: boolean
 }

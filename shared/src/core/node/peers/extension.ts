@@ -12,8 +12,12 @@ import { NEVER } from './types.ts'
  */
 export function extensionMs({ state, context }: CurrentStep, since: Instant, movedAt: Instant): number {
   const round = state.consensus.kind === 'running' ? state.consensus.round : 0
-  const end = Math.min(movedAt + patienceMs(state.config.election), since + (round + 1) * LIMITS.delayedStepMs)
+  const end = Math.min(movedAt + patienceMs(state.config.election), since + longestDelayMs(round))
   return end - context.now
+}
+
+export function longestDelayMs(round: number): number {
+  return (round + 1) * LIMITS.delayedStepMs
 }
 
 export function lastMoved({ peers: { delays } }: NodeState, clusters: readonly ClusterId[]): Instant {
