@@ -54,6 +54,8 @@ const RANDOM = SOURCES.filter(({ text }) => /\b(seedOr|times|expectOnlyWholeSign
 
 const SCRIPTS = sourceFiles('.', /\.sh$|^\.ci\/\w+$/).map(({ path }) => path)
 
+const SOAK = 'node test/soak/main.ts --no-shrink'
+
 export const NPM_TEST: readonly Section[] = [
   { name: 'check', minutesMax: 5, commands: ['npm run --silent check', 'wrangler deploy --dry-run'] },
   { name: 'tidy', minutesMax: 5, files: files('tidy/**/*') },
@@ -92,6 +94,7 @@ export const LANDING: readonly Section[] = [
   { name: 'traces', minutesMax: 5, files: files('model/*') },
   { name: 'packaged-demo', minutesMax: 8, files: long('packaged-demo') },
   { name: 'rolling-upgrade', minutesMax: 12, files: long('rolling-upgrade*') },
+  { name: 'short-soak', minutesMax: 8, needs: ['iproute2'], commands: [`${SOAK} test/soak/scripts/short.txt`] },
   { name: 'cometbft', minutesMax: 6, needs: ['cometbft-0.38'], files: long('cometbft-lock') },
   { name: 'pages', minutesMax: 6, needs: ['chromium'], files: files('console/pages') },
 ]
@@ -123,6 +126,15 @@ function fullParts(): readonly Part[] {
     { name: 'signatures', needs: ['cargo'], commands: [`node test/verifier/main.ts --seed ${SEED} --cases 1000000`] },
     { name: 'model', commands: [`node test/model/main.ts --seed ${SEED}`] },
     { name: 'speed', commands: ['node test/bench/main.ts --only against-release --without-dalek'] },
+    {
+      name: 'soak',
+      needs: ['iproute2', 'nftables', 'cometbft-0.38'],
+      commands: [
+        `${SOAK} test/soak/scripts/remedies.txt`,
+        `${SOAK} --seed ${SEED}`,
+        `${SOAK} --seed ${SEED} --validator --lines 8`,
+      ],
+    },
     { name: 'console', needs: ['chromium'], files: without(files('console/*'), landing) },
     {
       name: 'engines',

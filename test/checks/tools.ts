@@ -38,6 +38,7 @@ const TOOLS = {
   cargo: installed('cargo', '"$(apt-cache pkgnames cargo-web | grep -x cargo-web || echo cargo)" ca-certificates'),
   chromium: installed(process.env.CHROMIUM ?? 'chromium', 'chromium'),
   iproute2: installed('ip', 'iproute2'),
+  nftables: installed('nft', 'nftables'),
   curl: installed('curl', 'curl'),
   shellcheck: installed('shellcheck', 'shellcheck'),
   java: installed('javac', 'default-jdk-headless'),

@@ -64,6 +64,15 @@ export const FAULTS: Readonly<Record<string, FaultKind>> = {
       return true
     },
   },
+  /** Somebody has paused the switches or evicted a node, and has gone home. */
+  forgotten: {
+    targets: ['node'],
+    variants: ['pause', 'eviction'],
+    async inject({ world, cluster, hosts, variant }) {
+      const words = variant === 'pause' ? ['pause', cluster, '--for', '1h'] : ['evict', hosts[0]!.name, '--yes']
+      return (await world.baton([...words, '--reason', 'soak', ...(await world.asOperator(cluster))])).status === 0
+    },
+  },
   /** The operator comes late, so that the other faults have their full effect. */
   night: { targets: [], inject: () => sleep(NIGHT_MS, true) },
   engine: {

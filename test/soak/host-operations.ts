@@ -1,5 +1,5 @@
 /** Maintenance of hosts and clusters, by the commands of the manual. */
-import { existsSync, mkdirSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
+import { appendFileSync, existsSync, mkdirSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { setTimeout as sleep } from 'node:timers/promises'
 import { VERSION } from '../../node-runtime/src/platform/program/version.ts'
@@ -10,6 +10,8 @@ import { Violation } from './violation.ts'
 import { CONTROL_PLANE, CommandFailed, type World } from './world.ts'
 
 export const CONFIG = ['--config', 'baton.toml']
+/** A node counts its uptime from when it has loaded. */
+const LOAD_MS_MAX = 10_000
 const EFFECT_MS_MAX = 30_000
 /** The clients make about four blocks in a second. */
 const VOTE_AHEAD = 50
@@ -167,7 +169,7 @@ function roll({ world, cluster, wait }: Scene, more: readonly string[] = [], bef
       rmSync(join(asks, host.name))
     }
     await rolling
-    const missed = world.hostsOf(cluster).find(({ startedAt }) => startedAt < began)
+    const missed = world.hostsOf(cluster).find(({ startedAt }) => startedAt < began - LOAD_MS_MAX)
     if (missed) throw new Violation('command', `the roll is done, and has not restarted ${missed.name}`)
   }
 }
@@ -207,27 +209,30 @@ function certify(scene: Scene, hasNewKey: boolean): readonly Stage[] {
   const { world, cluster, hosts } = scene
   const host = hosts[0]!
   const next = world.path('backups', `certificate-${world.nextNumber()}.jws`)
-  const sign = async () => {
-    const rotated = hasNewKey && (await world.mustOn(host, 'key', 'rotate', ...CONFIG, '--json'))
-    const key = rotated ? [`--key=${JSON.parse(rotated.output).publicKey}`] : []
-    await world.must(
-      'node',
-      'certify',
-      '--certificate',
-      host.path('node.certificate.jws'),
-      ...key,
-      '--out',
-      next,
-      ...world.asOwner(cluster),
-    )
+  // The keys of arbiter nodes are in genesis, so the owner announces a new one.
+  const changes = world.path('backups', 'node-keys.jws')
+  const known = (option: string) => (cluster === world.layout.arbiter && existsSync(changes) ? [option, changes] : [])
+  const signed = () => [...world.asOwner(cluster), ...known('--owner-changes')]
+  let key: readonly string[] = []
+  const rotate = async () => {
+    const { output } = await world.mustOn(host, 'key', 'rotate', ...CONFIG, '--json')
+    key = [`--key=${JSON.parse(output).publicKey}`]
+    if (cluster !== world.layout.arbiter) return
+    const change = ['--cluster', cluster, '--reason', 'soak', '--yes', '--out', `${next}.change`]
+    await world.must('node', 'replace-key', host.name, ...key, ...change, ...signed())
+    appendFileSync(changes, readFileSync(`${next}.change`))
   }
-  return [sign, whileStopped(scene, () => world.mustOn(host, 'key', 'install', ...CONFIG, '--certificate', next))]
+  const sign = () =>
+    world.must('node', 'certify', '--certificate', host.path('node.certificate.jws'), ...key, '--out', next, ...signed())
+  const install = () => world.mustOn(host, 'key', 'install', ...CONFIG, '--certificate', next, ...known('--notices'))
+  return [...(hasNewKey ? [rotate] : []), sign, whileStopped(scene, install)]
 }
 
-/** A new host joins, and the target is switched off for good. The arbiter nodes of a cluster are fixed, so such a cluster only gains a host. */
+/** A new host joins, and the target is switched off for good. In place of an arbiter node, a host with an empty disk and a new key takes its name. */
 function newHost(scene: Scene): readonly Stage[] {
   const { world, cluster, hosts, wait } = scene
   const old = hosts[0]!
+  if (cluster === world.layout.arbiter) return [whileStopped(scene, async () => old.emptyDisk()), ...certify(scene, true)]
   const [node, port] = [`${cluster}-h${world.nextNumber()}`, world.nextPort()]
   const [folder, tokenFile] = [world.path('nodes', node), world.path(`${node}.token`)]
   const signed = ['--cluster', cluster, '--authority-url', CONTROL_PLANE, ...world.asOwner(cluster)]
@@ -260,8 +265,7 @@ function newHost(scene: Scene): readonly Stage[] {
       await old.stop()
       await world.remove(old)
     })
-  const isArbiter = cluster === world.layout.arbiter && old.name.includes('-n')
-  return [join, () => confirm(`${node} is ready`, isReady), ...(isArbiter ? [] : [retire])]
+  return [join, () => confirm(`${node} is ready`, isReady), retire]
 }
 
 /** From the release of the script to the program under test, and to the newest ledger rules. */

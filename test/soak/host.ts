@@ -20,7 +20,7 @@ export interface HostFiles {
   readonly port: number
 }
 
-type Settings = Record<string, string | number | undefined>
+type Settings = Record<string, string | number | boolean | undefined>
 
 export class Host extends Service {
   readonly cluster: string

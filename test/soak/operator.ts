@@ -35,6 +35,11 @@ interface Progress {
   hasRunCommand: boolean
 }
 
+/** Without its arguments and options. */
+export function commandName(command: string): string {
+  return /^baton( [a-z][a-z-]*(?= |$))+/.exec(command)![0]
+}
+
 export class Operator {
   /** The acts and commands that have had an effect. */
   readonly followed = new Set<string>()
@@ -188,7 +193,7 @@ export class Operator {
     if (step.kind === 'wait') return 'needless'
     const result = await (step.kind === 'act' ? this.#act(step, problem) : this.#run(step))
     if (result === 'needless') return result
-    const name = step.kind === 'act' ? step.act : /^baton( [a-z-]+)+(?![\w-])/.exec(step.command)![0]
+    const name = step.kind === 'act' ? step.act : commandName(step.command)
     say(`  the operator follows ${name} ${[step.on ?? []].flat().join(', ')}: ${result}`)
     if (result === 'done') {
       this.followed.add(name)
@@ -225,15 +230,15 @@ export class Operator {
         const isOnHosts = (own: readonly Host[]) => on.length === 0 || own.some((host) => hosts.includes(host))
         const named = [...faults].filter((one) => one.act === act && isOnHosts(one.hosts) && one.isNamedIn(text))
         for (const fault of named) this.#world.undo(fault)
-        return named.length > 0 || (act === 'fix-setting' && this.#agree(what, text, hosts)) ? 'done' : 'needless'
+        return named.length > 0 || (act === 'fix-setting' && this.#agree(what, hosts)) ? 'done' : 'needless'
       }
     }
   }
 
   /** Some alerts ask whether blocks may be missing, and print the setting that says yes. */
-  #agree(key: string, text: string, hosts: readonly Host[]): boolean {
-    const value = new RegExp(`${key.split('.')[1]} = ("\\w+"|\\d+)`).exec(text)?.[1]
-    if (!['history.lastCopy', 'archive.from'].includes(key) || value === undefined) return false
+  #agree(key: string, hosts: readonly Host[]): boolean {
+    const value = new RegExp(`${key.split('.')[1]} = ("\\w+"|\\d+|false)`).exec(this.#diagnosis)?.[1]
+    if (!['history.lastCopy', 'history.fetch', 'archive.from'].includes(key) || value === undefined) return false
     if (hosts.every(({ settings }) => settings[key] === JSON.parse(value))) return false
     for (const host of hosts) host.configure({ [key]: JSON.parse(value) })
     this.#world.mayLackBlocks ||= key === 'history.lastCopy'
@@ -250,7 +255,7 @@ export class Operator {
     // This command prints more for a person to read, and changes nothing.
     if (words[0] === 'explain') return 'needless'
     if (words[0] === 'can-stop' && !this.#world.losses.has('results')) return 'needless'
-    const confirms = ['recovery', 'rebuild'].includes(words[0]!) ? ['--yes'] : []
+    const confirms = ['recovery', 'rebuild', 'clear'].includes(words[0]!) ? ['--yes'] : []
     const ran = await (host
       ? this.#world.baton([...words, ...confirms], host.user)
       : this.#world.baton([...words, ...confirms, ...(await this.#world.asOperator(cluster!))]))

@@ -6,7 +6,7 @@ import { FAULTS } from './faults.ts'
 import type { Scene, Stage } from './kinds.ts'
 import { finishPayroll } from './ledger-operations.ts'
 import { Operator } from './operator.ts'
-import { say, system } from './process.ts'
+import { say, system, within } from './process.ts'
 import { Product } from './product.ts'
 import { lineText, parseScript, type Step } from './script.ts'
 import { OPERATIONS } from './steps.ts'
@@ -20,6 +20,8 @@ export interface RunResult {
   readonly followed: readonly string[]
   readonly violation: { readonly rule: Rule | 'tester'; readonly message: string } | null
 }
+
+const START_MS_MAX = 60_000
 
 const [product, folder] = process.argv.slice(2) as [string, string]
 const script = parseScript(readFileSync(`${folder}.script`, 'utf8'))
@@ -98,7 +100,9 @@ async function playAll(): Promise<void> {
   await Promise.all(world.hosts.map((host) => host.start()))
   world.touch()
   if (validator === null) clients = await Clients.start(world)
-  await operator.makeWell()
+  // The oldest releases tell too little for a diagnosis.
+  if (script.layout.from === undefined) await operator.makeWell()
+  else if (!(await within(START_MS_MAX, () => clients!.isServed()))) throw new Error('the released network does not serve')
   for (const line of script.lines) {
     say(lineText(line))
     await play(line)

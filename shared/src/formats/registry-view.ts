@@ -29,6 +29,8 @@ export interface NodeView {
 export interface ListedNode extends NodeView {
   /** When its certificate ends. Older authorities do not send it. */
   readonly expiresAt?: UnixMs | undefined
+  /** Its key is revoked. Authorities before 0.5.0 do not say so. */
+  readonly revoked?: true | undefined
 }
 
 /** An active order against a master. It ends with the next grant (RG9). */

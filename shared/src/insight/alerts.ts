@@ -418,7 +418,8 @@ const TABLE = {
   // Background work (HI1).
   'history-stuck': {
     ...stuck('the earlier blocks cannot be fetched, so this node does not serve them', 'of-ledger'),
-    fix: ['decide'],
+    fix: ['decide', 'fix-setting'],
+    setting: 'history.fetch',
     meaning:
       'No peer gives the [earlier blocks](nodes.md#how-a-new-node-gets-the-chain). The message has the reason of each peer.',
     remedy:

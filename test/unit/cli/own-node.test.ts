@@ -1,5 +1,5 @@
 import { once } from 'node:events'
-import { mkdtempSync, rmSync, writeFileSync } from 'node:fs'
+import { chmodSync, chownSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs'
 import { type AddressInfo, createServer } from 'node:net'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
@@ -36,4 +36,18 @@ test('a host says why its own node is silent: a taken port, an expired certifica
   expect(said).toContain('its certificate expired')
   if (process.platform === 'linux') expect(said).toContain(`port ${port} is taken by process ${process.pid}: `)
   expect(said).toContain('IDENTITY_IN_USE: another process runs on host 2')
+})
+
+test('[DG4] a host names each file that the user of its node may not read, also outside the data folder', () => {
+  const folder = mkdtempSync(join(tmpdir(), 'baton-own-'))
+  onTestFinished(() => rmSync(folder, { recursive: true }))
+  const config = 'node = "c1-a"\ncluster = "c1"\ndata = "."\nkey = "node.key"\nlisten = { api = "127.0.0.1:1" }'
+  writeFileSync(join(folder, 'baton.toml'), config)
+  chmodSync(join(folder, 'baton.toml'), 0o644)
+  writeFileSync(join(folder, 'node.key'), '', { mode: 0 })
+  // A node that runs as root can read everything.
+  if (process.getuid?.() === 0) chownSync(folder, 61_000, 61_000)
+  const [blocker] = blockersOf(ownNodes([join(folder, 'baton.toml')])[0]!, 0)
+  expect(blocker?.why).toContain(`may not use ${join(folder, 'node.key')}`)
+  expect(blocker?.step).toMatchObject({ act: 'fix-files', on: ['c1-a'] })
 })

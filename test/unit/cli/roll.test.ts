@@ -144,6 +144,14 @@ test('a node that is down is started or left out only on the word of the operato
   expect(other.done).toEqual(WHOLE.slice(1))
 })
 
+test('[DG5] a roll does not wait for a revoked node that is gone, as the diagnosis does not', async () => {
+  const cluster = new Cluster()
+  const look = cluster.look.bind(cluster)
+  cluster.look = async () => new Map(await look()).set('n0', { kind: 'silent', problem: 'no answer', isRevoked: true })
+  await cluster.roll().run()
+  expect(cluster.done).toEqual(WHOLE)
+})
+
 test('[EL13] a node that its master still has is taken first only if it can stop', async () => {
   const cluster = new Cluster()
   cluster.nodes.get('n2')!.startedAt = Infinity

@@ -72,7 +72,10 @@ export class Hosts implements Fleet {
     this.#told = new Map(told)
     const top = Math.max(...told.map(([, { answer }]) => answer?.status.height ?? 0))
     const seen = told.map(([node, { answer, why, remedy }]): [string, Seen] => {
-      if (answer === null) return [node, { kind: 'silent', problem: remedy === undefined ? why : `${why} (${remedy})` }]
+      if (answer === null) {
+        const isRevoked = this.#options.members.some((one) => one.node === node && one.revoked === true)
+        return [node, { kind: 'silent', problem: remedy === undefined ? why : `${why} (${remedy})`, isRevoked }]
+      }
       const { role, version, uptimeMs } = answer.status
       const process = this.#processOf(node, askedAt, uptimeMs)
       const startedAt = Date.now() - uptimeMs

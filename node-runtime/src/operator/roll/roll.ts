@@ -215,7 +215,9 @@ export class Roll {
   /** Returns also the nodes that are left out. @throws BatonError ROLL_STOPPED for what no step of this run has caused */
   async #look(restarting?: string): Promise<ReadonlyMap<string, Seen>> {
     const all = await this.#ports.fleet.look()
-    this.#seen = new Map([...all].filter(([node]) => !this.#plan.without.includes(node)))
+    const isGone = (node: string, seen: Seen) =>
+      this.#plan.without.includes(node) || (seen.kind === 'silent' && seen.isRevoked === true && node !== restarting)
+    this.#seen = new Map([...all].filter(([node, seen]) => !isGone(node, seen)))
     for (const [node, { process }] of this.#seen) {
       if (node === restarting || process === undefined) continue
       const isMended = node === this.#plan.first && !this.restarted.includes(node)

@@ -56,6 +56,7 @@ export function recordedSyncSet(registry: FoundedRegistry): RecordedSyncSet | nu
 }
 
 function nodeView(registered: RegisteredNode): ListedNode {
-  const { node, site, certificate, peerAddress, apiAddress, priority, noFailover, expiresAt } = registered
-  return { node, site, certificate, peerAddress, apiAddress, priority, noFailover, expiresAt }
+  const { node, site, certificate, peerAddress, apiAddress, priority, noFailover, expiresAt, revoked } = registered
+  const view = { node, site, certificate, peerAddress, apiAddress, priority, noFailover, expiresAt }
+  return revoked === true ? { ...view, revoked } : view
 }
