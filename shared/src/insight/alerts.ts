@@ -400,8 +400,8 @@ const TABLE = {
     fix: ['fix-setting'],
     setting: 'history.lastCopy',
     meaning:
-      'This node [drops old blocks](retention.md#the-last-copy), or will, and no node that it knows keeps or archives them. It waits for an hour, unless its disk is short.',
-    remedy: 'Let one node archive them or keep all. If they may go, set `history.lastCopy = "drop"`.',
+      'This node [drops old blocks](retention.md#the-last-copy), or will, and neither its cluster nor enough other members keep or archive them. It waits for an hour, unless its disk is short.',
+    remedy: 'Let one node of the cluster archive them or keep all. If they may go, set `history.lastCopy = "drop"`.',
   },
   'archive-gap': {
     health: 'warning',

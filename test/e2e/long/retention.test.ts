@@ -1,4 +1,4 @@
-/** Four members whose nodes all keep the same small size. One of them archives, and is killed again and again. */
+/** Four members whose nodes all keep the same small size. Two of them archive, and one of these is killed again and again. */
 import { appendFileSync, readdirSync, readFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { setTimeout as sleep } from 'node:timers/promises'
@@ -61,12 +61,17 @@ beforeAll(async () => {
 }, 120_000)
 afterAll(() => network?.stop())
 
-test('[RT6] every node warns before the last copy goes, until one node archives', async () => {
+test('[RT6] every node warns before the last copy goes, until enough members archive', async () => {
   await expect.poll(() => warningsOf(STEADY), SLOWLY).toContain('last-copy')
   expect(await firstOf(STEADY)).toBe(1)
   await network.node(KILLED).kill()
   appendFileSync(network.node(KILLED).files.configFile, `\n[archive]\nfolder = ${JSON.stringify(archiveOf())}\n`)
   network.start(KILLED)
+  await network.whole()
+  expect(await warningsOf(STEADY), 'one of four members may lie').toContain('last-copy')
+  await network.node('c3-n1').kill()
+  appendFileSync(network.node('c3-n1').files.configFile, `\n[archive]\nfolder = "${archiveOf()}-of-c3"\n`)
+  network.start('c3-n1')
   await expect.poll(() => warningsOf(STEADY), SLOWLY).not.toContain('last-copy')
 }, 120_000)
 

@@ -320,3 +320,13 @@ test('[API15] on a full disk, what is in the index can still be found, and it co
   index.stop()
   expect(found(await whole(open()), { sender: ALICE }, 100)).toHaveLength(1_003)
 })
+
+test('[API15] the index goes on when dropped blocks have made room in the database of a full node', async () => {
+  room = { free: LIMITS.indexFreeBytes / 2, size: 1e12, reusable: LIMITS.indexFreeBytes }
+  ledger.run(...many(1, 'a'))
+  expect(found(await whole(open()), { sender: ALICE })).toEqual(['1.0'])
+  running.pop()!.stop()
+  room = { ...room, free: 1_000 }
+  open()
+  await expect.poll(() => note.mock.lastCall).toEqual(['its disk has too little free space'])
+})

@@ -5,6 +5,7 @@ import { gunzipSync } from 'node:zlib'
 import { sha256 } from '@baton/shared/base/crypto/hash-node'
 import type { Height } from '@baton/shared/base/ids'
 import { checkArchivePage, decodeArchivePage } from '@baton/shared/core/chain/retention/archive-page'
+import { writeArchived } from '@baton/shared/core/chain/retention/copies'
 import { readHistoryPlace } from '@baton/shared/core/chain/state/first-block'
 import { beforeEach, expect, onTestFinished, test, vi } from 'vitest'
 import { openHeader } from '../../../node-runtime/src/api/open-header.ts'
@@ -171,6 +172,20 @@ test('[AR7] a lost file is written again, and nothing counts as archived in an e
   archived.mockClear()
   await vi.waitUntil(() => why?.includes('is not the archive'), SLOWLY)
   expect(archived).not.toHaveBeenCalled()
+})
+
+test('[AR7, RT6] a node no longer says that it has archived blocks whose file is lost for good', SLOWLY, async () => {
+  const { network } = await changingChain(genesis)
+  const [folder, node, archived] = [freshFolder(), testNode(), vi.fn(async () => {})]
+  await archiveAll(portsOf(network, folder))
+  network.store.apply([writeArchived(folder, { from: 1 as Height, to: 24 as Height })])
+  while (dropSome(network.store, network.chain, { excessBytes: 1e9 }) > 0);
+  rmSync(blocksIn(folder)[1]!)
+  const reader = Object.assign(network.store, { catchUp() {} })
+  const ports = { reader, log: node.log, dataFolder: freshFolder(), from: 1, note() {}, archived }
+  keepArchive({ ...portsOf(network, folder), ...ports }, { add: node.job, isStopped: false })
+  startJobs(node)
+  await expect.poll(() => archived.mock.calls[0], SLOWLY).toEqual([{ from: 17, to: 24 }, true])
 })
 
 function blocksIn(folder: string): readonly string[] {

@@ -32,6 +32,19 @@ test('[RT6] the copy of a peer counts for a bounded time after its link has clos
   expect(after(REMEMBER_MS + REPORT_MS)).toEqual([1, true])
 })
 
+test('[RT6] the word of other members counts only as far as more than f voters give it', () => {
+  const voters = ['c1', 'c2', 'c3', 'c4'] as ClusterId[]
+  const terms = { own: () => keeping(50, false), needsCopy: true, reportMs: REPORT_MS, rememberMs: REMEMBER_MS }
+  const known = new KnownCopies({ ...terms, members: () => ({ own: voters[0]!, voters }) }, at(0))
+  const after = (node: string, height: number) => {
+    known.record(node as NodeId, node.split('-')[0] as ClusterId, keeping(height, true))
+    return [known.firstWithoutCopy(), known.checkLastCopy(at(REPORT_MS))]
+  }
+  for (const node of ['c2-n1', 'c2-n2', 'observer-n1']) expect(after(node, 1e9), node).toEqual([1, true])
+  expect(after('c3-n1', 30)).toEqual([31, false])
+  expect(after('c1-n2', 40)).toEqual([41, false])
+})
+
 test('[RT6] a node that may drop the last copy neither waits nor warns', () => {
   const known = knownCopies(false)
   expect([known.firstWithoutCopy(), known.checkLastCopy(at(GRACE_MS))]).toEqual([Number.POSITIVE_INFINITY, false])

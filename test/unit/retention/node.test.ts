@@ -14,6 +14,7 @@ import { TransactionIndex } from '../../../node-runtime/src/daemon/chain/api-thr
 import { watchArchiveGaps } from '../../../node-runtime/src/daemon/chain/archive/archive-gaps.ts'
 import { Copies } from '../../../node-runtime/src/daemon/chain/retention/copies.ts'
 import { Dropper, type DropperPorts } from '../../../node-runtime/src/daemon/chain/retention/dropper.ts'
+import { fetchKeptBlocks } from '../../../node-runtime/src/daemon/chain/snapshots/kept-blocks.ts'
 import type { Node } from '../../../node-runtime/src/daemon/node.ts'
 import { openIndexFile } from '../../../node-runtime/src/daemon/store/index-file.ts'
 import { StoredFolder } from '../../../node-runtime/src/daemon/store/stored-folder.ts'
@@ -80,7 +81,8 @@ function copiesOf(store: object, config: object, drops: boolean) {
   const node = testNode({
     store,
     clock: { now: () => time.now },
-    config: { archive: null, history: { lastCopy: 'warn' }, ...config },
+    config: { node: 'c1-n1', cluster: 'c1', archive: null, history: { lastCopy: 'warn' }, ...config },
+    state: () => ({ chain: { members: { sets: [{ voters: ['c1', 'c2'] }] } } }),
     links: () => ({ open: () => [{ node: 'c2-n1', cluster: 'c2' }] }),
   })
   const copies = new Copies(node)
@@ -120,6 +122,42 @@ test('[RT7] a node that has begun without blocks guards them once it has caught 
     return copies.mayGiveUpBlocks
   }
   expect([await mayAt(5, 9_000), await mayAt(9_000, 9_001), await mayAt(9_000, 90_000)]).toEqual([true, false, false])
+})
+
+test('[RT9] the only node with the kept blocks cannot stop while another node of its cluster fetches them', async () => {
+  const { store } = await records()
+  const { node, copies, time } = copiesOf(store, { retention: {}, cluster: 'c2' }, true)
+  const obstacleAt = async (first: number, laterMs: number) => {
+    time.now += laterMs
+    const keeping = { t: 'keeping', height: 20 as Height, drops: true, lasts: false, archived: null } as const
+    await node.deliver('c2-n1' as never, { ...keeping, first: first as Height })
+    return copies.stopObstacle
+  }
+  expect(await obstacleAt(18, 0)).toMatch(/^c2-n1 is still fetching/)
+  expect(await obstacleAt(10, 60_000)).toMatch(/^c2-n1 is still fetching/)
+  expect(await obstacleAt(2, 1_000)).toBeNull()
+})
+
+test('[RT9] a node says that it lacks kept blocks, and raises an alert while no peer gives them', SLOWLY, async () => {
+  const { store, chain } = await records()
+  while (dropSome(store, chain, { excessBytes: 1e9 }) > 0);
+  let now = 0
+  const node = testNode({
+    store,
+    clock: { now: () => now },
+    config: { retention: { keepMs: 1e9, keepBytes: null } },
+    state: () => ({ chain }),
+    links: () => ({ open: () => [{ node: 'c2-n1', protocol: 99, certificate: {} }] }),
+  })
+  const [copies, ask] = [{ firstOf: () => 1, lacksKeptBlocks: false }, vi.fn(async () => new Uint8Array())]
+  fetchKeptBlocks(node, { ask } as never, copies, () => false)
+  startJobs(node)
+  await vi.waitUntil(() => ask.mock.calls.length > 0, SLOWLY)
+  expect([copies.lacksKeptBlocks, node.alerts.reasons()]).toEqual([true, []])
+  now = LIMITS.stuckAfterMs
+  expect(node.alerts.reasons()).toEqual([{ code: 'history-stuck', why: expect.stringContaining('c2-n1: it does not') }])
+  copies.firstOf = () => Number.POSITIVE_INFINITY
+  await expect.poll(() => [copies.lacksKeptBlocks, node.alerts.reasons()], SLOWLY).toEqual([false, []])
 })
 
 test('[AR1] a backup does not say that its node has archived anything', SLOWLY, async () => {

@@ -27,6 +27,8 @@ import {
 export interface DiskRoom {
   readonly free: number
   readonly size: number
+  /** In the node's database, where dropped blocks were. */
+  readonly reusable?: number
 }
 
 /** When a node could use up its room within seconds, it looks more often, and before it stores more than a few bytes. */

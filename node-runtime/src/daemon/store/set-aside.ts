@@ -7,14 +7,28 @@ import { storageError } from '../../platform/files/storage-error.ts'
 import { syncFolder } from '../../platform/files/whole-output.ts'
 import { DATABASE_FILE } from './schema.ts'
 
+/** Each has a whole database, and may have the last copy of blocks. So only an operator deletes one. */
+export const ASIDES_MAX = 8
+
+/** @throws BatonError BAD_REQUEST when no further database may be put aside; errors of the file system */
+export function requireRoomAside(folder: string): void {
+  const asides = asidesIn(folder)
+  if (asides.length < ASIDES_MAX) return
+  const full = `${folder} has ${asides.length} folders aside-…, and takes no more until one is deleted`
+  throw new BatonError('BAD_REQUEST', full, {
+    remedy: `save the blocks that you need with \`baton archive\`, and delete these folders, such as ${asides[0]}`,
+  })
+}
+
 /**
  * Moves the database, with log and chain, into a folder beside it. Owner notices and the votes of an arbiter node (MJ1) stay.
- * @returns that folder @throws BatonError BAD_REQUEST when there is no database, DATA_FOLDER_IN_USE while the node runs, STORAGE_FAILED
+ * @returns that folder @throws BatonError BAD_REQUEST when there is no database or no room for it, DATA_FOLDER_IN_USE while the node runs, STORAGE_FAILED
  */
 export function setDatabaseAside(folder: string, now: Date): string {
   if (!existsSync(join(folder, DATABASE_FILE))) {
     throw new BatonError('BAD_REQUEST', `${folder} has no ${DATABASE_FILE}: there is nothing to put aside`)
   }
+  requireRoomAside(folder)
   const lock = lockFolder(folder)
   try {
     const aside = newFolder(folder, now)
@@ -43,10 +57,16 @@ export function keepDatabaseAside(folder: string, now: Date): string {
 /** Whether a database was put aside after this time. */
 export function hasAsideSince(folder: string, since: Date): boolean {
   try {
-    return readdirSync(folder).some((name) => name.startsWith('aside-') && name > nameAt(since))
+    return asidesIn(folder).some((name) => name > nameAt(since))
   } catch {
     return false
   }
+}
+
+function asidesIn(folder: string): readonly string[] {
+  return readdirSync(folder)
+    .filter((name) => name.startsWith('aside-'))
+    .sort()
 }
 
 function nameAt(time: Date): string {

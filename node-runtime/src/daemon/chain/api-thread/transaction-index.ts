@@ -83,6 +83,9 @@ interface Open {
 
 const EMPTY = { height: 0 as Height, hash: null, part: 0, size: 0, hasReachedTip: false }
 
+/** Of the room that the index leaves to the node. */
+const JOURNAL_PART = 1 / 4
+
 class ForeignIndex extends Error {}
 
 export class TransactionIndex {
@@ -178,7 +181,7 @@ export class TransactionIndex {
   async #advance(): Promise<Pause> {
     const { isBusy, room, isMaster } = await this.#ports.load()
     if (this.#jobs.isStopped) return 'rest'
-    this.#mayGrow = room === null || room.free >= Math.min(room.size * LIMITS.indexFreePart, LIMITS.indexFreeBytes)
+    this.#mayGrow = room === null || leavesRoom(room)
     this.#isWanted ||= isMaster
     if (!this.#isWanted) return LIMITS.indexRetryMs
     if (!this.#mayGrow) this.#ports.note('its disk has too little free space')
@@ -349,6 +352,12 @@ export class TransactionIndex {
       // It is tried again later.
     }
   }
+}
+
+/** Dropped blocks free no space of the file system, but the node writes into their pages first. Only its journal needs the file system then. */
+function leavesRoom({ free, size, reusable = 0 }: DiskRoom): boolean {
+  const left = Math.min(size * LIMITS.indexFreePart, LIMITS.indexFreeBytes)
+  return free + reusable >= left && free >= left * JOURNAL_PART
 }
 
 function reachTip(open: Open): void {

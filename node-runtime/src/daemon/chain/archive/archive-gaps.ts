@@ -6,6 +6,7 @@ import { firstBlock } from '@baton/shared/core/chain/state/first-block'
 import type { NodeConfig } from '../../../setup/config/types.ts'
 import type { Node } from '../../node.ts'
 import { ArchiveFolder, gapsIn } from './archive-folder.ts'
+import { inTurn } from './in-turn.ts'
 
 const LOOK_MS = 10_000
 /** Gaps that the alert names. */
@@ -21,7 +22,7 @@ export function watchArchiveGaps(node: Node, { folder, from }: NonNullable<NodeC
     const own = firstBlock(store)
     if (own <= from) return []
     // `archive-stuck` says why a folder cannot be read.
-    const listing = await ArchiveFolder.list(folder, notices.trust.members.genesis).catch(() => null)
+    const listing = await inTurn(() => ArchiveFolder.list(folder, notices.trust.members.genesis)).catch(() => null)
     const earlier = (listing?.files ?? []).filter((file) => file.from < own)
     return gapsIn([{ from: 1 as Height, to: (from - 1) as Height }, ...earlier, { from: own, to: own }])
   }

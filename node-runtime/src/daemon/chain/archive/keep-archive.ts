@@ -74,10 +74,18 @@ export function keepArchive(ports: ArchivePorts, jobs: Pick<Jobs, 'add' | 'isSto
       continuations = known
     }
     if (archived !== null) {
-      const { from, to } = archived
-      const before = { from: 1 as Height, to: (Math.max(firstBlock(reader), from, ports.from) - 1) as Height }
+      const { to } = archived
       const files = (await archiver.list()).files.filter((file) => file.from <= to)
-      const [gap] = gapsIn([before, ...files, { from: (to + 1) as Height, to }])
+      const gapsFrom = (first: number) => {
+        const before = { from: 1 as Height, to: (Math.max(first, ports.from) - 1) as Height }
+        return gapsIn([before, ...files, { from: (to + 1) as Height, to }]).filter((one) => one.from <= to)
+      }
+      const first = firstBlock(reader)
+      // RT6: peers rely on this note, so it must not name blocks that are lost for good.
+      const gone = gapsFrom(archived.from).findLast((one) => one.from < first)
+      const from = gone === undefined ? archived.from : (Math.min(gone.to + 1, first) as Height)
+      archived = from > to ? null : { from, to }
+      const [gap] = gapsFrom(Math.max(first, from))
       const lost = gap && `${folder} has lost the blocks ${gap.from} to ${gap.to}`
       lostAgain =
         gap?.from === rewrittenFrom ? `${lost} again. If a tool moves the files away, ${TRUST_THE_TOOL}` : null

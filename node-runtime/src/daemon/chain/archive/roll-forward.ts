@@ -16,11 +16,10 @@ import type { Node } from '../../node.ts'
 import { accepted } from '../snapshots/accepted.ts'
 import { Credentials } from '../verification/credentials.ts'
 import { ArchiveFolder } from './archive-folder.ts'
+import { inTurn } from './in-turn.ts'
 
 type Ports = Pick<Node, 'config' | 'store' | 'notices' | 'applications' | 'log'>
 
-/** For one read. A network folder can hang without an error. */
-const SILENT_MS = 30_000
 const PROGRESS_MS = 10_000
 
 /** @throws BatonError APPLICATION_INVALID when a block gets another result than the network has certified; what the store throws */
@@ -40,7 +39,7 @@ export async function rollForward(ports: Ports, restored: ChainState) {
       source.why = whyOf(error)
       return null
     }
-    for (const past of (await inTime(source.folder.blocksFrom(next, notices.trust)).catch(refuse)) ?? []) {
+    for (const past of (await inTurn(() => source.folder.blocksFrom(next, notices.trust)).catch(refuse)) ?? []) {
       const ready = await checked(ports, credentials, chain, past).catch(refuse)
       if (ready === null) break
       const executed = executeBlock(chain, ready.decided, {
@@ -74,14 +73,15 @@ export async function rollForward(ports: Ports, restored: ChainState) {
 
 async function openSource(path: string, { genesis, tip }: ChainState) {
   try {
-    const folder = await inTime(ArchiveFolder.list(path, genesis))
+    const folder = await inTurn(() => ArchiveFolder.list(path, genesis))
     const later = new ArchiveFolder(
       path,
       genesis,
       folder.files.filter(({ to }) => to > tip.height),
     )
-    const isForeign = folder.files.length === 0 && folder.foreign.length > 0
-    return { folder, notices: await inTime(later.notices()), why: isForeign ? 'it is of another network' : null }
+    const empty =
+      folder.foreign.length > 0 ? 'it is of another network' : 'it has no file, so its disk may not be mounted'
+    return { folder, notices: await inTurn(() => later.notices()), why: folder.files.length === 0 ? empty : null }
   } catch (error) {
     return { folder: new ArchiveFolder(path, genesis, []), notices: [], why: whyOf(error) }
   }
@@ -116,10 +116,4 @@ function otherResult({ block }: ArchivedBlock): BatonError {
 
 function whyOf(error: unknown): string {
   return error instanceof BatonError ? error.message : reasonOf(error)
-}
-
-async function inTime<Result>(read: Promise<Result>): Promise<Result> {
-  const late = Promise.withResolvers<never>()
-  const timer = setTimeout(() => late.reject(new Error('it does not answer')), SILENT_MS)
-  return await Promise.race([read, late.promise]).finally(() => clearTimeout(timer))
 }

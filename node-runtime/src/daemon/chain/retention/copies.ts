@@ -13,6 +13,7 @@ import {
 } from '@baton/shared/core/chain/retention/copies'
 import { KnownCopies, type PeerReport } from '@baton/shared/core/chain/retention/needed-blocks'
 import { firstBlock } from '@baton/shared/core/chain/state/first-block'
+import { newestSet } from '@baton/shared/formats/members/member-list'
 import type { Keeping } from '@baton/shared/formats/peer-messages'
 import type { HistoryStatus } from '../../../api/node-service.ts'
 import type { Node } from '../../node.ts'
@@ -32,6 +33,8 @@ export class Copies {
   /** It has begun without blocks, and has not caught up since. */
   #isNew: boolean
   #lastBroadcast = ''
+  /** RT9: a peer has earlier blocks that this node is to keep. */
+  lacksKeptBlocks = false
   /** RT9: of this node and those of its cluster: the first block, and when it last fell, or was first told. */
   readonly #firsts = new Map<NodeId, { readonly first: number; readonly fellAt: number }>()
 
@@ -39,8 +42,9 @@ export class Copies {
     const { store, metrics, clock, config } = node
     this.#node = node
     const needsCopy = config.retention !== null && config.history.lastCopy !== 'drop'
+    const members = () => ({ own: config.cluster, voters: newestSet(node.state().chain.members).voters })
     this.#known = new KnownCopies(
-      { needsCopy, reportMs: REPORT_MS, rememberMs: REMEMBER_MS, own: () => this.own },
+      { needsCopy, reportMs: REPORT_MS, rememberMs: REMEMBER_MS, own: () => this.own, members },
       clock.now(),
     )
     this.#isNew = store.tip() === 0 || node.carried.missedBlocks !== undefined
@@ -90,7 +94,7 @@ export class Copies {
   /** What an operator must know if the next block that this node drops has no lasting copy; else null. */
   get lastCopy(): string | null {
     if (!this.#known.checkLastCopy(this.#node.clock.now())) return null
-    return 'this node drops its old blocks, and no node that it knows keeps or archives them. They can then never be read or proven again. It waits for an hour from the start of this alert, unless its disk is short: let one node archive them, or set lastCopy = "drop" under [history]'
+    return 'this node drops its old blocks, and neither a node of its cluster nor enough other members keep or archive them. They may then never be read or proven again. It waits for an hour from the start of this alert, unless its disk is short: let one node of this cluster archive them, or set lastCopy = "drop" under [history]'
   }
 
   /** RT7. */
@@ -186,7 +190,7 @@ export class Copies {
       archived: own.archived,
       member: reach(linked.filter(({ cluster }) => cluster === config.cluster)),
       network: reach(linked),
-      ...(own.drops && this.#isFetching(config.node) && { fetching: true }),
+      ...(own.drops && (this.lacksKeptBlocks || this.#isFetching(config.node)) && { fetching: true }),
       ...(restoredFrom && { restoredFrom }),
     }
   }

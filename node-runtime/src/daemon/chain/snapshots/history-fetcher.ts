@@ -15,6 +15,7 @@ import { reasonOf } from '../../../platform/files/file-error.ts'
 import type { Pause } from '../../../platform/jobs.ts'
 import type { Node } from '../../node.ts'
 import { ArchiveFolder } from '../archive/archive-folder.ts'
+import { inTurn } from '../archive/in-turn.ts'
 import { tokensAfter } from './certified-tokens.ts'
 import { fetchPastBlocks, PAST_BLOCK_PAUSES } from './past-blocks.ts'
 import { Sources } from './sources.ts'
@@ -65,8 +66,9 @@ export class HistoryFetcher {
     const folder = config.history.from
     if (folder === undefined || clock.now() < (this.#refusal?.dueAt ?? 0)) return false
     try {
-      this.#archive ??= await ArchiveFolder.list(folder, notices.trust.members.genesis)
-      await this.#store(await this.#archive.blocksFrom(readHistoryPlace(store)!.next, notices.trust))
+      this.#archive ??= await inTurn(() => ArchiveFolder.list(folder, notices.trust.members.genesis))
+      const archive = this.#archive
+      await this.#store(await inTurn(() => archive.blocksFrom(readHistoryPlace(store)!.next, notices.trust)))
       this.#refusal = null
       return true
     } catch (error) {

@@ -25,12 +25,19 @@ const FILLED = 0.8
 export function fetchKeptBlocks(
   node: Node,
   questions: StateQuestions,
-  copies: Pick<Copies, 'firstOf'>,
+  copies: Pick<Copies, 'firstOf' | 'lacksKeptBlocks'>,
   isDiskShort: () => boolean,
 ): void {
-  const { store, config, driver, jobs, log } = node
+  const { store, config, driver, jobs, log, links, clock } = node
   const sources = new Sources(node, PAST_BLOCK_PAUSES)
   let span: number = LIMITS.blockRange
+  /** Since when every step has failed. */
+  let failingSince: number | null = null
+  node.alert('history-stuck', () =>
+    failingSince === null || clock.now() - failingSince < LIMITS.stuckAfterMs
+      ? null
+      : `this node lacks blocks that its retention is to keep: ${sources.obstacle}`,
+  )
 
   /** Null while no earlier block is wanted, or a fetch from block 1 is under way. */
   function wantedBefore(): Height | null {
@@ -81,17 +88,24 @@ export function fetchKeptBlocks(
 
   node.job({ everyMs: PAUSE_MS.idle }, async () => {
     const end = wantedBefore()
-    const peer = end === null ? undefined : sources.next((one) => copies.firstOf(one) < end - 2)
+    const hasEarlier = (one: NodeId) => end !== null && copies.firstOf(one) < end - 2
+    copies.lacksKeptBlocks = links()
+      .open()
+      .some((one) => hasEarlier(one.node))
+    if (!copies.lacksKeptBlocks) failingSince = null
+    const peer = sources.next(hasEarlier)
     if (end === null || peer === undefined) return PAUSE_MS.idle
     try {
       const writes = await writesOf(peer, Math.max(copies.firstOf(peer), end - 2 - span) as Height, end)
       span = writes === null ? Math.ceil(span / 4) : Math.min(span + 1, 4 * LIMITS.blockRange)
       sources.served(peer)
+      failingSince = null
       if (writes === null || jobs.isStopped || wantedBefore() !== end) return PAUSE_MS.step
       store.apply(writes)
       driver.commitExecuted()
     } catch (error) {
       const why = messageOf(error)
+      failingSince ??= clock.now()
       if (!jobs.isStopped && sources.failed(peer, why))
         log.warn({ event: 'history-refused', peer, why }, `earlier blocks cannot be fetched from ${peer}: ${why}`)
     }

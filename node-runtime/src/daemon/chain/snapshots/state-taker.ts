@@ -32,7 +32,7 @@ import { peekChangeNotice } from '@baton/shared/trust/change-notice'
 import { openHeader } from '../../../api/open-header.ts'
 import type { Pause } from '../../../platform/jobs.ts'
 import type { Node } from '../../node.ts'
-import { keepDatabaseAside } from '../../store/set-aside.ts'
+import { keepDatabaseAside, requireRoomAside } from '../../store/set-aside.ts'
 import { deleteStateFile, StateFile } from '../../store/state-file.ts'
 import type { Copies } from '../retention/copies.ts'
 import { accepted } from './accepted.ts'
@@ -137,6 +137,7 @@ export class StateTaker {
     this.isTaking = true
     let file: StateFile | null = null
     try {
+      if (isStranded && this.#copies.own.lasts && state().chain.tip.height > 0) requireRoomAside(folder)
       const head = await this.#head(peer, isStranded ? 1 : this.#aheadMin / 2 + this.#cost())
       if (head === null) {
         this.#sources.failed(peer, 'it has no state that is worth taking')

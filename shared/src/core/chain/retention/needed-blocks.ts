@@ -4,6 +4,7 @@
  */
 
 import type { ClusterId, Instant, NodeId } from '../../../base/ids.ts'
+import { faultsTolerated } from '../../../base/quorum.ts'
 import type { Keeping } from '../../../formats/peer-messages.ts'
 import { dropsLastCopy, firstWithoutCopy } from './copies.ts'
 
@@ -16,6 +17,8 @@ export interface CopyTerms {
   readonly reportMs: number
   /** How long the report of a peer counts after its link has closed. */
   readonly rememberMs: number
+  /** Missing: no peer lies. */
+  readonly members?: () => { readonly own: ClusterId; readonly voters: readonly ClusterId[] }
 }
 
 export interface PeerReport {
@@ -68,13 +71,28 @@ export class KnownCopies {
 
   /** Infinite if the blocks may go without a copy. */
   firstWithoutCopy(): number {
-    return this.#terms.needsCopy ? firstWithoutCopy(this.#terms.own(), this.others) : Number.POSITIVE_INFINITY
+    return this.#terms.needsCopy ? firstWithoutCopy(this.#terms.own(), this.#believed()) : Number.POSITIVE_INFINITY
   }
 
   /** Notes whether the first block has a lasting copy now. Returns true if it has had none for `reportMs`, which raises the alert. */
   checkLastCopy(now: Instant): boolean {
-    if (!this.#terms.needsCopy || !dropsLastCopy(this.#terms.own(), this.others)) this.#copiedAt = now
+    if (!this.#terms.needsCopy || !dropsLastCopy(this.#terms.own(), this.#believed())) this.#copiedAt = now
     return now - this.#copiedAt >= this.#terms.reportMs
+  }
+
+  /** No peer can prove that it will keep a block. So the reports of the own cluster count, and those of the voter that f other voters match or exceed. */
+  #believed(): readonly Keeping[] {
+    const members = this.#terms.members?.()
+    if (members === undefined) return this.others
+    const own = this.#terms.own()
+    const byCluster = Map.groupBy(this.#reports.values(), ({ cluster }) => cluster)
+    const reportsOf = (cluster: ClusterId) => byCluster.get(cluster)?.map(({ keeping }) => keeping) ?? []
+    const reach = (reports: readonly Keeping[]) => (dropsLastCopy(own, reports) ? 0 : firstWithoutCopy(own, reports))
+    const ranked = members.voters
+      .filter((cluster) => cluster !== members.own)
+      .map(reportsOf)
+      .sort((a, b) => reach(b) - reach(a))
+    return [...reportsOf(members.own), ...(ranked[faultsTolerated(members.voters.length)] ?? [])]
   }
 }
 

@@ -1,0 +1,33 @@
+/** Limits of the host that an operator meets: a quota, the heap, and a retention that is shorter than it was meant. */
+import { appendFileSync, truncateSync, writeFileSync } from 'node:fs'
+import { constants } from 'node:os'
+import { join } from 'node:path'
+import { expect, test } from 'vitest'
+import { storageError } from '../../../node-runtime/src/platform/files/storage-error.ts'
+import { runBaton } from '../cli/run-baton.ts'
+import { freshFolder } from './long-chain.ts'
+
+const SLOWLY = { timeout: 60_000 }
+
+test('[LM7] a quota is a full disk, although Node has no name for its error', () => {
+  const error = Object.assign(new Error('UNKNOWN'), { code: 'UNKNOWN', errno: -constants.errno.EDQUOT, syscall: 'write' })
+  expect(storageError(error, freshFolder(), 'write')).toMatchObject({ code: 'STORAGE_FULL' })
+})
+
+test('[LM10] a report of a drill that the heap cannot hold is refused before it is read', SLOWLY, async () => {
+  const file = join(freshFolder(), 'report.json')
+  writeFileSync(file, '{\n  "format": "baton-drill/1",')
+  truncateSync(file, 220e6)
+  const { status, stderr } = await runBaton(['verify', file], { env: { NODE_OPTIONS: '--max-old-space-size=2048' } })
+  expect([status, stderr]).toEqual([64, expect.stringMatching(/too much for the memory.*--max-old-space-size=\d+/s)])
+})
+
+test('[RT1] config check says in words what keep = "6m" means', SLOWLY, async () => {
+  const cwd = freshFolder()
+  const made = await runBaton(['network', 'init', '--name', 'trade', '--clusters', 'c1', '--out', 'trade'], { cwd })
+  expect(made, made.stderr).toMatchObject({ status: 0 })
+  const file = join(cwd, 'trade/nodes/c1-n1/baton.toml')
+  appendFileSync(file, '\n[history]\nkeep = "6m"\n')
+  const { stdout, stderr } = await runBaton(['config', 'check', file])
+  expect(stdout + stderr).toMatch(/history\.keep is only 6 min.*six months are "180d"/)
+})
