@@ -140,6 +140,8 @@ async function transactionAnswer({ mainThread, chain, source, read }: Reading, {
   const executed = waits ? null : await read(proven)
   if (executed !== null) return executed
   const lack = waits ? null : chain.notHere(id)
+  const archived = lack === null ? null : await chain.archive?.transaction(id)
+  if (archived) return read(() => answerOf(() => renderTransaction(archived)))
   if (lack !== null) throw lack
   const why = waits ? `transaction ${id} waits for a block` : `no decided block on this node has transaction ${id}`
   throw new BatonError('NOT_FOUND', why, {
@@ -178,8 +180,9 @@ async function searchAnswer({ chain, read }: Reading, given: Given<'GET /v1/tran
 async function blockAnswer({ mainThread, chain, source, read }: Reading, asked: Height | null): Promise<Answer> {
   const height = asked ?? (await mainThread.readableTip())
   const [run = null] = await mainThread.votesAt(source, [height])
+  const holder = (await chain.archive?.pageFrom(height)) ?? chain
   return read(function* () {
-    const found = yield* chain.block(height)
+    const found = yield* holder.block(height)
     if (found === null) throw new BatonError('NOT_FOUND', `this node has no block at height ${height}`)
     yield
     return answerJson(200, renderBlock({ ...found, votes: withLateVotes(found.votes, run) }))
@@ -190,12 +193,13 @@ async function rangeAnswer(reading: Reading, { from, to }: Given<'GET /v1/blocks
   const { mainThread, chain, source, read } = reading
   const heights = Array.from({ length: LIMITS.blocksPerPage }, (_, index) => (from + index) as Height)
   const runs = await mainThread.votesAt(source, heights)
-  return read((tip) => blocksAnswer(chain, rangeOf(from, to, tip), runs))
+  const holder = (await chain.archive?.pageFrom(from)) ?? chain
+  return read((tip) => blocksAnswer(holder, rangeOf(from, to, tip), runs))
 }
 
 /** Each block becomes text in a step of its own, because a page can have megabytes. @param runs of each height, beginning with `from` */
 function* blocksAnswer(
-  chain: ChainService,
+  chain: Pick<ChainService, 'block'> & { readonly last?: Height },
   { from, to }: BlockRange,
   runs: readonly (VoteRun | null)[],
 ): LongWork<Answer> {
@@ -205,7 +209,7 @@ function* blocksAnswer(
   let bytes = 0
   const isFull = () =>
     texts.length >= LIMITS.blocksPerPage || transactions >= LIMITS.pageTransactions || bytes >= LIMITS.pageBytes
-  while (height <= to && !isFull()) {
+  while (height <= Math.min(to, chain.last ?? to) && !isFull()) {
     const found = yield* chain.block(height as Height)
     if (found === null) throw new BatonError('NOT_FOUND', `this node has no block at height ${height}`)
     transactions += found.block.transactions.length

@@ -393,6 +393,13 @@ export interface MembersAnswer {
 
 /** What the API thread reads from the database by itself (API16). What needs a block that this node lacks throws NOT_HERE (HI4). */
 export interface ChainService {
+  /** AR9: has the blocks that this node lacks. */
+  readonly archive?: {
+    /** Null: it does not show the transaction. @throws BatonError BUSY during a long search */
+    transaction(id: Hash): Promise<ProvenTransaction | null>
+    /** The blocks up to `last`. Null: the node does not lack this one. */
+    pageFrom(height: Height): Promise<(Pick<ChainService, 'block'> & { readonly last: Height }) | null>
+  }
   /** Null when no decided block on this node contains the transaction. */
   transaction(id: Hash): LongWork<ProvenTransaction | null>
   /** For a transaction that was not found: the error, if it may be in a block that this node lacks. */

@@ -10,7 +10,11 @@ import { freshFolder } from './long-chain.ts'
 const SLOWLY = { timeout: 60_000 }
 
 test('[LM7] a quota is a full disk, although Node has no name for its error', () => {
-  const error = Object.assign(new Error('UNKNOWN'), { code: 'UNKNOWN', errno: -constants.errno.EDQUOT, syscall: 'write' })
+  const error = Object.assign(new Error('UNKNOWN'), {
+    code: 'UNKNOWN',
+    errno: -constants.errno.EDQUOT,
+    syscall: 'write',
+  })
   expect(storageError(error, freshFolder(), 'write')).toMatchObject({ code: 'STORAGE_FULL' })
 })
 
@@ -24,7 +28,10 @@ test('[LM10] a report of a drill that the heap cannot hold is refused before it 
 
 test('[RT1] config check says in words what keep = "6m" means', SLOWLY, async () => {
   const cwd = freshFolder()
-  const made = await runBaton(['network', 'init', '--name', 'trade', '--clusters', 'c1', '--out', 'trade'], { cwd })
+  const made = await runBaton(
+    ['network', 'init', '--network', 'trade', '--out', 'trade', '--authority-url', 'http://127.0.0.1:8787'],
+    { cwd },
+  )
   expect(made, made.stderr).toMatchObject({ status: 0 })
   const file = join(cwd, 'trade/nodes/c1-n1/baton.toml')
   appendFileSync(file, '\n[history]\nkeep = "6m"\n')

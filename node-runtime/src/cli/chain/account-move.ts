@@ -25,7 +25,9 @@ export async function accountMove(text: string, options: Options['account']['mov
   const pair = await signingKeyOf(options)
   await withClient(options, async (client) => {
     await checkSuccessor(client, from, to)
-    const traces = await tracesOf(client, from)
+    const isNamed = options.asset !== undefined || options.record !== undefined
+    if (!isNamed) await requireWholeChain(client)
+    const traces = await tracesOf(client, from, isNamed)
     const holdings = await chosenHoldings(client, from, traces, options)
     const counts = { moved: 0, waits: 0, stays: 0 }
     for await (const [holding, outcome] of new Mover(client, pair, from, to).move(holdings, traces.proposals)) {
@@ -61,10 +63,7 @@ async function chosenHoldings(
   traces: Traces,
   { asset = [], record = [] }: Options['account']['move'],
 ): Promise<readonly Holding[]> {
-  if (asset.length + record.length === 0) {
-    await requireWholeChain(client)
-    return holdingsAmong(client, from, traces)
-  }
+  if (asset.length + record.length === 0) return holdingsAmong(client, from, traces)
   const holdings = await holdingsAmong(client, from, { assets: new Set(asset), records: new Set(record) })
   const held = (kind: Holding['kind'], name: string) =>
     holdings.some((one) => one.kind === kind && name === (one.kind === 'record' ? one.key : one.asset))

@@ -1,16 +1,15 @@
 /** Finds what an account holds. The state cannot be listed by account, so the transactions that name it say what to ask for. */
 
-import { setTimeout as pause } from 'node:timers/promises'
 import { BatonError } from '@baton/shared/base/errors'
 import type { Hash, PublicKey } from '@baton/shared/base/ids'
 import type { Party, PlainAction, Writers } from '@baton/shared/core/chain/transactions/actions'
 import { effectsOf } from '@baton/shared/core/chain/transactions/effects'
 import { type AnyTransaction, actionsOf } from '@baton/shared/core/chain/types'
 import type { Asset } from '@baton/shared/core/ledger/owned/assets'
-import type { FoundTransaction, Search } from '../../api/node-service.ts'
 import type { BatonClient } from '../../client/baton-client.ts'
 import { nullFor } from '../../client/proof-source.ts'
 import { inBatches } from '../../platform/at-once.ts'
+import { everyFound } from '../every-found.ts'
 import { proposalsOf } from '../said-effects.ts'
 import { ask } from './session.ts'
 
@@ -33,27 +32,28 @@ export interface Traces {
 }
 
 const QUERIES_AT_ONCE = 16
-const INDEX_WAIT_MS = 10_000
-const INDEX_PAUSE_MS = 200
 
-/** @throws BatonError BUSY when the index of the node stays behind */
-export async function tracesOf(client: BatonClient, account: PublicKey): Promise<Traces> {
+/** Parameters and errors are those of `everyFound`. */
+export async function tracesOf(client: BatonClient, account: PublicKey, isRecentEnough = false): Promise<Traces> {
   const [assets, records] = [new Set<string | undefined>([undefined]), new Set<string>()]
-  const proposals = new Set<Hash>()
-  for (const search of [{ account }, { sender: account }]) {
-    for await (const { id, transaction, receipt } of everyFound(client, search)) {
-      if (transaction === null || !receipt.ok || overwrites(receipt.data)) continue
-      if (proposesMove(transaction, account)) proposals.add(id)
-      const executed = await proposalsOf([{ transaction, receipt }], (id) => client.transaction(id))
-      for (const { action } of effectsOf(transaction, receipt, executed)) {
-        if ('asset' in action) assets.add(action.asset)
-        if (action.kind === 'put' || action.kind === 'give' || action.kind === 'move-record') records.add(action.key)
-      }
-      // A record that a proposal creates belongs to the proposer, and its approval does not name that key.
-      for (const action of proposedIn(transaction)) if (action.kind === 'put') records.add(action.key)
+  const proposals = new Map<Hash, number>()
+  for await (const { id, height, transaction, receipt } of everyFound(
+    client,
+    [{ account }, { sender: account }],
+    isRecentEnough,
+  )) {
+    if (transaction === null || !receipt.ok || overwrites(receipt.data)) continue
+    if (proposesMove(transaction, account)) proposals.set(id, height)
+    const executed = await proposalsOf([{ transaction, receipt }], (id) => client.transaction(id))
+    for (const { action } of effectsOf(transaction, receipt, executed)) {
+      if ('asset' in action) assets.add(action.asset)
+      if (action.kind === 'put' || action.kind === 'give' || action.kind === 'move-record') records.add(action.key)
     }
+    // A record that a proposal creates belongs to the proposer, and its approval does not name that key.
+    for (const action of proposedIn(transaction)) if (action.kind === 'put') records.add(action.key)
   }
-  return { assets, records, proposals: [...proposals].reverse() }
+  const oldestFirst = [...proposals].reverse().sort(([, a], [, b]) => a - b)
+  return { assets, records, proposals: oldestFirst.map(([id]) => id) }
 }
 
 function proposedIn(transaction: AnyTransaction): readonly PlainAction[] {
@@ -71,32 +71,13 @@ function overwrites(data: unknown): boolean {
   return ((data as { readonly version?: number } | undefined)?.version ?? 1) > 1
 }
 
-async function* everyFound(client: BatonClient, search: Search): AsyncGenerator<FoundTransaction> {
-  const { height } = await client.status()
-  const until = performance.now() + INDEX_WAIT_MS
-  let page = await client.transactions(search)
-  while (page.indexed < height) {
-    if (performance.now() > until) {
-      throw new BatonError('BUSY', `the index of the node has ${page.indexed} of ${height} blocks`, {
-        remedy: 'ask another node, or this one again later',
-      })
-    }
-    await pause(INDEX_PAUSE_MS)
-    page = await client.transactions(search)
-  }
-  yield* page.transactions
-  while (page.next !== null) {
-    page = await client.transactions(search, { before: page.next })
-    yield* page.transactions
-  }
-}
-
 /** A node that started from a snapshot may lack the first blocks; one of 0.2.0 then says NOT_FOUND. @throws BatonError NOT_HERE */
 export async function requireWholeChain(client: BatonClient): Promise<void> {
   if ((await client.status()).height === 0) return
   if ((await client.block(1).catch(nullFor('NOT_FOUND', 'NOT_HERE'))) === null) {
     throw new BatonError('NOT_HERE', 'this node lacks the first blocks, so it cannot find all that an account holds', {
-      remedy: 'give --url of a node that has the whole chain. `baton account move` also takes --asset and --record',
+      remedy:
+        'give --url of a node that has the whole chain, or an archive as `from` under [history]. `baton account move` also takes --asset and --record',
     })
   }
 }

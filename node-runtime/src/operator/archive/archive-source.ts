@@ -1,12 +1,7 @@
 /** AR4: an archive as a source of proofs. Its answers are those of a node, so the same code verifies, saves and exports them. */
 
-import { sha256 } from '@baton/shared/base/crypto/hash-node'
 import { BatonError } from '@baton/shared/base/errors'
 import type { Hash, Height } from '@baton/shared/base/ids'
-import { finish } from '@baton/shared/base/long-work'
-import { transactionId } from '@baton/shared/core/chain/codec/transaction'
-import { proveBlock } from '@baton/shared/core/chain/proofs/proven-block'
-import { proveIn } from '@baton/shared/core/chain/proofs/transaction-proof'
 import type { ArchivedBlock } from '@baton/shared/core/chain/retention/archive-page'
 import { stringify } from '../../api/answer.ts'
 import { renderTransaction } from '../../api/render.ts'
@@ -50,17 +45,10 @@ export class ArchiveSource implements Pick<ProofSource, 'transaction' | 'block'>
     let damage: BatonError | null = null
     for (const listed of newestFirst.toSorted((a, b) => Number(a.from > this.#near) - Number(b.from > this.#near))) {
       try {
-        const found = await reading(listed.path, async () => {
-          await using file = await folder.open(listed)
-          for (const page of await file.pagesWith(id)) {
-            const answer = transactionAnswer(await file.page(page, trust), id)
-            if (answer !== null) return answer
-          }
-          return null
-        })
+        const found = await reading(listed.path, () => folder.find(listed, id, trust))
         if (found === null) continue
         this.#near = listed.to
-        return found
+        return JSON.parse(stringify(renderTransaction(found)))
       } catch (error) {
         if (!isDamagedFile(error)) throw error
         damage ??= error
@@ -84,14 +72,4 @@ export class ArchiveSource implements Pick<ProofSource, 'transaction' | 'block'>
 
 function blockAnswer({ block: { transactions }, receipts, parts, evidence, next }: ArchivedBlock): unknown {
   return JSON.parse(stringify({ transactions, receipts, parts, evidence: { block: evidence, next } }))
-}
-
-function transactionAnswer(blocks: readonly ArchivedBlock[], id: Hash): unknown {
-  for (const one of blocks) {
-    const index = one.block.transactions.findIndex((bytes) => transactionId(sha256, bytes) === id)
-    if (index === -1) continue
-    const proven = { ...finish(proveBlock(sha256, { stateValue: () => null }, one)), evidence: one.evidence }
-    return JSON.parse(stringify(renderTransaction(proveIn(proven, one.next, id, index))))
-  }
-  return null
 }

@@ -23,6 +23,8 @@ export interface ApiThreadSettings
   > {
   /** The members before any change. */
   readonly founding: MemberList
+  /** AR9. */
+  readonly historyFrom?: string | undefined
   /** LM2. */
   readonly connections: number
   readonly memory: MemoryLimits

@@ -5,7 +5,7 @@ import type { Height, Jws } from '@baton/shared/base/ids'
 import { LIMITS } from '@baton/shared/base/limits'
 import { VOTES_KEY, votesIn } from '@baton/shared/core/chain/execution/rules-votes'
 import { storedChangeProofs } from '@baton/shared/core/chain/proofs/change-proof'
-import { transactionNotHere } from '@baton/shared/core/chain/state/first-block'
+import { firstBlock, transactionNotHere } from '@baton/shared/core/chain/state/first-block'
 import { readOpenChanges } from '@baton/shared/core/chain/state/stored-members'
 import type { ChainReader } from '@baton/shared/core/chain/store'
 import { ownersOf } from '@baton/shared/formats/genesis/genesis'
@@ -13,6 +13,7 @@ import { type MemberList, newestSet } from '@baton/shared/formats/members/member
 import { neededFor, signingKeys } from '@baton/shared/formats/members/signers'
 import { changeNotice } from '@baton/shared/trust/change-notice'
 import type { ChainService, MembersAnswer } from '../../../api/node-service.ts'
+import type { EarlierBlocks } from '../archive/earlier-blocks.ts'
 import { ChainReadings } from './read-chain.ts'
 import type { StoredBlocks } from './stored-blocks.ts'
 import type { TransactionIndex } from './transaction-index.ts'
@@ -23,6 +24,7 @@ export function chainService(
   blocks: StoredBlocks,
   members: () => MemberList,
   index: Pick<TransactionIndex, 'find'> | null,
+  archive: EarlierBlocks | null = null,
 ): ChainService {
   const proofs = new TransactionProofs(sha256, reader, blocks)
   const readings = new ChainReadings(sha256, reader, blocks, members)
@@ -36,6 +38,20 @@ export function chainService(
     members: (tip) => readMembers(reader, members(), tip),
     changeProofs: (after) => readChangeProofs(reader, after),
     notHere: (id) => transactionNotHere(reader, id),
+    ...(archive !== null && {
+      archive: {
+        transaction: (id) => archive.transaction(id, reader.transaction(id)?.height),
+        async pageFrom(from) {
+          if (from < 1 || from >= firstBlock(reader)) return null
+          const page = await archive.blocksFrom(from)
+          const block = (height: Height) => {
+            const one = page[height - from]!
+            return readings.decided(one, { block: one.evidence, next: one.next })
+          }
+          return { block, last: (from + page.length - 1) as Height }
+        },
+      },
+    }),
   }
 }
 

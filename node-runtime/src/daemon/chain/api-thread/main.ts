@@ -23,6 +23,7 @@ import { watchMainThread } from '../../host/thread-watch.ts'
 import type { NoteObstacle, Work } from '../../status/background-work.ts'
 import { deleteIndexFiles } from '../../store/index-file.ts'
 import { openReadOnlyChain, type ReadOnlyChain } from '../../store/read-only-chain.ts'
+import type { EarlierBlocks } from '../archive/earlier-blocks.ts'
 import { storedSignatures } from '../verification/stored-signatures.ts'
 import { scanBlocks } from './block-scan.ts'
 import type { ApiThreadCalls, ApiThreadSettings, MainThreadCalls } from './calls.ts'
@@ -30,6 +31,8 @@ import { StoredBlocks } from './stored-blocks.ts'
 import { TransactionIndex, type TransactionIndexPorts } from './transaction-index.ts'
 
 const GATHER_MS = 100
+/** Any client can cause that warning. */
+const ARCHIVE_WARNING_MS = 60_000
 
 if (parentPort !== null) runApiThread(parentPort)
 
@@ -52,7 +55,8 @@ function runApiThread(port: NonNullable<typeof parentPort>): void {
       const members = followStored(sha256, settings.founding, reader)
       const checkSignatures = storedSignatures(reader, members)
       const blocks = new StoredBlocks({ hash: sha256, reader, checkSignatures, failed })
-      api = await serveApi(catchingUp(mainThread, reader), onDemand(reader, blocks, members, index), {
+      const earlier = await openEarlierBlocks(settings, reader, log)
+      api = await serveApi(catchingUp(mainThread, reader), onDemand(reader, blocks, members, index, earlier), {
         listen: settings.listen.api,
         access,
         stale: () => stale,
@@ -158,12 +162,31 @@ function onDemand(
   blocks: StoredBlocks,
   members: () => MemberList,
   index: TransactionIndex | null,
+  earlier: EarlierBlocks | null,
 ): () => Promise<ChainService> {
   let made: Promise<ChainService> | undefined
   return () => {
-    made ??= import('./chain-service.ts').then(({ chainService }) => chainService(reader, blocks, members, index))
+    made ??= import('./chain-service.ts').then(({ chainService }) =>
+      chainService(reader, blocks, members, index, earlier),
+    )
     return made
   }
+}
+
+async function openEarlierBlocks(
+  { historyFrom: folder, genesis, dataFolder }: ApiThreadSettings,
+  reader: ChainReader,
+  log: { readonly warn: LogMethod },
+): Promise<EarlierBlocks | null> {
+  if (folder === undefined) return null
+  const { EarlierBlocks } = await import('../archive/earlier-blocks.ts')
+  let warnedAt = Number.NEGATIVE_INFINITY
+  function failed(why: string): void {
+    if (performance.now() - warnedAt < ARCHIVE_WARNING_MS) return
+    warnedAt = performance.now()
+    log.warn({ event: 'history-refused', folder, why }, `the archive in ${folder} cannot serve a reader: ${why}`)
+  }
+  return new EarlierBlocks({ folder, genesis, reader, notices: () => storedNotices(dataFolder), failed })
 }
 
 /** Null, and no file, if the configuration says so. */

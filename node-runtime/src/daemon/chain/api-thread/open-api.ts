@@ -105,6 +105,7 @@ export function openApi(node: Node, { status, transactions, disk, repair }: Serv
         cluster: config.cluster,
         node: config.node,
         founding,
+        historyFrom: config.history.from,
         apiTexts: carried.apiTexts,
       }
       thread = await startApiThread({ ...settings, connections: node.files.clients, memory: node.memory }, calls, fail)

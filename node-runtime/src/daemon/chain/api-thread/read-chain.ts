@@ -43,15 +43,22 @@ export class ChainReadings {
   *block(height: Height): LongWork<DecidedBlock | null> {
     const checked = yield* this.#blocks.whole(height)
     if (checked === null) return null
+    const header = evidenceOf(this.#reader, checked)
+    return yield* this.decided(
+      checked,
+      header && { block: header, next: this.#blocks.evidence((height + 1) as Height) },
+    )
+  }
+
+  /** Also for a block from an archive. */
+  *decided(checked: CheckedBlock, evidence: DecidedBlock['evidence']): LongWork<DecidedBlock> {
     const { block, certificate, result, parts } = checked
     const executed: ExecutedTransaction[] = []
     for (const index of block.transactions.keys()) {
       executed.push(this.#executed(checked, index))
       yield
     }
-    const header = evidenceOf(this.#reader, checked)
-    const evidence = header && { block: header, next: this.#blocks.evidence((height + 1) as Height) }
-    const votes = this.#votes(height, certificate, header?.credentials ?? [])
+    const votes = this.#votes(block.header.height, certificate, evidence?.block.credentials ?? [])
     return { block, certificate, result, executed, votes, parts, evidence }
   }
 

@@ -2,8 +2,13 @@
 
 import { readdir } from 'node:fs/promises'
 import { join } from 'node:path'
+import { sha256 } from '@baton/shared/base/crypto/hash-node'
 import { BatonError } from '@baton/shared/base/errors'
 import type { Hash, Height, Jws } from '@baton/shared/base/ids'
+import { finish } from '@baton/shared/base/long-work'
+import { transactionId } from '@baton/shared/core/chain/codec/transaction'
+import { proveBlock } from '@baton/shared/core/chain/proofs/proven-block'
+import { proveIn } from '@baton/shared/core/chain/proofs/transaction-proof'
 import type { ArchivedBlock } from '@baton/shared/core/chain/retention/archive-page'
 import type { Heights } from '@baton/shared/core/chain/retention/copies'
 import type { BookTrust } from '@baton/shared/trust/notice-book'
@@ -13,6 +18,8 @@ import { isDamagedFile, isMissing, readFileName, shortGenesis } from './format.t
 export interface ListedFile extends Heights {
   readonly path: string
 }
+
+export type ArchivedTransaction = ReturnType<typeof proveIn>
 
 export class ArchiveFolder {
   readonly path: string
@@ -74,6 +81,16 @@ export class ArchiveFolder {
     return file
   }
 
+  /** The transaction with its proof, if this file has it. @throws as `ArchiveFile` */
+  async find(listed: ListedFile, id: Hash, trust: BookTrust): Promise<ArchivedTransaction | null> {
+    await using file = await this.open(listed)
+    for (const page of await file.pagesWith(id)) {
+      const found = transactionIn(await file.page(page, trust), id)
+      if (found !== null) return found
+    }
+    return null
+  }
+
   /** The verified blocks of one page, from this height on. A damaged file gives way to another one. @throws BatonError NOT_HERE; as `ArchiveFile` */
   async blocksFrom(height: Height, trust: BookTrust): Promise<readonly ArchivedBlock[]> {
     let failure: unknown = new BatonError('NOT_HERE', `the archive in ${this.path} has no file with block ${height}`, {
@@ -91,6 +108,16 @@ export class ArchiveFolder {
     }
     throw failure
   }
+}
+
+export function transactionIn(blocks: readonly ArchivedBlock[], id: Hash): ArchivedTransaction | null {
+  for (const one of blocks) {
+    const index = one.block.transactions.findIndex((bytes) => transactionId(sha256, bytes) === id)
+    if (index === -1) continue
+    const proven = { ...finish(proveBlock(sha256, { stateValue: () => null }, one)), evidence: one.evidence }
+    return proveIn(proven, one.next, id, index)
+  }
+  return null
 }
 
 /** The heights from 1 on that none of the ranges has, up to the last one that one has. @param ranges by their first heights */
