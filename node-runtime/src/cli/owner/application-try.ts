@@ -10,6 +10,7 @@ import { loadConfig } from '../../daemon/load-config.ts'
 import { openReadOnlyChain } from '../../daemon/store/read-only-chain.ts'
 import { replay } from '../../operator/application/replay.ts'
 import { restartsOf } from '../../operator/application/restarts.ts'
+import { archivedBlocksOf } from '../../operator/archive/archived-blocks.ts'
 import { requireReadable } from '../../operator/backup/data-folder.ts'
 import { printable } from '../../operator/network/member-file.ts'
 import { print, printJson } from '../../platform/program/command-io.ts'
@@ -49,6 +50,7 @@ export async function applicationTry(
   const replayed = await replay({
     genesis,
     source,
+    earlier: archivedBlocksOf(loaded.value, source),
     applications,
     tried,
     restarted,

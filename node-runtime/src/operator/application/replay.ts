@@ -50,6 +50,8 @@ export interface Replayed {
 interface Stored {
   readonly genesis: Genesis
   readonly source: ChainReader
+  /** AR9: gives a block that `source` lacks. */
+  readonly earlier?: ((height: Height) => Promise<StoredBlock>) | undefined
   /** Gets a database as large as the state and the blocks, which is removed afterwards. */
   readonly scratch: string
   /** Called between blocks. It ends the replay by throwing. */
@@ -70,6 +72,8 @@ export interface ReplayOptions extends Stored {
   readonly restarted?: () => Application
   readonly blocks: number
 }
+
+type StoredBlock = Pick<NonNullable<ReturnType<ChainReader['block']>>, 'bytes' | 'certificate' | 'result'>
 
 type BeforeBlock = (chain: ChainState, decided: DecidedBlock, reader: ChainReader, application: Application) => void
 
@@ -101,7 +105,7 @@ export function otherResult(height: Height): BatonError {
 
 /** Returns the first height that gets another result than is stored, or null. @throws BatonError NOT_HERE, APPLICATION_INVALID, STORAGE_… */
 export async function executeAgain(
-  { genesis, source, scratch, progress }: Stored,
+  { genesis, source, earlier, scratch, progress }: Stored,
   applications: HeightApplications,
   to: Height,
   beforeBlock: BeforeBlock = () => {},
@@ -112,7 +116,7 @@ export async function executeAgain(
   let chain = genesisChain(sha256, { members, application: applications.application, rules: genesis.rules })
   while (chain.tip.height < to) {
     const height = (chain.tip.height + 1) as Height
-    const { decided, result } = storedAt(source, height)
+    const { decided, result } = storedAt(source.block(height) ?? (await earlier?.(height)) ?? null, height)
     const application = await applications.next(chain)
     beforeBlock(chain, decided, store, application)
     const executed = executeBlock(chain, decided, { hash: sha256, reader: store, application })
@@ -168,11 +172,13 @@ function compare(
 }
 
 /** The node has verified what it has stored, and no result depends on the keys of masters. */
-function storedAt(source: ChainReader, height: Height): { readonly decided: DecidedBlock; readonly result: Hash } {
-  const stored = source.block(height)
+function storedAt(
+  stored: StoredBlock | null,
+  height: Height,
+): { readonly decided: DecidedBlock; readonly result: Hash } {
   if (stored === null) {
     throw new BatonError('NOT_HERE', `this node does not have block ${height}`, {
-      remedy: 'run the command on a node that has all blocks',
+      remedy: 'run the command on a node that has all blocks, or an archive with them',
     })
   }
   const block = decodeStoredBlock(sha256, stored.bytes)
