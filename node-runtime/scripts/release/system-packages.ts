@@ -2,7 +2,7 @@
 import { rmSync } from 'node:fs'
 import { join } from 'node:path'
 import { controlPlaneUnit } from '../../src/operator/control-plane/folder.ts'
-import { packagedUnit } from '../../src/platform/program/systemd-unit.ts'
+import { packagedBackupUnits, packagedUnit } from '../../src/platform/program/systemd-unit.ts'
 import { type Build, type Entry, foldersOf, modeOf, stage } from './files.ts'
 import { type Architecture, nfpm } from './inputs.ts'
 import { NEWEST } from './libc.ts'
@@ -40,6 +40,7 @@ export function writeSystemPackage(
   const entries: Entry[] = [
     ...installed(files),
     { path: `usr/lib/systemd/system/${name}.service`, text: unit },
+    ...Object.entries(backupUnitsOf(name)).map(([file, text]) => ({ path: `usr/lib/systemd/system/${file}`, text })),
     { path: `usr/lib/sysusers.d/${name}.conf`, text: `u ${name} - "Baton"\n` },
     { path: `usr/share/doc/${name}/copyright`, link: `../../../lib/baton/legal/${name}.licenses.txt` },
   ]
@@ -82,6 +83,10 @@ export function writeSystemPackage(
   rmSync(root, { recursive: true })
 }
 
+function backupUnitsOf(name: Name): Readonly<Record<string, string>> {
+  return name === 'baton' ? packagedBackupUnits() : {}
+}
+
 function dependencies(format: 'deb' | 'rpm', name: Name, { version }: Build): string[] {
   if (name !== 'baton') return [format === 'deb' ? `baton (= ${version}-1)` : `baton = ${version}-1`]
   return format === 'deb'
@@ -95,6 +100,7 @@ function dependencies(format: 'deb' | 'rpm', name: Name, { version }: Build): st
  */
 function scriptsOf(name: Name): Readonly<Record<string, string>> {
   const script = (body: string) => `#!/bin/sh\nset -e\n${body}\n`
+  const units = [...Object.keys(backupUnitsOf(name)), name].join(' ')
   return {
     postinstall: script(`if command -v systemd-sysusers >/dev/null; then
   systemd-sysusers ${name}.conf
@@ -112,8 +118,8 @@ if [ -d /run/systemd/system ]; then
   fi
 fi`),
     preremove: script(`case "$1" in remove | 0)
-  if [ -d /run/systemd/system ]; then systemctl stop ${name}; fi
-  if command -v systemctl >/dev/null; then systemctl --quiet --no-reload disable ${name} || true; fi
+  if [ -d /run/systemd/system ]; then systemctl stop ${units}; fi
+  if command -v systemctl >/dev/null; then systemctl --quiet --no-reload disable ${units} || true; fi
 esac`),
     postremove: script('if [ -d /run/systemd/system ]; then systemctl daemon-reload; fi'),
   }

@@ -12,6 +12,7 @@ import type { NodeConfig } from '../setup/config/types.ts'
 import { openApi } from './chain/api-thread/open-api.ts'
 import { followAgreedModules } from './chain/application/agreed-modules.ts'
 import { watchArchiveGaps } from './chain/archive/archive-gaps.ts'
+import { watchBackups } from './chain/retention/backup-note.ts'
 import { Copies } from './chain/retention/copies.ts'
 import { Dropper } from './chain/retention/dropper.ts'
 import { openSnapshots } from './chain/snapshots/snapshots.ts'
@@ -157,6 +158,7 @@ async function build(
   const ofDisk = { room: () => disk.roomToShrink, isDiskShort: () => disk.isShort }
   if (config.retention !== null) new Dropper(node, config.retention, { copies, ...ofDisk, neededByPeers })
   if (config.archive !== null) watchArchiveGaps(node, config.archive)
+  watchBackups(node, () => copies.firstKept)
   const isFull = watchFullPeers(node, disk)
   const status = openStatus(node, {
     membership,

@@ -403,6 +403,15 @@ const TABLE = {
       'This node [drops old blocks](retention.md#the-last-copy), or will, and neither its cluster nor enough other members keep or archive them. It waits for an hour, unless its disk is short.',
     remedy: 'Let one node of the cluster archive them or keep all. If they may go, set `history.lastCopy = "drop"`.',
   },
+  'backup-old': {
+    health: 'warning',
+    notify: 'warn',
+    blocksHome: false,
+    traits: ['quoted'],
+    fix: ['decide'],
+    meaning: 'The newest [backup](backup.md#back-up-every-day) is too old, or the blocks that follow it are gone.',
+    remedy: 'Read why the timer or the job fails, and run it. To end the watch, delete `data/last-backup.json`.',
+  },
   'archive-gap': {
     health: 'warning',
     notify: 'warn',

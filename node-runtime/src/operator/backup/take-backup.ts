@@ -13,12 +13,16 @@ import { writeNewFolder } from '../../platform/files/write-files.ts'
 import { copyDataFolder, markAsOld, requireReadable } from './data-folder.ts'
 import { type Manifest, writeManifest } from './manifest.ts'
 
-/** @throws BatonError CONFIG_UNREADABLE; CONFIG_INVALID when `out` exists or is in `data`; STORAGE_FAILED, STORAGE_DAMAGED, DATA_FOLDER_IN_USE */
+/**
+ * @param check gets the copy before it has its name
+ * @throws BatonError CONFIG_UNREADABLE; CONFIG_INVALID when `out` exists or is in `data`; STORAGE_FAILED, STORAGE_DAMAGED, DATA_FOLDER_IN_USE
+ */
 export function takeBackup(
   data: string,
   out: string,
   progress: CopyProgress,
   mayBeIncomplete = false,
+  check: (copy: string) => Promise<void> = async () => {},
 ): Promise<Manifest> {
   requireReadable(data)
   if (`${realPathOf(resolve(out))}${sep}`.startsWith(join(realpathSync(data), sep))) {
@@ -27,11 +31,13 @@ export function takeBackup(
       remedy: 'name a folder on another disk with --out',
     })
   }
-  return writeNewFolder(out, (folder) =>
-    fill(folder, data, progress, mayBeIncomplete).catch((error: unknown) => {
+  return writeNewFolder(out, async (folder) => {
+    const manifest = await fill(folder, data, progress, mayBeIncomplete).catch((error: unknown) => {
       throw isDamaged(error) ? storageError(error, data, 'copy it') : error
-    }),
-  )
+    })
+    await check(folder)
+    return manifest
+  })
 }
 
 async function fill(folder: string, data: string, progress: CopyProgress, mayBeIncomplete: boolean): Promise<Manifest> {

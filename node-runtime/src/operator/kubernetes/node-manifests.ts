@@ -5,6 +5,7 @@ import { isIP } from 'node:net'
 import { join } from 'node:path'
 import { BatonError } from '@baton/shared/base/errors'
 import { DATABASE_FILE } from '../../daemon/store/schema.ts'
+import { DAILY_BACKUP } from '../../platform/program/systemd-unit.ts'
 import { type Address, isLoopback, parseAddress } from '../../platform/sockets/address.ts'
 import type { NodeConfig } from '../../setup/config/types.ts'
 import { CONFIG_FILE } from '../network/node-folder.ts'
@@ -12,10 +13,12 @@ import { API_PORT, LABEL, OF_NODES } from './labels.ts'
 import { ENGINE_HOME, ENGINE_SEED, nodeFiles } from './node-files.ts'
 import {
   CONFIG_FOLDER,
+  claimFolder,
   isNameOf,
   type Labels,
   type Manifest,
   namesOf,
+  nightlyJob,
   objectName,
   type Placement,
   service,
@@ -29,6 +32,7 @@ export type NodeSizes = Pick<Workload, 'image' | 'storage' | 'memory' | 'cpu'>
 const WAIT_SECONDS = 300
 /** What a stop may take after that, with the daemon of a validator. */
 const STOP_SECONDS = 40
+const BACKUPS = 'backups'
 
 function clusterLabels({ genesis, cluster }: NodeConfig): Labels {
   return { ...OF_NODES, [LABEL.network]: genesis.network, [LABEL.cluster]: cluster }
@@ -52,9 +56,10 @@ export function nodeManifests(config: NodeConfig, sizes: NodeSizes, placement: P
   const daemon = daemonPort === null ? {} : { daemon: daemonPort }
   // The only node of a cluster would wait in vain.
   const waits = peers.some((one) => one.cluster === cluster) ? [`--stop-wait=${WAIT_SECONDS}s`] : []
+  const file = `${CONFIG_FOLDER}/${CONFIG_FILE}`
   const workload: Workload = {
     ...{ name, labels, site, ...sizes, ...files },
-    args: ['run', '--config', `${CONFIG_FOLDER}/${CONFIG_FILE}`, ...waits],
+    args: ['run', '--config', file, ...waits],
     ports: { peer: listen.peer.port, [API_PORT]: listen.api.port, ...daemon },
     checks: checksOf(config),
     stopSeconds: WAIT_SECONDS + STOP_SECONDS,
@@ -68,10 +73,18 @@ export function nodeManifests(config: NodeConfig, sizes: NodeSizes, placement: P
   const manifests = [
     ...workloadManifests(workload, placement),
     service({ name, namespace, labels }, labels, ports, always),
+    nightlyJob(workload, placement, BACKUPS, [
+      'backup',
+      '--config',
+      file,
+      '--out',
+      claimFolder(BACKUPS),
+      ...DAILY_BACKUP,
+    ]),
   ]
   const notes = [
     ...warnings,
-    ...files.claims.map(
+    ...[...files.claims, BACKUPS].map(
       (purpose) => `create the PersistentVolumeClaim ${name}-${purpose}, for the ${purpose} of ${node}`,
     ),
   ]

@@ -1,5 +1,6 @@
 /** One process of Baton in Kubernetes: its files, and a StatefulSet with one pod. Nodes and the control plane share this. */
 
+import { crc32 } from 'node:zlib'
 import { BatonError } from '@baton/shared/base/errors'
 import { CONTAINER, PREPARE_CONTAINER } from './labels.ts'
 
@@ -14,6 +15,10 @@ export const FILES_BYTES_MAX = 1_000_000
 /** A pod's label `controller-revision-hash` adds eleven characters to the name, and may have 63. */
 const NAME_CHARACTERS_MAX = 52
 const AUTHORITY_CA = 'authority-ca.pem'
+const NIGHT_MINUTES = 240
+const JOB_CPU = '100m'
+/** A job that hangs must not keep the next one from starting. */
+const JOB_SECONDS = 20 * 3_600
 
 /** An object of the Kubernetes API. */
 export interface Manifest {
@@ -99,7 +104,52 @@ export function workloadManifests(workload: Workload, placement: Placement): rea
   ]
 }
 
-function podSpec(workload: Workload, { siteLabel, zones, authorityCa }: Placement): object {
+/** Runs `baton` with the files and the volume of a workload, and with the claim `NAME-PURPOSE`, at a time of each night that its name gives. */
+export function nightlyJob(
+  workload: Workload,
+  placement: Placement,
+  purpose: string,
+  args: readonly string[],
+): Manifest {
+  const { name, labels } = workload
+  const job = {
+    ...workload,
+    args,
+    ports: {},
+    checks: {},
+    cpu: JOB_CPU,
+    prepare: undefined,
+    claims: [...(workload.claims ?? []), purpose],
+  }
+  const { volumes, ...pod } = podSpec(job, { ...placement, authorityCa: null })
+  const minutes = crc32(name) % NIGHT_MINUTES
+  const spec = {
+    ...pod,
+    restartPolicy: 'Never',
+    // The volume is mounted on one host, and SQLite's locks work only there.
+    affinity: {
+      podAffinity: {
+        requiredDuringSchedulingIgnoredDuringExecution: [
+          { labelSelector: { matchLabels: labels }, topologyKey: 'kubernetes.io/hostname' },
+        ],
+      },
+    },
+    volumes: [...volumes, { name: 'data', persistentVolumeClaim: { claimName: `data-${name}-0` } }],
+  }
+  return {
+    apiVersion: 'batch/v1',
+    kind: 'CronJob',
+    metadata: { name, namespace: placement.namespace, labels },
+    spec: {
+      schedule: `${minutes % 60} ${Math.floor(minutes / 60)} * * *`,
+      concurrencyPolicy: 'Forbid',
+      // The pod has no labels of the workload, so no Service and no budget counts it.
+      jobTemplate: { spec: { backoffLimit: 2, activeDeadlineSeconds: JOB_SECONDS, template: { spec } } },
+    },
+  }
+}
+
+function podSpec(workload: Workload, { siteLabel, zones, authorityCa }: Placement) {
   const { name, site, image, args, ports, publicFiles, secretFiles, memory, cpu, checks, prepare, apartFrom } = workload
   const { claims = [] } = workload
   const itemsOf = (files: object) => Object.keys(files).map((path) => ({ key: keyOf(path), path }))

@@ -40,6 +40,57 @@ export function packagedUnit(): string {
   return unitText({ ...NODE, description: 'Baton node', start, folder: `${STATE}baton`, needs })
 }
 
+/** BK9: how the timer of the packages and the job of the manifests call `baton backup`. */
+export const DAILY_BACKUP = ['--keep', '3', '--max-age', '2d'] as const
+
+/** The units of the deb and the rpm that back the node up, by their names. */
+export function packagedBackupUnits(): Readonly<Record<string, string>> {
+  const [config, folder] = [`${STATE}baton/*/baton.toml`, `${STATE}baton-backups`]
+  return {
+    'baton-backup.service': `# An upgrade replaces this file. Change it with: systemctl edit baton-backup
+[Unit]
+Description=Backup of the Baton node
+AssertPathExistsGlob=${config}
+# Mount another disk or a share there.
+RequiresMountsFor=${folder}
+After=baton.service
+
+[Service]
+Type=oneshot
+User=${NODE.user}
+Environment="BACKUP_OPTIONS=${DAILY_BACKUP.join(' ')}"
+ExecStart=/bin/sh -c 'exec /usr/bin/baton backup --config ${config} --out ${folder} $$BACKUP_OPTIONS'
+SyslogIdentifier=baton-backup
+# A run that hangs must not keep the next one from starting.
+TimeoutStartSec=20h
+Nice=10
+StateDirectory=baton baton-backups
+StateDirectoryMode=0750
+UMask=0077
+ProtectSystem=strict
+ProtectHome=yes
+PrivateTmp=yes
+PrivateDevices=yes
+PrivateNetwork=yes
+CapabilityBoundingSet=
+NoNewPrivileges=yes
+`,
+    'baton-backup.timer': `# An upgrade replaces this file. Change it with: systemctl edit baton-backup.timer
+[Unit]
+Description=Daily backup of the Baton node
+
+[Timer]
+OnCalendar=daily
+# The nodes of a cluster do not all copy at once.
+RandomizedDelaySec=4h
+Persistent=true
+
+[Install]
+WantedBy=timers.target
+`,
+  }
+}
+
 /** A systemd unit for a command of Baton that runs until it is stopped. It ends with the statuses of `EXIT_STATUS`. */
 export function unitText({ name, user, description, start, folder, stop, ports = [], needs }: UnitOptions): string {
   const capabilities = ports.some((port) => port < 1_024)

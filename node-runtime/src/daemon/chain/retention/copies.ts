@@ -97,6 +97,12 @@ export class Copies {
     return 'this node drops its old blocks, and neither a node of its cluster nor enough other members keep or archive them. They may then never be read or proven again. It waits for an hour from the start of this alert, unless its disk is short: let one node of this cluster archive them, or set lastCopy = "drop" under [history]'
   }
 
+  /** BK10: from this block on, the network has the chain. Null before the peers have told, and where old blocks may go without a copy. */
+  get firstKept(): number | null {
+    if (!this.hasHeard || this.#node.config.history.lastCopy === 'drop') return null
+    return reachOf([this.own, ...this.#known.others]).withArchives
+  }
+
   /** RT7. */
   get mayGiveUpBlocks(): boolean {
     const { fetchHistory: fetches, archive } = this.#node.config
