@@ -267,6 +267,7 @@ function addReader(program: Command) {
   )
     .argument(...record)
     .requiredOption(...READING_KEY_OPTION, collect)
+    .option('--all', 'every record whose key begins so, and that the reading key opens; run it again to resume')
     .option('--add <reader>', 'a further reader; can be repeated', collect)
     .option('--remove <reader>', 'a reader that the new version leaves out; can be repeated', collect)
   reseal.action(lazy(async () => (await commands()).reseal))

@@ -15,7 +15,7 @@ import * as takes from '../call-arguments.ts'
 import type { CallOptions } from '../call-time.ts'
 import { executed, freshOptions } from '../proven-change.ts'
 import type { Freshness } from '../proven-reads.ts'
-import { envelopeAt, open, seal, whyTooLarge } from './envelope.ts'
+import { type Envelope, envelopeAt, open, type Recipient, seal, whyTooLarge } from './envelope.ts'
 import { genesisOf, proveReader } from './readers.ts'
 import { type ReadingKey, readingKeys } from './reading-key.ts'
 
@@ -95,34 +95,70 @@ export async function resealRecord(
   change: { readonly add?: readonly string[] | undefined; readonly remove?: readonly string[] | undefined } = {},
 ): Promise<Resealed> {
   checked(takes.signingKey(pair), pair, 'pair')
-  const { add, remove } = checked(changeSchema, change, 'change')
-  const both = add.find((reader) => remove.includes(reader))
-  if (both !== undefined) throw wrongField('change', `must not both add and remove ${both}`)
+  const wanted = checkedChange(change)
   const found = await opened(client, key, keys, freshOptions({}))
   if (found === null) throw noRecord(key)
-  const { place, record, text } = found
-  const stranger = remove.find((reader) => !found.readers.includes(reader))
+  const stranger = wanted.remove.find((reader) => !found.readers.includes(reader))
   if (stranger !== undefined) {
     throw wrongField('remove', `${stranger} is no reader of ${key}. Its readers are ${found.readers.join(', ')}`)
   }
+  const prove = (readers: readonly string[]) => Promise.all(readers.map((reader) => proveReader(client, reader)))
+  const { readers, put } = await nextVersion(found, wanted, prove)
+  const { version } = found.record
+  if (put === null) return { readers, version, transaction: null }
+  return { readers, version: version + 1, ...(await writeResealed(client, pair, found, [put])) }
+}
+
+type Found = NonNullable<Awaited<ReturnType<typeof opened>>>
+export type ReaderChange = z.output<typeof changeSchema>
+export type ResealedPut = NonNullable<Awaited<ReturnType<typeof nextVersion>>['put']>
+
+/** @throws BatonError BAD_REQUEST */
+export function checkedChange(change: unknown): ReaderChange {
+  const { add, remove } = checked(changeSchema, change, 'change')
+  const both = add.find((reader) => remove.includes(reader))
+  if (both !== undefined) throw wrongField('change', `must not both add and remove ${both}`)
+  return { add, remove }
+}
+
+/** `put` is null if the record is sealed for exactly these keys. @throws BatonError BAD_REQUEST; what `prove` throws */
+export async function nextVersion(
+  found: Found,
+  { add, remove }: ReaderChange,
+  prove: (readers: readonly string[]) => Promise<readonly Recipient[]>,
+) {
+  const { place, record, text } = found
   const wanted = [...new Set([...found.readers, ...add])].filter((reader) => !remove.includes(reader))
   const readers = checked(readerNames, wanted, 'readers')
-  const tooLarge = whyTooLarge(key, text, readers)
+  const tooLarge = whyTooLarge(place.key, text, readers)
   if (tooLarge !== null) throw wrongField('text', tooLarge)
-  const recipients = await Promise.all(readers.map((reader) => proveReader(client, reader)))
-  const before = envelopeAt(place, record.value).jwe.recipients.map(({ header }) => header.kid)
-  if (`${readers} ${recipients.map((one) => one.readingKey)}` === `${found.readers} ${before}`) {
-    return { readers, version: record.version, transaction: null }
-  }
-  const put = { kind: 'put', key, value: await seal(place, found, recipients), ifVersion: record.version } as const
-  const until = (found.height + PROPOSAL_HEIGHTS) as Height
-  const isShared = (record.writers?.threshold ?? 1) > 1
-  const action = isShared ? ({ kind: 'propose', until, actions: [put] } as const) : put
-  const { transaction } = await executed(client, pair, { record: key }, [action], {
+  const recipients = await prove(readers)
+  const audience = `${readers} ${recipients.map((one) => one.readingKey)}`
+  if (audience === audienceOf(envelopeAt(place, record.value))) return { readers, put: null }
+  const value = await seal(place, found, recipients)
+  return { readers, put: { kind: 'put', key: place.key, value, ifVersion: record.version } as const }
+}
+
+/** The same for two values with the same readers and keys. */
+export function audienceOf({ readers, jwe }: Envelope): string {
+  return `${readers} ${jwe.recipients.map(({ header }) => header.kid)}`
+}
+
+/** In one transaction, which is a proposal if several writers must sign. @param like has the writers of all these records @throws as `executed` */
+export async function writeResealed(
+  client: BatonClient,
+  pair: SigningKey,
+  like: Pick<Found, 'record' | 'height'>,
+  puts: readonly ResealedPut[],
+): Promise<{ readonly transaction: Hash; readonly proposedUntil?: Height }> {
+  const until = (like.height + PROPOSAL_HEIGHTS) as Height
+  const isShared = (like.record.writers?.threshold ?? 1) > 1
+  const actions = isShared ? [{ kind: 'propose', until, actions: puts } as const] : puts
+  const { transaction } = await executed(client, pair, { record: puts[0]!.key }, actions, {
     NOT_AUTHORIZED: 'sign with a key of a writer: `baton query record` shows them',
     VERSION_CONFLICT: 'the record has been written meanwhile: read it, and repeat the change if it is still needed',
   })
-  return { readers, version: record.version + 1, transaction, ...(isShared && { proposedUntil: until }) }
+  return { transaction, ...(isShared && { proposedUntil: until }) }
 }
 
 export function noRecord(key: string, version?: number): BatonError {
@@ -130,7 +166,7 @@ export function noRecord(key: string, version?: number): BatonError {
   return new BatonError('NOT_FOUND', what, { why: 'the ledger has no entry under that name' })
 }
 
-async function opened(client: BatonClient, key: string, keys: ReadingKeys, options: CallOptions & Freshness) {
+export async function opened(client: BatonClient, key: string, keys: ReadingKeys, options: CallOptions & Freshness) {
   const given = checked(readingKeys, keys, 'keys')
   const { value, height } = await client.provenQuery(`record/${checked(recordKey, key, 'key')}`, options)
   const record = value as RecordEntry | null
