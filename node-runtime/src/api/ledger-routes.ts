@@ -77,7 +77,9 @@ export function ledgerRoutes(app: Hono<NodeRequest>, ports: ApiPorts): void {
     return RESPONSE_ALREADY_SENT
   })
   get('GET /v1/transactions', searchAnswer)
-  get('GET /v1/transactions/:id', transactionAnswer)
+  get('GET /v1/transactions/:id', (reading, given) =>
+    transactionAnswer(reading, given).catch((error: unknown) => archivedAnswer(reading, given.id, error)),
+  )
   get('GET /v1/blocks', rangeAnswer)
   get('GET /v1/blocks/summaries', summariesAnswer)
   get('GET /v1/blocks/latest', (reading) => blockAnswer(reading, null))
@@ -140,14 +142,19 @@ async function transactionAnswer({ mainThread, chain, source, read }: Reading, {
   const executed = waits ? null : await read(proven)
   if (executed !== null) return executed
   const lack = waits ? null : chain.notHere(id)
-  const archived = lack === null ? null : await chain.archive?.transaction(id)
-  if (archived) return read(() => answerOf(() => renderTransaction(archived)))
   if (lack !== null) throw lack
   const why = waits ? `transaction ${id} waits for a block` : `no decided block on this node has transaction ${id}`
   throw new BatonError('NOT_FOUND', why, {
     remedy: waits ? 'ask again' : 'it may still be in flight: ask again, or send the same bytes again',
     details: { state: waits ? 'waiting' : 'unknown' },
   })
+}
+
+/** AR9. @throws `error`, unless the node lacks a block and its archive has the transaction */
+async function archivedAnswer({ chain, read }: Reading, id: Hash, error: unknown): Promise<Answer> {
+  const found = error instanceof BatonError && error.code === 'NOT_HERE' && (await chain.archive?.transaction(id))
+  if (!found) throw error
+  return read(() => answerOf(() => renderTransaction(found)))
 }
 
 function searchesIn(given: { readonly [Name in (typeof SEARCHES)[number]]?: string | undefined }): readonly Search[] {

@@ -72,9 +72,10 @@ test('[AR9] the library and the commands read dropped blocks through the node', 
   expect((await client.provenHistory('deed')).versions.map(({ value }) => value)).toEqual(['second', 'first'])
   expect((await must('export', 'records', '--key', 'deed', ...at)).output).toMatch(/first.*second/s)
   expect((await must('account', 'show', at[0]!, at[1]!, '--', pair.publicKey)).output).toMatch(/holds .*deed/)
-  const module = join(import.meta.dirname, '../../../node-runtime/samples/shipments/shipments-1.mjs')
+  const module = file('same.mjs')
+  writeFileSync(module, 'export default { interface: 1, create: ({ builtIn }) => builtIn() }')
   const tried = await must('application', 'try', module, '--config', network.node(NODE).files.configFile)
-  expect(tried.output).toMatch(/transactions in blocks 1 to/)
+  expect(tried.output).toMatch(/^0 of the \d+ transactions in blocks 1 to/)
 }, 180_000)
 
 test('[SE7] one command reseals a portfolio after a lost key, and a second run repeats nothing', async () => {

@@ -188,3 +188,22 @@ test('a start renews the settings of a daemon, and never its keys or its sign st
   }
   expect(paths.map((path) => readFileSync(join(home, path), 'utf8'))).toEqual(['second', 'first', 'first'])
 })
+
+test('[BK9] a job backs each node up from its volume, on its host, and counts as no node', () => {
+  const { find } = written(['1e3'])
+  const [node, job] = [find('StatefulSet', 'baton-1e3').spec, find('CronJob', 'baton-1e3').spec]
+  const { metadata, spec } = job.jobTemplate.spec.template
+  expect([metadata, job.schedule]).toEqual([undefined, expect.stringMatching(/^[1-5]?\d [0-3] \* \* \*$/)])
+  const [beside] = spec.affinity.podAffinity.requiredDuringSchedulingIgnoredDuringExecution
+  expect(beside.labelSelector).toEqual(node.selector)
+  const [{ args, volumeMounts, livenessProbe }] = spec.containers
+  expect([args.join(' '), livenessProbe]).toEqual([
+    'backup --config /etc/baton/baton.toml --out /mnt/backups --keep 3 --max-age 2d',
+    undefined,
+  ])
+  const claimAt = (path: string) => {
+    const { name } = volumeMounts.find(({ mountPath }: { mountPath: string }) => mountPath === path)
+    return spec.volumes.find((one: { name: string }) => one.name === name).persistentVolumeClaim.claimName
+  }
+  expect(['/var/lib/baton', '/mnt/backups'].map(claimAt)).toEqual(['data-baton-1e3-0', 'baton-1e3-backups'])
+})

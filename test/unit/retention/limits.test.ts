@@ -23,7 +23,7 @@ test('[LM10] a report of a drill that the heap cannot hold is refused before it 
   writeFileSync(file, '{\n  "format": "baton-drill/1",')
   truncateSync(file, 220e6)
   const { status, stderr } = await runBaton(['verify', file], { env: { NODE_OPTIONS: '--max-old-space-size=2048' } })
-  expect([status, stderr]).toEqual([64, expect.stringMatching(/too much for the memory.*--max-old-space-size=\d+/s)])
+  expect([status, stderr]).toEqual([65, expect.stringMatching(/too much for the memory.*--max-old-space-size=\d+/s)])
 })
 
 test('[RT1] config check says in words what keep = "6m" means', SLOWLY, async () => {
