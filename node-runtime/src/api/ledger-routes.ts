@@ -37,6 +37,9 @@ interface BlockRange {
 /** Runs steps in a time slice of the client, when everything that the node had executed before can be read. */
 type Read = <Result>(steps: (tip: Height) => LongWork<Result>) => Promise<Result>
 
+/** The node, or a page of its archive, which ends with `last`. */
+type BlockHolder = Pick<ChainService, 'block'> & { readonly last?: Height }
+
 interface Reading extends Pick<ApiPorts, 'mainThread'> {
   readonly chain: ChainService
   readonly source: string
@@ -152,7 +155,7 @@ async function transactionAnswer({ mainThread, chain, source, read }: Reading, {
 
 /** AR9. @throws `error`, unless the node lacks a block and its archive has the transaction */
 async function archivedAnswer({ chain, read }: Reading, id: Hash, error: unknown): Promise<Answer> {
-  const found = error instanceof BatonError && error.code === 'NOT_HERE' && (await chain.archive?.transaction(id))
+  const found = isLack(error) && (await chain.archive?.transaction(id))
   if (!found) throw error
   return read(() => answerOf(() => renderTransaction(found)))
 }
@@ -187,26 +190,44 @@ async function searchAnswer({ chain, read }: Reading, given: Given<'GET /v1/tran
 async function blockAnswer({ mainThread, chain, source, read }: Reading, asked: Height | null): Promise<Answer> {
   const height = asked ?? (await mainThread.readableTip())
   const [run = null] = await mainThread.votesAt(source, [height])
-  const holder = (await chain.archive?.pageFrom(height)) ?? chain
-  return read(function* () {
+  function* answer(holder: BlockHolder): LongWork<Answer> {
     const found = yield* holder.block(height)
     if (found === null) throw new BatonError('NOT_FOUND', `this node has no block at height ${height}`)
     yield
     return answerJson(200, renderBlock({ ...found, votes: withLateVotes(found.votes, run) }))
-  })
+  }
+  return fromHolderOf(chain, height, (holder) => read(() => answer(holder)))
+}
+
+/** AR9: the node itself comes first, because it can drop the block at any time. */
+async function fromHolderOf(
+  chain: ChainService,
+  height: Height,
+  answer: (holder: BlockHolder) => Promise<Answer>,
+): Promise<Answer> {
+  try {
+    return await answer(chain)
+  } catch (error) {
+    const page = isLack(error) && (await chain.archive?.pageFrom(height))
+    if (!page) throw error
+    return answer(page)
+  }
+}
+
+function isLack(error: unknown): boolean {
+  return error instanceof BatonError && error.code === 'NOT_HERE'
 }
 
 async function rangeAnswer(reading: Reading, { from, to }: Given<'GET /v1/blocks'>): Promise<Answer> {
   const { mainThread, chain, source, read } = reading
   const heights = Array.from({ length: LIMITS.blocksPerPage }, (_, index) => (from + index) as Height)
   const runs = await mainThread.votesAt(source, heights)
-  const holder = (await chain.archive?.pageFrom(from)) ?? chain
-  return read((tip) => blocksAnswer(holder, rangeOf(from, to, tip), runs))
+  return fromHolderOf(chain, from, (holder) => read((tip) => blocksAnswer(holder, rangeOf(from, to, tip), runs)))
 }
 
 /** Each block becomes text in a step of its own, because a page can have megabytes. @param runs of each height, beginning with `from` */
 function* blocksAnswer(
-  chain: Pick<ChainService, 'block'> & { readonly last?: Height },
+  chain: BlockHolder,
   { from, to }: BlockRange,
   runs: readonly (VoteRun | null)[],
 ): LongWork<Answer> {
@@ -253,7 +274,7 @@ function unlessLacking<Value>(read: () => Value): Value | null {
   try {
     return read()
   } catch (error) {
-    if (error instanceof BatonError && error.code === 'NOT_HERE') return null
+    if (isLack(error)) return null
     throw error
   }
 }

@@ -12,7 +12,14 @@ import { freshOptions } from '../client/proven-change.ts'
 import { envelopeIn } from '../client/sealed/envelope.ts'
 import { recipientsOf } from '../client/sealed/readers.ts'
 import type { ReadingKey } from '../client/sealed/reading-key.ts'
-import { audienceOf, nextVersion, opened, type ReaderChange, type ResealedPut, writeResealed } from '../client/sealed/records.ts'
+import {
+  audienceOf,
+  nextVersion,
+  opened,
+  type ReaderChange,
+  type ResealedPut,
+  writeResealed,
+} from '../client/sealed/records.ts'
 import { SealError } from '../client/sealed/seal-error.ts'
 import { inBatches } from '../platform/at-once.ts'
 import type { SigningKey } from '../setup/identity/signing-key.ts'

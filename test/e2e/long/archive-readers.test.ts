@@ -15,7 +15,7 @@ let network: E2eNetwork
 let client: library.BatonClient
 let at: readonly string[]
 
-const file = (name: string) => join(network.folder, name)
+const file = (name: string) => join(network.files.folder, name)
 const warnings = async () => (await client.health()).warnings?.map(({ code }) => code) ?? []
 
 async function must(...words: string[]) {
@@ -130,7 +130,7 @@ test('[BK9, BK10] backups rotate and pass a pipe, and the node warns of an old o
     execFileSync(
       'bash',
       ['-o', 'pipefail', '-c', `"$@" | ${reader}`, '-', process.execPath, MAIN, ...backup, '--out', '-'],
-      { cwd: network.folder, stdio: 'pipe' },
+      { cwd: network.files.folder, stdio: 'pipe' },
     )
   mkdirSync(file('restored'))
   piped('tar -x -C restored')

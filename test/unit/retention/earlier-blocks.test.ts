@@ -41,7 +41,9 @@ test('[AR9] a node finds a transaction whose height it has forgotten, and serves
 test('[AR9, RC5] a node serves no archived block that it knows to be given up', SLOWLY, async () => {
   const network = new SignedConsortium(genesis, freshFolder())
   for (let block = 0; block < 9; block++) await network.put(`${block}`)
-  const { failed, earlier } = await afterDropping(network, [await provenChangesOf(genesis).continueFrom(3, { epoch: 2 })])
+  const { failed, earlier } = await afterDropping(network, [
+    await provenChangesOf(genesis).continueFrom(3, { epoch: 2 }),
+  ])
   await expect(earlier.blocksFrom(5 as Height, 60_000)).rejects.toMatchObject({ code: 'NOT_HERE' })
   expect(failed).toHaveBeenLastCalledWith(expect.stringContaining('is given up'))
   network.store.close()
