@@ -407,7 +407,7 @@ const TABLE = {
     health: 'warning',
     notify: 'warn',
     blocksHome: false,
-    traits: ['quoted'],
+    traits: ['starts-at-zero', 'quoted'],
     fix: ['decide'],
     meaning: 'The newest [backup](backup.md#back-up-every-day) is too old, or the blocks that follow it are gone.',
     remedy: 'Read why the timer or the job fails, and run it. To end the watch, delete `data/last-backup.json`.',
