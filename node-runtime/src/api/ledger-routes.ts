@@ -37,6 +37,9 @@ interface BlockRange {
 /** Runs steps in a time slice of the client, when everything that the node had executed before can be read. */
 type Read = <Result>(steps: (tip: Height) => LongWork<Result>) => Promise<Result>
 
+/** The node, or a page of its archive, which ends with `last`. */
+type BlockHolder = Pick<ChainService, 'block'> & { readonly last?: Height }
+
 interface Reading extends Pick<ApiPorts, 'mainThread'> {
   readonly chain: ChainService
   readonly source: string
@@ -77,7 +80,9 @@ export function ledgerRoutes(app: Hono<NodeRequest>, ports: ApiPorts): void {
     return RESPONSE_ALREADY_SENT
   })
   get('GET /v1/transactions', searchAnswer)
-  get('GET /v1/transactions/:id', transactionAnswer)
+  get('GET /v1/transactions/:id', (reading, given) =>
+    transactionAnswer(reading, given).catch((error: unknown) => archivedAnswer(reading, given.id, error)),
+  )
   get('GET /v1/blocks', rangeAnswer)
   get('GET /v1/blocks/summaries', summariesAnswer)
   get('GET /v1/blocks/latest', (reading) => blockAnswer(reading, null))
@@ -148,6 +153,13 @@ async function transactionAnswer({ mainThread, chain, source, read }: Reading, {
   })
 }
 
+/** AR9. @throws `error`, unless the node lacks a block and its archive has the transaction */
+async function archivedAnswer({ chain, read }: Reading, id: Hash, error: unknown): Promise<Answer> {
+  const found = isLack(error) && (await chain.archive?.transaction(id))
+  if (!found) throw error
+  return read(() => answerOf(() => renderTransaction(found)))
+}
+
 function searchesIn(given: { readonly [Name in (typeof SEARCHES)[number]]?: string | undefined }): readonly Search[] {
   return SEARCHES.flatMap((name) => (given[name] === undefined ? [] : ({ [name]: given[name] } as Search)))
 }
@@ -178,24 +190,44 @@ async function searchAnswer({ chain, read }: Reading, given: Given<'GET /v1/tran
 async function blockAnswer({ mainThread, chain, source, read }: Reading, asked: Height | null): Promise<Answer> {
   const height = asked ?? (await mainThread.readableTip())
   const [run = null] = await mainThread.votesAt(source, [height])
-  return read(function* () {
-    const found = yield* chain.block(height)
+  function* answer(holder: BlockHolder): LongWork<Answer> {
+    const found = yield* holder.block(height)
     if (found === null) throw new BatonError('NOT_FOUND', `this node has no block at height ${height}`)
     yield
     return answerJson(200, renderBlock({ ...found, votes: withLateVotes(found.votes, run) }))
-  })
+  }
+  return fromHolderOf(chain, height, (holder) => read(() => answer(holder)))
+}
+
+/** AR9: the node itself comes first, because it can drop the block at any time. */
+async function fromHolderOf(
+  chain: ChainService,
+  height: Height,
+  answer: (holder: BlockHolder) => Promise<Answer>,
+): Promise<Answer> {
+  try {
+    return await answer(chain)
+  } catch (error) {
+    const page = isLack(error) && (await chain.archive?.pageFrom(height))
+    if (!page) throw error
+    return answer(page)
+  }
+}
+
+function isLack(error: unknown): boolean {
+  return error instanceof BatonError && error.code === 'NOT_HERE'
 }
 
 async function rangeAnswer(reading: Reading, { from, to }: Given<'GET /v1/blocks'>): Promise<Answer> {
   const { mainThread, chain, source, read } = reading
   const heights = Array.from({ length: LIMITS.blocksPerPage }, (_, index) => (from + index) as Height)
   const runs = await mainThread.votesAt(source, heights)
-  return read((tip) => blocksAnswer(chain, rangeOf(from, to, tip), runs))
+  return fromHolderOf(chain, from, (holder) => read((tip) => blocksAnswer(holder, rangeOf(from, to, tip), runs)))
 }
 
 /** Each block becomes text in a step of its own, because a page can have megabytes. @param runs of each height, beginning with `from` */
 function* blocksAnswer(
-  chain: ChainService,
+  chain: BlockHolder,
   { from, to }: BlockRange,
   runs: readonly (VoteRun | null)[],
 ): LongWork<Answer> {
@@ -205,7 +237,7 @@ function* blocksAnswer(
   let bytes = 0
   const isFull = () =>
     texts.length >= LIMITS.blocksPerPage || transactions >= LIMITS.pageTransactions || bytes >= LIMITS.pageBytes
-  while (height <= to && !isFull()) {
+  while (height <= Math.min(to, chain.last ?? to) && !isFull()) {
     const found = yield* chain.block(height as Height)
     if (found === null) throw new BatonError('NOT_FOUND', `this node has no block at height ${height}`)
     transactions += found.block.transactions.length
@@ -242,7 +274,7 @@ function unlessLacking<Value>(read: () => Value): Value | null {
   try {
     return read()
   } catch (error) {
-    if (error instanceof BatonError && error.code === 'NOT_HERE') return null
+    if (isLack(error)) return null
     throw error
   }
 }
