@@ -264,6 +264,7 @@ function newHost(scene: Scene): readonly Stage[] {
       await world.must('node', 'revoke', old.name, '--reason', 'replaced', '--yes', ...signed)
       await old.stop()
       await world.remove(old)
+      world.revoked.push(old.name)
     })
   return [join, () => confirm(`${node} is ready`, isReady), retire]
 }

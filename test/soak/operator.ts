@@ -62,9 +62,12 @@ export class Operator {
       const buggy = this.#world.services.find(({ hasHadBug }) => hasHadBug)
       if (buggy) throw new Violation('crash', `${buggy.name} has ended with the status of a bug`)
       const askedAt = performance.now()
-      const { well, problems: [problem] = [] } = await this.#ask()
-      if (well === true && (await this.#isTrulyWell(askedAt))) break
-      if (well !== true && problem !== undefined) {
+      const { well: isSaidWell, problems = [] } = await this.#ask()
+      // A newcomer's host is set up by the operation that admits it, which waits for the operator.
+      const [problem] = problems.filter(({ cluster }) => cluster === null || this.#world.hostsOf(cluster).length > 0)
+      const well = isSaidWell === true || (problem === undefined && problems.length > 0)
+      if (well && (await this.#isTrulyWell(askedAt))) break
+      if (!well && problem !== undefined) {
         const key = JSON.stringify([problem.code, problem.alert, problem.subject, problem.remedy.steps])
         if (!progress.has(key)) progress.set(key, { firstAt: askedAt, triedAt: null, hasRunCommand: false })
         await this.#follow(problem, progress.get(key)!, askedAt)
@@ -206,6 +209,8 @@ export class Operator {
   async #act({ act, on, what = '' }: Act, problem: ProblemSummary): Promise<Result> {
     const { controlPlane, faults, losses } = this.#world
     const hosts = this.#named(on)
+    const gone = on.find((name) => this.#world.revoked.includes(name))
+    if (act === 'start' && gone !== undefined) throw this.#violation('cause', `${gone} is revoked, and must not start`)
     switch (act) {
       case 'start':
         return this.#each(

@@ -4,7 +4,7 @@ import { KINDS } from './steps.ts'
 /** The steps of each line of one network. */
 export type Met = readonly (readonly string[])[]
 
-export const LEGEND =
+const LEGEND =
   'x: overlapped   +: one after the other in a network   -: one needs a validator, the other a ledger   ?: not met'
 
 export function markOf(a: string, b: string, runs: readonly Met[]): 'x' | '+' | '-' | '?' {

@@ -64,6 +64,7 @@ export class World {
   readonly faults = new Set<LastingFault>()
   /** The mount point of each archive that there has been, and the storage behind it. */
   readonly shares = new Map<string, string>()
+  readonly revoked: string[] = []
   /** The files of the modules that the members have voted for. */
   readonly modules: string[] = []
   /** Losses that justify a remedy which gives something up. They count until the network is well. */

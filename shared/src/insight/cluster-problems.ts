@@ -90,7 +90,8 @@ function ofEngine(facts: ClusterFacts): readonly Finding[] {
   return code === null ? [] : [problem(code, facts.cluster, facts.cluster, { detail: voting.why })]
 }
 
-function ofMember({ cluster, nodes }: ClusterFacts): readonly Finding[] {
+function ofMember({ cluster, nodes: all }: ClusterFacts): readonly Finding[] {
+  const nodes = all.filter((node) => !isRetired(node))
   if (nodes.length === 0 || nodes.some(hasProcess)) return []
   return [problem('member-down', cluster, cluster, unheardOf(nodes))]
 }

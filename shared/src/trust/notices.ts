@@ -5,7 +5,7 @@
  */
 
 import { unreachable } from '../base/assert.ts'
-import type { ClusterId, PublicKey, UnixMs } from '../base/ids.ts'
+import type { ClusterId, NodeId, PublicKey, UnixMs } from '../base/ids.ts'
 import { isoDate } from '../base/iso-date.ts'
 import { LIMITS } from '../base/limits.ts'
 import { type Failure, failure, type Result, success } from '../base/result.ts'
@@ -151,6 +151,7 @@ function invalid(why: string): Failure {
 /** The known revocations. An owner can revoke only what belongs to its cluster. */
 export class Revocations {
   readonly #keys = new Map<string, Revocation>()
+  readonly #names = new Set<string>()
   readonly #tokens = new Map<string, Revocation>()
   readonly #operators = new Map<string, Revocation>()
 
@@ -160,6 +161,7 @@ export class Revocations {
     switch (subject.kind) {
       case 'node':
         this.#keys.set(`${cluster} ${subject.key}`, revocation)
+        this.#names.add(`${cluster} ${subject.node}`)
         break
       case 'token':
         this.#tokens.set(`${cluster} ${subject.token}`, revocation)
@@ -178,6 +180,11 @@ export class Revocations {
     if (known !== undefined || token === undefined) return known ?? null
     const read = peekStatement('joinToken', token)
     return read.ok ? this.ofToken({ cluster, id: read.payload.id }) : null
+  }
+
+  /** Whether a key of a node with this name is revoked. The node may have another key by now. */
+  names(cluster: ClusterId, node: NodeId): boolean {
+    return this.#names.has(`${cluster} ${node}`)
   }
 
   ofToken({ cluster, id }: Pick<JoinToken, 'cluster' | 'id'>): Revocation | null {

@@ -165,6 +165,12 @@ test.each<[string, Record<string, object>, object, RegExp]>([
     /To do: Start c4-n3\..*\n.*lost for good/,
   ],
   [
+    'nobody is advised to start a revoked node',
+    { ...down(/c4/), 'c4-n3': { up: false, obstacles: ['revoked'] } },
+    {},
+    /^c4 is unreachable.*To do: Start c4-n1, c4-n2\./s,
+  ],
+  [
     'one restored member recovers by itself',
     nodesWith(({ node }) => node.startsWith('c1'), alerts('resync')),
     {},

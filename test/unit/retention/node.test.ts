@@ -1,5 +1,5 @@
 /** The parts of the daemon that carry a retention out. */
-import { rmSync } from 'node:fs'
+import { mkdirSync, rmSync } from 'node:fs'
 import { join } from 'node:path'
 import { sha256 } from '@baton/shared/base/crypto/hash-node'
 import type { Height } from '@baton/shared/base/ids'
@@ -11,6 +11,7 @@ import { firstBlock } from '@baton/shared/core/chain/state/first-block'
 import { beforeEach, expect, onTestFinished, test, vi } from 'vitest'
 import { numberOf } from '../../../node-runtime/src/daemon/chain/api-thread/index-terms.ts'
 import { TransactionIndex } from '../../../node-runtime/src/daemon/chain/api-thread/transaction-index.ts'
+import { requireOwnArchive } from '../../../node-runtime/src/daemon/chain/archive/identity.ts'
 import { watchArchiveGaps } from '../../../node-runtime/src/daemon/chain/archive/archive-gaps.ts'
 import { Copies } from '../../../node-runtime/src/daemon/chain/retention/copies.ts'
 import { Dropper, type DropperPorts } from '../../../node-runtime/src/daemon/chain/retention/dropper.ts'
@@ -212,14 +213,15 @@ test(
   async () => {
     const network = await records()
     const { store, chain } = network
-    const folder = freshFolder()
+    const [folder, data] = [freshFolder(), freshFolder()]
     await archiveAll(portsOf(network, folder))
+    await requireOwnArchive(folder, data)
     while (dropSome(store, chain, { excessBytes: 1e9 }) > 0);
     async function alertWith(from: number) {
       const looks: (() => unknown)[] = []
       const node = testNode({
         store,
-        config: { fetchHistory: true, retention: {} },
+        config: { fetchHistory: true, retention: {}, dataFolder: data },
         notices: { trust: { members: chain.members } },
         job: (_: unknown, look: () => unknown) => looks.push(look),
       })
@@ -228,13 +230,16 @@ test(
       return node.alerts.reasons()
     }
     expect(await alertWith(1)).toEqual([])
-    rmSync(filesIn(folder)[1]!)
+    rmSync(filesIn(folder).filter((file) => file.endsWith(".blocks"))[1]!)
     expect(await alertWith(1)).toEqual([
       { code: 'archive-gap', why: expect.stringMatching(/blocks 9 to 16,.*from = 17 /) },
     ])
     expect(await alertWith(17)).toEqual([])
     store.apply([writeArchived(folder, { from: 9 as Height, to: 19 as Height })])
     expect(await alertWith(1), 'a note does not bring a file back').toMatchObject([{ code: 'archive-gap' }])
+    rmSync(folder, { recursive: true })
+    mkdirSync(folder)
+    expect(await alertWith(1), '[AR7] a share that is not mounted has lost no file').toEqual([])
   },
 )
 

@@ -25,6 +25,10 @@ const OTHER_TESTS: Readonly<Record<string, readonly [file: string, step: string]
 const NOT_FOLLOWED: Readonly<Record<string, string>> = {
   decide: 'it names a page for a person to read',
   'baton explain': 'it changes nothing',
+  'fix-host': 'the cause lies in the host, and the steps differ for each',
+  'fix-engine': 'the cause lies in the daemon of another project',
+  upgrade: 'it needs a program that is newer than this one',
+  'baton recovery confirm-fenced': 'only the simulator follows it',
 }
 
 test('[DG4] every act and every command of a remedy is followed in a script of the tester, or in a named test', () => {

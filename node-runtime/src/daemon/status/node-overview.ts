@@ -125,15 +125,19 @@ function linkedNodes(
   const all = [config, ...[...membership.book.peers()].map(([node, { cluster }]) => ({ node, cluster }))]
   const byCluster = new Map<ClusterId, NodeFacts[]>()
   for (const { node, cluster } of all.sort((a, b) => (a.node < b.node ? -1 : 1))) {
+    const isMaster = state.peers.masterships.get(cluster)?.node === node
+    const up = node === config.node || host.links().isHeard(node)
+    // Only its own cluster knows whether a silent node has got another key. Until then, nobody is advised to start it.
+    const revoked = !up && !isMaster && host.notices.revocations.names(cluster, node)
     const facts: NodeFacts = {
       node,
       site: greetings.siteOf(node),
-      role: state.peers.masterships.get(cluster)?.node === node ? 'master' : 'follower',
-      up: node === config.node || host.links().isHeard(node),
+      role: isMaster ? 'master' : 'follower',
+      up,
       apiAddress: greetings.apiAddresses.get(node) ?? null,
       height: null,
       lag: null,
-      obstacles: [],
+      obstacles: namesOf({ revoked }),
       bar: null,
       health: node === config.node ? host.alerts.reasons() : [],
     }

@@ -6,6 +6,7 @@ import { firstBlock } from '@baton/shared/core/chain/state/first-block'
 import type { NodeConfig } from '../../../setup/config/types.ts'
 import type { Node } from '../../node.ts'
 import { ArchiveFolder, gapsIn } from './archive-folder.ts'
+import { isOtherArchive } from './identity.ts'
 import { inTurn } from './in-turn.ts'
 
 const LOOK_MS = 10_000
@@ -18,12 +19,18 @@ export function watchArchiveGaps(node: Node, { folder, from }: NonNullable<NodeC
   // Such a node archives the earlier blocks when it has fetched them, and raises `history-stuck` if it cannot.
   if (config.fetchHistory && config.retention === null) return
 
+  async function list() {
+    const listing = await ArchiveFolder.list(folder, notices.trust.members.genesis)
+    return (await isOtherArchive(folder, config.dataFolder)) ? null : listing
+  }
+
   async function find(): Promise<readonly Heights[]> {
     const own = firstBlock(store)
     if (own <= from) return []
-    // `archive-stuck` says why a folder cannot be read.
-    const listing = await inTurn(() => ArchiveFolder.list(folder, notices.trust.members.genesis)).catch(() => null)
-    const earlier = (listing?.files ?? []).filter((file) => file.from < own)
+    const listing = await inTurn(list).catch(() => null)
+    // Nothing is known of the files in a share that is not mounted or cannot be read. `archive-stuck` names that cause.
+    if (listing === null) return gaps
+    const earlier = listing.files.filter((file) => file.from < own)
     return gapsIn([{ from: 1 as Height, to: (from - 1) as Height }, ...earlier, { from: own, to: own }])
   }
 

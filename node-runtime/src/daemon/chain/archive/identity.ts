@@ -10,19 +10,30 @@ const IN_ARCHIVE = '.baton-archive'
 /** Has the id and the path. A backup leaves it out. */
 const IN_DATA = 'archive.id'
 
+/** Whether this path has another storage behind it than the one that the node has written to. @throws errors of the file system */
+export async function isOtherArchive(folder: string, dataFolder: string): Promise<boolean> {
+  return (await compareIds(folder, dataFolder)) === 'other'
+}
+
+async function compareIds(folder: string, dataFolder: string): Promise<'own' | 'other' | 'new'> {
+  const [found, known] = [await textOf(join(folder, IN_ARCHIVE)), await textOf(join(dataFolder, IN_DATA))]
+  if (known === `${found} ${folder}`) return 'own'
+  return known.slice(known.indexOf(' ') + 1) === folder ? 'other' : 'new'
+}
+
 /** A node that knows no id for this path takes the one there, or makes one. @throws BatonError STORAGE_FAILED; errors of the file system */
 export async function requireOwnArchive(folder: string, dataFolder: string): Promise<void> {
   const [mark, note] = [join(folder, IN_ARCHIVE), join(dataFolder, IN_DATA)]
-  const [found, known] = [await textOf(mark), await textOf(note)]
-  if (known === `${found} ${folder}`) return
-  if (known.slice(known.indexOf(' ') + 1) === folder) {
+  const compared = await compareIds(folder, dataFolder)
+  if (compared === 'own') return
+  if (compared === 'other') {
     throw new BatonError(
       'STORAGE_FAILED',
       `${folder} is not the archive that this node has written to. Mount its disk. If it is to take the place of that archive, delete ${note}`,
     )
   }
   // Of two nodes that append at once, the first line counts.
-  if (found === '') await writeFile(mark, `${randomUUID()}\n`, { flag: 'a', flush: true })
+  if ((await textOf(mark)) === '') await writeFile(mark, `${randomUUID()}\n`, { flag: 'a', flush: true })
   await writeFile(note, `${await textOf(mark)} ${folder}\n`, { mode: 0o600, flush: true })
 }
 
