@@ -110,10 +110,12 @@ export async function resealRecord(
 }
 
 type Found = NonNullable<Awaited<ReturnType<typeof opened>>>
+/** @internal */
 export type ReaderChange = z.output<typeof changeSchema>
+/** @internal */
 export type ResealedPut = NonNullable<Awaited<ReturnType<typeof nextVersion>>['put']>
 
-/** @throws BatonError BAD_REQUEST */
+/** @internal @throws BatonError BAD_REQUEST */
 export function checkedChange(change: unknown): ReaderChange {
   const { add, remove } = checked(changeSchema, change, 'change')
   const both = add.find((reader) => remove.includes(reader))
@@ -121,7 +123,7 @@ export function checkedChange(change: unknown): ReaderChange {
   return { add, remove }
 }
 
-/** `put` is null if the record is sealed for exactly these keys. @throws BatonError BAD_REQUEST; what `prove` throws */
+/** `put` is null if the record is sealed for exactly these keys. @internal @throws BatonError BAD_REQUEST; what `prove` throws */
 export async function nextVersion(
   found: Found,
   { add, remove }: ReaderChange,
@@ -139,12 +141,12 @@ export async function nextVersion(
   return { readers, put: { kind: 'put', key: place.key, value, ifVersion: record.version } as const }
 }
 
-/** The same for two values with the same readers and keys. */
+/** The same for two values with the same readers and keys. @internal */
 export function audienceOf({ readers, jwe }: Envelope): string {
   return `${readers} ${jwe.recipients.map(({ header }) => header.kid)}`
 }
 
-/** In one transaction, which is a proposal if several writers must sign. @param like has the writers of all these records @throws as `executed` */
+/** In one transaction, which is a proposal if several writers must sign. @internal @param like has the writers of all these records @throws as `executed` */
 export async function writeResealed(
   client: BatonClient,
   pair: SigningKey,
@@ -166,6 +168,7 @@ export function noRecord(key: string, version?: number): BatonError {
   return new BatonError('NOT_FOUND', what, { why: 'the ledger has no entry under that name' })
 }
 
+/** @internal */
 export async function opened(client: BatonClient, key: string, keys: ReadingKeys, options: CallOptions & Freshness) {
   const given = checked(readingKeys, keys, 'keys')
   const { value, height } = await client.provenQuery(`record/${checked(recordKey, key, 'key')}`, options)
