@@ -58,6 +58,41 @@ const lazy = {
   },
 }
 
+let isRunning = false
+/** Correct, but a stop skips its `finally`. */
+const guarded = {
+  arguments: { n: 'count' },
+  execute({ n }) {
+    if (isRunning) throw new Error('called again')
+    isRunning = true
+    try {
+      return actionOf(FAULTS.loop).execute({ n })
+    } finally {
+      isRunning = false
+    }
+  },
+}
+
+/** Takes so many ms on every host. The seal does not know this clock. */
+function slow(ms) {
+  const end = process.threadCpuUsage().user + 1_000 * ms
+  while (process.threadCpuUsage().user < end) for (let turn = 0; turn < 1e5; turn++);
+}
+
+/** Reads the state at the bottom of a recursion. */
+const deepRead = {
+  arguments: { n: 'count' },
+  execute({ n }, _, view) {
+    const down = (left) => (left === 0 ? view.get(`deep/${n}`) : [down(left - 1)][0])
+    try {
+      down(n)
+    } catch {
+      return { ok: false, code: 'DEEP', why: 'too deep' }
+    }
+    return { ok: true, writes: [] }
+  },
+}
+
 export default {
   interface: 1,
   create({ builtIn }) {
@@ -67,13 +102,24 @@ export default {
       snapshot: ledger.snapshot,
       actions: {
         lazy,
-        ...Object.fromEntries(Object.entries({ ...FAULTS, fatal }).map(([name, fault]) => [name, actionOf(fault)])),
+        guarded,
+        'deep-read': deepRead,
+        ...Object.fromEntries(
+          Object.entries({ ...FAULTS, fatal, slow }).map(([name, fault]) => [name, actionOf(fault)]),
+        ),
       },
-      accept: (...given) => ledger.accept(...given),
-      check: (...given) => ledger.check(...given),
+      accept(sender, context, view) {
+        while (new Date(context.time).toISOString().startsWith('2096-02-29'));
+        return ledger.accept(sender, context, view)
+      },
+      check(transaction, view) {
+        while (transaction.action.key === 'endless');
+        return ledger.check(transaction, view)
+      },
       execute: (...given) => ledger.execute(...given),
       query(path, view) {
         while (path.startsWith('loop'));
+        if (path.startsWith('slow')) slow(150)
         return ledger.query(path, view)
       },
     }

@@ -10,6 +10,7 @@ import type { Receipt } from '@baton/shared/core/chain/types'
 import type { PeerMessage, SubmitResult } from '@baton/shared/formats/peer-messages'
 import { expect, onTestFinished, test, vi } from 'vitest'
 import { signMint, signPut } from '../../../node-runtime/src/client/sign.ts'
+import { bounded } from '../../../node-runtime/src/daemon/chain/application/bounded.ts'
 import { withMethods } from '../../../node-runtime/src/daemon/chain/application/with-methods.ts'
 import { Mempool } from '../../../node-runtime/src/daemon/chain/transactions/mempool.ts'
 import { Submissions } from '../../../node-runtime/src/daemon/chain/transactions/submissions.ts'
@@ -301,4 +302,31 @@ test('[LE36] a transaction that was spread and then left out has an unknown outc
     submissions.onPeer(master.node, { t: 'submitResult', request: asked(sent[at]).request, outcome })
   }
   expect(await forwarded).toBe('NOT_HELD')
+})
+
+test('[LE54] a transaction that was spread and then finds its module busy has an unknown outcome', async () => {
+  let isBusy = false
+  const check = () => (isBusy ? ({ ok: false, code: 'MODULE_BUSY', why: 'wait' } as const) : ({ ok: true } as const))
+  const { submissions, spread } = submissionsOf(master, withMethods(world.application, { check }))
+  const { id, bytes } = await put('busy')
+  const answer = submissions.submit(bytes).catch(({ code }) => code)
+  await expect.poll(() => spread).toEqual([id])
+  isBusy = true
+  submissions.leftOut([id])
+  expect(await answer).toBe('NOT_HELD')
+  await expect(submissions.submit(bytes)).rejects.toMatchObject({ code: 'BUSY' })
+})
+
+test('[LE54] a module gets no transaction with a forged signature, from a client or from another master', async () => {
+  const check = vi.fn<Application['check']>(() => ({ ok: true }))
+  const module = withMethods(world.application, { check })
+  const ports = { module: 'm', log: { error() {} }, deaths: () => [], load: async () => module }
+  const { submissions, mempool } = submissionsOf(master, await bounded(module, ports))
+  const { id, bytes } = await put('forged')
+  const forged = new Uint8Array(bytes).fill(7, bytes.length - 64)
+  await expect(submissions.submit(forged)).rejects.toMatchObject({ code: 'TRANSACTION_SIGNATURE' })
+  await submissions.receive([forged])
+  expect(check).not.toHaveBeenCalled()
+  await submissions.receive([bytes])
+  expect(mempool.get(id)).toBeDefined()
 })

@@ -103,8 +103,9 @@ export class Snapshot {
   /** Returns whether the transaction is a new one. */
   hold(): boolean {
     if (this.#ending !== null) return false
-    this.#database.exec('BEGIN')
+    // LE53: a call into a module can be stopped between these two lines. In the other order, nothing would end the transaction.
     this.#ending = setImmediate(this.release)
+    this.#database.exec('BEGIN')
     return true
   }
 

@@ -6,9 +6,12 @@ export const TIMED_OUT = Symbol('timed out')
 
 let runner: { readonly script: Script; readonly context: Context } | undefined
 
-/** The optimizer of Node 24 can remove the check for interrupts from a loop that it unrolls. Call this before the code is hot. */
+/** Call this before the code is hot. */
 export function keepLoopsStoppable(): void {
+  // The optimizer of Node 24 can remove the check for interrupts from a loop that it unrolls.
   setFlagsFromString('--no-turboshaft-loop-unrolling')
+  // Code of this middle tier misses a timer while the optimizer works on the same function, which a few stopped calls bring about.
+  setFlagsFromString('--no-maglev')
 }
 
 /** No `finally` of the stopped code runs. Each call starts a thread for its timer. */

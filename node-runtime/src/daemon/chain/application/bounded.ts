@@ -12,13 +12,22 @@ import type { LongWork } from '@baton/shared/base/long-work'
 import type { Application } from '@baton/shared/core/chain/application'
 import {
   BOUND,
+  isStackOverflow,
   type MaybeBounded,
   type ModuleBound,
   Overrun,
   type Purpose,
+  type SlowTimes,
 } from '@baton/shared/core/chain/execution/module-bound'
-import { CALL_MS, type ModuleCall, Overruns } from '@baton/shared/core/chain/execution/overruns'
-import { applicationActions, type SignedTransaction } from '@baton/shared/core/chain/types'
+import {
+  CALL_MS,
+  callOf,
+  fullMs,
+  type Measured,
+  type ModuleCall,
+  Overruns,
+} from '@baton/shared/core/chain/execution/overruns'
+import type { SignedTransaction } from '@baton/shared/core/chain/types'
 import { threadWorkMs } from '../../../platform/processor-wait.ts'
 import { PULSE } from '../../../platform/program/pulse.ts'
 import { keepLoopsStoppable, TIMED_OUT, withinMs } from '../../../platform/program/time-limit.ts'
@@ -29,14 +38,30 @@ import { leaveModuleCode } from './log-faults.ts'
 import { leaveSeal } from './sealed.ts'
 import { withEachCall, withMethods } from './with-methods.ts'
 
-/** For the calls that share a timer. After it has fired, each call has its own for a while. */
-const SHARED = { ms: 200, pauseMs: 5_000 }
+/** After a shared timer has fired, each call has its own for so long. Otherwise a starved node could begin the same work for ever. */
+const UNSHARED_MS = 5_000
 /** A query that pauses gets so many times the limit of one call in all. */
 const QUERY_FACTOR = 3
-const LOGGED = { told: 10, windowMs: 60_000 as Ms, sources: 8 }
+const LOGGED = { told: 10, windowMs: 60_000 as Ms, sources: 32 }
+/**
+ * As arguments, these fill two thirds of the stack below a trial. Optimized code has smaller frames, so without a margin a recursion could fit on the
+ * masters, and overflow on a node that has just started.
+ */
+const STACK_MARGIN_WORDS = 80_000
+let stackMargin: readonly number[] | undefined
 
-/** Of the bounded call that runs. `excess` counts also if the module catches the error. */
-let running: { entry: string; excess: string | null; spent: Map<string, number> | null } | null = null
+/** A bounded call. */
+interface Running {
+  readonly call: ModuleCall
+  entry: string
+  /** When the code of the module that runs now was entered. */
+  since: number | null
+  /** Counts also if the module catches the error. */
+  excess: string | null
+  slow: SlowTimes | null
+}
+
+let running: Running | null = null
 
 export interface BoundPorts {
   readonly module: string
@@ -63,22 +88,43 @@ export async function bounded(application: Application, ports: BoundPorts): Prom
 }
 
 function watched<Result>(run: () => Result, entry?: string): Result {
-  if (running === null) return run()
+  const own = running
+  if (own === null) return run()
   if (entry !== undefined) {
-    running.entry = entry
+    own.entry = entry
     PULSE.at(entry)
   }
-  const { spent } = running
-  const began = spent === null ? 0 : performance.now()
+  own.since = performance.now()
   try {
     return run()
   } catch (error) {
-    // The depth at which the stack ends differs between nodes, so it must not become a receipt.
-    if (error instanceof RangeError && /call stack/.test(error.message)) running.excess ??= 'overflows the stack'
+    noteOverflow(own, error)
     throw error
   } finally {
-    spent?.set(running.entry, (spent.get(running.entry) ?? 0) + performance.now() - began)
+    countTime(own)
   }
+}
+
+/** The depth at which the stack ends differs between nodes, so it must not become a receipt. */
+function noteOverflow(own: Running, error: unknown): void {
+  if (isStackOverflow(error)) own.excess ??= 'overflows the stack'
+}
+
+function countTime(own: Running): void {
+  const ms = own.since === null ? 0 : performance.now() - own.since - CALL_MS.perAction
+  own.since = null
+  if (ms <= 0) return
+  own.slow ??= new Map()
+  add(own.slow, own.entry, ms)
+}
+
+function add(times: SlowTimes, entry: string, ms: number): void {
+  times.set(entry, (times.get(entry) ?? 0) + ms)
+}
+
+/** Not the entry that runs last: a sender could let the time end in an action that it has chosen. */
+function slowestOf({ slow, entry }: Running): string {
+  return slow === null ? entry : [...slow].reduce((a, b) => (b[1] > a[1] ? b : a))[0]
 }
 
 /** Unix time that does not jump. */
@@ -87,12 +133,11 @@ const now = () => performance.timeOrigin + performance.now()
 class TimedBound implements ModuleBound {
   readonly #ports: BoundPorts
   readonly #instances: Instances
-  /** The time of each entry in the block that is being proposed. */
-  readonly #spent = new Map<string, number>()
   readonly #logged = new EventBudget<string>(LOGGED)
   #known: Overruns | undefined
-  /** When the slice with the shared timer began; null outside one. */
-  #sharedSince: number | null = null
+  /** When the timer that runs has begun, by the clock and by the work of this thread. */
+  #timer = { at: 0, workedMs: 0 }
+  #isShared = false
   #sharesFrom = 0
 
   constructor(ports: BoundPorts, instances: Instances) {
@@ -101,13 +146,7 @@ class TimedBound implements ModuleBound {
   }
 
   get isIntact(): boolean {
-    return this.#instances.isIntact
-  }
-
-  hasTimeFor(signed: SignedTransaction): boolean {
-    for (const [entry, ms] of this.#spent)
-      if (ms > CALL_MS.block && callOf(signed).entries.includes(entry)) return false
-    return true
+    return this.#instances.stoppedIn.size === 0
   }
 
   get #overruns(): Overruns {
@@ -115,27 +154,29 @@ class TimedBound implements ModuleBound {
     return this.#known
   }
 
+  doubt(signed: SignedTransaction): Overrun | null {
+    const entry = this.isIntact ? undefined : callOf(signed).entries.find((one) => this.#instances.stoppedIn.has(one))
+    return entry === undefined
+      ? null
+      : new Overrun('MODULE_BUSY', `it fails after a call of ${entry} was stopped, so it waits for a new instance`)
+  }
+
   suspects(signed: SignedTransaction): boolean {
-    if (this.#sharedSince !== null) return false
-    return this.#overruns.suspect(callOf(signed), now()) !== undefined
+    return !this.#isShared && this.#overruns.suspect(callOf(signed), now()) !== undefined
   }
 
-  call<Result>(signed: SignedTransaction, purpose: Purpose, run: () => Result): Result | Overrun {
+  call<Result>(signed: SignedTransaction, purpose: Purpose, run: () => Result, slow?: SlowTimes): Result | Overrun {
     const call = callOf(signed)
-    const limit =
-      this.#sharedSince === null ? this.#overruns.allow(call, purpose, now()) : this.#overruns.fatal(call.id)
-    return limit instanceof Overrun ? limit : this.#run(call, purpose, limit, run)
+    if (this.#isShared) return this.#overruns.fatal(call.id) ?? this.#run(call, purpose, run, slow)
+    const limit = this.#overruns.allow(call, purpose, now())
+    return limit instanceof Overrun ? limit : this.#alone(call, purpose, limit, run, slow)
   }
 
-  *sliced<Result>(begin: () => LongWork<Result>): LongWork<Result> {
-    const anew = () => {
-      this.#spent.clear()
-      return begin()
-    }
-    for (let steps = anew(); ; yield) {
+  *sliced<Result>(purpose: Purpose, begin: () => LongWork<Result>): LongWork<Result> {
+    for (let steps = begin(); ; yield) {
       if (now() < this.#sharesFrom || !this.#overruns.isCalm(now())) return yield* steps
-      const next = this.#shared(steps)
-      if (next === TIMED_OUT) steps = anew()
+      const next = this.#shared(purpose, steps)
+      if (next === TIMED_OUT) steps = begin()
       else if (next.done === true) return next.value
     }
   }
@@ -144,85 +185,102 @@ class TimedBound implements ModuleBound {
     const call = { id: sha256(Buffer.from(path)), sender: /^[\w-]{0,64}/.exec(path)![0], entries: ['query'] }
     const limit = this.#overruns.allow(call, 'query', now())
     if (limit instanceof Overrun) return limit
-    let ms = 0
-    for (; ms < QUERY_FACTOR * limit; yield) {
-      const began = threadWorkMs()
-      const next = this.#run(call, 'query', limit, () => slice(steps))
+    let workedMs = 0
+    for (; workedMs < QUERY_FACTOR * limit; yield) {
+      const next = this.#alone(call, 'query', limit, () => slice(steps))
       if (next instanceof Overrun) return next
       if (next.done === true) return next.value
-      ms += threadWorkMs() - began
+      workedMs += this.#workedMs()
     }
-    return this.#exceeded(call, 'query', 'query', ms, `takes more than ${QUERY_FACTOR * limit} ms`)
+    const overrun = this.#overruns.timedOut(call, 'query', QUERY_FACTOR * limit, { entry: 'query', workedMs }, now())
+    return this.#told(call, 'query', overrun)
   }
 
-  #shared<Result>(steps: LongWork<Result>) {
-    this.#sharedSince = now()
+  /** A slice begins no call after its end, so each call gets its full time. */
+  #shared<Result>(purpose: Purpose, steps: LongWork<Result>) {
+    this.#isShared = true
     try {
-      const next = this.#stoppable(SHARED.ms, () => slice(steps))
-      if (next === TIMED_OUT) this.#sharesFrom = now() + SHARED.pauseMs
+      const next = this.#timed(purpose, fullMs(purpose) + LIMITS.blockSliceMs, () => slice(steps))
+      if (next !== TIMED_OUT) return next
+      this.#sharesFrom = now() + UNSHARED_MS
+      if (running !== null) this.#stopped(running, purpose, fullMs(purpose))
       return next
     } finally {
-      this.#sharedSince = null
+      this.#isShared = false
     }
   }
 
-  /** @param limit null under the shared timer */
-  #run<Result>(call: ModuleCall, purpose: Purpose, limit: number | null, run: () => Result): Result | Overrun {
-    const own = {
-      entry: call.entries[0]!,
-      excess: null as string | null,
-      spent: purpose === 'propose' ? this.#spent : null,
-    }
-    const began = limit === null ? 0 : threadWorkMs()
-    let result: Result | typeof TIMED_OUT = TIMED_OUT
-    running = own
-    PULSE.enter(this.#ports.module, call.id, call.sender)
-    try {
-      result = limit === null ? run() : this.#stoppable(limit, run)
-    } catch (error) {
-      if (own.excess === null) throw error
-    } finally {
-      if (own.excess !== null) this.#instances.stopped()
-      running = null
-      PULSE.leave()
-    }
-    const ms = limit === null ? 0 : threadWorkMs() - began
-    const isLate = result === TIMED_OUT || ms > CALL_MS.vote
-    if (!isLate && own.excess === null) {
-      this.#overruns.ended(call.sender, purpose, this.#sharedSince ?? now())
-      return result as Result
-    }
-    // A call that has hardly had the processor is not shown to be too long.
-    const excess = own.excess ?? (ms > limit! / 4 ? `takes more than ${limit} ms` : null)
-    return this.#exceeded(call, purpose, own.entry, isLate ? Math.max(ms, limit ?? 0) : ms, excess)
-  }
-
-  /** Does what the `finally` blocks around a call would have done. */
-  #stoppable<Result>(ms: number, run: () => Result): Result | typeof TIMED_OUT {
-    const result = withinMs(ms, run)
+  #alone<Result>(call: ModuleCall, purpose: Purpose, limit: number, run: () => Result, slow?: SlowTimes) {
+    const result = this.#timed(purpose, limit, () => this.#run(call, purpose, run, slow))
     if (result !== TIMED_OUT) return result
-    if (running !== null) this.#instances.stopped()
-    running = null
+    // The timer can fire before the call has begun, or after its end.
+    return running === null
+      ? new Overrun('MODULE_BUSY', 'this node had no time for it')
+      : this.#stopped(running, purpose, limit)
+  }
+
+  #timed<Result>(purpose: Purpose, ms: number, run: () => Result): Result | typeof TIMED_OUT {
+    this.#timer = { at: now(), workedMs: threadWorkMs() }
+    const result = withinMs(ms, purpose === 'propose' || purpose === 'vote' ? () => withStackMargin(run) : run)
+    if (result !== TIMED_OUT) return result
+    // No `finally` around the call has run.
     PULSE.leave()
     leaveSeal()
     leaveModuleCode()
     return result
   }
 
-  #exceeded(call: ModuleCall, purpose: Purpose, entry: string, ms: number, excess: string | null): Overrun {
-    const overrun =
-      excess === null
-        ? new Overrun('MODULE_BUSY', `this node had no time for ${entry}`)
-        : new Overrun('MODULE_LIMIT', `${entry} ${excess}`)
-    this.#overruns.exceeded(call, purpose, { entry, ms, overrun }, now())
+  #workedMs(): number {
+    return threadWorkMs() - this.#timer.workedMs
+  }
+
+  /** Under a timer. If that fires, `running` stays. */
+  #run<Result>(call: ModuleCall, purpose: Purpose, run: () => Result, slow?: SlowTimes): Result | Overrun {
+    const own: Running = { call, entry: call.entries[0]!, since: null, excess: null, slow: null }
+    let result: Result | undefined
+    running = own
+    PULSE.enter(this.#ports.module, call.id, call.sender)
+    try {
+      result = run()
+    } catch (error) {
+      noteOverflow(own, error)
+      if (own.excess === null) throw error
+    } finally {
+      if (own.excess !== null) this.#instances.stopped(own.entry)
+      PULSE.leave()
+      running = null
+    }
+    if (own.excess !== null) {
+      const measured = { entry: own.entry, workedMs: this.#workedMs() }
+      return this.#told(call, own.entry, this.#overruns.exceeded(call, purpose, own.excess, measured, now()))
+    }
+    this.#overruns.ended(call, purpose, this.#timer.at)
+    if (slow !== undefined && own.slow !== null) for (const [entry, ms] of own.slow) add(slow, entry, ms)
+    if (now() - this.#timer.at > CALL_MS.slow) this.#overruns.wasSlow(call, purpose, this.#measured(own), now())
+    return result as Result
+  }
+
+  #measured(own: Running): Measured {
+    return { entry: slowestOf(own), workedMs: this.#workedMs() }
+  }
+
+  #stopped(own: Running, purpose: Purpose, limit: number): Overrun {
+    running = null
+    countTime(own)
+    this.#instances.stopped(own.entry)
+    const measured = this.#measured(own)
+    return this.#told(own.call, measured.entry, this.#overruns.timedOut(own.call, purpose, limit, measured, now()))
+  }
+
+  #told({ id, sender }: ModuleCall, action: string, overrun: Overrun): Overrun {
     const { module, log } = this.#ports
-    // The shared timer must not stop the logger.
+    // No timer must stop the logger.
     process.nextTick(() => {
       this.#logged.settle(now() as Instant)
-      if (!this.#logged.spend(entry, now() as Instant)) return
-      const whose = purpose === 'query' ? { path: call.sender } : { sender: call.sender, transaction: call.id }
+      if (!this.#logged.spend(`${overrun.code} ${action}`, now() as Instant)) return
+      const whose = action === 'query' ? { path: sender } : { sender, transaction: id }
       log.error(
-        { event: 'module-limit', code: overrun.code, module, action: entry, ...whose },
+        { event: 'module-limit', code: overrun.code, module, action, ...whose },
         `a call into the module is refused: ${overrun.why}`,
       )
     })
@@ -230,9 +288,9 @@ class TimedBound implements ModuleBound {
   }
 }
 
-function callOf({ id, transaction }: SignedTransaction): ModuleCall {
-  const entries = applicationActions(transaction).map((action) => (action.kind === 'call' ? action.name : action.kind))
-  return { id, sender: transaction.sender, entries: ['accept', ...entries] }
+function withStackMargin<Result>(run: () => Result): Result {
+  stackMargin ??= new Array(STACK_MARGIN_WORDS).fill(0)
+  return Reflect.apply(run, undefined, stackMargin)
 }
 
 function slice<Result>(steps: LongWork<Result>) {

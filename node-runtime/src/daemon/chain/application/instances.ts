@@ -6,16 +6,17 @@
 import type { Application, OwnAction } from '@baton/shared/core/chain/application'
 import { withMethods } from './with-methods.ts'
 
-/** Node never frees an imported module, so the wait for a new instance doubles. */
-const RENEW_MS = { first: 100, most: 3_600_000 }
+/** Node never frees an imported module, so the wait for a new instance doubles, until an instance has lasted for a day. */
+const RENEW_MS = { first: 100, most: 3_600_000, lasted: 86_400_000 }
 
 export class Instances {
-  /** Whether no call into the second instance was stopped. */
-  isIntact = true
+  /** The entries of the second instance in which a call was stopped. */
+  readonly stoppedIn = new Set<string>()
   readonly #first: Application
   #second: Application
   readonly #load: () => Promise<Application>
   #waitMs = RENEW_MS.first
+  #renewedAt = performance.now()
 
   constructor(first: Application, second: Application, load: () => Promise<Application>) {
     this.#first = first
@@ -40,9 +41,11 @@ export class Instances {
     })
   }
 
-  stopped(): void {
-    if (!this.isIntact) return
-    this.isIntact = false
+  stopped(entry: string): void {
+    const isFirst = this.stoppedIn.size === 0
+    this.stoppedIn.add(entry)
+    if (!isFirst) return
+    if (performance.now() - this.#renewedAt > RENEW_MS.lasted) this.#waitMs = RENEW_MS.first
     // The caller may still run under a timer.
     process.nextTick(() => this.#renewLater())
   }
@@ -50,7 +53,8 @@ export class Instances {
   #renewLater(): void {
     const take = (loaded: Application) => {
       this.#second = loaded
-      this.isIntact = true
+      this.stoppedIn.clear()
+      this.#renewedAt = performance.now()
     }
     setTimeout(() => this.#load().then(take, () => this.#renewLater()), this.#waitMs).unref()
     this.#waitMs = Math.min(2 * this.#waitMs, RENEW_MS.most)

@@ -29,7 +29,7 @@ export class Admissions<Result> {
       const batch = this.#waiting.splice(0)
       let at = 0
       await this.#slices.goOn(
-        bound.sliced(function* (): LongWork<void> {
+        bound.sliced('admit', function* (): LongWork<void> {
           while (at < batch.length) {
             const { admit, resolve, reject } = batch[at]!
             try {

@@ -173,13 +173,23 @@ export class Submissions {
     this.#receivedBytes.take(source, bytes)
     try {
       const fresh: SignedTransaction[] = []
-      const decode = () => this.#decodeFresh(transactions, fresh)
-      await this.#slices.run('other masters', this.#bound()?.sliced(decode) ?? decode())
+      const bound = this.#bound()
+      // LE54: a module gets only transactions with valid signatures.
+      const isFit = (signed: SignedTransaction) => bound !== undefined || this.#admits(signed)
+      await this.#slices.run('other masters', this.#decodeFresh(transactions, isFit, fresh))
       if (fresh.length === 0) return
       // A proposal often overtakes the gossip of its transactions. They are then verified with the block, and not a second time.
       const isWanted = (at: number) => !this.#ports.mempool.isProposed(fresh[at]!.id)
       const valid = await verifyTransactions(this.#ports.hash, this.#ports.verifier, fresh, { isWanted })
-      for (const [i, signed] of fresh.entries()) if (valid[i] === true) this.#enter(signed)
+      const signed = fresh.filter((_, at) => valid[at] === true)
+      const admitted =
+        bound === undefined
+          ? signed
+          : await this.#slices.run(
+              'other masters',
+              bound.sliced('admit', () => this.#admitAll(signed)),
+            )
+      for (const one of admitted) this.#enter(one)
       this.#ports.hasWork()
     } catch (error) {
       // The master that sent these transactions proposes them too.
@@ -190,18 +200,30 @@ export class Submissions {
   }
 
   /** Decodes the transactions that this master has not seen yet. */
-  *#decodeFresh(transactions: readonly Uint8Array[], fresh: SignedTransaction[]): LongWork<void> {
+  *#decodeFresh(
+    transactions: readonly Uint8Array[],
+    isFit: (signed: SignedTransaction) => boolean,
+    fresh: SignedTransaction[],
+  ): LongWork<void> {
     const { hash, reader, mempool } = this.#ports
-    fresh.length = 0
     for (const bytes of transactions) {
       const id = transactionId(hash, bytes)
       const isKnown = mempool.isProposed(id) || mempool.get(id) !== undefined
       if (!isKnown && reader.transaction(id) === null) {
         const decoded = decodeSigned(hash, new Uint8Array(bytes), id)
-        if (decoded.ok && mempool.hasRoomFor(decoded.value) && this.#admits(decoded.value)) fresh.push(decoded.value)
+        if (decoded.ok && mempool.hasRoomFor(decoded.value) && isFit(decoded.value)) fresh.push(decoded.value)
       }
       yield
     }
+  }
+
+  *#admitAll(all: readonly SignedTransaction[]): LongWork<readonly SignedTransaction[]> {
+    const admitted: SignedTransaction[] = []
+    for (const signed of all) {
+      if (this.#admits(signed)) admitted.push(signed)
+      yield
+    }
+    return admitted
   }
 
   /** Undefined also on a node that lacks its module, whose admissions then fail. */
@@ -259,7 +281,7 @@ export class Submissions {
 
   /** A client takes a refusal of its first attempt as final. If that is not sure, it learns of the refusal when it sends the transaction again. */
   #refuse(waiting: Waiting, refusal: BatonError, copy: SignedTransaction): void {
-    const isUnsure = waiting.mayBeSpread && refusal.code === 'TRANSACTION_REJECTED'
+    const isUnsure = waiting.mayBeSpread && (refusal.code === 'TRANSACTION_REJECTED' || refusal.code === 'BUSY')
     const error = isUnsure
       ? unknownOutcome(waiting.id, `another master may have it, but now: ${refusal.message}`)
       : refusal

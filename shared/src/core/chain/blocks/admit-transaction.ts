@@ -11,7 +11,7 @@ import { decodeReceipt } from '../codec/receipt.ts'
 import { storedState } from '../execution/block-state.ts'
 import { checkCall } from '../execution/calls.ts'
 import { checkMemberAction } from '../execution/member-actions.ts'
-import { BOUND, type MaybeBounded } from '../execution/module-bound.ts'
+import { BOUND, type MaybeBounded, Overrun } from '../execution/module-bound.ts'
 import { rulesAt } from '../execution/rules-votes.ts'
 import { TOO_MUCH_WORK, Work } from '../execution/work.ts'
 import { firstBlock, lacksIds } from '../state/first-block.ts'
@@ -55,9 +55,7 @@ export function admitTransaction(
   const action = memberActionOf(signed.transaction)
   const check =
     action === null
-      ? (checkWork(hash, chain, signed, reader, application) ??
-        application[BOUND]?.call(signed, 'admit', () => checkTransaction(chain, signed, reader, application)) ??
-        checkTransaction(chain, signed, reader, application))
+      ? (checkWork(hash, chain, signed, reader, application) ?? checkWithin(chain, signed, reader, application))
       : checkMemberAction(hash, chain, reader, signed.transaction.sender, action)
   if (check.ok) return { ok: true, kind: 'new' }
   return failure(check.code === 'MODULE_BUSY' ? 'BUSY' : 'TRANSACTION_REJECTED', `${check.code}: ${check.why}`)
@@ -80,8 +78,24 @@ function checkWork(
 ): CheckResult | null {
   if (rulesAt(chain.votes, (chain.tip.height + 1) as Height) >= 4 && application[BOUND]?.suspects(signed) !== true)
     return null
-  const objection = Trial.of(chain, chain.tip.time, { hash, reader, application })?.take(signed)
+  const objection = Trial.of(chain, chain.tip.time, { hash, reader, application })?.take(
+    signed,
+    LIMITS.transactionWork,
+    'admit',
+  )
   return objection?.kind === 'harmful' ? applicationFailure(objection.code, objection.why) : null
+}
+
+function checkWithin(
+  chain: Pick<ChainState, 'votes' | 'tip'>,
+  signed: SignedTransaction,
+  reader: Pick<ChainReader, 'stateValue'>,
+  application: MaybeBounded,
+): CheckResult {
+  const bound = application[BOUND]
+  if (bound === undefined) return checkTransaction(chain, signed, reader, application)
+  const check = bound.call(signed, 'admit', () => checkTransaction(chain, signed, reader, application))
+  return check.ok || check instanceof Overrun ? check : (bound.doubt(signed) ?? check)
 }
 
 /** What the application says of a transaction before it waits for a block. */

@@ -14,7 +14,16 @@ import type { ChainState } from '../chain.ts'
 import { BlockState } from '../execution/block-state.ts'
 import { isStoreError, isTooDeep, type Run, runTransaction, UNREADABLE } from '../execution/execute-transaction.ts'
 import { MemberChanges, NO_PLACE } from '../execution/member-actions.ts'
-import { BOUND, type MaybeBounded, type ModuleBound, Overrun, type Purpose } from '../execution/module-bound.ts'
+import {
+  BOUND,
+  isStackOverflow,
+  type MaybeBounded,
+  type ModuleBound,
+  Overrun,
+  type Purpose,
+  type SlowTimes,
+} from '../execution/module-bound.ts'
+import { BLOCK_MS, callOf } from '../execution/overruns.ts'
 import { rulesAt } from '../execution/rules-votes.ts'
 import { PRICES, TOO_MUCH_WORK } from '../execution/work.ts'
 import type { ChainReader } from '../store.ts'
@@ -59,6 +68,7 @@ export class Trial {
   readonly #tip: Chain['tip']
   /** What was taken, in order. An action about members has no run. */
   readonly #taken: { readonly id: Hash; readonly run: Run | null; readonly isExact: boolean }[] = []
+  readonly #slow: SlowTimes = new Map()
   #index = 0
 
   /** Null: version 1 has no quotas, and the first block of version 2 can be executed only with all that `earlierRecords` finds. */
@@ -79,9 +89,10 @@ export class Trial {
   }
 
   /** LE53: work on this trial, within the bound of its module. `begin` is called again, on an empty trial, if the bound has stopped the work. */
-  bounded<Result>(begin: () => LongWork<Result>): LongWork<Result> {
+  bounded<Result>(purpose: Purpose, begin: () => LongWork<Result>): LongWork<Result> {
     if (this.#bound === undefined) return begin()
-    return this.#bound.sliced(() => {
+    return this.#bound.sliced(purpose, () => {
+      this.#slow.clear()
       const empty = this.#anew()
       this.#state = empty.#state
       this.#changing = empty.#changing
@@ -108,7 +119,7 @@ export class Trial {
           ? this.#run(signed, { id, height, index: this.#index, time, rules }, workLimit, purpose)
           : this.#change(transaction.sender, action)
       if (outcome !== null && 'kind' in outcome) return outcome
-      this.#taken.push({ id, run: outcome, isExact: this.#bound?.isIntact !== false })
+      this.#taken.push({ id, run: outcome, isExact: this.#isExact(outcome) })
       this.#index++
       return null
     } catch (error) {
@@ -119,8 +130,11 @@ export class Trial {
     }
   }
 
-  hasTimeFor(signed: SignedTransaction): boolean {
-    return this.#bound?.hasTimeFor(signed) !== false
+  /** LE54: false when one of its actions has had its time in this block. */
+  hasTimeFor(signed: SignedTransaction, purpose: keyof typeof BLOCK_MS): boolean {
+    for (const [entry, ms] of this.#slow)
+      if (ms > BLOCK_MS[purpose] && callOf(signed).entries.includes(entry)) return false
+    return true
   }
 
   /** A transaction that is in the block though it is `unpaid` keeps its place. */
@@ -140,9 +154,9 @@ export class Trial {
 
   #run(signed: SignedTransaction, context: ExecutionContext, workLimit: number, purpose: Purpose): Objection | Run {
     const run =
-      this.#bound?.call(signed, purpose, () =>
-        runTransaction(signed, context, this.#state, this.#application, workLimit),
-      ) ?? runTransaction(signed, context, this.#state, this.#application, workLimit)
+      this.#bound === undefined
+        ? runTransaction(signed, context, this.#state, this.#application, workLimit)
+        : this.#runWithin(this.#bound, signed, context, workLimit, purpose)
     if (run instanceof Overrun) {
       // The stack can end inside a read.
       if (this.#state.storeFailure?.cause instanceof RangeError) this.#state.storeFailure = null
@@ -156,6 +170,29 @@ export class Trial {
     if (!receipt.ok && !isAccepted) return { kind: 'unpaid', code: receipt.code, why: receipt.why }
     this.#state.apply(writes)
     return run
+  }
+
+  #runWithin(
+    bound: ModuleBound,
+    signed: SignedTransaction,
+    context: ExecutionContext,
+    workLimit: number,
+    purpose: Purpose,
+  ): Run | Overrun {
+    const attempt = () => {
+      const run = runTransaction(signed, context, this.#state, this.#application, workLimit)
+      // The stack can also end in the chain's own code, on what the module has returned.
+      if (isStackOverflow(run.fault?.error)) throw run.fault!.error
+      return run
+    }
+    const run = bound.call(signed, purpose, attempt, this.#slow)
+    // LE56: a stop may have left a flag behind. The call then fails early here, and would be endless in a decided block.
+    return run instanceof Overrun || run.receipt.ok || purpose === 'vote' ? run : (bound.doubt(signed) ?? run)
+  }
+
+  /** LE56. A failure may be an overflow that the module has caught, and a decided block has more stack. */
+  #isExact(run: Run | null): boolean {
+    return this.#bound === undefined || (this.#bound.isIntact && run?.receipt.ok !== false)
   }
 
   #change(sender: PublicKey, action: MemberAction): Objection | null {
@@ -184,7 +221,7 @@ export class Selection {
 
   /** As `Trial.bounded`. */
   bounded<Result>(begin: () => LongWork<Result>): LongWork<Result> {
-    return this.#trial.bounded(() => {
+    return this.#trial.bounded('propose', () => {
       this.leftOut.length = 0
       this.#waiting.clear()
       return begin()
@@ -199,7 +236,7 @@ export class Selection {
     if (left < PRICES.change || this.#waiting.has(transaction.sender)) return false
     const light = Math.min(LIMITS.transactionWork, LIMITS.lightActionWork * actionsOf(transaction).length)
     const limit = work < LIMITS.proposedWork ? LIMITS.transactionWork : Math.min(light, left)
-    const objection = this.#trial.hasTimeFor(signed) ? this.#trial.take(signed, limit) : LATER
+    const objection = this.#trial.hasTimeFor(signed, 'propose') ? this.#trial.take(signed, limit) : LATER
     if (objection?.kind === 'later') this.#waiting.add(transaction.sender)
     else if (objection !== null) this.leftOut.push({ id, objection })
     return objection === null
@@ -209,6 +246,8 @@ export class Selection {
 /** Why a cluster does not prevote a valid block; null if it may. Programs that know only version 3 propose `unpaid` transactions. */
 export function* objectionTo(trial: Trial, transactions: readonly SignedTransaction[]): LongWork<BlockRefusal | null> {
   for (const signed of transactions) {
+    if (!trial.hasTimeFor(signed, 'vote'))
+      return refuse('work', `${signed.id}: its action takes too much of the block's time`)
     const objection = trial.take(signed, LIMITS.transactionWork, 'vote')
     if (objection?.kind === 'unpaid' && trial.rules < 4) trial.skip()
     else if (objection !== null) return refuse('work', `${signed.id}: ${objection.code}: ${objection.why}`)

@@ -7,7 +7,7 @@ import type { SignedTransaction } from '../types.ts'
 /** A voter allows more than a proposer, so that a call near the limit does not fail every round. */
 export type Purpose = 'admit' | 'propose' | 'vote' | 'query'
 
-/** `MODULE_BUSY`: nothing is known against this call, and it may succeed later. */
+/** `MODULE_BUSY`: the call is not shown to be beyond the bound, and may succeed later. */
 export class Overrun {
   readonly ok = false
   readonly code: 'MODULE_LIMIT' | 'MODULE_BUSY'
@@ -19,16 +19,22 @@ export class Overrun {
   }
 }
 
+/** By action: the ms that its calls have taken beyond those of an ordinary action. */
+export type SlowTimes = Map<string, number>
+
 export interface ModuleBound {
-  /** `run` can be stopped at any point, without its `finally`, so it must change only a draft. */
-  call<Result>(signed: SignedTransaction, purpose: Purpose, run: () => Result): Result | Overrun
-  /** Lets many calls share one timer. If that stops the work, it begins anew with a timer for each call. */
-  sliced<Result>(begin: () => LongWork<Result>): LongWork<Result>
+  /**
+   * `run` can be stopped at any point, without its `finally`, so it must change only a draft.
+   * @param slow gets the times of this call added
+   */
+  call<Result>(signed: SignedTransaction, purpose: Purpose, run: () => Result, slow?: SlowTimes): Result | Overrun
+  /** Lets the calls of one purpose share a timer. If that stops a call, the work begins anew with a timer for each call. */
+  sliced<Result>(purpose: Purpose, begin: () => LongWork<Result>): LongWork<Result>
   query<Result>(path: string, steps: LongWork<Result>): LongWork<Result | Overrun>
   /** LE56: whether a call gives what the execution of a block would. */
   readonly isIntact: boolean
-  /** False when one of its actions has had its time in the block that is being proposed. */
-  hasTimeFor(signed: SignedTransaction): boolean
+  /** LE56: why a failure of this transaction proves nothing now. Null: it does. */
+  doubt(signed: SignedTransaction): Overrun | null
   /** Whether such a transaction has lately exceeded the bound. */
   suspects(signed: SignedTransaction): boolean
 }
@@ -37,3 +43,7 @@ export const BOUND = Symbol('bound')
 
 /** The built-in ledger has none, because its work is counted. */
 export type MaybeBounded = Application & { readonly [BOUND]?: ModuleBound }
+
+export function isStackOverflow(error: unknown): boolean {
+  return error instanceof RangeError && /call stack/.test(error.message)
+}

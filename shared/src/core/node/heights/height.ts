@@ -193,7 +193,7 @@ function tried(
     kind: 'trying',
     input,
     judged,
-    steps: trial.bounded(() => objectionTo(trial, facts.transactions ?? [])),
+    steps: trial.bounded('vote', () => objectionTo(trial, facts.transactions ?? [])),
   })
 }
 
