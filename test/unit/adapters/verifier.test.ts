@@ -1,10 +1,14 @@
 /** ID6: whatever verifies natively, the same signatures are valid. */
+
+import { mkdtempSync, rmSync, writeFileSync } from 'node:fs'
+import { tmpdir } from 'node:os'
+import { join } from 'node:path'
 import { toBase64Url } from '@baton/shared/base/crypto/bytes'
 import type { SignedMessage } from '@baton/shared/base/crypto/signing'
 import { signatureProblem } from '@baton/shared/base/crypto/strict-ed25519'
 import type { PublicKey } from '@baton/shared/base/ids'
 import fc from 'fast-check'
-import { describe, expect, test } from 'vitest'
+import { describe, expect, onTestFinished, test, vi } from 'vitest'
 import { KnownKeys } from '../../../node-runtime/src/daemon/chain/verifier/keys.ts'
 import { agreesWithOpenssl, chooseLibrary } from '../../../node-runtime/src/daemon/chain/verifier/libraries.ts'
 import { libraryPool } from '../../../node-runtime/src/daemon/chain/verifier/library-pool.ts'
@@ -129,6 +133,32 @@ test.each(INSTALLED)(
   async (sodium) => {
     const pool = libraryPool({ ...sodium, path: 'no-such-module' })
     expect([await roomUnderLoad(pool), pool.name()]).toEqual([1, 'OpenSSL'])
+  },
+  30_000,
+)
+
+test.each(INSTALLED)(
+  '[HO6] when a thread hangs, OpenSSL answers its batch',
+  async (sodium) => {
+    const folder = mkdtempSync(join(tmpdir(), 'baton-verifier-'))
+    onTestFinished(() => rmSync(folder, { recursive: true }))
+    const path = join(folder, 'hangs.cjs')
+    writeFileSync(
+      path,
+      `const { crypto_sign_verify_detached: verify } = require(${JSON.stringify(sodium.path)})
+      exports.crypto_sign_verify_detached = (...given) => { while (given[1].length === 99); return verify(...given) }`,
+    )
+    vi.useFakeTimers({ toFake: ['setInterval', 'clearInterval'] })
+    onTestFinished(() => void vi.useRealTimers())
+    const pool = libraryPool({ ...sodium, path })
+    await roomUnderLoad(pool)
+    const [signer, message] = [nodeSigner(NODE), new Uint8Array(99)]
+    const one = { key: new KnownKeys().find(signer.publicKey)!, message, signature: signer.sign(message) }
+    const answer = new Promise((done) => pool.check(Array(64).fill(one), done))
+    vi.advanceTimersByTime(29_000)
+    expect(pool.name()).toBe(sodium.name)
+    vi.advanceTimersByTime(1_000)
+    expect([await answer, pool.name()]).toEqual([Array(64).fill(true), 'OpenSSL'])
   },
   30_000,
 )

@@ -1,6 +1,7 @@
 /** HO6: what a process leaves for the next one about a hang, or about a call that may end it. A disk that refuses these files ends no node. */
 
 import { readFileSync, renameSync, rmSync, writeFileSync } from 'node:fs'
+import { writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
 import type { Death } from '@baton/shared/core/chain/execution/overruns'
 
@@ -33,8 +34,9 @@ export function takeDeaths(folder: string): {
   return { all, last }
 }
 
-export function noteHang(folder: string, hang: Hang): void {
-  write(join(folder, HANG_FILE), hang)
+/** Does not block, because a disk that hangs must not keep the process from ending. */
+export async function noteHang(folder: string, hang: Hang): Promise<void> {
+  await writeFile(join(folder, HANG_FILE), JSON.stringify(hang), { mode: 0o600 }).catch(() => undefined)
 }
 
 export function lastHang(folder: string): Hang | undefined {

@@ -15,7 +15,7 @@ import { threadHeap } from '../../../platform/program/thread-heap.ts'
 import type { Address } from '../../../platform/sockets/address.ts'
 import { connectThreads } from '../../../platform/thread-calls.ts'
 import type { DiskRoomWatch } from '../../host/disk-room.ts'
-import { HANG_MS, watchApiThread } from '../../host/thread-watch.ts'
+import { watchApiThread } from '../../host/thread-watch.ts'
 import type { Node } from '../../node.ts'
 import type { BlockRepair } from '../snapshots/block-repair.ts'
 import type { ApiThreadCalls, ApiThreadSettings, MainThreadCalls } from './calls.ts'
@@ -151,9 +151,14 @@ export async function startApiThread(
   }
   try {
     const address = await Promise.race([apiThread.open(settings, PULSE.memory), broken])
-    const endWatch = watchApiThread(PULSE, () => {
-      noteHangingThread()
-      fail(new AssertionFailure(`the API thread has hung for ${HANG_MS / 1_000} s`))
+    const endWatch = watchApiThread(PULSE, {
+      folder: settings.dataFolder,
+      threadId: worker.threadId,
+      hangs(sentence, where) {
+        void mainThread.log('error', { event: 'thread-hangs', where }, sentence)
+        noteHangingThread()
+        fail(new AssertionFailure(sentence))
+      },
     })
     void ended.then(endWatch)
     broken.catch((error: unknown) => fail(new AssertionFailure(`the API thread has ended: ${inspect(error)}`)))

@@ -2,6 +2,7 @@
 import { availableParallelism } from 'node:os'
 import { Worker } from 'node:worker_threads'
 import { DEFAULT_LIMITS } from '../../../platform/memory-budget.ts'
+import { noteHangingThread } from '../../../platform/program/end-process.ts'
 import { threadHeap } from '../../../platform/program/thread-heap.ts'
 import { ENTRY, type Library, packed } from './libraries.ts'
 import { type Admitted, opensslPool, type Pool } from './pool.ts'
@@ -14,6 +15,8 @@ const BATCHES = 2
 const FEW = 16
 /** The threads start when the event loop had more to verify in so many iterations in a row. A node under light load saves their memory. */
 const FULL_ITERATIONS = 16
+/** HO6: a thread that gives no answer for so long has failed. Counted in steps, so that a pause of the whole process is no failure. */
+const SILENCE = { stepMs: 1_000, steps: 30 } as const
 
 /** Plain JavaScript, so that it also runs from the bundled program. libsodium takes no batches. */
 const SCRIPT = `
@@ -101,17 +104,23 @@ export function libraryPool({ name, path, verifyAll }: Library, threadsMax = DEF
 class Thread {
   readonly #worker: Worker
   readonly #batches: Batch[] = []
+  #silentSteps = 0
+  /** Null while the thread has had no work for a step. */
+  #watch: NodeJS.Timeout | null = null
+  readonly #failed: () => void
 
   constructor(path: string, failed: (left: readonly Batch[]) => void) {
     const worker = new Worker(SCRIPT, { eval: true, workerData: path, resourceLimits: threadHeap() })
     this.#worker = worker
     worker.on('message', (valid: Uint8Array) => {
       const batch = this.#batches.shift()
+      this.#silentSteps = 0
       // An idle thread does not keep the process alive.
       if (this.#batches.length === 0) worker.unref()
       batch?.done(Array.from(valid, (one) => one === 1))
     })
-    worker.on('error', () => failed(this.#batches.splice(0)))
+    this.#failed = () => failed(this.#batches.splice(0))
+    worker.on('error', this.#failed)
     worker.unref()
   }
 
@@ -124,5 +133,17 @@ class Thread {
     this.#batches.push(batch)
     const bytes = packed(batch.signed)
     this.#worker.postMessage(bytes, [bytes.buffer])
+    this.#watch ??= setInterval(() => this.#step(), SILENCE.stepMs).unref()
+  }
+
+  #step(): void {
+    if (this.waiting > 0 && ++this.#silentSteps < SILENCE.steps) return
+    clearInterval(this.#watch!)
+    this.#watch = null
+    if (this.waiting === 0) return
+    noteHangingThread()
+    this.#worker.unref()
+    void this.#worker.terminate()
+    this.#failed()
   }
 }
