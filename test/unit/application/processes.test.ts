@@ -1,9 +1,12 @@
 /** What needs a process or a thread of its own: hangs, modules that do not load, and the files of commands. */
-import { spawnSync } from 'node:child_process'
+import { spawn, spawnSync } from 'node:child_process'
+import { once } from 'node:events'
 import { chownSync, mkdtempSync, readdirSync, readFileSync, rmSync, statSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
-import { afterAll, expect, test } from 'vitest'
+import { setTimeout as sleep } from 'node:timers/promises'
+import { afterAll, expect, onTestFinished, test } from 'vitest'
+import { parseAllDocuments } from 'yaml'
 import { lastHang, takeDeaths } from '../../../node-runtime/src/daemon/host/last-ends.ts'
 import { testChain } from '../../../node-runtime/src/operator/application/test-chain.ts'
 
@@ -48,10 +51,84 @@ test('[HO6] a main thread that hangs is ended, with its stack and its call', () 
   ])
 }, 60_000)
 
+/** The two threads of a node, with a limit of 1 s. Each part is the body of a function. */
+function threads(name: string, { main = '', api = '' }): string {
+  return written(
+    `${name}.mjs`,
+    `import { mkdirSync } from 'node:fs'
+    import { Worker, workerData, parentPort } from 'node:worker_threads'
+    import { PULSE, Pulse } from '${SOURCES}/platform/program/pulse.ts'
+    import { watchApiThread, watchMainThread } from '${SOURCES}/daemon/host/thread-watch.ts'
+    const folder = '${name}'
+    mkdirSync(folder, { recursive: true })
+    PULSE.noteModule()
+    if (parentPort === null) {
+      const worker = new Worker(import.meta.filename, { workerData: PULSE.memory }).on('message', function onMain() {
+        const hangs = (sentence, where) => process.exit(console.log(JSON.stringify({ sentence, where })))
+        watchApiThread(PULSE, { folder, threadId: worker.threadId, hangs }, 1_000)
+        setInterval(() => PULSE.beat('main'), 50)
+        ${main}
+      })
+    } else {
+      parentPort.on('message', () => {}).postMessage(null)
+      watchMainThread(new Pulse(workerData), folder, {}, 1_000)
+      setImmediate(function onApi() { ${api} })
+    }`,
+  )
+}
+
+test('[HO6] an API thread that hangs is reported with its stack, and gets twice the time after the next start', () => {
+  const script = threads('api-hangs', { api: 'for (;;);' })
+  expect([run([script]), run([script])].map(({ stdout }) => JSON.parse(stdout))).toEqual(
+    [1, 2].map((s) => ({ sentence: `the API thread has hung for ${s} s`, where: expect.stringContaining('onApi') })),
+  )
+}, 60_000)
+
+test('[HO6] a process that cannot kill itself, as process 1 of a container, ends all the same', () => {
+  const { status, stdout } = run([threads('first', { api: 'process.kill = () => true', main: 'for (;;);' })])
+  expect([status, JSON.parse(stdout).event]).toEqual([70, 'thread-hangs'])
+}, 60_000)
+
+test('[HO6] a pause of the whole process is no hang', async () => {
+  const main = "process.stdin.on('data', () => setTimeout(process.exit, 2_500)); console.log('runs')"
+  const child = spawn(process.execPath, [threads('paused', { main })], { cwd: folder })
+  onTestFinished(() => void child.kill('SIGKILL'))
+  const ended = once(child, 'exit')
+  await once(child.stdout, 'data')
+  child.kill('SIGSTOP')
+  await sleep(5_000)
+  child.kill('SIGCONT')
+  child.stdin.write('end')
+  expect([await ended, lastHang(join(folder, 'paused'))]).toEqual([[0, null], undefined])
+}, 60_000)
+
+test('[LE53] a loop is stopped each time, also while Node optimizes it', () => {
+  const script = `
+    import { keepLoopsStoppable, TIMED_OUT, withinMs } from '${SOURCES}/platform/program/time-limit.ts'
+    keepLoopsStoppable()
+    for (let instance = 0; instance < 60; instance++) {
+      const loop = new Function('n', 'for (const all = []; all.length < n; ) all.push({ at: all.length }) // ' + instance)
+      for (let call = 0; call < 7; call++) if (withinMs(8, () => loop(1e7)) !== TIMED_OUT) process.exit(1)
+    }`
+  expect(run([written('stops.mjs', script)])).toMatchObject({ status: 0 })
+}, 60_000)
+
 test('[LE53] a module that fills the memory while it loads is refused', async () => {
   const file = written('greedy.mjs', 'for (const all = []; ; ) all.push(new Array(1e4).fill(0))')
   await expect(testChain(file)).rejects.toThrow(/cannot be loaded.*memory/)
 }, 60_000)
+
+test('[LE53] a module that does not end while it loads is refused, and an endless call fails its test', async () => {
+  const [endless, hostile] = [
+    written('endless.mjs', 'for (;;);'),
+    join(SOURCES, '../../test/support/samples/hostile-module.mjs'),
+  ]
+  await expect(testChain(endless)).rejects.toThrow(/cannot be loaded: MODULE_LIMIT/)
+  const chain = await testChain(hostile)
+  const loop = (n: number) => chain.send(chain.key('ann'), { kind: 'call', name: 'loop', arguments: { n } })
+  expect(() => loop(10)).toThrow('MODULE_LIMIT')
+  expect(loop(1).ok).toBe(true)
+}, 90_000)
 
 test('[LE55] testChain finds a module that keeps a value in memory', async () => {
   const source = `let first
@@ -67,6 +144,8 @@ test('[HO7, LE38] modules reach the nodes of a trial network and their manifests
   const baton = (words: string, input?: string) =>
     expect(run([join(SOURCES, 'cli/main.ts'), ...words.split(' ')], input)).toMatchObject({ status: 0 })
   const sources = ['shipments-1.mjs', 'shipments-2.mjs'].map((name) => readFileSync(join(SAMPLES, name), 'utf8'))
+  // For the YAML of kubectl, these end a line.
+  sources[1] += '/* \u0085 \u2028 */\n'
   written('first.mjs', sources[0]!)
   baton(
     'network init --network t --out t --authority-url http://127.0.0.1:1 --host {node}.baton.svc --application first.mjs',
@@ -79,4 +158,6 @@ test('[HO7, LE38] modules reach the nodes of a trial network and their manifests
   baton('kubernetes write t/nodes/c1-n1 --namespace baton --out pods')
   const manifests = readFileSync(join(folder, 'pods/node-c1-n1.yaml'), 'utf8')
   for (const name of readdirSync(modules)) expect(manifests).toContain(`path: applications/${name}`)
+  const carried: string[] = Object.values(parseAllDocuments(manifests)[0]!.toJS().binaryData)
+  expect(carried.map((one) => Buffer.from(one, 'base64').toString())).toEqual(sources)
 }, 120_000)

@@ -7,12 +7,12 @@ import type { Surveyed } from '../../operator/status/survey.ts'
 import { print, printJson } from '../../platform/program/command-io.ts'
 import { formatTable } from '../../platform/text/table.ts'
 import type { Options } from './commands.ts'
-import { comingLines } from './module-plan.ts'
+import { askIdleMs, comingLines } from './module-plan.ts'
 import { surveyNodes } from './rules/survey-nodes.ts'
 
 /** @throws BatonError UNREACHABLE, PROTOCOL_VERSION */
 export async function applicationShow({ url, json = false }: Options['application']['show']): Promise<void> {
-  const { status, nodes } = await surveyNodes(url)
+  const { urls, status, nodes } = await surveyNodes(url)
   const { height } = status
   const { agreed, votes, first } = applicationOf(status)
   const inForce = agreed.findLast(({ from }) => from <= height + 1)
@@ -37,7 +37,7 @@ export async function applicationShow({ url, json = false }: Options['applicatio
   for (const { module, from } of agreed) {
     if (from < (inForce?.from ?? 0)) print(`${module} was in force from height ${from} on.`)
   }
-  for (const line of comingLines(agreed, height)) print(line)
+  for (const line of comingLines(agreed, height, await askIdleMs(urls))) print(line)
   for (const [member, { module, from }] of Object.entries(votes))
     print(`${member} has voted for ${module} from height ${from} on.`)
   if (modules.length === 0) return

@@ -12,7 +12,7 @@ import { ownerSigner } from '../../setup/identity/owner-signer.ts'
 import { loadGenesis } from '../genesis-option.ts'
 import { holdersOf } from './application-show.ts'
 import type { Options } from './commands.ts'
-import { comingLines, howToCancel, refusePostponing, whenLine } from './module-plan.ts'
+import { askIdleMs, comingLines, howToCancel, moduleBefore, refusePostponing, whenLine } from './module-plan.ts'
 import { OLD_PROGRAM } from './rules/check-vote.ts'
 import { signVote } from './rules/sign-vote.ts'
 import { surveyNodes } from './rules/survey-nodes.ts'
@@ -57,10 +57,12 @@ export async function applicationVote(file: string, options: Options['applicatio
       ? `The members agree: it begins at height ${at}.`
       : `${same} of the ${needed} votes that are needed name this module and height.`,
   )
-  print(whenLine(at, height, genesis.heartbeatBlockMs))
-  for (const line of comingLines(stays, height, genesis.heartbeatBlockMs)) print(`An earlier agreement stays: ${line}`)
+  const idleMs = await askIdleMs(urls)
+  print(whenLine(at, height, idleMs))
+  for (const line of comingLines(stays, height, idleMs)) print(`An earlier agreement stays: ${line}`)
   for (const one of replaces) print(`With the agreement, ${one.module} no longer begins at height ${one.from}.`)
-  if (same >= needed) print(`Until then, ${howToCancel(agreed, at)}.`)
+  if (moduleBefore(agreed, at) === module) print('This module runs before that height too, so nothing changes there.')
+  else if (same >= needed) print(`Until then, ${howToCancel(agreed, at)}.`)
 }
 
 function checkVote(module: Hash, at: number, height: number, nodes: readonly Surveyed[]): void {

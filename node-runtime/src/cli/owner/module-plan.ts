@@ -1,15 +1,32 @@
 /** LE38: what the agreements on modules will do, and when. */
 
 import { BatonError } from '@baton/shared/base/errors'
+import type { Hash } from '@baton/shared/base/ids'
 import type { AgreedModule } from '@baton/shared/core/chain/execution/module-votes'
+import type { BatonClient } from '../../client/baton-client.ts'
+import { withNetwork } from '../../client/with-network.ts'
 
 /** About the most that a network on a LAN decides. */
 const BLOCKS_A_SECOND = 100
 
+/** The time between the blocks of an idle chain, which the members may have changed since genesis. Undefined if no node says it. */
+export function askIdleMs(url: readonly string[]): Promise<number | undefined> {
+  const ask = async (client: BatonClient) => (await client.members()).set.policy.heartbeatBlockMs
+  return withNetwork({ url, retryForMs: 0, onStale() {} }, ask).catch(() => undefined)
+}
+
 /** @param idleMs between the blocks of an idle chain, if that is known */
 export function comingLines(agreed: readonly AgreedModule[], height: number, idleMs?: number): readonly string[] {
   const coming = agreed.filter(({ from }) => from > height + 1)
-  return coming.map(({ module, from }) => `${module} begins at height ${from}. ${whenLine(from, height, idleMs)}`)
+  return coming.map(({ module, from }) =>
+    moduleBefore(agreed, from) === module
+      ? `${module} goes on at height ${from}, so nothing changes there.`
+      : `${module} begins at height ${from}. ${whenLine(from, height, idleMs)}`,
+  )
+}
+
+export function moduleBefore(agreed: readonly AgreedModule[], height: number): Hash | undefined {
+  return agreed.findLast(({ from }) => from < height)?.module
 }
 
 export function whenLine(at: number, height: number, idleMs?: number): string {
@@ -28,7 +45,7 @@ function roughly(ms: number): string {
 }
 
 export function howToCancel(agreed: readonly AgreedModule[], from: number): string {
-  const before = agreed.findLast((one) => one.from < from)?.module
+  const before = moduleBefore(agreed, from)
   const file =
     before === undefined
       ? 'a module that does what the present application does (docs/applications.md)'

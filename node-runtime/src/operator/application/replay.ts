@@ -28,6 +28,7 @@ import { peekGrant } from '@baton/shared/trust/credential'
 import type { SqliteStore } from '../../daemon/store/sqlite-store.ts'
 import { openSqliteStore } from '../../daemon/store/sqlite-store.ts'
 import { differences } from './differences.ts'
+import { unlessEndless } from './endless.ts'
 import { KEEPS_STATE } from './restarts.ts'
 import { keyNamed } from './trial-genesis.ts'
 
@@ -158,8 +159,12 @@ function compare(
     if (memberActionOf(signed.transaction) !== null || reader.transaction(id) !== null) return []
     const run = (application: Application) =>
       runTransaction(signed, { id, height, index, time, rules }, state, application, workLimit)
-    const [real, other] = [run(both[0]), run(both[1])]
-    const kept = restarted === undefined ? [] : differences(other, run(restarted()))
+    const real = run(both[0])
+    const [other, anew] = unlessEndless(
+      `transaction ${id} of block ${height}`,
+      () => [run(both[1]), restarted && run(restarted())] as const,
+    )
+    const kept = anew === undefined ? [] : differences(other, anew)
     state.apply(real.writes)
     const found = [...kept.map((one) => `${KEEPS_STATE} ${one}`), ...differences(real, other)]
     const thrown = other.fault === undefined ? [] : [`it throws: ${messageOf(other.fault.error)}`]

@@ -31,6 +31,7 @@ import { exportOf, sealedApplication } from '../../daemon/chain/application/load
 import { readModuleFile } from '../../daemon/chain/application/module-file.ts'
 import type { ApplicationModule } from '../../setup/application-module.ts'
 import { differences } from './differences.ts'
+import { unlessEndless } from './endless.ts'
 import { KEEPS_STATE, restartsOf } from './restarts.ts'
 import { keyNamed, trialGenesis } from './trial-genesis.ts'
 
@@ -54,8 +55,8 @@ export interface TestChain {
   /** The same name gives the same key. The name of a member gives its owner key. */
   key(name: string): PublicKey
   /**
-   * Executes a transaction in a block of its own, on two instances of the module. The second one has tried it before, as a master does. A third one has just started.
-   * @throws what the module throws; an error that names the differences if the instances disagree
+   * Executes a transaction in a block of its own, on two instances of the module. The second one has tried it before, as a master does. A third one has missed the latest ones.
+   * @throws what the module throws; an error that names the differences if the instances disagree; `MODULE_LIMIT` if it does not end
    */
   send(sender: PublicKey, actions: OwnedAction | Call | readonly (OwnedAction | Call)[]): TestResult
   /** @throws if the query fails, or the instances disagree */
@@ -77,9 +78,10 @@ export async function testChain(
     time: Date.parse(genesis.createdAt),
     key: keyNamed,
     send(sender, actions) {
-      return chain.send(sender, checkedActions(actions, 'actions', 2) as readonly OwnedAction[], tested.time)
+      const checked = checkedActions(actions, 'actions', 2) as readonly OwnedAction[]
+      return unlessEndless('the transaction', () => chain.send(sender, checked, tested.time))
     },
-    query: (path) => chain.query(path),
+    query: (path) => unlessEndless(`the query ${path}`, () => chain.query(path)),
     async replace(next) {
       chain.instances = await instancesOf(next, genesis)
     },

@@ -3,7 +3,6 @@
  * and `baton.toml` itself with the pod's paths and addresses.
  */
 
-import { isUtf8 } from 'node:buffer'
 import { existsSync, readdirSync, readFileSync, statSync } from 'node:fs'
 import { basename, dirname, extname, isAbsolute, join } from 'node:path'
 import { BatonError } from '@baton/shared/base/errors'
@@ -22,7 +21,7 @@ import { CERTIFICATE_FILE, CONFIG_FILE, KEY_FILE } from '../network/node-folder.
 import { bytesOf, claimFolder, FILES_BYTES_MAX, VOLUME_FOLDER } from './workload.ts'
 
 export interface NodeFiles {
-  readonly publicFiles: Readonly<Record<string, string>>
+  readonly publicFiles: Readonly<Record<string, string | Buffer>>
   readonly secretFiles: Readonly<Record<string, Buffer>>
   /** The folders that need a volume claim of their own, because they must outlast the node's volume. */
   readonly claims: readonly string[]
@@ -134,7 +133,8 @@ export function nodeFiles(config: NodeConfig, names: readonly string[]): NodeFil
 /** The pod installs them when it starts. It cannot start without the module of genesis, so that one is never left out. */
 function moduleFiles(config: NodeConfig, roomBytes: number) {
   const { node, dataFolder, genesis } = config
-  const files: Record<string, string> = {}
+  // As bytes, because YAML does not keep every character, and the hash must stay.
+  const files: Record<string, Buffer> = {}
   const warnings = lacksFirstModule(config)
     ? [
         `${node} lacks the module of genesis, so its pod starts only beside a node that has it: run baton application install, and write the manifests again`,
@@ -144,11 +144,11 @@ function moduleFiles(config: NodeConfig, roomBytes: number) {
     (a, b) => Number(b === genesis.module) - Number(a === genesis.module),
   )) {
     const { bytes } = readInstalled(dataFolder, hash)
-    if (isUtf8(bytes) && (hash === genesis.module || bytesOf(files) + bytes.length <= roomBytes))
-      files[pathOfModule(hash)] = Buffer.from(bytes).toString()
+    if (hash === genesis.module || bytesOf(files) + bytes.length <= roomBytes)
+      files[pathOfModule(hash)] = Buffer.from(bytes)
     else
       warnings.push(
-        `the module ${hash} ${isUtf8(bytes) ? '' : 'is not UTF-8, so it '}does not fit into the ConfigMap of ${node}: install it in the running pod (docs/applications.md)`,
+        `the module ${hash} does not fit into the ConfigMap of ${node}: install it in the running pod (docs/applications.md)`,
       )
   }
   return { files, warnings }

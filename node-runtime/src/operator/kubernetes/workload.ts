@@ -45,7 +45,7 @@ export interface Workload {
   readonly args: readonly string[]
   readonly ports: Readonly<Record<string, number>>
   /** By path below `CONFIG_FOLDER`. */
-  readonly publicFiles: Readonly<Record<string, string>>
+  readonly publicFiles: Readonly<Record<string, string | Buffer>>
   readonly secretFiles: Readonly<Record<string, Buffer>>
   /** Volumes that the operator provides: each is the claim `NAME-PURPOSE`, at `claimFolder`. */
   readonly claims?: readonly string[]
@@ -70,16 +70,17 @@ export function workloadManifests(workload: Workload, placement: Placement): rea
   const publicFiles = { ...workload.publicFiles, ...(authorityCa !== null && { [AUTHORITY_CA]: authorityCa }) }
   for (const files of [publicFiles, secretFiles]) checkSize(name, files)
   const metadata = { name, namespace, labels }
-  const byKey = <Content>(files: Readonly<Record<string, Content>>, write: (content: Content) => string) =>
-    Object.fromEntries(Object.entries(files).map(([path, content]) => [keyOf(path), write(content)]))
+  const binaryData = inBase64(publicFiles)
+  const texts = Object.entries(publicFiles).filter(([, content]) => typeof content === 'string')
+  const data = Object.fromEntries(texts.map(([path, text]) => [keyOf(path), text]))
   const claim = {
     accessModes: ['ReadWriteOnce'],
     ...(storageClass !== null && { storageClassName: storageClass }),
     resources: { requests: { storage } },
   }
   return [
-    { apiVersion: 'v1', kind: 'ConfigMap', metadata, data: byKey(publicFiles, String) },
-    { apiVersion: 'v1', kind: 'Secret', metadata, data: byKey(secretFiles, (bytes) => bytes.toString('base64')) },
+    { apiVersion: 'v1', kind: 'ConfigMap', metadata, data, ...(Object.keys(binaryData).length > 0 && { binaryData }) },
+    { apiVersion: 'v1', kind: 'Secret', metadata, data: inBase64(secretFiles) },
     {
       apiVersion: 'apps/v1',
       kind: 'StatefulSet',
@@ -213,6 +214,15 @@ function checkSize(name: string, files: Readonly<Record<string, string | Buffer>
     {
       remedy: `make ${largest} smaller, which is the largest of them`,
     },
+  )
+}
+
+/** Of the files that are given as bytes. */
+function inBase64(files: Readonly<Record<string, string | Buffer>>): Record<string, string> {
+  return Object.fromEntries(
+    Object.entries(files).flatMap(([path, content]) =>
+      typeof content === 'string' ? [] : [[keyOf(path), content.toString('base64')]],
+    ),
   )
 }
 
