@@ -223,7 +223,16 @@ function certify(scene: Scene, hasNewKey: boolean): readonly Stage[] {
     appendFileSync(changes, readFileSync(`${next}.change`))
   }
   const sign = () =>
-    world.must('node', 'certify', '--certificate', host.path('node.certificate.jws'), ...key, '--out', next, ...signed())
+    world.must(
+      'node',
+      'certify',
+      '--certificate',
+      host.path('node.certificate.jws'),
+      ...key,
+      '--out',
+      next,
+      ...signed(),
+    )
   const install = () => world.mustOn(host, 'key', 'install', ...CONFIG, '--certificate', next, ...known('--notices'))
   return [...(hasNewKey ? [rotate] : []), sign, whileStopped(scene, install)]
 }
@@ -232,7 +241,8 @@ function certify(scene: Scene, hasNewKey: boolean): readonly Stage[] {
 function newHost(scene: Scene): readonly Stage[] {
   const { world, cluster, hosts, wait } = scene
   const old = hosts[0]!
-  if (cluster === world.layout.arbiter) return [whileStopped(scene, async () => old.emptyDisk()), ...certify(scene, true)]
+  if (cluster === world.layout.arbiter)
+    return [whileStopped(scene, async () => old.emptyDisk()), ...certify(scene, true)]
   const [node, port] = [`${cluster}-h${world.nextNumber()}`, world.nextPort()]
   const [folder, tokenFile] = [world.path('nodes', node), world.path(`${node}.token`)]
   const signed = ['--cluster', cluster, '--authority-url', CONTROL_PLANE, ...world.asOwner(cluster)]

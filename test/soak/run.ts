@@ -102,7 +102,8 @@ async function playAll(): Promise<void> {
   if (validator === null) clients = await Clients.start(world)
   // The oldest releases tell too little for a diagnosis.
   if (script.layout.from === undefined) await operator.makeWell()
-  else if (!(await within(START_MS_MAX, () => clients!.isServed()))) throw new Error('the released network does not serve')
+  else if (!(await within(START_MS_MAX, () => clients!.isServed())))
+    throw new Error('the released network does not serve')
   for (const line of script.lines) {
     say(lineText(line))
     await play(line)

@@ -9,6 +9,7 @@ import { ROOT } from './source-files.ts'
 /** Scripts with options of their own → the source that lists them. `npm start` is `baton demo`. */
 const SCRIPTS: Readonly<Record<string, string>> = {
   bench: 'test/bench/main.ts',
+  soak: 'test/soak/main.ts',
   release: 'node-runtime/scripts/release/main.ts',
   sim: 'test/sim/usage.ts',
   model: 'test/model/main.ts',

@@ -144,7 +144,9 @@ export const registryViewSchema = z.object({
   syncSet: id.nodeIds,
   coming: id.nodeId.nullable(),
   recovering: z.boolean(),
-  members: z.array(nodeViewSchema.extend({ expiresAt: id.unixMs.optional(), revoked: z.literal(true).optional() })).max(LIMITS.nodesPerCluster),
+  members: z
+    .array(nodeViewSchema.extend({ expiresAt: id.unixMs.optional(), revoked: z.literal(true).optional() }))
+    .max(LIMITS.nodesPerCluster),
   lastClean: z.object({ token: id.token, syncSet: id.nodeIds, short: id.nodeIds.optional() }).nullable(),
   bars: id.nodeIds,
   quarantine: z.array(quarantineViewSchema).max(LIMITS.nodesPerCluster).optional(),

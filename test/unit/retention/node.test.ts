@@ -11,8 +11,8 @@ import { firstBlock } from '@baton/shared/core/chain/state/first-block'
 import { beforeEach, expect, onTestFinished, test, vi } from 'vitest'
 import { numberOf } from '../../../node-runtime/src/daemon/chain/api-thread/index-terms.ts'
 import { TransactionIndex } from '../../../node-runtime/src/daemon/chain/api-thread/transaction-index.ts'
-import { requireOwnArchive } from '../../../node-runtime/src/daemon/chain/archive/identity.ts'
 import { watchArchiveGaps } from '../../../node-runtime/src/daemon/chain/archive/archive-gaps.ts'
+import { requireOwnArchive } from '../../../node-runtime/src/daemon/chain/archive/identity.ts'
 import { Copies } from '../../../node-runtime/src/daemon/chain/retention/copies.ts'
 import { Dropper, type DropperPorts } from '../../../node-runtime/src/daemon/chain/retention/dropper.ts'
 import { fetchKeptBlocks } from '../../../node-runtime/src/daemon/chain/snapshots/kept-blocks.ts'
@@ -230,7 +230,7 @@ test(
       return node.alerts.reasons()
     }
     expect(await alertWith(1)).toEqual([])
-    rmSync(filesIn(folder).filter((file) => file.endsWith(".blocks"))[1]!)
+    rmSync(filesIn(folder).filter((file) => file.endsWith('.blocks'))[1]!)
     expect(await alertWith(1)).toEqual([
       { code: 'archive-gap', why: expect.stringMatching(/blocks 9 to 16,.*from = 17 /) },
     ])

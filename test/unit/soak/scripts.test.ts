@@ -49,9 +49,13 @@ test('a seed always gives the same script, which is valid and can be read back f
 })
 
 test('twenty seeds draw every pair of steps in one network, unless no network can have both', () => {
-  const runs = [...seeds(16, false), ...seeds(4, true)].map(({ lines }) => lines.map((line) => line.map(({ name }) => name)))
+  const runs = [...seeds(16, false), ...seeds(4, true)].map(({ lines }) =>
+    lines.map((line) => line.map(({ name }) => name)),
+  )
   const names = Object.keys(KINDS)
-  const unmet = names.flatMap((a, at) => names.slice(0, at).flatMap((b) => (markOf(a, b, runs) === '?' ? `${a}, ${b}` : [])))
+  const unmet = names.flatMap((a, at) =>
+    names.slice(0, at).flatMap((b) => (markOf(a, b, runs) === '?' ? `${a}, ${b}` : [])),
+  )
   expect(unmet).toEqual([])
 })
 

@@ -40,7 +40,9 @@ const schema = z.object({
 export function ownNodes(places: readonly string[] = PLACES): readonly OwnNode[] {
   return globSync([...places]).flatMap((file) => {
     try {
-      const { node, cluster, data, genesis, key, certificate, listen, authority } = schema.parse(readable(readText(file)))
+      const { node, cluster, data, genesis, key, certificate, listen, authority } = schema.parse(
+        readable(readText(file)),
+      )
       const address = parseAddress(listen.api)
       if (address === null) return []
       const url = formatAddress(isWildcard(address.host) ? { ...address, host: '127.0.0.1' } : address)
