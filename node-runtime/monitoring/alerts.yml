@@ -305,43 +305,43 @@ groups:
           summary: "a key may be in use twice, or a member may contradict a vote"
           remedy: "run baton status, and follow its line To do. The alerts with the severity warn name the nodes"
       - alert: BatonDiskFull
-        expr: max(baton:page_due{cause="BatonDiskFull"}) <= time() unless on () (scalar(baton:page_due{cause="BatonDiskFull"}) - last_over_time(baton:page_due{cause!~"BatonDiskFull|BatonDeadlineNear"}[2m]) > 0 < 191)
+        expr: max(baton:page_due{cause="BatonDiskFull"}) <= time() unless on () (scalar(baton:page_due{cause="BatonDiskFull"}) - last_over_time(baton:page_due{cause!~"BatonDiskFull|BatonRedundancyLost|BatonDeadlineNear"}[2m]) > 0 < 191)
         labels: { severity: page }
         annotations:
           summary: "the disk of a node is full: it refuses transactions, or has stopped"
           remedy: "run baton status, and follow its line To do. The alerts with the severity warn name the nodes"
       - alert: BatonResultsDiffer
-        expr: max(baton:page_due{cause="BatonResultsDiffer"}) <= time() unless on () (scalar(baton:page_due{cause="BatonResultsDiffer"}) - last_over_time(baton:page_due{cause!~"BatonResultsDiffer|BatonDeadlineNear"}[2m]) > 0 < 192)
+        expr: max(baton:page_due{cause="BatonResultsDiffer"}) <= time() unless on () (scalar(baton:page_due{cause="BatonResultsDiffer"}) - last_over_time(baton:page_due{cause!~"BatonResultsDiffer|BatonRedundancyLost|BatonDeadlineNear"}[2m]) > 0 < 192)
         labels: { severity: page }
         annotations:
           summary: "nodes have different results or histories"
           remedy: "run baton status, and follow its line To do. The alerts with the severity warn name the nodes"
       - alert: BatonPartition
-        expr: max(baton:page_due{cause="BatonPartition"}) <= time() unless on () (scalar(baton:page_due{cause="BatonPartition"}) - last_over_time(baton:page_due{cause!~"BatonPartition|BatonDeadlineNear"}[2m]) > 0 < 193)
+        expr: max(baton:page_due{cause="BatonPartition"}) <= time() unless on () (scalar(baton:page_due{cause="BatonPartition"}) - last_over_time(baton:page_due{cause!~"BatonPartition|BatonRedundancyLost|BatonDeadlineNear"}[2m]) > 0 < 193)
         labels: { severity: page }
         annotations:
           summary: "nodes run, but do not reach each other"
           remedy: "run baton status, and follow its line To do. The alerts with the severity warn name the nodes"
       - alert: BatonChainStalled
-        expr: max(baton:page_due{cause="BatonChainStalled"}) <= time() unless on () (scalar(baton:page_due{cause="BatonChainStalled"}) - last_over_time(baton:page_due{cause!~"BatonChainStalled|BatonDeadlineNear"}[2m]) > 0 < 209)
+        expr: max(baton:page_due{cause="BatonChainStalled"}) <= time() unless on () (scalar(baton:page_due{cause="BatonChainStalled"}) - last_over_time(baton:page_due{cause!~"BatonChainStalled|BatonRedundancyLost|BatonDeadlineNear"}[2m]) > 0 < 209)
         labels: { severity: page }
         annotations:
           summary: "the chain has stalled, or these nodes are cut off from it"
           remedy: "run baton status, and follow its line To do. The alerts with the severity warn name the nodes"
       - alert: BatonVoteLost
-        expr: max(baton:page_due{cause="BatonVoteLost"}) <= time() unless on () (scalar(baton:page_due{cause="BatonVoteLost"}) - last_over_time(baton:page_due{cause!~"BatonVoteLost|BatonDeadlineNear"}[2m]) > 0 < 210)
+        expr: max(baton:page_due{cause="BatonVoteLost"}) <= time() unless on () (scalar(baton:page_due{cause="BatonVoteLost"}) - last_over_time(baton:page_due{cause!~"BatonVoteLost|BatonRedundancyLost|BatonDeadlineNear"}[2m]) > 0 < 210)
         labels: { severity: page }
         annotations:
           summary: "a member or validator does not vote"
           remedy: "run baton status, and follow its line To do. The alerts with the severity warn name the nodes"
       - alert: BatonArbiterLost
-        expr: max(baton:page_due{cause="BatonArbiterLost"}) <= time() unless on () (scalar(baton:page_due{cause="BatonArbiterLost"}) - last_over_time(baton:page_due{cause!~"BatonArbiterLost|BatonDeadlineNear"}[2m]) > 0 < 235)
+        expr: max(baton:page_due{cause="BatonArbiterLost"}) <= time() unless on () (scalar(baton:page_due{cause="BatonArbiterLost"}) - last_over_time(baton:page_due{cause!~"BatonArbiterLost|BatonRedundancyLost|BatonDeadlineNear"}[2m]) > 0 < 235)
         labels: { severity: page }
         annotations:
           summary: "the arbiter of a cluster is unreachable or frozen, so a failover may have to wait"
           remedy: "run baton status, and follow its line To do. The alerts with the severity warn name the nodes"
       - alert: BatonNotMonitored
-        expr: max(baton:page_due{cause="BatonNotMonitored"}) <= time() unless on () (scalar(baton:page_due{cause="BatonNotMonitored"}) - last_over_time(baton:page_due{cause!~"BatonNotMonitored|BatonDeadlineNear"}[2m]) > 0 < 237)
+        expr: max(baton:page_due{cause="BatonNotMonitored"}) <= time() unless on () (scalar(baton:page_due{cause="BatonNotMonitored"}) - last_over_time(baton:page_due{cause!~"BatonNotMonitored|BatonRedundancyLost|BatonDeadlineNear"}[2m]) > 0 < 237)
         labels: { severity: page }
         annotations:
           summary: "Prometheus does not get the metrics: the nodes are down, or their alerts are not seen"
@@ -353,7 +353,7 @@ groups:
           summary: "a node is not well, so the next fault may cost a vote"
           remedy: "run baton status, and follow its line To do. The alerts with the severity warn name the nodes"
       - alert: BatonDeadlineNear
-        expr: max(baton:page_due{cause="BatonDeadlineNear"}) <= time() unless on () (scalar(baton:page_due{cause="BatonDeadlineNear"}) - last_over_time(baton:page_due{cause!~"BatonDeadlineNear"}[2m]) > 0 < 294)
+        expr: max(baton:page_due{cause="BatonDeadlineNear"}) <= time() unless on () (scalar(baton:page_due{cause="BatonDeadlineNear"}) - last_over_time(baton:page_due{cause!~"BatonDeadlineNear|BatonRedundancyLost"}[2m]) > 0 < 294)
         labels: { severity: page }
         annotations:
           summary: "a node will stop unless somebody acts: its disk, certificate, clock, program or module"

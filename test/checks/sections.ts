@@ -31,11 +31,11 @@ export const TEST_FILES = SOURCES.map(({ path }) => path).sort()
 const RARE = files(
   'unit/adapters/peer-links/silence',
   'unit/checks/full',
-  'unit/cli/{majority-network,operators,other-parties,owner-rotate-offline,proving,submit}',
+  'unit/cli/{majority-network,operators,other-parties,owner-rotate-offline,proving,rules,submit}',
   'unit/cli/submit/one-transaction',
   'unit/client/lying-node.property',
   'unit/daemon/arbiter/*.property',
-  'unit/node/{first-start,lost-disks,narrow-links,planned-switchover,twins}',
+  'unit/node/{first-start,lost-disks,narrow-links,planned-switchover,restart-times,twins}',
   'unit/released/released-retention',
   'unit/retention/archive-commands',
   'worker/adversary/**/*',

@@ -30,6 +30,11 @@ const INCIDENTS: readonly (readonly [string, readonly string[], readonly string[
   ],
   ['a later fault pages again', ['1 no-standby 4', '1 chain-stands 60'], ['BatonRedundancyLost', 'BatonChainStalled']],
   [
+    'a lost standby hides no stall',
+    ['1 no-standby 4', '1 chain-stands 18'],
+    ['BatonRedundancyLost', 'BatonChainStalled'],
+  ],
+  [
     'a deadline hides no stall',
     ['1 certificate-expires 4', '1 chain-stands 14'],
     ['BatonDeadlineNear', 'BatonChainStalled'],

@@ -14,7 +14,7 @@ interface Cause {
 const INCIDENT_SECONDS = 180
 /** It pages beside any other cause. */
 const ALWAYS = 'BatonSafetyAtRisk'
-/** It takes the place of no other cause. */
+/** These two take the place of no other cause, because their pages do not say that a vote is lost. */
 const HARMLESS = 'BatonDeadlineNear'
 /** It also has the codes that no cause names, such as those of a newer program. */
 const REST = 'BatonRedundancyLost'
@@ -110,7 +110,7 @@ function record({ name, rules, codes, seconds }: Cause): string {
 }
 
 function page({ name, summary, seconds }: Cause): string {
-  const lead = `scalar(${due(name)}) - last_over_time(baton:page_due{cause!~"${[...new Set([name, HARMLESS])].join('|')}"}[2m])`
+  const lead = `scalar(${due(name)}) - last_over_time(baton:page_due{cause!~"${[...new Set([name, REST, HARMLESS])].join('|')}"}[2m])`
   const unless = name === ALWAYS ? '' : ` unless on () (${lead} > 0 < ${INCIDENT_SECONDS + seconds})`
   return `\
       - alert: ${name}

@@ -41,6 +41,8 @@ export class Clients {
   #audited = 0
   #expected: { readonly account: PublicKey; readonly amount: number; readonly why: string }[] = []
   #open = 0
+  /** The last height that had to stay, for each loss of all disks. */
+  readonly #losses: number[] = []
   #isPaused = false
   #canPay = false
   #subscription = new AbortController()
@@ -61,7 +63,13 @@ export class Clients {
     await world.must('key', 'create', '--out', 'payer.json')
     const [payer, payee] = await Promise.all([library.loadKey(world.path('payer.json')), library.generateKeyPair()])
     const clients = new Clients(world, library, payer, payee.publicKey)
-    if (world.layout.from === undefined) await clients.openAccounts()
+    // The first election may take longer than one call.
+    const opens = () =>
+      clients.openAccounts().then(
+        () => true,
+        () => false,
+      )
+    if (world.layout.from === undefined && !(await within(SETTLE_MS_MAX, opens))) await clients.openAccounts()
     void clients.#order('record', false)
     void clients.#order('payment', true)
     void clients.#subscribe()
@@ -115,6 +123,7 @@ export class Clients {
     for (const order of later) order.isDoubtful = true
     say(`  the blocks up to ${height} must stay; ${later.length} later orders may be lost`)
     this.#audited = 0
+    this.#losses.push(height)
     this.#subscription.abort()
     this.#subscribed = { height, hash: null }
   }
@@ -191,9 +200,12 @@ export class Clients {
       }
       this.#open++
       for (let said = ''; ; await sleep(PAUSE_MS)) {
+        const losses = this.#losses.length
         const sent = await send().catch((error: Error & { code?: string }) => error)
         if (!(sent instanceof Error)) {
-          if (sent.receipt.ok) this.#orders.push({ key, pays, id: sent.id, height: sent.height })
+          // The answer may have been under way when the disks were lost.
+          const isDoubtful = this.#losses.slice(losses).some((height) => sent.height > height)
+          if (sent.receipt.ok) this.#orders.push({ key, pays, id: sent.id, height: sent.height, isDoubtful })
           else this.#violation ??= new Violation('data', `${key} is refused: ${JSON.stringify(sent.receipt)}`)
           break
         }
@@ -219,8 +231,8 @@ export class Clients {
           this.#subscribed = { height: block.height, hash: block.hash }
         }
       } catch (error) {
-        // The nodes have dropped the block meanwhile, as their retention allows.
-        if ((error as { code?: string }).code === 'NOT_HERE')
+        // A node may have dropped the block meanwhile, as its retention allows.
+        if ((error as { code?: string }).code === 'NOT_HERE' && this.#world.hasHadRetention)
           this.#subscribed = { height: await this.#world.height(), hash: null }
       }
     }

@@ -175,6 +175,7 @@ function roll({ world, cluster, wait }: Scene, more: readonly string[] = [], bef
 }
 
 function reconfigure(scene: Scene, settings: Host['settings']): readonly Stage[] {
+  scene.world.hasHadRetention ||= settings['history.keep'] !== undefined
   for (const host of scene.hosts) host.configure(settings)
   return [roll(scene)]
 }

@@ -63,8 +63,7 @@ export class Operator {
       if (buggy) throw new Violation('crash', `${buggy.name} has ended with the status of a bug`)
       const askedAt = performance.now()
       const { well: isSaidWell, problems = [] } = await this.#ask()
-      // A newcomer's host is set up by the operation that admits it, which waits for the operator.
-      const [problem] = problems.filter(({ cluster }) => cluster === null || this.#world.hostsOf(cluster).length > 0)
+      const [problem] = problems.filter((one) => !this.#isNoConcern(one))
       const well = isSaidWell === true || (problem === undefined && problems.length > 0)
       if (well && (await this.#isTrulyWell(askedAt))) break
       if (!well && problem !== undefined) {
@@ -76,7 +75,7 @@ export class Operator {
       if (passedMs > WELL_MS_MAX) throw this.#violation('remedy', `the network is not well after ${WELL_MS_MAX} ms`)
       await sleep(Math.min(PAUSE_MS.most, Math.max(PAUSE_MS.least, (askedAt - this.#world.changedAt) / 4)))
     }
-    this.#world.losses.clear()
+    this.#world.losses.delete('every-disk')
   }
 
   /** An error of a command can name a fault too. */
@@ -87,6 +86,11 @@ export class Operator {
       this.#world.undo(fault)
       this.stepsDone++
     }
+  }
+
+  /** The host of a newcomer is set up by the operation that admits it, which waits for the operator. */
+  #isNoConcern({ cluster, alert = '' }: ProblemSummary): boolean {
+    return OF_THE_MACHINE.includes(alert) || (cluster !== null && this.#world.hostsOf(cluster).length === 0)
   }
 
   /** Asks a node that answers. If none does, the operator logs in to a host. */
@@ -143,12 +147,12 @@ export class Operator {
     const { steps, otherwise } = problem.remedy
     const lastedMs = askedAt - Math.max(progress.firstAt, this.#world.changedAt)
     const [first] = steps
-    if (first === undefined || OF_THE_MACHINE.includes(problem.alert ?? '')) return
+    if (first === undefined) return
     if (first.kind === 'wait') {
       if (lastedMs > first.withinMs) throw this.#violation('false-wait', `${problem.code} lasts for ${lastedMs | 0} ms`)
       return
     }
-    if (lastedMs > STALE_MS) this.#checkClaim(problem)
+    this.#checkClaim(problem, askedAt)
     if (lastedMs > HELP_MS) {
       if (progress.triedAt === null) throw this.#violation('cause', `no step for ${problem.code} finds anything to do`)
       throw this.#violation('remedy', `the remedy for ${problem.code} was followed, and has not helped`)
@@ -161,12 +165,21 @@ export class Operator {
     if (hasHelped || result === 'failed') progress.triedAt = performance.now()
   }
 
-  /** "Down" and "hangs" are observations, and must be true. */
-  #checkClaim({ code, nodes }: ProblemSummary): void {
-    const hosts = this.#named(nodes).filter(({ changedAt }) => performance.now() - changedAt > STALE_MS)
-    const saysDown = /^(?!The control plane)[^\n]* is down/.test(this.#diagnosis)
-    const wrong = hosts.find((host) => (code === 'node-hangs' ? !host.isFrozen : saysDown && host.runs))
+  /** "Down" and "hangs" are observations, and must be true. Nor may a control plane be blamed that a node can reach. */
+  #checkClaim({ code, nodes, remedy }: ProblemSummary, askedAt: number): void {
+    const { controlPlane, hosts, faults, changedAt } = this.#world
+    const isSettled = (service: Service) => askedAt - service.changedAt > STALE_MS
+    const saysDown = /^[^\n(]* is down/.test(this.#diagnosis)
+    const wrong = this.#named(nodes)
+      .filter(isSettled)
+      .find((host) => (code === 'node-hangs' ? !host.isFrozen : saysDown && host.runs))
     if (wrong) throw this.#violation('cause', `that is not true of ${wrong.name}`)
+    const isBlamed = remedy.steps.some((step) => step.kind === 'act' && step.act === 'start-control-plane')
+    const isWell = (service: Service) => service.runs && !service.isFrozen && isSettled(service)
+    const isFree = (host: Host) => !host.hasReadTypo && ![...faults].some((fault) => fault.hosts.includes(host))
+    const isReached = isWell(controlPlane) && hosts.some((host) => isWell(host) && isFree(host))
+    if (isBlamed && isReached && askedAt - changedAt > PATIENCE_MS)
+      throw this.#violation('cause', 'the control plane is well, and a node reaches it')
   }
 
   async #doAll(steps: readonly Step[], problem: ProblemSummary): Promise<Result> {
@@ -209,6 +222,8 @@ export class Operator {
   async #act({ act, on, what = '' }: Act, problem: ProblemSummary): Promise<Result> {
     const { controlPlane, faults, losses } = this.#world
     const hosts = this.#named(on)
+    const { steps, otherwise } = problem.remedy
+    const hasNewSetting = [...steps, ...otherwise].some((step) => step.kind === 'act' && step.act === 'fix-setting')
     const gone = on.find((name) => this.#world.revoked.includes(name))
     if (act === 'start' && gone !== undefined) throw this.#violation('cause', `${gone} is revoked, and must not start`)
     switch (act) {
@@ -219,7 +234,7 @@ export class Operator {
         )
       case 'restart':
         return this.#each(
-          hosts.filter(({ isFrozen }) => isFrozen || problem.code !== 'node-hangs'),
+          hosts.filter(({ isFrozen }) => isFrozen || hasNewSetting),
           (host) => host.restart(),
         )
       case 'stop':
@@ -255,7 +270,10 @@ export class Operator {
     const [host] = this.#named(on === null ? [] : [on])
     if (words[0] === 'status') {
       const { problems: [found] = [] } = await this.#ask(host)
-      return found?.code === 'node-cannot-start' ? this.#doAll(found.remedy.steps, found) : 'needless'
+      if (found?.code === 'node-cannot-start') return this.#doAll(found.remedy.steps, found)
+      // A process may have frozen before it opened its API.
+      const restarts = found?.remedy.otherwise.filter((step) => step.kind === 'act' && step.act === 'restart') ?? []
+      return found === undefined ? 'needless' : this.#doAll(restarts, found)
     }
     // This command prints more for a person to read, and changes nothing.
     if (words[0] === 'explain') return 'needless'

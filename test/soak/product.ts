@@ -26,7 +26,7 @@ export class Product {
   /** The user of the nodes may be unable to reach the checkout, so Node and the packages are mounted here. */
   constructor(folder: string) {
     this.#folder = folder
-    system('mount', '--bind', ROOT, join(folder, 'checkout'))
+    system('mount', '--bind', '-o', 'ro', ROOT, join(folder, 'checkout'))
     system('mount', '--bind', process.execPath, join(folder, 'node'))
   }
 

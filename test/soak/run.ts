@@ -1,5 +1,5 @@
 /** `run.ts PRODUCT FOLDER` plays the script in `FOLDER.script`, and writes `FOLDER.json`. `main.ts` starts it in namespaces of its own. */
-import { readFileSync, writeFileSync } from 'node:fs'
+import { existsSync, readFileSync, writeFileSync } from 'node:fs'
 import { setTimeout as sleep } from 'node:timers/promises'
 import { Clients } from './clients.ts'
 import { FAULTS } from './faults.ts'
@@ -22,6 +22,12 @@ export interface RunResult {
 }
 
 const START_MS_MAX = 60_000
+const INSTALLED_NODES = '/var/lib/baton'
+
+// Outside its namespaces, the mounts of a run would outlast it.
+if (process.ppid !== 1) throw new Error('start the tester with npm run soak')
+// `baton status` also looks for the nodes of this machine.
+if (existsSync(INSTALLED_NODES)) system('mount', '-t', 'tmpfs', 'tmpfs', INSTALLED_NODES)
 
 const [product, folder] = process.argv.slice(2) as [string, string]
 const script = parseScript(readFileSync(`${folder}.script`, 'utf8'))

@@ -67,10 +67,11 @@ export class World {
   readonly revoked: string[] = []
   /** The files of the modules that the members have voted for. */
   readonly modules: string[] = []
-  /** Losses that justify a remedy which gives something up. They count until the network is well. */
+  /** Losses that justify a remedy which gives something up. Lost disks count until the network is well. */
   readonly losses = new Set<'every-disk' | 'results'>()
   /** The operator has followed advice that lets the last copy of a block go. */
   mayLackBlocks = false
+  hasHadRetention = false
   #changedAt = 0
   #names = 0
 

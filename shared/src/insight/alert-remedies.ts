@@ -14,7 +14,7 @@ export function remedyOfAlert(code: string, node: string, cluster: ClusterFacts)
       case 'wait':
         return [settle([cluster])]
       case 'rebuild':
-        return rebuild(node)
+        return cluster.nodes.length > 1 ? rebuild(node) : [decide('nodes.md#rebuild-a-node', [node])]
       case 'decide':
         return [decide('alerts.md', [node])]
       case 'fix-setting':

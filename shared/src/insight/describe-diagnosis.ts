@@ -14,6 +14,7 @@ const LISTED_MAX = 16
 const SEEN = {
   refused: 'its host refuses connections to its API',
   hangs: 'its API accepts connections and does not answer',
+  starts: 'its process runs, and has not opened its API yet',
   unreachable: 'its host does not answer this host',
 } as const
 

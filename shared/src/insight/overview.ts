@@ -25,8 +25,8 @@ export type Obstacle =
   | 'no-session'
   | 'unelectable'
 
-/** What a connection to the API of a silent node has shown. */
-export type Silence = 'refused' | 'hangs' | 'unreachable'
+/** What a connection to the API of a silent node has shown. `starts`: it was refused, and the node's host shows its process. */
+export type Silence = 'refused' | 'hangs' | 'unreachable' | 'starts'
 
 /** What keeps a node from starting. */
 export interface Blocker {

@@ -12,6 +12,8 @@ import { act, decide, operate, rebuild, remedy, revive, runOn, settle } from './
 /** The time that a node which catches up is given for each block. */
 const BLOCK_MS = 100
 
+const RESULTS_PAGE = decide('applications.md#if-results-differ')
+
 interface Scene {
   readonly overview: Overview
   readonly found: Finding
@@ -57,9 +59,9 @@ function ofNetwork({ overview, found, nodes }: Scene): Remedy {
       // AR5: an archive has blocks that would be given up.
       if (gapped.length > 0) return remedy([decide('backup.md#after-the-loss-of-every-disk', gapped)], giveUp)
       // A node that is down may have the logs and blocks that would be given up.
-      return down.length === 0 ? remedy(giveUp) : remedy(revive(down).steps, giveUp)
+      return down.length === 0 ? remedy(giveUp) : reviveFirst(down, giveUp)
     case 'results-differ':
-      return down.length > 0 ? revive(down) : rebuildNext(clusters, nodes)
+      return down.length > 0 ? reviveFirst(down, [RESULTS_PAGE]) : rebuildNext(clusters, nodes)
     case 'chain-stands':
       return remedy([settle(clusters)], [decide('operating.md')])
     default:
@@ -69,7 +71,7 @@ function ofNetwork({ overview, found, nodes }: Scene): Remedy {
 
 /** LE55: rebuilt nodes execute the last block alike. So one after the other is rebuilt until the chain moves: the fewer members first, and masters last. */
 function rebuildNext(clusters: readonly ClusterFacts[], fewer: readonly NodeFacts[]): Remedy {
-  const page = [decide('applications.md#if-results-differ')]
+  const page = [RESULTS_PAGE]
   const place = ({ nodes }: ClusterFacts) => Number(!nodes.some((node) => fewer.includes(node)))
   // The only node of a cluster would lose its log.
   const [next] = clusters
@@ -82,7 +84,8 @@ function rebuildNext(clusters: readonly ClusterFacts[], fewer: readonly NodeFact
   if (next === undefined) {
     return nodesOf(clusters).some(({ isRebuilt }) => isRebuilt) ? remedy([settle(clusters)], page) : remedy(page)
   }
-  return remedy([runOn(next.node, 'baton can-stop --wait 5m'), ...rebuild(next.node)], page)
+  // Only the node itself says whether it has been rebuilt, and then also names its links.
+  return next.links === undefined ? remedy(page) : remedy(rebuild(next.node), page)
 }
 
 function ofCluster(scene: Scene, cluster: ClusterFacts, now: ClusterOutcome): Remedy {
@@ -105,8 +108,9 @@ function ofCluster(scene: Scene, cluster: ClusterFacts, now: ClusterOutcome): Re
     case 'recovering':
       return ofObstacle(overview, cluster, now) ?? waits
     case 'master-unknown':
-      // Its nodes run, so only the way to them is missing.
-      if (nodes.length > 0 && nodes.every(({ up }) => up)) return remedy([act('fix-network', on)], explain)
+      // Its nodes run and have not answered, so only the way to them is missing.
+      if (nodes.length > 0 && nodes.every(({ up, height }) => up && height === null))
+        return remedy([act('fix-network', on)], explain)
       return ofObstacle(overview, cluster, now) ?? remedy([act('start', [])], [act('fix-network', on)])
     case 'no-master':
       return ofObstacle(overview, cluster, now) ?? remedy([act('start', [])], [act('fix-network', on)])
@@ -130,8 +134,11 @@ function ofCluster(scene: Scene, cluster: ClusterFacts, now: ClusterOutcome): Re
       return remedy([act('fix-network', [...on, ...master])])
     case 'node-barred': {
       const clear = [operate(name, `baton clear ${found.subject}`)]
-      const needsOperator = nodes.some(({ bar }) => bar !== null && (bar.evicted || bar.verified !== null))
-      return needsOperator ? remedy(clear) : remedy([settle([cluster])], clear)
+      // Somebody had a reason for an eviction, which Baton cannot check.
+      if (nodes.some(({ bar }) => bar?.evicted === true))
+        return remedy([decide('operating.md#evict-a-node', on)], clear)
+      const isVerified = nodes.some(({ bar }) => bar !== null && bar.verified !== null)
+      return isVerified ? remedy(clear) : remedy([settle([cluster])], clear)
     }
     case 'node-lags':
       return remedy([settle([cluster], BLOCK_MS * (nodes[0]?.lag ?? 0))], [act('fix-host', on)])
@@ -164,16 +171,23 @@ function ofObstacle(overview: Overview, facts: ClusterFacts, { reasons }: Cluste
   const down = nodes.filter(({ up }) => !up)
   const override = overrideOf(facts, reasons.includes('needs-fencing'))
   const lastResort = override === null ? [] : [act('fence', names(down)), override]
-  if (down.length > 0) {
-    const { steps, otherwise } = revive(down)
-    return remedy(steps, [...otherwise, ...lastResort])
-  }
+  if (down.length > 0) return reviveFirst(down, lastResort)
+  // Nodes that are out of service do not come back, so waiting for them does not help.
+  const lacksMaster = facts.nodes.some((node) => node.role === 'master' && isRetired(node))
+  if (lacksMaster && reasons.includes('needs-fencing')) return remedy(lastResort)
+  if (nodes.length === 1 && reasons.includes('standby-required')) return remedy([decide('keys.md#join-a-new-node')])
   if (reasons.includes('no-majority')) return remedy([act('fix-network', names(nodes))])
   const isStuck = nodes.some((node) => hasAlert(node, 'recovery-stuck'))
   // With all members back, the chain may end the recovery without a risk.
   const elsewhere = nodesOf(overview.clusters).filter(({ up }) => !up)
   if (!isStuck) return null
-  return elsewhere.length === 0 ? remedy(lastResort) : remedy(revive(elsewhere).steps, lastResort)
+  return elsewhere.length === 0 ? remedy(lastResort) : reviveFirst(elsewhere, lastResort)
+}
+
+/** Every way to bring these nodes back comes before the last resort. */
+function reviveFirst(down: readonly NodeFacts[], lastResort: readonly Step[]): Remedy {
+  const { steps, otherwise } = revive(down)
+  return remedy(steps, [...otherwise, ...lastResort])
 }
 
 /** The command with which an operator lets the cluster go on without its lost nodes. */

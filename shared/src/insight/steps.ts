@@ -32,8 +32,10 @@ export function settle(clusters: readonly ClusterFacts[], moreMs = 0): Step {
   return { kind: 'wait', withinMs: Math.ceil((SETTLE_MS + longest + moreMs) / 10_000) * 10_000 }
 }
 
+/** For its cluster, a rebuild is a lost disk. So another node must have the log. */
 export function rebuild(node: string): readonly Step[] {
-  return [act('stop', [node]), runOn(node, 'baton rebuild --config baton.toml'), act('start', [node])]
+  const [ask, run] = [runOn(node, 'baton can-stop --wait 5m'), runOn(node, 'baton rebuild --config baton.toml')]
+  return [ask, act('stop', [node]), run, act('start', [node])]
 }
 
 /** Brings back nodes that nobody hears, by what was seen of each. */
@@ -41,8 +43,9 @@ export function revive(nodes: readonly NodeFacts[]): Remedy {
   const named = (is: (node: NodeFacts) => boolean) => nodes.filter(is).map(({ node }) => node)
   const ofSome = (kind: Act, names: readonly string[]) => (names.length === 0 ? [] : [act(kind, names)])
   const hung = named(({ silence }) => silence === 'hangs')
-  const others = named(({ silence }) => silence !== 'hangs')
-  const unseen = named(({ silence }) => silence !== 'hangs' && silence !== 'refused')
+  const starting = named(({ silence }) => silence === 'starts')
+  const others = named(({ silence }) => silence !== 'hangs' && silence !== 'starts')
+  const unseen = named(({ silence }) => silence === undefined || silence === 'unreachable')
   const unexamined = named(({ blockers }) => blockers === undefined)
   const examined = named(({ blockers, silence }) => blockers?.length === 0 && silence === 'refused')
   return remedy(
@@ -50,8 +53,10 @@ export function revive(nodes: readonly NodeFacts[]): Remedy {
       ...nodes.flatMap(({ blockers = [] }) => blockers.map(({ step }) => step)),
       ...ofSome('restart', hung),
       ...ofSome('start', others),
+      ...starting.map((node) => decide('host.md#logs', [node])),
     ],
     [
+      ...ofSome('restart', starting),
       ...ofSome('fix-network', unseen),
       ...unexamined.map((node) => runOn(node, 'baton status')),
       ...examined.map((node) => decide('host.md#logs', [node])),

@@ -236,7 +236,7 @@ c1-n1  no link with site y (c1-n2): check`)
     for (const service of services)
       service.health = () => ({ healthy: false, reasons: [{ code: 'side-lost', why: '' }] })
     expect(await printed(lost, lost)).toMatch(
-      /Then nothing is lost.*\n.*lost for good.*\n {2}baton recovery continue c2\n/,
+      /Then nothing is lost.*\n.*\n {2}baton status\n.*lost for good.*\n {2}baton recovery continue c2\n/,
     )
     expect(await printed(lost, null)).not.toContain('recovery continue')
     known = { ...known, nodes: known.nodes.map((node) => ({ ...node, linked: true })) }

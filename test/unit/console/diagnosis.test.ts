@@ -162,13 +162,40 @@ test.each<[string, Record<string, object>, object, RegExp]>([
     'no block is given up while a node is down',
     { ...RESTORED, ...down(/c4-n3/) },
     STANDS,
-    /To do: Start c4-n3\..*\n.*lost for good/,
+    /To do: Start c4-n3\..*\n.*Fix the network of c4-n3.*\n {2}baton status\n.*lost for good/,
   ],
   [
     'nobody is advised to start a revoked node',
     { ...down(/c4/), 'c4-n3': { up: false, obstacles: ['revoked'] } },
     {},
     /^c4 is unreachable.*To do: Start c4-n1, c4-n2\./s,
+  ],
+  [
+    'a node that does not start is examined before its blocks are given up',
+    { ...RESTORED, 'c4-n3': { up: false, silence: 'refused' } },
+    STANDS,
+    /To do: Start c4-n3\..*On c4-n3, run:\n {2}baton status\n.*lost for good/s,
+  ],
+  [
+    'a node whose process runs is not down, and is not started',
+    { 'c1-n3': { up: false, silence: 'starts', blockers: [] } },
+    {},
+    /^c1-n3 is unreachable.*To do: See docs.host.md#logs\.\n.*Restart c1-n3/s,
+  ],
+  [
+    'a person decides whether an eviction ends',
+    { 'c1-n3': { obstacles: ['barred'], bar: { evicted: true, verified: null, why: 'bad disk' } } },
+    {},
+    /To do: See docs.operating.md#evict-a-node.*baton clear c1-n3/s,
+  ],
+  [
+    'nobody waits for a revoked master and standby',
+    {
+      ...nodesWith(({ node }) => /c1-n[12]/.test(node), { up: false, obstacles: ['revoked'] }),
+      c1: { policy: { ...overviewOf({}).clusters[0]!.policy, recovery: 'operator' } },
+    },
+    {},
+    /To do: Make sure that no earlier.*baton recovery confirm-fenced c1/s,
   ],
   [
     'one restored member recovers by itself',
@@ -189,10 +216,10 @@ test.each<[string, Record<string, object>, object, RegExp]>([
     /To do: Fix the network of c1-n2.*\n.*authority.url/,
   ],
   [
-    'a rebuild names its host',
+    'a rebuild names its host, and first asks whether another node has the log',
     { 'c1-n2': alerts('differs-from-network') },
     {},
-    /Stop c1-n2. On c1-n2, run:\n {2}baton rebuild --config baton.toml\n {2}Start c1-n2/,
+    /To do: On c1-n2, run:\n {2}baton can-stop --wait 5m\n {2}Stop c1-n2. On c1-n2, run:\n {2}baton rebuild --config baton.toml\n {2}Start c1-n2/,
   ],
 ])('[DG4] %s', (_, changes, rest, expected) => {
   expect(diagnosisLines(diagnose(overviewOf(changes, rest))).join('\n')).toMatch(expected)

@@ -20,7 +20,7 @@ const START_BYTES = 4_000_000
 
 /** None for a node whose process runs. */
 export function blockersOf(own: OwnNode, now: number): readonly Blocker[] {
-  if (attempt(() => hasProcess(own))) return []
+  if (hasProcess(own)) return []
   const checks = [closedFile, wrongSetting, takenPort, fullDisk, expiredCertificate, ownStop]
   return checks.flatMap((check) => attempt(() => check(own, now)) ?? [])
 }
@@ -34,9 +34,11 @@ function attempt<T>(check: () => T): T | null {
   }
 }
 
-function hasProcess({ dataFolder }: OwnNode): boolean {
-  const lock = realpathSync(join(dataFolder, LOCK_FILE))
-  return processIds().some((pid) => openFilesOf(pid).some((link) => attempt(() => readlinkSync(link)) === lock))
+/** False also if this user may not see it. */
+export function hasProcess({ dataFolder }: OwnNode): boolean {
+  const lock = attempt(() => realpathSync(join(dataFolder, LOCK_FILE)))
+  const holdsLock = (pid: number) => openFilesOf(pid).some((link) => attempt(() => readlinkSync(link)) === lock)
+  return lock !== null && attempt(() => processIds().some(holdsLock)) === true
 }
 
 /** The node runs as the owner of its folders. If one of them belongs to root, the other one counts. */

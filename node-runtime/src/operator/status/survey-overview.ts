@@ -38,6 +38,7 @@ export function overviewOfSurvey(nodes: readonly Surveyed[]): Overview {
       ...facts,
       site: facts.site ?? (site as SiteId | null),
       up: facts.up || answer !== null || linked !== null || running.includes(facts.node),
+      height: facts.height ?? answer?.status.height ?? null,
       silence,
       blockers,
       ...(answer && { health: problemsOf(answer.health), engine: answer.status.engine ?? facts.engine }),

@@ -190,7 +190,10 @@ async function withReasons(survey: Survey, own: readonly OwnNode[]): Promise<Sur
     const told = asked.find(({ url }) => url === one.url)
     if (told?.answer !== null) continue
     // Loads the whole configuration, which a status of well nodes does not need.
-    const blockers = (await import('./blockers.ts')).blockersOf(one, Date.now())
+    const { blockersOf, hasProcess } = await import('./blockers.ts')
+    const blockers = blockersOf(one, Date.now())
+    // A node opens its API only after it has recovered, or has rolled forward from an archive.
+    const starts = told.silence === 'refused' && hasProcess(one)
     const explained = (why: string) =>
       [why, ...blockers.map((found) => found.why), 'its log says more: journalctl -u baton'].join('; ')
     const { cluster, node, url } = one
@@ -199,7 +202,7 @@ async function withReasons(survey: Survey, own: readonly OwnNode[]): Promise<Sur
     const seen = {
       ...silent,
       why: explained(silent.why),
-      silence: blockers.length > 0 ? 'refused' : told.silence,
+      silence: starts ? 'starts' : blockers.length > 0 ? 'refused' : told.silence,
       blockers,
     } as const
     asked = asked.map((other) => (other === told ? { ...told, why: explained(told.why) } : other))

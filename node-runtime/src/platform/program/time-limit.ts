@@ -10,8 +10,8 @@ let runner: { readonly script: Script; readonly context: Context } | undefined
 export function keepLoopsStoppable(): void {
   // The optimizer of Node 24 can remove the check for interrupts from a loop that it unrolls.
   setFlagsFromString('--no-turboshaft-loop-unrolling')
-  // Code of Maglev, the middle tier, misses a timer while the optimizer works on the same function. With this, a long loop leaves that tier.
-  setFlagsFromString('--always-osr-from-maglev')
+  // Code of Maglev, the middle tier, can miss a timer while the optimizer works on the same function. A sender could try until it does.
+  setFlagsFromString('--no-maglev')
 }
 
 /** No `finally` of the stopped code runs. Each call starts a thread for its timer. */
