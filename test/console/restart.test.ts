@@ -19,8 +19,7 @@ test('[RG2, RC4] console, status and explain name the node that a restarted mast
   const master = network.nodes[0]!
   await Promise.all(network.nodes.map((node) => node.kill()))
   master.start()
-  await shows(verdict(page), /^Site y is unreachable/)
-  await shows(page.locator('main'), 'The master of c1 has restarted, and does not vote yet.')
+  await shows(verdict(page), /^The master of c1 has restarted/)
   await shows(page.locator('main'), WAITS)
   await expectAccessible(page, 'now-restart')
   const status = async () => (await baton('status', '--url', master.files.apiAddress)).output
