@@ -6,7 +6,7 @@ import type { OperationKind, Scene, Stage } from './kinds.ts'
 import { within } from './process.ts'
 import { CONTROL_PLANE, CommandFailed, NETWORK, type World } from './world.ts'
 
-const PAYROLL = { lines: 40, paidFirst: 5, triesMax: 3 }
+const PAYROLL = { lines: 150, paidFirst: 5, triesMax: 3 }
 const STRANGER_CALLS = 6
 
 export const LEDGER_OPERATIONS: Readonly<Record<string, OperationKind>> = {
