@@ -4,6 +4,8 @@ import { constants } from 'node:os'
 import { join } from 'node:path'
 import { expect, test } from 'vitest'
 import { storageError } from '../../../node-runtime/src/platform/files/storage-error.ts'
+import { toCoded } from '../../../node-runtime/src/platform/program/explain-error.ts'
+import { systemCause } from '../../../node-runtime/src/platform/program/system-cause.ts'
 import { runBaton } from '../cli/run-baton.ts'
 import { freshFolder } from './long-chain.ts'
 
@@ -16,6 +18,8 @@ test('[LM7] a quota is a full disk, although Node has no name for its error', ()
     syscall: 'write',
   })
   expect(storageError(error, freshFolder(), 'write')).toMatchObject({ code: 'STORAGE_FULL' })
+  expect(toCoded(error)).toMatchObject({ code: 'STORAGE_FULL' })
+  expect(systemCause(new Error('not saved', { cause: error }))?.why).toContain('quota')
 })
 
 test('[LM10] a report of a drill that the heap cannot hold is refused before it is read', SLOWLY, async () => {

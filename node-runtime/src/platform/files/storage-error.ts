@@ -67,7 +67,7 @@ export function storageError(error: unknown, folder: string, action: string): un
 }
 
 /** Node has no name for the error of a quota. */
-function lacksSpace(error: unknown): boolean {
+export function lacksSpace(error: unknown): boolean {
   const { code, errno } = error as NodeJS.ErrnoException
   return code === 'ENOSPC' || code === 'EDQUOT' || errno === -constants.errno.EDQUOT
 }

@@ -1,5 +1,6 @@
 /** What a command says about an error. */
 import { BatonError, type CommandCode, ERROR_CODES, type ErrorCode, messageOf } from '@baton/shared/base/errors'
+import { lacksSpace } from '../files/storage-error.ts'
 import { EXIT_STATUS } from './exit-status.ts'
 import { type Explanation, systemCause } from './system-cause.ts'
 
@@ -347,7 +348,7 @@ export function toCoded(error: unknown): BatonError {
 function codeOfCall(error: unknown): ErrorCode | null {
   if (!(error instanceof Error) || !('syscall' in error)) return null
   const { code, syscall } = error as NodeJS.ErrnoException
-  if (code === 'ENOSPC' || code === 'EDQUOT') return 'STORAGE_FULL'
+  if (lacksSpace(error)) return 'STORAGE_FULL'
   if (syscall === 'connect' || syscall === 'getaddrinfo' || code === 'ECONNRESET') return 'UNREACHABLE'
   return 'path' in error || systemCause(error) !== null ? 'STORAGE_FAILED' : null
 }

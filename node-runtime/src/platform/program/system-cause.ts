@@ -1,4 +1,5 @@
 /** What the system has reported beneath an error: a missing file, a refused connection, a time limit. */
+import { lacksSpace } from '../files/storage-error.ts'
 
 export interface Explanation {
   readonly why: string
@@ -39,8 +40,6 @@ const CAUSES: ReadonlyMap<unknown, Explanation> = new Map(
     EACCES: NO_RIGHT,
     EPERM: NO_RIGHT,
     EROFS: { why: 'the file system is read-only', remedy: 'choose another folder, or mount it for writing' },
-    ENOSPC: NO_SPACE,
-    EDQUOT: NO_SPACE,
     EMFILE: NO_FILES,
     ENFILE: NO_FILES,
     EIO: { why: 'the disk has reported an error', remedy: 'check the disk (`dmesg`); if this repeats, replace it' },
@@ -69,6 +68,7 @@ const DEPTH_MAX = 8
 /** The first known cause in `error` and the errors that it wraps; null if there is none. */
 export function systemCause(error: unknown): Explanation | null {
   for (let depth = 0; depth < DEPTH_MAX && error instanceof Error; depth += 1, error = error.cause) {
+    if (lacksSpace(error)) return NO_SPACE
     const { code, name } = error as NodeJS.ErrnoException
     const known = CAUSES.get(code) ?? CAUSES.get(name) ?? (OF_TLS.test(code ?? '') ? NO_TLS : undefined)
     if (known !== undefined) return known
