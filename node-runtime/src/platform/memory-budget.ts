@@ -1,5 +1,6 @@
 /** LM6: divides the memory of a node among its queues, caches and threads. No share decides whether a block or a transaction is valid. */
 import { totalmem } from 'node:os'
+import { sharedLimit } from './cgroup.ts'
 
 export const MIB = 2 ** 20
 
@@ -102,16 +103,21 @@ export interface HostMemory {
   readonly total: number
   /** Of the process's cgroup. Without one it is 0, or more than any host has. */
   readonly limit: number
+  /** Of the cgroups above that one. Other processes use it too, so it counts like the memory of a host, and never raises the budget. */
+  readonly shared?: number
 }
 
 /** A smaller host or container than the least budget only gets a warning: a nearly idle node runs in it. */
 export function memoryBudget(
   setting: number | undefined,
-  { total, limit }: HostMemory = { total: totalmem(), limit: process.constrainedMemory() },
+  host: HostMemory = { total: totalmem(), limit: process.constrainedMemory(), shared: sharedLimit() },
 ): MemoryBudget {
+  const { limit, shared = Infinity } = host
+  const total = Math.min(host.total, shared)
   const isLimited = limit > 0 && limit <= total
   const hasMiB = Math.floor((isLimited ? limit : total) / MIB)
-  const has = `${isLimited ? 'the container of this node' : 'this host'} has ${hasMiB} MiB of memory`
+  const around = total < host.total ? 'a cgroup above this node' : 'this host'
+  const has = `${isLimited ? 'the container of this node' : around} has ${hasMiB} MiB of memory`
   const unasked = isLimited ? hasMiB : Math.min(BUDGET_MIB.default, Math.floor(hasMiB * HOST_PART))
   const budgetMiB = setting ?? Math.max(BUDGET_MIB.least, unasked)
   return {

@@ -1,5 +1,9 @@
+import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs'
+import { tmpdir } from 'node:os'
+import { dirname, join } from 'node:path'
 import { describe, expect, onTestFinished, test, vi } from 'vitest'
 import { watchMemory } from '../../../node-runtime/src/daemon/host/memory-watch.ts'
+import { sharedLimit } from '../../../node-runtime/src/platform/cgroup.ts'
 import { BUDGET_MIB, limitsOf, MIB, memoryBudget, sharesOf } from '../../../node-runtime/src/platform/memory-budget.ts'
 import { startJobs, testNode } from '../../support/test-node.ts'
 
@@ -40,6 +44,33 @@ describe('[LM6] the budget', () => {
   test('of a container below the least is the least, with a warning that has both figures', () => {
     const { budgetMiB, warning } = memoryBudget(undefined, { total: HOST, limit: 256 * MIB })
     expect([budgetMiB, warning]).toEqual([384, expect.stringMatching(/container of this node has 256 MiB.* 384 MiB/)])
+  })
+
+  test('is lowered by the limit of a slice, and never raised by it', () => {
+    const within = (mib: number, limit = 0) => memoryBudget(undefined, { total: HOST, limit, shared: mib * MIB })
+    expect(within(800)).toMatchObject({ budgetMiB: 600, warning: null })
+    expect(within(800, 2_048 * MIB).budgetMiB).toBe(600)
+    expect(within(800, 512 * MIB).budgetMiB).toBe(512)
+    expect(within(8_192).budgetMiB).toBe(768)
+    expect(within(256).warning).toMatch(/cgroup above this node has 256 MiB/)
+  })
+
+  test.each([
+    ['v2', '0::/a/b/own\n', { 'a/memory.max': '700\n', 'a/b/memory.max': 'max\n', 'a/b/own/memory.max': '1\n' }, 700],
+    ['v2 that throttles', '0::/a/b/own\n', { 'a/memory.max': '700\n', 'a/b/memory.high': '600\n' }, 600],
+    ['v1 beside v2', '4:memory:/a/own\n0::/\n', { 'memory/a/memory.limit_in_bytes': '500\n' }, 500],
+    ['a container', '0::/\n', { 'memory.max': '400\n' }, Infinity],
+    ['no cgroup', '', {}, Infinity],
+  ])('finds the smallest limit above the process: %s', (_, groups, limits, smallest) => {
+    const root = mkdtempSync(join(tmpdir(), 'baton-cgroup-'))
+    onTestFinished(() => rmSync(root, { recursive: true }))
+    const write = (path: string, text: string) => {
+      mkdirSync(dirname(join(root, path)), { recursive: true })
+      writeFileSync(join(root, path), text)
+    }
+    write('proc/self/cgroup', groups)
+    for (const [path, text] of Object.entries<string>(limits)) write(`sys/fs/cgroup/${path}`, text)
+    expect(sharedLimit(root)).toBe(smallest)
   })
 
   test('is in the status, and a process that has nearly all of it raises an alert', () => {
