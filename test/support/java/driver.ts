@@ -15,6 +15,7 @@ export interface JavaOptions {
   readonly retryForMs?: number
   readonly attemptMs?: number
   readonly token?: string
+  readonly proxyPort?: number
   readonly notices?: readonly string[]
   /** The file of the authority, and perhaps those of certificate and key. */
   readonly tls?: readonly string[]
@@ -49,8 +50,8 @@ export async function classPath(): Promise<string> {
   )
 }
 
-export async function startJava() {
-  const jvm = spawn('java', [...QUICK_JVM, '-cp', await classPath(), 'baton.client.Driver'], {
+export async function startJava(...options: readonly string[]) {
+  const jvm = spawn('java', [...QUICK_JVM, ...options, '-cp', await classPath(), 'baton.client.Driver'], {
     stdio: ['pipe', 'pipe', 'inherit'],
   })
   const waiting = new Map<number, PromiseWithResolvers<Json>>()

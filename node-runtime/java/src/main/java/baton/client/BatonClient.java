@@ -6,6 +6,7 @@ import static baton.client.NotProvenException.require;
 import baton.client.Members.Standing;
 import baton.client.Nodes.Stale;
 import java.io.IOException;
+import java.net.ProxySelector;
 import java.net.URI;
 import java.net.URISyntaxException;
 import java.net.http.HttpClient;
@@ -18,11 +19,10 @@ import java.util.List;
 import java.util.Locale;
 import java.util.Objects;
 import java.util.Set;
-import java.util.concurrent.Executor;
-import java.util.concurrent.Executors;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.BiFunction;
+import java.util.function.Function;
 import java.util.function.Supplier;
 import java.util.regex.Pattern;
 import javax.net.ssl.SSLContext;
@@ -53,16 +53,6 @@ public final class BatonClient implements AutoCloseable {
       Pattern.compile("TRANSACTION_(MALFORMED|SIGNATURE): |BODY_TOO_LARGE: |TRANSACTION_REJECTED: \\S+: (EXPIRED|WRONG_SEQUENCE|VERSION_CONFLICT):");
   /** HI4: a node says this of an expired transaction if it lacks the ids of earlier blocks. */
   private static final String MAY_BE_EXECUTED = "It may have been executed";
-  private static final Executor THREADS = Executors.newCachedThreadPool(work -> {
-    var thread = new Thread(work, "baton-client");
-    thread.setDaemon(true);
-    return thread;
-  });
-
-  /** Java 17 cannot close an HttpClient, whose thread ends only when it is collected. So clients without their own TLS share one. */
-  private static final class Shared {
-    static final HttpClient HTTP = http().build();
-  }
 
   /** What is known of a transaction. */
   public enum State {
@@ -86,20 +76,16 @@ public final class BatonClient implements AutoCloseable {
   private volatile Facts facts;
 
   private BatonClient(Builder given) {
+    Ed25519.checkProvider();
     genesis = given.genesis;
     check(!given.nodes.isEmpty(), "nodes: give the address of at least one node");
     Trust trust = new Trust(genesis).with(given.notices, System.currentTimeMillis());
     check(trust.hasChanges(given.notices), "notices: a change of the members has no valid proof. Give all that members() has returned for this network");
-    HttpClient http = given.tls == null ? Shared.HTTP : http().sslContext(given.tls).build();
+    HttpClient http = Http.client(given.tls, given.proxy);
     List<Node> all = given.nodes.stream().map(text -> urlOf(text, given.tls != null)).distinct().map(url -> new Node(url, http, given.token)).toList();
     nodes = new Nodes(all, genesis, given.attemptMs, given.retryForMs);
-    notices = new Notices(trust, nodes, THREADS);
+    notices = new Notices(trust, nodes, Http.THREADS);
     sealedRecords = new SealedRecords(this, genesis.hash());
-  }
-
-  private static HttpClient.Builder http() {
-    return HttpClient.newBuilder().version(HttpClient.Version.HTTP_1_1).proxy(HttpClient.Builder.NO_PROXY).connectTimeout(Duration.ofSeconds(2))
-        .executor(THREADS);
   }
 
   /** Begins a client that trusts only this document. */
@@ -185,7 +171,7 @@ public final class BatonClient implements AutoCloseable {
   private SignedTransaction sign(Signer signer, List<Action> actions, long deadline) {
     Facts known = facts;
     if (known == null || Node.now() - known.at > FACTS_MS) {
-      facts = known = nodes.call(deadline, Stale.REFUSED, attempt -> {
+      facts = known = call(deadline, Stale.REFUSED, attempt -> {
         Value status = attempt.get("/v1/status");
         long rules = status.get("rules").isNull() ? 1 : status.get("rules").get("version").count();
         require(rules >= genesis.rules && status.get("height").count() <= Cbor.LARGEST - HEIGHTS_AHEAD, "its status does not fit genesis");
@@ -206,11 +192,11 @@ public final class BatonClient implements AutoCloseable {
   }
 
   private Receipt submit(SignedTransaction transaction, long deadline) {
-    var mayHaveArrived = new AtomicBoolean();
+    var mayHaveArrived = new AtomicBoolean(Http.RESENDS);
     var lacksIds = new AtomicBoolean();
     Receipt receipt;
     try {
-      receipt = nodes.call(deadline, Stale.HARMLESS, attempt -> {
+      receipt = call(deadline, Stale.HARMLESS, attempt -> {
         try {
           Receipt said = Receipt.fromJson(attempt.post("/v1/transactions", transaction.bytes()).get("receipt"));
           require(said.id().equals(transaction.id()), "the receipt is of another transaction");
@@ -333,7 +319,7 @@ public final class BatonClient implements AutoCloseable {
   /** The members at every height, proven. A node cannot hide a change that this client has seen, or that another of its nodes shows. */
   public Membership members() {
     notices.refresh();
-    Trust trust = nodes.call(nodes.deadline(), Stale.REFUSED, notices::learnFrom);
+    Trust trust = call(nodes.deadline(), Stale.REFUSED, notices::learnFrom);
     var sets = trust.members.sets().stream()
         .map(set -> new Membership.MemberSet(set.number(), set.from(), set.voters(), set.named(Standing.OBSERVER), set.named(Standing.FORMER)));
     return new Membership(sets.toList(), trust.lines());
@@ -383,10 +369,23 @@ public final class BatonClient implements AutoCloseable {
   private <T> T prove(Stale stale, BiFunction<Prover, Nodes.Attempt, T> work) {
     long deadline = nodes.deadline();
     notices.refresh();
-    return nodes.call(deadline, stale, attempt -> notices.verified(attempt, trust -> {
+    return call(deadline, stale, attempt -> notices.verified(attempt, trust -> {
       attempt.heartbeatMs = trust.members.heartbeatMs();
       return work.apply(new Prover(trust, attempt), attempt);
     }));
+  }
+
+  private <T> T call(long deadline, Stale stale, Function<Nodes.Attempt, T> work) {
+    return nodes.call(deadline, stale, attempt -> {
+      try {
+        T result = work.apply(attempt);
+        FailoverLog.served(attempt.node);
+        return result;
+      } catch (BatonException error) {
+        FailoverLog.left(attempt.node, error);
+        throw error;
+      }
+    });
   }
 
   /** Without the paths of the API itself, which people copy with an address. What is before them belongs to a proxy. */
@@ -410,6 +409,7 @@ public final class BatonClient implements AutoCloseable {
     private List<String> notices = List.of();
     private Supplier<String> token = () -> null;
     private SSLContext tls;
+    private ProxySelector proxy;
     private long attemptMs = 5_000;
     private long retryForMs = 30_000;
 
@@ -464,6 +464,15 @@ public final class BatonClient implements AutoCloseable {
       return tls(KeyFiles.tls(authority, Objects.requireNonNull(certificate, "certificate"), Objects.requireNonNull(key, "key")));
     }
 
+    /**
+     * Reaches the nodes through the HTTP proxies of this selector, such as {@code ProxySelector.of(address)}, or {@code ProxySelector.getDefault()} for
+     * those of the JVM. Default: no proxy, whatever the JVM has. A proxy can read the token for a node without TLS.
+     */
+    public Builder proxy(ProxySelector selector) {
+      proxy = Objects.requireNonNull(selector, "selector");
+      return this;
+    }
+
     /** {@link Membership#notices()} of an earlier run. The client then refuses blocks that only former members have signed, whatever its nodes hide. */
     public Builder notices(Collection<String> notices) {
       this.notices = List.copyOf(notices);
@@ -488,7 +497,11 @@ public final class BatonClient implements AutoCloseable {
       return (limit.compareTo(forEver) > 0 ? forEver : limit).toMillis();
     }
 
-    /** Opens no connection yet. */
+    /**
+     * Opens no connection yet.
+     *
+     * @throws IllegalStateException if this Java runtime cannot verify Ed25519
+     */
     public BatonClient build() {
       return new BatonClient(this);
     }

@@ -54,7 +54,16 @@ final class Ed25519 {
     return new BigInteger(1, reversed);
   }
 
+  static void checkProvider() {
+    try {
+      Signature.getInstance("Ed25519", PROVIDER);
+    } catch (GeneralSecurityException error) {
+      throw lacksProvider(error);
+    }
+  }
+
   static IllegalStateException lacksProvider(Exception cause) {
-    return new IllegalStateException("this Java runtime has no Ed25519 in the provider " + PROVIDER, cause);
+    return new IllegalStateException("this Java runtime has no Ed25519 in the provider " + PROVIDER
+        + ", so it can verify nothing: turn off its FIPS mode, list the provider in java.security, or give jlink the module jdk.crypto.ec", cause);
   }
 }

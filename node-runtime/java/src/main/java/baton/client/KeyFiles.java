@@ -46,6 +46,7 @@ final class KeyFiles {
 
   /** @param curve Ed25519 or X25519 @param command makes such a key */
   static KeyPair pairIn(Path file, String curve, String command) throws IOException {
+    Ed25519.checkProvider();
     byte[] bytes = read(file);
     try {
       if (new String(bytes, ISO_8859_1).contains("-----BEGIN")) {

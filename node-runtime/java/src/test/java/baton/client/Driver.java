@@ -8,6 +8,8 @@ import java.io.FileOutputStream;
 import java.io.IOException;
 import java.io.InputStreamReader;
 import java.io.PrintStream;
+import java.net.InetSocketAddress;
+import java.net.ProxySelector;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -16,17 +18,23 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.Executors;
+import java.util.logging.Logger;
 
 /** Lets the tests of the project, which start the nodes, call this library: a line of JSON for each call and each result. Calls run at the same time. */
 public final class Driver {
   private static final Map<Long, BatonClient> CLIENTS = new ConcurrentHashMap<>();
   private static final Map<Long, Subscription<?>> SUBSCRIPTIONS = new ConcurrentHashMap<>();
+  /** What is behind {@code System.Logger} by default. */
+  private static final Logger LOG = Logger.getLogger("baton.client");
+  private static final List<String> LOGGED = new CopyOnWriteArrayList<>();
 
   private Driver() {}
 
   public static void main(String[] words) throws IOException {
     var out = new PrintStream(new FileOutputStream(FileDescriptor.out), true, UTF_8);
+    LOG.setFilter(record -> !LOGGED.add(record.getLevel() + " " + record.getMessage()));
     var threads = Executors.newCachedThreadPool();
     new BufferedReader(new InputStreamReader(System.in, UTF_8)).lines().map(line -> Json.parse(Bytes.utf8(line))).forEach(call -> threads.execute(() -> {
       long id = call.get("id").count();
@@ -91,6 +99,7 @@ public final class Driver {
       case "block" -> client.block(given.count());
       case "blocks" -> client.blocks(given.get("from").count(), given.get("to").count());
       case "search" -> client.search(filter(given), given.get("before").orNull(Value::text));
+      case "logged" -> List.copyOf(LOGGED);
       case "members" -> client.members();
       case "decode" -> given.list(Integer.MAX_VALUE, one -> ActionCodec.decode(Cbor.decode(one.bytes())));
       case "verify" -> given.list(Integer.MAX_VALUE, one -> Ed25519.verifies(one.at(0).bytes(), one.at(1).bytes(), one.at(2).bytes()));
@@ -111,6 +120,7 @@ public final class Driver {
     given.get("retryForMs").orNull(ms -> builder.retryFor(Duration.ofMillis(ms.count())));
     given.get("attemptMs").orNull(ms -> builder.attemptTimeout(Duration.ofMillis(ms.count())));
     given.get("token").orNull(token -> builder.token(token.text()));
+    given.get("proxyPort").orNull(port -> builder.proxy(ProxySelector.of(new InetSocketAddress("127.0.0.1", (int) port.count()))));
     given.get("notices").orNull(lines -> builder.notices(lines.list(1_000, Value::text)));
     List<Path> tls = given.get("tls").isNull() ? Collections.emptyList() : given.get("tls").list(3, file -> Path.of(file.text()));
     if (tls.size() == 1) builder.tls(tls.get(0));

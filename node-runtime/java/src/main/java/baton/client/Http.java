@@ -1,0 +1,56 @@
+package baton.client;
+
+import java.io.IOException;
+import java.net.ProxySelector;
+import java.net.http.HttpClient;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.Properties;
+import java.util.concurrent.Executor;
+import java.util.concurrent.Executors;
+import javax.net.ssl.SSLContext;
+
+/** The JDK's HTTP client, and what the settings of the JVM make it do. */
+final class Http {
+  static final Executor THREADS = Executors.newCachedThreadPool(work -> {
+    var thread = new Thread(work, "baton-client");
+    thread.setDaemon(true);
+    return thread;
+  });
+  /** API32: the JDK then sends a POST again when its connection has closed, and reports only what came of the last one. */
+  static final boolean RESENDS = isSet("jdk.httpclient.enableAllMethodRetry");
+
+  /** Java 17 cannot close an HttpClient, whose thread ends only when it is collected. So clients without their own TLS or proxy share one. */
+  private static final class Shared {
+    static final HttpClient CLIENT = builder().build();
+  }
+
+  private Http() {}
+
+  /** Each may be null. */
+  static HttpClient client(SSLContext tls, ProxySelector proxy) {
+    if (tls == null && proxy == null) return Shared.CLIENT;
+    var builder = builder();
+    if (tls != null) builder.sslContext(tls);
+    if (proxy != null) builder.proxy(proxy);
+    return builder.build();
+  }
+
+  private static HttpClient.Builder builder() {
+    return HttpClient.newBuilder().version(HttpClient.Version.HTTP_1_1).proxy(HttpClient.Builder.NO_PROXY).connectTimeout(Duration.ofSeconds(2))
+        .executor(THREADS);
+  }
+
+  /** As the JDK reads it: from the system properties, or else from its own file. */
+  private static boolean isSet(String name) {
+    var defaults = new Properties();
+    try (var file = Files.newInputStream(Path.of(System.getProperty("java.home", ""), "conf", "net.properties"))) {
+      defaults.load(file);
+    } catch (IOException | IllegalArgumentException unreadable) {
+      // The JDK goes on without the file too.
+    }
+    String value = System.getProperty(name, defaults.getProperty(name));
+    return value != null && (value.isEmpty() || Boolean.parseBoolean(value));
+  }
+}
