@@ -1,4 +1,5 @@
 /** The software of others that a package of Baton contains, and its license texts. */
+import { hash } from 'node:crypto'
 import { readdirSync, readFileSync } from 'node:fs'
 import { join, relative } from 'node:path'
 
@@ -14,6 +15,16 @@ export interface Component {
   /** An SPDX expression. */
   readonly license: string
   readonly text: string
+  /** Of a component that no lockfile has. */
+  readonly sha256?: string
+  /** What its makers have compiled into it. Its own text has their licenses. */
+  readonly contains?: readonly Named[]
+}
+
+export type Named = Omit<Component, 'text'>
+
+export function sha256Of(file: string): string {
+  return hash('sha256', readFileSync(file))
 }
 
 const LICENCE_FILE = /licen[cs]e|^(copying|copyright|notice|third.?party)/i
@@ -100,7 +111,7 @@ export function licenceFiles(folder: string, instead?: () => string | undefined)
 }
 
 /** Each once, in an order that does not depend on the locale. */
-export function distinct(components: readonly Component[]): Component[] {
+export function distinct<One extends Named>(components: readonly One[]): One[] {
   return [...new Map(components.map((one) => [one.purl, one])).values()].sort((a, b) => (a.purl < b.purl ? -1 : 1))
 }
 

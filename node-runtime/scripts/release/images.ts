@@ -3,7 +3,7 @@ import { createHash } from 'node:crypto'
 import { mkdtempSync, readFileSync, writeFileSync } from 'node:fs'
 import { basename, dirname, join } from 'node:path'
 import { rootCertificates } from 'node:tls'
-import { type Component, licenceFiles, standardText } from '../components.ts'
+import { type Component, licenceFiles, sha256Of, standardText } from '../components.ts'
 import { stemOf } from './archives.ts'
 import { type Build, type Entry, writeTar } from './files.ts'
 import {
@@ -66,10 +66,11 @@ function systemPart(arch: Architecture): Part {
   ]
   const gpl = readFileSync(join(rust(), 'share/doc/rust/licenses/GPL-3.0-or-later.txt'), 'utf8')
   const exception = readFileSync(join(libraries, 'share/licenses/gcc-libs/RUNTIME.LIBRARY.EXCEPTION'), 'utf8')
-  const ofGcc = (name: string): Component => ({
+  const ofGcc = (name: string, file: string): Component => ({
     name,
     version: GCC_VERSION,
     purl: `pkg:conda/${name}@${GCC_VERSION}?channel=conda-forge`,
+    sha256: sha256Of(join(libraries, 'lib', file)),
     license: 'GPL-3.0-or-later WITH GCC-exception-3.1',
     text: `${exception}\n${gpl}`.trim(),
   })
@@ -77,6 +78,7 @@ function systemPart(arch: Architecture): Part {
     name: 'glibc',
     version: IMAGE_GLIBC_VERSION,
     purl: `pkg:rpm/almalinux/glibc@${IMAGE_GLIBC_VERSION}?arch=${arch.machine}&distro=almalinux-9`,
+    sha256: sha256Of(join(sysroot, 'lib64/libc.so.6')),
     license: 'LGPL-2.1-or-later',
     text: licenceFiles(join(sysroot, 'usr/share/licenses/glibc')),
   }
@@ -87,7 +89,10 @@ function systemPart(arch: Architecture): Part {
     license: 'MPL-2.0',
     text: standardText('MPL-2.0', 'the contributors to NSS, of the Mozilla project'),
   }
-  return { files, components: [glibc, ofGcc('libgcc'), ofGcc('libstdcxx'), certificates] }
+  return {
+    files,
+    components: [glibc, ofGcc('libgcc', 'libgcc_s.so.1'), ofGcc('libstdcxx', 'libstdc++.so.6'), certificates],
+  }
 }
 
 function layout(name: string, layers: readonly Layer[], arch: Architecture, { version, commit, time }: Build): Entry[] {

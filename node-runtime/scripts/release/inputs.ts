@@ -31,6 +31,18 @@ const RUST: CondaPins = {
     'b3b9f6624c01d34377742a44db9b8a2edbb849ea8285dd50361f76d6ef979203',
 }
 
+const JDK: CondaPins = {
+  'openjdk=17.0.18=h1602c4f_18': 'd9a20918e34a68683f354119d2c7127f6ae51134e8de62f23461b590878bf377',
+}
+/** What the Java library is compiled against, in the versions of its POM. */
+const JARS = {
+  'com.fasterxml.jackson.core:jackson-core':
+    'sha512-MfxOKkdR0qaCHCjF3ie32XJFQUqzyh0/FGtMUwNS6h4EtgPIu2pZBZeDEg/k18H6eTK4ftea2dGi2B6g8BR6NA==',
+  'com.nimbusds:nimbus-jose-jwt':
+    'sha512-+8HtROt51lEQTV5914wEfIHpRDjFeRjG03YA6XgqD9S4KR9ydTP4SaeiK5uzrV7DU4SLL9qFBTbXtV4u3ki0Cw==',
+}
+const MAVEN_COPY = 'org.apache.maven.plugins:maven-dependency-plugin:3.8.1:copy'
+
 /** By the names of Debian and OCI. */
 export const ARCHITECTURES = {
   amd64: {
@@ -76,6 +88,7 @@ export const NODE_VERSION = lock.packages['node_modules/node'].version
 
 /** Each of these returns a folder. */
 export const rust = () => conda('linux-64', RUST)
+export const jdk = () => join(conda('linux-64', JDK), 'lib/jvm')
 export const imageLibraries = (arch: Architecture) => conda(arch.ofConda, arch.imageLibraries)
 export const oldestGlibc = (arch: Architecture) => sysrootIn(conda(arch.ofConda, arch.oldestGlibc), arch)
 export const node = (arch: Architecture) => npm(`node-linux-${arch.ofNode}@${NODE_VERSION}`, arch.nodeIntegrity)
@@ -98,6 +111,20 @@ export function nfpm(): string {
     const modules = run('go', ['version', '-m', 'nfpm'], options).match(/^\t(mod|dep|=>)\t.*\n/gm) ?? []
     expectHash(NFPM, integrityOf(modules.join('')), NFPM_INTEGRITY)
     return join(work, 'nfpm')
+  })
+}
+
+/** @returns the files */
+export function jars(pom: string): string[] {
+  return Object.entries(JARS).map(([artifact, integrity]) => {
+    const name = artifact.split(':')[1]
+    const spec = `${artifact}:${new RegExp(`>${name}</artifactId>\\s*<version>([^<]+)`).exec(pom)![1]}`
+    return cached('mvn', spec, integrity, (work) => {
+      const options = [`-Dartifact=${spec}`, `-DoutputDirectory=${work}`, '-Dmdep.stripVersion']
+      run('mvn', ['--batch-mode', '--quiet', MAVEN_COPY, ...options], { cwd: work })
+      expectHash(spec, integrityOf(readFileSync(join(work, `${name}.jar`))), integrity)
+      return join(work, `${name}.jar`)
+    })
   })
 }
 

@@ -1,32 +1,23 @@
 /** `npm run release`: builds every form of a release from this checkout (PKG5). docs/releases.md describes it. */
 import { spawnSync } from 'node:child_process'
-import { createHash } from 'node:crypto'
-import {
-  existsSync,
-  mkdirSync,
-  mkdtempSync,
-  readdirSync,
-  readFileSync,
-  renameSync,
-  rmSync,
-  statSync,
-  writeFileSync,
-} from 'node:fs'
+import { existsSync, mkdirSync, mkdtempSync, readdirSync, renameSync, rmSync, statSync, writeFileSync } from 'node:fs'
 import { join, resolve } from 'node:path'
 import { parseArgs } from 'node:util'
 import { messageOf } from '@baton/shared/base/errors'
 import { VERSION } from '../../src/platform/program/version.ts'
 import { ROOT } from '../bundle.ts'
+import { sha256Of } from '../components.ts'
 import { stemOf, writeArchive, writeNpmPackage } from './archives.ts'
 import type { Build } from './files.ts'
 import { writeImages } from './images.ts'
 import { ARCHITECTURES, type Architecture, NODE_VERSION } from './inputs.ts'
+import { writeJavaLibrary } from './java.ts'
 import { type Bundled, bundled, npmPart, type Parts, partsFor, together } from './parts.ts'
 import { needTools, ReleaseError, run } from './run.ts'
 import { sbom } from './sbom.ts'
 import { writeSystemPackage } from './system-packages.ts'
 
-const FORMS = ['archive', 'deb', 'rpm', 'image', 'npm'] as const
+const FORMS = ['archive', 'deb', 'rpm', 'image', 'npm', 'java'] as const
 type Form = (typeof FORMS)[number]
 
 const USAGE = `Usage: npm run release -- [OPTIONS]
@@ -88,7 +79,8 @@ async function release(): Promise<void> {
   console.error(`bundling Baton ${VERSION}, commit ${build.commit}`)
   const program = await bundled(build)
   if (forms.includes('npm')) await writeNpmPackage(npmPart(program), build)
-  if (forms.some((form) => form !== 'npm'))
+  if (forms.includes('java')) writeJavaLibrary(program, build)
+  if (forms.some((form) => form !== 'npm' && form !== 'java'))
     for (const arch of architectures) await writeForms(forms, arch, program, build)
   const sums = writeChecksums(build.out)
   if (key !== null)
@@ -147,6 +139,7 @@ function checkHost(forms: readonly Form[], key: string | null): void {
     'npm',
     'micromamba',
     ...(packages ? ['go' as const] : []),
+    ...(forms.includes('java') ? ['mvn' as const] : []),
     ...(key === null ? [] : ['ssh-keygen' as const]),
   ])
   if (key !== null) run('ssh-keygen', ['-l', '-f', key])
@@ -177,12 +170,7 @@ function checkGreen(): void {
 function writeChecksums(folder: string): string {
   const lines = readdirSync(folder)
     .sort()
-    .map(
-      (file) =>
-        `${createHash('sha256')
-          .update(readFileSync(join(folder, file)))
-          .digest('hex')}  ${file}\n`,
-    )
+    .map((file) => `${sha256Of(join(folder, file))}  ${file}\n`)
   writeFileSync(join(folder, 'SHA256SUMS'), lines.join(''))
   return join(folder, 'SHA256SUMS')
 }

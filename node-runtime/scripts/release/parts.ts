@@ -11,11 +11,12 @@ import {
   manifestsOf,
   npmComponent,
   npmPurl,
+  sha256Of,
   standardText,
 } from '../components.ts'
 import { packagedPage } from '../package-readme.ts'
 import { type Build, below, type Entry, filesIn } from './files.ts'
-import { inlinedInMiniflare } from './inlined.ts'
+import { inlinedInMiniflare, inlinedInNode } from './inlined.ts'
 import * as inputs from './inputs.ts'
 import { checkLibc } from './libc.ts'
 import { run } from './run.ts'
@@ -124,9 +125,10 @@ function native(path: string, from: string): Entry {
 function nodeRuntime(arch: inputs.Architecture): Part {
   const [folder, version] = [inputs.node(arch), inputs.NODE_VERSION]
   const names = { purl: `pkg:generic/node@${version}`, cpe: `cpe:2.3:a:nodejs:node.js:${version}:*:*:*:*:*:*:*` }
+  const content = { sha256: sha256Of(join(folder, 'bin/node')), contains: inlinedInNode() }
   return {
     files: [native(NODE, join(folder, 'bin/node'))],
-    components: [{ name: 'node', version, ...names, license: 'MIT', text: licenceFiles(folder) }],
+    components: [{ name: 'node', version, ...names, ...content, license: 'MIT', text: licenceFiles(folder) }],
   }
 }
 

@@ -14,6 +14,7 @@ const TOOLS = {
   npm: 'install Node.js',
   micromamba: 'install it as the manual of mamba says; it fetches the pinned compiler and C libraries',
   go: 'install Go 1.26 or later; it builds nfpm, which writes deb and rpm',
+  mvn: 'apt install maven; it fetches what the Java library is compiled against',
   'ssh-keygen': 'apt install openssh-client',
 } as const
 

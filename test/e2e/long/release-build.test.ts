@@ -12,9 +12,11 @@ import {
 import { homedir, tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { afterAll, expect, test } from 'vitest'
+import { sha256Of } from '../../../node-runtime/scripts/components.ts'
+import { inlinedInMiniflare } from '../../../node-runtime/scripts/release/inlined.ts'
 import { VERSION } from '../../../node-runtime/src/platform/program/version.ts'
 import { attempt, BUILD_MS_MAX, buildRelease, done, RELEASE_SCRIPT, ROOT } from '../../support/release/built.ts'
-import { page, sectionOf, shellBlocksOf } from '../../tidy/markdown.ts'
+import { blocksOf, page, sectionOf, shellBlocksOf } from '../../tidy/markdown.ts'
 
 const folder = mkdtempSync(join(tmpdir(), 'baton-release-'))
 const [first, key] = [join(folder, 'first'), join(folder, 'key')]
@@ -48,7 +50,14 @@ test('[PKG5] one command builds every form for both processors, and the manual c
       ),
     ]),
   )
-  const files = [...forms, `baton-node-${VERSION}.tgz`, `baton-node-${VERSION}.cdx.json`, 'UNCHECKED.txt'].sort()
+  const java = ['.jar', '-sources.jar', '.pom'].map((ending) => `baton-client-${VERSION}${ending}`)
+  const files = [
+    ...forms,
+    ...java,
+    `baton-node-${VERSION}.tgz`,
+    `baton-node-${VERSION}.cdx.json`,
+    'UNCHECKED.txt',
+  ].sort()
   expect(readdirSync(first).sort()).toEqual(['SHA256SUMS', 'SHA256SUMS.sig', ...files])
   for (const sbom of files.filter((file) => file.endsWith('.cdx.json')))
     expect(readFileSync(join(first, sbom), 'utf8')).toMatch(/"value": "\w{40}(-dirty)?-unchecked"/)
@@ -69,6 +78,41 @@ test('[PKG5] one command builds every form for both processors, and the manual c
   writeFileSync(join(first, 'SHA256SUMS'), sums.slice(sums.indexOf('\n') + 1))
   expect(attempt(typed, { cwd: first }).said).toContain('incorrect signature')
   writeFileSync(join(first, 'SHA256SUMS'), sums)
+})
+
+test('[PKG5] each SBOM has a hash of every component that is no part of another, and that of the Node in its archive', () => {
+  const { components, dependencies } = JSON.parse(
+    readFileSync(join(first, `baton-control-plane-${VERSION}-linux-arm64.oci.cdx.json`), 'utf8'),
+  ) as { components: { name: string; purl: string; hashes?: object[] }[]; dependencies: { dependsOn: string[] }[] }
+  const parts = [...dependencies[1]!.dependsOn, ...inlinedInMiniflare().map(({ purl }) => purl)]
+  expect(components.filter(({ purl, hashes }) => !hashes && !parts.includes(purl)).map(({ name }) => name)).toEqual([
+    'libsodium',
+    'node-root-certificates',
+    'rust-std',
+  ])
+  expect(components.find(({ name }) => name === 'node')!.hashes).toEqual([
+    { alg: 'SHA-256', content: sha256Of(join(folder, `arm/baton-control-plane-${VERSION}/libexec/node`)) },
+  ])
+})
+
+test('[PKG5] the manual installs the Java library of a release, and its example compiles and starts with that jar', {
+  timeout: BUILD_MS_MAX,
+}, () => {
+  const { text } = page('docs/java.md')
+  done(['bash', '-ec', shellBlocksOf(sectionOf(text, 'From a release'))[0]!.text], { cwd: first })
+  const stem = `baton-client-${VERSION}`
+  const installed = join(homedir(), '.m2/repository/baton/baton-client', VERSION)
+  for (const file of [`${stem}.jar`, `${stem}-sources.jar`, `${stem}.pom`])
+    expect(sha256Of(join(installed, file))).toBe(sha256Of(join(first, file)))
+  expect(done(['jar', '--list', '--file', join(first, `${stem}-sources.jar`)])).toContain(
+    '\nbaton/client/Signer.java\n',
+  )
+  const jar = join(first, `${stem}.jar`)
+  expect(done(['jar', '--describe-module', '--file', jar])).toContain(`baton.client@${VERSION} automatic`)
+  writeFileSync(join(folder, 'Balance.java'), blocksOf(text, 'java')[0]!)
+  expect(attempt(['java', '-cp', jar, 'Balance.java'], { cwd: folder }).said).toMatch(
+    /NoSuchFileException: genesis\.json[\s\S]*at baton\.client\.Genesis\.read\(Genesis\.java:\d+/,
+  )
 })
 
 test('[PKG5] the same commit gives the same bytes from another folder, user, umask, time zone and day, without a network', {

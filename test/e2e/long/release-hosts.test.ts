@@ -264,6 +264,7 @@ test('[PKG5] a scanner finds every bundled package in the SBOM and in the image,
   expect(
     lacking([...all, 'glibc', 'node-root-certificates'], `convert ${file('baton-control-plane-*-amd64.oci.cdx.json')}`),
   ).toEqual([])
+  expect(lacking(['openssl', 'sqlite', 'v8', 'zlib'], `convert ${file('baton-[0-9]*-amd64.cdx.json')}`)).toEqual([])
   expect(lacking(bundled, `convert ${file('baton-node-*.cdx.json')}`)).toEqual([])
   expect(lacking([...bundled, 'node'], `scan oci-archive:${file('baton-[0-9]*-amd64.oci.tar')}`)).toEqual([])
   expect(lacking(inlined, `scan oci-archive:${file('baton-control-plane-*-amd64.oci.tar')}`)).toEqual([])

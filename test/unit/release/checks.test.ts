@@ -3,8 +3,10 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { expect, onTestFinished, test } from 'vitest'
 import { npmComponent } from '../../../node-runtime/scripts/components.ts'
-import { inlinedInMiniflare } from '../../../node-runtime/scripts/release/inlined.ts'
+import { inlinedInMiniflare, inlinedInNode } from '../../../node-runtime/scripts/release/inlined.ts'
 import { checkLibc } from '../../../node-runtime/scripts/release/libc.ts'
+import { sbom } from '../../../node-runtime/scripts/release/sbom.ts'
+import lock from '../../../package-lock.json' with { type: 'json' }
 
 const strings = (...all: string[]) => Buffer.from(`\0${all.join('\0')}\0`)
 
@@ -46,4 +48,22 @@ test('[PKG5] each package that is bundled in miniflare has a license text, and a
   expect(() => inlinedInMiniflare(folder)).toThrow('does not say which packages')
   writeFileSync(join(folder, 'dist/src/index.js'), '// ../.pnpm/@a+b@1.0.0_c@2.0.0/node_modules/@a/b/index.js\n')
   expect(() => inlinedInMiniflare(folder)).toThrow('miniflare contains @a/b 1.0.0')
+})
+
+test('[PKG5] the SBOM names what is inside Node, and a library without a known license fails the build', () => {
+  expect(inlinedInNode().map(({ name }) => name)).toEqual(expect.arrayContaining(['openssl', 'sqlite', 'v8', 'zlib']))
+  expect(inlinedInNode({ modules: '137', ngtcp2: '', v8: '13.6.1-node.5' })).toMatchObject([
+    { purl: 'pkg:generic/v8@13.6.1-node.5', cpe: 'cpe:2.3:a:google:v8:13.6.1:*:*:*:*:*:*:*' },
+  ])
+  expect(() => inlinedInNode({ later: '1.0' })).toThrow('Node contains later 1.0')
+})
+
+test('[PKG5] the SBOM has the hash of the lockfile for a package', () => {
+  const hono = npmComponent(join(import.meta.dirname, '../../../node_modules/hono'))
+  const build = { version: '1', commit: 'c', time: 0, level: 1, out: '', work: '' }
+  const [{ alg, content }] = JSON.parse(sbom('baton', [hono], build)).components[0].hashes
+  expect([alg, `sha512-${Buffer.from(content, 'hex').toString('base64')}`]).toEqual([
+    'SHA-512',
+    lock.packages['node_modules/hono'].integrity,
+  ])
 })
