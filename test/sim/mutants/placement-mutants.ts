@@ -98,6 +98,13 @@ const ALL: readonly Mutant[] = [
     'at',
   ),
   mutant(
+    'own-stall-blames-master',
+    'a standby counts its own stall as silence of its master',
+    'mastership/election/stall.ts',
+    'setState(step, { awakeSince: step.now, lastTickAt',
+    'setState(step, { lastTickAt',
+  ),
+  mutant(
     'link-without-trial',
     'a link opens on a path that loses large packets',
     '../base/limits.ts',
@@ -121,6 +128,7 @@ const SITUATIONS: Readonly<Record<string, Partial<Mutant>>> = {
   'engine-not-compared': { staying: { clusters: 1, nodes: 2, ailments: ['failingEngine'] } },
   'errors-not-kept': { staying: { clusters: 1, nodes: 2, ailments: ['hungApi'] } },
   'failure-forgotten': { staying: { clusters: 1, nodes: 2, ailments: ['allVotesLost'] } },
+  'own-stall-blames-master': { staying: { clusters: 1, nodes: 2, ailments: ['commonStalls'] } },
   'link-without-trial': { staying: { clusters: 3, strikes: ['lostHost'] } },
 }
 

@@ -3,7 +3,7 @@ import { join } from 'node:path'
 import type { ClusterId } from '@baton/shared/base/ids'
 import { ALERT_CODES, ALERTS } from '@baton/shared/insight/alerts'
 import { describe, expect, test } from 'vitest'
-import { startMetrics } from '../../../node-runtime/src/daemon/status/node-metrics.ts'
+import { refreshErrors, startMetrics } from '../../../node-runtime/src/daemon/status/node-metrics.ts'
 import { METRICS } from '../../../node-runtime/src/platform/metrics/table.ts'
 import { CLUSTER_METRICS } from '../../../worker/src/metrics/cluster-metrics.ts'
 import { sourceFiles } from '../../tidy/source-files.ts'
@@ -129,4 +129,19 @@ test('every metric that a node exports is also measured', () => {
     .map(({ text }) => text)
     .join('\n')
   expect(Object.keys(METRICS).filter((name) => !source.includes(`'${name}'`))).toEqual([])
+})
+
+test('[PL2] a node exports the errors and failures that its arbiter has counted, until they lapse', async () => {
+  const metrics = startMetrics('test', [])
+  const exported = async (lists: object) => {
+    refreshErrors(metrics, lists)
+    return (await metrics.render()).split('\n').filter((line) => /^baton_(errors|node_failures)/.test(line))
+  }
+  const errors = [{ node: 'n1', epoch: 1, from: 'standby', counts: { behind: 2 }, score: 2, threshold: 4 }]
+  expect(await exported({ errors, failures: [{ node: 'n2', times: 3 }] })).toEqual([
+    expect.stringMatching(/^baton_errors\{of="n1",.*kind="behind".*\} 2$/),
+    'baton_errors_threshold_ratio{of="n1",from="standby"} 0.5',
+    'baton_node_failures{of="n2"} 3',
+  ])
+  expect(await exported({})).toEqual([])
 })

@@ -79,7 +79,7 @@ function refreshGauges(metrics: Metrics, state: NodeState): void {
   metrics.set('baton_height', tipHeight(state))
 }
 
-function refreshErrors(metrics: Metrics, lists: ErrorLists): void {
+export function refreshErrors(metrics: Metrics, lists: ErrorLists): void {
   for (const name of ['baton_errors', 'baton_errors_threshold_ratio', 'baton_node_failures'] as const)
     metrics.clear(name)
   // Prometheus often has a label `node` for the target itself.

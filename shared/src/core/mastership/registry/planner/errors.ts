@@ -10,12 +10,12 @@ import type { RegistryContext, RegistryInput, RegistryStep } from '../messages.t
 import { accepted, changed, eventOf } from '../outcome.ts'
 import { refuse } from '../refused-request.ts'
 import { type FoundedRegistry, type RegistryState, tokenOf } from '../types.ts'
+import { forceMove } from './forced-move.ts'
 import { memoryOf, runningTrial, withErrors, withFailure, withTrial } from './memory.ts'
 
 type Founded = RegistryState & { readonly registry: FoundedRegistry }
 type Input<Name extends RegistryInput['kind']> = Extract<RegistryInput, { readonly kind: Name }>
 
-const BY = 'the arbiter'
 const QUICK_RETURNS = 6
 
 /** A standby has seen its master fail to deliver. */
@@ -96,22 +96,10 @@ function mayTakeOver(
 }
 
 function moveTo(state: Founded, to: NodeId, errors: NodeErrors, severity: Severity, at: UnixMs): RegistryStep {
-  const { master, epoch, switchover: planned } = state.registry
-  const version = (state.registry.version + 1) as Version
   const count = `${errors.score < errors.threshold ? 'in its trial, ' : ''}${describeErrors(errors)}`
-  const why = `${master} has failed: ${count}`
-  const until = (at + LIMITS.switchoverMs) as UnixMs
-  const switchover = { id: `errors-${epoch}-${version}`, to, by: BY, why, at, until, due: true, forced: true } as const
-  const remembering = withTrial(withFailure(state.registry, count, severity, at), to, severity, at)
-  const registry = { ...remembering, version, switchover }
-  const { write, send } = changed(registry)
-  const events = [eventOf('master-failed', registry, { who: BY, why, evidence: { kind: 'switchover', switchover } })]
-  if (planned !== null) {
-    const evidence = { kind: 'switchover', switchover: planned } as const
-    events.push(eventOf('switchover-dropped', registry, { who: planned.by, why, evidence }))
-  }
-  const timers = [{ name: 'switchover', after: LIMITS.switchoverMs }] as const
-  return stepOf({ ...state, registry }, { write: [write], send: [send], timers, events })
+  const why = `${state.registry.master} has failed: ${count}`
+  const registry = withTrial(withFailure(state.registry, count, severity, at), to, severity, at)
+  return forceMove({ ...state, registry }, { cause: 'errors', to, why, withinMs: LIMITS.switchoverMs }, at)
 }
 
 function record(state: Founded, errors: NodeErrors, hasRisen: boolean): RegistryStep {
