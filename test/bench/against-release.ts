@@ -1,33 +1,14 @@
-/**
- * Times failovers of this checkout and of the last release in turns, as a client sees them, and fails if the checkout is slower. Each side has its own
- * nodes, control plane and client library, and the same bundler has built both.
- */
-import { mkdirSync, mkdtempSync, rmSync, symlinkSync, writeFileSync } from 'node:fs'
-import { join } from 'node:path'
+/** Times failovers of this checkout and of the last release in turns, as a client sees them, and fails if the checkout is slower. */
 import type { ClusterId } from '@baton/shared/base/ids'
-import { build } from 'esbuild'
-import { ROOT } from '../../node-runtime/scripts/bundle.ts'
-import type { BatonClient } from '../../node-runtime/src/client/baton-client.ts'
 import { waitFor } from '../../node-runtime/src/trial/local-network/wait.ts'
-import { E2eNetwork } from '../support/e2e/network.ts'
-import { BUNDLERS } from '../support/released/bundle-programs.ts'
-import { readPacked } from '../support/released/packed.ts'
-import { RELEASES, releasedPath } from '../support/released/releases.ts'
 import { MASTER_FAULTS, type MasterFault, steadyWriter } from './client-outage.ts'
 import { isSettled, type Pair, pairedRatio, RATIO_MAX, verdictOf } from './paired-ratio.ts'
+import { RELEASE, type Side, withSides } from './release-sides.ts'
 import type { Row } from './rows.ts'
 import { median, round } from './statistics.ts'
 
 export type AgainstRelease = Record<MasterFault, Pair[]>
 
-type ProgramName = keyof typeof BUNDLERS
-
-interface Side {
-  readonly network: E2eNetwork
-  readonly Client: typeof BatonClient
-}
-
-const RELEASE = RELEASES.at(-1)!
 /** No pair begins later than this after the start. */
 const RUN_MS_MAX = 170_000
 const WRITES_PER_SECOND = 50
@@ -35,22 +16,10 @@ const WRITES_PER_SECOND = 50
 const WARM_UP_WRITES = 30
 const WAIT_MS_MAX = 30_000
 const ATTEMPTS_MAX = 10
-/** Bundled packages call `require`. A killed node writes no compile cache at its exit, and without one its restarts take most of the run. */
-const BANNER = `const require = process.getBuiltinModule('node:module').createRequire(import.meta.url)
-require('node:module').flushCompileCache();`
 
-export async function measureAgainstRelease(): Promise<AgainstRelease> {
+export function measureAgainstRelease(): Promise<AgainstRelease> {
   const endAt = performance.now() + RUN_MS_MAX
-  // Below `node_modules`, so that the programs find their packages.
-  const parent = join(ROOT, 'node_modules/.cache')
-  mkdirSync(parent, { recursive: true })
-  const folder = mkdtempSync(join(parent, 'baton-bench-'))
-  const starts = [
-    startSide(join(folder, 'present'), (name) => BUNDLERS[name]()),
-    startSide(join(folder, 'release'), async (name) => readPacked(releasedPath(RELEASE, name))),
-  ] as const
-  try {
-    const [present, release] = await Promise.all(starts)
+  return withSides({ clusters: [2], preset: 'fast' }, async (present, release) => {
     const timePair = async (fault: MasterFault): Promise<Pair> => ({
       presentMs: await timeFailover(present, fault),
       releaseMs: await timeFailover(release, fault),
@@ -63,10 +32,7 @@ export async function measureAgainstRelease(): Promise<AgainstRelease> {
       if (open.length === 0 || performance.now() > endAt) return pairs
       for (const fault of open) pairs[fault].push(await timePair(fault))
     }
-  } finally {
-    await Promise.allSettled(starts.map(async (start) => (await start).network.stop()))
-    rmSync(folder, { recursive: true, force: true })
-  }
+  })
 }
 
 export function isAsFastAsRelease(figures: AgainstRelease): boolean {
@@ -89,34 +55,6 @@ export function againstReleaseRows(figures: AgainstRelease): Row[] {
       },
     ]
   })
-}
-
-async function startSide(folder: string, programOf: (name: ProgramName) => Promise<Uint8Array>): Promise<Side> {
-  mkdirSync(folder)
-  writeFileSync(join(folder, 'package.json'), '{ "type": "module" }')
-  for (const name of Object.keys(BUNDLERS) as ProgramName[]) writeFileSync(join(folder, name), await programOf(name))
-  const program = join(folder, 'node.js')
-  await build({
-    entryPoints: [join(folder, 'run.js')],
-    outfile: program,
-    bundle: true,
-    platform: 'node',
-    format: 'esm',
-    target: 'node24',
-    external: ['sodium-native', 'esbuild', 'miniflare'],
-    banner: { js: BANNER },
-  })
-  // A node looks for these threads beside its program.
-  for (const thread of ['copy-thread.js', 'flush-thread.js']) symlinkSync(program, join(folder, thread))
-  const { BatonClient: Client } = await import(join(folder, 'client.js'))
-  const network = await E2eNetwork.start({
-    clusters: [2],
-    preset: 'fast',
-    rules: RELEASE.rules,
-    programOf: () => program,
-    workerOf: () => join(folder, 'worker.js'),
-  })
-  return { network, Client }
 }
 
 /**

@@ -24,6 +24,7 @@ import { measureOutage, type OutageKind } from './outage.ts'
 import { measureBesideCometbft, measureBesideEtcd, measureBesideManyCometbft } from './peers.ts'
 import { measurePressure } from './pressure.ts'
 import { measureProvenReads } from './proven-reads.ts'
+import { carriesAsMuchAsRelease, measureRateAgainstRelease, rateAgainstReleaseRows } from './rate-against-release.ts'
 import { measureRegistry } from './registry/measure.ts'
 import { measureRelay } from './relay.ts'
 import * as rows from './rows.ts'
@@ -125,6 +126,7 @@ export const ONCE: Readonly<Record<string, Part>> = {
 /** They need programs that have to be installed first, or much time and disk, or can fail the run. They run once, when they are named. */
 export const FOREIGN: Readonly<Record<string, Part>> = {
   'against-release': part(measureAgainstRelease, againstReleaseRows, isAsFastAsRelease),
+  'rate-against-release': part(measureRateAgainstRelease, rateAgainstReleaseRows, carriesAsMuchAsRelease),
   age: part(({ ageMinutes }) => measureAge(ageMinutes), ageRows),
   cometbft: part(({ runs }) => measureCometbft(runs), rows.cometbftRows),
   'cometbft-shares': part(({ runs }) => measureShares(runs), rows.sharesRows),

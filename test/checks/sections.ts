@@ -54,6 +54,7 @@ const RANDOM = SOURCES.filter(({ text }) => /\b(seedOr|times|expectOnlyWholeSign
 
 const SCRIPTS = sourceFiles('.', /\.sh$|^\.ci\/\w+$/).map(({ path }) => path)
 
+const BENCH = 'node test/bench/main.ts --without-dalek --only'
 const SOAK = 'node test/soak/main.ts --no-shrink'
 
 export const NPM_TEST: readonly Section[] = [
@@ -92,7 +93,6 @@ export const LANDING: readonly Section[] = [
   { name: 'shellcheck', minutesMax: 2, needs: ['shellcheck'], commands: [`shellcheck ${SCRIPTS.join(' ')}`] },
   { name: 'corpus', minutesMax: 10, commands: ['node test/sim/main.ts --first 1 --seeds 20'] },
   { name: 'traces', minutesMax: 5, files: files('model/*') },
-  { name: 'packaged-demo', minutesMax: 8, files: long('packaged-demo') },
   { name: 'rolling-upgrade', minutesMax: 12, files: long('rolling-upgrade*') },
   { name: 'short-soak', minutesMax: 8, needs: ['iproute2'], commands: [`${SOAK} test/soak/scripts/short.txt`] },
   { name: 'cometbft', minutesMax: 6, needs: ['cometbft-0.38'], files: long('cometbft-lock') },
@@ -125,7 +125,7 @@ function fullParts(): readonly Part[] {
     { name: 'fuzz', commands: [`node test/fuzz/main.ts --seed ${SEED}`] },
     { name: 'signatures', needs: ['cargo'], commands: [`node test/verifier/main.ts --seed ${SEED} --cases 1000000`] },
     { name: 'model', commands: [`node test/model/main.ts --seed ${SEED}`] },
-    { name: 'speed', commands: ['node test/bench/main.ts --only against-release --without-dalek'] },
+    { name: 'speed', commands: [`${BENCH} against-release`, `${BENCH} rate-against-release`] },
     {
       name: 'soak',
       needs: ['iproute2', 'nftables', 'cometbft-0.38'],
@@ -167,7 +167,7 @@ function fullParts(): readonly Part[] {
         ),
       ],
     },
-    { name: 'demo', files: without(long('demo-*'), long('*cometbft*')) },
+    { name: 'demo', files: without(long('demo-*', 'packaged-demo'), long('*cometbft*')) },
     {
       name: 'manual',
       needs: ['curl', 'promtool', 'systemd-analyze', 'java', 'python-cryptography'],
