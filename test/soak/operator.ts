@@ -21,6 +21,12 @@ const PATIENCE_MS = 4_000
 const PAUSE_MS = { least: 1_000, most: 4_000 }
 /** These alerts are true of a busy machine, which no operator of the run can change. */
 const OF_THE_MACHINE = ['slow-node', 'timing-tight']
+/** The setting with which a person accepts the gap that an alert names. */
+const CHOICES: Readonly<Record<string, string>> = {
+  'last-copy': 'history.lastCopy',
+  'archive-gap': 'archive.from',
+  'history-stuck': 'history.fetch',
+}
 
 type Act = Extract<Step, { kind: 'act' }>
 type Command = Extract<Step, { kind: 'run' }>
@@ -245,20 +251,23 @@ export class Operator {
           : this.#each([controlPlane], (one) => one.restart())
       case 'fence':
         return losses.has('every-disk') && hosts.every(({ runs }) => !runs) ? 'done' : 'needless'
+      case 'decide':
+        return this.#agree(problem, hosts) ? this.#each(hosts, (host) => host.restart()) : 'needless'
       default: {
         const text = [what, ...problem.evidence].join('\n')
         const isOnHosts = (own: readonly Host[]) => on.length === 0 || own.some((host) => hosts.includes(host))
         const named = [...faults].filter((one) => one.act === act && isOnHosts(one.hosts) && one.isNamedIn(text))
         for (const fault of named) this.#world.undo(fault)
-        return named.length > 0 || (act === 'fix-setting' && this.#agree(what, hosts)) ? 'done' : 'needless'
+        return named.length > 0 ? 'done' : 'needless'
       }
     }
   }
 
-  /** Some alerts ask whether blocks may be missing, and print the setting that says yes. */
-  #agree(key: string, hosts: readonly Host[]): boolean {
-    const value = new RegExp(`${key.split('.')[1]} = ("\\w+"|\\d+|false)`).exec(this.#diagnosis)?.[1]
-    if (!['history.lastCopy', 'history.fetch', 'archive.from'].includes(key) || value === undefined) return false
+  /** Some alerts ask whether blocks may be missing, and print the setting that says yes. This operator always says yes. */
+  #agree({ alert = '' }: ProblemSummary, hosts: readonly Host[]): boolean {
+    const key = CHOICES[alert]
+    const value = key && new RegExp(`${key.split('.')[1]} = ("\\w+"|\\d+|false)`).exec(this.#diagnosis)?.[1]
+    if (!key || !value) return false
     if (hosts.every(({ settings }) => settings[key] === JSON.parse(value))) return false
     for (const host of hosts) host.configure({ [key]: JSON.parse(value) })
     this.#world.mayLackBlocks ||= key === 'history.lastCopy'

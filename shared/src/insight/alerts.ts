@@ -397,8 +397,7 @@ const TABLE = {
     notify: 'warn',
     blocksHome: false,
     traits: ['starts-at-zero', 'of-ledger', 'quoted'],
-    fix: ['decide', 'fix-setting'],
-    setting: 'history.lastCopy',
+    fix: ['decide'],
     meaning:
       'This node [drops old blocks](retention.md#the-last-copy), or will, and neither its cluster nor enough other members keep or archive them. It waits for an hour, unless its disk is short.',
     remedy: 'Let one node of the cluster archive them or keep all. If they may go, set `history.lastCopy = "drop"`.',
@@ -417,8 +416,7 @@ const TABLE = {
     notify: 'warn',
     blocksHome: false,
     traits: ['starts-at-zero', 'of-ledger', 'quoted'],
-    fix: ['decide', 'fix-setting'],
-    setting: 'archive.from',
+    fix: ['decide'],
     meaning:
       'The [archive](archives.md#a-gap) folder lacks blocks that this node does not have. The message names them.',
     remedy: 'Bring their files into the folder. If they are kept elsewhere, or are lost, set `archive.from`.',
@@ -427,8 +425,7 @@ const TABLE = {
   // Background work (HI1).
   'history-stuck': {
     ...stuck('the earlier blocks cannot be fetched, so this node does not serve them', 'of-ledger'),
-    fix: ['decide', 'fix-setting'],
-    setting: 'history.fetch',
+    fix: ['decide'],
     meaning:
       'No peer gives the [earlier blocks](nodes.md#how-a-new-node-gets-the-chain). The message has the reason of each peer.',
     remedy:

@@ -107,12 +107,11 @@ function ofCluster(scene: Scene, cluster: ClusterFacts, now: ClusterOutcome): Re
     case 'not-voting':
     case 'recovering':
       return ofObstacle(overview, cluster, now) ?? waits
+    case 'no-master':
     case 'master-unknown':
       // Its nodes run and have not answered, so only the way to them is missing.
-      if (nodes.length > 0 && nodes.every(({ up, height }) => up && height === null))
+      if (found.code === 'master-unknown' && nodes.length > 0 && nodes.every(({ up, height }) => up && height === null))
         return remedy([act('fix-network', on)], explain)
-      return ofObstacle(overview, cluster, now) ?? remedy([act('start', [])], [act('fix-network', on)])
-    case 'no-master':
       return ofObstacle(overview, cluster, now) ?? remedy([act('start', [])], [act('fix-network', on)])
     case 'no-failover':
       if (nodesOf([cluster]).every(({ role, obstacles }) => role === 'master' || obstacles.includes('no-failover')))

@@ -37,7 +37,7 @@ async function member(node: string) {
 
 async function hosts(command: string): Promise<Hosts> {
   const members = await Promise.all(['n1', 'n2', 'n3'].map(member))
-  const fleet = await Hosts.open({ cluster: 'c1', members, urls: [], command, commandMs: 20_000 } as never)
+  const fleet = await Hosts.open({ cluster: 'c1', members, retired: [], urls: [], command, commandMs: 20_000 } as never)
   await fleet.look()
   return fleet
 }

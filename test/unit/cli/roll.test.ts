@@ -127,12 +127,13 @@ test.each([{ to: 'new' }, { since: 100_000 }])(
   },
 )
 
+function withoutN3(): Cluster {
+  const cluster = new Cluster()
+  cluster.nodes.get('n3')!.startedAt = Infinity
+  return cluster
+}
+
 test('a node that is down is started or left out only on the word of the operator', async () => {
-  const withoutN3 = () => {
-    const cluster = new Cluster()
-    cluster.nodes.get('n3')!.startedAt = Infinity
-    return cluster
-  }
   const cluster = withoutN3()
   await expect(cluster.roll().run()).rejects.toMatchObject({ remedy: expect.stringContaining('--first n3') })
   await expect(cluster.roll({ without: ['n4'] }).run()).rejects.toThrow(/no node n4/)
@@ -144,11 +145,22 @@ test('a node that is down is started or left out only on the word of the operato
   expect(other.done).toEqual(WHOLE.slice(1))
 })
 
-test('[DG5] a roll does not wait for a revoked node that is gone, as the diagnosis does not', async () => {
+test('[DG5] a roll does not wait for a revoked or evicted node that is gone, as the diagnosis does not', async () => {
   const cluster = new Cluster()
   const look = cluster.look.bind(cluster)
-  cluster.look = async () => new Map(await look()).set('n0', { kind: 'silent', problem: 'no answer', isRevoked: true })
+  cluster.look = async () => new Map(await look()).set('n0', { kind: 'silent', problem: 'no answer', isRetired: true })
   await cluster.roll().run()
+  expect(cluster.done).toEqual(WHOLE)
+})
+
+test('[DG5] a retired node that --first names is restarted and awaited', async () => {
+  const cluster = withoutN3()
+  const look = cluster.look.bind(cluster)
+  cluster.look = async () =>
+    new Map(
+      [...(await look())].map(([node, seen]) => [node, seen.kind === 'silent' ? { ...seen, isRetired: true } : seen]),
+    )
+  await cluster.roll({ first: 'n3' }).run()
   expect(cluster.done).toEqual(WHOLE)
 })
 

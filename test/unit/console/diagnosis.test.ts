@@ -8,7 +8,7 @@ import { splitOf } from '@baton/shared/insight/split'
 import { expect, test } from 'vitest'
 import { mergeOverviews } from '../../../node-runtime/src/operator/console/local/merge.ts'
 import { problemLines } from '../../../node-runtime/src/operator/drill/redundancy.ts'
-import { overviewOf } from './overviews.ts'
+import { overviewOf, POLICY } from './overviews.ts'
 
 const CLUSTERS = ['c1', 'c2', 'c3', 'c4']
 const STANDS = { chain: { height: 9, lastBlockMsAgo: 60_000, stands: true } }
@@ -103,6 +103,18 @@ test('[DG2] masters with different results are named, once they stall the chain'
   const differing = (rest: object) => withResults(overviewOf(down(/c4/), rest), results.slice(0, 3))
   expect(said(differing(STANDS))).toBe('stands results-differ c1-n1, c3-n1 ≠ c2-n1 [c4]')
   expect(said(differing({}))).toBe('moves member-down c4 [c4]')
+})
+
+test('[DG4, LE55] after differing results, only a node that has itself said that it is not rebuilt is told to rebuild', () => {
+  const results = CLUSTERS.map((cluster, at) => ({ node: `${cluster}-n1` as never, height: 9, result: `${at < 2}` }))
+  const todo = (changes: Record<string, object>) =>
+    diagnosisLines(diagnose(withResults(overviewOf(changes, STANDS), results))).join('\n')
+  expect(todo({})).not.toContain('baton rebuild')
+  const first = /On (c\d-n2), run:\n {2}baton rebuild/.exec(todo(LINKED))![1]!
+  expect(todo({ ...LINKED, [first]: { links: null, isRebuilt: true } })).toContain(
+    `On ${first.replace('n2', 'n3')}, run:\n  baton rebuild`,
+  )
+  expect(todo(nodesWith(() => true, { links: null, isRebuilt: true }))).toContain('To do: Wait')
 })
 
 test.each(ALERT_CODES.filter((code) => ALERTS[code].traits?.join().match(/own-problem|of-voting/) == null))(
@@ -220,6 +232,27 @@ test.each<[string, Record<string, object>, object, RegExp]>([
     { 'c1-n2': alerts('differs-from-network') },
     {},
     /To do: On c1-n2, run:\n {2}baton can-stop --wait 5m\n {2}Stop c1-n2. On c1-n2, run:\n {2}baton rebuild --config baton.toml\n {2}Start c1-n2/,
+  ],
+  [
+    'the only node of a cluster is not told to rebuild, which would destroy its log',
+    { c1: { nodes: [{ ...NODES[0], ...alerts('differs-from-network') }] } },
+    {},
+    /To do: See docs.nodes.md#rebuild-a-node/,
+  ],
+  [
+    'a master that needs a standby, and has only retired ones, is given a new node',
+    {
+      ...nodesWith(({ node }) => /c1-n[23]/.test(node), { up: false, obstacles: ['revoked'] }),
+      c1: { policy: { ...POLICY, durability: 'required' } },
+    },
+    {},
+    /To do: See docs.keys.md#join-a-new-node/,
+  ],
+  [
+    'giving up old blocks is a choice for a person, and no correction',
+    { 'c1-n3': alerts('last-copy') },
+    {},
+    /To do: See docs.alerts.md(?!.*Correct)/s,
   ],
 ])('[DG4] %s', (_, changes, rest, expected) => {
   expect(diagnosisLines(diagnose(overviewOf(changes, rest))).join('\n')).toMatch(expected)

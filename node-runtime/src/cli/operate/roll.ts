@@ -56,9 +56,18 @@ export async function roll(cluster: string, options: RollOptions): Promise<void>
     })
   }
   await withArbiter(async ({ client: arbiter }) => {
-    const { members } = (await founded(arbiter, cluster)).state
+    const { members, quarantine = [] } = (await founded(arbiter, cluster)).state
+    const retired = [...members.filter(({ revoked }) => revoked), ...quarantine.filter(({ evicted }) => evicted)]
     const urls = url === undefined && !process.env.BATON_URL ? [] : nodeUrls(url)
-    return Hosts.open({ cluster, arbiter, members, urls, command, commandMs: wait })
+    return Hosts.open({
+      cluster,
+      arbiter,
+      members,
+      retired: retired.map(({ node }) => node),
+      urls,
+      command,
+      commandMs: wait,
+    })
   })
 }
 

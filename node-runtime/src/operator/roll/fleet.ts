@@ -22,8 +22,8 @@ export interface Silent {
   readonly problem: string
   /** As in `Running`, if the place knows it without the node. */
   readonly process?: string | undefined
-  /** Its key is revoked, so nobody waits for it. */
-  readonly isRevoked?: boolean
+  /** It is revoked or evicted, so nobody waits for it. */
+  readonly isRetired?: boolean
 }
 
 export interface Fleet {

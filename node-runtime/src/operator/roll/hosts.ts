@@ -25,6 +25,8 @@ export interface HostsOptions {
   readonly cluster: string
   readonly arbiter: AuthorityClient
   readonly members: readonly ListedNode[]
+  /** Those that are revoked or evicted. */
+  readonly retired: readonly string[]
   /** Addresses of nodes that the operator has given (API12). */
   readonly urls: readonly string[]
   /** For `sh`. Names and hosts reach it only as variables. */
@@ -73,8 +75,8 @@ export class Hosts implements Fleet {
     const top = Math.max(...told.map(([, { answer }]) => answer?.status.height ?? 0))
     const seen = told.map(([node, { answer, why, remedy }]): [string, Seen] => {
       if (answer === null) {
-        const isRevoked = this.#options.members.some((one) => one.node === node && one.revoked === true)
-        return [node, { kind: 'silent', problem: remedy === undefined ? why : `${why} (${remedy})`, isRevoked }]
+        const isRetired = this.#options.retired.includes(node)
+        return [node, { kind: 'silent', problem: remedy === undefined ? why : `${why} (${remedy})`, isRetired }]
       }
       const { role, version, uptimeMs } = answer.status
       const process = this.#processOf(node, askedAt, uptimeMs)

@@ -216,7 +216,7 @@ export class Roll {
   async #look(restarting?: string): Promise<ReadonlyMap<string, Seen>> {
     const all = await this.#ports.fleet.look()
     const isGone = (node: string, seen: Seen) =>
-      this.#plan.without.includes(node) || (seen.kind === 'silent' && seen.isRevoked === true && node !== restarting)
+      this.#plan.without.includes(node) || (seen.kind === 'silent' && seen.isRetired === true && node !== restarting)
     this.#seen = new Map([...all].filter(([node, seen]) => !isGone(node, seen)))
     for (const [node, { process }] of this.#seen) {
       if (node === restarting || process === undefined) continue

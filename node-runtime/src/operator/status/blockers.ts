@@ -1,5 +1,6 @@
 /** What the host of a silent node shows about why the node does not start. */
 
+import { spawnSync } from 'node:child_process'
 import { readdirSync, readlinkSync, realpathSync, type Stats, statfsSync, statSync } from 'node:fs'
 import { basename, dirname, join } from 'node:path'
 import { isoDate } from '@baton/shared/base/iso-date'
@@ -18,9 +19,8 @@ import type { OwnNode } from './own-node.ts'
 /** With less, SQLite may be unable to open its journal. */
 const START_BYTES = 4_000_000
 
-/** None for a node whose process runs. */
+/** For a node without a process. */
 export function blockersOf(own: OwnNode, now: number): readonly Blocker[] {
-  if (hasProcess(own)) return []
   const checks = [closedFile, wrongSetting, takenPort, fullDisk, expiredCertificate, ownStop]
   return checks.flatMap((check) => attempt(() => check(own, now)) ?? [])
 }
@@ -53,21 +53,35 @@ function seesAsNode(own: OwnNode): boolean {
 }
 
 function closedFile(own: OwnNode): Blocker | null {
-  const { uid, gid } = userOf(own)
+  const { uid } = userOf(own)
   if (uid === 0) return null
   const names = attempt(() => readdirSync(own.dataFolder)) ?? []
   const inData = names.filter((name) => /\.(db|lock|json|jsonl|jws|pem)\b|^(applications|node\.reserve)$/.test(name))
   const read = [own.file, own.genesisFile, own.keyFile, own.certificateFile]
-  const closed = [own.dataFolder, ...inData.map((name) => join(own.dataFolder, name)), ...read].filter((path) => {
-    const file = statSync(path, { throwIfNoEntry: false })
-    const needs = path === own.dataFolder || /\.(db|lock|reserve)\b/.test(basename(path)) ? 0o6 : 0o4
-    return file !== undefined && ((file.mode >> (file.uid === uid ? 6 : file.gid === gid ? 3 : 0)) & needs) !== needs
-  })
+  const closed = [own.dataFolder, ...inData.map((name) => join(own.dataFolder, name)), ...read].filter((path) =>
+    isClosed(own, path, path === own.dataFolder || /\.(db|lock|reserve)\b/.test(basename(path))),
+  )
   if (closed.length === 0) return null
   const why = `user ${uid}, who owns the node's folder, may not use ${closed.join(', ')}`
   // One copy by root often has several files of the data folder.
   const what = closed.every((path) => path.startsWith(own.dataFolder)) ? own.dataFolder : closed.join(', ')
   return { why, step: act('fix-files', [own.node], what) }
+}
+
+/** The mode bits only raise a suspicion: another group of the user, or an ACL, may open the file. So the user tries it, where that is possible. */
+function isClosed(own: OwnNode, path: string, writes: boolean): boolean {
+  const { uid, gid } = userOf(own)
+  const file = statSync(path, { throwIfNoEntry: false })
+  const needs = writes ? 0o6 : 0o4
+  if (file === undefined || ((file.mode >> (file.uid === uid ? 6 : file.gid === gid ? 3 : 0)) & needs) === needs)
+    return false
+  const groups = spawnSync('id', ['-G', String(uid)], { encoding: 'utf8' }).stdout?.split(/\s/) ?? []
+  const isMember = groups.includes(String(file.gid))
+  if (!seesAsNode(own)) return !isMember
+  // A child with another user has only the group that it is given.
+  const user = process.geteuid?.() === 0 ? { uid, gid: isMember ? file.gid : gid } : {}
+  const trial = `test -r "$0"${writes ? ' && test -w "$0"' : ''}`
+  return spawnSync('/bin/sh', ['-c', trial, path], { ...user, stdio: 'ignore' }).status !== 0
 }
 
 function wrongSetting(own: OwnNode): Blocker | null {

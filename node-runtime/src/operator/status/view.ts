@@ -191,9 +191,10 @@ async function withReasons(survey: Survey, own: readonly OwnNode[]): Promise<Sur
     if (told?.answer !== null) continue
     // Loads the whole configuration, which a status of well nodes does not need.
     const { blockersOf, hasProcess } = await import('./blockers.ts')
-    const blockers = blockersOf(one, Date.now())
+    const runs = hasProcess(one)
+    const blockers = runs ? [] : blockersOf(one, Date.now())
     // A node opens its API only after it has recovered, or has rolled forward from an archive.
-    const starts = told.silence === 'refused' && hasProcess(one)
+    const starts = told.silence === 'refused' && runs
     const explained = (why: string) =>
       [why, ...blockers.map((found) => found.why), 'its log says more: journalctl -u baton'].join('; ')
     const { cluster, node, url } = one
