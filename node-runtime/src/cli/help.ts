@@ -1,6 +1,9 @@
 /** How `--help` looks: commands by what they are for, required options first, defaults as one would type them, examples. */
-import { Command, type CommandUnknownOpts, type HelpConfiguration, type Option } from 'commander'
+import { Command, type CommandUnknownOpts, Help, type HelpConfiguration, type Option } from 'commander'
 
+/** `baton --help` describes these commands, which a new user needs first. It only names the others. */
+const FIRST =
+  'demo network control-plane join run cometbft backup status console explain switchover roll submit query'.split(' ')
 /** Options that many commands share come last, in this order. */
 const SHARED = ['reason', 'dry-run', 'yes', 'authority-url', 'token', 'json', 'help']
 /** They choose the key that signs. */
@@ -63,6 +66,8 @@ export const HELP: HelpConfiguration = {
   // What follows a semicolon is for the help of the command itself.
   subcommandDescription: (command) => command.description().split(';')[0]!,
   optionDescription,
+  formatHelp: (command, help) =>
+    command.parent === null ? rootHelp(command, help) : Help.prototype.formatHelp.call(help, command, help),
   groupItems: (_, visible) => {
     const groups = new Map<string, typeof visible>()
     for (const item of visible.filter(isNoHelpCommand).sort((a, b) => rank(a) - rank(b))) {
@@ -75,7 +80,7 @@ export const HELP: HelpConfiguration = {
 
 /** To be called when all commands exist. */
 export function addExamples(program: Command): void {
-  program.addHelpText('after', '\n`baton COMMAND --help` shows the options of a command.')
+  program.addHelpText('after', '\n`baton COMMAND --help` describes a command. `baton --version` prints the version.')
   for (const [path, lines] of Object.entries(EXAMPLES)) {
     const command = path
       .split(' ')
@@ -88,6 +93,24 @@ export function addExamples(program: Command): void {
       `\n${lines.length === 1 ? 'Example' : 'Examples'}:\n${lines.map((line) => `  ${line}`).join('\n')}`,
     )
   }
+}
+
+function rootHelp(program: Command, help: Help): string {
+  const commands = help.visibleCommands(program).filter(isNoHelpCommand)
+  const width = Math.max(...FIRST.map(({ length }) => length))
+  const item = (term: string, text: string) => help.formatItem(term, width, text, help)
+  const groups = [...Map.groupBy(commands, headingOf)].map(([heading, all]) => {
+    const first = all.filter((command) => FIRST.includes(command.name()))
+    const others = all.filter((command) => !first.includes(command)).map((command) => command.name())
+    const more = others.length === 0 ? [] : [item(first.length === 0 ? '' : 'also', others.join(', '))]
+    return [
+      heading,
+      ...first.map((command) => item(command.name(), help.subcommandDescription(command))),
+      ...more,
+    ].join('\n')
+  })
+  const about = help.boxWrap(program.description(), help.helpWidth ?? 80)
+  return `${['Usage: baton COMMAND [options]', about, ...groups].join('\n\n')}\n`
 }
 
 /** `baton help COMMAND` works, but `--help` is named already. */

@@ -21,8 +21,11 @@ test('the help shows default durations as one would type them', () => {
   expect(help.match(/default:\s+\d{5,}/g)).toBeNull()
 })
 
-test('the help of `baton` lists every command under what it is for', () => {
-  expect(helpOf(program)).not.toContain('\nCommands:')
+test('the help of `baton` names every command under what it is for, and describes at most fifteen', () => {
+  const help = helpOf(program)
+  expect(help).not.toContain('\nCommands:')
+  expect(help.split(/[\s,]+/)).toEqual(expect.arrayContaining(program.commands.map((command) => command.name())))
+  expect(help.match(/^ {2}(?!also)[a-z]/gm)!.length).toBeLessThanOrEqual(15)
 })
 
 test('the help marks required options, and shows them first', () => {
