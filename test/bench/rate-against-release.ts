@@ -1,9 +1,8 @@
 /** Times the same transactions in this checkout and in the last release, in turns: records of the built-in ledger, and calls of the sample module. */
 import { join } from 'node:path'
-import type { Action } from '@baton/shared/core/chain/types'
+import type { OwnedAction } from '@baton/shared/core/chain/types'
 import { ROOT } from '../../node-runtime/scripts/bundle.ts'
 import { generateKeyPair, ownAction } from '../../node-runtime/src/client/index.ts'
-import { signAction } from '../../node-runtime/src/client/sign.ts'
 import { readModuleFile } from '../../node-runtime/src/daemon/chain/application/module-file.ts'
 import { install } from '../../node-runtime/src/daemon/chain/application/module-folder.ts'
 import type { E2eOptions } from '../support/e2e/network.ts'
@@ -59,7 +58,7 @@ export function rateAgainstReleaseRows(figures: RateAgainstRelease): Row[] {
   })
 }
 
-function timePairs(options: E2eOptions, actionOf: (number: number) => Action): Promise<readonly Pair[]> {
+function timePairs(options: E2eOptions, actionOf: (number: number) => OwnedAction): Promise<readonly Pair[]> {
   return withSides(options, async (present, release) => {
     const pairs: Pair[] = []
     for (let turn = 0; turn < PAIRS.warmUp + PAIRS.measured; turn++) {
@@ -71,13 +70,13 @@ function timePairs(options: E2eOptions, actionOf: (number: number) => Action): P
 }
 
 /** The transactions are signed before, because real clients do not sign on the cores of the nodes. */
-async function timeTurn({ network, Client }: Side, actionAt: (at: number) => Action): Promise<number> {
+async function timeTurn({ network, Client }: Side, actionAt: (at: number) => OwnedAction): Promise<number> {
   const client = new Client({ urls: network.nodes.map(({ files }) => files.apiAddress), retryForMs: 60_000 })
   try {
     const requests = await Promise.all(
       Array.from({ length: TURN.requests }, async (_, request) => {
-        const signer = { network: network.files.genesis.network, pair: await generateKeyPair() }
-        const sign = async (at: number) => (await signAction(signer, actionAt(request * TURN.batch + at))).bytes
+        const pair = await generateKeyPair()
+        const sign = async (at: number) => (await client.sign(pair, actionAt(request * TURN.batch + at))).bytes
         return Promise.all(Array.from({ length: TURN.batch }, (_, at) => sign(at)))
       }),
     )

@@ -95,11 +95,11 @@ export function addExamples(program: Command): void {
   }
 }
 
-function rootHelp(program: Command, help: Help): string {
+function rootHelp(program: CommandUnknownOpts, help: Help): string {
   const commands = help.visibleCommands(program).filter(isNoHelpCommand)
   const width = Math.max(...FIRST.map(({ length }) => length))
   const item = (term: string, text: string) => help.formatItem(term, width, text, help)
-  const groups = [...Map.groupBy(commands, headingOf)].map(([heading, all]) => {
+  const groups = [...Map.groupBy(commands, (command) => command.helpGroup())].map(([heading, all]) => {
     const first = all.filter((command) => FIRST.includes(command.name()))
     const others = all.filter((command) => !first.includes(command)).map((command) => command.name())
     const more = others.length === 0 ? [] : [item(first.length === 0 ? '' : 'also', others.join(', '))]
@@ -114,7 +114,7 @@ function rootHelp(program: Command, help: Help): string {
 }
 
 /** `baton help COMMAND` works, but `--help` is named already. */
-function isNoHelpCommand(item: Command | Option): boolean {
+function isNoHelpCommand(item: CommandUnknownOpts | Option): boolean {
   return !(item instanceof Command && item.name() === 'help')
 }
 

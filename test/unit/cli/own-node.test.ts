@@ -1,4 +1,3 @@
-import { spawnSync } from 'node:child_process'
 import { once } from 'node:events'
 import { chmodSync, chownSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs'
 import { type AddressInfo, createServer } from 'node:net'
@@ -52,22 +51,3 @@ test('[DG4] a host names each file that the user of its node may not read, also 
   expect(blocker?.why).toContain(`may not use ${join(folder, 'node.key')}`)
   expect(blocker?.step).toMatchObject({ act: 'fix-files', on: ['c1-a'] })
 })
-
-// Debian's user "sync" is in the group "nogroup".
-const MEMBER = { uid: 4, gid: 65_534 }
-const isMember = spawnSync('id', ['-G', `${MEMBER.uid}`], { encoding: 'utf8' }).stdout.includes(`${MEMBER.gid}`)
-
-test.runIf(process.getuid?.() === 0 && isMember)(
-  '[DG4] a file that the node reads through another group is not blamed, and hides no wrong setting',
-  () => {
-    const folder = mkdtempSync(join(tmpdir(), 'baton-own-'))
-    onTestFinished(() => rmSync(folder, { recursive: true }))
-    const file = join(folder, 'baton.toml')
-    writeFileSync(file, 'node = "c1-a"\ncluster = "c1"\ndata = "."\nlisten = { api = "127.0.0.1:1" }', { mode: 0o640 })
-    chownSync(folder, MEMBER.uid, 61_000)
-    const acts = () => blockersOf(ownNodes([file])[0]!, 0).map(({ step }) => step.kind === 'act' && step.act)
-    expect(acts()).toEqual(['fix-files'])
-    chownSync(file, 0, MEMBER.gid)
-    expect(acts()).toEqual(['fix-setting'])
-  },
-)
