@@ -24,7 +24,7 @@ import { limitPipelining } from './pipelining.ts'
 import { PROBES } from './probes.ts'
 import { refuseBroken } from './refuse-broken.ts'
 import type { Stale } from './stale.ts'
-import { GENESIS_HEADER, STALE_HEADER } from './stale.ts'
+import { GENESIS_HEADER, NODE_HEADER, STALE_HEADER } from './stale.ts'
 import { handleSubmit, send } from './submit-handler.ts'
 import { sourceOf, TimeSlices } from './time-slices.ts'
 
@@ -52,6 +52,8 @@ export interface ApiOptions extends ApiReports {
   readonly stale?: () => Stale | null
   /** The hash of genesis, which the answers to reads name. */
   readonly genesis?: Hash
+  /** Every answer names it. */
+  readonly node?: string
   /** Default: those of `LIMITS`. */
   readonly streamBounds?: ApiPorts['streamBounds']
 }
@@ -116,6 +118,7 @@ export async function serveApi(
       return
     }
     admitted.add(request, response)
+    if (options.node !== undefined) response.setHeader(NODE_HEADER, options.node)
     if (handleSubmit(ports, request, response)) return
     route(request, response).catch((error: unknown) =>
       send(response, answerError(error, `${request.method} ${request.url}`, report)),

@@ -13,6 +13,8 @@ export type Stale = 'behind' | 'cut-off' | 'other-chain' | 'former-member' | (st
 export const STALE_HEADER = 'x-baton-stale'
 /** ID10: the hash of the node's genesis. */
 export const GENESIS_HEADER = 'x-baton-genesis'
+/** API9: the name of the node, by which a client notices several nodes behind one address. */
+export const NODE_HEADER = 'x-baton-node'
 
 /** Lower is better. A node that is cut off may still have the newest state, as when the chain has stalled. */
 export function rankOf(stale: Stale | null): number {

@@ -114,7 +114,7 @@ export class Choice {
   #at(url: string): Endpoint {
     const known = this.#endpoints.get(url)
     if (known !== undefined) return known
-    const endpoint = new Endpoint(url, this.#options)
+    const endpoint = new Endpoint(url, { ...this.#options, mayBeShared: true })
     this.#endpoints.set(url, endpoint)
     return endpoint
   }

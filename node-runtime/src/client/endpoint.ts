@@ -4,7 +4,7 @@ import { stopInAnswer } from '@baton/shared/base/platform-limit'
 import { READ_LIMITS } from '@baton/shared/base/read-limits'
 import { buildConnector, Client, type Dispatcher, Pool } from 'undici'
 import type { Stale } from '../api/stale.ts'
-import { GENESIS_HEADER, STALE_HEADER } from '../api/stale.ts'
+import { GENESIS_HEADER, NODE_HEADER, STALE_HEADER } from '../api/stale.ts'
 import { codedErrorIn, describeAnswer } from '../platform/http/coded-answer.ts'
 import { type ForwardProxy, proxyFor } from '../platform/http/forward-proxy/proxy-for.ts'
 import { openTunnel } from '../platform/http/forward-proxy/tunnel-agent.ts'
@@ -14,6 +14,7 @@ import { USER_AGENT } from '../platform/program/version.ts'
 import { formatAddress } from '../platform/sockets/address.ts'
 import { jsonIn } from '../platform/text/json-in.ts'
 import type { ApiToken } from './api-token.ts'
+import { REPEATS_MAX, SharedAddress } from './shared-address.ts'
 import { SilenceWatch } from './silence-watch.ts'
 import { tlsFailure } from './tls-failure.ts'
 
@@ -38,6 +39,8 @@ export interface EndpointOptions {
   readonly token?: ApiToken
   /** The shortest of the network, if genesis is known. */
   readonly suspectAfterMs?: number | undefined
+  /** Late requests are repeated if several nodes answer at the address. */
+  readonly mayBeShared?: boolean
 }
 
 export interface EndpointRequest {
@@ -56,6 +59,8 @@ export interface EndpointRequest {
   readonly onTrouble?: () => void
   /** Asked when the request has waited for a connection. If false, it is not sent, and fails. */
   readonly isWanted?: () => boolean
+  /** Called when the request goes to a second node behind the same address. */
+  readonly onRepeat?: () => void
   /** Gets what the node says about itself with its answer, also with an error. */
   readonly onSaid?: (said: SaidOfItself) => void
 }
@@ -84,6 +89,7 @@ export class Endpoint {
   readonly #pool: Dispatcher
   /** A connection beside the pool, whose connections may all be waiting. */
   readonly #prober: Client | null
+  readonly #shared: SharedAddress | null
   readonly #clientOptions: Client.Options
   readonly #closed = new AbortController()
   /** Requests that wait for a connection, oldest first. */
@@ -98,7 +104,7 @@ export class Endpoint {
   /** @param url from `normalizeUrl` */
   constructor(
     url: string,
-    { connections, attemptMs, isControlPlane = false, tls = {}, token, suspectAfterMs }: EndpointOptions,
+    { connections, attemptMs, isControlPlane = false, tls = {}, token, suspectAfterMs, mayBeShared }: EndpointOptions,
   ) {
     const { origin } = new URL(url)
     this.url = url
@@ -122,7 +128,8 @@ export class Endpoint {
     this.#clientOptions = options
     const proxy = isControlPlane ? proxyFor(new URL(url), process.env) : null
     const connect = proxy === null ? options.connect : throughProxy(proxy, options.connect, signal)
-    this.#pool = new Pool(origin, { ...options, connect, connections })
+    this.#shared = mayBeShared === true ? new SharedAddress(() => void this.#probeAnew()) : null
+    this.#pool = new Pool(origin, { ...options, connect, connections: connections && connections + REPEATS_MAX })
     this.#prober = isControlPlane ? null : new Client(origin, options)
     // For the pool, 0 means no limit.
     this.#freeConnections = connections || Number.POSITIVE_INFINITY
@@ -155,12 +162,13 @@ export class Endpoint {
    * @param silentMs how long the node may send nothing. The time in which the caller does not read is not counted
    * @throws BatonError as `request`, also when the answer ends
    */
-  async *stream(path: string, silentMs: number, signal: AbortSignal): AsyncGenerator<string, never> {
+  async *stream(path: string, silentMs: () => number, signal: AbortSignal): AsyncGenerator<string, never> {
     const done = new AbortController()
     const ended = AbortSignal.any([signal, this.#closed.signal, done.signal])
     const connect = { ...this.#clientOptions.connect, signal: ended }
-    const connection = new Client(this.#origin, { connect, headersTimeout: 0, bodyTimeout: silentMs })
-    const cancelDeadline = after(silentMs, () => done.abort(tookTooLong()))
+    const connection = new Client(this.#origin, { connect, headersTimeout: 0, bodyTimeout: 0 })
+    const deadline = () => after(silentMs(), () => done.abort(tookTooLong()))
+    let cancelDeadline = deadline()
     try {
       const request = { method: 'GET', path: `${this.#basePath}${path}`, headers: this.#headers, signal: ended }
       const { statusCode, body, headers } = await connection.request(request)
@@ -168,11 +176,15 @@ export class Endpoint {
         throw this.#unreachable('it has another chain than the network')
       if (statusCode !== 200)
         throw this.#codedError(statusCode, headers, await wholeAnswer(body, READ_LIMITS.nodeAnswerBytes))
-      cancelDeadline()
       const decoder = new TextDecoder()
-      for await (const bytes of body) yield decoder.decode(bytes, { stream: true })
-    } catch (error) {
-      if (error instanceof BatonError) throw error
+      for await (const bytes of body) {
+        cancelDeadline()
+        yield decoder.decode(bytes, { stream: true })
+        cancelDeadline = deadline()
+      }
+    } catch (thrown) {
+      if (thrown instanceof BatonError) throw thrown
+      const error = done.signal.reason ?? thrown
       const why = reasonOf(error)
       throw this.#unreachable(why, error, why === tookTooLong().message ? SILENT_STREAM : undefined)
     } finally {
@@ -215,6 +227,12 @@ export class Endpoint {
     return isProxyWithoutNode || said?.cutOff === true ? 'cut-off' : 'well'
   }
 
+  async #probeAnew(): Promise<void> {
+    const connection = new Client(this.#origin, this.#clientOptions)
+    await this.#exchange(connection, { method: 'GET', path: PROBE_PATH }, CONNECT_MS).catch(() => undefined)
+    await connection.destroy()
+  }
+
   async #send(request: EndpointRequest, withinMs: number): Promise<unknown> {
     const sentAt = performance.now()
     const { status, headers, text } = await this.#exchange(this.#pool, request, withinMs)
@@ -231,7 +249,7 @@ export class Endpoint {
 
   /** LM10: ends after `attemptMs`, however the node spreads its answer over that time. @throws BatonError UNREACHABLE */
   async #exchange(through: Dispatcher, request: EndpointRequest, withinMs = Number.POSITIVE_INFINITY) {
-    const { method, path, body, contentType, signal } = request
+    const { method, path, body, contentType, signal, onRepeat, onTrouble } = request
     const ended = new AbortController()
     const cancelDeadline = after(Math.min(withinMs, this.#attemptMs), () =>
       ended.abort(withinMs < this.#attemptMs ? timeIsOver() : tookTooLong()),
@@ -239,16 +257,21 @@ export class Endpoint {
     const listener = signal && addAbortListener(signal, () => ended.abort(signal.reason))
     try {
       signal?.throwIfAborted()
-      const sent = through.request({
-        origin: this.#origin,
-        method,
-        path: `${this.#basePath}${path}`,
-        ...(body === undefined ? {} : { body }),
-        signal: ended.signal,
-        headers: contentType === undefined ? this.#headers : { ...this.#headers, 'content-type': contentType },
-      })
+      const send = (signal: AbortSignal) =>
+        through.request({
+          origin: this.#origin,
+          method,
+          path: `${this.#basePath}${path}`,
+          ...(body === undefined ? {} : { body }),
+          signal,
+          headers: contentType === undefined ? this.#headers : { ...this.#headers, 'content-type': contentType },
+        })
       // The pool ignores the signal while it connects.
-      const response = await unlessAborted(sent, ended.signal)
+      const once = (signal: AbortSignal) => unlessAborted(send(signal), signal)
+      const repeats = { signal: ended.signal, mayProbe: onTrouble === undefined, onRepeat }
+      const shared = through === this.#pool ? this.#shared : null
+      const response = await (shared?.first(method, once, repeats) ?? once(ended.signal))
+      this.#shared?.answeredBy(response.headers[NODE_HEADER]?.toString() ?? null)
       const status = response.statusCode
       request.onSaid?.(saidOfItself(response.headers))
       const bytesMax =
@@ -297,6 +320,11 @@ function saidOfItself(headers: Readonly<Record<string, unknown>>): SaidOfItself 
 /** Whether a request has failed because `withinMs` was over. */
 export function isCutShort(error: unknown): boolean {
   return error instanceof BatonError && error.cause instanceof DOMException && error.cause.name === 'TimeoutError'
+}
+
+/** @internal Whether a stream has failed because its node sent nothing in time. */
+export function fellSilent({ cause }: BatonError): boolean {
+  return cause instanceof Error && cause.message === tookTooLong().message
 }
 
 /** Whether the request of this failure has certainly not left this host. */
@@ -360,7 +388,6 @@ function reasonOf(error: unknown): string {
   switch (code) {
     case 'ECONNREFUSED':
       return 'the connection was refused'
-    case 'UND_ERR_BODY_TIMEOUT':
     case 'UND_ERR_CONNECT_TIMEOUT':
       return 'it took too long'
     case 'UND_ERR_SOCKET':

@@ -18,7 +18,7 @@ import type { ShownBlock } from './block-range.ts'
 import { CallTime } from './call-time.ts'
 import type { Choice } from './choice.ts'
 import type { Discovery } from './discovery.ts'
-import type { Endpoint } from './endpoint.ts'
+import { type Endpoint, fellSilent } from './endpoint.ts'
 import { worthRetrying } from './retry.ts'
 import { parametersOf } from './search.ts'
 
@@ -27,6 +27,8 @@ const BEHIND_MS = 1_000
 
 /** A node may miss two of its comments before it counts as silent. */
 const SILENT_MIN_MS = 3 * LIMITS.subscriberAliveMs
+/** A stream that has reached the tip leaves a node sooner, up to `tries` times in a row. After that, all nodes may be slow. */
+const HASTE = { silentMs: 1.5 * LIMITS.subscriberAliveMs, tries: 3 }
 const PAUSES = { firstMs: 50, mostMs: 1_000 }
 /** As JSON, a block of texts that need escapes has eight times its bytes. Its receipts come on top. */
 const EVENT_CHARACTERS = 64 * LIMITS.blockBytes
@@ -67,6 +69,9 @@ export class Subscription {
   readonly #refusals = new Map<Endpoint, BatonError>()
   /** Null while a node serves the subscription. */
   #trouble: Trouble | null
+  #hastyTries: number
+  /** The nodes that were left in haste since the stream was last at the tip. */
+  readonly #quiet = new Set<Endpoint>()
 
   constructor(nodes: SubscribedNodes, from: number, options: SubscriptionOptions) {
     this.#nodes = nodes
@@ -74,6 +79,7 @@ export class Subscription {
     this.#next = from
     this.#ended = AbortSignal.any([nodes.closed, ...(options.signal === undefined ? [] : [options.signal])])
     this.#trouble = this.#newTrouble()
+    this.#hastyTries = nodes.choice.count > 1 ? 1 : 0
   }
 
   async *blocks(): AsyncGenerator<ShownBlock, void> {
@@ -103,11 +109,14 @@ export class Subscription {
     const lag = new LagWatch(() => this.#able().filter((other) => other !== endpoint), this.#ended)
     const silentMs = Math.max(SILENT_MIN_MS, this.#options.attemptMs)
     const parameters = parametersOf({ from: this.#next, ...this.#options.filter })
-    const texts = endpoint.stream(`/v1/blocks/stream?${parameters}`, silentMs, this.#ended)
+    const patienceMs = () => (this.#hastyTries > 0 ? HASTE.silentMs : silentMs)
+    const texts = endpoint.stream(`/v1/blocks/stream?${parameters}`, patienceMs, this.#ended)
     for await (const event of eventsIn(texts, endpoint, silentMs)) {
       if (event === 'at-tip') {
         this.#throwIfGivenUp()
         this.#trouble = null
+        this.#hastyTries = HASTE.tries
+        this.#quiet.clear()
         void this.#nodes.discovery?.refresh()
         const ahead = lag.aheadOf(this.#next)
         if (ahead !== null) return ahead
@@ -150,6 +159,11 @@ export class Subscription {
 
   /** The node to ask after a failure. Each node is asked at least once. @throws BatonError when no node is left, or no time */
   async #after(failed: Endpoint | null, error: BatonError): Promise<Endpoint | null> {
+    if (failed !== null && this.#hastyTries > 0 && fellSilent(error)) {
+      this.#hastyTries -= 1
+      this.#quiet.add(failed)
+      return this.#able().find((endpoint) => !this.#quiet.has(endpoint)) ?? failed
+    }
     const { discovery } = this.#nodes
     const trouble = this.#trouble ?? this.#newTrouble()
     if (failed !== null) {

@@ -20,7 +20,11 @@ export class Tries {
     const weighed = (error: BatonError) => ofNode(error, said.stale)
     this.#open += 1
     try {
-      const answer = await ask({ ...request, onSaid: (told) => Object.assign(said, told) })
+      const answer = await ask({
+        ...request,
+        onSaid: (told) => Object.assign(said, told),
+        onRepeat: () => this.leftOpen(),
+      })
       this.#open -= 1
       return { answer, weighed }
     } catch (error) {
@@ -29,7 +33,7 @@ export class Tries {
     }
   }
 
-  /** A node has answered for a batch, and may have taken transactions that are sent again. */
+  /** A node may have taken transactions that are sent again. */
   leftOpen(): void {
     this.#open += 1
   }

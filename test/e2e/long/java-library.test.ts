@@ -17,6 +17,7 @@ import { afterAll, beforeEach, describe, expect, onTestFinished, test } from 'vi
 import signing from '../../../docs/signing-vectors.json' with { type: 'json' }
 import { VERSION } from '../../../node-runtime/src/platform/program/version.ts'
 import { seedOr } from '../../checks/seed.ts'
+import { balancerOf } from '../../support/connections/balancer.ts'
 import { makeAuthority } from '../../support/connections/x509.ts'
 import { type JavaOptions, startJava, withoutNulls } from '../../support/java/driver.ts'
 import { LIBRARY, MAVEN_MS, maven } from '../../support/java/maven.ts'
@@ -379,6 +380,32 @@ describe('writes', () => {
     await client.call('execute', pay('silent'))
     await client.call('execute', pay('avoided'))
     expect([posts, others]).toEqual([2, 2])
+  })
+
+  test('[API9] behind one address, a call leaves a silent node; a single slow node gets no transaction twice', async () => {
+    let [silent, posts] = ['', 0]
+    const named = (name: string, slowMs = 0) =>
+      serving((request, response) => {
+        const isPost = request.method === 'POST'
+        if (isPost) posts++
+        if (name !== silent)
+          setTimeout(() => void pass(request, response, { 'x-baton-node': name }), isPost ? slowMs : 0)
+      })
+    await (await clientOf([await named('slow', 1_500)])).call('execute', pay('slow and alone'))
+    expect(posts).toBe(1)
+    const client = await clientOf([await balancerOf([await named('a'), await named('b')])], { attemptMs: 600_000 })
+    await client.call('execute', pay('before a silence'))
+    for (silent of ['a', 'b']) await client.call('execute', pay(`while ${silent} is silent`))
+  })
+
+  test('[API24] a subscription leaves a silent node long before the time of an attempt is over', async () => {
+    const silent = await serving((request, response) =>
+      request.url!.includes('/stream') ? void response.write(': tip 0\n\n') : void pass(request, response),
+    )
+    for (const nodes of [[silent, node.url], [await balancerOf([silent, node.url])]]) {
+      const blocks = await (await clientOf(nodes, { attemptMs: 600_000 })).follow('1')
+      expect(await blocks.call('take', 1)).toMatchObject([{ item: { height: 2 } }])
+    }
   })
 
   test('[API12] it checks the certificate of a node, and shows its own certificate and its token', async () => {

@@ -3,6 +3,7 @@ import { BatonError } from '@baton/shared/base/errors'
 import { expect, onTestFinished, test, vi } from 'vitest'
 import { BatonClient, type BatonClientOptions } from '../../../node-runtime/src/client/baton-client.ts'
 import { Endpoint } from '../../../node-runtime/src/client/endpoint.ts'
+import { balancerOf } from '../../support/connections/balancer.ts'
 import { openWire } from '../../support/connections/wire.ts'
 import { createMemoryService } from '../api/memory-service.ts'
 import { startApi } from '../api/start-api.ts'
@@ -15,7 +16,12 @@ const transaction = () => new TextEncoder().encode(`transaction ${serial++}`)
 
 async function startNode(name: string) {
   const service = createMemoryService(name)
-  const api = await startApi(service, { listen: { host: '127.0.0.1', port: 0 }, report: () => {}, refused: () => {} })
+  const api = await startApi(service, {
+    listen: { host: '127.0.0.1', port: 0 },
+    report: () => {},
+    refused: () => {},
+    node: name,
+  })
   onTestFinished(() => api.stop(0))
   return { service, wire: await openWire(api.address.port) }
 }
@@ -165,4 +171,44 @@ test('[API10] an aborted call ends also while its connection is being made', asy
   const signal = AbortSignal.timeout(50)
   const error = await endpoint.request({ method: 'GET', path: '/health', signal }).catch((error: BatonError) => error)
   expect((error as BatonError).cause).toBe(signal.reason)
+})
+
+async function behindOneAddress(count: number) {
+  const nodes = await Promise.all(['c1-n1', 'c1-n2', 'c1-n3'].slice(0, count).map(startNode))
+  const client = new BatonClient({
+    urls: [await balancerOf(nodes.map(({ wire }) => wire.address))],
+    attemptMs: ATTEMPT_MS,
+  })
+  onTestFinished(() => client.close())
+  return { nodes, client }
+}
+
+test.each([
+  ['has answered', 1],
+  ['was silent from the start', 0],
+])('[API9] behind one address, reads and writes leave a silent node that %s', async (_, before) => {
+  const { nodes, client } = await behindOneAddress(3)
+  if (before > 0) await client.submit(transaction())
+  nodes[0]!.wire.cut('there', 'back')
+  await client.submit(transaction())
+  const names = await Promise.all(Array.from({ length: 9 }, async () => (await client.status()).node))
+  expect(names).not.toContain('c1-n1')
+})
+
+test('[API9] a single node that is slow gets no transaction twice', async () => {
+  const { nodes, client } = await behindOneAddress(1)
+  const { service } = nodes[0]!
+  const { submit: accept } = service
+  const submit = vi.spyOn(service, 'submit').mockImplementation((bytes) => sleep(1_300).then(() => accept(bytes)))
+  await client.submit(transaction())
+  expect(submit).toHaveBeenCalledOnce()
+})
+
+test('[API32] behind one address, the refusal of a repetition leaves the outcome unknown', async () => {
+  const { nodes, client } = await behindOneAddress(2)
+  const refusal = new BatonError('TRANSACTION_REJECTED', 'QUOTA: used up')
+  let tries = 0
+  for (const { service } of nodes)
+    service.submit = () => (tries++ === 0 ? new Promise(() => {}) : Promise.reject(refusal))
+  await expect(client.submit(transaction())).rejects.toMatchObject({ code: 'NOT_HELD' })
 })

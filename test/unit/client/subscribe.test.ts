@@ -5,6 +5,8 @@ import { LIMITS } from '@baton/shared/base/limits'
 import { expect, onTestFinished, test } from 'vitest'
 import { BatonClient, type BatonClientOptions } from '../../../node-runtime/src/client/baton-client.ts'
 import type { ShownBlock } from '../../../node-runtime/src/client/block-range.ts'
+import { balancerOf } from '../../support/connections/balancer.ts'
+import { openWire } from '../../support/connections/wire.ts'
 import { streamingNode } from '../api/streaming-node.ts'
 
 function clientOf(nodes: readonly { readonly url: string }[], options: Partial<BatonClientOptions> = {}) {
@@ -103,4 +105,27 @@ test('[API24] `close` ends the loop, a signal ends it with its reason, and `brea
   const last = closed.next()
   await client.close()
   expect(await last).toEqual({ done: true, value: undefined })
+})
+
+test.each(['each address', 'one address'])(
+  '[API24] with %s, it leaves a silent node long before `attemptMs`',
+  async (given) => {
+    const [first, second] = [await streamingNode({ tip: 1 }), await streamingNode({ tip: 1 })]
+    const wire = await openWire(first.port)
+    const urls = given === 'each address' ? [wire.address, second.url] : [await balancerOf([wire.address, second.url])]
+    const blocks = clientOf([], { urls, attemptMs: 600_000 }).subscribe({ from: 1 })
+    await take(blocks, 1)
+    first.chain.tip = 2
+    await take(blocks, 1)
+    wire.cut('there', 'back')
+    second.chain.tip = 3
+    expect(await take(blocks, 1)).toEqual([3])
+  },
+)
+
+test('[API24] a node that needs longer for a block than a silent one is waited for, still serves it', async () => {
+  const slow = await other((_, response) => void setTimeout(() => response.write(eventOf(1)), 1_700))
+  expect(
+    await take(clientOf([slow, { url: `${slow.url}/again` }], { retryForMs: 0 }).subscribe({ from: 1 }), 1),
+  ).toEqual([1])
 })

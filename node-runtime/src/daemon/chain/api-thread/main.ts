@@ -61,6 +61,7 @@ function runApiThread(port: NonNullable<typeof parentPort>): void {
         access,
         stale: () => stale,
         genesis: settings.founding.genesis,
+        node: settings.node,
         connections: settings.connections,
         memory: settings.memory,
         reached: gathered(mainThread),

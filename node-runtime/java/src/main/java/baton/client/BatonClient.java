@@ -216,9 +216,10 @@ public final class BatonClient implements AutoCloseable {
           require(said.id().equals(transaction.id()), "the receipt is of another transaction");
           return said;
         } catch (UnavailableException | NotProvenException | NotFoundException error) {
-          if (!Node.wasNotSent(error)) mayHaveArrived.set(true);
+          if (attempt.wasRepeated || !Node.wasNotSent(error)) mayHaveArrived.set(true);
           throw error;
         } catch (BatonException error) {
+          if (attempt.wasRepeated) mayHaveArrived.set(true);
           if (!REFUSALS.contains(error.code())) throw error;
           if (error.getMessage().contains(MAY_BE_EXECUTED)) {
             lacksIds.set(true);

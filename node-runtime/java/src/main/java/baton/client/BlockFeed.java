@@ -1,6 +1,7 @@
 package baton.client;
 
 import static baton.client.NotProvenException.require;
+import static java.util.Comparator.comparing;
 
 import java.util.ArrayDeque;
 import java.util.ArrayList;
@@ -20,6 +21,10 @@ final class BlockFeed {
   /** A node may miss two of its comments. */
   private static final long SILENT_MIN_MS = 3_000;
 
+  /** A stream that has reached the tip leaves a node sooner, up to three times in a row. After that, all nodes may be slow. */
+  private static final long HASTY_MS = 1_500;
+  private static final int HASTY_TRIES = 3;
+
   private static final String BEHIND = "BEHIND";
 
   record Fed(Block block, Checkpoint after) {}
@@ -38,6 +43,9 @@ final class BlockFeed {
   /** Since the feed last made progress. */
   private final Set<Node> tried = new HashSet<>();
   private final List<BatonException> refusals = new ArrayList<>();
+  /** The nodes that were left in haste since the stream was last at the tip. */
+  private final Set<Node> quiet = new HashSet<>();
+  private int hastyTries;
   /** Of the last block that was verified. */
   private Checkpoint last;
   private Held held;
@@ -53,6 +61,7 @@ final class BlockFeed {
     this.notices = notices;
     this.filter = filter;
     last = from;
+    hastyTries = nodes.all.size() > 1 ? 1 : 0;
   }
 
   void close() {
@@ -98,7 +107,7 @@ final class BlockFeed {
   private void connect() {
     Ahead other = ahead.getAndSet(null);
     boolean isAhead = other != null && other.node != node && other.height > last.height() && !tried.contains(other.node);
-    node = isAhead ? other.node : Nodes.best(nodes.all.stream().filter(one -> !tried.contains(one)).toList());
+    node = isAhead ? other.node : Nodes.best(nodes.all.stream().filter(one -> !tried.contains(one)).sorted(comparing(quiet::contains)).toList());
     throwIfEnded();
     notices.refresh();
     stream = new EventStream(nodes, node, "/v1/blocks/stream?from=" + (last.height() + 1) + (filter == null ? "" : "&" + filter));
@@ -125,6 +134,8 @@ final class BlockFeed {
       notices.refresh();
       throwIfEnded();
       if (message == EventStream.TIP) {
+        hastyTries = HASTY_TRIES;
+        quiet.clear();
         if (isBehind(last.height() + (held == null ? 1 : 2))) throw new UnavailableException(BEHIND, "another node is ahead of " + node.url, (Throwable) null);
         return;
       }
@@ -135,9 +146,16 @@ final class BlockFeed {
   }
 
   private EventStream.Message awaitMessage() {
-    long dueAt = Node.now() + Math.max(SILENT_MIN_MS, nodes.attemptMs);
-    while (Node.now() < dueAt) {
+    long since = Node.now();
+    while (Node.now() < since + Math.max(SILENT_MIN_MS, nodes.attemptMs)) {
       throwIfEnded();
+      if (hastyTries > 0 && Node.now() >= Math.max(since, stream.heardAt) + HASTY_MS) {
+        hastyTries--;
+        quiet.add(node);
+        disconnect();
+        connect();
+        since = Node.now();
+      }
       try {
         EventStream.Message message = stream.poll();
         if (message != null) return message;

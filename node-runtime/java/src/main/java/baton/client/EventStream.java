@@ -33,6 +33,8 @@ final class EventStream implements Flow.Subscriber<List<ByteBuffer>>, AutoClosea
   private int at;
   private String name = "";
   private byte[] data;
+  /** When bytes were last taken. */
+  long heardAt = Node.now();
 
   EventStream(Nodes nodes, Node node, String path) {
     this.nodes = nodes;
@@ -58,6 +60,7 @@ final class EventStream implements Flow.Subscriber<List<ByteBuffer>>, AutoClosea
         if (head.status() != 200) node.read(head);
       }
       if (!(next instanceof byte[] bytes)) return null;
+      heardAt = Node.now();
       piece = bytes;
       at = 0;
       flow.join().request(1);

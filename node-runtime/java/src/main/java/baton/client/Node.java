@@ -62,6 +62,7 @@ final class Node {
   private long probeDueAt = heardAt;
   private long usualMs = 250;
   private long fastestMs = 250;
+  final SharedAddress shared = new SharedAddress(this);
 
   Node(String url, HttpClient http, Supplier<String> token) {
     this.url = url;
@@ -95,8 +96,15 @@ final class Node {
 
   /** Ends after {@code limitMs}, however the node spreads its answer over that time (LM10). Cancelling it closes the connection. */
   CompletableFuture<Answer> send(String path, byte[] body, long limitMs) {
+    return send(path, body, limitMs, () -> {});
+  }
+
+  CompletableFuture<Answer> send(String path, byte[] body, long limitMs, Runnable onHead) {
     long sentAt = now();
-    var sent = open(path, body, head -> new Bounded(head.statusCode() == 200 && LEDGER_PATH.matcher(path).lookingAt() ? LEDGER_BYTES : ANSWER_BYTES));
+    var sent = open(path, body, head -> {
+      onHead.run();
+      return new Bounded(head.statusCode() == 200 && LEDGER_PATH.matcher(path).lookingAt() ? LEDGER_BYTES : ANSWER_BYTES);
+    });
     var answer = new CompletableFuture<Answer>().orTimeout(limitMs, MILLISECONDS);
     sent.whenComplete((response, error) -> {
       if (error != null) answer.completeExceptionally(error);
@@ -109,6 +117,7 @@ final class Node {
   }
 
   private synchronized Answer heard(Answer answer, long tookMs, boolean isCall) {
+    shared.answeredBy(answer.headers().firstValue("x-baton-node").orElse(""));
     heardAt = now();
     fastestMs = Math.min(fastestMs, tookMs);
     // The time of an answer that ends a silence says nothing about the next one.

@@ -164,6 +164,8 @@ final class Nodes {
     final Node node;
     /** What the node has said of itself with an answer that was taken. */
     String stale;
+    /** A request has gone to a second node behind the same address. */
+    boolean wasRepeated;
     long heartbeatMs = genesis.founders.heartbeatMs();
     private final long beganAt = Node.now();
     private final long deadline;
@@ -206,14 +208,15 @@ final class Nodes {
     private Node.Answer exchange(String path, byte[] body) {
       throwIfStopped();
       long sentAt = Node.now();
-      var answer = node.send(path, body, isFirst ? attemptMs : Math.max(1, Math.min(attemptMs, deadline - sentAt)));
-      try {
+      var request = node.shared.new Request(path, body, isFirst ? attemptMs : Math.max(1, Math.min(attemptMs, deadline - sentAt)));
+      try (request) {
         while (true) {
           try {
-            return answer.get(LOOK_MS, MILLISECONDS);
+            return request.answer.get(LOOK_MS, MILLISECONDS);
           } catch (TimeoutException waits) {
             throwIfStopped();
             if (all.size() > 1) node.watch(sentAt);
+            wasRepeated |= request.repeatIfLate(all.size() == 1);
             if (node.isLost() && !best(all).isAvoided()) throw node.unreachable("it is silent or cut off", null);
           } catch (InterruptedException error) {
             Thread.currentThread().interrupt();
@@ -222,8 +225,6 @@ final class Nodes {
         }
       } catch (ExecutionException error) {
         throw node.unreachable(error.getCause());
-      } finally {
-        answer.cancel(true);
       }
     }
   }
