@@ -29,7 +29,7 @@ export function mainThreadOf(
     master: async () => service.master(),
     readableTip: async () => service.readableTip(),
     // These take no time slice: a node that is only busy with its clients must not be restarted, or lose them all.
-    readiness: async () => service.readiness(),
+    readiness: async (isOfCluster?: boolean) => service.readiness(isOfCluster),
     canStop: (takesTurn: boolean) => service.canStop(takesTurn),
     state: (source: string, path: StatePath) => inSlice(source, () => STATE_ANSWERS[path](service)),
     votesAt: (source: string, heights: readonly Height[]) =>

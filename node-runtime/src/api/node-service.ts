@@ -456,7 +456,8 @@ export interface NodeService {
   /** Stores a notice and passes it on. False if it was known. @throws BatonError STATEMENT_INVALID, BAD_REQUEST, BUSY */
   takeNotice(statement: Jws): Promise<boolean>
   health(): Health
-  readiness(): Readiness
+  /** @param isOfCluster a stall that other members cause does not count */
+  readiness(isOfCluster?: boolean): Readiness
   /** EL13. @param takesTurn after a yes, the other nodes of the cluster get a no */
   canStop(takesTurn: boolean): Promise<CanStopAnswer>
   /** True while this node may act as master of its cluster. */

@@ -21,9 +21,13 @@ async function live({ mainThread }: Ports): Promise<Answer> {
   return answerJson(200, { node, live: true })
 }
 
-async function ready({ mainThread }: Ports): Promise<Answer> {
-  const said = await mainThread.readiness()
+async function ready({ mainThread }: Ports, request: IncomingMessage): Promise<Answer> {
+  const said = await mainThread.readiness(queryOf(request).get('scope') === 'cluster')
   return answerJson(said.ready ? 200 : 503, said)
+}
+
+function queryOf({ url = '' }: IncomingMessage): URLSearchParams {
+  return new URLSearchParams(/\?.*/s.exec(url)?.[0])
 }
 
 async function takeTurn({ mainThread }: Ports): Promise<Answer> {
@@ -34,7 +38,7 @@ async function takeTurn({ mainThread }: Ports): Promise<Answer> {
 async function canStop({ mainThread }: Ports, request: IncomingMessage): Promise<Answer> {
   // Most nodes never need the schemas.
   const [{ readParameters }, { ROUTES }] = await Promise.all([import('./parameters.ts'), import('./route-table.ts')])
-  const query = new URLSearchParams(/\?.*/s.exec(request.url ?? '')?.[0])
+  const query = queryOf(request)
   const given = Object.fromEntries([...query.keys()].map((name) => [name, query.getAll(name)]))
   const { refusal } = readParameters(ROUTES['GET /can-stop'].query, given)
   const said = await mainThread.canStop(false)

@@ -125,7 +125,16 @@ export const ROUTES = {
   'GET /console/': { id: 'getConsole', summary: 'The web console' },
   'GET /health': { id: 'getHealth', summary: 'Whether this node is healthy' },
   'GET /live': { id: 'isLive', summary: 'Whether the process works' },
-  'GET /ready': { id: 'isReady', summary: 'Whether this node serves clients now' },
+  'GET /ready': {
+    id: 'isReady',
+    summary: 'Whether this node serves clients now',
+    query: z.object({
+      scope: z
+        .enum(['network', 'cluster'], 'must be network or cluster')
+        .default('network')
+        .describe('With cluster, a stall that other members cause does not count.'),
+    }),
+  },
   'GET /can-stop': {
     id: 'canStop',
     summary: 'Whether the cluster can lose this node now',

@@ -4,6 +4,7 @@ import { expect, onTestFinished, test, vi } from 'vitest'
 import type { Node } from '../../../node-runtime/src/daemon/node.ts'
 import { awaitTurn } from '../../../node-runtime/src/daemon/status/await-turn.ts'
 import { answerCanStop, TURN_MS } from '../../../node-runtime/src/daemon/status/can-stop.ts'
+import { whyStale } from '../../../node-runtime/src/daemon/status/cut-off.ts'
 import { whyNotReady } from '../../../node-runtime/src/daemon/status/readiness.ts'
 import { testNode } from '../../support/test-node.ts'
 import { settledWorld } from '../../support/world/settled.ts'
@@ -152,4 +153,13 @@ test.each([
   const isReady = (node: string) =>
     whyNotReady(world.host(node).state, null, disks, world.host(node).clock.now()) === null
   expect(['c1-n1', 'c1-n2', 'c1-n3'].filter(isReady)).toEqual(ready)
+})
+
+test('[API27] for the readiness of a cluster, members that are not heard do not count, and its own master does', () => {
+  const { world } = cluster()
+  const why = (links: { isHeard: () => boolean } | null, laterMs = 0) => {
+    const { state, clock } = world.host('c1-n2')
+    return whyStale(state, links, (clock.now() + laterMs) as never, false)
+  }
+  expect([why({ isHeard: () => false }), why(null), why(null, 10_000)]).toEqual(['cut-off', null, 'cut-off'])
 })

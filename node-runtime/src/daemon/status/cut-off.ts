@@ -18,16 +18,17 @@ const BEHIND_BLOCKS = 10
 export type HeardLinks = Pick<PeerLinks, 'isHeard'>
 
 /** API9: a transaction that this node takes now would wait, and not because the network is busy. */
-export function isCutOff(state: NodeState, links: HeardLinks, now: Instant): boolean {
+export function isCutOff(state: NodeState, links: HeardLinks | null, now: Instant): boolean {
   const ofCluster = isLeading(state) ? isStalled(state.election, now) : isMasterUnheard(state, now)
-  return ofCluster || whyNoQuorum(state, links) !== null
+  return ofCluster || (links !== null && whyNoQuorum(state, links) !== null)
 }
 
 /**
  * API25: why this node cannot know the present state of the chain; null if it can.
+ * @param links null: whether other members are heard does not count
  * @param hasDeparted its member has left, which the chain of this node may not show yet (MB43)
  */
-export function whyStale(state: NodeState, links: HeardLinks, now: Instant, hasDeparted: boolean): Stale | null {
+export function whyStale(state: NodeState, links: HeardLinks | null, now: Instant, hasDeparted: boolean): Stale | null {
   if (hasDeparted || hasLeft(state)) return 'former-member'
   if (state.results.differing !== null) return 'other-chain'
   if (isCutOff(state, links, now)) return 'cut-off'

@@ -38,7 +38,8 @@ export function nodeService(host: Node, sources: ServiceSources): NodeService {
   const { state, store, applications, config, clock, notices, links } = host
   const { membership, greetings, operators, availability, repair } = sources
   const startedAt = clock.now()
-  const stale = () => whyStale(state(), links(), clock.now(), membership.departure() !== null)
+  const stale = (isOfCluster = false) =>
+    whyStale(state(), isOfCluster ? null : links(), clock.now(), membership.departure() !== null)
 
   function master(): MasterAddress | null {
     const own = state().election.own
@@ -161,8 +162,8 @@ export function nodeService(host: Node, sources: ServiceSources): NodeService {
     isMaster: () => isLeading(state()),
     isStandby,
     stale,
-    readiness() {
-      const why = whyNotReady(state(), stale(), sources.disks, clock.now())
+    readiness(isOfCluster) {
+      const why = whyNotReady(state(), stale(isOfCluster), sources.disks, clock.now())
       return { node: config.node, ready: why === null, why }
     },
     async canStop(takesTurn) {
