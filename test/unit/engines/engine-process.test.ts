@@ -5,6 +5,7 @@ import { closeSync, mkdirSync, mkdtempSync, openSync, rmSync, symlinkSync, write
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { beforeEach, expect, onTestFinished, test } from 'vitest'
+import { checkProgram } from '../../../node-runtime/src/daemon/engines/cometbft/check-setup.ts'
 import { engineProcessOf, programOf } from '../../../node-runtime/src/daemon/engines/cometbft/engine.ts'
 import type { CometbftConfig } from '../../../node-runtime/src/daemon/engines/cometbft/kind.ts'
 import { EngineProcess, endProcessesWith } from '../../../node-runtime/src/daemon/engines/cometbft/process.ts'
@@ -102,6 +103,13 @@ test('killEngine spares a process that only has the id of an earlier engine', as
 test('[HO3] an engine starts and stops although its pid file cannot be written', async () => {
   mkdirSync(engineProcessOf(folder).pidFile)
   expect(await toldOf('sleep', '60')).toEqual(['started'])
+})
+
+test('the variables after `env` reach the daemon on a host without that program', () => {
+  const script = 'console.log(process.env.OPTION.replace("a=", ""))'
+  expect(() =>
+    checkProgram('/no/env', ['OPTION=a=--priv_validator_laddr', process.execPath, '-e', script, '--']),
+  ).not.toThrow()
 })
 
 test.each([

@@ -10,6 +10,7 @@ import { lastLineOf } from '../last-line.ts'
 import { riskySettings } from './chain-support.ts'
 import { needsConfinement, testConfinement, type ValidatorNode } from './confinement.ts'
 import { programOf, startArguments } from './engine.ts'
+import { withoutEnv } from './env-prefix.ts'
 import { homeAt, rpcOf } from './home.ts'
 import { checkConfiguredKey, readValidatorKey, validatorOf } from './key.ts'
 import { KeyFile } from './key-file.ts'
@@ -18,8 +19,14 @@ import type { CometbftConfig } from './kind.ts'
 const HELP_MS_MAX = 30_000
 
 /** @throws BatonError CONFIG_INVALID */
-export function checkProgram(program: string, args: readonly string[] = ['start']): void {
-  const options = { encoding: 'utf8', timeout: HELP_MS_MAX, killSignal: 'SIGKILL' } as const
+export function checkProgram(first: string, words: readonly string[] = ['start']): void {
+  const { variables, program, args } = withoutEnv(first, words)
+  const options = {
+    env: { ...process.env, ...variables },
+    encoding: 'utf8',
+    timeout: HELP_MS_MAX,
+    killSignal: 'SIGKILL',
+  } as const
   const { error, status, stdout, stderr } = spawnSync(program, [...args, '--help'], options)
   if (error === undefined && `${stdout}${stderr}`.includes('--priv_validator_laddr')) return
   const lastLine = status === 0 ? '' : lastLineOf(`${stdout}${stderr}`)

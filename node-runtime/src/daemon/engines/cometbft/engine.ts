@@ -4,7 +4,7 @@
  */
 
 import { rmSync } from 'node:fs'
-import { basename, join } from 'node:path'
+import { join } from 'node:path'
 import { assert } from '@baton/shared/base/assert'
 import type { Log } from '@baton/shared/base/log'
 import type { SignedChain } from '@baton/shared/core/mastership/signer/sign-gate'
@@ -14,6 +14,7 @@ import { formatAddress } from '../../../platform/sockets/address.ts'
 import type { ChainEngine } from '../chain-engine.ts'
 import { BlockSync } from './block-sync.ts'
 import { cutOffBeside } from './cut-off.ts'
+import { withoutEnv } from './env-prefix.ts'
 import { homeAt, rpcOf } from './home.ts'
 import type { Validator } from './key.ts'
 import type { CometbftConfig } from './kind.ts'
@@ -146,11 +147,12 @@ export class CometbftEngine implements Omit<ChainEngine, 'heldBack'> {
     keepSignState(homeAt(config.home))
     // Remove these variables, because CometBFT prefers them to `--home`.
     const { CMTHOME: _, TMHOME: __, ...environment } = process.env
+    const { variables, program, args } = withoutEnv(config.program, startArguments(config))
     this.#process = new EngineProcess({
-      program: config.program,
-      name: programOf(config),
-      args: [...startArguments(config), '--priv_validator_laddr', `unix://${socket}`, NO_DOUBLE_SIGN_CHECK],
-      environment,
+      program,
+      name: program,
+      args: [...args, '--priv_validator_laddr', `unix://${socket}`, NO_DOUBLE_SIGN_CHECK],
+      environment: { ...environment, ...variables },
       ...(ports.launcher && { launcher: ports.launcher }),
       ...engineProcessOf(dataFolder),
       // CometBFT leaves its socket file behind, and does not start while that file exists.
@@ -472,8 +474,7 @@ export class CometbftEngine implements Omit<ChainEngine, 'heldBack'> {
 
 /** The program that `engine.program` names, skipping a prefix such as `env NAME=value`. */
 export function programOf({ program, args = [] }: CometbftConfig): string {
-  const [behind] = basename(program) === 'env' ? args.filter((word) => !word.includes('=')) : []
-  return behind === undefined || behind.startsWith('-') ? program : behind
+  return withoutEnv(program, args).program
 }
 
 /**
