@@ -22,6 +22,9 @@ mount --bind "$root" "$root" && mount -o remount,ro,bind "$root" && mount -t pro
 while [ "$1" != -- ]; do mount --bind -o "$3" "$1" "$root$2" || exit; shift 3; done
 shift; exec "$@"`
 
+/** What OpenShift gives a pod that names no user: one from the range of its namespace, which the image does not know. */
+const ASSIGNED = { runAsUser: 1_000_680_000, runAsGroup: 0, fsGroup: 1_000_680_000 }
+
 export class Kubelet {
   readonly images = new Map<string, Image>()
   readonly #folder: string
@@ -87,7 +90,7 @@ class PodRun {
 
   constructor(pod: Resource, folder: string, images: ReadonlyMap<string, Image>, number: number, mac: number) {
     const { namespace, name, uid } = pod.metadata
-    this.#pod = pod
+    this.#pod = { ...pod, spec: { ...pod.spec, securityContext: { ...ASSIGNED, ...pod.spec.securityContext } } }
     this.#path = `/api/v1/namespaces/${namespace}/pods/${name}`
     this.#folder = join(folder, 'pods', uid)
     this.#images = images

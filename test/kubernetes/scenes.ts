@@ -1,7 +1,7 @@
 /** What docs/kubernetes.md promises. `main.ts` runs this without a network. Arguments: the folder for all files, and that of the release. */
 import assert from 'node:assert/strict'
 import { once } from 'node:events'
-import { copyFileSync, globSync, readFileSync } from 'node:fs'
+import { copyFileSync, globSync, mkdirSync, readFileSync, readlinkSync, symlinkSync, writeFileSync } from 'node:fs'
 import { delimiter, dirname, join } from 'node:path'
 import { before, describe, test } from 'node:test'
 import { setTimeout as sleep } from 'node:timers/promises'
@@ -53,11 +53,14 @@ function whole(namespace: string): Promise<Resource> {
   })
 }
 
-/** Under the strictest standard for pods. */
+/** Under the strictest standard for pods. All but the Secrets comes from version control. */
 async function install(namespace: string): Promise<void> {
   const labels = { 'pod-security.kubernetes.io/enforce': 'restricted' }
   await api('POST', '/api/v1/namespaces', { metadata: { name: namespace, labels } })
-  await type(`kubectl apply --server-side -k ${namespace}`)
+  for (const line of ['init', 'add .', `checkout-index --all --prefix=../${namespace}-clone/`])
+    await type(`git -C ${namespace} ${line}`)
+  await type(`kubectl apply --server-side -f ${namespace}/secrets.yaml -f ${namespace}-clone/network-policy.yaml`)
+  await type(`kubectl apply --server-side -k ${namespace}-clone`)
   await type(`promtool check config --syntax-only ${namespace}/monitoring/prometheus.yml`)
 }
 
@@ -82,7 +85,7 @@ before(async () => {
   await kubelet.start(HOSTS)
 })
 
-describe('a member with its own control plane', () => {
+describe('a member with its own control plane, under an assigned user', () => {
   const writes = { acknowledged: [] as string[], failed: [] as unknown[], open: 0, longestMs: 0 }
   let service: ServiceProxy
   let client: BatonClient
@@ -116,7 +119,7 @@ describe('a member with its own control plane', () => {
       'operator create --cluster c1 --name Ann --role operator --expires 1h --out ann.token --genesis trade/genesis.json --owner-key trade/owners/c1.key.pem',
     )
     await baton(
-      'kubernetes write --namespace baton --zones x=zone-a,y=zone-b,z=zone-c --out baton --authority-key trade/authority/authority.key.json',
+      'kubernetes write --openshift --namespace baton --zones x=zone-a,y=zone-b,z=zone-c --out baton --authority-key trade/authority/authority.key.json',
       ...globSync('trade/{nodes/c1-*,control-plane}', { cwd: folder }),
     )
     await install('baton')
@@ -234,17 +237,64 @@ describe('a member with its own control plane', () => {
   })
 })
 
-test('a validator moves into three pods, votes, and votes on through a roll without a token', async (context) => {
+test('a stall that another member causes blocks no drain, and a node without a pod does', async () => {
+  await baton(
+    'network init --network pair --out pair --layout custom --clusters c1,c2 --sites x,y,z --preset metro --host {node}.stalled.svc',
+    '--authority-url=http://baton-control-plane.stalled.svc:8787',
+  )
+  await baton(
+    'kubernetes write --namespace stalled --zones x=zone-a,y=zone-b,z=zone-c --out stalled --authority-key pair/authority/authority.key.json',
+    ...globSync('pair/{nodes/c1-*,control-plane}', { cwd: folder }),
+  )
+  await install('stalled')
+  const master = await whole('stalled')
+  assert.match((await ask(master, '/ready')).why, /too few masters/)
+  const { syncSet } = await ask(master, '/v1/status')
+  const ordinary = (await pods('stalled')).find(({ metadata }) => !syncSet.includes(metadata.labels['baton/node']))
+  const budgetHas = (healthy: number) =>
+    until(`the budget counts ${healthy} pods`, async () => {
+      const { status } = await api('GET', '/apis/policy/v1/namespaces/stalled/poddisruptionbudgets/c1')
+      return status.currentHealthy === healthy && status.expectedPods === healthy
+    })
+  const scale = (to: number) =>
+    type(`kubectl scale --namespace stalled statefulset/${ordinary.metadata.labels['baton/node']} --replicas=${to}`)
+  await scale(0)
+  await budgetHas(2)
+  await assert.rejects(evict(master), /429/)
+  await scale(1)
+  await budgetHas(3)
+  await type(
+    `kubectl drain ${master.spec.nodeName} --pod-selector=baton/network=pair --delete-emptydir-data --timeout=60s`,
+  )
+  await type(`kubectl uncordon ${master.spec.nodeName}`)
+  await whole('stalled')
+  await type('kubectl delete --wait=false --grace-period=1 --namespace stalled statefulsets,pods --all')
+})
+
+test('a validator moves into three pods, and votes on through a roll without a token and an upgrade of its chain', async (context) => {
   const cometbft = process.env.COMETBFT!
-  // As `FROM baton` with one `COPY`.
   const image = kubelet.images.get(`baton:${VERSION}`)!
-  await run(['mkdir', '-p', join(image.root, 'usr/local/bin')])
-  copyFileSync(cometbft, join(image.root, 'usr/local/bin/cometbft'))
+  /** As `COPY` after `FROM baton`. */
+  const inImage = (path: string) => {
+    mkdirSync(dirname(join(image.root, 'usr/local', path)), { recursive: true })
+    return join(image.root, 'usr/local', path)
+  }
+  const supervisor = readFileSync(join(import.meta.dirname, 'cosmovisor.mjs'), 'utf8')
+  writeFileSync(inImage('lib/cosmovisor.mjs'), `#!${commandOf(image)[0]!.slice(image.root.length)}\n${supervisor}`, {
+    mode: 0o755,
+  })
+  symlinkSync('../lib/cosmovisor.mjs', inImage('bin/cosmovisor'))
+  copyFileSync(cometbft, inImage('share/cosmovisor/genesis/bin/gaiad'))
   kubelet.images.set('validator:1', image)
 
   process.env.PATH = [dirname(cometbft), process.env.PATH].join(delimiter)
   const { old, height, hasVote } = await startChain(folder)
   await baton('cometbft init old --hosts n1.chain.svc,n2.chain.svc,n3.chain.svc --program cometbft --out cluster')
+  const program = /^ *(program = .*cosmovisor.*)$/m.exec(
+    readFileSync(join(import.meta.dirname, '../../docs/cometbft.md'), 'utf8'),
+  )![1]!
+  for (const file of globSync(join(folder, 'cluster/nodes/*/baton.toml')))
+    writeFileSync(file, readFileSync(file, 'utf8').replace(/^program = .*/m, program))
   await baton(
     'kubernetes write cluster/nodes/n1 cluster/nodes/n2 cluster/nodes/n3 --namespace chain --image validator:1 --zones n1=zone-a,n2=zone-b,n3=zone-c --out chain',
   )
@@ -264,6 +314,8 @@ test('a validator moves into three pods, votes, and votes on through a roll with
   }
   const first = Number(await votes())
   const [earlier, { epoch, node }] = [await pods('chain'), await ask(await whole('chain'), '/v1/status')]
+  const homes = ['n1', 'n2', 'n3'].map((name) => join(folder, `volumes/chain/data-${name}-0/engine`))
+  copyFileSync(cometbft, inImage('share/cosmovisor/upgrades/v2/bin/gaiad'))
   kubelet.images.set('validator:2', image)
   const steps = await baton('roll validator --namespace chain --image validator:2 --hold 1s --wait 2m --json')
   const rolled = Array.from({ length: Number(await votes()) - first }, (_, at) => hasVote(first + at))
@@ -279,4 +331,12 @@ test('a validator moves into three pods, votes, and votes on through a roll with
       ['validator:2', 'validator:2', 0],
     )
   }
+
+  // As the SDK does at the height of an upgrade.
+  const plan = JSON.stringify({ name: 'v2', height: await height() })
+  for (const home of homes) writeFileSync(join(home, 'data/upgrade-info.json'), plan, { mode: 0o644 })
+  const isUpgraded = (home: string) => readlinkSync(join(home, 'cosmovisor/current')).endsWith('/upgrades/v2')
+  await until('all nodes run the new daemon', () => homes.every(isUpgraded))
+  await votes()
+  await whole('chain')
 })

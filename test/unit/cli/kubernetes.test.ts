@@ -8,14 +8,15 @@ import {
   readFileSync,
   rmSync,
   statSync,
+  symlinkSync,
   writeFileSync,
 } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { dirname, join } from 'node:path'
 import { parse, stringify } from 'smol-toml'
 import { afterAll, beforeAll, expect, onTestFinished, test, vi } from 'vitest'
-import { parseAllDocuments } from 'yaml'
-import { prepare } from '../../../node-runtime/src/cli/create/kubernetes-prepare.ts'
+import { parseAllDocuments, parse as parseYaml } from 'yaml'
+import { copyPrograms, prepare } from '../../../node-runtime/src/cli/create/kubernetes-prepare.ts'
 import { write } from '../../../node-runtime/src/cli/create/kubernetes-write.ts'
 import { loadConfig } from '../../../node-runtime/src/daemon/load-config.ts'
 import { controlPlaneManifests } from '../../../node-runtime/src/operator/kubernetes/control-plane-manifests.ts'
@@ -145,11 +146,10 @@ test('a control plane shares no host with a node, and does not leave its registr
   const placement = { ...DEFAULTS, zones: new Map(), storageClass: null, authorityCa: null }
   const set = controlPlaneManifests(source, placement).find(({ kind }) => kind === 'StatefulSet')
   const matchLabels = { 'app.kubernetes.io/name': 'baton' }
-  expect(set).toHaveProperty('spec.template.spec.affinity.podAntiAffinity', {
-    requiredDuringSchedulingIgnoredDuringExecution: [
-      { labelSelector: { matchLabels }, topologyKey: 'kubernetes.io/hostname' },
-    ],
-  })
+  expect(set).toHaveProperty(
+    'spec.template.spec.affinity.podAntiAffinity.requiredDuringSchedulingIgnoredDuringExecution',
+    [{ labelSelector: { matchLabels }, topologyKey: 'kubernetes.io/hostname' }],
+  )
   expect(written(['no']).find('StatefulSet', 'no').spec.template.metadata.labels).toMatchObject(matchLabels)
   put(join(folder, 'data/databases/one.sqlite'), '')
   expect(() => controlPlaneManifests(source, placement)).toThrow(/would start without them/)
@@ -206,4 +206,77 @@ test('[BK9] a job backs each node up from its volume, on its host, and counts as
     return spec.volumes.find((one: { name: string }) => one.name === name).persistentVolumeClaim.claimName
   }
   expect(['/var/lib/baton', '/mnt/backups'].map(claimAt)).toEqual(['data-baton-1e3-0', 'baton-1e3-backups'])
+})
+
+test('the kustomization lists only files for version control, and the command says how to apply the Secrets', () => {
+  const printed = vi.mocked(process.stdout.write).mockClear()
+  const { out } = written(['no'])
+  const read = (name: string) => readFileSync(join(out, name), 'utf8')
+  expect(parseYaml(read('kustomization.yaml')).resources).toEqual(['node-no.yaml', 'cluster-on.yaml'])
+  expect(read('.gitignore')).toBe('secrets.yaml\n')
+  expect(printed.mock.calls.join()).toContain(`kubectl apply --server-side -f ${out}/secrets.yaml`)
+})
+
+test('for OpenShift, no pod names a user or a group', () => {
+  const manifests = (options: object) => readFileSync(join(written(['no'], options).out, 'node-no.yaml'), 'utf8')
+  const named = (text: string) => text.match(/(runAsUser|runAsGroup|fsGroup):|runAsNonRoot: true/g)
+  expect(named(manifests({}))).toHaveLength(8)
+  expect(named(manifests({ openshift: true }))).toEqual(Array(2).fill('runAsNonRoot: true'))
+})
+
+test('the budget counts a node without a pod, or the command says why it cannot', () => {
+  const file = join(folderOf('local'), 'baton.toml')
+  const before = readFileSync(file, 'utf8')
+  onTestFinished(() => put(file, before))
+  put(file, stringify({ ...parse(before), advertise: { peer: 'local.bank.svc:7100', api: 'local.bank.svc:7101' } }))
+  const { minAvailable, maxUnavailable } = written(['no', '1e3', 'local']).find('PodDisruptionBudget', 'on').spec
+  expect([minAvailable, maxUnavailable]).toEqual([2, undefined])
+  const printed = vi.mocked(process.stdout.write).mockClear()
+  written(['no', '1e3'])
+  expect(printed.mock.calls.join()).toMatch(/misses a node that has no pod, because the folders of local/)
+})
+
+test('two nodes of a cluster never share a host, and the command says when two sites share a zone', () => {
+  const printed = vi.mocked(process.stdout.write).mockClear()
+  const { affinity } = written(['no', '1e3'], { zones: ['y=a', '010=a'] }).find('StatefulSet', 'no').spec.template.spec
+  expect(affinity.podAntiAffinity.requiredDuringSchedulingIgnoredDuringExecution).toMatchObject([
+    { labelSelector: { matchLabels: { 'baton/cluster': 'on' } }, topologyKey: 'kubernetes.io/hostname' },
+  ])
+  expect(printed.mock.calls.join()).toMatch(/no, 1e3 share topology.kubernetes.io\/zone=a.*they fail together/)
+})
+
+test('the network policy opens the API only to nodes and named clients, and Prometheus gets the rules of the package', () => {
+  const { out, find } = written(['no'])
+  const { podSelector, ingress } = find('NetworkPolicy', 'on').spec
+  expect(podSelector).toEqual(find('PodDisruptionBudget', 'on').spec.selector)
+  const clients = { matchLabels: { 'baton/api-client': 'true' } }
+  expect(ingress).toEqual([
+    { ports: [{ port: 'peer' }, { port: 'daemon' }] },
+    {
+      ports: [{ port: 'api' }],
+      from: [
+        { podSelector: { matchLabels: { 'app.kubernetes.io/name': 'baton' } } },
+        { podSelector: clients },
+        { namespaceSelector: clients },
+      ],
+    },
+  ])
+  const yamlIn = (file: string) => parseYaml(readFileSync(file, 'utf8'))
+  expect(yamlIn(join(out, 'monitoring/rules.yaml')).spec).toEqual(yamlIn('node-runtime/monitoring/alerts.yml'))
+})
+
+test("a start brings the programs of the image to Cosmovisor, and keeps Cosmovisor's choice among them", () => {
+  const [image, volume] = [join(root, 'image'), join(root, 'cosmovisor')]
+  put(join(image, 'genesis/bin/gaiad'), 'first')
+  copyPrograms(image, volume)
+  symlinkSync(join(volume, 'genesis'), join(volume, 'current'))
+  rmSync(image, { recursive: true })
+  for (const text of ['faulty', 'second']) {
+    put(join(image, 'upgrades/v2/bin/gaiad'), text)
+    copyPrograms(image, volume)
+  }
+  expect(['current', 'upgrades/v2'].map((name) => readFileSync(join(volume, name, 'bin/gaiad'), 'utf8'))).toEqual([
+    'first',
+    'second',
+  ])
 })

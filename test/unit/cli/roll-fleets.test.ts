@@ -42,17 +42,55 @@ async function hosts(command: string): Promise<Hosts> {
   return fleet
 }
 
+interface Given {
+  readonly inSet?: string
+  readonly inPod?: string
+  /** Of the pod. That of the StatefulSet is `r1`. */
+  readonly revision?: string
+  readonly observedGeneration?: number
+  readonly annotations?: object
+  /** With them, the pod is ready. */
+  readonly alerts?: readonly string[]
+  readonly warn?: (text: string) => void
+}
+
 /** Its kubectl has the one pod `n1-0`, which runs and is not ready, and notes its arguments. */
-async function pods(initContainers: readonly string[], linked: boolean): Promise<Pods> {
-  const metadata = (name: string) => ({ name, uid: name, labels: {} })
-  const template = { spec: { initContainers: initContainers.map((name) => ({ name })) } }
-  const spec = { containers: [{ name: 'baton', image: 'old', ports: [{ name: 'api', containerPort: 1 }] }] }
-  const status = { containerStatuses: [{ name: 'baton', restartCount: 0, state: { running: { startedAt: '2026' } } }] }
+async function pods(initContainers: readonly string[], linked: boolean, given: Given = {}): Promise<Pods> {
+  const {
+    inSet = 'old',
+    inPod = 'old',
+    revision = 'r1',
+    observedGeneration = 2,
+    annotations,
+    alerts,
+    warn = () => {},
+  } = given
+  const metadata = (name: string) => ({
+    name,
+    uid: name,
+    labels: { 'controller-revision-hash': revision },
+    generation: 2,
+    annotations,
+  })
+  const template = {
+    spec: { initContainers: initContainers.map((name) => ({ name })), containers: [{ name: 'baton', image: inSet }] },
+  }
+  const spec = { containers: [{ name: 'baton', image: inPod, ports: [{ name: 'api', containerPort: 1 }] }] }
+  const conditions = alerts && [{ type: 'Ready', status: 'True' }]
+  const status = {
+    conditions,
+    containerStatuses: [{ name: 'baton', restartCount: 0, state: { running: { startedAt: '2026' } } }],
+  }
   const items = [
-    { kind: 'StatefulSet', metadata: metadata('n1'), spec: { template } },
+    {
+      kind: 'StatefulSet',
+      metadata: metadata('n1'),
+      spec: { template },
+      status: { observedGeneration, updateRevision: 'r1' },
+    },
     { kind: 'Pod', metadata: metadata('n1-0'), spec, status },
   ]
-  const answer = { node: 'n1', role: 'ordinary', linked, canStop: false, why: 'no' }
+  const answer = { node: 'n1', role: 'ordinary', linked, canStop: false, why: 'no', alerts }
   const script = `#!/bin/sh
 case "$*" in
   *statefulsets,pods*) echo '${JSON.stringify({ items })}' ;;
@@ -61,7 +99,7 @@ case "$*" in
 esac`
   writeFileSync(join(folder, 'kubectl'), script, { mode: 0o755 })
   vi.stubEnv('PATH', `${folder}:${process.env.PATH}`)
-  const fleet = new Pods({ cluster: 'c1', namespace: 'bank', context: null, image: 'new' })
+  const fleet = new Pods({ cluster: 'c1', namespace: 'bank', context: null, image: 'new', warn })
   await fleet.look()
   return fleet
 }
@@ -88,4 +126,26 @@ test.each([
   expect(readFileSync(join(folder, 'kubectl.set'), 'utf8')).toBe(
     `--namespace=bank set image statefulset/n1 ${images}\n`,
   )
+})
+
+test.each<[Given, string]>([
+  [{ inSet: 'new', inPod: 'mirror/new@sha256:1' }, 'new'],
+  [{ inSet: 'new@sha256:1', inPod: 'new@sha256:1' }, 'new'],
+  [{ inSet: 'new', inPod: 'old@sha256:0', revision: 'r0' }, 'old@sha256:0'],
+  [{ inSet: 'new', inPod: 'old', observedGeneration: 1 }, 'old'],
+  [{ inSet: 'newer', inPod: 'newer' }, 'newer'],
+])('a pod has the image of its revision, however admission has written it: %j runs %s', async (given, version) => {
+  expect((await (await pods([], true, given)).look()).get('n1')).toMatchObject({ version })
+})
+
+test('a roll does not go on past a ready pod that reaches too few members', async () => {
+  const seen = async (alerts: readonly string[]) => (await (await pods([], true, { alerts })).look()).get('n1')!.problem
+  expect([await seen([]), await seen(['no-quorum'])]).toEqual([null, 'it reports no-quorum'])
+})
+
+test('a roll says once that manifests of 0.4.0 should be written again', async () => {
+  const warn = vi.fn()
+  await pods([], true, { warn, annotations: { 'baton/written-by': '0.5.0' } })
+  await (await pods([], true, { warn })).look()
+  expect(warn.mock.calls).toEqual([[expect.stringContaining('Write them again')]])
 })

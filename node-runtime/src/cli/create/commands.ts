@@ -272,6 +272,7 @@ function addKubernetes(program: Command) {
     .option('--storage-class <name>', 'class of local or block volumes (default: that of the cluster)')
     .option('--memory <size>', 'memory of each node (default: 1Gi; 8Gi with the daemon of a chain)')
     .option('--cpu <count>', 'processors that each node requests', '1')
+    .option('--openshift', 'leave user and group of the pods to OpenShift')
     .option('--authority-ca <file>', "private certificate authority of the control plane's certificate, PEM")
     .option('--authority-key <file>', 'control plane: private key of the authority')
     .option(
@@ -288,7 +289,9 @@ function addKubernetes(program: Command) {
   write.action(lazy(async () => (await import('./kubernetes-write.ts')).write))
   group
     .command('prepare')
-    .description("copy the settings of a validator's daemon into its volume; the pod runs this before each start")
+    .description(
+      "copy the settings and programs of a validator's daemon into its volume; the pod runs this before each start",
+    )
     .argument('<from>')
     .argument('<home>')
     .action(lazy(async () => (await import('./kubernetes-prepare.ts')).prepare))

@@ -1,8 +1,10 @@
 /** `baton kubernetes prepare`: the init container of a validator's pod, whose image has no shell and no `cp`. */
 
-import { existsSync, readdirSync } from 'node:fs'
+import { cpSync, existsSync, readdirSync } from 'node:fs'
 import { join } from 'node:path'
 import { BatonError } from '@baton/shared/base/errors'
+import { COSMOVISOR_SEED } from '../../operator/kubernetes/node-files.ts'
+import { reasonOf } from '../../platform/files/file-error.ts'
 import { makeFolder } from '../../platform/files/make-folder.ts'
 import { printLines } from '../../platform/program/command-io.ts'
 import { readText } from '../../platform/text/read-text.ts'
@@ -20,5 +22,22 @@ export function prepare(from: string, home: string): void {
       replaceFile(target, readText(join(from, part, name)), true)
       printLines(`wrote ${target}`)
     }
+  }
+  copyPrograms(COSMOVISOR_SEED, join(home, 'cosmovisor'))
+}
+
+/** Programs follow the image. The link `current`, and programs that the image no longer has, stay in the volume. @throws BatonError STORAGE_FAILED */
+export function copyPrograms(from: string, to: string): void {
+  for (const part of ['genesis', 'upgrades'].filter((name) => existsSync(join(from, name)))) {
+    try {
+      cpSync(join(from, part), join(to, part), { recursive: true, dereference: true })
+    } catch (error) {
+      throw new BatonError(
+        'STORAGE_FAILED',
+        `${join(from, part)} cannot be copied into the volume: ${reasonOf(error)}`,
+        { cause: error },
+      )
+    }
+    printLines(`wrote ${join(to, part)}`)
   }
 }

@@ -8,7 +8,7 @@ import { siteIn } from '../../operator/control-plane/folder.ts'
 import { MAIN_MODULE } from '../../operator/control-plane/worker-modules.ts'
 import type { ControlPlaneSource } from '../../operator/kubernetes/control-plane-manifests.ts'
 import { checkImage, checkNamespace } from '../../operator/kubernetes/labels.ts'
-import { manifestFiles } from '../../operator/kubernetes/manifest-files.ts'
+import { manifestFiles, SECRETS } from '../../operator/kubernetes/manifest-files.ts'
 import { bytesIn } from '../../operator/kubernetes/node-files.ts'
 import { CONFIG_FILE } from '../../operator/network/node-folder.ts'
 import { writeNewFiles } from '../../platform/files/write-files.ts'
@@ -51,6 +51,7 @@ export function write(folders: readonly string[], options: WriteOptions): void {
     siteLabel: checked('--site-label', options.siteLabel, 'label'),
     zones: zonesOf(options.zones ?? [], sites),
     storageClass: storageClass === undefined ? null : checked('--storage-class', storageClass, 'name'),
+    isUserAssigned: options.openshift === true,
     authorityCa: authorityCa === undefined ? null : certificatesIn(authorityCa),
   }
   const { files, notes } = manifestFiles({ nodes, sizes: sizesOf(nodes, options), controlPlane, placement })
@@ -61,10 +62,11 @@ export function write(folders: readonly string[], options: WriteOptions): void {
   }
   const pinned = (site: string) => `${placement.siteLabel}=${placement.zones.get(site) ?? site}`
   printLines(
-    `The manifests are in ${out}. Its secrets.yaml has private keys: keep that file out of version control.`,
+    `The manifests are in ${out}. Its ${SECRETS} has private keys: keep that file out of version control, and apply it by itself.`,
     ...nodes.map(({ node, site }) => `${node} runs only on hosts with the label ${pinned(site)}`),
     ...notes.map((note) => `note: ${note}`),
-    `Next: kubectl apply --server-side -k ${shellWord(out)}`,
+    `Next: kubectl apply --server-side -f ${shellWord(join(out, SECRETS))}`,
+    `Then: kubectl apply --server-side -k ${shellWord(out)}`,
   )
 }
 

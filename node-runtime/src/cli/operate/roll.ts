@@ -45,6 +45,7 @@ export async function roll(cluster: string, options: RollOptions): Promise<void>
       namespace: checkNamespace(namespace),
       context,
       image: image === null ? null : checkImage(image),
+      warn: (text) => printAside(`note: ${text}`),
     })
     if ((options.token ?? process.env.BATON_OPERATOR_TOKEN_FILE ?? '') === '')
       return rollFleet(pods, null, since, options)

@@ -66,7 +66,7 @@ export function controlPlaneManifests(source: ControlPlaneSource, placement: Pla
       livenessProbe: { ...healthy, periodSeconds: 10, failureThreshold: 12 },
     },
     // Otherwise one drain could take a master together with the arbiter that must replace it.
-    apartFrom: { labels: OF_NODES, isRequired: true },
+    apartFrom: OF_NODES,
     update: 'RollingUpdate',
   } as const
   // There is only this pod, so a failed probe must not hide it from the nodes.

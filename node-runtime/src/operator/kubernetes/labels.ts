@@ -6,7 +6,12 @@ export const LABEL = {
   network: 'baton/network',
   cluster: 'baton/cluster',
   node: 'baton/node',
+  /** With the value `true`, on the pods and namespaces that the NetworkPolicy lets use the API. */
+  client: 'baton/api-client',
 } as const
+
+/** The annotation of a StatefulSet with the version that has written it. Manifests of 0.4.0 lack it. */
+export const WRITTEN_BY = 'baton/written-by'
 
 /** Every pod of a node has this label. */
 export const OF_NODES = { 'app.kubernetes.io/name': 'baton' } as const

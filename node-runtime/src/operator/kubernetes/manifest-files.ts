@@ -1,12 +1,13 @@
-/** The folder that `baton kubernetes write` makes: `kubectl apply -k` takes it as it is. */
+/** The folder that `baton kubernetes write` makes. Its kustomization leaves out the Secrets, so that it builds from version control. */
 
 import { BatonError } from '@baton/shared/base/errors'
 import { stringify } from 'yaml'
 import type { FileToWrite } from '../../platform/files/write-files.ts'
 import type { NodeConfig } from '../../setup/config/types.ts'
 import { CONTROL_PLANE, type ControlPlaneSource, controlPlaneManifests } from './control-plane-manifests.ts'
+import { networkPolicy } from './network-policy.ts'
 import { clusterManifests, type NodeSizes, nodeManifests } from './node-manifests.ts'
-import { clusterScrape, prometheusConfig, serviceMonitor } from './scraping.ts'
+import { alertRules, clusterScrape, prometheusConfig, serviceMonitor } from './scraping.ts'
 import { isNameOf, type Manifest, type Placement } from './workload.ts'
 
 export interface Deployment {
@@ -16,7 +17,7 @@ export interface Deployment {
   readonly placement: Placement
 }
 
-const SECRETS = 'secrets.yaml'
+export const SECRETS = 'secrets.yaml'
 
 /** `notes` are what the operator must still see to. @throws BatonError BAD_REQUEST, and what a folder's files cause */
 export function manifestFiles({ nodes, sizes, controlPlane, placement }: Deployment): {
@@ -29,12 +30,13 @@ export function manifestFiles({ nodes, sizes, controlPlane, placement }: Deploym
     path: `node-${config.node}.yaml`,
     ...nodeManifests(config, sizes, placement),
   }))
+  const ofClusters = [...Map.groupBy(nodes, ({ cluster }) => cluster)].map(([cluster, its]) => ({
+    path: `cluster-${cluster}.yaml`,
+    ...clusterManifests(its, placement),
+  }))
   const parts = [
     ...ofNodes,
-    ...clusters.map((config) => ({
-      path: `cluster-${config.cluster}.yaml`,
-      manifests: clusterManifests(config, placement),
-    })),
+    ...ofClusters,
     ...(controlPlane === null
       ? []
       : [{ path: 'control-plane.yaml', manifests: controlPlaneManifests(controlPlane, placement) }]),
@@ -42,7 +44,7 @@ export function manifestFiles({ nodes, sizes, controlPlane, placement }: Deploym
   const all = parts.flatMap(({ manifests }) => manifests)
   checkNames(all)
   const isSecret = ({ kind }: Manifest) => kind === 'Secret'
-  const resources = [SECRETS, ...parts.map(({ path }) => path)]
+  const resources = parts.map(({ path }) => path)
   const scrapes = [
     ...nodes.map((config) => serviceMonitor(config, namespace)),
     ...clusters.flatMap((config) => clusterScrape(config, namespace) ?? []),
@@ -58,7 +60,9 @@ export function manifestFiles({ nodes, sizes, controlPlane, placement }: Deploym
     ...(nodes.length === 0
       ? []
       : [
+          { path: 'network-policy.yaml', content: yamlOf(clusters.map((config) => networkPolicy(config, namespace))) },
           { path: 'monitoring/operator.yaml', content: yamlOf(scrapes) },
+          { path: 'monitoring/rules.yaml', content: yamlOf([alertRules(namespace)]) },
           { path: 'monitoring/prometheus.yml', content: yamlOf([prometheusConfig(nodes, clusters, namespace)]) },
         ]),
   ]
@@ -71,7 +75,7 @@ export function manifestFiles({ nodes, sizes, controlPlane, placement }: Deploym
   )
   const apart =
     controlPlane === null ? [] : ['the control plane needs a host on which no node runs, and waits until there is one']
-  return { files, notes: [...ofNodes.flatMap(({ notes }) => notes), ...ways, ...apart] }
+  return { files, notes: [...[...ofNodes, ...ofClusters].flatMap(({ notes }) => notes), ...ways, ...apart] }
 }
 
 function leadsTo({ hostname, port, protocol }: URL, { tls }: ControlPlaneSource, namespace: string): boolean {

@@ -9,8 +9,10 @@ import { BatonError } from '@baton/shared/base/errors'
 import { parse, stringify, type TomlTable } from 'smol-toml'
 import { installedIn, pathOfModule, readInstalled } from '../../daemon/chain/application/module-folder.ts'
 import { lacksFirstModule } from '../../daemon/chain/application/node-applications.ts'
+import { withoutEnv } from '../../daemon/engines/cometbft/env-prefix.ts'
 import { DEFAULT_FILES, homeAt } from '../../daemon/engines/cometbft/home.ts'
 import { type CometbftConfig, ENGINE_FILES, isCometbft } from '../../daemon/engines/cometbft/kind.ts'
+import { replaceFolder } from '../../daemon/engines/engine-kind.ts'
 import { formatKeyUri } from '../../daemon/engines/hsm/key-uri.ts'
 import { shardPath, sharePaths, sharesFolder } from '../../daemon/engines/shares/share-paths.ts'
 import { reasonOf } from '../../platform/files/file-error.ts'
@@ -36,6 +38,8 @@ export interface NodeFiles {
  */
 export const ENGINE_SEED = ENGINE_FILES.home
 export const ENGINE_HOME = `${VOLUME_FOLDER}/${ENGINE_FILES.home}`
+/** Where an image has the programs for Cosmovisor, which must write beside them. `baton kubernetes prepare` copies them into the volume. */
+export const COSMOVISOR_SEED = '/usr/local/share/cosmovisor'
 /**
  * Matches the chain daemon's settings, keys and genesis. The address book is left out, because the daemon fills it
  * itself.
@@ -155,17 +159,22 @@ function moduleFiles(config: NodeConfig, roomBytes: number) {
 }
 
 function programWarnings(node: string, engine: TomlTable): readonly string[] {
-  const [program = ''] = [engine.program ?? []].flat() as string[]
-  return isAbsolute(program) && dirname(program) !== '/usr/local/bin'
-    ? [
-        `${node} starts its daemon as ${program}: copy it to that path in the image, or give engine.program only its name`,
-      ]
-    : []
+  const [first = '', ...words] = [engine.program ?? []].flat() as string[]
+  const { program } = withoutEnv(first, words)
+  return [
+    isAbsolute(program) &&
+      dirname(program) !== '/usr/local/bin' &&
+      `${node} starts its daemon as ${program}: copy it to that path in the image, or give engine.program only its name`,
+    basename(program) === 'env' &&
+      `${node} starts its daemon through env with an option: add env to the image, or give it only variables`,
+    basename(program) === 'cosmovisor' &&
+      `${node} runs Cosmovisor: put its programs into the image, in ${COSMOVISOR_SEED} (docs/kubernetes.md)`,
+  ].filter((warning) => warning !== false)
 }
 
 function engineTable(
   { node }: NodeConfig,
-  { keyFile, passphraseFile, remote, hsm }: CometbftConfig,
+  { home, keyFile, passphraseFile, remote, hsm }: CometbftConfig,
   written: TomlTable,
   take: (name: string, file: string) => string,
 ): TomlTable {
@@ -180,7 +189,11 @@ function engineTable(
   }
   // A node without the validator's key gets it later from a node that has it.
   if (existsSync(keyFile)) take(ENGINE_FILES.key, keyFile)
-  const [program, ...args] = [written.program ?? []].flat() as string[]
+  const [program, ...words] = [written.program ?? []].flat() as string[]
+  // The folder of the node may have been copied from its host, so Cosmovisor's home need not be `home`.
+  const args = words.map((word) =>
+    word.startsWith('DAEMON_HOME=') ? `DAEMON_HOME=${ENGINE_HOME}` : replaceFolder(word, home, ENGINE_HOME),
+  )
   const inImage = program === undefined || isAbsolute(program) ? program : basename(program)
   return {
     ...written,

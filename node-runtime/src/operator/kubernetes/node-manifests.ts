@@ -34,7 +34,7 @@ const WAIT_SECONDS = 300
 const STOP_SECONDS = 40
 const BACKUPS = 'backups'
 
-function clusterLabels({ genesis, cluster }: NodeConfig): Labels {
+export function clusterLabels({ genesis, cluster }: NodeConfig): Labels {
   return { ...OF_NODES, [LABEL.network]: genesis.network, [LABEL.cluster]: cluster }
 }
 
@@ -64,7 +64,7 @@ export function nodeManifests(config: NodeConfig, sizes: NodeSizes, placement: P
     checks: checksOf(config),
     stopSeconds: WAIT_SECONDS + STOP_SECONDS,
     prepare: engine === null ? undefined : ['kubernetes', 'prepare', `${CONFIG_FOLDER}/${ENGINE_SEED}`, ENGINE_HOME],
-    apartFrom: { labels: clusterLabels(config), isRequired: false },
+    apartFrom: clusterLabels(config),
     update: 'OnDelete',
   }
   // A node becomes ready only through its peers. The address outlasts the pod, because CometBFT looks a name up only once.
@@ -91,7 +91,7 @@ export function nodeManifests(config: NodeConfig, sizes: NodeSizes, placement: P
   if (api.files.tokens === undefined && api.files.clientAuthority === undefined) {
     const before = isLoopback(listen.api.host) ? `listens only on ${listen.api.host} now, and ` : ''
     notes.push(
-      `the API of ${node} ${before}asks for no token. In Kubernetes every pod can use it: set api.tokens, or add a NetworkPolicy`,
+      `the API of ${node} ${before}asks for no token. In Kubernetes every pod can use it: set api.tokens, or apply network-policy.yaml`,
     )
   }
   if (!isInside && daemonPort !== null) {
@@ -123,18 +123,38 @@ export function nodeManifests(config: NodeConfig, sizes: NodeSizes, placement: P
   return { manifests, notes }
 }
 
-/** @param config of any node of the cluster */
-export function clusterManifests(config: NodeConfig, { namespace }: Placement): readonly Manifest[] {
+/** @param nodes those of one cluster that are written together */
+export function clusterManifests(nodes: readonly NodeConfig[], { namespace, siteLabel, zones }: Placement) {
+  const config = nodes[0]!
+  const { cluster } = config
   const labels = clusterLabels(config)
-  return [
+  const known = nodes.flatMap(({ peers }) => peers.filter((peer) => peer.cluster === cluster).map(({ node }) => node))
+  const absent = [...new Set(known)].filter((name) => !nodes.some(({ node }) => node === name))
+  // For `maxUnavailable`, Kubernetes counts only the StatefulSets that have a pod. But nodes that are not given may run elsewhere.
+  const budget = absent.length === 0 ? { minAvailable: nodes.length - 1 } : { maxUnavailable: 1 }
+  const notes = [...Map.groupBy(nodes, ({ site }) => zones.get(site) ?? site)].flatMap(([zone, there]) => {
+    if (there.length === 1) return []
+    const apart =
+      new Set(there.map(({ site }) => site)).size > 1
+        ? `. Baton takes them for different sites, but they fail together`
+        : ''
+    return `${there.map(({ node }) => node).join(', ')} share ${siteLabel}=${zone}, and each needs a host of its own there${apart}`
+  })
+  if (absent.length > 0) {
+    notes.push(
+      `the budget of ${cluster} misses a node that has no pod, because the folders of ${absent.join(', ')} are not given. If they run here too, write all together`,
+    )
+  }
+  const manifests: readonly Manifest[] = [
     service({ name: clientService(config), namespace, labels }, labels, { [API_PORT]: apiPortOf(config) }),
     {
       apiVersion: 'policy/v1',
       kind: 'PodDisruptionBudget',
       metadata: { name: objectName(config.cluster), namespace, labels },
-      spec: { maxUnavailable: 1, selector: { matchLabels: labels } },
+      spec: { ...budget, selector: { matchLabels: labels } },
     },
   ]
+  return { manifests, notes }
 }
 
 function clientService({ cluster }: NodeConfig): string {
@@ -156,8 +176,8 @@ function checksOf({ api }: NodeConfig): object {
     startupProbe: { ...live, periodSeconds: 2, failureThreshold: 900 },
     // A node ends by itself when its disk has hung for two minutes.
     livenessProbe: { ...live, periodSeconds: 10, failureThreshold: 15 },
-    // The longest failover must not take all nodes out of their Service.
-    readinessProbe: { ...get('/ready'), timeoutSeconds: 2, periodSeconds: 2, failureThreshold: 5 },
+    // The longest failover must not take all nodes out of their Service. Neither must other members: the budget would then refuse every drain.
+    readinessProbe: { ...get('/ready?scope=cluster'), timeoutSeconds: 2, periodSeconds: 2, failureThreshold: 5 },
   }
 }
 

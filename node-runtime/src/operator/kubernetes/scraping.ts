@@ -1,14 +1,30 @@
 /** What Prometheus needs to scrape the nodes under the job names that `monitoring/alerts.yml` expects. */
 
+import { join } from 'node:path'
+import { parse } from 'yaml'
 import { parseAddress } from '../../platform/sockets/address.ts'
+import { readText } from '../../platform/text/read-text.ts'
 import type { NodeConfig } from '../../setup/config/types.ts'
-import { API_PORT } from './labels.ts'
+import { API_PORT, OF_NODES } from './labels.ts'
 import { apiPortOf, nodeLabels } from './node-manifests.ts'
 import { type Manifest, objectName } from './workload.ts'
 
 /** The operator makes it, with the keys below. A plain Prometheus has them as files in a folder of this name. */
 const SECRET = 'baton-scrape'
 const KEYS = { ca: 'api-ca.pem', api: 'api.token', viewer: (cluster: string) => `${cluster}.viewer.token` }
+
+/** A checkout runs the sources; in the package, all bundles are in one folder. */
+const RULES_FILE = join(
+  import.meta.dirname,
+  import.meta.filename.endsWith('.ts') ? '../../..' : '..',
+  'monitoring/alerts.yml',
+)
+
+/** For the Prometheus Operator. */
+export function alertRules(namespace: string): Manifest {
+  const metadata = { name: 'baton', namespace, labels: OF_NODES }
+  return { apiVersion: 'monitoring.coreos.com/v1', kind: 'PrometheusRule', metadata, spec: parse(readText(RULES_FILE)) }
+}
 
 /** For the Prometheus Operator: one for each node, since each has a certificate for its own name. */
 export function serviceMonitor(config: NodeConfig, namespace: string): Manifest {

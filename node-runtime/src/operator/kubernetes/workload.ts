@@ -2,7 +2,8 @@
 
 import { crc32 } from 'node:zlib'
 import { BatonError } from '@baton/shared/base/errors'
-import { CONTAINER, PREPARE_CONTAINER } from './labels.ts'
+import { VERSION } from '../../platform/program/version.ts'
+import { CONTAINER, PREPARE_CONTAINER, WRITTEN_BY } from './labels.ts'
 
 /** Read-only: the ConfigMap and the Secret. */
 export const CONFIG_FOLDER = '/etc/baton'
@@ -37,6 +38,8 @@ export interface Placement {
   /** Its value for a site. Default: the name of the site. */
   readonly zones: ReadonlyMap<string, string>
   readonly storageClass: string | null
+  /** OpenShift assigns user and group from the range of the namespace, and refuses a pod that names others. */
+  readonly isUserAssigned?: boolean
   /** PEM, for a control plane with a private certificate authority. */
   readonly authorityCa: string | null
 }
@@ -62,8 +65,8 @@ export interface Workload {
   readonly stopSeconds: number
   /** Arguments of a run of `baton` before each start. */
   readonly prepare?: readonly string[] | undefined
-  /** Pods with these labels are better on other hosts, or must be there. */
-  readonly apartFrom: { readonly labels: Labels; readonly isRequired: boolean }
+  /** Pods with these labels must be on other hosts, and are better in other zones. */
+  readonly apartFrom: Labels
   /** `OnDelete`: a changed manifest restarts nothing by itself. */
   readonly update: 'OnDelete' | 'RollingUpdate'
 }
@@ -89,7 +92,7 @@ export function workloadManifests(workload: Workload, placement: Placement): rea
     {
       apiVersion: 'apps/v1',
       kind: 'StatefulSet',
-      metadata,
+      metadata: { ...metadata, annotations: { [WRITTEN_BY]: VERSION } },
       spec: {
         // A second pod would be a second process with the same key.
         replicas: 1,
@@ -150,7 +153,7 @@ export function nightlyJob(
   }
 }
 
-function podSpec(workload: Workload, { siteLabel, zones, authorityCa }: Placement) {
+function podSpec(workload: Workload, { siteLabel, zones, authorityCa, isUserAssigned }: Placement) {
   const { name, site, image, args, ports, publicFiles, secretFiles, memory, cpu, checks, prepare, apartFrom } = workload
   const { claims = [] } = workload
   const itemsOf = (files: object) => Object.keys(files).map((path) => ({ key: keyOf(path), path }))
@@ -166,13 +169,17 @@ function podSpec(workload: Workload, { siteLabel, zones, authorityCa }: Placemen
       ...claims.map((purpose) => ({ name: purpose, mountPath: claimFolder(purpose) })),
     ],
   }
-  const apart = { labelSelector: { matchLabels: apartFrom.labels }, topologyKey: 'kubernetes.io/hostname' }
+  const apart = (topologyKey: string) => ({ labelSelector: { matchLabels: apartFrom }, topologyKey })
   return {
     ...(site !== null && { nodeSelector: { [siteLabel]: zones.get(site) ?? site } }),
     affinity: {
-      podAntiAffinity: apartFrom.isRequired
-        ? { requiredDuringSchedulingIgnoredDuringExecution: [apart] }
-        : { preferredDuringSchedulingIgnoredDuringExecution: [{ weight: 100, podAffinityTerm: apart }] },
+      podAntiAffinity: {
+        requiredDuringSchedulingIgnoredDuringExecution: [apart('kubernetes.io/hostname')],
+        // With another label for sites, a site may have several zones.
+        preferredDuringSchedulingIgnoredDuringExecution: [
+          { weight: 100, podAffinityTerm: apart('topology.kubernetes.io/zone') },
+        ],
+      },
     },
     automountServiceAccountToken: false,
     // A Service named `baton` would set variables that begin with BATON_.
@@ -180,9 +187,7 @@ function podSpec(workload: Workload, { siteLabel, zones, authorityCa }: Placemen
     terminationGracePeriodSeconds: workload.stopSeconds,
     securityContext: {
       runAsNonRoot: true,
-      runAsUser: USER,
-      runAsGroup: USER,
-      fsGroup: USER,
+      ...(isUserAssigned !== true && { runAsUser: USER, runAsGroup: USER, fsGroup: USER }),
       // Otherwise each start would open every file of the volume to the group, also keys.
       fsGroupChangePolicy: 'OnRootMismatch',
       seccompProfile: { type: 'RuntimeDefault' },

@@ -4,7 +4,7 @@ import { execFile } from 'node:child_process'
 import { BatonError, commandCode } from '@baton/shared/base/errors'
 import { parseJson } from '@baton/shared/base/json-text'
 import { z } from 'zod'
-import { API_PORT, CONTAINER, LABEL, PREPARE_CONTAINER } from '../kubernetes/labels.ts'
+import { API_PORT, CONTAINER, LABEL, PREPARE_CONTAINER, WRITTEN_BY } from '../kubernetes/labels.ts'
 import { canStopSchema, type ToldCanStop } from './ask-can-stop.ts'
 import type { Fleet, Seen } from './fleet.ts'
 import { stopped } from './roll.ts'
@@ -15,6 +15,7 @@ export interface PodsOptions {
   readonly context: string | null
   /** Null: each node keeps the image of its StatefulSet. */
   readonly image: string | null
+  readonly warn?: (text: string) => void
 }
 
 const KUBECTL_MS = 30_000
@@ -22,11 +23,16 @@ const OUTPUT_BYTES_MAX = 64 * 1024 * 1024
 /** A pod that is lost has nothing to wait for. */
 const LOST_GRACE_SECONDS = 30
 
+/** A pod stays ready with these alerts, but a restart that causes one must not go on to the next node. */
+const WITHOUT_QUORUM = ['no-quorum', 'cut-off', 'side-lost']
+
 const name = z.string().regex(/^[a-z0-9][a-z0-9.-]*$/)
 const metadata = z.object({
   name,
   uid: z.string(),
   labels: z.record(z.string(), z.string()),
+  annotations: z.record(z.string(), z.string()).default({}),
+  generation: z.number().optional(),
   deletionTimestamp: z.string().optional(),
 })
 const containerStatus = z.object({
@@ -60,8 +66,14 @@ const setSchema = z.object({
   kind: z.literal('StatefulSet'),
   metadata,
   spec: z.object({
-    template: z.object({ spec: z.object({ initContainers: z.array(z.object({ name: z.string() })).default([]) }) }),
+    template: z.object({
+      spec: z.object({
+        initContainers: z.array(z.object({ name: z.string() })).default([]),
+        containers: z.array(z.object({ name: z.string(), image: z.string().optional() })),
+      }),
+    }),
   }),
+  status: z.object({ observedGeneration: z.number().optional(), updateRevision: z.string().optional() }).default({}),
 })
 const listSchema = z.object({ items: z.array(z.discriminatedUnion('kind', [podSchema, setSchema])) })
 type Pod = z.output<typeof podSchema>
@@ -72,6 +84,8 @@ interface Place {
   /** Those with the image of Baton. An operator may have added others. */
   readonly containers: readonly string[]
   readonly pod: Pod | undefined
+  /** That of the StatefulSet, if the pod was made from its present template. Admission may have changed the text in the pod. */
+  readonly image: string | undefined
 }
 
 export class Pods implements Fleet {
@@ -97,7 +111,7 @@ export class Pods implements Fleet {
     }
     this.#places = this.#placesIn(listed.text)
     return new Map(
-      await Promise.all([...this.#places].map(async ([node, { pod }]) => [node, await this.#see(node, pod)] as const)),
+      await Promise.all([...this.#places].map(async ([node, place]) => [node, await this.#see(node, place)] as const)),
     )
   }
 
@@ -152,17 +166,26 @@ export class Pods implements Fleet {
         remedy: 'check the name of the cluster, --namespace and --context',
       })
     }
+    if (this.#places.size === 0 && sets.some(({ metadata }) => !(WRITTEN_BY in metadata.annotations))) {
+      this.#options.warn?.(
+        `the manifests of ${cluster} are from Baton 0.4.0: a drain may take a second node, and waits while other members are down. Write them again with baton kubernetes write, and apply them`,
+      )
+    }
     return new Map(
-      sets.map(({ metadata: { name: set, labels }, spec }) => {
+      sets.map(({ metadata: { name: set, labels, generation }, spec, status }) => {
         const pod = items.find((item): item is Pod => item.kind === 'Pod' && item.metadata.name === `${set}-0`)
         const prepares = spec.template.spec.initContainers.some((one) => one.name === PREPARE_CONTAINER)
         const containers = prepares ? [CONTAINER, PREPARE_CONTAINER] : [CONTAINER]
-        return [labels[LABEL.node] ?? set, { set, containers, pod }] as const
+        const isCurrent =
+          status.observedGeneration === generation &&
+          pod?.metadata.labels['controller-revision-hash'] === (status.updateRevision ?? null)
+        const image = isCurrent ? spec.template.spec.containers.find((one) => one.name === CONTAINER)?.image : undefined
+        return [labels[LABEL.node] ?? set, { set, containers, pod, image }] as const
       }),
     )
   }
 
-  async #see(node: string, pod: Pod | undefined): Promise<Seen> {
+  async #see(node: string, { pod, image }: Place): Promise<Seen> {
     if (pod === undefined) return { kind: 'silent', problem: 'it has no pod' }
     const { name, uid, deletionTimestamp } = pod.metadata
     const container = pod.spec.containers.find((one) => one.name === CONTAINER)
@@ -182,14 +205,17 @@ export class Pods implements Fleet {
     const told = parseJson(canStopSchema, answer.text, commandCode('ROLL_STOPPED'), `the answer of the pod ${name}`)
     if (!told.ok) return silent(told.why)
     this.#told.set(node, told.value)
-    const problem = isReady(pod) ? null : `the pod ${name} is not ready`
+    const alert = told.value.alerts?.find((code) => WITHOUT_QUORUM.includes(code))
+    const problem = !isReady(pod) ? `the pod ${name} is not ready` : alert === undefined ? null : `it reports ${alert}`
+    // Admission may also add the digest to the image of the StatefulSet.
+    const [has, wanted] = [image ?? container.image, this.#options.image]
     const startedAt = Date.parse(state.running.startedAt)
     return {
       kind: 'running',
       role: told.value.role,
       process,
       startedAt,
-      version: container.image,
+      version: wanted !== null && has.startsWith(`${wanted}@`) ? wanted : has,
       problem,
       alerts: told.value.alerts,
     }
