@@ -87,3 +87,8 @@ test('[SH7] only a node with a share is confined, and a layout that cannot be is
     /can read the share.*own folder.*apart/,
   )
 })
+
+test('[SH7] the variables after `env` reach the confined daemon on a host without that program', () => {
+  const [program, ...args] = confiningCommand(host().node)
+  expect(String(spawnSync(program, [...args, '/no/env', 'NAME=a=b', 'sh', '-c', 'echo $NAME']).stdout)).toBe('a=b\n')
+})

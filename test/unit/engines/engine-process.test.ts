@@ -105,11 +105,12 @@ test('[HO3] an engine starts and stops although its pid file cannot be written',
   expect(await toldOf('sleep', '60')).toEqual(['started'])
 })
 
-test('the variables after `env` reach the daemon on a host without that program', () => {
+test('the variables after `env` reach the daemon on a host without that program', async () => {
   const script = 'console.log(process.env.OPTION.replace("a=", ""))'
   expect(() =>
     checkProgram('/no/env', ['OPTION=a=--priv_validator_laddr', process.execPath, '-e', script, '--']),
   ).not.toThrow()
+  expect(await toldOf('/no/env', 'OPTION=a', 'sleep', '60')).toEqual(['started'])
 })
 
 test.each([

@@ -1,7 +1,7 @@
 /** `baton kubernetes prepare`: the init container of a validator's pod, whose image has no shell and no `cp`. */
 
-import { cpSync, existsSync, readdirSync } from 'node:fs'
-import { join } from 'node:path'
+import { cpSync, existsSync, globSync, readdirSync, rmSync } from 'node:fs'
+import { dirname, join } from 'node:path'
 import { BatonError } from '@baton/shared/base/errors'
 import { COSMOVISOR_SEED } from '../../operator/kubernetes/node-files.ts'
 import { reasonOf } from '../../platform/files/file-error.ts'
@@ -28,16 +28,16 @@ export function prepare(from: string, home: string): void {
 
 /** Programs follow the image. The link `current`, and programs that the image no longer has, stay in the volume. @throws BatonError STORAGE_FAILED */
 export function copyPrograms(from: string, to: string): void {
-  for (const part of ['genesis', 'upgrades'].filter((name) => existsSync(join(from, name)))) {
+  for (const path of globSync('{genesis,upgrades/*}/*/*', { cwd: from })) {
+    const target = join(to, path)
+    makeFolder(dirname(target), 0o700)
     try {
-      cpSync(join(from, part), join(to, part), { recursive: true, dereference: true })
+      // The earlier copy has the mode of the image, which may be read-only.
+      rmSync(target, { recursive: true, force: true })
+      cpSync(join(from, path), target, { recursive: true, dereference: true })
     } catch (error) {
-      throw new BatonError(
-        'STORAGE_FAILED',
-        `${join(from, part)} cannot be copied into the volume: ${reasonOf(error)}`,
-        { cause: error },
-      )
+      throw new BatonError('STORAGE_FAILED', `${target} cannot be written: ${reasonOf(error)}`, { cause: error })
     }
-    printLines(`wrote ${join(to, part)}`)
+    printLines(`wrote ${target}`)
   }
 }

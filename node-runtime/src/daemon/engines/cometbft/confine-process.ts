@@ -7,6 +7,7 @@ import { closeSync, existsSync, fstatSync, openSync, readdirSync, realpathSync, 
 import { basename, dirname, join, sep } from 'node:path'
 import { getSystemErrorName } from 'node:util'
 import { loadKoffi, NO_KOFFI } from '../../../platform/program/koffi.ts'
+import { withoutEnv } from './env-prefix.ts'
 
 export interface Confinement {
   /** The files and folders that the daemon can neither read nor change. They need not exist yet. */
@@ -31,13 +32,17 @@ const OF_FILES = ACCESS.execute | ACCESS.write | ACCESS.read | ACCESS.truncate
 const koffi = loadKoffi() ?? fail(NO_KOFFI)
 const libc = koffi.load(null)
 const errorName = () => getSystemErrorName(-koffi.errno())
-const [rules, ...command] = process.argv.slice(2)
+const setenv = libc.func('int setenv(const char *, const char *, int)')
+const [rules, first, ...words] = process.argv.slice(2)
 confine(JSON.parse(rules!))
-if (command.length > 0) {
+if (first !== undefined) {
+  // Set them only now: a variable such as LD_LIBRARY_PATH may name a folder that the daemon can write.
+  const { variables, program, args } = withoutEnv(first, words)
+  for (const [name, value] of Object.entries(variables)) setenv(name, value, 1)
   // Node has marked the standard streams to be closed.
   for (const stream of [0, 1, 2]) libc.func('int fcntl(int, int, int)')(stream, F_SETFD, 0)
-  libc.func('int execvp(const char *, const char **)')(command[0], [...command, null])
-  fail(`${command[0]} cannot be started: ${errorName()}`)
+  libc.func('int execvp(const char *, const char **)')(program, [program, ...args, null])
+  fail(`${program} cannot be started: ${errorName()}`)
 }
 
 /** Landlock can only allow. So this allows everything beside the path from the root to each hidden file. */
@@ -79,8 +84,7 @@ function confine({ home, sockets, temporary, ...named }: Confinement): void {
   allow(sockets, ACCESS.makeSocket)
   allow(temporary, all & ~(ACCESS.execute | ACCESS.read | ACCESS.list))
   // The daemon must also read its temporary files.
-  if (hasHidden(realPath(temporary)) !== undefined)
-    libc.func('int setenv(const char *, const char *, int)')('TMPDIR', home, 1)
+  if (hasHidden(realPath(temporary)) !== undefined) setenv('TMPDIR', home, 1)
   checked(libc.func('int prctl(int, long, long, long, long)')(PR_SET_NO_NEW_PRIVS, 1, 0, 0, 0))
   // This restricts only the calling thread, which is the one that `execvp` keeps.
   checked(syscall(RESTRICT_SELF, ruleset, 0, 0, 0))

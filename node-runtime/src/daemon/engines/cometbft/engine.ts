@@ -147,12 +147,11 @@ export class CometbftEngine implements Omit<ChainEngine, 'heldBack'> {
     keepSignState(homeAt(config.home))
     // Remove these variables, because CometBFT prefers them to `--home`.
     const { CMTHOME: _, TMHOME: __, ...environment } = process.env
-    const { variables, program, args } = withoutEnv(config.program, startArguments(config))
     this.#process = new EngineProcess({
-      program,
-      name: program,
-      args: [...args, '--priv_validator_laddr', `unix://${socket}`, NO_DOUBLE_SIGN_CHECK],
-      environment: { ...environment, ...variables },
+      program: config.program,
+      name: programOf(config),
+      args: [...startArguments(config), '--priv_validator_laddr', `unix://${socket}`, NO_DOUBLE_SIGN_CHECK],
+      environment,
       ...(ports.launcher && { launcher: ports.launcher }),
       ...engineProcessOf(dataFolder),
       // CometBFT leaves its socket file behind, and does not start while that file exists.

@@ -4,6 +4,7 @@ import { setTimeout as sleep } from 'node:timers/promises'
 import { notePid } from '../../../platform/program/pid-file.ts'
 import { commandLine, processesWhere } from '../../../platform/program/process-of.ts'
 import { watchLastLine } from '../last-line.ts'
+import { withoutEnv } from './env-prefix.ts'
 import type { StopFile } from './stop-file.ts'
 
 export interface ProcessPorts {
@@ -118,7 +119,11 @@ export class EngineProcess {
     try {
       prepare()
       const [first, ...words] = [...launcher, program, ...args]
-      return spawn(first!, words, { env: environment, stdio: ['ignore', 'pipe', 'pipe'] })
+      const command = withoutEnv(first!, words)
+      return spawn(command.program, command.args, {
+        env: { ...environment, ...command.variables },
+        stdio: ['ignore', 'pipe', 'pipe'],
+      })
     } catch (error) {
       this.#startLater(this.#cannotStart(error as Error))
       return null
