@@ -153,7 +153,11 @@ class PodRun {
         if ((failures === 0 || failures >= settings.failureThreshold) && (await result(failures === 0)) === true) return
       }
     }
-    const kill = () => child.kill('SIGKILL')
+    const kill = () => {
+      // `--kill-child` does not reach a process that has changed its user.
+      if (runs() && !child.killed && this.#pid() > 0) process.kill(this.#pid(), 'SIGKILL')
+      return child.kill('SIGKILL')
+    }
     await report(false)
     void probe(container.startupProbe, (isGood) => isGood || kill()).then(() => {
       void probe(container.livenessProbe, (isGood) => !isGood && kill())

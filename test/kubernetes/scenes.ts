@@ -9,7 +9,7 @@ import { generateKeyPair } from '@baton/shared/base/crypto/keys'
 import { BatonClient } from '../../node-runtime/src/client/baton-client.ts'
 import { signPut } from '../../node-runtime/src/client/sign.ts'
 import { VERSION } from '../../node-runtime/src/platform/program/version.ts'
-import { api, type Resource, startKubernetes } from './api-server.ts'
+import { api, type Resource, startKubernetes, watch } from './api-server.ts'
 import { startChain } from './chain.ts'
 import { commandOf, unpackImages } from './images.ts'
 import { Kubelet } from './kubelet.ts'
@@ -213,16 +213,17 @@ describe('a member with its own control plane, under an assigned user', () => {
       const { syncSet } = await ask(master, '/v1/status')
       const both = (await pods('baton')).filter(({ metadata }) => syncSet.includes(metadata.labels['baton/node']))
       assert.equal(both.length, 2)
-      await type('kubectl delete pod --wait=false --namespace baton', ...both.map(({ metadata }) => metadata.name))
+      // A pod may be replaced between two looks, so follow every change.
+      const running = new Set<string>()
       let leastRunning = 3
-      await until('both pods are replaced', async () => {
-        const now = await pods('baton')
-        leastRunning = Math.min(
-          leastRunning,
-          now.filter(({ status }) => status.containerStatuses?.[0].state.running).length,
-        )
-        return now.every(({ metadata }) => metadata.deletionTimestamp === undefined)
+      await watch('/api/v1/namespaces/baton/pods', ({ metadata: { uid, labels }, status }, isDeleted) => {
+        if (!isDeleted && labels['baton/node'] && status.containerStatuses?.[0].state.running) running.add(uid)
+        else if (running.delete(uid)) leastRunning = Math.min(leastRunning, running.size)
       })
+      await type('kubectl delete pod --wait=false --namespace baton', ...both.map(({ metadata }) => metadata.name))
+      await until('both pods are replaced', async () =>
+        (await pods('baton')).every(({ metadata }) => metadata.deletionTimestamp === undefined),
+      )
       assert.equal(leastRunning, 2)
     },
   )
