@@ -1,6 +1,6 @@
 /** Times the same transactions in this checkout and in the last release, in turns: records of the built-in ledger, and calls of the sample module. */
 import { join } from 'node:path'
-import type { OwnedAction } from '@baton/shared/core/chain/types'
+import type { OwnedAction } from '@baton/shared/core/chain/transactions/actions'
 import { ROOT } from '../../node-runtime/scripts/bundle.ts'
 import { generateKeyPair, ownAction } from '../../node-runtime/src/client/index.ts'
 import { readModuleFile } from '../../node-runtime/src/daemon/chain/application/module-file.ts'
