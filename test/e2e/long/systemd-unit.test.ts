@@ -23,10 +23,10 @@ function run(command: string, ...options: string[]): { readonly status: number |
   return { status, said: `${stdout}${stderr}` }
 }
 
-/** @returns the path of the unit, whose program exists on this host */
+/** @returns the path of the unit */
 function written(name: string, text: string): string {
   const file = join(folder, `${name}.service`)
-  writeFileSync(file, text.replace('ExecStart=baton ', `ExecStart=${process.execPath} `))
+  writeFileSync(file, text)
   return file
 }
 

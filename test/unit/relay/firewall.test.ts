@@ -104,7 +104,7 @@ test('[RL7] the folder of a relay has genesis and a unit, and an address with ot
   await write('0.0.0.0:7400')
   expect(readFileSync(join(folder, 'relay/genesis.json'))).toEqual(readFileSync(genesisFile))
   expect(readFileSync(join(folder, 'relay/baton-relay.service'), 'utf8')).toMatch(
-    /^ExecStart=baton relay run .* --listen 0.0.0.0:7400$/m,
+    /^ExecStart=\/bin\/sh -c 'exec baton relay run .* --listen 0.0.0.0:7400'$/m,
   )
 })
 

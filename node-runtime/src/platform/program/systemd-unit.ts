@@ -5,7 +5,7 @@ export interface UnitOptions {
   readonly name: string
   readonly user: string
   readonly description: string
-  /** Command line. systemd looks for a program without a path in /usr/local/bin and /usr/bin. */
+  /** Command line for the shell, without single quotes. A program without a path must be in /usr/local/bin or /usr/bin. */
   readonly start: string
   /** Absolute, below /var/lib. The only folder that the service may write to. */
   readonly folder: string
@@ -36,7 +36,7 @@ export function systemdUnit(network: string, node: string): string {
 /** The unit of the deb and the rpm. It runs the one node whose folder is under /var/lib/baton, and gives that folder to its user at the first start. */
 export function packagedUnit(): string {
   const needs = `${STATE}baton/*/baton.toml`
-  const start = `/bin/sh -c 'exec /usr/bin/baton run --config ${needs}'`
+  const start = `/usr/bin/baton run --config ${needs}`
   return unitText({ ...NODE, description: 'Baton node', start, folder: `${STATE}baton`, needs })
 }
 
@@ -114,7 +114,9 @@ StartLimitIntervalSec=0
 [Service]
 Type=exec
 User=${user}
-ExecStart=${start}${start.startsWith('/bin/sh ') ? `\nSyslogIdentifier=${name}` : ''}
+# Through a shell: SELinux would leave a script below a lib folder in the domain of systemd, where Node cannot run.
+ExecStart=/bin/sh -c 'exec ${start}'
+SyslogIdentifier=${name}
 # Reads certificates and tokens at once.
 ExecReload=/bin/sh -c 'kill -HUP $MAINPID'
 # Wait for a port or an address that is not free yet, however long it takes.
