@@ -2,7 +2,7 @@
 
 import { BatonError } from '@baton/shared/base/errors'
 import { explainIssues } from '@baton/shared/base/json-text'
-import { limitInException } from '@baton/shared/base/platform-limit'
+import { limitInException, outageInException } from '@baton/shared/base/platform-limit'
 import { forGenerators } from '@baton/shared/wire/generated-clients'
 import { httpDisagreement } from '@baton/shared/wire/http'
 import { OpenAPIHono } from '@hono/zod-openapi'
@@ -29,8 +29,8 @@ export function createApp(): OpenAPIHono<AppContext> {
   app.onError((error) => {
     if (error instanceof BatonError) return answerOf(error)
     if (error instanceof HTTPException) return errorAnswer('BAD_REQUEST', error.message)
-    const limit = limitInException(error)
-    if (limit !== null) return answerOf(limit)
+    const ofPlatform = limitInException(error) ?? outageInException(error)
+    if (ofPlatform !== null) return answerOf(ofPlatform)
     console.error('request failed', error)
     return errorAnswer('INTERNAL', 'the request failed because of an internal error: see the log of the Worker')
   })

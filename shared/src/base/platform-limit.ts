@@ -39,6 +39,19 @@ export function limitInException(exception: unknown): BatonError | null {
   return message.includes(SPENDING_CAP) ? spendingLimit('Durable Objects') : null
 }
 
+/**
+ * CP11: null unless the exception of a call to a Durable Object is the platform's. Cloudflare marks resets and overload. For a while after a deploy,
+ * an object may also lack a method that the new Worker calls.
+ */
+export function outageInException(exception: unknown): BatonError | null {
+  const { retryable, overloaded, message } = Object(exception)
+  const isOlder = /RPC receiver does not implement/.test(message)
+  if (retryable !== true && overloaded !== true && !isOlder) return null
+  const what = isOlder ? 'still runs an earlier version' : overloaded ? 'is overloaded' : 'was reset or out of reach'
+  const remedy = 'the outcome is unknown: look at the state, and retry. If this lasts, run `baton control-plane check`'
+  return new BatonError('UNREACHABLE', `a Durable Object of the control plane ${what}: ${message}`, { remedy })
+}
+
 function notLetThrough(means: string): BatonError {
   const message = `Cloudflare has stopped the request with ${means}; switch that off for this host name`
   const remedy =

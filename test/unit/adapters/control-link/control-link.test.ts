@@ -267,6 +267,24 @@ describe('the link to the authority', () => {
     ])
   })
 
+  test('[CP11] a reset of the authority is no refusal, unless it lasts', async () => {
+    const authority = await startAuthority()
+    const outage = { status: 503, body: { error: 'UNREACHABLE', message: 'it was reset' } }
+    authority.refuseUpgrade = outage
+    const { link, events } = startLink(authority)
+    await untilTrue('tried', () => authority.upgrades() >= 2)
+    authority.refuseUpgrade = null
+    await untilTrue('up', () => link.connected)
+    expect(events).toEqual([
+      ['down', 'HTTP status 503: it was reset'],
+      ['up', expect.anything()],
+    ])
+    authority.refuseUpgrade = outage
+    const later = startLink(authority)
+    await untilTrue('refused', () => later.events.length === 2)
+    expect(later.events[1]).toEqual(['refused', 'UNREACHABLE', 'it was reset'])
+  })
+
   test('an unreachable authority is reported once, however often the link retries', async () => {
     const authority = await startAuthority()
     authority.refuseUpgrade = { status: 503, body: {} }

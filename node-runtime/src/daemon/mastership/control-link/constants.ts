@@ -9,6 +9,8 @@ export const REQUEST_MS = 2_000
 export const SESSION_UNANSWERED_MS = 3_000
 /** Pauses between sessions. They double between these limits, each ± half, because a deploy drops the sessions of all nodes at once. */
 export const RECONNECT = { firstMs: 50, mostMs: 2_000 } as const
+/** CP11: so many sessions in a row may fail with a reset or an overload before that is reported like a refusal. */
+export const OUTAGE_ATTEMPTS = 5
 /** Pauses between unanswered requests over HTTP. They double between these limits, each ± half. */
 export const ASK_AGAIN = { firstMs: 250, mostMs: 3_000 } as const
 /** Bytes queued on a session before it is dropped. */

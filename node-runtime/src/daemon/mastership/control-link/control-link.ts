@@ -15,7 +15,7 @@ import type {
 } from '@baton/shared/wire/control-link'
 import { RoundTrip } from '../../../platform/round-trip.ts'
 import { Awaited } from './awaited.ts'
-import { RECONNECT, REQUEST_MS, SESSION_UNANSWERED_MS } from './constants.ts'
+import { OUTAGE_ATTEMPTS, RECONNECT, REQUEST_MS, SESSION_UNANSWERED_MS } from './constants.ts'
 import { refusal, unreachable } from './http-answer.ts'
 import { HttpMasters, postSigned, Silence } from './over-http.ts'
 import { Session, type SessionFrame, type SessionIdentity, type Welcome } from './session.ts'
@@ -150,7 +150,8 @@ class WebSocketControlLink implements ControlLink {
       onWelcome: (...welcomed) => this.#welcomed(...welcomed),
       onFrame: (frame) => this.#take(frame),
       onTime: (theirs) => this.#options.onTime?.(theirs),
-      onRefused: (code, why) => {
+      onRefused: (code, why, isOutage) => {
+        if (isOutage && this.#failures < OUTAGE_ATTEMPTS) return
         refused = true
         handler.onRefused(code, why)
       },

@@ -10,7 +10,7 @@ import { signStatement } from '@baton/shared/trust/statements'
 import { CONTROL_PROTOCOL, type FromAuthority } from '@baton/shared/wire/control'
 import { parseFromAuthority } from '@baton/shared/wire/control-schemas'
 import { agreedVersion, disagreement, type ProtocolRange } from '@baton/shared/wire/versions'
-import { WebSocket } from 'ws'
+import { type ClientOptions, WebSocket } from 'ws'
 import { unusedProxy } from '../../../platform/http/forward-proxy/proxy-for.ts'
 import { tunnelAgent } from '../../../platform/http/forward-proxy/tunnel-agent.ts'
 import { jsonOf } from '../../../platform/http/http-exchange.ts'
@@ -40,9 +40,22 @@ export interface SessionHandler {
   onFrame(frame: SessionFrame): void
   /** The control plane's time, to the second, from its answer to the upgrade. At that point nothing is authenticated. */
   onTime(theirs: UnixMs): void
-  onRefused(code: string, why: string): void
+  /** @param isOutage the Worker could not reach the authority */
+  onRefused(code: string, why: string, isOutage?: boolean): void
   /** Called once, as the last call. */
   onEnd(why: string): void
+}
+
+export function controlSocket(url: string, more: ClientOptions = {}): WebSocket {
+  const agent = tunnelAgent(url)
+  return new WebSocket(url, {
+    ...(agent === undefined ? { lookup } : { agent }),
+    headers: USER_AGENT,
+    perMessageDeflate: false,
+    maxPayload: LIMITS.controlFrameBytes,
+    followRedirects: false,
+    ...more,
+  })
 }
 
 export class Session {
@@ -57,17 +70,10 @@ export class Session {
   #ended = false
 
   constructor(url: string, identity: SessionIdentity, handler: SessionHandler) {
-    const agent = tunnelAgent(url)
     this.#identity = identity
     this.#handler = handler
     this.#deadline = setTimeout(() => this.end(`no welcome within ${HANDSHAKE_MS} ms${unusedProxy(url)}`), HANDSHAKE_MS)
-    this.#webSocket = new WebSocket(url, {
-      ...(agent === undefined ? { lookup } : { agent }),
-      headers: USER_AGENT,
-      perMessageDeflate: false,
-      maxPayload: LIMITS.controlFrameBytes,
-      followRedirects: false,
-    })
+    this.#webSocket = controlSocket(url)
     this.#webSocket.on('message', (data, isBinary) => this.#receive(isBinary ? null : String(data)))
     this.#webSocket.on('upgrade', ({ headers, socket }) => {
       this.#socket = socket
@@ -176,7 +182,8 @@ export class Session {
   async #notUpgraded(response: IncomingMessage): Promise<void> {
     const refusal = refusalIn(await jsonOf(response, LIMITS.controlFrameBytes))
     if (this.#ended) return
-    if (refusal !== null) this.#handler.onRefused(refusal.code, refusal.why)
+    const isOutage = response.statusCode === 503 && refusal?.code === 'UNREACHABLE'
+    if (refusal !== null) this.#handler.onRefused(refusal.code, refusal.why, isOutage)
     this.end(`HTTP status ${response.statusCode}${refusal === null ? '' : `: ${refusal.why}`}`)
   }
 }
