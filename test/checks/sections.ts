@@ -172,7 +172,16 @@ function fullParts(): readonly Part[] {
       name: 'manual',
       needs: ['curl', 'promtool', 'systemd-analyze', 'java', 'python-cryptography'],
       commands: ['node test/monitoring/promtool.ts'],
-      files: long('manual', 'firewalls', 'one-machine', 'samples', 'systemd-unit', 'control-plane', 'jurisdiction'),
+      files: long(
+        'manual',
+        'firewalls',
+        'one-machine',
+        'samples',
+        'systemd-unit',
+        'control-plane',
+        'jurisdiction',
+        'deployment-trial',
+      ),
     },
     {
       name: 'release',

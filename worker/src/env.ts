@@ -28,6 +28,8 @@ export interface Env {
   readonly AUTHORITY_CHANGES?: string
   readonly LOCATION_HINT?: string
   readonly JURISDICTION?: string
+  /** The JURISDICTION of the first deploy, or `none` (CP8). */
+  readonly FIRST_JURISDICTION?: string
   readonly CLUSTER_AUTHORITY: DurableObjectNamespace<ClusterAuthority>
   readonly NETWORK_DIRECTORY: DurableObjectNamespace<NetworkDirectory>
 }

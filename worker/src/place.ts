@@ -2,6 +2,7 @@
  * The only access to the Durable Objects. The first access to an object fixes its location. Its jurisdiction is part of its id: in another one, the same
  * name is another object.
  */
+import { JURISDICTIONS, LOCATION_HINTS } from '@baton/shared/base/cloudflare-places'
 import { messageOf } from '@baton/shared/base/errors'
 import type { ClusterId, NetworkId } from '@baton/shared/base/ids'
 import type { Env } from './env.ts'
@@ -23,13 +24,9 @@ export function networkDirectory(env: Env, network: NetworkId): DirectoryApi {
   return within(env, env.NETWORK_DIRECTORY).getByName(network, hint(env)) as unknown as DirectoryApi
 }
 
-/** Empty: none. */
-const JURISDICTIONS = ['', 'eu', 'us', 'fedramp', 'fedramp-high']
-const LOCATION_HINTS = ['wnam', 'enam', 'sam', 'weur', 'eeur', 'apac', 'apac-ne', 'apac-se', 'oc', 'afr', 'me']
-
-/** The other values of JURISDICTION that this platform takes. workerd has none. */
+/** The other values of JURISDICTION that this platform takes; empty stands for none. workerd takes no other. */
 export function otherJurisdictions(env: Env): readonly string[] {
-  const others = JURISDICTIONS.filter((one) => one !== (env.JURISDICTION ?? ''))
+  const others = ['', ...JURISDICTIONS].filter((one) => one !== (env.JURISDICTION ?? ''))
   return others.filter((one) => whyNoJurisdiction({ ...env, JURISDICTION: one }) === null)
 }
 

@@ -19,6 +19,10 @@ export const RELATIONS: Readonly<Record<string, readonly Relation[]>> = {
     { option: '--at', beside: '--cancel' },
   ],
   drill: ['--out', '--hold', '--stop', '--start', '--despite'].map((option) => ({ option, beside: '--finish' })),
+  'control-plane check': [
+    { option: '--genesis', beside: '--trial' },
+    ...['--location', '--jurisdiction', '--preset', '--yes'].map((option) => ({ option, without: '--trial' })),
+  ],
   'node revoke': [
     { option: '--key', beside: '--join-token', isRefused: true },
     { option: '--certificate', beside: '--join-token', isRefused: true },

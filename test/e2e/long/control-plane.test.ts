@@ -19,6 +19,7 @@ import { AUTHORITY, C1, GENESIS, NETWORK } from '../../support/samples/fixed-net
 const ROOT = join(import.meta.dirname, '../../..')
 const WRANGLER = join(ROOT, 'node_modules/wrangler/bin/wrangler.js')
 const BATON = join(ROOT, 'node-runtime/src/cli/main.ts')
+const SECRETS = ['--secrets-file', '../authority/secrets.key.json']
 const START_MS_MAX = 60_000
 const run = promisify(execFile)
 
@@ -35,8 +36,8 @@ afterAll(async () => {
 test('[CP1] wrangler takes the written folder as it is, for 4, 16 and 64 members', async () => {
   for (const members of [4, 16, 64]) {
     const controlPlane = join(await network(members), 'control-plane')
-    const { stdout } = await run(process.execPath, [WRANGLER, 'deploy', '--dry-run'], { cwd: controlPlane })
-    expect(stdout).toContain('NETWORK_DIRECTORY')
+    const { stdout } = await run(process.execPath, [WRANGLER, 'deploy', '--dry-run', ...SECRETS], { cwd: controlPlane })
+    expect(stdout).toMatch(/NETWORK_DIRECTORY.*AUTHORITY_KEY/s)
   }
 })
 

@@ -156,13 +156,36 @@ describe('baton network init', { timeout: TIMEOUT_MS }, () => {
   const init = (...args: string[]) =>
     runBaton(['network', 'init', '--authority-url', 'https://baton.example', ...args], { cwd: folder })
 
+  it('[CP1, CP10] writes the place and the secret for one deploy, and so does control-plane write', async () => {
+    const where = ['--location', 'weur', '--jurisdiction', 'eu']
+    const made = await init('--network', 'trade', '--out', 'net', '--nodes-per-cluster', '1', ...where)
+    const write = (...more: string[]) => runBaton(['control-plane', 'write', 'plane', ...more], { cwd: folder })
+    const from = ['--genesis', 'net/genesis.json', '--authority-url', 'https://baton.example']
+    const written = await write(...from, ...where, '--authority-key', 'net/authority/authority.key.json')
+    expect(made.stderr + written.stderr).toBe('')
+    expect(made.stdout + written.stdout).not.toContain('LOCATION_HINT')
+    expect(written.stdout).toContain('npx wrangler deploy --secrets-file secrets.key.json')
+    const read = (path: string) => readFileSync(join(folder, path), 'utf8')
+    for (const plane of ['net/control-plane', 'plane'])
+      expect(read(`${plane}/wrangler.toml`)).toMatch(
+        /^LOCATION_HINT = "weur"\nJURISDICTION = "eu"\n.*\nFIRST_JURISDICTION = "eu"$/m,
+      )
+    for (const secrets of ['net/authority/secrets.key.json', 'plane/secrets.key.json']) {
+      expect(JSON.parse(read(secrets))).toEqual({ AUTHORITY_KEY: read('net/authority/authority.key.json') })
+      expect(statSync(join(folder, secrets)).mode & 0o777).toBe(0o600)
+    }
+    expect((await write('--location', 'enam')).stderr).toContain('does not have LOCATION_HINT = "enam"')
+    expect((await write('--location', 'europe')).stderr).toContain('weur')
+  })
+
   it('[CLI4] prints the next steps as commands that can be copied', async () => {
     const { status, stdout, stderr } = await init('--network', 'trade', '--out', 'net', '--nodes-per-cluster', '2')
     expect({ status, stderr }).toEqual({ status: 0, stderr: '' })
     expect(stdout).toContain('Network trade: 4 clusters, 8 nodes, written to net/')
     expect(stdout).toMatch(/^c1 +c1-n1 +x +founder +127\.0\.0\.1:7100 +127\.0\.0\.1:7101$/m)
     expect(stdout).toContain('cd net/control-plane\n')
-    expect(stdout).toContain('npx wrangler secret put AUTHORITY_KEY < ../authority/authority.key.json')
+    expect(stdout).toContain('npx wrangler deploy --secrets-file ../authority/secrets.key.json')
+    expect(stdout).toContain('first set LOCATION_HINT')
     expect(stdout).toContain('--authority-key net/authority/authority.key.json')
     expect(stdout).toContain('baton run --config net/nodes/c1-n1/baton.toml')
     const check = await runBaton(['config', 'check', 'net/nodes/c1-n1/baton.toml'], { cwd: folder })

@@ -6,26 +6,60 @@ import { Ajv } from 'ajv'
 import { parse } from 'smol-toml'
 import { expect, test } from 'vitest'
 import manifest from '../../../node-runtime/package.json' with { type: 'json' }
+import { relayUnit } from '../../../node-runtime/src/daemon/links/relay/server/unit.ts'
 import { hostFindings } from '../../../node-runtime/src/operator/control-plane/check-deployed.ts'
+import { controlPlaneUnit } from '../../../node-runtime/src/operator/control-plane/folder.ts'
 import { GLIBC_MIN, whyNoWorkerd } from '../../../node-runtime/src/operator/control-plane/host-libc.ts'
-import { logsInvocations, wranglerConfig } from '../../../node-runtime/src/operator/control-plane/wrangler-config.ts'
+import { flawsOf, wranglerConfig } from '../../../node-runtime/src/operator/control-plane/wrangler-config.ts'
+import { systemdUnit } from '../../../node-runtime/src/platform/program/systemd-unit.ts'
 import { page } from '../../tidy/markdown.ts'
 import { ROOT } from '../../tidy/source-files.ts'
 
 const read = (path: string) => readFileSync(join(ROOT, path), 'utf8')
 
-test.each([
+const CONFIGS = [
   ['the repository', read('wrangler.toml')],
   ['a new network', wranglerConfig({ network: 'trade', authorityUrl: 'https://baton.example.org' })],
-])("[CP5] the wrangler.toml of %s switches invocation logs off, with keys of wrangler's schema", (_, config) => {
-  const { definitions } = JSON.parse(read('node_modules/wrangler/config-schema.json'))
-  const fits = new Ajv({ strict: false }).compile(definitions.Observability)
-  const { observability } = parse(config)
-  expect(observability).toMatchObject({ logs: { invocation_logs: false } })
-  expect(fits(observability)).toBe(true)
-  expect(fits({ logs: { invocationLogs: false } })).toBe(false)
-  expect(logsInvocations(config)).toBe(false)
-  expect(logsInvocations(config.replace('invocation_logs = false', ''))).toBe(true)
+]
+
+test.each(CONFIGS)(
+  "[CP5] the wrangler.toml of %s switches invocation logs off, with keys of wrangler's schema",
+  (_, config) => {
+    const { definitions } = JSON.parse(read('node_modules/wrangler/config-schema.json'))
+    const fits = new Ajv({ strict: false }).compile(definitions.Observability)
+    const { observability } = parse(config)
+    expect(observability).toMatchObject({ logs: { invocation_logs: false } })
+    expect(fits(observability)).toBe(true)
+    expect(fits({ logs: { invocationLogs: false } })).toBe(false)
+    expect(flawsOf(config)).toEqual([])
+    expect(flawsOf(config.replace('invocation_logs = false', ''))).toEqual([expect.stringContaining('invocation_logs')])
+  },
+)
+
+test.each(CONFIGS)(
+  '[CP1, CP12] the wrangler.toml of %s needs key and paid plan, and updates objects at once',
+  (_, config) => {
+    const fits = new Ajv({ strict: false }).compile(JSON.parse(read('node_modules/wrangler/config-schema.json')))
+    const settings = parse(config)
+    expect(fits(settings), JSON.stringify(fits.errors)).toBe(true)
+    expect(settings).toMatchObject({
+      secrets: { required: expect.arrayContaining(['AUTHORITY_KEY']) },
+      limits: { cpu_ms: 30_000 },
+      durable_objects: { code_update_strategy: { mode: 'immediate' } },
+      vars: { FIRST_JURISDICTION: 'none' },
+    })
+  },
+)
+
+test('[CP8] a new folder for a Worker that exists does not say which jurisdiction was its first', () => {
+  const options = { network: 'trade', authorityUrl: 'https://baton.example.org', name: 'earlier' }
+  expect(parse(wranglerConfig(options)).vars).toEqual({})
+})
+
+test('[CLI4] every unit starts Baton through a shell, by which SELinux lets it leave the domain of systemd', () => {
+  const relay = relayUnit('trade', { host: '::', port: 7400 }, null)
+  for (const unit of [controlPlaneUnit(null), controlPlaneUnit('trade'), systemdUnit('trade', 'c1-n1'), relay])
+    expect(unit).toMatch(/^ExecStart=\/bin\/sh -c 'exec [^']+'\nSyslogIdentifier=baton/m)
 })
 
 test('miniflare is pinned to a stable version', () => {

@@ -43,6 +43,7 @@ describe.each(ANSWERED)('the control plane of version $version', { timeout: 120_
     const before = own()
     const { stdout, stderr } = await runBaton(['control-plane', 'write', folder, '--json'])
     expect(stderr.includes('invocation_logs = false')).toBe(release.version === '0.2.0')
+    expect(stderr).toMatch(/mode = "immediate".*\n.*cpu_ms = 30_000/)
     expect(JSON.parse(stdout), stderr).toEqual({
       folder,
       version: VERSION,

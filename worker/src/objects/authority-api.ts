@@ -13,6 +13,7 @@ import type { ClusterFacts } from '@baton/shared/insight/overview'
 import type { BookTrust } from '@baton/shared/trust/notice-book'
 import type { EventSearch, FoundEvents } from '../adapters/event-search.ts'
 import type { UsageCounts } from '../metrics/usage.ts'
+import type { Running } from '../version.ts'
 
 export type StatementKindOverHttp = 'claim' | 'reshape'
 
@@ -41,6 +42,7 @@ export interface ClusterStatus {
   /** Null until the founder has registered. */
   readonly state: RegistryView | null
   readonly heard: readonly HeardNode[]
+  readonly running?: Running
 }
 
 /** A call that needs an operator role, with the result of the Worker's check (ID7). */

@@ -23,6 +23,7 @@ import { errorAnswer } from '../error-answer.ts'
 import { Usage, type UsageCounts } from '../metrics/usage.ts'
 import { networkDirectory, otherJurisdictions } from '../place.ts'
 import { sourceOf } from '../source.ts'
+import { running } from '../version.ts'
 import { Authority } from './authority/authority.ts'
 import { Notices } from './authority/network/notices.ts'
 import { AUTHORITY_MIGRATIONS } from './authority/schema.ts'
@@ -99,7 +100,8 @@ export class ClusterAuthority extends DurableObject<Env> implements AuthorityApi
   }
 
   async status(cluster: ClusterId): Promise<Result<ClusterStatus>> {
-    return this.#with(cluster, async (authority) => success(await authority.insight.status()))
+    const own = this.#config?.ok === true && { running: running(this.#config.config.authority) }
+    return this.#with(cluster, async (authority) => success({ ...(await authority.insight.status()), ...own }))
   }
 
   async events(cluster: ClusterId, query: EventsQuery, caller: OperatorCall): Promise<Result<readonly ChainedEvent[]>> {

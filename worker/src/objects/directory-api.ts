@@ -10,6 +10,7 @@ import type { LastResult } from '@baton/shared/insight/overview'
 import type { Split } from '@baton/shared/wire/split'
 import type { EventSearch, FoundEvents } from '../adapters/event-search.ts'
 import type { UsageCounts } from '../metrics/usage.ts'
+import type { Running } from '../version.ts'
 import type { UnreadRequest } from './authority-api.ts'
 
 export interface DirectoryEntry {
@@ -31,6 +32,7 @@ export interface DirectoryTable {
   readonly former: readonly DirectoryEntry[]
   /** Number of notices in the directory, changes of the members included (ID8). Callers with another number request the notices. */
   readonly notices: number
+  readonly running?: Running
 }
 
 /** An admitted node, as its authority identifies it. */

@@ -26,6 +26,7 @@ import { durableSql, type Sql } from '../adapters/sql.ts'
 import { type Config, type ConfigResult, type Env, readConfig } from '../env.ts'
 import { Usage, type UsageCounts } from '../metrics/usage.ts'
 import { clusterAuthority, otherDirectories } from '../place.ts'
+import { running } from '../version.ts'
 import { Attempts } from './authority/sessions/attempts.ts'
 import { unreadEvent } from './authority/sessions/identity-events.ts'
 import type { UnreadRequest } from './authority-api.ts'
@@ -64,7 +65,7 @@ export class NetworkDirectory extends DurableObject<Env> implements DirectoryApi
     this.#sql = durableSql(context.storage, this.#usage)
     this.#backstop = new Backstop(context.storage, this.#usage)
     this.#masters = new MasterList(this.#sql)
-    this.#jurisdiction = new Jurisdiction(this.#sql)
+    this.#jurisdiction = new Jurisdiction(this.#sql, env)
     this.#attempts = new Attempts(this.#sql, this.#clock, new EventLog(this.#sql, () => {}))
     void context.blockConcurrencyWhile(async () => {
       migrate(this.#sql, DIRECTORY_MIGRATIONS, Date.now())
@@ -108,7 +109,7 @@ export class NetworkDirectory extends DurableObject<Env> implements DirectoryApi
   async table(known = 0): Promise<Result<DirectoryTable>> {
     return this.#with(async (config) => {
       this.#masters.countOnFrom(known)
-      return success(await this.#table(config))
+      return success({ ...(await this.#table(config)), running: running(config.authority) })
     })
   }
 

@@ -28,7 +28,7 @@ const events = createRoute({
 export function clusterRoutes(app: OpenAPIHono<AppContext>): void {
   app.openapi(status, async (context) => {
     const { cluster, authority } = authorityOf(context, context.req.valid('param'))
-    return context.json(answered(await authority.status(cluster)) as never, 200)
+    return context.json({ running: null, ...answered(await authority.status(cluster)) } as never, 200)
   })
   const operators = app as unknown as OpenAPIHono<OperatorContext>
   operators.openapi(events, async (context) => {

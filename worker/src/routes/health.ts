@@ -4,7 +4,8 @@ import { BatonError } from '@baton/shared/base/errors'
 import type { NetworkId } from '@baton/shared/base/ids'
 import { createRoute, type OpenAPIHono, z } from '@hono/zod-openapi'
 import { type Env, readConfig } from '../env.ts'
-import { networkDirectory, otherJurisdictions } from '../place.ts'
+import { isAnyUsed } from '../objects/directory/jurisdiction.ts'
+import { networkDirectory, otherDirectories, otherJurisdictions } from '../place.ts'
 import { VERSION } from '../version.ts'
 import type { AppContext } from './context.ts'
 import { json } from './responses.ts'
@@ -26,6 +27,10 @@ const health = createRoute({
         version: z.string(),
         authorityKey: z.string(),
         now: z.int(),
+        location: z
+          .string()
+          .nullish()
+          .openapi({ description: 'LOCATION_HINT. Absent if the platform has no locations.' }),
       }),
     ),
     500: json('Not configured', errorSchema),
@@ -39,6 +44,11 @@ let confirmed: string | undefined
 async function whyMoved(env: Env, network: NetworkId): Promise<BatonError | null> {
   const place = `${network}/${env.JURISDICTION ?? ''}`
   if (place === confirmed || otherJurisdictions(env).length === 0) return null
+  // CP10: without a hint, the directory would stay near this caller.
+  if (!env.LOCATION_HINT && !(await isAnyUsed(otherDirectories(env, network)))) {
+    confirmed = place
+    return null
+  }
   const placed = await networkDirectory(env, network)
     .checkPlace()
     .catch(() => null)
@@ -61,6 +71,7 @@ export function healthRoute(app: OpenAPIHono<AppContext>): void {
       version: VERSION,
       authorityKey: authority.publicKey,
       now: Date.now(),
+      ...(otherJurisdictions(context.env).length > 0 && { location: context.env.LOCATION_HINT || null }),
     }
     return context.json(body, 200)
   })

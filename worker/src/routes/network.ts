@@ -72,8 +72,9 @@ export function networkRoutes(app: OpenAPIHono<AppContext>): void {
       table,
       masters: listed,
       former,
+      running = null,
     } = answered(await directoryOf(context, context.req.valid('param').network).table())
-    const body = { version, table, masters: [...listed], ...(former.length > 0 && { former: [...former] }) }
+    const body = { version, table, masters: [...listed], ...(former.length > 0 && { former: [...former] }), running }
     // Covers the whole answer, because an address can change without a new version of the signed table.
     const etag = `"${sha256(toUtf8(JSON.stringify(body)))}"`
     context.header('etag', etag)

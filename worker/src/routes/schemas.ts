@@ -47,6 +47,10 @@ export const signedAnswer = {
   }),
 }
 
+const running = z.object({ version: z.string(), authorityKey: z.string() }).nullable().openapi({
+  description: 'What the Durable Object that has answered runs. Null: a version before 0.5.0.',
+})
+
 export const statusSchema = z
   .object({
     cluster: z.string(),
@@ -59,6 +63,7 @@ export const statusSchema = z
         reportAgeMs: z.number().nullable(),
       }),
     ),
+    running,
   })
   .openapi('ClusterStatus')
 
@@ -79,6 +84,7 @@ export const mastersSchema = z
     table: z.string().openapi({ description: 'The signed master table: a compact JWS.' }),
     masters: z.array(listedMaster),
     former: z.array(listedMaster).optional().openapi({ description: 'The last masters of former members.' }),
+    running,
   })
   .openapi('Masters')
 

@@ -1,4 +1,5 @@
 /** Commands that create a network and its control plane. */
+import { JURISDICTIONS, LOCATION_HINTS } from '@baton/shared/base/cloudflare-places'
 import { type Command, Option, type OptionValues } from 'commander'
 import { list } from '../../platform/program/command-io.ts'
 import { ENGINES } from '../../trial/demo/options.ts'
@@ -80,7 +81,7 @@ function addNetwork(program: Command) {
       list,
     )
     .option('--relays <addresses>', 'host:port of the relays that all nodes use, separated by commas', list)
-  const init = networkTerms(clusterTerms(planned)).option('--json', 'print the result as one JSON object')
+  const init = whereabouts(networkTerms(clusterTerms(planned))).option('--json', 'print the result as one JSON object')
   init.action(lazy(async () => (await import('./network-init.ts')).networkInit))
   const run = network
     .command('run')
@@ -179,25 +180,42 @@ function networkTerms<Args extends unknown[], Given extends OptionValues>(comman
     )
 }
 
+function whereabouts<Args extends unknown[], Given extends OptionValues>(command: Command<Args, Given>) {
+  return command
+    .addOption(
+      new Option('--location <hint>', 'at Cloudflare: region of the registries; permanent').choices(LOCATION_HINTS),
+    )
+    .addOption(
+      new Option('--jurisdiction <name>', 'at Cloudflare: keep the registries within it; permanent').choices(
+        JURISDICTIONS,
+      ),
+    )
+}
+
 function addControlPlane(program: Command) {
   const group = program
     .command('control-plane')
     .description('deploy the control plane, check it, or run one on a host of your own')
-  const write = group
-    .command('write')
+  const write = whereabouts(group.command('write'))
     .description('write the folder that `wrangler deploy` takes, or bring an existing one to this version of Baton')
     .argument('<folder>')
     .option('--genesis <file>', 'genesis document of the network (default: the one in the folder)')
     .option('--authority-url <url>', 'address at which the nodes reach the control plane; needed for a new folder')
     .option('--name <name>', 'name of a Worker that exists already, so that it keeps its registries')
     .option('--site <site>', `${SITE_HELP} (default: as in the folder, or in the founding)`)
+    .option('--authority-key <file>', 'private key of the authority: also write it as the file of secrets for a deploy')
     .option('--json', 'print one JSON object')
   write.action(lazy(async () => (await import('./control-plane-write.ts')).write))
-  const check = group
-    .command('check')
-    .description('check version, genesis, key, clock and registries of a control plane')
-    .argument('<url>', 'address of the control plane')
+  const check = whereabouts(group.command('check'))
+    .description('check version, genesis, key, clock and registries of a control plane, and try what nodes need')
+    .argument('[url]', 'address of the control plane')
     .option('--genesis <file>', 'genesis document of the network', 'genesis.json')
+    .option(
+      '--trial',
+      'instead, deploy a throwaway control plane to your Cloudflare account, fail a cluster over with it, and delete it',
+    )
+    .option('--preset <name>', 'with --trial: timing of that cluster', 'lan')
+    .option('--yes', 'with --trial: do not ask for confirmation')
     .option('--json', 'print one JSON object for each finding')
   check.action(lazy(async () => (await import('./control-plane-check.ts')).check))
   const run = group

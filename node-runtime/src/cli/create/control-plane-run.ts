@@ -60,7 +60,7 @@ function settingsOf(folder: string, options: RunOptions): ControlPlaneOptions {
 /** CP9: no error, because the same folder may also be deployed at Cloudflare. */
 function unusedVariables(folder: string, { alertWebhook }: RunOptions): string | null {
   const file = join(folder, 'wrangler.toml')
-  const all = existsSync(file) ? variablesIn(readText(file)) : []
+  const all = existsSync(file) ? variablesIn(readText(file)).filter((name) => name !== 'FIRST_JURISDICTION') : []
   const names = all.filter((name) => alertWebhook === undefined || !name.startsWith('ALERT_WEBHOOK'))
   if (names.length === 0) return null
   const instead = names.includes('ALERT_WEBHOOK') ? '. No alert is posted without --alert-webhook' : ''

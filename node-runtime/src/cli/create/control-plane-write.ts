@@ -2,6 +2,7 @@ import { existsSync } from 'node:fs'
 import { dirname, join } from 'node:path'
 import { isDeepStrictEqual } from 'node:util'
 import { sha256 } from '@baton/shared/base/crypto/hash-node'
+import { exportPrivateJwk } from '@baton/shared/base/crypto/keys'
 import { BatonError } from '@baton/shared/base/errors'
 import * as id from '@baton/shared/base/id-schemas'
 import type { Genesis } from '@baton/shared/formats/genesis/genesis'
@@ -10,8 +11,16 @@ import { describePlace, OUTSIDE } from '@baton/shared/insight/control-plane-site
 import { bundledWorker } from '../../operator/control-plane/bundled-worker.ts'
 import { controlPlaneFiles, siteIn } from '../../operator/control-plane/folder.ts'
 import { GENESIS_FILE, SITE_FILE } from '../../operator/control-plane/worker-modules.ts'
-import { lackingPlace, logsInvocations, type WranglerOptions } from '../../operator/control-plane/wrangler-config.ts'
+import {
+  flawsOf,
+  lackingPlace,
+  SECRETS_FILE,
+  secretsText,
+  variablesIn,
+  type WranglerOptions,
+} from '../../operator/control-plane/wrangler-config.ts'
 import { FOUNDING_FILE, readFounding } from '../../operator/network/founding/founding.ts'
+import { NO_LOCATION } from '../../operator/network/next-steps.ts'
 import { writeNewFiles } from '../../platform/files/write-files.ts'
 import { authorityUrlOf } from '../../platform/http/authority-url.ts'
 import { print, printJson } from '../../platform/program/command-io.ts'
@@ -19,6 +28,7 @@ import { VERSION } from '../../platform/program/version.ts'
 import { quoted } from '../../platform/text/invisible.ts'
 import { readText } from '../../platform/text/read-text.ts'
 import { replaceFile } from '../../setup/identity/durable-file.ts'
+import { readKeyFile } from '../../setup/identity/key-file.ts'
 import { loadGenesis } from '../genesis-option.ts'
 import type { Options } from './commands.ts'
 
@@ -36,7 +46,8 @@ export async function write(folder: string, options: Options['controlPlane']['wr
       remedy: 'name a new folder',
     })
   }
-  const isNew = !existsSync(join(folder, 'wrangler.toml'))
+  const config = join(folder, 'wrangler.toml')
+  const isNew = !existsSync(config)
   if (isNew && options.authorityUrl === undefined) {
     throw new BatonError('BAD_REQUEST', `${folder} has no wrangler.toml yet, so --authority-url is needed`)
   }
@@ -50,8 +61,10 @@ export async function write(folder: string, options: Options['controlPlane']['wr
   const isSaid = existsSync(siteFile) && readText(siteFile).trim() === (site ?? '')
   const replaced = isSaid ? REPLACED : [...REPLACED, SITE_FILE]
   const authorityUrl = authorityUrlOf(options.authorityUrl ?? 'http://localhost')
-  const place = { network: genesis.network, authorityUrl, name: options.name }
-  if (!isNew) requirePlace(join(folder, 'wrangler.toml'), place)
+  const { name, location, jurisdiction } = options
+  const place = { network: genesis.network, authorityUrl, name, location, jurisdiction }
+  if (!isNew) requirePlace(config, place)
+  const key = options.authorityKey === undefined ? null : await readKeyFile(options.authorityKey)
   const files = controlPlaneFiles({
     ...place,
     site,
@@ -62,13 +75,17 @@ export async function write(folder: string, options: Options['controlPlane']['wr
   const due = files.filter((file) => replaced.includes(file.path) || missing.includes(file))
   writeNewFiles(folder, missing)
   for (const file of due) if (!missing.includes(file)) replaceFile(join(folder, file.path), file.content)
-  warnOfInvocationLogs(join(folder, 'wrangler.toml'))
-  const written = due.map(({ path }) => path)
+  if (key !== null) replaceFile(join(folder, SECRETS_FILE), secretsText(await exportPrivateJwk(key)), true)
+  for (const flaw of flawsOf(readText(config))) process.stderr.write(`warning: with ${config}, Cloudflare ${flaw}\n`)
+  const written = [...due.map(({ path }) => path), ...(key === null ? [] : [SECRETS_FILE])]
   if (options.json) printJson({ folder, version: VERSION, written, site: site ?? null })
   else {
-    print(
-      `${folder} has Baton ${VERSION}: ${written.join(', ')} written. Deploy it with \`npx wrangler deploy\` there.`,
-    )
+    const deploy =
+      key === null
+        ? `\`npx wrangler deploy\` there.${isNew ? ' The first deploy needs the key: repeat this command with --authority-key.' : ''}`
+        : `\`npx wrangler deploy --secrets-file ${SECRETS_FILE}\` there, and then delete that file.`
+    print(`${folder} has Baton ${VERSION}: ${written.join(', ')} written. Deploy it with ${deploy}`)
+    if (!variablesIn(readText(config)).includes('LOCATION_HINT')) print(NO_LOCATION)
     print(
       site === undefined
         ? `It is unknown where the control plane runs, and so what the loss of a site does. Say it with --site SITE, or --site ${OUTSIDE}.`
@@ -77,14 +94,14 @@ export async function write(folder: string, options: Options['controlPlane']['wr
   }
 }
 
-/** @throws BatonError BAD_REQUEST when --name or --authority-url would have no effect */
+/** @throws BatonError BAD_REQUEST when an option would have no effect */
 function requirePlace(config: string, place: WranglerOptions): void {
   const lacking = lackingPlace(readText(config), place)
   if (lacking === null) return
   throw new BatonError('BAD_REQUEST', `${config} does not have ${lacking}: nothing was written`, {
     why: 'the command never changes an existing wrangler.toml',
     remedy:
-      'leave out --name and --authority-url. To change the address, edit the file; a new name makes a new, empty control plane',
+      'leave out --name and --authority-url, or --location and --jurisdiction. To change the address or the place, edit the file; a new name makes a new, empty control plane',
   })
 }
 
@@ -93,10 +110,4 @@ async function agreedSite(folder: string, genesis: Genesis): Promise<string | un
   if (!existsSync(join(folder, FOUNDING_FILE))) return undefined
   const founding = await readFounding(folder)
   return isDeepStrictEqual(founding.genesis, genesis) ? founding.controlPlaneSite : undefined
-}
-
-function warnOfInvocationLogs(config: string): void {
-  if (!logsInvocations(readText(config))) return
-  const remedy = 'add `invocation_logs = false` under `[observability.logs]`'
-  process.stderr.write(`warning: with ${config}, Cloudflare logs and bills every frame of every node: ${remedy}\n`)
 }

@@ -15,7 +15,7 @@ import { clusterTermsOf, networkTermsOf, oneOf } from './genesis-options.ts'
 
 /** @throws BatonError BAD_REQUEST, CONFIG_INVALID, STORAGE_FAILED */
 export async function networkInit(options: Options['network']['init']): Promise<void> {
-  const { network, out, nodesPerCluster, host, basePort, controlPlaneSite } = options
+  const { network, out, nodesPerCluster, host, basePort, controlPlaneSite, location, jurisdiction } = options
   const authorityUrl = authorityUrlOf(options.authorityUrl)
   const layout = oneOf('--layout', options.layout, LAYOUTS)
   const planned = planLayout({
@@ -32,6 +32,8 @@ export async function networkInit(options: Options['network']['init']): Promise<
     clusters,
     addressOf: addressesFrom(host, basePort, clusters),
     authorityUrl,
+    location,
+    jurisdiction,
     links: { dialOnly: options.dialOnly, relays: options.relays },
     worker: await bundledWorker(),
     ...clusterTermsOf(options),
@@ -51,5 +53,12 @@ export async function networkInit(options: Options['network']['init']): Promise<
       }),
     })
   } else
-    print(nextSteps(files, { folder: relative(process.cwd(), files.folder) || '.', authorityUrl, controlPlaneSite }))
+    print(
+      nextSteps(files, {
+        folder: relative(process.cwd(), files.folder) || '.',
+        authorityUrl,
+        controlPlaneSite,
+        location,
+      }),
+    )
 }

@@ -68,7 +68,7 @@ export class DistanceWatch {
     const ways = tooFar(timing(), needed)
     this.#tooFarSince = ways.length === 0 ? null : (this.#tooFarSince ?? now())
     if (this.#tooFarSince === null || now() - this.#tooFarSince < WARN_AFTER_MS) return null
-    const [preset] = Object.entries(TIMING_PRESETS).find(([, other]) => tooFar(other, needed).length === 0) ?? []
+    const [preset] = fittingPresets(needed)
     const fits = preset === undefined ? 'No preset allows for that' : `The preset ${preset} fits`
     return `the round trip ${ways.join(', and ')}: expect repeated rounds and needless switches. ${fits}`
   }
@@ -87,6 +87,13 @@ export function tooFar(timing: Timing, { sites, controlPlaneMs }: RoundTrips): r
   return ways
     .filter(({ ms, limitMs }) => ms > limitMs)
     .map(({ to, ms, limitMs }) => `to ${to} takes ${Math.round(ms)} ms, but the timings allow ${limitMs} ms`)
+}
+
+/** The fastest first. */
+export function fittingPresets(roundTrips: RoundTrips): readonly string[] {
+  return Object.entries(TIMING_PRESETS).flatMap(([name, timing]) =>
+    tooFar(timing, roundTrips).length === 0 ? name : [],
+  )
 }
 
 function rounded(ms: number): number {

@@ -7,13 +7,9 @@ import type { Genesis } from '@baton/shared/formats/genesis/genesis'
 import { genesisHash } from '@baton/shared/formats/genesis/schema'
 import { z } from 'zod'
 import { AuthorityHttp } from '../../platform/http/authority-http.ts'
+import { asked, type Finding, inWords } from './finding.ts'
 import { whyNoWorkerd } from './host-libc.ts'
-
-export interface Finding {
-  readonly what: string
-  readonly ok: boolean
-  readonly detail: string
-}
+import { nodeNeeds } from './node-needs.ts'
 
 /** Version 0.1.0 names only the first two. */
 const healthSchema = z.object({
@@ -22,6 +18,7 @@ const healthSchema = z.object({
   version: z.string().optional(),
   authorityKey: z.string().optional(),
   now: z.int().optional(),
+  location: z.string().nullish(),
 })
 type Health = z.infer<typeof healthSchema>
 
@@ -40,7 +37,10 @@ export async function checkDeployed(url: string, genesis: Genesis, version: stri
     genesisFinding(health, genesis),
     keyFinding(health, genesis),
     clockFinding(health, (sent + received) / 2),
-    ...(health.network === genesis.network ? await registries(http, genesis) : []),
+    ...locationFindings(health),
+    ...(health.network === genesis.network && health.location !== null
+      ? await objects(url, http, genesis, health)
+      : []),
   ]
 }
 
@@ -77,48 +77,65 @@ function clockFinding({ now }: Health, here: number): Finding {
   return { what: 'clock', ok: false, detail: `${detail}: correct the clock that is wrong (\`timedatectl\`)` }
 }
 
+/** CP10 */
+function locationFindings({ location }: Health): readonly Finding[] {
+  if (location === undefined) return []
+  const unset =
+    'not set, so no registry was asked: a new one would stay near this host. Set LOCATION_HINT under [vars] in wrangler.toml, and deploy; that moves no registry that exists'
+  return [{ what: 'location', ok: location !== null, detail: location ?? unset }]
+}
+
+/** Null: the object is older than this field. Absent: so is the Worker. */
+const running = z.object({ version: z.string(), authorityKey: z.string() }).nullish()
 const listed = z
   .array(z.object({ cluster: id.clusterId }))
   .max(LIMITS.clusters)
   .default([])
-const listedSchema = z.object({ masters: listed, former: listed })
+const listedSchema = z.object({ masters: listed, former: listed, running })
+const registrySchema = z.object({ state: z.object({ policy: z.int().optional() }).nullish(), running })
 
 /** Each registry is an object of its own, and so is the directory, which names newcomers and former members. */
-async function registries(http: AuthorityHttp, genesis: Genesis): Promise<readonly Finding[]> {
+async function objects(
+  url: string,
+  http: AuthorityHttp,
+  genesis: Genesis,
+  health: Health,
+): Promise<readonly Finding[]> {
   const base = `/v1/networks/${genesis.network}`
   const directory = await asked(http.ask(listedSchema, `${base}/masters`))
   const { masters, former } = directory instanceof BatonError ? listedSchema.parse({}) : directory
   const named = new Set([...genesis.clusters, ...masters].map(({ cluster }) => cluster))
   const clusters = [...named].filter((name) => !former.some(({ cluster }) => cluster === name))
-  const silent: string[] = []
+  const wrong: string[] = []
+  const unchanged = new Set<string>()
   const waiting = [...clusters]
   const worker = async () => {
     for (let cluster = waiting.pop(); cluster !== undefined; cluster = waiting.pop()) {
-      const answer = await asked(http.ask(z.unknown(), `${base}/clusters/${cluster}`))
-      if (answer instanceof BatonError) silent.push(`${cluster}: ${inWords(answer)}`)
+      const answer = await asked(http.ask(registrySchema, `${base}/clusters/${cluster}`))
+      const problem = problemOf(answer, health)
+      if (problem !== null) wrong.push(`${cluster}: ${problem}`)
+      if (answer instanceof BatonError || !answer.state?.policy) unchanged.add(cluster)
     }
   }
   await Promise.all(Array.from({ length: AT_ONCE }, worker))
-  const answered = `${clusters.length - silent.length} of ${clusters.length} answer`
+  const isTold = !(directory instanceof BatonError) && directory.running !== undefined
+  const same = isTold ? ', with that version and key' : ''
+  const answered = `${clusters.length - wrong.length} of ${clusters.length} answer${same}`
+  const ofDirectory = problemOf(directory, health)
+  const timed = genesis.clusters.filter(({ cluster, arbiter }) => arbiter === undefined && unchanged.has(cluster))
   return [
-    {
-      what: 'directory',
-      ok: !(directory instanceof BatonError),
-      detail: directory instanceof BatonError ? inWords(directory) : 'answers',
-    },
-    { what: 'registries', ok: silent.length === 0, detail: [answered, ...silent.sort()].join('; ') },
+    { what: 'directory', ok: ofDirectory === null, detail: ofDirectory ?? `answers${same}` },
+    { what: 'registries', ok: wrong.length === 0, detail: [answered, ...wrong.sort()].join('; ') },
+    ...(await nodeNeeds(url, http, `${base}/clusters/${timed[0]?.cluster ?? clusters[0]}`, timed)),
   ]
 }
 
-async function asked<T>(answer: Promise<T>): Promise<T | BatonError> {
-  try {
-    return await answer
-  } catch (error) {
-    if (error instanceof BatonError) return error
-    throw error
-  }
-}
-
-function inWords({ message, remedy }: BatonError): string {
-  return remedy === undefined ? message : `${message}; ${remedy}`
+/** CP12: null if the object answers, and runs what the Worker runs. */
+function problemOf(answer: { readonly running?: z.infer<typeof running> } | BatonError, health: Health): string | null {
+  if (answer instanceof BatonError) return inWords(answer)
+  if (answer.running === undefined) return null
+  const late = 'the last deploy has not reached it. That can take five minutes: repeat the check'
+  const { version = 'an earlier version', authorityKey } = answer.running ?? {}
+  if (version !== health.version) return `runs ${version}: ${late}`
+  return authorityKey === health.authorityKey ? null : `signs with the key ${authorityKey}: ${late}`
 }

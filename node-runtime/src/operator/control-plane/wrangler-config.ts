@@ -3,10 +3,18 @@ import { parse } from 'smol-toml'
 import { COMPATIBILITY_DATE } from './miniflare-options.ts'
 import { GENESIS_FILE, MAIN_MODULE } from './worker-modules.ts'
 
+/** For `wrangler deploy --secrets-file`. The ending keeps it out of git. */
+export const SECRETS_FILE = 'secrets.key.json'
 /** Limit of the platform for the name of a Worker. */
 const NAME_CHARACTERS_MAX = 63
 
-export interface WranglerOptions {
+/** Where Cloudflare keeps the registries. */
+export interface Whereabouts {
+  readonly location?: string | undefined
+  readonly jurisdiction?: string | undefined
+}
+
+export interface WranglerOptions extends Whereabouts {
   readonly network: string
   /** The address that the nodes use; it decides the Worker's name or domain. */
   readonly authorityUrl: string
@@ -14,13 +22,16 @@ export interface WranglerOptions {
   readonly name?: string | undefined
 }
 
+export function secretsText(authorityKeyJwk: string): string {
+  return `${JSON.stringify({ AUTHORITY_KEY: authorityKeyJwk })}\n`
+}
+
 export function wranglerConfig(options: WranglerOptions): string {
-  const { network } = options
+  const { network, location, jurisdiction } = options
   const { name, domain } = placeOf(options)
   return `# The control plane of network ${network}. The account needs the plan Workers Paid. Run in this folder:
-#   npx wrangler deploy
-#   npx wrangler secret put AUTHORITY_KEY < KEY-FILE
-# KEY-FILE has the authority's key. After baton network init, it is ../authority/authority.key.json.
+#   npx wrangler deploy --secrets-file FILE
+# Only the first deploy needs FILE, which has the authority's key. After baton network init, it is ../authority/${SECRETS_FILE}.
 
 # Keep the name: a new one makes a new, empty control plane.
 name = "${name}"
@@ -32,8 +43,19 @@ ${domain === null ? '' : `# The nodes use this address. Its domain must be in yo
 # Alerts are posted to ALERT_WEBHOOK, signed with the secret ALERT_WEBHOOK_SECRET of 16 characters or more.
 # ALERT_WEBHOOK = "https://alerts.example.org/baton"
 # Where the registries are kept. Choose before the first deploy: a later hint moves nothing, and another jurisdiction is refused.
-# LOCATION_HINT = "weur"
-# JURISDICTION = "eu"
+${location === undefined ? '# LOCATION_HINT = "weur"' : `LOCATION_HINT = "${location}"`}
+${jurisdiction === undefined ? '# JURISDICTION = "eu"' : `JURISDICTION = "${jurisdiction}"`}
+${options.name === undefined ? `# The JURISDICTION of the first deploy, or "none". Never change it afterwards.\nFIRST_JURISDICTION = "${jurisdiction ?? 'none'}"\n` : ''}
+[secrets]
+required = ["AUTHORITY_KEY"]
+
+# This is the default of the paid plan. The free plan refuses the setting, and so the deploy.
+[limits]
+cpu_ms = 30_000
+
+# By default, a registry that is busy would keep its old code and key for five minutes.
+[durable_objects.code_update_strategy]
+mode = "immediate"
 
 [observability]
 enabled = true
@@ -66,29 +88,48 @@ storage = "sqlite"
 `
 }
 
-/** True for the wrangler.toml of version 0.2.0, and of whoever has switched these logs on. False for a text that wrangler will refuse. */
-export function logsInvocations(config: string): boolean {
+interface Settings {
+  readonly vars?: Readonly<Record<string, unknown>>
+  readonly limits?: { readonly cpu_ms?: number }
+  readonly durable_objects?: { readonly code_update_strategy?: { readonly mode?: string } }
+  readonly observability?: { enabled?: boolean; logs?: { enabled?: boolean; invocation_logs?: boolean } }
+}
+
+/** Null for a text that wrangler will refuse. */
+function settingsIn(config: string): Settings | null {
   try {
-    const { observability: { enabled, logs } = {} } = parse(config) as {
-      readonly observability?: { enabled?: boolean; logs?: { enabled?: boolean; invocation_logs?: boolean } }
-    }
-    return (logs?.enabled ?? enabled) === true && logs?.invocation_logs !== false
+    return parse(config)
   } catch {
-    return false
+    return null
   }
 }
 
-/** The names under `[vars]`. Empty for a text that wrangler will refuse. */
+/** What Cloudflare does with the wrangler.toml of an earlier version, or with an edited one, and how to prevent it. */
+export function flawsOf(config: string): readonly string[] {
+  const settings = settingsIn(config)
+  if (settings === null) return []
+  const { limits, durable_objects: objects, observability: { enabled, logs } = {} } = settings
+  const logsInvocations = (logs?.enabled ?? enabled) === true && logs?.invocation_logs !== false
+  return [
+    logsInvocations &&
+      'logs and bills every frame of every node: add `invocation_logs = false` under `[observability.logs]`',
+    objects?.code_update_strategy?.mode !== 'immediate' &&
+      'brings a deploy to the registries up to five minutes late: add `mode = "immediate"` under `[durable_objects.code_update_strategy]`',
+    limits?.cpu_ms === undefined &&
+      'accepts the free plan, whose daily limits stop all failovers: add `cpu_ms = 30_000` under `[limits]`',
+  ].filter((flaw) => flaw !== false)
+}
+
+/** The names under `[vars]`. */
 export function variablesIn(config: string): readonly string[] {
-  try {
-    return Object.keys(parse(config).vars ?? {})
-  } catch {
-    return []
-  }
+  return Object.keys(settingsIn(config)?.vars ?? {})
 }
 
-/** The name or domain that `options` ask for and `config` lacks; null if it has both. */
+/** What `options` ask for and `config` lacks; null if it has all of that. */
 export function lackingPlace(config: string, options: WranglerOptions): string | null {
+  const vars = settingsIn(config)?.vars ?? {}
+  for (const [key, value] of Object.entries({ LOCATION_HINT: options.location, JURISDICTION: options.jurisdiction }))
+    if (value !== undefined && vars[key] !== value) return `${key} = "${value}" under [vars]`
   const { name, domain } = placeOf(options)
   const isNamed = options.name !== undefined || new URL(options.authorityUrl).hostname.endsWith('.workers.dev')
   if (isNamed && ![`"${name}"`, `'${name}'`].some((quoted) => config.includes(quoted))) return `the name ${name}`

@@ -10,6 +10,7 @@ import { isWildcard, parseAddress, whyNoAddress } from '../../platform/sockets/a
 import { createX509 } from '../../setup/identity/x509-create.ts'
 import { x509FileOf } from '../../setup/identity/x509-file.ts'
 import { controlPlaneFiles } from '../control-plane/folder.ts'
+import { SECRETS_FILE, secretsText, type Whereabouts } from '../control-plane/wrangler-config.ts'
 import type { AddressOf } from './addresses.ts'
 import type { NodeSettings } from './config-text.ts'
 import {
@@ -24,7 +25,7 @@ import {
 import { CERTIFICATE_FILE, CONFIG_FILE, firstCertificate, KEY_FILE, publicNodeFiles } from './node-folder.ts'
 import { type ClusterPlan, checkPlan, type NodePlan } from './plan.ts'
 
-export interface NetworkOptions extends NetworkTerms, ClusterTerms {
+export interface NetworkOptions extends NetworkTerms, ClusterTerms, Whereabouts {
   readonly network: string
   /** Folder to write into; must not hold any of the files yet. */
   readonly out: string
@@ -89,12 +90,13 @@ export async function createNetwork(options: NetworkOptions): Promise<NetworkFil
     options,
   )
   const text = genesisText(genesis)
+  const keyText = await exportPrivateJwk(authority)
 
   const files: FileToWrite[] = [
     { path: 'genesis.json', content: text },
-    { path: 'authority/authority.key.json', content: await exportPrivateJwk(authority), secret: true },
+    { path: 'authority/authority.key.json', content: keyText, secret: true },
     ...IGNORED.map(([path, content]) => ({ path: `${path}/.gitignore`, content })),
-    ...controlPlane(options, text),
+    ...controlPlane(options, text, keyText),
   ]
   const nodes: NodeFiles[] = []
   for (const [at, { cluster }] of options.clusters.entries()) {
@@ -165,11 +167,12 @@ const IGNORED = [
   ['nodes', '*.key.json*\n*.log\n*/data/\n'],
 ] as const
 
-function controlPlane(options: NetworkOptions, genesisText: string): FileToWrite[] {
-  const { network, authorityUrl, worker, controlPlaneSite: site } = options
+function controlPlane(options: NetworkOptions, genesisText: string, keyText: string): FileToWrite[] {
+  const { network, authorityUrl, worker, location, jurisdiction, controlPlaneSite: site } = options
   if (worker === undefined || authorityUrl === null) return []
-  const files = controlPlaneFiles({ network, authorityUrl, genesisText, worker, site })
-  return files.map((file) => ({ ...file, path: `control-plane/${file.path}` }))
+  const files = controlPlaneFiles({ network, authorityUrl, genesisText, worker, site, location, jurisdiction })
+  const secrets = { path: `authority/${SECRETS_FILE}`, content: secretsText(keyText), secret: true }
+  return [secrets, ...files.map((file) => ({ ...file, path: `control-plane/${file.path}` }))]
 }
 
 interface Place extends NodePlan {

@@ -2,6 +2,7 @@ import { describePlace } from '@baton/shared/insight/control-plane-site'
 import { isLoopback } from '../../platform/sockets/address.ts'
 import { shellWord } from '../../platform/text/shell-word.ts'
 import { formatTable } from '../../platform/text/table.ts'
+import { SECRETS_FILE } from '../control-plane/wrangler-config.ts'
 import type { NetworkFiles } from './init.ts'
 
 export interface Place {
@@ -9,10 +10,15 @@ export interface Place {
   readonly folder: string
   readonly authorityUrl: string
   readonly controlPlaneSite?: string | undefined
+  readonly location?: string | undefined
 }
 
+export const NO_LOCATION =
+  'For Cloudflare, first set LOCATION_HINT in wrangler.toml to the region of most masters: the registries stay where they are made.'
+
 /** Lists what was written and what to do next. */
-export function nextSteps({ genesis, nodes }: NetworkFiles, { folder, authorityUrl, controlPlaneSite }: Place): string {
+export function nextSteps({ genesis, nodes }: NetworkFiles, place: Place): string {
+  const { folder, authorityUrl, controlPlaneSite, location } = place
   const rows = nodes.map(({ cluster, node, site, founder, peerAddress, apiAddress }) => [
     cluster,
     node,
@@ -42,13 +48,13 @@ export function nextSteps({ genesis, nodes }: NetworkFiles, { folder, authorityU
     ...(isOnThisHost(authorityUrl)
       ? ['Try it on this machine:', `       baton network run ${shellWord(folder)}`, '']
       : []),
+    ...(location === undefined ? [NO_LOCATION, ''] : []),
     'Next:',
     isOptional
       ? '  1. Start the control plane. The network also runs without it, because every cluster is its own arbiter. Either at Cloudflare:'
       : '  1. Start the control plane. Either at Cloudflare:',
     `       cd ${inFolder('control-plane')}`,
-    '       npx wrangler deploy',
-    '       npx wrangler secret put AUTHORITY_KEY < ../authority/authority.key.json',
+    `       npx wrangler deploy --secrets-file ../authority/${SECRETS_FILE}`,
     '     or on a host of your own:',
     `       baton control-plane run ${inFolder('control-plane')} --authority-key ${inFolder('authority/authority.key.json')}`,
     '     Then check it:',

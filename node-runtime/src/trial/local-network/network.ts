@@ -238,11 +238,11 @@ export class DemoNetwork {
   }
 
   /** Resolves when every node is up and every cluster has a master and a standby. */
-  async start(): Promise<void> {
+  async start({ ownAuthority = true } = {}): Promise<void> {
     this.#watchdog.start()
     this.#machine.start()
     const fromSources = this.#options.program === undefined
-    await Promise.all([this.startAuthority(), fromSources && fillCompileCache(this.#cacheFolder)])
+    await Promise.all([ownAuthority && this.startAuthority(), fromSources && fillCompileCache(this.#cacheFolder)])
     for (const one of [...this.relays.values(), ...this.nodes]) one.start()
     await this.#untilWhole('the network to start', START_MS_MAX)
     // Starting so many processes delays everything, and says nothing about the run.

@@ -4,6 +4,7 @@ import { failure, type Result, success } from '@baton/shared/base/result'
 import { isClaimed } from '../../adapters/database-owner.ts'
 import { readMeta, writeMeta } from '../../adapters/meta.ts'
 import type { Sql } from '../../adapters/sql.ts'
+import type { Env } from '../../env.ts'
 import type { DirectoryApi, DirectoryUse } from '../directory-api.ts'
 
 const SETTLED = 'jurisdiction-settled'
@@ -19,11 +20,15 @@ interface NoAnswer {
 
 export class Jurisdiction {
   readonly #sql: Sql
+  readonly #name: string
+  readonly #isFirst: boolean
   #isGood = false
   #asking: Promise<Result<null>> | null = null
 
-  constructor(sql: Sql) {
+  constructor(sql: Sql, env: Env) {
     this.#sql = sql
+    this.#name = env.JURISDICTION || 'none'
+    this.#isFirst = env.FIRST_JURISDICTION === this.#name
   }
 
   use(): DirectoryUse {
@@ -58,18 +63,26 @@ export class Jurisdiction {
       const why = `JURISDICTION has changed: the registries of this network were made ${was}, and cannot move`
       return failure('CONFIG_INVALID', `${why}; ${remedy} in wrangler.toml, and deploy again`)
     }
-    const [silent] = answers.flatMap(({ name, use }) =>
+    // Cloudflare does not document how a jurisdiction fails for an account that lacks it, so the first choice needs no answer.
+    const [silent] = (this.#isFirst ? [] : answers).flatMap(({ name, use }) =>
       typeof use === 'object' && (use.mayPass || !RESTRICTED.test(name)) ? { name, why: use.why } : [],
     )
     if (silent !== undefined && own === 'empty') {
       const where = silent.name === '' ? 'without a jurisdiction' : `in the jurisdiction ${silent.name}`
-      return failure('UNREACHABLE', `it is unknown whether this network has registries ${where}: ${silent.why}`)
+      const why = `it is unknown whether this network has registries ${where}: ${silent.why}`
+      const remedy = `if JURISDICTION has never changed, set FIRST_JURISDICTION = "${this.#name}" in wrangler.toml, and deploy again`
+      return failure('UNREACHABLE', `${why}; ${remedy}`)
     }
     // A directory that is in use goes on without all answers, and asks again in its next life.
     if (silent === undefined) writeMeta(this.#sql, SETTLED, 'yes')
     this.#isGood = true
     return success(null)
   }
+}
+
+export async function isAnyUsed(directories: ReadonlyMap<string, DirectoryApi>): Promise<boolean> {
+  const uses = await Promise.all([...directories.values()].map(useOf))
+  return uses.some((use) => use === 'used' || use === 'settled')
 }
 
 async function useOf(other: DirectoryApi): Promise<DirectoryUse | NoAnswer> {
