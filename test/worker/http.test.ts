@@ -3,6 +3,7 @@ import { LIMITS } from '@baton/shared/base/limits'
 import { describe, expect, test } from 'vitest'
 import { createApp } from '../../worker/src/app.ts'
 import type { Env } from '../../worker/src/env.ts'
+import { VERSION } from '../../worker/src/version.ts'
 import { CLUSTERS, keyOf, NETWORK, testBindings, testGenesis } from './network.ts'
 import { view } from './operator-client.ts'
 import { clusterUrl, get, ORIGIN, TestNode, threeNodes } from './test-node.ts'
@@ -113,7 +114,12 @@ describe('bad requests', () => {
 describe('reading', () => {
   test('returns genesis, and a cluster that has no master yet', async () => {
     expect(await (await get(`${ORIGIN}/v1/networks/${NETWORK}`)).json()).toEqual(await testGenesis())
-    expect(await (await get(clusterUrl(CLUSTERS[9]))).json()).toEqual({ cluster: CLUSTERS[9], state: null, heard: [] })
+    expect(await (await get(clusterUrl(CLUSTERS[9]))).json()).toEqual({
+      cluster: CLUSTERS[9],
+      state: null,
+      heard: [],
+      running: { version: VERSION, authorityKey: (await keyOf('authority')).publicKey },
+    })
   })
 
   test('the status of a cluster says which nodes are heard', async () => {

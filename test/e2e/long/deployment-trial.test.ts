@@ -72,10 +72,11 @@ test('[CP14] a deploy that the account refuses ends the trial with the cause', a
 })
 
 test.each([
-  [TRIAL, 'needs a confirmation'],
-  [['--trial', '--yes'], '--trial needs --location'],
-  [[...TRIAL, '--yes', 'http://127.0.0.1:1'], 'either the address'],
-])('[CP14] with %j, nothing is made', async (options, why) => {
+  [TRIAL, 65, 'needs a confirmation'],
+  [['--trial', '--yes'], 65, '--trial needs --location'],
+  [[...TRIAL, '--yes', 'http://127.0.0.1:1'], 64, 'either the address'],
+  [[], 64, 'either the address'],
+])('[CP14] with %j, nothing is made', async (options, status, why) => {
   const trial = await (await start(options)).ended
-  expect(trial).toMatchObject({ status: 64, errors: expect.stringContaining(why), calls: '', left: [] })
+  expect(trial).toMatchObject({ status, errors: expect.stringContaining(why), calls: '', left: [] })
 })

@@ -2,6 +2,7 @@
 import { JURISDICTIONS, LOCATION_HINTS } from '@baton/shared/base/cloudflare-places'
 import { type Command, Option, type OptionValues } from 'commander'
 import { list } from '../../platform/program/command-io.ts'
+import { EXIT_USAGE } from '../../platform/program/exit-status.ts'
 import { ENGINES } from '../../trial/demo/options.ts'
 import { ENCODING_OPTION, encodingOption } from '../encoding-option.ts'
 import { lazy, type ParsedOptions, wholeNumber, withSources } from '../options.ts'
@@ -217,6 +218,10 @@ function addControlPlane(program: Command) {
     .option('--preset <name>', 'with --trial: timing of that cluster', 'lan')
     .option('--yes', 'with --trial: do not ask for confirmation')
     .option('--json', 'print one JSON object for each finding')
+  check.hook('preAction', () => {
+    if ((check.args.length === 0) !== (check.opts().trial === true))
+      check.error('error: give either the address of a control plane or --trial', { exitCode: EXIT_USAGE })
+  })
   check.action(lazy(async () => (await import('./control-plane-check.ts')).check))
   const run = group
     .command('run')

@@ -17,8 +17,6 @@ type CheckOptions = Options['controlPlane']['check']
 
 /** Prints all findings. Ends with the status of the control plane when one is wrong. @throws BatonError GENESIS_INVALID, BAD_REQUEST */
 export async function check(url: string | undefined, options: CheckOptions): Promise<void> {
-  if ((url === undefined) !== (options.trial === true))
-    throw new BatonError('BAD_REQUEST', 'give either the address of a control plane or --trial')
   const findings = url === undefined ? await trial(options) : await deployed(url, options)
   if (options.json) for (const finding of findings) printJson(finding)
   else print(formatTable(findings.map(({ ok, what, detail }) => [ok ? 'ok' : 'WRONG', what, detail])))
