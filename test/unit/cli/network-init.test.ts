@@ -156,6 +156,18 @@ describe('baton network init', { timeout: TIMEOUT_MS }, () => {
   const init = (...args: string[]) =>
     runBaton(['network', 'init', '--authority-url', 'https://baton.example', ...args], { cwd: folder })
 
+  it('[CLI4] needs the address of a control plane only if a cluster on other hosts depends on one', async () => {
+    const authorityOf = async (out: string, ...more: string[]) => {
+      const words = ['network', 'init', '--network', 'trade', '--out', out, '--layout', 'custom', '--clusters', 'c1']
+      const { stderr } = await runBaton([...words, '--sites', 'x,y,z', ...more], { cwd: folder })
+      return stderr || value(loadConfig(join(folder, out, 'nodes/c1-n1/baton.toml'))).authorityUrl
+    }
+    expect(await authorityOf('here')).toBe('http://127.0.0.1:8787')
+    expect(await authorityOf('own', '--majority', 'all', '--host', '{node}.example.org')).toBeNull()
+    expect(await authorityOf('far', '--host', '{node}.example.org')).toContain('give --authority-url')
+    expect(existsSync(join(folder, 'far'))).toBe(false)
+  })
+
   it('[CP1, CP10] writes the place and the secret for one deploy, and so does control-plane write', async () => {
     const where = ['--location', 'weur', '--jurisdiction', 'eu']
     const made = await init('--network', 'trade', '--out', 'net', '--nodes-per-cluster', '1', ...where)

@@ -63,7 +63,10 @@ function addNetwork(program: Command) {
     )
     .requiredOption('--network <name>', 'name of the network')
     .requiredOption('--out <folder>', 'folder to write into')
-    .requiredOption('--authority-url <url>', 'address of the control plane')
+    .option(
+      '--authority-url <url>',
+      'address of the control plane (default: none if every cluster is its own arbiter; else, for nodes on this machine, http://127.0.0.1:8787)',
+    )
     .option('--layout <name>', 'two-company, four-company or custom', 'two-company')
     .option('--clusters <names>', 'names of the clusters, separated by commas (default: c1,c2,…)', list)
     .option('--sites <names>', 'names of the sites, separated by commas (default: x,y or w,x,y,z)', list)

@@ -1,4 +1,5 @@
 import { relative } from 'node:path'
+import { BatonError } from '@baton/shared/base/errors'
 import { readModuleFile } from '../../daemon/chain/application/module-file.ts'
 import { install } from '../../daemon/chain/application/module-folder.ts'
 import { applicationIn } from '../../operator/application/trial-genesis.ts'
@@ -7,16 +8,16 @@ import { addressesFrom } from '../../operator/network/addresses.ts'
 import { createNetwork } from '../../operator/network/init.ts'
 import { LAYOUTS, planLayout } from '../../operator/network/layouts.ts'
 import { nextSteps } from '../../operator/network/next-steps.ts'
-import { withMajorities } from '../../operator/network/plan.ts'
+import { type ClusterPlan, withMajorities } from '../../operator/network/plan.ts'
 import { authorityUrlOf } from '../../platform/http/authority-url.ts'
 import { print, printJson } from '../../platform/program/command-io.ts'
+import { isLoopback } from '../../platform/sockets/address.ts'
 import type { Options } from './commands.ts'
 import { clusterTermsOf, networkTermsOf, oneOf } from './genesis-options.ts'
 
 /** @throws BatonError BAD_REQUEST, CONFIG_INVALID, STORAGE_FAILED */
 export async function networkInit(options: Options['network']['init']): Promise<void> {
   const { network, out, nodesPerCluster, host, basePort, controlPlaneSite, location, jurisdiction } = options
-  const authorityUrl = authorityUrlOf(options.authorityUrl)
   const layout = oneOf('--layout', options.layout, LAYOUTS)
   const planned = planLayout({
     layout,
@@ -25,6 +26,7 @@ export async function networkInit(options: Options['network']['init']): Promise<
     ...(options.sites === undefined ? {} : { sites: options.sites }),
   })
   const clusters = withMajorities(planned, options.majority ?? [])
+  const authorityUrl = controlPlaneOf(options, clusters)
   const module = options.application === undefined ? null : readModuleFile(options.application)
   const files = await createNetwork({
     network,
@@ -61,4 +63,17 @@ export async function networkInit(options: Options['network']['init']): Promise<
         location,
       }),
     )
+}
+
+/** Null: the network has none. */
+function controlPlaneOf(
+  { authorityUrl, host }: Options['network']['init'],
+  clusters: readonly ClusterPlan[],
+): string | null {
+  if (authorityUrl !== undefined) return authorityUrlOf(authorityUrl)
+  if (clusters.every(({ arbiter }) => arbiter === 'majority')) return null
+  if (isLoopback(host)) return 'http://127.0.0.1:8787'
+  throw new BatonError('BAD_REQUEST', 'nodes on other hosts need the address of their control plane', {
+    remedy: 'give --authority-url, or let each cluster be its own arbiter with --majority all',
+  })
 }

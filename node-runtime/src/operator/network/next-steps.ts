@@ -8,17 +8,21 @@ import type { NetworkFiles } from './init.ts'
 export interface Place {
   /** As the user would type it. */
   readonly folder: string
-  readonly authorityUrl: string
+  /** Null: the network has no control plane. */
+  readonly authorityUrl: string | null
   readonly controlPlaneSite?: string | undefined
   readonly location?: string | undefined
 }
 
 export const NO_LOCATION =
-  'For Cloudflare, first set LOCATION_HINT in wrangler.toml to the region of most masters: the registries stay where they are made.'
+  'For Cloudflare, first set LOCATION_HINT in wrangler.toml to the region of most masters, as --location does: the registries stay where they are made.'
+
+const NO_CONTROL_PLANE =
+  'The network has no control plane, so nothing renews the certificates. They end after five years: see docs/own-arbiter.md.'
 
 /** Lists what was written and what to do next. */
 export function nextSteps({ genesis, nodes }: NetworkFiles, place: Place): string {
-  const { folder, authorityUrl, controlPlaneSite, location } = place
+  const { folder, authorityUrl } = place
   const rows = nodes.map(({ cluster, node, site, founder, peerAddress, apiAddress }) => [
     cluster,
     node,
@@ -30,6 +34,30 @@ export function nextSteps({ genesis, nodes }: NetworkFiles, place: Place): strin
   const first = nodes[0]!
   const inFolder = (path: string) => shellWord(`${folder}/${path}`)
   const isOptional = genesis.clusters.every(({ arbiter }) => arbiter !== undefined)
+  const controlPlane = (url: string) => [
+    `Start the control plane. ${isOptional ? 'The network also runs without it, because every cluster is its own arbiter. ' : ''}Either at Cloudflare:`,
+    `       cd ${inFolder('control-plane')}`,
+    `       npx wrangler deploy --secrets-file ../authority/${SECRETS_FILE}`,
+    '     or on a host of your own:',
+    `       baton control-plane run ${inFolder('control-plane')} --authority-key ${inFolder('authority/authority.key.json')}`,
+    '     Then check it:',
+    `       baton control-plane check ${shellWord(url)} --genesis ${inFolder('genesis.json')}`,
+  ]
+  const steps = [
+    ...(authorityUrl === null ? [] : [controlPlane(authorityUrl)]),
+    [
+      `Move each owner key (${folder}/owners/*.key.pem) to its member, offline: it can admit nodes to the cluster.`,
+      authorityUrl === null
+        ? `     Keep ${folder}/authority/ offline too.`
+        : `     Delete ${folder}/authority/, with both copies of the key, once the control plane has it.`,
+    ],
+    [
+      `Copy each folder of ${folder}/nodes/ to its host, private key included, and start the node there:`,
+      `       baton run --config ${inFolder(`nodes/${first.node}/baton.toml`)}`,
+      `     ${folder}/nodes/${first.node}/baton.service is a systemd unit for it.`,
+    ],
+    ['Check the node:', `       baton status --url ${first.apiAddress}`],
+  ]
   return [
     `Network ${genesis.network}: ${genesis.clusters.length} clusters, ${nodes.length} nodes, written to ${folder}/`,
     '',
@@ -38,35 +66,23 @@ export function nextSteps({ genesis, nodes }: NetworkFiles, place: Place): strin
     'All private keys were made on this machine. That suits a trial, or one operator of all clusters. Members that do not',
     'trust each other make their own keys instead: see `baton member create` and docs/founding.md.',
     '',
-    ...(controlPlaneSite === undefined
-      ? [
-          'It is unknown where the control plane runs, and so what the loss of a site does. Name its site, or outside:',
-          `       baton control-plane write ${inFolder('control-plane')} --site SITE`,
-        ]
-      : [`The control plane is to run ${describePlace(controlPlaneSite)}.`]),
+    ...(authorityUrl === null ? [NO_CONTROL_PLANE] : placeLines(place)),
     '',
-    ...(isOnThisHost(authorityUrl)
+    ...(isOnThisHost(authorityUrl ?? `http://${first.apiAddress}`)
       ? ['Try it on this machine:', `       baton network run ${shellWord(folder)}`, '']
       : []),
-    ...(location === undefined ? [NO_LOCATION, ''] : []),
+    ...(authorityUrl?.startsWith('https:') && place.location === undefined ? [NO_LOCATION, ''] : []),
     'Next:',
-    isOptional
-      ? '  1. Start the control plane. The network also runs without it, because every cluster is its own arbiter. Either at Cloudflare:'
-      : '  1. Start the control plane. Either at Cloudflare:',
-    `       cd ${inFolder('control-plane')}`,
-    `       npx wrangler deploy --secrets-file ../authority/${SECRETS_FILE}`,
-    '     or on a host of your own:',
-    `       baton control-plane run ${inFolder('control-plane')} --authority-key ${inFolder('authority/authority.key.json')}`,
-    '     Then check it:',
-    `       baton control-plane check ${shellWord(authorityUrl)} --genesis ${inFolder('genesis.json')}`,
-    `  2. Move each owner key (${folder}/owners/*.key.pem) to its member, offline: it can admit nodes to the cluster.`,
-    `     Delete ${folder}/authority/ once the control plane has the key.`,
-    `  3. Copy each folder of ${folder}/nodes/ to its host, private key included, and start the node there:`,
-    `       baton run --config ${inFolder(`nodes/${first.node}/baton.toml`)}`,
-    `     ${folder}/nodes/${first.node}/baton.service is a systemd unit for it.`,
-    '  4. Check the node:',
-    `       baton status --url ${first.apiAddress}`,
+    ...steps.flatMap(([title, ...lines], at) => [`  ${at + 1}. ${title}`, ...lines]),
   ].join('\n')
+}
+
+function placeLines({ folder, controlPlaneSite }: Place): readonly string[] {
+  if (controlPlaneSite !== undefined) return [`The control plane is to run ${describePlace(controlPlaneSite)}.`]
+  return [
+    'It is unknown where the control plane runs, and so what the loss of a site does. Name its site, or outside:',
+    `       baton control-plane write ${shellWord(`${folder}/control-plane`)} --site SITE`,
+  ]
 }
 
 export function isOnThisHost(url: string): boolean {
