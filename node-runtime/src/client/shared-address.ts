@@ -32,7 +32,7 @@ export class SharedAddress {
   }
 
   /**
-   * Settles as the first of the request and its repetitions does, and ends the others. A single node gets no request twice.
+   * Returns the first answer to the request or a repetition, and ends the others. A single node gets no request twice.
    * @param mayProbe false if other probes go to this address
    */
   async first<Answer>(
@@ -47,6 +47,8 @@ export class SharedAddress {
     let isSettled = false
     const begin = () => {
       const [own, sentAt] = [new AbortController(), performance.now()]
+      // A repetition that reaches a dead node must not end a request that is only slow.
+      const fail = open.size === 0 ? reject : () => undefined
       open.add(own)
       addAbortListener(signal, () => own.abort(signal.reason))
       send(own.signal).then((answer) => {
@@ -57,7 +59,7 @@ export class SharedAddress {
         const ms = Math.min(lateMs, performance.now() - sentAt)
         this.#usualMs.set(method, WEIGHT * ms + (1 - WEIGHT) * (this.#usualMs.get(method) ?? ms))
         resolve(answer)
-      }, reject)
+      }, fail)
     }
     const late = setInterval(() => {
       if (this.#isShared && open.size <= REPEATS_MAX) {

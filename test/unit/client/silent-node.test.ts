@@ -3,6 +3,7 @@ import { BatonError } from '@baton/shared/base/errors'
 import { expect, onTestFinished, test, vi } from 'vitest'
 import { BatonClient, type BatonClientOptions } from '../../../node-runtime/src/client/baton-client.ts'
 import { Endpoint } from '../../../node-runtime/src/client/endpoint.ts'
+import { SharedAddress } from '../../../node-runtime/src/client/shared-address.ts'
 import { balancerOf } from '../../support/connections/balancer.ts'
 import { openWire } from '../../support/connections/wire.ts'
 import { createMemoryService } from '../api/memory-service.ts'
@@ -202,6 +203,19 @@ test('[API9] a single node that is slow gets no transaction twice', async () => 
   const submit = vi.spyOn(service, 'submit').mockImplementation((bytes) => sleep(1_300).then(() => accept(bytes)))
   await client.submit(transaction())
   expect(submit).toHaveBeenCalledOnce()
+})
+
+test('[API9] a repetition that reaches a dead node does not end a request that is only slow', async () => {
+  const shared = new SharedAddress(() => {})
+  for (const node of ['c1-n1', 'c1-n2']) shared.answeredBy(node)
+  const slow = Promise.withResolvers<string>()
+  const dead = () => {
+    setImmediate(slow.resolve, 'answer')
+    return Promise.reject(new Error('refused'))
+  }
+  const send = vi.fn<() => Promise<string>>(dead).mockReturnValueOnce(slow.promise)
+  const { signal } = new AbortController()
+  expect(await shared.first('GET', send, { signal, mayProbe: false, onRepeat: undefined })).toBe('answer')
 })
 
 test('[API32] behind one address, the refusal of a repetition leaves the outcome unknown', async () => {

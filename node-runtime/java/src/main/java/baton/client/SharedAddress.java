@@ -81,10 +81,12 @@ final class SharedAddress {
       long at = Node.now();
       sentAt = at;
       var one = address.send(path, body, limitMs, () -> hasHead = true);
+      boolean isFirst = sent.isEmpty();
       sent.add(one);
       one.whenComplete((done, error) -> {
-        if (error != null) answer.completeExceptionally(error);
-        else if (answer.complete(done)) took(kind, Node.now() - at);
+        if (error == null && answer.complete(done)) took(kind, Node.now() - at);
+        // A repetition that reaches a dead node must not end a request that is only slow.
+        if (error != null && isFirst) answer.completeExceptionally(error);
       });
     }
 
