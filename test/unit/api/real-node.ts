@@ -141,7 +141,7 @@ export async function realNode() {
     membership: { book: { peers: () => new Map() }, takeNotice: async () => false, departure: () => null },
     greetings: new Greetings(node),
     engine: { reports: () => [] },
-    chain: { otherResults: () => [] },
+    chain: { otherResults: () => [], movesUnreached: () => false },
     askToStop: async () => null,
     disks: { isStopped: () => false, isFull: () => false },
     operators,

@@ -4,7 +4,9 @@ import { expect, onTestFinished, test, vi } from 'vitest'
 import type { Node } from '../../../node-runtime/src/daemon/node.ts'
 import { awaitTurn } from '../../../node-runtime/src/daemon/status/await-turn.ts'
 import { answerCanStop, TURN_MS } from '../../../node-runtime/src/daemon/status/can-stop.ts'
+import { ChainWatch } from '../../../node-runtime/src/daemon/status/chain-watch.ts'
 import { whyStale } from '../../../node-runtime/src/daemon/status/cut-off.ts'
+import { nodeService } from '../../../node-runtime/src/daemon/status/node-service.ts'
 import { whyNotReady } from '../../../node-runtime/src/daemon/status/readiness.ts'
 import { testNode } from '../../support/test-node.ts'
 import { settledWorld } from '../../support/world/settled.ts'
@@ -162,4 +164,26 @@ test('[API27] for the readiness of a cluster, members that are not heard do not 
     return whyStale(state, links, (clock.now() + laterMs) as never, false)
   }
   expect([why({ isHeard: () => false }), why(null), why(null, 10_000)]).toEqual(['cut-off', null, 'cut-off'])
+})
+
+test('[API27] a node that gets blocks and does not reach the other members is not ready for its cluster either', () => {
+  const { world } = cluster()
+  const clock = { now: () => world.host('c1-n3').clock.now() }
+  const state = () => world.host('c1-n3').state
+  let wall = 0
+  const chain = new ChainWatch({ state, continuesBeyond: () => false, now: () => 0, wallNow: () => wall } as never)
+  const links = () => ({ isHeard: (node: NodeId) => state().peers.links.has(node) })
+  const { readiness } = nodeService(testNode({ config: { node: 'c1-n3' }, state, clock, links }), {
+    chain,
+    membership: { departure: () => null },
+    disks: { isStopped: () => false, isFull: () => false },
+  } as never)
+  chain.observe({ kind: 'executed' } as never)
+  for (const { node } of world.nodesOf('c2')) world.cut('c1-n3', node)
+  world.run(100)
+  expect([readiness(true).why, readiness(false).ready]).toEqual([null, false])
+  chain.observe({ kind: 'executed' } as never)
+  expect(readiness(true).why).toMatch(/too few masters/)
+  wall += 3_600_000
+  expect(readiness(true).why).toBeNull()
 })

@@ -7,6 +7,7 @@ import { type NodeState, tipHeight } from '@baton/shared/core/node/state'
 import { hasLeft, membersNow, setNow, votersNow } from '@baton/shared/core/node/voters'
 import type { ChainProgress } from '../../api/node-service.ts'
 import { isValidatorOnly } from '../engines/validator-only.ts'
+import { whyNoQuorum } from './cut-off.ts'
 import { explainMissing, missingVotes } from './missing-votes.ts'
 
 export interface ChainWatchPorts {
@@ -25,7 +26,7 @@ export class ChainWatch {
   readonly #startedAt: Instant
   /** The mastership of this cluster, and since when. */
   #mastership: { readonly epoch: Epoch; readonly at: Instant }
-  #block: { readonly at: Instant; readonly wall: UnixMs } | null = null
+  #block: { readonly at: Instant; readonly wall: UnixMs; readonly hadQuorum: boolean } | null = null
   /** The height that this master votes on, and since when. */
   #voting: { readonly height: Height; readonly since: Instant } | null = null
   /** The masters that have proposed a block on top of another result than that of this node, since its last block. */
@@ -40,7 +41,8 @@ export class ChainWatch {
   observe(event: NodeEvent): void {
     const { now, wallNow, state } = this.#ports
     if (event.kind === 'executed') {
-      this.#block = { at: now(), wall: wallNow() }
+      const hadQuorum = whyNoQuorum(state(), { isHeard: (node) => state().peers.links.has(node) }) === null
+      this.#block = { at: now(), wall: wallNow(), hadQuorum }
       this.#otherResults.clear()
     }
     if (event.kind === 'invalid-proposal' && event.fault === 'result') {
@@ -81,6 +83,11 @@ export class ChainWatch {
     const state = this.#ports.state()
     const ageMs = this.progress().lastBlockMsAgo ?? Number.POSITIVE_INFINITY
     return !isValidatorOnly(state) && ageMs >= setNow(state).policy.heartbeatBlockMs + LATE_MS
+  }
+
+  /** Blocks come although this node has links with too few masters: the others are there, and it does not reach them. */
+  movesUnreached(): boolean {
+    return this.#block?.hadQuorum === false && !this.isBlockDue()
   }
 
   /** Only those that are still master. */

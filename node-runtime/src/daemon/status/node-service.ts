@@ -163,7 +163,13 @@ export function nodeService(host: Node, sources: ServiceSources): NodeService {
     isStandby,
     stale,
     readiness(isOfCluster) {
-      const why = whyNotReady(state(), stale(isOfCluster), sources.disks, clock.now())
+      // A node that alone misses the other members could not replace its master, so a budget must not count it.
+      const why = whyNotReady(
+        state(),
+        stale(isOfCluster && !sources.chain.movesUnreached()),
+        sources.disks,
+        clock.now(),
+      )
       return { node: config.node, ready: why === null, why }
     },
     async canStop(takesTurn) {

@@ -19,7 +19,7 @@ export interface ServiceSources {
   readonly operators: OperatorService | null
   readonly availability: Pick<AvailabilityRecorder, 'view' | 'runAt'>
   readonly repair: Pick<BlockRepair, 'failed'>
-  readonly chain: Pick<ChainWatch, 'otherResults'>
+  readonly chain: Pick<ChainWatch, 'otherResults' | 'movesUnreached'>
   readonly askToStop: AskToStop
   readonly disks: Disks
 }
