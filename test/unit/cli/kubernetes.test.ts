@@ -20,6 +20,7 @@ import { copyPrograms, prepare } from '../../../node-runtime/src/cli/create/kube
 import { write } from '../../../node-runtime/src/cli/create/kubernetes-write.ts'
 import { loadConfig } from '../../../node-runtime/src/daemon/load-config.ts'
 import { controlPlaneManifests } from '../../../node-runtime/src/operator/kubernetes/control-plane-manifests.ts'
+import { clusterManifests } from '../../../node-runtime/src/operator/kubernetes/node-manifests.ts'
 import { createNetwork } from '../../../node-runtime/src/operator/network/init.ts'
 
 const root = mkdtempSync(join(tmpdir(), 'baton-manifests-'))
@@ -234,6 +235,14 @@ test('the budget counts a node without a pod, or the command says why it cannot'
   const printed = vi.mocked(process.stdout.write).mockClear()
   written(['no', '1e3'])
   expect(printed.mock.calls.join()).toMatch(/misses a node that has no pod, because the folders of local/)
+})
+
+test('the budget of a node that knows no other lets only one pod go, because others may have joined', () => {
+  const file = join(folderOf('no'), 'baton.toml')
+  const loaded = loadConfig(file)
+  if (!loaded.ok) throw loaded.error
+  const { manifests } = clusterManifests([{ ...loaded.value, peers: [] }], { ...DEFAULTS, zones: new Map() } as never)
+  expect(manifests.at(-1)!.spec).toMatchObject({ maxUnavailable: 1 })
 })
 
 test('two nodes of a cluster never share a host, and the command says when two sites share a zone', () => {

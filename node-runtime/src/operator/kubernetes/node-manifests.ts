@@ -130,8 +130,9 @@ export function clusterManifests(nodes: readonly NodeConfig[], { namespace, site
   const labels = clusterLabels(config)
   const known = nodes.flatMap(({ peers }) => peers.filter((peer) => peer.cluster === cluster).map(({ node }) => node))
   const absent = [...new Set(known)].filter((name) => !nodes.some(({ node }) => node === name))
-  // For `maxUnavailable`, Kubernetes counts only the StatefulSets that have a pod. But nodes that are not given may run elsewhere.
-  const budget = absent.length === 0 ? { minAvailable: nodes.length - 1 } : { maxUnavailable: 1 }
+  // For `maxUnavailable`, Kubernetes counts only the StatefulSets that have a pod. But nodes that are not given may run elsewhere,
+  // and a folder does not know those that have joined: a minimum of 0 would let all of them go.
+  const budget = absent.length === 0 && nodes.length > 1 ? { minAvailable: nodes.length - 1 } : { maxUnavailable: 1 }
   const notes = [...Map.groupBy(nodes, ({ site }) => zones.get(site) ?? site)].flatMap(([zone, there]) => {
     if (there.length === 1) return []
     const apart =

@@ -168,7 +168,7 @@ export class Pods implements Fleet {
     }
     if (this.#places.size === 0 && sets.some(({ metadata }) => !(WRITTEN_BY in metadata.annotations))) {
       this.#options.warn?.(
-        `the manifests of ${cluster} are from Baton 0.4.0: a drain may take a second node, and waits while other members are down. Write them again with baton kubernetes write, and apply them`,
+        `the manifests of ${cluster} are from Baton 0.4.0: a drain may take a second node, and waits while other members are down. Write them again with baton kubernetes write, apply them without pruning the Secrets, and roll`,
       )
     }
     return new Map(
