@@ -168,14 +168,20 @@ describe('baton control-plane check', { timeout: 120_000 }, async () => {
     return Object.fromEntries(findings.flatMap(({ ok, what, detail }) => (ok ? [] : [[what, detail]])))
   }
 
-  test('[CP10] without a location, neither it nor /healthz makes an object of the network', async () => {
+  test('[CP10] without a location, neither it nor /healthz makes an object of a new network', async () => {
     const { during, databases } = fresh()
     const files = () => globSync('**/*.sqlite', { cwd: databases }).filter((path) => /[0-9a-f]{64}/.test(path))
-    expect(await during({}, wrongAt)).toEqual({ location: expect.stringContaining('Set LOCATION_HINT') })
+    expect(await during({ FIRST_JURISDICTION: 'none' }, wrongAt)).toEqual({
+      location: expect.stringContaining('Set LOCATION_HINT'),
+    })
     // The empty directories of the jurisdictions eu and us.
     expect(files()).toHaveLength(2)
     expect(await during(HINT, wrongAt)).toEqual({})
     expect(files()).toHaveLength(3 + genesis.clusters.length)
+  })
+
+  test('[CP10] an earlier folder needs no location', async () => {
+    expect(await fresh().during({}, wrongAt)).toEqual({})
   })
 
   test('[CP12] objects with an earlier version or key serve beside a new Worker, and are named', async () => {

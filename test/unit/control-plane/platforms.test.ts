@@ -46,14 +46,15 @@ test.each(CONFIGS)(
       secrets: { required: expect.arrayContaining(['AUTHORITY_KEY']) },
       limits: { cpu_ms: 30_000 },
       durable_objects: { code_update_strategy: { mode: 'immediate' } },
-      vars: { FIRST_JURISDICTION: 'none' },
     })
   },
 )
 
-test('[CP8] a new folder for a Worker that exists does not say which jurisdiction was its first', () => {
-  const options = { network: 'trade', authorityUrl: 'https://baton.example.org', name: 'earlier' }
-  expect(parse(wranglerConfig(options)).vars).toEqual({})
+test('[CP8, CP10] a wrangler.toml that may be for a Worker that exists does not say which jurisdiction was its first', () => {
+  const options = { network: 'trade', authorityUrl: 'https://baton.example.org' }
+  expect(parse(wranglerConfig(options)).vars).toEqual({ FIRST_JURISDICTION: 'none' })
+  for (const config of [wranglerConfig({ ...options, name: 'earlier' }), read('wrangler.toml')])
+    expect(parse(config).vars).toEqual({})
 })
 
 test('[CLI4] every unit starts Baton through a shell, by which SELinux lets it leave the domain of systemd', () => {

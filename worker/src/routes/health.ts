@@ -30,7 +30,7 @@ const health = createRoute({
         location: z
           .string()
           .nullish()
-          .openapi({ description: 'LOCATION_HINT. Absent if the platform has no locations.' }),
+          .openapi({ description: 'LOCATION_HINT, at Cloudflare. Null: a new network still lacks it.' }),
       }),
     ),
     500: json('Not configured', errorSchema),
@@ -40,14 +40,21 @@ const health = createRoute({
 /** Network and jurisdiction that the directory has confirmed to this isolate. Later probes then cost no call. */
 let confirmed: string | undefined
 
+/** CP10: null if the hint is still due. Only the wrangler.toml of a new network has FIRST_JURISDICTION from the start. */
+function locationOf(env: Env): string | null | undefined {
+  if (otherJurisdictions(env).length === 0) return undefined
+  return env.LOCATION_HINT || (env.FIRST_JURISDICTION === undefined ? undefined : null)
+}
+
 /** CP8. A directory that does not answer is no fault of the configuration: its own routes report that. */
 async function whyMoved(env: Env, network: NetworkId): Promise<BatonError | null> {
   const place = `${network}/${env.JURISDICTION ?? ''}`
   if (place === confirmed || otherJurisdictions(env).length === 0) return null
-  // CP10: without a hint, the directory would stay near this caller.
-  if (!env.LOCATION_HINT && !(await isAnyUsed(otherDirectories(env, network)))) {
-    confirmed = place
-    return null
+  // The directory would stay near this caller.
+  if (locationOf(env) === null) {
+    const isUsed = await isAnyUsed(otherDirectories(env, network))
+    if (isUsed === false) confirmed = place
+    if (isUsed !== true) return null
   }
   const placed = await networkDirectory(env, network)
     .checkPlace()
@@ -71,7 +78,7 @@ export function healthRoute(app: OpenAPIHono<AppContext>): void {
       version: VERSION,
       authorityKey: authority.publicKey,
       now: Date.now(),
-      ...(otherJurisdictions(context.env).length > 0 && { location: context.env.LOCATION_HINT || null }),
+      location: locationOf(context.env),
     }
     return context.json(body, 200)
   })

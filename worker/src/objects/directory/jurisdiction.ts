@@ -50,8 +50,7 @@ export class Jurisdiction {
   }
 
   async #ask(others: ReadonlyMap<string, DirectoryApi>): Promise<Result<null>> {
-    const asked = [...others].map(async ([name, other]) => ({ name, use: await useOf(other) }))
-    const answers = await Promise.all(asked)
+    const answers = await usesOf(others)
     const own = this.use()
     // Earlier versions took a change, and so may have used several. Then the configured one stays.
     const home = answers.find(({ use }) => use === 'settled' || (use === 'used' && own === 'empty'))
@@ -63,15 +62,18 @@ export class Jurisdiction {
       const why = `JURISDICTION has changed: the registries of this network were made ${was}, and cannot move`
       return failure('CONFIG_INVALID', `${why}; ${remedy} in wrangler.toml, and deploy again`)
     }
-    // Cloudflare does not document how a jurisdiction fails for an account that lacks it, so the first choice needs no answer.
-    const [silent] = (this.#isFirst ? [] : answers).flatMap(({ name, use }) =>
-      typeof use === 'object' && (use.mayPass || !RESTRICTED.test(name)) ? { name, why: use.why } : [],
-    )
+    // Cloudflare does not document how a jurisdiction fails for an account that lacks it, so the first choice waits only for an outage.
+    const [silent] = answers.flatMap(({ name, use }) => {
+      if (typeof use !== 'object') return []
+      const isDown = isOutage(name, use)
+      const mayBeUsed = use.mayPass || !RESTRICTED.test(name)
+      return (this.#isFirst ? isDown : mayBeUsed) ? { name, why: use.why, isDown } : []
+    })
     if (silent !== undefined && own === 'empty') {
       const where = silent.name === '' ? 'without a jurisdiction' : `in the jurisdiction ${silent.name}`
       const why = `it is unknown whether this network has registries ${where}: ${silent.why}`
       const remedy = `if JURISDICTION has never changed, set FIRST_JURISDICTION = "${this.#name}" in wrangler.toml, and deploy again`
-      return failure('UNREACHABLE', `${why}; ${remedy}`)
+      return failure('UNREACHABLE', silent.isDown ? why : `${why}; ${remedy}`)
     }
     // A directory that is in use goes on without all answers, and asks again in its next life.
     if (silent === undefined) writeMeta(this.#sql, SETTLED, 'yes')
@@ -80,9 +82,20 @@ export class Jurisdiction {
   }
 }
 
-export async function isAnyUsed(directories: ReadonlyMap<string, DirectoryApi>): Promise<boolean> {
-  const uses = await Promise.all([...directories.values()].map(useOf))
-  return uses.some((use) => use === 'used' || use === 'settled')
+/** Null while an outage leaves that open. */
+export async function isAnyUsed(directories: ReadonlyMap<string, DirectoryApi>): Promise<boolean | null> {
+  const answers = await usesOf(directories)
+  if (answers.some(({ use }) => use === 'used' || use === 'settled')) return true
+  return answers.some(({ name, use }) => typeof use === 'object' && isOutage(name, use)) ? null : false
+}
+
+/** It will pass, in a jurisdiction that every account has. The very deploy that changes JURISDICTION resets the earlier directory. */
+function isOutage(name: string, { mayPass }: NoAnswer): boolean {
+  return mayPass && !RESTRICTED.test(name)
+}
+
+function usesOf(directories: ReadonlyMap<string, DirectoryApi>) {
+  return Promise.all([...directories].map(async ([name, other]) => ({ name, use: await useOf(other) })))
 }
 
 async function useOf(other: DirectoryApi): Promise<DirectoryUse | NoAnswer> {
