@@ -44,13 +44,13 @@ export class ThrowawayWorker {
   }
 
   async #wrangler(command: string, ...options: string[]): Promise<void> {
-    // With these two, wrangler would take another name: perhaps that of the real control plane.
-    const { WRANGLER_CI_OVERRIDE_NAME: _name, CLOUDFLARE_ENV: _environment, ...env } = process.env
+    const { CLOUDFLARE_ENV: _environment, ...env } = process.env
     const own = ['--name', this.#name, '--config', join(this.#folder, 'wrangler.toml')]
     const child = spawn('npx', ['wrangler', command, ...own, ...options], {
       // It may ask for a login or an account. Standard output is for the findings.
       stdio: ['inherit', process.stderr, 'inherit'],
-      env: { ...env, WRANGLER_OUTPUT_FILE_PATH: this.#output },
+      // This name beats --name. If it were unset, wrangler would take it from a .env: perhaps that of the real control plane.
+      env: { ...env, WRANGLER_CI_OVERRIDE_NAME: this.#name, WRANGLER_OUTPUT_FILE_PATH: this.#output },
       timeout: COMMAND_MS_MAX,
     })
     const ended = new Promise<string | null>((resolve) => {

@@ -79,10 +79,10 @@ export async function tryDeployment({ name, preset, ...where }: DeploymentTrial)
     await step('failover', () => killMaster(made, writes!))
     await step('deploy again', () => deployAgain(made, writes!, worker, join(folder, 'control-plane', SITE_FILE)))
   } finally {
+    // Also after a failed deploy, which may have made the Worker. First, because an interrupted step may still start nodes meanwhile.
+    if (network !== undefined) findings.push(await removed(worker, name))
     await writes?.stop()
     await network?.stop()
-    // Also after a failed deploy, which may have made the Worker.
-    if (network !== undefined) findings.push(await removed(worker, name))
     const keepsLogs =
       network !== undefined && findings.some(({ ok }) => !ok) && readdirSync(network.logsFolder).length > 0
     if (keepsLogs) printAside(`logs of the nodes: ${network!.logsFolder}`)
