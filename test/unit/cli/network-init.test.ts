@@ -178,6 +178,13 @@ describe('baton network init', { timeout: TIMEOUT_MS }, () => {
     expect((await write('--location', 'europe')).stderr).toContain('weur')
   })
 
+  it('[CP1] control-plane write makes no file of secrets from a key that the network does not accept', async () => {
+    await init('--network', 'trade', '--out', 'net', '--nodes-per-cluster', '1')
+    const write = ['control-plane', 'write', 'net/control-plane', '--authority-key', 'net/owners/c1.key.pem']
+    expect((await runBaton(write, { cwd: folder })).stderr).toContain("is not a key of this network's authority")
+    expect(existsSync(join(folder, 'net/control-plane/secrets.key.json'))).toBe(false)
+  })
+
   it('[CLI4] prints the next steps as commands that can be copied', async () => {
     const { status, stdout, stderr } = await init('--network', 'trade', '--out', 'net', '--nodes-per-cluster', '2')
     expect({ status, stderr }).toEqual({ status: 0, stderr: '' })

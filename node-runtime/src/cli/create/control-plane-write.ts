@@ -2,15 +2,17 @@ import { existsSync } from 'node:fs'
 import { dirname, join } from 'node:path'
 import { isDeepStrictEqual } from 'node:util'
 import { sha256 } from '@baton/shared/base/crypto/hash-node'
-import { exportPrivateJwk } from '@baton/shared/base/crypto/keys'
+import { exportPrivateJwk, type KeyPair } from '@baton/shared/base/crypto/keys'
 import { BatonError } from '@baton/shared/base/errors'
 import * as id from '@baton/shared/base/id-schemas'
+import type { Jws } from '@baton/shared/base/ids'
 import type { Genesis } from '@baton/shared/formats/genesis/genesis'
 import { genesisHash } from '@baton/shared/formats/genesis/schema'
 import { describePlace, OUTSIDE } from '@baton/shared/insight/control-plane-site'
+import { NoticeBook } from '@baton/shared/trust/notice-book'
 import { bundledWorker } from '../../operator/control-plane/bundled-worker.ts'
 import { controlPlaneFiles, siteIn } from '../../operator/control-plane/folder.ts'
-import { GENESIS_FILE, SITE_FILE } from '../../operator/control-plane/worker-modules.ts'
+import { CHANGES_FILE, GENESIS_FILE, SITE_FILE } from '../../operator/control-plane/worker-modules.ts'
 import {
   flawsOf,
   lackingPlace,
@@ -64,7 +66,7 @@ export async function write(folder: string, options: Options['controlPlane']['wr
   const { name, location, jurisdiction } = options
   const place = { network: genesis.network, authorityUrl, name, location, jurisdiction }
   if (!isNew) requirePlace(config, place)
-  const key = options.authorityKey === undefined ? null : await readKeyFile(options.authorityKey)
+  const key = options.authorityKey === undefined ? null : await acceptedKey(options.authorityKey, genesis, folder)
   const files = controlPlaneFiles({
     ...place,
     site,
@@ -82,7 +84,7 @@ export async function write(folder: string, options: Options['controlPlane']['wr
   else {
     const deploy =
       key === null
-        ? `\`npx wrangler deploy\` there.${isNew ? ' The first deploy needs the key: repeat this command with --authority-key.' : ''}`
+        ? `\`npx wrangler deploy\` there.${isNew && name === undefined ? ' The first deploy needs the key: repeat this command with --authority-key.' : ''}`
         : `\`npx wrangler deploy --secrets-file ${SECRETS_FILE}\` there, and then delete that file.`
     print(`${folder} has Baton ${VERSION}: ${written.join(', ')} written. Deploy it with ${deploy}`)
     if (!variablesIn(readText(config)).includes('LOCATION_HINT')) print(NO_LOCATION)
@@ -102,6 +104,19 @@ function requirePlace(config: string, place: WranglerOptions): void {
     why: 'the command never changes an existing wrangler.toml',
     remedy:
       'leave out --name and --authority-url, or --location and --jurisdiction. To change the address or the place, edit the file; a new name makes a new, empty control plane',
+  })
+}
+
+/** A deploy would hand any key to Cloudflare, and succeed, but the control plane would then serve nobody. @throws BatonError IDENTITY_INVALID */
+async function acceptedKey(file: string, genesis: Genesis, folder: string): Promise<KeyPair> {
+  const key = await readKeyFile(file)
+  const changes = join(folder, CHANGES_FILE)
+  const lines = existsSync(changes) ? readText(changes).split(/\s+/).filter(Boolean) : []
+  const book = new NoticeBook(genesis)
+  for (const { notice } of (await book.verifyAll(lines as Jws[], null)).verified) book.add(notice)
+  if (book.trust.authorityKeys.includes(key.publicKey)) return key
+  throw new BatonError('IDENTITY_INVALID', `${file} is not a key of this network's authority: nothing was written`, {
+    remedy: `give the authority's key. For a new one, first add what the owners have signed to ${changes}`,
   })
 }
 
