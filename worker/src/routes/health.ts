@@ -4,7 +4,8 @@ import { BatonError } from '@baton/shared/base/errors'
 import type { NetworkId } from '@baton/shared/base/ids'
 import { createRoute, type OpenAPIHono, z } from '@hono/zod-openapi'
 import { type Env, readConfig } from '../env.ts'
-import { networkDirectory, otherJurisdictions } from '../place.ts'
+import { isAnyUsed } from '../objects/directory/jurisdiction.ts'
+import { networkDirectory, otherDirectories, otherJurisdictions } from '../place.ts'
 import { VERSION } from '../version.ts'
 import type { AppContext } from './context.ts'
 import { json } from './responses.ts'
@@ -26,6 +27,10 @@ const health = createRoute({
         version: z.string(),
         authorityKey: z.string(),
         now: z.int(),
+        location: z
+          .string()
+          .nullish()
+          .openapi({ description: 'LOCATION_HINT, at Cloudflare. Null: a new network still lacks it.' }),
       }),
     ),
     500: json('Not configured', errorSchema),
@@ -35,10 +40,22 @@ const health = createRoute({
 /** Network and jurisdiction that the directory has confirmed to this isolate. Later probes then cost no call. */
 let confirmed: string | undefined
 
+/** CP10: null if the hint is still due. Only the wrangler.toml of a new network has FIRST_JURISDICTION from the start. */
+function locationOf(env: Env): string | null | undefined {
+  if (otherJurisdictions(env).length === 0) return undefined
+  return env.LOCATION_HINT || (env.FIRST_JURISDICTION === undefined ? undefined : null)
+}
+
 /** CP8. A directory that does not answer is no fault of the configuration: its own routes report that. */
 async function whyMoved(env: Env, network: NetworkId): Promise<BatonError | null> {
   const place = `${network}/${env.JURISDICTION ?? ''}`
   if (place === confirmed || otherJurisdictions(env).length === 0) return null
+  // The directory would stay near this caller.
+  if (locationOf(env) === null) {
+    const isUsed = await isAnyUsed(otherDirectories(env, network))
+    if (isUsed === false) confirmed = place
+    if (isUsed !== true) return null
+  }
   const placed = await networkDirectory(env, network)
     .checkPlace()
     .catch(() => null)
@@ -61,6 +78,7 @@ export function healthRoute(app: OpenAPIHono<AppContext>): void {
       version: VERSION,
       authorityKey: authority.publicKey,
       now: Date.now(),
+      location: locationOf(context.env),
     }
     return context.json(body, 200)
   })
