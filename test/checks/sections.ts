@@ -196,6 +196,8 @@ function fullParts(): readonly Part[] {
         'syft',
         'faketime',
         'ssh-keygen',
+        'java',
+        'maven',
       ],
       files: long('release-*'),
     },

@@ -105,6 +105,18 @@ test('[API31] a failover is logged once with its cause, and so is the return; an
     ])
 })
 
+test.each([
+  ['breaks', 'end', 'connection closed'],
+  ['falls silent', 'write', 'its stream is silent'],
+] as const)('[API31] the failover of a subscription whose stream %s is logged', async (_, how, cause) => {
+  const first = await serving((request, response) =>
+    request.url!.includes('/stream') ? void response[how](': tip 0\n\n') : pass(request, response),
+  )
+  const java = await jvm()
+  await (await (await java.client({ genesis, nodes: [first, node.url] })).follow('1')).call('take', 1)
+  expect((await java.call('logged'))[0]).toMatch(new RegExp(`^WARNING left http://${first}: .*${cause}`))
+})
+
 test('[API32] where the JDK sends a transaction again by itself, the refusal of the second one is not certain', async () => {
   let posts = 0
   const balancer = await serving((request, response) => {
