@@ -33,7 +33,7 @@ test('[CP13] the check gets through to a released control plane, and leaves no e
   const before = await events()
   const findings = await checkDeployed(url, genesis, VERSION)
   // The round trip depends on how busy this machine is.
-  expect(findings.pop()?.what).toBe('round trip')
-  expect(findings.filter(({ ok }) => !ok)).toEqual([])
+  expect(findings.at(-1)?.what).toBe('round trip')
+  expect(findings.slice(0, -1).filter(({ ok }) => !ok)).toEqual([])
   expect(await events()).toEqual(before)
 })
