@@ -6,11 +6,14 @@ import { PROOF_VERSION } from '@baton/shared/core/chain/proofs/state-proof'
 import { z } from 'zod'
 import { stringify } from '../api/answer.ts'
 import { notProven, readSaid } from '../api/open-header.ts'
+import type { LastHeader } from './last-header.ts'
 import { saidStateSchema } from './proven-state.ts'
 import { askPage, lastOwnerChanges, pageSchema } from './search.ts'
 
 /** Answers are JSON. Each has the header that certifies its results. */
 export interface ProofSource {
+  /** @internal */
+  readonly lastHeader?: (() => LastHeader) | undefined
   /** The entries that this query reads (`stateProofSchema`). */
   state(path: string): Promise<unknown>
   transaction(id: Hash): Promise<unknown>
@@ -23,6 +26,8 @@ type Work = (get: AskedNode['get']) => Promise<unknown>
 
 /** One node. */
 export interface AskedNode {
+  /** @internal */
+  readonly lastHeader?: () => LastHeader
   /** @throws BatonError */
   get(path: string): Promise<unknown>
   /** Does the work with any node that can. Missing: `get` asks them all. */
@@ -45,7 +50,8 @@ const uncertifiedSchema = z.object({
   transactions: z.array(z.unknown()).min(1).optional(),
 })
 
-export function nodeSource({ get, elsewhere = (work) => work(get), awaitBlock }: AskedNode): ProofSource {
+export function nodeSource(node: AskedNode): ProofSource {
+  const { get, elsewhere = (work) => work(get), awaitBlock, lastHeader } = node
   /** Null when no node can tell: a node of 0.2.0 does not know every search, and a node can lack its index, or rebuild it. */
   async function searched(work: Work): Promise<unknown> {
     try {
@@ -66,13 +72,14 @@ export function nodeSource({ get, elsewhere = (work) => work(get), awaitBlock }:
 
   async function header(height: number): Promise<unknown> {
     for (;;) {
-      const answer = await get(`/v1/blocks/${height}/header`).catch(nullFor('NOT_FOUND'))
+      const answer = lastHeader?.().at(height) ?? (await get(`/v1/blocks/${height}/header`).catch(nullFor('NOT_FOUND')))
       if (answer !== null) return answer
       await awaitBlock()
     }
   }
 
   return {
+    lastHeader,
     async state(path) {
       const { proof, reads } = readSaid(saidStateSchema, await get(queryPath(path)).catch(refusalIsNoProof))
       const result = reads?.result ?? proof?.result

@@ -181,6 +181,7 @@ export class ProvenReads {
       const overdue = performance.now() + newestSet(this.#known.trust!.members).policy.heartbeatBlockMs + OVERDUE_MS
       const source = nodeSource({
         get,
+        lastHeader: () => this.#known.lastHeader,
         elsewhere: (search) => this.#nodes.attempt(time.aside(SEARCH_RETRY_MS), search),
         async awaitBlock() {
           if (performance.now() > overdue) throw notProven('the block that certifies it is overdue')

@@ -44,8 +44,12 @@ export const stateProofSchema = z.object({
 })
 
 /** @throws BatonError PROOF_INVALID */
-export async function openState(trust: BookTrust, proof: z.infer<typeof stateProofSchema>): Promise<ProvenState> {
-  const { header } = await openHeader(trust, proof.header)
+export async function openState(
+  trust: BookTrust,
+  proof: z.infer<typeof stateProofSchema>,
+  open = openHeader,
+): Promise<ProvenState> {
+  const { header } = await open(trust, proof.header)
   const entries = provenEntries(header.result, proof.result, proof.entries)
   if (entries === null) throw notProven('it differs from the state that the network agreed on')
   // Only transactions change what an application can read.

@@ -76,7 +76,7 @@ export class Prover {
     // A path that the application refuses without a look at the state needs no source.
     answered(rerunQuery(application, path, { ...known, entries: new Map() }))
     const proof = readSaid(stateProofSchema, await this.#source.state(path))
-    const { height, time, mark, entries } = await openState(this.#trust, proof)
+    const { height, time, mark, entries } = await openState(this.#trust, proof, this.#source.lastHeader?.().open)
     this.evidence.state = proof
     this.stateMark = mark
     this.proofVersion = versionOf(proof.entries)

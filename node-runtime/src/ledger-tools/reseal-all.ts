@@ -36,7 +36,7 @@ interface Planned {
   readonly found: Parameters<typeof writeResealed>[2]
 }
 
-/** Records that are in memory together. */
+/** The records of two rounds are in memory together. */
 const ROUND_RECORDS = 1_000
 const AT_ONCE = 32
 /** Beside keys and values: of a transaction, and of each action. */
@@ -65,7 +65,7 @@ export async function* resealAll(
       if (found === null) return null
       const { put } = await nextVersion(found, change, prove)
       if (put === null) return { key, state: 'unchanged' }
-      const transaction = proposed.get(wishOf(put))
+      const transaction = proposed.size === 0 ? undefined : proposed.get(wishOf(put))
       if (transaction !== undefined) return { key, state: 'proposed', transaction }
       const maySign = found.record.writers?.parties.some((party) => party === pair.publicKey || isMember(party)) ?? true
       return maySign ? { put, found } : { key, state: 'failed', why: 'the key of --key is no writer of it' }
@@ -87,10 +87,17 @@ export async function* resealAll(
     }
   }
 
-  for (let at = 0; at < records.length; at += ROUND_RECORDS) {
-    const plans = (await inBatches(records.slice(at, at + ROUND_RECORDS), AT_ONCE, plan)).filter((one) => one !== null)
-    const sent = await inBatches(batchesOf(plans.filter((one) => 'put' in one)), AT_ONCE, send)
-    yield [...plans.filter((one) => 'state' in one), ...sent.flat()]
+  // The nodes execute one round while the next is sealed.
+  let plans: readonly (Planned | Outcome)[] = []
+  for (let at = 0; at < records.length + ROUND_RECORDS; at += ROUND_RECORDS) {
+    const [planned, sent] = await Promise.allSettled([
+      inBatches(records.slice(at, at + ROUND_RECORDS), AT_ONCE, plan),
+      inBatches(batchesOf(plans.filter((one) => 'put' in one)), AT_ONCE, send),
+    ])
+    if (sent.status === 'rejected') throw sent.reason
+    if (at > 0) yield [...plans.filter((one) => 'state' in one), ...sent.value.flat()]
+    if (planned.status === 'rejected') throw planned.reason
+    plans = planned.value.filter((one) => one !== null)
   }
 }
 

@@ -52,6 +52,18 @@ test('[RC5] a continuation that keeps the state that a client has seen lets no o
   })
 })
 
+test('[RC5] a header that a client has verified proves nothing once it is given up', async () => {
+  await node.decide()
+  const continuations = [await provenChangesOf(genesis).continueFrom(0, { epoch: 2 })]
+  await node.read(async (client) => {
+    liar.lie = (_, body) => body
+    await client.provenQuery('record/k')
+    liar.lie = (_, body) => ({ ...body, continuations })
+    await client.provenMembers()
+    await expect(client.provenQuery('record/k')).rejects.toThrow('is given up')
+  })
+})
+
 test('[RC5] the console proves nothing from given-up blocks, or from a node with another chain', async () => {
   const [transaction] = await node.decide([SELLER, { kind: 'put', key: 'shown', value: 'v' }])
   await node.decide()

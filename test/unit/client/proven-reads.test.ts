@@ -48,6 +48,22 @@ describe('queries', () => {
     })
   })
 
+  test('[API21] reads of one state fetch its header once, keep no false one, and prove each entry', async () => {
+    let headers = 0
+    const fetched = (change: object) => (path: string, body: Json) =>
+      path.endsWith('/header') && ++headers > 0 ? { ...body, ...change } : body
+    await read(async (client) => {
+      liar.lie = fetched({ credentials: [] })
+      await expect(client.provenQuery('record/invoice/1')).rejects.toMatchObject(NOT_PROVEN)
+      headers = 0
+      liar.lie = fetched({})
+      for (const key of ['invoice/1', 'invoice/10', 'none']) await client.provenQuery(`record/${key}`)
+      expect(headers).toBe(1)
+      liar.lie = (path, body) => (path.startsWith('/v1/query') ? ask('query?path=record/none') : body)
+      await expect(client.provenQuery('record/invoice/1')).rejects.toMatchObject(NOT_PROVEN)
+    })
+  })
+
   test('[API21] a node that says NOT_FOUND has not proven an absence', async () => {
     liar.lie = () => new BatonError('NOT_FOUND', 'there is no record invoice/1')
     await expect(read((client) => client.provenQuery('record/invoice/1'))).rejects.toMatchObject(NOT_PROVEN)
