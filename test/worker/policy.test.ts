@@ -1,19 +1,25 @@
 import { abortAllDurableObjects } from 'cloudflare:test'
-import type { ClusterId, UnixMs } from '@baton/shared/base/ids'
+import type { ClusterId, Jws, UnixMs } from '@baton/shared/base/ids'
 import type { ClusterPolicy } from '@baton/shared/formats/genesis/genesis'
 import { signStatement } from '@baton/shared/trust/statements'
 import { expect, test } from 'vitest'
 import { sendNotice } from './identity-fixture.ts'
 import { CLUSTERS, keyOf, NETWORK, POLICY } from './network.ts'
 import { eventsOf } from './operator-client.ts'
-import { clusterUrl, get, TestNode, threeNodes } from './test-node.ts'
+import { clusterUrl, get, ORIGIN, TestNode, threeNodes } from './test-node.ts'
 
-const [C1, C2, C3] = CLUSTERS
+const [C1, C2, C3, C4] = CLUSTERS
 
-async function policyOf(cluster: ClusterId, sequence: number, values: Partial<ClusterPolicy>, owner = cluster) {
+async function policyOf(
+  cluster: ClusterId,
+  sequence: number,
+  values: Partial<ClusterPolicy>,
+  owner = cluster,
+  more = {},
+) {
   const policy = { ...POLICY, ...values }
   const change = { network: NETWORK, cluster, sequence, policy, reason: 'a test', issuedAt: Date.now() as UnixMs }
-  return signStatement('policy', change, (await keyOf(`owner ${owner}`)).privateKey)
+  return signStatement('policy', { ...change, ...more }, (await keyOf(`owner ${owner}`)).privateKey)
 }
 
 async function recorded(cluster: ClusterId): Promise<number> {
@@ -50,4 +56,24 @@ test('[PO1] of two policies with one number that are sent at once, one is taken 
   )
   await expect.poll(() => recorded(C2)).toBe(1)
   expect((await eventsOf(C2)).filter(({ event }) => event === 'policy-changed')).toHaveLength(1)
+})
+
+test('[ID8] a policy frees places at the directory and at each authority, and what takes them reaches all nodes', async () => {
+  const [a] = await threeNodes(C4)
+  const listed = async () =>
+    ((await (await get(`${ORIGIN}/v1/networks/${NETWORK}/notices`)).json()) as { notices: Jws[] }).notices
+  const others = await listed()
+  const replaced = [await policyOf(C4, 1, {}), await policyOf(C4, 2, {})]
+  const freeing = await policyOf(C4, 3, {}, C4, { frees: (Date.now() - 1) as UnixMs })
+  const next = await policyOf(C4, 4, {})
+  for (const notice of [...replaced, freeing, next])
+    expect(await (await sendNotice(notice)).json()).toEqual({ added: true })
+  await expect.poll(() => recorded(C4)).toBe(4)
+  await abortAllDurableObjects()
+  expect(await listed()).toEqual([...others, freeing, next])
+  await a.connect()
+  expect(await a.take('notices', ({ notices }) => notices.length > 1)).toEqual({
+    t: 'notices',
+    notices: [...others, freeing, next],
+  })
 })

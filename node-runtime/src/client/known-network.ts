@@ -17,7 +17,8 @@ import { peekContinuationNotice } from '@baton/shared/trust/continuation-notice'
 import { verifyCredential } from '@baton/shared/trust/credential'
 import type { BookTrust } from '@baton/shared/trust/notice-book'
 import { isOfOwner, NoticeBook } from '@baton/shared/trust/notice-book'
-import { hasRoomForNotice } from '@baton/shared/trust/notice-room'
+import { NoticePlaces } from '@baton/shared/trust/notice-room'
+import { LastHeader } from './last-header.ts'
 import { normalizeUrl } from './node-url.ts'
 
 /** A known master. `url` is null while its address is unknown. */
@@ -45,7 +46,10 @@ const NODES_MAX = LIMITS.clusters * LIMITS.nodesPerCluster
 export class KnownNetwork {
   /** Genesis and later notices of owners. Null without genesis: then reports are trusted without verification. */
   readonly #book: NoticeBook | null
-  readonly #notices = new Map<Jws, ClusterId>()
+  /** @internal */
+  lastHeader = new LastHeader()
+  readonly #places = new NoticePlaces()
+  readonly #notices = this.#places.held
   readonly #masters = new Map<ClusterId, KnownMaster>()
   /** What each of them was verified with. */
   readonly #reports = new Map<ClusterId, SaidMaster>()
@@ -93,7 +97,7 @@ export class KnownNetwork {
     return this.#book?.trust ?? null
   }
 
-  /** The notices of owners and of the chain that `trust` follows from. Only a continuation makes the client forget one (RC5). */
+  /** The notices of owners and of the chain that `trust` follows from. Only a continuation makes the client forget one that proofs need (RC5). */
   get notices(): readonly Jws[] {
     return [...this.#notices.keys(), ...(this.#book?.changes() ?? []), ...(this.#book?.continuations() ?? [])]
   }
@@ -128,12 +132,11 @@ export class KnownNetwork {
         this.#book.add(notice)
         continue
       }
-      const { cluster } = notice.payload
-      const fits = hasRoomForNotice([...this.#notices.values()], cluster, this.#book.trust.clusters.length)
-      if (this.#notices.has(statement) || !fits) continue
-      this.#notices.set(statement, cluster)
+      if (!this.#places.wants(statement, notice, this.#book.trust.clusters.length)) continue
+      this.#places.add(statement, notice)
       this.#book.add(notice)
     }
+    if (verified.length > 0) this.lastHeader = new LastHeader()
     if (verified.some(({ notice }) => notice.kind === 'authorityKeys')) await this.#forgetFalseMasters()
     return verified.length > 0
   }

@@ -183,6 +183,7 @@ export class NoticeBook {
         this.revocations.add(notice.payload)
         return
       case 'policy':
+        this.revocations.free(notice.payload)
         this.#policyHistory.push(notice.payload)
         this.#policyChanges = withPolicyChange(this.#policyChanges, notice.payload)
         return

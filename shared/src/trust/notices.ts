@@ -25,6 +25,7 @@ import {
 import { arbiterKeyProblem } from './arbiter-keys.ts'
 import { knownKeys, type Trust, votersFor, whyOutdated } from './authority-keys.ts'
 import { verifyBound, whyForeign } from './binding.ts'
+import { expiryInId } from './dated-id.ts'
 import { endOfOwnerKey, rotationProblem } from './owner-keys.ts'
 import { policyChangeProblem, whyOvertaken } from './policy-changes.ts'
 import { peekStatement, typeOf, verifyStatement } from './statements.ts'
@@ -103,6 +104,7 @@ function whyLate(trust: Trust, { kind, payload }: Notice, signer: PublicKey, now
   if (end !== null && now >= end) {
     return `the owner key that signed the notice was replaced and was valid only until ${isoDate(end)}`
   }
+  if (kind === 'policy' && (payload.frees ?? 0) > now) return 'it frees the places of tokens that have not expired yet'
   return whyFormer(trust, payload.cluster) ?? (kind === 'authorityKeys' ? whyOutdated(trust, payload) : null)
 }
 
@@ -154,6 +156,7 @@ export class Revocations {
   readonly #names = new Set<string>()
   readonly #tokens = new Map<string, Revocation>()
   readonly #operators = new Map<string, Revocation>()
+  readonly #freed = new Map<ClusterId, number>()
 
   /** `revocation` must be verified. Repeats and any order are fine. */
   add(revocation: Revocation): void {
@@ -174,6 +177,11 @@ export class Revocations {
     }
   }
 
+  /** ID8: tokens whose revocations may be gone count as revoked, so that a clock that goes back revives none. */
+  free({ cluster, frees }: PolicyChange): void {
+    this.#freed.set(cluster, Math.max(frees ?? 0, this.#freed.get(cluster) ?? 0))
+  }
+
   /** The revocation of this certificate's key or of its join token; null when there is none. */
   of({ cluster, key, token }: Pick<NodeCertificate, 'cluster' | 'key' | 'token'>): Revocation | null {
     const known = this.#keys.get(`${cluster} ${key}`)
@@ -192,7 +200,8 @@ export class Revocations {
   }
 
   /** The revocation of an operator token that an owner of this cluster has issued (ID7). */
-  ofOperator({ cluster, id }: { readonly cluster: ClusterId; readonly id: string }): Revocation | null {
-    return this.#operators.get(`${cluster} ${id}`) ?? null
+  ofOperator({ cluster, id }: { readonly cluster: ClusterId; readonly id: string }): Pick<Revocation, 'reason'> | null {
+    const isFreed = expiryInId(id) <= (this.#freed.get(cluster) ?? -1)
+    return this.#operators.get(`${cluster} ${id}`) ?? (isFreed ? { reason: 'it has expired' } : null)
   }
 }

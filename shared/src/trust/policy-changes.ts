@@ -3,6 +3,7 @@
 import { encodeCanonical } from '../base/codec/cbor.ts'
 import { sha256 } from '../base/crypto/hash-node.ts'
 import type { ClusterId, Hash } from '../base/ids.ts'
+import { LIMITS } from '../base/limits.ts'
 import type { RegistryInput } from '../core/mastership/registry/messages.ts'
 import { recordedPolicy } from '../core/mastership/registry/policy.ts'
 import type { Registry } from '../core/mastership/registry/types.ts'
@@ -57,11 +58,12 @@ export function withPolicyChange(
 
 /**
  * Why the change is not valid: one line, or null. Does not check the signature. An earlier number is valid, and changes nothing. No number can be
- * left out, so that a stolen key cannot use them up.
+ * left out, so that a stolen key cannot use them up. A policy that frees places verifies without those that it has made obsolete (ID8).
  */
 export function policyChangeProblem(trust: Trust, known: GenesisCluster, change: PolicyChange): string | null {
   const next = policyOf(trust, known).sequence + 1
-  if (change.sequence > next) return `it is policy ${change.sequence} of ${known.cluster}, but the next one is ${next}`
+  if (change.sequence > next + (change.frees === undefined ? 0 : LIMITS.notices))
+    return `it is policy ${change.sequence} of ${known.cluster}, but the next one is ${next}`
   return policyProblem(change.policy, known.policy)
 }
 
@@ -74,7 +76,7 @@ export function whyOvertaken(trust: Trust, known: GenesisCluster, change: Policy
   // A rotation of the owner key signs every change again.
   if (withNumberOf(trust, change).some((one) => policyHash(one) === policyHash(change))) return null
   const present = policyOf(trust, known)
-  if (sequence > present.sequence && (previous === undefined || previous === policyHash(present))) return null
+  if (sequence === present.sequence + 1 && (previous === undefined || previous === policyHash(present))) return null
   const reason = trust.policyChanges?.get(cluster)?.reason
   const now = `policy ${present.sequence}${reason === undefined ? '' : ` (${JSON.stringify(reason)})`}`
   return sequence > present.sequence

@@ -2,7 +2,10 @@
 
 import { existsSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
+import { expiryInId } from '@baton/shared/trust/dated-id'
 import { afterAll, beforeAll, expect, test } from 'vitest'
+import { storedNotices } from '../../../node-runtime/src/setup/config/stored-notices.ts'
+import { IdentityClient } from '../../../node-runtime/src/setup/identity/identity-client.ts'
 import { baton } from '../../support/e2e/command.ts'
 import { E2eNetwork } from '../../support/e2e/network.ts'
 import { operate } from '../../support/e2e/operator.ts'
@@ -50,6 +53,47 @@ test('[PO1] a change that another one has overtaken fails, names the other one, 
     expect(policy).toMatchObject({ number: 1, switchesPerHour: 9 })
     expect(policy?.settleTimeMs).not.toBe(300_000)
   }
+}, 120_000)
+
+test('[ID8] an owner frees places at the control plane and at each node, and a revoked token stays revoked', async () => {
+  const { genesisFile, owners } = network.files
+  const owner = ['--genesis', genesisFile, '--cluster', 'c1', '--owner-key', owners[0]!.keyFile]
+  const [edge, node] = [
+    ['--authority-url', network.authorityUrl],
+    ['--url', network.node('c1-n1').files.apiAddress],
+  ]
+  const token = join(network.folder, 'eve.token')
+  const made = await baton(
+    'operator',
+    'create',
+    ...owner,
+    '--role',
+    'viewer',
+    '--name',
+    'Eve',
+    '--expires',
+    '1d',
+    '--out',
+    token,
+    '--json',
+  )
+  const { id, expiresAt } = JSON.parse(made.output)
+  expect(expiryInId(id)).toBe(expiresAt)
+  const change = (...more: string[]) => baton('policy', 'change', ...owner, '--reason', 'room', ...more)
+  expect(await baton('operator', 'revoke', id, ...owner, '--reason', 'left', '--yes', ...edge)).toMatchObject({
+    status: 0,
+  })
+  expect(await change('--switches-per-hour', '7', ...edge)).toMatchObject({ status: 0 })
+  expect((await change('--free-places', ...edge)).errors).toMatch(/no place is freed: .* give --url/)
+  expect(await change('--free-places', ...node)).toMatchObject({
+    status: 0,
+    output: expect.stringMatching(/obsolete notice/),
+  })
+  const stored = () => network.files.nodes.map(({ dataFolder }) => storedNotices(dataFolder).length)
+  await expect.poll(stored, SOON).toEqual(network.files.nodes.map(() => 2))
+  expect(await new IdentityClient(network.authorityUrl, network.files.genesis.network).notices()).toHaveLength(2)
+  expect(await change('--switches-per-hour', '6', ...edge)).toMatchObject({ status: 0 })
+  expect((await baton('events', 'c1', ...edge, '--token', token)).errors).toMatch(/token of Eve .*revoked: left/)
 }, 120_000)
 
 test('[RG10] a pause that replaces another one says so', async () => {

@@ -1,3 +1,4 @@
+import { randomUUID } from 'node:crypto'
 import { appendFileSync, mkdtempSync, readFileSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
@@ -7,10 +8,14 @@ import { LIMITS } from '@baton/shared/base/limits'
 import type { NumberedPolicy } from '@baton/shared/formats/genesis/cluster-policy'
 import { firstPolicy } from '@baton/shared/formats/genesis/cluster-policy'
 import type { Revocation } from '@baton/shared/formats/statements/types'
+import { datedId } from '@baton/shared/trust/dated-id'
 import { policyHash, rivalsOf } from '@baton/shared/trust/policy-changes'
 import { signStatement } from '@baton/shared/trust/statements'
 import { expect, onTestFinished, test } from 'vitest'
+import { whyOld } from '../../../node-runtime/src/cli/owner/policy/old-programs.ts'
+import { storedNotices } from '../../../node-runtime/src/setup/config/stored-notices.ts'
 import { NodeNotices } from '../../../node-runtime/src/setup/identity/node-notices.ts'
+import { useLimits } from '../../support/limits.ts'
 import {
   AUTHORITY,
   C1,
@@ -139,4 +144,78 @@ test('[PO1] a policy enters only on top of the one in force, and one that has en
   expect(rivalsOf(notices.trust, won.change)).toEqual([])
   expect((await notices.take([lost.statement])).fresh).toEqual([lost.statement])
   expect(rivalsOf(notices.trust, won.change)).toEqual([lost.change])
+})
+
+const EXPIRY = 1_000_000 as UnixMs
+const tokenId = (expiresAt: number) => datedId(randomUUID(), expiresAt)
+const tokenRevoked = (operator: string, cluster = C1, by = OWNER_C1) =>
+  revocationOf({ cluster, subject: { kind: 'operator', operator } }, by)
+const policyNumber = (sequence: number, frees?: UnixMs) =>
+  signStatement('policy', { ...PAYLOADS.policy, sequence, ...(frees && { frees }) }, OWNER_C1.privateKey)
+const policies = (from: number, count: number) =>
+  Promise.all(Array.from({ length: count }, (_, at) => policyNumber(from + at)))
+
+test('[ID8] an owner frees the places of its replaced policies and expired tokens, and no others', async () => {
+  useLimits({ notices: 24 })
+  const { folder, notices } = opened()
+  const [expired, valid, undated] = [tokenId(EXPIRY), tokenId(EXPIRY + 1), randomUUID()]
+  const lasting = [
+    await tokenRevoked(valid),
+    await tokenRevoked(undated),
+    await revocationOf(),
+    await revocationOf({ subject: { kind: 'token', token: expired } }),
+    await tokenRevoked(expired, C2, OWNER_C2),
+  ]
+  const obsolete = [await tokenRevoked(expired), ...(await policies(1, 24))]
+  expect(await notices.take([...lasting, ...obsolete])).toMatchObject({ isFull: true })
+  const [freeing, later] = [await policyNumber(25, EXPIRY), await revocationOf({ id: 'later' })]
+  expect((await notices.take([later])).fresh).toEqual([])
+  expect((await notices.take([freeing, later])).fresh).toEqual([freeing, later])
+  // A peer that has not heard of it yet sends them again.
+  expect(await notices.take(obsolete)).toEqual({ fresh: [], changes: 0, refused: [] })
+  expect(storedNotices(folder)).toEqual([...lasting, freeing, later])
+
+  const { revocations, trust } = opened(folder).notices
+  const isRevoked = (id: string, cluster = C1) => revocations.ofOperator({ cluster, id }) !== null
+  expect([expired, valid, undated].map((id) => isRevoked(id))).toEqual([true, true, true])
+  expect([isRevoked(tokenId(EXPIRY + 1)), isRevoked(tokenId(EXPIRY), C2)]).toEqual([false, false])
+  expect([revocations.of(CERTIFICATE) !== null, trust.policyChanges?.get(C1)?.sequence]).toEqual([true, 25])
+})
+
+test('[ID8, PO1] a new node and one that was away with a full list get all that counts, however many policies there were', async () => {
+  useLimits({ notices: 24 })
+  const [{ notices }, away] = [opened(), opened().notices]
+  await away.take(await policies(1, 24))
+  for (let first = 1; first < 40; first += 10) {
+    const round = [...(await policies(first, 9)), await policyNumber(first + 9, EXPIRY)]
+    expect(await notices.take([...round, await revocationOf({ id: `${first}` })])).not.toHaveProperty('isFull')
+  }
+  expect(notices.all()).toHaveLength(8)
+  for (const other of [away, opened().notices]) {
+    // The control plane sends them in several frames.
+    for (const line of notices.all()) await other.take([line])
+    expect(other.all()).toEqual(notices.all())
+  }
+})
+
+test('[ID8, PO1] a policy frees no token that is still valid, enters without a gap, and cannot use up the numbers', async () => {
+  const { notices } = opened()
+  const refusal = async (line: Jws, now: number, isHandedIn = false) =>
+    (await notices.take([line], now as UnixMs, isHandedIn)).refused[0]?.refusal.why
+  expect(await refusal(await policyNumber(1, EXPIRY), EXPIRY - 1)).toMatch(/have not expired yet/)
+  expect(await refusal(await policyNumber(2, EXPIRY), EXPIRY, true)).toMatch(/another change came first/)
+  expect(await refusal(await policyNumber(LIMITS.notices + 2, EXPIRY), EXPIRY)).toMatch(/the next one is 1/)
+  expect(await refusal(await policyNumber(1, EXPIRY), EXPIRY, true)).toBeUndefined()
+})
+
+test('[ID8] no place is freed while a node may run an earlier version', () => {
+  const running = (version: string, ...peers: string[]) => {
+    const status = { version, peers: { programs: Object.fromEntries(peers.map((one) => [one, 1])) } }
+    return { node: 'a', answer: { status } as never, linked: null }
+  }
+  const closed = { node: 'b', answer: null, linked: { height: 1, token: null } }
+  expect(whyOld([running('0.5.0', '0.10.0', '1.0.0'), closed])).toBeNull()
+  expect(whyOld([running('0.4.0')])).toMatch(/runs version 0.4.0/)
+  expect(whyOld([running('0.5.0', 'unknown'), closed])).toMatch(/runs version unknown/)
+  expect(whyOld([running('0.5.0'), { ...closed, linked: null }])).toMatch(/version of b is unknown/)
 })

@@ -20,6 +20,9 @@ import type { Options } from './commands.ts'
 import { clusterIn, deliver, mayChange } from './policy/deliver.ts'
 import { type PolicySource, withSource } from './policy/source.ts'
 
+/** The clocks that judge the notice may be behind this one. */
+const CLOCK_MARGIN_MS = 86_400_000
+
 /** @throws BatonError */
 export async function policyChange(options: Options['policy']['change']): Promise<void> {
   const values = valuesOf(options)
@@ -38,13 +41,13 @@ async function change(
   source: PolicySource | null,
   options: Options['policy']['change'],
 ): Promise<void> {
-  const { reason, out, json, ownerChanges } = options
+  const { reason, out, json, ownerChanges, freePlaces = false } = options
   const known = source === null ? await noticesIn(genesis, ownerChanges) : await askNotices(source, genesis)
   const listed = clusterIn(known.trust, options.cluster)
   const { cluster } = listed
   const before = policyOf(known.trust, listed)
   const policy = checked(changed(before.policy, values), listed.policy)
-  if (changedFields(before.policy, policy).length === 0) {
+  if (changedFields(before.policy, policy).length === 0 && !freePlaces) {
     if (source === null && ownerChanges === undefined) {
       throw new BatonError('BAD_REQUEST', `${cluster} has these values in genesis, so no change was written`, {
         why: 'without --owner-changes, an offline machine does not know the policy in force',
@@ -56,7 +59,8 @@ async function change(
   }
   const issuedAt = Date.now() as UnixMs
   const place = { sequence: before.sequence + 1, previous: policyHash(before) }
-  const next = { network: genesis.network, cluster, ...place, policy, reason, issuedAt }
+  const frees = freePlaces && { frees: (issuedAt - CLOCK_MARGIN_MS) as UnixMs }
+  const next = { network: genesis.network, cluster, ...place, ...frees, policy, reason, issuedAt }
   if (!(await mayChange(known, next, source, options))) return
   const statement = await signAsOwner(genesis, 'policy', next, await ownerSigner(options), ownerChanges)
   if (out !== undefined) writeNewFile(resolve(out), `${statement}\n`)
@@ -73,7 +77,7 @@ function valuesOf(options: Options['policy']['change']): Partial<ClusterPolicy> 
   const timings = { heartbeatMs, suspectAfterMs, masterTtlMs }
   const others = { durability, syncReplicas, recoverAfterMs, recovery, settleTimeMs, switchesPerHour, barsEnd }
   const given = Object.entries({ ...timings, ...others }).filter(([, value]) => value !== undefined)
-  if (given.length > 0 || preset !== undefined)
+  if (given.length > 0 || preset !== undefined || options.freePlaces)
     return { ...(preset && TIMING_PRESETS[preset]), ...Object.fromEntries(given) }
   throw new BatonError('BAD_REQUEST', 'name what changes, such as --preset, --durability or --standbys', {
     remedy: 'see `baton policy change --help`',

@@ -199,14 +199,14 @@ export class Membership {
   /** A notice from a client of the API. False if it was known. @throws BatonError STATEMENT_INVALID, STALE_VERSION, BAD_REQUEST, BUSY */
   async takeNotice(statement: Jws): Promise<boolean> {
     if (!this.#hasStarted) throw new BatonError('BUSY', 'this node is still starting')
-    const { fresh, refused } = await this.#notices.take([statement], this.#node.clock.wallNow(), true)
+    const { fresh, refused, isFull } = await this.#notices.take([statement], this.#node.clock.wallNow(), true)
     const [first] = refused
     if (first !== undefined) throw new BatonError(first.refusal.code, first.refusal.why)
     if (fresh.length > 0) this.#spread(fresh, true)
-    if (this.#notices.all().includes(statement)) return fresh.length > 0
+    if (!isFull) return fresh.length > 0
     throw new BatonError(
       'BAD_REQUEST',
-      `its cluster has no place left among the ${LIMITS.notices} notices of the network`,
+      `its cluster has no place left among the ${LIMITS.notices} notices of the network: see \`baton policy change --free-places\``,
     )
   }
 

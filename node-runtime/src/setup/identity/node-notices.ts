@@ -5,7 +5,7 @@
 
 import { closeSync, fsyncSync, openSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
-import type { ClusterId, Jws, UnixMs } from '@baton/shared/base/ids'
+import type { Jws, UnixMs } from '@baton/shared/base/ids'
 import { linesAfter } from '@baton/shared/core/membership/exchange'
 import type { KnownMembers } from '@baton/shared/core/membership/known-members'
 import type { Genesis } from '@baton/shared/formats/genesis/genesis'
@@ -21,12 +21,13 @@ import {
   type RefusedNotice,
   type VerifiedNotice,
 } from '@baton/shared/trust/notice-book'
-import { hasRoomForNotice } from '@baton/shared/trust/notice-room'
+import { NoticePlaces } from '@baton/shared/trust/notice-room'
 import type { Revocations } from '@baton/shared/trust/notices'
 import { typeOf } from '@baton/shared/trust/statements'
 import { makeFolder } from '../../platform/files/make-folder.ts'
 import { withReserve } from '../../platform/files/reserve.ts'
 import { NOTICES_FILE, storedNotices, unusableNotices } from '../config/stored-notices.ts'
+import { replaceFile } from './durable-file.ts'
 
 const NOT_ABOUT_KEYS: ReadonlySet<string | null> = new Set([STATEMENT_TYPES.revocation, STATEMENT_TYPES.policy])
 
@@ -42,6 +43,8 @@ export interface TakenNotices {
   readonly fresh: readonly Jws[]
   /** How many changes of the members and continuations have got their proof. */
   readonly changes: number
+  /** Some verify, are needed, and have no place. */
+  readonly isFull?: boolean
   /** Notices that do not verify to their owner. */
   readonly refused: readonly RefusedNotice[]
 }
@@ -49,8 +52,9 @@ export interface TakenNotices {
 export class NodeNotices {
   readonly #ports: NodeNoticesPorts
   readonly #file: string
-  readonly #known = new Map<Jws, ClusterId>()
-  readonly #lines: Jws[] = []
+  readonly #places = new NoticePlaces()
+  readonly #known = this.#places.held
+  #lines: Jws[] = []
   readonly #book: NoticeBook
 
   /** @throws BatonError STORAGE_FAILED */
@@ -128,18 +132,24 @@ export class NodeNotices {
       const refusal = this.#known.has(statement) ? null : this.#book.conflictOf(notice)
       if (refusal !== null) return { fresh: [], changes: 0, refused: [{ statement, refusal }] }
     }
-    const taken = this.#lacking(verified)
+    const places = new NoticePlaces(this.#known)
+    const taken = this.#lacking(verified, places)
     // Stored first: a notice that counts as known is not taken a second time.
     if (taken.length > 0) this.#append(taken.map(({ statement }) => statement))
+    const lines = this.#lines.length + taken.length
     for (const one of taken) this.#add(one)
+    if (this.#lines.length < lines) this.#compact()
     for (const { notice } of taken) this.#ports.onTaken(notice)
-    const fresh = taken.flatMap(({ statement, notice }) => (isOfOwner(notice) ? [statement] : []))
-    return { fresh, changes: taken.length - fresh.length, refused }
+    const fresh = taken.flatMap(({ statement }) => (places.held.has(statement) ? [statement] : []))
+    const changes = taken.filter(({ notice }) => !isOfOwner(notice)).length
+    const isFull = verified.some(
+      ({ statement, notice }) => isOfOwner(notice) && !places.held.has(statement) && !places.isObsolete(notice),
+    )
+    return { fresh, changes, refused, ...(isFull && { isFull }) }
   }
 
-  /** Another caller may have taken the same notices while these were verified. */
-  #lacking(verified: readonly VerifiedNotice[]): readonly VerifiedNotice[] {
-    const held = [...this.#known.values()]
+  /** Another caller may have taken the same notices while these were verified. @param places gets those that are returned */
+  #lacking(verified: readonly VerifiedNotice[], places: NoticePlaces): readonly VerifiedNotice[] {
     let clusters = this.trust.clusters.length
     const ofChain = this.#book.takes(verified.flatMap(({ notice }) => (isOfOwner(notice) ? [] : notice)))
     return verified.filter(({ statement, notice }) => {
@@ -149,9 +159,8 @@ export class NodeNotices {
         if (what.kind === 'admit' && number > this.trust.members.changes.length) clusters += 1
         return ofChain.includes(notice)
       }
-      const { cluster } = notice.payload
-      if (this.#known.has(statement) || !hasRoomForNotice(held, cluster, clusters)) return false
-      held.push(cluster)
+      if (!places.wants(statement, notice, clusters)) return false
+      places.add(statement, notice)
       return true
     })
   }
@@ -159,7 +168,16 @@ export class NodeNotices {
   #add({ statement, notice }: VerifiedNotice): void {
     this.#book.add(notice)
     this.#lines.push(statement)
-    if (isOfOwner(notice)) this.#known.set(statement, notice.payload.cluster)
+    if (!isOfOwner(notice)) return
+    this.#places.add(statement, notice)
+    this.#lines = this.#lines.filter((line) => this.#known.has(line) || isChainNotice(line))
+  }
+
+  /** Takes obsolete notices out of the file. If that fails, they are passed over when it is read. */
+  #compact(): void {
+    try {
+      replaceFile(this.#file, `${this.#lines.join('\n')}\n`, true)
+    } catch {}
   }
 
   #append(statements: readonly Jws[]): void {

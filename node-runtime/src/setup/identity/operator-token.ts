@@ -3,6 +3,7 @@ import { randomUUID } from 'node:crypto'
 import type { ClusterId, Jws, UnixMs } from '@baton/shared/base/ids'
 import type { Genesis } from '@baton/shared/formats/genesis/genesis'
 import type { OperatorRole, OperatorToken } from '@baton/shared/formats/statements/types'
+import { datedId } from '@baton/shared/trust/dated-id'
 import type { SignBytes } from '@baton/shared/trust/statements'
 import { signAsOwner } from './owner-signer.ts'
 
@@ -30,7 +31,7 @@ export async function signOperatorToken(
     cluster: cluster as ClusterId,
     name,
     role,
-    id: randomUUID(),
+    id: datedId(randomUUID(), expiresAt),
     issuedAt: issuedAt as UnixMs,
     expiresAt: expiresAt as UnixMs,
   }

@@ -282,6 +282,7 @@ export const policy = z.object({
   reason: z.string().max(LIMITS.operatorTextCharacters),
   issuedAt: id.unixMs,
   previous: id.hash.optional(),
+  frees: id.unixMs.optional(),
 })
 
 export const answer = z.object({ statement: id.jws, nonce: id.count, reply: z.string() })

@@ -456,6 +456,8 @@ export interface PolicyChange extends NumberedPolicy {
   readonly cluster: ClusterId
   /** The hash of the policy that the owner has changed. Programs before 0.4.0 do not name it. */
   readonly previous?: Hash | undefined
+  /** ID8: frees the places of earlier policies, and of the revocations of operator tokens that have expired by this time. */
+  readonly frees?: UnixMs | undefined
   readonly reason: string
 }
 

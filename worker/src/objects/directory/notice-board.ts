@@ -70,9 +70,10 @@ export class NoticeBoard {
     if (conflict !== null) return conflict
     const added = one !== undefined && this.#store.add(one, at)
     if (added || one === undefined || !isOfOwner(one.notice) || this.#store.has(statement)) return success({ added })
+    if (this.#store.places.isObsolete(one.notice)) return success({ added })
     return failure(
       'BAD_REQUEST',
-      `${one.notice.payload.cluster} has no place left among the ${LIMITS.notices} notices of the network`,
+      `${one.notice.payload.cluster} has no place left among the ${LIMITS.notices} notices of the network: see \`baton policy change --free-places\``,
     )
   }
 

@@ -8,17 +8,20 @@ import { clusterOf } from '@baton/shared/formats/genesis/schema'
 import type { PolicyChange } from '@baton/shared/formats/statements/types'
 import { lacksPolicy } from '@baton/shared/insight/overview'
 import type { Trust } from '@baton/shared/trust/authority-keys'
-import { hasRoomForNotice } from '@baton/shared/trust/notice-room'
+import { NoticePlaces } from '@baton/shared/trust/notice-room'
 import { conflictOf, peekNotice } from '@baton/shared/trust/notices'
 import { policyOf, rivalsOf } from '@baton/shared/trust/policy-changes'
 import { type OutputOptions, printJson, printLines } from '../../../platform/program/command-io.ts'
 import { askNotices, type KnownNotices } from '../../../setup/identity/known-notices.ts'
 import { lookUntil } from '../../operate/look-until.ts'
+import { requireNewPrograms } from './old-programs.ts'
 import { type Review, reviewChange } from './review.ts'
 import type { ClusterNow, PolicySource } from './source.ts'
 
 export interface DeliveryOptions extends OutputOptions {
   readonly dryRun?: boolean
+  readonly url?: readonly string[]
+  readonly yes?: boolean
 }
 
 const REPEAT = 'see `baton policy show`, and repeat the change if it is still needed'
@@ -43,16 +46,16 @@ export async function mayChange(
   known: KnownNotices,
   change: PolicyChange,
   source: PolicySource | null,
-  { dryRun = false, json }: DeliveryOptions,
+  { dryRun = false, json, url, yes }: DeliveryOptions,
 ): Promise<boolean> {
   const { cluster, sequence, policy } = change
   const listed = clusterIn(known.trust, cluster)
   const now = source === null ? null : await seen(source, cluster)
-  const review = reviewChange(listed, policyOf(known.trust, listed), policy, now)
-  const refusals = [
-    ...review.refusals,
-    ...(leavesRoom(known, cluster) ? [] : [`${cluster} needs its last places among the notices for revocations`]),
-  ]
+  const reviewed = reviewChange(listed, policyOf(known.trust, listed), policy, now)
+  const { effects, refusals: ofPlaces } = reviewPlaces(known, change)
+  const review = { ...reviewed, effects: [...reviewed.effects, ...effects] }
+  const refusals = [...review.refusals, ...ofPlaces]
+  if (change.frees !== undefined && source !== null && yes !== true) await requireNewPrograms(url)
   if (json !== true) printReview(`${dryRun ? 'dry run: ' : ''}policy ${sequence} of ${cluster}`, review)
   else if (dryRun) printJson({ dryRun, cluster, sequence, policy, ...review, refusals })
   else for (const warning of review.warnings) process.stderr.write(`${JSON.stringify({ warning })}\n`)
@@ -143,9 +146,24 @@ async function seen(source: PolicySource, cluster: ClusterId): Promise<ClusterNo
   })
 }
 
-function leavesRoom({ trust, statements }: KnownNotices, cluster: ClusterId): boolean {
-  const held = statements.map(peekNotice).flatMap((read) => (read.ok ? [read.value.payload.cluster] : []))
-  return hasRoomForNotice([...held, ...Array<ClusterId>(SPARE_NOTICES).fill(cluster)], cluster, trust.clusters.length)
+function reviewPlaces(
+  { trust, statements }: KnownNotices,
+  payload: PolicyChange,
+): Pick<Review, 'effects' | 'refusals'> {
+  const [places, notice] = [new NoticePlaces(), { kind: 'policy', payload } as const]
+  for (const statement of statements) {
+    const read = peekNotice(statement)
+    if (read.ok) places.add(statement, read.value)
+  }
+  const freed = places.freedBy(notice).length
+  const isFine = freed > 0 || places.fits(notice, trust.clusters.length, SPARE_NOTICES)
+  const remedy = payload.frees === undefined ? '--free-places may make room' : 'none of them can be freed'
+  return {
+    effects: freed === 0 ? [] : [`${freed} obsolete notice(s) give up their places`],
+    refusals: isFine
+      ? []
+      : [`${payload.cluster} needs its last places among the notices for revocations, and ${remedy}`],
+  }
 }
 
 function printReview(title: string, { changes, effects, warnings }: Review): void {
