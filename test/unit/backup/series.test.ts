@@ -2,8 +2,9 @@
 import { execFileSync } from 'node:child_process'
 import { mkdirSync, readdirSync, writeFileSync } from 'node:fs'
 import { basename, join } from 'node:path'
-import { expect, test } from 'vitest'
+import { expect, test, vi } from 'vitest'
 import { BACKUP_NOTE_FILE, watchBackups } from '../../../node-runtime/src/daemon/chain/retention/backup-note.ts'
+import { writeManifest } from '../../../node-runtime/src/operator/backup/manifest.ts'
 import { addToSeries } from '../../../node-runtime/src/operator/backup/series.ts'
 import { tarHeader } from '../../../node-runtime/src/operator/backup/tar-stream.ts'
 import { testNode } from '../../support/test-node.ts'
@@ -24,6 +25,21 @@ test('[BK9] a series loses its oldest backup only after a new one is whole, and 
     mkdirSync(path)
   })
   expect([names(), deleted]).toEqual([new Set([ahead, basename(out), ...others]), [join(folder, old)]])
+})
+
+test('[BK9] the backups of a node that has lost its chain do not replace those that have it', async () => {
+  const folder = freshFolder()
+  const add = (height: number) =>
+    addToSeries(folder, 'trade-n1', 1, async (out) => {
+      mkdirSync(out)
+      // The names have milliseconds.
+      const began = Date.now()
+      await vi.waitUntil(() => Date.now() > began)
+      await writeManifest(out, { node: null, height, time: new Date().toISOString() }, [])
+    })
+  const whole = await add(900)
+  const empty = await add(0)
+  expect([empty.deleted, (await add(900)).deleted]).toEqual([[], [whole.out, empty.out]])
 })
 
 test.each([5, 8 ** 11 - 1, 8 ** 11, 2e12])('[BK9] tar reads the header of a file of %i bytes', (size) => {

@@ -6,11 +6,12 @@ import { BatonError } from '@baton/shared/base/errors'
 import { lockFile } from '../../platform/files/folder-lock.ts'
 import { makeFolder } from '../../platform/files/make-folder.ts'
 import { notWritten, PARTIAL } from '../../platform/files/whole-output.ts'
+import { readManifest } from './manifest.ts'
 
 const AFTER_OWNER = /^-\d{8}T\d{6}\.\d{3}Z(\.partial-\w+)?$/
 
 /**
- * Deletes older backups only after `take` has succeeded.
+ * Deletes older backups only after `take` has succeeded, and none that reaches further: the node may have lost its chain since.
  * @param owner begins the names of the series
  * @throws BatonError DATA_FOLDER_IN_USE, STORAGE_FAILED; what `take` throws
  */
@@ -36,7 +37,9 @@ export async function addToSeries<Taken>(
     const out = join(folder, `${owner}-${new Date().toISOString().replace(/[-:]/g, '')}`)
     const taken = await take(out)
     const earlier = found.filter(({ isWhole }) => isWhole).map(({ path }) => path)
-    const deleted = earlier.slice(0, Math.max(0, earlier.length + 1 - keep))
+    const deleted = earlier
+      .slice(0, Math.max(0, earlier.length + 1 - keep))
+      .filter((path) => heightOf(path) <= heightOf(out))
     for (const path of deleted) {
       // What has the name of a backup is whole, also after a crash.
       renameSync(path, `${path}${PARTIAL}old`)
@@ -45,5 +48,13 @@ export async function addToSeries<Taken>(
     return { taken, out, deleted }
   } catch (error) {
     throw notWritten(folder, error)
+  }
+}
+
+function heightOf(backup: string): number {
+  try {
+    return readManifest(backup)?.height ?? 0
+  } catch {
+    return 0
   }
 }
