@@ -8,6 +8,7 @@ import { finish } from '@baton/shared/base/long-work'
 import { readArchived, writeArchived } from '@baton/shared/core/chain/retention/copies'
 import { droppedBlocks } from '@baton/shared/core/chain/retention/dropping'
 import { firstBlock } from '@baton/shared/core/chain/state/first-block'
+import { newestSet } from '@baton/shared/formats/members/member-list'
 import { beforeEach, expect, onTestFinished, test, vi } from 'vitest'
 import { numberOf } from '../../../node-runtime/src/daemon/chain/api-thread/index-terms.ts'
 import { TransactionIndex } from '../../../node-runtime/src/daemon/chain/api-thread/transaction-index.ts'
@@ -25,7 +26,7 @@ import { signedGenesis } from '../../support/samples/signed-chain.ts'
 import { startJobs, testNode } from '../../support/test-node.ts'
 import { SignedConsortium } from '../members/signed-consortium.ts'
 import { archiveAll, filesIn, portsOf } from './archived.ts'
-import { dropSome, freshFolder } from './long-chain.ts'
+import { changingChain, dropSome, freshFolder } from './long-chain.ts'
 
 const SLOWLY = { timeout: 60_000 }
 
@@ -159,6 +160,23 @@ test('[RT9] a node says that it lacks kept blocks, and raises an alert while no 
   expect(node.alerts.reasons()).toEqual([{ code: 'history-stuck', why: expect.stringContaining('c2-n1: it does not') }])
   copies.firstOf = () => Number.POSITIVE_INFINITY
   await expect.poll(() => [copies.lacksKeptBlocks, node.alerts.reasons()], SLOWLY).toEqual([false, []])
+})
+
+test('[RT9, RT4] a time in which the chain stood does not end the promise', SLOWLY, async () => {
+  const keepMs = 86_400_000
+  const { network } = await changingChain(
+    await signedGenesis(4),
+    (height) => height * 1_000 + (height > 20 ? 9 * keepMs : 0),
+  )
+  const { store, chain } = network
+  while (dropSome(store, chain, { excessBytes: 1e9, needed: 10 }) > 0);
+  dropSome(store, chain, { keepMs, heartbeatBlockMs: newestSet(chain.members).policy.heartbeatBlockMs })
+  const links = () => ({ open: () => [{ node: 'c2-n1', protocol: 99, certificate: {} }] })
+  const node = testNode({ store, config: { retention: { keepMs, keepBytes: null } }, state: () => ({ chain }), links })
+  const copies = { firstOf: () => 1, lacksKeptBlocks: false }
+  fetchKeptBlocks(node, { ask: async () => new Uint8Array() } as never, copies, () => false)
+  startJobs(node)
+  await expect.poll(() => copies.lacksKeptBlocks, { timeout: 20_000 }).toBe(true)
 })
 
 test('[AR1] a backup does not say that its node has archived anything', SLOWLY, async () => {

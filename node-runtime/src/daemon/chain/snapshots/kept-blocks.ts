@@ -4,11 +4,13 @@ import { sha256 } from '@baton/shared/base/crypto/hash-node'
 import { messageOf } from '@baton/shared/base/errors'
 import type { Height, NodeId } from '@baton/shared/base/ids'
 import { LIMITS } from '@baton/shared/base/limits'
+import { finish } from '@baton/shared/base/long-work'
 import { tokenHistoryRow } from '@baton/shared/core/chain/blocks/token-history'
-import { dateOf } from '@baton/shared/core/chain/retention/block-age'
+import { ageOfFirst, countOn, dateOf, writeAge } from '@baton/shared/core/chain/retention/block-age'
 import { readHistoryPlace, writeHistoryPlace } from '@baton/shared/core/chain/state/first-block'
 import type { CheckedPast } from '@baton/shared/core/chain/state/history-pages'
 import type { LedgerWrite } from '@baton/shared/core/chain/store'
+import { setNow } from '@baton/shared/core/node/voters'
 import type { Node } from '../../node.ts'
 import type { Copies } from '../retention/copies.ts'
 import { tokensAfter } from './certified-tokens.ts'
@@ -39,12 +41,17 @@ export function fetchKeptBlocks(
       : `this node lacks blocks that its retention is to keep: ${sources.obstacle}`,
   )
 
+  const countedAge = () => ageOfFirst(store, setNow(node.state()).policy.heartbeatBlockMs)
+
   /** Null while no earlier block is wanted, or a fetch from block 1 is under way. */
   function wantedBefore(): Height | null {
     const { keepMs, keepBytes } = config.retention!
     const place = readHistoryPlace(store)
     if (place === null || place.next > 1 || isDiskShort()) return null
-    const ageMs = node.state().chain.tip.time - (dateOf(sha256, store, (place.end - 1) as Height) ?? 0)
+    const since = (height: number) => node.state().chain.tip.time - (dateOf(sha256, store, height as Height) ?? 0)
+    // RT4: a time in which the chain stood does not count. Both are upper bounds, so nothing is fetched that is due.
+    const { ms, stepMs, upTo } = countedAge()
+    const ageMs = Math.min(since(place.end - 1), stepMs + ms + since(upTo))
     return ageMs < (keepMs ?? Infinity) && store.space().usedBytes < FILLED * (keepBytes ?? Infinity) ? place.end : null
   }
 
@@ -101,7 +108,10 @@ export function fetchKeptBlocks(
       sources.served(peer)
       failingSince = null
       if (writes === null || jobs.isStopped || wantedBefore() !== end) return PAUSE_MS.step
+      const later = countedAge()
       store.apply(writes)
+      const fetched = finish(countOn(sha256, { ...store, tip: () => end }, countedAge()))
+      if (fetched.upTo === end) store.apply([writeAge({ ...later, first: fetched.first, ms: fetched.ms + later.ms })])
       driver.commitExecuted()
     } catch (error) {
       const why = messageOf(error)
