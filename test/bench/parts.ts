@@ -27,6 +27,7 @@ import { measureProvenReads } from './proven-reads.ts'
 import { carriesAsMuchAsRelease, measureRateAgainstRelease, rateAgainstReleaseRows } from './rate-against-release.ts'
 import { measureRegistry } from './registry/measure.ts'
 import { measureRelay } from './relay.ts'
+import { measureRollForward } from './roll-forward.ts'
 import * as rows from './rows.ts'
 import { measureStages } from './stages.ts'
 import { measureStandby } from './standby.ts'
@@ -120,6 +121,7 @@ export const ONCE: Readonly<Record<string, Part>> = {
   'without-control-plane': part(measureWithoutControlPlane, rows.withoutControlPlaneRows),
   join: part(({ chain }) => measureJoin(chain), rows.joinRows),
   backup: part(({ chain }) => measureBackup(chain), rows.backupRows),
+  'roll-forward': part(({ chain }) => measureRollForward(chain), rows.rollForwardRows),
   registry: part(({ registry }) => measureRegistry(registry), rows.registryRows),
 }
 

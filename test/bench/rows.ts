@@ -24,6 +24,7 @@ import type { ProcessCost } from './process-cost.ts'
 import type { ProvenReadFigures } from './proven-reads.ts'
 import type { RegistryFigures } from './registry/measure.ts'
 import type { RelayFigures } from './relay.ts'
+import type { RollForwardFigures } from './roll-forward.ts'
 import type { StageFigures } from './stages.ts'
 import type { BlockRates, Span, StandbyFigures } from './standby.ts'
 import { median, round, summarize } from './statistics.ts'
@@ -417,6 +418,15 @@ export function backupRows({ megabytes, backup, without, meanwhile }: BackupFigu
     plain('latency of a transaction, p99: without, with backups', both('latencyMs', ' ms')),
     plain('longest journal: without, with backups', both('journalMB', ' MB')),
     plain('switches: without, with backups', both('switches', '')),
+  ]
+}
+
+export function rollForwardRows(figures: RollForwardFigures): Row[] {
+  const { blocks, records, blocksPerSecond, processorMsPerBlock, peakMB, runningPeakMB } = figures
+  return [
+    plain(`rolling forward, ${blocks} blocks with ${records} records`, `${blocksPerSecond} blocks/s`),
+    plain('processor time for a block', `${processorMsPerBlock} ms`),
+    plain('most memory: rolling forward, a master under load', `${peakMB} MB, ${runningPeakMB} MB`),
   ]
 }
 

@@ -2,6 +2,7 @@
 
 import type { AuthorityClient } from '../../client/authority-client.ts'
 import { Surveyor } from '../../operator/status/survey.ts'
+import { oneLine } from '../../platform/text/inert.ts'
 
 export async function sourceLines(client: AuthorityClient, cluster: string): Promise<string> {
   const urls = (await client.status(cluster)).state?.members.map(({ apiAddress }) => apiAddress) ?? []
@@ -21,5 +22,7 @@ export async function sourceLines(client: AuthorityClient, cluster: string): Pro
     })
     return [`${node} has the blocks up to ${answer.status.height}.`, ...archives]
   })
-  return [...lines, `If the chain has stalled, whatever was acknowledged after block ${top} is given up.`].join('\n')
+  return [...lines, `If the chain has stalled, whatever was acknowledged after block ${top} is given up.`]
+    .map(oneLine)
+    .join('\n')
 }

@@ -2,7 +2,7 @@
 
 import { sha256 } from '@baton/shared/base/crypto/hash-node'
 import { BatonError } from '@baton/shared/base/errors'
-import type { Height } from '@baton/shared/base/ids'
+import type { Height, UnixMs } from '@baton/shared/base/ids'
 import { openTransactions } from '@baton/shared/core/chain/blocks/open-transactions'
 import { continuesChain } from '@baton/shared/core/chain/blocks/validate-block'
 import type { ChainState } from '@baton/shared/core/chain/chain'
@@ -12,6 +12,7 @@ import { isBeyondRules } from '@baton/shared/core/chain/execution/rules-votes'
 import type { ArchivedBlock } from '@baton/shared/core/chain/retention/archive-page'
 import type { ArchiveReach } from '../../../api/node-service.ts'
 import { reasonOf } from '../../../platform/files/file-error.ts'
+import { limitHeapGrowth } from '../../../platform/program/heap-growth.ts'
 import type { Node } from '../../node.ts'
 import { accepted } from '../snapshots/accepted.ts'
 import { Credentials } from '../verification/credentials.ts'
@@ -27,8 +28,10 @@ export async function rollForward(ports: Ports, restored: ChainState) {
   const { config, store, notices, log } = ports
   const paths = new Set([config.history.from ?? [], config.archive?.folder ?? []].flat())
   const sources = await Promise.all([...paths].map((path) => openSource(path, restored)))
-  // RC5: any file can show that the blocks of another were given up.
-  for (const source of sources) await notices.take(source.notices)
+  // RC5: any file can show that the blocks of another were given up. Anybody may have written it, so its notices are judged as those of a peer.
+  for (const source of sources) await notices.take(source.notices, Date.now() as UnixMs)
+  // Otherwise it is limited only when the node has started.
+  if (sources.length > 0) limitHeapGrowth()
   const credentials = new Credentials(notices.trust)
   let [chain, toldAt] = [restored, performance.now()]
   for (;;) {
