@@ -1,5 +1,6 @@
 /** One node that keeps seconds of blocks, and answers from its archive: its readers, its sealed records and its backups. */
 import { execFileSync } from 'node:child_process'
+import { randomUUID } from 'node:crypto'
 import { appendFileSync, mkdirSync, readdirSync, renameSync, rmSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { afterAll, beforeAll, expect, test } from 'vitest'
@@ -72,6 +73,18 @@ test('[AR9] the library and the commands read dropped blocks through the node', 
   expect((await client.provenHistory('deed')).versions.map(({ value }) => value)).toEqual(['second', 'first'])
   expect((await must('export', 'records', '--key', 'deed', ...at)).output).toMatch(/first.*second/s)
   expect((await must('account', 'show', at[0]!, at[1]!, '--', pair.publicKey)).output).toMatch(/holds .*deed/)
+  const { dataFolder } = network.node(NODE).files
+  const fromArchive = ['--archive', file('archive'), '--genesis', network.files.genesisFile]
+  expect((await must('verify', dataFolder, '--execute', ...fromArchive)).output).toMatch(
+    /every block was executed again/,
+  )
+  const refusal = {
+    code: 'NOT_HERE',
+    remedy: expect.stringContaining('`baton export transactions --archive ARCHIVE --genesis'),
+  }
+  await expect(client.transactions({ key: 'deed' })).rejects.toMatchObject(refusal)
+  await expect(client.subscribe({ from: height })[Symbol.asyncIterator]().next()).rejects.toMatchObject(refusal)
+  expect((await must('export', 'transactions', '--key', 'deed', ...fromArchive)).output).toContain(id)
   const module = file('same.mjs')
   writeFileSync(module, 'export default { interface: 1, create: ({ builtIn }) => builtIn() }')
   const tried = await must('application', 'try', module, '--config', network.node(NODE).files.configFile)
@@ -142,13 +155,19 @@ test('[BK9, BK10] backups rotate and pass a pipe, and the node warns of an old o
 }, 180_000)
 
 test('[AR8, AR9] a node whose archive hangs goes on writing, says so, and stops', async () => {
-  // Opening a pipe without a writer hangs as a lost share does.
+  const put = async () =>
+    client.execute(await library.generateKeyPair(), { kind: 'put', key: `last/${randomUUID()}`, value: '' })
+  const { height } = await put()
+  await dropped(height)
+  // Opening a pipe without a writer hangs as a lost share does. Files of blocks are opened without waiting, so only the id can hang here.
   execFileSync('mkfifo', [file('pipe')])
   renameSync(file('pipe'), file('archive/.baton-archive'))
-  for (const name of readdirSync(file('archive'))) if (name.endsWith('.blocks')) rmSync(file(`archive/${name}`))
-  await expect.poll(warnings, SOON).toContain('archive-stuck')
-  await expect(client.block(1)).rejects.toMatchObject({ code: 'NOT_HERE' })
-  await client.execute(await library.generateKeyPair(), { kind: 'put', key: 'last', value: '' })
+  const later = await put()
+  const stuck = async () => (await client.health()).warnings?.find(({ code }) => code === 'archive-stuck')?.why
+  await expect.poll(stuck, SOON).toMatch(/does not answer/)
+  expect(await client.provenBlock(height)).toMatchObject({ height })
+  await put()
+  expect((await network.status(NODE))?.blocks?.first).toBeLessThanOrEqual(later.height)
   network.signal(NODE, 'SIGTERM')
-  await network.ended(NODE)
+  expect(await network.ended(NODE)).toBe('exit status 0')
 }, 180_000)

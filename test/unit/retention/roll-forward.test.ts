@@ -1,24 +1,36 @@
 /** A restored node and its archives. */
 import { cpSync, mkdirSync, readdirSync, renameSync, rmSync } from 'node:fs'
 import { basename, join } from 'node:path'
-import type { Height } from '@baton/shared/base/ids'
-import { beforeEach, expect, onTestFinished, test, vi } from 'vitest'
+import type { Height, UnixMs } from '@baton/shared/base/ids'
+import type { Genesis } from '@baton/shared/formats/genesis/genesis'
+import { signStatement } from '@baton/shared/trust/statements'
+import { beforeEach, describe, expect, onTestFinished, test, vi } from 'vitest'
+import { install, readInstalled } from '../../../node-runtime/src/daemon/chain/application/module-folder.ts'
 import { NodeApplications } from '../../../node-runtime/src/daemon/chain/application/node-applications.ts'
 import { inTurn } from '../../../node-runtime/src/daemon/chain/archive/in-turn.ts'
 import { rollForward } from '../../../node-runtime/src/daemon/chain/archive/roll-forward.ts'
+import { openChain } from '../../../node-runtime/src/daemon/host/open-chain.ts'
+import { IS_BACKUP } from '../../../node-runtime/src/daemon/store/schema.ts'
 import { ASIDES_MAX, setDatabaseAside } from '../../../node-runtime/src/daemon/store/set-aside.ts'
-import { verifyFolder } from '../../../node-runtime/src/operator/backup/verify-folder.ts'
+import { openSqliteStore } from '../../../node-runtime/src/daemon/store/sqlite-store.ts'
+import { type VerifiedFolder, verifyFolder } from '../../../node-runtime/src/operator/backup/verify-folder.ts'
+import { storedNotices } from '../../../node-runtime/src/setup/config/stored-notices.ts'
+import type { NodeConfig } from '../../../node-runtime/src/setup/config/types.ts'
 import { NodeNotices } from '../../../node-runtime/src/setup/identity/node-notices.ts'
 import { useLimits } from '../../support/limits.ts'
-import { signedGenesis } from '../../support/samples/signed-chain.ts'
+import { unpackPart, unpackReleased, WITH_VERSION_4 } from '../../support/released/folders.ts'
+import { ownerOf, signedGenesis } from '../../support/samples/signed-chain.ts'
 import { testNode } from '../../support/test-node.ts'
-import { SignedConsortium } from '../members/signed-consortium.ts'
+import { C1, C3, SignedConsortium } from '../members/signed-consortium.ts'
 import { archiveAll, changeByte, filesIn, genesis, portsOf } from './archived.ts'
 import { changingChain, freshFolder } from './long-chain.ts'
 
 const SLOWLY = { timeout: 120_000 }
 
 beforeEach(() => useLimits({ statePageBytes: 4_000 }))
+
+const configOf = (from: string, genesis: Genesis, dataFolder: string) =>
+  ({ genesis, dataFolder, applicationFile: null, history: { from }, archive: null }) as NodeConfig
 
 /** A node whose backup has one block with this record. */
 async function restored(from: string, record = 'early') {
@@ -27,9 +39,9 @@ async function restored(from: string, record = 'early') {
   onTestFinished(() => backup.store.close())
   await backup.put(record)
   const { store } = backup
-  const config = { genesis, dataFolder, applicationFile: null, history: { from }, archive: null }
+  const config = configOf(from, genesis, dataFolder)
   const notices = new NodeNotices({ genesis, dataFolder, onTaken() {} })
-  const applications = await NodeApplications.open(config as never)
+  const applications = await NodeApplications.open(config)
   return { ...(await rollForward(testNode({ config, store, notices, applications }), backup.chain)), store, dataFolder }
 }
 
@@ -91,4 +103,79 @@ test('[RT7] a data folder takes a bounded number of databases aside, and deletes
   expect(readdirSync(folder)).toEqual(expect.arrayContaining(['node.db', 'aside-0']))
   rmSync(join(folder, 'aside-0'), { recursive: true })
   expect(setDatabaseAside(folder, new Date())).toContain('aside-')
+})
+
+test('[AR5, ID1] an archive brings no notice that a replaced owner key has signed', SLOWLY, async () => {
+  const { network } = await changingChain(genesis)
+  const revocationBy = async (cluster: typeof C1) => {
+    const subject = { kind: 'operator', operator: 'a-token' } as const
+    const payload = { network: genesis.network, cluster, id: 'r', subject, reason: '', at: 0 as UnixMs }
+    return signStatement('revocation', payload, (await ownerOf(cluster)).privateKey, network.chain.genesis)
+  }
+  const [archive, stolen, genuine] = [freshFolder(), await revocationBy(C3), await revocationBy(C1)]
+  await archiveAll(portsOf(network, archive, { notices: () => [stolen, genuine] }))
+  const config = configOf(archive, genesis, freshFolder())
+  const notices = new NodeNotices({ ...config, onTaken() {} })
+  notices.follow(network.chain.members)
+  const node = testNode({ config, notices, applications: {}, store: { commitInBackground() {} } })
+  await rollForward(node, { ...network.chain, tip: { ...network.chain.tip, height: 23 as Height } })
+  expect(notices.all()).toEqual([genuine])
+})
+
+/** Opens a data folder as a start does, and rolls it forward. */
+async function started(config: ReturnType<typeof configOf>) {
+  const store = openSqliteStore({ folder: config.dataFolder })
+  try {
+    const applications = await NodeApplications.open(config)
+    const [{ chain }, { resyncWhy }] = [openChain(config, applications.application, store), store.load()]
+    const notices = new NodeNotices({ ...config, onTaken() {} })
+    notices.follow(chain.members)
+    const rolled = await rollForward(testNode({ config, store, notices, applications }), chain)
+    return { from: chain.tip.height, tip: rolled.chain.tip, why: rolled.reach[0]!.why, resyncWhy }
+  } finally {
+    store.close()
+  }
+}
+
+describe.each(WITH_VERSION_4)('the files of version $version', SLOWLY, (release) => {
+  const unpack = (part: string) => unpackPart(release, part, freshFolder())
+  const unpackNode = (node: string) => unpackReleased({ ...release, node }, freshFolder())
+
+  test('[AR5, LE38] a node stops before the block of a module that it lacks, and goes on when it has it', async () => {
+    const [first, second] = release.ledger.modules
+    const node = unpackNode('ledger/c1-n1')
+    const config = { ...node, ...configOf(unpack('ledger/archive'), node.genesis, freshFolder()) }
+    install(config.dataFolder, readInstalled(node.dataFolder, first!.module))
+    const why = expect.stringContaining(`the module ${second!.module}`)
+    expect(await started(config)).toMatchObject({ tip: { height: second!.from - 1 }, why })
+    install(config.dataFolder, readInstalled(node.dataFolder, second!.module))
+    const [last] = (release.ledger.printed.backup as VerifiedFolder).results
+    expect(await started(config)).toMatchObject({ tip: last!, why: null })
+  })
+
+  test('[AR5] a backup is known as one, and rolls forward to the chain of its node', async () => {
+    const [node, archive] = [unpackNode('c2-n3'), freshFolder()]
+    const store = openSqliteStore({ folder: node.dataFolder })
+    onTestFinished(() => store.close())
+    await archiveAll(
+      portsOf({ store } as never, archive, { genesis: node.genesis, notices: () => storedNotices(node.dataFolder) }),
+    )
+    const { from, ...rolled } = await started({
+      ...unpackNode('c2-n2'),
+      ...configOf(archive, node.genesis, unpack('node-backup')),
+    })
+    const height = (store.tip() - 1) as Height
+    const resyncWhy = expect.stringMatching(`^${IS_BACKUP}`)
+    expect(rolled).toMatchObject({ tip: { height, result: store.block(height)!.result }, why: null, resyncWhy })
+    expect(from).toBeLessThan(height)
+  })
+
+  test('[AR9, BK8] verify executes the dropped blocks from an archive', async () => {
+    const [{ genesis, dataFolder }, archive] = [unpackNode('ledger/c1-n1'), unpack('ledger/archive')]
+    const verify = (more: object) => verifyFolder(dataFolder, { genesis, execute: true, progress() {}, ...more })
+    await expect(verify({})).rejects.toMatchObject({ code: 'NOT_HERE', remedy: expect.stringContaining('--archive') })
+    expect(await verify({ archive })).toMatchObject({ stateProof: { kind: 'execution' }, lacks: { from: 1 } })
+    rmSync(filesIn(archive).find((file) => file.endsWith('07.blocks'))!)
+    await expect(verify({ archive })).rejects.toThrow('no file with block 4')
+  })
 })

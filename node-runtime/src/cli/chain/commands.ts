@@ -342,6 +342,7 @@ function addVerify(program: Command) {
       '--execute',
       'for a folder: execute every block again; runs the modules in it that the members have agreed on',
     )
+    .option('--archive <folder>', 'for --execute: an archive with the blocks that the folder lacks')
     .option('--json', 'print JSON')
   command.action(lazy(async () => (await import('./verify.ts')).verify))
   return command

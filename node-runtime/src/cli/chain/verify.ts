@@ -18,6 +18,8 @@ export async function verify(path: string, options: VerifyOptions): Promise<void
   const given = await look(path).catch((error: unknown) => {
     throw new BatonError('CONFIG_UNREADABLE', `${path} cannot be read: ${reasonOf(error)}`, { cause: error })
   })
+  if (options.archive !== undefined && options.execute !== true)
+    throw new BatonError('BAD_REQUEST', '--archive goes with --execute. To verify an archive, give it as the argument')
   if (!given.isFolder) {
     if (options.execute === true) throw new BatonError('BAD_REQUEST', `--execute is for a folder, and ${path} is none`)
     if (options.at !== undefined) process.stderr.write('warning: --at has no effect without a folder\n')

@@ -50,7 +50,7 @@ export async function applicationTry(
   const replayed = await replay({
     genesis,
     source,
-    earlier: archivedBlocksOf(loaded.value, source),
+    earlier: archivedBlocksOf(loaded.value.history.from ?? loaded.value.archive?.folder, loaded.value, source),
     applications,
     tried,
     restarted,

@@ -16,6 +16,8 @@ export interface ModuleSources {
   readonly application?: string | undefined
   /** Whether the user lets the modules in the folder run. */
   readonly execute?: boolean | undefined
+  /** AR9: has the blocks that the folder lacks. */
+  readonly archive?: string | undefined
 }
 
 /** @throws BatonError APPLICATION_INVALID, and so does `next` */

@@ -12,6 +12,7 @@ import type { BookTrust } from '@baton/shared/trust/notice-book'
 import { verifyHeader } from '@baton/shared/trust/verify-header'
 import type { StoredFolder } from '../../daemon/store/stored-folder.ts'
 import { executeAgain, otherResult } from '../application/replay.ts'
+import { archivedBlocksOf } from '../archive/archived-blocks.ts'
 import { agreedApplications, type ModuleSources } from './agreed-applications.ts'
 import type { CheckedBlocks } from './check-blocks.ts'
 import { damage } from './damage.ts'
@@ -64,16 +65,18 @@ async function isInNextHeader(stored: StoredFolder, trust: BookTrust): Promise<b
 }
 
 async function execute(source: ChainReader, isCertified: boolean, options: TipOptions): Promise<void> {
-  const { genesis, folder, lacks } = options
-  if (lacks !== null) {
+  const { genesis, folder, lacks, archive } = options
+  if (lacks !== null && archive === undefined) {
     throw new BatonError('NOT_HERE', `the folder lacks the blocks from ${lacks.from} on`, {
-      remedy: 'execute the folder of a node that has all blocks',
+      remedy: 'add --archive with an archive that has them, or execute the folder of a node that has all blocks',
     })
   }
   const applications = await agreedApplications(folder, options)
   const progress = (height: number, of: number) => nextIteration(options.progress(height, of))
   const tip = source.tip()
-  const wrong = await executeAgain({ genesis, source, scratch: tmpdir(), progress }, applications, tip)
+  // Each result covers the one before, so the last one ties the blocks of the archive to this folder.
+  const earlier = archivedBlocksOf(archive, { genesis, dataFolder: folder }, source)
+  const wrong = await executeAgain({ genesis, source, earlier, scratch: tmpdir(), progress }, applications, tip)
   if (wrong === null) return
   // The members have signed that result, so it is the application here that differs.
   if (wrong < tip || isCertified) throw otherResult(wrong)

@@ -56,8 +56,8 @@ async function withProgress(
     if (!isCopied && stage === 'execution' && done === 1) exitOnSignal()
     shown.show(STAGES[stage], done, all)
   }
-  const { at, application, execute } = options
-  return await verifyFolder(folder, { ...trust, at, application, execute, progress })
+  const { at, application, execute, archive } = options
+  return await verifyFolder(folder, { ...trust, at, application, execute, archive, progress })
 }
 
 function verdictOf({ stateProof }: VerifiedFolder) {
@@ -125,12 +125,13 @@ function namesIn(folder: string): readonly string[] {
 }
 
 function notCheckedIn({ lacks, gathered, stateProof, height, backup }: VerifiedFolder): readonly string[] {
+  const isPartial = lacks !== null && stateProof.kind !== 'execution'
   return [
     stateProof.kind === 'none' &&
       `THE STATE, and the receipts and result of height ${height}. No header here certifies them, and the blocks cannot be executed again: ${stateProof.why}`,
-    lacks !== null &&
+    isPartial &&
       `the heights ${lacks.from} to ${lacks.to}: the node began from a snapshot and has not fetched them, or it has dropped them`,
-    lacks !== null &&
+    isPartial &&
       lacks.from > 1 &&
       `the receipts and result of height ${lacks.from - 1}: only the next block certifies them`,
     gathered > 0 &&

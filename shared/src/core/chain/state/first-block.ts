@@ -45,7 +45,8 @@ export function isLacking(reader: Pick<ChainReader, 'stateValue'>, height: Heigh
 /** @param what what the node cannot do, such as `show block 7` */
 export function notHere(first: Height, what: string, details: Record<string, unknown> = {}): BatonError {
   return new BatonError('NOT_HERE', `this node lacks the blocks before ${first}, so it cannot ${what}`, {
-    remedy: 'ask a node that has the earlier blocks, or read them from an archive',
+    remedy:
+      'ask a node that has the earlier blocks, or read them from an archive: `baton export transactions --archive ARCHIVE --genesis genesis.json`',
     details: { ...details, first },
   })
 }
