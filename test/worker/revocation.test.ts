@@ -101,6 +101,9 @@ test('[ID8] the authority sends the directory a notice that never reached it', a
   await runInDurableObject(env.CLUSTER_AUTHORITY.getByName(`${NETWORK}/${C6}`), (_object, { storage: { sql } }) => {
     sql.exec('INSERT INTO notices (statement, at) VALUES (?, ?)', notice, Date.now())
   })
+  // The authority reads the table when it starts.
+  await abortAllDurableObjects()
+  await node.connect()
   node.send({ t: 'getMasters' })
   await expect.poll(noticesOfNetwork).toContain(notice)
 })
