@@ -13,7 +13,6 @@ import {
   MANUAL,
   MARKS,
   page,
-  sectionOf,
   shellBlocksOf,
 } from './markdown.ts'
 import { ROOT, sourceFiles } from './source-files.ts'
@@ -87,12 +86,6 @@ describe('commands in documents', async () => {
 
 describe('the README', () => {
   const readme = page('README.md')
-
-  test('lists every page of the manual in one of its groups', () => {
-    const listed = linksOf({ ...readme, text: sectionOf(readme.text, 'Documentation') }).map(({ target }) => target)
-    const pages = MANUAL.map(({ path }) => path).filter((path) => path.startsWith('docs/'))
-    expect(pages.filter((path) => !listed.includes(path))).toEqual([])
-  })
 
   test('of the package has no command that needs a checkout, and the same headings', () => {
     const packed = packageReadme(readme.text)

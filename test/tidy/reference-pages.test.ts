@@ -7,7 +7,7 @@ import type { CommandUnknownOpts as Command } from 'commander'
 import { expect, test } from 'vitest'
 import { RULES_FILE, withGeneralRules } from '../monitoring/general-rules.ts'
 import { wholeProgram } from './commands.ts'
-import { firstColumnOf, page, sectionOf } from './markdown.ts'
+import { codeSpansOf, firstColumnOf, page, sectionOf } from './markdown.ts'
 import { alertSections, commandSections, errorSections } from './reference-pages.ts'
 import { ROOT } from './source-files.ts'
 
@@ -33,7 +33,7 @@ test('docs/commands.md has every command with all its options, as the help descr
     for (const below of command.commands) check(below, `${name} ${below.name()}`)
     if (command === program) return
     // A command that only groups others has no section, so its options would be missing.
-    const documented = command.commands.length > 0 ? [] : firstColumnOf(sectionOf(sections, name))
+    const documented = command.commands.length > 0 ? [] : codeSpansOf(sectionOf(sections, name))
     expect(documented, name).toEqual(expect.arrayContaining(command.options.map(({ flags }) => flags)))
   }
   check(program, 'baton')

@@ -15,6 +15,9 @@ const ERROR_HEADINGS: Readonly<Record<ErrorOwner, string>> = {
   internal: 'Bugs',
 }
 
+/** An option that so many commands have with the same meaning is explained once. */
+const COMMON_FROM = 8
+
 const ALERT_COLUMNS = `## All alerts
 
 - **/health** is the status with which a node answers while it has this problem. With 200, the problem is listed as a warning. "master" means 503 on the
@@ -57,32 +60,51 @@ export function commandSections(program: Command): string {
   }))
   const link = (command: Command) => `[${wordsOf(command).slice(1).join(' ')}](#${wordsOf(command).join('-')})`
   const overview = groups.map(({ heading, commands }) => [heading, commands.map(link).join(', ')])
+  const rows = groups.flatMap(({ commands }) => commands.flatMap(optionRows))
+  const same = [...Map.groupBy(rows, String).values()].filter(({ length }) => length >= COMMON_FROM)
+  // Of two meanings of one option, the more frequent one is the common one.
+  const common = new Map(same.sort((a, b) => a.length - b.length).map(([row]) => row!))
   return [
     '## Overview',
     table(['purpose', 'commands'], overview),
     '`baton --version` prints the version.',
-    ...groups.flatMap(({ heading, commands }) => [`## ${heading}`, ...commands.flatMap(commandSection)]),
+    '## Common options',
+    'A command that has one of these options with this meaning only names it.',
+    table(['option', 'meaning'], [...common].sort()),
+    ...groups.flatMap(({ heading, commands }) => [
+      `## ${heading}`,
+      ...commands.flatMap((one) => commandSection(one, common)),
+    ]),
   ].join('\n\n')
 }
 
-function commandSection(command: Command): string[] {
+function optionRows(command: Command): (readonly [flags: string, meaning: string])[] {
+  const help = command.createHelp()
+  const visible = help.visibleOptions(command).filter(({ long }) => long !== '--help')
+  const options = [...help.groupItems([...command.options], visible, () => '').values()].flat()
+  return options.map((option) => [`\`${option.flags}\``, prose(help.optionDescription(option))])
+}
+
+function commandSection(command: Command, common: ReadonlyMap<string, string>): string[] {
   const help = command.createHelp()
   const name = wordsOf(command).join(' ')
   const operands = command.registeredArguments.map((argument) => ({
     term: argument.required ? `<${argument.name()}>` : `[${argument.name()}]`,
     meaning: help.argumentDescription(argument),
   }))
-  const visible = help.visibleOptions(command).filter(({ long }) => long !== '--help')
-  const options = [...help.groupItems([...command.options], visible, () => '').values()].flat()
+  const { own = [], shared = [] } = Object.groupBy(optionRows(command), ([flags, meaning]) =>
+    common.get(flags) === meaning ? 'shared' : 'own',
+  )
   const rows = [
     ...operands.filter(({ meaning }) => meaning !== '').map(({ term, meaning }) => [`\`${term}\``, prose(meaning)]),
-    ...options.map((option) => [`\`${option.flags}\``, prose(help.optionDescription(option))]),
+    ...own,
   ]
   const usage = [name, ...operands.map(({ term }) => term)].join(' ')
   return [
     `### ${name}`,
     `\`${usage}\`: ${prose(command.description())}.`,
     ...(rows.length === 0 ? [] : [table(['argument or option', 'meaning'], rows)]),
+    ...(shared.length === 0 ? [] : [`[Common](#common-options): ${shared.map(([flags]) => flags).join(', ')}.`]),
     ...examplesOf(command).map((line) => `Example: \`${line}\``),
   ]
 }

@@ -1,4 +1,4 @@
-/** Runs `docs/one-machine.md` as a reader does: every command as printed, in order, in two terminals. */
+/** Runs `docs/one-machine.md` and `docs/first-program.md` as a reader does: every command as printed, in order, in two terminals. */
 import { type ChildProcess, spawn, spawnSync } from 'node:child_process'
 import { once } from 'node:events'
 import { chmodSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
@@ -6,7 +6,7 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { afterAll, afterEach, beforeAll, expect, test } from 'vitest'
 import { waitFor } from '../../../node-runtime/src/trial/local-network/wait.ts'
-import { blocksOf } from '../../tidy/markdown.ts'
+import { blocksOf, page } from '../../tidy/markdown.ts'
 
 const ROOT = join(import.meta.dirname, '../../..')
 const PAGE = readFileSync(join(ROOT, 'docs/one-machine.md'), 'utf8')
@@ -25,14 +25,26 @@ beforeAll(() => {
 afterEach(stopNetwork)
 afterAll(() => rmSync(folder, { recursive: true, force: true }))
 
-test('the commands for a network without a control plane work as printed', async () => {
-  await follow('Without a control plane', 3)
+test('the quickstart begins with a well network, and its commands and the first program work as printed', async () => {
+  await follow('Start a network', 8)
+  await waitFor('a well network', START_MS_MAX, isWell, 1_000)
+  await follow('Write and read', 8)
+  const { text } = page('docs/first-program.md')
+  const library = JSON.stringify(join(ROOT, 'node-runtime/src/client/index.ts'))
+  writeFileSync(join(folder, 'pay.mts'), blocksOf(text, 'ts')[0]!.replace("'@baton/node/client'", library))
+  expect(bash(`"${process.execPath}" pay.mts`)).toMatchObject({ stderr: '', stdout: blocksOf(text, 'text')[0] })
+  await follow('Change the master', 8)
 })
 
-test('the commands for a network with a control plane work as printed, and so do those that use it', async () => {
-  await follow('With a control plane', 8)
-  await follow('Use it', 8)
+test('a network without a control plane is well', async () => {
+  await follow('Without a control plane', 3)
+  await waitFor('a well network', START_MS_MAX, isWell, 1_000)
 })
+
+function isWell(): boolean {
+  const { stdout } = bash('baton status')
+  return stdout.includes(' ok\n') && !stdout.includes('To do:')
+}
 
 /** @param nodes how many the network has */
 async function follow(heading: string, nodes: number): Promise<void> {
