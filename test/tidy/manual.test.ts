@@ -11,7 +11,9 @@ const wordsIn = (text: string) => pagesIn(text).reduce((sum, path) => sum + word
 
 test('the index lists every page of the manual', () => {
   const listed = [index.path, ...pagesIn(index.text)]
-  expect(MANUAL.filter(({ path }) => path.startsWith('docs/') && !listed.includes(path)).map(({ path }) => path)).toEqual([])
+  expect(
+    MANUAL.filter(({ path }) => path.startsWith('docs/') && !listed.includes(path)).map(({ path }) => path),
+  ).toEqual([])
 })
 
 test('the README has at most 650 words', () => {

@@ -86,5 +86,6 @@ function runAt(words: readonly string[], at: number): string {
 }
 
 function wordsOf(text: string): string[] {
-  return text.toLowerCase().match(/[\p{L}\d'’]+/gu) ?? []
+  const withoutTargets = text.replace(/\]\([^)\s]*\)/g, '')
+  return withoutTargets.toLowerCase().match(/[\p{L}\d'’]+/gu) ?? []
 }

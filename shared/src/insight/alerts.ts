@@ -427,9 +427,9 @@ const TABLE = {
     ...stuck('the earlier blocks cannot be fetched, so this node does not serve them', 'of-ledger'),
     fix: ['decide'],
     meaning:
-      'No peer gives the [earlier blocks](nodes.md#how-a-new-node-gets-the-chain). The message has the reason of each peer.',
+      'No peer gives the [earlier blocks](network-reference.md#how-a-new-node-gets-the-chain). The message has the reason of each peer.',
     remedy:
-      'Start a node that has all blocks. [Upgrade](upgrades.md#while-older-programs-run) peers that run an older program. If all have dropped them, [fill the node from an archive](archives.md#fill-a-node), or set `history.fetch = false`.',
+      'Start a node that has all blocks. [Upgrade](older-versions.md#while-older-programs-run) peers that run an older program. If all have dropped them, [fill the node from an archive](archives.md#fill-a-node), or set `history.fetch = false`.',
   },
   'archive-stuck': {
     ...stuck('this node cannot archive its blocks, so it drops none of them'),
@@ -519,7 +519,7 @@ const TABLE = {
     meaning:
       'This node cannot give a change of the members to the control plane, or cannot get one from it. Until then a newcomer gets no master, and a former member keeps its sessions.',
     remedy:
-      'The message says why. [Upgrade](upgrades.md#while-older-programs-run) a control plane that runs an older program.',
+      'The message says why. [Upgrade](older-versions.md#while-older-programs-run) a control plane that runs an older program.',
   },
   'history-differs': {
     health: 'warning',
