@@ -121,7 +121,7 @@ function ofCluster(scene: Scene, cluster: ClusterFacts, now: ClusterOutcome): Re
       const failed = (cluster.failures ?? []).filter(({ node }) => !master.includes(node))
       const clear = failed.map(({ node }) => operate(name, `baton clear ${node}`))
       const heldUp = ofObstacle(overview, cluster, withoutMaster(overview, cluster))
-      return heldUp ?? remedy([act('fix-host', master)], clear.length > 0 ? clear : explain)
+      return heldUp ?? ofWrongResults(cluster) ?? remedy([act('fix-host', master)], clear.length > 0 ? clear : explain)
     }
     case 'paused':
       return remedy([operate(name, `baton resume ${name}`)])
@@ -157,6 +157,16 @@ function ofCluster(scene: Scene, cluster: ClusterFacts, now: ClusterOutcome): Re
     default:
       return remedy([decide('validator-status.md')])
   }
+}
+
+/** A master with a wrong chain can be replaced only by a node with the right one, so the other nodes are rebuilt first. Null: its chain is right. */
+function ofWrongResults(cluster: ClusterFacts): Remedy | null {
+  const nodes = nodesOf([cluster])
+  const wrong = nodes.filter((node) => hasAlert(node, 'differs-from-network'))
+  if (!wrong.some(({ role }) => role === 'master')) return null
+  if (wrong.length < nodes.length) return remedy([settle([cluster])], [RESULTS_PAGE])
+  const next = wrong.find(({ role }) => role !== 'master') ?? wrong[0]!
+  return remedyOfAlert('differs-from-network', next.node, cluster)
 }
 
 /** What only an operator can remove, the quickest first. Null: the cluster goes on by itself. */

@@ -249,6 +249,15 @@ test.each<[string, Record<string, object>, object, RegExp]>([
     /To do: See docs.keys.md#join-a-new-node/,
   ],
   [
+    'a member whose nodes all have a wrong chain rebuilds a follower first, and is not sent to check its host',
+    {
+      ...nodesWith(({ node }) => node.startsWith('c4'), alerts('differs-from-network')),
+      c4: { orders: [{ why: '3 × result-mismatch' }] },
+    },
+    {},
+    /^The master of c4 must be replaced.*To do: On c4-n2, run:.*baton rebuild/s,
+  ],
+  [
     'giving up old blocks is a choice for a person, and no correction',
     { 'c1-n3': alerts('last-copy') },
     {},
