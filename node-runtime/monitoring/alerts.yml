@@ -48,7 +48,7 @@ groups:
         labels: { severity: warn }
         annotations:
           summary: "the validator of {{ $labels.instance }} is jailed, or not in the validator set"
-          remedy: "baton status --url {{ $labels.instance }} says which. Mend the cause before you unjail it"
+          remedy: "baton status --url {{ $labels.instance }} says which. Fix the cause before you unjail it"
       - alert: BatonValidatorNotVoting
         expr: max by (instance) (baton_alert{job="baton",code=~"not-voting|engine-stalled"}) == 1
         labels: { severity: warn }
@@ -115,7 +115,7 @@ groups:
         labels: { severity: warn }
         annotations:
           summary: "{{ $labels.instance }} reports that the network is split: nodes run, but do not reach each other"
-          remedy: "baton status says whether and where the chain continues: mend the connection between the sites"
+          remedy: "baton status says whether and where the chain continues: fix the connection between the sites"
       - alert: BatonTimingTight
         expr: max by (instance) (last_over_time(baton_alert{job="baton",code="timing-tight"}[5m])) == 1
         for: 5m

@@ -116,7 +116,7 @@ tests:
           - exp_labels: { severity: warn, instance: "c1-n2:7101" }
             exp_annotations:
               summary: "c1-n2:7101 reports that the network is split: nodes run, but do not reach each other"
-              remedy: "baton status says whether and where the chain continues: mend the connection between the sites"
+              remedy: "baton status says whether and where the chain continues: fix the connection between the sites"
 
   - name: a fallback alerts at once, and says what to check
     interval: 15s
@@ -214,7 +214,7 @@ tests:
           - exp_labels: { severity: warn, instance: "n1:7101" }
             exp_annotations:
               summary: "the validator of n1:7101 is jailed, or not in the validator set"
-              remedy: "baton status --url n1:7101 says which. Mend the cause before you unjail it"
+              remedy: "baton status --url n1:7101 says which. Fix the cause before you unjail it"
       - eval_time: 4m
         alertname: BatonValidatorUnknown
         exp_alerts:

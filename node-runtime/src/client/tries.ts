@@ -77,7 +77,7 @@ function ofNode(error: BatonError, stale: Stale | null): BatonError {
 
 function unknown(refusal: BatonError, why: string): BatonError {
   return new BatonError('NOT_HELD', `the outcome is unknown, because ${why}. It was refused: ${refusal.message}`, {
-    remedy: 'do not book it as failed. Mend the cause, then repeat the call with the same reference or the same bytes',
+    remedy: 'do not book it as failed. Fix the cause, then repeat the call with the same reference or the same bytes',
     details: { ...refusal.details, refused: refusal.code },
     cause: refusal,
   })

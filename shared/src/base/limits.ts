@@ -291,7 +291,7 @@ export const LIMITS = {
   /** SP2: the wait before a harmless move of a master, and the time between the turns of two clusters for other moves. */
   moveWaitMs: 1_000 as Ms,
   moveTurnMs: 1_500 as Ms,
-  /** SP1: a master that reaches a quorum only through another one keeps a silent standby this long. And for `splitRelinkMs` after a cut was mended. */
+  /** SP1: a master that reaches a quorum only through another one keeps a silent standby this long. And for `splitRelinkMs` after a cut was fixed. */
   splitKeepMs: 11_000 as Ms,
   splitRelinkMs: 2_000 as Ms,
   /** SP2: a side is chosen when a master has been stranded for this long. Reports of a cut count for `splitHeardMs`. */

@@ -85,7 +85,7 @@ const TABLE = {
     traits: ['of-engine', 'starts-at-zero', 'of-voting'],
     fix: ['decide'],
     meaning: 'The validator is jailed, or not in the validator set.',
-    remedy: 'Mend the cause, then unjail the validator. Otherwise check its stake and `engine.key`.',
+    remedy: 'Fix the cause, then unjail the validator. Otherwise check its stake and `engine.key`.',
   },
   'engine-stalled': {
     health: 'unhealthy-master',
@@ -166,7 +166,7 @@ const TABLE = {
     traits: ['starts-at-zero', 'own-problem'],
     fix: ['fix-network'],
     meaning: 'The network is [split](splits.md), and the chain continues on the side of this node.',
-    remedy: 'Mend the connection.',
+    remedy: 'Fix the connection.',
   },
   'side-lost': {
     health: 'unhealthy',
@@ -186,7 +186,7 @@ const TABLE = {
     fix: ['fix-network'],
     meaning:
       'The network is split, and this node reaches too few masters. The message says whether the chain continues elsewhere. It takes the place of `no-quorum`, `stalled` and `not-following`.',
-    remedy: 'Mend the connection.',
+    remedy: 'Fix the connection.',
   },
   'chain-stands': {
     health: 'warning',
@@ -485,7 +485,7 @@ const TABLE = {
     fix: ['fix-files'],
     meaning:
       'A changed certificate, key or list under `[api]` [is refused](host.md#files-that-are-read-again). The old content stays in use, also a token that should have ended.',
-    remedy: 'The message names the file. Mend it before the next start.',
+    remedy: 'The message names the file. Fix it before the next start.',
   },
   'disk-watch-stuck': {
     ...stuck('the free space of the disk is not known, so nothing warns before it is full', 'of-disk'),
@@ -784,7 +784,7 @@ const TABLE = {
     blocksHome: false,
     fix: ['fix-network'],
     meaning: 'The network is split, and the master moves to the side where the chain continues.',
-    remedy: '[Mend the connection](splits.md).',
+    remedy: '[Fix the connection](splits.md).',
   },
   'data-loss-allowed': {
     health: null,

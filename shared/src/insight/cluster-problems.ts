@@ -96,7 +96,7 @@ function ofMember({ cluster, nodes: all }: ClusterFacts): readonly Finding[] {
   return [problem('member-down', cluster, cluster, unheardOf(nodes))]
 }
 
-/** What keeps a standby from taking over, or a master from going on alone. The quickest to mend comes first. */
+/** What keeps a standby from taking over, or a master from going on alone. The quickest to fix comes first. */
 const OF_REASON = [
   ['paused', 'paused'],
   ['frozen', 'frozen'],

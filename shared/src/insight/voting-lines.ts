@@ -23,7 +23,7 @@ export function votingPhrase({ state, why, chain }: Voting): string {
     case 'takes-part':
       return 'takes part in its chain, as the probe of its master says'
     case 'jailed':
-      return 'is jailed by its chain. Mend the cause, then send the unjail transaction'
+      return 'is jailed by its chain. Fix the cause, then send the unjail transaction'
     case 'out-of-set':
       return 'is not in the validator set of its chain. Check its stake, and that its consensus key is the one that this cluster has'
     case 'held-back':

@@ -49,7 +49,7 @@ export async function networkRun(folder: string, { controlPlane }: Options['netw
   if (stopped.aborted || statuses.every((status) => status === 0)) return
   throw new BatonError('CONFIG_INVALID', `no process of ${folder} runs any more`, {
     why: 'they have ended with a status after which an operator must act',
-    remedy: 'mend what their logs name, then repeat the command',
+    remedy: 'fix what their logs name, then repeat the command',
   })
 }
 

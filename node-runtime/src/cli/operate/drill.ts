@@ -172,7 +172,7 @@ async function conclude(
     else print(`\n${describeReport(report)}\nThe report: ${join(journal.folder, 'report.html')}`)
     if (findings.verdict !== 'passed') fail(notPassed(report), json)
   } catch (error) {
-    const remedy = `mend that, then run: baton drill --finish ${shellWord(journal.folder)}`
+    const remedy = `fix that, then run: baton drill --finish ${shellWord(journal.folder)}`
     const { code, why } = explainError(error)
     fail(new BatonError(code, `the drill has no report: ${messageOf(error)}`, { why, remedy, cause: error }), json)
   }
@@ -197,6 +197,6 @@ function notPassed({ plan, findings: { verdict, isWhole } }: Report): BatonError
   if (isWhole) return new BatonError('DRILL_FAILED', `the drill ${what}; the network is whole`)
   const back = plan.parts.map(({ cluster, home }) => `baton switchover ${cluster} --to ${home.node}`)
   return new BatonError('DRILL_FAILED', `the drill ${what}, and THE NETWORK IS NOT WHOLE`, {
-    remedy: `mend what \`baton status\` shows, then return the masters: ${back.join('; ')}`,
+    remedy: `fix what \`baton status\` shows, then return the masters: ${back.join('; ')}`,
   })
 }

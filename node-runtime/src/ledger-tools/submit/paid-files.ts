@@ -235,7 +235,7 @@ export class PaidFiles {
         `${this.#file}, which lists the files that were paid, cannot be used: ${reasonOf(error)}`,
         {
           remedy:
-            'mend that, and run the same command again. If the file is damaged, delete it: copies of earlier files are then not recognized',
+            'fix that, and run the same command again. If the file is damaged, delete it: copies of earlier files are then not recognized',
           cause: error,
         },
       )

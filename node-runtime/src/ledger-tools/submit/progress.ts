@@ -133,7 +133,7 @@ export function unwritable(file: string, error: unknown): BatonError {
   if (error instanceof BatonError) return error
   return new BatonError('STORAGE_FAILED', `the progress file ${file} cannot be written: ${reasonOf(error)}`, {
     remedy:
-      'mend that and run the same command again; or move the file, if there is one, and name its new place with --resume FILE',
+      'fix that and run the same command again; or move the file, if there is one, and name its new place with --resume FILE',
     cause: error,
   })
 }

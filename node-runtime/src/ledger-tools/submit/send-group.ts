@@ -137,7 +137,7 @@ export function stillOpen(id: string, error: BatonError): BatonError {
     error.code,
     `transaction ${id} was sent before and may still execute, but is rejected now: ${error.message}`,
     {
-      remedy: `mend the cause. With a progress file and without --restart, the same command then continues; else ask baton query transaction ${id} first`,
+      remedy: `fix the cause. With a progress file and without --restart, the same command then continues; else ask baton query transaction ${id} first`,
       cause: error,
     },
   )

@@ -128,7 +128,7 @@ export class Hosts implements Fleet {
         commandCode('ROLL_STOPPED'),
         `${node} can no longer stop, so its command was ended: ${refusal}`,
         {
-          remedy: `what the command has begun on the host of ${node} may still run: look there. Then mend the cause, and run this again`,
+          remedy: `what the command has begun on the host of ${node} may still run: look there. Then fix the cause, and run this again`,
         },
       )
     }
@@ -234,7 +234,7 @@ function hostOf({ node, peerAddress }: ListedNode): string {
 function problemOf(status: NodeStatus, top: number): string | null {
   const { role, current, resync, stalled, height, chain, engine, voting } = status
   if (status.disk?.state === 'stopped')
-    return `it has stopped for its full disk; if the restart would mend that, add --first ${status.node}`
+    return `it has stopped for its full disk; if the restart would fix that, add --first ${status.node}`
   if (role === 'starting' || role === 'stopped') return `it is ${role}`
   if (resync) return `it must copy the log of its master: ${resync}`
   if (current === false) return 'it does not have the log of its master yet'

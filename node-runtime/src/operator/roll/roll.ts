@@ -136,7 +136,7 @@ export class Roll {
       silent.map(([name, { problem }]) => `${name}: ${problem}`).join('; '),
       {
         why: 'a rolling restart begins only when all nodes of the cluster answer',
-        remedy: `start ${node}, or make it reachable. If the restart would mend it, add --first ${node}. If it is gone for good, add --without ${node}`,
+        remedy: `start ${node}, or make it reachable. If the restart would fix it, add --first ${node}. If it is gone for good, add --without ${node}`,
       },
     )
   }

@@ -61,15 +61,15 @@ export const EXPLANATIONS: Readonly<Record<ErrorCode | CommandCode, Explanation>
   },
   CANNOT_STOP: {
     why: 'it is not known that the cluster would go on voting without this node',
-    remedy: 'leave the node running, mend what the message names, and ask again',
+    remedy: 'leave the node running, fix what the message names, and ask again',
   },
   ROLL_STOPPED: {
     why: 'a rolling restart stops at the first trouble, and leaves the other nodes as they are',
-    remedy: 'mend what the message names, and run the command again',
+    remedy: 'fix what the message names, and run the command again',
   },
   DRILL_REFUSED: {
     why: 'a condition of the drill is not met, so no master was moved',
-    remedy: 'mend what the message names; `baton drill --dry-run` checks it again',
+    remedy: 'fix what the message names; `baton drill --dry-run` checks it again',
   },
   DRILL_FAILED: {
     why: 'the drill was interrupted, or has not met its objectives',
@@ -164,7 +164,7 @@ export const EXPLANATIONS: Readonly<Record<ErrorCode | CommandCode, Explanation>
   },
   STORAGE_FAILED: {
     why: 'a file or folder cannot be used as needed',
-    remedy: 'mend what the message names, then repeat the command',
+    remedy: 'fix what the message names, then repeat the command',
   },
   STORAGE_DAMAGED: {
     why: 'the stored data is damaged, and cannot be relied on',

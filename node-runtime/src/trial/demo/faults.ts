@@ -120,7 +120,7 @@ export async function splitSites(network: DemoNetwork, tell: Tell): Promise<Faul
   const moved = before.filter((view) => !stays(view) && !hasOwnArbiter(view))
   await network.switched(moved)
   tell(`the control plane has moved the masters of ${moved.map(({ cluster }) => cluster).join(', ')}`)
-  tell(`the nodes say that ${describeSplit(split)}: mending the link`)
+  tell(`the nodes say that ${describeSplit(split)}: fixing the link`)
   siteLink.mend()
   // The master of such a cluster goes to the side with most of its arbiter nodes (MJ1).
   const elected = before.filter(

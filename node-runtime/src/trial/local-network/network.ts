@@ -277,7 +277,7 @@ export class DemoNetwork {
     return { woken: 0, started: 0 }
   }
 
-  /** Mends the link between the sites, wakes frozen nodes and restarts dead ones. */
+  /** Fixes the link between the sites, wakes frozen nodes and restarts dead ones. */
   async heal(): Promise<Healed> {
     this.siteLink?.mend()
     const frozen = this.nodes.filter((node) => node.frozen)

@@ -37,7 +37,7 @@ export class SiteLink {
     return link
   }
 
-  /** Nothing passes any more, not even the end of a connection. As with TCP, what was sent meanwhile arrives after `mend`. */
+  /** Nothing passes any more, not even the end of a connection. As with TCP, what was sent meanwhile arrives after `fix`. */
   cut(): void {
     this.#cut ??= Promise.withResolvers()
   }

@@ -24,7 +24,7 @@ export function damaged(why: string): BatonError {
   })
 }
 
-/** HI3: damage that a node mends by itself. */
+/** HI3: damage that a node fixes by itself. */
 export function damagedBlock(height: Height, why: string): BatonError {
   return new BatonError('STORAGE_DAMAGED', `the stored block ${height} is damaged: ${why}`, {
     remedy: 'ask another node. A running node fetches the block again by itself; check its disk',

@@ -24,7 +24,7 @@ export function moveInMs(master: LastingFitness, standby: Comparison, hasJustSwi
   if (!isUnfit(master.fitness) || !isBelow(master.fitness, standby.fitness)) return null
   const isHarmless = standby.fitness === 'settled' || (standby.fitness === 'linked' && master.fitness === 'isolated')
   const waitMs = isHarmless && !hasJustSwitched ? LIMITS.moveWaitMs : turnMs(standby.turn)
-  // Links that are mended come back one after the other, and those of the master may be the last.
+  // Links that are fixed come back one after the other, and those of the master may be the last.
   return Math.max(0, waitMs - master.forMs, Math.max(waitMs, LIMITS.splitRelinkMs) - standby.forMs)
 }
 

@@ -135,7 +135,7 @@ function heardNow(
 }
 
 /**
- * Links that are mended come back one after the other, and those of the master may be the last. So the wait begins again with the first of them. It does
+ * Links that are fixed come back one after the other, and those of the master may be the last. So the wait begins again with the first of them. It does
  * not do so twice in a row, or a link that keeps breaking would prevent every move.
  */
 function heardAgain(known: Heard | undefined, cut: Cut, now: Instant): Heard {

@@ -68,7 +68,7 @@ function watchMaster(step: CurrentStep, master: NodeId, measured: Measured): voi
   const ofVotes = lateVotes(state, master, testimony, { now, isCatchingUp: gap < before.gap })
   const ofApi = isUnserved(state, master, now) ? notServing(master) : null
   const faults = [wrongResult(state, master, testimony), ofEngine, ofApi, ofVotes].filter((one) => one !== null)
-  // A fault that this node shares must not hide one that it could mend.
+  // A fault that this node shares must not hide one that it could fix.
   const better = faults.find((one) => couldDoBetter(state, master, one, measured, now))
   const fault = better ?? faults[0] ?? null
   const looks = [...before.looks, fault !== null].slice(-LOOKS.kept)

@@ -137,7 +137,7 @@ export function noteAnswer(step: CurrentStep, from: NodeId): void {
   const { now } = step.context
   const asked = keeping?.masters.get(from)
   if (keeping === null || asked === undefined) return
-  // A late answer shows that a cut was mended. Links then come back one after the other, so that of the standby gets time too.
+  // A late answer shows that a cut was fixed. Links then come back one after the other, so that of the standby gets time too.
   const isLate = now - asked.dueSince >= patienceMs(step.state.config.election)
   // Only while the quorum is missing, so that one slow master cannot hold the removal up for good.
   const notBefore =

@@ -8,7 +8,7 @@ import { VERSION } from '../../../../platform/program/version.ts'
 export interface Monitored {
   readonly sessions: () => readonly NodeCertificate[]
   readonly streams: () => number
-  /** What an operator must mend, or null. */
+  /** What an operator must fix, or null. */
   readonly problem: () => string | null
 }
 

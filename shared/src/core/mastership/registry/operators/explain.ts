@@ -110,7 +110,7 @@ function cutLines(registry: FoundedRegistry, hearing: Hearing, context: Registry
   const named = (node: NodeId) => `${node} at site ${members.get(node)?.site}`
   const lines = beyondCut(registry, hearing, context).map(
     (node) =>
-      `${named(node)} runs, but is beyond a cut: it has no link with ${named(master)}. Mend the connection between them.`,
+      `${named(node)} runs, but is beyond a cut: it has no link with ${named(master)}. Fix the connection between them.`,
   )
   if (freshReport(registry, hearing, master, context.now)?.stranded !== true) return lines
   return [
@@ -296,8 +296,8 @@ function activeOperations(registry: FoundedRegistry, hearing: Hearing, context: 
     const isLost = absenceOf(registry, hearing, master, context.now) !== null
     const remedy =
       beyondCut(registry, hearing, context).length > 0
-        ? 'The master adds a node again when the cut is mended.'
-        : 'Start another node or mend its link, so that the master adds it to the sync set.'
+        ? 'The master adds a node again when the cut is fixed.'
+        : 'Start another node or fix its link, so that the master adds it to the sync set.'
     lines.push(
       `${master} is alone in the sync set: if it is lost for good, another node can take over only by a recovery. ${remedy}${isLost ? ` ${recoveryLine(registry, hearing, context)}` : ''}`,
     )
