@@ -35,6 +35,14 @@ export class NoticePlaces {
     this.held = new Map(held)
   }
 
+  /** Rises with each notice that is taken, also with one that frees places. Until then it is their number, as in earlier versions. */
+  get tally(): number {
+    const freeing = [...this.held.values()].filter(
+      ({ kind, payload }) => kind === 'policy' && payload.frees !== undefined,
+    )
+    return this.held.size + freeing.length * LIMITS.notices
+  }
+
   isObsolete(notice: Notice): boolean {
     return [...this.held.values()].some((one) => frees(one, notice))
   }

@@ -84,7 +84,7 @@ test('[ID8] an owner frees places at the control plane and at each node, and a r
     status: 0,
   })
   expect(await change('--switches-per-hour', '7', ...edge)).toMatchObject({ status: 0 })
-  expect((await change('--free-places', ...edge)).errors).toMatch(/no place is freed: .* give --url/)
+  expect((await change('--free-places', '--yes', ...edge)).errors).toMatch(/no place is freed: .* give --url/)
   expect(await change('--free-places', ...node)).toMatchObject({
     status: 0,
     output: expect.stringMatching(/obsolete notice/),

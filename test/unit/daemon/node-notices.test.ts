@@ -1,5 +1,5 @@
 import { randomUUID } from 'node:crypto'
-import { appendFileSync, mkdtempSync, readFileSync, rmSync } from 'node:fs'
+import { appendFileSync, mkdtempSync, readFileSync, rmSync, statSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import type { KeyPair } from '@baton/shared/base/crypto/keys'
@@ -9,11 +9,13 @@ import type { NumberedPolicy } from '@baton/shared/formats/genesis/cluster-polic
 import { firstPolicy } from '@baton/shared/formats/genesis/cluster-policy'
 import type { Revocation } from '@baton/shared/formats/statements/types'
 import { datedId } from '@baton/shared/trust/dated-id'
+import { NoticePlaces } from '@baton/shared/trust/notice-room'
 import { policyHash, rivalsOf } from '@baton/shared/trust/policy-changes'
 import { signStatement } from '@baton/shared/trust/statements'
 import { expect, onTestFinished, test } from 'vitest'
 import { whyOld } from '../../../node-runtime/src/cli/owner/policy/old-programs.ts'
 import { storedNotices } from '../../../node-runtime/src/setup/config/stored-notices.ts'
+import { keepNotices } from '../../../node-runtime/src/setup/identity/known-notices.ts'
 import { NodeNotices } from '../../../node-runtime/src/setup/identity/node-notices.ts'
 import { useLimits } from '../../support/limits.ts'
 import {
@@ -218,4 +220,27 @@ test('[ID8] no place is freed while a node may run an earlier version', () => {
   expect(whyOld([running('0.4.0')])).toMatch(/runs version 0.4.0/)
   expect(whyOld([running('0.5.0', 'unknown'), closed])).toMatch(/runs version unknown/)
   expect(whyOld([running('0.5.0'), { ...closed, linked: null }])).toMatch(/version of b is unknown/)
+  // With --yes.
+  expect(whyOld([{ ...closed, linked: null }, running('0.5.0')], true)).toBeNull()
+  expect(whyOld([{ ...closed, linked: null }, running('0.4.0')], true)).toMatch(/runs version 0.4.0/)
+})
+
+test('[ID8] a store that has freed places and taken a revocation differs from one that has missed both', () => {
+  const places = new NoticePlaces()
+  const add = (sequence: number, frees?: UnixMs) =>
+    places.add(`${sequence}` as Jws, { kind: 'policy', payload: { ...PAYLOADS.policy, sequence, frees } })
+  for (const sequence of [1, 2]) add(sequence)
+  expect(places.tally).toBe(2)
+  add(3, EXPIRY)
+  places.add('revocation' as Jws, { kind: 'revocation', payload: PAYLOADS.revocation })
+  expect([places.held.size, places.tally > 2]).toEqual([2, true])
+})
+
+test('[ID8] a command that brings a node notices does not replace its file, which would change the owner', async () => {
+  const { folder, notices } = opened()
+  await notices.take(await policies(1, 2))
+  const inode = () => statSync(join(folder, 'notices.jws')).ino
+  const [before, freeing] = [inode(), await policyNumber(3, EXPIRY)]
+  await keepNotices(GENESIS, folder, [freeing])
+  expect([inode(), opened(folder).notices.all()]).toEqual([before, [freeing]])
 })

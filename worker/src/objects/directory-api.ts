@@ -30,7 +30,7 @@ export interface DirectoryTable {
   readonly masters: readonly DirectoryEntry[]
   /** The last masters of former members, which the signed table leaves out. A retired key of the authority must still prove their grants (MB44). */
   readonly former: readonly DirectoryEntry[]
-  /** Number of notices in the directory, changes of the members included (ID8). Callers with another number request the notices. */
+  /** Tally of the notices in the directory, changes of the members included (ID8). Callers with another number request the notices. */
   readonly notices: number
   readonly running?: Running
 }

@@ -42,9 +42,9 @@ export class NoticeStore {
     return this.#stored().filter((line) => kept.has(line) || this.places.held.has(line))
   }
 
-  /** The length of `all`. */
+  /** Differs between two stores if only one of them has taken further notices. */
   get kept(): number {
-    return this.places.held.size + this.book.provenChanges + this.book.known.continued.length
+    return this.places.tally + this.book.provenChanges + this.book.known.continued.length
   }
 
   #stored(): readonly Jws[] {

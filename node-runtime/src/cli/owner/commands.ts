@@ -318,7 +318,7 @@ function addPolicy(program: Command) {
       .option('--url <address>', 'API address of a node of the cluster, in place of the control plane', collect)
       .option('--json', 'print JSON')
   const dryRun = ['--dry-run', 'show what would change, and change nothing'] as const
-  const yes = ['--yes', 'free places without asking which versions the nodes run'] as const
+  const yes = ['--yes', 'free places although some nodes do not answer'] as const
   const show = asking(policy.command('show', { isDefault: true }))
     .description('show the policies in force, and the nodes that lack them')
     .option('--genesis <file>', 'genesis document of the network', 'genesis.json')

@@ -17,7 +17,7 @@ import { ownerSigner, signAsOwner } from '../../setup/identity/owner-signer.ts'
 import { loadGenesis } from '../genesis-option.ts'
 import { genesisOption } from '../next-step.ts'
 import type { Options } from './commands.ts'
-import { clusterIn, deliver, mayChange } from './policy/deliver.ts'
+import { clusterIn, deliver, mayChange, placesIn } from './policy/deliver.ts'
 import { type PolicySource, withSource } from './policy/source.ts'
 
 /** The clocks that judge the notice may be behind this one. */
@@ -61,6 +61,13 @@ async function change(
   const place = { sequence: before.sequence + 1, previous: policyHash(before) }
   const frees = freePlaces && { frees: (issuedAt - CLOCK_MARGIN_MS) as UnixMs }
   const next = { network: genesis.network, cluster, ...place, ...frees, policy, reason, issuedAt }
+  if (freePlaces && placesIn(known).freedBy({ kind: 'policy', payload: next }).length === 0) {
+    throw new BatonError('BAD_REQUEST', `${cluster} has no notice whose place can be freed`, {
+      why: 'a policy with --free-places keeps its own place for good',
+      remedy:
+        'leave --free-places out. On an offline machine, give the file of `baton owner changes` with --owner-changes',
+    })
+  }
   if (!(await mayChange(known, next, source, options))) return
   const statement = await signAsOwner(genesis, 'policy', next, await ownerSigner(options), ownerChanges)
   if (out !== undefined) writeNewFile(resolve(out), `${statement}\n`)

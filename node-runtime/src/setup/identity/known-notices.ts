@@ -47,7 +47,7 @@ export async function keepNotices(
   dataFolder: string,
   statements: readonly Jws[],
 ): Promise<{ readonly trust: BookTrust; readonly refused: readonly RefusedNotice[] }> {
-  const notices = new NodeNotices({ genesis, dataFolder, onTaken: () => {} })
+  const notices = new NodeNotices({ genesis, dataFolder, onTaken: () => {}, onlyAppends: true })
   const { refused } = await notices.take(statements)
   return { trust: notices.trust, refused }
 }

@@ -36,6 +36,8 @@ export interface NodeNoticesPorts {
   readonly dataFolder: string
   /** Called when a notice is stored and counts. */
   readonly onTaken: (notice: AnyNotice) => void
+  /** For a command, which may run as another user: the node could not read a file that replaces its own. */
+  readonly onlyAppends?: boolean
 }
 
 export interface TakenNotices {
@@ -138,7 +140,7 @@ export class NodeNotices {
     if (taken.length > 0) this.#append(taken.map(({ statement }) => statement))
     const lines = this.#lines.length + taken.length
     for (const one of taken) this.#add(one)
-    if (this.#lines.length < lines) this.#compact()
+    if (this.#lines.length < lines && this.#ports.onlyAppends !== true) this.#compact()
     for (const { notice } of taken) this.#ports.onTaken(notice)
     const fresh = taken.flatMap(({ statement }) => (places.held.has(statement) ? [statement] : []))
     const changes = taken.filter(({ notice }) => !isOfOwner(notice)).length

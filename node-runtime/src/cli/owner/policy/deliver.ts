@@ -55,7 +55,7 @@ export async function mayChange(
   const { effects, refusals: ofPlaces } = reviewPlaces(known, change)
   const review = { ...reviewed, effects: [...reviewed.effects, ...effects] }
   const refusals = [...review.refusals, ...ofPlaces]
-  if (change.frees !== undefined && source !== null && yes !== true) await requireNewPrograms(url)
+  if (change.frees !== undefined && source !== null) await requireNewPrograms(url, yes)
   if (json !== true) printReview(`${dryRun ? 'dry run: ' : ''}policy ${sequence} of ${cluster}`, review)
   else if (dryRun) printJson({ dryRun, cluster, sequence, policy, ...review, refusals })
   else for (const warning of review.warnings) process.stderr.write(`${JSON.stringify({ warning })}\n`)
@@ -146,17 +146,19 @@ async function seen(source: PolicySource, cluster: ClusterId): Promise<ClusterNo
   })
 }
 
-function reviewPlaces(
-  { trust, statements }: KnownNotices,
-  payload: PolicyChange,
-): Pick<Review, 'effects' | 'refusals'> {
-  const [places, notice] = [new NoticePlaces(), { kind: 'policy', payload } as const]
+export function placesIn({ statements }: KnownNotices): NoticePlaces {
+  const places = new NoticePlaces()
   for (const statement of statements) {
     const read = peekNotice(statement)
     if (read.ok) places.add(statement, read.value)
   }
+  return places
+}
+
+function reviewPlaces(known: KnownNotices, payload: PolicyChange): Pick<Review, 'effects' | 'refusals'> {
+  const [places, notice] = [placesIn(known), { kind: 'policy', payload } as const]
   const freed = places.freedBy(notice).length
-  const isFine = freed > 0 || places.fits(notice, trust.clusters.length, SPARE_NOTICES)
+  const isFine = freed > 0 || places.fits(notice, known.trust.clusters.length, SPARE_NOTICES)
   const remedy = payload.frees === undefined ? '--free-places may make room' : 'none of them can be freed'
   return {
     effects: freed === 0 ? [] : [`${freed} obsolete notice(s) give up their places`],
