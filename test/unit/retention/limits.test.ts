@@ -1,8 +1,9 @@
 /** Limits of the host that an operator meets: a quota, the heap, and a retention that is shorter than it was meant. */
-import { appendFileSync, truncateSync, writeFileSync } from 'node:fs'
+import { appendFileSync, symlinkSync, truncateSync, writeFileSync } from 'node:fs'
 import { constants } from 'node:os'
 import { join } from 'node:path'
 import { expect, test } from 'vitest'
+import { RESERVE_FILE, withReserve } from '../../../node-runtime/src/platform/files/reserve.ts'
 import { storageError } from '../../../node-runtime/src/platform/files/storage-error.ts'
 import { toCoded } from '../../../node-runtime/src/platform/program/explain-error.ts'
 import { systemCause } from '../../../node-runtime/src/platform/program/system-cause.ts'
@@ -20,6 +21,22 @@ test('[LM7] a quota is a full disk, although Node has no name for its error', ()
   expect(storageError(error, freshFolder(), 'write')).toMatchObject({ code: 'STORAGE_FULL' })
   expect(toCoded(error)).toMatchObject({ code: 'STORAGE_FULL' })
   expect(systemCause(new Error('not saved', { cause: error }))?.why).toContain('quota')
+})
+
+test('[LM7] a write of SQLite that meets a quota gets a piece of the reserve, and another failed write does not', () => {
+  const folder = freshFolder()
+  writeFileSync(join(folder, RESERVE_FILE), 'room')
+  const failsOnce = () => {
+    const errors = [Object.assign(new Error('disk I/O error'), { errcode: 778 })]
+    return withReserve(folder, () => {
+      if (errors.length > 0) throw errors.pop()
+      return 'written'
+    })
+  }
+  expect(failsOnce).toThrow('disk I/O error')
+  // The small write that tells the two apart now finds no space.
+  symlinkSync('/dev/full', join(folder, 'quota.probe'))
+  expect(failsOnce()).toBe('written')
 })
 
 test('[LM10] a report of a drill that the heap cannot hold is refused before it is read', SLOWLY, async () => {

@@ -17,7 +17,7 @@ export function withReserve<Result>(folder: string, write: () => Result): Result
     try {
       return write()
     } catch (error) {
-      if (!isDiskFull(error) || !takeFromReserve(folder, bytes)) throw error
+      if (!isDiskFull(error, folder) || !takeFromReserve(folder, bytes)) throw error
     }
   }
 }

@@ -34,9 +34,12 @@ export function isDamaged(error: unknown): boolean {
   return isSqliteError(error) && [CORRUPT, NOT_A_DATABASE].includes(error.errcode & 0xff)
 }
 
-/** A write has found no space. After a failed fsync SQLite has another code, but a call of the system has the same. */
-export function isDiskFull(error: unknown): boolean {
-  const coded = storageError(error, '', '')
+/**
+ * A write has found no space. After a failed fsync SQLite has another code, but a call of the system has the same.
+ * @param folder without it, a quota that SQLite has met is not seen
+ */
+export function isDiskFull(error: unknown, folder = ''): boolean {
+  const coded = storageError(error, folder, '')
   return coded instanceof BatonError && coded.code === 'STORAGE_FULL'
 }
 
