@@ -192,7 +192,7 @@ public final class BatonClient implements AutoCloseable {
   }
 
   private Receipt submit(SignedTransaction transaction, long deadline) {
-    var mayHaveArrived = new AtomicBoolean(Http.RESENDS);
+    var mayHaveArrived = new AtomicBoolean(Http.resends());
     var lacksIds = new AtomicBoolean();
     Receipt receipt;
     try {

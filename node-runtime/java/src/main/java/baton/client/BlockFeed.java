@@ -80,6 +80,7 @@ final class BlockFeed {
       try {
         if (stream == null) connect();
         read();
+        FailoverLog.served(node);
         deadline = nodes.deadline();
         rounds = 0;
         tried.clear();
@@ -88,6 +89,7 @@ final class BlockFeed {
         disconnect();
         if (isClosed || nodes.isClosed()) return null;
         if (error instanceof GivenUpException || nodes.isStopped()) throw error;
+        FailoverLog.left(node, error);
         if (!ready.isEmpty()) break;
         if (!(error instanceof UnavailableException || error instanceof NotProvenException)) refusals.add(error);
         // The other node's height is not proven, so it must not draw the client's payments to that node.
@@ -152,6 +154,7 @@ final class BlockFeed {
       if (hastyTries > 0 && Node.now() >= Math.max(since, stream.heardAt) + HASTY_MS) {
         hastyTries--;
         quiet.add(node);
+        FailoverLog.left(node, node.unreachable("its stream is silent", null));
         disconnect();
         connect();
         since = Node.now();

@@ -21,11 +21,19 @@ final class FailoverLog {
     // These are answers of a node that is well, or the end of the client.
     if (error instanceof RefusedException || error instanceof NotFoundException || error.code().equals("STOPPED")) return;
     String why = error.getMessage().replaceAll("[\\p{Cc}\\p{Cf}\\p{Zl}\\p{Zp}]", " ");
-    LOG.log(opensWarning(node) ? Level.WARNING : Level.DEBUG, "left " + node.url + ": " + why.substring(0, Math.min(why.length(), CHARACTERS_MAX)));
+    log(opensWarning(node) ? Level.WARNING : Level.DEBUG, "left " + node.url + ": " + why.substring(0, Math.min(why.length(), CHARACTERS_MAX)));
   }
 
   static void served(Node node) {
-    if (closesWarning(node)) LOG.log(Level.INFO, node.url + " serves again");
+    if (closesWarning(node)) log(Level.INFO, node.url + " serves again");
+  }
+
+  private static void log(Level level, String message) {
+    try {
+      LOG.log(level, message);
+    } catch (RuntimeException ofHandler) {
+      // A log that fails must not replace the receipt of a payment, or hide that its outcome is unknown.
+    }
   }
 
   private static synchronized boolean opensWarning(Node node) {

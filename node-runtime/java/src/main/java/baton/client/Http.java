@@ -18,8 +18,8 @@ final class Http {
     thread.setDaemon(true);
     return thread;
   });
-  /** API32: the JDK then sends a POST again when its connection has closed, and reports only what came of the last one. */
-  static final boolean RESENDS = isSet("jdk.httpclient.enableAllMethodRetry");
+  private static final String RESEND = "jdk.httpclient.enableAllMethodRetry";
+  private static final boolean RESENDS_AT_START = isSet(RESEND);
 
   /** Java 17 cannot close an HttpClient, whose thread ends only when it is collected. So clients without their own TLS or proxy share one. */
   private static final class Shared {
@@ -37,6 +37,14 @@ final class Http {
     return builder.build();
   }
 
+  /**
+   * API32: whether the JDK sends a POST again when its connection has closed, and reports only what came of the last one. It reads the property at its
+   * first request, so a program can still set it after it has built a client.
+   */
+  static boolean resends() {
+    return RESENDS_AT_START || isOn(System.getProperty(RESEND));
+  }
+
   private static HttpClient.Builder builder() {
     return HttpClient.newBuilder().version(HttpClient.Version.HTTP_1_1).proxy(HttpClient.Builder.NO_PROXY).connectTimeout(Duration.ofSeconds(2))
         .executor(THREADS);
@@ -50,7 +58,10 @@ final class Http {
     } catch (IOException | IllegalArgumentException unreadable) {
       // The JDK goes on without the file too.
     }
-    String value = System.getProperty(name, defaults.getProperty(name));
+    return isOn(System.getProperty(name, defaults.getProperty(name)));
+  }
+
+  private static boolean isOn(String value) {
     return value != null && (value.isEmpty() || Boolean.parseBoolean(value));
   }
 }

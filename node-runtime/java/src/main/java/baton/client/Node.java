@@ -40,6 +40,11 @@ final class Node {
   private static final long PROBE_MS_MAX = 2_000;
 
   record Answer(int status, HttpHeaders headers, byte[] body) {
+    Answer {
+      // The JDK gives no body if a proxy wants a login for a tunnel.
+      if (body == null) body = new byte[0];
+    }
+
     /** API25: why the node cannot know the present state, or null. */
     String stale() {
       return headers.firstValue("x-baton-stale").map(why -> REASON.matcher(why).matches() ? why : "unknown").orElse(null);
@@ -134,6 +139,7 @@ final class Node {
       if (answer.status == 200) return json;
       code = json.get("error").matching(CODE);
     } catch (NotProvenException notOfNode) {
+      if (answer.status == 407) throw unreachable("its proxy asks for a login, which this client cannot give: let the proxy admit this host", null);
       throw unreachable("it answered status " + answer.status + ", not as a node does: another program or a proxy has its port", null);
     }
     String remedy = json.get("remedy").plain() instanceof String text ? ". " + text : "";
