@@ -3,7 +3,9 @@ import { Command, type CommandUnknownOpts, Help, type HelpConfiguration, type Op
 
 /** `baton --help` describes these commands, which a new user needs first. It only names the others. */
 const FIRST =
-  'demo network control-plane join run cometbft backup status console explain switchover roll submit query'.split(' ')
+  'demo network control-plane member join run cometbft backup status console explain switchover roll submit query'.split(
+    ' ',
+  )
 /** Options that many commands share come last, in this order. */
 const SHARED = ['reason', 'dry-run', 'yes', 'authority-url', 'token', 'json', 'help']
 /** They choose the key that signs. */

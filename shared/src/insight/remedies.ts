@@ -121,7 +121,11 @@ function ofCluster(scene: Scene, cluster: ClusterFacts, now: ClusterOutcome): Re
       const failed = (cluster.failures ?? []).filter(({ node }) => !master.includes(node))
       const clear = failed.map(({ node }) => operate(name, `baton clear ${node}`))
       const heldUp = ofObstacle(overview, cluster, withoutMaster(overview, cluster))
-      return heldUp ?? ofWrongResults(cluster) ?? remedy([act('fix-host', master)], clear.length > 0 ? clear : explain)
+      return (
+        heldUp ??
+        ofWrongResults(cluster, clear) ??
+        remedy([act('fix-host', master)], clear.length > 0 ? clear : explain)
+      )
     }
     case 'paused':
       return remedy([operate(name, `baton resume ${name}`)])
@@ -160,13 +164,14 @@ function ofCluster(scene: Scene, cluster: ClusterFacts, now: ClusterOutcome): Re
 }
 
 /** A master with a wrong chain can be replaced only by a node with the right one, so the other nodes are rebuilt first. Null: its chain is right. */
-function ofWrongResults(cluster: ClusterFacts): Remedy | null {
+function ofWrongResults(cluster: ClusterFacts, clear: readonly Step[]): Remedy | null {
   const nodes = nodesOf([cluster])
   const wrong = nodes.filter((node) => hasAlert(node, 'differs-from-network'))
   if (!wrong.some(({ role }) => role === 'master')) return null
-  if (wrong.length < nodes.length) return remedy([settle([cluster])], [RESULTS_PAGE])
+  if (wrong.length < nodes.length) return remedy([settle([cluster])], [...clear, RESULTS_PAGE])
   const next = wrong.find(({ role }) => role !== 'master') ?? wrong[0]!
-  return remedyOfAlert('differs-from-network', next.node, cluster)
+  // A node that differs again after its rebuild has a wrong program.
+  return next.isRebuilt ? remedy([RESULTS_PAGE]) : remedyOfAlert('differs-from-network', next.node, cluster)
 }
 
 /** What only an operator can remove, the quickest first. Null: the cluster goes on by itself. */

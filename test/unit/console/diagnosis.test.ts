@@ -258,6 +258,24 @@ test.each<[string, Record<string, object>, object, RegExp]>([
     /^The master of c4 must be replaced.*To do: On c4-n2, run:.*baton rebuild/s,
   ],
   [
+    'a follower that differs again after its rebuild is not rebuilt again',
+    {
+      ...nodesWith(({ node }) => node.startsWith('c4'), { ...alerts('differs-from-network'), isRebuilt: true }),
+      c4: { orders: [{ why: '3 × result-mismatch' }] },
+    },
+    {},
+    /To do: See docs.applications.md#if-results-differ/,
+  ],
+  [
+    'nor is the last node of a cluster whose others are retired',
+    {
+      ...nodesWith(({ node }) => /c1-n[23]/.test(node), { up: false, obstacles: ['revoked'] }),
+      'c1-n1': alerts('differs-from-network'),
+    },
+    {},
+    /To do: See docs.nodes.md#rebuild-a-node/,
+  ],
+  [
     'giving up old blocks is a choice for a person, and no correction',
     { 'c1-n3': alerts('last-copy') },
     {},

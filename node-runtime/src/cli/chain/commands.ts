@@ -89,7 +89,7 @@ function addQuery(program: Command) {
   const command = program
     .command('query')
     .description(
-      'read the ledger: record, history, signatures or recovery KEY; account, guardian, minter or key ACCOUNT; transaction or proposal ID; asset MEMBER/NAME; signature ACCOUNT/KEY; reference PAYER/REFERENCE; balance ACCOUNT/MEMBER/NAME; namespace or setting NAME',
+      'read records, balances and transactions; the kinds are record, history, signatures or recovery KEY; account, guardian, minter or key ACCOUNT; transaction or proposal ID; asset MEMBER/NAME; signature ACCOUNT/KEY; reference PAYER/REFERENCE; balance ACCOUNT/MEMBER/NAME; namespace or setting NAME',
     )
     .argument('<kind>', 'what to read, such as record')
     .argument('<key>', 'which one, such as the key of the record')

@@ -26,13 +26,19 @@ export async function networkInit(options: Options['network']['init']): Promise<
     ...(options.sites === undefined ? {} : { sites: options.sites }),
   })
   const clusters = withMajorities(planned, options.majority ?? [])
+  const addressOf = addressesFrom(host, basePort, clusters)
   const authorityUrl = controlPlaneOf(options, clusters)
+  if (authorityUrl === null && (location ?? jurisdiction ?? controlPlaneSite) !== undefined) {
+    throw new BatonError('BAD_REQUEST', 'a place of the control plane is named, but the network has none', {
+      remedy: 'give --authority-url',
+    })
+  }
   const module = options.application === undefined ? null : readModuleFile(options.application)
   const files = await createNetwork({
     network,
     out,
     clusters,
-    addressOf: addressesFrom(host, basePort, clusters),
+    addressOf,
     authorityUrl,
     location,
     jurisdiction,
@@ -74,6 +80,7 @@ function controlPlaneOf(
   if (clusters.every(({ arbiter }) => arbiter === 'majority')) return null
   if (isLoopback(host)) return 'http://127.0.0.1:8787'
   throw new BatonError('BAD_REQUEST', 'nodes on other hosts need the address of their control plane', {
-    remedy: 'give --authority-url, or let each cluster be its own arbiter with --majority all',
+    remedy:
+      'give --authority-url. With hosts at three sites, each cluster can be its own arbiter instead: see docs/own-arbiter.md',
   })
 }

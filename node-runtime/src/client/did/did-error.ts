@@ -18,7 +18,10 @@ const KINDS = {
   featureNotSupported: { code: 'BAD_REQUEST', remedy: 'leave the option out' },
   representationNotSupported: { code: 'BAD_REQUEST', remedy: 'accept application/did+json' },
   notFound: { code: 'NOT_FOUND', remedy: 'check the DID and the genesis' },
-  invalidDidDocument: { code: 'NOT_FOUND', remedy: 'tell its controller: see docs/identities.md, "The method"' },
+  invalidDidDocument: {
+    code: 'NOT_FOUND',
+    remedy: 'tell its controller: see docs/ledger-reference.md, "The method did:baton"',
+  },
 } as const
 
 export class DidError extends BatonError {

@@ -72,7 +72,9 @@ export function nextSteps({ genesis, nodes }: NetworkFiles, place: Place): strin
       ? ['Try it on this machine:', `       baton network run ${shellWord(folder)}`, '']
       : []),
     ...(authorityUrl?.startsWith('https:') && place.location === undefined ? [NO_LOCATION, ''] : []),
-    'Next:',
+    isOnThisHost(`http://${first.apiAddress}`)
+      ? 'On real hosts, which need --host and their own --authority-url, the steps would be:'
+      : 'Next:',
     ...steps.flatMap(([title, ...lines], at) => [`  ${at + 1}. ${title}`, ...lines]),
   ].join('\n')
 }

@@ -77,11 +77,13 @@ function isClosed(own: OwnNode, path: string, writes: boolean): boolean {
     return false
   const groups = spawnSync('id', ['-G', String(uid)], { encoding: 'utf8' }).stdout?.split(/\s/) ?? []
   const isMember = groups.includes(String(file.gid))
-  if (!seesAsNode(own)) return !isMember
+  const isOpenToGroup = isMember && file.uid !== uid && ((file.mode >> 3) & needs) === needs
+  if (!seesAsNode(own)) return !isOpenToGroup
   // A child with another user has only the group that it is given.
   const user = process.geteuid?.() === 0 ? { uid, gid: isMember ? file.gid : gid } : {}
   const trial = `test -r "$0"${writes ? ' && test -w "$0"' : ''}`
-  return spawnSync('/bin/sh', ['-c', trial, path], { ...user, stdio: 'ignore' }).status !== 0
+  const { status } = spawnSync('/bin/sh', ['-c', trial, path], { ...user, stdio: 'ignore' })
+  return status === null ? !isOpenToGroup : status !== 0
 }
 
 function wrongSetting(own: OwnNode): Blocker | null {
