@@ -3,6 +3,8 @@ import { type Mutant, mutant } from './mutant.ts'
 
 const SINGLE_MOVE = 'mastership/placement/single-move.ts'
 
+const STALL = 'shared/src/core/mastership/election/stall.ts'
+
 const PLANNER = 'mastership/registry/planner'
 
 const ALL: readonly Mutant[] = [
@@ -97,13 +99,23 @@ const ALL: readonly Mutant[] = [
     '(at + pauseAfter(times, LIMITS.failureWait)) as UnixMs',
     'at',
   ),
-  mutant(
-    'own-stall-blames-master',
-    'a standby counts its own stall as silence of its master',
-    'mastership/election/stall.ts',
-    'setState(step, { awakeSince: step.now, lastTickAt',
-    'setState(step, { lastTickAt',
-  ),
+  {
+    name: 'resigns-after-a-stall',
+    what: 'a master resigns after a stall that is over',
+    patches: [
+      {
+        file: STALL,
+        find: "from './known.ts'",
+        replace: "from './known.ts'\nimport { startResigning } from './resignation.ts'",
+      },
+      {
+        file: STALL,
+        find: '  if (!authority.linkUp) return\n',
+        replace: `  const heir = registry(step.state)?.syncSet.find((node) => node !== config.node)
+  if (heir !== undefined) return startResigning(step, heir, false, 'it has stalled')\n`,
+      },
+    ],
+  },
   mutant(
     'link-without-trial',
     'a link opens on a path that loses large packets',
@@ -128,7 +140,7 @@ const SITUATIONS: Readonly<Record<string, Partial<Mutant>>> = {
   'engine-not-compared': { staying: { clusters: 1, nodes: 2, ailments: ['failingEngine'] } },
   'errors-not-kept': { staying: { clusters: 1, nodes: 2, ailments: ['hungApi'] } },
   'failure-forgotten': { staying: { clusters: 1, nodes: 2, ailments: ['allVotesLost'] } },
-  'own-stall-blames-master': { staying: { clusters: 1, nodes: 2, ailments: ['commonStalls'] } },
+  'resigns-after-a-stall': { staying: { clusters: 1, nodes: 2, ailments: ['commonStalls'] } },
   'link-without-trial': { staying: { clusters: 3, strikes: ['lostHost'] } },
 }
 
