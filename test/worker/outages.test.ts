@@ -34,17 +34,13 @@ const all = (answer: object) => Array.from({ length: 4 }, () => answer)
 test.each([
   ['Durable Object reset because its code was updated.', { retryable: true }, 'was reset'],
   ['Durable Object is overloaded. Too many requests queued.', { overloaded: true }, 'is overloaded'],
+  // The words of workerd. In these tests, a wrapper of each object would answer in its place.
+  ['The RPC receiver does not implement the method "later".', { remote: true }, 'still runs an earlier version'],
 ])('[CP11] "%s" is no answer, with its cause', async (message, marks, what) => {
   const why = expect.stringMatching(new RegExp(`${what}.*: ${message}`))
   expect(await answers(throwing(message, marks))).toMatchObject(
     all({ status: 503, error: 'UNREACHABLE', message: why }),
   )
-})
-
-test('[CP11] an object that lacks a method of a newer Worker is no answer', async () => {
-  const object = env.NETWORK_DIRECTORY.getByName(NETWORK) as unknown as { later(): Promise<void> }
-  const message = expect.stringContaining('still runs an earlier version')
-  expect(await answers(async () => object.later())).toMatchObject(all({ status: 503, error: 'UNREACHABLE', message }))
 })
 
 test('[CP11] an exception of the code in an object stays an internal error', async () => {
