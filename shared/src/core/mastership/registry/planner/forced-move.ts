@@ -1,4 +1,4 @@
-/** The one way in which the arbiter moves a master that cannot do its job: a switchover that is due at once, and that EL8 does not delay (PL3, SP2). */
+/** The arbiter moves a master for its errors, or in a split, by a switchover that is due at once, and that EL8 does not delay (PL3, SP2). */
 import type { Ms, NodeId, UnixMs, Version } from '../../../../base/ids.ts'
 import { stepOf } from '../../../../base/step.ts'
 import type { RegistryStep } from '../messages.ts'
