@@ -75,7 +75,7 @@ function rebuildNext(clusters: readonly ClusterFacts[], fewer: readonly NodeFact
   const place = ({ nodes }: ClusterFacts) => Number(!nodes.some((node) => fewer.includes(node)))
   // The only node of a cluster would lose its log.
   const [next] = clusters
-    .filter(({ nodes }) => nodes.length > 1)
+    .filter((cluster) => nodesOf([cluster]).length > 1)
     .sort((a, b) => place(a) - place(b))
     .flatMap((cluster) =>
       nodesOf([cluster]).toSorted((a, b) => Number(a.role === 'master') - Number(b.role === 'master')),

@@ -110,6 +110,8 @@ test('[DG4, LE55] after differing results, only a node that has itself said that
   const todo = (changes: Record<string, object>) =>
     diagnosisLines(diagnose(withResults(overviewOf(changes, STANDS), results))).join('\n')
   expect(todo({})).not.toContain('baton rebuild')
+  const retired = nodesWith(({ role }) => role !== 'master', { up: false, obstacles: ['revoked'] })
+  expect(todo({ ...LINKED, ...retired }), 'each master has the last log').not.toContain('baton rebuild')
   const first = /On (c\d-n2), run:\n {2}baton rebuild/.exec(todo(LINKED))![1]!
   expect(todo({ ...LINKED, [first]: { links: null, isRebuilt: true } })).toContain(
     `On ${first.replace('n2', 'n3')}, run:\n  baton rebuild`,
