@@ -175,6 +175,8 @@ export interface DeliveryMessage {
   readonly unserved: readonly NodeId[]
   /** The master of this token has reached the threshold of errors, and the sender could do better. */
   readonly failed: Token | null
+  /** RG5: the sender has its master's log, but cannot take over, because its results are wrong. */
+  readonly holdsOnly: boolean
 }
 /** FL3: the sender's next act at this height waits for a block that is still crossing a link. Repeated while the block moves. */
 export interface Delayed {

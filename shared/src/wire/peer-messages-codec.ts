@@ -409,11 +409,12 @@ export const PEER_MESSAGES: PeerFormats = {
   },
   delivery: {
     number: 60,
-    write: (m) => [m.unserved, m.failed && part.writeToken(m.failed)],
+    write: (m) => [m.unserved, m.failed && part.writeToken(m.failed), m.holdsOnly],
     read: (f) => ({
       t: 'delivery',
       unserved: f.list(LIMITS.nodesPerCluster, (names) => names.node()),
       failed: f.nullable(() => f.array((parts) => parts.token())),
+      holdsOnly: f.boolean(),
     }),
   },
   engineReport: {

@@ -61,8 +61,8 @@ export const AUDIT_MUTANTS: readonly Mutant[] = [
   mutant(
     'missed-votes-bar',
     'a master that only missed votes is barred',
-    'mastership/audit/orders.ts',
-    "errors.filter(({ kind }) => kind !== 'missed-votes'),",
-    'errors,',
+    'mastership/audit/counters.ts',
+    "errors.filter(({ kind }) => kind !== 'missed-votes')",
+    'errors',
   ),
 ]

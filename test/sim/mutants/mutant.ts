@@ -16,7 +16,7 @@ export interface Mutant {
   /** The defect violates no invariant, but stops the network, so it is looked for in liveness mode. */
   readonly stalls?: boolean
   /** The defect shows only under faults that stay. Every seed has these fields in its spec. */
-  readonly staying?: Pick<Partial<RunSpec>, 'strikes' | 'ailments' | 'clusters' | 'nodes'>
+  readonly staying?: Pick<Partial<RunSpec>, 'strikes' | 'ailments' | 'clusters' | 'nodes' | 'durability'>
   /** A defect of arbiter nodes (MJ1): tried only on networks in which every cluster has them. */
   readonly ofArbiterNodes?: boolean
   /** A defect that shows only when the members change. Every other one is tried without such changes. */

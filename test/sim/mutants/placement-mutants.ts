@@ -99,6 +99,20 @@ const ALL: readonly Mutant[] = [
     '(at + pauseAfter(times, LIMITS.failureWait)) as UnixMs',
     'at',
   ),
+  mutant(
+    'trial-not-undone',
+    'a new master that does worse than the old one gets three errors, like any other',
+    `${PLANNER}/errors.ts`,
+    ' || severity > (runningTrial(registry, wallClock)?.severity ?? 2)',
+    '',
+  ),
+  mutant(
+    'wrong-node-holds-no-log',
+    'a master that needs a second disk refuses a node with wrong results',
+    'node/delivery/told.ts',
+    'word?.holdsOnly === true',
+    'word?.at === -1',
+  ),
   {
     name: 'resigns-after-a-stall',
     what: 'a master resigns after a stall that is over',
@@ -140,6 +154,10 @@ const SITUATIONS: Readonly<Record<string, Partial<Mutant>>> = {
   'engine-not-compared': { staying: { clusters: 1, nodes: 2, ailments: ['failingEngine'] } },
   'errors-not-kept': { staying: { clusters: 1, nodes: 2, ailments: ['hungApi'] } },
   'failure-forgotten': { staying: { clusters: 1, nodes: 2, ailments: ['allVotesLost'] } },
+  'trial-not-undone': { staying: { clusters: 2, nodes: 2, ailments: ['narrowUplink'] } },
+  'wrong-node-holds-no-log': {
+    staying: { clusters: 3, nodes: 2, durability: 'required', ailments: ['wrongResults', 'restart'] },
+  },
   'resigns-after-a-stall': { staying: { clusters: 1, nodes: 2, ailments: ['commonStalls'] } },
   'link-without-trial': { staying: { clusters: 3, strikes: ['lostHost'] } },
 }

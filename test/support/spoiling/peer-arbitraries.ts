@@ -112,7 +112,12 @@ export const PEER_ARBITRARIES: { readonly [T in PeerMessage['t']]: Arbitrary<Of<
     height: count,
     result: hash,
   }),
-  delivery: any<Of<'delivery'>>({ t: fc.constant('delivery'), unserved: list(name), failed: fc.option(token) }),
+  delivery: any<Of<'delivery'>>({
+    t: fc.constant('delivery'),
+    unserved: list(name),
+    failed: fc.option(token),
+    holdsOnly: fc.boolean(),
+  }),
   fitness: any<Of<'fitness'>>({
     t: fc.constant('fitness'),
     fitness: fc.constantFrom(...FITNESS),

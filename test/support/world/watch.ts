@@ -38,6 +38,7 @@ import type { Breach, Contradicts, InvariantName, Scene } from './invariants/sce
 import { Signatures } from './invariants/signatures.ts'
 import { StolenGrants } from './invariants/stolen-grants.ts'
 import { Tokens } from './invariants/tokens.ts'
+import { Trials } from './invariants/trials.ts'
 import { Voters } from './invariants/voters.ts'
 import { Votes } from './invariants/votes.ts'
 import { Wholeness } from './invariants/wholeness.ts'
@@ -68,6 +69,7 @@ export class Watch {
   readonly #ends: RecoveryEnds
   readonly #fallbacks: Fallbacks
   readonly #livingMasters: LivingMasters
+  readonly #trials: Trials
   readonly #rulings: Rulings
   readonly #audits: Audits
   readonly #wholeness: Wholeness
@@ -112,6 +114,7 @@ export class Watch {
     this.#masterships = new Masterships(scene, this.#held)
     this.#recoveries = new Recoveries(scene)
     this.#livingMasters = new LivingMasters(scene)
+    this.#trials = new Trials(scene)
     this.#rulings = new Rulings(scene)
     this.#audits = new Audits(scene)
     this.#counted = new CountedVotes(scene)
@@ -186,6 +189,7 @@ export class Watch {
     for (const broken of brokenInvariants(before, step)) this.#breach('RG registry step', `${cluster}: ${broken}`)
     if (this.#lying.has(cluster)) return
     this.#livingMasters.stepped(cluster, before, input, step)
+    this.#trials.stepped(cluster, before, input, step)
     this.#rulings.stepped(cluster, before, input, step)
     this.#policies.registryStepped(cluster, before.registry, step)
     this.#recoveries.registryStepped(cluster, before.registry, input, step.state.registry)

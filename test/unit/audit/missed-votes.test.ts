@@ -96,6 +96,15 @@ test('[NW5] missed votes never cause a bar: after the switch the node is still e
   expect(mixed.orders).toMatchObject([{ bars: false }])
 })
 
+test('[NW5, PL4] a refused order for missed votes is not repeated, and does not shield the master from a bar', () => {
+  const audit = new AuditUnderTest(CLUSTERS, { threshold: 1 })
+  decidedWithout(audit, 1, 20)
+  audit.send({ kind: 'orderEnded', id: 'c4-1-threshold' })
+  decidedWithout(audit, 21, 60)
+  audit.equivocates('c4', 90)
+  expect(audit.orders).toMatchObject([{ bars: false }, { bars: true }])
+})
+
 test('[NW5] a height is judged once, by the first reports of more than two thirds of the clusters', () => {
   const audit = new AuditUnderTest()
   decidedWithout(audit, 1, 20)

@@ -181,3 +181,17 @@ test('[PL4] a new lasting fault ends the wait of a standby, also if it is milder
   cluster.now += 61_000
   expect(replace(cluster, { error: 'late-votes' })).toBe(24_000)
 })
+
+test('[PL4, NW5] an order for missed votes does not return the mastership to a node that still waits; one with a bar does', () => {
+  const order = { kind: 'order', id: 'o-1', node: B, cause: 'threshold', why: '3 × missed-votes' } as const
+  const [waiting, barred] = [foundedCluster(), foundedCluster()]
+  for (const cluster of [waiting, barred]) {
+    replace(cluster)
+    expect(cluster.send({ ...order, bars: false })).toMatchObject({ write: [], rejected: { code: 'SETTLING' } })
+  }
+  barred.send({ ...order, bars: true })
+  expect(barred.registry).toMatchObject({ orders: [{ node: B }], bars: [B] })
+  waiting.now += 30_000
+  waiting.send({ ...order, bars: false })
+  expect(waiting.registry).toMatchObject({ orders: [{ node: B }], bars: [] })
+})

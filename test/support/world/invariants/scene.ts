@@ -51,6 +51,7 @@ export type InvariantName =
   | 'SG3 nothing is signed where another signer has signed'
   | 'SG13 a released key continues after every signature'
   | 'RG3 a master that is heard is not replaced'
+  | 'PL4 a move that made things worse is undone'
   | 'RG5 required durability needs two disks'
   | 'PO4 a stricter policy outlasts a switch'
   | 'EL2 nothing is signed after a resignation'

@@ -79,7 +79,9 @@ export function count(
   if (counter === null || !presentVoters(state).includes(by.cluster)) return { state, events: [] }
   const errors = [...counter.errors, { at: now, kind }].slice(-LIMITS.auditErrors)
   const passed = scoreOf(state, errors) >= state.policy.threshold
-  const next = withCounter(state, { ...counter, errors, passed })
+  // PL4: the arbiter may have refused an order for missed votes. That must not shield the master from a bar.
+  const ordered = counter.ordered && earnsBar(state, errors) === earnsBar(state, counter.errors)
+  const next = withCounter(state, { ...counter, errors, passed, ordered })
   if (!passed || counter.passed) return { state: next, events: [] }
   const passes = new Map(state.passes).set(by.cluster, now)
   return { state: { ...next, passes }, events: [{ event: 'threshold-passed', by, why: describe(errors) }] }
@@ -87,6 +89,11 @@ export function count(
 
 export function scoreOf(state: AuditState, errors: readonly CountedError[]): number {
   return errors.reduce((sum, { kind }) => sum + state.policy.weights[kind], 0)
+}
+
+export function earnsBar(state: AuditState, errors: readonly CountedError[]): boolean {
+  const proven = errors.filter(({ kind }) => kind !== 'missed-votes')
+  return scoreOf(state, proven) >= state.policy.threshold
 }
 
 /** For example `2 × equivocation, 1 × result-mismatch`. */

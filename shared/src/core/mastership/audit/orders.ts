@@ -2,7 +2,7 @@
 import { formatToken, type Instant } from '../../../base/ids.ts'
 import { LIMITS } from '../../../base/limits.ts'
 import { stepOf, unchanged } from '../../../base/step.ts'
-import { describe, scoreOf, withCounter } from './counters.ts'
+import { describe, earnsBar, scoreOf, withCounter } from './counters.ts'
 import { presentFaults } from './members.ts'
 import type { AuditInput, AuditState, AuditStep, CountedError, Counter } from './types.ts'
 
@@ -19,11 +19,7 @@ function orderAgainst(state: AuditState, counter: Counter, now: Instant): AuditS
   // The id depends only on the mastership, so that an order given again after a restart counts as the same one.
   const id = `${by.cluster}-${formatToken(by)}-threshold`
   const view = { id, node: by.node, cause: 'threshold', why: describe(untilThreshold(state, errors)) } as const
-  const bars =
-    scoreOf(
-      state,
-      errors.filter(({ kind }) => kind !== 'missed-votes'),
-    ) >= state.policy.threshold
+  const bars = earnsBar(state, errors)
   const activeOrder = { by, order: view, bars }
   return stepOf(withCounter({ ...state, activeOrder, sentAt: now }, { ...counter, ordered: true }), {
     write: [{ kind: 'activeOrder', order: activeOrder }],

@@ -32,6 +32,12 @@ export function isUnserved({ delivery }: NodeState, node: NodeId, now: Instant):
   return [...fresh(delivery.told, now).values()].some(({ unserved }) => unserved.includes(node))
 }
 
+/** RG5: whether that node says that it has the log, and wrong results. */
+export function holdsOnly({ delivery }: NodeState, node: NodeId, now: Instant): boolean {
+  const word = delivery.told.get(node)
+  return word?.holdsOnly === true && now - word.at < FRESH_MS
+}
+
 /** Whether that node, as master in place of this one, would be as fit, reach as many masters and serve, and is neither slow nor waits after a failure. */
 export function wouldDoNoWorse(
   state: NodeState,

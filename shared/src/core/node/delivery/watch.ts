@@ -10,7 +10,7 @@ import { linkedMasters } from '../peers/masters.ts'
 import { countsAsSlow } from '../peers/speed.ts'
 import { NEVER } from '../peers/types.ts'
 import { differsFromMasterAt } from '../results/other-than-master.ts'
-import type { NodeState } from '../state.ts'
+import { isCurrent, isGivenUp, type NodeState } from '../state.ts'
 import { tellLateVotes } from './arrivals.ts'
 import { engineFault, withResult } from './engine-faults.ts'
 import { type Fault, gapOf, lateVotes, testimonyOf, wrongResult } from './faults.ts'
@@ -31,13 +31,14 @@ export function lookAtDelivery(step: CurrentStep, measured: Measured): void {
 }
 
 function tellCluster(step: CurrentStep, { unserved }: Measured): void {
-  const { config, peers, delivery, guard } = step.state
+  const { config, peers, delivery, guard, results } = step.state
   const { node, cluster } = config.election
   const { watch } = delivery
   const isRecent = watch !== null && step.context.now - watch.reportedAt < 2 * LIMITS.errorEveryMs
   const hasFailed = isRecent && sameToken(watch.token, guard.token) && watch.errors >= LIMITS.errorThreshold
-  if (unserved.length === 0 && !hasFailed) return
-  const message = { t: 'delivery', unserved, failed: hasFailed ? watch.token : null } as const
+  const holdsOnly = results.differing !== null && isCurrent(step.state) && !isGivenUp(step.state)
+  if (unserved.length === 0 && !hasFailed && !holdsOnly) return
+  const message = { t: 'delivery', unserved, failed: hasFailed ? watch.token : null, holdsOnly } as const
   hearDelivery(step, node, message)
   for (const [peer, of] of peers.links) if (of === cluster) sendTo(step, peer, message)
 }

@@ -6,8 +6,9 @@ import { FITNESS } from '../../../formats/fitness.ts'
 import { dueErrors } from '../../../formats/node-errors.ts'
 import { homeSite } from '../../mastership/home.ts'
 import { isUnfit } from '../../mastership/placement/single-move.ts'
+import { isKeptOut } from '../../mastership/registry/eligibility/bars.ts'
 import type { CurrentStep } from '../current-step.ts'
-import { wouldDoNoWorse } from '../delivery/told.ts'
+import { holdsOnly, wouldDoNoWorse } from '../delivery/told.ts'
 import { saidBy } from '../peers/fitness.ts'
 import { lastingSlowness } from '../peers/speed.ts'
 import type { NodeState } from '../state.ts'
@@ -29,6 +30,7 @@ export function offerCandidates(step: CurrentStep): void {
  * would stall (RG4). A master that stalls anyway asks through other nodes (RG12).
  *
  * SG4: a signer takes any other node as a last choice. Holding the log needs no engine, and engines often fail together.
+ * RG5: nor does it need right results. So a master that must have a second disk takes a node with wrong ones as a last choice.
  * SP2: a master that cannot do its job wants its successor as a standby: the node that the directory has chosen, or else the fittest.
  * SP4, PL3: severely slow nodes come last, and a master that is slow or has failed wants a standby that can do better.
  * Otherwise nodes at another site than the master's come first, so that the loss of one site never takes both. Of these, nodes that are not slow come
@@ -67,10 +69,14 @@ function additionCandidates(state: NodeState, moment: DatedMoment): readonly Nod
   return [...election.peers]
     .filter(([node, peer]) => {
       const registered = arbiterNodes.get(node)
-      if (registered === undefined || registered.noFailover || view.bars.includes(node)) return false
-      if (election.revoked.has(node)) return false
+      if (registered === undefined || registered.noFailover || election.revoked.has(node)) return false
+      const isSecondDisk = state.guard.policy.durability === 'required' && holdsOnly(state, node, now)
+      // An arbiter that counts no errors is of 0.4.0 or older, and adds no barred node.
+      if (isKeptOut(view, node, isSecondDisk && view.errors !== undefined)) return false
       if (!stallsAlone(state) && node !== chosen && waits(state.log.backOffs, node, now)) return false
-      return peer.linkUp && (isElectable(node) || (state.config.signs === true && peer.heartbeat !== null))
+      return (
+        peer.linkUp && (isElectable(node) || isSecondDisk || (state.config.signs === true && peer.heartbeat !== null))
+      )
     })
     .map(([node]) => node)
     .sort((a, b) => compareRanks(rank(a), rank(b)) || (a < b ? -1 : 1))

@@ -1,7 +1,7 @@
 /** RG9: bars, which exclude a node from becoming master, and how they are lifted. */
 import { compareTokens, type NodeId, sameToken, type UnixMs, type Version } from '../../../../base/ids.ts'
 import { stepOf } from '../../../../base/step.ts'
-import type { OrderView } from '../../../../formats/registry-view.ts'
+import type { OrderView, RegistryView } from '../../../../formats/registry-view.ts'
 import type { Refusal, RegistryInput, RegistryStep } from '../messages.ts'
 import { accepted, changed, eventOf } from '../outcome.ts'
 import { evidenceOf, refuse } from '../refused-request.ts'
@@ -53,6 +53,16 @@ export function barRefusal(registry: FoundedRegistry, node: NodeId): Refusal | n
   return active === undefined
     ? null
     : refusal('NOT_ELECTABLE', `order ${active.id} against ${node} is active until another node is granted`)
+}
+
+/** RG5: whether a bar also keeps this node out of the sync set. One for its errors does not, where the master would stall without a second disk. */
+export function isKeptOut(
+  { bars, quarantine = [] }: Pick<RegistryView, 'bars' | 'quarantine'>,
+  node: NodeId,
+  needsSecondDisk: boolean,
+): boolean {
+  if (!bars.includes(node)) return false
+  return !needsSecondDisk || !quarantine.some((one) => one.node === node && one.cause === 'threshold' && !one.evicted)
 }
 
 export function withoutBar(registry: FoundedRegistry, node: NodeId): FoundedRegistry {

@@ -1,24 +1,14 @@
 /** RG9: orders to replace a master. The next grant to another node ends the order; the bar on the old master stays. */
 import type { NodeId, UnixMs, Version } from '../../../../base/ids.ts'
 import { LIMITS } from '../../../../base/limits.ts'
-import { stepOf } from '../../../../base/step.ts'
 import type { OrderView } from '../../../../formats/registry-view.ts'
-import type {
-  Refusal,
-  RegistryContext,
-  RegistryEvent,
-  RegistryEvidence,
-  RegistryInput,
-  RegistryStep,
-} from '../messages.ts'
-import { changed, eventOf } from '../outcome.ts'
-import { withFailure } from '../planner/memory.ts'
+import type { Refusal, RegistryContext, RegistryEvent } from '../messages.ts'
+import { eventOf } from '../outcome.ts'
 import type { FoundedRegistry, RegistryState } from '../types.ts'
 import { withBar } from './bars.ts'
 import { refusal } from './electable.ts'
 import { heirs } from './heirs.ts'
 
-type Input<Name extends RegistryInput['kind']> = Extract<RegistryInput, { readonly kind: Name }>
 type Founded = RegistryState & { readonly registry: FoundedRegistry }
 
 export type OrderVerdict =
@@ -71,28 +61,4 @@ export function waitingEvents(
 /** The orders that remain after a grant to `master`. Orders against the master stay when it only claims its next epoch. */
 export function ordersAfter(registry: FoundedRegistry, master: NodeId): readonly OrderView[] {
   return registry.orders.filter(({ node }) => node === master)
-}
-
-/** Records an automatic order of the directory (NW5). */
-export function order(state: Founded, input: Input<'order'>, context: RegistryContext): RegistryStep {
-  const { registry } = state
-  const { id, node, cause, why } = input
-  const given: OrderView = { id, node, cause, why }
-  const evidence: RegistryEvidence = { kind: 'order', order: given }
-  const verdict = judgeOrder(registry, given, context.wallClock, { bars: input.bars })
-  if (verdict.kind === 'repeat') return stepOf(state)
-  if (verdict.kind === 'refuse') {
-    const { code } = verdict.refusal
-    const event = eventOf('order-refused', registry, { who: node, why: verdict.refusal.why, code, evidence })
-    return stepOf(state, { events: [event], rejected: { code, why: verdict.refusal.why } })
-  }
-  // PL4. A bar lasts until the node has shown that it works.
-  const hasFailed = input.bars === false && node === registry.master
-  const next = {
-    ...state,
-    registry: hasFailed ? withFailure(verdict.registry, why, 2, context.wallClock) : verdict.registry,
-  }
-  const { write, send } = changed(next.registry)
-  const ordered = eventOf('ordered', next.registry, { who: node, why, evidence })
-  return stepOf(next, { write: [write], send: [send], events: [ordered, ...waitingEvents(next, given, context)] })
 }

@@ -2,9 +2,9 @@
 import type { Version } from '../../../../base/ids.ts'
 import { stepOf } from '../../../../base/step.ts'
 import type { OrderView } from '../../../../formats/registry-view.ts'
-import { order } from '../eligibility/orders.ts'
 import type { RegistryContext, RegistryInput, RegistryStep } from '../messages.ts'
 import { changed, eventOf } from '../outcome.ts'
+import { order } from '../planner/order.ts'
 import type { Created, RegisteredNode, RegistryState } from '../types.ts'
 
 type Input = Extract<RegistryInput, { readonly kind: 'revoked' }>

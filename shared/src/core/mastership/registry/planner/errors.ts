@@ -2,7 +2,7 @@
 import { type NodeId, sameToken, type UnixMs, type Version } from '../../../../base/ids.ts'
 import { LIMITS } from '../../../../base/limits.ts'
 import { stepOf, unchanged } from '../../../../base/step.ts'
-import { describeErrors, inForce, type NodeErrors, type Severity, waitOf } from '../../../../formats/node-errors.ts'
+import { describeErrors, inForce, type NodeErrors, type Severity } from '../../../../formats/node-errors.ts'
 import { refusal } from '../eligibility/electable.ts'
 import { whyFrozen } from '../eligibility/freeze.ts'
 import { heirOf } from '../grants/switchover.ts'
@@ -10,13 +10,12 @@ import type { RegistryContext, RegistryInput, RegistryStep } from '../messages.t
 import { accepted, changed, eventOf } from '../outcome.ts'
 import { refuse } from '../refused-request.ts'
 import { type FoundedRegistry, type RegistryState, tokenOf } from '../types.ts'
+import { failureRefusal } from './decide.ts'
 import { forceMove } from './forced-move.ts'
 import { memoryOf, runningTrial, withErrors, withFailure, withTrial } from './memory.ts'
 
 type Founded = RegistryState & { readonly registry: FoundedRegistry }
 type Input<Name extends RegistryInput['kind']> = Extract<RegistryInput, { readonly kind: Name }>
-
-const QUICK_RETURNS = 6
 
 /** A standby has seen its master fail to deliver. */
 export function countError(state: Founded, input: Input<'masterError'>, context: RegistryContext): RegistryStep {
@@ -87,12 +86,7 @@ function mayTakeOver(
   wallClock: UnixMs,
 ): boolean {
   if (registry.switchover?.due === true || 'code' in heirOf(registry, hearing, node, wallClock, true)) return false
-  const failure = waitOf(memoryOf(registry), node, wallClock)
-  if (failure === undefined || severity > failure.severity) return true
-  // A fault that began after the master's trial is not the one for which that node has failed.
-  const isNew = wallClock - forMs > failure.at + LIMITS.trialMs
-  // A fault that returns on every master must not keep the cluster switching.
-  return isNew && forMs >= LIMITS.lastingFaultMs * 2 ** Math.max(0, failure.times - QUICK_RETURNS)
+  return failureRefusal(registry, node, { severity, forMs }, wallClock) === null
 }
 
 function moveTo(state: Founded, to: NodeId, errors: NodeErrors, severity: Severity, at: UnixMs): RegistryStep {

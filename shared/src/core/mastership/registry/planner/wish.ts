@@ -1,13 +1,13 @@
 /** PL3: a planned switchover that a master asks for although it delivers, for example to go home. It has the limits of an operator's, and is a trial. */
 import { sameToken } from '../../../../base/ids.ts'
 import { LIMITS } from '../../../../base/limits.ts'
-import { waitOf } from '../../../../formats/node-errors.ts'
 import { askSwitchover } from '../grants/switchover.ts'
 import type { RegistryContext, RegistryInput, RegistryStep } from '../messages.ts'
 import { carryOut } from '../operators/operator.ts'
 import { refuse } from '../refused-request.ts'
 import { type FoundedRegistry, type RegistryState, tokenOf } from '../types.ts'
-import { memoryOf, withTrial } from './memory.ts'
+import { failureRefusal } from './decide.ts'
+import { withTrial } from './memory.ts'
 
 type Founded = RegistryState & { readonly registry: FoundedRegistry }
 type Input = Extract<RegistryInput, { readonly kind: 'switchover' }>
@@ -25,11 +25,8 @@ export function switchover(state: Founded, input: Input, context: RegistryContex
     return refuse(state, input, { code: 'NOT_ELECTABLE', why, retryAfterMs: null })
   }
   const { wallClock } = context
-  const failure = waitOf(memoryOf(registry), to, wallClock)
-  if (failure !== undefined) {
-    const why = `${to} has failed as master: ${failure.why}`
-    return refuse(state, input, { code: 'SETTLING', why, retryAfterMs: failure.retryAt - wallClock })
-  }
+  const waits = failureRefusal(registry, to, { severity: 0, forMs: 0 }, wallClock)
+  if (waits !== null) return refuse(state, input, waits)
   const why = input.why.slice(0, LIMITS.operatorTextCharacters)
   const asked = { act: 'switchover', id, to, at: wallClock } as const
   const ruling = askSwitchover(state, asked, { by, why }, context)

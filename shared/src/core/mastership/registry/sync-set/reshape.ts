@@ -3,6 +3,7 @@
 import { type NodeId, sameToken } from '../../../../base/ids.ts'
 import { LIMITS } from '../../../../base/limits.ts'
 import type { Reshape } from '../../../../formats/statements/types.ts'
+import { isKeptOut } from '../eligibility/bars.ts'
 import type { Refusal } from '../messages.ts'
 import { type FoundedRegistry, tokenOf } from '../types.ts'
 
@@ -31,7 +32,7 @@ export function judgeReshape(registry: FoundedRegistry, reshape: Reshape): Resha
   }
   for (const node of reshape.syncSet) {
     if (!registry.members.has(node)) return refuse('UNKNOWN_NODE', `${node} has never registered`)
-    if (registry.bars.includes(node) && !registry.syncSet.includes(node)) {
+    if (isKeptOut(registry, node, registry.policy.durability === 'required') && !registry.syncSet.includes(node)) {
       return refuse('NOT_ELECTABLE', `${node} is barred`)
     }
   }
