@@ -62,7 +62,7 @@ type Outputs<Write, Send, Timer extends string, Event> = Partial<
   Omit<Step<unknown, Write, Send, Timer, Event>, 'state' | 'rejected'>
 > & { readonly rejected?: Rejection | undefined }
 
-/** Every machine builds its step with this function. It names the outputs here, or adds them to the lists before it returns the step. */
+/** A machine names the outputs here, or adds them to the lists before it returns the step. */
 export function stepOf<State, Write = never, Send = never, Timer extends string = never, Event = never>(
   state: State,
   outputs: Outputs<Write, Send, Timer, Event> = {},

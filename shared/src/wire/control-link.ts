@@ -61,7 +61,12 @@ export interface ControlLinkHandler {
   /** Owner-signed notices, not yet verified (ID8). */
   onNotices(notices: readonly Jws[]): void
   /** The authority has received the report that was sent at `sentAt`. Later timeouts are measured from `sentAt`. */
-  onHeard(heard: { readonly report: number; readonly version: Version; readonly sentAt: Instant }): void
+  onHeard(heard: {
+    readonly report: number
+    readonly version: Version
+    readonly sentAt: Instant
+    readonly claimAfterMs?: number | undefined
+  }): void
   /** RG3: the authority asks for a report now. */
   onWantReport(): void
   /** MJ1: the control plane submits an order or request to the arbiter nodes. The answer is `asked`. */

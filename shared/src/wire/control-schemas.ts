@@ -235,7 +235,7 @@ export const fromAuthoritySchema = z.discriminatedUnion('t', [
   replySchema,
   z.object({ t: z.literal('sessionClosed'), node: id.nodeId }),
   z.object({ t: z.literal('masters'), table: id.masterTableJws }),
-  z.object({ t: z.literal('heard'), report: id.count, version: id.version }),
+  z.object({ t: z.literal('heard'), report: id.count, version: id.version, claimAfterMs: id.count.optional() }),
   z.object({ t: z.literal('wantReport') }),
   z.object({ t: z.literal('refused'), code: errorCode, why: id.why }),
   z.object({ t: z.literal('ask'), request: id.count, ask: edgeAskSchema }),
@@ -271,6 +271,7 @@ export const reportSchema = z.object({
   longest: id.logIndex.optional(),
   restarted: z.boolean().optional(),
   roundTripMs: id.count.optional(),
+  suspects: z.boolean().optional(),
   links: z
     .array(id.nodeId)
     .max(LIMITS.clusters * LIMITS.nodesPerCluster)

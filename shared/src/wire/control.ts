@@ -60,8 +60,13 @@ export type FromAuthority =
   | { readonly t: 'sessionClosed'; readonly node: NodeId }
   /** The signed master table (NW2). */
   | { readonly t: 'masters'; readonly table: Jws }
-  /** Answer to every `report`: the authority has received it. */
-  | { readonly t: 'heard'; readonly report: number; readonly version: Version }
+  /** Answer to every `report`: the authority has received it. With `claimAfterMs`, it has also asked the master (RG3). */
+  | {
+      readonly t: 'heard'
+      readonly report: number
+      readonly version: Version
+      readonly claimAfterMs?: number | undefined
+    }
   /** RG3: asks for a report now. Sent only to nodes whose reports name their round trip. */
   | { readonly t: 'wantReport' }
   | { readonly t: 'refused'; readonly code: string; readonly why: string }

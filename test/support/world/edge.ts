@@ -322,7 +322,12 @@ export class Edge {
     }
     switch (send.kind) {
       case 'heard':
-        host.feed({ kind: 'heardByAuthority', report: send.report, version: view?.version ?? (0 as never) })
+        host.feed({
+          kind: 'heardByAuthority',
+          report: send.report,
+          version: view?.version ?? (0 as never),
+          claimAfterMs: send.claimAfterMs,
+        })
         return
       case 'broadcast':
       case 'state':

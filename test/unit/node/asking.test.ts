@@ -58,10 +58,36 @@ test('[RG3] fast: a master whose control plane is 100 ms away has the time to an
   expect([claimsOf(world, STANDBY) > 0, epochOf(world, 'c1')]).toEqual([true, 1])
 })
 
+test.each([
+  ['fast', 1],
+  ['fast', 7.5],
+  ['lan', 7.5],
+  ['lan', 25],
+] as const)(
+  '[RG3] %s, %s times the distance: a silent master costs one claim and two round trips',
+  (preset, slowness) => {
+    const world = cluster(preset, 0)
+    world.setEdgeAdversity({ loss: 0, duplication: 0, slowness })
+    for (const node of [MASTER, STANDBY, THIRD]) world.reconnect(node)
+    world.run(5_000)
+    const { suspectAfterMs } = TIMING_PRESETS[preset]
+    const { events, state } = world.host(STANDBY)
+    world.freeze(MASTER)
+    world.run(2_000, () => world.masterOf('c1' as ClusterId)?.node === STANDBY)
+    const timeOf = (kind: string) => events.findLast(({ event }) => event.kind === kind)!.at
+    expect(claimsOf(world, STANDBY)).toBe(1)
+    const roundTripMs = state.election.authority.roundTripMs!
+    // The question can lead the suspicion by half of `suspectAfter` at most.
+    const waitMs = Math.max(suspectAfterMs / 2, roundTripMs)
+    expect(timeOf('promoted') - timeOf('suspected')).toBeLessThan(waitMs + 2 * roundTripMs + 3)
+    expect(violations(world)).toEqual([])
+  },
+)
+
 test('[RG3, EL2] fast: a master that wakes up in time for the question keeps its place', () => {
   const world = cluster('fast', 0)
   world.freeze(MASTER)
-  world.run(1_000, () => claimsOf(world, STANDBY) > 0)
+  world.run(1_000, () => world.host(STANDBY).state.election.question !== null)
   world.run(15)
   world.thaw(MASTER)
   world.run(2_000)

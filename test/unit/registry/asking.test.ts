@@ -34,6 +34,36 @@ test('[RG3] a claim makes the arbiter ask once, and is granted when the time for
   expect(cluster.last!.events[0]!.why).toBe(`${A} was asked and did not answer`)
 })
 
+const SUSPECTS = { ...NEAR, heardMasterMs: 500, suspects: true }
+
+test('[RG3] a suspicion makes the arbiter ask, writes nothing, and gives the master the same time as a claim', () => {
+  const cluster = askable()
+  cluster.report(B, SUSPECTS)
+  expect(cluster.last).toMatchObject({ write: [], events: [] })
+  expect(cluster.last!.send).toMatchObject([{ node: A }, { node: C }, { kind: 'heard', claimAfterMs: LIMIT_MS }])
+  cluster.now += LIMIT_MS - 1
+  expect(cluster.claim(B, SILENCE)).toMatchObject({ ...ALIVE, retryAfterMs: 1 })
+  cluster.now += 1
+  expect(cluster.claim(B, SILENCE)).toEqual({ ok: true })
+})
+
+test('[RG3] a repeated suspicion starts the time anew, and a master that answers it stays', () => {
+  const cluster = askable()
+  cluster.report(B, SUSPECTS)
+  cluster.now += LIMIT_MS
+  cluster.report(B, SUSPECTS)
+  expect(cluster.claim(B, SILENCE)).toMatchObject({ ...ALIVE, retryAfterMs: LIMIT_MS })
+  cluster.report(A, NEAR)
+  cluster.now += LIMIT_MS
+  expect(cluster.claim(B, SILENCE)).toMatchObject(ALIVE)
+})
+
+test.each([A, C])('[RG3] the suspicion of %s, which is no standby, makes the arbiter ask nobody', (node) => {
+  const cluster = askable()
+  cluster.report(node, SUSPECTS)
+  expect(asked(cluster)).toEqual([])
+})
+
 test('[RG3] a node that fell silent with the master delays the grant no longer than the master does', () => {
   const cluster = askable()
   cluster.claim(B, SILENCE)

@@ -4,7 +4,7 @@
  */
 
 import type { NodeId } from '../../base/ids.ts'
-import { type MutableStep, type Step, stepOf } from '../../base/step.ts'
+import { type MutableStep, type Step } from '../../base/step.ts'
 import type { PeerMessage } from '../../formats/peer-messages.ts'
 import type { NodeContext, NodeEvent, NodeInput, NodeSend, NodeTimer } from './io.ts'
 import type { NodeState } from './state.ts'
@@ -15,7 +15,7 @@ export interface CurrentStep extends MutableStep<NodeState, NodeWrite, NodeSend,
 }
 
 export function beginStep(state: NodeState, context: NodeContext): CurrentStep {
-  return { ...stepOf(state), context }
+  return { state, stream: [], write: [], send: [], timers: [], events: [], context }
 }
 
 export function setResults(step: CurrentStep, change: Partial<NodeState['results']>): void {

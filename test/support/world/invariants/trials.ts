@@ -1,5 +1,5 @@
 /** PL4: a master that has taken over from a well one, at that one's wish, is replaced at its first error. */
-import type { ClusterId } from '@baton/shared/base/ids'
+import type { ClusterId, UnixMs } from '@baton/shared/base/ids'
 import { LIMITS } from '@baton/shared/base/limits'
 import { heirOf } from '@baton/shared/core/mastership/registry/grants/switchover'
 import type { RegistryInput, RegistryStep } from '@baton/shared/core/mastership/registry/messages'
@@ -17,7 +17,7 @@ export class Trials {
   stepped(cluster: ClusterId, { registry, hearing }: RegistryState, input: RegistryInput, step: RegistryStep): void {
     const after = step.state.registry
     if (registry.status !== 'founded' || after.status !== 'founded' || step.rejected !== undefined) return
-    const wallClock = this.#scene.authorities.get(cluster)!.clock.wallNow()
+    const wallClock = this.#scene.authorities.get(cluster)!.clock.wall() as UnixMs
     if (input.kind === 'switchover' && after !== registry) this.#wishes.set(cluster, { ...input, at: wallClock })
     if (step.events.some(({ event }) => event === 'master-failed' || event === 'ordered')) this.#wishes.delete(cluster)
     const wish = this.#wishes.get(cluster)

@@ -172,8 +172,9 @@ export class AuthorityBridge implements ControlLinkHandler, Arbiter {
     this.#next(async () => this.#ports.enqueue({ kind: 'sessionClosed', node }))
   }
 
-  onHeard: ControlLinkHandler['onHeard'] = ({ report, version }) => {
-    if (this.#ports.arbiterNode === null) this.#ports.enqueue({ kind: 'heardByAuthority', report, version })
+  onHeard: ControlLinkHandler['onHeard'] = ({ report, version, claimAfterMs }) => {
+    if (this.#ports.arbiterNode === null)
+      this.#ports.enqueue({ kind: 'heardByAuthority', report, version, claimAfterMs })
   }
 
   onWantReport = (): void => {

@@ -200,11 +200,11 @@ class WebSocketControlLink implements ControlLink {
         handler.onSessionClosed(frame.node)
         break
       case 'heard': {
-        const { report, version } = frame
+        const { report, version, claimAfterMs } = frame
         const sentAt = this.#awaited.heard(report)
         if (sentAt === null) break
         this.#roundTrip.answered(this.#options.clock.now() - sentAt)
-        handler.onHeard({ report, version, sentAt })
+        handler.onHeard({ report, version, sentAt, claimAfterMs })
         break
       }
       case 'wantReport':

@@ -62,6 +62,8 @@ export function hearTogether(
     reports,
     grantedAt,
     masterActedAt: grantedAt,
+    // A report that is replayed here has made nobody ask.
+    askedAt: null,
     foreignSilence: foreignOf(told, at),
   }
   return { state: { ...state, hearing }, events }

@@ -4,6 +4,7 @@ import { LIMITS } from '../../../base/limits.ts'
 import { setState } from '../../../base/step.ts'
 import type { CurrentStep } from './current-step.ts'
 import type { Input } from './inputs.ts'
+import { noteAsked } from './question.ts'
 import { sendReport } from './reporting.ts'
 import { hastenClaim } from './view.ts'
 
@@ -32,7 +33,8 @@ export function onAuthorityUp(step: CurrentStep): void {
 }
 
 export function onAuthorityDown(step: CurrentStep): void {
-  setState(step, { authority: { ...step.state.authority, linkUp: false, roundTripMs: null, unanswered: [] } })
+  const authority = { ...step.state.authority, linkUp: false, roundTripMs: null, shortestMs: null, unanswered: [] }
+  setState(step, { authority, question: null })
 }
 
 /**
@@ -44,7 +46,7 @@ export function onSessionClosed(step: CurrentStep, { node }: Input<'sessionClose
 }
 
 /** The answer proves contact at the time when the report was sent, not when the answer arrived. */
-export function onHeardByAuthority(step: CurrentStep, { report }: Input<'heardByAuthority'>): void {
+export function onHeardByAuthority(step: CurrentStep, { report, claimAfterMs }: Input<'heardByAuthority'>): void {
   const { authority } = step.state
   const answered = authority.unanswered.find((sent) => sent.report === report)
   if (answered === undefined) return
@@ -53,9 +55,11 @@ export function onHeardByAuthority(step: CurrentStep, { report }: Input<'heardBy
     authority: {
       ...authority,
       roundTripMs: NEWEST_WEIGHT * tookMs + (1 - NEWEST_WEIGHT) * (authority.roundTripMs ?? tookMs),
+      shortestMs: Math.min(tookMs, authority.shortestMs ?? tookMs),
       answeredAt: answered.sentAt,
       wasStalled: answered.stalled,
       unanswered: authority.unanswered.filter((sent) => sent.report > report),
     },
   })
+  noteAsked(step, report, claimAfterMs)
 }

@@ -23,6 +23,7 @@ export function withLateness(state: ElectionState, from: NodeId, now: Instant): 
 /** How long a node waits for a heartbeat after these delays; 0 if it is not busy. A dropped standby delays no failover. */
 export function busyWaitMs(state: ElectionState, now: Instant): Ms {
   const { lateness, settings, config } = state
+  if (lateness.length < LIMITS.busyDelays) return 0 as Ms
   const recent = lateness.flatMap(({ at, ms }) => (now - at < LIMITS.busyForgetMs ? [ms] : []))
   if (recent.length < LIMITS.busyDelays || registry(state)?.syncSet.includes(config.node) === false) return 0 as Ms
   const repeated = recent.sort((a, b) => b - a)[LIMITS.busyDelays - 1]!

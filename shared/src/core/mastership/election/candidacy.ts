@@ -51,7 +51,8 @@ export function consider(step: CurrentStep): void {
   }
   switch (role.kind) {
     case 'suspecting':
-      runForElection(step, why, stronger ? step.now : role.runAt)
+      if (role.preVotedAt === undefined) runForElection(step, why, stronger ? step.now : role.runAt)
+      else claimAgain(step, why, role.preVotedAt)
       return
     case 'preVoting':
       // The new reason needs no pre-vote.

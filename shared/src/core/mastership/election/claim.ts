@@ -10,6 +10,7 @@ import type { CurrentStep } from './current-step.ts'
 import { become } from './current-step.ts'
 import type { Input } from './inputs.ts'
 import { formatNonce, nextToken, RECOVER_MARK, registry } from './known.ts'
+import { questionLeftMs, repeatUnanswered } from './question.ts'
 import type { ElectionState, KnownRegistry, Suspicion } from './types.ts'
 import { adoptView } from './view.ts'
 
@@ -21,6 +22,13 @@ export function sendClaim(step: CurrentStep, why: Suspicion, preVotedAt: Instant
   const { state, now } = step
   const known = registry(state)
   if (known === null) return
+  const leftMs = questionLeftMs(state, why, now)
+  if (leftMs > 0) {
+    become(step, { kind: 'suspecting', why, runAt: now, preVotedAt }, 'the arbiter asks the master')
+    setTimer(step, 'candidacy', leftMs as Ms)
+    return
+  }
+  repeatUnanswered(step)
   const { request } = state.counters
   const { durableIndex, complete } = state.log
   const log = { durableIndex, complete }

@@ -86,8 +86,13 @@ function calledOn(state: ElectionState, { token }: OwnToken): Suspicion | null {
 function noticed(state: ElectionState, master: OwnToken, now: Instant): Suspicion | null {
   const peer = state.peers.get(master.node)
   if (peer !== undefined && !peer.linkUp && peer.probe === 'refused') return { kind: 'refused' }
-  const since = latest(heardAsMasterAt(state), state.awakeSince, state.ownSince)
+  const since = silentSince(state)
   return readUntil(state, now) - since >= state.config.suspectAfterMs ? { kind: 'silence', since } : null
+}
+
+/** From when the silence of the master counts. */
+export function silentSince(state: ElectionState): Instant {
+  return Math.max(heardAsMasterAt(state) ?? state.ownSince, state.awakeSince, state.ownSince) as Instant
 }
 
 /** When any electable node of the sync set besides this one was last heard, the master included (RG6); null if never. */

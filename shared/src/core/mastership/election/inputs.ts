@@ -75,7 +75,12 @@ export type ElectionInput =
   /** RG3: the arbiter asks for a report now. */
   | { readonly kind: 'wantReport' }
   /** Answer to a report. */
-  | { readonly kind: 'heardByAuthority'; readonly report: number; readonly version: Version }
+  | {
+      readonly kind: 'heardByAuthority'
+      readonly report: number
+      readonly version: Version
+      readonly claimAfterMs?: number | undefined
+    }
   | { readonly kind: 'logStatus'; readonly log: LogStatus }
   /** RG2: this returning master runs from an old disk. */
   | { readonly kind: 'logLost' }

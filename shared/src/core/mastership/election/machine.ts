@@ -20,6 +20,7 @@ import { endMastership, onGrantSeen } from './mastership.ts'
 import type { ElectionStep, ElectionTimer } from './outputs.ts'
 import { keepPace, onConfigured } from './pace.ts'
 import { onPreVote, onPreVoteAnswer, onRoundOver, withdrawObjections } from './pre-vote.ts'
+import { tendQuestion } from './question.ts'
 import { obeyOrder } from './registry-orders.ts'
 import { onRevoked, renewToken } from './renewal.ts'
 import { heartbeatOf, sendHeartbeats, sendReport, spokenRole } from './reporting.ts'
@@ -42,11 +43,20 @@ export function initialElection(config: ElectionConfig): ElectionState {
     grant: null,
     view: null,
     peers: new Map(),
-    authority: { linkUp: false, answeredAt: null, wasStalled: false, roundTripMs: null, unanswered: [] },
+    authority: {
+      linkUp: false,
+      answeredAt: null,
+      wasStalled: false,
+      roundTripMs: null,
+      shortestMs: null,
+      reportedAt: null,
+      unanswered: [],
+    },
     revoked: new Set(),
     longest: 0 as LogIndex,
     log: { durableIndex: 0 as LogIndex, height: 0, complete: false, cannotHoldSince: null },
     suspectedSince: null,
+    question: null,
     asked: null,
     challenges: [],
     earlierChallenges: [],
@@ -70,7 +80,7 @@ export function electionStep(
 ): ElectionStep {
   assert((state.role.kind === 'starting') === (input.kind === 'started'), `${input.kind} in role ${state.role.kind}`)
   if (state.role.kind === 'stopped') return unchanged(state)
-  const step: CurrentStep = { ...stepOf(state), now, wallClock }
+  const step: CurrentStep = { state, stream: [], write: [], send: [], timers: [], events: [], now, wallClock }
   if (input.kind !== 'started') noticeStall(step)
   handle(step, input)
   conclude(step, state, input)
@@ -217,6 +227,7 @@ function conclude(step: CurrentStep, before: ElectionState, input: ElectionInput
   watchMaster(step, input.kind === 'timer' && input.name === 'tick')
   obeyOrder(step)
   renewToken(step)
+  tendQuestion(step)
   consider(step)
   withdrawObjections(step)
   regainCertainty(step)

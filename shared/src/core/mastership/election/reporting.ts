@@ -92,7 +92,8 @@ export function sendHeartbeats(step: CurrentStep): void {
   for (const [peer, { linkUp }] of step.state.peers) if (linkUp) step.send.push({ kind: 'peer', peer, message })
 }
 
-export function sendReport(step: CurrentStep): void {
+/** @param suspects the arbiter should ask the master */
+export function sendReport(step: CurrentStep, suspects = false): void {
   const { state, now } = step
   const { authority, counters, config } = state
   setTimer(step, 'report', state.role.kind === 'master' ? ((config.masterTtlMs / 3) as Ms) : FOLLOWER_REPORT_MS)
@@ -103,6 +104,7 @@ export function sendReport(step: CurrentStep): void {
     counters: { ...counters, report: report + 1 },
     authority: {
       ...authority,
+      reportedAt: now,
       unanswered: [...authority.unanswered, { report, sentAt: now, stalled }].slice(-UNANSWERED_MAX),
     },
   })
@@ -123,6 +125,7 @@ export function sendReport(step: CurrentStep): void {
       policy: config.change?.sequence ?? 0,
       ...(state.log.restarted === undefined ? {} : { restarted: true }),
       ...(authority.roundTripMs === null ? {} : { roundTripMs: Math.round(authority.roundTripMs) }),
+      ...(suspects ? { suspects } : {}),
     },
   })
 }

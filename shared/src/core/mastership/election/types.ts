@@ -72,28 +72,28 @@ export interface LogStatus {
   /** EL6: false while the log is missing, damaged or shorter than what this node has acknowledged. */
   readonly complete: boolean
   /** RG6: neither the log nor the chain is complete here, so this node could not work as master yet. */
-  readonly lags?: true
+  readonly lags?: true | undefined
   /** The foreign engine of this node is not in step with its chain, so it could not vote yet (SG4). */
-  readonly engineBehind?: true
+  readonly engineBehind?: true | undefined
   /** LE38: the node lacks a module of the application on which the members have agreed. */
-  readonly lacksModule?: true
+  readonly lacksModule?: true | undefined
   /** On a master: the barrier of its epoch is held, so every node of the sync set has the whole log (GU3). */
-  readonly barrierHeld?: true
+  readonly barrierHeld?: true | undefined
   /** On a master: since when entries cannot be held; null while they can. */
   readonly cannotHoldSince: Instant | null
   /** RG2: set until this process is current. */
-  readonly restarted?: true
+  readonly restarted?: true | undefined
   /** The cluster signs for a foreign engine. `fences`: it could recover with no operator (SG9). */
-  readonly signer?: 'waits' | 'fences'
+  readonly signer?: 'waits' | 'fences' | undefined
   /** RG2: this master acts under the token of an earlier process, and so needs every node. */
-  readonly resumed?: true
+  readonly resumed?: true | undefined
   /** RG2: the nodes whose logs this master has waited for since `cannotHoldSince`; missing if there is none. */
-  readonly lacks?: readonly NodeId[]
+  readonly lacks?: readonly NodeId[] | undefined
   /** RG2: the other nodes of the cluster that are stored beside the log. */
-  readonly nodes?: readonly NodeId[]
-  readonly placement?: Placement
+  readonly nodes?: readonly NodeId[] | undefined
+  readonly placement?: Placement | undefined
   /** SP1: what this node's claim says of its present master. Missing if it signs for an engine, which goes on without a quorum. */
-  readonly keepsMaster?: NonNullable<Claim['keepsMaster']>
+  readonly keepsMaster?: NonNullable<Claim['keepsMaster']> | undefined
 }
 
 /** How well this node and its master could do the master's job. */
@@ -120,8 +120,21 @@ export interface AuthorityLink {
   readonly wasStalled: boolean
   /** How long the answers to reports take in this session; null before the first one. */
   readonly roundTripMs: number | null
+  /** The shortest of those times. */
+  readonly shortestMs: number | null
+  /** When the last report was sent. */
+  readonly reportedAt: Instant | null
   /** Reports without an answer yet, oldest first; bounded. */
   readonly unanswered: readonly { readonly report: number; readonly sentAt: Instant; readonly stalled: boolean }[]
+}
+
+/** RG3: a request that the arbiter ask the master. */
+export interface Question {
+  readonly sentAt: Instant
+  /** The number of the report with the request, until its answer has come. */
+  readonly awaited: number | null
+  /** No claim for silence leaves before this time. */
+  readonly claimAt: Instant
 }
 
 /** A grant of this cluster: the mastership, and the rest of its contents. */
@@ -154,7 +167,13 @@ export type Role =
   | { readonly kind: 'starting' }
   | { readonly kind: 'follower' }
   /** The master is suspected; this node waits for a better candidate, for a retry, or may not run for election at all. */
-  | { readonly kind: 'suspecting'; readonly why: Suspicion; readonly runAt: Instant }
+  | {
+      readonly kind: 'suspecting'
+      readonly why: Suspicion
+      readonly runAt: Instant
+      /** Set if the pre-vote is won, and only the arbiter's question is still open. */
+      readonly preVotedAt?: Instant
+    }
   /** EL3: one round of questions; it lasts at most one heartbeat. */
   | {
       readonly kind: 'preVoting'
@@ -231,6 +250,8 @@ export interface ElectionState {
   readonly longest: LogIndex
   /** Since when the master has been suspected without interruption; null while it is not. */
   readonly suspectedSince: Instant | null
+  /** The last one in this session. */
+  readonly question: Question | null
   /** The claim whose grant would make this process master, once (EL5). */
   readonly asked: { readonly token: Token; readonly nonce: string } | null
   /** Challenges that this node answered while it knew no token, as on its disk. The founder's first grant repeats one of them. */

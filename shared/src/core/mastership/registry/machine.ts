@@ -4,6 +4,7 @@
  */
 
 import { stepOf } from '../../../base/step.ts'
+import { hearAndAsk } from './eligibility/asking.ts'
 import { verified } from './eligibility/bars.ts'
 import { frozenRefusal, whyFrozen } from './eligibility/freeze.ts'
 import { endExpiredPause } from './eligibility/pause.ts'
@@ -97,7 +98,7 @@ export const TRANSITIONS: {
     policy: changePolicy,
     sessionOpened: openSession,
     sessionClosed: closeSession,
-    report: hearReport,
+    report: hearAndAsk,
     claim: unlessStill(claim),
     reshape: unlessStill(reshape),
     confirm: unlessStill(confirm),

@@ -62,6 +62,8 @@ export interface Report {
   readonly restarted?: boolean | undefined
   /** RG3: how long the arbiter's answers to this node's reports take. A node that names it answers `wantReport`; nodes before 0.3.0 do not. */
   readonly roundTripMs?: number | undefined
+  /** RG3: this standby is about to claim, so the authority should ask the master now. Older authorities and arbiter nodes ignore it. */
+  readonly suspects?: boolean | undefined
   /** SP2: the nodes with which this one has a link. Sent only while it has none with a master, or with a node of its sync set. */
   readonly links?: readonly NodeId[] | undefined
   /** SP2: with `links`, from a master that cannot do its job. `unfit` says more; nodes before 0.4.0 do not send it. */
@@ -254,7 +256,7 @@ export type RegistrySend =
   | { readonly kind: 'broadcast' }
   /** Send the state to this session, whose node reported a lower token. */
   | { readonly kind: 'state'; readonly session: string }
-  | { readonly kind: 'heard'; readonly session: string; readonly report: number }
+  | { readonly kind: 'heard'; readonly session: string; readonly report: number; readonly claimAfterMs?: number }
   /** Ask this node for a report now (RG3). */
   | { readonly kind: 'wantReport'; readonly node: NodeId; readonly session: string }
   /** Tell every session that this node's session has closed: a hint that the node may be dead. */

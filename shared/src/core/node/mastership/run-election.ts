@@ -74,25 +74,27 @@ export function noteEngine(
   step.state = { ...step.state, mastership }
 }
 
+/** Built for every heartbeat, so it always has the same fields: V8 makes such an object many times faster. */
 function logStatus({ state, context }: CurrentStep): LogStatus {
   const { role } = state.guard
   const lacks = lackedLogs(state)
+  const signs = state.config.signs === true
   return {
     durableIndex: durableIndex(state.guard),
     height: tipHeight(state),
     complete: state.log.resync === null,
-    ...(lagsBehind(state) ? { lags: true } : {}),
-    ...(state.mastership.engineReady ? {} : { engineBehind: true }),
-    ...(lackedModule(state.chain, context) === null ? {} : { lacksModule: true }),
-    ...(holdsBarrier(state.guard) ? { barrierHeld: true } : {}),
+    lags: lagsBehind(state) || undefined,
+    engineBehind: !state.mastership.engineReady || undefined,
+    lacksModule: lackedModule(state.chain, context) !== null || undefined,
+    barrierHeld: holdsBarrier(state.guard) || undefined,
     cannotHoldSince: cannotHoldSince(state.guard),
-    ...(isCurrent(state) ? {} : { restarted: true }),
-    ...(state.config.signs === true ? { signer: couldFence(state) ? 'fences' : 'waits' } : {}),
-    ...('required' in role && role.required.everyNode ? { resumed: true } : {}),
-    ...(lacks.length === 0 ? {} : { lacks }),
+    restarted: !isCurrent(state) || undefined,
+    signer: signs ? (couldFence(state) ? 'fences' : 'waits') : undefined,
+    resumed: ('required' in role && role.required.everyNode) || undefined,
+    lacks: lacks.length === 0 ? undefined : lacks,
     nodes: state.restart.nodes,
-    ...(state.peers.placement === null ? {} : { placement: state.peers.placement }),
-    ...(state.config.signs === true ? {} : { keepsMaster: state.log.keeping?.isFirm === true ? 'if-late' : 'yes' }),
+    placement: state.peers.placement ?? undefined,
+    keepsMaster: signs ? undefined : state.log.keeping?.isFirm === true ? 'if-late' : 'yes',
   }
 }
 

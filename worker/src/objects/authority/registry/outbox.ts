@@ -75,7 +75,12 @@ export class Outbox {
         break
       case 'heard':
         if (registry.status === 'absent') break
-        this.#sockets.send(send.session, { t: 'heard', report: send.report, version: registry.version })
+        this.#sockets.send(send.session, {
+          t: 'heard',
+          report: send.report,
+          version: registry.version,
+          claimAfterMs: send.claimAfterMs,
+        })
         break
       case 'wantReport':
         this.#sockets.send(send.session, { t: 'wantReport' })

@@ -1,16 +1,18 @@
 /**
- * RG3: a claim against a master that was heard within `masterTtl` makes the arbiter ask the nodes for a report. The claim is refused, and names the
- * time to repeat it. If by then neither the master has answered nor a node that hears it, the master counts as silent.
+ * RG3: before the arbiter replaces a master that was heard within `masterTtl`, it asks the nodes for a report: when a standby suspects the master, or else
+ * when it claims. The answer names the time for the claim. If by then neither the master has answered nor a node that hears it, the master counts as silent.
  */
 
 import { type Instant, type NodeId, sameToken } from '../../../../base/ids.ts'
 import { answerMs } from '../../../../formats/genesis/waits.ts'
-import type { Refusal, RegistrySend, RegistryStep } from '../messages.ts'
+import type { Refusal, RegistryContext, RegistryInput, RegistrySend, RegistryStep } from '../messages.ts'
+import { hearReport } from '../nodes/reports.ts'
 import { type Request, refuse } from '../refused-request.ts'
 import type { FoundedRegistry, Hearing, RegistryState } from '../types.ts'
-import { type Witness, witnesses } from './hearing.ts'
+import { silenceRefusal, type Witness, witnesses } from './hearing.ts'
 
 type Founded = RegistryState & { readonly registry: FoundedRegistry }
+type ReportInput = Extract<RegistryInput, { readonly kind: 'report' }>
 /** The nodes that can be asked, with the time that each has for its answer. */
 type Askable = ReadonlyMap<NodeId, { readonly session: string; readonly limitMs: number }>
 
@@ -34,9 +36,32 @@ export function refuseAndAsk(state: Founded, claim: Request, alive: Refusal, now
   const refusal = { ...alive, retryAfterMs: Math.min(alive.retryAfterMs ?? waitMs, waitMs) }
   const refused = refuse({ registry, hearing: { ...hearing, askedAt } }, claim, refusal)
   if (open !== null) return refused
-  const questions = [...nodes].map(([node, { session }]): RegistrySend => ({ kind: 'wantReport', node, session }))
   // The questions leave first, so that the claimant's wait does not begin before them.
-  return { ...refused, send: [...questions, ...refused.send] }
+  return { ...refused, send: [...questionsTo(nodes), ...refused.send] }
+}
+
+/** Hears a report. If a standby says in it that it suspects the master, a new question begins. */
+export function hearAndAsk(state: Founded, input: ReportInput, context: RegistryContext): RegistryStep {
+  const heard = hearReport(state, input, context)
+  if (input.report.suspects !== true || heard.rejected !== undefined) return heard
+  const { registry, hearing } = heard.state as Founded
+  const nodes = askable(registry, hearing)
+  const isStandby = input.node !== registry.master && registry.syncSet.includes(input.node) && nodes.has(input.node)
+  const alive = silenceRefusal(registry, hearing, context.now)
+  if (!isStandby || !nodes.has(registry.master) || alive?.code !== 'MASTER_ALIVE') return heard
+  const others = new Map([...nodes].filter(([node]) => node !== input.node))
+  const claimAfterMs = Math.ceil(Math.min(longestOf(others), alive.retryAfterMs ?? NEVER))
+  const answers = heard.send.map((send) => (send.kind === 'heard' ? { ...send, claimAfterMs } : send))
+  const asking = { registry, hearing: { ...hearing, askedAt: context.now } }
+  return { ...heard, state: asking, send: [...questionsTo(others), ...answers] }
+}
+
+function questionsTo(nodes: Askable): readonly RegistrySend[] {
+  return [...nodes].map(([node, { session }]) => ({ kind: 'wantReport', node, session }))
+}
+
+function longestOf(nodes: Askable): number {
+  return Math.max(0, ...[...nodes.values()].map(({ limitMs }) => limitMs))
 }
 
 /** A node can be asked when it has named its round trip in its open session, under the master's token. Nodes before 0.3.0 name none. */
@@ -56,8 +81,7 @@ function askable({ lastGrant, policy }: FoundedRegistry, { reports, sessions }: 
  * and then the answers may be waiting behind it. The heartbeat is for a pre-vote that the claimant repeats.
  */
 function openQuestion({ policy }: FoundedRegistry, { askedAt }: Hearing, nodes: Askable, now: Instant): Instant | null {
-  const longestMs = Math.max(0, ...[...nodes.values()].map(({ limitMs }) => limitMs))
-  return askedAt !== null && now - askedAt <= 2 * longestMs + policy.heartbeatMs ? askedAt : null
+  return askedAt !== null && now - askedAt <= 2 * longestOf(nodes) + policy.heartbeatMs ? askedAt : null
 }
 
 /** From when the master counts as silent after a question at `askedAt`, unless it is heard again. */
