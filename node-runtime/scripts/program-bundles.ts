@@ -5,6 +5,7 @@
 import { mkdirSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { type BuildOptions, build, type Metafile, type Plugin } from 'esbuild'
+import { withTakeoverCode } from './takeover-code.ts'
 
 const ROOT = join(import.meta.dirname, '../..')
 const SOURCES = join(ROOT, 'node-runtime/src')
@@ -101,7 +102,7 @@ async function writeBundle(entry: string, outfile: string): Promise<Metafile> {
   })
   // V8 keeps the source in memory, with two bytes for each character if a single one needs them. esbuild escapes none in comments and regular expressions.
   const escaped = (character: string) => `\\u${character.charCodeAt(0).toString(16).padStart(4, '0')}`
-  const text = outputFiles[0]!.text.replace(/[\u0080-\uffff]/g, escaped)
+  const text = withTakeoverCode(outputFiles[0]!.text).replace(/[\u0080-\uffff]/g, escaped)
   writeFileSync(outfile, text, { mode: text.startsWith('#!') ? 0o777 : 0o666 })
   return metafile!
 }

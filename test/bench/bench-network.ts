@@ -10,6 +10,7 @@ import type { Input } from '../../node-runtime/src/trial/local-network/load/inpu
 import { Load } from '../../node-runtime/src/trial/local-network/load/load.ts'
 import { participants } from '../../node-runtime/src/trial/local-network/load/participants.ts'
 import { DemoNetwork, type Relayed } from '../../node-runtime/src/trial/local-network/network.ts'
+import { distantAuthority } from './distant-authority.ts'
 import { publishedProgram } from './program.ts'
 
 export interface BenchOptions {
@@ -25,6 +26,8 @@ export interface BenchOptions {
   /** `consensus.gatherMs` of every node. */
   readonly gatherMs?: number
   readonly relayed?: Relayed
+  /** Added to each round trip between a node and the control plane. */
+  readonly controlPlaneMs?: number
   /** `[history]` of every node. */
   readonly history?: NodeSettings['history']
 }
@@ -46,6 +49,7 @@ export async function withNetwork<Result>(
     gatherMs,
     relayed,
     history,
+    controlPlaneMs,
   }: BenchOptions,
   measure: (bench: BenchNetwork) => Promise<Result>,
 ): Promise<Result> {
@@ -72,12 +76,14 @@ export async function withNetwork<Result>(
     retryForMs: 60_000,
     route: 'turn',
   })
+  const way = controlPlaneMs === undefined ? null : await distantAuthority(network, controlPlaneMs)
   try {
     await network.start()
     return await measure({ network, client, folder })
   } finally {
     await client.close()
     await network.stop()
+    way?.close()
     rmSync(folder, { recursive: true, force: true })
   }
 }

@@ -17,11 +17,12 @@ export interface ClientOutage {
   readonly longestWaitMs: number
 }
 
-export type Layout = Required<Pick<BenchOptions, 'clusters' | 'preset' | 'majority'>>
+export type Layout = Required<Pick<BenchOptions, 'clusters' | 'preset' | 'majority'>> & Pick<BenchOptions, 'controlPlaneMs'>
 export type ClientOutageFigures = Layout & Record<MasterFault, Record<keyof ClientOutage, Summary>>
 
 const LAYOUTS: readonly Layout[] = [
   { clusters: 1, preset: 'fast', majority: false },
+  { clusters: 1, preset: 'fast', majority: false, controlPlaneMs: 30 },
   { clusters: 1, preset: 'fast', majority: true },
   { clusters: 1, preset: 'lan', majority: false },
   { clusters: 1, preset: 'lan', majority: true },

@@ -237,7 +237,8 @@ export function cometbftFaultRows({ minutes, faults, notHealed, found, stretches
 }
 
 export function clientRows(figures: ClientOutageFigures): Row[] {
-  const layout = `${figures.clusters} × 3 nodes, ${figures.preset}, ${figures.majority ? 'own arbiter' : 'control plane'}`
+  const away = figures.controlPlaneMs === undefined ? '' : `, ${figures.controlPlaneMs} ms away`
+  const layout = `${figures.clusters} × 3 nodes, ${figures.preset}, ${figures.majority ? 'own arbiter' : 'control plane'}${away}`
   return MASTER_FAULTS.map((fault) => {
     const { firstWriteMs, longestWaitMs } = figures[fault]
     const what = `${layout}: ${fault} → a write; longest wait of a write; medians`

@@ -67,7 +67,7 @@ export function readChunks(
     })
     request.on('end', () => resolve(chunks))
     request.on('error', () => reject(cutShort()))
-    request.on('close', () => reject(cutShort()))
+    request.on('close', () => request.readableEnded || reject(cutShort()))
   })
 }
 

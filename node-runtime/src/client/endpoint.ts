@@ -167,7 +167,7 @@ export class Endpoint {
     const ended = AbortSignal.any([signal, this.#closed.signal, done.signal])
     const connect = { ...this.#clientOptions.connect, signal: ended }
     const connection = new Client(this.#origin, { connect, headersTimeout: 0, bodyTimeout: 0 })
-    const deadline = () => after(silentMs(), () => done.abort(tookTooLong()))
+    const deadline = () => after(silentMs(), () => done.abort(new TookTooLong()))
     let cancelDeadline = deadline()
     try {
       const request = { method: 'GET', path: `${this.#basePath}${path}`, headers: this.#headers, signal: ended }
@@ -185,8 +185,7 @@ export class Endpoint {
     } catch (thrown) {
       if (thrown instanceof BatonError) throw thrown
       const error = done.signal.reason ?? thrown
-      const why = reasonOf(error)
-      throw this.#unreachable(why, error, why === tookTooLong().message ? SILENT_STREAM : undefined)
+      throw this.#unreachable(reasonOf(error), error, error instanceof TookTooLong ? SILENT_STREAM : undefined)
     } finally {
       cancelDeadline()
       await connection.destroy()
@@ -252,7 +251,7 @@ export class Endpoint {
     const { method, path, body, contentType, signal, onRepeat, onTrouble } = request
     const ended = new AbortController()
     const cancelDeadline = after(Math.min(withinMs, this.#attemptMs), () =>
-      ended.abort(withinMs < this.#attemptMs ? timeIsOver() : tookTooLong()),
+      ended.abort(withinMs < this.#attemptMs ? timeIsOver() : new TookTooLong()),
     )
     const listener = signal && addAbortListener(signal, () => ended.abort(signal.reason))
     try {
@@ -324,7 +323,7 @@ export function isCutShort(error: unknown): boolean {
 
 /** @internal Whether a stream has failed because its node sent nothing in time. */
 export function fellSilent({ cause }: BatonError): boolean {
-  return cause instanceof Error && cause.message === tookTooLong().message
+  return cause instanceof TookTooLong
 }
 
 /** Whether the request of this failure has certainly not left this host. */
@@ -339,8 +338,8 @@ function timeIsOver(): DOMException {
 }
 
 /** The node has had its whole time. */
-function tookTooLong(): Error {
-  return new Error('it took too long')
+class TookTooLong extends Error {
+  override readonly message = 'it took too long'
 }
 
 /** Node runs timers before it reads from sockets, so an answer that came while this process was busy is read first. @returns cancels it */

@@ -4,6 +4,7 @@ import type { RunningNode } from '../../daemon/run-node.ts'
 import { memoryBudget } from '../../platform/memory-budget.ts'
 import { limitHeapGrowth } from '../../platform/program/heap-growth.ts'
 import { smallerHeapOptions } from '../../platform/program/heap-options.ts'
+import { keepCodeReady } from '../../platform/program/ready-code.ts'
 import type { NodeConfig } from '../../setup/config/types.ts'
 import { runService } from '../service.ts'
 import { aborted } from '../stop-signal.ts'
@@ -52,6 +53,7 @@ function provisionalConfig(file: string, error: Error): NodeConfig {
 /** A node that ends by itself has set `process.exitCode`. */
 async function serve(node: RunningNode, stopped: AbortSignal, log: Log, stopWaitMs: number): Promise<void> {
   limitHeapGrowth()
+  void keepCodeReady()
   await Promise.race([aborted(stopped), node.ended])
   if (!stopped.aborted) return
   if (stopWaitMs > 0 && node.revoked() === null) await Promise.race([node.awaitTurn(stopWaitMs), node.ended])
