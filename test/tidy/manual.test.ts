@@ -20,6 +20,11 @@ test('the README has at most 650 words', () => {
   expect(wordsOf(page('README.md').text)).toBeLessThanOrEqual(650)
 })
 
+test('the guides have at most 43,000 words: exceptions belong in the reference', () => {
+  const [guides] = index.text.split(/^## Reference$/m)
+  expect(wordsIn(guides!)).toBeLessThanOrEqual(43_000)
+})
+
 test.each([
   ['Guard a validator', 5_000],
   ['Run a network', 9_000],
