@@ -2,7 +2,7 @@
 
 import type { Remedy, Step } from '../formats/remedy.ts'
 import { type AlertFix, alertRow } from './alerts.ts'
-import { isRetired } from './cluster-problems.ts'
+import { nodesOf } from './cluster-problems.ts'
 import type { ClusterFacts } from './overview.ts'
 import { act, decide, rebuild, remedy, settle } from './steps.ts'
 
@@ -15,9 +15,7 @@ export function remedyOfAlert(code: string, node: string, cluster: ClusterFacts)
       case 'wait':
         return [settle([cluster])]
       case 'rebuild':
-        return cluster.nodes.filter((one) => !isRetired(one)).length > 1
-          ? rebuild(node)
-          : [decide('nodes.md#rebuild-a-node', [node])]
+        return nodesOf([cluster]).length > 1 ? rebuild(node) : [decide('nodes.md#rebuild-a-node', [node])]
       case 'decide':
         return [decide('alerts.md', [node])]
       case 'fix-setting':

@@ -51,6 +51,11 @@ export function isRetired({ up, bar, obstacles }: NodeFacts): boolean {
   return !up && (bar?.evicted === true || obstacles.includes('revoked'))
 }
 
+/** Without the retired nodes. */
+export function nodesOf(clusters: readonly ClusterFacts[]): readonly NodeFacts[] {
+  return clusters.flatMap(({ nodes }) => nodes).filter((node) => !isRetired(node))
+}
+
 /** A node that hangs shows that its host and its site are up. */
 export function hasProcess({ up, silence }: NodeFacts): boolean {
   return up || silence === 'hangs'
@@ -90,10 +95,10 @@ function ofEngine(facts: ClusterFacts): readonly Finding[] {
   return code === null ? [] : [problem(code, facts.cluster, facts.cluster, { detail: voting.why })]
 }
 
-function ofMember({ cluster, nodes: all }: ClusterFacts): readonly Finding[] {
-  const nodes = all.filter((node) => !isRetired(node))
+function ofMember(facts: ClusterFacts): readonly Finding[] {
+  const nodes = nodesOf([facts])
   if (nodes.length === 0 || nodes.some(hasProcess)) return []
-  return [problem('member-down', cluster, cluster, unheardOf(nodes))]
+  return [problem('member-down', facts.cluster, facts.cluster, unheardOf(nodes))]
 }
 
 /** What keeps a standby from taking over, or a master from going on alone. The quickest to fix comes first. */

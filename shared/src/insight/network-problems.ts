@@ -3,7 +3,7 @@
 import type { NodeId } from '../base/ids.ts'
 import { quorum } from '../base/quorum.ts'
 import type { ClusterOutcome } from './cluster-outcome.ts'
-import { hasProcess, hasRunningMaster, isRetired, unheardOf } from './cluster-problems.ts'
+import { hasProcess, hasRunningMaster, nodesOf, unheardOf } from './cluster-problems.ts'
 import { controlPlaneSiteOf } from './control-plane-site.ts'
 import {
   type ClusterFacts,
@@ -42,7 +42,7 @@ export function hasWholeView({ clusters, split, isSplitTold }: Overview): boolea
 
 function ofUnheard(overview: Overview, broken: boolean): readonly Finding[] {
   const { network, clusters, controlPlaneUp } = overview
-  const all = clusters.flatMap(({ nodes }) => nodes).filter((node) => !isRetired(node))
+  const all = nodesOf(clusters)
   const [up, down] = [all.filter(hasProcess), all.filter((node) => !hasProcess(node))]
   // A cluster of which nothing is known may have a running node at any site.
   if (down.length === 0 || clusters.some(({ source }) => source === 'nobody')) return []

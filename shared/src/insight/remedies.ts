@@ -4,7 +4,7 @@ import { CONFIRM_SIGNER } from '../core/mastership/registry/operators/explain-wa
 import type { Remedy, Step } from '../formats/remedy.ts'
 import { remedyOfAlert } from './alert-remedies.ts'
 import { type ClusterOutcome, withoutMaster } from './cluster-outcome.ts'
-import { isRetired } from './cluster-problems.ts'
+import { isRetired, nodesOf } from './cluster-problems.ts'
 import { type ClusterFacts, hasAlert, type NodeFacts, type Overview } from './overview.ts'
 import type { Finding, Problem } from './problem.ts'
 import { act, decide, operate, rebuild, remedy, revive, runOn, settle } from './steps.ts'
@@ -218,10 +218,6 @@ function reachControlPlane({ controlPlaneUp }: Overview, nodes: readonly NodeFac
   const setting = cutOff.length === 0 ? [] : [act('fix-setting', cutOff, 'authority.url'), act('restart', cutOff)]
   const network = act('fix-network', cutOff)
   return controlPlaneUp ? remedy([network], setting) : remedy([act('start-control-plane', [])], [network, ...setting])
-}
-
-function nodesOf(clusters: readonly ClusterFacts[]): readonly NodeFacts[] {
-  return clusters.flatMap(({ nodes }) => nodes).filter((node) => !isRetired(node))
 }
 
 function names(nodes: readonly NodeFacts[]) {
