@@ -11,7 +11,7 @@ import { readManifest } from './manifest.ts'
 const AFTER_OWNER = /^-\d{8}T\d{6}\.\d{3}Z(\.partial-\w+)?$/
 
 /**
- * Deletes older backups only after `take` has succeeded, and none that reaches further: the node may have lost its chain since.
+ * Deletes older backups only after `take` has succeeded, and none that may reach further: the node may have lost its chain since.
  * @param owner begins the names of the series
  * @throws BatonError DATA_FOLDER_IN_USE, STORAGE_FAILED; what `take` throws
  */
@@ -39,7 +39,7 @@ export async function addToSeries<Taken>(
     const earlier = found.filter(({ isWhole }) => isWhole).map(({ path }) => path)
     const deleted = earlier
       .slice(0, Math.max(0, earlier.length + 1 - keep))
-      .filter((path) => heightOf(path) <= heightOf(out))
+      .filter((path) => (heightOf(path) ?? Number.POSITIVE_INFINITY) <= (heightOf(out) ?? 0))
     for (const path of deleted) {
       // What has the name of a backup is whole, also after a crash.
       renameSync(path, `${path}${PARTIAL}old`)
@@ -51,10 +51,11 @@ export async function addToSeries<Taken>(
   }
 }
 
-function heightOf(backup: string): number {
+/** Null: the manifest is missing or unreadable, or a node has run on the folder. */
+function heightOf(backup: string): number | null {
   try {
-    return readManifest(backup)?.height ?? 0
+    return readManifest(backup)?.height ?? null
   } catch {
-    return 0
+    return null
   }
 }
