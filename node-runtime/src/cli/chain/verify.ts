@@ -25,6 +25,10 @@ export async function verify(path: string, options: VerifyOptions): Promise<void
     if (options.at !== undefined) process.stderr.write('warning: --at has no effect without a folder\n')
   }
   const kind = KINDS.find(({ fits }) => fits(given))
+  if (kind === ARCHIVE && options.execute === true) {
+    const instead = 'To execute its blocks, run `baton verify BACKUP --execute --archive ARCHIVE`'
+    process.stderr.write(`warning: --execute has no effect on an archive. ${instead}\n`)
+  }
   if (kind !== undefined) return kind.verify(given, options)
   throw new BatonError('BAD_REQUEST', `${path} is nothing that can be verified, or its beginning is damaged`, {
     remedy: `give ${KINDS.map(({ name }) => name).join(', or ')}`,
