@@ -48,6 +48,8 @@ export interface NodeFacts {
   readonly unheardMs?: number
   /** The nodes with which it has a link. Null: it misses none with a master or with its sync set. Absent: it does not tell now. */
   readonly links?: readonly NodeId[] | null
+  /** It has just started, so a missing link is no sign of a cut. Only the node itself says this. */
+  readonly isLinking?: boolean
   readonly apiAddress: string | null
   readonly height: number | null
   /** Blocks behind the highest node of its cluster. */
@@ -226,8 +228,9 @@ export function knowsRegistry({ source }: ClusterFacts): boolean {
   return source === 'control-plane' || source === 'member'
 }
 
-/** False only if one of the two says so. */
+/** False only if one of the two says so, and both have had the time to open their link. */
 export function reachEachOther(a: NodeFacts, b: NodeFacts): boolean {
+  if (a.isLinking || b.isLinking) return true
   return areLinked({ node: a.node, links: a.links ?? null }, { node: b.node, links: b.links ?? null })
 }
 

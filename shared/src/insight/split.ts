@@ -44,7 +44,7 @@ export function mastersApart(overview: Overview): MastersApart {
 
 /** The sites that have no link with another site. Only nodes count that tell their links now: a site that is silent is lost, not parted. */
 function partedSites(running: readonly NodeFacts[]): readonly SiteId[] {
-  const telling = running.filter(({ links }) => links !== undefined)
+  const telling = running.filter(({ links, isLinking }) => links !== undefined && !isLinking)
   const sites = [...Map.groupBy(telling, ({ site }) => site).values()]
   const isParted = (here: readonly NodeFacts[]) =>
     sites.some((there) => !here.some((a) => there.some((b) => reachEachOther(a, b))))

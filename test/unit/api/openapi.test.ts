@@ -16,7 +16,7 @@ interface Operation {
 }
 let document: { readonly paths: Record<string, Record<string, Operation>>; readonly components: object }
 
-const { api, SAMPLES } = await realNode()
+const { api, service, SAMPLES } = await realNode()
 const ajv = new Ajv2020({ strict: false, validateFormats: false })
 const urlOf = (path: string) => `http://127.0.0.1:${api.address.port}${path}`
 
@@ -112,4 +112,9 @@ test('[API18, API12] the document says which credentials a route needs', () => {
   expect(operationOf('GET', '/health').security).toEqual([])
   expect(operationOf('GET', '/v1/blocks/stream').security).toEqual([{}, { client: [] }])
   expect(operationOf('POST', '/v1/networks/n/clusters/c/acts/pause').security).toEqual([{ operator: [] }])
+})
+
+test('uptimeMs includes the time in which the process has read its configuration', () => {
+  const ageMs = Math.floor(process.uptime() * 1_000)
+  expect(service.status().uptimeMs).toBeGreaterThanOrEqual(ageMs)
 })

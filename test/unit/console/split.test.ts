@@ -188,3 +188,13 @@ describe('the side that ran the chain alone', () => {
     expect(splitOf(silentAtX(({ node }) => (/c[12]-n2/.test(node) ? { up: false } : {})))).toBeNull()
   })
 })
+
+test('[DG2] nodes that have just started are no split, also if the control plane says so, and hide none', () => {
+  const started = withNodes(CHOSEN, ({ site }) => ({ isLinking: site === 'y' }))
+  expect(problemsIn(started)).toEqual([])
+  const split = splitOf(CHOSEN)
+  const merged = (overview: Overview) => mergeOverviews([{ ...overview, node: 'c1-n2' as never, split }]).split
+  expect(merged(started)).toBeNull()
+  const one = withNodes(CHOSEN, ({ node }) => ({ isLinking: node === 'c1-n2' }))
+  expect([splitOf(one)?.sites, merged(one)]).toEqual([['x', 'y'], split])
+})

@@ -24,7 +24,7 @@ import { hasAsideSince } from '../store/set-aside.ts'
 import type { ServiceSources } from './service-sources.ts'
 import { waitOf } from './wait.ts'
 
-export function nodeOverview(host: Node, sources: ServiceSources): Overview {
+export function nodeOverview(host: Node, sources: ServiceSources, isLinking: boolean): Overview {
   const { config, readStatus } = host
   const state = host.state()
   const { view } = state.election
@@ -43,7 +43,7 @@ export function nodeOverview(host: Node, sources: ServiceSources): Overview {
   const waits = waitOf(state, host.clock.now()) ?? undefined
   const withLinks = (facts: NodeFacts): NodeFacts =>
     facts.node === config.node
-      ? { ...facts, links, waits, otherResults, ...(isRebuilt && { isRebuilt }) }
+      ? { ...facts, links, waits, otherResults, ...(isRebuilt && { isRebuilt }), ...(isLinking && { isLinking }) }
       : { ...facts, up: facts.up || beyond.includes(facts.node) }
   const clusters = presentIn(newestSet(host.notices.trust.members)).map((listed): ClusterFacts => {
     const known = { ...unknownCluster(listed), ...policyFacts(policyOf(host.notices.trust, listed)) }

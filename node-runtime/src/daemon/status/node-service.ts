@@ -34,6 +34,9 @@ import { nodeOverview } from './node-overview.ts'
 import { whyNotReady } from './readiness.ts'
 import type { ServiceSources } from './service-sources.ts'
 
+/** A node that has started has opened its links by then. */
+const LINKING_MS = 5_000
+
 export function nodeService(host: Node, sources: ServiceSources): NodeService {
   const { state, store, applications, config, clock, notices, links } = host
   const { membership, greetings, operators, availability, repair } = sources
@@ -105,7 +108,8 @@ export function nodeService(host: Node, sources: ServiceSources): NodeService {
       ...listsAt(election.view ?? {}, clock.wallNow()),
       stalled: isStalled(),
       resync: state().log.resync,
-      uptimeMs: Math.round(clock.now() - startedAt),
+      // `roll --since` concludes from this which configuration the node has read, so the time to load counts.
+      uptimeMs: Math.round(process.uptime() * 1_000),
       residentBytes: process.memoryUsage.rss(),
       ...host.featureStatus(),
     } as NodeStatus
@@ -148,7 +152,7 @@ export function nodeService(host: Node, sources: ServiceSources): NodeService {
       }
     },
     status,
-    overview: () => nodeOverview(host, sources),
+    overview: () => nodeOverview(host, sources, clock.now() - startedAt < LINKING_MS),
     availability: (period) => availability.view(period),
     votesAt: (height) => availability.runAt(height),
     genesis: () => config.genesis,

@@ -5,6 +5,7 @@ import { listOf } from '@baton/shared/base/json-text'
 import { LIMITS } from '@baton/shared/base/limits'
 import type { ChainFacts, ClusterFacts, NodeFacts, Overview } from '@baton/shared/insight/overview'
 import { splitOf } from '@baton/shared/insight/split'
+import type { Split } from '@baton/shared/wire/split'
 import { z } from 'zod'
 import { chainOf } from '../../status/network-lines.ts'
 
@@ -42,6 +43,7 @@ export function mergeOverviews(seen: readonly Overview[]): Overview {
         site: own.site ?? facts.site,
         up: true,
         ...(own.links === undefined ? {} : { links: own.links }),
+        ...(own.isLinking && { isLinking: true }),
         height: own.height ?? facts.height,
         lag: own.lag ?? facts.lag,
         obstacles,
@@ -74,9 +76,17 @@ export function mergeOverviews(seen: readonly Overview[]): Overview {
     preferredSite,
   }
   // Nodes alone may see only their side of a cut.
-  const told = first.node === null ? undefined : seen.find(({ split }) => split)?.split
+  const told =
+    first.node === null ? undefined : seen.find(({ split }) => split && !isDueToStart(split, clusters))?.split
   const isSplitTold = seen.some((one) => one.isSplitTold === true)
   return { ...merged, ...mergeDialers(seen), split: told ?? splitOf(merged), isSplitTold }
+}
+
+/** The control plane takes a site for cut off also if all its running nodes have just started. */
+function isDueToStart({ sites }: Split, clusters: readonly ClusterFacts[]): boolean {
+  const running = clusters.flatMap(({ nodes }) => nodes).filter(({ up }) => up)
+  const bySite = Map.groupBy(running, ({ site }) => site)
+  return sites.some((site) => bySite.get(site)?.every(({ isLinking }) => isLinking))
 }
 
 /** Whether the chain stands is judged as `baton status` does it. */
