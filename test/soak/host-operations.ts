@@ -10,8 +10,8 @@ import { Violation } from './violation.ts'
 import { CONTROL_PLANE, CommandFailed, type World } from './world.ts'
 
 export const CONFIG = ['--config', 'baton.toml']
-/** A node counts its uptime from when it has loaded. */
-const LOAD_MS_MAX = 10_000
+/** The launcher starts Node once more, and the uptime counts from then. */
+const LAUNCH_MS_MAX = 5_000
 const EFFECT_MS_MAX = 30_000
 /** The clients make about four blocks in a second. */
 const VOTE_AHEAD = 50
@@ -29,10 +29,10 @@ export const HOST_OPERATIONS: Readonly<Record<string, OperationKind>> = {
   switchover: { targets: ['cluster'], stages: switchover },
   retention: {
     targets: ['cluster'],
-    variants: ['10s', '10s', '40s', 'off'],
+    variants: ['10s', 'everywhere', '40s', 'off'],
     only: 'ledger',
     lasts: true,
-    stages: (scene) => reconfigure(scene, { 'history.keep': scene.variant === 'off' ? undefined : scene.variant }),
+    stages: retention,
   },
   archive: {
     targets: ['cluster'],
@@ -169,7 +169,7 @@ function roll({ world, cluster, wait }: Scene, more: readonly string[] = [], bef
       rmSync(join(asks, host.name))
     }
     await rolling
-    const missed = world.hostsOf(cluster).find(({ startedAt }) => startedAt < began - LOAD_MS_MAX)
+    const missed = world.hostsOf(cluster).find(({ startedAt }) => startedAt < began - LAUNCH_MS_MAX)
     if (missed) throw new Violation('command', `the roll is done, and has not restarted ${missed.name}`)
   }
 }
@@ -178,6 +178,15 @@ function reconfigure(scene: Scene, settings: Host['settings']): readonly Stage[]
   scene.world.hasHadRetention ||= settings['history.keep'] !== undefined
   for (const host of scene.hosts) host.configure(settings)
   return [roll(scene)]
+}
+
+/** `everywhere`: all founders drop old blocks, so a node with an empty disk must take the state of a peer. */
+function retention(scene: Scene): readonly Stage[] {
+  const { world, variant } = scene
+  if (variant !== 'everywhere') return reconfigure(scene, { 'history.keep': variant === 'off' ? undefined : variant })
+  return world.founders.flatMap((cluster) =>
+    retention({ ...scene, cluster, hosts: world.hostsOf(cluster), variant: '10s' }),
+  )
 }
 
 function switchover({ world, cluster, hosts }: Scene): readonly Stage[] {
