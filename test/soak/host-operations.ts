@@ -230,7 +230,7 @@ function certify(scene: Scene, hasNewKey: boolean): readonly Stage[] {
     if (cluster !== world.layout.arbiter) return
     const change = ['--cluster', cluster, '--reason', 'soak', '--yes', '--out', `${next}.change`]
     await world.must('node', 'replace-key', host.name, ...key, ...change, ...signed())
-    appendFileSync(changes, readFileSync(`${next}.change`))
+    appendFileSync(changes, `${readFileSync(`${next}.change`)}\n`)
   }
   const sign = () =>
     world.must(
