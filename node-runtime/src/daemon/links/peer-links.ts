@@ -134,7 +134,7 @@ class TlsPeerLinks implements TlsLinks {
       isClosedTo: (cluster) => this.#dialing.isClosedTo(cluster),
       onRequest: (node, request) => this.#dialing.requested(node, request),
       hasRoomFor: (certificate) => this.#hasRoomFor(certificate),
-      instance: () => options.instance?.() ?? null,
+      instance: (peer) => this.#dialing.instanceFor(peer),
       earlier: (node, newcomer) => this.#earlier(node, newcomer),
       answer: options.answer,
       onAddress: (node, statement) => options.handler.onAddress?.(node, statement),

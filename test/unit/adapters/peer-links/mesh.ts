@@ -67,7 +67,7 @@ export interface TestNodeOptions {
   readonly strangers?: number
   readonly onFrame?: (from: NodeId, frame: Uint8Array) => void
   readonly revoked?: (certificate: NodeCertificate) => string | null
-  /** ID9: the id of this process; its place is `at ID`. If it is missing, the program does not identify its process. */
+  /** ID9: the id of this process, which a test may change later; its place is `at ID`. If it is missing, the program does not identify its process. */
   readonly instance?: string
   readonly answerMs?: number
   readonly lateMs?: () => number
@@ -83,7 +83,7 @@ export async function startNode(id: string, options: TestNodeOptions = {}): Prom
   const refused: RefusedLink[] = []
   const { instance, answerMs, silentMs, lateMs } = options
   const links = peerLinks({
-    ...(instance === undefined ? {} : { instance: () => ({ id: instance, place: `127.0.0.1 at ${instance}` }) }),
+    ...(instance === undefined ? {} : { instance: () => ({ id: options.instance!, place: `127.0.0.1 at ${instance}` }) }),
     ...(answerMs === undefined ? {} : { answerMs }),
     ...(lateMs === undefined ? {} : { lateMs }),
     ...(silentMs === undefined ? {} : { silentMs }),

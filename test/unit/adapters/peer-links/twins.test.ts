@@ -1,9 +1,12 @@
 import { type ChildProcess, spawn } from 'node:child_process'
+import { once } from 'node:events'
+import { type AddressInfo, connect, createServer, type Socket } from 'node:net'
 import { join } from 'node:path'
 import { createInterface } from 'node:readline'
+import { pipeline } from 'node:stream'
 import { describe, expect, onTestFinished, test } from 'vitest'
 import { untilTrue } from '../../../support/until-true.ts'
-import { type Certified, certify, introduce, NOW, peersOf, startNode, type TestNode } from './mesh.ts'
+import { type Certified, certify, introduce, NOW, peerAt, peersOf, startNode, type TestNode } from './mesh.ts'
 import type { TwinArguments } from './twin-process.ts'
 
 /** Generous, because the start of a process on a busy machine is not what is tested. */
@@ -170,6 +173,23 @@ describe('[ID9] of two processes with one identity', () => {
 })
 
 describe('[ID9, EL2] after a stall', () => {
+  test('a process is not its own twin if a link overtakes its question from before the stall', async () => {
+    const ofB = { instance: 'before' }
+    const [a, b] = await Promise.all([startNode('c1-a', { instance: 'a', answerMs: 60_000 }), startNode('c1-b', ofB)])
+    const slowWay = createServer().listen(0, '127.0.0.1')
+    onTestFinished(() => void slowWay.close())
+    await once(slowWay, 'listening')
+    b.links.setPeers(peerAt(a.id, `127.0.0.1:${(slowWay.address() as AddressInfo).port}`))
+    const answers = b.links.askForTwins()
+    const [question] = (await once(slowWay, 'connection')) as [Socket]
+    ofB.instance = 'after'
+    a.links.setPeers(peersOf([b]))
+    await untilTrue('linked', () => a.links.isOpen(b.id))
+    pipeline(question, connect(a.links.port(), '127.0.0.1'), question, () => {})
+    expect(await answers).toMatchObject([{ twin: false }])
+    expect(b.events).toEqual(['+c1-a'])
+  })
+
   test('frames leave, in order, after the other side has confirmed that the link still exists', async () => {
     const [a, b] = await Promise.all(['c1-a', 'c1-b'].map((id) => startNode(id, { instance: id })))
     introduce(a!, b!)

@@ -37,6 +37,8 @@ export class Dialing {
   readonly #routes = new Map<NodeId, Route>()
   readonly #dialers = new Map<NodeId, Dialer>()
   readonly #handedOverAt = new WeakMap<Route, number>()
+  /** The open questions about twins, each with the instance that it names. */
+  readonly #questions = new Set<{ readonly node: NodeId; readonly instance: ProcessInstance | null }>()
   readonly #series = randomBytes(12).toString('base64url')
   #attempts = 0
   #peers: ReadonlyMap<NodeId, PeerAddress> = new Map()
@@ -160,8 +162,15 @@ export class Dialing {
     })
   }
 
+  /** ID9: a stall changes the id. If a link with the new id overtook a question with the old one, the peer would see two processes. */
+  instanceFor(peer: NodeId | undefined): ProcessInstance | null {
+    return [...this.#questions].find(({ node }) => node === peer)?.instance ?? this.#options.instance()
+  }
+
   /** ID9: asks on every way at once. The first answer of the peer itself counts. */
   async ask(node: NodeId, stopped: AbortSignal): Promise<DialResult> {
+    const open = { node, instance: this.instanceFor(node) }
+    this.#questions.add(open)
     const answered = new AbortController()
     const stop = () => answered.abort()
     stopped.addEventListener('abort', stop, { once: true })
@@ -172,6 +181,7 @@ export class Dialing {
       return answer
     })
     const answer = await Promise.any(asked).catch(() => ({ result: 'unreachable' }) as const)
+    this.#questions.delete(open)
     stopped.removeEventListener('abort', stop)
     stop()
     return answer
@@ -180,8 +190,8 @@ export class Dialing {
   async #attempt(node: NodeId, way: Way, signal: AbortSignal, request: () => LinkRequest | null): Promise<DialResult> {
     const [peer, route] = [this.#peers.get(node), this.#routes.get(node)]
     if (peer === undefined || route === undefined) return { result: 'unreachable' }
-    const { protocol, instance, admission } = this.#options
-    const own = { tls: this.#tls, instance: instance(), isDialOnly: this.isClosedTo(peer.cluster) }
+    const { protocol, admission } = this.#options
+    const own = { tls: this.#tls, instance: this.instanceFor(node), isDialOnly: this.isClosedTo(peer.cluster) }
     const onDialOnly = (isDialOnly: boolean) => route.heard(isDialOnly)
     const result = await dial({
       ...own,

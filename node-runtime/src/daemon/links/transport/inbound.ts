@@ -71,7 +71,7 @@ export interface InboundOptions {
   readonly onRequest: (node: NodeId, request: { readonly asks: boolean; readonly isDialOnly: boolean }) => void
   readonly hasRoomFor: (certificate: NodeCertificate) => boolean
   /** Null: nothing is sent about the process (ID9). */
-  readonly instance: () => ProcessInstance | null
+  readonly instance: (peer: NodeId | undefined) => ProcessInstance | null
   /** ID9: whether an earlier process of this node has a link here and answers. Never rejects. */
   readonly earlier: (node: NodeId, newcomer: Newcomer) => Promise<Earlier>
   /** The answer to a plain request of an admitted node; null when there is none. */
@@ -100,7 +100,7 @@ export function inboundLinks(options: InboundOptions): Inbound {
   upgrader.on('headers', (headers, { socket }) => {
     for (const [name, value] of Object.entries(dialOnlyFor(socket as TLSSocket))) headers.push(`${name}: ${value}`)
     headers.push(`${PROTOCOL_HEADER}: ${formatRange(protocol)}`, `${TRIAL_HEADER}: ${TRIAL}`)
-    const own = instance()
+    const own = instance(pending.get(socket as TLSSocket)?.node)
     if (own !== null) headers.push(`${INSTANCE_HEADER}: ${formatInstance(own)}`)
   })
   const upgrades = http.createServer((request, response) => {
