@@ -101,7 +101,7 @@ groups:
         expr: max by (instance) (baton_alert{job="baton",code="recovery-fallback"}) == 1
         labels: { severity: warn }
         annotations:
-          summary: "{{ $labels.instance }} has ended a recovery without some logs, because the chain stood still: with an old disk it may contradict a vote"
+          summary: "{{ $labels.instance }} has ended a recovery without some logs, because the chain had stalled: with an old disk it may contradict a vote"
           remedy: "check whether a disk of its cluster was put back to a snapshot or backup. If one was, tell the other members"
       - alert: BatonNeedsEveryNode
         expr: max by (instance) (last_over_time(baton_alert{job="baton",code="needs-every-node"}[5m])) == 1
@@ -350,7 +350,7 @@ groups:
         expr: max(baton:page_due{cause="BatonRedundancyLost"}) <= time() unless on () (scalar(baton:page_due{cause="BatonRedundancyLost"}) - last_over_time(baton:page_due{cause!~"BatonRedundancyLost|BatonDeadlineNear"}[2m]) > 0 < 292)
         labels: { severity: page }
         annotations:
-          summary: "a node is not well, so the next fault may cost a vote"
+          summary: "a node is unhealthy, so the next fault may cost a vote"
           remedy: "run baton status, and follow its line To do. The alerts with the severity warn name the nodes"
       - alert: BatonDeadlineNear
         expr: max(baton:page_due{cause="BatonDeadlineNear"}) <= time() unless on () (scalar(baton:page_due{cause="BatonDeadlineNear"}) - last_over_time(baton:page_due{cause!~"BatonDeadlineNear|BatonRedundancyLost"}[2m]) > 0 < 294)

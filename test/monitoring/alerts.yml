@@ -131,7 +131,7 @@ tests:
         exp_alerts:
           - exp_labels: { severity: warn, instance: "c1-n1:7101" }
             exp_annotations:
-              summary: "c1-n1:7101 has ended a recovery without some logs, because the chain stood still: with an old disk it may contradict a vote"
+              summary: "c1-n1:7101 has ended a recovery without some logs, because the chain had stalled: with an old disk it may contradict a vote"
               remedy: "check whether a disk of its cluster was put back to a snapshot or backup. If one was, tell the other members"
 
   - name: a restart with a short recovery alerts nobody, and a master that needs every node only warns

@@ -75,7 +75,7 @@ export const CAUSES: readonly Cause[] = [
   },
   {
     name: REST,
-    summary: 'a node is not well, so the next fault may cost a vote',
+    summary: 'a node is unhealthy, so the next fault may cost a vote',
     rules: 'CannotFailOver|OrderWaits',
     seconds: 112,
   },

@@ -72,7 +72,7 @@ function ofNode(error: BatonError, stale: Stale | null): BatonError {
   if (error.message.includes(MAY_BE_EXECUTED)) return new BatonError('NOT_HERE', error.message, { cause: error })
   // What is final in an earlier state stays so, but another chain proves nothing.
   const isSure = stale === null || (stale !== 'other-chain' && isFinal(error))
-  return isSure ? error : unknown(error, `the node cannot know the present state (${stale})`)
+  return isSure ? error : unknown(error, `the node's state may be stale (${stale})`)
 }
 
 function unknown(refusal: BatonError, why: string): BatonError {

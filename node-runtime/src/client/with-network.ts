@@ -31,7 +31,7 @@ export function staleWarning(): NonNullable<BatonClientOptions['onStale']> {
   return ({ url, stale }) => {
     if (hasWarned) return
     hasWarned = true
-    const why = Object.hasOwn(STALE_TEXTS, stale) ? STALE_TEXTS[stale] : `cannot know the present state (${stale})`
+    const why = Object.hasOwn(STALE_TEXTS, stale) ? STALE_TEXTS[stale] : `may have a stale state (${stale})`
     const warning = `the answer may be old: ${url} ${why}`
     process.stderr.write(
       `${process.argv.includes('--json') ? JSON.stringify({ warning, stale }) : `warning: ${warning}`}\n`,

@@ -445,9 +445,9 @@ const TABLE = {
     remedy: 'The message says why, and what to do.',
   },
   'snapshot-stuck': {
-    ...stuck('the state of a peer cannot be taken, so this node executes all blocks that it lacks'),
+    ...stuck('the state of a peer cannot be copied, so this node executes all blocks that it lacks'),
     fix: ['fix-network', 'decide'],
-    meaning: 'The state of a peer cannot be taken. Meanwhile the node executes the blocks that it lacks.',
+    meaning: 'The state of a peer cannot be copied. Meanwhile the node executes the blocks that it lacks.',
     remedy: 'The message says why. Check the links and the disk.',
   },
   'catch-up-stuck': {
@@ -481,7 +481,7 @@ const TABLE = {
     remedy: 'The message says why. [Renew it by hand](keys.md#renew-a-certificate) before it expires.',
   },
   'reload-stuck': {
-    ...stuck('a file under [api] cannot be taken, so its old content stays in use'),
+    ...stuck('a file under [api] cannot be loaded, so its old content stays in use'),
     fix: ['fix-files'],
     meaning:
       'A changed certificate, key or list under `[api]` [is refused](host.md#files-that-are-read-again). The old content stays in use, also a token that should have ended.',

@@ -18,7 +18,7 @@ function waitAt(state: object, options: { to?: string } = {}): Promise<void> {
 test('[CLI30] a switch that has not happened in time is an error', async () => {
   await expect(waitAt(BEFORE)).rejects.toMatchObject({
     code: 'NOT_ELECTABLE',
-    remedy: expect.stringContaining('the request stands'),
+    remedy: expect.stringContaining('the request stays in force'),
   })
 })
 

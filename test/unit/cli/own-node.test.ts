@@ -34,7 +34,7 @@ test('a host says why its own node is silent: a taken port, an expired certifica
   writeStopReason(folder, { at: 0 as UnixMs, code: 'IDENTITY_IN_USE', why: 'another process runs on host 2' })
   const said = whySilent(own!, certificate.expiresAt).join()
   expect(said).toContain('its certificate expired')
-  if (process.platform === 'linux') expect(said).toContain(`port ${port} is taken by process ${process.pid}: `)
+  if (process.platform === 'linux') expect(said).toContain(`port ${port} is in use by process ${process.pid}: `)
   expect(said).toContain('IDENTITY_IN_USE: another process runs on host 2')
 })
 

@@ -44,7 +44,7 @@ describe('[CLI10] a node that cannot start', () => {
       other.close()
     }
     expect(await startWhenFree(start, patience(freed))).toBe(NODE)
-    expect(said[0]).toContain(`127.0.0.1:${port}: the port is taken`)
+    expect(said[0]).toContain(`127.0.0.1:${port}: the port is in use`)
     if (process.platform === 'linux') expect(said[0]).toContain(`(process ${process.pid}: `)
   })
 

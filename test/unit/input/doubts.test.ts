@@ -116,7 +116,7 @@ describe('the names of the columns', () => {
     ['No;Main\nPeriod;March\nNo;Amount\nA-1;5\n', 'lines 1 and 3 both look like the names'],
     ['No;DE00 0000;\n\nDate;Konto;Amount\n01.03.2026;A-1;5\n', 'line 1 looks like a title, and line 3 like the names'],
     ['No;Amount\n号码;金额\nA-1;5\n', 'line 2 looks like a second row of names'],
-    [`02.03.2026;A-2;7\n${TABLE}`, 'line 1 looks like a row, but stands above the names'],
+    [`02.03.2026;A-2;7\n${TABLE}`, 'line 1 looks like a row, but is above the names'],
   ])('[CLI14] are not guessed in %j', async (text, why) => {
     await expect(read(text)).rejects.toThrow(why)
   })

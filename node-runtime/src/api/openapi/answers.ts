@@ -147,7 +147,7 @@ const queryAnswer = z.object({
   proof: z.object({ ...entry, result: parts }).nullable(),
   reads: z.object({ result: parts, entries: z.array(z.object(entry)) }).optional(),
   unproven: text.optional().describe('Why the proofs are left out: they need a `proofVersion`, and none was named.'),
-  stale: text.optional().describe('Why the node cannot know whether this is the present state. Missing: it can.'),
+  stale: text.optional().describe('Why this state may be stale. Missing if the node is current.'),
 })
 
 const tally = named(

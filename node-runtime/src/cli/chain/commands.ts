@@ -135,7 +135,7 @@ function addAccount(program: Command) {
     'approve that balances and records of a frozen key move to its successor; each moves with its last approval',
     'print one JSON object for each balance and record',
   )
-    .requiredOption('--to <account>', 'the successor, as the client has told you')
+    .requiredOption('--to <account>', 'the successor, as the client has named it')
     .option('--key <file>', 'private key that the assets or records name, or of an agent of a member that they name')
     .option('--asset <name>', 'only this asset; can be repeated (default: all that the account holds)', collect)
     .option('--record <key>', 'only this record; can be repeated', collect)

@@ -23,7 +23,7 @@ export async function awaitSwitch(
     const text = 'no node can take over yet: the master continues until one can'
     if (json === true) printJson({ switched: false, why: text })
     throw new BatonError('NOT_ELECTABLE', text, {
-      remedy: `the request stands, and need not be repeated. To see what is missing, run: baton explain ${cluster}`,
+      remedy: `the request stays in force, and need not be repeated. To see what is missing, run: baton explain ${cluster}`,
     })
   }
   const seconds = ((performance.now() - began) / 1_000).toFixed(1)

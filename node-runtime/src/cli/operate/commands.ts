@@ -74,7 +74,7 @@ function addRoll(program: Command) {
     .addOption(inPods('--context <name>', 'Kubernetes: context of kubectl (default: the current one)'))
     .addOption(inPods('--image <image>', 'Kubernetes: new image; nodes that run it are left alone'))
     .option('--since <time>', 'leave nodes alone that have started after this time, to go on with an earlier run')
-    .option('--first <node>', 'begin with this node, which is down or not well')
+    .option('--first <node>', 'begin with this node, which is down or unhealthy')
     .option('--without <nodes>', 'nodes that are gone, separated by commas', list)
     .addOption(period('--hold <span>', 'how long all nodes must be well after each restart', '5s'))
     .addOption(period('--wait <span>', 'give up when one step takes longer', '10m'))

@@ -101,7 +101,7 @@ async function takeOver(
     })
   const granted = await until(GRANT_WITHIN_MS, ({ epoch }) => epoch > before.epoch)
   if (granted === null) {
-    throw new BatonError('NOT_ELECTABLE', `no node of ${cluster} has taken over, but the permission stands`, {
+    throw new BatonError('NOT_ELECTABLE', `no node of ${cluster} has taken over, but the permission stays in force`, {
       remedy: `see what is missing with \`baton explain ${cluster}\`, then repeat the command`,
     })
   }

@@ -63,7 +63,7 @@ type CometbftOptions = Omit<Options['cometbft']['release'], 'signState'>
 
 const BEFORE_FIRST_VOTE: SignPlace = { height: 0, round: 0, step: 'precommit' }
 const WITHOUT_VOTE =
-  'The other validators must decide the next block alone, and that cannot be taken back. If they are too few, use --signed-up-to instead.'
+  'The other validators must decide the next block alone, and that cannot be undone. If they are too few, use --signed-up-to instead.'
 
 /**
  * @param named the folder of the CometBFT node that has signed so far

@@ -249,7 +249,7 @@ function addCometbft(program: Command) {
       collect,
     )
     .option('--out <folder>', 'new folder to write (default: the name of the node)')
-    .option('--force', 'also if the node still runs, as on a host that an attacker has taken')
+    .option('--force', 'also if the node still runs, as on a compromised host')
     .option('--yes', 'do not ask for confirmation')
     .option('--json', 'print one JSON object')
   replaceHost.action(lazy(async () => (await import('./cometbft-replace-host.ts')).replaceHost))

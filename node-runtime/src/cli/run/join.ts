@@ -22,7 +22,7 @@ export async function join(argument: string | undefined, options: Options['join'
     `${node} has joined ${cluster} at site ${site}. Its certificate renews automatically; it ends ${isoDate(expiresAt)}.`,
   )
   if (engine === undefined)
-    print(`No node of ${cluster} has told whether it has an engine. If it has, copy [engine] from its baton.toml.`)
+    print(`No node of ${cluster} has reported whether it has an engine. If it has, copy [engine] from its baton.toml.`)
   if (engine) {
     print(
       `${cluster} has an engine, whose settings are under [engine] in ${config}. Paths there begin at that folder. First:`,

@@ -364,7 +364,7 @@ function describeElection(event: ElectionEvent): Line {
         'warn',
         'own-stall',
         { ms: event.ms },
-        `this process stood still for ${event.ms} ms: check the load, the disk and the memory of this host`,
+        `this process stalled for ${event.ms} ms: check the load, the disk and the memory of this host`,
       )
     case 'noSuccessor':
       return line('warn', 'no-successor', { why: event.why }, `no node can take over: ${event.why}`)

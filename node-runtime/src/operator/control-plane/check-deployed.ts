@@ -70,7 +70,7 @@ function keyFinding({ authorityKey }: Health, { authorityKeys }: Genesis): Findi
 }
 
 function clockFinding({ now }: Health, here: number): Finding {
-  if (now === undefined) return { what: 'clock', ok: true, detail: 'not told' }
+  if (now === undefined) return { what: 'clock', ok: true, detail: 'not reported' }
   const seconds = Math.round((now - here) / 100) / 10
   const detail = `${Math.abs(seconds)} s ${seconds < 0 ? 'behind' : 'ahead of'} this host`
   if (Math.abs(now - here) <= LIMITS.clockOffMs) return { what: 'clock', ok: true, detail }

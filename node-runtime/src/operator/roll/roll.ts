@@ -86,7 +86,7 @@ export class Roll {
       await this.#restart(first, why === null)
     }
     this.#refuseSilent()
-    await this.#until('the cluster is not well', async () => this.#unwell())
+    await this.#until('the cluster is unhealthy', async () => this.#unwell())
     for (const [node, seen] of this.#seen) {
       if (this.#isDone(node) && node !== first) tell({ step: 'skips', node, version: (seen as Running).version })
     }
@@ -183,7 +183,7 @@ export class Roll {
     this.#processes.set(node, process)
     this.restarted.push(node)
     let wellSince = now()
-    await this.#until(`the cluster is not well after the restart of ${node}`, async () => {
+    await this.#until(`the cluster is unhealthy after the restart of ${node}`, async () => {
       const unwell = this.#unwell()
       if (unwell !== null) wellSince = now()
       return unwell ?? (now() - wellSince < holdMs ? '' : null)

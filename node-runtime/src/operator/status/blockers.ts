@@ -99,7 +99,7 @@ function takenPort(own: OwnNode): Blocker | null {
   const taken = own.listens.flatMap((address) => {
     const port = parseAddress(address)?.port
     const holder = port === undefined ? null : portHolder(port)
-    return holder === null ? [] : `port ${port} is taken by ${holder}`
+    return holder === null ? [] : `port ${port} is in use by ${holder}`
   })
   if (taken.length === 0 || !seesAsNode(own)) return null
   return { why: `${taken.join(', ')}: stop it or change [listen]`, step: act('fix-setting', [own.node], '[listen]') }

@@ -141,7 +141,7 @@ test('[LE20] a page with one changed byte is refused, whichever it is', async ()
           changed[at % changed.length]! ^= by
           return { ...page, page: changed }
         })
-        expect(outcome).toMatch(/cannot be taken/)
+        expect(outcome).toMatch(/cannot be copied/)
       },
     ),
     { numRuns: 20, seed: seedOr(20) },

@@ -150,7 +150,7 @@ export class StateTaker {
       file = new StateFile(folder)
       const entries = await this.#fill(file, peer, head)
       const seconds = Math.round((performance.now() - began) / 1_000)
-      const sentence = `this node has taken the state of height ${height} from ${peer}: ${entries} entries in ${seconds} s`
+      const sentence = `this node has copied the state of height ${height} from ${peer}: ${entries} entries in ${seconds} s`
       log.info({ event: 'state-taken', peer, height, entries, seconds }, sentence)
       file.close()
       file = null
@@ -165,7 +165,7 @@ export class StateTaker {
       const why = messageOf(error)
       this.#sources.failed(peer, why)
       work.note('snapshot', this.#sources.obstacle)
-      log.warn({ event: 'state-refused', peer, why }, `the state of ${peer} cannot be taken: ${why}`)
+      log.warn({ event: 'state-refused', peer, why }, `the state of ${peer} cannot be copied: ${why}`)
       deleteStateFile(folder)
       return false
     } finally {

@@ -21,7 +21,7 @@ function submissionRemedy(code: ErrorCode): string {
 export function submissionError(code: ErrorCode, message: string, height?: number): BatonError {
   return new BatonError(code, message, {
     remedy: message.startsWith('MODULE_LIMIT:')
-      ? 'Check its arguments, and tell whoever maintains the module.'
+      ? 'Check its arguments, and notify whoever maintains the module.'
       : submissionRemedy(code),
     details: height === undefined ? {} : { height },
   })

@@ -121,7 +121,7 @@ export async function checkNoOtherSigner(
     url,
     status.validator,
     known,
-    'start the host that has signed it, if you can. Otherwise name at least that round in --signed-up-to. That cannot be taken back, and a chain that needs the precommit of that round then stalls for good',
+    'start the host that has signed it, if you can. Otherwise name at least that round in --signed-up-to. That cannot be undone, and a chain that needs the precommit of that round then stalls for good',
   )
 }
 

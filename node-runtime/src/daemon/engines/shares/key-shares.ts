@@ -242,7 +242,7 @@ export class KeyShares {
     const keeps = kept === null ? '' : `, so this node keeps ${kept}`
     const isStuck = newest !== undefined && wholeKey.exists() && !this.#mayDeleteWholeKey()
     return [
-      ...[...this.#blamed].map(([node, { why }]) => `${node} may be taken or broken: ${why}`),
+      ...[...this.#blamed].map(([node, { why }]) => `${node} may be compromised or broken: ${why}`),
       ...(without.length > 0
         ? [`${without.join(', ')}: silent, or without ${newest!.split} as the newest share${keeps}`]
         : []),

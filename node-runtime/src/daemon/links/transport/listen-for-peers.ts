@@ -33,7 +33,7 @@ function listenError(error: NodeJS.ErrnoException, { host, port }: Address, { wh
   const address = host.includes(':') ? `[${host}]:${port}` : `${host}:${port}`
   const details = { address, reason: error.code }
   if (error.code === 'EADDRINUSE') {
-    return new BatonError('PORT_TAKEN', `cannot listen ${what} on ${address}: the port is taken`, {
+    return new BatonError('PORT_TAKEN', `cannot listen ${what} on ${address}: the port is in use`, {
       remedy: `stop the process that listens on port ${port}, or set another address under ${setting}`,
       details,
       cause: error,

@@ -119,7 +119,7 @@ function checkNeighbors(header: Header, isNamed: boolean): void {
   const shape = shapeOf(filled(first))
   const above = head.rows.find((row) => row.line < line && shapeOf(filled(row)) === shape)
   if (above !== undefined && shape.includes('9') && shape.replaceAll('a', '').length > 1) {
-    throw unsure(`line ${above.line} looks like a row, but stands above the names of the columns in line ${line}`, line)
+    throw unsure(`line ${above.line} looks like a row, but is above the names of the columns in line ${line}`, line)
   }
 }
 

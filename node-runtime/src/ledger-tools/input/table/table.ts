@@ -241,7 +241,7 @@ export class Table {
   #whyNoDecimals(asset: string | null): string {
     return this.#options.decimalsOf === undefined
       ? 'only a node knows the decimals of its asset: give --url'
-      : `no node has told decimals of the asset ${quoted(asset ?? '')}: check its name, or give "minorUnits" as a number`
+      : `no node has reported the decimals of the asset ${quoted(asset ?? '')}: check its name, or give "minorUnits" as a number`
   }
 }
 

@@ -166,7 +166,7 @@ export class DirectoryLink {
   stuck(): readonly ActiveAlert[] {
     const since = readMeta(this.#sql, FAILING)
     if (since === null || this.#clock.wallNow() - Number(since) < LIMITS.stuckAfterMs) return []
-    const why = `the directory has not taken the grant of ${this.#cluster} since ${isoDate(Number(since))}, so the master table is outdated`
+    const why = `the directory has not accepted the grant of ${this.#cluster} since ${isoDate(Number(since))}, so the master table is outdated`
     return [{ code: 'directory-stuck', why }]
   }
 

@@ -59,7 +59,7 @@ export class Enrolment {
         return failure('TOKEN_EXPIRED', `the join token expired at ${isoDate(token.expiresAt)}`)
       }
       const allowed = Math.min(token.uses, LIMITS.tokenUses)
-      if (uses >= allowed) return failure('TOKEN_USED_UP', `all ${allowed} uses of the join token are taken`)
+      if (uses >= allowed) return failure('TOKEN_USED_UP', `all ${allowed} uses of the join token are spent`)
       if (this.#otherKeyOf(node, key, registry)) {
         return failure('NODE_EXISTS', `the cluster already has a node ${node} with another key`)
       }

@@ -247,7 +247,7 @@ export const en = {
     confirm: 'Do it',
     done: 'Done. It has written:',
     changed: 'The cluster has changed since the dry run, so nothing was done. Run it again.',
-    unsure: 'It may have been done. Look at the events before you repeat it.',
+    unsure: 'It may have been done. Check the events before you repeat it.',
     cancel: 'Cancel',
     close: 'Close',
   },

@@ -212,7 +212,7 @@ public final class BatonClient implements AutoCloseable {
             throw error;
           }
           if (attempt.stale != null && !isFinal(error)) {
-            throw new UnavailableException("STALE", "a node that cannot know the present state refuses it. " + error.getMessage(), error);
+            throw new UnavailableException("STALE", "a node whose state may be stale refuses it. " + error.getMessage(), error);
           }
           throw new RefusedException(error.code(), error.getMessage().substring(error.code().length() + 2), error.details());
         }

@@ -156,7 +156,7 @@ final class Nodes {
   }
 
   private static UnavailableException stale(Node node, Node.Answer answer) {
-    return new UnavailableException("STALE", node.url + " cannot know the present state: " + answer.stale(), (Throwable) null);
+    return new UnavailableException("STALE", node.url + " may have a stale state: " + answer.stale(), (Throwable) null);
   }
 
   /** The requests of a call to one node. */
