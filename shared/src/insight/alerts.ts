@@ -345,8 +345,8 @@ const TABLE = {
     blocksHome: true,
     traits: ['own-problem'],
     fix: ['wait', 'decide'],
-    meaning: 'The master is alone in its sync set.',
-    remedy: 'Start its standby; check the link between them.',
+    meaning: 'The master is alone in its sync set, or its standby has wrong results.',
+    remedy: 'Start its standby; check the link between them. Rebuild a standby with wrong results.',
   },
   'cluster-frozen': {
     health: 'unhealthy',

@@ -60,7 +60,7 @@ export type FromAuthority =
   | { readonly t: 'sessionClosed'; readonly node: NodeId }
   /** The signed master table (NW2). */
   | { readonly t: 'masters'; readonly table: Jws }
-  /** Answer to every `report`: the authority has received it. With `claimAfterMs`, it has also asked the master (RG3). */
+  /** Answer to every `report`: the authority has received it. `claimAfterMs` is above 0 if it has also asked the master (RG3), and missing before 0.5.0. */
   | {
       readonly t: 'heard'
       readonly report: number

@@ -326,7 +326,7 @@ export class Edge {
           kind: 'heardByAuthority',
           report: send.report,
           version: view?.version ?? (0 as never),
-          claimAfterMs: send.claimAfterMs,
+          claimAfterMs: send.claimAfterMs ?? 0,
         })
         return
       case 'broadcast':

@@ -58,6 +58,25 @@ test('[RG3] a repeated suspicion starts the time anew, and a master that answers
   expect(cluster.claim(B, SILENCE)).toMatchObject(ALIVE)
 })
 
+test('[RG3, PV2] after a question that came before the suspicion, the nodes are asked once more, and the time runs on', () => {
+  const cluster = askable()
+  cluster.report(B, { ...SUSPECTS, heardMasterMs: 495 })
+  cluster.now += 5
+  cluster.report(B, { ...NEAR, heardMasterMs: 500 })
+  expect(asked(cluster)).toEqual([A, C])
+  cluster.now += LIMIT_MS - 5
+  cluster.report(B, { ...NEAR, heardMasterMs: 755 })
+  expect(asked(cluster)).toEqual([])
+  expect(cluster.claim(B, SILENCE)).toEqual({ ok: true })
+})
+
+test('[RG3] a distant third node holds up the first claim for a third of masterTtl at most', () => {
+  const cluster = askable()
+  cluster.report(C, { roundTripMs: 300, heardMasterMs: 10 })
+  cluster.report(B, SUSPECTS)
+  expect(cluster.last!.send.at(-1)).toMatchObject({ claimAfterMs: Math.ceil(POLICY.masterTtlMs / 3) })
+})
+
 test.each([A, C])('[RG3] the suspicion of %s, which is no standby, makes the arbiter ask nobody', (node) => {
   const cluster = askable()
   cluster.report(node, SUSPECTS)

@@ -1,5 +1,6 @@
 /** What is wrong with the links and the mastership of a node. One of these problems often explains another, so they are judged together. */
 
+import { holdsOnly } from '@baton/shared/core/node/delivery/told'
 import type { ClusterId, Instant, NodeId, UnixMs } from '@baton/shared/base/ids'
 import { isoDate } from '@baton/shared/base/iso-date'
 import { unheldFor } from '@baton/shared/core/mastership/guard/held'
@@ -119,8 +120,10 @@ function ownReasons(ports: HealthPorts): readonly Reason[] {
   if (order !== undefined && isLeading(state)) {
     say('order-waits', `this master must be replaced (${order.why}), and continues until another node can take over`)
   }
-  if (guard.role.kind === 'leading' && guard.policy.syncReplicas > 0 && guard.role.required.syncSet.length === 1) {
-    say('no-standby', 'this master is alone in its sync set: no node can take over without data loss')
+  if (guard.role.kind === 'leading' && guard.policy.syncReplicas > 0) {
+    const standbys = guard.role.required.syncSet.filter((node) => node !== self)
+    const why = standbys.length === 0 ? 'this master is alone in its sync set' : 'the standby of this master has wrong results'
+    if (standbys.every((node) => holdsOnly(state, node, now))) say('no-standby', `${why}: no node can take over without data loss`)
   }
   if (view !== null && view.frozen !== null) say('cluster-frozen', view.frozen)
   const pause = view?.pause ?? null

@@ -55,7 +55,7 @@ export function onHeardByAuthority(step: CurrentStep, { report, claimAfterMs }: 
     authority: {
       ...authority,
       roundTripMs: NEWEST_WEIGHT * tookMs + (1 - NEWEST_WEIGHT) * (authority.roundTripMs ?? tookMs),
-      shortestMs: Math.min(tookMs, authority.shortestMs ?? tookMs),
+      shortestMs: claimAfterMs === undefined ? null : Math.min(tookMs, authority.shortestMs ?? tookMs),
       answeredAt: answered.sentAt,
       wasStalled: answered.stalled,
       unanswered: authority.unanswered.filter((sent) => sent.report > report),

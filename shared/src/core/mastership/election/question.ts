@@ -11,14 +11,18 @@ import { heardAsMasterAt, readUntil, silentSince } from './detection.ts'
 import { FOLLOWER_REPORT_MS, sendReport } from './reporting.ts'
 import type { ElectionState, Suspicion } from './types.ts'
 
+/** Beside two round trips, a claim waits this long for the answer to the request. */
+const ANSWER_SLACK_MS = 10
+
 /** Called in every step, before the node considers a claim. */
 export function tendQuestion(step: CurrentStep): void {
   const { state, now } = step
-  if (state.authority.roundTripMs === null || state.own === null || state.own.node === state.config.node) return
+  const { roundTripMs, shortestMs } = state.authority
+  if (roundTripMs === null || shortestMs === null || state.own === null || state.own.node === state.config.node) return
   const leftMs = untilQuestionMs(state, now)
   if (leftMs > 0 && leftMs < state.config.heartbeatMs) setTimer(step, 'candidacy', Math.ceil(leftMs) as Ms)
   if (leftMs <= 0 && barToCandidacy(state, 'silence') === null && rank(state, now, 'silence') === 0) {
-    const claimAt = (now + 2 * state.authority.roundTripMs + state.config.heartbeatMs) as Instant
+    const claimAt = (now + 2 * roundTripMs + ANSWER_SLACK_MS) as Instant
     setState(step, { question: { sentAt: now, awaited: state.counters.report, claimAt } })
     sendReport(step, true)
   } else if (isReportOutdated(state, now)) sendReport(step)
@@ -42,10 +46,7 @@ function isReportOutdated(state: ElectionState, now: Instant): boolean {
   return reportedAt - heardAt < state.settings.suspectAfterMs && now - heardAt >= state.settings.suspectAfterMs
 }
 
-/**
- * The answer has left the arbiter with its questions, and the claim needs the way back. Together they take at least the shortest round trip.
- * @param claimAfterMs missing if the arbiter has not asked
- */
+/** The answer has left the arbiter with its questions, and the claim needs the way back. Together they take at least the shortest round trip. */
 export function noteAsked(step: CurrentStep, report: number, claimAfterMs = 0): void {
   const { question, authority, config } = step.state
   if (question?.awaited !== report) return

@@ -79,7 +79,7 @@ export class Outbox {
           t: 'heard',
           report: send.report,
           version: registry.version,
-          claimAfterMs: send.claimAfterMs,
+          claimAfterMs: send.claimAfterMs ?? 0,
         })
         break
       case 'wantReport':

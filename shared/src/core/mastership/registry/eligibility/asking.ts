@@ -43,14 +43,25 @@ export function refuseAndAsk(state: Founded, claim: Request, alive: Refusal, now
 /** Hears a report. If a standby says in it that it suspects the master, a new question begins. */
 export function hearAndAsk(state: Founded, input: ReportInput, context: RegistryContext): RegistryStep {
   const heard = hearReport(state, input, context)
-  if (input.report.suspects !== true || heard.rejected !== undefined) return heard
   const { registry, hearing } = heard.state as Founded
+  const { master, syncSet, policy } = registry
+  const { node, report } = input
+  const followsQuestion = state.hearing.reports.get(node)?.at === hearing.askedAt
+  if ((report.suspects !== true && !followsQuestion) || heard.rejected !== undefined) return heard
   const nodes = askable(registry, hearing)
-  const isStandby = input.node !== registry.master && registry.syncSet.includes(input.node) && nodes.has(input.node)
-  const alive = silenceRefusal(registry, hearing, context.now)
-  if (!isStandby || !nodes.has(registry.master) || alive?.code !== 'MASTER_ALIVE') return heard
-  const others = new Map([...nodes].filter(([node]) => node !== input.node))
-  const claimAfterMs = Math.ceil(Math.min(longestOf(others), alive.retryAfterMs ?? NEVER))
+  const [ofMaster, alive] = [nodes.get(master), silenceRefusal(registry, hearing, context.now)]
+  const isStandby = node !== master && syncSet.includes(node) && nodes.has(node)
+  if (!isStandby || ofMaster === undefined || alive?.code !== 'MASTER_ALIVE') return heard
+  const others = new Map([...nodes].filter(([other]) => other !== node))
+  if (report.suspects !== true) {
+    // The question came before the suspicion, so the others have answered that they hear the master. Nodes before 0.5.0 do not correct that unasked.
+    const hears = (ms?: number | null) => (ms ?? NEVER) < policy.suspectAfterMs
+    const isSuspicion = hears(state.hearing.reports.get(node)?.heardMasterMs) && !hears(report.heardMasterMs)
+    return isSuspicion ? { ...heard, send: [...questionsTo(others), ...heard.send] } : heard
+  }
+  // A distant node usually answers long before its time is over.
+  const waitMs = Math.max(ofMaster.limitMs, Math.min(longestOf(others), policy.masterTtlMs / 3))
+  const claimAfterMs = Math.ceil(Math.min(waitMs, alive.retryAfterMs ?? NEVER))
   const answers = heard.send.map((send) => (send.kind === 'heard' ? { ...send, claimAfterMs } : send))
   const asking = { registry, hearing: { ...hearing, askedAt: context.now } }
   return { ...heard, state: asking, send: [...questionsTo(others), ...answers] }

@@ -15,7 +15,7 @@ export function errorLines({ errors, failures }: ErrorLists, wallClock: number):
         wallClock < retryAt
           ? `It may be master again in ${spanOf(retryAt - wallClock)}`
           : 'It may be master again, on trial'
-      return `${node} failed as master ${spanOf(wallClock - at)} ago: ${why}. ${next}. Once it is mended: baton clear ${node}`
+      return `${node} failed as master ${spanOf(wallClock - at)} ago: ${why}. ${next}. Once it is fixed: baton clear ${node}`
     }),
   ]
 }

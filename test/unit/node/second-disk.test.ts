@@ -1,0 +1,26 @@
+import type { ClusterId, Instant } from '@baton/shared/base/ids'
+import { expect, test } from 'vitest'
+import { reasonsOf } from '../../../node-runtime/src/daemon/status/health.ts'
+import { miscounting } from '../../sim/faults/miscounting.ts'
+import { violations } from '../../support/world/checks.ts'
+import { settledWorld, syncSetOf } from '../../support/world/settled.ts'
+
+test('[RG5, RG9] a node that is barred for wrong results holds the log, is reported as no standby, and does not take over', () => {
+  const world = settledWorld({ clusters: 4, nodes: 2, durability: 'required' })
+  world.moves.measure()
+  world.miscount('c1-n1', miscounting(world.application))
+  for (let second = 0; second < 15; second++) {
+    world.submit('c2-n1', `key-${second}`)
+    world.run(1_000)
+  }
+  expect(world.authorities.get('c1' as ClusterId)!.view()).toMatchObject({ master: 'c1-n2', bars: ['c1-n1'] })
+  expect(syncSetOf(world, 'c1')).toContain('c1-n1')
+  const { state, clock } = world.host('c1-n2')
+  const ports = { state, now: clock.now() as Instant, majority: null, chainAlert: null, revoked: null, authorityConnected: true }
+  const reasons = reasonsOf({ ...ports, patienceMs: 1_000, links: { isHeard: () => true } } as never)
+  expect(reasons.map(({ code }) => code)).toEqual(['no-standby'])
+  world.kill('c1-n2')
+  world.run(5_000)
+  expect(world.masterOf('c1' as ClusterId)).toBeNull()
+  expect(violations(world)).toEqual([])
+})
