@@ -119,7 +119,7 @@ export class FieldReader {
 
   oneOf<Choice extends string>(...choices: readonly Choice[]): Choice {
     const value = this.#next()
-    return choices.find((choice) => choice === value) ?? this.#fail(choices.join(' or '))
+    return choices[choices.indexOf(value as Choice)] ?? this.#fail(choices.join(' or '))
   }
 
   /** A choice, encoded as its position in the list. */
@@ -142,6 +142,7 @@ export class FieldReader {
   list<T>(limit: number, item: (fields: FieldReader) => T): readonly T[] {
     const value = this.#next()
     if (!Array.isArray(value) || value.length > limit) return this.#fail(`a list of up to ${limit}`)
+    if (value.length === 0) return []
     return FieldReader.read(value, (fields) => value.map(() => item(fields)))
   }
 

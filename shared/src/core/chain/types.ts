@@ -137,7 +137,8 @@ export function partOf({ network, sender, nonce }: AnyTransaction, action: Trans
 }
 
 export function senderOf({ transaction, bytes }: Pick<SignedTransaction, 'transaction' | 'bytes'>): Sender {
-  const approves = actionsOf(transaction).flatMap((action) => (action.kind === 'approve' ? action.proposal : []))
+  const approves: Hash[] = []
+  for (const action of actionsOf(transaction)) if (action.kind === 'approve') approves.push(action.proposal)
   return { key: transaction.sender, format: isBundle(transaction) ? 2 : 1, bytes: bytes.length, approves }
 }
 

@@ -11,8 +11,12 @@ const CODE_CHARACTERS = 64
 
 export function encodeReceipt(receipt: Receipt): Uint8Array {
   const { id, height, index } = receipt
-  const head = [hashToBytes(id), height, index, receipt.ok]
-  return encodeCanonical(receipt.ok ? [...head, receipt.data ?? null] : [...head, receipt.code, receipt.why])
+  const bytes = hashToBytes(id)
+  return encodeCanonical(
+    receipt.ok
+      ? [bytes, height, index, true, receipt.data ?? null]
+      : [bytes, height, index, false, receipt.code, receipt.why],
+  )
 }
 
 /** Decodes bytes from any source and never throws. Fails with `PEER_MALFORMED`. */
@@ -30,8 +34,8 @@ export function decodeReceipt(bytes: Uint8Array): Result<Receipt> {
 function readReceipt(value: unknown): Receipt {
   // The application's data can be any plain value. The fields before it are checked.
   if (Array.isArray(value) && value.length === 5 && value[3] === true) {
-    const head = FieldReader.read(value.slice(0, 3), readHead)
-    return value[4] === null ? { ...head, ok: true } : { ...head, ok: true, data: value[4] }
+    const { id, height, index } = FieldReader.read(value.slice(0, 3), readHead)
+    return value[4] === null ? { id, height, index, ok: true } : { id, height, index, ok: true, data: value[4] }
   }
   return FieldReader.read(value, (fields) => {
     const head = readHead(fields)

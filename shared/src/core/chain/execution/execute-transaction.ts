@@ -1,5 +1,6 @@
 /** Executes one transaction: returns its receipt, and applies its writes if it succeeded. */
 
+import { decodeCanonical } from '../../../base/codec/cbor.ts'
 import { BatonError, ERROR_CODES } from '../../../base/errors.ts'
 import { isDeeper } from '../../../base/json-text.ts'
 import { LIMITS } from '../../../base/limits.ts'
@@ -13,7 +14,7 @@ import type {
   StateWrite,
 } from '../application.ts'
 import { applicationFailure } from '../application.ts'
-import { decodeReceipt, encodeReceipt } from '../codec/receipt.ts'
+import { encodeReceipt } from '../codec/receipt.ts'
 import { eventsIn } from '../transactions/effects.ts'
 import {
   applicationActions,
@@ -139,7 +140,7 @@ export function runTransaction(
     if (rules >= 4 && isTooDeep(outcome)) return failed(UNREADABLE)
     const execution = checkedExecution(outcome, context)
     if (!outcome.ok) return execution
-    if (rules >= 4 && !decodeReceipt(execution.encoded).ok) return failed(UNREADABLE)
+    if (rules >= 4 && !decodeCanonical(execution.encoded).ok) return failed(UNREADABLE)
     return take(outcome.writes) ?? execution
   })
   const spent = work?.spent ?? 0

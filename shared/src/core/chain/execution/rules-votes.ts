@@ -86,7 +86,9 @@ export function beginOf({ from }: Pick<RulesVotes, 'from'>, version: number): He
 
 /** The version of the rules that is in force at a height. */
 export function rulesAt({ from }: Pick<RulesVotes, 'from'>, height: Height): number {
-  return Math.max(1, ...[...from].filter(([, first]) => first <= height).map(([version]) => version))
+  let rules = 1
+  for (const [version, first] of from) if (first <= height && version > rules) rules = version
+  return rules
 }
 
 /** The first change to rules that this program does not know; null: it can execute the chain as far as the members have agreed. */

@@ -75,8 +75,10 @@ export class Work implements StateView {
   }
 
   count(value: Uint8Array | null): void {
-    const values = value === null ? 0 : Math.max(0, countValues(value) - PRICES.freeValues)
-    this.spend(PRICES.access + PRICES.value * values + Math.floor((value?.length ?? 0) / PRICES.bytes))
+    const length = value?.length ?? 0
+    // A CBOR value has at least one byte.
+    const values = length <= PRICES.freeValues ? 0 : Math.max(0, countValues(value!) - PRICES.freeValues)
+    this.spend(PRICES.access + PRICES.value * values + Math.floor(length / PRICES.bytes))
   }
 
   store(writes: readonly StateWrite[]): void {

@@ -1,6 +1,7 @@
 /** Records: texts with keys. Writes can be conditional on the version, and each version can be found again by its transaction. */
 
 import { encodeCanonical } from '../../../base/codec/cbor.ts'
+import type { FieldReader } from '../../../base/codec/field-reader.ts'
 import { hashToBytes } from '../../../base/codec/hash-bytes.ts'
 import type { Hash, Height, PublicKey } from '../../../base/ids.ts'
 import { LIMITS } from '../../../base/limits.ts'
@@ -46,14 +47,18 @@ export function readRecord(view: StateView, key: string): RecordEntry | null {
 }
 
 export function decodeRecordEntry(bytes: Uint8Array | null): RecordEntry | null {
-  return storedField(bytes, (fields) => ({
-    version: fields.count(),
-    value: fields.text(LIMITS.recordValueBytes),
-    transaction: fields.hash(),
-    height: fields.height(),
-    previous: fields.nullable(() => fields.hash()),
-    ...(fields.hasMore() ? { writers: readWriters(fields) } : {}),
-  }))
+  return storedField(bytes, readEntry)
+}
+
+function readEntry(fields: FieldReader): RecordEntry {
+  const version = fields.count()
+  const value = fields.text(LIMITS.recordValueBytes)
+  const transaction = fields.hash()
+  const height = fields.height()
+  const previous = fields.nullable(() => fields.hash())
+  return fields.hasMore()
+    ? { version, value, transaction, height, previous, writers: readWriters(fields) }
+    : { version, value, transaction, height, previous }
 }
 
 /** Refuses a write for an older version than the current one: versions never fall, so it can never succeed. */
