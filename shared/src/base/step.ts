@@ -34,7 +34,11 @@ export interface Step<State, Write, Send, Timer extends string, Event> {
 }
 
 /** SHA-256 over the concatenated parts. The driver passes it in, because `core` contains no cryptography. */
-export type HashFunction = (...parts: readonly Uint8Array[]) => Hash
+export interface HashFunction {
+  (...parts: readonly Uint8Array[]): Hash
+  /** Writes the same hash as bytes at an offset, which saves the way through hex digits. `target` may overlap `content`. */
+  readonly into?: (target: Uint8Array, at: number, prefix: Uint8Array, content: Uint8Array) => void
+}
 
 /** What a driver passes to every step. */
 export interface Moment {

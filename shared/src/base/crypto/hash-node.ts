@@ -15,21 +15,29 @@ const scratch = new Uint8Array(4_096)
 /** Views of its start, by their length. */
 const views = new Array<Uint8Array | undefined>(scratch.length + 1)
 
-export const sha256: HashFunction = (...parts) => {
+export const sha256: HashFunction = Object.assign((...parts: readonly Uint8Array[]) => digest(parts, 'hex') as Hash, {
+  into(target: Uint8Array, at: number, prefix: Uint8Array, content: Uint8Array): void {
+    // One character for each byte. A `Buffer` would cost more than the hash.
+    const bytes = digest([prefix, content], 'binary')
+    for (let i = 0; i < bytes.length; i++) target[at + i] = bytes.charCodeAt(i)
+  },
+})
+
+function digest(parts: readonly Uint8Array[], encoding: 'hex' | 'binary'): string {
   let length = 0
   for (const part of parts) length += part.length
-  if (length > scratch.length) return hashLong(parts)
+  if (length > scratch.length) return digestLong(parts, encoding)
   let at = 0
   for (const part of parts) {
     scratch.set(part, at)
     at += part.length
   }
   views[length] ??= scratch.subarray(0, length)
-  return hash('sha256', views[length]!, 'hex') as Hash
+  return hash('sha256', views[length]!, encoding)
 }
 
-function hashLong(parts: readonly Uint8Array[]): Hash {
+function digestLong(parts: readonly Uint8Array[], encoding: 'hex' | 'binary'): string {
   const object = createHash('sha256')
   for (const part of parts) object.update(part)
-  return object.digest('hex') as Hash
+  return object.digest(encoding)
 }

@@ -1,5 +1,6 @@
 /** Stores many hashes in one byte array, in slots of 32 bytes, instead of one object for each. */
 import type { Hash } from '../ids.ts'
+import type { HashFunction } from '../step.ts'
 
 export const SLOT_BYTES = 32
 
@@ -9,6 +10,18 @@ export function writeSlot(target: Uint8Array, slot: number, hash: Hash): void {
   for (let i = 0; i < 2 * SLOT_BYTES; i += 2) {
     target[at++] = (digit(hash.charCodeAt(i)) << 4) | digit(hash.charCodeAt(i + 1))
   }
+}
+
+/** Writes the hash of `prefix ‖ content` into a slot. */
+export function hashIntoSlot(
+  hash: HashFunction,
+  target: Uint8Array,
+  slot: number,
+  prefix: Uint8Array,
+  content: Uint8Array,
+): void {
+  if (hash.into === undefined) writeSlot(target, slot, hash(prefix, content))
+  else hash.into(target, slot * SLOT_BYTES, prefix, content)
 }
 
 /** Copies the content of `slot` to the next slots, so that `count` slots have it. Doubles the copied range each time. */

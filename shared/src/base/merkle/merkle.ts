@@ -7,7 +7,7 @@ import { hashFromBytes, hashToBytes } from '../codec/hash-bytes.ts'
 import type { Hash } from '../ids.ts'
 import type { LongWork } from '../long-work.ts'
 import type { HashFunction } from '../step.ts'
-import { SLOT_BYTES, slots, writeSlot } from './hash-slots.ts'
+import { hashIntoSlot, SLOT_BYTES, slots } from './hash-slots.ts'
 
 const LEAF = Uint8Array.of(0)
 const NODE = Uint8Array.of(1)
@@ -41,7 +41,7 @@ export function* merkleTree(
   assert(size > 0, 'a tree has at least one leaf')
   let level = new Uint8Array(size * SLOT_BYTES)
   for (let i = 0; i < size; i++) {
-    writeSlot(level, i, hash(LEAF, leafAt(i)))
+    hashIntoSlot(hash, level, i, LEAF, leafAt(i))
     yield
   }
   const levels = [level]
@@ -96,14 +96,14 @@ function nodeHash(hash: HashFunction, left: Hash, right: Hash): Hash {
 
 function leafLevel(hash: HashFunction, leaves: readonly Uint8Array[]): Uint8Array {
   const level = new Uint8Array(leaves.length * SLOT_BYTES)
-  for (let i = 0; i < leaves.length; i++) writeSlot(level, i, hash(LEAF, leaves[i]!))
+  for (let i = 0; i < leaves.length; i++) hashIntoSlot(hash, level, i, LEAF, leaves[i]!)
   return level
 }
 
 /** Replaces a level of `size` nodes with the level above it, in place. Returns the size of the new level. */
 function levelUp(hash: HashFunction, level: Uint8Array, size: number): number {
   const pairs = size >> 1
-  for (let i = 0; i < pairs; i++) writeSlot(level, i, hash(NODE, slots(level, 2 * i, 2)))
+  for (let i = 0; i < pairs; i++) hashIntoSlot(hash, level, i, NODE, slots(level, 2 * i, 2))
   if (size % 2 === 0) return pairs
   level.copyWithin(pairs * SLOT_BYTES, (size - 1) * SLOT_BYTES, size * SLOT_BYTES)
   return pairs + 1

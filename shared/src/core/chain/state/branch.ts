@@ -11,7 +11,7 @@ import type { LongWork } from '../../../base/long-work.ts'
 import { SLOT_BYTES, slots } from '../../../base/merkle/hash-slots.ts'
 import type { HashFunction } from '../../../base/step.ts'
 import type { ChainReader, LeafChange, LedgerWrite } from '../store.ts'
-import { bucketHash, changeLeaves, EMPTY_LEAVES, LEAF_BYTES } from './bucket.ts'
+import { bucketHash, bucketHashBytes, changeLeaves, EMPTY_LEAVES, LEAF_BYTES } from './bucket.ts'
 
 export const FANOUT = 16
 /** A bucket with more leaves splits. With five levels above it, its proof then has at most 4,960 bytes. */
@@ -113,7 +113,7 @@ export class RowChanges {
     if (isBranch(before)) return yield* this.#changeBranch(row, depth, before, changes)
     const leaves = changeLeaves(before, changes)
     if (maySplit && this.#isTooFull(leaves, depth)) return yield* this.#split(row, depth, leaves)
-    return { kind: 'bucket', bucket: row, leaves, hash: hashToBytes(bucketHash(this.#hash, leaves)), changes }
+    return { kind: 'bucket', bucket: row, leaves, hash: bucketHashBytes(this.#hash, leaves), changes }
   }
 
   *#changeBranch(

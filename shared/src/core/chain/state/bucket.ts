@@ -4,7 +4,7 @@ import { assert } from '../../../base/assert.ts'
 import { hashFromBytes, hashToBytes } from '../../../base/codec/hash-bytes.ts'
 import { newBytes } from '../../../base/codec/small-bytes.ts'
 import type { Hash } from '../../../base/ids.ts'
-import { SLOT_BYTES, writeSlot } from '../../../base/merkle/hash-slots.ts'
+import { hashIntoSlot, SLOT_BYTES, writeSlot } from '../../../base/merkle/hash-slots.ts'
 import type { HashFunction } from '../../../base/step.ts'
 import type { LeafChange } from '../store.ts'
 
@@ -15,6 +15,12 @@ const BUCKET = Uint8Array.of(0)
 
 export function bucketHash(hash: HashFunction, leaves: Uint8Array): Hash {
   return hash(BUCKET, leaves)
+}
+
+export function bucketHashBytes(hash: HashFunction, leaves: Uint8Array): Uint8Array {
+  const bytes = new Uint8Array(SLOT_BYTES)
+  hashIntoSlot(hash, bytes, 0, BUCKET, leaves)
+  return bytes
 }
 
 /**

@@ -6,7 +6,7 @@ import { assert } from '../../../base/assert.ts'
 import { hashFromBytes, hashToBytes } from '../../../base/codec/hash-bytes.ts'
 import type { Hash, Height } from '../../../base/ids.ts'
 import type { LongWork } from '../../../base/long-work.ts'
-import { repeatSlot, SLOT_BYTES, slots, writeSlot } from '../../../base/merkle/hash-slots.ts'
+import { hashIntoSlot, repeatSlot, SLOT_BYTES, slots, writeSlot } from '../../../base/merkle/hash-slots.ts'
 import type { HashFunction } from '../../../base/step.ts'
 import type { LeafChange } from '../store.ts'
 import {
@@ -195,13 +195,9 @@ function rehash(hash: HashFunction, tree: StateTree, buckets: readonly number[])
       const parent = Math.floor(child / FANOUT)
       if (parents.at(-1) !== parent) parents.push(parent)
     }
-    const children = levelStart(level + 1)
+    const [first, children] = [levelStart(level), levelStart(level + 1)]
     for (const parent of parents) {
-      writeSlot(
-        tree.nodes,
-        levelStart(level) + parent,
-        nodeHash(hash, slots(tree.nodes, children + parent * FANOUT, FANOUT)),
-      )
+      hashIntoSlot(hash, tree.nodes, first + parent, NODE, slots(tree.nodes, children + parent * FANOUT, FANOUT))
     }
     below = parents
   }
