@@ -536,9 +536,10 @@ export const LIMITS = {
   blockSliceMs: 5 as Ms,
   /** EL11: the event loop runs for this long while the disk syncs, and a master repeats its heartbeat. Then the loop waits too. Below every `patience`. */
   backgroundSyncMs: 200 as Ms,
-  /** Keys of each table that the store remembers as absent, and their length. */
-  absentKeys: 8_192,
-  absentKeyCharacters: 128,
+  /** Keys of each table whose reads the store caches, their length, and the size of a value. */
+  cachedKeys: 8_192,
+  cachedKeyCharacters: 128,
+  cachedValueBytes: 64,
   /** Waiting transactions that a master sends to a new one, in bytes. At least one is sent. */
   offeredBytes: 4 * 1024,
 } as const

@@ -101,9 +101,9 @@ function storeOver(
   const commits = new GroupCommit(database, options)
   const space = tableSpace(database)
   let known: Map<ClusterId, Mastership> | null = null
-  const absent = { transactions: new AbsentKeys<Hash>(), state: new AbsentKeys<string>() }
   const readTransaction = (id: Hash) => read('read a transaction', (stored) => stored.transaction(id))
   const readState = (key: string) => read('read the state', (stored) => stored.stateValue(key))
+  const recent = { transactions: new RecentReads(readTransaction), state: new RecentReads(readState, smallCopy) }
 
   function read<T>(what: string, query: (stored: StoredView) => T): T {
     try {
@@ -121,8 +121,8 @@ function storeOver(
   }
 
   function add(segment: Segment, write: NodeWrite): void {
-    if (write.kind === 'transaction') absent.transactions.written(write.id)
-    else if (write.kind === 'state') absent.state.written(write.key.toWellFormed())
+    if (write.kind === 'transaction') recent.transactions.written(write.id)
+    else if (write.kind === 'state') recent.state.written(write.key.toWellFormed())
     else if (write.kind === 'mastership') known?.set(write.mastership.cluster, write.mastership)
     segment.add(write)
   }
@@ -165,8 +165,8 @@ function storeOver(
     masterships,
     block: (height) => read('read a block', (stored) => stored.block(height)),
     tip: () => read('read the tip', (stored) => stored.tip()),
-    transaction: (id) => absent.transactions.find(id, readTransaction),
-    stateValue: (key) => absent.state.find(key, readState),
+    transaction: (id) => recent.transactions.find(id),
+    stateValue: (key) => recent.state.find(key),
     statesBetween: (after, end, limit) => read('read the state', (stored) => stored.statesBetween(after, end, limit)),
     bucketLeaves: (bucket) => read('read the state', (stored) => stored.bucketLeaves(bucket)),
     bucketHashes: () => read('read the state', (stored) => [...stored.bucketHashes()]),
@@ -188,25 +188,38 @@ function takeEntries(entries: Iterable<LogEntry>, maxBytes: number): readonly Lo
   return taken
 }
 
-/**
- * Remembers keys that a table does not have. On its way into a block a transaction is looked up five times, and so are settings that nobody has set.
- * Only this store writes, so it knows when an answer ends.
- */
-class AbsentKeys<Key extends string> {
-  readonly #keys = new Set<Key>()
+function smallCopy(value: Uint8Array): Uint8Array | undefined {
+  return value.length <= LIMITS.cachedValueBytes ? new Uint8Array(value) : undefined
+}
 
-  /** Calls `read` unless the key is known to be absent. */
-  find<Value>(key: Key, read: (key: Key) => Value | null): Value | null {
-    if (this.#keys.has(key)) return null
-    const value = read(key)
+/**
+ * Caches the keys that a table does not have, and small values. On its way into a block a transaction is looked up five times, and each one reads the
+ * settings, its sender and a quota. Only this store writes, so it knows when an answer ends.
+ */
+class RecentReads<Key extends string, Value> {
+  readonly #values = new Map<Key, Value | null>()
+  readonly #read: (key: Key) => Value | null
+  readonly #copy: (value: Value) => Value | undefined
+
+  /** @param copy undefined for a value that is not cached. An application may change what it has read. */
+  constructor(read: (key: Key) => Value | null, copy: (value: Value) => Value | undefined = () => undefined) {
+    this.#read = read
+    this.#copy = copy
+  }
+
+  find(key: Key): Value | null {
+    const known = this.#values.get(key)
+    if (known !== undefined) return known === null ? null : this.#copy(known)!
+    const value = this.#read(key)
+    const kept = value === null ? null : this.#copy(value)
     // SQLite reads a lone surrogate as U+FFFD, so such a key can be written under another name.
-    if (value !== null || key.length > LIMITS.absentKeyCharacters || !key.isWellFormed()) return value
-    if (this.#keys.size >= LIMITS.absentKeys) this.#keys.clear()
-    this.#keys.add(key)
-    return null
+    if (kept === undefined || key.length > LIMITS.cachedKeyCharacters || !key.isWellFormed()) return value
+    if (this.#values.size >= LIMITS.cachedKeys) this.#values.clear()
+    this.#values.set(key, kept)
+    return value
   }
 
   written(key: Key): void {
-    this.#keys.delete(key)
+    this.#values.delete(key)
   }
 }

@@ -31,6 +31,17 @@ describe('the SQLite store', () => {
     expect(() => openSqliteStore({ folder: join(file, 'data') })).toThrowError(refused)
   })
 
+  test('returns the last value of a key, also after a reader has changed its bytes', () => {
+    const store = openSqliteStore({ folder: temporaryFolder() })
+    for (const value of [null, Uint8Array.of(1), Uint8Array.of(2), new Uint8Array(100), new Uint8Array(0), null]) {
+      store.apply([{ kind: 'state', key: 'a', value }])
+      store.stateValue('a')?.fill(9)
+      store.stateValue('a')?.fill(9)
+      expect(store.stateValue('a')).toEqual(value)
+    }
+    store.close()
+  })
+
   test('shows applied writes before the commit, and discards them when closed without one', () => {
     const folder = temporaryFolder()
     const store = openSqliteStore({ folder })
