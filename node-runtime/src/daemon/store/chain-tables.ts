@@ -62,6 +62,13 @@ export function chainTables(database: DatabaseSync): ChainTables {
   }
 }
 
+/** Reads one row as an array. For an object, Node makes the names of the columns anew each time. */
+function lookup<Row>(database: DatabaseSync, sql: string): (key: string | number) => Row | undefined {
+  const statement = database.prepare(sql)
+  statement.setReturnArrays(true)
+  return (key) => statement.get(key) as Row | undefined
+}
+
 function blockTable(database: DatabaseSync) {
   const insert = database.prepare(
     'REPLACE INTO blocks (height, hash, result, certificate, bytes) VALUES (?, ?, ?, ?, ?)',
@@ -88,7 +95,10 @@ function transactionTable(database: DatabaseSync) {
     INSERT INTO transactions (id, height, position, receipt) VALUES (unhex(?), ?, ?, ?)
     ON CONFLICT (id) DO UPDATE SET height = excluded.height, position = excluded.position, receipt = excluded.receipt
   `)
-  const select = database.prepare('SELECT height, position, receipt FROM transactions WHERE id = unhex(?)')
+  const select = lookup<[Height, number, Uint8Array]>(
+    database,
+    'SELECT height, position, receipt FROM transactions WHERE id = unhex(?)',
+  )
   const remove = database.prepare('DELETE FROM transactions WHERE id = unhex(?) AND height = ?')
   // A new row: one that shrinks in its place frees no page.
   const empty = database.prepare(`
@@ -104,9 +114,9 @@ function transactionTable(database: DatabaseSync) {
       insert.run(write.id, write.height, write.index, write.receipt)
     },
     get(id: Hash): ReturnType<ChainReader['transaction']> {
-      const row = select.get(id)
+      const row = select(id)
       if (row === undefined) return null
-      return { height: row.height as Height, index: Number(row.position), receipt: row.receipt as Uint8Array }
+      return { height: row[0], index: row[1], receipt: row[2] }
     },
   }
 }
@@ -116,14 +126,14 @@ function stateTable(database: DatabaseSync) {
     'INSERT INTO state (key, value) VALUES (?, ?) ON CONFLICT (key) DO UPDATE SET value = excluded.value',
   )
   const remove = database.prepare('DELETE FROM state WHERE key = ?')
-  const select = database.prepare('SELECT value FROM state WHERE key = ?')
+  const select = lookup<[Uint8Array]>(database, 'SELECT value FROM state WHERE key = ?')
   const range = database.prepare('SELECT key, value FROM state WHERE key > ? AND key < ? ORDER BY key LIMIT ?')
   return {
     set(key: string, value: Uint8Array | null): void {
       if (value === null) remove.run(key)
       else upsert.run(key, value)
     },
-    get: (key: string) => (select.get(key)?.value ?? null) as Uint8Array | null,
+    get: (key: string) => select(key)?.[0] ?? null,
     between: (...[after, end, limit]: Parameters<ChainReader['statesBetween']>) =>
       range.all(after, end, limit).map((row) => [row.key as string, row.value as Uint8Array] as const),
   }
@@ -134,7 +144,7 @@ function bucketTable(database: DatabaseSync) {
     'INSERT INTO buckets (bucket, hash, leaves) VALUES (?, ?, ?) ON CONFLICT (bucket) DO UPDATE SET hash = excluded.hash, leaves = excluded.leaves',
   )
   const remove = database.prepare('DELETE FROM buckets WHERE bucket = ?')
-  const select = database.prepare('SELECT leaves FROM buckets WHERE bucket = ?')
+  const select = lookup<[Uint8Array]>(database, 'SELECT leaves FROM buckets WHERE bucket = ?')
   const hashes = database.prepare(`SELECT bucket, hash FROM buckets WHERE bucket < ${FIRST_LOWER_ROW} ORDER BY bucket`)
   return {
     /** An empty bucket has no row. */
@@ -142,7 +152,7 @@ function bucketTable(database: DatabaseSync) {
       if (leaves.length === 0) remove.run(bucket)
       else upsert.run(bucket, hash, leaves)
     },
-    leaves: (bucket: number) => (select.get(bucket)?.leaves ?? null) as Uint8Array | null,
+    leaves: (bucket: number) => select(bucket)?.[0] ?? null,
     *hashes(): Iterable<readonly [number, Uint8Array]> {
       for (const row of hashes.all()) yield [row.bucket as number, row.hash as Uint8Array]
     },
