@@ -465,12 +465,14 @@ export class Submissions {
   *#sweepAll(): LongWork<void> {
     const { state, mempool } = this.#ports
     const now = performance.now()
+    const votes = isVoter(state())
     for (const waiting of this.#waiting.all()) {
+      const leads = isLeading(state())
       const isHere = mempool.get(waiting.id) !== undefined || waiting.executedAt !== null
       if (now - waiting.since > WAIT_MS) this.#giveUp(waiting)
-      else if (isLeading(state()) && isHere && !isVoter(state())) this.#passOn(waiting, now)
-      else if (isLeading(state()) ? isHere || waiting.isTakenIn : waiting.asked !== null) continue
-      else if (isLeading(state())) this.#takeIn(waiting)
+      else if (leads && isHere && !votes) this.#passOn(waiting, now)
+      else if (leads ? isHere || waiting.isTakenIn : waiting.asked !== null) continue
+      else if (leads) this.#takeIn(waiting)
       else this.#forward(waiting)
       yield
     }

@@ -7,32 +7,34 @@ import { memberActionOf, type SignedTransaction } from '@baton/shared/core/chain
 import { changeSignBytes } from '@baton/shared/formats/members/change-codec'
 
 /** One answer for each transaction. `options.isWanted` is asked with the places of transactions. */
-export async function verifyTransactions(
+export function verifyTransactions(
   hash: HashFunction,
   verifier: Pick<Verifier, 'verifyAll'>,
   transactions: readonly SignedTransaction[],
-  { isWanted, ...options }: BulkOptions = {},
+  options: BulkOptions = {},
 ): Promise<readonly boolean[]> {
-  const messages: SignedMessage[] = []
-  /** The place of the transaction of each message. */
+  const messages = transactions.map(senderMessage)
+  /** The place of the transaction of each further message. */
   const places: number[] = []
-  for (const [place, signed] of transactions.entries()) {
-    for (const message of messagesOf(hash, signed)) {
-      messages.push(message)
+  for (let place = 0; place < transactions.length; place++) {
+    const action = memberActionOf(transactions[place]!.transaction)
+    if (action?.kind !== 'sign-change') continue
+    const message = changeSignBytes(hash, action.change)
+    for (const { key, signature } of action.signatures) {
+      messages.push({ key, message, signature })
       places.push(place)
     }
   }
-  const wanted = isWanted && { isWanted: (at: number) => isWanted(places[at]!) }
-  const answers = await verifier.verifyAll(messages, { ...options, ...wanted })
-  const valid = transactions.map(() => true)
-  for (const [at, place] of places.entries()) if (answers[at] !== true) valid[place] = false
-  return valid
+  if (places.length === 0) return verifier.verifyAll(messages, options)
+  const { length } = transactions
+  const isWanted = (at: number) => options.isWanted?.(at < length ? at : places[at - length]!) ?? true
+  return verifier.verifyAll(messages, { ...options, isWanted }).then((answers) => {
+    const valid = answers.slice(0, length)
+    for (const [at, place] of places.entries()) if (answers[length + at] !== true) valid[place] = false
+    return valid
+  })
 }
 
-function messagesOf(hash: HashFunction, signed: SignedTransaction): readonly SignedMessage[] {
-  const own = { key: signed.transaction.sender, message: transactionSignBytes(signed), signature: signed.signature }
-  const action = memberActionOf(signed.transaction)
-  if (action?.kind !== 'sign-change') return [own]
-  const message = changeSignBytes(hash, action.change)
-  return [own, ...action.signatures.map(({ key, signature }) => ({ key, message, signature }))]
+function senderMessage(signed: SignedTransaction): SignedMessage {
+  return { key: signed.transaction.sender, message: transactionSignBytes(signed), signature: signed.signature }
 }
