@@ -15,6 +15,7 @@ import type {
   Token,
 } from '../ids.ts'
 import { isName } from '../ids.ts'
+import { keepShape } from '../keep-shape.ts'
 import { LIMITS } from '../limits.ts'
 import { HASH_BYTES, hashFromBytes } from './hash-bytes.ts'
 import { KEY_BYTES } from './public-key.ts'
@@ -31,6 +32,10 @@ export const SIGNATURE_BYTES = 64
 export class FieldReader {
   readonly #fields: readonly unknown[]
   #at = 0
+
+  static {
+    keepShape(new FieldReader([]))
+  }
 
   private constructor(fields: readonly unknown[]) {
     this.#fields = fields

@@ -1,10 +1,11 @@
 /** Decides whether a transaction may enter a mempool. */
 
 import type { Height } from '../../../base/ids.ts'
+import { keepShape, UNUSED } from '../../../base/keep-shape.ts'
 import { LIMITS } from '../../../base/limits.ts'
 import { type Failure, failure } from '../../../base/result.ts'
 import type { HashFunction } from '../../../base/step.ts'
-import type { Application, CheckResult } from '../application.ts'
+import type { Application, CheckResult, StateView } from '../application.ts'
 import { applicationFailure } from '../application.ts'
 import type { ChainState } from '../chain.ts'
 import { decodeReceipt } from '../codec/receipt.ts'
@@ -98,6 +99,11 @@ function checkWithin(
   return check.ok || check instanceof Overrun ? check : (bound.doubt(signed) ?? check)
 }
 
+function countedView(state: StateView, rules: number) {
+  return Object.assign(new Work(state, LIMITS.transactionWork), { rules })
+}
+keepShape(countedView(UNUSED, 1))
+
 /** What the application says of a transaction before it waits for a block. */
 export function checkTransaction(
   chain: Pick<ChainState, 'votes' | 'tip'>,
@@ -107,7 +113,7 @@ export function checkTransaction(
 ): CheckResult {
   const height = (chain.tip.height + 1) as Height
   const rules = rulesAt(chain.votes, height)
-  const view = Object.assign(new Work(storedState(reader, chain), LIMITS.transactionWork), { rules })
+  const view = countedView(storedState(reader, chain), rules)
   try {
     if (rules >= 2 && application.accept !== undefined) {
       const context = { id: signed.id, height, index: 0, time: chain.tip.time, rules }

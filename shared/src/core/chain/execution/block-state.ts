@@ -1,6 +1,7 @@
 /** The state while a block is executed: the stored state, with the writes of the block's transactions so far. */
 
 import type { ClusterId, Height, PublicKey } from '../../../base/ids.ts'
+import { keepShape, UNUSED } from '../../../base/keep-shape.ts'
 import type { ChangedMembers, StateView, StateWrite, TipView } from '../application.ts'
 import type { ChainState } from '../chain.ts'
 import type { ChainReader } from '../store.ts'
@@ -31,6 +32,10 @@ export class BlockState implements StateView {
   readonly #fresh: ReadonlyMap<string, Uint8Array>
   readonly #read = new Map<string, Uint8Array | null>()
   readonly #written = new Map<string, Uint8Array | null>()
+
+  static {
+    keepShape(new BlockState(UNUSED, UNUSED))
+  }
 
   constructor(
     reader: Pick<ChainReader, 'stateValue'>,

@@ -1,10 +1,15 @@
 /** The state as the actions of one transaction change it. Nothing is written when one of them fails. */
 import type { ClusterId, PublicKey } from '../../../base/ids.ts'
+import { keepShape, UNUSED } from '../../../base/keep-shape.ts'
 import type { ChangedMembers, StateView, StateWrite } from '../application.ts'
 
 export class Draft implements StateView {
   readonly #base: StateView
   readonly #written = new Map<string, Uint8Array | null>()
+
+  static {
+    keepShape(new Draft(UNUSED))
+  }
 
   constructor(base: StateView) {
     this.#base = base

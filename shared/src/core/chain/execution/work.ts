@@ -5,6 +5,7 @@
 import { countValues } from '../../../base/codec/cbor-head.ts'
 import { copyBytes } from '../../../base/codec/small-bytes.ts'
 import type { ClusterId, PublicKey } from '../../../base/ids.ts'
+import { keepShape, UNUSED } from '../../../base/keep-shape.ts'
 import { applicationFailure, type ChangedMembers, type StateView, type StateWrite } from '../application.ts'
 
 export const PRICES = {
@@ -44,6 +45,10 @@ export class Work implements StateView {
   readonly #state: StateView
   readonly #limit: number
   readonly #read = new Set<string>()
+
+  static {
+    keepShape(new Work(UNUSED, 0))
+  }
 
   constructor(state: StateView, limit: number) {
     this.#state = state

@@ -7,6 +7,7 @@ import { hashToBytes } from '../../../base/codec/hash-bytes.ts'
 import { sameBytes } from '../../../base/codec/same-bytes.ts'
 import { copyBytes, newBytes } from '../../../base/codec/small-bytes.ts'
 import type { Hash } from '../../../base/ids.ts'
+import { keepShape, UNUSED } from '../../../base/keep-shape.ts'
 import type { LongWork } from '../../../base/long-work.ts'
 import { SLOT_BYTES, slots } from '../../../base/merkle/hash-slots.ts'
 import type { HashFunction } from '../../../base/step.ts'
@@ -95,6 +96,10 @@ export class RowChanges {
   readonly #hash: HashFunction
   readonly #rules: RowRules
   readonly #reader: RowReader
+
+  static {
+    keepShape(new RowChanges(UNUSED, UNUSED, UNUSED))
+  }
 
   constructor(hash: HashFunction, rules: RowRules, reader: RowReader) {
     this.#hash = hash
