@@ -15,6 +15,7 @@ import type {
   Token,
 } from '../ids.ts'
 import { isName } from '../ids.ts'
+import { keepShape } from '../keep-shape.ts'
 import { LIMITS } from '../limits.ts'
 import { HASH_BYTES, hashFromBytes } from './hash-bytes.ts'
 import { KEY_BYTES } from './public-key.ts'
@@ -31,6 +32,10 @@ export const SIGNATURE_BYTES = 64
 export class FieldReader {
   readonly #fields: readonly unknown[]
   #at = 0
+
+  static {
+    keepShape(new FieldReader([]))
+  }
 
   private constructor(fields: readonly unknown[]) {
     this.#fields = fields
@@ -119,7 +124,7 @@ export class FieldReader {
 
   oneOf<Choice extends string>(...choices: readonly Choice[]): Choice {
     const value = this.#next()
-    return choices.find((choice) => choice === value) ?? this.#fail(choices.join(' or '))
+    return choices[choices.indexOf(value as Choice)] ?? this.#fail(choices.join(' or '))
   }
 
   /** A choice, encoded as its position in the list. */
@@ -142,6 +147,7 @@ export class FieldReader {
   list<T>(limit: number, item: (fields: FieldReader) => T): readonly T[] {
     const value = this.#next()
     if (!Array.isArray(value) || value.length > limit) return this.#fail(`a list of up to ${limit}`)
+    if (value.length === 0) return []
     return FieldReader.read(value, (fields) => value.map(() => item(fields)))
   }
 

@@ -5,6 +5,7 @@
 import { countValues } from '../../../base/codec/cbor-head.ts'
 import { copyBytes } from '../../../base/codec/small-bytes.ts'
 import type { ClusterId, PublicKey } from '../../../base/ids.ts'
+import { keepShape, UNUSED } from '../../../base/keep-shape.ts'
 import { applicationFailure, type ChangedMembers, type StateView, type StateWrite } from '../application.ts'
 
 export const PRICES = {
@@ -45,6 +46,10 @@ export class Work implements StateView {
   readonly #limit: number
   readonly #read = new Set<string>()
 
+  static {
+    keepShape(new Work(UNUSED, 0))
+  }
+
   constructor(state: StateView, limit: number) {
     this.#state = state
     this.#limit = limit
@@ -75,8 +80,10 @@ export class Work implements StateView {
   }
 
   count(value: Uint8Array | null): void {
-    const values = value === null ? 0 : Math.max(0, countValues(value) - PRICES.freeValues)
-    this.spend(PRICES.access + PRICES.value * values + Math.floor((value?.length ?? 0) / PRICES.bytes))
+    const length = value?.length ?? 0
+    // A CBOR value has at least one byte.
+    const values = length <= PRICES.freeValues ? 0 : Math.max(0, countValues(value!) - PRICES.freeValues)
+    this.spend(PRICES.access + PRICES.value * values + Math.floor(length / PRICES.bytes))
   }
 
   store(writes: readonly StateWrite[]): void {

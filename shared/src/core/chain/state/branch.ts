@@ -7,11 +7,12 @@ import { hashToBytes } from '../../../base/codec/hash-bytes.ts'
 import { sameBytes } from '../../../base/codec/same-bytes.ts'
 import { copyBytes, newBytes } from '../../../base/codec/small-bytes.ts'
 import type { Hash } from '../../../base/ids.ts'
+import { keepShape, UNUSED } from '../../../base/keep-shape.ts'
 import type { LongWork } from '../../../base/long-work.ts'
 import { SLOT_BYTES, slots } from '../../../base/merkle/hash-slots.ts'
 import type { HashFunction } from '../../../base/step.ts'
 import type { ChainReader, LeafChange, LedgerWrite } from '../store.ts'
-import { bucketHash, changeLeaves, EMPTY_LEAVES, LEAF_BYTES } from './bucket.ts'
+import { bucketHash, bucketHashBytes, changeLeaves, EMPTY_LEAVES, LEAF_BYTES } from './bucket.ts'
 
 export const FANOUT = 16
 /** A bucket with more leaves splits. With five levels above it, its proof then has at most 4,960 bytes. */
@@ -96,6 +97,10 @@ export class RowChanges {
   readonly #rules: RowRules
   readonly #reader: RowReader
 
+  static {
+    keepShape(new RowChanges(UNUSED, UNUSED, UNUSED))
+  }
+
   constructor(hash: HashFunction, rules: RowRules, reader: RowReader) {
     this.#hash = hash
     this.#rules = rules
@@ -113,7 +118,7 @@ export class RowChanges {
     if (isBranch(before)) return yield* this.#changeBranch(row, depth, before, changes)
     const leaves = changeLeaves(before, changes)
     if (maySplit && this.#isTooFull(leaves, depth)) return yield* this.#split(row, depth, leaves)
-    return { kind: 'bucket', bucket: row, leaves, hash: hashToBytes(bucketHash(this.#hash, leaves)), changes }
+    return { kind: 'bucket', bucket: row, leaves, hash: bucketHashBytes(this.#hash, leaves), changes }
   }
 
   *#changeBranch(
