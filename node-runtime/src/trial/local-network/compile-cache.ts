@@ -8,10 +8,11 @@ import { once } from 'node:events'
 import { join } from 'node:path'
 
 const FROM_SOURCES = import.meta.filename.endsWith('.ts')
+const INHERITED = process.env.NODE_COMPILE_CACHE
 
-/** Environment variables that make nodes use the cache in `folder`. */
+/** Environment variables that make nodes use the cache of this process, or else one in `folder`. */
 export function compileCacheEnvironment(folder: string): Readonly<Record<string, string>> {
-  return FROM_SOURCES ? { NODE_COMPILE_CACHE: folder } : {}
+  return FROM_SOURCES ? { NODE_COMPILE_CACHE: INHERITED || folder } : {}
 }
 
 /** Fills the cache. A failure only makes the start slower. */
