@@ -46,7 +46,7 @@ export function isLacking(reader: Pick<ChainReader, 'stateValue'>, height: Heigh
 export function notHere(first: Height, what: string, details: Record<string, unknown> = {}): BatonError {
   return new BatonError('NOT_HERE', `this node lacks the blocks before ${first}, so it cannot ${what}`, {
     remedy:
-      'ask a node that has the earlier blocks, or read them from an archive: `baton export transactions --archive ARCHIVE --genesis genesis.json`',
+      'ask a node that has the earlier blocks, or read an archive: `baton query transaction`, `baton block` and `baton export` take `--archive ARCHIVE --genesis genesis.json`',
     details: { ...details, first },
   })
 }
