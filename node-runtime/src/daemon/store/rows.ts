@@ -31,10 +31,9 @@ const BUCKET_HASH = BODY + 8
 const LEAVES = BUCKET_HASH + HASH_BYTES
 const CHANGE_BYTES = 2 * HASH_BYTES + 1
 
-/** A buffer grows in place by such steps. V8 counts all its bytes, also untouched ones, and answers a large step with a full collection. */
-const STEP_BYTES = 2 ** 20
-/** Addresses that are reserved for that. A buffer that outgrows them is copied. */
-const RESERVED_BYTES = 64 * 2 ** 20
+const FIRST_BYTES = 2 ** 20
+/** Above 32 MiB, glibc takes memory from the system page by page as it is written, and returns it when it is freed. */
+const LARGE_BYTES = 40 * 2 ** 20
 
 /** A buffer of rows that grows. A row is named by its offset. */
 export class Rows {
@@ -76,7 +75,7 @@ export class Rows {
 
   /** Returns the memory now. The collector would take its time. */
   free(): void {
-    this.#memory = this.#memory.transferToFixedLength(0)
+    this.#memory = this.#memory.transfer(0)
   }
 
   #addTransaction({ id, height, index, receipt }: Extract<NodeWrite, { kind: 'transaction' }>): number {
@@ -132,16 +131,14 @@ export class Rows {
   #take(length: number): number {
     const at = this.#length
     this.#length += length
-    if (this.#length <= this.#bytes.length) return at
-    const size = this.#length + STEP_BYTES
-    if (size <= this.#memory.maxByteLength) this.#memory.resize(size)
-    else {
-      const memory = new ArrayBuffer(size, { maxByteLength: size + RESERVED_BYTES })
-      new Uint8Array(memory).set(this.#bytes.subarray(0, at))
+    if (this.#length > this.#bytes.length) {
+      const memory = new ArrayBuffer(this.#length <= FIRST_BYTES ? FIRST_BYTES : this.#length + LARGE_BYTES)
+      const bytes = Buffer.from(memory)
+      bytes.set(this.#bytes.subarray(0, at))
       this.free()
       this.#memory = memory
+      this.#bytes = bytes
     }
-    this.#bytes = Buffer.from(this.#memory, 0, size)
     return at
   }
 }
