@@ -20,7 +20,7 @@ const HELP_MS = 45_000
 const PATIENCE_MS = 4_000
 const PAUSE_MS = { least: 1_000, most: 4_000 }
 /** These alerts are true of a busy machine, which no operator of the run can change. */
-const OF_THE_MACHINE = ['slow-node', 'timing-tight']
+export const OF_THE_MACHINE = ['slow-node', 'timing-tight']
 /** The setting with which a person accepts the gap that an alert names. */
 const CHOICES: Readonly<Record<string, string>> = {
   'last-copy': 'history.lastCopy',
@@ -39,6 +39,8 @@ interface Progress {
   /** When a step was last due. Null: none has been. */
   triedAt: number | null
   hasRunCommand: boolean
+  /** The longest time that its remedy has named. */
+  waitMs: number
 }
 
 /** Without its arguments and options. */
@@ -73,8 +75,10 @@ export class Operator {
       const well = isSaidWell === true || (problem === undefined && problems.length > 0)
       if (well && (await this.#isTrulyWell(askedAt))) break
       if (!well && problem !== undefined) {
-        const key = JSON.stringify([problem.code, problem.alert, problem.subject, problem.remedy.steps])
-        if (!progress.has(key)) progress.set(key, { firstAt: askedAt, triedAt: null, hasRunCommand: false })
+        // The time of a wait follows the lag of the nodes, and a new time begins no new wait.
+        const steps = problem.remedy.steps.map((step) => (step.kind === 'wait' ? step.kind : step))
+        const key = JSON.stringify([problem.code, problem.alert, problem.subject, steps])
+        if (!progress.has(key)) progress.set(key, { firstAt: askedAt, triedAt: null, hasRunCommand: false, waitMs: 0 })
         await this.#follow(problem, progress.get(key)!, askedAt)
       }
       const passedMs = performance.now() - began
@@ -155,7 +159,8 @@ export class Operator {
     const [first] = steps
     if (first === undefined) return
     if (first.kind === 'wait') {
-      if (lastedMs > first.withinMs) throw this.#violation('false-wait', `${problem.code} lasts for ${lastedMs | 0} ms`)
+      progress.waitMs = Math.max(progress.waitMs, first.withinMs)
+      if (lastedMs > progress.waitMs) throw this.#violation('false-wait', `${problem.code} lasts for ${lastedMs | 0} ms`)
       return
     }
     this.#checkClaim(problem, askedAt)

@@ -9,9 +9,6 @@ import { type ClusterFacts, hasAlert, type NodeFacts, type Overview } from './ov
 import type { Finding, Problem } from './problem.ts'
 import { act, decide, operate, rebuild, remedy, revive, runOn, settle } from './steps.ts'
 
-/** The time that a node which catches up is given for each block. */
-const BLOCK_MS = 100
-
 const RESULTS_PAGE = decide('applications.md#if-results-differ')
 
 interface Scene {
@@ -144,7 +141,7 @@ function ofCluster(scene: Scene, cluster: ClusterFacts, now: ClusterOutcome): Re
       return isVerified ? remedy(clear) : remedy([settle([cluster])], clear)
     }
     case 'node-lags':
-      return remedy([settle([cluster], BLOCK_MS * (nodes[0]?.lag ?? 0))], [act('fix-host', on)])
+      return remedy([settle([cluster])], [act('fix-host', on)])
     case 'node-old-policy':
       return nodes[0]?.policyNumber === null ? remedy([act('upgrade', on)]) : waits
     case 'node-unhealthy':

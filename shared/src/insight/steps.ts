@@ -5,6 +5,8 @@ import type { ClusterFacts, NodeFacts } from './overview.ts'
 
 /** Covers guarantee 8 on a LAN, and the seconds until an alert ends. */
 const SETTLE_MS = 60_000
+/** The time that a node which catches up is given for each block. */
+const BLOCK_MS = 100
 
 export function remedy(steps: readonly Step[], otherwise: readonly Step[] = []): Remedy {
   return { steps, otherwise }
@@ -26,10 +28,11 @@ export function operate(cluster: string, command: string): Step {
   return { kind: 'run', command, on: null, cluster }
 }
 
-/** Long enough for a switch and a recovery in each of these clusters. */
-export function settle(clusters: readonly ClusterFacts[], moreMs = 0): Step {
+/** Long enough for a switch and a recovery in each of these clusters, and for their nodes to catch up. */
+export function settle(clusters: readonly ClusterFacts[]): Step {
   const longest = Math.max(0, ...clusters.map(({ policy }) => policy.masterTtlMs + policy.recoverAfterMs))
-  return { kind: 'wait', withinMs: Math.ceil((SETTLE_MS + longest + moreMs) / 10_000) * 10_000 }
+  const blocks = Math.max(0, ...clusters.flatMap(({ nodes }) => nodes.map(({ lag }) => lag ?? 0)))
+  return { kind: 'wait', withinMs: Math.ceil((SETTLE_MS + longest + blocks * BLOCK_MS) / 10_000) * 10_000 }
 }
 
 /** For its cluster, a rebuild is a lost disk. So another node must have the log. */

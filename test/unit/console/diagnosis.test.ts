@@ -301,3 +301,12 @@ test('[DG5] a fault keeps a drill from beginning, a warning does not, and with n
   expect(seen.map((one) => summaryOf(diagnose(one)).well)).toEqual([true, false, false])
   expect(summaryOf(diagnose(overviewOf({}, { chain: null }))).well).toBe(false)
 })
+
+test('[DG4] the wait for a rebuilt node grows with the blocks that it lacks', () => {
+  const waitMs = (lag: number) => {
+    const [first] = diagnose(overviewOf({ 'c1-n3': { lag, health: [{ code: 'resync', why: '' }] } })).problems
+    expect(first).toMatchObject({ alert: 'resync' })
+    return (first!.plan.steps[0] as { withinMs: number }).withinMs
+  }
+  expect(waitMs(1_500) - waitMs(0)).toBe(150_000)
+})
