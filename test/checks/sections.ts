@@ -134,6 +134,7 @@ function fullParts(): readonly Part[] {
         `${SOAK} --seed ${SEED}`,
         `${SOAK} --seed ${SEED} --validator --lines 8`,
       ],
+      files: long('remedies'),
     },
     { name: 'console', needs: ['chromium'], files: without(files('console/*'), landing) },
     {

@@ -15,20 +15,20 @@ const SCRIPTS = filesIn('test/soak/scripts').map(parseScript)
 const seeds = (count: number, isValidator: boolean) =>
   Array.from({ length: count }, (_, at) => drawScript(at + 1, 12, isValidator))
 
-/** The tester loses no host for good, and has no slow host and no broken daemon. These tests make such a fault, and end it with that step. */
+/** The tester loses no host for good, and has no wrong clock, forgotten upgrade or lone daemon. These tests make such a fault, and end it with that step. */
 const OTHER_TESTS: Readonly<Record<string, readonly [file: string, step: string]>> = {
   'baton recovery end': ['backup', "'end'"],
   'baton cometbft confirm-fenced': ['cometbft-restart', "'confirm-fenced'"],
+  'baton recovery confirm-fenced': ['remedies', 'baton recovery confirm-fenced'],
+  'fix-host': ['remedies', "'fix-host'"],
+  'fix-engine': ['remedies', "'fix-engine'"],
+  upgrade: ['remedies', "'upgrade'"],
 }
 
 /** Steps that nothing follows on real processes, and why. */
 const NOT_FOLLOWED: Readonly<Record<string, string>> = {
   decide: 'it names a page for a person to read',
   'baton explain': 'it changes nothing',
-  'fix-host': 'the cause lies in the host, and the steps differ for each',
-  'fix-engine': 'the cause lies in the daemon of another project',
-  upgrade: 'it needs a program that is newer than this one',
-  'baton recovery confirm-fenced': 'only the simulator follows it',
 }
 
 test('[DG4] every act and every command of a remedy is followed in a script of the tester, or in a named test', () => {
