@@ -20,9 +20,18 @@ export function remedyOfAlert(code: string, node: string, cluster: ClusterFacts)
         return [decide('alerts.md', [node])]
       case 'fix-setting':
         return [act(fix, [node], setting), act('restart', [node])]
+      case 'fix-host':
+        return [act(fix, code === 'slow-node' ? slowNodes(node, cluster) : [node])]
       default:
         return [act(fix, [node])]
     }
   }
   return remedy(stepsOf(first), stepsOf(second))
+}
+
+/** A master also raises `slow-node` for other nodes, and only the message names them. */
+function slowNodes(raiser: string, { nodes }: ClusterFacts): readonly string[] {
+  const alerts = nodes.find(({ node }) => node === raiser)?.health ?? []
+  const named = nodes.filter(({ node }) => alerts.some(({ why }) => ` ${why}`.includes(` ${node} is slow:`)))
+  return named.length > 0 ? named.map(({ node }) => node) : [raiser]
 }

@@ -310,3 +310,9 @@ test('[DG4] the wait for a rebuilt node grows with the blocks that it lacks', ()
   }
   expect(waitMs(1_500) - waitMs(0)).toBe(150_000)
 })
+
+test('[DG4] the host to check is that of the slow node, also if its master reports it', () => {
+  const health = [{ code: 'slow-node', why: 'c1-n3 is slow: it waits 49 ms for a processor, against 9 ms on c1-n2' }]
+  const [first] = diagnose(overviewOf({ 'c1-n1': { health } })).problems
+  expect(first?.plan.steps).toEqual([{ kind: 'act', act: 'fix-host', on: ['c1-n3'] }])
+})
