@@ -89,6 +89,10 @@ export class Host extends Service {
     return (await this.status()) !== null
   }
 
+  hasTakenState(height: number): boolean {
+    return new RegExp(`"event":"state-taken".*"height":${height},`).test(readFileSync(this.log, 'utf8'))
+  }
+
   /** The node reads the file at its next start. */
   configure(settings: Settings = {}): void {
     const given = Object.entries(Object.assign(this.settings, settings)).filter(([, value]) => value !== undefined)

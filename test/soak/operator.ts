@@ -157,6 +157,7 @@ export class Operator {
     const { steps, otherwise } = problem.remedy
     const lastedMs = askedAt - Math.max(progress.firstAt, this.#world.changedAt)
     const [first] = steps
+    if (problem.code === 'results-differ') this.#checkRebuilds()
     if (first === undefined) return
     if (first.kind === 'wait') {
       progress.waitMs = Math.max(progress.waitMs, first.withinMs)
@@ -191,6 +192,13 @@ export class Operator {
     const isReached = isWell(controlPlane) && hosts.some((host) => isWell(host) && isFree(host))
     if (isBlamed && isReached && askedAt - changedAt > PATIENCE_MS)
       throw this.#violation('cause', 'the control plane is well, and a node reaches it')
+  }
+
+  /** LE55: a node that copies a disputed state ends the stall only if it happens to ask the other side. */
+  #checkRebuilds(): void {
+    const height = Number(/\(block (\d+)/.exec(this.#diagnosis)![1])
+    const copier = this.#world.hosts.find((host) => host.hasTakenState(height))
+    if (copier) throw this.#violation('remedy', `${copier.name} has copied the disputed state of block ${height}`)
   }
 
   async #doAll(steps: readonly Step[], problem: ProblemSummary): Promise<Result> {
