@@ -161,7 +161,8 @@ export class Operator {
     if (first === undefined) return
     if (first.kind === 'wait') {
       progress.waitMs = Math.max(progress.waitMs, first.withinMs)
-      if (lastedMs > progress.waitMs) throw this.#violation('false-wait', `${problem.code} lasts for ${lastedMs | 0} ms`)
+      if (lastedMs > progress.waitMs)
+        throw this.#violation('false-wait', `${problem.code} lasts for ${lastedMs | 0} ms`)
       return
     }
     this.#checkClaim(problem, askedAt)

@@ -21,7 +21,7 @@ const WRONG_CLOCK = pathToFileURL(join(import.meta.dirname, '../../support/e2e/w
 function advice(network: E2eNetwork) {
   return expect.poll(async () => {
     const { output } = await baton('status', '--json', '--url', network.node('c1-n1').files.apiAddress)
-    const { well, problems }: DiagnosisSummary = JSON.parse(output.split('\n')[0]!).network.diagnosis
+    const { well, problems = [] }: DiagnosisSummary = JSON.parse(output.split('\n')[0]!).network.diagnosis
     const open = problems.filter(({ remedy }) => remedy.steps.length > 0)
     const first = open.find(({ alert = '' }) => !OF_THE_MACHINE.includes(alert))
     return first?.remedy ?? (well || open.length > 0 ? 'well' : 'unknown')

@@ -83,7 +83,9 @@ export async function startNode(id: string, options: TestNodeOptions = {}): Prom
   const refused: RefusedLink[] = []
   const { instance, answerMs, silentMs, lateMs } = options
   const links = peerLinks({
-    ...(instance === undefined ? {} : { instance: () => ({ id: options.instance!, place: `127.0.0.1 at ${instance}` }) }),
+    ...(instance === undefined
+      ? {}
+      : { instance: () => ({ id: options.instance!, place: `127.0.0.1 at ${instance}` }) }),
     ...(answerMs === undefined ? {} : { answerMs }),
     ...(lateMs === undefined ? {} : { lateMs }),
     ...(silentMs === undefined ? {} : { silentMs }),
