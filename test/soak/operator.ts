@@ -20,7 +20,7 @@ const HELP_MS = 45_000
 const PATIENCE_MS = 4_000
 const PAUSE_MS = { least: 1_000, most: 4_000 }
 /** These alerts are true of a busy machine, which no operator of the run can change. */
-const OF_THE_MACHINE = ['slow-node', 'timing-tight']
+export const OF_THE_MACHINE = ['slow-node', 'timing-tight']
 /** The setting with which a person accepts the gap that an alert names. */
 const CHOICES: Readonly<Record<string, string>> = {
   'last-copy': 'history.lastCopy',
@@ -39,6 +39,8 @@ interface Progress {
   /** When a step was last due. Null: none has been. */
   triedAt: number | null
   hasRunCommand: boolean
+  /** The longest time that its remedy has named. */
+  waitMs: number
 }
 
 /** Without its arguments and options. */
@@ -73,8 +75,10 @@ export class Operator {
       const well = isSaidWell === true || (problem === undefined && problems.length > 0)
       if (well && (await this.#isTrulyWell(askedAt))) break
       if (!well && problem !== undefined) {
-        const key = JSON.stringify([problem.code, problem.alert, problem.subject, problem.remedy.steps])
-        if (!progress.has(key)) progress.set(key, { firstAt: askedAt, triedAt: null, hasRunCommand: false })
+        // The time of a wait follows the lag of the nodes, and a new time begins no new wait.
+        const steps = problem.remedy.steps.map((step) => (step.kind === 'wait' ? step.kind : step))
+        const key = JSON.stringify([problem.code, problem.alert, problem.subject, steps])
+        if (!progress.has(key)) progress.set(key, { firstAt: askedAt, triedAt: null, hasRunCommand: false, waitMs: 0 })
         await this.#follow(problem, progress.get(key)!, askedAt)
       }
       const passedMs = performance.now() - began
@@ -153,9 +157,12 @@ export class Operator {
     const { steps, otherwise } = problem.remedy
     const lastedMs = askedAt - Math.max(progress.firstAt, this.#world.changedAt)
     const [first] = steps
+    if (problem.code === 'results-differ') this.#checkRebuilds()
     if (first === undefined) return
     if (first.kind === 'wait') {
-      if (lastedMs > first.withinMs) throw this.#violation('false-wait', `${problem.code} lasts for ${lastedMs | 0} ms`)
+      progress.waitMs = Math.max(progress.waitMs, first.withinMs)
+      if (lastedMs > progress.waitMs)
+        throw this.#violation('false-wait', `${problem.code} lasts for ${lastedMs | 0} ms`)
       return
     }
     this.#checkClaim(problem, askedAt)
@@ -186,6 +193,13 @@ export class Operator {
     const isReached = isWell(controlPlane) && hosts.some((host) => isWell(host) && isFree(host))
     if (isBlamed && isReached && askedAt - changedAt > PATIENCE_MS)
       throw this.#violation('cause', 'the control plane is well, and a node reaches it')
+  }
+
+  /** LE55: a node that copies a disputed state ends the stall only if it happens to ask the other side. */
+  #checkRebuilds(): void {
+    const height = Number(/\(block (\d+)/.exec(this.#diagnosis)![1])
+    const copier = this.#world.hosts.find((host) => host.hasTakenState(height))
+    if (copier) throw this.#violation('remedy', `${copier.name} has copied the disputed state of block ${height}`)
   }
 
   async #doAll(steps: readonly Step[], problem: ProblemSummary): Promise<Result> {

@@ -301,3 +301,18 @@ test('[DG5] a fault keeps a drill from beginning, a warning does not, and with n
   expect(seen.map((one) => summaryOf(diagnose(one)).well)).toEqual([true, false, false])
   expect(summaryOf(diagnose(overviewOf({}, { chain: null }))).well).toBe(false)
 })
+
+test('[DG4] the wait for a rebuilt node grows with the blocks that it lacks', () => {
+  const waitMs = (lag: number) => {
+    const [first] = diagnose(overviewOf({ 'c1-n3': { lag, health: [{ code: 'resync', why: '' }] } })).problems
+    expect(first).toMatchObject({ alert: 'resync' })
+    return (first!.plan.steps[0] as { withinMs: number }).withinMs
+  }
+  expect(waitMs(1_500) - waitMs(0)).toBe(150_000)
+})
+
+test('[DG4] the host to check is that of the slow node, also if its master reports it', () => {
+  const health = [{ code: 'slow-node', why: 'c1-n3 is slow: it waits 49 ms for a processor, against 9 ms on c1-n2' }]
+  const [first] = diagnose(overviewOf({ 'c1-n1': { health } })).problems
+  expect(first?.plan.steps).toEqual([{ kind: 'act', act: 'fix-host', on: ['c1-n3'] }])
+})
