@@ -22,6 +22,7 @@ export function withTakeoverCode(bundle: string): string {
   const wanted = modules.filter((module) => TAKEOVER_FOLDERS.some((folder) => module.startsWith(folder)))
   // The constants of a module follow its functions, and may hold the source of a thread.
   const names = wanted.flatMap((module) => module.split(/^var /m)[0]!.match(/(?<=^function )[\w$]+/gm) ?? [])
-  if (names.length === 0) throw new Error('the bundle has no function of a takeover: has the output of esbuild changed?')
+  if (names.length === 0)
+    throw new Error('the bundle has no function of a takeover: has the output of esbuild changed?')
   return `const TAKEOVER_CODE = [${names.join(', ')}];\n${bundle}`
 }

@@ -17,7 +17,8 @@ export interface ClientOutage {
   readonly longestWaitMs: number
 }
 
-export type Layout = Required<Pick<BenchOptions, 'clusters' | 'preset' | 'majority'>> & Pick<BenchOptions, 'controlPlaneMs'>
+export type Layout = Required<Pick<BenchOptions, 'clusters' | 'preset' | 'majority'>> &
+  Pick<BenchOptions, 'controlPlaneMs'>
 export type ClientOutageFigures = Layout & Record<MasterFault, Record<keyof ClientOutage, Summary>>
 
 const LAYOUTS: readonly Layout[] = [

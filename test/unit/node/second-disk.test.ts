@@ -16,7 +16,14 @@ test('[RG5, RG9] a node that is barred for wrong results holds the log, is repor
   expect(world.authorities.get('c1' as ClusterId)!.view()).toMatchObject({ master: 'c1-n2', bars: ['c1-n1'] })
   expect(syncSetOf(world, 'c1')).toContain('c1-n1')
   const { state, clock } = world.host('c1-n2')
-  const ports = { state, now: clock.now() as Instant, majority: null, chainAlert: null, revoked: null, authorityConnected: true }
+  const ports = {
+    state,
+    now: clock.now() as Instant,
+    majority: null,
+    chainAlert: null,
+    revoked: null,
+    authorityConnected: true,
+  }
   const reasons = reasonsOf({ ...ports, patienceMs: 1_000, links: { isHeard: () => true } } as never)
   expect(reasons.map(({ code }) => code)).toEqual(['no-standby'])
   world.kill('c1-n2')

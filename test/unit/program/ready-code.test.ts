@@ -21,10 +21,21 @@ function compiledLate(preparation: string): readonly string[] {
     usedOnce()
     takeOver()
     clearInterval(alive)`
-  const options = ['--gc-global', '--max-semi-space-size=1', '--log-function-events', '--no-logfile-per-isolate', '--logfile=-']
-  const run = spawnSync(process.execPath, [...options, '--input-type=module', '--eval', program], { encoding: 'utf8', maxBuffer: 2 ** 26 })
+  const options = [
+    '--gc-global',
+    '--max-semi-space-size=1',
+    '--log-function-events',
+    '--no-logfile-per-isolate',
+    '--logfile=-',
+  ]
+  const run = spawnSync(process.execPath, [...options, '--input-type=module', '--eval', program], {
+    encoding: 'utf8',
+    maxBuffer: 2 ** 26,
+  })
   expect(run.stderr).toBe('')
-  const names = [...run.stdout.matchAll(/^function,interpreter,.*,(usedOnce|takeOver|waited)$/gm)].map(([, name]) => name!)
+  const names = [...run.stdout.matchAll(/^function,interpreter,.*,(usedOnce|takeOver|waited)$/gm)].map(
+    ([, name]) => name!,
+  )
   return names.slice(names.indexOf('waited') + 1)
 }
 

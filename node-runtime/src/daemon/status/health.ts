@@ -1,10 +1,10 @@
 /** What is wrong with the links and the mastership of a node. One of these problems often explains another, so they are judged together. */
 
-import { holdsOnly } from '@baton/shared/core/node/delivery/told'
 import type { ClusterId, Instant, NodeId, UnixMs } from '@baton/shared/base/ids'
 import { isoDate } from '@baton/shared/base/iso-date'
 import { unheldFor } from '@baton/shared/core/mastership/guard/held'
 import { holdsVote, waitLine } from '@baton/shared/core/mastership/registry/operators/explain-wait'
+import { holdsOnly } from '@baton/shared/core/node/delivery/told'
 import { isLeading, type NodeState } from '@baton/shared/core/node/state'
 import type { PauseView, QuarantineView } from '@baton/shared/formats/registry-view'
 import type { Wait } from '@baton/shared/formats/wait'
@@ -122,8 +122,10 @@ function ownReasons(ports: HealthPorts): readonly Reason[] {
   }
   if (guard.role.kind === 'leading' && guard.policy.syncReplicas > 0) {
     const standbys = guard.role.required.syncSet.filter((node) => node !== self)
-    const why = standbys.length === 0 ? 'this master is alone in its sync set' : 'the standby of this master has wrong results'
-    if (standbys.every((node) => holdsOnly(state, node, now))) say('no-standby', `${why}: no node can take over without data loss`)
+    const why =
+      standbys.length === 0 ? 'this master is alone in its sync set' : 'the standby of this master has wrong results'
+    if (standbys.every((node) => holdsOnly(state, node, now)))
+      say('no-standby', `${why}: no node can take over without data loss`)
   }
   if (view !== null && view.frozen !== null) say('cluster-frozen', view.frozen)
   const pause = view?.pause ?? null

@@ -4,7 +4,7 @@
  */
 
 import type { NodeId } from '../../base/ids.ts'
-import { type MutableStep, type Step } from '../../base/step.ts'
+import type { MutableStep, Step } from '../../base/step.ts'
 import type { PeerMessage } from '../../formats/peer-messages.ts'
 import type { NodeContext, NodeEvent, NodeInput, NodeSend, NodeTimer } from './io.ts'
 import type { NodeState } from './state.ts'
