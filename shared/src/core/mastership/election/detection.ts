@@ -92,7 +92,7 @@ function noticed(state: ElectionState, master: OwnToken, now: Instant): Suspicio
 
 /** From when the silence of the master counts. */
 export function silentSince(state: ElectionState): Instant {
-  return Math.max(heardAsMasterAt(state) ?? state.ownSince, state.awakeSince, state.ownSince) as Instant
+  return latest(heardAsMasterAt(state), state.awakeSince, state.ownSince)
 }
 
 /** When any electable node of the sync set besides this one was last heard, the master included (RG6); null if never. */

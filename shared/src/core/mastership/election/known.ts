@@ -11,7 +11,9 @@ export function nextToken(token: Token): Token {
 }
 
 export function latest(...instants: readonly (Instant | null)[]): Instant {
-  return Math.max(...instants.map((at) => at ?? Number.NEGATIVE_INFINITY)) as Instant
+  let last = Number.NEGATIVE_INFINITY as Instant
+  for (const at of instants) if (at !== null && at > last) last = at
+  return last
 }
 
 export function viewToken(view: RegistryView): Token {

@@ -19,13 +19,16 @@ export function tendQuestion(step: CurrentStep): void {
   const { state, now } = step
   const { roundTripMs, shortestMs } = state.authority
   if (roundTripMs === null || shortestMs === null || state.own === null || state.own.node === state.config.node) return
+  // Nearly every step ends here.
+  const heardAt = heardAsMasterAt(state)
+  if (heardAt !== null && now - heardAt + state.config.heartbeatMs < state.settings.suspectAfterMs / 2) return
   const leftMs = untilQuestionMs(state, now)
   if (leftMs > 0 && leftMs < state.config.heartbeatMs) setTimer(step, 'candidacy', Math.ceil(leftMs) as Ms)
   if (leftMs <= 0 && barToCandidacy(state, 'silence') === null && rank(state, now, 'silence') === 0) {
     const claimAt = (now + 2 * roundTripMs + ANSWER_SLACK_MS) as Instant
     setState(step, { question: { sentAt: now, awaited: state.counters.report, claimAt } })
     sendReport(step, true)
-  } else if (isReportOutdated(state, now)) sendReport(step)
+  } else if (heardAt !== null && isReportOutdated(state, heardAt, now)) sendReport(step)
 }
 
 /** Once for each silence. The request leaves one round trip before the suspicion, but a link that is often late causes only one such request a second. */
@@ -39,10 +42,9 @@ function untilQuestionMs(state: ElectionState, now: Instant): number {
 }
 
 /** The last report said that this node hears the master, whose silence had already begun. As an answer to the question, it would block the claim. */
-function isReportOutdated(state: ElectionState, now: Instant): boolean {
-  const heardAt = heardAsMasterAt(state)
+function isReportOutdated(state: ElectionState, heardAt: Instant, now: Instant): boolean {
   const { reportedAt } = state.authority
-  if (heardAt === null || reportedAt === null || reportedAt < heardAt) return false
+  if (reportedAt === null || reportedAt < heardAt) return false
   return reportedAt - heardAt < state.settings.suspectAfterMs && now - heardAt >= state.settings.suspectAfterMs
 }
 

@@ -69,7 +69,8 @@ function additionCandidates(state: NodeState, moment: DatedMoment): readonly Nod
   return [...election.peers]
     .filter(([node, peer]) => {
       const registered = arbiterNodes.get(node)
-      if (registered === undefined || registered.noFailover || election.revoked.has(node)) return false
+      if (registered === undefined || registered.noFailover) return false
+      if (election.revoked.has(node)) return false
       const isSecondDisk = state.guard.policy.durability === 'required' && holdsOnly(state, node, now)
       // An arbiter that counts no errors is of 0.4.0 or older, and adds no barred node.
       if (isKeptOut(view, node, isSecondDisk && view.errors !== undefined)) return false
