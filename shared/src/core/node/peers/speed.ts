@@ -71,7 +71,10 @@ export function explainSlow(state: NodeState): string | null {
   return named.map(([node, slow]) => describeSlowness(node, slow)).join('. ') || null
 }
 
-/** A node that has lost its place counts as slow for a while longer, also when it is not heard. */
+/**
+ * A node that has lost its place counts as slow for a while longer, also when it is not heard. It then starts just below the limit, not at zero: a fault may
+ * show only in the work of a standby.
+ */
 function findSlow(state: NodeState, told: Speeds['told'], now: Instant): Speeds['slow'] {
   const { election, peers } = state
   const { config, own } = election
@@ -89,8 +92,9 @@ function findSlow(state: NodeState, told: Speeds['told'], now: Instant): Speeds[
   const before = peers.speeds.slow
   const slow = new Map<NodeId, SlowNode>()
   for (const [node, one] of before) {
-    const forMs = hasLasted(one) ? one.forMs : one.forMs - FORGIVEN * LIMITS.measureEveryMs
-    if (forMs >= 0 && now - one.seenAt < LIMITS.slowForgetMs) slow.set(node, { ...one, forMs })
+    const isKept = hasLasted(one) && now - one.seenAt < LIMITS.slowForgetMs
+    const forMs = isKept ? one.forMs : Math.min(one.forMs, PARTS[one.part].lastsMs) - FORGIVEN * LIMITS.measureEveryMs
+    if (forMs >= 0) slow.set(node, { ...one, forMs })
   }
   for (const one of nodes) {
     const slowness = slownessOf(one, nodes, by)
