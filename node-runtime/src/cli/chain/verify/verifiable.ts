@@ -31,6 +31,6 @@ export async function trustedBy(options: VerifyOptions) {
 /** Whoever made a file chose which changes it has. A quorum of former members, or keys that were replaced, can sign another chain. */
 export function laterChangesLine({ ownerChanges }: Pick<VerifyOptions, 'ownerChanges'>): readonly string[] {
   return ownerChanges === undefined
-    ? ['whether the members or keys that have signed it were replaced: add --owner-changes to check that']
+    ? ['whether the members or keys that have signed it were replaced: --owner-changes tells']
     : []
 }
