@@ -52,7 +52,7 @@ test('[HO6] a main thread that hangs is ended, with its stack and its call', () 
 }, 60_000)
 
 /** The two threads of a node, with a limit of 1 s. Each part is the body of a function. */
-function threads(name: string, { main = '', api = '' }): string {
+function threads(name: string, { main = '', api = '', apiHangMs = 1_000 }): string {
   return written(
     `${name}.mjs`,
     `import { mkdirSync } from 'node:fs'
@@ -65,7 +65,7 @@ function threads(name: string, { main = '', api = '' }): string {
     if (parentPort === null) {
       const worker = new Worker(import.meta.filename, { workerData: PULSE.memory }).on('message', function onMain() {
         const hangs = (sentence, where) => process.exit(console.log(JSON.stringify({ sentence, where })))
-        watchApiThread(PULSE, { folder, threadId: worker.threadId, hangs }, 1_000)
+        watchApiThread(PULSE, { folder, threadId: worker.threadId, hangs }, ${apiHangMs})
         setInterval(() => PULSE.beat('main'), 50)
         ${main}
       })
@@ -91,7 +91,8 @@ test('[HO6] a process that cannot kill itself, as process 1 of a container, ends
 
 test('[HO6] a pause of the whole process is no hang', async () => {
   const main = "process.stdin.on('data', () => setTimeout(process.exit, 2_500)); console.log('runs')"
-  const child = spawn(process.execPath, [threads('paused', { main })], { cwd: folder })
+  // The main thread polls every 2 s, and the pause can come before the API thread's first beat. So the limit is two polls, and still below the pause.
+  const child = spawn(process.execPath, [threads('paused', { main, apiHangMs: 4_000 })], { cwd: folder })
   onTestFinished(() => void child.kill('SIGKILL'))
   const ended = once(child, 'exit')
   await once(child.stdout, 'data')
