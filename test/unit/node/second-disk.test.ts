@@ -1,11 +1,13 @@
 import type { ClusterId, Instant } from '@baton/shared/base/ids'
+import { workingHeight } from '@baton/shared/core/node/recovery/epoch-ack'
+import { tipHeight } from '@baton/shared/core/node/state'
 import { expect, test } from 'vitest'
 import { reasonsOf } from '../../../node-runtime/src/daemon/status/health.ts'
 import { miscounting } from '../../sim/faults/miscounting.ts'
 import { violations } from '../../support/world/checks.ts'
 import { settledWorld, syncSetOf } from '../../support/world/settled.ts'
 
-test('[RG5, RG9] a node that is barred for wrong results holds the log, is reported as no standby, and does not take over', () => {
+function withWrongHolder() {
   const world = settledWorld({ clusters: 4, nodes: 2, durability: 'required' })
   world.moves.measure()
   world.miscount('c1-n1', miscounting(world.application))
@@ -13,6 +15,11 @@ test('[RG5, RG9] a node that is barred for wrong results holds the log, is repor
     world.submit('c2-n1', `key-${second}`)
     world.run(1_000)
   }
+  return world
+}
+
+test('[RG5, RG9] a node that is barred for wrong results holds the log, is reported as no standby, and does not take over', () => {
+  const world = withWrongHolder()
   expect(world.authorities.get('c1' as ClusterId)!.view()).toMatchObject({ master: 'c1-n2', bars: ['c1-n1'] })
   expect(syncSetOf(world, 'c1')).toContain('c1-n1')
   const { state, clock } = world.host('c1-n2')
@@ -30,4 +37,16 @@ test('[RG5, RG9] a node that is barred for wrong results holds the log, is repor
   world.run(5_000)
   expect(world.masterOf('c1' as ClusterId)).toBeNull()
   expect(violations(world)).toEqual([])
+})
+
+test('[GU4] a node with wrong results keeps later blocks on its disk, and only two heights in memory', () => {
+  const world = withWrongHolder()
+  const holder = world.host('c1-n1')
+  const { acts, bodies, decided } = holder.state.log
+  const behind = tipHeight(world.host('c1-n2').state) - tipHeight(holder.state)
+  expect(behind).toBeGreaterThan(10)
+  expect(holder.disk.entries.filter(({ kind }) => kind === 'decided').length).toBeGreaterThanOrEqual(behind)
+  const actHeights = new Set(acts.map(({ content }) => content.height))
+  for (const kept of [decided, bodies, actHeights]) expect(kept.size).toBeLessThanOrEqual(2)
+  expect(workingHeight(holder.state)).toBe(workingHeight(world.host('c1-n2').state))
 })

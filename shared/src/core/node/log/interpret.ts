@@ -56,6 +56,7 @@ export function interpret(
         return
       }
       keepDecided(step, { index, certificate: certificate.value, certified: false, asked: false })
+      if (step.state.results.differing !== null) forgetPassed(step, height)
       later(step, { kind: 'execute' })
       return
     }
@@ -126,6 +127,20 @@ export function forgetExecuted(step: CurrentStep, height: Height, index: LogInde
     bodies: new Map([...bodies].filter(([, known]) => known.block.header.height > height)),
     decided: new Map([...decided].filter(([of]) => of > height)),
     executedAt: index === null ? executedAt : [...executedAt, { height, index }],
+  })
+}
+
+/**
+ * GU4: a node with wrong results cannot execute the block after its tip. Later heights that are decided stay only on its disk, or its memory would grow
+ * with the chain. The newest decision stays, because it shows how far the cluster has voted (RC1).
+ */
+function forgetPassed(step: CurrentStep, newest: Height): void {
+  const { acts, bodies, decided } = step.state.log
+  const stays = (height: number) => height <= tipHeight(step.state) + 1 || height > newest
+  setLog(step, {
+    acts: acts.filter((act) => stays(act.content.height)),
+    bodies: new Map([...bodies].filter(([, known]) => stays(known.block.header.height))),
+    decided: new Map([...decided].filter(([height]) => stays(height) || height === newest)),
   })
 }
 
