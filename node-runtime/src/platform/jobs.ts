@@ -2,8 +2,11 @@
 import type { Clock } from '@baton/shared/base/clock'
 import { systemClock } from './clock.ts'
 
+/** Waking the process costs more than most jobs do, so those with a long pause share their moments. */
+const GRID_MS = 250
+
 export interface JobOptions {
-  /** The pause between the end of a run and the next one. */
+  /** The pause between the end of a run and the next one. A multiple of `GRID_MS` is up to half of that shorter or longer. */
   readonly everyMs: number | (() => number)
   /** The pause between the start and the first run. Default: `everyMs`. */
   readonly firstMs?: Pause
@@ -26,7 +29,6 @@ interface Entry extends JobOptions {
   /** Infinite while the job rests. */
   dueAt: number
   isRunning: boolean
-  timer?: NodeJS.Timeout
 }
 
 export class Jobs {
@@ -34,6 +36,9 @@ export class Jobs {
   readonly #failed: (error: unknown) => void
   readonly #entries: Entry[] = []
   #phase: 'new' | 'started' | 'stopped' = 'new'
+  /** For the job that is due first. */
+  #timer: NodeJS.Timeout | undefined
+  #timerAt = Number.POSITIVE_INFINITY
 
   /** @param failed gets what a run throws, which is a bug. That job then rests. Default: the error is an unhandled rejection. */
   constructor(
@@ -59,26 +64,38 @@ export class Jobs {
   start(): void {
     if (this.#phase !== 'new') return
     this.#phase = 'started'
-    for (const entry of this.#entries) this.#plan(entry, entry.firstMs, true)
+    for (const entry of this.#entries) this.#plan(entry, entry.firstMs)
   }
 
   /** No run begins after this. */
   stop(): void {
     this.#phase = 'stopped'
-    for (const { timer } of this.#entries) clearTimeout(timer)
+    clearTimeout(this.#timer)
   }
 
-  /** Keeps a run that is due earlier. @param lacksTimer such a run was planned while no timer could be set */
-  #plan(entry: Entry, pause: Pause | undefined, lacksTimer = false): void {
-    const { everyMs } = entry
-    const ms =
-      pause === 'rest' ? Number.POSITIVE_INFINITY : (pause ?? (typeof everyMs === 'number' ? everyMs : everyMs()))
-    const now = this.#clock.now()
-    if (now + ms >= entry.dueAt && !lacksTimer) return
-    entry.dueAt = Math.min(entry.dueAt, now + ms)
-    if (this.#phase !== 'started' || entry.isRunning || entry.dueAt === Number.POSITIVE_INFINITY) return
-    clearTimeout(entry.timer)
-    entry.timer = setTimeout(() => void this.#run(entry), Math.max(0, Math.round(entry.dueAt - now))).unref()
+  /** Keeps a run that is due earlier. */
+  #plan(entry: Entry, pause: Pause | undefined): void {
+    entry.dueAt = Math.min(entry.dueAt, dueAfter(this.#clock.now(), pause, entry))
+    if (!entry.isRunning) this.#wakeAt(entry.dueAt)
+  }
+
+  #wakeAt(at: number): void {
+    if (this.#phase !== 'started' || at >= this.#timerAt) return
+    clearTimeout(this.#timer)
+    this.#timerAt = at
+    this.#timer = setTimeout(this.#runDue, Math.max(0, Math.round(at - this.#clock.now()))).unref()
+  }
+
+  /** The timer can fire a fraction early. Until all due jobs have begun, none of them sets it anew. */
+  readonly #runDue = (): void => {
+    const now = Math.max(this.#timerAt, this.#clock.now())
+    this.#timerAt = Number.NEGATIVE_INFINITY
+    for (const entry of this.#entries)
+      if (!this.isStopped && !entry.isRunning && entry.dueAt <= now) void this.#run(entry)
+    this.#timerAt = Number.POSITIVE_INFINITY
+    let first = Number.POSITIVE_INFINITY
+    for (const { dueAt, isRunning } of this.#entries) if (!isRunning && dueAt < first) first = dueAt
+    this.#wakeAt(first)
   }
 
   async #run(entry: Entry): Promise<void> {
@@ -88,10 +105,16 @@ export class Jobs {
       const result = entry.run()
       const pause = result instanceof Promise ? await result : result
       entry.isRunning = false
-      this.#plan(entry, pause ?? undefined, true)
+      this.#plan(entry, pause ?? undefined)
     } catch (error) {
       entry.isRunning = false
       if (!this.isStopped) this.#failed(error)
     }
   }
+}
+
+function dueAfter(now: number, pause: Pause | undefined, { everyMs }: JobOptions): number {
+  if (pause !== undefined) return pause === 'rest' ? Number.POSITIVE_INFINITY : now + pause
+  const ms = typeof everyMs === 'number' ? everyMs : everyMs()
+  return ms > 0 && ms % GRID_MS === 0 ? Math.round((now + ms) / GRID_MS) * GRID_MS : now + ms
 }

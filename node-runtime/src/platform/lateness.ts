@@ -10,11 +10,11 @@ export class Lateness {
   #dueAt = Number.POSITIVE_INFINITY
   #waits: readonly { readonly ms: number; readonly until: number }[] = []
 
-  /** Call it `PROBE_MS` after the last call. */
-  probe(now: number): void {
+  /** @param pauseMs until the next call */
+  probe(now: number, pauseMs = PROBE_MS): void {
     const ms = this.#runningMs(now)
     this.#waits = [...this.#waits.filter(({ until }) => until > now), { ms, until: now + ms + COUNTS_MS }]
-    this.#dueAt = now + PROBE_MS
+    this.#dueAt = now + pauseMs
   }
 
   ms(now: number): number {

@@ -64,6 +64,18 @@ describe('a job', () => {
     expect([runs, vi.getTimerCount()]).toEqual([[10], 0])
   })
 
+  test('with a long pause shares its moments with others, and keeps its rate', () => {
+    const [jobs, moments] = [new Jobs(), [] as number[]]
+    for (const [at, everyMs] of [250, 500, 1_000].entries()) {
+      jobs.add({ everyMs, firstMs: 37 * at }, () => void moments.push(performance.now()))
+    }
+    jobs.start()
+    vi.advanceTimersByTime(2_000)
+    moments.length = 0
+    vi.advanceTimersByTime(10_000)
+    expect([moments.length, new Set(moments).size, vi.getTimerCount()]).toEqual([40 + 20 + 10, 40, 1])
+  })
+
   test('gives what it throws to its owner, and then rests', async () => {
     const { runs, errors } = started({ everyMs: 10 }, () => Promise.reject('a bug'))
     await vi.advanceTimersByTimeAsync(100)
