@@ -70,6 +70,16 @@ test('[RG3, PV2] after a question that came before the suspicion, the nodes are 
   expect(cluster.claim(B, SILENCE)).toEqual({ ok: true })
 })
 
+test('[RG3, PV2] a regular report between the question and the suspicion does not hide the suspicion', () => {
+  const cluster = askable()
+  cluster.report(B, { ...SUSPECTS, heardMasterMs: 490 })
+  for (const heardMasterMs of [495, 500]) {
+    cluster.now += 5
+    cluster.report(B, { ...NEAR, heardMasterMs })
+  }
+  expect(asked(cluster)).toEqual([A, C])
+})
+
 test('[RG3] a distant third node holds up the first claim for a third of masterTtl at most', () => {
   const cluster = askable()
   cluster.report(C, { roundTripMs: 300, heardMasterMs: 10 })

@@ -46,8 +46,9 @@ export function hearAndAsk(state: Founded, input: ReportInput, context: Registry
   const { registry, hearing } = heard.state as Founded
   const { master, syncSet, policy } = registry
   const { node, report } = input
-  const followsQuestion = state.hearing.reports.get(node)?.at === hearing.askedAt
-  if ((report.suspects !== true && !followsQuestion) || heard.rejected !== undefined) return heard
+  const hears = (ms?: number | null) => (ms ?? NEVER) < policy.suspectAfterMs
+  const hasLostMaster = hears(state.hearing.reports.get(node)?.heardMasterMs) && !hears(report.heardMasterMs)
+  if ((report.suspects !== true && !hasLostMaster) || heard.rejected !== undefined) return heard
   const nodes = askable(registry, hearing)
   const [ofMaster, alive] = [nodes.get(master), silenceRefusal(registry, hearing, context.now)]
   const isStandby = node !== master && syncSet.includes(node) && nodes.has(node)
@@ -55,9 +56,8 @@ export function hearAndAsk(state: Founded, input: ReportInput, context: Registry
   const others = new Map([...nodes].filter(([other]) => other !== node))
   if (report.suspects !== true) {
     // The question came before the suspicion, so the others have answered that they hear the master. Nodes before 0.5.0 do not correct that unasked.
-    const hears = (ms?: number | null) => (ms ?? NEVER) < policy.suspectAfterMs
-    const isSuspicion = hears(state.hearing.reports.get(node)?.heardMasterMs) && !hears(report.heardMasterMs)
-    return isSuspicion ? { ...heard, send: [...questionsTo(others), ...heard.send] } : heard
+    const isOpen = openQuestion(registry, hearing, nodes, context.now) !== null
+    return isOpen ? { ...heard, send: [...questionsTo(others), ...heard.send] } : heard
   }
   // A distant node usually answers long before its time is over.
   const waitMs = Math.max(ofMaster.limitMs, Math.min(longestOf(others), policy.masterTtlMs / 3))
