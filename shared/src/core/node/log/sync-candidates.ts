@@ -1,9 +1,10 @@
 /** Which nodes of the cluster the master may add to its sync set, best first (EL4, EL7). */
 
-import type { NodeId } from '../../../base/ids.ts'
+import type { Instant, NodeId } from '../../../base/ids.ts'
 import type { DatedMoment } from '../../../base/step.ts'
 import { FITNESS } from '../../../formats/fitness.ts'
 import { dueErrors } from '../../../formats/node-errors.ts'
+import { requiredNodes } from '../../mastership/guard/held.ts'
 import { homeSite } from '../../mastership/home.ts'
 import { isUnfit } from '../../mastership/placement/single-move.ts'
 import { isKeptOut } from '../../mastership/registry/eligibility/bars.ts'
@@ -15,11 +16,14 @@ import type { NodeState } from '../state.ts'
 import { waits } from './back-off.ts'
 import { runGuard } from './run-guard.ts'
 
+/** Bounds how much later a new master gets its standby. */
+const FIRST_BLOCK_MS = 100
+
 /** Tells the guard when the list has changed. */
 export function offerCandidates(step: CurrentStep): void {
   const role = step.state.guard.role
   if (role.kind !== 'leading') return
-  const nodes = additionCandidates(step.state, step.context)
+  const nodes = awaitsFirstBlock(step.state, step.context.now) ? [] : additionCandidates(step.state, step.context)
   if (nodes.length === role.candidates.length && nodes.every((node, place) => node === role.candidates[place])) return
   runGuard(step, { kind: 'candidates', nodes })
 }
@@ -81,6 +85,15 @@ function additionCandidates(state: NodeState, moment: DatedMoment): readonly Nod
     })
     .map(([node]) => node)
     .sort((a, b) => compareRanks(rank(a), rank(b)) || (a < b ? -1 : 1))
+}
+
+/** RG4: clients have waited through the switch, so the first block of a new master does not also wait for a new standby. */
+function awaitsFirstBlock({ guard: { role, policy }, consensus, results, log }: NodeState, now: Instant): boolean {
+  if (now - results.leadingSince >= FIRST_BLOCK_MS || role.kind !== 'leading') return false
+  if (policy.durability === 'required' || requiredNodes(policy.self, role.required).length > 0) return false
+  return (
+    (consensus.kind === 'running' || consensus.kind === 'decided') && (log.executedAt.at(-1)?.index ?? 0) < role.barrier
+  )
 }
 
 /** RG5: a master that has no standby, or only silent ones, can complete nothing. It does not wait before it adds a node again. */
