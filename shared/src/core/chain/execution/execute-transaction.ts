@@ -140,7 +140,7 @@ export function runTransaction(
     if (rules >= 4 && isTooDeep(outcome)) return failed(UNREADABLE)
     const execution = checkedExecution(outcome, context)
     if (!outcome.ok) return execution
-    if (rules >= 4 && !decodeCanonical(execution.encoded).ok) return failed(UNREADABLE)
+    if (rules >= 4 && outcome.data !== undefined && !decodeCanonical(execution.encoded).ok) return failed(UNREADABLE)
     return take(outcome.writes) ?? execution
   })
   const spent = work?.spent ?? 0
