@@ -189,3 +189,12 @@ describe('whether a node can stop', () => {
     }
   })
 })
+
+test('[EL13] the turn of a node ends when it is revoked', () => {
+  const world = alone({ nodes: 3 })
+  const turn = { node: 'c1-n3' as NodeId, until: (master(world).clock.now() + HOUR) as Instant }
+  expect(obstacle(world, 'c1-n1', { turn })).toBe('c1-n3 has the turn to stop')
+  master(world).feed({ kind: 'revoked', nodes: [turn.node] })
+  world.run(100)
+  expect(obstacle(world, 'c1-n1', { turn })).toBeNull()
+})

@@ -39,7 +39,9 @@ export function stopObstacle(state: NodeState, node: NodeId, facts: StopFacts): 
   if (guard.role.kind !== 'leading' || election.role.kind !== 'master' || view === null || !holdsBarrier(guard)) {
     return 'the cluster has no settled master'
   }
-  if (turn !== null && turn.node !== node && now < turn.until) return `${turn.node} has the turn to stop`
+  // A revoked node never starts again, and counts for nothing below.
+  const isTurnOfOther = turn !== null && turn.node !== node && now < turn.until && !election.revoked.has(turn.node)
+  if (isTurnOfOther) return `${turn.node} has the turn to stop`
   if (view.recovering) return 'the cluster is recovering'
   if (view.switchover?.due === true) return `a switchover to ${view.switchover.to} is under way`
   if (unheldFor(guard, now) >= patienceMs(config)) return `the master ${master} waits for its sync set`
