@@ -70,6 +70,7 @@ export const FAULTS: Readonly<Record<string, FaultKind>> = {
     variants: ['pause', 'eviction'],
     async inject({ world, cluster, hosts, variant }) {
       const words = variant === 'pause' ? ['pause', cluster, '--for', '1h'] : ['evict', hosts[0]!.name, '--yes']
+      if (variant === 'eviction') world.evicted.add(hosts[0]!)
       return (await world.baton([...words, '--reason', 'soak', ...(await world.asOperator(cluster))])).status === 0
     },
   },

@@ -48,6 +48,11 @@ export function commandName(command: string): string {
   return /^baton( [a-z][a-z-]*(?= |$))+/.exec(command)![0]
 }
 
+/** True of two nodes that both must have the log, however well they are. */
+export function asksForNode({ code, remedy }: ProblemSummary): boolean {
+  return code === 'no-failover' && remedy.steps.some((step) => step.kind === 'act' && step.act === 'decide')
+}
+
 export class Operator {
   /** The acts and commands that have had an effect. */
   readonly followed = new Set<string>()
@@ -73,7 +78,7 @@ export class Operator {
       const { well: isSaidWell, problems = [] } = await this.#ask()
       const [problem] = problems.filter((one) => !this.#isNoConcern(one))
       const well = isSaidWell === true || (problem === undefined && problems.length > 0)
-      if (well && (await this.#isTrulyWell(askedAt))) break
+      if (well && !(await this.#bringBackEvicted()) && (await this.#isTrulyWell(askedAt))) break
       if (!well && problem !== undefined) {
         // The time of a wait follows the lag of the nodes, and a new time begins no new wait.
         const steps = problem.remedy.steps.map((step) => (step.kind === 'wait' ? step.kind : step))
@@ -86,6 +91,24 @@ export class Operator {
       await sleep(Math.min(PAUSE_MS.most, Math.max(PAUSE_MS.least, (askedAt - this.#world.changedAt) / 4)))
     }
     this.#world.losses.delete('every-disk')
+    this.#world.evicted.clear()
+  }
+
+  /** For Baton, a silent node that is evicted is out of service, and no problem. So the person who has evicted it brings it back. */
+  async #bringBackEvicted(): Promise<boolean> {
+    const { evicted, faults, hosts } = this.#world
+    const silent = hosts.filter((host) => evicted.has(host) && (!host.runs || host.isFrozen || isCut(host)))
+    function isCut(host: Host): boolean {
+      return [...faults].some((fault) => fault.act === 'fix-network' && fault.hosts.includes(host))
+    }
+    for (const host of silent) {
+      say(`  ${host.name} is brought back by the person who has evicted it`)
+      for (const fault of faults) if (fault.hosts.includes(host)) this.#world.undo(fault)
+      evicted.delete(host)
+      await host.restart()
+      this.#world.touch()
+    }
+    return silent.length > 0
   }
 
   /** An error of a command can name a fault too. */
@@ -99,7 +122,9 @@ export class Operator {
   }
 
   /** The host of a newcomer is set up by the operation that admits it, which waits for the operator. */
-  #isNoConcern({ cluster, alert = '' }: ProblemSummary): boolean {
+  #isNoConcern(problem: ProblemSummary): boolean {
+    const { cluster, alert = '' } = problem
+    if (this.#world.layout.durability === 'required' && asksForNode(problem)) return true
     return OF_THE_MACHINE.includes(alert) || (cluster !== null && this.#world.hostsOf(cluster).length === 0)
   }
 
@@ -145,7 +170,8 @@ export class Operator {
 
   /** DG5: in a network that is well, every node is healthy, and each master with a standby could stop. */
   async #lacks(host: Host): Promise<readonly string[]> {
-    const isMaster = (await host.status())?.role === 'master' && this.#world.hostsOf(host.cluster).length > 1
+    const needed = this.#world.layout.durability === 'required' ? 2 : 1
+    const isMaster = (await host.status())?.role === 'master' && this.#world.hostsOf(host.cluster).length > needed
     const paths = ['/health', ...(isMaster && host.release === null ? ['/can-stop'] : [])]
     const answers = await Promise.all(paths.map((path) => get(`http://${host.api}${path}`)))
     return answers.flatMap((answer, at) =>

@@ -11,6 +11,8 @@ export interface Layout {
   readonly sizes: Readonly<Record<string, number>>
   /** The cluster whose nodes are their own arbiter. */
   readonly arbiter?: string
+  /** That of all clusters of a ledger, if it is not the default. */
+  readonly durability?: string
   /** The release with which the network begins. */
   readonly from?: string
   /** The only cluster signs for a CometBFT validator. */
@@ -41,8 +43,8 @@ export function lineText(line: readonly Step[]): string {
 }
 
 export function scriptText({ layout, lines, follows }: Script): string {
-  const { sizes, arbiter, from, isValidator } = layout
-  const values = Object.entries({ ...sizes, arbiter, from }).filter(([, value]) => value !== undefined)
+  const { sizes, arbiter, durability, from, isValidator } = layout
+  const values = Object.entries({ ...sizes, arbiter, durability, from }).filter(([, value]) => value !== undefined)
   const head = [isValidator ? 'validator' : 'network', ...values.map((pair) => pair.join('='))].join(' ')
   return [head, ...lines.map(lineText), ...(follows.length > 0 ? [`follows ${follows.join(', ')}`] : [])].join('\n')
 }
@@ -54,7 +56,10 @@ export function parseScript(text: string): Script {
     .map((line) => line.replace(/#.*/, '').trim())
     .filter(Boolean)
   const [kind, ...words] = head.split(/\s+/)
-  const { arbiter, from, ...sizes } = Object.fromEntries(words.map((word) => word.split('='))) as Record<string, string>
+  const { arbiter, durability, from, ...sizes } = Object.fromEntries(words.map((word) => word.split('='))) as Record<
+    string,
+    string
+  >
   const isSize = ([cluster, size]: [string, string]) => /^c\d$/.test(cluster) && /^[23]$/.test(size)
   if ((kind !== 'network' && kind !== 'validator') || !('c1' in sizes) || !Object.entries(sizes).every(isSize))
     throw new Error(`a script begins like "network c1=3 c2=2", not "${head}"`)
@@ -63,6 +68,7 @@ export function parseScript(text: string): Script {
     layout: {
       sizes: Object.fromEntries(Object.entries(sizes).map(([cluster, size]) => [cluster, Number(size)])),
       ...(arbiter && { arbiter }),
+      ...(durability && { durability }),
       ...(from && { from }),
       isValidator: kind === 'validator',
     },

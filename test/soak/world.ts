@@ -65,6 +65,8 @@ export class World {
   /** The mount point of each archive that there has been, and the storage behind it. */
   readonly shares = new Map<string, string>()
   readonly revoked: string[] = []
+  /** Since the network was last well. */
+  readonly evicted = new Set<Host>()
   /** The files of the modules that the members have voted for. */
   readonly modules: string[] = []
   /** Losses that justify a remedy which gives something up. Lost disks count until the network is well. */
@@ -84,7 +86,7 @@ export class World {
 
   /** Writes the files of the network. @param prepare may add to them */
   async found(prepare: (nodes: readonly HostFiles[]) => Promise<void>): Promise<void> {
-    const { sizes, arbiter, from, isValidator } = this.layout
+    const { sizes, arbiter, from, isValidator, durability = isValidator ? 'required' : undefined } = this.layout
     const release = RELEASES.find(({ version }) => version === from)
     if (from !== undefined && release === undefined) throw new Error(`${from} is no release`)
     const policy = `${this.folder}.policy.json`
@@ -95,7 +97,7 @@ export class World {
       ...['--layout', 'custom', '--clusters', Object.keys(sizes).join(), '--sites', 'x,y,z', '--preset', 'metro'],
       ...['--policy', policy, '--rules', String(release?.rules ?? 4)],
       ...(arbiter === undefined ? [] : ['--majority', arbiter]),
-      ...(isValidator ? ['--durability', 'required'] : []),
+      ...(durability === undefined ? [] : ['--durability', durability]),
     )
     system('chmod', '755', this.folder, this.path('nodes'))
     mkdirSync(this.path('logs'))
@@ -161,6 +163,7 @@ export class World {
   async remove(host: Host): Promise<void> {
     await host.powerOff()
     if (this.hosts.includes(host)) this.hosts.splice(this.hosts.indexOf(host), 1)
+    for (const fault of this.faults) if (!fault.hosts.some((one) => this.hosts.includes(one))) this.undo(fault)
   }
 
   hostsOf(cluster: string): readonly Host[] {

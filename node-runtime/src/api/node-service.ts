@@ -307,7 +307,7 @@ export interface DiskStatus {
 /** `/health`: `reasons` is empty exactly when healthy. A warning needs an operator, but the node can still serve clients. */
 export interface Health {
   readonly healthy: boolean
-  readonly reasons: readonly { readonly code: string; readonly why: string }[]
+  readonly reasons: readonly { readonly code: string; readonly why: string; readonly nodes?: readonly string[] }[]
   /** Missing in answers of older versions. */
   readonly warnings?: Health['reasons']
   /** As in `NodeStatus`. */

@@ -2,11 +2,12 @@
 
 import type { Remedy, Step } from '../formats/remedy.ts'
 import { type AlertFix, alertRow } from './alerts.ts'
-import { nodesOf } from './cluster-problems.ts'
-import type { ClusterFacts } from './overview.ts'
-import { act, decide, rebuild, remedy, settle } from './steps.ts'
+import type { ClusterFacts, NodeFacts } from './overview.ts'
+import { act, decide, operate, RESULTS_PAGE, rebuild, remedy, settle } from './steps.ts'
 
 export function remedyOfAlert(code: string, node: string, cluster: ClusterFacts): Remedy {
+  const facts = cluster.nodes.find((one) => one.node === node)
+  if (code === 'differs-from-network' && facts?.isRebuilt) return afterRebuild(facts, cluster)
   const { fix: [first, second] = ['decide'], setting } = alertRow(code) ?? {}
   const stepsOf = (fix: AlertFix | undefined): readonly Step[] => {
     switch (fix) {
@@ -15,13 +16,13 @@ export function remedyOfAlert(code: string, node: string, cluster: ClusterFacts)
       case 'wait':
         return [settle([cluster])]
       case 'rebuild':
-        return nodesOf([cluster]).length > 1 ? rebuild(node) : [decide('nodes.md#rebuild-a-node', [node])]
+        return rebuild(node, cluster)
       case 'decide':
         return [decide('alerts.md', [node])]
       case 'fix-setting':
         return [act(fix, [node], setting), act('restart', [node])]
       case 'fix-host':
-        return [act(fix, code === 'slow-node' ? slowNodes(node, cluster) : [node])]
+        return [act(fix, nodesAtFault(code, node, cluster))]
       default:
         return [act(fix, [node])]
     }
@@ -29,9 +30,16 @@ export function remedyOfAlert(code: string, node: string, cluster: ClusterFacts)
   return remedy(stepsOf(first), stepsOf(second))
 }
 
-/** A master also raises `slow-node` for other nodes, and only the message names them. */
-function slowNodes(raiser: string, { nodes }: ClusterFacts): readonly string[] {
-  const alerts = nodes.find(({ node }) => node === raiser)?.health ?? []
-  const named = nodes.filter(({ node }) => alerts.some(({ why }) => ` ${why}`.includes(` ${node} is slow:`)))
-  return named.length > 0 ? named.map(({ node }) => node) : [raiser]
+/** LE55: a node that differs again copies the certified state by itself, unless it is barred. Only a person can say that its program is right then. */
+function afterRebuild({ node, obstacles }: NodeFacts, facts: ClusterFacts): Remedy {
+  if (!obstacles.includes('barred')) return remedy([settle([facts])], [RESULTS_PAGE])
+  return remedy([RESULTS_PAGE], [operate(facts.cluster, `baton clear ${node}`)])
+}
+
+/** A master also raises alerts for other nodes of its cluster. */
+function nodesAtFault(code: string, raiser: string, { nodes }: ClusterFacts): readonly string[] {
+  const alerts = nodes.find(({ node }) => node === raiser)?.health.filter((one) => one.code === code) ?? []
+  const named = alerts.flatMap((one) => one.nodes ?? raiser)
+  const known = nodes.flatMap(({ node }) => (named.includes(node) ? node : []))
+  return known.length > 0 ? known : [raiser]
 }

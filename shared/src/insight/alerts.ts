@@ -696,7 +696,8 @@ const TABLE = {
     fix: ['rebuild', 'decide'],
     meaning:
       'The node computed another result than the network, or has blocks that the network has [given up](restarts.md#give-up-blocks).',
-    remedy: 'Correct its program if that is the cause, then [rebuild it](nodes.md#rebuild-a-node).',
+    remedy:
+      'Correct its program if that is the cause, then [rebuild it](nodes.md#rebuild-a-node). A cluster of two nodes with `durability = "required"` does not vote meanwhile.',
   },
   'differs-from-master': {
     health: 'unhealthy',

@@ -7,6 +7,7 @@ import { alertRow, codesWith } from './alerts.ts'
 import { type ClusterOutcome, withoutMaster } from './cluster-outcome.ts'
 import {
   type ClusterFacts,
+  hasAlert,
   knowsRegistry,
   lacksPolicy,
   type NodeFacts,
@@ -135,6 +136,9 @@ function ofCluster(overview: Overview, facts: ClusterFacts, now: ClusterOutcome)
     'master-waits': wait,
     'master-down': wait,
     recovering: wait,
+    'no-failover': reasons.includes('standby-required')
+      ? 'durability is "required", so the next master needs a standby too'
+      : null,
   }
   const [, remedy] = OF_REASON.find(([reason]) => now.reasons.includes(reason)) ?? []
   return namesOf({
@@ -171,7 +175,8 @@ function ofNode(
     'node-hangs': !up && silence === 'hangs',
     'node-down': !hasProcess(facts) && blockers.length === 0 && role !== 'master',
     'node-cut-off': missesMaster(of, facts) && !split,
-    'node-barred': obstacles.includes('barred'),
+    // A node with wrong results cannot verify itself, so its alert has the remedy.
+    'node-barred': obstacles.includes('barred') && !hasAlert(facts, 'differs-from-network'),
     'node-old-policy': lacksPolicy(of, facts),
     'node-lags': lags(facts) && !missesMaster(of, facts),
   })

@@ -6,7 +6,7 @@ import { hasTrait } from './alerts.ts'
 import { type ClusterOutcome, NO_LOSS } from './cluster-outcome.ts'
 import { clusterProblems, hasRunningMaster } from './cluster-problems.ts'
 import { explainLoss } from './loss.ts'
-import { hasWholeView, networkProblems } from './network-problems.ts'
+import { hasLostLog, hasWholeView, networkProblems } from './network-problems.ts'
 import { type ClusterFacts, type Overview, votersOf } from './overview.ts'
 import { causeFirst, type Finding, type Problem, problem } from './problem.ts'
 import { advise } from './remedies.ts'
@@ -97,13 +97,13 @@ function diagnoseNetwork(overview: Overview): Diagnosis {
       : []),
   ]
   const unheard = voters.filter(({ nodes }) => nodes.some(({ up }) => !up))
+  const hasPartialView = !hasWholeView(overview) && clusters.some(({ nodes }) => nodes.some(({ up }) => up))
   const isAlone = found.some(({ code }) => code === 'alone')
   return {
     overview,
     chain,
     side: chain === 'moves' && split?.state === 'continues' ? split.side : [],
-    mayMoveElsewhere:
-      chain !== 'moves' && !hasWholeView(overview) && (isAlone || unheard.length >= quorum(voters.length)),
+    mayMoveElsewhere: chain !== 'moves' && hasPartialView && (isAlone || unheard.length >= quorum(voters.length)),
     silent: silent.map(({ cluster }) => cluster),
     hasEngine: clusters.some(({ nodes }) => nodes.some(({ engine }) => engine !== undefined)),
     problems: rootsFirst(
@@ -125,7 +125,8 @@ const VOTELESS = ['stalled', 'no-quorum', 'cut-off', 'recovering', 'returning']
 
 function cannotVote(facts: ClusterFacts, { outcome }: ClusterOutcome): boolean {
   if (facts.source === 'nobody') return false
-  if (!hasRunningMaster(facts) || facts.recovering || outcome === 'stops' || outcome === 'moves') return true
+  if (!hasRunningMaster(facts) || hasLostLog(facts) || facts.recovering || outcome === 'stops' || outcome === 'moves')
+    return true
   return facts.nodes.some(({ role, health }) => role === 'master' && health.some(({ code }) => VOTELESS.includes(code)))
 }
 

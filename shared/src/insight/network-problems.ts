@@ -110,7 +110,7 @@ function ofLostLogs(overview: Overview): readonly Finding[] {
   return [problem('logs-lost', null, lost.map(({ cluster }) => cluster).join(', '), { commands, nodes })]
 }
 
-function hasLostLog({ nodes }: ClusterFacts): boolean {
+export function hasLostLog({ nodes }: ClusterFacts): boolean {
   if (nodes.some(({ waits }) => waits?.hasNoLog === true)) return true
   const syncSet = nodes.filter(({ role }) => role !== 'ordinary')
   const isShort = (node: NodeFacts) => node.obstacles.includes('log-incomplete') || hasAlert(node, 'resync')

@@ -31,7 +31,8 @@ export type Silence = 'refused' | 'hangs' | 'unreachable' | 'starts'
 /** What keeps a node from starting. */
 export interface Blocker {
   readonly why: string
-  readonly step: Step
+  /** Absent: `why` says what to do. */
+  readonly step?: Step
 }
 
 export interface NodeFacts {
@@ -68,8 +69,8 @@ export interface NodeFacts {
   readonly differsAt?: string | undefined
   /** Its database is newer than its last block. */
   readonly isRebuilt?: boolean
-  /** Reasons and warnings of its `/health`, if the node itself was asked. */
-  readonly health: readonly { readonly code: string; readonly why: string }[]
+  /** Reasons and warnings of its `/health`, if the node itself was asked. `nodes`: those at fault, if that may not be the node itself. */
+  readonly health: readonly { readonly code: string; readonly why: string; readonly nodes?: readonly string[] }[]
 }
 
 export interface ClusterFacts extends ErrorLists {

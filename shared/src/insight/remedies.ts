@@ -7,9 +7,7 @@ import { type ClusterOutcome, withoutMaster } from './cluster-outcome.ts'
 import { isRetired, nodesOf } from './cluster-problems.ts'
 import { type ClusterFacts, hasAlert, type NodeFacts, type Overview } from './overview.ts'
 import type { Finding, Problem } from './problem.ts'
-import { act, decide, operate, rebuild, remedy, revive, runOn, settle } from './steps.ts'
-
-const RESULTS_PAGE = decide('applications.md#if-results-differ')
+import { act, decide, operate, RESULTS_PAGE, rebuild, remedy, revive, runOn, settle } from './steps.ts'
 
 interface Scene {
   readonly overview: Overview
@@ -82,7 +80,8 @@ function rebuildNext(clusters: readonly ClusterFacts[], fewer: readonly NodeFact
     return nodesOf(clusters).some(({ isRebuilt }) => isRebuilt) ? remedy([settle(clusters)], page) : remedy(page)
   }
   // Only the node itself says whether it has been rebuilt, and then also names its links.
-  return next.links === undefined ? remedy(page) : remedy(rebuild(next.node), page)
+  if (next.links === undefined) return remedy(page)
+  return remedy(rebuild(next.node, clusters.find(({ nodes }) => nodes.includes(next))!), page)
 }
 
 function ofCluster(scene: Scene, cluster: ClusterFacts, now: ClusterOutcome): Remedy {
@@ -111,8 +110,7 @@ function ofCluster(scene: Scene, cluster: ClusterFacts, now: ClusterOutcome): Re
         return remedy([act('fix-network', on)], explain)
       return ofObstacle(overview, cluster, now) ?? remedy([act('start', [])], [act('fix-network', on)])
     case 'no-failover':
-      if (nodesOf([cluster]).every(({ role, obstacles }) => role === 'master' || obstacles.includes('no-failover')))
-        return remedy([decide('keys.md#join-a-new-node')])
+      if (hasTooFewNodes(cluster)) return joinOrBringBack(cluster)
       return ofObstacle(overview, cluster, withoutMaster(overview, cluster)) ?? waits
     case 'order-waits': {
       const failed = (cluster.failures ?? []).filter(({ node }) => !master.includes(node))
@@ -160,6 +158,21 @@ function ofCluster(scene: Scene, cluster: ClusterFacts, now: ClusterOutcome): Re
   }
 }
 
+/** A silent node that is evicted counts as out of service, but it may only be cut off or down. */
+function joinOrBringBack({ nodes }: ClusterFacts): Remedy {
+  const evicted = nodes.filter((node) => isRetired(node) && !node.obstacles.includes('revoked'))
+  const { steps, otherwise } = revive(evicted)
+  return remedy([decide('keys.md#join-a-new-node')], [...steps, ...otherwise])
+}
+
+/** RG5: a failover needs a successor and, with `required`, a standby for that one. */
+function hasTooFewNodes(cluster: ClusterFacts): boolean {
+  const spare = nodesOf([cluster]).filter(
+    ({ role, obstacles }) => role !== 'master' && !obstacles.includes('no-failover'),
+  )
+  return spare.length < (cluster.policy.durability === 'required' ? 2 : 1)
+}
+
 /** A master with a wrong chain can be replaced only by a node with the right one, so the other nodes are rebuilt first. Null: its chain is right. */
 function ofWrongResults(cluster: ClusterFacts, clear: readonly Step[]): Remedy | null {
   const nodes = nodesOf([cluster])
@@ -167,8 +180,7 @@ function ofWrongResults(cluster: ClusterFacts, clear: readonly Step[]): Remedy |
   if (!wrong.some(({ role }) => role === 'master')) return null
   if (wrong.length < nodes.length) return remedy([settle([cluster])], [...clear, RESULTS_PAGE])
   const next = wrong.find(({ role }) => role !== 'master') ?? wrong[0]!
-  // A node that differs again after its rebuild has a wrong program.
-  return next.isRebuilt ? remedy([RESULTS_PAGE]) : remedyOfAlert('differs-from-network', next.node, cluster)
+  return remedyOfAlert('differs-from-network', next.node, cluster)
 }
 
 /** What only an operator can remove, the quickest first. Null: the cluster goes on by itself. */
@@ -186,7 +198,7 @@ function ofObstacle(overview: Overview, facts: ClusterFacts, { reasons }: Cluste
   // Nodes that are out of service do not come back, so waiting for them does not help.
   const lacksMaster = facts.nodes.some((node) => node.role === 'master' && isRetired(node))
   if (lacksMaster && reasons.includes('needs-fencing')) return remedy(lastResort)
-  if (nodes.length === 1 && reasons.includes('standby-required')) return remedy([decide('keys.md#join-a-new-node')])
+  if (nodes.length === 1 && reasons.includes('standby-required')) return joinOrBringBack(facts)
   if (reasons.includes('no-majority')) return remedy([act('fix-network', names(nodes))])
   const isStuck = nodes.some((node) => hasAlert(node, 'recovery-stuck'))
   // With all members back, the chain may end the recovery without a risk.

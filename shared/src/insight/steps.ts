@@ -1,12 +1,15 @@
 /** The steps from which remedies are made (DG4). */
 
 import type { Act, Remedy, Step } from '../formats/remedy.ts'
+import { nodesOf } from './cluster-problems.ts'
 import type { ClusterFacts, NodeFacts } from './overview.ts'
 
 /** Covers guarantee 8 on a LAN, and the seconds until an alert ends. */
 const SETTLE_MS = 60_000
 /** The time that a node which catches up is given for each block. */
 const BLOCK_MS = 100
+
+export const RESULTS_PAGE = decide('applications.md#if-results-differ')
 
 export function remedy(steps: readonly Step[], otherwise: readonly Step[] = []): Remedy {
   return { steps, otherwise }
@@ -35,10 +38,18 @@ export function settle(clusters: readonly ClusterFacts[]): Step {
   return { kind: 'wait', withinMs: Math.ceil((SETTLE_MS + longest + blocks * BLOCK_MS) / 10_000) * 10_000 }
 }
 
-/** For its cluster, a rebuild is a lost disk. So another node must have the log. */
-export function rebuild(node: string): readonly Step[] {
-  const [ask, run] = [runOn(node, 'baton can-stop --wait 5m'), runOn(node, 'baton rebuild --config baton.toml')]
-  return [ask, act('stop', [node]), run, act('start', [node])]
+/** For its cluster, a rebuild is a lost disk. So another node must have the log, unless the cluster has promised nothing. */
+export function rebuild(node: string, facts: ClusterFacts): readonly Step[] {
+  const { cluster, observer, policy } = facts
+  const nodes = nodesOf([facts])
+  const work = [act('stop', [node]), runOn(node, 'baton rebuild --config baton.toml'), act('start', [node])]
+  const byHand = [decide('nodes.md#rebuild-a-node', [node])]
+  if (nodes.length === 1) return observer ? work : byHand
+  if (policy.durability !== 'required' || nodes.length > 2) return [runOn(node, 'baton can-stop --wait 5m'), ...work]
+  // RG5: this cluster needs both nodes, so `can-stop` never says yes. Only a master that has taken over is known to have the log.
+  const master = nodes.find(({ role }) => role === 'master')
+  if (master?.node === node) return [operate(cluster, `baton switchover ${cluster}`)]
+  return master?.up === true && !facts.recovering ? work : byHand
 }
 
 /** Brings back nodes that nobody hears, by what was seen of each. */
@@ -50,10 +61,12 @@ export function revive(nodes: readonly NodeFacts[]): Remedy {
   const others = named(({ silence }) => silence !== 'hangs' && silence !== 'starts')
   const unseen = named(({ silence }) => silence === undefined || silence === 'unreachable')
   const unexamined = named(({ blockers }) => blockers === undefined)
-  const examined = named(({ blockers, silence }) => blockers?.length === 0 && silence === 'refused')
+  const examined = named(
+    ({ blockers, silence }) => blockers?.every(({ step }) => !step) === true && silence === 'refused',
+  )
   return remedy(
     [
-      ...nodes.flatMap(({ blockers = [] }) => blockers.map(({ step }) => step)),
+      ...nodes.flatMap(({ blockers = [] }) => blockers.flatMap(({ step }) => step ?? [])),
       ...ofSome('restart', hung),
       ...ofSome('start', others),
       ...starting.map((node) => decide('host.md#logs', [node])),

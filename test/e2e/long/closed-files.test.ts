@@ -14,7 +14,7 @@ test('[DG4] a file that the node reads through another group is not blamed, and 
   const file = join(folder, 'baton.toml')
   writeFileSync(file, 'node = "c1-a"\ncluster = "c1"\ndata = "."\nlisten = { api = "127.0.0.1:1" }', { mode: 0o640 })
   chownSync(folder, MEMBER.uid, 61_000)
-  const acts = () => blockersOf(ownNodes([file])[0]!, 0).map(({ step }) => step.kind === 'act' && step.act)
+  const acts = () => blockersOf(ownNodes([file])[0]!, 0).map(({ step }) => step?.kind === 'act' && step.act)
   expect(acts()).toEqual(['fix-files'])
   chownSync(file, 0, MEMBER.gid)
   expect(acts()).toEqual(['fix-setting'])

@@ -7,7 +7,8 @@ import { generateKeyPair, ownAction } from '../../../node-runtime/src/client/ind
 import { readModuleFile } from '../../../node-runtime/src/daemon/chain/application/module-file.ts'
 import { install } from '../../../node-runtime/src/daemon/chain/application/module-folder.ts'
 import { agreedHeight, readStatuses } from '../../../node-runtime/src/trial/local-network/node-status.ts'
-import { baton, batonWithin } from '../../support/e2e/command.ts'
+import { baton } from '../../support/e2e/command.ts'
+import { follow } from '../../support/e2e/follow.ts'
 import { E2eNetwork } from '../../support/e2e/network.ts'
 
 const MODULE = join(import.meta.dirname, '../../support/samples/caching-module.mjs')
@@ -16,19 +17,6 @@ const SLOWLY = { timeout: 90_000, interval: 500 }
 const BLOCKS = 200
 
 type Problem = { readonly code: string; readonly evidence: readonly string[]; readonly remedy: Remedy }
-
-async function follow(network: E2eNetwork, step: Step): Promise<void> {
-  if (step.kind === 'run') {
-    const { configFile, apiAddress } = network.node(step.on!).files
-    const words = step.command.replace('baton.toml', configFile).split(' ').slice(1)
-    const more = words[0] === 'rebuild' ? ['--yes'] : ['--url', apiAddress]
-    expect(await batonWithin(SLOWLY.timeout, ...words, ...more), step.command).toMatchObject({ status: 0 })
-  } else if (step.kind === 'act' && step.act === 'stop') {
-    network.signal(step.on[0]!, 'SIGTERM')
-    await network.ended(step.on[0]!)
-  } else if (step.kind === 'act' && step.act === 'start') network.start(step.on[0]!)
-  else if (step.kind !== 'wait') throw new Error(`no operator can follow ${JSON.stringify(step)}`)
-}
 
 test('[LE55] status names the transaction at which two members differ from two, and its remedy ends the stall, with a retention', async () => {
   const network = await E2eNetwork.start({

@@ -1,12 +1,19 @@
 /** Faults that the tester does not draw. Each test waits until the diagnosis names a step, follows it, and expects a network that is well. */
+import { rmSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { pathToFileURL } from 'node:url'
 import type { DiagnosisSummary } from '@baton/shared/formats/diagnosis-summary'
-import { expect, onTestFinished, test } from 'vitest'
+import { expect, onTestFinished, test, vi } from 'vitest'
 import { loadKey } from '../../../node-runtime/src/client/index.ts'
+import type { NodeFiles } from '../../../node-runtime/src/operator/network/init.ts'
+import { blockersOf } from '../../../node-runtime/src/operator/status/blockers.ts'
+import { ownNodes } from '../../../node-runtime/src/operator/status/own-node.ts'
 import { CometbftChain } from '../../../node-runtime/src/trial/local-network/cometbft/chain.ts'
-import { OF_THE_MACHINE } from '../../soak/operator.ts'
+import { decideChange } from '../../../node-runtime/src/trial/local-network/members.ts'
+import { installFaultyApplication, makeWrong } from '../../../node-runtime/src/trial/local-network/wrong-application.ts'
+import { asksForNode, OF_THE_MACHINE } from '../../soak/operator.ts'
 import { baton } from '../../support/e2e/command.ts'
+import { follow } from '../../support/e2e/follow.ts'
 import { NOTHING_WRONG, SteadyLoad } from '../../support/e2e/load.ts'
 import { E2eNetwork } from '../../support/e2e/network.ts'
 import { operate } from '../../support/e2e/operator.ts'
@@ -18,14 +25,35 @@ const LONG = { timeout: 300_000 }
 const WRONG_CLOCK = pathToFileURL(join(import.meta.dirname, '../../support/e2e/wrong-clock.ts')).href
 
 /** The remedy of the first problem that has a step, or `well`. */
+async function adviceNow(network: E2eNetwork) {
+  const { output } = await baton('status', '--json', '--url', network.node('c1-n1').files.apiAddress)
+  const { well, problems = [] }: DiagnosisSummary = JSON.parse(output.split('\n')[0]!).network.diagnosis
+  const open = problems.filter(({ remedy }) => remedy.steps.length > 0)
+  const first = open.find((one) => !OF_THE_MACHINE.includes(one.alert ?? '') && !asksForNode(one))
+  return first?.remedy ?? (well || open.length > 0 ? 'well' : 'unknown')
+}
+
 function advice(network: E2eNetwork) {
-  return expect.poll(async () => {
-    const { output } = await baton('status', '--json', '--url', network.node('c1-n1').files.apiAddress)
-    const { well, problems = [] }: DiagnosisSummary = JSON.parse(output.split('\n')[0]!).network.diagnosis
-    const open = problems.filter(({ remedy }) => remedy.steps.length > 0)
-    const first = open.find(({ alert = '' }) => !OF_THE_MACHINE.includes(alert))
-    return first?.remedy ?? (well || open.length > 0 ? 'well' : 'unknown')
+  return expect.poll(() => adviceNow(network), SOON)
+}
+
+/** Corrects the program of a node with wrong results, and does what the diagnosis says. Returns the commands. */
+async function followUntilWell(network: E2eNetwork, node: NodeFiles): Promise<readonly string[]> {
+  makeWrong(node)
+  await advice(network).toMatchObject({
+    steps: expect.arrayContaining([{ kind: 'act', act: 'stop', on: [node.node] }]),
+  })
+  rmSync(join(node.folder, 'wrong'))
+  const commands: string[] = []
+  await vi.waitUntil(async () => {
+    const remedy = await adviceNow(network)
+    for (const step of typeof remedy === 'string' ? [] : remedy.steps) {
+      if (step.kind === 'run') commands.push(step.command)
+      await follow(network, step)
+    }
+    return remedy === 'well'
   }, SOON)
+  return commands
 }
 
 test('[DG4] fix-host names the host with a wrong clock, and the right time ends the problem', LONG, async () => {
@@ -99,3 +127,55 @@ test(
     expect(await load.judge()).toMatchObject(NOTHING_WRONG)
   },
 )
+
+test('[DG4, RG5] the standby of two nodes that both must have the log is rebuilt by the remedy', LONG, async () => {
+  const network = await E2eNetwork.start({
+    clusters: [2, 2],
+    preset: 'wan',
+    policy: { durability: 'required' },
+    prepare: ({ nodes }) => nodes.forEach(installFaultyApplication),
+  })
+  onTestFinished(() => network.stop())
+  const load = await SteadyLoad.start(network, { perSecond: 5 })
+  await load.more(5)
+  const commands = await followUntilWell(network, network.node('c2-n2').files)
+  expect(commands).toEqual(['baton rebuild --config baton.toml'])
+  await load.more(5)
+  await network.agreed()
+})
+
+test('[DG4] the only node of an observer is rebuilt by the remedy', LONG, async () => {
+  const network = await E2eNetwork.start({ clusters: [2], preset: 'wan' })
+  onTestFinished(() => network.stop())
+  const load = await SteadyLoad.start(network, { perSecond: 5 })
+  const { member, nodes } = await network.newcomer({ cluster: 'c2', nodes: 1, preset: 'wan' })
+  await decideChange(network.files, network.client(['c1-n1']), { kind: 'admit', member })
+  installFaultyApplication(nodes[0]!)
+  network.start('c2-n1')
+  await network.master('c2')
+  await advice(network).toBe('well')
+  expect(await followUntilWell(network, nodes[0]!)).toContain('baton rebuild --config baton.toml')
+  await load.more(5)
+  await network.agreed()
+})
+
+test('[DG4] the host of a node says why its start has failed, until a start succeeds', LONG, async () => {
+  const network = await E2eNetwork.start({ clusters: [2], preset: 'wan' })
+  onTestFinished(() => network.stop())
+  const { configFile, dataFolder } = network.node('c1-n2').files
+  const whySilent = () => blockersOf(ownNodes([configFile])[0]!, Date.now()).map(({ why }) => why)
+  const stop = () => {
+    network.signal('c1-n2', 'SIGTERM')
+    return network.ended('c1-n2')
+  }
+  await stop()
+  writeFileSync(join(dataFolder, 'node.db'), 'no database'.repeat(1_000))
+  network.start('c1-n2')
+  await network.ended('c1-n2')
+  expect(whySilent()).toEqual([expect.stringMatching(/failed with STORAGE_DAMAGED: .*baton rebuild/)])
+  expect(await baton('rebuild', '--config', configFile, '--yes')).toMatchObject({ status: 0 })
+  network.start('c1-n2')
+  await advice(network).toBe('well')
+  await stop()
+  expect(whySilent()).toEqual([])
+})

@@ -242,6 +242,12 @@ test.each<[string, Record<string, object>, object, RegExp]>([
     /To do: See docs.nodes.md#rebuild-a-node/,
   ],
   [
+    'two nodes that both must have the log are given a third, and no time to wait',
+    { c1: { policy: { ...POLICY, durability: 'required' }, nodes: NODES.slice(0, 2) } },
+    {},
+    /needs a standby too.*To do: See docs.keys.md#join-a-new-node/s,
+  ],
+  [
     'a master that needs a standby, and has only retired ones, is given a new node',
     {
       ...nodesWith(({ node }) => /c1-n[23]/.test(node), { up: false, obstacles: ['revoked'] }),
@@ -266,7 +272,19 @@ test.each<[string, Record<string, object>, object, RegExp]>([
       c4: { orders: [{ why: '3 × result-mismatch' }] },
     },
     {},
-    /To do: See docs.applications.md#if-results-differ/,
+    /To do: Wait.*See docs.applications.md#if-results-differ/s,
+  ],
+  [
+    'a barred node that differs again is cleared only by a person',
+    { 'c1-n3': { ...alerts('differs-from-network'), isRebuilt: true, obstacles: ['barred'] } },
+    {},
+    /To do: See docs.applications.md#if-results-differ.*baton clear c1-n3/s,
+  ],
+  [
+    'a cluster that lacks a node is also told of its silent node that is evicted',
+    { c1: { nodes: [NODES[0], { ...NODES[1], role: 'ordinary', up: false, bar: { evicted: true } }] } },
+    {},
+    /To do: See docs.keys.md#join-a-new-node.*Start c1-n2. Fix the network of c1-n2/s,
   ],
   [
     'nor is the last node of a cluster whose others are retired',
@@ -311,8 +329,14 @@ test('[DG4] the wait for a rebuilt node grows with the blocks that it lacks', ()
   expect(waitMs(1_500) - waitMs(0)).toBe(150_000)
 })
 
-test('[DG4] the host to check is that of the slow node, also if its master reports it', () => {
-  const health = [{ code: 'slow-node', why: 'c1-n3 is slow: it waits 49 ms for a processor, against 9 ms on c1-n2' }]
-  const [first] = diagnose(overviewOf({ 'c1-n1': { health } })).problems
-  expect(first?.plan.steps).toEqual([{ kind: 'act', act: 'fix-host', on: ['c1-n3'] }])
-})
+test.each(['slow-node', 'stalled'])(
+  '[DG4] with %s, the host to check is that of the late node, not of its master',
+  (code) => {
+    const stepsFor = (named: object) => {
+      const { plan } = diagnose(overviewOf({ 'c1-n1': { health: [{ code, why: '', ...named }] } })).problems[0]!
+      return [...plan.steps, ...plan.otherwise]
+    }
+    expect(stepsFor({ nodes: ['c1-n2'] })).toContainEqual({ kind: 'act', act: 'fix-host', on: ['c1-n2'] })
+    expect(stepsFor({})).toContainEqual({ kind: 'act', act: 'fix-host', on: ['c1-n1'] })
+  },
+)

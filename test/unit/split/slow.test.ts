@@ -29,7 +29,7 @@ function slowDown(world: World, nodes: readonly string[], slowness: Partial<type
   for (const node of nodes) world.host(node).slowness = { ...WELL, ...slowness }
 }
 
-const alertOf = (world: World, node: string) => explainSlow(world.host(node).state)
+const alertOf = (world: World, node: string) => explainSlow(world.host(node).state)?.why ?? null
 
 describe.each([
   ['the control plane', {}],

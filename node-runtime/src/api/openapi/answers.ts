@@ -326,7 +326,7 @@ const masters = z.object({
   unseen: z.array(z.object({ cluster: text, node: text })).optional(),
   notices: z.array(text).optional(),
 })
-const reasons = z.array(z.object({ code: text, why: text }))
+const reasons = z.array(z.object({ code: text, why: text, nodes: z.array(text).optional() }))
 const health = named(
   'Health',
   z.object({ healthy: flag, reasons, warnings: reasons.optional(), voting: votingSchema.optional() }),

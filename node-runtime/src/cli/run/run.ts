@@ -24,12 +24,11 @@ export function run({ config: file, wait = false, stopWait = 0 }: Options['run']
       log: { level: config.log.level, base: { node: config.node, cluster: config.cluster } },
       wait,
       async start(log) {
-        const { learnMembers } = await import('../../daemon/membership/learn-members.ts')
-        const { runNode } = await import('../../daemon/run-node.ts')
+        const { startNode } = await import('../../daemon/start-node.ts')
         const { logRejectionOfModule } = await import('../../daemon/chain/application/log-faults.ts')
         // This is called again while a port is taken.
         process.off('unhandledRejection', logRejectionOfModule).on('unhandledRejection', logRejectionOfModule)
-        return runNode(fitsMembers ? config : await learnMembers(config, log), log)
+        return startNode(config, fitsMembers, log)
       },
       serve: (node, stopped, log) => serve(node, stopped, log, stopWait),
     }

@@ -1,6 +1,6 @@
-/** HO6: what a process leaves for the next one about a hang, or about a call that may end it. A disk that refuses these files ends no node. */
+/** HO6: what a process leaves for the next one about a hang, a failed start, or a call that may end it. A disk that refuses these files ends no node. */
 
-import { readFileSync, renameSync, rmSync, writeFileSync } from 'node:fs'
+import { readFileSync, renameSync, rmSync, statSync, writeFileSync } from 'node:fs'
 import { writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
 import type { Death } from '@baton/shared/core/chain/execution/overruns'
@@ -9,6 +9,7 @@ import type { Death } from '@baton/shared/core/chain/execution/overruns'
 const CALL_FILE = 'module-call.json'
 const DEATHS_FILE = 'module-deaths.json'
 const HANG_FILE = 'last-hang.json'
+const FAILED_START_FILE = 'failed-start.json'
 const DEATHS_KEPT = 64
 
 export type ModuleDeath = Death & { readonly module: string }
@@ -17,6 +18,13 @@ interface Hang {
   readonly at: number
   readonly afterMs: number
   readonly where: string
+}
+
+interface FailedStart {
+  readonly at: number
+  readonly code: string
+  readonly what: string
+  readonly remedy: string
 }
 
 export function noteLongCall(folder: string, call: ModuleDeath | null): void {
@@ -41,6 +49,20 @@ export async function noteHang(folder: string, hang: Hang): Promise<void> {
 
 export function lastHang(folder: string): Hang | undefined {
   return read<Hang>(join(folder, HANG_FILE))[0]
+}
+
+/** Null: the node has started. A process of another user leaves no file that the node could not read. */
+export function noteFailedStart(folder: string, failed: FailedStart | null): void {
+  try {
+    if (statSync(folder).uid === (process.geteuid?.() ?? 0) || failed === null)
+      write(join(folder, FAILED_START_FILE), failed)
+  } catch {
+    // There is no folder yet.
+  }
+}
+
+export function lastFailedStart(folder: string): FailedStart | undefined {
+  return read<FailedStart>(join(folder, FAILED_START_FILE))[0]
 }
 
 function read<Content>(file: string): readonly Content[] {

@@ -25,8 +25,8 @@ export function admissionAnswer(notices: Pick<NodeNotices, 'after'>, path: strin
  * @throws BatonError UNKNOWN_CLUSTER while the cluster is not admitted, CONFIG_INVALID, IDENTITY_INVALID, STORAGE_FAILED
  */
 export async function learnMembers(provisional: NodeConfig, log: Log): Promise<NodeConfig> {
-  const { genesis, dataFolder, cluster, file } = provisional
-  const notices = new NodeNotices({ genesis, dataFolder, onTaken: (notice) => logNotice(log, notice) })
+  const { cluster, file } = provisional
+  const notices = noticesOf(provisional, log)
   const silence = await askControlPlane(provisional, notices)
   if (!fits(file)) await askPeers(provisional, notices)
   const loaded = loadConfig(file)
@@ -39,6 +39,18 @@ export async function learnMembers(provisional: NodeConfig, log: Log): Promise<N
   throw new BatonError('UNKNOWN_CLUSTER', `${cluster} is not in genesis: ${asked}`, {
     remedy: 'start the node when the members have admitted the cluster, or with --wait',
   })
+}
+
+/** Whether the control plane had notices of the owners that the data folder lacked. */
+export async function learnNotices(config: NodeConfig, log: Log): Promise<boolean> {
+  const notices = noticesOf(config, log)
+  const known = new Set(notices.all())
+  await askControlPlane(config, notices)
+  return notices.all().some((notice) => !known.has(notice))
+}
+
+function noticesOf({ genesis, dataFolder }: NodeConfig, log: Log): NodeNotices {
+  return new NodeNotices({ genesis, dataFolder, onTaken: (notice) => logNotice(log, notice) })
 }
 
 function fits(file: string): boolean {

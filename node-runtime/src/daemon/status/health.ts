@@ -22,6 +22,8 @@ import { lateNodes, needsEveryNode, waitOf } from './wait.ts'
 export interface Reason {
   readonly code: NodeAlertCode
   readonly why: string
+  /** The nodes whose hosts are to be checked, if that may not be this node's. */
+  readonly nodes?: readonly NodeId[]
 }
 
 export interface HealthPorts {
@@ -104,7 +106,7 @@ function ownReasons(ports: HealthPorts): readonly Reason[] {
   if (log.resync !== null) say('resync', log.resync)
   const waits = wait === null ? null : reasonOfWait(wait, config.election.cluster)
   if (waits !== null) reasons.push(waits)
-  if (unheldFor(guard, now) >= patienceMs && waits?.code !== 'stalled') say('stalled', explainStall(state, now))
+  if (unheldFor(guard, now) >= patienceMs && waits?.code !== 'stalled') reasons.push(reasonOfStall(state, now))
   const isAsking = wait?.kind === 'token' || wait?.kind === 'grant'
   if (guard.role.kind === 'following' && !isAsking && (!guard.role.attached || isMasterUnheard(state, now))) {
     say('not-following', 'this node does not receive its master’s log')
@@ -149,14 +151,17 @@ function reasonOfWait(wait: Wait, cluster: ClusterId): Reason {
   return { code, why: waitLine(wait, code === 'restarted' ? 'this node' : 'this master', cluster) }
 }
 
-function explainStall(state: NodeState, now: Instant): string {
+function reasonOfStall(state: NodeState, now: Instant): Reason {
   // SP1.
   if (state.log.keeping?.isTold === true && state.log.keeping.quorumSince === null) {
-    return 'this master hears neither its standby nor enough other masters, so it cannot vote. It keeps the standby, in case the network is split'
+    const why =
+      'this master hears neither its standby nor enough other masters, so it cannot vote. It keeps the standby, in case the network is split'
+    return { code: 'stalled', why }
   }
-  const late = lateNodes(state, now)
-  const whom = late.length === 0 ? '' : `: it waits for ${late.join(', ')}`
-  return `the sync set does not confirm new log entries, so this master cannot vote${whom}`
+  const nodes = lateNodes(state, now)
+  const why = 'the sync set does not confirm new log entries, so this master cannot vote'
+  if (nodes.length === 0) return { code: 'stalled', why }
+  return { code: 'stalled', why: `${why}: it waits for ${nodes.join(', ')}`, nodes }
 }
 
 function explainPause({ by, why, until }: PauseView, cluster: ClusterId): string {

@@ -20,7 +20,7 @@ import {
 import { peekGrant } from '@baton/shared/trust/credential'
 import { policyOf } from '@baton/shared/trust/policy-changes'
 import type { Node } from '../node.ts'
-import { hasAsideSince } from '../store/set-aside.ts'
+import { isRebuilt } from '../store/set-aside.ts'
 import type { ServiceSources } from './service-sources.ts'
 import { waitOf } from './wait.ts'
 
@@ -35,7 +35,7 @@ export function nodeOverview(host: Node, sources: ServiceSources, isLinking: boo
   const unlinked = (readStatus('peers').unreached ?? []).flatMap(({ node, runs }) => (runs === true ? node : []))
   const beyond = [...unlinked, ...(split === null || split.state === 'side-lost' ? [] : split.running)]
   const otherResults = stands === null ? undefined : sources.chain.otherResults()
-  const isRebuilt = hasAsideSince(config.dataFolder, new Date(state.chain.tip.time))
+  const rebuilt = isRebuilt(config.dataFolder, state.chain.tip) && { isRebuilt: true }
   const links = host
     .links()
     .open()
@@ -43,7 +43,7 @@ export function nodeOverview(host: Node, sources: ServiceSources, isLinking: boo
   const waits = waitOf(state, host.clock.now()) ?? undefined
   const withLinks = (facts: NodeFacts): NodeFacts =>
     facts.node === config.node
-      ? { ...facts, links, waits, otherResults, ...(isRebuilt && { isRebuilt }), ...(isLinking && { isLinking }) }
+      ? { ...facts, links, waits, otherResults, ...rebuilt, ...(isLinking && { isLinking }) }
       : { ...facts, up: facts.up || beyond.includes(facts.node) }
   const clusters = presentIn(newestSet(host.notices.trust.members)).map((listed): ClusterFacts => {
     const known = { ...unknownCluster(listed), ...policyFacts(policyOf(host.notices.trust, listed)) }

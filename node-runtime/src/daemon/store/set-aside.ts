@@ -54,10 +54,10 @@ export function keepDatabaseAside(folder: string, now: Date): string {
   return aside
 }
 
-/** Whether a database was put aside after this time. */
-export function hasAsideSince(folder: string, since: Date): boolean {
+/** Whether a database was put aside after the time of this block. */
+export function isRebuilt(folder: string, tip: { readonly time: number }): boolean {
   try {
-    return asidesIn(folder).some((name) => name > nameAt(since))
+    return asidesIn(folder).some((name) => name > nameAt(new Date(tip.time)))
   } catch {
     return false
   }

@@ -6,12 +6,14 @@ import { basename, dirname, join } from 'node:path'
 import { isoDate } from '@baton/shared/base/iso-date'
 import type { Blocker } from '@baton/shared/insight/overview'
 import { act, decide } from '@baton/shared/insight/steps'
+import { lastFailedStart } from '../../daemon/host/last-ends.ts'
 import { portHolder } from '../../daemon/host/port-holder.ts'
 import { loadConfig } from '../../daemon/load-config.ts'
 import { readStopReason } from '../../daemon/membership/twins/stop-reason.ts'
 import { LOCK_FILE } from '../../platform/files/folder-lock.ts'
 import { openFilesOf, processIds } from '../../platform/program/process-of.ts'
 import { parseAddress } from '../../platform/sockets/address.ts'
+import { oneLine } from '../../platform/text/inert.ts'
 import type { LocatedProblem } from '../../setup/config/problems.ts'
 import { laterCertificateFile, peekFile } from '../../setup/identity/identity-files.ts'
 import type { OwnNode } from './own-node.ts'
@@ -22,7 +24,20 @@ const START_BYTES = 4_000_000
 /** For a node without a process. */
 export function blockersOf(own: OwnNode, now: number): readonly Blocker[] {
   const checks = [closedFile, wrongSetting, takenPort, fullDisk, expiredCertificate, ownStop]
-  return checks.flatMap((check) => attempt(() => check(own, now)) ?? [])
+  const found = checks.flatMap((check) => attempt(() => check(own, now)) ?? [])
+  return found.length > 0 ? found : failedStart(own)
+}
+
+/** Its cause may be gone by now, which only the next start shows. */
+function failedStart({ dataFolder }: OwnNode): readonly Blocker[] {
+  const failed = lastFailedStart(dataFolder)
+  const why =
+    failed &&
+    attempt(
+      () =>
+        `its start at ${isoDate(failed.at)} failed with ${failed.code}: ${failed.what}. To fix it: ${failed.remedy}`,
+    )
+  return why ? [{ why: oneLine(why) }] : []
 }
 
 /** Only the user of the node may be allowed to read its folder. */

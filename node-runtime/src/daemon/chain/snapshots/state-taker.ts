@@ -27,12 +27,12 @@ import {
 import { createStateTree, hashKey, type StateTree, stateRoot, topRow } from '@baton/shared/core/chain/state/state-tree'
 import { storedMembers } from '@baton/shared/core/chain/state/stored-members'
 import type { ChainReader, LedgerWrite } from '@baton/shared/core/chain/store'
-import { isLeading } from '@baton/shared/core/node/state'
+import { isGivenUp, isLeading } from '@baton/shared/core/node/state'
 import { peekChangeNotice } from '@baton/shared/trust/change-notice'
 import { openHeader } from '../../../api/open-header.ts'
 import type { Pause } from '../../../platform/jobs.ts'
 import type { Node } from '../../node.ts'
-import { keepDatabaseAside, requireRoomAside } from '../../store/set-aside.ts'
+import { isRebuilt, keepDatabaseAside, requireRoomAside } from '../../store/set-aside.ts'
 import { deleteStateFile, StateFile } from '../../store/state-file.ts'
 import type { Copies } from '../retention/copies.ts'
 import { accepted } from './accepted.ts'
@@ -88,10 +88,24 @@ export class StateTaker {
   #look(): Pause | Promise<Pause> {
     const isStranded = this.#isStranded()
     const beyondMin = this.#lacks() - this.#aheadMin
-    const isDue = isStranded || (beyondMin >= 0 && beyondMin >= this.#cost() && this.#copies.mayGiveUpBlocks)
+    const isOnlyWay = isStranded || this.#differsAgain()
+    const isDue = isOnlyWay || (beyondMin >= 0 && beyondMin >= this.#cost() && this.#copies.mayGiveUpBlocks)
     if (!isDue) this.#node.work.note('snapshot', null)
     const peer = isDue ? this.#sources.next() : undefined
-    return peer === undefined ? LOOK_MS : this.#takeFrom(peer, isStranded).then((isTaken) => (isTaken ? 'rest' : 0))
+    if (peer === undefined) return LOOK_MS
+    const aheadMin = isOnlyWay ? 1 : this.#aheadMin / 2 + this.#cost()
+    return this.#takeFrom(peer, aheadMin, isStranded).then((isTaken) => (isTaken ? 'rest' : 0))
+  }
+
+  /**
+   * LE55: this node was rebuilt, and cannot repeat the certified result of an earlier block. With a module that keeps state of its own, no further
+   * rebuild would. A barred node must still show that its program is right (RG9).
+   */
+  #differsAgain(): boolean {
+    const state = this.#node.state()
+    const { differing, verifying } = state.results
+    if (differing === null || verifying !== null || state.election.view === null || isGivenUp(state)) return false
+    return isRebuilt(this.#node.config.dataFolder, state.chain.tip)
   }
 
   /** RT7: the peers that are ahead have dropped the next block. Then even a master, or a node that is barred, has no other way. */
@@ -130,7 +144,7 @@ export class StateTaker {
     return Math.max(0, ...this.#heights().values(), state.log.catchUp?.target ?? 0) - state.chain.tip.height
   }
 
-  async #takeFrom(peer: NodeId, isStranded: boolean): Promise<boolean> {
+  async #takeFrom(peer: NodeId, aheadMin: number, isStranded: boolean): Promise<boolean> {
     const { log, config, work, state, jobs, carried } = this.#node
     const folder = config.dataFolder
     const began = performance.now()
@@ -138,7 +152,7 @@ export class StateTaker {
     let file: StateFile | null = null
     try {
       if (isStranded && this.#copies.own.lasts && state().chain.tip.height > 0) requireRoomAside(folder)
-      const head = await this.#head(peer, isStranded ? 1 : this.#aheadMin / 2 + this.#cost())
+      const head = await this.#head(peer, aheadMin)
       if (head === null) {
         this.#sources.failed(peer, 'it has no state that is worth taking')
         return false

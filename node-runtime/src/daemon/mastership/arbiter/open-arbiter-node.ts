@@ -93,7 +93,7 @@ function checkArbiterNode(trust: Trust, cluster: ClusterId, node: NodeId, key: P
     : `the key of ${node} is ${keys.at(-1)}, but this process has ${key}`
   throw new BatonError('IDENTITY_INVALID', `${said}: ${why}`, {
     remedy:
-      'start the node with its current key. If that key is lost, the owner must first announce the new one: baton node replace-key, then baton key install --notices (MJ1)',
+      'start the node with its current key. If that key is lost, the owner must first announce the new one: baton node replace-key, then baton key install --notices (MJ1). If the data folder is older than the announcement, repeat that installation',
   })
 }
 

@@ -62,13 +62,14 @@ function hasLasted({ part, forMs }: SlowNode): boolean {
 }
 
 /** Of the slow nodes, an alert names this one, and on a master all. */
-export function explainSlow(state: NodeState): string | null {
+export function explainSlow(state: NodeState): { readonly why: string; readonly nodes: readonly NodeId[] } | null {
   const named = [...state.peers.speeds.slow].filter(
     ([node, slow]) =>
       (node === state.config.election.node || isLeading(state)) &&
       (hasLasted(slow) || (slow.forMs >= LIMITS.slowAlertMs && slownessNow(state, node) !== null)),
   )
-  return named.map(([node, slow]) => describeSlowness(node, slow)).join('. ') || null
+  const why = named.map(([node, slow]) => describeSlowness(node, slow)).join('. ')
+  return named.length === 0 ? null : { why, nodes: named.map(([node]) => node) }
 }
 
 /**
