@@ -7,7 +7,7 @@ const ROUND_TRIP_MS = 100
 const questions = (node: LoneNode) => node.of('report').filter(({ message }) => message.suspects === true)
 
 function answerReport(node: LoneNode, report: number, claimAfterMs: number): void {
-  node.feed({ kind: 'heardByAuthority', report, claimAfterMs })
+  node.feed({ kind: 'heardByAuthority', report, version: node.state.view!.version, claimAfterMs })
 }
 
 /** It knows its round trip, and has just heard its master. */
