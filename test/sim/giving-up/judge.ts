@@ -148,7 +148,8 @@ function operateUntilRecovered(world: World, random: Random, clusters: ReadonlyS
         world.after(random.between(0, 2_000), () => authority.input({ ...operator, action: { act: 'end-recovery' } }))
     }
     const { node } = random.pick(world.nodesOf(cluster))
-    world.after(random.between(0, 3_000), () => {
+    // A late member finds a proposal that was made before its token.
+    world.after(random.between(0, 3_000) * random.pick([1, 1, 5]), () => {
       authority.input({ ...operator, action: { act: 'allow-data-loss', node } })
       end()
     })

@@ -5,6 +5,13 @@ const KNOWN = 'membership/known-members.ts'
 
 const DEFECTS: readonly Mutant[] = [
   mutant(
+    'late-member-signs-nothing',
+    'a member that recovers late votes for a block that does not name its token',
+    'node/heights/height.ts',
+    'return isOmitted ?',
+    'return isOmitted && tokens.length === 0 ?',
+  ),
+  mutant(
     'given-up-changes-stay',
     'a continuation voids no change',
     KNOWN,

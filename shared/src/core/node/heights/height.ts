@@ -146,6 +146,7 @@ export function receiveProposal(
   const judged = begun?.judged ?? judge(step, block, facts)
   const refusal = judged.ok
     ? (knowsLess(step.state, judged.tokens.entries, block.header.height) ??
+      omitsOwnRecovery(step.state, judged.tokens.entries) ??
       isAhead(step.state, proposal, block, clock) ??
       tried(step, input, judged, begun))
     : judged
@@ -237,6 +238,18 @@ function knowsLess(state: NodeState, tokens: readonly TokenEntry[], height: Heig
     }
   }
   return null
+}
+
+/**
+ * RC5: after a recovery that the chain has not ended, this master's vote may give up blocks. Only a block that names its token proves that, so it waits for
+ * a proposal that was made after its grant. It still joins a polka, like the others.
+ */
+function omitsOwnRecovery(state: NodeState, tokens: readonly TokenEntry[]): BlockRefusal | null {
+  const { cluster } = state.config.election
+  const own = state.peers.masterships.get(cluster)
+  if (state.recovery !== null || own?.recovering !== true) return null
+  const isOmitted = tokens.some((entry) => entry.cluster === cluster && compareTokens(own, entry) > 0)
+  return isOmitted ? refuse('recovering', `it does not name the token under which ${cluster} has recovered`) : null
 }
 
 /** The token table after a valid block. */
