@@ -2,12 +2,9 @@
 import type { Log } from '@baton/shared/base/log'
 import { explainError } from '../platform/program/explain-error.ts'
 import type { NodeConfig } from '../setup/config/types.ts'
-import { noteFailedStart } from './host/last-ends.ts'
+import { forgetFailedStart, noteFailedStart } from './host/last-ends.ts'
 import { learnMembers, learnNotices } from './membership/learn-members.ts'
 import { type RunningNode, runNode } from './run-node.ts'
-
-/** With these, the folder may be that of another process. */
-const NOT_NOTED: readonly string[] = ['DATA_FOLDER_IN_USE', 'DATA_FOLDER_FOREIGN', 'PORT_TAKEN']
 
 /** @param fitsMembers false: the configuration depends on changes of the members that the folder lacks. @throws as `runNode` and `learnMembers` */
 export async function startNode(given: NodeConfig, fitsMembers: boolean, log: Log): Promise<RunningNode> {
@@ -18,11 +15,11 @@ export async function startNode(given: NodeConfig, fitsMembers: boolean, log: Lo
       if (explainError(error).code !== 'IDENTITY_INVALID' || !(await learnNotices(config, log))) throw error
       return runNode(config, log)
     })
-    noteFailedStart(config.dataFolder, null)
+    forgetFailedStart(config.dataFolder)
     return node
   } catch (error) {
     const { code, what, remedy } = explainError(error)
-    if (!NOT_NOTED.includes(code)) noteFailedStart(given.dataFolder, { at: Date.now(), code, what, remedy })
+    if (code !== 'DATA_FOLDER_FOREIGN') noteFailedStart(given.dataFolder, { at: Date.now(), code, what, remedy })
     throw error
   }
 }

@@ -2,7 +2,7 @@
 
 import type { Act, Remedy, Step } from '../formats/remedy.ts'
 import { nodesOf } from './cluster-problems.ts'
-import type { ClusterFacts, NodeFacts } from './overview.ts'
+import { type ClusterFacts, hasAlert, type NodeFacts } from './overview.ts'
 
 /** Covers guarantee 8 on a LAN, and the seconds until an alert ends. */
 const SETTLE_MS = 60_000
@@ -40,16 +40,22 @@ export function settle(clusters: readonly ClusterFacts[]): Step {
 
 /** For its cluster, a rebuild is a lost disk. So another node must have the log, unless the cluster has promised nothing. */
 export function rebuild(node: string, facts: ClusterFacts): readonly Step[] {
-  const { cluster, observer, policy } = facts
+  const { cluster, observer } = facts
   const nodes = nodesOf([facts])
   const work = [act('stop', [node]), runOn(node, 'baton rebuild --config baton.toml'), act('start', [node])]
   const byHand = [decide('nodes.md#rebuild-a-node', [node])]
   if (nodes.length === 1) return observer ? work : byHand
-  if (policy.durability !== 'required' || nodes.length > 2) return [runOn(node, 'baton can-stop --wait 5m'), ...work]
-  // RG5: this cluster needs both nodes, so `can-stop` never says yes. Only a master that has taken over is known to have the log.
+  if (!needsBothNodes(facts)) return [runOn(node, 'baton can-stop --wait 5m'), ...work]
+  // Without `can-stop`, only a master that answers and waits for nothing is known to have the log.
   const master = nodes.find(({ role }) => role === 'master')
   if (master?.node === node) return [operate(cluster, `baton switchover ${cluster}`)]
-  return master?.up === true && !facts.recovering ? work : byHand
+  const hasLog = master?.links !== undefined && master.waits === undefined && !hasAlert(master, 'resync')
+  return hasLog && !facts.recovering ? work : byHand
+}
+
+/** RG5: such a cluster does not vote while a node is rebuilt, so `can-stop` never says yes. */
+export function needsBothNodes(facts: ClusterFacts): boolean {
+  return facts.policy.durability === 'required' && nodesOf([facts]).length === 2
 }
 
 /** Brings back nodes that nobody hears, by what was seen of each. */

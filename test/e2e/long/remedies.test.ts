@@ -37,21 +37,22 @@ function advice(network: E2eNetwork) {
   return expect.poll(() => adviceNow(network), SOON)
 }
 
-/** Corrects the program of a node with wrong results, and does what the diagnosis says. Returns the commands. */
+/** Gives the node wrong results, corrects its program, and does what the diagnosis says, also where that is a person's choice. Returns the commands. */
 async function followUntilWell(network: E2eNetwork, node: NodeFiles): Promise<readonly string[]> {
   makeWrong(node)
-  await advice(network).toMatchObject({
-    steps: expect.arrayContaining([{ kind: 'act', act: 'stop', on: [node.node] }]),
-  })
+  const isWrong = () => network.events(node.node).some(({ code }) => code === 'differs-from-network')
+  await vi.waitUntil(isWrong, SOON)
   rmSync(join(node.folder, 'wrong'))
   const commands: string[] = []
   await vi.waitUntil(async () => {
     const remedy = await adviceNow(network)
-    for (const step of typeof remedy === 'string' ? [] : remedy.steps) {
+    if (typeof remedy === 'string') return remedy === 'well'
+    const isChoice = remedy.steps.some((step) => step.kind === 'act' && step.act === 'decide')
+    for (const step of isChoice ? remedy.otherwise : remedy.steps) {
       if (step.kind === 'run') commands.push(step.command)
       await follow(network, step)
     }
-    return remedy === 'well'
+    return false
   }, SOON)
   return commands
 }
@@ -159,7 +160,7 @@ test('[DG4] the only node of an observer is rebuilt by the remedy', LONG, async 
   await network.agreed()
 })
 
-test('[DG4] the host of a node says why its start has failed, until a start succeeds', LONG, async () => {
+test('[DG4] the host of a node says why its start has failed, until that is repaired', LONG, async () => {
   const network = await E2eNetwork.start({ clusters: [2], preset: 'wan' })
   onTestFinished(() => network.stop())
   const { configFile, dataFolder } = network.node('c1-n2').files
@@ -174,6 +175,7 @@ test('[DG4] the host of a node says why its start has failed, until a start succ
   await network.ended('c1-n2')
   expect(whySilent()).toEqual([expect.stringMatching(/failed with STORAGE_DAMAGED: .*baton rebuild/)])
   expect(await baton('rebuild', '--config', configFile, '--yes')).toMatchObject({ status: 0 })
+  expect(whySilent()).toEqual([])
   network.start('c1-n2')
   await advice(network).toBe('well')
   await stop()

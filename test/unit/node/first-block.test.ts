@@ -1,14 +1,15 @@
 /** The order in which a new master serves its clients and finds a standby. */
+import { TIMING_PRESETS } from '@baton/shared/formats/genesis/genesis'
 import { expect, test } from 'vitest'
 import { violations } from '../../support/world/checks.ts'
 import { epochOf, settledWorld, syncSetOf } from '../../support/world/settled.ts'
 
-const SITES = { wire: { mbit: 1_000, delayMs: 1 }, commitMs: 5, gatherMs: 40, policy: { heartbeatMs: 10 as never } }
+const SITES = { wire: { mbit: 1_000, delayMs: 1 }, commitMs: 5, gatherMs: 40, policy: TIMING_PRESETS.wan }
 
 /** Kills the master of c1 while a client waits. Returns the times of its successor. */
 function takeOver(options: Parameters<typeof settledWorld>[0], alsoKilled: readonly string[] = []) {
   const world = settledWorld({ ...SITES, ...options })
-  world.run(3_000)
+  world.run(8_000)
   for (const node of ['c1-n1', ...alsoKilled]) world.kill(node)
   world.run(2_000, () => epochOf(world, 'c1') === 2)
   const promotedAt = world.now
@@ -28,10 +29,10 @@ test('[RG4] a new master decides its first block before it begins to add a stand
   expect(addingMs).toBeLessThan(executedMs + 30)
 })
 
-test('[RG4] a first block that does not come delays the standby by 100 ms at most', () => {
+test('[RG4] a first block that does not come delays the standby by 100 ms and a heartbeat at most', () => {
   const { executedMs, addingMs } = takeOver({ clusters: 2 }, ['c2-n1', 'c2-n2', 'c2-n3'])
   expect(executedMs).toBeNaN()
-  expect(addingMs).toBeLessThan(130)
+  expect(addingMs).toBeLessThan(100 + TIMING_PRESETS.wan.heartbeatMs)
 })
 
 test('[RG4, RG5] a master that must have a second disk adds its standby first', () => {

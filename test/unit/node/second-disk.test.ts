@@ -1,11 +1,12 @@
 import type { ClusterId, Instant } from '@baton/shared/base/ids'
+import { stopObstacle } from '@baton/shared/core/node/moves/can-stop'
 import { workingHeight } from '@baton/shared/core/node/recovery/epoch-ack'
 import { tipHeight } from '@baton/shared/core/node/state'
 import { expect, test } from 'vitest'
 import { reasonsOf } from '../../../node-runtime/src/daemon/status/health.ts'
 import { miscounting } from '../../sim/faults/miscounting.ts'
 import { violations } from '../../support/world/checks.ts'
-import { settledWorld, syncSetOf } from '../../support/world/settled.ts'
+import { settledWorld, submitsUntilAcknowledged, syncSetOf } from '../../support/world/settled.ts'
 
 function withWrongHolder() {
   const world = settledWorld({ clusters: 4, nodes: 2, durability: 'required' })
@@ -49,4 +50,18 @@ test('[GU4] a node with wrong results keeps later blocks on its disk, and only t
   const actHeights = new Set(acts.map(({ content }) => content.height))
   for (const kept of [decided, bodies, actHeights]) expect(kept.size).toBeLessThanOrEqual(2)
   expect(workingHeight(holder.state)).toBe(workingHeight(world.host('c1-n2').state))
+})
+
+test('[EL13, RG5] of two followers with wrong results, one can stop, and the member then still votes', () => {
+  const world = settledWorld({ clusters: 2, nodes: 3, durability: 'required' })
+  world.moves.measure()
+  for (const node of ['c1-n2', 'c1-n3']) world.miscount(node, miscounting(world.application))
+  for (let writes = 0; writes < 3; writes++) submitsUntilAcknowledged(world, 1)
+  world.run(3_000)
+  const { state, clock } = world.host('c1-n1')
+  const facts = { now: clock.now(), wallClock: clock.wall() as never, arbiters: null, share: null, turn: null }
+  const standby = syncSetOf(world, 'c1').find((node) => node !== 'c1-n1')!
+  expect(stopObstacle(state, standby as never, facts)).toBeNull()
+  world.kill(standby)
+  submitsUntilAcknowledged(world, 1)
 })

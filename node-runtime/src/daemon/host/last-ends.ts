@@ -4,6 +4,7 @@ import { readFileSync, renameSync, rmSync, statSync, writeFileSync } from 'node:
 import { writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
 import type { Death } from '@baton/shared/core/chain/execution/overruns'
+import { lockFolder } from '../../platform/files/folder-lock.ts'
 
 /** Exists only while a call into a module takes long. */
 const CALL_FILE = 'module-call.json'
@@ -51,14 +52,20 @@ export function lastHang(folder: string): Hang | undefined {
   return read<Hang>(join(folder, HANG_FILE))[0]
 }
 
-/** Null: the node has started. A process of another user leaves no file that the node could not read. */
-export function noteFailedStart(folder: string, failed: FailedStart | null): void {
+/** Leaves no file in the folder of a node that runs, nor one that the user of the node could not read. */
+export function noteFailedStart(folder: string, failed: FailedStart): void {
   try {
-    if (statSync(folder).uid === (process.geteuid?.() ?? 0) || failed === null)
-      write(join(folder, FAILED_START_FILE), failed)
+    if (statSync(folder).uid !== (process.geteuid?.() ?? 0)) return
+    const lock = lockFolder(folder)
+    write(join(folder, FAILED_START_FILE), failed)
+    lock.release()
   } catch {
-    // There is no folder yet.
+    // There is no folder yet, or another process has it.
   }
+}
+
+export function forgetFailedStart(folder: string): void {
+  write(join(folder, FAILED_START_FILE), null)
 }
 
 export function lastFailedStart(folder: string): FailedStart | undefined {

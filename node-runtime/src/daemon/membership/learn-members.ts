@@ -43,14 +43,15 @@ export async function learnMembers(provisional: NodeConfig, log: Log): Promise<N
 
 /** Whether the control plane had notices of the owners that the data folder lacked. */
 export async function learnNotices(config: NodeConfig, log: Log): Promise<boolean> {
-  const notices = noticesOf(config, log)
+  // The folder is not locked.
+  const notices = noticesOf(config, log, true)
   const known = new Set(notices.all())
   await askControlPlane(config, notices)
   return notices.all().some((notice) => !known.has(notice))
 }
 
-function noticesOf({ genesis, dataFolder }: NodeConfig, log: Log): NodeNotices {
-  return new NodeNotices({ genesis, dataFolder, onTaken: (notice) => logNotice(log, notice) })
+function noticesOf({ genesis, dataFolder }: NodeConfig, log: Log, onlyAppends = false): NodeNotices {
+  return new NodeNotices({ genesis, dataFolder, onlyAppends, onTaken: (notice) => logNotice(log, notice) })
 }
 
 function fits(file: string): boolean {

@@ -2,7 +2,7 @@
 
 import type { ClusterId, Credential, NodeId, UnixMs } from '@baton/shared/base/ids'
 import { electable } from '@baton/shared/core/mastership/election/candidates'
-import { tipHeight } from '@baton/shared/core/node/state'
+import { isGivenUp, tipHeight } from '@baton/shared/core/node/state'
 import { setNow } from '@baton/shared/core/node/voters'
 import { newestSet, presentIn } from '@baton/shared/formats/members/member-list'
 import { POLICY_SINCE } from '@baton/shared/formats/peer-messages'
@@ -35,7 +35,8 @@ export function nodeOverview(host: Node, sources: ServiceSources, isLinking: boo
   const unlinked = (readStatus('peers').unreached ?? []).flatMap(({ node, runs }) => (runs === true ? node : []))
   const beyond = [...unlinked, ...(split === null || split.state === 'side-lost' ? [] : split.running)]
   const otherResults = stands === null ? undefined : sources.chain.otherResults()
-  const rebuilt = isRebuilt(config.dataFolder, state.chain.tip) && { isRebuilt: true }
+  // RC5: a node that has fetched given-up blocks since needs another rebuild.
+  const rebuilt = !isGivenUp(state) && isRebuilt(config.dataFolder, state.chain.tip) && { isRebuilt: true }
   const links = host
     .links()
     .open()

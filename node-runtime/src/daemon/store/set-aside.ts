@@ -9,6 +9,8 @@ import { DATABASE_FILE } from './schema.ts'
 
 /** Each has a whole database, and may have the last copy of blocks. So only an operator deletes one. */
 export const ASIDES_MAX = 8
+/** Ends the name of a folder that the node has made itself, and that so shows no rebuild. */
+const KEPT = '-kept'
 
 /** @throws BatonError BAD_REQUEST when no further database may be put aside; errors of the file system */
 export function requireRoomAside(folder: string): void {
@@ -48,16 +50,16 @@ export function setDatabaseAside(folder: string, now: Date): string {
 
 /** RT7: gives the database a second name, under which it stays when a state takes its place. @returns that folder @throws errors of the file system */
 export function keepDatabaseAside(folder: string, now: Date): string {
-  const aside = newFolder(folder, now)
+  const aside = newFolder(folder, now, KEPT)
   linkSync(join(folder, DATABASE_FILE), join(aside, DATABASE_FILE))
   syncFolder(aside)
   return aside
 }
 
-/** Whether a database was put aside after the time of this block. */
+/** Whether the node was rebuilt after the time of this block. */
 export function isRebuilt(folder: string, tip: { readonly time: number }): boolean {
   try {
-    return asidesIn(folder).some((name) => name > nameAt(new Date(tip.time)))
+    return asidesIn(folder).some((name) => !name.endsWith(KEPT) && name > nameAt(new Date(tip.time)))
   } catch {
     return false
   }
@@ -73,8 +75,8 @@ function nameAt(time: Date): string {
   return `aside-${time.toISOString().replaceAll(':', '-')}`
 }
 
-function newFolder(folder: string, now: Date): string {
-  const aside = join(folder, nameAt(now))
+function newFolder(folder: string, now: Date, end = ''): string {
+  const aside = join(folder, nameAt(now) + end)
   mkdirSync(aside, { mode: 0o700 })
   return aside
 }

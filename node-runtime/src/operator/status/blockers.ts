@@ -10,6 +10,8 @@ import { lastFailedStart } from '../../daemon/host/last-ends.ts'
 import { portHolder } from '../../daemon/host/port-holder.ts'
 import { loadConfig } from '../../daemon/load-config.ts'
 import { readStopReason } from '../../daemon/membership/twins/stop-reason.ts'
+import { DATABASE_FILE } from '../../daemon/store/schema.ts'
+import { isRebuilt } from '../../daemon/store/set-aside.ts'
 import { LOCK_FILE } from '../../platform/files/folder-lock.ts'
 import { openFilesOf, processIds } from '../../platform/program/process-of.ts'
 import { parseAddress } from '../../platform/sockets/address.ts'
@@ -25,19 +27,18 @@ const START_BYTES = 4_000_000
 export function blockersOf(own: OwnNode, now: number): readonly Blocker[] {
   const checks = [closedFile, wrongSetting, takenPort, fullDisk, expiredCertificate, ownStop]
   const found = checks.flatMap((check) => attempt(() => check(own, now)) ?? [])
-  return found.length > 0 ? found : failedStart(own)
+  return found.length > 0 ? found : [attempt(() => failedStart(own)) ?? []].flat()
 }
 
-/** Its cause may be gone by now, which only the next start shows. */
-function failedStart({ dataFolder }: OwnNode): readonly Blocker[] {
+/** Not once the database, the configuration or the identity has changed: the remedy could then undo a repair. */
+function failedStart({ dataFolder, file, keyFile, certificateFile }: OwnNode): Blocker | null {
   const failed = lastFailedStart(dataFolder)
-  const why =
-    failed &&
-    attempt(
-      () =>
-        `its start at ${isoDate(failed.at)} failed with ${failed.code}: ${failed.what}. To fix it: ${failed.remedy}`,
-    )
-  return why ? [{ why: oneLine(why) }] : []
+  if (failed === undefined) return null
+  const isChanged = (path: string) => (statSync(path, { throwIfNoEntry: false })?.ctimeMs ?? 0) > failed.at + 1
+  const files = [file, keyFile, certificateFile, join(dataFolder, DATABASE_FILE)].filter((path) => path !== dirname(file))
+  if (files.some(isChanged) || isRebuilt(dataFolder, { time: failed.at })) return null
+  const { at, code, what, remedy } = failed
+  return { why: oneLine(`its start at ${isoDate(at)} failed with ${code}: ${what}. To fix it: ${remedy}`) }
 }
 
 /** Only the user of the node may be allowed to read its folder. */

@@ -61,7 +61,8 @@ function mayHaveNewFitness(before: NodeState, { election, peers, guard }: NodeSt
   return election.lastTickAt !== before.election.lastTickAt || guard.role.kind !== before.guard.role.kind
 }
 
-/** The election changes with each of its ticks, so the end of a wait (EL8) is noticed too. */
-function mayHaveNewCandidates(before: NodeState, { election, log }: NodeState): boolean {
+/** The election changes with each of its ticks, so the end of a wait (EL8) is noticed too. A new master offers none before its first block. */
+function mayHaveNewCandidates(before: NodeState, { election, log, chain, guard: { role } }: NodeState): boolean {
+  if (chain !== before.chain && role.kind === 'leading' && role.candidates.length === 0) return true
   return election !== before.election || log.required !== before.log.required
 }

@@ -151,7 +151,8 @@ export class StateTaker {
     this.isTaking = true
     let file: StateFile | null = null
     try {
-      if (isStranded && this.#copies.own.lasts && state().chain.tip.height > 0) requireRoomAside(folder)
+      const keepsBlocks = isStranded || !this.#copies.mayGiveUpBlocks
+      if (keepsBlocks && this.#copies.own.lasts && state().chain.tip.height > 0) requireRoomAside(folder)
       const head = await this.#head(peer, aheadMin)
       if (head === null) {
         this.#sources.failed(peer, 'it has no state that is worth taking')

@@ -75,16 +75,25 @@ function additionCandidates(state: NodeState, moment: DatedMoment): readonly Nod
       const registered = arbiterNodes.get(node)
       if (registered === undefined || registered.noFailover) return false
       if (election.revoked.has(node)) return false
-      const isSecondDisk = state.guard.policy.durability === 'required' && holdsOnly(state, node, now)
-      // An arbiter that counts no errors is of 0.4.0 or older, and adds no barred node.
-      if (isKeptOut(view, node, isSecondDisk && view.errors !== undefined)) return false
+      const holdsLog = isSecondDisk(state, node, now)
+      if (!holdsLog && isKeptOut(view, node, false)) return false
       if (!stallsAlone(state) && node !== chosen && waits(state.log.backOffs, node, now)) return false
       return (
-        peer.linkUp && (isElectable(node) || isSecondDisk || (state.config.signs === true && peer.heartbeat !== null))
+        peer.linkUp && (isElectable(node) || holdsLog || (state.config.signs === true && peer.heartbeat !== null))
       )
     })
     .map(([node]) => node)
     .sort((a, b) => compareRanks(rank(a), rank(b)) || (a < b ? -1 : 1))
+}
+
+/** RG5: whether that node has wrong results, and may still be the second disk that this master must have. */
+export function isSecondDisk(state: NodeState, node: NodeId, now: Instant): boolean {
+  const { view, peers, revoked } = state.election
+  if (state.guard.policy.durability !== 'required' || view === null || !holdsOnly(state, node, now)) return false
+  if (peers.get(node)?.linkUp !== true || revoked.has(node)) return false
+  if (view.members.some((one) => one.node === node && one.noFailover)) return false
+  // An arbiter that counts no errors is of 0.4.0 or older, and adds no barred node.
+  return !isKeptOut(view, node, view.errors !== undefined)
 }
 
 /** RG4: clients have waited through the switch, so the first block of a new master does not also wait for a new standby. */

@@ -12,6 +12,7 @@ import { successor } from '../../mastership/election/candidates.ts'
 import { isUnheard } from '../../mastership/election/detection.ts'
 import { holdsBarrier, unheldFor } from '../../mastership/guard/held.ts'
 import type { Share } from '../../mastership/signer/shares/ports.ts'
+import { isSecondDisk } from '../log/sync-candidates.ts'
 import type { NodeState } from '../state.ts'
 
 /** A node that was told that it can stop, and has not started again since. */
@@ -60,7 +61,8 @@ export function stopObstacle(state: NodeState, node: NodeId, facts: StopFacts): 
   const isNeeded = [...syncSet, ...pending, ...view.syncSet].includes(node)
   const lost = syncSet.find((one) => one !== node && !left.includes(one))
   if (lost !== undefined && isNeeded) return `the standby ${lost} is not ready`
-  if (guard.policy.durability === 'required' && left.filter((one) => couldHoldLog(state, one)).length < 2) {
+  const disks = nodes.filter((one) => one !== node && (isSecondDisk(state, one, now) || (left.includes(one) && couldHoldLog(state, one))))
+  if (guard.policy.durability === 'required' && disks.length < 2) {
     return `durability is "required", and no second node would be left for the log${away(nodes, left, node)}`
   }
   if (!isNeeded) return null
