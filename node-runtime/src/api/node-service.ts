@@ -284,6 +284,8 @@ export interface NodeStatus {
   /** The library that verifies signatures: `curve25519-dalek`, `libsodium` or `OpenSSL`. Missing in answers of older versions. */
   readonly verifier?: string
   readonly uptimeMs: number
+  /** RC5: the last block that each has kept, and the time of the block after it. Missing: none. */
+  readonly continuations?: readonly { readonly height: number; readonly time: number }[] | undefined
   readonly residentBytes: number
   /** LM7. Missing in answers of older versions. */
   readonly disk?: DiskStatus

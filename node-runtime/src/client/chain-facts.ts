@@ -4,6 +4,7 @@ import { assert } from '@baton/shared/base/assert'
 import { sha256 } from '@baton/shared/base/crypto/hash-node'
 import { BatonError } from '@baton/shared/base/errors'
 import type { Hash, Height, NetworkId, PublicKey } from '@baton/shared/base/ids'
+import { listOf } from '@baton/shared/base/json-text'
 import { failure, type Result, success } from '@baton/shared/base/result'
 import type { BundleAction } from '@baton/shared/core/chain/transactions/actions'
 import { needsLaterRules } from '@baton/shared/core/chain/transactions/later-rules'
@@ -11,6 +12,7 @@ import type { Action, AnyTransaction } from '@baton/shared/core/chain/types'
 import type { Genesis } from '@baton/shared/formats/genesis/genesis'
 import { genesisHash } from '@baton/shared/formats/genesis/schema'
 import type { MemberAction } from '@baton/shared/formats/members/change'
+import { z } from 'zod'
 import type { NodeStatus } from '../api/node-service.ts'
 import { type AnyAction, fitsFormat1, needsFormat1, sealsIn } from './action.ts'
 import { freshNonce } from './sign.ts'
@@ -22,6 +24,8 @@ export interface ChainFacts {
   /** The version of the ledger rules in force. */
   readonly rules: number
   readonly height: Height
+  /** Missing: the node knows none. */
+  readonly continuations?: NodeStatus['continuations']
 }
 
 export interface SignOptions {
@@ -36,16 +40,20 @@ export interface SignOptions {
 /** Far above the blocks that the network makes while a client tries, and a tenth of what the rules allow. */
 export const HEIGHTS_AHEAD = 10_000
 
+const continuationsSchema = listOf(z.object({ height: z.int(), time: z.int() }))
+
 /** @param known a node could otherwise make its client sign for another network */
 export function factsOf(status: NodeStatus, known: Genesis | null = null): ChainFacts {
   const { rules, height } = status
   const network = known?.network ?? status.network
   if (status.genesis === undefined || rules === undefined) return { network, genesis: null, rules: 1, height }
+  const continuations = continuationsSchema.safeParse(status.continuations).data
   return {
     network,
     genesis: known === null ? status.genesis : genesisHash(sha256, known),
     rules: rules.version,
     height,
+    ...(continuations && { continuations }),
   }
 }
 

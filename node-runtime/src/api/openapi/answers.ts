@@ -259,6 +259,7 @@ const status = z.object({
     .optional()
     .describe('The library that verifies signatures: `curve25519-dalek`, `libsodium` or `OpenSSL`.'),
   uptimeMs: count,
+  continuations: z.array(z.object({ height: count, time: count })).optional(),
   residentBytes: count,
   disk: z
     .object({

@@ -77,6 +77,7 @@ export function nodeService(host: Node, sources: ServiceSources): NodeService {
     const { election, guard, chain } = state()
     const token = election.own?.token
     const { tip } = chain
+    const { continuations = [] } = host.notices.trust
     return {
       network: config.genesis.network,
       cluster: config.cluster,
@@ -110,6 +111,7 @@ export function nodeService(host: Node, sources: ServiceSources): NodeService {
       resync: state().log.resync,
       // `roll --since` concludes from this which configuration the node has read, so the time to load counts.
       uptimeMs: Math.round(process.uptime() * 1_000),
+      ...(continuations.length > 0 && { continuations: continuations.map(({ height, time }) => ({ height, time })) }),
       residentBytes: process.memoryUsage.rss(),
       ...host.featureStatus(),
     } as NodeStatus

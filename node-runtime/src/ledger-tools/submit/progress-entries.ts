@@ -26,11 +26,22 @@ export type Header = z.infer<typeof headerSchema>
 const digests = z.array(z.string().regex(DIGEST_PATTERN)).readonly()
 const entrySchema = z.union([
   /** The transaction is about to be sent. `unsigned` is its signed part in base64url: whoever reads the file cannot submit it. */
-  z.object({ sent: z.string(), lines: digests, pays: z.boolean(), unsigned: z.string(), at: z.int().optional() }),
-  /** These lines were executed in the transaction. Its id is empty if it is not one of this file. */
-  z.object({ done: z.string(), lines: digests }),
-  /** The transaction has changed nothing, and never will. */
-  z.object({ dropped: z.string() }),
+  z.object({
+    sent: z.string(),
+    lines: digests,
+    pays: z.boolean(),
+    unsigned: z.string(),
+    at: z.int().optional(),
+    /** It was done, in a block that may be given up. So its lines no longer count as executed. */
+    again: z.literal(true).optional(),
+  }),
+  /**
+   * These lines were executed in the transaction. Its id is empty if it is not one of this file. `after` is the time of the newest continuation that was
+   * known (RC5). Versions before 0.5.0 have noted neither that nor the height.
+   */
+  z.object({ done: z.string(), lines: digests, height: z.int().optional(), after: z.int().optional() }),
+  /** The transaction has changed nothing, and never will. With `lines`, it came signed, and is to be sent again like one with `again`. */
+  z.object({ dropped: z.string(), lines: digests.optional() }),
   /** The payments from here on come from a table that is read with this mapping and these options. */
   z.object({ reading: z.string() }),
   /** Whether the last run has ended with every line executed. */

@@ -4,6 +4,7 @@
  */
 import { openSync, truncateSync } from 'node:fs'
 import { BatonError } from '@baton/shared/base/errors'
+import type { ChainFacts } from '../../client/chain-facts.ts'
 import { reasonOf } from '../../platform/files/file-error.ts'
 import { Counts } from './counts.ts'
 import { FlushedFile, wholeLines } from './flushed-file.ts'
@@ -13,7 +14,7 @@ import { asLine, type Entry, readEntry, type Sent } from './progress-entries.ts'
 export interface Journal {
   /** Resolves when the entry is on disk. */
   sending(sent: Sent): Promise<void>
-  done(id: string, lines: readonly string[]): void
+  done(id: string, lines: readonly string[], height?: number): void
   dropped(id: string): void
 }
 
@@ -29,6 +30,8 @@ export class Progress implements Journal {
   readonly #paying: string[] = []
   #isComplete = false
   #reading: string | null = null
+  /** The time of the newest continuation that is known. */
+  #after = 0
   readonly #output: FlushedFile
 
   /** Reads a file that has its header. @throws BatonError STORAGE_DAMAGED, STORAGE_FAILED */
@@ -81,8 +84,37 @@ export class Progress implements Journal {
     await this.flushed()
   }
 
-  done(id: string, lines: readonly string[]): void {
-    this.#append({ done: id, lines })
+  done(id: string, lines: readonly string[], height?: number): void {
+    this.#append({ done: id, lines, height, ...(this.#after > 0 && { after: this.#after }) })
+  }
+
+  /**
+   * RC5: takes back the transactions whose blocks these continuations may have given up, and returns the number of their lines. Each is then sent as it
+   * was, so it executes at most once, whatever a node has said. Call it before anything is sent.
+   */
+  takeBack(continuations: NonNullable<ChainFacts['continuations']>): number {
+    this.#after = Math.max(0, ...continuations.map(({ time }) => time))
+    if (continuations.length === 0) return 0
+    const [open, doubted] = [new Map<string, Sent>(), new Map<string, Entry & { lines: readonly string[] }>()]
+    for (const text of wholeLines(this.file)) {
+      const entry = readEntry(text)
+      if (entry === null) continue
+      if ('sent' in entry) {
+        open.set(entry.sent, entry)
+        doubted.delete(entry.sent)
+      } else if ('dropped' in entry) {
+        open.delete(entry.dropped)
+        doubted.delete(entry.dropped)
+      } else if ('done' in entry) {
+        const { done: id, lines, height = 0, after = 0 } = entry
+        const sent = open.get(id)
+        if (continuations.some((one) => one.time > after && one.height < height))
+          doubted.set(id, sent === undefined ? { dropped: id, lines } : { ...sent, again: true })
+        open.delete(id)
+      }
+    }
+    for (const entry of doubted.values()) this.#append(entry)
+    return [...doubted.values()].reduce((sum, { lines }) => sum + lines.length, 0)
   }
 
   dropped(id: string): void {
@@ -120,12 +152,15 @@ export class Progress implements Journal {
     this.#isComplete = 'complete' in entry && entry.complete
     if ('sent' in entry) {
       this.#open.set(entry.sent, entry)
-      if (entry.pays) this.#paying.push(entry.sent)
+      if (entry.again) for (const digest of entry.lines) this.executed.take(digest)
+      else if (entry.pays) this.#paying.push(entry.sent)
     } else if ('done' in entry) {
       this.#open.delete(entry.done)
       for (const digest of entry.lines) this.executed.add(digest)
-    } else if ('dropped' in entry) this.#open.delete(entry.dropped)
-    else if ('reading' in entry) this.#reading = entry.reading
+    } else if ('dropped' in entry) {
+      this.#open.delete(entry.dropped)
+      for (const digest of entry.lines ?? []) this.executed.take(digest)
+    } else if ('reading' in entry) this.#reading = entry.reading
   }
 }
 

@@ -50,7 +50,7 @@ export interface Resumed {
 /** @throws BatonError BAD_REQUEST (locked, not confirmed), CONFIG_INVALID, STORAGE_*, and errors of the network */
 export async function resume(resuming: Resuming): Promise<Resumed> {
   const { options, client, pair, plan, terminal } = resuming
-  const { network, genesis } = await client.chainFacts()
+  const { network, genesis, continuations = [] } = await client.chainFacts()
   const submitter: Submitter = { network, genesis, signer: pair?.publicKey ?? null }
   const path = options.resume ?? (plan === null ? null : ownProgress(listName(resuming), submitter))
   if (path === null)
@@ -68,6 +68,7 @@ export async function resume(resuming: Resuming): Promise<Resumed> {
   try {
     begun = await (options.restart ? restart : goOn)(resuming, locked, submitter)
     const { progress } = begun
+    tellTakenBack(progress.takeBack(continuations), terminal)
     const doneBefore = progress.executed.copy()
     const settled =
       pair === null
@@ -133,6 +134,12 @@ async function end({ progress, paid }: Begun, isComplete: boolean): Promise<void
   paid?.release((digest, isBare) => (isBare ? taken.total : taken.of(digest)) > 0, isComplete)
 }
 
+function tellTakenBack(count: number, terminal: Terminal): void {
+  if (count === 0) return
+  const lines = count === 1 ? '1 line is' : `${formatCount(count)} lines are`
+  terminal.tell(`The members have given up blocks since an earlier run, so ${lines} sent again. None executes twice.`)
+}
+
 function tellRemoved(count: number, terminal: Terminal): void {
   if (count === 0) return
   const lines = count === 1 ? '1 line that was executed is' : `${formatCount(count)} lines that were executed are`
@@ -157,7 +164,7 @@ function journalOf({ progress, paid }: Begun, { reading }: Resuming): Journal {
       progress.dropped(sent.sent)
       throw outdated({ progress: progress.file })
     },
-    done: (id, lines) => progress.done(id, lines),
+    done: (id, lines, height) => progress.done(id, lines, height),
     dropped: (id) => progress.dropped(id),
   }
 }

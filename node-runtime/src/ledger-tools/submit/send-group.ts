@@ -83,7 +83,7 @@ async function send(sending: Sending, lines: LineGroup): Promise<Outcome | null>
   }
   const outcome = await outcomeOf(client, bytes)
   if ('receipt' in outcome) {
-    if (outcome.receipt.ok) journal.done(id, digests)
+    if (outcome.receipt.ok) journal.done(id, digests, outcome.receipt.height)
     else journal.dropped(id)
     return outcome
   }

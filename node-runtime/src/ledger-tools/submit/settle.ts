@@ -48,7 +48,7 @@ export async function settle(settling: Settling): Promise<Map<string, Receipt[]>
     const receipt = await sendAgain(settling, sent)
     if (receipt === 'open') return
     if (receipt?.ok !== true) return progress.dropped(sent.sent)
-    progress.done(sent.sent, sent.lines)
+    progress.done(sent.sent, sent.lines, receipt.height)
     for (const [at, digest] of sent.lines.entries()) {
       if (!receipts.has(digest)) receipts.set(digest, [])
       receipts.get(digest)!.push(ownReceipt(receipt, at, sent.lines.length))
