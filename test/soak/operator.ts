@@ -183,7 +183,7 @@ export class Operator {
     const { steps, otherwise } = problem.remedy
     const lastedMs = askedAt - Math.max(progress.firstAt, this.#world.changedAt)
     const [first] = steps
-    if (problem.code === 'results-differ') this.#checkRebuilds()
+    if (problem.code === 'results-differ') this.#checkRebuilds(problem)
     if (first === undefined) return
     if (first.kind === 'wait') {
       progress.waitMs = Math.max(progress.waitMs, first.withinMs)
@@ -222,8 +222,8 @@ export class Operator {
   }
 
   /** LE55: a node that copies a disputed state ends the stall only if it happens to ask the other side. */
-  #checkRebuilds(): void {
-    const height = Number(/\(block (\d+)/.exec(this.#diagnosis)![1])
+  #checkRebuilds({ evidence }: ProblemSummary): void {
+    const height = Number(/^block (\d+)/.exec(evidence[0]!)![1])
     const copier = this.#world.hosts.find((host) => host.hasTakenState(height))
     if (copier) throw this.#violation('remedy', `${copier.name} has copied the disputed state of block ${height}`)
   }
@@ -304,9 +304,9 @@ export class Operator {
   }
 
   /** Some alerts ask whether blocks may be missing, and print the setting that says yes. This operator always says yes. */
-  #agree({ alert = '' }: ProblemSummary, hosts: readonly Host[]): boolean {
+  #agree({ alert = '', evidence }: ProblemSummary, hosts: readonly Host[]): boolean {
     const key = CHOICES[alert]
-    const value = key && new RegExp(`${key.split('.')[1]} = ("\\w+"|\\d+|false)`).exec(this.#diagnosis)?.[1]
+    const value = key && new RegExp(`${key.split('.')[1]} = ("\\w+"|\\d+|false)`).exec([...evidence, this.#diagnosis].join('\n'))?.[1]
     if (!key || !value) return false
     if (hosts.every(({ settings }) => settings[key] === JSON.parse(value))) return false
     for (const host of hosts) host.configure({ [key]: JSON.parse(value) })
