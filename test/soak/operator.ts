@@ -2,6 +2,7 @@
  * An operator who knows only what `baton status --json` prints, and the judge of that diagnosis. The operator follows the steps of the first problem, and
  * undoes a fault only when a step names it. The judge compares each claim with the truth.
  */
+import { existsSync, rmSync } from 'node:fs'
 import { setTimeout as sleep } from 'node:timers/promises'
 import type { DiagnosisSummary, ProblemSummary } from '@baton/shared/formats/diagnosis-summary'
 import type { Step } from '@baton/shared/formats/remedy'
@@ -298,9 +299,17 @@ export class Operator {
         const isOnHosts = (own: readonly Host[]) => on.length === 0 || own.some((host) => hosts.includes(host))
         const named = [...faults].filter((one) => one.act === act && isOnHosts(one.hosts) && one.isNamedIn(text))
         for (const fault of named) this.#world.undo(fault)
-        return named.length > 0 ? 'done' : 'needless'
+        return named.length > 0 || this.#acceptsArchive(text) ? 'done' : 'needless'
       }
     }
+  }
+
+  /** A node with an empty disk has taken the bare mount point for its archive. With the disk mounted, the alert leaves one step. */
+  #acceptsArchive(evidence: string): boolean {
+    const note = /take the place of that archive, delete (\S+)/.exec(evidence)?.[1]
+    if (note === undefined || performance.now() - this.#world.changedAt < STALE_MS || !existsSync(note)) return false
+    rmSync(note)
+    return true
   }
 
   /** Some alerts ask whether blocks may be missing, and print the setting that says yes. This operator always says yes. */

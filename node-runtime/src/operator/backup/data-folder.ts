@@ -34,13 +34,14 @@ import { STATE_FILE } from '../../daemon/store/state-file.ts'
 import { StoredFolder } from '../../daemon/store/stored-folder.ts'
 import { reasonOf } from '../../platform/files/file-error.ts'
 import { isFolderLocked, LOCK_FILE } from '../../platform/files/folder-lock.ts'
+import { ARCHIVE_ID_FILE } from '../../daemon/chain/archive/identity.ts'
 import { NOTICES_FILE } from '../../setup/config/stored-notices.ts'
 import { needsNextHeader } from './check-tip.ts'
 
 export const MANIFEST_FILE = 'backup.json'
 const DATABASES = [DATABASE_FILE, SEAT_FILE]
 /** Copied after the databases, so they have all that the blocks need. */
-const SMALL_FILES = [NOTICES_FILE, 'node.certificate.jws', ENGINE_NODES_FILE]
+const SMALL_FILES = [NOTICES_FILE, 'node.certificate.jws', ENGINE_NODES_FILE, ARCHIVE_ID_FILE]
 /**
  * All else stays out: private keys; the search index, which a node builds again; and what belongs to one process or one moment, such as an operator's
  * order for an engine, which must not be carried out twice.

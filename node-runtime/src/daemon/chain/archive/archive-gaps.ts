@@ -41,6 +41,6 @@ export function watchArchiveGaps(node: Node, { folder, from }: NonNullable<NodeC
     if (gaps.length === 0) return null
     const named = gaps.slice(0, NAMED).map((gap) => `${gap.from} to ${gap.to}`)
     const blocks = `${named.join(', ')}${gaps.length > NAMED ? ' and more' : ''}`
-    return `the archive in ${folder} has no file with the blocks ${blocks}, and this node lacks them. Bring their files there. If they are kept elsewhere, or are lost, set from = ${gaps.at(-1)!.to + 1} under [archive]`
+    return `the archive in ${folder} has no file with the blocks ${blocks}, and this node lacks them. If its disk is mounted, bring their files there. If they are kept elsewhere, or are lost, set from = ${gaps.at(-1)!.to + 1} under [archive]`
   })
 }

@@ -7,8 +7,8 @@ import { BatonError } from '@baton/shared/base/errors'
 import { isMissing } from './format.ts'
 
 const IN_ARCHIVE = '.baton-archive'
-/** Has the id and the path. A backup leaves it out. */
-const IN_DATA = 'archive.id'
+/** Has the id and the path. A backup has it too, so that a restored node does not take an empty mount point for its archive. */
+export const ARCHIVE_ID_FILE = 'archive.id'
 
 /** Whether this path has another storage behind it than the one that the node has written to. @throws errors of the file system */
 export async function isOtherArchive(folder: string, dataFolder: string): Promise<boolean> {
@@ -16,14 +16,14 @@ export async function isOtherArchive(folder: string, dataFolder: string): Promis
 }
 
 async function compareIds(folder: string, dataFolder: string): Promise<'own' | 'other' | 'new'> {
-  const [found, known] = [await textOf(join(folder, IN_ARCHIVE)), await textOf(join(dataFolder, IN_DATA))]
+  const [found, known] = [await textOf(join(folder, IN_ARCHIVE)), await textOf(join(dataFolder, ARCHIVE_ID_FILE))]
   if (known === `${found} ${folder}`) return 'own'
   return known.slice(known.indexOf(' ') + 1) === folder ? 'other' : 'new'
 }
 
 /** A node that knows no id for this path takes the one there, or makes one. @throws BatonError STORAGE_FAILED; errors of the file system */
 export async function requireOwnArchive(folder: string, dataFolder: string): Promise<void> {
-  const [mark, note] = [join(folder, IN_ARCHIVE), join(dataFolder, IN_DATA)]
+  const [mark, note] = [join(folder, IN_ARCHIVE), join(dataFolder, ARCHIVE_ID_FILE)]
   const compared = await compareIds(folder, dataFolder)
   if (compared === 'own') return
   if (compared === 'other') {
