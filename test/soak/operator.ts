@@ -328,10 +328,12 @@ export class Operator {
     const [host] = this.#named(on === null ? [] : [on])
     if (words[0] === 'status') {
       const { problems: [found] = [] } = await this.#ask(host)
-      if (found?.code === 'node-cannot-start') return this.#doAll(found.remedy.steps, found)
-      // A process may have frozen before it opened its API.
-      const restarts = found?.remedy.otherwise.filter((step) => step.kind === 'act' && step.act === 'restart') ?? []
-      return found === undefined ? 'needless' : this.#doAll(restarts, found)
+      if (found === undefined) return 'needless'
+      // Only the host shows why its node cannot start. A process may also have frozen before it opened its API.
+      const { steps, otherwise } = found.remedy
+      const isForHost = (step: Step) => step.kind === 'act' && step.on.includes(on!) && step.act !== 'fence'
+      const restarts = otherwise.filter((step) => step.kind === 'act' && step.act === 'restart')
+      return this.#doAll([...steps, ...restarts].filter(isForHost), found)
     }
     // This command prints more for a person to read, and changes nothing.
     if (words[0] === 'explain') return 'needless'
