@@ -21,6 +21,7 @@ export interface RunResult {
   readonly violation: { readonly rule: Rule | 'tester'; readonly message: string } | null
 }
 
+const TRIES_MAX = 3
 const START_MS_MAX = 60_000
 const INSTALLED_NODES = '/var/lib/baton'
 
@@ -70,11 +71,12 @@ async function runStages(stages: readonly Stage[]): Promise<Unfinished | null> {
 
 /** A stage may fail beside other steps. Otherwise its error or the diagnosis must give the operator something to do. */
 async function finish(unfinished: Unfinished | null, hasExcuse: boolean): Promise<void> {
-  for (let left = unfinished; ; left = await runStages(left.stages)) {
+  for (let [left, tries] = [unfinished, 0]; ; left = await runStages(left.stages)) {
     const before = operator.stepsDone
     if (left !== null) operator.readError(left.error)
     await operator.makeWell()
     if (left === null) return
+    if (++tries > TRIES_MAX) throw new Violation('command', `after ${TRIES_MAX} repairs, ${left.error}`)
     if (operator.stepsDone === before && !(hasExcuse && left === unfinished))
       throw new Violation('command', `in a network that is well, ${left.error}`)
   }

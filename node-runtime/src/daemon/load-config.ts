@@ -13,7 +13,8 @@ import { ENGINE_KINDS } from './engines/kinds.ts'
 /**
  * Reads a node's TOML file and its genesis document, and checks its key and certificate files. Relative paths start at the folder of the file. All
  * problems are found at once: `error.details.problems` is a `LocatedProblem[]`.
- * @param changes of the members: whether the data folder has all that the file depends on (MB46)
+ * @param changes of the members: whether the data folder has all that the file depends on (MB46). A restored or emptied folder gets them only when the node
+ *   starts, so a command that prepares the start must not need them.
  * @returns CONFIG_UNREADABLE or CONFIG_INVALID
  */
 export function loadConfig(

@@ -12,7 +12,7 @@ export async function applicationInstall(
   files: readonly string[],
   { config, json }: Options['application']['install'],
 ): Promise<void> {
-  const loaded = loadConfig(config)
+  const loaded = loadConfig(config, 'there', 'to-come')
   if (!loaded.ok) throw loaded.error
   const { node, genesis, dataFolder } = loaded.value
   const modules = await Promise.all(files.map((file) => (file === '-' ? readModuleInput() : readModuleFile(file))))

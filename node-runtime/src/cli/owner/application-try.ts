@@ -23,7 +23,7 @@ export async function applicationTry(
   file: string,
   { config, blocks, json }: Options['application']['try'],
 ): Promise<void> {
-  const loaded = loadConfig(config)
+  const loaded = loadConfig(config, 'there', 'to-come')
   if (!loaded.ok) throw loaded.error
   const { genesis, dataFolder } = loaded.value
   const module = readModuleFile(file)

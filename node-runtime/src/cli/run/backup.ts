@@ -126,7 +126,7 @@ function nodeOf(
       remedy: 'for example: baton backup --config baton.toml --out FOLDER',
     })
   }
-  const loaded = loadConfig(file)
+  const loaded = loadConfig(file, 'there', 'to-come')
   if (!loaded.ok) throw loaded.error
   return loaded.value
 }

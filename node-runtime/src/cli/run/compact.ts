@@ -8,7 +8,7 @@ import type { Options } from './commands.ts'
 
 /** @throws BatonError CONFIG_INVALID; as `compactDatabase` */
 export function compact({ config: file, json }: Options['compact']): void {
-  const loaded = loadConfig(file)
+  const loaded = loadConfig(file, 'there', 'to-come')
   if (!loaded.ok) throw loaded.error
   const { node, dataFolder } = loaded.value
   const { before, after } = compactDatabase(dataFolder)

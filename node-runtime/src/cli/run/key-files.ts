@@ -12,7 +12,7 @@ export function nextKeyFile({ keyFile, dataFolder }: NodeConfig): string {
 
 /** The key and the certificate need not exist yet. */
 export function configOf(file: string): NodeConfig {
-  const loaded = loadConfig(file, 'to-come')
+  const loaded = loadConfig(file, 'to-come', 'to-come')
   if (!loaded.ok) throw loaded.error
   for (const { warning } of closeSecrets(loaded.value.dataFolder)) process.stderr.write(`warning: ${warning}\n`)
   return loaded.value

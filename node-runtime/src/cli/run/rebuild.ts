@@ -12,7 +12,7 @@ import type { Options } from './commands.ts'
  * @throws BatonError CONFIG_INVALID, BAD_REQUEST, DATA_FOLDER_IN_USE, STORAGE_FAILED
  */
 export async function rebuild({ config: file, yes, json }: Options['rebuild']): Promise<void> {
-  const loaded = loadConfig(file)
+  const loaded = loadConfig(file, 'there', 'to-come')
   if (!loaded.ok) throw loaded.error
   const { node, cluster, dataFolder } = loaded.value
   if (json !== true) {
