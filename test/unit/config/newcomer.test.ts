@@ -1,8 +1,9 @@
-import { mkdirSync, rmSync, writeFileSync } from 'node:fs'
+import { mkdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { expect, onTestFinished, test } from 'vitest'
 import { C4, C5, ejection, FIFTH, FOUR, signedBy } from '../../support/samples/four-members.ts'
 import { ProvenChanges } from '../../support/samples/proven-changes.ts'
+import { runBaton } from '../cli/run-baton.ts'
 import { folder, GOOD, parseConfig, problemsIn } from './fixture.ts'
 
 const chain = new ProvenChanges(FOUR)
@@ -26,7 +27,8 @@ async function node(own: string, peers: readonly string[], changes: number) {
   )
   const text = GOOD.slice(0, GOOD.indexOf('[[peers]]')).replaceAll('"c1', `"${own}`) + listed.join('')
   const load = (known?: 'to-come') => parseConfig(text, join(path, 'baton.toml'), known)
-  return { load, problems: problemsIn(text, path) }
+  writeFileSync(join(path, 'baton.toml'), text)
+  return { path, load, problems: problemsIn(text, path) }
 }
 
 test('[MB46] a newcomer awaits its admission, and then has the policy that the members have admitted', async () => {
@@ -46,4 +48,12 @@ test('[MB46] a file stays valid when members come and go, and may name the newco
       '"c6" is not in genesis, whose clusters are c1, c2, c3, c4, nor among those admitted since, c5',
     ),
   ])
+})
+
+test('[MB46] a module is installed before the start, although the restored folder lacks a member of the file', async () => {
+  const { path } = await node('c1', ['c2', 'c3', 'c5'], 0)
+  const source = readFileSync(join(import.meta.dirname, '../../support/samples/soak-module.mjs'), 'utf8')
+  writeFileSync(join(path, 'module.mjs'), source.replace('ledger.name', "'ledger'"))
+  const installed = await runBaton(['application', 'install', 'module.mjs', '--config', 'baton.toml'], { cwd: path })
+  expect(installed).toMatchObject({ status: 0, stderr: '' })
 })
