@@ -93,6 +93,12 @@ export class Host extends Service {
     return new RegExp(`"event":"state-taken".*"height":${height},`).test(readFileSync(this.log, 'utf8'))
   }
 
+  /** After it has copied a state, the node stops and starts again inside its process. Infinite if it never has. */
+  get copiedStateMsAgo(): number {
+    const times = readFileSync(this.log, 'utf8').matchAll(/"at":([\d.]+),.*"event":"state-taken"/g)
+    return Date.now() - Number([...times].at(-1)?.[1] ?? Number.NEGATIVE_INFINITY)
+  }
+
   /** The node reads the file at its next start. */
   configure(settings: Settings = {}): void {
     const given = Object.entries(Object.assign(this.settings, settings)).filter(([, value]) => value !== undefined)

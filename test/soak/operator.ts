@@ -211,7 +211,7 @@ export class Operator {
     const isSettled = (service: Service) => askedAt - service.changedAt > STALE_MS
     const saysDown = /^[^\n(]* is down/.test(this.#diagnosis)
     const wrong = this.#named(nodes)
-      .filter(isSettled)
+      .filter((host) => isSettled(host) && host.copiedStateMsAgo > STALE_MS)
       .find((host) => (code === 'node-hangs' ? !host.isFrozen : saysDown && host.runs))
     if (wrong) throw this.#violation('cause', `that is not true of ${wrong.name}`)
     const isBlamed = remedy.steps.some((step) => step.kind === 'act' && step.act === 'start-control-plane')
