@@ -63,7 +63,7 @@ function backup(world: World, host: Host): Stage {
     await world.mustOn(host, 'backup', ...CONFIG, '--out', folder)
     const { status, text } = await world.baton(['verify', folder, '--genesis', world.genesis])
     // The manual names the cases in which the state of a backup is only partly proven.
-    if (status !== 0 && !text.startsWith('partly proven'))
+    if (status !== 0 && !/^partly proven/m.test(text))
       throw new Violation('command', `a new backup is not valid: ${text}`)
     host.backup = folder
   }
