@@ -315,7 +315,9 @@ export class Operator {
   /** Some alerts ask whether blocks may be missing, and print the setting that says yes. This operator always says yes. */
   #agree({ alert = '', evidence }: ProblemSummary, hosts: readonly Host[]): boolean {
     const key = CHOICES[alert]
-    const value = key && new RegExp(`${key.split('.')[1]} = ("\\w+"|\\d+|false)`).exec([...evidence, this.#diagnosis].join('\n'))?.[1]
+    const value =
+      key &&
+      new RegExp(`${key.split('.')[1]} = ("\\w+"|\\d+|false)`).exec([...evidence, this.#diagnosis].join('\n'))?.[1]
     if (!key || !value) return false
     if (hosts.every(({ settings }) => settings[key] === JSON.parse(value))) return false
     for (const host of hosts) host.configure({ [key]: JSON.parse(value) })

@@ -307,12 +307,18 @@ test.each<[string, Record<string, object>, object, RegExp]>([
 
 test('[DG4, RG5] where both nodes must have the log, a person chooses the rebuild, and only while the master has the log', () => {
   const planWith = (master: object) => {
-    const nodes = [{ ...NODES[0], ...master }, { ...NODES[1], ...alerts('differs-from-network') }]
+    const nodes = [
+      { ...NODES[0], ...master },
+      { ...NODES[1], ...alerts('differs-from-network') },
+    ]
     const { problems } = diagnose(overviewOf({ c1: { policy: { ...POLICY, durability: 'required' }, nodes } }))
     return problems.find(({ alert }) => alert === 'differs-from-network')!.plan
   }
   const [choice, stop] = [{ act: 'decide' }, { act: 'stop', on: ['c1-n2'] }]
-  expect(planWith({ links: null })).toMatchObject({ steps: [choice], otherwise: [stop, { kind: 'run' }, { act: 'start' }] })
+  expect(planWith({ links: null })).toMatchObject({
+    steps: [choice],
+    otherwise: [stop, { kind: 'run' }, { act: 'start' }],
+  })
   for (const master of [{}, { links: null, ...alerts('resync') }])
     expect(planWith(master)).toMatchObject({ steps: [choice], otherwise: [choice] })
 })

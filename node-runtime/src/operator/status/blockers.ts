@@ -35,7 +35,9 @@ function failedStart({ dataFolder, file, keyFile, certificateFile }: OwnNode): B
   const failed = lastFailedStart(dataFolder)
   if (failed === undefined) return null
   const isChanged = (path: string) => (statSync(path, { throwIfNoEntry: false })?.ctimeMs ?? 0) > failed.at + 1
-  const files = [file, keyFile, certificateFile, join(dataFolder, DATABASE_FILE)].filter((path) => path !== dirname(file))
+  const files = [file, keyFile, certificateFile, join(dataFolder, DATABASE_FILE)].filter(
+    (path) => path !== dirname(file),
+  )
   if (files.some(isChanged) || isRebuilt(dataFolder, { time: failed.at })) return null
   const { at, code, what, remedy } = failed
   return { why: oneLine(`its start at ${isoDate(at)} failed with ${code}: ${what}. To fix it: ${remedy}`) }

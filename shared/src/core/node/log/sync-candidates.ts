@@ -78,9 +78,7 @@ function additionCandidates(state: NodeState, moment: DatedMoment): readonly Nod
       const holdsLog = isSecondDisk(state, node, now)
       if (!holdsLog && isKeptOut(view, node, false)) return false
       if (!stallsAlone(state) && node !== chosen && waits(state.log.backOffs, node, now)) return false
-      return (
-        peer.linkUp && (isElectable(node) || holdsLog || (state.config.signs === true && peer.heartbeat !== null))
-      )
+      return peer.linkUp && (isElectable(node) || holdsLog || (state.config.signs === true && peer.heartbeat !== null))
     })
     .map(([node]) => node)
     .sort((a, b) => compareRanks(rank(a), rank(b)) || (a < b ? -1 : 1))

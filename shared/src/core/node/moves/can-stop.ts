@@ -61,7 +61,9 @@ export function stopObstacle(state: NodeState, node: NodeId, facts: StopFacts): 
   const isNeeded = [...syncSet, ...pending, ...view.syncSet].includes(node)
   const lost = syncSet.find((one) => one !== node && !left.includes(one))
   if (lost !== undefined && isNeeded) return `the standby ${lost} is not ready`
-  const disks = nodes.filter((one) => one !== node && (isSecondDisk(state, one, now) || (left.includes(one) && couldHoldLog(state, one))))
+  const disks = nodes.filter(
+    (one) => one !== node && (isSecondDisk(state, one, now) || (left.includes(one) && couldHoldLog(state, one))),
+  )
   if (guard.policy.durability === 'required' && disks.length < 2) {
     return `durability is "required", and no second node would be left for the log${away(nodes, left, node)}`
   }
