@@ -1,10 +1,10 @@
 /** HO6: what a process leaves for the next one about a hang, a failed start, or a call that may end it. A disk that refuses these files ends no node. */
 
-import { readFileSync, renameSync, rmSync, statSync, writeFileSync } from 'node:fs'
+import { existsSync, readFileSync, renameSync, rmSync, statSync, writeFileSync } from 'node:fs'
 import { writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
 import type { Death } from '@baton/shared/core/chain/execution/overruns'
-import { lockFolder } from '../../platform/files/folder-lock.ts'
+import { LOCK_FILE, lockFolder } from '../../platform/files/folder-lock.ts'
 
 /** Exists only while a call into a module takes long. */
 const CALL_FILE = 'module-call.json'
@@ -56,9 +56,10 @@ export function lastHang(folder: string): Hang | undefined {
 export function noteFailedStart(folder: string, failed: FailedStart): void {
   try {
     if (statSync(folder).uid !== (process.geteuid?.() ?? 0)) return
-    const lock = lockFolder(folder)
+    // A backup has no lock file, and loses the check of its sums when it gets one.
+    const lock = existsSync(join(folder, LOCK_FILE)) ? lockFolder(folder) : null
     write(join(folder, FAILED_START_FILE), failed)
-    lock.release()
+    lock?.release()
   } catch {
     // There is no folder yet, or another process has it.
   }
