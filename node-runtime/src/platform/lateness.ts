@@ -8,15 +8,13 @@ const MOST_MS = 1_000
 
 export class Lateness {
   #dueAt = Number.POSITIVE_INFINITY
-  #pauseMs = PROBE_MS
   #waits: readonly { readonly ms: number; readonly until: number }[] = []
 
-  /** @param pauseMs until the next call */
-  probe(now: number, pauseMs = PROBE_MS): void {
+  /** Call it `PROBE_MS` after the last call. */
+  probe(now: number): void {
     const ms = this.#runningMs(now)
     this.#waits = [...this.#waits.filter(({ until }) => until > now), { ms, until: now + ms + COUNTS_MS }]
-    this.#dueAt = now + pauseMs
-    this.#pauseMs = pauseMs
+    this.#dueAt = now + PROBE_MS
   }
 
   ms(now: number): number {
@@ -26,6 +24,6 @@ export class Lateness {
   /** A wait has mostly begun before the probe was due. */
   #runningMs(now: number): number {
     const overdueMs = Math.max(0, now - this.#dueAt)
-    return Math.min(overdueMs + Math.min(overdueMs, this.#pauseMs), MOST_MS)
+    return Math.min(overdueMs + Math.min(overdueMs, PROBE_MS), MOST_MS)
   }
 }

@@ -3,7 +3,7 @@ import type { NodeId } from '@baton/shared/base/ids'
 import type { Measured } from '@baton/shared/core/node/io'
 import type { NodeEngine } from '@baton/shared/formats/engine-report'
 import { CommitTimes } from '../../../node-runtime/src/daemon/mastership/commit-times.ts'
-import { ProcessorWait } from '../../../node-runtime/src/platform/processor-wait.ts'
+import { PROBE_MS, ProcessorWait } from '../../../node-runtime/src/platform/processor-wait.ts'
 import { PINGS, RoundTrip } from '../../../node-runtime/src/platform/round-trip.ts'
 import type { Host } from './host.ts'
 import type { Links } from './links.ts'
@@ -44,7 +44,7 @@ export class Gauges {
     const peers = this.#links.peersOf(host)
     // One probe stands for those of the whole second.
     const lateMs = Math.max(host.slowness.processorMs, host.state.election.tickLateMs)
-    this.#probedAt += this.#processor.pauseMs + host.slowness.processorMs
+    this.#probedAt += PROBE_MS + host.slowness.processorMs
     this.#processor.probe(this.#probedAt, 0)
     const roundTrips = peers.flatMap((peer): [NodeId, RoundTrip][] => {
       const trip = this.#ping(peer)

@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest'
 import { Lateness } from '../../../node-runtime/src/platform/lateness.ts'
-import { PROBE_MS, ProcessorWait } from '../../../node-runtime/src/platform/processor-wait.ts'
+import { PROBE_MS } from '../../../node-runtime/src/platform/processor-wait.ts'
 
 test('[FL1] a wait of the thread counts before its probe has run, and soon no more after it', () => {
   const lateness = new Lateness()
@@ -21,16 +21,4 @@ test('[FL5] an outage of a minute counts for less than two seconds after it', ()
   lateness.probe(0)
   for (let now = 60_000; now < 62_000; now += PROBE_MS) lateness.probe(now)
   expect(lateness.ms(62_000)).toBe(0)
-})
-
-test.each([
-  ['late', 30, 0],
-  ['busy', 0, 100],
-])('[SP4] an idle thread is probed less often, until one probe finds it %s', (_, lateMs, workMs) => {
-  const wait = new ProcessorWait()
-  let now = 0
-  for (; now < 1_000; now += wait.pauseMs) wait.probe(now, 0)
-  expect([wait.pauseMs > 3 * PROBE_MS, wait.takeMs()]).toEqual([true, 0])
-  wait.probe(now + lateMs, workMs)
-  expect([wait.pauseMs, wait.takeMs()]).toEqual([PROBE_MS, lateMs])
 })

@@ -4,7 +4,7 @@ import type { NodeId } from '@baton/shared/base/ids'
 import { LIMITS } from '@baton/shared/base/limits'
 import { explainSlow } from '@baton/shared/core/node/peers/speed'
 import { VOTES_SEEN_SINCE } from '@baton/shared/formats/peer-messages'
-import { ProcessorWait } from '../../platform/processor-wait.ts'
+import { PROBE_MS, ProcessorWait } from '../../platform/processor-wait.ts'
 import { PINGS } from '../../platform/round-trip.ts'
 import type { Engine } from '../engines/engine.ts'
 import type { Node } from '../node.ts'
@@ -20,9 +20,9 @@ export function measureSpeed(
   const processor = new ProcessorWait()
   const unserved = probeApis(node)
   node.on('committed', (ms, waitedMs) => commits.add({ at: node.clock.now(), ms, waitedMs }))
-  node.job({ everyMs: () => processor.pauseMs }, () => {
+  node.job({ everyMs: PROBE_MS }, () => {
     processor.probe(node.clock.now())
-    node.lateness.probe(node.clock.now(), processor.pauseMs)
+    node.lateness.probe(node.clock.now())
   })
   node.job({ everyMs: LIMITS.measureEveryMs }, () => {
     const links = node.links()
