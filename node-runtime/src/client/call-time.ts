@@ -1,6 +1,7 @@
 /** The time of one call of the client, which all its requests, attempts and pauses share (API9). */
 
 import { BatonError, type ErrorCode } from '@baton/shared/base/errors'
+import { lacksResult } from '@baton/shared/core/chain/state/first-block'
 import { isCutShort } from './endpoint.ts'
 
 /** No attempt begins with less time than this. */
@@ -46,8 +47,7 @@ export class CallTime {
    */
   failed(error: unknown): boolean {
     if (this.#failure !== null && isCutShort(error)) return false
-    // LM7: a node that does not answer says less than one that has named its full disk.
-    if (!hasCode(this.#failure, 'STORAGE_FULL') || !hasCode(error, 'UNREACHABLE')) this.#failure = error
+    if (!saysMore(this.#failure, error)) this.#failure = error
     return true
   }
 
@@ -63,6 +63,11 @@ export class CallTime {
     this.signal?.throwIfAborted()
     return true
   }
+}
+
+/** A node that knows a transaction as executed says more than any that fails (HI4). One that names its full disk says more than a silent one (LM7). */
+function saysMore(earlier: unknown, later: unknown): boolean {
+  return lacksResult(earlier) || (hasCode(earlier, 'STORAGE_FULL') && hasCode(later, 'UNREACHABLE'))
 }
 
 function hasCode(error: unknown, code: ErrorCode): boolean {

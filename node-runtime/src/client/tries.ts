@@ -55,11 +55,6 @@ export function isFinal({ code, message }: BatonError): boolean {
   return code === 'TRANSACTION_MALFORMED' || code === 'TRANSACTION_SIGNATURE' || code === 'BODY_TOO_LARGE'
 }
 
-/** The transaction is in a block, which the node does not have. Only a node that is still fetching blocks will know more later. */
-export function lacksResult(error: unknown): boolean {
-  return error instanceof BatonError && error.code === 'NOT_HELD' && error.message.includes('does not have the result')
-}
-
 /** The refusal that has left an outcome unknown; any other error itself. */
 export function refusalBehind(error: BatonError): BatonError {
   return (error.code === 'NOT_HELD' || error.code === 'NOT_HERE') && error.cause instanceof BatonError

@@ -3,6 +3,8 @@ import { once } from 'node:events'
 import { createServer } from 'node:http'
 import type { AddressInfo } from 'node:net'
 import { BatonError, type ErrorCode } from '@baton/shared/base/errors'
+import type { Hash, Height } from '@baton/shared/base/ids'
+import { withoutResult } from '@baton/shared/core/chain/state/first-block'
 import { afterEach, beforeEach, expect, onTestFinished, test } from 'vitest'
 import { BatonClient } from '../../../node-runtime/src/client/index.ts'
 import { OUTSIDER } from '../../support/samples/fixed-network.ts'
@@ -107,3 +109,9 @@ test.each([true, false])(
     })
   },
 )
+
+test('[HI4] a node that fails does not hide that another one knows the transaction as executed', async () => {
+  const { code, why } = withoutResult('id' as Hash, 7 as Height)
+  const urls = [await answering(new BatonError(code, why)), await answering('down')]
+  await expect(clientOf(urls, 500).submit(await signed())).rejects.toMatchObject({ code, message: why })
+})

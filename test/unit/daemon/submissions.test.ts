@@ -6,6 +6,7 @@ import { LIMITS } from '@baton/shared/base/limits'
 import type { Application } from '@baton/shared/core/chain/application'
 import { encodeReceipt } from '@baton/shared/core/chain/codec/receipt'
 import { decodeSigned, transactionId } from '@baton/shared/core/chain/codec/transaction'
+import { withoutResult } from '@baton/shared/core/chain/state/first-block'
 import type { Receipt } from '@baton/shared/core/chain/types'
 import type { PeerMessage, SubmitResult } from '@baton/shared/formats/peer-messages'
 import { expect, onTestFinished, test, vi } from 'vitest'
@@ -330,3 +331,21 @@ test('[LE54] a module gets no transaction with a forged signature, from a client
   await submissions.receive([bytes])
   expect(mempool.get(id)).toBeDefined()
 })
+
+test.each([
+  ['lacks the block too', false, 2, { code: 'NOT_HELD', message: expect.stringContaining('at height 1') }],
+  ['has an uncertified receipt', true, 1, { code: 'NOT_HELD' }],
+  ['has a certified receipt', true, 2, { height: 1, receipt: { ok: true } }],
+])(
+  '[HI4] when the master has dropped the result, a follower that %s answers at once',
+  async (_, has, tip, expected) => {
+    const chain = { ...standby.state.chain, tip: { ...standby.state.chain.tip, height: tip as Height } }
+    const { submissions, sent, execute } = submissionsOf({ state: { ...standby.state, chain } })
+    const { id, bytes } = await put('old')
+    if (has) execute(id)
+    const answer = submissions.submit(bytes).catch((error) => error)
+    const outcome = { ...withoutResult(id, 1 as Height), master: null }
+    submissions.onPeer(master.node, { t: 'submitResult', request: asked(sent[0]).request, outcome })
+    expect(await Promise.race([answer, settled()])).toMatchObject(expected)
+  },
+)

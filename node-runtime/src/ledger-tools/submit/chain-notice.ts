@@ -1,9 +1,9 @@
 /** Tells whoever waits for transactions that the chain has stalled, and which members are missing. */
 
 import { BatonError } from '@baton/shared/base/errors'
+import { lacksResult } from '@baton/shared/core/chain/state/first-block'
 import type { BatonClient } from '../../client/baton-client.ts'
 import { retryableCode } from '../../client/retry.ts'
-import { lacksResult } from '../../client/tries.ts'
 import { oneLine } from '../../platform/text/inert.ts'
 import type { Tally } from './tally.ts'
 

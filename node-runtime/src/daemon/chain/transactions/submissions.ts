@@ -18,6 +18,7 @@ import { decodeReceipt, encodeReceipt } from '@baton/shared/core/chain/codec/rec
 import { decodeSigned, transactionId } from '@baton/shared/core/chain/codec/transaction'
 import { BOUND, type MaybeBounded } from '@baton/shared/core/chain/execution/module-bound'
 import { isRulesVote } from '@baton/shared/core/chain/execution/rules-votes'
+import { lacksResult } from '@baton/shared/core/chain/state/first-block'
 import type { ChainReader } from '@baton/shared/core/chain/store'
 import { memberActionOf, type Receipt, type SignedTransaction } from '@baton/shared/core/chain/types'
 import { isLeading, type NodeState } from '@baton/shared/core/node/state'
@@ -272,11 +273,20 @@ export class Submissions {
       if (receipt.ok && receipt.value.id === waiting.id) this.#settle(waiting, receipt.value)
       return
     }
-    // The node that was asked is not master, or is too busy: the sweep sends the transaction again.
-    waiting.mayBeSpread ||= outcome.code === 'NOT_HELD'
-    if (outcome.code === 'NOT_MASTER' || outcome.code === 'NOT_HELD') return
-    const code = isErrorCode(outcome.code) ? outcome.code : 'INTERNAL'
-    this.#refuse(waiting, forwardedError(code, outcome.why), signed)
+    const error = forwardedError(isErrorCode(outcome.code) ? outcome.code : 'INTERNAL', outcome.why)
+    waiting.mayBeSpread ||= error.code === 'NOT_HELD'
+    if (lacksResult(error)) this.#settleFromOwnBlocks(waiting, error)
+    // After these two codes, the node that was asked is not master or is too busy, and the sweep sends the transaction again.
+    else if (error.code !== 'NOT_MASTER' && error.code !== 'NOT_HELD') this.#refuse(waiting, error, signed)
+  }
+
+  /** HI4: this node may keep a block that its master has dropped. Its receipt counts once the next block has certified it. */
+  #settleFromOwnBlocks(waiting: Waiting, error: BatonError): void {
+    const { reader, state } = this.#ports
+    const found = reader.transaction(waiting.id)
+    const receipt = found !== null && found.height < state().chain.tip.height ? decodeReceipt(found.receipt) : null
+    if (receipt?.ok) this.#settle(waiting, receipt.value)
+    else this.#waiting.settle(waiting, { ok: false, error })
   }
 
   /** A client takes a refusal of its first attempt as final. If that is not sure, it learns of the refusal when it sends the transaction again. */

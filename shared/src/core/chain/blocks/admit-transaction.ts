@@ -15,7 +15,7 @@ import { checkMemberAction } from '../execution/member-actions.ts'
 import { BOUND, type MaybeBounded, Overrun } from '../execution/module-bound.ts'
 import { rulesAt } from '../execution/rules-votes.ts'
 import { TOO_MUCH_WORK, Work } from '../execution/work.ts'
-import { firstBlock, lacksIds } from '../state/first-block.ts'
+import { firstBlock, lacksIds, withoutResult } from '../state/first-block.ts'
 import type { ChainReader } from '../store.ts'
 import { applicationActions, memberActionOf, partOf, type Receipt, type SignedTransaction, senderOf } from '../types.ts'
 import { type Misfit, misfitIn } from './fits-chain.ts'
@@ -42,10 +42,7 @@ export function admitTransaction(
   const misfit = misfitIn(chain, height, signed)
   if (misfit?.fault === 'network') return failure('TRANSACTION_NETWORK', misfit.why)
   const executed = reader.transaction(signed.id)
-  if (executed !== null && executed.receipt.length === 0) {
-    const why = `${signed.id} was executed at height ${executed.height}, and this node does not have the result`
-    return failure('NOT_HELD', why)
-  }
+  if (executed !== null && executed.receipt.length === 0) return withoutResult(signed.id, executed.height)
   if (executed !== null) {
     const receipt = decodeReceipt(executed.receipt)
     return receipt.ok

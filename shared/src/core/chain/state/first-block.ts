@@ -4,6 +4,7 @@ import { encodeCanonical } from '../../../base/codec/cbor.ts'
 import { BatonError } from '../../../base/errors.ts'
 import type { Hash, Height } from '../../../base/ids.ts'
 import { LIMITS } from '../../../base/limits.ts'
+import { type Failure, failure } from '../../../base/result.ts'
 import type { ChainReader, LedgerWrite } from '../store.ts'
 import { storedField } from './stored-field.ts'
 
@@ -70,4 +71,17 @@ export function transactionNotHere(
   }
   const what = `show transaction ${id}, which was executed at height ${height}`
   return height < first ? notHere(first, what, { state: 'decided', height }) : null
+}
+
+/** Released nodes answer with these words, and have no code for this case. */
+const NO_RESULT = 'does not have the result'
+
+/** For a repeated transaction whose receipt has gone with its block. */
+export function withoutResult(id: Hash, height: Height): Failure {
+  return failure('NOT_HELD', `${id} was executed at height ${height}, and this node ${NO_RESULT}`)
+}
+
+/** Whether `withoutResult` has caused this error. Only a node that is still fetching blocks will know more later. */
+export function lacksResult(error: unknown): boolean {
+  return error instanceof BatonError && error.code === 'NOT_HELD' && error.message.includes(NO_RESULT)
 }
