@@ -15,6 +15,8 @@ export async function writeProduct(folder: string, dist: string | undefined): Pr
   else cpSync(dist, join(folder, 'dist'), { recursive: true })
   writeFileSync(join(folder, 'package.json'), '{ "type": "module" }')
   writeFileSync(join(folder, 'node'), '')
+  // Each user keeps compiled code in a folder of its own there.
+  system('install', '-d', '-m', '1777', join(folder, 'cache'))
   mkdirSync(join(folder, 'checkout'))
   symlinkSync('checkout/node_modules', join(folder, 'node_modules'))
   unpack(join(folder, 'released'), join(folder, 'checkout'))

@@ -27,6 +27,7 @@ import type { QueryAnswer } from '@baton/shared/core/chain/proofs/queries'
 import type { ProvenTransaction } from '@baton/shared/core/chain/proofs/transaction-proof'
 import type { Heights, Reach } from '@baton/shared/core/chain/retention/copies'
 import type { AnyTransaction, Block, Receipt } from '@baton/shared/core/chain/types'
+import type { HealthReason } from '@baton/shared/formats/alert'
 import type { EngineReport } from '@baton/shared/formats/engine-report'
 import type { ClusterPolicy, Genesis } from '@baton/shared/formats/genesis/genesis'
 import type { Change, ExecutedChange, Motion } from '@baton/shared/formats/members/change'
@@ -309,7 +310,7 @@ export interface DiskStatus {
 /** `/health`: `reasons` is empty exactly when healthy. A warning needs an operator, but the node can still serve clients. */
 export interface Health {
   readonly healthy: boolean
-  readonly reasons: readonly { readonly code: string; readonly why: string; readonly nodes?: readonly string[] }[]
+  readonly reasons: readonly HealthReason[]
   /** Missing in answers of older versions. */
   readonly warnings?: Health['reasons']
   /** As in `NodeStatus`. */

@@ -41,3 +41,10 @@ export function loadConfig(
   giveBackAtExit(dataFolder, [file, keyFile, certificateFile])
   return loaded
 }
+
+/** For a command that prepares the start of a node. @throws BatonError CONFIG_UNREADABLE, CONFIG_INVALID */
+export function configBeforeStart(path: string, identity: IdentityFiles = 'there'): NodeConfig {
+  const loaded = loadConfig(path, identity, 'to-come')
+  if (!loaded.ok) throw loaded.error
+  return loaded.value
+}

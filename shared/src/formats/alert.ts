@@ -1,8 +1,15 @@
-/** The message that a webhook receives when an alert is raised or ends. */
+/** An alert as `/health` lists it, and the message that a webhook receives when it is raised or ends. */
 
 import { pauseAfter } from '../base/backoff.ts'
 import { toUtf8 } from '../base/crypto/bytes.ts'
 import type { DiagnosisSummary } from './diagnosis-summary.ts'
+
+export interface HealthReason {
+  readonly code: string
+  readonly why: string
+  /** The nodes whose hosts are to be checked, if that may not be the node with the alert. */
+  readonly nodes?: readonly string[]
+}
 
 export interface AlertMessage {
   readonly format: 'baton-alert/1'

@@ -2,6 +2,7 @@
 
 import type { ClusterId, NetworkId, NodeId, SiteId, UnixMs, Version } from '../base/ids.ts'
 import { areLinked } from '../core/mastership/placement/sides.ts'
+import type { HealthReason } from '../formats/alert.ts'
 import type { EngineReport } from '../formats/engine-report.ts'
 import type { NumberedPolicy } from '../formats/genesis/cluster-policy.ts'
 import type { ClusterPolicy, GenesisCluster } from '../formats/genesis/genesis.ts'
@@ -69,8 +70,8 @@ export interface NodeFacts {
   readonly differsAt?: string | undefined
   /** Its database is newer than its last block. */
   readonly isRebuilt?: boolean
-  /** Reasons and warnings of its `/health`, if the node itself was asked. `nodes`: those at fault, if that may not be the node itself. */
-  readonly health: readonly { readonly code: string; readonly why: string; readonly nodes?: readonly string[] }[]
+  /** Reasons and warnings of its `/health`, if the node itself was asked. */
+  readonly health: readonly HealthReason[]
 }
 
 export interface ClusterFacts extends ErrorLists {

@@ -3,7 +3,7 @@
 import { existsSync } from 'node:fs'
 import { join } from 'node:path'
 import { BatonError } from '@baton/shared/base/errors'
-import { loadConfig } from '../../daemon/load-config.ts'
+import { configBeforeStart } from '../../daemon/load-config.ts'
 import { siteIn } from '../../operator/control-plane/folder.ts'
 import { MAIN_MODULE } from '../../operator/control-plane/worker-modules.ts'
 import type { ControlPlaneSource } from '../../operator/kubernetes/control-plane-manifests.ts'
@@ -71,9 +71,7 @@ export function write(folders: readonly string[], options: WriteOptions): void {
 }
 
 function configIn(folder: string): NodeConfig {
-  const loaded = loadConfig(join(folder, CONFIG_FILE), 'there', 'to-come')
-  if (!loaded.ok) throw loaded.error
-  return loaded.value
+  return configBeforeStart(join(folder, CONFIG_FILE))
 }
 
 function sizesOf(nodes: readonly NodeConfig[], { image, storage, memory, cpu }: WriteOptions) {

@@ -3,7 +3,7 @@
 import { loadModule } from '../../daemon/chain/application/load.ts'
 import { readModuleFile, readModuleInput } from '../../daemon/chain/application/module-file.ts'
 import { install } from '../../daemon/chain/application/module-folder.ts'
-import { loadConfig } from '../../daemon/load-config.ts'
+import { configBeforeStart } from '../../daemon/load-config.ts'
 import { print, printJson } from '../../platform/program/command-io.ts'
 import type { Options } from './commands.ts'
 
@@ -12,9 +12,7 @@ export async function applicationInstall(
   files: readonly string[],
   { config, json }: Options['application']['install'],
 ): Promise<void> {
-  const loaded = loadConfig(config, 'there', 'to-come')
-  if (!loaded.ok) throw loaded.error
-  const { node, genesis, dataFolder } = loaded.value
+  const { node, genesis, dataFolder } = configBeforeStart(config)
   const modules = await Promise.all(files.map((file) => (file === '-' ? readModuleInput() : readModuleFile(file))))
   for (const module of modules) await loadModule(module, genesis)
   const installed = modules.map((module) => ({

@@ -6,7 +6,7 @@ import { BatonError } from '@baton/shared/base/errors'
 import { loadModule } from '../../daemon/chain/application/load.ts'
 import { readModuleFile } from '../../daemon/chain/application/module-file.ts'
 import { NodeApplications } from '../../daemon/chain/application/node-applications.ts'
-import { loadConfig } from '../../daemon/load-config.ts'
+import { configBeforeStart } from '../../daemon/load-config.ts'
 import { openReadOnlyChain } from '../../daemon/store/read-only-chain.ts'
 import { replay } from '../../operator/application/replay.ts'
 import { restartsOf } from '../../operator/application/restarts.ts'
@@ -23,13 +23,12 @@ export async function applicationTry(
   file: string,
   { config, blocks, json }: Options['application']['try'],
 ): Promise<void> {
-  const loaded = loadConfig(config, 'there', 'to-come')
-  if (!loaded.ok) throw loaded.error
-  const { genesis, dataFolder } = loaded.value
+  const loaded = configBeforeStart(config)
+  const { genesis, dataFolder } = loaded
   const module = readModuleFile(file)
   const tried = await loadModule(module, genesis)
   const restarted = await restartsOf(() => loadModule(module, genesis))
-  const applications = await NodeApplications.open(loaded.value)
+  const applications = await NodeApplications.open(loaded)
   requireReadable(dataFolder)
   const source = openReadOnlyChain(dataFolder)
   source.catchUp()
@@ -50,7 +49,7 @@ export async function applicationTry(
   const replayed = await replay({
     genesis,
     source,
-    earlier: archivedBlocksOf(loaded.value.history.from ?? loaded.value.archive?.folder, loaded.value, source),
+    earlier: archivedBlocksOf(loaded.history.from ?? loaded.archive?.folder, loaded, source),
     applications,
     tried,
     restarted,

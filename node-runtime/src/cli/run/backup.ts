@@ -7,7 +7,7 @@ import { join } from 'node:path'
 import { BatonError, messageOf } from '@baton/shared/base/errors'
 import type { Genesis } from '@baton/shared/formats/genesis/genesis'
 import { BACKUP_NOTE_FILE, type BackupNote, readBackupNote } from '../../daemon/chain/retention/backup-note.ts'
-import { loadConfig } from '../../daemon/load-config.ts'
+import { configBeforeStart } from '../../daemon/load-config.ts'
 import { MANIFEST_FILE } from '../../operator/backup/data-folder.ts'
 import type { Manifest } from '../../operator/backup/manifest.ts'
 import { addToSeries } from '../../operator/backup/series.ts'
@@ -126,7 +126,5 @@ function nodeOf(
       remedy: 'for example: baton backup --config baton.toml --out FOLDER',
     })
   }
-  const loaded = loadConfig(file, 'there', 'to-come')
-  if (!loaded.ok) throw loaded.error
-  return loaded.value
+  return configBeforeStart(file)
 }

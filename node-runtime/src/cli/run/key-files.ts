@@ -1,7 +1,7 @@
 /** What `baton key rotate` and `baton key install` both need. */
 
 import { closeSecrets } from '../../daemon/host/own-secrets.ts'
-import { loadConfig } from '../../daemon/load-config.ts'
+import { configBeforeStart } from '../../daemon/load-config.ts'
 import { placeOf } from '../../platform/files/writable.ts'
 import type { NodeConfig } from '../../setup/config/types.ts'
 import { filesInData } from '../../setup/identity/identity-files.ts'
@@ -12,8 +12,7 @@ export function nextKeyFile({ keyFile, dataFolder }: NodeConfig): string {
 
 /** The key and the certificate need not exist yet. */
 export function configOf(file: string): NodeConfig {
-  const loaded = loadConfig(file, 'to-come', 'to-come')
-  if (!loaded.ok) throw loaded.error
-  for (const { warning } of closeSecrets(loaded.value.dataFolder)) process.stderr.write(`warning: ${warning}\n`)
-  return loaded.value
+  const config = configBeforeStart(file, 'to-come')
+  for (const { warning } of closeSecrets(config.dataFolder)) process.stderr.write(`warning: ${warning}\n`)
+  return config
 }

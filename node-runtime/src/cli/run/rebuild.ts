@@ -1,6 +1,6 @@
 /** `baton rebuild` (RG9): a node whose results differ from the network gets the chain again. */
 
-import { loadConfig } from '../../daemon/load-config.ts'
+import { configBeforeStart } from '../../daemon/load-config.ts'
 import { setDatabaseAside } from '../../daemon/store/set-aside.ts'
 import { print, printJson } from '../../platform/program/command-io.ts'
 import { confirm } from '../../platform/program/confirm.ts'
@@ -12,9 +12,7 @@ import type { Options } from './commands.ts'
  * @throws BatonError CONFIG_INVALID, BAD_REQUEST, DATA_FOLDER_IN_USE, STORAGE_FAILED
  */
 export async function rebuild({ config: file, yes, json }: Options['rebuild']): Promise<void> {
-  const loaded = loadConfig(file, 'there', 'to-come')
-  if (!loaded.ok) throw loaded.error
-  const { node, cluster, dataFolder } = loaded.value
+  const { node, cluster, dataFolder } = configBeforeStart(file)
   if (json !== true) {
     print(`${node} will get the chain from its peers again, as a new node does, and check it against the certificates.`)
     print('If it is barred for wrong results, it will execute all blocks from genesis on.')

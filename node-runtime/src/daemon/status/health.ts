@@ -6,6 +6,7 @@ import { unheldFor } from '@baton/shared/core/mastership/guard/held'
 import { holdsVote, waitLine } from '@baton/shared/core/mastership/registry/operators/explain-wait'
 import { holdsOnly } from '@baton/shared/core/node/delivery/told'
 import { isLeading, type NodeState } from '@baton/shared/core/node/state'
+import type { HealthReason } from '@baton/shared/formats/alert'
 import type { PauseView, QuarantineView } from '@baton/shared/formats/registry-view'
 import type { Wait } from '@baton/shared/formats/wait'
 import type { NodeAlertCode } from '@baton/shared/insight/alerts'
@@ -19,11 +20,8 @@ import type { Health } from '../../api/node-service.ts'
 import { type HeardLinks, isMasterUnheard, whyNoQuorum } from './cut-off.ts'
 import { lateNodes, needsEveryNode, waitOf } from './wait.ts'
 
-export interface Reason {
+export interface Reason extends HealthReason {
   readonly code: NodeAlertCode
-  readonly why: string
-  /** The nodes whose hosts are to be checked, if that may not be this node's. */
-  readonly nodes?: readonly NodeId[]
 }
 
 export interface HealthPorts {

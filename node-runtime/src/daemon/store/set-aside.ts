@@ -48,8 +48,9 @@ export function setDatabaseAside(folder: string, now: Date): string {
   }
 }
 
-/** RT7: gives the database a second name, under which it stays when a state takes its place. @returns that folder @throws errors of the file system */
+/** RT7: gives the database a second name, under which it stays when a state takes its place. @returns that folder @throws as `requireRoomAside` */
 export function keepDatabaseAside(folder: string, now: Date): string {
+  requireRoomAside(folder)
   const aside = newFolder(folder, now, KEPT)
   linkSync(join(folder, DATABASE_FILE), join(aside, DATABASE_FILE))
   syncFolder(aside)

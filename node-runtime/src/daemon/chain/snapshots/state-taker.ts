@@ -151,8 +151,7 @@ export class StateTaker {
     this.isTaking = true
     let file: StateFile | null = null
     try {
-      const keepsBlocks = isStranded || !this.#copies.mayGiveUpBlocks
-      if (keepsBlocks && this.#copies.own.lasts && state().chain.tip.height > 0) requireRoomAside(folder)
+      if (this.#mustKeepBlocks(isStranded)) requireRoomAside(folder)
       const head = await this.#head(peer, aheadMin)
       if (head === null) {
         this.#sources.failed(peer, 'it has no state that is worth taking')
@@ -171,7 +170,7 @@ export class StateTaker {
       file = null
       if (jobs.isStopped) return false
       // What the peers keep may have changed meanwhile.
-      if (isStranded || !this.#copies.mayGiveUpBlocks) this.#keepOwnBlocks()
+      if (this.#mustKeepBlocks(isStranded)) this.#keepOwnBlocks()
       carried.missedBlocks = Math.max(0, state().chain.tip.height + this.#lacks() - height)
       this.#restart()
       return true
@@ -189,12 +188,16 @@ export class StateTaker {
     }
   }
 
-  /** RT7: no peer could give them back. */
+  /** RT7: this node has lasting blocks that no peer could give back. */
+  #mustKeepBlocks(isStranded: boolean): boolean {
+    const hasLasting = this.#copies.own.lasts && this.#node.state().chain.tip.height > 0
+    return hasLasting && (isStranded || !this.#copies.mayGiveUpBlocks)
+  }
+
   #keepOwnBlocks(): void {
     const { config, state, log } = this.#node
-    const { first, lasts } = this.#copies.own
+    const { first } = this.#copies.own
     const { height } = state().chain.tip
-    if (!lasts || height === 0) return
     const folder = keepDatabaseAside(config.dataFolder, new Date())
     const sentence = `the peers lack earlier blocks. The blocks ${first} to ${height} of this node stay in ${folder}: archive them, and then delete it`
     log.warn({ event: 'blocks-set-aside', folder, first, height }, sentence)
