@@ -330,9 +330,12 @@ export async function voteAt(
   if (await isInForce()) return
   const at = String((await world.height()) + VOTE_AHEAD)
   const url = ['--url', await world.urlOf()]
-  await Promise.all(
-    world.founders.map((cluster) => world.must(...words(at), '--yes', ...url, ...world.asOwner(cluster))),
-  )
+  const vote = (cluster: string) =>
+    world.must(...words(at), '--yes', ...url, ...world.asOwner(cluster)).catch((error: Error) => {
+      // The last of four members may come after the agreement. Whether that is true shows below.
+      if (!error.message.includes('nothing is left to do')) throw error
+    })
+  await Promise.all(world.founders.map(vote))
   await within(EFFECT_MS_MAX, isInForce)
   await confirm(`the vote has taken effect at height ${at}`, isInForce)
 }

@@ -12,7 +12,15 @@ import { ownerSigner } from '../../setup/identity/owner-signer.ts'
 import { loadGenesis } from '../genesis-option.ts'
 import { holdersOf } from './application-show.ts'
 import type { Options } from './commands.ts'
-import { askIdleMs, comingLines, howToCancel, moduleBefore, refusePostponing, whenLine } from './module-plan.ts'
+import {
+  askIdleMs,
+  comingLines,
+  explainRefusedVote,
+  howToCancel,
+  moduleBefore,
+  refusePostponing,
+  whenLine,
+} from './module-plan.ts'
 import { OLD_PROGRAM } from './rules/check-vote.ts'
 import { signVote } from './rules/sign-vote.ts'
 import { surveyNodes } from './rules/survey-nodes.ts'
@@ -46,8 +54,11 @@ export async function applicationVote(file: string, options: Options['applicatio
   const action = { kind: 'vote-application', module, from: at as Height } as const
   const owners = await ownersOf(genesis, options.ownerChanges)
   const vote = await signVote(() => action, factsOf(status, genesis), owners, await ownerSigner(options))
-  const { id, height, receipt } = await withNetwork({ url: urls }, (client) => client.submit(vote.transaction.bytes))
-  if (!receipt.ok) throw new BatonError('TRANSACTION_REJECTED', `${receipt.code}: ${receipt.why}`)
+  const { id, height, receipt } = await withNetwork({ url: urls }, (client) =>
+    client.submit(vote.transaction.bytes),
+  ).catch((error: unknown) => Promise.reject(explainRefusedVote(error, at)))
+  if (!receipt.ok)
+    throw explainRefusedVote(new BatonError('TRANSACTION_REJECTED', `${receipt.code}: ${receipt.why}`), at)
   const { member, same, needed } = receipt.data as { member: string; same: number; needed: number }
   const [stays, replaces] = [agreed.filter(({ from }) => from < at), agreed.filter(({ from }) => from >= at)]
   if (json) return printJson({ id, height, cluster: member, module, at, same, needed, stays, replaces })
