@@ -349,3 +349,19 @@ test.each([
     expect(await Promise.race([answer, settled()])).toMatchObject(expected)
   },
 )
+
+test('[GU2] a transaction that is forwarded to a claimant just before its grant arrives is in its first block', async () => {
+  const election = { ...standby.state.election, role: { kind: 'claiming' } as never }
+  const { submissions, mempool, sent, node, execute } = submissionsOf({ state: { ...standby.state, election } })
+  const { id, bytes } = await put('early')
+  submissions.onPeer('c1-n3' as never, { t: 'submit', request: 7, transaction: bytes })
+  await settled()
+  node.is = master
+  submissions.mastershipChanged()
+  await expect.poll(() => mempool.size).toBe(1)
+  execute(id)
+  submissions.held(1 as Height)
+  await expect
+    .poll(() => sent.filter(({ t }) => t === 'submitResult'))
+    .toMatchObject([{ request: 7, outcome: { ok: true } }])
+})

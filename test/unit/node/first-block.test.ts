@@ -39,3 +39,19 @@ test('[RG4, RG5] a master that must have a second disk adds its standby first', 
   const { executedMs, addingMs } = takeOver({ clusters: 1, durability: 'required' })
   expect(addingMs).toBeLessThan(Math.min(executedMs, 100))
 })
+
+test('[RG4] transactions that just miss the first block do not wait for the standby, but later ones do', () => {
+  const world = settledWorld({ ...SITES, clusters: 1, gatherMs: 0 })
+  world.run(8_000)
+  world.kill('c1-n1')
+  world.run(2_000, () => epochOf(world, 'c1') === 2)
+  const promotedAt = world.now
+  for (let write = 0; write < 50; write++) {
+    world.submit('c1-n2', `k${write}`)
+    world.run(4)
+  }
+  const kinds = world.host('c1-n2').events.flatMap(({ at, event }) => (at >= promotedAt ? event.kind : []))
+  const order = kinds.filter((kind) => kind === 'executed' || kind === 'guard-adding')
+  expect(order.slice(0, 4)).toEqual(['executed', 'executed', 'guard-adding', 'executed'])
+  expect(violations(world)).toEqual([])
+})

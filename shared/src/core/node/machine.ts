@@ -14,6 +14,7 @@ import { lookAtDelivery } from './delivery/watch.ts'
 import { executeNext, receiveCertified } from './heights/execute.ts'
 import {
   beginRound,
+  noteWork,
   receiveProposal,
   receiveSigned,
   receiveTransactions,
@@ -135,7 +136,7 @@ function handle(step: CurrentStep, input: NodeInput): void {
       receiveTransactions(step, input)
       return
     case 'work':
-      beginRound(step)
+      noteWork(step)
       return
     case 'signed':
       if (!isLeading(step.state) || compareTokens(input.token, step.state.guard.token) !== 0) return

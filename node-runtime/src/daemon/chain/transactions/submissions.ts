@@ -21,6 +21,7 @@ import { isRulesVote } from '@baton/shared/core/chain/execution/rules-votes'
 import { lacksResult } from '@baton/shared/core/chain/state/first-block'
 import type { ChainReader } from '@baton/shared/core/chain/store'
 import { memberActionOf, type Receipt, type SignedTransaction } from '@baton/shared/core/chain/types'
+import { isClaiming } from '@baton/shared/core/node/peers/claimants'
 import { isLeading, type NodeState } from '@baton/shared/core/node/state'
 import { hasLeft, isVoter } from '@baton/shared/core/node/voters'
 import type { PeerMessage, Submit, SubmitResult } from '@baton/shared/formats/peer-messages'
@@ -345,7 +346,8 @@ export class Submissions {
   async #serve(from: NodeId, { request, transaction }: Submit): Promise<void> {
     const { state, send } = this.#ports
     let outcome: SubmitResult['outcome']
-    if (!isLeading(state())) {
+    // The sender may have the grant of this node before this node has it. After a refusal, the transaction would wait for the sender's next sweep.
+    if (!isLeading(state()) && !isClaiming(state())) {
       const master = masterOf(state())
       outcome = { ok: false, code: 'NOT_MASTER', why: 'this node is not the master', master }
     } else {

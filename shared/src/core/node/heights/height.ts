@@ -306,6 +306,7 @@ export function receiveTransactions(step: CurrentStep, input: Building['input'],
 
 /** EL11: the other masters wait for the proposal, and then need as long for its trial. So a slow application or host gets smaller blocks. */
 function beginBuilding(step: CurrentStep, input: Building['input']): Building {
+  if (step.state.heights.hasBacklog) setHeights(step, { hasBacklog: false })
   const time = dateOf(step, input.time)
   const { state } = step
   const trial = beginTrial(step, time)
@@ -410,6 +411,13 @@ export function receiveWantBlock(step: CurrentStep, from: NodeId, height: number
   const mastership = cluster === undefined ? undefined : peers.masterships.get(cluster)
   if (mastership?.node !== from || !mastership.recovering) return
   if (height === tipHeight(step.state) + 1) beginRound(step)
+}
+
+/** The mempool has transactions. */
+export function noteWork(step: CurrentStep): void {
+  const { consensus, heights } = step.state
+  if (consensus.kind === 'waiting') beginRound(step)
+  else if (consensus.kind !== 'idle' && !heights.hasBacklog) setHeights(step, { hasBacklog: true })
 }
 
 /** A block is wanted. An observer cannot bring one about, so it waits for the first act of a voter (MB21). */

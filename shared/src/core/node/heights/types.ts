@@ -64,6 +64,8 @@ export interface HeightsState {
   readonly paused: BlockWork | null
   /** LE36: the last trial of a block after the tip, whether this cluster's or another's. */
   readonly trial: Trial | null
+  /** Transactions have arrived during a round, and after this master last began to build a block. */
+  readonly hasBacklog: boolean
   /** When the current height began on this master. */
   readonly heightSince: Instant
   /** When its current round began; null while it waits for work. */
@@ -87,6 +89,7 @@ export function blankHeights(now: Instant): HeightsState {
   return {
     paused: null,
     trial: null,
+    hasBacklog: false,
     heightSince: now,
     roundSince: null,
     roundTime: NO_ROUND_TIME,

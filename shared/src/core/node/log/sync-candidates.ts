@@ -17,13 +17,13 @@ import { waits } from './back-off.ts'
 import { runGuard } from './run-guard.ts'
 
 /** Bounds how much later a new master gets its standby. */
-const FIRST_BLOCK_MS = 100
+const FIRST_BLOCKS_MS = 100
 
 /** Tells the guard when the list has changed. */
 export function offerCandidates(step: CurrentStep): void {
   const role = step.state.guard.role
   if (role.kind !== 'leading') return
-  const nodes = awaitsFirstBlock(step.state, step.context.now) ? [] : additionCandidates(step.state, step.context)
+  const nodes = awaitsFirstBlocks(step.state, step.context.now) ? [] : additionCandidates(step.state, step.context)
   if (nodes.length === role.candidates.length && nodes.every((node, place) => node === role.candidates[place])) return
   runGuard(step, { kind: 'candidates', nodes })
 }
@@ -94,13 +94,18 @@ export function isSecondDisk(state: NodeState, node: NodeId, now: Instant): bool
   return !isKeptOut(view, node, view.errors !== undefined)
 }
 
-/** RG4: clients have waited through the switch, so the first block of a new master does not also wait for a new standby. */
-function awaitsFirstBlock({ guard: { role, policy }, consensus, results, log }: NodeState, now: Instant): boolean {
-  if (now - results.leadingSince >= FIRST_BLOCK_MS || role.kind !== 'leading') return false
+/**
+ * RG4: clients have waited through the switch, so their transactions do not also wait for a new standby. They send them again one by one, and those that
+ * miss the first block of the new master are in the second.
+ */
+function awaitsFirstBlocks(
+  { guard: { role, policy }, consensus, heights, results, log }: NodeState,
+  now: Instant,
+): boolean {
+  if (now - results.leadingSince >= FIRST_BLOCKS_MS || role.kind !== 'leading') return false
   if (policy.durability === 'required' || requiredNodes(policy.self, role.required).length > 0) return false
-  return (
-    (consensus.kind === 'running' || consensus.kind === 'decided') && (log.executedAt.at(-1)?.index ?? 0) < role.barrier
-  )
+  const hasWork = consensus.kind === 'running' || consensus.kind === 'decided' || heights.hasBacklog
+  return hasWork && (log.executedAt.at(-2)?.index ?? 0) < role.barrier
 }
 
 /** RG5: a master that has no standby, or only silent ones, can complete nothing. It does not wait before it adds a node again. */
