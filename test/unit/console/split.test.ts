@@ -7,6 +7,7 @@ import { splitOf } from '@baton/shared/insight/split'
 import { switchesIn } from '@baton/shared/insight/switches'
 import { describe, expect, test } from 'vitest'
 import { mergeOverviews } from '../../../node-runtime/src/operator/console/local/merge.ts'
+import { overviewOfSurvey } from '../../../node-runtime/src/operator/status/survey-overview.ts'
 import { overviewOf, POLICY, problemsOf } from './overviews.ts'
 
 const CLUSTERS = ['c1', 'c2', 'c3', 'c4']
@@ -197,4 +198,20 @@ test('[DG2] nodes that have just started are no split, also if the control plane
   expect(merged(started)).toBeNull()
   const one = withNodes(CHOSEN, ({ node }) => ({ isLinking: node === 'c1-n2' }))
   expect([splitOf(one)?.sites, merged(one)]).toEqual([['x', 'y'], split])
+})
+
+test('[DG2] `baton status` drops an earlier word of the control plane when all nodes of that split show their links', () => {
+  const split = splitOf(CHOSEN)
+  const splitIn = (overview: Overview, answers: (node: NodeFacts) => boolean) => {
+    const asked = overview.clusters.flatMap(({ cluster, nodes }) =>
+      nodes.filter(answers).map(({ node }) => {
+        const answer = { status: { node, split }, health: { reasons: [] }, overview: { ...overview, node } }
+        return { cluster, node, answer, linked: null }
+      }),
+    )
+    return overviewOfSurvey(asked as never).split
+  }
+  expect(splitIn(whole(), () => true)).toBeNull()
+  expect(splitIn(whole(), ({ site }) => site === 'x')).toEqual(split)
+  expect(splitIn(CHOSEN, () => true)).toEqual(split)
 })

@@ -54,7 +54,7 @@ export function overviewOfSurvey(nodes: readonly Surveyed[]): Overview {
     controlPlaneUp: statuses.length === 0 || statuses.some(({ authority }) => authority?.connected !== false),
     chain: chain && { ...chain, stands: chain.stands !== null },
     clusters: [...known, ...others].map((facts) => ({ ...facts, nodes: facts.nodes.map(surveyed) })),
-    split: merged?.split ?? split,
+    split: merged === null ? split : (merged.split ?? null),
     isSplitTold: statuses.some((status) => status.split !== undefined),
   }
   const results = statuses.flatMap(({ role, node, height, resultHash: result, outcomes }) =>

@@ -220,7 +220,7 @@ function networkJson({ asked, nodes }: Survey, diagnosis: Diagnosis): readonly s
     ...(Object.keys(voting).length === 0 ? {} : { voting }),
     diagnosis: summaryOf(diagnosis),
     chain: chainOf(statuses),
-    split: splitIn(nodes),
+    split: diagnosis.overview.split ? splitIn(nodes) : null,
     nodes: nodes.map(({ cluster, node, site, url, answer, why, linked }) => ({
       cluster,
       node,

@@ -75,11 +75,21 @@ export function mergeOverviews(seen: readonly Overview[]): Overview {
     roundTrips,
     preferredSite,
   }
+  const found = splitOf(merged)
+  const holds = (split: Split) => !isDueToStart(split, clusters) && (found !== null || !isInFullView(split, ofNodes))
   // Nodes alone may see only their side of a cut.
-  const told =
-    first.node === null ? undefined : seen.find(({ split }) => split && !isDueToStart(split, clusters))?.split
+  const told = first.node === null ? undefined : seen.find(({ split }) => split && holds(split))?.split
   const isSplitTold = seen.some((one) => one.isSplitTold === true)
-  return { ...merged, ...mergeDialers(seen), split: told ?? splitOf(merged), isSplitTold }
+  return { ...merged, ...mergeDialers(seen), split: told ?? found, isSplitTold }
+}
+
+/** Every node of the split has just named its links. That is newer than what the control plane said, which a node keeps for up to 30 s. */
+function isInFullView(split: Split, ofNodes: readonly Overview[]): boolean {
+  const namesLinks = (name: string) =>
+    ofNodes
+      .find(({ node }) => node === name)
+      ?.clusters.some(({ nodes }) => nodes.some(({ node, links }) => node === name && links !== undefined))
+  return split.state !== 'side-lost' && split.running.every(namesLinks)
 }
 
 /** The control plane takes a site for cut off also if all its running nodes have just started. */
