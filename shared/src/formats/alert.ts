@@ -11,6 +11,9 @@ export interface HealthReason {
   readonly nodes?: readonly string[]
 }
 
+/** AR5: begins the alert `archive-gap` of a node whose archive has blocks that a recovery would give up. The diagnosis knows that case by these words. */
+export const UNEXECUTED_ARCHIVE = 'this restored node'
+
 export interface AlertMessage {
   readonly format: 'baton-alert/1'
   /** The same for every delivery attempt, so that a receiver can drop repeats. */

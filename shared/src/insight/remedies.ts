@@ -1,6 +1,7 @@
 /** DG4: for each problem, the nodes that it concerns, and the steps that end it. */
 
 import { CONFIRM_SIGNER } from '../core/mastership/registry/operators/explain-wait.ts'
+import { UNEXECUTED_ARCHIVE } from '../formats/alert.ts'
 import type { Remedy, Step } from '../formats/remedy.ts'
 import { remedyOfAlert } from './alert-remedies.ts'
 import { type ClusterOutcome, withoutMaster } from './cluster-outcome.ts'
@@ -32,7 +33,7 @@ function ofNetwork({ overview, found, nodes }: Scene): Remedy {
   const { clusters } = overview
   const down = nodesOf(clusters).filter(({ up }) => !up)
   const gapped = names(
-    nodes.filter(({ health }) => health.some(({ why }) => String(why).startsWith('this restored node'))),
+    nodes.filter(({ health }) => health.some(({ why }) => String(why).startsWith(UNEXECUTED_ARCHIVE))),
   )
   const giveUp = [
     act('fence', names(down)),

@@ -1,5 +1,5 @@
 /** The parts of the daemon that carry a retention out. */
-import { mkdirSync, rmSync } from 'node:fs'
+import { mkdirSync, readdirSync, rmSync } from 'node:fs'
 import { join } from 'node:path'
 import { sha256 } from '@baton/shared/base/crypto/hash-node'
 import type { Height } from '@baton/shared/base/ids'
@@ -192,6 +192,18 @@ test('[AR1] a backup does not say that its node has archived anything', SLOWLY, 
     return readArchived(stored.chain, 'here')
   }
   expect([archivedIn(folder), archivedIn(out)]).toEqual([{ from: 1, to: 1 }, null])
+})
+
+test('[AR1] a restored node does not take an empty mount point for its archive', SLOWLY, async () => {
+  const [data, archive, restored] = [freshFolder(), freshFolder(), join(freshFolder(), 'backup')]
+  const network = new SignedConsortium(await signedGenesis(4), data)
+  await network.put('record')
+  network.store.commit()
+  network.store.close()
+  await requireOwnArchive(archive, data)
+  await takeBackup(data, restored, () => {})
+  for (const name of readdirSync(archive)) rmSync(join(archive, name))
+  await expect(requireOwnArchive(archive, restored)).rejects.toThrow('is not the archive that this node has written to')
 })
 
 test('[RT1] on a nearly full disk, each flush drops little, and nothing is kept for peers', SLOWLY, async () => {

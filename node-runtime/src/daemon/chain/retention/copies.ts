@@ -1,5 +1,6 @@
 /** RT6: broadcasts which blocks this node has, and passes the reports of its peers to `KnownCopies`. */
 
+import { UNEXECUTED_ARCHIVE } from '@baton/shared/formats/alert'
 import { sha256 } from '@baton/shared/base/crypto/hash-node'
 import type { NodeId } from '@baton/shared/base/ids'
 import { LIMITS } from '@baton/shared/base/limits'
@@ -147,7 +148,7 @@ export class Copies {
     const { carried, state } = this.#node
     const source = carried.restoredFrom?.find(({ why }) => why !== null)
     if (source === undefined || state().log.resync === null) return null
-    return `this restored node has not executed all blocks of the archive in ${source.folder}: ${source.why}. Fix that and restart the node, before any block is given up`
+    return `${UNEXECUTED_ARCHIVE} has not executed all blocks of the archive in ${source.folder}: ${source.why}. Fix that and restart the node, before any block is given up`
   }
 
   /** The age of the first block that the archive lacks. */
