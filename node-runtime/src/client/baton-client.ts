@@ -2,6 +2,7 @@ import { Backoff, jitter } from '@baton/shared/base/backoff'
 import { encodeCanonical } from '@baton/shared/base/codec/cbor'
 import { BatonError, isErrorCode } from '@baton/shared/base/errors'
 import type { Hash, Jws, NetworkId } from '@baton/shared/base/ids'
+import { lacksResult } from '@baton/shared/core/chain/state/first-block'
 import type { UsedReference } from '@baton/shared/core/ledger/owned/references'
 import type { Genesis } from '@baton/shared/formats/genesis/genesis'
 import type { Health, MembersAnswer, NodeStatus, QueryAnswer, Search, Submitted } from '../api/node-service.ts'
@@ -542,9 +543,9 @@ export class BatonClient {
         return other?.silence.isAvoided ? null : other
       },
       failed: (endpoint, error) => {
+        if (lacksResult(error)) time.failed(error)
         if (error instanceof KnownBetter) mayRetry = true
-        else if (isNotHere(error) || error instanceof OtherNetwork)
-          mayRetry = this.#choice.besides(lacking.add(endpoint), 0) !== null
+        else if (needsOtherNode(error)) mayRetry = this.#choice.besides(lacking.add(endpoint), 0) !== null
         else mayRetry = signal?.aborted !== true && (!time.failed(error) || this.#noteFailure(endpoint, error))
         return mayRetry
       },
@@ -562,7 +563,7 @@ export class BatonClient {
       } catch (error) {
         signal?.throwIfAborted()
         if (!mayRetry) throw asked > 1 && error instanceof BatonError ? withDetails(error, { attempts: asked }) : error
-        if (isNotHere(error) || error instanceof OtherNetwork || error instanceof KnownBetter) continue
+        if (needsOtherNode(error) || error instanceof KnownBetter) continue
         this.#discovery?.doubt()
         time.failed(error)
         // When every node has failed once, pause: longer each time, and with jitter so that clients do not retry together.
@@ -582,6 +583,11 @@ export class BatonClient {
     endpoint.silence.failed()
     return true
   }
+}
+
+/** The node is well, and would give the same answer again. */
+function needsOtherNode(error: unknown): boolean {
+  return isNotHere(error) || lacksResult(error) || error instanceof OtherNetwork
 }
 
 function isUnauthenticated(error: unknown): boolean {

@@ -115,3 +115,9 @@ test('[HI4] a node that fails does not hide that another one knows the transacti
   const urls = [await answering(new BatonError(code, why)), await answering('down')]
   await expect(clientOf(urls, 500).submit(await signed())).rejects.toMatchObject({ code, message: why })
 })
+
+test('[HI4] each node that has dropped the result is asked once', async () => {
+  const { code, why } = withoutResult('id' as Hash, 7 as Height)
+  const urls = [await answering(new BatonError(code, why)), await answering(new BatonError(code, why))]
+  await expect(clientOf(urls).submit(await signed())).rejects.toMatchObject({ code, details: { attempts: 2 } })
+})

@@ -1,6 +1,7 @@
 /** The lines of a progress file: a header, then entries. */
 import { existsSync } from 'node:fs'
 import { BatonError } from '@baton/shared/base/errors'
+import { LIMITS } from '@baton/shared/base/limits'
 import { z } from 'zod'
 import { jsonIn } from '../../platform/text/json-in.ts'
 import { wholeLines } from './flushed-file.ts'
@@ -9,6 +10,8 @@ import { DIGEST_PATTERN } from './line-digest.ts'
 export const FORMAT = 'baton-progress/2'
 /** Of versions 0.1.0 and 0.2.0, which knew a line by its number. */
 export const EARLIER_FORMAT = 'baton-progress/1'
+
+const DAY_MS = 86_400_000
 
 const headerSchema = z.object({
   format: z.enum([FORMAT, EARLIER_FORMAT]),
@@ -36,11 +39,17 @@ const entrySchema = z.union([
     again: z.literal(true).optional(),
   }),
   /**
-   * These lines were executed in the transaction. Its id is empty if it is not one of this file. `after` is the time of the newest continuation that was
+   * These lines were executed in the transaction. Its id is empty if it is not one of this file, and `at` is then the time of its block. `after` is the time of the newest continuation that was
    * known (RC5). Versions before 0.5.0 have noted neither that nor the height.
    */
-  z.object({ done: z.string(), lines: digests, height: z.int().optional(), after: z.int().optional() }),
-  /** The transaction has changed nothing, and never will. With `lines`, it came signed, and is to be sent again like one with `again`. */
+  z.object({
+    done: z.string(),
+    lines: digests,
+    height: z.int().optional(),
+    at: z.int().optional(),
+    after: z.int().optional(),
+  }),
+  /** The transaction has changed nothing, and never will. With `lines`, it came signed or was not one of this file, and is to be sent again like one with `again`. */
   z.object({ dropped: z.string(), lines: digests.optional() }),
   /** The payments from here on come from a table that is read with this mapping and these options. */
   z.object({ reading: z.string() }),
@@ -49,6 +58,11 @@ const entrySchema = z.union([
 ])
 export type Entry = z.infer<typeof entrySchema>
 export type Sent = Extract<Entry, { sent: string }>
+
+/** Whether the ledger still refuses a reference that it has executed at that time. Versions before 0.5.0 have noted no time. */
+export function keepsReference({ at }: { readonly at?: number | undefined }): boolean {
+  return at !== undefined && Date.now() - at < (LIMITS.referenceDays - 1) * DAY_MS
+}
 
 /** Null: there is no file, or a crash has left it without a whole header. @throws BatonError CONFIG_INVALID */
 export function readHeader(file: string): Header | null {

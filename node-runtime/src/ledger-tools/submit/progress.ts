@@ -8,13 +8,13 @@ import type { ChainFacts } from '../../client/chain-facts.ts'
 import { reasonOf } from '../../platform/files/file-error.ts'
 import { Counts } from './counts.ts'
 import { FlushedFile, wholeLines } from './flushed-file.ts'
-import { asLine, type Entry, readEntry, type Sent } from './progress-entries.ts'
+import { asLine, type Entry, keepsReference, readEntry, type Sent } from './progress-entries.ts'
 
 /** What sending needs of it. */
 export interface Journal {
   /** Resolves when the entry is on disk. */
   sending(sent: Sent): Promise<void>
-  done(id: string, lines: readonly string[], height?: number): void
+  done(id: string, lines: readonly string[], height?: number, at?: number): void
   dropped(id: string): void
 }
 
@@ -84,18 +84,20 @@ export class Progress implements Journal {
     await this.flushed()
   }
 
-  done(id: string, lines: readonly string[], height?: number): void {
-    this.#append({ done: id, lines, height, ...(this.#after > 0 && { after: this.#after }) })
+  done(id: string, lines: readonly string[], height?: number, at?: number): void {
+    this.#append({ done: id, lines, height, at, ...(this.#after > 0 && { after: this.#after }) })
   }
 
   /**
    * RC5: takes back the transactions whose blocks these continuations may have given up, and returns the number of their lines. Each is then sent as it
-   * was, so it executes at most once, whatever a node has said. Call it before anything is sent.
+   * was, or has a reference, so it executes at most once, whatever a node has said. Call it before anything is sent.
    */
   takeBack(continuations: NonNullable<ChainFacts['continuations']>): number {
     this.#after = Math.max(0, ...continuations.map(({ time }) => time))
     if (continuations.length === 0) return 0
     const [open, doubted] = [new Map<string, Sent>(), new Map<string, Entry & { lines: readonly string[] }>()]
+    /** Lines that a transaction of another file or run has executed. */
+    const skipped = new Counts()
     for (const text of wholeLines(this.file)) {
       const entry = readEntry(text)
       if (entry === null) continue
@@ -105,14 +107,18 @@ export class Progress implements Journal {
       } else if ('dropped' in entry) {
         open.delete(entry.dropped)
         doubted.delete(entry.dropped)
+        if (entry.dropped === '') for (const digest of entry.lines ?? []) skipped.take(digest)
       } else if ('done' in entry) {
         const { done: id, lines, height = 0, after = 0 } = entry
         const sent = open.get(id)
-        if (continuations.some((one) => one.time > after && one.height < height))
-          doubted.set(id, sent === undefined ? { dropped: id, lines } : { ...sent, again: true })
         open.delete(id)
+        if (!continuations.some((one) => one.time > after && one.height < height)) continue
+        if (id !== '') doubted.set(id, sent === undefined ? { dropped: id, lines } : { ...sent, again: true })
+        else if (keepsReference(entry)) for (const digest of lines) skipped.add(digest)
       }
     }
+    for (const digest of skipped.digests())
+      doubted.set(digest, { dropped: '', lines: Array(skipped.of(digest)).fill(digest) })
     for (const entry of doubted.values()) this.#append(entry)
     return [...doubted.values()].reduce((sum, { lines }) => sum + lines.length, 0)
   }

@@ -50,7 +50,7 @@ export interface Resumed {
 /** @throws BatonError BAD_REQUEST (locked, not confirmed), CONFIG_INVALID, STORAGE_*, and errors of the network */
 export async function resume(resuming: Resuming): Promise<Resumed> {
   const { options, client, pair, plan, terminal } = resuming
-  const { network, genesis, continuations = [] } = await client.chainFacts()
+  const { network, genesis } = await client.chainFacts()
   const submitter: Submitter = { network, genesis, signer: pair?.publicKey ?? null }
   const path = options.resume ?? (plan === null ? null : ownProgress(listName(resuming), submitter))
   if (path === null)
@@ -68,7 +68,6 @@ export async function resume(resuming: Resuming): Promise<Resumed> {
   try {
     begun = await (options.restart ? restart : goOn)(resuming, locked, submitter)
     const { progress } = begun
-    tellTakenBack(progress.takeBack(continuations), terminal)
     const doneBefore = progress.executed.copy()
     const settled =
       pair === null
@@ -97,7 +96,7 @@ interface Begun {
 
 async function goOn(resuming: Resuming, locked: ProgressFile, submitter: Submitter): Promise<Begun> {
   const { file, client, plan, terminal } = resuming
-  const progress = await open(resuming, locked)
+  const progress = await withoutGivenUp(await open(resuming, locked), resuming)
   if (plan === null) return { progress, paid: null }
   const canExecute = await executableIn(plan, client, submitter.signer)
   await confirmReading({ plan, terminal }, progress, resuming.reading ?? null)
@@ -110,7 +109,8 @@ async function goOn(resuming: Resuming, locked: ProgressFile, submitter: Submitt
 async function restart(resuming: Resuming, locked: ProgressFile, submitter: Submitter): Promise<Begun> {
   const { file, options, client, plan, terminal } = resuming
   const run = newRun()
-  if (plan === null) return { progress: await locked.begin(run), paid: null }
+  const begin = async () => withoutGivenUp(await locked.begin(run), resuming)
+  if (plan === null) return { progress: await begin(), paid: null }
   const checking = { plan, terminal, canExecute: await executableIn(plan, client, submitter.signer) }
   const mayRepeat = plan.payments.total > 0 && locked.isBegun
   const isConfirmed =
@@ -118,7 +118,7 @@ async function restart(resuming: Resuming, locked: ProgressFile, submitter: Subm
   const signers = isConfirmed ? null : await signersOf(plan, client, submitter.signer)
   const submission = { ...submitter, run, file: resolve(file), progress: locked.path }
   const paid = await claimPayments({ ...checking, submission, progress: null, signers })
-  return { progress: await locked.begin(run), paid }
+  return { progress: await begin(), paid }
 }
 
 async function open({ client, pair, lines }: Resuming, locked: ProgressFile): Promise<Progress> {
@@ -134,10 +134,13 @@ async function end({ progress, paid }: Begun, isComplete: boolean): Promise<void
   paid?.release((digest, isBare) => (isBare ? taken.total : taken.of(digest)) > 0, isComplete)
 }
 
-function tellTakenBack(count: number, terminal: Terminal): void {
-  if (count === 0) return
+/** RC5. Call it before the check for repeated payments, which looks only at the lines that are due. */
+async function withoutGivenUp(progress: Progress, { client, terminal }: Resuming): Promise<Progress> {
+  const count = progress.takeBack((await client.chainFacts()).continuations ?? [])
+  if (count === 0) return progress
   const lines = count === 1 ? '1 line is' : `${formatCount(count)} lines are`
-  terminal.tell(`The members have given up blocks since an earlier run, so ${lines} sent again. None executes twice.`)
+  terminal.tell(`The members have given up blocks since an earlier run, so ${lines} sent again.`)
+  return progress
 }
 
 function tellRemoved(count: number, terminal: Terminal): void {
@@ -164,7 +167,7 @@ function journalOf({ progress, paid }: Begun, { reading }: Resuming): Journal {
       progress.dropped(sent.sent)
       throw outdated({ progress: progress.file })
     },
-    done: (id, lines, height) => progress.done(id, lines, height),
+    done: (...entry) => progress.done(...entry),
     dropped: (id) => progress.dropped(id),
   }
 }

@@ -215,7 +215,8 @@ function paymentIn({ content }: ReadyLine): { kind: string; amount: number; asse
 async function wasExecuted(sending: Sending, line: ReadyLine, { code, height }: Refusal): Promise<boolean> {
   if (referenceOfAll(actionsIn(line.content)) === null || code === 'BAD_REQUEST') return false
   if (code !== ALREADY_EXECUTED) return (await judgedByReference(sending, line, height)) === 'done'
-  doneBefore(sending, line)
+  // A node that does not know the reference yet is behind, so the execution is recent.
+  if ((await judgedByReference(sending, line)) !== 'done') doneBefore(sending, line, { height, time: Date.now() })
   return true
 }
 
@@ -231,12 +232,18 @@ async function judgedByReference(sending: Sending, line: ReadyLine, height = 0):
   )
   if (found === null || found.used === null) return 'open'
   if (!found.isRepeat) return 'hopeless'
-  doneBefore(sending, line)
+  doneBefore(sending, line, found.used)
   return 'done'
 }
 
-function doneBefore({ journal, report }: Sending, { digest }: ReadyLine): void {
-  journal.done('', [digest])
+/** RC5: the progress file gets the block of the execution, which the members may give up. A node's answer must not damage that file. */
+function doneBefore(
+  { journal, report }: Sending,
+  { digest }: ReadyLine,
+  { height, time }: { height: number; time: number },
+): void {
+  if (Number.isSafeInteger(height) && Number.isSafeInteger(time)) journal.done('', [digest], height, time)
+  else journal.done('', [digest])
   report.doneBefore()
 }
 

@@ -20,11 +20,11 @@ import { allEnded } from '../../platform/at-once.ts'
 import { type SigningKey, signWith } from '../../setup/identity/signing-key.ts'
 import type { Counts } from './counts.ts'
 import type { Progress } from './progress.ts'
-import type { Sent } from './progress-entries.ts'
+import { keepsReference, type Sent } from './progress-entries.ts'
 import { isAboutActions, outcomeOf, ownReceipt, stillOpen } from './send-group.ts'
+import { formatCount } from './tally.ts'
 import type { Terminal } from './terminal.ts'
 
-const DAY_MS = 86_400_000
 const SHOWN_CHARACTERS = 200
 
 export interface Settling {
@@ -45,7 +45,7 @@ export async function settle(settling: Settling): Promise<Map<string, Receipt[]>
   const { progress } = settling
   const wanted = await wantedOf(settling)
   const receipts = new Map<string, Receipt[]>()
-  const settled = wanted.map(async (sent) => {
+  const settleOne = async (sent: Sent) => {
     const receipt = await sendAgain(settling, sent)
     if (receipt === 'open') return
     if (receipt?.ok !== true) return progress.dropped(sent.sent)
@@ -54,9 +54,30 @@ export async function settle(settling: Settling): Promise<Map<string, Receipt[]>
       if (!receipts.has(digest)) receipts.set(digest, [])
       receipts.get(digest)!.push(ownReceipt(receipt, at, sent.lines.length))
     }
-  })
-  await allEnded(settled)
+  }
+  // RC5: these may depend on each other, so they keep their order. The others were in flight together, and after them.
+  const givenUp = wanted.filter(({ again }) => again)
+  await confirmPayingAgain(givenUp, settling.terminal)
+  for (const sent of givenUp) await settleOne(sent)
+  await allEnded(wanted.filter(({ again }) => !again).map(settleOne))
   return receipts
+}
+
+/** Somebody may have made up for a lost payment, from any host. Without a reference, the ledger cannot tell. */
+async function confirmPayingAgain(givenUp: readonly Sent[], terminal: Terminal): Promise<void> {
+  const { length } = givenUp.flatMap((sent) => (sent.pays && !isReferenced(sent) ? sent.lines : []))
+  if (length === 0) return
+  await terminal.confirm(
+    `the given-up blocks have payments of this file without a reference (lines to send again: ${formatCount(length)})`,
+    'if nobody has made these payments in another way since, add --yes. Otherwise submit only the missing ones, in a new file',
+  )
+}
+
+/** Whether the ledger would know each of its lines again, in any transaction. */
+function isReferenced(sent: Sent): boolean {
+  const { actions } = contentOf(sent)
+  const endsWithOnce = sent.lines.length === 1 && actions.at(-1)?.kind === 'once'
+  return endsWithOnce || (actions.length > 0 && actions.every((action) => hasReference(action as OwnedAction)))
 }
 
 /** A transaction may never have left this host. Sending it now would also execute lines that were removed from the input since. */
@@ -140,22 +161,15 @@ async function afterExpiry(settling: Settling, sent: Sent, { message }: BatonErr
 /** The transaction cannot execute any more, and the nodes have dropped the blocks that say whether it has. */
 async function withoutBlocks({ archived, planned, progress }: Settling, sent: Sent): Promise<Settled> {
   const { actions, first, until } = contentOf(sent)
-  const endsWithOnce = sent.lines.length === 1 && actions.at(-1)?.kind === 'once'
-  // The ledger refuses a reference that it has executed, for as long as it keeps it. Versions before 0.5.0 have noted no time.
-  const isKept = sent.at !== undefined && Date.now() - sent.at < (LIMITS.referenceDays - 1) * DAY_MS
-  if (
-    isKept &&
-    (endsWithOnce || (actions.length > 0 && actions.every((action) => hasReference(action as OwnedAction))))
-  )
-    return null
+  if (keepsReference(sent) && isReferenced(sent)) return null
   if (planned !== null && sent.lines.every((digest) => planned.of(digest) <= progress.executed.of(digest)))
     return 'open'
   if (archived !== undefined) return archived(sent.sent as Hash, first, until)
-  const why = `the node lacks block ${first} or later ones, so it cannot tell whether transaction ${sent.sent} of an earlier run was executed`
+  const why = `the node lacks block ${first} or later ones, so it cannot tell whether transaction ${sent.sent} of an earlier run has succeeded`
   const lines = actions.map((action) => stringify(action).slice(0, SHOWN_CHARACTERS)).join(', ')
   throw new BatonError('NOT_FOUND', why, {
     why: 'its lines have no reference that the ledger still keeps, so sending them again could execute them twice',
-    remedy: `add --archive FOLDER, or --url of a node that has all blocks. If nobody has these blocks, check its lines against the balances and records, and remove them from the file: ${lines}`,
+    remedy: `add --archive FOLDER with --genesis FILE, or --url of a node that has all blocks. If nobody has these blocks, check its lines against the balances and records, and remove them from the file: ${lines}`,
   })
 }
 

@@ -1,6 +1,7 @@
 /** What a client should do about a refused transaction. This also applies when another node refused it. */
 import { BatonError, type ErrorCode } from '@baton/shared/base/errors'
 import type { Hash } from '@baton/shared/base/ids'
+import { NO_RESULT } from '@baton/shared/core/chain/state/first-block'
 
 const REMEDIES: { readonly [Code in ErrorCode]?: string } = {
   BODY_TOO_LARGE: 'Split the record, or store a hash of it on the chain.',
@@ -13,16 +14,17 @@ const REMEDIES: { readonly [Code in ErrorCode]?: string } = {
 }
 
 /** Every other code means that the network could not take the transaction: the same bytes may be sent again. */
-function submissionRemedy(code: ErrorCode): string {
+function submissionRemedy(code: ErrorCode, message: string): string {
+  if (message.startsWith('MODULE_LIMIT:')) return 'Check its arguments, and notify whoever maintains the module.'
+  if (code === 'NOT_HELD' && message.includes(NO_RESULT))
+    return 'Do not sign it anew. Ask a node that has that block for its result, or read an archive.'
   return REMEDIES[code] ?? 'Send the same bytes again, here or to another node: a transaction is executed once.'
 }
 
 /** @param height API32: of the state in which the master has refused the transaction */
 export function submissionError(code: ErrorCode, message: string, height?: number): BatonError {
   return new BatonError(code, message, {
-    remedy: message.startsWith('MODULE_LIMIT:')
-      ? 'Check its arguments, and notify whoever maintains the module.'
-      : submissionRemedy(code),
+    remedy: submissionRemedy(code, message),
     details: height === undefined ? {} : { height },
   })
 }

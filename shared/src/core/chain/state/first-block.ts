@@ -74,7 +74,7 @@ export function transactionNotHere(
 }
 
 /** Released nodes answer with these words, and have no code for this case. */
-const NO_RESULT = 'does not have the result'
+export const NO_RESULT = 'does not have the result'
 
 /** For a repeated transaction whose receipt has gone with its block. */
 export function withoutResult(id: Hash, height: Height): Failure {
