@@ -89,6 +89,12 @@ export class Host extends Service {
     return (await this.status()) !== null
   }
 
+  /** It froze before it opened its API. Other hosts cannot tell it from one that is down, as the manual says. */
+  get isFrozenAtStart(): boolean {
+    const listening = `:${(this.port + 1).toString(16).toUpperCase()} 00000000:0000 0A`
+    return this.isFrozen && !readFileSync('/proc/net/tcp', 'utf8').includes(listening)
+  }
+
   hasTakenState(height: number): boolean {
     return new RegExp(`"event":"state-taken".*"height":${height},`).test(readFileSync(this.log, 'utf8'))
   }

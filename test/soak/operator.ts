@@ -212,7 +212,7 @@ export class Operator {
     const saysDown = /^[^\n(]* is down/.test(this.#diagnosis)
     const wrong = this.#named(nodes)
       .filter((host) => isSettled(host) && host.copiedStateMsAgo > STALE_MS)
-      .find((host) => (code === 'node-hangs' ? !host.isFrozen : saysDown && host.runs))
+      .find((host) => (code === 'node-hangs' ? !host.isFrozen : saysDown && host.runs && !host.isFrozenAtStart))
     if (wrong) throw this.#violation('cause', `that is not true of ${wrong.name}`)
     const isBlamed = remedy.steps.some((step) => step.kind === 'act' && step.act === 'start-control-plane')
     const isWell = (service: Service) => service.runs && !service.isFrozen && isSettled(service)
