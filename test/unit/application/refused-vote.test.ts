@@ -17,6 +17,8 @@ test.each<[string, ModuleVotes, number, string]>([
   ['too late', NO_MODULES, 49, 'all vote for one later height'],
 ])('[LE38] a member that votes %s is not told to sign the same vote again', (_, votes, height, remedy) => {
   const outcome = withVote(votes, [VOTE.member], VOTE, height as Height)
-  const error = new BatonError('TRANSACTION_REJECTED', outcome.ok ? '' : outcome.why, { remedy: 'sign it again' })
+  const error = new BatonError('TRANSACTION_REJECTED', outcome.ok ? '' : `${outcome.code}: ${outcome.why}`, {
+    remedy: 'sign it again',
+  })
   expect(explainRefusedVote(error, 50)).toMatchObject({ code: error.code, remedy: expect.stringContaining(remedy) })
 })

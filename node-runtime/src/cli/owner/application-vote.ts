@@ -49,8 +49,10 @@ export async function applicationVote(file: string, options: Options['applicatio
   }
   const agreed = status.application?.agreed ?? []
   refusePostponing(agreed, status.height, { module, from: at as Height })
+  // The ledger refuses a vote that comes after the agreement, and says so.
+  const isAgreed = agreed.some((one) => one.module === module && one.from === at)
   // A module that no node has loaded may be one that cannot run. It would stop the chain at its height, and no later vote could replace it.
-  if (!yes || holdersOf(module, nodes).have.length === 0) checkVote(module, at, status.height, nodes)
+  if (!isAgreed && (!yes || holdersOf(module, nodes).have.length === 0)) checkVote(module, at, status.height, nodes)
   const action = { kind: 'vote-application', module, from: at as Height } as const
   const owners = await ownersOf(genesis, options.ownerChanges)
   const vote = await signVote(() => action, factsOf(status, genesis), owners, await ownerSigner(options))
@@ -89,7 +91,9 @@ function checkVote(module: Hash, at: number, height: number, nodes: readonly Sur
   if (unknown.length > 0) {
     throw refused(
       `${unknown.join(', ')} did not say whether they have the module`,
-      'ask their operators, then repeat the command with --yes',
+      have.length === 0
+        ? 'give --url of a node that has the module'
+        : 'ask their operators, then repeat the command with --yes',
     )
   }
   if (at >= height + LEAST_AHEAD) return

@@ -11,6 +11,9 @@ import type { Options } from './commands.ts'
 
 export type ClaimOptions = Options['owner']['object']
 
+const HOW_IT_ENDED = '`baton member list` shows the owner keys, open changes, and how earlier claims have ended'
+const IF_STILL_OPEN = `${HOW_IT_ENDED}. Repeat this command only if the claim is still in force`
+
 type Claim = NonNullable<Member['claim']>
 
 /**
@@ -30,12 +33,17 @@ export async function endClaim(
     const claim = memberIn(asked.answer.set, cluster)?.claim ?? null
     if (claim === null) {
       throw new BatonError('BAD_REQUEST', `no claim is in force that the owner key of ${cluster} is lost`, {
-        remedy: '`baton member list` shows the owner keys, open changes, and how earlier claims have ended',
+        remedy: `${HOW_IT_ENDED}. If the new key has taken over, certify the nodes in time: see docs/members.md`,
       })
     }
     check(asked, claim, key.publicKey)
-    const { receipt, height } = await sendMemberAction(client, key, { kind, cluster })
-    if (!receipt.ok) throw new BatonError('TRANSACTION_REJECTED', `${receipt.code}: ${receipt.why}`)
+    const { receipt, height } = await sendMemberAction(client, key, { kind, cluster }).catch((error: unknown) => {
+      // The other key may have been faster, or only the answer is lost.
+      if (!(error instanceof BatonError) || !['TRANSACTION_REJECTED', 'NOT_HELD'].includes(error.code)) throw error
+      throw new BatonError(error.code, error.message, { remedy: IF_STILL_OPEN, details: error.details, cause: error })
+    })
+    if (!receipt.ok)
+      throw new BatonError('TRANSACTION_REJECTED', `${receipt.code}: ${receipt.why}`, { remedy: IF_STILL_OPEN })
     await askMembers(client, genesis, asked.answer.set.number + 1)
     return { cluster, claim, height }
   })

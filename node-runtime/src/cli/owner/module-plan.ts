@@ -69,13 +69,14 @@ export function refusePostponing(
 
 /** The ledger's refusal of a vote, with what a voter can do about it. Its texts are in receipts, so they never change. Any other error stays as it is. */
 export function explainRefusedVote(error: unknown, at: number): unknown {
-  if (!(error instanceof BatonError) || error.code !== 'TRANSACTION_REJECTED') return error
+  if (!(error instanceof BatonError) || !['TRANSACTION_REJECTED', 'NOT_HELD'].includes(error.code)) return error
   const remedies = {
     'have agreed on this module': `nothing is left to do: the module begins at height ${at}`,
     'has voted for this module': 'nothing is left to do: that vote counts. `baton application show` lists the votes',
     'at the earliest':
       'see with `baton application show` whether the members have agreed. If not, all vote for one later height',
   }
-  const [, remedy] = Object.entries(remedies).find(([words]) => error.message.includes(words)) ?? []
+  const unknown = error.code === 'NOT_HELD' ? 'repeat this command: a vote counts only once' : undefined
+  const [, remedy = unknown] = Object.entries(remedies).find(([words]) => error.message.includes(words)) ?? []
   return remedy === undefined ? error : new BatonError(error.code, error.message, { remedy, details: error.details })
 }

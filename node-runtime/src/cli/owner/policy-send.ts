@@ -34,7 +34,7 @@ export async function policySend(file: string, options: Options['policy']['send'
         `${file} is policy ${change.sequence} of ${change.cluster}, which already has policy ${sequence}`,
         {
           remedy:
-            'write the present notices with `baton owner changes`, and sign the change again with --owner-changes',
+            'see with `baton policy show` whether the change is still wanted. If so, write the present notices with `baton owner changes`, and sign the change again with --owner-changes',
         },
       )
     }

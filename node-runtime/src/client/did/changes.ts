@@ -89,7 +89,7 @@ export async function rotateDid(
   const last = lastVersionOf(id, await proveVersions(client, id, {}))
   if (last.version >= VERSIONS_MAX - 1) {
     throw new BatonError('BAD_REQUEST', `${did} has ${last.version} versions, and can only be deactivated`, {
-      remedy: 'create another DID',
+      remedy: 'nothing can change this DID. If you need an active one, create another DID',
     })
   }
   const writers = controllers === undefined ? await writersAfter(client, id, last, keys) : anyOf(controllers)
