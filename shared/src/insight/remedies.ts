@@ -8,7 +8,7 @@ import { type ClusterOutcome, withoutMaster } from './cluster-outcome.ts'
 import { isRetired, nodesOf } from './cluster-problems.ts'
 import { type ClusterFacts, hasAlert, type NodeFacts, type Overview } from './overview.ts'
 import type { Finding, Problem } from './problem.ts'
-import { act, decide, operate, RESULTS_PAGE, rebuild, remedy, revive, runOn, settle } from './steps.ts'
+import { act, CAN_STOP, decide, operate, RESULTS_PAGE, rebuild, remedy, revive, runOn, settle } from './steps.ts'
 
 interface Scene {
   readonly overview: Overview
@@ -26,7 +26,33 @@ export function advise(found: Finding, overview: Overview, now: readonly Cluster
   const nodes = named === undefined ? all : all.filter(({ node }) => named.includes(node))
   const scene = { overview, found, nodes }
   const plan = cluster === undefined ? ofNetwork(scene) : ofCluster(scene, cluster, now[at]!)
-  return { ...found, nodes: named ?? names(nodes), plan }
+  return { ...found, nodes: named ?? names(nodes), plan: prerequisiteOf(plan, overview) ?? plan }
+}
+
+/** What must be fixed before the first command of a remedy can work. Null: nothing. */
+function prerequisiteOf({ steps }: Remedy, overview: Overview): Remedy | null {
+  const step = steps.find((one) => one.kind === 'run')
+  if (step === undefined || (step.on !== null && step.command !== CAN_STOP)) return null
+  const facts = overview.clusters.find(
+    ({ cluster, nodes }) => cluster === step.cluster || nodes.some(({ node }) => node === step.on),
+  )
+  if (facts === undefined) return null
+  const nodes = nodesOf([facts])
+  if (facts.arbiters === null && !overview.controlPlaneUp) return reachControlPlane(overview, nodes)
+  const movesMaster = step.on === null ? step.command.startsWith('baton switchover') : step.on === facts.master?.node
+  if (!movesMaster) return null
+  if (facts.pause !== null) return resume(facts)
+  const others = nodes.filter(({ role }) => role !== 'master')
+  return others.length > 0 && others.every(({ bar }) => bar?.evicted) ? endEviction(facts, others[0]!.node) : null
+}
+
+function resume({ cluster }: ClusterFacts): Remedy {
+  return remedy([operate(cluster, `baton resume ${cluster}`)])
+}
+
+/** Somebody had a reason for an eviction, which Baton cannot check. */
+function endEviction({ cluster }: ClusterFacts, node: string): Remedy {
+  return remedy([decide('operating.md#evict-a-node', [node])], [operate(cluster, `baton clear ${node}`)])
 }
 
 function ofNetwork({ overview, found, nodes }: Scene): Remedy {
@@ -124,7 +150,7 @@ function ofCluster(scene: Scene, cluster: ClusterFacts, now: ClusterOutcome): Re
       )
     }
     case 'paused':
-      return remedy([operate(name, `baton resume ${name}`)])
+      return resume(cluster)
     case 'frozen':
       return remedy([decide('restore.md')])
     case 'master-cut-off':
@@ -133,9 +159,7 @@ function ofCluster(scene: Scene, cluster: ClusterFacts, now: ClusterOutcome): Re
       return remedy([act('fix-network', [...on, ...master])])
     case 'node-barred': {
       const clear = [operate(name, `baton clear ${found.subject}`)]
-      // Somebody had a reason for an eviction, which Baton cannot check.
-      if (nodes.some(({ bar }) => bar?.evicted === true))
-        return remedy([decide('operating.md#evict-a-node', on)], clear)
+      if (nodes.some(({ bar }) => bar?.evicted === true)) return endEviction(cluster, found.subject)
       const isVerified = nodes.some(({ bar }) => bar !== null && bar.verified !== null)
       return isVerified ? remedy(clear) : remedy([settle([cluster])], clear)
     }
@@ -188,7 +212,7 @@ function ofWrongResults(cluster: ClusterFacts, clear: readonly Step[]): Remedy |
 function ofObstacle(overview: Overview, facts: ClusterFacts, { reasons }: ClusterOutcome): Remedy | null {
   const { cluster } = facts
   const nodes = nodesOf([facts])
-  if (reasons.includes('paused')) return remedy([operate(cluster, `baton resume ${cluster}`)])
+  if (reasons.includes('paused')) return resume(facts)
   if (reasons.includes('frozen')) return remedy([decide('restore.md')])
   const isCutOff = !overview.controlPlaneUp || nodes.some((node) => hasAlert(node, 'authority-down'))
   if (reasons.includes('no-control-plane') && isCutOff) return reachControlPlane(overview, nodes)

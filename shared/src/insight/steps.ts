@@ -9,6 +9,7 @@ const SETTLE_MS = 60_000
 /** The time that a node which catches up is given for each block. */
 const BLOCK_MS = 100
 
+export const CAN_STOP = 'baton can-stop --wait 5m'
 export const RESULTS_PAGE = decide('applications.md#if-results-differ')
 
 export function remedy(steps: readonly Step[], otherwise: readonly Step[] = []): Remedy {
@@ -45,7 +46,7 @@ export function rebuild(node: string, facts: ClusterFacts): readonly Step[] {
   const work = [act('stop', [node]), runOn(node, 'baton rebuild --config baton.toml'), act('start', [node])]
   const byHand = [decide('nodes.md#rebuild-a-node', [node])]
   if (nodes.length === 1) return observer ? work : byHand
-  if (!needsBothNodes(facts)) return [runOn(node, 'baton can-stop --wait 5m'), ...work]
+  if (!needsBothNodes(facts)) return [runOn(node, CAN_STOP), ...work]
   // Without `can-stop`, only a master that answers and waits for nothing is known to have the log.
   const master = nodes.find(({ role }) => role === 'master')
   if (master?.node === node) return [operate(cluster, `baton switchover ${cluster}`)]
