@@ -173,6 +173,12 @@ test.each<[string, Record<string, object>, object, RegExp]>([
     /To do: Make sure that no earlier.*\n {2}baton recovery continue c1\n/,
   ],
   [
+    'the control plane comes back before a recovery that needs it',
+    { ...RESTORED, ...BY_NODES },
+    { ...STANDS, ...NO_PLANE },
+    /^No node of .* has a complete log.*To do: Bring the control plane back/s,
+  ],
+  [
     'no block is given up while a node is down',
     { ...RESTORED, ...down(/c4-n3/) },
     STANDS,
@@ -358,3 +364,21 @@ test.each(['slow-node', 'stalled'])(
     expect(stepsFor({})).toContainEqual({ kind: 'act', act: 'fix-host', on: ['c1-n1'] })
   },
 )
+
+test.each<[string, Record<string, object>, object, RegExp]>([
+  ['nothing', {}, {}, /To do: On c1-n1, run:\n {2}baton can-stop/],
+  ['the control plane', BY_NODES, NO_PLANE, /To do: Bring the control plane back/],
+  ['the end of a pause', { c1: { pause: { by: 'ann', why: 'work', until: 9 } } }, {}, /To do: .*\n {2}baton resume c1/],
+  [
+    'the end of an eviction',
+    nodesWith(({ node }) => /c1-n[23]/.test(node), { isRebuilt: true, bar: { evicted: true, verified: null } }),
+    {},
+    /To do: See docs.operating.md#evict-a-node.*baton clear c1-n2/s,
+  ],
+])('[DG4] the rebuild of a master, for results that differ, first needs %s', (_, changes, rest, advice) => {
+  const rebuilt = nodesWith(({ node }) => /c1-n[23]/.test(node), { isRebuilt: true })
+  const differing = { ...LINKED, ...rebuilt, 'c2-n1': { links: null, otherResults: ['c1-n1'] } }
+  const found = diagnose(overviewOf({ ...differing, ...changes }, { ...STANDS, ...rest }))
+  expect(found.problems[0]!.code).toBe('results-differ')
+  expect(diagnosisLines(found).join('\n')).toMatch(advice)
+})
