@@ -4,10 +4,10 @@ import type { ClusterId, SiteId } from '../base/ids.ts'
 import { quorum } from '../base/quorum.ts'
 import { hasTrait } from './alerts.ts'
 import { type ClusterOutcome, NO_LOSS } from './cluster-outcome.ts'
-import { clusterProblems, hasRunningMaster } from './cluster-problems.ts'
+import { clusterProblems, hasRunningMaster, nodesOf } from './cluster-problems.ts'
 import { explainLoss } from './loss.ts'
 import { hasLostLog, hasWholeView, networkProblems } from './network-problems.ts'
-import { type ClusterFacts, type Overview, votersOf } from './overview.ts'
+import { type ClusterFacts, hasAlert, type Overview, votersOf } from './overview.ts'
 import { causeFirst, type Finding, type Problem, problem } from './problem.ts'
 import { advise } from './remedies.ts'
 import { mastersApart } from './split.ts'
@@ -51,14 +51,25 @@ export function isWell({ chain, validator = 'votes', problems }: Diagnosis): boo
 function rootsFirst(problems: readonly Problem[], moves: boolean): readonly Problem[] {
   const needsOperator = ({ plan }: Problem) => plan.steps.some(({ kind }) => kind !== 'wait')
   const explains = (root: Problem, effect: Problem) => {
-    const isSeen = root.code === 'node-cannot-start' || root.code === 'node-hangs'
-    if (isSeen && effect.nodes.includes(root.nodes[0]!) && !effect.code.startsWith('control-plane')) return true
+    if (isSeenOnHost(root) && effect.nodes.includes(root.nodes[0]!) && !effect.code.startsWith('control-plane'))
+      return true
     if (!needsOperator(root) || needsOperator(effect) || root.repeats || root.code === 'no-failover') return false
     if (isWarning(root) && !hasTrait(root.alert ?? '', 'holds-up')) return false
     return !moves || root.cluster === null || root.cluster === effect.cluster
   }
   const ordered = new Set(problems.flatMap((effect) => [...problems.filter((root) => explains(root, effect)), effect]))
   return [...ordered].sort((a, b) => Number(a.plan.steps.length === 0) - Number(b.plan.steps.length === 0))
+}
+
+/** Why a node has no links, as the node or its host has shown. */
+function isSeenOnHost({ code, alert }: Finding): boolean {
+  return code === 'node-cannot-start' || code === 'node-hangs' || alert === 'disk-stopped'
+}
+
+/** LM7: a node that has stopped for its disk opens no connection. If only such nodes answer, nothing is known of the others or of the control plane. */
+function isBlind(overview: Overview): boolean {
+  const heard = nodesOf(overview.clusters).filter(({ up }) => up)
+  return !hasWholeView(overview) && heard.length > 0 && heard.every((node) => hasAlert(node, 'disk-stopped'))
 }
 
 function ofValidator({ problems, overview }: Diagnosis, cluster: ClusterId, voting: Voting): Diagnosis {
@@ -89,13 +100,14 @@ function diagnoseNetwork(overview: Overview): Diagnosis {
   )
   const able = voters.filter((facts) => facts.source !== 'nobody' && !silent.includes(facts))
   const chain = chainOf(overview, able.length >= quorum(voters.length))
-  const found = [
+  const all = [
     ...networkProblems(overview, now, silent.length > 0 || chain === 'stands'),
     ...clusters.flatMap((facts, at) => clusterProblems(overview, facts, now[at]!, chain === 'moves')),
     ...(chain === 'stands' && (split?.state ?? 'continues') === 'continues'
       ? [problem('chain-stands', null, overview.network)]
       : []),
   ]
+  const found = isBlind(overview) ? all.filter(isSeenOnHost) : all
   const unheard = voters.filter(({ nodes }) => nodes.some(({ up }) => !up))
   const hasPartialView = !hasWholeView(overview) && clusters.some(({ nodes }) => nodes.some(({ up }) => up))
   const isAlone = found.some(({ code }) => code === 'alone')

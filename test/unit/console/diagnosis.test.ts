@@ -230,6 +230,18 @@ test.each<[string, Record<string, object>, object, RegExp]>([
     /To do: Free space on c1-n2/,
   ],
   [
+    'a node that has stopped for its disk knows nothing of the control plane or of other nodes',
+    { ...BY_NODES, ...down(/./), 'c1-n2': { ...alerts('disk-stopped'), links: [] } },
+    { ...STANDS, ...NO_PLANE },
+    /^c1-n2 reports a problem.*To do: Free space on c1-n2/s,
+  ],
+  [
+    'its missing links are no fault of the network',
+    { ...LINKED, 'c1-n2': { ...alerts('disk-stopped'), links: [] } },
+    {},
+    /^c1-n2 reports a problem.*To do: Free space on c1-n2/s,
+  ],
+  [
     'a control plane that others reach is not blamed',
     { 'c1-n2': alerts('authority-down') },
     {},
