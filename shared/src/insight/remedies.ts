@@ -37,12 +37,15 @@ function prerequisiteOf({ steps }: Remedy, overview: Overview): Remedy | null {
     ({ cluster, nodes }) => cluster === step.cluster || nodes.some(({ node }) => node === step.on),
   )
   if (facts === undefined) return null
-  const nodes = nodesOf([facts])
-  if (facts.arbiters === null && !overview.controlPlaneUp) return reachControlPlane(overview, nodes)
+  if (facts.arbiters === null && !overview.controlPlaneUp) return reachControlPlane(overview, nodesOf([facts]))
   const movesMaster = step.on === null ? step.command.startsWith('baton switchover') : step.on === facts.master?.node
   if (!movesMaster) return null
-  if (facts.pause !== null) return resume(facts)
-  const others = nodes.filter(({ role }) => role !== 'master')
+  return facts.pause === null ? freeSuccessor(facts) : resume(facts)
+}
+
+/** Null unless every node that could take the place of the master is evicted. */
+function freeSuccessor(facts: ClusterFacts): Remedy | null {
+  const others = sparesOf(facts)
   return others.length > 0 && others.every(({ bar }) => bar?.evicted) ? endEviction(facts, others[0]!.node) : null
 }
 
@@ -145,6 +148,7 @@ function ofCluster(scene: Scene, cluster: ClusterFacts, now: ClusterOutcome): Re
       const heldUp = ofObstacle(overview, cluster, withoutMaster(overview, cluster))
       return (
         heldUp ??
+        freeSuccessor(cluster) ??
         ofWrongResults(cluster, clear) ??
         remedy([act('fix-host', master)], clear.length > 0 ? clear : explain)
       )
@@ -192,10 +196,11 @@ function joinOrBringBack({ nodes }: ClusterFacts): Remedy {
 
 /** RG5: a failover needs a successor and, with `required`, a standby for that one. */
 function hasTooFewNodes(cluster: ClusterFacts): boolean {
-  const spare = nodesOf([cluster]).filter(
-    ({ role, obstacles }) => role !== 'master' && !obstacles.includes('no-failover'),
-  )
-  return spare.length < (cluster.policy.durability === 'required' ? 2 : 1)
+  return sparesOf(cluster).length < (cluster.policy.durability === 'required' ? 2 : 1)
+}
+
+function sparesOf(cluster: ClusterFacts): readonly NodeFacts[] {
+  return nodesOf([cluster]).filter(({ role, obstacles }) => role !== 'master' && !obstacles.includes('no-failover'))
 }
 
 /** A master with a wrong chain can be replaced only by a node with the right one, so the other nodes are rebuilt first. Null: its chain is right. */

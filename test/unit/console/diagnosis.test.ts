@@ -242,6 +242,15 @@ test.each<[string, Record<string, object>, object, RegExp]>([
     /^c1-n2 reports a problem.*To do: Free space on c1-n2/s,
   ],
   [
+    'the host of a master is not blamed when its successors are evicted',
+    {
+      ...nodesWith(({ node }) => /c1-n[23]/.test(node), { obstacles: ['barred'], bar: { evicted: true } }),
+      c1: { orders: [{ why: 'old host' }] },
+    },
+    {},
+    /^The master of c1 must be replaced.*To do: See docs.operating.md#evict-a-node.*baton clear c1-n2/s,
+  ],
+  [
     'a control plane that others reach is not blamed',
     { 'c1-n2': alerts('authority-down') },
     {},
