@@ -8,7 +8,19 @@ import { type ClusterOutcome, withoutMaster } from './cluster-outcome.ts'
 import { isRetired, nodesOf } from './cluster-problems.ts'
 import { type ClusterFacts, hasAlert, type NodeFacts, type Overview } from './overview.ts'
 import type { Finding, Problem } from './problem.ts'
-import { act, CAN_STOP, decide, operate, RESULTS_PAGE, rebuild, remedy, revive, runOn, settle } from './steps.ts'
+import {
+  act,
+  CAN_STOP,
+  decide,
+  operate,
+  RESULTS_PAGE,
+  rebuild,
+  rebuildNow,
+  remedy,
+  revive,
+  runOn,
+  settle,
+} from './steps.ts'
 
 interface Scene {
   readonly overview: Overview
@@ -26,21 +38,25 @@ export function advise(found: Finding, overview: Overview, now: readonly Cluster
   const nodes = named === undefined ? all : all.filter(({ node }) => named.includes(node))
   const scene = { overview, found, nodes }
   const plan = cluster === undefined ? ofNetwork(scene) : ofCluster(scene, cluster, now[at]!)
-  return { ...found, nodes: named ?? names(nodes), plan: prerequisiteOf(plan, overview) ?? plan }
+  const [first = plan] = plan.steps.flatMap((step) => prerequisiteOf(step, overview) ?? [])
+  return { ...found, nodes: named ?? names(nodes), plan: first }
 }
 
-/** What must be fixed before the first command of a remedy can work. Null: nothing. */
-function prerequisiteOf({ steps }: Remedy, overview: Overview): Remedy | null {
-  const step = steps.find((one) => one.kind === 'run')
-  if (step === undefined || (step.on !== null && step.command !== CAN_STOP)) return null
+/** What must be fixed before this step can work. Null: nothing. */
+function prerequisiteOf(step: Step, overview: Overview): Remedy | null {
+  if (step.kind !== 'run' || (step.on !== null && step.command !== CAN_STOP)) return null
   const facts = overview.clusters.find(
     ({ cluster, nodes }) => cluster === step.cluster || nodes.some(({ node }) => node === step.on),
   )
   if (facts === undefined) return null
-  if (facts.arbiters === null && !overview.controlPlaneUp) return reachControlPlane(overview, nodesOf([facts]))
-  const movesMaster = step.on === null ? step.command.startsWith('baton switchover') : step.on === facts.master?.node
-  if (!movesMaster) return null
-  return facts.pause === null ? freeSuccessor(facts) : resume(facts)
+  const nodes = nodesOf([facts])
+  if (facts.arbiters === null && !overview.controlPlaneUp) return reachControlPlane(overview, nodes)
+  const recovers = step.command.startsWith('baton recovery continue')
+  const movesMaster = step.command.startsWith('baton switchover') || step.on === facts.master?.node
+  if (!recovers && !movesMaster) return null
+  if (facts.pause !== null) return resume(facts)
+  // A restored master can recover its cluster itself.
+  return recovers && nodes.some(({ role, bar }) => role === 'master' && bar === null) ? null : freeSuccessor(facts)
 }
 
 /** Null unless every node that could take the place of the master is evicted. */
@@ -84,7 +100,7 @@ function ofNetwork({ overview, found, nodes }: Scene): Remedy {
       // AR5: an archive has blocks that would be given up.
       if (gapped.length > 0) return remedy([decide('backup.md#after-the-loss-of-every-disk', gapped)], giveUp)
       // A node that is down may have the logs and blocks that would be given up.
-      return down.length === 0 ? remedy(giveUp) : reviveFirst(down, giveUp)
+      return down.length === 0 ? (rebuildRestored(clusters, nodes) ?? remedy(giveUp)) : reviveFirst(down, giveUp)
     case 'results-differ':
       return down.length > 0 ? reviveFirst(down, [RESULTS_PAGE]) : rebuildNext(clusters, nodes)
     case 'chain-stands':
@@ -92,6 +108,21 @@ function ofNetwork({ overview, found, nodes }: Scene): Remedy {
     default:
       return remedy([act('fix-network', found.nodes ?? [])])
   }
+}
+
+/**
+ * LE55: a restored node that cannot repeat a certified result cannot recover its cluster. It has no log to lose, and another node has its blocks, so all
+ * such nodes are rebuilt at once. Null: there is none.
+ */
+function rebuildRestored(clusters: readonly ClusterFacts[], nodes: readonly NodeFacts[]): Remedy | null {
+  const differs = (node: NodeFacts) => hasAlert(node, 'differs-from-network')
+  const top = Math.max(0, ...nodesOf(clusters).map((node) => (differs(node) ? 0 : (node.height ?? 0))))
+  const stuck = nodes.filter(
+    (node) => differs(node) && hasAlert(node, 'resync') && (node.height ?? top) < top && node.bar === null,
+  )
+  if (stuck.length === 0) return null
+  const due = names(stuck.filter(({ isRebuilt }) => !isRebuilt))
+  return remedy(due.length === 0 ? [settle(clusters)] : rebuildNow(due), [RESULTS_PAGE])
 }
 
 /** LE55: rebuilt nodes execute the last block alike. So one after the other is rebuilt until the chain moves: the fewer members first, and masters last. */

@@ -43,7 +43,7 @@ export function settle(clusters: readonly ClusterFacts[]): Step {
 export function rebuild(node: string, facts: ClusterFacts): readonly Step[] {
   const { cluster, observer } = facts
   const nodes = nodesOf([facts])
-  const work = [act('stop', [node]), runOn(node, 'baton rebuild --config baton.toml'), act('start', [node])]
+  const work = rebuildNow([node])
   const byHand = [decide('nodes.md#rebuild-a-node', [node])]
   if (nodes.length === 1) return observer ? work : byHand
   if (!needsBothNodes(facts)) return [runOn(node, CAN_STOP), ...work]
@@ -52,6 +52,15 @@ export function rebuild(node: string, facts: ClusterFacts): readonly Step[] {
   if (master?.node === node) return [operate(cluster, `baton switchover ${cluster}`)]
   const hasLog = master?.links !== undefined && master.waits === undefined && !hasAlert(master, 'resync')
   return hasLog && !facts.recovering ? work : byHand
+}
+
+/** Without a check that their clusters can lose their logs. */
+export function rebuildNow(nodes: readonly string[]): readonly Step[] {
+  return [
+    act('stop', nodes),
+    ...nodes.map((node) => runOn(node, 'baton rebuild --config baton.toml')),
+    act('start', nodes),
+  ]
 }
 
 /** RG5: such a cluster does not vote while a node is rebuilt, so `can-stop` never says yes. */

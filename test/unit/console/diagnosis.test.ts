@@ -179,6 +179,27 @@ test.each<[string, Record<string, object>, object, RegExp]>([
     /^No node of .* has a complete log.*To do: Bring the control plane back/s,
   ],
   [
+    'a pause ends before a recovery that it would refuse',
+    { ...RESTORED, c3: { pause: { by: 'ann', why: 'work', until: 9 } } },
+    STANDS,
+    /^No node of .* has a complete log.*To do: With a token of c3, run:\n {2}baton resume c3/s,
+  ],
+  [
+    'restored nodes that cannot repeat a certified result are rebuilt before the recovery',
+    {
+      ...RESTORED,
+      ...nodesWith(({ node }) => /c2-n[12]/.test(node), { ...alerts('resync', 'differs-from-network'), height: 5 }),
+    },
+    STANDS,
+    /To do: Stop c2-n1, c2-n2. On c2-n1, c2-n2, run:\n {2}baton rebuild/,
+  ],
+  [
+    'they are not rebuilt if no other node has later blocks',
+    { ...RESTORED, 'c2-n1': alerts('resync', 'differs-from-network') },
+    STANDS,
+    /To do: Make sure that no earlier/,
+  ],
+  [
     'no block is given up while a node is down',
     { ...RESTORED, ...down(/c4-n3/) },
     STANDS,
