@@ -65,7 +65,7 @@ export class AuthorityClient {
 
   constructor({ url, network, ...options }: AuthorityClientOptions) {
     this.#http = new AuthorityHttp(url, options)
-    this.#base = `/v1/networks/${network}/clusters`
+    this.#base = `/v1/networks/${network}`
   }
 
   status(cluster: string): Promise<ToldStatus> {
@@ -74,6 +74,11 @@ export class AuthorityClient {
 
   explain(cluster: string): Promise<ToldExplanation> {
     return this.#ask(`${cluster}/explain`, 'alerts')
+  }
+
+  /** Only the control plane has this route. */
+  overview<Overview>(schema: z.ZodType<Overview>): Promise<Overview> {
+    return this.#http.ask(schema, `${this.#base}/overview`)
   }
 
   operate(cluster: string, name: OperatorAction['act'], body: OperationRequest): Promise<OperationAnswer> {
@@ -107,7 +112,7 @@ export class AuthorityClient {
   /** @param list a field that is a list in every such answer. The rest is not checked: it is only printed, or read by the command that asked */
   #ask<Answer>(path: string, list: string, question: Question = {}): Promise<Answer> {
     const schema = z.looseObject({ [list]: z.array(z.unknown()) }) as unknown as z.ZodType<Answer>
-    return this.#http.ask(schema, `${this.#base}/${path}`, question)
+    return this.#http.ask(schema, `${this.#base}/clusters/${path}`, question)
   }
 }
 

@@ -115,8 +115,7 @@ function ofNetwork({ overview, found, nodes }: Scene): Remedy {
  * such nodes are rebuilt at once. Null: there is none.
  */
 function rebuildRestored(clusters: readonly ClusterFacts[], nodes: readonly NodeFacts[]): Remedy | null {
-  const differs = (node: NodeFacts) => hasAlert(node, 'differs-from-network')
-  const top = Math.max(0, ...nodesOf(clusters).map((node) => (differs(node) ? 0 : (node.height ?? 0))))
+  const top = lastBlockIn(clusters)
   const stuck = nodes.filter(
     (node) => differs(node) && hasAlert(node, 'resync') && (node.height ?? top) < top && node.bar === null,
   )
@@ -237,7 +236,7 @@ function sparesOf(cluster: ClusterFacts): readonly NodeFacts[] {
 /** A master with a wrong chain can be replaced only by a node with the right one, so the other nodes are rebuilt first. Null: its chain is right. */
 function ofWrongResults(cluster: ClusterFacts, clear: readonly Step[]): Remedy | null {
   const nodes = nodesOf([cluster])
-  const wrong = nodes.filter((node) => hasAlert(node, 'differs-from-network'))
+  const wrong = nodes.filter(differs)
   if (!wrong.some(({ role }) => role === 'master')) return null
   if (wrong.length < nodes.length) return remedy([settle([cluster])], [...clear, RESULTS_PAGE])
   const next = wrong.find(({ role }) => role !== 'master') ?? wrong[0]!
@@ -253,7 +252,7 @@ function ofObstacle(overview: Overview, facts: ClusterFacts, { reasons }: Cluste
   const isCutOff = !overview.controlPlaneUp || nodes.some((node) => hasAlert(node, 'authority-down'))
   if (reasons.includes('no-control-plane') && isCutOff) return reachControlPlane(overview, nodes)
   const down = nodes.filter(({ up }) => !up)
-  const override = overrideOf(facts, reasons.includes('needs-fencing'))
+  const override = overrideOf(overview, facts, reasons.includes('needs-fencing'))
   const lastResort = override === null ? [] : [act('fence', names(down)), override]
   if (down.length > 0) return reviveFirst(down, lastResort)
   // Nodes that are out of service do not come back, so waiting for them does not help.
@@ -275,8 +274,12 @@ function reviveFirst(down: readonly NodeFacts[], lastResort: readonly Step[]): R
 }
 
 /** The command with which an operator lets the cluster go on without its lost nodes. */
-function overrideOf({ cluster, nodes }: ClusterFacts, needsFencing: boolean): Step | null {
-  if (nodes.some((node) => hasAlert(node, 'recovery-stuck'))) return operate(cluster, `baton recovery end ${cluster}`)
+function overrideOf(overview: Overview, { cluster, nodes }: ClusterFacts, needsFencing: boolean): Step | null {
+  const stuck = nodes.find((node) => hasAlert(node, 'recovery-stuck'))
+  // RC5: only `continue` waits until the master has the blocks of the other nodes.
+  const isBehind = (stuck?.height ?? Infinity) < lastBlockIn(overview.clusters)
+  if (stuck !== undefined)
+    return operate(cluster, isBehind ? `baton recovery continue ${cluster}` : `baton recovery end ${cluster}`)
   const waiting = nodes.find(({ waits }) => waits !== undefined && waits.recovery !== 'automatic')
   if (waiting?.waits?.recovery === 'signer') return runOn(waiting.node, CONFIRM_SIGNER)
   return needsFencing || waiting !== undefined ? operate(cluster, `baton recovery confirm-fenced ${cluster}`) : null
@@ -288,6 +291,15 @@ function reachControlPlane({ controlPlaneUp }: Overview, nodes: readonly NodeFac
   const setting = cutOff.length === 0 ? [] : [act('fix-setting', cutOff, 'authority.url'), act('restart', cutOff)]
   const network = act('fix-network', cutOff)
   return controlPlaneUp ? remedy([network], setting) : remedy([act('start-control-plane', [])], [network, ...setting])
+}
+
+function differs(node: NodeFacts): boolean {
+  return hasAlert(node, 'differs-from-network')
+}
+
+/** Of the running nodes that have the network's chain. */
+function lastBlockIn(clusters: readonly ClusterFacts[]): number {
+  return Math.max(0, ...nodesOf(clusters).map((node) => (node.up && !differs(node) ? (node.height ?? 0) : 0)))
 }
 
 function names(nodes: readonly NodeFacts[]) {

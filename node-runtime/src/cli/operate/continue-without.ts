@@ -9,9 +9,10 @@ import type { AuthorityClient, ToldStatus } from '../../client/authority-client.
 import { print, printJson } from '../../platform/program/command-io.ts'
 import { confirm } from '../../platform/program/confirm.ts'
 import { connected } from '../operator-connection.ts'
+import { awaitBlocks } from './await-blocks.ts'
 import type { OperationOptions } from './commands.ts'
 import { founded } from './current-master.ts'
-import { sourceLines } from './known-sources.ts'
+import { sourceLines, type Tip, tipsOf } from './known-sources.ts'
 import { lookUntil } from './look-until.ts'
 import { type Operation, perform } from './perform.ts'
 
@@ -41,8 +42,9 @@ export async function continueWithout(cluster: string, given: OperationOptions):
     if (operation === null) {
       return say(options, state.master, `${alive} still runs, so ${cluster} needs no recovery: nothing was done`)
     }
-    if ((await perform(client, operation, options)) === null) return
-    const { master } = operation.name === 'end-recovery' ? state : await takeOver(client, state, options)
+    const hasMaster = operation.name === 'end-recovery'
+    if ((!hasMaster || options.dryRun === true) && (await perform(client, operation, options)) === null) return
+    const { master } = await endRecovery(client, hasMaster ? state : await takeOver(client, state), options)
     const needed = 'The chain continues as soon as more than two thirds of the clusters do'
     say(options, master, `${cluster} votes again, with ${master} as master. ${needed}.`)
   })
@@ -59,9 +61,11 @@ function dangerFor(cluster: string): string {
 
 /** What the cluster needs now; no operation if it needs nothing. So the command can be repeated after it was interrupted. */
 async function nextStep(client: AuthorityClient, cluster: string) {
+  const tips = await tipsOf(client, cluster)
   const { state, heard, alive } = await listen(client, cluster)
   let operation: Operation | null = null
-  if (alive === undefined) operation = { name: 'allow-data-loss', cluster, fields: { node: heirIn(state, heard) } }
+  if (alive === undefined)
+    operation = { name: 'allow-data-loss', cluster, fields: { node: heirIn(state, heard, tips) } }
   else if (state.recovering) operation = { name: 'end-recovery', cluster }
   return { state, operation, alive }
 }
@@ -87,39 +91,52 @@ async function listen(client: AuthorityClient, cluster: string) {
   throw new BatonError('STARTUP_GRACE', why, { remedy: 'repeat the command when the arbiter runs steadily' })
 }
 
-/** Waits for the recovering grant, and ends the recovery unless it ends by itself. */
-async function takeOver(
-  client: AuthorityClient,
-  before: RegistryView,
-  options: OperationOptions,
-): Promise<RegistryView> {
+/** Waits for the recovering grant. */
+async function takeOver(client: AuthorityClient, before: RegistryView): Promise<RegistryView> {
   const { cluster } = before
-  const until = (withinMs: number, holds: (state: RegistryView) => boolean) =>
-    lookUntil(withinMs, async () => {
-      const { state } = await founded(client, cluster)
-      return holds(state) ? state : null
-    })
-  const granted = await until(GRANT_WITHIN_MS, ({ epoch }) => epoch > before.epoch)
+  const granted = await until(client, cluster, GRANT_WITHIN_MS, ({ epoch }) => epoch > before.epoch)
   if (granted === null) {
     throw new BatonError('NOT_ELECTABLE', `no node of ${cluster} has taken over, but the permission stays in force`, {
       remedy: `see what is missing with \`baton explain ${cluster}\`, then repeat the command`,
     })
   }
-  const ended = await until(OWN_END_MS, ({ recovering }) => !recovering)
-  if (ended === null) await perform(client, { name: 'end-recovery', cluster }, options)
-  return granted
+  return (await until(client, cluster, OWN_END_MS, ({ recovering }) => !recovering)) ?? granted
+}
+
+/** Unless it has ended by itself. The master may change during the wait, and the next one may lack blocks too. */
+async function endRecovery(
+  client: AuthorityClient,
+  state: RegistryView,
+  options: OperationOptions,
+): Promise<RegistryView> {
+  if (!state.recovering) return state
+  const { cluster } = state
+  await awaitBlocks(state, () => tipsOf(client, cluster))
+  const { state: now } = await founded(client, cluster)
+  if (!now.recovering || now.master !== state.master) return endRecovery(client, now, options)
+  await perform(client, { name: 'end-recovery', cluster }, options)
+  return now
+}
+
+function until(client: AuthorityClient, cluster: string, withinMs: number, holds: (state: RegistryView) => boolean) {
+  return lookUntil(withinMs, async () => {
+    const { state } = await founded(client, cluster)
+    return holds(state) ? state : null
+  })
 }
 
 function isHeard(heard: ToldStatus['heard'], node: NodeId, withinMs: number): boolean {
   return heard.some((one) => one.node === node && one.reportAgeMs !== null && one.reportAgeMs < withinMs)
 }
 
-/** Any running node will do: the new master fetches the blocks that other nodes have. */
-function heirIn({ cluster, members, bars }: RegistryView, heard: ToldStatus['heard']): NodeId {
+/** The new master must fetch the blocks that other nodes have, so a node that lags comes last. */
+function heirIn({ cluster, members, bars }: RegistryView, heard: ToldStatus['heard'], tips: readonly Tip[]): NodeId {
   const able = members.filter(
     ({ node, noFailover }) => !noFailover && !bars.includes(node) && isHeard(heard, node, LIMITS.standbySilentMs),
   )
-  const [best] = able.sort(byPriority)
+  const heightOf = ({ node }: { node: NodeId }) => tips.find((tip) => tip.node === node)?.height ?? 0
+  const top = Math.max(...able.map(heightOf))
+  const [best] = able.filter((one) => top - heightOf(one) <= LIMITS.lagBlocks).sort(byPriority)
   if (best !== undefined) return best.node
   throw new BatonError('NOT_ELECTABLE', `the arbiter hears no node of ${cluster} that may become master`, {
     remedy: `start one, and see \`baton explain ${cluster}\``,

@@ -1,16 +1,57 @@
 /** AR5: before blocks are given up, says how far each node and each of their archives reach. */
 
 import type { AuthorityClient } from '../../client/authority-client.ts'
-import { Surveyor } from '../../operator/status/survey.ts'
+import { overviewSchema } from '../../operator/console/local/sources.ts'
+import { problemsOf } from '../../operator/status/render.ts'
+import { type Surveyed, Surveyor } from '../../operator/status/survey.ts'
 import { oneLine } from '../../platform/text/inert.ts'
 
-export async function sourceLines(client: AuthorityClient, cluster: string): Promise<string> {
+/** A running node, and its last block. */
+export interface Tip {
+  readonly cluster: string
+  readonly node: string
+  readonly height: number
+  /** By the registry, also if it cannot lead. */
+  readonly isMaster: boolean
+}
+
+async function survey(client: AuthorityClient, cluster: string): Promise<readonly Surveyed[]> {
   const urls = (await client.status(cluster)).state?.members.map(({ apiAddress }) => apiAddress) ?? []
   // The arbiter has named these addresses, so they get no token.
-  const nodes = await new Surveyor().survey(urls, []).then(
+  return new Surveyor().survey(urls, []).then(
     (survey) => survey.nodes,
     () => [],
   )
+}
+
+/** As the nodes say, or else the control plane. A node whose chain differs from the network's is left out. */
+export async function tipsOf(client: AuthorityClient, cluster: string): Promise<readonly Tip[]> {
+  const [nodes, overview] = await Promise.all([
+    survey(client, cluster),
+    client.overview(overviewSchema).catch(() => null),
+  ])
+  const tips = new Map<string, Tip>()
+  for (const { cluster, nodes } of overview?.clusters ?? []) {
+    for (const { node, up, height, role } of nodes)
+      if (up && height !== null) tips.set(node, { cluster, node, height, isMaster: role === 'master' })
+  }
+  for (const { cluster, node, answer } of nodes) {
+    if (answer === null) continue
+    const { height, master } = answer.status
+    if (problemsOf(answer.health).some(({ code }) => code === 'differs-from-network')) tips.delete(node)
+    else tips.set(node, { cluster, node, height, isMaster: master?.node === node })
+  }
+  return [...tips.values()]
+}
+
+/** GU5: a master fetches blocks from its own cluster, and from other clusters through their masters. Null: no such node is known. */
+export function highestSource(tips: readonly Tip[], own: string): Tip | null {
+  const serving = [own, ...tips.flatMap(({ cluster, isMaster }) => (isMaster ? cluster : []))]
+  return tips.filter(({ cluster }) => serving.includes(cluster)).sort((a, b) => b.height - a.height)[0] ?? null
+}
+
+export async function sourceLines(client: AuthorityClient, cluster: string): Promise<string> {
+  const [nodes, tips] = await Promise.all([survey(client, cluster), tipsOf(client, cluster)])
   const top = Math.max(0, ...nodes.map(({ answer }) => answer?.status.height ?? 0))
   if (top === 0)
     return 'No node answers this machine, so it is unknown which blocks they and their archives have: see baton status.'
@@ -22,7 +63,14 @@ export async function sourceLines(client: AuthorityClient, cluster: string): Pro
     })
     return [`${node} has the blocks up to ${answer.status.height}.`, ...archives]
   })
-  return [...lines, `If the chain has stalled, whatever was acknowledged after block ${top} is given up.`]
+  const fetched = highestSource(tips, cluster)?.height ?? top
+  const first = [...new Set(tips.flatMap((tip) => (tip.height > fetched ? tip.cluster : [])))].join(', ')
+  const order = `The blocks after ${fetched} stay only if ${first} has a master before the chain goes on: run this command for ${first} first.`
+  return [
+    ...lines,
+    ...(first === '' ? [] : [order]),
+    `If the chain has stalled, whatever was acknowledged after block ${top} is given up.`,
+  ]
     .map(oneLine)
     .join('\n')
 }
