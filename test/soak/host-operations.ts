@@ -332,8 +332,8 @@ export async function voteAt(
   const url = ['--url', await world.urlOf()]
   const vote = (cluster: string) =>
     world.must(...words(at), '--yes', ...url, ...world.asOwner(cluster)).catch((error: Error) => {
-      // The last of four members may come after the agreement. Whether that is true shows below.
-      if (!error.message.includes('nothing is left to do')) throw error
+      // The last of four members may come after the agreement, and so may the repeat of a vote whose answer was lost. Whether that is true shows below.
+      if (!error.message.includes('the members have agreed')) throw error
     })
   await Promise.all(world.founders.map(vote))
   await within(EFFECT_MS_MAX, isInForce)
