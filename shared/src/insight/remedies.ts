@@ -100,7 +100,8 @@ function ofNetwork({ overview, found, nodes }: Scene): Remedy {
       // AR5: an archive has blocks that would be given up.
       if (gapped.length > 0) return remedy([decide('backup.md#after-the-loss-of-every-disk', gapped)], giveUp)
       // A node that is down may have the logs and blocks that would be given up.
-      return down.length === 0 ? (rebuildRestored(clusters, nodes) ?? remedy(giveUp)) : reviveFirst(down, giveUp)
+      if (down.length > 0) return reviveFirst(down, giveUp)
+      return rebuildRestored(clusters, nodes) ?? learnEpochsFirst(overview, nodes, giveUp) ?? remedy(giveUp)
     case 'results-differ':
       return down.length > 0 ? reviveFirst(down, [RESULTS_PAGE]) : rebuildNext(clusters, nodes)
     case 'chain-stands':
@@ -122,6 +123,15 @@ function rebuildRestored(clusters: readonly ClusterFacts[], nodes: readonly Node
   if (stuck.length === 0) return null
   const due = names(stuck.filter(({ isRebuilt }) => !isRebuilt))
   return remedy(due.length === 0 ? [settle(clusters)] : rebuildNow(due), [RESULTS_PAGE])
+}
+
+/** MJ1: restored arbiter nodes have forgotten their later epochs. If the control plane shows them one after the recovery, they need a second recovery. */
+function learnEpochsFirst(overview: Overview, nodes: readonly NodeFacts[], giveUp: readonly Step[]): Remedy | null {
+  const { clusters, controlPlaneUp, noControlPlane } = overview
+  const hasArbiterNode = clusters.some(({ arbiters }) => nodes.some(({ node }) => arbiters?.includes(node)))
+  if (controlPlaneUp || noControlPlane === true || !hasArbiterNode) return null
+  const { steps, otherwise } = reachControlPlane(overview, nodes)
+  return remedy(steps, [...otherwise, ...giveUp])
 }
 
 /** LE55: rebuilt nodes execute the last block alike. So one after the other is rebuilt until the chain moves: the fewer members first, and masters last. */

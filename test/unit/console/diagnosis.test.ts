@@ -200,6 +200,12 @@ test.each<[string, Record<string, object>, object, RegExp]>([
     /To do: Make sure that no earlier/,
   ],
   [
+    'restored arbiter nodes first learn their last epoch from the control plane, unless it is lost too',
+    { ...RESTORED, ...BY_NODES, c1: ARBITERS },
+    { ...STANDS, ...NO_PLANE },
+    /To do: Bring the control plane back.*If that does not help.*baton recovery continue c1/s,
+  ],
+  [
     'no block is given up while a node is down',
     { ...RESTORED, ...down(/c4-n3/) },
     STANDS,
@@ -423,4 +429,12 @@ test.each<[string, Record<string, object>, object, RegExp]>([
   const found = diagnose(overviewOf({ ...differing, ...changes }, { ...STANDS, ...rest }))
   expect(found.problems[0]!.code).toBe('results-differ')
   expect(diagnosisLines(found).join('\n')).toMatch(advice)
+})
+
+test.each([
+  [9, 'baton recovery end c1'],
+  [4, 'baton recovery continue c1'],
+])('[DG4, RC5] a stuck master at height %i of 9 is told: %s', (height, command) => {
+  const stuck = { c1: { recovering: true }, 'c1-n1': { ...alerts('recovery-stuck'), height } }
+  expect(diagnose(overviewOf(stuck, STANDS)).problems[0]!.plan.steps.at(-1)).toMatchObject({ command })
 })
