@@ -101,7 +101,7 @@ function ofNetwork({ overview, found, nodes }: Scene): Remedy {
       if (gapped.length > 0) return remedy([decide('backup.md#after-the-loss-of-every-disk', gapped)], giveUp)
       // A node that is down may have the logs and blocks that would be given up.
       if (down.length > 0) return reviveFirst(down, giveUp)
-      return rebuildRestored(clusters, nodes) ?? learnEpochsFirst(overview, nodes, giveUp) ?? remedy(giveUp)
+      return learnEpochsFirst(overview, nodes, giveUp) ?? rebuildRestored(clusters, nodes, giveUp) ?? remedy(giveUp)
     case 'results-differ':
       return down.length > 0 ? reviveFirst(down, [RESULTS_PAGE]) : rebuildNext(clusters, nodes)
     case 'chain-stands':
@@ -113,14 +113,24 @@ function ofNetwork({ overview, found, nodes }: Scene): Remedy {
 
 /**
  * LE55: a restored node that cannot repeat a certified result cannot recover its cluster. It has no log to lose, and another node has its blocks, so all
- * such nodes are rebuilt at once. Null: there is none.
+ * such nodes are rebuilt at once, after the recovery of the clusters that have all blocks. Null: there is none.
  */
-function rebuildRestored(clusters: readonly ClusterFacts[], nodes: readonly NodeFacts[]): Remedy | null {
+function rebuildRestored(
+  clusters: readonly ClusterFacts[],
+  nodes: readonly NodeFacts[],
+  giveUp: readonly Step[],
+): Remedy | null {
   const top = lastBlockIn(clusters)
   const stuck = nodes.filter(
     (node) => differs(node) && hasAlert(node, 'resync') && (node.height ?? top) < top && node.bar === null,
   )
   if (stuck.length === 0) return null
+  // RT8: the others may need the word of its master to take its state.
+  const hasTop = ({ nodes }: ClusterFacts) => nodes.some((node) => node.height === top && !differs(node))
+  const able = clusters.filter(hasTop).map(({ cluster }): string | undefined => cluster)
+  const first = giveUp.filter((step) => step.kind !== 'run' || able.includes(step.cluster))
+  if (first.some(({ kind }) => kind === 'run')) return remedy(first)
+  if (stuck.some((node) => node.isRebuilt && hasAlert(node, 'snapshot-stuck'))) return remedy([RESULTS_PAGE])
   const due = names(stuck.filter(({ isRebuilt }) => !isRebuilt))
   return remedy(due.length === 0 ? [settle(clusters)] : rebuildNow(due), [RESULTS_PAGE])
 }

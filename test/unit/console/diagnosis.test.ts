@@ -154,6 +154,7 @@ test('[DG2] a drill names the lost site first, but not the site that it has cras
 const alerts = (...codes: string[]) => ({ health: codes.map((code) => ({ code, why: code })) })
 const silent = (silence: string) => nodesWith(({ site }) => site === 'x', { up: false, silence })
 const RESTORED = nodesWith(() => true, alerts('resync'))
+const CANNOT_REPEAT = { ...alerts('resync', 'differs-from-network'), height: 5 }
 const SETTING = { why: 'a typo', step: { kind: 'act', act: 'fix-setting', on: ['c1-n1'], what: 'log.level' } }
 
 test.each<[string, Record<string, object>, object, RegExp]>([
@@ -185,17 +186,20 @@ test.each<[string, Record<string, object>, object, RegExp]>([
     /^No node of .* has a complete log.*To do: With a token of c3, run:\n {2}baton resume c3/s,
   ],
   [
-    'restored nodes that cannot repeat a certified result are rebuilt before the recovery',
-    {
-      ...RESTORED,
-      ...nodesWith(({ node }) => /c2-n[12]/.test(node), { ...alerts('resync', 'differs-from-network'), height: 5 }),
-    },
+    'a cluster whose restored nodes cannot repeat a certified result does not recover with the others',
+    { ...RESTORED, ...nodesWith(({ node }) => /c[234]/.test(node), CANNOT_REPEAT) },
     STANDS,
-    /To do: Stop c2-n1, c2-n2. On c2-n1, c2-n2, run:\n {2}baton rebuild/,
+    /To do: Make sure.*\n {2}baton recovery continue c1\n {2}A recovery needs/,
+  ],
+  [
+    'its nodes are rebuilt afterwards',
+    nodesWith(({ node }) => /c[234]/.test(node), CANNOT_REPEAT),
+    STANDS,
+    /To do: Stop c2-n1, .*, c4-n3. On c2-n1, .*, run:\n {2}baton rebuild/,
   ],
   [
     'they are not rebuilt if no other node has later blocks',
-    { ...RESTORED, 'c2-n1': alerts('resync', 'differs-from-network') },
+    nodesWith(({ node }) => /c[234]/.test(node), { ...CANNOT_REPEAT, height: 9 }),
     STANDS,
     /To do: Make sure that no earlier/,
   ],

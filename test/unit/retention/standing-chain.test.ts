@@ -1,8 +1,9 @@
 /** Four members, of which c4 is behind the retention of the others. Their last block is in their tables, and none follows. */
-import { globSync } from 'node:fs'
+import { cpSync, globSync } from 'node:fs'
 import { sha256 } from '@baton/shared/base/crypto/hash-node'
 import type { Height, NodeId } from '@baton/shared/base/ids'
 import { genesisChain } from '@baton/shared/core/chain/chain'
+import { decidedHeader } from '@baton/shared/core/chain/proofs/decided-header'
 import { decodeStateHead, encodeSaidResult, encodeStateHead } from '@baton/shared/core/chain/state/state-pages'
 import { loadChain } from '@baton/shared/core/chain/state/stored-chain'
 import { PEER_PROTOCOL, type StatePage, type WantState } from '@baton/shared/formats/peer-messages'
@@ -14,6 +15,7 @@ import { StateServer } from '../../../node-runtime/src/daemon/chain/snapshots/st
 import { StateTaker } from '../../../node-runtime/src/daemon/chain/snapshots/state-taker.ts'
 import { Credentials } from '../../../node-runtime/src/daemon/chain/verification/credentials.ts'
 import type { Node } from '../../../node-runtime/src/daemon/node.ts'
+import { keepNextHeader } from '../../../node-runtime/src/daemon/store/next-header.ts'
 import { openSqliteStore } from '../../../node-runtime/src/daemon/store/sqlite-store.ts'
 import { adoptStateFile } from '../../../node-runtime/src/daemon/store/state-file.ts'
 import { useLimits } from '../../support/limits.ts'
@@ -30,13 +32,29 @@ beforeEach(() => useLimits({ strandedMs: 0, nextBlockMs: 0, stateProofMs: 0 }))
 
 type Lie = (from: string, of: WantState['page'], page: Uint8Array) => Uint8Array
 
+/** The next block comes while the backup is taken. */
+async function backUp(network: SignedConsortium, running: string): Promise<string> {
+  const copy = freshFolder()
+  cpSync(running, copy, { recursive: true })
+  await network.put('later')
+  keepNextHeader(copy, decidedHeader(sha256, network.store, (TIP + 1) as Height))
+  network.store.close()
+  return copy
+}
+
 /** @param linked the first one gives the state. Masters end with `-1`, and c5 is no voter. */
-async function takeFrom(linked: readonly string[], lie: Lie = (_from, _of, page) => page, lasts = false) {
-  const [folder, own, outcome] = [freshFolder(), freshFolder(), [] as string[]]
-  const network = new SignedConsortium(genesis, folder)
+async function takeFrom(
+  linked: readonly string[],
+  lie: Lie = (_from, _of, page) => page,
+  { lasts = false, isRestored = false } = {},
+) {
+  const [running, own, outcome] = [freshFolder(), freshFolder(), [] as string[]]
+  const network = new SignedConsortium(genesis, running)
   for (let block = 1; block <= TIP; block++) await network.put(`record/${block}`)
-  const { store, chain, origin } = network
-  store.flush()
+  const { chain, origin } = network
+  network.store.flush()
+  const folder = isRestored ? await backUp(network, running) : running
+  const store = isRestored ? openSqliteStore({ folder }) : network.store
   openSqliteStore({ folder: own }).close()
   const asked = new Map<number, WantState['page']>()
   const giving = testNode({
@@ -106,6 +124,14 @@ test('[RT8] a peer cannot give another state for the last block', SLOWLY, async 
 })
 
 test('[RT7] a node whose blocks were to last keeps its database aside', SLOWLY, async () => {
-  const { own } = await takeFrom(['c1-1', 'c2-1'], undefined, true)
+  const { own } = await takeFrom(['c1-1', 'c2-1'], undefined, { lasts: true })
   expect(globSync('aside-*/node.db', { cwd: own })).toHaveLength(1)
 })
+
+test(
+  '[RT8, BK8] the state of a restored node needs no master, because its backup has the next header',
+  SLOWLY,
+  async () => {
+    expect((await takeFrom(['c1-2'], undefined, { isRestored: true })).outcome).toBe('taken')
+  },
+)

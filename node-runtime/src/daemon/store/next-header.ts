@@ -1,13 +1,16 @@
-/** BK8: only the next block certifies a state. So a copy of a running node keeps the header of that block, in a table that no node reads. */
+/** BK8: only the next block certifies a state. So a copy of a running node keeps the header of that block, in a table of its own. */
 import { join } from 'node:path'
 import { DatabaseSync } from 'node:sqlite'
 import { encodeCanonical } from '@baton/shared/base/codec/cbor'
 import { decodeFields } from '@baton/shared/base/codec/decode-fields'
+import type { Hash } from '@baton/shared/base/ids'
+import { readHeader } from '@baton/shared/core/chain/codec/block-header'
 import {
   type DecidedHeader,
   readDecidedHeader,
   writeDecidedHeader,
 } from '@baton/shared/core/chain/proofs/decided-header'
+import { LOCKED_MS } from './open-database.ts'
 import { DATABASE_FILE } from './schema.ts'
 
 /** @param header null: there is none, and one that the copy has from before stays */
@@ -26,4 +29,12 @@ export function keptNextHeader(database: DatabaseSync): DecidedHeader | null | u
   const bytes = database.prepare('SELECT header FROM next_header').get()?.header
   const header = bytes instanceof Uint8Array ? decodeFields(bytes, readDecidedHeader) : null
   return header?.ok === true ? header.value : null
+}
+
+/** RT8: the same, if the folder has been restored and the header follows this block. It proves the state to a peer while the chain has stalled. */
+export function keptHeaderAfter(folder: string, block: Hash): DecidedHeader | null {
+  using database = new DatabaseSync(join(folder, DATABASE_FILE), { readOnly: true, timeout: LOCKED_MS })
+  const kept = keptNextHeader(database) ?? null
+  const header = kept && decodeFields(kept.header, readHeader)
+  return header?.ok === true && header.value.previous === block ? kept : null
 }

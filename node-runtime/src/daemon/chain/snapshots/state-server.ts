@@ -17,6 +17,7 @@ import { checkStoredBody } from '@baton/shared/core/chain/state/stored-block'
 import { BRANCHES_SINCE, type WantState } from '@baton/shared/formats/peer-messages'
 import { makeFolder } from '../../../platform/files/make-folder.ts'
 import type { Node } from '../../node.ts'
+import { keptHeaderAfter } from '../../store/next-header.ts'
 import { DATABASE_FILE } from '../../store/schema.ts'
 import { LargePages } from './large-pages.ts'
 import type { LastBlock } from './last-block.ts'
@@ -145,11 +146,14 @@ export class StateServer {
 
   /** What it has does not change with later blocks. */
   #head(height: Height): Uint8Array {
-    const { store, genesisState } = this.#node
+    const { store, genesisState, config } = this.#node
     const head = stateHead(sha256, store, genesisState.tip.result, height)
     if (head === null) return NOTHING
     for (const one of [height - 1, height]) checkStoredBody(sha256, store, one as Height)
-    return encodeStateHead(head)
+    return encodeStateHead({
+      ...head,
+      next: head.next ?? keptHeaderAfter(config.dataFolder, store.block(height)!.hash),
+    })
   }
 
   #open(): readonly StateView[] {
