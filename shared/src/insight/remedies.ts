@@ -39,7 +39,15 @@ export function advise(found: Finding, overview: Overview, now: readonly Cluster
   const scene = { overview, found, nodes }
   const plan = cluster === undefined ? ofNetwork(scene) : ofCluster(scene, cluster, now[at]!)
   const [first = plan] = plan.steps.flatMap((step) => prerequisiteOf(step, overview) ?? [])
-  return { ...found, nodes: named ?? names(nodes), plan: first }
+  return { ...found, nodes: named ?? names(nodes), plan: withKeySource(first, overview) }
+}
+
+/** MJ1: a restored arbiter node whose key is newer than its backup starts only with the owner's notice, which it fetches from the control plane. */
+function withKeySource(plan: Remedy, { clusters, controlPlaneUp, noControlPlane }: Overview): Remedy {
+  const started = plan.steps.flatMap((step) => (step.kind === 'act' && step.act === 'start' ? step.on : []))
+  const mayNeedIt = clusters.some(({ arbiters }) => arbiters?.some((node) => started.includes(node)))
+  if (controlPlaneUp || noControlPlane === true || !mayNeedIt) return plan
+  return remedy(plan.steps, [act('start-control-plane', []), ...plan.otherwise])
 }
 
 /** What must be fixed before this step can work. Null: nothing. */
@@ -80,10 +88,11 @@ function ofNetwork({ overview, found, nodes }: Scene): Remedy {
   const gapped = names(
     nodes.filter(({ health }) => health.some(({ why }) => String(why).startsWith(UNEXECUTED_ARCHIVE))),
   )
-  const giveUp = [
-    act('fence', names(down)),
-    ...(found.commands ?? []).map((command) => operate(command.split(' ').at(-1)!, command)),
-  ]
+  const clusterOf = (command: string) => command.split(' ').at(-1)!
+  const reach = (command: string) => lastBlockIn(clusters.filter(({ cluster }) => cluster === clusterOf(command)))
+  // RC5: the others can fetch the blocks of a cluster only when it has a master, so the one with the most goes first.
+  const commands = (found.commands ?? []).toSorted((a, b) => reach(b) - reach(a))
+  const giveUp = [act('fence', names(down)), ...commands.map((command) => operate(clusterOf(command), command))]
   switch (found.code) {
     case 'nobody-heard':
     case 'site-down':

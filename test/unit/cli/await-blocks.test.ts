@@ -18,11 +18,19 @@ test.each([
   await awaitBlocks(RECOVERING, async () => [...own.shift()!, ...others])
   expect(own).toEqual([])
   await expect(awaitBlocks(RECOVERING, async () => [tip('c1-n1', 400), ...others], 1)).rejects.toMatchObject({
-    message: expect.stringContaining('up to 900, and c1-n1 stays at block 400: nothing is given up yet'),
+    message: expect.stringContaining('up to 900, and c1-n1 stays at block 400: c1 does not vote yet'),
     remedy: expect.stringContaining('baton recovery end c1'),
   })
 })
 
 test('[RC5] it does not wait for a cluster without a master, which gives no blocks', async () => {
   await expect(awaitBlocks(RECOVERING, async () => [tip('c1-n1', 8), tip('c2-n2', 9)], 1)).resolves.toBeUndefined()
+})
+
+test('[RC5] an unknown height of the master is not enough, and the wait ends with its recovery', async () => {
+  const answers = [[tip('c1-n2', 9)], null]
+  await expect(awaitBlocks(RECOVERING, async () => answers[0]!, 1)).rejects.toThrow(
+    'does not tell this machine its height',
+  )
+  await expect(awaitBlocks(RECOVERING, async () => answers.shift()!)).resolves.toBeUndefined()
 })

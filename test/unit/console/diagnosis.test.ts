@@ -210,6 +210,12 @@ test.each<[string, Record<string, object>, object, RegExp]>([
     /To do: Bring the control plane back.*If that does not help.*baton recovery continue c1/s,
   ],
   [
+    'the cluster with the most blocks recovers first',
+    { ...RESTORED, 'c4-n3': { ...alerts('resync'), height: 12 } },
+    STANDS,
+    /continue c4.*continue c1.*continue c2.*continue c3/s,
+  ],
+  [
     'no block is given up while a node is down',
     { ...RESTORED, ...down(/c4-n3/) },
     STANDS,

@@ -111,9 +111,14 @@ async function endRecovery(
 ): Promise<RegistryView> {
   if (!state.recovering) return state
   const { cluster } = state
-  await awaitBlocks(state, () => tipsOf(client, cluster))
-  const { state: now } = await founded(client, cluster)
-  if (!now.recovering || now.master !== state.master) return endRecovery(client, now, options)
+  let now = state
+  const goesOn = () => now.recovering && now.master === state.master
+  await awaitBlocks(state, async () => {
+    const tips = await tipsOf(client, cluster)
+    now = (await founded(client, cluster)).state
+    return goesOn() ? tips : null
+  })
+  if (!goesOn()) return endRecovery(client, now, options)
   await perform(client, { name: 'end-recovery', cluster }, options)
   return now
 }

@@ -24,7 +24,7 @@ async function survey(client: AuthorityClient, cluster: string): Promise<readonl
   )
 }
 
-/** As the nodes say, or else the control plane. A node whose chain differs from the network's is left out. */
+/** As the nodes say, or else the control plane, or else their peers. A node whose chain differs from the network's is left out. */
 export async function tipsOf(client: AuthorityClient, cluster: string): Promise<readonly Tip[]> {
   const [nodes, overview] = await Promise.all([
     survey(client, cluster),
@@ -35,7 +35,9 @@ export async function tipsOf(client: AuthorityClient, cluster: string): Promise<
     for (const { node, up, height, role } of nodes)
       if (up && height !== null) tips.set(node, { cluster, node, height, isMaster: role === 'master' })
   }
-  for (const { cluster, node, answer } of nodes) {
+  for (const { cluster, node, answer, linked } of nodes) {
+    if (linked?.height != null && !tips.has(node))
+      tips.set(node, { cluster, node, height: linked.height, isMaster: linked.token !== null })
     if (answer === null) continue
     const { height, master } = answer.status
     if (problemsOf(answer.health).some(({ code }) => code === 'differs-from-network')) tips.delete(node)

@@ -89,7 +89,7 @@ export async function rotateDid(
   const last = lastVersionOf(id, await proveVersions(client, id, {}))
   if (last.version >= VERSIONS_MAX - 1) {
     throw new BatonError('BAD_REQUEST', `${did} has ${last.version} versions, and can only be deactivated`, {
-      remedy: 'nothing can change this DID. If you need an active one, create another DID',
+      remedy: 'create another DID',
     })
   }
   const writers = controllers === undefined ? await writersAfter(client, id, last, keys) : anyOf(controllers)
@@ -106,7 +106,7 @@ export async function deactivateDid(client: BatonClient, controller: SigningKey,
 function lastVersionOf({ did }: Identifier, history: DidHistory): DidVersion {
   if (!isDeactivated(history)) return history.versions.at(-1)!
   throw new BatonError('TRANSACTION_REJECTED', `DEACTIVATED: ${did} is deactivated for good`, {
-    remedy: 'create another DID',
+    remedy: 'nothing can change this DID. If you need an active one, create another DID',
   })
 }
 
