@@ -1,18 +1,8 @@
-/** An alert as `/health` lists it, and the message that a webhook receives when it is raised or ends. */
+/** The message that a webhook receives when an alert is raised or ends. */
 
 import { pauseAfter } from '../base/backoff.ts'
 import { toUtf8 } from '../base/crypto/bytes.ts'
 import type { DiagnosisSummary } from './diagnosis-summary.ts'
-
-export interface HealthReason {
-  readonly code: string
-  readonly why: string
-  /** The nodes whose hosts are to be checked, if that may not be the node with the alert. */
-  readonly nodes?: readonly string[]
-}
-
-/** AR5: begins the alert `archive-gap` of a node whose archive has blocks that a recovery would give up. The diagnosis knows that case by these words. */
-export const UNEXECUTED_ARCHIVE = 'this restored node'
 
 export interface AlertMessage {
   readonly format: 'baton-alert/1'

@@ -2,10 +2,10 @@
 
 import type { ClusterId, NetworkId, NodeId, SiteId, UnixMs, Version } from '../base/ids.ts'
 import { areLinked } from '../core/mastership/placement/sides.ts'
-import type { HealthReason } from '../formats/alert.ts'
 import type { EngineReport } from '../formats/engine-report.ts'
 import type { NumberedPolicy } from '../formats/genesis/cluster-policy.ts'
 import type { ClusterPolicy, GenesisCluster } from '../formats/genesis/genesis.ts'
+import type { HealthReason } from '../formats/health.ts'
 import { type ErrorLists, listsAt } from '../formats/node-errors.ts'
 import type { OrderView, PauseView, QuarantineView, RegistryView, SwitchoverView } from '../formats/registry-view.ts'
 import type { Step } from '../formats/remedy.ts'

@@ -1,23 +1,27 @@
 /** DG4: for each problem, the nodes that it concerns, and the steps that end it. */
 
 import { CONFIRM_SIGNER } from '../core/mastership/registry/operators/explain-wait.ts'
-import { UNEXECUTED_ARCHIVE } from '../formats/alert.ts'
 import type { Remedy, Step } from '../formats/remedy.ts'
 import { remedyOfAlert } from './alert-remedies.ts'
 import { type ClusterOutcome, withoutMaster } from './cluster-outcome.ts'
 import { isRetired, nodesOf } from './cluster-problems.ts'
+import { differs, lastBlockIn, remedyOfLostLogs } from './lost-log-remedies.ts'
 import { type ClusterFacts, hasAlert, type NodeFacts, type Overview } from './overview.ts'
+import { freeSuccessor, sparesOf, withPrerequisites } from './prerequisites.ts'
 import type { Finding, Problem } from './problem.ts'
 import {
   act,
-  CAN_STOP,
   decide,
+  endEviction,
+  names,
   operate,
   RESULTS_PAGE,
+  reachControlPlane,
   rebuild,
-  rebuildNow,
   remedy,
+  resume,
   revive,
+  reviveFirst,
   runOn,
   settle,
 } from './steps.ts'
@@ -38,61 +42,12 @@ export function advise(found: Finding, overview: Overview, now: readonly Cluster
   const nodes = named === undefined ? all : all.filter(({ node }) => named.includes(node))
   const scene = { overview, found, nodes }
   const plan = cluster === undefined ? ofNetwork(scene) : ofCluster(scene, cluster, now[at]!)
-  const [first = plan] = plan.steps.flatMap((step) => prerequisiteOf(step, overview) ?? [])
-  return { ...found, nodes: named ?? names(nodes), plan: withKeySource(first, overview) }
-}
-
-/** MJ1: a restored arbiter node whose key is newer than its backup starts only with the owner's notice, which it fetches from the control plane. */
-function withKeySource(plan: Remedy, { clusters, controlPlaneUp, noControlPlane }: Overview): Remedy {
-  const started = plan.steps.flatMap((step) => (step.kind === 'act' && step.act === 'start' ? step.on : []))
-  const mayNeedIt = clusters.some(({ arbiters }) => arbiters?.some((node) => started.includes(node)))
-  if (controlPlaneUp || noControlPlane === true || !mayNeedIt) return plan
-  return remedy(plan.steps, [act('start-control-plane', []), ...plan.otherwise])
-}
-
-/** What must be fixed before this step can work. Null: nothing. */
-function prerequisiteOf(step: Step, overview: Overview): Remedy | null {
-  if (step.kind !== 'run' || (step.on !== null && step.command !== CAN_STOP)) return null
-  const facts = overview.clusters.find(
-    ({ cluster, nodes }) => cluster === step.cluster || nodes.some(({ node }) => node === step.on),
-  )
-  if (facts === undefined) return null
-  const nodes = nodesOf([facts])
-  if (facts.arbiters === null && !overview.controlPlaneUp) return reachControlPlane(overview, nodes)
-  const recovers = step.command.startsWith('baton recovery continue')
-  const movesMaster = step.command.startsWith('baton switchover') || step.on === facts.master?.node
-  if (!recovers && !movesMaster) return null
-  if (facts.pause !== null) return resume(facts)
-  // A restored master can recover its cluster itself.
-  return recovers && nodes.some(({ role, bar }) => role === 'master' && bar === null) ? null : freeSuccessor(facts)
-}
-
-/** Null unless every node that could take the place of the master is evicted. */
-function freeSuccessor(facts: ClusterFacts): Remedy | null {
-  const others = sparesOf(facts)
-  return others.length > 0 && others.every(({ bar }) => bar?.evicted) ? endEviction(facts, others[0]!.node) : null
-}
-
-function resume({ cluster }: ClusterFacts): Remedy {
-  return remedy([operate(cluster, `baton resume ${cluster}`)])
-}
-
-/** Somebody had a reason for an eviction, which Baton cannot check. */
-function endEviction({ cluster }: ClusterFacts, node: string): Remedy {
-  return remedy([decide('operating.md#evict-a-node', [node])], [operate(cluster, `baton clear ${node}`)])
+  return { ...found, nodes: named ?? names(nodes), plan: withPrerequisites(plan, overview) }
 }
 
 function ofNetwork({ overview, found, nodes }: Scene): Remedy {
   const { clusters } = overview
   const down = nodesOf(clusters).filter(({ up }) => !up)
-  const gapped = names(
-    nodes.filter(({ health }) => health.some(({ why }) => String(why).startsWith(UNEXECUTED_ARCHIVE))),
-  )
-  const clusterOf = (command: string) => command.split(' ').at(-1)!
-  const reach = (command: string) => lastBlockIn(clusters.filter(({ cluster }) => cluster === clusterOf(command)))
-  // RC5: the others can fetch the blocks of a cluster only when it has a master, so the one with the most goes first.
-  const commands = (found.commands ?? []).toSorted((a, b) => reach(b) - reach(a))
-  const giveUp = [act('fence', names(down)), ...commands.map((command) => operate(clusterOf(command), command))]
   switch (found.code) {
     case 'nobody-heard':
     case 'site-down':
@@ -106,11 +61,7 @@ function ofNetwork({ overview, found, nodes }: Scene): Remedy {
       return reachControlPlane(overview, nodes)
     case 'side-lost':
     case 'logs-lost':
-      // AR5: an archive has blocks that would be given up.
-      if (gapped.length > 0) return remedy([decide('backup.md#after-the-loss-of-every-disk', gapped)], giveUp)
-      // A node that is down may have the logs and blocks that would be given up.
-      if (down.length > 0) return reviveFirst(down, giveUp)
-      return learnEpochsFirst(overview, nodes, giveUp) ?? rebuildRestored(clusters, nodes, giveUp) ?? remedy(giveUp)
+      return remedyOfLostLogs(found, overview, nodes)
     case 'results-differ':
       return down.length > 0 ? reviveFirst(down, [RESULTS_PAGE]) : rebuildNext(clusters, nodes)
     case 'chain-stands':
@@ -118,39 +69,6 @@ function ofNetwork({ overview, found, nodes }: Scene): Remedy {
     default:
       return remedy([act('fix-network', found.nodes ?? [])])
   }
-}
-
-/**
- * LE55: a restored node that cannot repeat a certified result cannot recover its cluster. It has no log to lose, and another node has its blocks, so all
- * such nodes are rebuilt at once, after the recovery of the clusters that have all blocks. Null: there is none.
- */
-function rebuildRestored(
-  clusters: readonly ClusterFacts[],
-  nodes: readonly NodeFacts[],
-  giveUp: readonly Step[],
-): Remedy | null {
-  const top = lastBlockIn(clusters)
-  const stuck = nodes.filter(
-    (node) => differs(node) && hasAlert(node, 'resync') && (node.height ?? top) < top && node.bar === null,
-  )
-  if (stuck.length === 0) return null
-  // RT8: the others may need the word of its master to take its state.
-  const hasTop = ({ nodes }: ClusterFacts) => nodes.some((node) => node.height === top && !differs(node))
-  const able = clusters.filter(hasTop).map(({ cluster }): string | undefined => cluster)
-  const first = giveUp.filter((step) => step.kind !== 'run' || able.includes(step.cluster))
-  if (first.some(({ kind }) => kind === 'run')) return remedy(first)
-  if (stuck.some((node) => node.isRebuilt && hasAlert(node, 'snapshot-stuck'))) return remedy([RESULTS_PAGE])
-  const due = names(stuck.filter(({ isRebuilt }) => !isRebuilt))
-  return remedy(due.length === 0 ? [settle(clusters)] : rebuildNow(due), [RESULTS_PAGE])
-}
-
-/** MJ1: restored arbiter nodes have forgotten their later epochs. If the control plane shows them one after the recovery, they need a second recovery. */
-function learnEpochsFirst(overview: Overview, nodes: readonly NodeFacts[], giveUp: readonly Step[]): Remedy | null {
-  const { clusters, controlPlaneUp, noControlPlane } = overview
-  const hasArbiterNode = clusters.some(({ arbiters }) => nodes.some(({ node }) => arbiters?.includes(node)))
-  if (controlPlaneUp || noControlPlane === true || !hasArbiterNode) return null
-  const { steps, otherwise } = reachControlPlane(overview, nodes)
-  return remedy(steps, [...otherwise, ...giveUp])
 }
 
 /** LE55: rebuilt nodes execute the last block alike. So one after the other is rebuilt until the chain moves: the fewer members first, and masters last. */
@@ -258,10 +176,6 @@ function hasTooFewNodes(cluster: ClusterFacts): boolean {
   return sparesOf(cluster).length < (cluster.policy.durability === 'required' ? 2 : 1)
 }
 
-function sparesOf(cluster: ClusterFacts): readonly NodeFacts[] {
-  return nodesOf([cluster]).filter(({ role, obstacles }) => role !== 'master' && !obstacles.includes('no-failover'))
-}
-
 /** A master with a wrong chain can be replaced only by a node with the right one, so the other nodes are rebuilt first. Null: its chain is right. */
 function ofWrongResults(cluster: ClusterFacts, clear: readonly Step[]): Remedy | null {
   const nodes = nodesOf([cluster])
@@ -274,7 +188,6 @@ function ofWrongResults(cluster: ClusterFacts, clear: readonly Step[]): Remedy |
 
 /** What only an operator can remove, the quickest first. Null: the cluster goes on by itself. */
 function ofObstacle(overview: Overview, facts: ClusterFacts, { reasons }: ClusterOutcome): Remedy | null {
-  const { cluster } = facts
   const nodes = nodesOf([facts])
   if (reasons.includes('paused')) return resume(facts)
   if (reasons.includes('frozen')) return remedy([decide('restore.md')])
@@ -296,12 +209,6 @@ function ofObstacle(overview: Overview, facts: ClusterFacts, { reasons }: Cluste
   return elsewhere.length === 0 ? remedy(lastResort) : reviveFirst(elsewhere, lastResort)
 }
 
-/** Every way to bring these nodes back comes before the last resort. */
-function reviveFirst(down: readonly NodeFacts[], lastResort: readonly Step[]): Remedy {
-  const { steps, otherwise } = revive(down)
-  return remedy(steps, [...otherwise, ...lastResort])
-}
-
 /** The command with which an operator lets the cluster go on without its lost nodes. */
 function overrideOf(overview: Overview, { cluster, nodes }: ClusterFacts, needsFencing: boolean): Step | null {
   const stuck = nodes.find((node) => hasAlert(node, 'recovery-stuck'))
@@ -312,25 +219,4 @@ function overrideOf(overview: Overview, { cluster, nodes }: ClusterFacts, needsF
   const waiting = nodes.find(({ waits }) => waits !== undefined && waits.recovery !== 'automatic')
   if (waiting?.waits?.recovery === 'signer') return runOn(waiting.node, CONFIRM_SIGNER)
   return needsFencing || waiting !== undefined ? operate(cluster, `baton recovery confirm-fenced ${cluster}`) : null
-}
-
-/** A control plane that any node reaches is well, so the fault is with the other nodes. */
-function reachControlPlane({ controlPlaneUp }: Overview, nodes: readonly NodeFacts[]): Remedy {
-  const cutOff = names(nodes.filter((node) => hasAlert(node, 'authority-down')))
-  const setting = cutOff.length === 0 ? [] : [act('fix-setting', cutOff, 'authority.url'), act('restart', cutOff)]
-  const network = act('fix-network', cutOff)
-  return controlPlaneUp ? remedy([network], setting) : remedy([act('start-control-plane', [])], [network, ...setting])
-}
-
-function differs(node: NodeFacts): boolean {
-  return hasAlert(node, 'differs-from-network')
-}
-
-/** Of the running nodes that have the network's chain. */
-function lastBlockIn(clusters: readonly ClusterFacts[]): number {
-  return Math.max(0, ...nodesOf(clusters).map((node) => (node.up && !differs(node) ? (node.height ?? 0) : 0)))
-}
-
-function names(nodes: readonly NodeFacts[]) {
-  return nodes.map(({ node }) => node)
 }

@@ -2,7 +2,7 @@
 
 import type { Act, Remedy, Step } from '../formats/remedy.ts'
 import { nodesOf } from './cluster-problems.ts'
-import { type ClusterFacts, hasAlert, type NodeFacts } from './overview.ts'
+import { type ClusterFacts, hasAlert, type NodeFacts, type Overview } from './overview.ts'
 
 /** Covers guarantee 8 on a LAN, and the seconds until an alert ends. */
 const SETTLE_MS = 60_000
@@ -94,4 +94,31 @@ export function revive(nodes: readonly NodeFacts[]): Remedy {
       ...examined.map((node) => decide('host.md#logs', [node])),
     ],
   )
+}
+
+export function resume({ cluster }: ClusterFacts): Remedy {
+  return remedy([operate(cluster, `baton resume ${cluster}`)])
+}
+
+/** Somebody had a reason for an eviction, which Baton cannot check. */
+export function endEviction({ cluster }: ClusterFacts, node: string): Remedy {
+  return remedy([decide('operating.md#evict-a-node', [node])], [operate(cluster, `baton clear ${node}`)])
+}
+
+/** A control plane that any node reaches is well, so the fault is with the other nodes. */
+export function reachControlPlane({ controlPlaneUp }: Overview, nodes: readonly NodeFacts[]): Remedy {
+  const cutOff = names(nodes.filter((node) => hasAlert(node, 'authority-down')))
+  const setting = cutOff.length === 0 ? [] : [act('fix-setting', cutOff, 'authority.url'), act('restart', cutOff)]
+  const network = act('fix-network', cutOff)
+  return controlPlaneUp ? remedy([network], setting) : remedy([act('start-control-plane', [])], [network, ...setting])
+}
+
+/** Every way to bring these nodes back comes before the last resort. */
+export function reviveFirst(down: readonly NodeFacts[], lastResort: readonly Step[]): Remedy {
+  const { steps, otherwise } = revive(down)
+  return remedy(steps, [...otherwise, ...lastResort])
+}
+
+export function names(nodes: readonly NodeFacts[]) {
+  return nodes.map(({ node }) => node)
 }

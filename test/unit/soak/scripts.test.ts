@@ -32,7 +32,9 @@ const NOT_FOLLOWED: Readonly<Record<string, string>> = {
 }
 
 test('[DG4] every act and every command of a remedy is followed in a script of the tester, or in a named test', () => {
-  const named = ['remedies', 'steps', 'network-problems'].map((name) => read(`shared/src/insight/${name}.ts`)).join('')
+  const named = ['remedies', 'lost-log-remedies', 'steps', 'network-problems']
+    .map((name) => read(`shared/src/insight/${name}.ts`))
+    .join('')
   const commands = [...named.matchAll(/(?<=['`])baton [^'`$]+/g)].map(([text]) => commandName(text.trim()))
   const steps = new Set([...ACTS, ...commands, commandName(CONFIRM_SIGNER)])
   const followed = [...SCRIPTS.flatMap(({ follows }) => follows), ...Object.keys({ ...OTHER_TESTS, ...NOT_FOLLOWED })]

@@ -1,6 +1,5 @@
 /** RT6: broadcasts which blocks this node has, and passes the reports of its peers to `KnownCopies`. */
 
-import { UNEXECUTED_ARCHIVE } from '@baton/shared/formats/alert'
 import { sha256 } from '@baton/shared/base/crypto/hash-node'
 import type { NodeId } from '@baton/shared/base/ids'
 import { LIMITS } from '@baton/shared/base/limits'
@@ -14,6 +13,7 @@ import {
 } from '@baton/shared/core/chain/retention/copies'
 import { KnownCopies, type PeerReport } from '@baton/shared/core/chain/retention/needed-blocks'
 import { firstBlock } from '@baton/shared/core/chain/state/first-block'
+import { UNEXECUTED_ARCHIVE } from '@baton/shared/formats/health'
 import { newestSet } from '@baton/shared/formats/members/member-list'
 import type { Keeping } from '@baton/shared/formats/peer-messages'
 import type { HistoryStatus } from '../../../api/node-service.ts'

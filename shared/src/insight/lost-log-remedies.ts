@@ -1,0 +1,80 @@
+/** DG4, RC5: the steps with which the members continue the chain without lost logs, and give up as few blocks as possible. */
+
+import { UNEXECUTED_ARCHIVE } from '../formats/health.ts'
+import type { Remedy, Step } from '../formats/remedy.ts'
+import { nodesOf } from './cluster-problems.ts'
+import { type ClusterFacts, hasAlert, type NodeFacts, type Overview } from './overview.ts'
+import type { Finding } from './problem.ts'
+import {
+  act,
+  decide,
+  names,
+  operate,
+  RESULTS_PAGE,
+  reachControlPlane,
+  rebuildNow,
+  remedy,
+  reviveFirst,
+  settle,
+} from './steps.ts'
+
+/** @param nodes those that the problem names */
+export function remedyOfLostLogs(found: Finding, overview: Overview, nodes: readonly NodeFacts[]): Remedy {
+  const { clusters } = overview
+  const down = nodesOf(clusters).filter(({ up }) => !up)
+  const gapped = names(
+    nodes.filter(({ health }) => health.some(({ why }) => String(why).startsWith(UNEXECUTED_ARCHIVE))),
+  )
+  const clusterOf = (command: string) => command.split(' ').at(-1)!
+  const reach = (command: string) => lastBlockIn(clusters.filter(({ cluster }) => cluster === clusterOf(command)))
+  // RC5: the others can fetch the blocks of a cluster only when it has a master, so the one with the most goes first.
+  const commands = (found.commands ?? []).toSorted((a, b) => reach(b) - reach(a))
+  const giveUp = [act('fence', names(down)), ...commands.map((command) => operate(clusterOf(command), command))]
+  // AR5: an archive has blocks that would be given up.
+  if (gapped.length > 0) return remedy([decide('backup.md#after-the-loss-of-every-disk', gapped)], giveUp)
+  // A node that is down may have the logs and blocks that would be given up.
+  if (down.length > 0) return reviveFirst(down, giveUp)
+  return learnEpochsFirst(overview, nodes, giveUp) ?? rebuildRestored(clusters, nodes, giveUp) ?? remedy(giveUp)
+}
+
+/** MJ1: restored arbiter nodes have forgotten their later epochs. If the control plane shows them one after the recovery, they need a second recovery. */
+function learnEpochsFirst(overview: Overview, nodes: readonly NodeFacts[], giveUp: readonly Step[]): Remedy | null {
+  const { clusters, controlPlaneUp, noControlPlane } = overview
+  const hasArbiterNode = clusters.some(({ arbiters }) => nodes.some(({ node }) => arbiters?.includes(node)))
+  if (controlPlaneUp || noControlPlane === true || !hasArbiterNode) return null
+  const { steps, otherwise } = reachControlPlane(overview, nodes)
+  return remedy(steps, [...otherwise, ...giveUp])
+}
+
+/**
+ * LE55: a restored node that cannot repeat a certified result cannot recover its cluster. It has no log to lose, and another node has its blocks, so all
+ * such nodes are rebuilt at once, after the recovery of the clusters that have all blocks. Null: there is none.
+ */
+function rebuildRestored(
+  clusters: readonly ClusterFacts[],
+  nodes: readonly NodeFacts[],
+  giveUp: readonly Step[],
+): Remedy | null {
+  const top = lastBlockIn(clusters)
+  const stuck = nodes.filter(
+    (node) => differs(node) && hasAlert(node, 'resync') && (node.height ?? top) < top && node.bar === null,
+  )
+  if (stuck.length === 0) return null
+  // RT8: the others may need the word of its master to take its state.
+  const hasTop = ({ nodes }: ClusterFacts) => nodes.some((node) => node.height === top && !differs(node))
+  const able = clusters.filter(hasTop).map(({ cluster }): string | undefined => cluster)
+  const first = giveUp.filter((step) => step.kind !== 'run' || able.includes(step.cluster))
+  if (first.some(({ kind }) => kind === 'run')) return remedy(first)
+  if (stuck.some((node) => node.isRebuilt && hasAlert(node, 'snapshot-stuck'))) return remedy([RESULTS_PAGE])
+  const due = names(stuck.filter(({ isRebuilt }) => !isRebuilt))
+  return remedy(due.length === 0 ? [settle(clusters)] : rebuildNow(due), [RESULTS_PAGE])
+}
+
+export function differs(node: NodeFacts): boolean {
+  return hasAlert(node, 'differs-from-network')
+}
+
+/** Of the running nodes that have the network's chain. */
+export function lastBlockIn(clusters: readonly ClusterFacts[]): number {
+  return Math.max(0, ...nodesOf(clusters).map((node) => (node.up && !differs(node) ? (node.height ?? 0) : 0)))
+}

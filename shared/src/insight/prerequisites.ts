@@ -1,0 +1,46 @@
+/** DG4: a second fault can take away what the steps of a remedy need. The remedy then names that first. */
+
+import type { Remedy, Step } from '../formats/remedy.ts'
+import { nodesOf } from './cluster-problems.ts'
+import type { ClusterFacts, NodeFacts, Overview } from './overview.ts'
+import { act, CAN_STOP, endEviction, reachControlPlane, remedy, resume } from './steps.ts'
+
+export function withPrerequisites(plan: Remedy, overview: Overview): Remedy {
+  const [first = plan] = plan.steps.flatMap((step) => prerequisiteOf(step, overview) ?? [])
+  return withKeySource(first, overview)
+}
+
+/** What must be fixed before this step can work. Null: nothing. */
+function prerequisiteOf(step: Step, overview: Overview): Remedy | null {
+  if (step.kind !== 'run' || (step.on !== null && step.command !== CAN_STOP)) return null
+  const facts = overview.clusters.find(
+    ({ cluster, nodes }) => cluster === step.cluster || nodes.some(({ node }) => node === step.on),
+  )
+  if (facts === undefined) return null
+  const nodes = nodesOf([facts])
+  if (facts.arbiters === null && !overview.controlPlaneUp) return reachControlPlane(overview, nodes)
+  const recovers = step.command.startsWith('baton recovery continue')
+  const movesMaster = step.command.startsWith('baton switchover') || step.on === facts.master?.node
+  if (!recovers && !movesMaster) return null
+  if (facts.pause !== null) return resume(facts)
+  // A restored master can recover its cluster itself.
+  return recovers && nodes.some(({ role, bar }) => role === 'master' && bar === null) ? null : freeSuccessor(facts)
+}
+
+/** MJ1: a restored arbiter node whose key is newer than its backup starts only with the owner's notice, which it fetches from the control plane. */
+function withKeySource(plan: Remedy, { clusters, controlPlaneUp, noControlPlane }: Overview): Remedy {
+  const started = plan.steps.flatMap((step) => (step.kind === 'act' && step.act === 'start' ? step.on : []))
+  const mayNeedIt = clusters.some(({ arbiters }) => arbiters?.some((node) => started.includes(node)))
+  if (controlPlaneUp || noControlPlane === true || !mayNeedIt) return plan
+  return remedy(plan.steps, [act('start-control-plane', []), ...plan.otherwise])
+}
+
+/** Null unless every node that could take the place of the master is evicted. */
+export function freeSuccessor(facts: ClusterFacts): Remedy | null {
+  const others = sparesOf(facts)
+  return others.length > 0 && others.every(({ bar }) => bar?.evicted) ? endEviction(facts, others[0]!.node) : null
+}
+
+export function sparesOf(cluster: ClusterFacts): readonly NodeFacts[] {
+  return nodesOf([cluster]).filter(({ role, obstacles }) => role !== 'master' && !obstacles.includes('no-failover'))
+}
