@@ -114,10 +114,14 @@ test('[LE53] a loop is stopped each time, also while Node optimizes it', () => {
   expect(run([written('stops.mjs', script)])).toMatchObject({ status: 0 })
 }, 60_000)
 
-test('[LE53] a module that fills the memory while it loads is refused', async () => {
-  const file = written('greedy.mjs', 'for (const all = []; ; ) all.push(new Array(1e4).fill(0))')
-  await expect(testChain(file)).rejects.toThrow(/cannot be loaded.*memory/)
-}, 60_000)
+test.each([1e4, 3e7])(
+  '[LE53] a module that fills the memory with arrays of %i items while it loads is refused',
+  async (items) => {
+    const file = written('greedy.mjs', `for (const all = []; ; ) all.push(new Array(${items}).fill(0))`)
+    await expect(testChain(file)).rejects.toThrow(/cannot be loaded.*memory/)
+  },
+  60_000,
+)
 
 test('[LE53] a module that does not end while it loads is refused, and an endless call fails its test', async () => {
   const [endless, hostile] = [

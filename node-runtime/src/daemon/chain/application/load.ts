@@ -14,8 +14,9 @@ import { TIMED_OUT, withinMs } from '../../../platform/program/time-limit.ts'
 import { APPLICATION_INTERFACE, type ApplicationModule } from '../../../setup/application-module.ts'
 import type { NodeConfig } from '../../../setup/config/types.ts'
 import type { ModuleFile } from './module-file.ts'
-import { importModule, LOAD, tooSlow, withinLoadTime } from './module-file.ts'
+import { importModule } from './module-file.ts'
 import { installSeal, leaveSeal, sealed } from './sealed.ts'
+import { LOAD, tooSlow, withinLoadTime } from './trial-import.ts'
 import { withEachCall, withMethods } from './with-methods.ts'
 
 const METHODS = ['check', 'execute', 'query'] as const

@@ -1,15 +1,14 @@
 /** LE38: a module on which members agree is one JavaScript file, named by its SHA-256. */
 
-import { once } from 'node:events'
 import { readFileSync, statSync } from 'node:fs'
 import { registerHooks } from 'node:module'
-import { Worker } from 'node:worker_threads'
 import { sha256 } from '@baton/shared/base/crypto/hash-node'
 import { BatonError } from '@baton/shared/base/errors'
 import type { Hash } from '@baton/shared/base/ids'
 import { LIMITS } from '@baton/shared/base/limits'
 import { reasonOf } from '../../../platform/files/file-error.ts'
 import { installSeal } from './sealed.ts'
+import { tryImport } from './trial-import.ts'
 
 export interface ModuleFile {
   readonly file: string
@@ -23,7 +22,6 @@ const URL_START = 'data:text/javascript;module=baton;base64,'
 let areImportsChecked = false
 let imports = 0
 const loadable = new Set<Hash>()
-export const LOAD = { ms: 10_000, stepMs: 500, heapMiB: 256 }
 
 /** @throws BatonError APPLICATION_INVALID */
 export function readModuleFile(file: string): ModuleFile {
@@ -63,46 +61,9 @@ export async function importModule({ hash, bytes }: ModuleFile): Promise<{ reado
   // Without a name, each line of a stack would have the whole module.
   const source = Buffer.concat([bytes, Buffer.from(`\n//# sourceURL=${hash}.mjs\n`)])
   const url = `${URL_START}${source.toString('base64')}`
-  if (!loadable.has(hash)) await tryInThread(url)
+  if (!loadable.has(hash)) await tryImport(url, IMPORTS)
   loadable.add(hash)
   return import(/* @vite-ignore */ `${url}#${imports++}`)
-}
-
-/** LE53: no timer stops an import, so a thread that can be ended runs the file first. The errors of the file show in the real import. */
-async function tryInThread(url: string): Promise<void> {
-  const script = `
-    const { parentPort, workerData: allowed } = process.getBuiltinModule('node:worker_threads')
-    process.getBuiltinModule('node:module').registerHooks({ resolve: (name, context, next) => next(allowed.includes(name) ? name : 'refused:', context) })
-    process.on('uncaughtException', () => {})
-    import(allowed[0]).catch(() => {}).then(() => setImmediate(() => parentPort.postMessage(null)))`
-  const resourceLimits = { maxOldGenerationSizeMb: LOAD.heapMiB }
-  const worker = new Worker(script, {
-    eval: true,
-    workerData: [url, ...IMPORTS],
-    resourceLimits,
-    stdout: true,
-    stderr: true,
-  })
-  try {
-    await withinLoadTime(once(worker, 'message'))
-  } finally {
-    void worker.terminate()
-  }
-}
-
-/** Counts in steps, so that a pause of the whole process is no failure. */
-export async function withinLoadTime<Result>(loading: Result): Promise<Awaited<Result>> {
-  const late = Promise.withResolvers<never>()
-  let leftMs = LOAD.ms
-  const timer = setInterval(() => {
-    leftMs -= LOAD.stepMs
-    if (leftMs <= 0) late.reject(tooSlow())
-  }, LOAD.stepMs)
-  return await Promise.race([loading, late.promise]).finally(() => clearInterval(timer))
-}
-
-export function tooSlow(): Error {
-  return new Error(`MODULE_LIMIT: it takes more than ${LOAD.ms / 1_000} s`)
 }
 
 function checkImports(): void {
