@@ -3,7 +3,8 @@ import { encodeCanonical } from '@baton/shared/base/codec/cbor'
 import { sha256 } from '@baton/shared/base/crypto/hash-node'
 import type { PublicKey } from '@baton/shared/base/ids'
 import { encodeOwnedAction } from '@baton/shared/core/chain/codec/owned-action'
-import { transactionId } from '@baton/shared/core/chain/codec/transaction'
+import { decodeSigned, transactionId } from '@baton/shared/core/chain/codec/transaction'
+import { applicationActions } from '@baton/shared/core/chain/types'
 import { hasReference } from '@baton/shared/core/ledger/owned/references'
 import { type AnyAction, sealsIn } from '../../client/action.ts'
 import { inLatinLetters, lookOf } from '../../platform/text/invisible.ts'
@@ -35,6 +36,12 @@ export function actionsIn(content: LineContent): readonly AnyAction[] {
 /** Whether the action moves money, or proposes to. */
 export function isPayment(action: AnyAction): boolean {
   return action.kind === 'propose' ? action.actions.some(isPayment) : PAYMENTS.has(action.kind)
+}
+
+export function paysWithoutReference(signed: Uint8Array): boolean {
+  const decoded = decodeSigned(sha256, signed)
+  const actions = decoded.ok ? applicationActions(decoded.value.transaction) : []
+  return actions.some((action) => isPayment(action) && !hasReference(action)) && actions.at(-1)!.kind !== 'once'
 }
 
 export function withoutReferences(actions: readonly AnyAction[]): readonly AnyAction[] {

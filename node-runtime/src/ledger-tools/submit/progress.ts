@@ -21,6 +21,8 @@ export interface Journal {
 /** For input that cannot be resumed. */
 export const NO_JOURNAL: Journal = { sending: async () => undefined, done: () => undefined, dropped: () => undefined }
 
+type Doubted = Entry & { readonly lines: readonly string[] }
+
 export class Progress implements Journal {
   readonly file: string
   readonly run: string
@@ -89,13 +91,13 @@ export class Progress implements Journal {
   }
 
   /**
-   * RC5: takes back the transactions whose blocks these continuations may have given up, and returns the number of their lines. Each is then sent as it
+   * RC5: the entries that take back the transactions whose blocks these continuations may have given up. Each is then sent as it
    * was, or has a reference, so it executes at most once, whatever a node has said. Call it before anything is sent.
    */
-  takeBack(continuations: NonNullable<ChainFacts['continuations']>): number {
+  doubtedBy(continuations: NonNullable<ChainFacts['continuations']>): readonly Doubted[] {
     this.#after = Math.max(0, ...continuations.map(({ time }) => time))
-    if (continuations.length === 0) return 0
-    const [open, doubted] = [new Map<string, Sent>(), new Map<string, Entry & { lines: readonly string[] }>()]
+    if (continuations.length === 0) return []
+    const [open, doubted] = [new Map<string, Sent>(), new Map<string, Doubted>()]
     /** Lines that a transaction of another file or run has executed. */
     const skipped = new Counts()
     for (const text of wholeLines(this.file)) {
@@ -119,8 +121,11 @@ export class Progress implements Journal {
     }
     for (const digest of skipped.digests())
       doubted.set(digest, { dropped: '', lines: Array(skipped.of(digest)).fill(digest) })
-    for (const entry of doubted.values()) this.#append(entry)
-    return [...doubted.values()].reduce((sum, { lines }) => sum + lines.length, 0)
+    return [...doubted.values()]
+  }
+
+  takeBack(doubted: readonly Doubted[]): void {
+    for (const entry of doubted) this.#append(entry)
   }
 
   dropped(id: string): void {

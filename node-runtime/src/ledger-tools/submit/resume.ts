@@ -6,12 +6,14 @@ import type { SigningKey } from '../../setup/identity/signing-key.ts'
 import type { InputLine } from '../input/input-line.ts'
 import { Counts } from './counts.ts'
 import { convertEarlier } from './earlier-progress.ts'
+import { digestOf, paysWithoutReference } from './line-digest.ts'
 import type { PaidFiles } from './paid-files.ts'
 import type { Plan } from './plan.ts'
+import { readLine } from './prepare-line.ts'
 import { type Journal, NO_JOURNAL, type Progress } from './progress.ts'
 import { newRun, ownProgress, ProgressFile, type Submitter } from './progress-file.ts'
 import { claimPayments, confirmReading, confirmRestart, executableIn, outdated, signersOf } from './repeats.ts'
-import { type Archived, settle } from './settle.ts'
+import { type Archived, confirmPayingAgain, settle } from './settle.ts'
 import { formatCount } from './tally.ts'
 import type { Terminal } from './terminal.ts'
 
@@ -135,12 +137,31 @@ async function end({ progress, paid }: Begun, isComplete: boolean): Promise<void
 }
 
 /** RC5. Call it before the check for repeated payments, which looks only at the lines that are due. */
-async function withoutGivenUp(progress: Progress, { client, terminal }: Resuming): Promise<Progress> {
-  const count = progress.takeBack((await client.chainFacts()).continuations ?? [])
+async function withoutGivenUp(progress: Progress, resuming: Resuming): Promise<Progress> {
+  const { client, terminal } = resuming
+  const doubted = progress.doubtedBy((await client.chainFacts()).continuations ?? [])
+  const count = doubted.reduce((sum, { lines }) => sum + lines.length, 0)
   if (count === 0) return progress
+  // Lines that came signed do not stay open, so no later run would ask.
+  const signed = doubted.flatMap((entry) => ('dropped' in entry && entry.dropped !== '' ? entry.lines : []))
+  await confirmPayingAgain(await barePaymentsAmong(new Set(signed), resuming), terminal)
+  progress.takeBack(doubted)
   const lines = count === 1 ? '1 line is' : `${formatCount(count)} lines are`
   terminal.tell(`The members have given up blocks since an earlier run, so ${lines} sent again.`)
   return progress
+}
+
+/** The digests of the signed lines that pay without a reference. In input that can be read only once, each of them may. */
+async function barePaymentsAmong(signed: ReadonlySet<string>, { plan, lines }: Resuming): Promise<readonly string[]> {
+  if (signed.size === 0 || plan === null) return [...signed]
+  const found: string[] = []
+  for await (const line of lines()) {
+    const content = readLine(line)
+    if (!content.ok || content.value.kind !== 'signed') continue
+    const digest = digestOf(content.value, null)
+    if (signed.has(digest) && paysWithoutReference(content.value.bytes)) found.push(digest)
+  }
+  return found
 }
 
 function tellRemoved(count: number, terminal: Terminal): void {

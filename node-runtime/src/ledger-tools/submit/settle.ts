@@ -57,15 +57,17 @@ export async function settle(settling: Settling): Promise<Map<string, Receipt[]>
   }
   // RC5: these may depend on each other, so they keep their order. The others were in flight together, and after them.
   const givenUp = wanted.filter(({ again }) => again)
-  await confirmPayingAgain(givenUp, settling.terminal)
+  await confirmPayingAgain(
+    givenUp.flatMap((sent) => (sent.pays && !isReferenced(sent) ? sent.lines : [])),
+    settling.terminal,
+  )
   for (const sent of givenUp) await settleOne(sent)
   await allEnded(wanted.filter(({ again }) => !again).map(settleOne))
   return receipts
 }
 
 /** Somebody may have made up for a lost payment, from any host. Without a reference, the ledger cannot tell. */
-async function confirmPayingAgain(givenUp: readonly Sent[], terminal: Terminal): Promise<void> {
-  const { length } = givenUp.flatMap((sent) => (sent.pays && !isReferenced(sent) ? sent.lines : []))
+export async function confirmPayingAgain({ length }: readonly string[], terminal: Terminal): Promise<void> {
   if (length === 0) return
   await terminal.confirm(
     `the given-up blocks have payments of this file without a reference (lines to send again: ${formatCount(length)})`,

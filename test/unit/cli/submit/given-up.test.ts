@@ -6,12 +6,19 @@ import { startLedgerNode } from '../../api/ledger-node.ts'
 import { hireClerk, PAYER, pay, payee } from './clerk.ts'
 
 /** Three payments, each in its own block. The returned node has a chain with the first `kept` of them, and says that it continued after `said`. */
-async function continuedAfter(kept: number, said: number) {
+async function continuedAfter(kept: number, said: number, comeSigned = false) {
   const [clerk, node] = [await hireClerk(2, 100), await startLedgerNode(2)]
   onTestFinished(clerk.leave)
   onTestFinished(node.stop)
   clerk.write('a', [pay(1, 5), pay(2, 5), pay(3, 5)])
   await clerk.submit('a', { perTransaction: 1, concurrency: 1 })
+  if (comeSigned) {
+    clerk.write(
+      'a',
+      clerk.node.service.submitted.map((bytes) => JSON.stringify({ signed: Buffer.from(bytes).toString('base64url') })),
+    )
+    expect((await clerk.submit('a', { restart: true })).status).toBe(0)
+  }
   node.fund(PAYER, 100)
   const continuations = [{ height: node.ledger.chain.tip.height + said, time: 7 }]
   for (const bytes of clerk.node.service.submitted.slice(0, kept)) await node.execute(bytes)
@@ -38,16 +45,19 @@ test('[CLI7, RC5] a node that invents a continuation makes no line execute twice
   expect(received()).toEqual([5, 5, 5])
 })
 
-test('[CLI21, RC5] payments without a reference are not sent again before somebody confirms it', async () => {
-  const { submit, received } = await continuedAfter(1, 1)
-  for (const _ of ['first', 'second'])
-    expect(await submit(false)).toEqual({
-      status: 65,
-      said: expect.stringContaining('in another way since, add --yes'),
-    })
-  expect(received()).toEqual([5, 0, 0])
-  expect([(await submit()).status, received()]).toEqual([0, [5, 5, 5]])
-})
+test.each(['unsigned', 'signed'])(
+  '[CLI21, RC5] %s payments without a reference are not sent again before somebody confirms it',
+  async (kind) => {
+    const { submit, received } = await continuedAfter(1, 1, kind === 'signed')
+    for (const _ of ['first', 'second'])
+      expect(await submit(false)).toEqual({
+        status: 65,
+        said: expect.stringContaining('in another way since, add --yes'),
+      })
+    expect(received()).toEqual([5, 0, 0])
+    expect([(await submit()).status, received()]).toEqual([0, [5, 5, 5]])
+  },
+)
 
 test('[CLI7, RC5] the transactions of given-up blocks keep their order, also if the first one is slow', async () => {
   const { node, submit, received } = await continuedAfter(0, 0)
