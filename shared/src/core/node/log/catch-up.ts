@@ -2,7 +2,6 @@
 
 import type { Height, NodeId } from '../../../base/ids.ts'
 import { LIMITS } from '../../../base/limits.ts'
-import { setTimer } from '../../../base/step.ts'
 import type { Blocks, GetBlocks, WantHeight } from '../../../formats/peer-messages.ts'
 import { type CurrentStep, later, sendTo, setLog } from '../current-step.ts'
 import type { NodeInput } from '../io.ts'
@@ -11,7 +10,7 @@ import { noteHeight } from '../peers/peer-heights.ts'
 import { resendHeight } from '../peers/show-height.ts'
 import { isLeading, tipHeight } from '../state.ts'
 import { hasLeft } from '../voters.ts'
-import { askForBlocks, nearestPeers, noteAnswer } from './fetch-blocks.ts'
+import { askForBlocks, endCatchUp, nearestPeers, noteAnswer } from './fetch-blocks.ts'
 import { keepBody, keepDecided } from './interpret.ts'
 import { logDecided } from './log-entries.ts'
 import { runGuard } from './run-guard.ts'
@@ -93,9 +92,4 @@ export function catchUpTimeout(step: CurrentStep): void {
   // MB22: the other members give a former member no more blocks.
   if (!left && hasLeft(step.state)) endCatchUp(step)
   else askForBlocks(step, { ...running, failed: left ? failed : new Set() })
-}
-
-function endCatchUp(step: CurrentStep): void {
-  setLog(step, { catchUp: null })
-  setTimer(step, 'blocks', null)
 }

@@ -34,6 +34,11 @@ export function catchUpToBase(step: CurrentStep, target: Height, base: LogBase, 
   return false
 }
 
+export function endCatchUp(step: CurrentStep): void {
+  setLog(step, { catchUp: null })
+  setTimer(step, 'blocks', null)
+}
+
 /** FL2: blocks that were asked for, or wait to be executed, are not asked for again. */
 function aimAt(step: CurrentStep, goal: Goal): void {
   const { catchUp: running, decided } = step.state.log

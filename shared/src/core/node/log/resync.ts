@@ -30,7 +30,7 @@ export function endResync(step: CurrentStep): void {
 }
 
 /** A catch-up can aim at blocks that the master does not have: a peer may have lied, or the members have given them up (RC5). */
-function lacksBlocks(state: NodeState): boolean {
+export function lacksBlocks(state: NodeState): boolean {
   const { log, election } = state
   if (log.catchUp === null) return false
   const said = election.own === null ? undefined : election.peers.get(election.own.node)?.heartbeat

@@ -1,7 +1,7 @@
 /** Runs the guard: writes entries, and releases acts when their entries are held. */
 
 import { unreachable } from '../../../base/assert.ts'
-import type { LogIndex, Ms, NodeId } from '../../../base/ids.ts'
+import { type LogIndex, type Ms, type NodeId, sameToken } from '../../../base/ids.ts'
 import { reject } from '../../../base/step.ts'
 import { decodeContent, encodeContent } from '../../../formats/log/content-codec.ts'
 import type { EntryContent } from '../../../formats/log/entry-content.ts'
@@ -15,7 +15,7 @@ import { recoveryHolds, releaseSender } from '../recovery/recovery.ts'
 import type { NodeState } from '../state.ts'
 import { isLeading } from '../state.ts'
 import { noteRemovals } from './back-off.ts'
-import { catchUpToBase } from './fetch-blocks.ts'
+import { catchUpToBase, endCatchUp } from './fetch-blocks.ts'
 import { forgetAfter, interpret } from './interpret.ts'
 import type { Release } from './types.ts'
 import { withholdsAck } from './withheld-ack.ts'
@@ -33,6 +33,8 @@ export function runGuard(step: CurrentStep, input: GuardInput, { removesSilent =
     keepsSilent: !removesSilent,
   })
   step.state = { ...step.state, guard: taken.state }
+  // GU5: a base belongs to the log of one master. The next one names its own, which is lower if blocks are given up (RC5).
+  if (step.state.log.catchUp?.base && !sameToken(before.token, taken.state.token)) endCatchUp(step)
   noteRemovals(step, before)
   reject(step, taken.rejected)
   step.write.push(...taken.write)

@@ -3,6 +3,7 @@
 import { sameToken } from '../../../base/ids.ts'
 import type { RegistryView } from '../../../formats/registry-view.ts'
 import { type CurrentStep, setResults } from '../current-step.ts'
+import { lacksBlocks } from '../log/resync.ts'
 import { isLeading, type NodeState, tipHeight } from '../state.ts'
 
 const SAY_AGAIN_MS = 1_000
@@ -33,11 +34,11 @@ export function sayVerified(step: CurrentStep): void {
  */
 function isVerified(state: NodeState): boolean {
   const { election, guard, config, results } = state
-  const { resync, catchUp, decided } = state.log
+  const { resync, decided } = state.log
   const { view, own } = election
   if (results.verifying === null || view === null || own === null || isLeading(state) || !sameToken(view, own.token))
     return false
   if (view.orders.some(({ node }) => node === config.election.node)) return false
-  if (guard.role.kind !== 'following' || !guard.role.attached || resync !== null || catchUp !== null) return false
+  if (guard.role.kind !== 'following' || !guard.role.attached || resync !== null || lacksBlocks(state)) return false
   return decided.size === 0 && tipHeight(state) > results.verifying.since
 }
