@@ -336,11 +336,13 @@ test.each([
   ['lacks the block too', false, 2, { code: 'NOT_HELD', message: expect.stringContaining('at height 1') }],
   ['has an uncertified receipt', true, 1, { code: 'NOT_HELD' }],
   ['has a certified receipt', true, 2, { height: 1, receipt: { ok: true } }],
+  ['has it in a given-up block', true, 2, { code: 'NOT_HELD' }, 1],
 ])(
   '[HI4] when the master has dropped the result, a follower that %s answers at once',
-  async (_, has, tip, expected) => {
+  async (_, has, tip, expected, givenUpFrom?: number) => {
+    const results = { ...standby.state.results, givenUpFrom: (givenUpFrom ?? null) as Height | null }
     const chain = { ...standby.state.chain, tip: { ...standby.state.chain.tip, height: tip as Height } }
-    const { submissions, sent, execute } = submissionsOf({ state: { ...standby.state, chain } })
+    const { submissions, sent, execute } = submissionsOf({ state: { ...standby.state, chain, results } })
     const { id, bytes } = await put('old')
     if (has) execute(id)
     const answer = submissions.submit(bytes).catch((error) => error)

@@ -284,8 +284,11 @@ export class Submissions {
   /** HI4: this node may keep a block that its master has dropped. Its receipt counts once the next block has certified it. */
   #settleFromOwnBlocks(waiting: Waiting, error: BatonError): void {
     const { reader, state } = this.#ports
-    const found = reader.transaction(waiting.id)
-    const receipt = found !== null && found.height < state().chain.tip.height ? decodeReceipt(found.receipt) : null
+    const { chain, results, log } = state()
+    // RC5: only a node that follows its master knows that its blocks are not given up.
+    const isOnChain = results.differing === null && results.givenUpFrom === null && log.resync === null
+    const found = isOnChain && isAttached(state()) ? reader.transaction(waiting.id) : null
+    const receipt = found !== null && found.height < chain.tip.height ? decodeReceipt(found.receipt) : null
     if (receipt?.ok) this.#settle(waiting, receipt.value)
     else this.#waiting.settle(waiting, { ok: false, error })
   }
@@ -556,6 +559,10 @@ function submitted(receipt: Receipt): Submitted {
 function masterOf(state: NodeState): NodeId | null {
   const own = state.election.own
   return own === null || own.node === state.config.election.node ? null : own.node
+}
+
+function isAttached({ guard: { role } }: NodeState): boolean {
+  return role.kind === 'following' && role.attached
 }
 
 function requireValid({ id }: SignedTransaction, [valid]: readonly unknown[]): void {
