@@ -1,6 +1,6 @@
 /** DG2: what is wrong in a network, cause first, and what that means for the chain. Every view of an operator shows this. */
 
-import type { ClusterId, SiteId } from '../base/ids.ts'
+import type { ClusterId, NodeId, SiteId } from '../base/ids.ts'
 import { quorum } from '../base/quorum.ts'
 import { hasTrait } from './alerts.ts'
 import { type ClusterOutcome, NO_LOSS } from './cluster-outcome.ts'
@@ -51,14 +51,18 @@ export function isWell({ chain, validator = 'votes', problems }: Diagnosis): boo
 function rootsFirst(problems: readonly Problem[], moves: boolean): readonly Problem[] {
   const needsOperator = ({ plan }: Problem) => plan.steps.some(({ kind }) => kind !== 'wait')
   const explains = (root: Problem, effect: Problem) => {
-    if (isSeenOnHost(root) && effect.nodes.includes(root.nodes[0]!) && !effect.code.startsWith('control-plane'))
-      return true
+    if (isSeenOnHost(root) && concerns(effect, root.nodes[0]!) && !effect.code.startsWith('control-plane')) return true
     if (!needsOperator(root) || needsOperator(effect) || root.repeats || root.code === 'no-failover') return false
     if (isWarning(root) && !hasTrait(root.alert ?? '', 'holds-up')) return false
     return !moves || root.cluster === null || root.cluster === effect.cluster
   }
   const ordered = new Set(problems.flatMap((effect) => [...problems.filter((root) => explains(root, effect)), effect]))
   return [...ordered].sort((a, b) => Number(a.plan.steps.length === 0) - Number(b.plan.steps.length === 0))
+}
+
+/** A remedy may also need a node of another cluster. */
+function concerns({ nodes, plan }: Problem, node: NodeId): boolean {
+  return nodes.includes(node) || plan.steps.some((step) => step.kind === 'act' && step.on.includes(node))
 }
 
 /** Why a node has no links, as the node or its host has shown. */

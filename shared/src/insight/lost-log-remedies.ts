@@ -32,9 +32,10 @@ export function remedyOfLostLogs(found: Finding, overview: Overview, nodes: read
   const giveUp = [act('fence', names(down)), ...commands.map((command) => operate(clusterOf(command), command))]
   // AR5: an archive has blocks that would be given up.
   if (gapped.length > 0) return remedy([decide('backup.md#after-the-loss-of-every-disk', gapped)], giveUp)
+  const lastResort = rebuildRestored(clusters, nodes, giveUp) ?? remedy(giveUp)
   // A node that is down may have the logs and blocks that would be given up.
-  if (down.length > 0) return reviveFirst(down, giveUp)
-  return learnEpochsFirst(overview, nodes, giveUp) ?? rebuildRestored(clusters, nodes, giveUp) ?? remedy(giveUp)
+  if (down.length > 0) return reviveFirst(down, lastResort.steps)
+  return learnEpochsFirst(overview, nodes, lastResort.steps) ?? lastResort
 }
 
 /** MJ1: restored arbiter nodes have forgotten their later epochs. If the control plane shows them one after the recovery, they need a second recovery. */

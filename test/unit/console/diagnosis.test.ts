@@ -448,3 +448,10 @@ test.each([
   const stuck = { c1: { recovering: true }, 'c1-n1': { ...alerts('recovery-stuck'), height } }
   expect(diagnose(overviewOf(stuck, STANDS)).problems[0]!.plan.steps.at(-1)).toMatchObject({ command })
 })
+
+test('[DG4] why a node cannot start comes before a problem of other clusters that needs this node', () => {
+  const restored = nodesWith(({ node }) => /c[12]/.test(node), alerts('resync'))
+  const blocked = { 'c3-n3': { up: false, silence: 'refused', blockers: [{ why: 'node.db belongs to root' }] } }
+  const { problems } = diagnose(overviewOf({ ...restored, ...blocked }, STANDS))
+  expect(problems.slice(0, 2).map(({ code }) => code)).toEqual(['node-cannot-start', 'logs-lost'])
+})
