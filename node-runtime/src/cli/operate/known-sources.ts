@@ -25,11 +25,12 @@ async function survey(client: AuthorityClient, cluster: string): Promise<readonl
 }
 
 /** As the nodes say, or else the control plane, or else their peers. A node whose chain differs from the network's is left out. */
-export async function tipsOf(client: AuthorityClient, cluster: string): Promise<readonly Tip[]> {
-  const [nodes, overview] = await Promise.all([
-    survey(client, cluster),
-    client.overview(overviewSchema).catch(() => null),
-  ])
+export async function tipsOf(
+  client: AuthorityClient,
+  cluster: string,
+  surveyed = survey(client, cluster),
+): Promise<readonly Tip[]> {
+  const [nodes, overview] = await Promise.all([surveyed, client.overview(overviewSchema).catch(() => null)])
   const tips = new Map<string, Tip>()
   for (const { cluster, nodes } of overview?.clusters ?? []) {
     for (const { node, up, height, role } of nodes)
@@ -53,7 +54,8 @@ export function highestSource(tips: readonly Tip[], own: string): Tip | null {
 }
 
 export async function sourceLines(client: AuthorityClient, cluster: string): Promise<string> {
-  const [nodes, tips] = await Promise.all([survey(client, cluster), tipsOf(client, cluster)])
+  const surveyed = survey(client, cluster)
+  const [nodes, tips] = await Promise.all([surveyed, tipsOf(client, cluster, surveyed)])
   const top = Math.max(0, ...nodes.map(({ answer }) => answer?.status.height ?? 0))
   if (top === 0)
     return 'No node answers this machine, so it is unknown which blocks they and their archives have: see baton status.'

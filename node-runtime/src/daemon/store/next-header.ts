@@ -31,10 +31,10 @@ export function keptNextHeader(database: DatabaseSync): DecidedHeader | null | u
   return header?.ok === true ? header.value : null
 }
 
-/** RT8: the same, if the folder has been restored and the header follows this block. It proves the state to a peer while the chain has stalled. */
-export function keptHeaderAfter(folder: string, block: Hash): DecidedHeader | null {
+/** RT8: the same, with the hash of the block that it follows. It proves the state of a restored node to a peer while the chain has stalled. */
+export function keptHeaderIn(folder: string): { readonly after: Hash; readonly next: DecidedHeader } | null {
   using database = new DatabaseSync(join(folder, DATABASE_FILE), { readOnly: true, timeout: LOCKED_MS })
-  const kept = keptNextHeader(database) ?? null
-  const header = kept && decodeFields(kept.header, readHeader)
-  return header?.ok === true && header.value.previous === block ? kept : null
+  const next = keptNextHeader(database)
+  const header = next && decodeFields(next.header, readHeader)
+  return next && header?.ok ? { after: header.value.previous, next } : null
 }

@@ -17,7 +17,7 @@ import { checkStoredBody } from '@baton/shared/core/chain/state/stored-block'
 import { BRANCHES_SINCE, type WantState } from '@baton/shared/formats/peer-messages'
 import { makeFolder } from '../../../platform/files/make-folder.ts'
 import type { Node } from '../../node.ts'
-import { keptHeaderAfter } from '../../store/next-header.ts'
+import { keptHeaderIn } from '../../store/next-header.ts'
 import { DATABASE_FILE } from '../../store/schema.ts'
 import { LargePages } from './large-pages.ts'
 import type { LastBlock } from './last-block.ts'
@@ -41,6 +41,8 @@ export class StateServer {
   #taken: { readonly height: number; readonly until: number }[] = []
   readonly #lastBlock: Pick<LastBlock, 'undo'> | undefined
   readonly #large = new LargePages()
+  /** Read once: only a backup writes it. */
+  #kept: ReturnType<typeof keptHeaderIn> | undefined
 
   /** @param readFailed gets every error of a read of the chain */
   constructor(node: Node, readFailed: (error: unknown) => void, lastBlock?: Pick<LastBlock, 'undo'>) {
@@ -146,14 +148,17 @@ export class StateServer {
 
   /** What it has does not change with later blocks. */
   #head(height: Height): Uint8Array {
-    const { store, genesisState, config } = this.#node
+    const { store, genesisState } = this.#node
     const head = stateHead(sha256, store, genesisState.tip.result, height)
     if (head === null) return NOTHING
     for (const one of [height - 1, height]) checkStoredBody(sha256, store, one as Height)
-    return encodeStateHead({
-      ...head,
-      next: head.next ?? keptHeaderAfter(config.dataFolder, store.block(height)!.hash),
-    })
+    return encodeStateHead({ ...head, next: head.next ?? this.#keptAfter(height) })
+  }
+
+  #keptAfter(height: Height) {
+    const { store, config } = this.#node
+    if (this.#kept === undefined) this.#kept = keptHeaderIn(config.dataFolder)
+    return this.#kept?.after === store.block(height)!.hash ? this.#kept.next : null
   }
 
   #open(): readonly StateView[] {
