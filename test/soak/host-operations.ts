@@ -326,16 +326,20 @@ export async function voteAt(
   world: World,
   words: (at: string) => readonly string[],
   isInForce: () => Promise<boolean>,
+  ahead = VOTE_AHEAD,
 ): Promise<void> {
   if (await isInForce()) return
-  const at = String((await world.height()) + VOTE_AHEAD)
+  const at = String((await world.height()) + ahead)
+  let isLate = false
   const url = ['--url', await world.urlOf()]
   const vote = (cluster: string) =>
     world.must(...words(at), '--yes', ...url, ...world.asOwner(cluster)).catch((error: Error) => {
+      if (ahead === VOTE_AHEAD && /vote for one later height|or a later one/.test(error.message)) isLate = true
       // The last of four members may come after the agreement, and so may the repeat of a vote whose answer was lost. Whether that is true shows below.
-      if (!error.message.includes('the members have agreed')) throw error
+      else if (!error.message.includes('the members have agreed on')) throw error
     })
   await Promise.all(world.founders.map(vote))
+  if (isLate) return voteAt(world, words, isInForce, 3 * VOTE_AHEAD)
   await within(EFFECT_MS_MAX, isInForce)
   await confirm(`the vote has taken effect at height ${at}`, isInForce)
 }

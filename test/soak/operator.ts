@@ -61,6 +61,8 @@ export class Operator {
   readonly #world: World
   readonly #serves: () => Promise<boolean>
   #diagnosis = ''
+  /** The nodes that any status has listed. */
+  readonly #listed = new Set<string>()
 
   /** @param serves whether the clients are served now */
   constructor(world: World, serves: () => Promise<boolean>) {
@@ -79,6 +81,7 @@ export class Operator {
       const { well: isSaidWell, problems = [] } = await this.#ask()
       const [problem] = problems.filter((one) => !this.#isNoConcern(one))
       const well = isSaidWell === true || (problem === undefined && problems.length > 0)
+      if (well) await this.#lookAtNewHosts()
       if (well && !(await this.#bringBackEvicted()) && (await this.#isTrulyWell(askedAt))) break
       if (!well && problem !== undefined) {
         // The time of a wait follows the lag of the nodes, and a new time begins no new wait.
@@ -93,6 +96,12 @@ export class Operator {
     }
     this.#world.losses.delete('every-disk')
     this.#world.evicted.clear()
+  }
+
+  /** No other node knows a new host that has never reached one. The person who sets it up misses its row, and asks on the host. */
+  async #lookAtNewHosts(): Promise<void> {
+    for (const { name } of this.#world.hosts.filter(({ name }) => !this.#listed.has(name)))
+      await this.#run({ kind: 'run', command: 'baton status', on: name })
   }
 
   /** For Baton, a silent node that is evicted is out of service, and no problem. So the person who has evicted it brings it back. */
@@ -137,9 +146,9 @@ export class Operator {
     const { output, text } = await (asked
       ? this.#world.baton(['status', '--json', '--url', asked.api])
       : this.#world.baton(['status', '--json'], { ...(on ?? hosts[0]!).user, uid: 0 }))
-    const diagnosis: Partial<DiagnosisSummary> = JSON.parse(output.split('\n')[0] || '{}').network?.diagnosis ?? {
-      text,
-    }
+    const { network } = JSON.parse(output.split('\n')[0] || '{}')
+    const diagnosis: Partial<DiagnosisSummary> = network?.diagnosis ?? { text }
+    if (asked) for (const { node } of network?.nodes ?? []) this.#listed.add(node)
     const said = diagnosis.well === true ? 'well' : (diagnosis.text ?? '')
     const shape = (one: string) => one.replace(/\b\d[\d.:]*/g, '')
     if (shape(said) !== shape(this.#diagnosis))
@@ -334,8 +343,8 @@ export class Operator {
       // Only the host shows why its node cannot start. A process may also have frozen before it opened its API.
       const { steps, otherwise } = found.remedy
       const isForHost = (step: Step) => step.kind === 'act' && step.on.includes(on!) && step.act !== 'fence'
-      const restarts = otherwise.filter((step) => step.kind === 'act' && step.act === 'restart')
-      return this.#doAll([...steps, ...restarts].filter(isForHost), found)
+      const harmless = otherwise.filter((step) => step.kind === 'act' && ['restart', 'fix-network'].includes(step.act))
+      return this.#doAll([...steps, ...harmless].filter(isForHost), found)
     }
     // This command prints more for a person to read, and changes nothing.
     if (words[0] === 'explain') return 'needless'

@@ -104,7 +104,7 @@ function rootHelp(program: CommandUnknownOpts, help: Help): string {
   const groups = [...Map.groupBy(commands, (command) => command.helpGroup())].map(([heading, all]) => {
     const first = all.filter((command) => FIRST.includes(command.name()))
     const others = all.filter((command) => !first.includes(command)).map((command) => command.name())
-    const more = others.length === 0 ? [] : [item(first.length === 0 ? '' : 'also', others.join(', '))]
+    const more = others.length === 0 ? [] : [item('', `${first.length === 0 ? '' : 'More: '}${others.join(', ')}`)]
     return [
       heading,
       ...first.map((command) => item(command.name(), help.subcommandDescription(command))),

@@ -53,13 +53,13 @@ export const DIAGNOSIS_TEXTS: DiagnosisTexts = {
     stop: (on) => `Stop ${on}.`,
     restart: (on) => `Restart ${on}; kill the process if it does not stop.`,
     'fix-network': (on) =>
-      `Fix the network ${on === '' ? 'between the sites' : `of ${on}`}: lines, firewalls and proxies.`,
+      `Fix the network ${on === '' ? 'between the sites' : `of ${on}`}: links, firewalls and proxies.`,
     'start-control-plane': () => 'Bring the control plane back.',
     'free-space': (on, what) => `Free space on ${on}${what && `, on the disk of ${what}`}.`,
     'fix-setting': (on, what) => `Correct ${what && `${what} in `}the baton.toml of ${on}.`,
     'fix-files': (on, what) =>
       `On ${on}, fix the mount, owner or permissions of ${what || 'the path that is named above'}.`,
-    'fix-host': (on) => `Check the host of ${on}: load, memory, disk, line and clock.`,
+    'fix-host': (on) => `Check the host of ${on}: load, memory, disk, network and clock.`,
     'fix-engine': (on) => `Make sure that the engine of ${on} runs and has peers.`,
     upgrade: (on) => `Install the newest Baton on ${on}.`,
     fence: (on) =>

@@ -36,7 +36,7 @@ export function explainCluster(
   const explanation =
     minority === null
       ? withMaster
-      : { ...explain(state, asked, (node) => ofEngine(node) ?? minority), switchover: withMaster.switchover }
+      : { ...explain(state, asked, (node) => ofEngine(node) ?? minority, minority), switchover: withMaster.switchover }
   const isQuiet = state.registry.status === 'founded' && recoversUnseen(state.registry, asked)
   const alerts = activeAlerts(state, explanation, context).filter(({ code }) => !isQuiet || code !== 'recovering')
   const told = { cluster, ...explanation, alerts }

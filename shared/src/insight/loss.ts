@@ -165,12 +165,12 @@ function acrossCuts(overview: Overview, loss: Loss): readonly ClusterOutcome[] {
   })
 }
 
-/** The standbys beyond the cut that could take over with the nodes on their side. */
+/** The standbys that could take over with the nodes on their side. One at a third site may reach both sides of the cut. */
 function heirsOf(overview: Overview, facts: ClusterFacts, master: NodeFacts, loss: Loss): readonly NodeFacts[] {
   return facts.nodes.filter((heir) => {
-    if (heir.role !== 'standby' || heir.links === undefined || stayLinked(master, heir, loss)) return false
+    if (heir.role !== 'standby' || heir.links === undefined) return false
     const beyond = facts.nodes.filter((other) => !stayLinked(heir, other, loss)).map(({ node }) => node)
-    const there = clusterOutcome(overview, facts, { ...loss, nodes: [...loss.nodes, ...beyond] })
+    const there = clusterOutcome(overview, facts, { ...loss, nodes: [...loss.nodes, master.node, ...beyond] })
     return there.outcome === 'fails-over' && there.master === heir.node
   })
 }

@@ -100,14 +100,24 @@ function ofControlPlane(overview: Overview, now: readonly ClusterOutcome[]): rea
   return [problem('control-plane-needed', null, waiting.map(({ cluster }) => cluster).join(', '))]
 }
 
-/** RC4: a cluster without a complete log recovers by the blocks of the others, and these are too few to decide one. */
+/** RC4: a cluster without a complete log recovers by the blocks of the others, unless these are too few to decide one. */
 function ofLostLogs(overview: Overview): readonly Finding[] {
   const voters = votersOf(overview)
   const lost = voters.filter(hasLostLog)
-  if (lost.length === 0 || voters.length - lost.length >= quorum(voters.length) || validatorOf(overview)) return []
+  if (lost.length === 0 || validatorOf(overview)) return []
+  if (voters.length - lost.length >= quorum(voters.length)) {
+    const detail = 'no node of its sync set has a complete log'
+    return lost.filter(awaitsRecovery).map(({ cluster }) => problem('recovering', cluster, cluster, { detail }))
+  }
   const commands = lost.map(({ cluster }) => `baton recovery continue ${cluster}`)
   const nodes = names(lost.flatMap((facts) => facts.nodes))
   return [problem('logs-lost', null, lost.map(({ cluster }) => cluster).join(', '), { commands, nodes })]
+}
+
+/** Its recovery has not begun. Nodes that wait for something else, or have wrong results, have problems of their own. */
+export function awaitsRecovery(facts: ClusterFacts): boolean {
+  const hasOwnProblem = (node: NodeFacts) => node.waits !== undefined || hasAlert(node, 'differs-from-network')
+  return hasLostLog(facts) && !facts.recovering && !facts.nodes.some(hasOwnProblem)
 }
 
 export function hasLostLog({ nodes }: ClusterFacts): boolean {

@@ -6,6 +6,7 @@ import { remedyOfAlert } from './alert-remedies.ts'
 import { type ClusterOutcome, withoutMaster } from './cluster-outcome.ts'
 import { isRetired, nodesOf } from './cluster-problems.ts'
 import { differs, lastBlockIn, remedyOfLostLogs } from './lost-log-remedies.ts'
+import { awaitsRecovery } from './network-problems.ts'
 import { type ClusterFacts, hasAlert, type NodeFacts, type Overview } from './overview.ts'
 import { freeSuccessor, sparesOf, withPrerequisites } from './prerequisites.ts'
 import type { Finding, Problem } from './problem.ts'
@@ -108,8 +109,9 @@ function ofCluster(scene: Scene, cluster: ClusterFacts, now: ClusterOutcome): Re
     case 'master-waits':
     case 'node-waits':
     case 'not-voting':
-    case 'recovering':
       return ofObstacle(overview, cluster, now) ?? waits
+    case 'recovering':
+      return (awaitsRecovery(cluster) ? beforeRecovery(overview, cluster) : ofObstacle(overview, cluster, now)) ?? waits
     case 'no-master':
     case 'master-unknown':
       // Its nodes run and have not answered, so only the way to them is missing.
@@ -207,6 +209,17 @@ function ofObstacle(overview: Overview, facts: ClusterFacts, { reasons }: Cluste
   const elsewhere = nodesOf(overview.clusters).filter(({ up }) => !up)
   if (!isStuck) return null
   return elsewhere.length === 0 ? remedy(lastResort) : reviveFirst(elsewhere, lastResort)
+}
+
+/** RG6: what a cluster without a complete log needs for its recovering grant. Null: only time. */
+function beforeRecovery(overview: Overview, facts: ClusterFacts): Remedy | null {
+  const { cluster, policy } = facts
+  const down = nodesOf([facts]).filter(({ up }) => !up)
+  const confirm = [act('fence', names(down)), operate(cluster, `baton recovery confirm-fenced ${cluster}`)]
+  const ofPolicy = policy.recovery === 'operator' ? confirm : []
+  if (down.length > 0) return reviveFirst(down, ofPolicy)
+  const obstacle = ofObstacle(overview, facts, withoutMaster(overview, facts))
+  return obstacle ?? (ofPolicy.length > 0 ? remedy(ofPolicy, [settle([facts])]) : null)
 }
 
 /** The command with which an operator lets the cluster go on without its lost nodes. */

@@ -192,3 +192,16 @@ test(
       expect(await typed(`baton verify ${folder}/report.json`)).toMatch(/^valid/)
   },
 )
+
+test(
+  '[DR5, MJ1] three hosts at three sites pass the checks for going live with the address of a node alone',
+  TIMEOUT,
+  async () => {
+    const { network, host, drill } = await started({ clusters: [3], sites: ['x', 'y', 'z'], majorities: ['c1'] })
+    const node = `--authority-url http://${network.node('c1-n2').files.apiAddress}`
+    expect(await host.type(`baton policy show ${node}`).ended).toMatchObject({ status: 0 })
+    expect((await host.type(`baton network check --token c1.token ${node}`).ended).output).toContain('as it runs now')
+    const crash = "--yes --stop './power.sh off' --start './power.sh on' --hold 5s --max-return 90s"
+    expect(await drill(`--key ann.key.json ${node} ${crash} --out three`)).toMatch(/PASSED.*These masters stay/s)
+  },
+)

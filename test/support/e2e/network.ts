@@ -69,6 +69,8 @@ const ELECTION_EVENTS = new Set([
 export interface E2eOptions {
   /** The number of nodes of each cluster: c1, c2, … */
   readonly clusters: readonly number[]
+  /** Default: x and y. */
+  readonly sites?: readonly string[]
   /** Clusters whose nodes are their own arbiter (MJ1); default: none. */
   readonly majorities?: readonly string[]
   /** Timing preset of every cluster's genesis policy; default `lan`. On a busy machine a slower preset avoids needless switches. */
@@ -140,7 +142,7 @@ export class E2eNetwork {
       const files = await createNetwork({
         network: 'e2e',
         out: join(folder, 'network'),
-        clusters: withMajorities(layoutOf(clusters), options.majorities ?? []),
+        clusters: withMajorities(layoutOf(clusters, options.sites), options.majorities ?? []),
         addressOf: addressesOfPorts(ports),
         authorityUrl: `http://127.0.0.1:${authorityPort}`,
         settings: SETTINGS,
@@ -378,13 +380,13 @@ export class E2eNetwork {
   }
 }
 
-/** Places clusters of different sizes on two sites. */
-function layoutOf(sizes: readonly number[]): readonly ClusterPlan[] {
+/** Places clusters of different sizes on the sites. */
+function layoutOf(sizes: readonly number[], sites: readonly string[] = ['x', 'y']): readonly ClusterPlan[] {
   const clusters = sizes.map((_, index) => `c${index + 1}`)
   const plan = planLayout({
     layout: 'custom',
     clusters,
-    sites: ['x', 'y'],
+    sites,
     nodesPerCluster: Math.max(...sizes),
   })
   return plan.map(({ cluster, nodes }, index) => ({ cluster, nodes: nodes.slice(0, sizes[index]) }))

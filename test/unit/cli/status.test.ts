@@ -74,7 +74,7 @@ const url = (index: number) => `127.0.0.1:${apis[index]!.address.port}`
 const NETWORK = `No other member is heard by c1-n1, c1-n2.
 It is unknown whether the chain moves: height 9, last block 0.4 s ago.
 Perhaps only the nodes that answer are cut off, and the chain moves without them: look from another site too.
-To do: Fix the network of c1-n1, c1-n2: lines, firewalls and proxies.
+To do: Fix the network of c1-n1, c1-n2: links, firewalls and proxies.
   If that does not help: Start c2-n1, c2-n2.
 
 CLUSTER  NODE   SITE  ROLE     EPOCH  HEIGHT  LAG  SYNC SET  HEALTH
@@ -85,7 +85,7 @@ c2       c2-n2  -     silent   -      -       -    -         no answer
 
 c1-n2  stalled: its disk is slow
 c2-n1  silent: no answer from http://127.0.0.1:1: the connection was refused
-c2-n2  silent: no node in reach knows its address: it has not run since they started
+c2-n2  silent: no node in reach knows the address of its API: it has not run since they started
 `
 
 describe('baton status', { timeout: TIMEOUT_MS }, () => {
@@ -274,7 +274,7 @@ c1-n1  no link with site y (c1-n2): check`)
     expect(stdout).toBe(`The nodes that answer do not know the master of c1.
 It is unknown whether the chain moves: height 7, last block 0.4 s ago.
 To do: Start all its nodes. A new cluster has no master until its founder runs.
-  If that does not help: Fix the network of c1-n2: lines, firewalls and proxies.
+  If that does not help: Fix the network of c1-n2: links, firewalls and proxies.
 
 CLUSTER  NODE         SITE  ROLE     EPOCH  HEIGHT  SYNC SET  HEALTH
 c1       c1-n2        x     standby  1      7       c1-n2     stalled

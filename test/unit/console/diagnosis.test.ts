@@ -69,7 +69,7 @@ test.each<[string, Record<string, object>, object, string]>([
     'the host of one master is cut off, and the chain needs its vote',
     { ...LINKED, ...down(/c4/), 'c1-n1': without(/c[23]/) },
     STANDS,
-    'stands master-cut-off c1 [c1,c2,c3,c4]',
+    'stands master-cut-off c1 [c1,c4]',
   ],
   ['it is cut off from all', { ...LINKED, 'c1-n1': without(/-/) }, {}, 'moves master-cut-off c1 [c1]'],
   ['one link is cut one way', { ...LINKED, 'c1-n1': without(/c3-n1/) }, {}, 'moves masters-unlinked c1-n1 ↔ c3-n1 []'],
@@ -454,4 +454,15 @@ test('[DG4] why a node cannot start comes before a problem of other clusters tha
   const blocked = { 'c3-n3': { up: false, silence: 'refused', blockers: [{ why: 'node.db belongs to root' }] } }
   const { problems } = diagnose(overviewOf({ ...restored, ...blocked }, STANDS))
   expect(problems.slice(0, 2).map(({ code }) => code)).toEqual(['node-cannot-start', 'logs-lost'])
+})
+
+test.each([
+  [{}, /To do: Wait/],
+  [{ policy: { ...POLICY, recovery: 'operator' } }, /To do: Make sure .*baton recovery confirm-fenced c1/s],
+  [{ pause: { by: 'ann', why: 'work', until: 9 } }, /To do: .*baton resume c1/s],
+])('[DG4, RG6] one member without a log does not vote, and waits only if that helps: %#', (c1, advice) => {
+  const emptied = nodesWith(({ node }) => /c1/.test(node), alerts('resync'))
+  const text = diagnosisLines(diagnose(overviewOf({ ...emptied, c1 }))).join('\n')
+  expect(text).toMatch(/^c1 is recovering and does not vote. .no node of its sync set has a complete log/)
+  expect(text).toMatch(advice)
 })

@@ -74,7 +74,7 @@ test('[DR7] reads the layout of a founding, which does not say who only dials', 
   expect(fatal(overview)).toEqual(
     expect.arrayContaining(['two-hosts c1-n1 c1-n2: stops', 'two-hosts c3-n2 c3-n3: stops']),
   )
-  expect(fatal(overview).filter((line) => !line.startsWith('two-hosts'))).toEqual(['link x z: stops'])
+  expect(fatal(overview).filter((line) => !line.startsWith('two-hosts'))).toEqual([])
 })
 
 test('[DR7] equal hosts are calculated once, with the result of calculating every pair', () => {

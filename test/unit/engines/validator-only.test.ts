@@ -39,7 +39,7 @@ test('[SG10] a lost host of a validator is named as a node', () => {
     'c1-n3 is unreachable.',
     'The validator votes.',
     'To do: Start c1-n3.',
-    '  If that does not help: Fix the network of c1-n3: lines, firewalls and proxies. On c1-n3, run:',
+    '  If that does not help: Fix the network of c1-n3: links, firewalls and proxies. On c1-n3, run:',
     '  baton status',
   ])
 })

@@ -102,7 +102,7 @@ describe('the explanation', () => {
     cluster.reshape([A])
     expect(told(cluster).text).not.toContain('may not be recovered')
     cluster.close(A)
-    expect(told(cluster).text).toContain('Now the cluster may not be recovered yet: the authority started')
+    expect(told(cluster).text).toContain('Now the cluster may not be recovered yet: the arbiter has listened for only')
     const lost = lostCluster()
     lost.operator({ act: 'allow-data-loss', node: C })
     expect(told(lost).text).toContain('ann has allowed c1-c to take over even if data is lost')

@@ -103,7 +103,12 @@ describe('a planned switchover', () => {
 
   test.each<[string, (cluster: RegistryUnderTest) => unknown, NodeId | null, object]>([
     ['a node that never registered', () => undefined, D, { code: 'UNKNOWN_NODE' }],
-    ['a node outside the sync set', () => undefined, C, { code: 'NOT_ELECTABLE', why: 'c1-c is not in the sync set' }],
+    [
+      'a node outside the sync set',
+      () => undefined,
+      C,
+      { code: 'NOT_ELECTABLE', why: expect.stringMatching(/^c1-c is not in the sync set: .* is stopped$/) },
+    ],
     ['a barred node', (cluster) => cluster.order('o-1', B), B, { code: 'NOT_ELECTABLE', why: 'c1-b is barred' }],
     [
       'a node that may not be elected',

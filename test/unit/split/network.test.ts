@@ -2,12 +2,15 @@
 
 import type { ClusterId, NodeId, SiteId, UnixMs } from '@baton/shared/base/ids'
 import { quorum } from '@baton/shared/base/quorum'
+import { NO_LOSS } from '@baton/shared/insight/cluster-outcome'
+import { explainLoss } from '@baton/shared/insight/loss'
 import { expect, test } from 'vitest'
 import { describeWorld, lost, unsettled } from '../../support/world/checks.ts'
 import type { WorldOptions } from '../../support/world/network.ts'
 import { operate, recovers } from '../../support/world/recovering.ts'
 import { clustersOf, epochOf, settledWorld, submitsUntilAcknowledged, syncSetOf } from '../../support/world/settled.ts'
 import type { World } from '../../support/world/world.ts'
+import { laidOut } from '../drill/layouts.ts'
 
 function twoSites(options: Partial<WorldOptions> = {}): World {
   const world = settledWorld({ nodes: 2, ...options })
@@ -309,4 +312,18 @@ test('[RC4, EL6] after the others have continued without it, the nodes of the ch
     world.run(70_000, () => unsettled(world).length === 0),
     describeWorld(world),
   ).toBe(true)
+})
+
+test.each([
+  ['yx yz zx', 'stalls'],
+  ['yx yx zx', 'stalls'],
+  ['yy xz zx', 'stalls'],
+  ['yx yx zx zx', 'stalls'],
+  ['yy yx zz', 'stops'],
+])('[DR7, SP2] with the nodes at %s and y cut from z, the chain %s, as calculated', (layout, chain) => {
+  const sites = layout.split(' ')
+  expect(explainLoss(laidOut(sites), { ...NO_LOSS, cut: ['y', 'z'] }).chain).toBe(chain)
+  const world = twoSites({ clusters: sites.length, siteOf: (cluster, node) => sites[cluster]![node]! })
+  split(world, 'y', 'z')
+  expect(writesWithin(world, 10_000), describeWorld(world)).toBe(chain === 'stalls')
 })

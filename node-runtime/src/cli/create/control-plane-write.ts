@@ -29,6 +29,7 @@ import { print, printJson } from '../../platform/program/command-io.ts'
 import { VERSION } from '../../platform/program/version.ts'
 import { quoted } from '../../platform/text/invisible.ts'
 import { readText } from '../../platform/text/read-text.ts'
+import { shellWord } from '../../platform/text/shell-word.ts'
 import { replaceFile } from '../../setup/identity/durable-file.ts'
 import { readKeyFile } from '../../setup/identity/key-file.ts'
 import { loadGenesis } from '../genesis-option.ts'
@@ -87,6 +88,8 @@ export async function write(folder: string, options: Options['controlPlane']['wr
         ? `\`npx wrangler deploy\` there.${isNew && name === undefined ? ' The first deploy needs the key: repeat this command with --authority-key.' : ''}`
         : `\`npx wrangler deploy --secrets-file ${SECRETS_FILE}\` there, and then delete that file.`
     print(`${folder} has Baton ${VERSION}: ${written.join(', ')} written. Deploy it with ${deploy}`)
+    if (key === null)
+      print(`Or run it on a host of your own: baton control-plane run ${shellWord(folder)} --authority-key FILE`)
     if (!variablesIn(readText(config)).includes('LOCATION_HINT')) print(NO_LOCATION)
     print(
       site === undefined

@@ -69,7 +69,7 @@ export async function networkCheck(folder: string | undefined, options: Options[
 function relaysUnknown(folder: string | undefined): string {
   return folder === undefined
     ? 'Relays are not checked: no node has reported which members only dial. Name a node of 0.3.0 or later with --url.'
-    : 'Relays are not checked: member files do not say who only dials. Check the network again when it runs.'
+    : 'Relays are not checked: member files do not say which members accept no connections. Check the network again when it runs.'
 }
 
 function fragile(stops: boolean, share: string): BatonError {

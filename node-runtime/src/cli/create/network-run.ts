@@ -15,6 +15,7 @@ import { HEAP_OPTIONS } from '../../platform/program/heap-options.ts'
 import { notePid } from '../../platform/program/pid-file.ts'
 import { shieldOutput } from '../../platform/program/service-output.ts'
 import { formatAddress } from '../../platform/sockets/address.ts'
+import { shellWord } from '../../platform/text/shell-word.ts'
 import { formatTable } from '../../platform/text/table.ts'
 import type { NodeConfig } from '../../setup/config/types.ts'
 import { SERVICE_STOP_SIGNALS, stopSignal } from '../stop-signal.ts'
@@ -72,7 +73,9 @@ async function keep(part: Part, stopped: AbortSignal): Promise<number | null> {
     if (stopped.aborted) return null
     const isFinal = status !== null && (status === 0 || FINAL_STATUSES.includes(status))
     const end = `${part.name} has ended (${signal ?? `status ${status}`})`
-    process.stderr.write(`${end}: ${isFinal ? `see ${part.logFile}` : 'starting it again'}\n`)
+    process.stderr.write(
+      `${end}: ${isFinal ? `see ${part.logFile}\n  To start it again: baton ${part.args.map(shellWord).join(' ')}` : 'starting it again'}\n`,
+    )
     if (isFinal) return status
     await setTimeout(RESTART_MS, undefined, { signal: stopped }).catch(() => undefined)
   }

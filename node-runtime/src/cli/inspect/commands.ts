@@ -31,7 +31,7 @@ function addStatus(program: Command) {
   const command = program
     .command('status')
     .description(
-      'show what is wrong, whether the chain moves, and role, epoch, height and health of all nodes of the network; fail unless a cluster with an engine votes',
+      'show what is wrong, whether the chain moves, and role, epoch, height and health of all nodes of the network; for a validator, fail unless it votes',
     )
     .option('--url <address>', STATUS_URL_HELP, collect)
     .addOption(

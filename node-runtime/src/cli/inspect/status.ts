@@ -37,7 +37,11 @@ export async function status({ url, json = false, watch = false, check = false }
   }
   if (isAnswered)
     throw new BatonError('NOT_VOTING', `the check of the votes has failed for cluster ${absent.join(', ')}`)
-  throw noAnswerFrom(silent)
+  const isGuessed = !start.named && start.own.length === 0
+  throw noAnswerFrom(
+    silent,
+    isGuessed ? 'ask another node with --url HOST:PORT, or run this in the folder of the silent node' : undefined,
+  )
 }
 
 /** Runs until it is interrupted. A node that is silent now may answer the next time. */

@@ -120,7 +120,10 @@ export async function addShare(named: string, options: Options['cometbft']['addS
     `${node} has ${shard === null ? `its share of ${name}` : `shard ${shard.index} of Horcrux`}.${isDeleted ? ` ${named} is deleted.` : ''}`,
   )
   if (shard !== null) print('When all nodes of the cluster run with their shards, each makes its shard a share.')
-  else print(`When ${holders.join(', ')} all run with theirs, each node deletes the whole key and its older shares.`)
+  else
+    print(
+      `When ${holders.join(', ')} all run with theirs, each node deletes the whole key and its older shares, if it has any.`,
+    )
   print('Until then, baton status shows the alert key-shares.')
   for (const warning of warnings) print(`warning: ${warning}`)
 }

@@ -31,6 +31,7 @@ export interface HealthPorts {
   readonly authorityConnected: boolean | null
   /** Why the control plane refuses this node; null when it does not, or does not answer. */
   readonly authorityRefuses: string | null
+  readonly whyAuthorityDown?: string | undefined
   /** ID8: why this node is revoked, or null. A revoked master still votes: see `revokedMaster`. */
   readonly revoked: string | null
   /** MB43: why the member of this node has left, or null. */
@@ -99,7 +100,8 @@ function ownReasons(ports: HealthPorts): readonly Reason[] {
     const unless = authorityRefuses === null ? ', unless a linked node reaches it' : ''
     const waits = election.own === null ? 'without it no node can become master' : `a failover has to wait${unless}`
     const then = majority === null ? waits : 'the arbiter nodes of this cluster continue without it'
-    say('authority-down', `${what}: ${then}`)
+    const cause = authorityRefuses === null && ports.whyAuthorityDown ? ` (${ports.whyAuthorityDown})` : ''
+    say('authority-down', `${what}: ${then}${cause}`)
   }
   if (log.resync !== null) say('resync', log.resync)
   const waits = wait === null ? null : reasonOfWait(wait, config.election.cluster)

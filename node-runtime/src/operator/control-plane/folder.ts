@@ -45,6 +45,10 @@ export function controlPlaneUnit(network: string | null): string {
     needs: isPackaged ? `${folder}/authority.key.json` : undefined,
     start: `${isPackaged ? '/usr/bin/' : ''}baton control-plane run ${folder} --authority-key ${folder}/authority.key.json --listen 0.0.0.0:8787`,
     folder,
+    first: [
+      'Put authority.key.json beside this file.',
+      'The service speaks plain HTTP: put it behind a proxy, or add --certificate and --certificate-key to ExecStart.',
+    ],
     stop: 'Registries are written before they are answered, so a stop loses nothing.',
   })
 }

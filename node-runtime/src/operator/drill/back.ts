@@ -29,6 +29,8 @@ export class WayBack {
   readonly #until: number
   /** Since when the master of before runs outside the sync set. */
   readonly #passedOver = new Map<Part, number>()
+  /** The masters that the last look has shown at another site than before the drill. */
+  #away: NodeId[] = []
 
   /** @param tell gets what the return waits for, after each look */
   constructor(access: Access, journal: Journal, tell: (missing: readonly string[]) => void) {
@@ -46,7 +48,8 @@ export class WayBack {
     for (let good = 0; ; await sleep(LOOK_MS)) {
       const missing = await missingNow(this.#access, (overview) => this.#advance(overview))
       good = missing.length === 0 ? good + 1 : 0
-      if (good === WHOLE_LOOKS) return journal.note({ kind: 'whole' })
+      if (good === WHOLE_LOOKS)
+        return journal.note({ kind: 'whole', ...(this.#away.length > 0 && { nodes: this.#away }) })
       if (good > 0) continue
       if (performance.now() > this.#until) return journal.note({ kind: 'not-whole', detail: missing.join(' ') })
       this.#tell(missing)
@@ -69,6 +72,10 @@ export class WayBack {
   async #advance(overview: Overview): Promise<readonly string[]> {
     const { plan } = this.#journal
     const missing = [...lacksOf(overview, plan)]
+    this.#away = plan.parts.flatMap((part) => {
+      const master = masterOf(factsOf(overview, part))
+      return master === undefined || master.site === part.home.site ? [] : master.node
+    })
     for (const part of plan.parts) {
       const ofPart = await this.#advancePart(part, factsOf(overview, part)).catch(
         (error: unknown) => `${part.cluster} cannot return yet: ${messageOf(error)}.`,
@@ -94,7 +101,7 @@ export class WayBack {
     return part.isSpread && !isSpread(facts) ? `${cluster} has no standby at another site yet.` : null
   }
 
-  /** The master of before. If another node of its site has taken its place in the sync set, that node. */
+  /** The master of before. If another node has taken its place in the sync set: one of its site, or else the present master. */
   #targetOf(part: Part, { nodes }: ClusterFacts): NodeId | undefined {
     const { home } = part
     const syncSet = nodes.filter(({ role }) => role === 'master' || role === 'standby')
@@ -104,7 +111,8 @@ export class WayBack {
     const waitedMs = performance.now() - (this.#passedOver.get(part) ?? Number.POSITIVE_INFINITY)
     if (waitedMs < PASSED_OVER_MS) return undefined
     const there = syncSet.filter(({ site }) => site === home.site)
-    return (there.find(({ role }) => role === 'master') ?? there[0])?.node
+    const able = there.length > 0 ? there : syncSet
+    return (able.find(({ role }) => role === 'master') ?? able[0])?.node
   }
 
   async #switchBack(part: Part, from: NodeId, to: NodeId): Promise<string | null> {

@@ -79,7 +79,7 @@ export const stepSchema = z.strictObject({
     ...CAUSES,
   ]),
   cluster: id.clusterId.optional(),
-  /** Of `moved` and `returned`: the new master. Of `held`: the nodes that ran although they were to be stopped. */
+  /** Of `moved` and `returned`: the new master. Of `held`: the nodes that ran although they were to be stopped. Of `whole`: the masters that stay away. */
   nodes: perNode(id.nodeId).optional(),
   ms: id.count.optional(),
   /** The words of a command, a node or the arbiter. */

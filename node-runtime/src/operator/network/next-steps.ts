@@ -18,7 +18,7 @@ export const NO_LOCATION =
   'For Cloudflare, first set LOCATION_HINT in wrangler.toml to the region of most masters, as --location does: the registries stay where they are made.'
 
 const NO_CONTROL_PLANE =
-  'The network has no control plane, so nothing renews the certificates. They end after five years: see docs/own-arbiter.md.'
+  'The network has no control plane, so nothing renews the certificates. They expire after five years: see docs/own-arbiter.md.'
 
 /** Lists what was written and what to do next. */
 export function nextSteps({ genesis, nodes }: NetworkFiles, place: Place): string {
@@ -73,7 +73,7 @@ export function nextSteps({ genesis, nodes }: NetworkFiles, place: Place): strin
       : []),
     ...(authorityUrl?.startsWith('https:') && place.location === undefined ? [NO_LOCATION, ''] : []),
     isOnThisHost(`http://${first.apiAddress}`)
-      ? 'On real hosts, which need --host and their own --authority-url, the steps would be:'
+      ? `On real hosts, which need --host${authorityUrl === null ? '' : ' and their own --authority-url'}, the steps would be:`
       : 'Next:',
     ...steps.flatMap(([title, ...lines], at) => [`  ${at + 1}. ${title}`, ...lines]),
   ].join('\n')

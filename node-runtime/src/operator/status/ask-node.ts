@@ -106,9 +106,9 @@ export async function silentHost(address: string, withinMs: number): Promise<str
 }
 
 /** The error for nodes that had to answer. It takes their cause only if all have the same one. */
-export function noAnswerFrom(silent: readonly Told[]): BatonError {
+export function noAnswerFrom(silent: readonly Told[], otherwise?: string): BatonError {
   const [why, ...others] = new Set(silent.map(({ cause }) => explainError(cause).why))
-  const remedy = silent.find((one) => one.remedy !== undefined)?.remedy
+  const remedy = silent.find((one) => one.remedy !== undefined)?.remedy ?? otherwise
   return new BatonError('UNREACHABLE', silent.map((one) => one.why).join('; '), {
     ...(remedy === undefined ? {} : { remedy }),
     ...(why === undefined || others.length > 0 ? {} : { why, cause: silent[0]!.cause }),

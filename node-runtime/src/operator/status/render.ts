@@ -3,6 +3,7 @@
 import { formatToken } from '@baton/shared/base/ids'
 import type { Diagnosis } from '@baton/shared/insight/diagnosis'
 import type { Health } from '../../api/node-service.ts'
+import { oneLine } from '../../platform/text/inert.ts'
 import { formatTable } from '../../platform/text/table.ts'
 import type { Answer, Told } from './ask-node.ts'
 import type { Linked, Surveyed } from './survey.ts'
@@ -61,9 +62,12 @@ export function problemLines(
 ): readonly string[] {
   const having = new Map<string, string[]>()
   const inOrder = nodes.toSorted((a, b) => Number(a.answer === null) - Number(b.answer === null))
-  for (const { node, answer, why, linked } of inOrder) {
+  for (const { node, answer, why, remedy, linked } of inOrder) {
     if (answer === null && linked === null && running.includes(node)) continue
-    const silence = linked === null ? { code: 'silent', why } : { code: 'runs', why: CLOSED }
+    const silence =
+      linked === null
+        ? { code: 'silent', why }
+        : { code: 'runs', why: remedy === undefined ? CLOSED : `${CLOSED}. If it should: ${oneLine(remedy)}` }
     const said = answer === null ? [silence] : problemsOf(answer.health)
     for (const { code, why } of said.filter(({ code }) => !saidAbove.includes(code))) {
       const line = `${code}: ${why}`
@@ -93,7 +97,8 @@ function row(answer: Answer, found: Found): string[] {
 const CLOSED = 'nodes that answer are linked with it, but its API does not answer this host'
 
 function linkedRow(cluster: string, node: string, { token, height }: Linked, { validator }: Found): string[] {
-  const shown = validator === undefined ? height : null
+  // Only masters keep other clusters informed of their height.
+  const shown = validator === undefined && token !== null ? height : null
   const role = token === null ? '-' : 'master'
   return [cluster, node, '-', role, token === null ? '-' : formatToken(token), String(shown ?? '-'), '-', 'runs']
 }

@@ -22,7 +22,7 @@ export function overviewOfSurvey(nodes: readonly Surveyed[]): Overview {
   const seen = answers.flatMap(({ overview }) => (overview === null ? [] : { ...overview, split }))
   const merged = seen.length === 0 ? null : mergeOverviews(seen)
   const running = [...runningUnlinked(nodes), ...(split === null || split.state === 'side-lost' ? [] : split.running)]
-  const known = merged?.clusters ?? []
+  const known = (merged?.clusters ?? []).map((facts) => withUnregistered(facts, nodes))
   const others = [...Map.groupBy(nodes, ({ cluster }) => cluster)]
     .filter(([name]) => !known.some(({ cluster }) => cluster === name))
     .map(([name, own]) => bareCluster(name, own, membersIn(statuses)?.observers ?? []))
@@ -63,6 +63,14 @@ export function overviewOfSurvey(nodes: readonly Surveyed[]): Overview {
       : [],
   )
   return withResults(overview, results)
+}
+
+/** A registry knows a node from its first start on. A founder that is still alone needs those that its configuration names, and no new ones. */
+function withUnregistered(facts: ClusterFacts, surveyed: readonly Surveyed[]): ClusterFacts {
+  if (facts.source !== 'member' || facts.nodes.length !== 1) return facts
+  const others = surveyed.filter(({ cluster, node }) => cluster === facts.cluster && node !== facts.nodes[0]!.node)
+  const added = bareCluster(facts.cluster, others, []).nodes.map((node): NodeFacts => ({ ...node, role: 'ordinary' }))
+  return { ...facts, nodes: [...facts.nodes, ...added] }
 }
 
 /** For nodes without an overview: only who is master, and who runs. Of a cluster that is seen from outside, no policy is read. */

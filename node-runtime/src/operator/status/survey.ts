@@ -23,6 +23,8 @@ export interface Surveyed extends Pick<NodeFacts, 'silence' | 'blockers'> {
   readonly answer: Answer | null
   /** Why there is no answer. */
   readonly why: string
+  /** Set if it answers, but not to this client. */
+  readonly remedy?: string | undefined
   /** Set if there is no answer, but nodes that answer are linked with it: it runs, and its API is closed to this host. */
   readonly linked: Linked | null
 }
@@ -105,7 +107,7 @@ export class Surveyor {
         told.push(one)
         learn(one)
         const why = one.answer === null ? one.why : `another node answers at ${one.url}: ${one.answer.status.node}`
-        silent.set(key, { cluster, node, url: one.url, answer: null, why, silence: one.silence })
+        silent.set(key, { cluster, node, url: one.url, answer: null, why, remedy: one.remedy, silence: one.silence })
       }
       await Promise.all(next.map(ask))
     }
@@ -128,7 +130,7 @@ export class Surveyor {
       const site = sites.get(node) ?? null
       const answering = answered.get(key)
       if (answering !== undefined) return [key, { ...answering, site, linked: null }]
-      const why = 'no node in reach knows its address: it has not run since they started'
+      const why = 'no node in reach knows the address of its API: it has not run since they started'
       const unanswered = silent.get(key) ?? { cluster, node, url: null, answer: null, why }
       const linked = links.get(key) ?? null
       const ended = linked === null ? said.find((one) => one.ended !== null && keyOf(one) === key) : undefined

@@ -76,7 +76,9 @@ export class AuthorityHttp {
 
   #unreachable(why: string, cause?: unknown): BatonError {
     return new BatonError('UNREACHABLE', `no answer from the control plane at ${this.#url}: ${why}`, {
-      remedy: 'check its address (--authority-url, $BATON_AUTHORITY_URL) and the network connection to it',
+      remedy: /self.signed certificate|unable to (get|verify) .*certificate/.test(why)
+        ? 'name the file of its certificate authority in NODE_EXTRA_CA_CERTS'
+        : 'check its address (--authority-url, $BATON_AUTHORITY_URL) and the network connection to it, and that it runs. If it is an arbiter node, ask another one',
       details: { url: this.#url },
       cause,
     })

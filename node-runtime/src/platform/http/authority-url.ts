@@ -8,8 +8,14 @@ export function authorityUrlOf(text: string): string {
   const why = text.trim() === '' ? 'is missing' : whyNot(text.trim())
   if (why === null) return new URL(text.trim()).href.replace(/\/+$/, '')
   throw new BatonError('BAD_REQUEST', `the address of the control plane ${text === '' ? '' : `"${text}" `}${why}`, {
-    remedy: 'give --authority-url https://…, or set BATON_AUTHORITY_URL where the command reads it',
+    remedy:
+      'give --authority-url https://…, or set BATON_AUTHORITY_URL where the command reads it. Without a control plane, give the API of a running node',
   })
+}
+
+/** MJ1: an arbiter node stands in for the control plane, and lacks the routes of the whole network. Every version says so in these words. */
+export function isFromNode(error: unknown): boolean {
+  return error instanceof BatonError && error.code === 'NOT_FOUND' && error.message.includes('this node has no route')
 }
 
 function whyNot(text: string): string | null {

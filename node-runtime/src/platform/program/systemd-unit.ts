@@ -13,6 +13,8 @@ export interface UnitOptions {
   readonly stop: string
   /** Those on which it listens, as far as they are known. */
   readonly ports?: readonly number[]
+  /** Lines that come before the steps to install it by hand. */
+  readonly first?: readonly string[]
   /** Only for a unit that a deb or rpm installs: a pattern for the file without which it does not start. */
   readonly needs?: string | undefined
 }
@@ -92,12 +94,22 @@ WantedBy=timers.target
 }
 
 /** A systemd unit for a command of Baton that runs until it is stopped. It ends with the statuses of `EXIT_STATUS`. */
-export function unitText({ name, user, description, start, folder, stop, ports = [], needs }: UnitOptions): string {
+export function unitText({
+  name,
+  user,
+  description,
+  start,
+  folder,
+  stop,
+  ports = [],
+  first = [],
+  needs,
+}: UnitOptions): string {
   const capabilities = ports.some((port) => port < 1_024)
     ? 'CAP_NET_BIND_SERVICE\nAmbientCapabilities=CAP_NET_BIND_SERVICE'
     : ''
   const byHand = `# systemd looks for \`node\` and \`baton\` in /usr/local/bin and /usr/bin. If they are elsewhere, link them there.
-# Copy the folder of this file to ${folder}, then run there, as root:
+${first.map((line) => `# ${line}\n`).join('')}# Copy the folder of this file to ${folder}, then run there, as root:
 #   systemd-sysusers --inline 'u ${user} - "Baton"'
 #   chown -R ${user}: ${folder}
 #   cp ${folder}/${name}.service /etc/systemd/system/

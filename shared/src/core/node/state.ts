@@ -78,3 +78,11 @@ export function tipHeight(state: NodeState): Height {
 export function knownNodes({ restart, election }: NodeState): readonly NodeId[] {
   return [...restart.nodes, ...heardOf(election)]
 }
+
+/** A catch-up can aim at blocks that the master does not have: a peer may have lied, or the members have given them up (RC5). */
+export function lacksBlocks(state: NodeState): boolean {
+  const { log, election } = state
+  if (log.catchUp === null) return false
+  const said = election.own === null ? undefined : election.peers.get(election.own.node)?.heartbeat
+  return log.catchUp.base !== null || tipHeight(state) < (said?.height ?? Infinity)
+}

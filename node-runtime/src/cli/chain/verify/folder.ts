@@ -1,4 +1,4 @@
-import { readdirSync } from 'node:fs'
+import { existsSync, readdirSync } from 'node:fs'
 import { basename, join, resolve } from 'node:path'
 import { BatonError } from '@baton/shared/base/errors'
 import { isoDate } from '@baton/shared/base/iso-date'
@@ -111,8 +111,14 @@ function dataIn(path: string): string {
   const names = namesIn(path)
   if (names.includes(DATABASE_FILE) || names.includes(MANIFEST_FILE)) return path
   if (names.includes('data') && namesIn(join(path, 'data')).includes(DATABASE_FILE)) return join(path, 'data')
+  const last = names
+    .toSorted()
+    .findLast((name) => !name.includes(PARTIAL) && existsSync(join(path, name, MANIFEST_FILE)))
   throw new BatonError('BAD_REQUEST', `${path} has no ${DATABASE_FILE}, and no files of an archive`, {
-    remedy: `give ${FOLDER.name}, or an archive. Is its disk mounted?`,
+    remedy:
+      last !== undefined
+        ? `name one of the backups in it, such as ${join(path, last)}`
+        : `give ${FOLDER.name}, or an archive. Is its disk mounted?`,
   })
 }
 

@@ -15,6 +15,7 @@ import { normalizeUrl } from '../../../client/node-url.ts'
 import { nodeUrls } from '../../../client/node-urls.ts'
 import { staleWarning } from '../../../client/with-network.ts'
 import { overviewSchema } from '../../../operator/console/local/sources.ts'
+import { isFromNode } from '../../../platform/http/authority-url.ts'
 import { IdentityClient } from '../../../setup/identity/identity-client.ts'
 
 export interface SourceOptions {
@@ -59,7 +60,18 @@ export async function withSource<Result>(
     throw new BatonError('BAD_REQUEST', 'give either --authority-url or --url')
   }
   const controlPlane = url === undefined ? (authorityUrl ?? process.env.BATON_AUTHORITY_URL ?? '') : ''
-  if (controlPlane !== '') return work(throughControlPlane(new IdentityClient(controlPlane, genesis.network)))
+  if (controlPlane !== '') {
+    const central = throughControlPlane(new IdentityClient(controlPlane, genesis.network))
+    const ask = <Answer>(call: (source: PolicySource) => Promise<Answer>) =>
+      call(central).catch((error) =>
+        isFromNode(error) ? withSource(genesis, { url: [controlPlane] }, call) : Promise.reject(error),
+      )
+    return work({
+      notices: () => ask((source) => source.notices()),
+      notice: (statement) => ask((source) => source.notice(statement)),
+      cluster: (cluster) => ask((source) => source.cluster(cluster)),
+    })
+  }
   const credentials = apiCredentials()
   const urls = nodeUrls(url)
   const nodes = urls.map(

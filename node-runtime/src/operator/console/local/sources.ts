@@ -12,6 +12,7 @@ import { ApiToken } from '../../../client/api-token.ts'
 import { Endpoint, type EndpointOptions } from '../../../client/endpoint.ts'
 import { KnownNetwork } from '../../../client/known-network.ts'
 import { AuthorityHttp } from '../../../platform/http/authority-http.ts'
+import { isFromNode } from '../../../platform/http/authority-url.ts'
 import { inert } from '../../../platform/text/inert.ts'
 import type { LocalOverview, Operator } from '../protocol.ts'
 import { mergeOverviews } from './merge.ts'
@@ -71,8 +72,8 @@ export const overviewSchema = z.looseObject({
 
 export class Sources {
   readonly #options: SourcesOptions
-  readonly #known: KnownNetwork
-  readonly #apiToken: ApiToken
+  #known!: KnownNetwork
+  #apiToken!: ApiToken
   readonly #endpoints = new Map<string, Endpoint>()
   readonly #silent = new Set<Endpoint>()
   /** API25: what each node has said of itself with its last overview. */
@@ -88,8 +89,13 @@ export class Sources {
     this.#options = options
     this.#tokens = options.tokens
     this.#network = options.tokens[0]?.operator.network
-    this.#apiToken = new ApiToken(options.credentials, options.urls)
-    this.#known = new KnownNetwork(null, options.urls, options.credentials.tls !== undefined)
+    this.#beginAt(options.urls)
+  }
+
+  #beginAt(urls: readonly string[]): void {
+    const { credentials } = this.#options
+    this.#apiToken = new ApiToken(credentials, urls)
+    this.#known = new KnownNetwork(null, urls, credentials.tls !== undefined)
   }
 
   get operators(): LocalOverview['operators'] {
@@ -109,6 +115,10 @@ export class Sources {
       this.#centralOverview(),
       ...asked.map((node) => this.#overviewOf(node)),
     ])
+    if (this.#known.urls.length === 0 && central.status === 'rejected' && isFromNode(central.reason)) {
+      this.#beginAt([this.#options.authorityUrl!])
+      return this.look()
+    }
     const seen = [central, ...answers].flatMap((one) => (one.status === 'fulfilled' ? (one.value ?? []) : []))
     if (seen.length === 0) throw [central, ...answers].find((one) => one.status === 'rejected')?.reason
     const merged = mergeOverviews(seen)

@@ -21,7 +21,10 @@ const steps: Readonly<Record<Step['kind'], (words: StepWords) => string>> = {
   started: () => 'The start command has ended.',
   'start-failed': () => 'The start command has failed.',
   returned: ({ cluster, nodes, span }) => `${cluster} is back, with ${nodes} as master, seen after ${span}.`,
-  whole: () => 'The network is whole: the masters are back, and each has its standby.',
+  whole: ({ nodes }) =>
+    nodes === ''
+      ? 'The network is whole: the masters are back, and each has its standby.'
+      : `The network is whole: each master has its standby. These masters stay, because no standby is at the earlier site: ${nodes}.`,
   'not-whole': () => 'The network is NOT whole.',
   interrupted: () => 'The drill was interrupted.',
   killed: () => 'The process of the drill has ended early. Another process finishes the drill.',

@@ -19,7 +19,10 @@ export const zh: Texts = {
     started: () => '启动命令已结束。',
     'start-failed': () => '启动命令失败。',
     returned: ({ cluster, nodes, span }) => `${cluster} 已回切，主节点为 ${nodes}，于 ${span}后观察到。`,
-    whole: () => '网络已完全恢复：主节点均已回切，且各有备节点。',
+    whole: ({ nodes }) =>
+      nodes === ''
+        ? '网络已完全恢复：主节点均已回切，且各有备节点。'
+        : `网络已完全恢复：各主节点均有备节点。以下主节点未回切，因为原站点没有备节点：${nodes}。`,
     'not-whole': () => '网络未完全恢复。',
     interrupted: () => '演练被中断。',
     killed: () => '演练进程提前结束，由另一个进程完成收尾。',

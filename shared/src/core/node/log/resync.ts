@@ -2,7 +2,7 @@
 
 import { sameToken } from '../../../base/ids.ts'
 import { type CurrentStep, setLog } from '../current-step.ts'
-import { isCurrent, type NodeState, tipHeight } from '../state.ts'
+import { isCurrent, lacksBlocks, type NodeState } from '../state.ts'
 
 /** Notes, also on disk, that this node must re-sync before it may be elected. */
 export function markResync(step: CurrentStep, why: string): void {
@@ -27,14 +27,6 @@ export function endResync(step: CurrentStep): void {
   const { resync, decided } = step.state.log
   if (resync === null || lacksBlocks(step.state) || decided.size > 0 || results.differing !== null) return
   if (isCurrent(step.state) && hasLogOfMaster(step.state)) clearResync(step)
-}
-
-/** A catch-up can aim at blocks that the master does not have: a peer may have lied, or the members have given them up (RC5). */
-export function lacksBlocks(state: NodeState): boolean {
-  const { log, election } = state
-  if (log.catchUp === null) return false
-  const said = election.own === null ? undefined : election.peers.get(election.own.node)?.heartbeat
-  return log.catchUp.base !== null || tipHeight(state) < (said?.height ?? Infinity)
 }
 
 /**

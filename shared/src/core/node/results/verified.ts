@@ -3,8 +3,7 @@
 import { sameToken } from '../../../base/ids.ts'
 import type { RegistryView } from '../../../formats/registry-view.ts'
 import { type CurrentStep, setResults } from '../current-step.ts'
-import { lacksBlocks } from '../log/resync.ts'
-import { isLeading, type NodeState, tipHeight } from '../state.ts'
+import { isLeading, lacksBlocks, type NodeState, tipHeight } from '../state.ts'
 
 const SAY_AGAIN_MS = 1_000
 

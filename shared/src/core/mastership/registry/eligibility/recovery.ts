@@ -40,7 +40,7 @@ export function ownRefusal(
   }
   const ageMs = context.now - hearing.startedAt
   if (ageMs < recoverAfterMs) {
-    return notYet(`the authority started ${Math.round(ageMs)} ms ago`, recoverAfterMs - ageMs)
+    return notYet(`the arbiter has listened for only ${Math.round(ageMs)} ms`, recoverAfterMs - ageMs)
   }
   return lifeRefusal(registry, hearing, context, claimant)
 }

@@ -86,11 +86,13 @@ export function heirOf(
   return why ?? refusal('NOT_ELECTABLE', 'the sync set has no standby')
 }
 
+const NOT_IN_SYNC_SET = 'is not in the sync set: the master picks a new standby when the present one is stopped'
+
 /** Why this node cannot take over from the living master now; null when it can. */
 function heirRefusal(registry: FoundedRegistry, hearing: Hearing, node: NodeId, wallClock: UnixMs): Refusal | null {
   const registered = registry.members.get(node)
   if (registered === undefined) return refusal('UNKNOWN_NODE', `${node} has never registered`)
-  if (!registry.syncSet.includes(node)) return refusal('NOT_ELECTABLE', `${node} is not in the sync set`)
+  if (!registry.syncSet.includes(node)) return refusal('NOT_ELECTABLE', `${node} ${NOT_IN_SYNC_SET}`)
   const wrong = electionRefusal(registry, registered, wallClock)
   if (wrong !== null) return wrong
   if (logIsShort(hearing, node)) return refusal('NOT_ELECTABLE', `the log of ${node} is not complete`)

@@ -53,6 +53,7 @@ export function explain(
   { registry, hearing }: RegistryState,
   context: ExplainContext,
   ofEngine: EngineObstacle = () => null,
+  whyNoneIsReady = 'no standby is ready',
 ): Explanation {
   const shortLogs = [...hearing.reports.keys()].filter((node) => logIsShort(hearing, node))
   const listenedMs = Math.round(context.now - hearing.startedAt)
@@ -70,14 +71,16 @@ export function explain(
   const heard = masterLastHeard(registry, hearing)
   const masterHeardMs = heard === null ? null : Math.round(context.now - heard)
   const wait = reportedWait(registry, hearing, registry.master, context.now)
+  const lost = lostLogLines(registry, hearing, context)
+  const isWaiting = lost.length > 0 || (wait !== null && holdsVote(wait))
   return {
     couldFailOver: to !== null,
     to,
     lines: [
-      ...verdict(registry, to, candidates, blocked, masterHeardMs, wait !== null && holdsVote(wait)),
+      ...verdict(registry, to, candidates, blocked, masterHeardMs, isWaiting, whyNoneIsReady),
       ...waitLines(registry, hearing, context),
       ...cutLines(registry, hearing, context),
-      ...lostLogLines(registry, hearing, context),
+      ...lost,
       ...restoreLines(registry),
       masterLine(registry, hearing, masterHeardMs),
       ...candidates.map(candidateLine),
@@ -140,7 +143,10 @@ function switchoverNow(
   const still = whyFrozen(registry)
   if (still !== null) return { to: null, why: `the registry is frozen or being restored (${still})` }
   const heir = heirOf(registry, hearing, null, wallClock)
-  if ('code' in heir) return { to: null, why: heir.why }
+  if ('code' in heir) {
+    const wait = heir.code === 'SETTLING' && heir.retryAfterMs ? `; wait ${span(heir.retryAfterMs)}` : ''
+    return { to: null, why: `${heir.why}${wait}` }
+  }
   const obstacle = absenceOf(registry, hearing, heir.node, now) ?? ofEngine(heir.node)
   return obstacle === null
     ? { to: heir.node, why: null }
@@ -229,6 +235,7 @@ function verdict(
   blocked: readonly string[],
   heardMs: number | null,
   isWaiting: boolean,
+  whyNoneIsReady: string,
 ): readonly string[] {
   if (to !== null) {
     if (isWaiting) return [`Yes: if ${master} dies, ${to} takes over. But ${cluster} does not vote now.`]
@@ -242,7 +249,7 @@ function verdict(
     ]
   }
   const isAnyReady = candidates.some(({ missing }) => missing.length === 0)
-  const reasons = [...blocked, ...(isAnyReady ? [] : ['no standby is ready'])]
+  const reasons = [...blocked, ...(isAnyReady ? [] : [whyNoneIsReady])]
   if (isWaiting) return [`NO: ${cluster} does not vote now, and no other node can take over: ${reasons.join('; ')}.`]
   if (heardMs !== null && heardMs > policy.masterTtlMs) {
     // It may still run and vote, cut off from the arbiter only.
