@@ -1,5 +1,5 @@
 /** One host: its disk, its baton.toml and its node. */
-import { mkdirSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
+import { existsSync, mkdirSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import type { NodeStatus } from '../../node-runtime/src/api/node-service.ts'
 import type { Release } from '../support/released/releases.ts'
@@ -93,6 +93,10 @@ export class Host extends Service {
   get isFrozenAtStart(): boolean {
     const listening = `:${(this.port + 1).toString(16).toUpperCase()} 00000000:0000 0A`
     return this.isFrozen && !readFileSync('/proc/net/tcp', 'utf8').includes(listening)
+  }
+
+  get hasHadLink(): boolean {
+    return existsSync(this.log) && readFileSync(this.log, 'utf8').includes('"event":"link-up"')
   }
 
   hasTakenState(height: number): boolean {

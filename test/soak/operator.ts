@@ -100,8 +100,8 @@ export class Operator {
 
   /** No other node knows a new host that has never reached one. The person who sets it up misses its row, and asks on the host. */
   async #lookAtNewHosts(): Promise<void> {
-    for (const { name } of this.#world.hosts.filter(({ name }) => !this.#listed.has(name)))
-      await this.#run({ kind: 'run', command: 'baton status', on: name })
+    for (const host of this.#world.hosts.filter(({ name }) => !this.#listed.has(name)))
+      if (!host.hasHadLink) await this.#run({ kind: 'run', command: 'baton status', on: host.name })
   }
 
   /** For Baton, a silent node that is evicted is out of service, and no problem. So the person who has evicted it brings it back. */

@@ -94,7 +94,7 @@ describe('acts', () => {
     const [a, , c] = await threeNodes(fresh())
     const outside = await act(a.cluster, 'switchover', { id: 's-1', to: c.node })
     expect(outside.status).toBe(409)
-    const why = `${c.node} is not in the sync set: the master picks a new standby when the present one is stopped`
+    const why = `${c.node} is not in the sync set: the master picks a new standby while the present one is stopped. Ask baton can-stop there first`
     expect(await outside.json()).toMatchObject({ error: 'NOT_ELECTABLE', message: why, state: { master: a.node } })
     expect((await act(a.cluster, 'clear', { node: 'c1-zz' })).status).toBe(200)
     expect((await act(a.cluster, 'order', { id: 'o-9', node: 'c1-zz' })).status).toBe(404)

@@ -21,7 +21,7 @@ import { NodeNotices } from '../setup/identity/node-notices.ts'
 import { bounded } from './chain/application/bounded.ts'
 import { withFaultLog } from './chain/application/log-faults.ts'
 import { installFrom } from './chain/application/module-folder.ts'
-import { fetchModule } from './chain/application/module-transfer.ts'
+import { fetchBeforeStart } from './chain/application/module-transfer.ts'
 import { lacksFirstModule, NodeApplications } from './chain/application/node-applications.ts'
 import { rollForward } from './chain/archive/roll-forward.ts'
 import { Credentials } from './chain/verification/credentials.ts'
@@ -35,6 +35,7 @@ import { RefusalLog } from './links/refusal-log.ts'
 import { tellRejected } from './links/rejected-inputs.ts'
 import { logNotice } from './membership/log-notice.ts'
 import { openIdentity } from './membership/open-identity.ts'
+import { knownPeers } from './membership/signed-addresses.ts'
 import type { CarriedOver, Node } from './node.ts'
 import type { Outbox } from './outbox.ts'
 import { timingInForce } from './policy-in-force.ts'
@@ -74,8 +75,8 @@ export async function createNode(
   const notices = new NodeNotices({ genesis, dataFolder, onTaken: (notice) => logNotice(log, notice) })
   carried.identity ??= await openIdentity(config, notices.trust, clock.wallNow, log)
   const { identity } = carried
-  const peers = config.peers.map(({ node, ...peer }) => [node, peer] as const)
-  const fetch = (module: Hash) => fetchModule(module, { config, tls: identity.tls, trust: notices.trust, peers, log })
+  const fetch = (module: Hash) =>
+    fetchBeforeStart(module, { config, tls: identity.tls, trust: notices.trust, peers: knownPeers(config), log })
   installFrom(dirname(config.file), dataFolder)
   if (lacksFirstModule(config)) await fetch(genesis.module!)
   const applications = await NodeApplications.open(config, async (given, module, load) => {

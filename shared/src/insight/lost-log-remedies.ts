@@ -33,9 +33,10 @@ export function remedyOfLostLogs(found: Finding, overview: Overview, nodes: read
   // AR5: an archive has blocks that would be given up.
   if (gapped.length > 0) return remedy([decide('backup.md#after-the-loss-of-every-disk', gapped)], giveUp)
   const lastResort = rebuildRestored(clusters, nodes, giveUp) ?? remedy(giveUp)
+  const otherwise = [...lastResort.steps, ...lastResort.otherwise]
   // A node that is down may have the logs and blocks that would be given up.
-  if (down.length > 0) return reviveFirst(down, lastResort.steps)
-  return learnEpochsFirst(overview, nodes, lastResort.steps) ?? lastResort
+  if (down.length > 0) return reviveFirst(down, otherwise)
+  return learnEpochsFirst(overview, nodes, otherwise) ?? lastResort
 }
 
 /** MJ1: restored arbiter nodes have forgotten their later epochs. If the control plane shows them one after the recovery, they need a second recovery. */

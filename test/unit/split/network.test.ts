@@ -319,7 +319,7 @@ test.each([
   ['yx yx zx', 'stalls'],
   ['yy xz zx', 'stalls'],
   ['yx yx zx zx', 'stalls'],
-  ['yy yx zz', 'stops'],
+  ['yy yz zz', 'stops'],
 ])('[DR7, SP2] with the nodes at %s and y cut from z, the chain %s, as calculated', (layout, chain) => {
   const sites = layout.split(' ')
   expect(explainLoss(laidOut(sites), { ...NO_LOSS, cut: ['y', 'z'] }).chain).toBe(chain)

@@ -44,7 +44,9 @@ function unauthenticated(byToken: boolean, byCertificate: boolean, hasToken: boo
       ? 'the token is not one that this node accepts'
       : `this node answers only clients with ${wanted.join(' or ')} that it accepts`
   const ways = [
-    byToken ? 'send `Authorization: Bearer TOKEN` (baton commands: BATON_API_TOKEN_FILE=FILE)' : [],
+    byToken
+      ? 'send `Authorization: Bearer TOKEN` (baton commands: BATON_API_TOKEN_FILE=FILE, and this node as --url)'
+      : [],
     byCertificate ? 'show a client certificate (baton commands: BATON_API_CERTIFICATE=FILE, BATON_API_KEY=FILE)' : [],
   ].flat()
   return new BatonError('UNAUTHENTICATED', message, { remedy: `${ways.join(', or ')}; its operator issues them` })

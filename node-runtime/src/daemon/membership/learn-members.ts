@@ -1,4 +1,5 @@
 /** MB46: before its start, a node learns the changes of the members that its configuration depends on, such as the admission of its own cluster. */
+
 import { BatonError, messageOf } from '@baton/shared/base/errors'
 import type { Jws } from '@baton/shared/base/ids'
 import { LIMITS } from '@baton/shared/base/limits'
@@ -11,6 +12,7 @@ import { NodeNotices } from '../../setup/identity/node-notices.ts'
 import { askPeer } from '../links/transport/outbound.ts'
 import { loadConfig } from '../load-config.ts'
 import { logNotice } from './log-notice.ts'
+import { knownPeers } from './signed-addresses.ts'
 
 const PATH = '/changes?after='
 
@@ -80,7 +82,7 @@ async function askPeers(config: NodeConfig, notices: NodeNotices): Promise<void>
     clusterOf: () => undefined,
   }
   const answered = new AbortController()
-  const asked = config.peers.map(async ({ node, ...peer }) => {
+  const asked = knownPeers(config).map(async ([node, peer]) => {
     const path = PATH + notices.changes().length
     const text = await askPeer({ node, peer, tls, admission, signal: answered.signal }, path, LIMITS.controlAnswerBytes)
     const lines = (text ?? '').split('\n', LIMITS.notices + LIMITS.changesPerPage) as Jws[]

@@ -7,11 +7,11 @@ import { replacedBy } from '@baton/shared/core/membership/links'
 import type { NodeAddress, NodeCertificate } from '@baton/shared/formats/statements/types'
 import { certificateExpired, peekCertificate } from '@baton/shared/trust/certificate-chain'
 import { peekStatement, signStatement, verifyStatement } from '@baton/shared/trust/statements'
-import type { LinkedPeer } from '@baton/shared/wire/peer-links'
+import type { LinkedPeer, PeerAddress } from '@baton/shared/wire/peer-links'
 import type { Node } from '../node.ts'
 import { AddressBook, type AddressBookPorts } from './address-book.ts'
 import { readAddresses, writeAddresses } from './address-file.ts'
-import { reachOf } from './reach.ts'
+import { peerAddressOf, reachOf } from './reach.ts'
 
 interface Owner {
   /** Whether this certificate opens no link although it verifies. */
@@ -182,6 +182,19 @@ export class SignedAddresses {
 }
 
 /** Verifies nothing. */
+/** Whom a node can ask before it has links: the configured peers, and those that have joined or moved since. One node may come with two addresses. */
+export function knownPeers({ peers, dataFolder }: Node['config']): readonly (readonly [NodeId, PeerAddress])[] {
+  const signed = readAddresses(dataFolder)
+    .statements.map(peek)
+    .flatMap((read) => {
+      if (!read.ok) return []
+      const { by, said } = read.value
+      return { ...peerAddressOf(said), node: by.node, cluster: by.cluster }
+    })
+  const added = signed.filter((one) => !peers.some(({ node, address }) => node === one.node && address === one.address))
+  return [...peers, ...added].map(({ node, ...peer }) => [node, peer])
+}
+
 function peek(statement: string): Result<Signed> {
   const read = peekStatement('address', statement)
   if (!read.ok) return read

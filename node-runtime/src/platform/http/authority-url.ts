@@ -13,9 +13,12 @@ export function authorityUrlOf(text: string): string {
   })
 }
 
-/** MJ1: an arbiter node stands in for the control plane, and lacks the routes of the whole network. Every version says so in these words. */
+/** MJ1: an arbiter node stands in for the control plane, and lacks the routes of the whole network. Every version says so in these words. A control plane could too, so that address gets no API token. */
 export function isFromNode(error: unknown): boolean {
-  return error instanceof BatonError && error.code === 'NOT_FOUND' && error.message.includes('this node has no route')
+  return (
+    error instanceof BatonError &&
+    /this node (has no route|answers only clients)|not one that this node accepts/.test(error.message)
+  )
 }
 
 function whyNot(text: string): string | null {

@@ -2,9 +2,11 @@
  * LM1: the host's resolver in a process of its own, which starts with the first name. It has many threads, and a lookup that hangs there holds up neither
  * the threads that sync the disk nor the end of this process. The size of Node's own pool is fixed before any code of Baton runs.
  */
-import { type ChildProcess, spawn } from 'node:child_process'
+
+import type { ChildProcess } from 'node:child_process'
 import { getDefaultResultOrder, type LookupAddress } from 'node:dns'
 import { nameLookups, type Question, type Resolver, THIS_PROCESS } from './name-lookups.ts'
+import { startScript } from './script-process.ts'
 
 /** All names of two members of the largest size. */
 const THREADS = 64
@@ -13,14 +15,9 @@ const ANSWER_MS = 120_000
 /** After the process has failed, names are looked up without it for this long. */
 const RESTART_MS = 5_000
 
-/**
- * Plain JavaScript, so that it also runs from the bundled program. A terminal and systemd signal all processes at once, and a master needs names until it
- * has switched. An orderly exit would wait for running lookups.
- */
+/** Plain JavaScript, so that it also runs from the bundled program. */
 const SCRIPT = `
 process.title = 'baton-resolver'
-for (const signal of ['SIGINT', 'SIGTERM', 'SIGHUP', 'SIGUSR1', 'SIGUSR2']) process.on(signal, () => {})
-process.on('disconnect', () => process.kill(process.pid, 'SIGKILL'))
 process.on('message', ({ id, name, options }) =>
   require('node:dns').lookup(name, options, (error, addresses) =>
     process.send({ id, addresses, failure: error && { ...error, message: error.message } }, () => {}),
@@ -96,12 +93,5 @@ class ResolverProcess implements Resolver {
 /** Null when the host allows no further process. */
 function start(): ChildProcess | null {
   // libuv gives lookups half of its threads.
-  const env = { ...process.env, NODE_OPTIONS: '', UV_THREADPOOL_SIZE: String(2 * THREADS) }
-  try {
-    const child = spawn(process.execPath, ['-e', SCRIPT], { env, stdio: ['ignore', 'ignore', 'ignore', 'ipc'] })
-    child.on('error', () => undefined)
-    return child.pid === undefined ? null : child
-  } catch {
-    return null
-  }
+  return startScript(SCRIPT, { variables: { UV_THREADPOOL_SIZE: String(2 * THREADS) } })
 }

@@ -70,9 +70,9 @@ export class IdentityClient {
   readonly #http: AuthorityHttp
   readonly #base: string
 
-  /** @param url `http://` or `https://`; @param network by its name */
-  constructor(url: string, network: NetworkId) {
-    this.#http = new AuthorityHttp(url)
+  /** @param url `http://` or `https://`; @param network by its name @param ca of an arbiter node */
+  constructor(url: string, network: NetworkId, ca?: string) {
+    this.#http = new AuthorityHttp(url, ca === undefined ? {} : { ca })
     this.#base = `/v1/networks/${network}`
   }
 

@@ -60,27 +60,37 @@ export async function withSource<Result>(
     throw new BatonError('BAD_REQUEST', 'give either --authority-url or --url')
   }
   const controlPlane = url === undefined ? (authorityUrl ?? process.env.BATON_AUTHORITY_URL ?? '') : ''
-  if (controlPlane !== '') {
-    const central = throughControlPlane(new IdentityClient(controlPlane, genesis.network))
-    const ask = <Answer>(call: (source: PolicySource) => Promise<Answer>) =>
-      call(central).catch((error) =>
-        isFromNode(error) ? withSource(genesis, { url: [controlPlane] }, call) : Promise.reject(error),
-      )
-    return work({
-      notices: () => ask((source) => source.notices()),
-      notice: (statement) => ask((source) => source.notice(statement)),
-      cluster: (cluster) => ask((source) => source.cluster(cluster)),
+  if (controlPlane === '') return withNodes(genesis, nodeUrls(url), work)
+  const central = throughControlPlane(new IdentityClient(controlPlane, genesis.network, apiCredentials().tls?.ca))
+  const ask = <Answer>(call: (source: PolicySource) => Promise<Answer>) =>
+    call(central).catch((error) => {
+      if (!isFromNode(error)) throw error
+      return process.env.BATON_URL
+        ? withNodes(genesis, nodeUrls(url), call)
+        : withNodes(genesis, [controlPlane], call, [])
     })
-  }
+  return work({
+    notices: () => ask((source) => source.notices()),
+    notice: (statement) => ask((source) => source.notice(statement)),
+    cluster: (cluster) => ask((source) => source.cluster(cluster)),
+  })
+}
+
+/** @param trusted the addresses that get the API token */
+async function withNodes<Result>(
+  genesis: Genesis,
+  urls: readonly string[],
+  work: (source: PolicySource) => Promise<Result>,
+  trusted = urls,
+): Promise<Result> {
   const credentials = apiCredentials()
-  const urls = nodeUrls(url)
   const nodes = urls.map(
     (one) =>
       new Endpoint(normalizeUrl(one, credentials.tls === undefined ? 'http' : 'https'), {
         connections: 1,
         attemptMs: ANSWER_MS,
         tls: credentials.tls,
-        token: new ApiToken(credentials, urls),
+        token: new ApiToken(credentials, trusted),
       }),
   )
   try {

@@ -2,6 +2,7 @@
  * LE38: a node gets an agreed module from another node of its cluster. A module runs with the rights of its node, so other members cannot give one: an
  * operator of each member has installed it. The hash comes from genesis or the chain, so no node can give another file.
  */
+
 import { sha256 } from '@baton/shared/base/crypto/hash-node'
 import type { Hash, NodeId } from '@baton/shared/base/ids'
 import { LIMITS } from '@baton/shared/base/limits'
@@ -10,6 +11,7 @@ import type { Trust } from '@baton/shared/trust/authority-keys'
 import { systemClock } from '../../../platform/clock.ts'
 import type { TlsIdentity } from '../../../platform/sockets/tls-options.ts'
 import type { NodeConfig } from '../../../setup/config/types.ts'
+import { IdentityClient } from '../../../setup/identity/identity-client.ts'
 import { askPeer } from '../../links/transport/outbound.ts'
 import { install, installedIn, readInstalled } from './module-folder.ts'
 
@@ -58,4 +60,14 @@ export async function fetchModule(module: Hash, { config, tls, trust, peers, log
       log.info({ event: 'module-fetched', module, peer: node }, `${node} has given this node the module ${module}`)
     })
   await Promise.all(asked)
+}
+
+/** The same. An old or empty data folder may know none of the present nodes, so the control plane names them if no known one helps. */
+export async function fetchBeforeStart(module: Hash, asker: Asker & { readonly config: NodeConfig }): Promise<void> {
+  const { authorityUrl, genesis, cluster, dataFolder } = asker.config
+  await fetchModule(module, asker)
+  if (authorityUrl === null || installedIn(dataFolder).includes(module)) return
+  const listed = await new IdentityClient(authorityUrl, genesis.network).nodes(cluster).catch(() => [])
+  const peers = listed.map(({ node, peerAddress }) => [node, { cluster, address: peerAddress }] as const)
+  await fetchModule(module, { ...asker, peers })
 }

@@ -3,14 +3,11 @@
  * the whole process when the heap of a thread is full.
  */
 
-import { spawn } from 'node:child_process'
 import { once } from 'node:events'
 import { text } from 'node:stream/consumers'
+import { startScript } from '../../../platform/program/script-process.ts'
 
 export const LOAD = { ms: 10_000, stepMs: 500, heapMiB: 256 }
-
-/** An upgrade may have removed the file of the running Node. */
-const NODE = process.platform === 'linux' ? '/proc/self/exe' : process.execPath
 
 const IMPORTER = `
 const { parentPort, workerData: allowed } = require('node:worker_threads')
@@ -18,29 +15,33 @@ require('node:module').registerHooks({ resolve: (name, context, next) => next(al
 process.on('uncaughtException', () => {})
 import(allowed[0]).catch(() => {}).then(() => setImmediate(() => parentPort.postMessage(null)))`
 
-/** Its main thread stays free, so that it ends with its parent. Signals for the whole service are meant for the node. */
+/** Its main thread stays free, so that it ends with its parent. */
 const SCRIPT = `
 process.title = 'baton-module-trial'
-for (const signal of ['SIGINT', 'SIGTERM', 'SIGHUP', 'SIGUSR1', 'SIGUSR2']) process.on(signal, () => {})
-process.on('disconnect', () => process.kill(process.pid, 'SIGKILL'))
 process.on('message', ({ importer, workerData }) => {
   const options = { eval: true, workerData, resourceLimits: { maxOldGenerationSizeMb: ${LOAD.heapMiB} }, stdout: true, stderr: true }
   new (require('node:worker_threads').Worker)(importer, options).on('message', () => process.send('loaded'))
 })`
 
-/** Throws only for a limit: the errors of the file show in the real import. */
+/** Throws if the file exceeds a limit, or its process ends twice. Its other errors show in the real import. */
 export async function tryImport(url: string, imports: readonly string[]): Promise<void> {
-  const env = { ...process.env, NODE_OPTIONS: '' }
-  const child = spawn(NODE, ['-e', SCRIPT], { env, stdio: ['ignore', 'ignore', 'pipe', 'ipc'] })
-  await once(child, 'spawn')
+  const end = (await tryOnce(url, imports)) && (await tryOnce(url, imports))
+  if (end !== null) throw new Error(`the process that tried it has ended with ${end}`)
+}
+
+/** How the process has ended too early, or null. */
+async function tryOnce(url: string, imports: readonly string[]): Promise<string | null> {
+  const child = startScript(SCRIPT, { stderr: 'pipe' })
+  // A host that can start no process must not refuse the module of its chain.
+  if (child === null) return null
   const ended = Promise.all([text(child.stderr!), once(child, 'exit')]).then(([said, [status, signal]]) => {
     if (said.includes('out of memory'))
       throw new Error(`MODULE_LIMIT: it takes more than ${LOAD.heapMiB} MiB of memory`)
-    throw new Error(`the process that tried it has ended with ${signal ?? `status ${status}`}`)
+    return signal ?? `status ${status}`
   })
   try {
     child.send({ importer: IMPORTER, workerData: [url, ...imports] }, () => {})
-    await withinLoadTime(Promise.race([once(child, 'message'), ended]))
+    return await withinLoadTime(Promise.race([once(child, 'message').then(() => null), ended]))
   } finally {
     child.kill('SIGKILL')
   }

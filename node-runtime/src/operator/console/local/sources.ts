@@ -72,8 +72,8 @@ export const overviewSchema = z.looseObject({
 
 export class Sources {
   readonly #options: SourcesOptions
-  #known!: KnownNetwork
-  #apiToken!: ApiToken
+  #known: KnownNetwork
+  readonly #apiToken: ApiToken
   readonly #endpoints = new Map<string, Endpoint>()
   readonly #silent = new Set<Endpoint>()
   /** API25: what each node has said of itself with its last overview. */
@@ -89,13 +89,8 @@ export class Sources {
     this.#options = options
     this.#tokens = options.tokens
     this.#network = options.tokens[0]?.operator.network
-    this.#beginAt(options.urls)
-  }
-
-  #beginAt(urls: readonly string[]): void {
-    const { credentials } = this.#options
-    this.#apiToken = new ApiToken(credentials, urls)
-    this.#known = new KnownNetwork(null, urls, credentials.tls !== undefined)
+    this.#apiToken = new ApiToken(options.credentials, options.urls)
+    this.#known = new KnownNetwork(null, options.urls, options.credentials.tls !== undefined)
   }
 
   get operators(): LocalOverview['operators'] {
@@ -116,11 +111,14 @@ export class Sources {
       ...asked.map((node) => this.#overviewOf(node)),
     ])
     if (this.#known.urls.length === 0 && central.status === 'rejected' && isFromNode(central.reason)) {
-      this.#beginAt([this.#options.authorityUrl!])
+      this.#known = new KnownNetwork(null, [this.#options.authorityUrl!], this.#options.credentials.tls !== undefined)
       return this.look()
     }
     const seen = [central, ...answers].flatMap((one) => (one.status === 'fulfilled' ? (one.value ?? []) : []))
-    if (seen.length === 0) throw [central, ...answers].find((one) => one.status === 'rejected')?.reason
+    if (seen.length === 0) {
+      const errors = [central, ...answers].flatMap((one) => (one.status === 'rejected' ? one.reason : []))
+      throw errors[Number(central.status === 'rejected' && isFromNode(central.reason))]
+    }
     const merged = mergeOverviews(seen)
     const heights = answers.flatMap((one, index) =>
       one.status === 'fulfilled' ? { node: asked[index]!, height: one.value.chain?.height ?? 0 } : [],
@@ -198,7 +196,7 @@ export class Sources {
     try {
       return await http.ask(anyObject, path, body === undefined ? {} : { body })
     } catch (error) {
-      if (!(error instanceof BatonError) || error.code !== 'UNAUTHENTICATED') throw error
+      if (!(error instanceof BatonError) || error.code !== 'UNAUTHENTICATED' || isFromNode(error)) throw error
       this.#tokens = this.#tokens.filter((other) => other !== token)
       this.#refusal = error
       throw error

@@ -92,6 +92,7 @@ function deviationsOf({ plan, steps, records, results }: Evidence, clusters: rea
     ({ result }) => result,
   )
   const [, ...minorities] = [...answers.values()].sort((a, b) => b.length - a.length)
+  const staying = stepOfKind(steps, 'whole')?.nodes ?? []
   return found({
     lost: where(({ lost }) => lost !== null && lost.length > 0),
     'not-whole': stepOfKind(steps, 'whole') === undefined ? [plan.network] : [],
@@ -104,7 +105,9 @@ function deviationsOf({ plan, steps, records, results }: Evidence, clusters: rea
       ({ before: { master }, away }, at) => moved(at) && master !== null && (away?.master ?? master) === master,
     ),
     'not-back': where(({ after }, at) =>
-      plan.nodes.some(({ node, site }) => node === after?.master && site !== plan.parts[at]!.home.site),
+      plan.nodes.some(
+        ({ node, site }) => node === after?.master && site !== plan.parts[at]!.home.site && !staying.includes(node),
+      ),
     ),
     'no-crash': where(
       ({ cause }, at) => plan.crash !== null && moved(at) && (cause === 'resigned' || cause === 'planned'),

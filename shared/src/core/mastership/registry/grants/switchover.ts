@@ -86,13 +86,11 @@ export function heirOf(
   return why ?? refusal('NOT_ELECTABLE', 'the sync set has no standby')
 }
 
-const NOT_IN_SYNC_SET = 'is not in the sync set: the master picks a new standby when the present one is stopped'
-
 /** Why this node cannot take over from the living master now; null when it can. */
 function heirRefusal(registry: FoundedRegistry, hearing: Hearing, node: NodeId, wallClock: UnixMs): Refusal | null {
   const registered = registry.members.get(node)
   if (registered === undefined) return refusal('UNKNOWN_NODE', `${node} has never registered`)
-  if (!registry.syncSet.includes(node)) return refusal('NOT_ELECTABLE', `${node} ${NOT_IN_SYNC_SET}`)
+  if (!registry.syncSet.includes(node)) return outsiderRefusal(registry, hearing, node, wallClock)
   const wrong = electionRefusal(registry, registered, wallClock)
   if (wrong !== null) return wrong
   if (logIsShort(hearing, node)) return refusal('NOT_ELECTABLE', `the log of ${node} is not complete`)
@@ -103,6 +101,14 @@ function heirRefusal(registry: FoundedRegistry, hearing: Hearing, node: NodeId, 
     return refusal('NOT_ELECTABLE', `${node} has no session with the authority`)
   }
   return null
+}
+
+/** Says how the node gets into the sync set, if nothing else is against it. */
+function outsiderRefusal(registry: FoundedRegistry, hearing: Hearing, node: NodeId, wallClock: UnixMs): Refusal {
+  const { syncSet } = registry
+  const isAble = heirRefusal({ ...registry, syncSet: [...syncSet, node] }, hearing, node, wallClock) === null
+  const way = ': the master picks a new standby while the present one is stopped. Ask baton can-stop there first'
+  return refusal('NOT_ELECTABLE', `${node} is not in the sync set${isAble && syncSet.length > 1 ? way : ''}`)
 }
 
 /** On each tick: marks a switchover as due when its time has come, and drops one that is not possible or was not done in time. */
