@@ -96,7 +96,7 @@ export class Host extends Service {
   }
 
   get hasHadLink(): boolean {
-    return existsSync(this.log) && readFileSync(this.log, 'utf8').includes('"event":"link-up"')
+    return existsSync(this.log) && readFileSync(this.log, 'utf8').includes('"event":"master-known"')
   }
 
   hasTakenState(height: number): boolean {

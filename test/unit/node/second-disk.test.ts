@@ -52,16 +52,20 @@ test('[GU4] a node with wrong results keeps later blocks on its disk, and only t
   expect(workingHeight(holder.state)).toBe(workingHeight(world.host('c1-n2').state))
 })
 
-test('[EL13, RG5] of two followers with wrong results, one can stop, and the member then still votes', () => {
-  const world = settledWorld({ clusters: 2, nodes: 3, durability: 'required' })
-  world.moves.measure()
-  for (const node of ['c1-n2', 'c1-n3']) world.miscount(node, miscounting(world.application))
-  for (let writes = 0; writes < 3; writes++) submitsUntilAcknowledged(world, 1)
-  world.run(3_000)
-  const { state, clock } = world.host('c1-n1')
-  const facts = { now: clock.now(), wallClock: clock.wall() as never, arbiters: null, share: null, turn: null }
-  const standby = syncSetOf(world, 'c1').find((node) => node !== 'c1-n1')!
-  expect(stopObstacle(state, standby as never, facts)).toBeNull()
-  world.kill(standby)
-  submitsUntilAcknowledged(world, 1)
-})
+test.each([0, 1])(
+  '[EL13, RG5] of two followers with wrong results, one can stop, and the member then still votes; own arbiters: %i',
+  (majorities) => {
+    const world = settledWorld({ clusters: 2, nodes: 3, durability: 'required', majorities })
+    const arbiters = majorities === 0 ? null : (['c1-n1', 'c1-n2', 'c1-n3'] as never)
+    world.moves.measure()
+    for (const node of ['c1-n2', 'c1-n3']) world.miscount(node, miscounting(world.application))
+    for (let writes = 0; writes < 3; writes++) submitsUntilAcknowledged(world, 1)
+    world.run(3_000)
+    const { state, clock } = world.host('c1-n1')
+    const facts = { now: clock.now(), wallClock: clock.wall() as never, arbiters, share: null, turn: null }
+    const standby = syncSetOf(world, 'c1').find((node) => node !== 'c1-n1')!
+    expect(stopObstacle(state, standby as never, facts)).toBeNull()
+    world.kill(standby)
+    submitsUntilAcknowledged(world, 1)
+  },
+)

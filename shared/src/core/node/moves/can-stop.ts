@@ -12,6 +12,7 @@ import { successor } from '../../mastership/election/candidates.ts'
 import { isUnheard } from '../../mastership/election/detection.ts'
 import { holdsBarrier, unheldFor } from '../../mastership/guard/held.ts'
 import type { Share } from '../../mastership/signer/shares/ports.ts'
+import { holdsOnly } from '../delivery/told.ts'
 import { isSecondDisk } from '../log/sync-candidates.ts'
 import type { NodeState } from '../state.ts'
 
@@ -83,13 +84,16 @@ export function stopObstacle(state: NodeState, node: NodeId, facts: StopFacts): 
   return election.log.engineBehind === true ? `the engine of the master ${master} cannot take part` : null
 }
 
-/** It is heard at the master's token, and has its log and engine in order, as far as a heartbeat tells. */
-function isPresent({ election }: NodeState, node: NodeId, now: Instant): boolean {
+/** It is heard at the master's token, and has its log and engine in order, as far as a heartbeat tells. Wrong results do not keep it from being an arbiter node. */
+function isPresent(state: NodeState, node: NodeId, now: Instant): boolean {
+  const { election } = state
   const { peers, own, revoked, view } = election
   const { linkUp, heartbeat } = peers.get(node)!
   if (!linkUp || heartbeat === null || own === null || revoked.has(node) || isUnheard(election, node, now)) return false
   const isNeverElectable = view!.bars.includes(node) || view!.members.some((one) => one.node === node && one.noFailover)
-  return sameToken(heartbeat.token, own.token) && (heartbeat.electable || isNeverElectable)
+  return (
+    sameToken(heartbeat.token, own.token) && (heartbeat.electable || isNeverElectable || holdsOnly(state, node, now))
+  )
 }
 
 function couldHoldLog({ election }: NodeState, node: NodeId): boolean {
