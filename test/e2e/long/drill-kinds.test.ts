@@ -198,7 +198,12 @@ test(
   TIMEOUT,
   async () => {
     const { network, host, drill } = await started({ clusters: [3], sites: ['x', 'y', 'z'], majorities: ['c1'] })
-    const node = `--authority-url http://${network.node('c1-n2').files.apiAddress}`
+    const node = `--authority-url http://${network.node('c1-n3').files.apiAddress}`
+    // A node at the home site would become the standby again by itself.
+    expect(await host.type(`baton switchover c1 --to c1-n2 --token c1.token ${node}`).ended).toMatchObject({
+      status: 0,
+    })
+    await expect.poll(() => drill(`${node} --dry-run`), { timeout: 60_000, interval: 1_000 }).toContain('could begin')
     expect(await host.type(`baton policy show ${node}`).ended).toMatchObject({ status: 0 })
     expect((await host.type(`baton network check --token c1.token ${node}`).ended).output).toContain('as it runs now')
     const crash = "--yes --stop './power.sh off' --start './power.sh on' --hold 5s --max-return 90s"
