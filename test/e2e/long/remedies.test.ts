@@ -181,3 +181,30 @@ test('[DG4] the host of a node says why its start has failed, until that is repa
   await stop()
   expect(whySilent()).toEqual([])
 })
+
+test(
+  '[DG4, RG6] a member that has lost all disks, and recovers only by an operator, is not told to wait',
+  LONG,
+  async () => {
+    const network = await E2eNetwork.start({
+      clusters: [2, 1, 1, 1],
+      preset: 'metro',
+      policy: { recovery: 'operator' },
+    })
+    onTestFinished(() => network.stop())
+    const own = ['c1-n1', 'c1-n2'].map((node) => network.node(node))
+    await Promise.all(own.map((node) => node.kill()))
+    for (const { files } of own) {
+      rmSync(join(files.folder, 'data'), { recursive: true })
+      network.start(files.node)
+    }
+    await advice(network).toMatchObject({ steps: [{ act: 'fence' }, { command: 'baton recovery confirm-fenced c1' }] })
+    expect(await operate(network, 'c1', 'recovery', 'confirm-fenced', 'c1', '--yes')).toMatchObject({ status: 0 })
+    const recovered = () =>
+      network
+        .events('c1-n1')
+        .concat(network.events('c1-n2'))
+        .map(({ event }) => event)
+    await expect.poll(recovered, { ...SOON, timeout: 180_000 }).toContain('recovery-ended')
+  },
+)
