@@ -1,9 +1,6 @@
 /** A small script in a Node process of its own, for work that no thread could be stopped in. */
 import { type ChildProcess, spawn } from 'node:child_process'
 
-/** An upgrade may have removed the file of the running Node. */
-const NODE = process.platform === 'linux' ? '/proc/self/exe' : process.execPath
-
 /** A terminal and systemd signal all processes at once, and the parent needs this one until it has stopped. An orderly exit would wait for running work. */
 const PRELUDE = `
 for (const signal of ['SIGINT', 'SIGTERM', 'SIGHUP', 'SIGUSR1', 'SIGUSR2']) process.on(signal, () => {})
@@ -17,7 +14,7 @@ export function startScript(
 ): ChildProcess | null {
   const env = { ...process.env, NODE_OPTIONS: '', ...variables }
   try {
-    const child = spawn(NODE, ['-e', PRELUDE + script], { env, stdio: ['ignore', 'ignore', stderr, 'ipc'] })
+    const child = spawn(process.execPath, ['-e', PRELUDE + script], { env, stdio: ['ignore', 'ignore', stderr, 'ipc'] })
     child.on('error', () => undefined)
     return child.pid === undefined ? null : child
   } catch {
