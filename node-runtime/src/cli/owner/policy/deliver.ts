@@ -16,7 +16,7 @@ import { askNotices, type KnownNotices } from '../../../setup/identity/known-not
 import { lookUntil } from '../../operate/look-until.ts'
 import { requireNewPrograms } from './old-programs.ts'
 import { type Review, reviewChange } from './review.ts'
-import type { ClusterNow, PolicySource } from './source.ts'
+import type { ClusterNow, PolicyNode, PolicySource } from './source.ts'
 
 export interface DeliveryOptions extends OutputOptions {
   readonly dryRun?: boolean
@@ -75,8 +75,12 @@ export async function deliver(
   const { cluster, sequence, policy } = change
   await send(genesis, source, statement, change)
   const behind = ({ nodes }: ClusterNow) => nodes.filter((node) => lacksPolicy({ policyNumber: sequence }, node))
+  // Under shorter timings, the last report of the master may be too old to count.
+  const isHeard = ({ role, policyNumber }: PolicyNode) => role !== 'master' || policyNumber !== undefined
   const isThere = (now: ClusterNow) =>
-    now.recordedPolicy >= sequence && behind(now).every(({ policyNumber }) => policyNumber === null)
+    now.recordedPolicy >= sequence &&
+    now.nodes.every(isHeard) &&
+    behind(now).every(({ policyNumber }) => policyNumber === null)
   const now =
     (await lookUntil(IN_FORCE_MS, () => seen(source, cluster).then((one) => (isThere(one) ? one : null)))) ??
     (await seen(source, cluster))
