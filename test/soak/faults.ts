@@ -1,5 +1,5 @@
 /** The faults that the tester injects. Each returns false if it has found nothing to strike. */
-import { chmodSync, chownSync, existsSync, statfsSync } from 'node:fs'
+import { chmodSync, chownSync, existsSync, readFileSync, statfsSync } from 'node:fs'
 import { setTimeout as sleep } from 'node:timers/promises'
 import { signalEngine } from '../../node-runtime/src/trial/local-network/cometbft/chain.ts'
 import { DISK_SIZE, type Host, SERVICE_USER } from './host.ts'
@@ -194,7 +194,9 @@ function mistyped(hosts: readonly Host[], variant: string): LastingFault {
 function lostMount({ world, hosts }: Scene): boolean {
   const point = String(hosts[0]!.settings['archive.folder'])
   const storage = world.shares.get(point)
-  if (storage === undefined) return false
+  // To nodes that have never seen the archive, a mount point that they may write is a new archive.
+  const knows = (file: string) => existsSync(file) && readFileSync(file, 'utf8').includes(`${point}\n`)
+  if (storage === undefined || !hosts.some(({ data }) => knows(`${data}/archive.id`))) return false
   const at = performance.now()
   return each(world, hosts.slice(0, 1), () => ({
     name: `${point} is not mounted`,

@@ -1,4 +1,5 @@
 /** A restored node and its archives. */
+
 import { cpSync, mkdirSync, readdirSync, renameSync, rmSync } from 'node:fs'
 import { basename, join } from 'node:path'
 import type { Height, UnixMs } from '@baton/shared/base/ids'
@@ -7,6 +8,7 @@ import { signStatement } from '@baton/shared/trust/statements'
 import { beforeEach, describe, expect, onTestFinished, test, vi } from 'vitest'
 import { install, readInstalled } from '../../../node-runtime/src/daemon/chain/application/module-folder.ts'
 import { NodeApplications } from '../../../node-runtime/src/daemon/chain/application/node-applications.ts'
+import { isOtherArchive } from '../../../node-runtime/src/daemon/chain/archive/identity.ts'
 import { inTurn } from '../../../node-runtime/src/daemon/chain/archive/in-turn.ts'
 import { rollForward } from '../../../node-runtime/src/daemon/chain/archive/roll-forward.ts'
 import { openChain } from '../../../node-runtime/src/daemon/host/open-chain.ts'
@@ -33,13 +35,13 @@ const configOf = (from: string, genesis: Genesis, dataFolder: string) =>
   ({ genesis, dataFolder, applicationFile: null, history: { from }, archive: null }) as NodeConfig
 
 /** A node whose backup has one block with this record. */
-async function restored(from: string, record = 'early') {
+async function restored(from: string, record = 'early', settings = {}) {
   const dataFolder = freshFolder()
   const backup = new SignedConsortium(genesis, dataFolder)
   onTestFinished(() => backup.store.close())
   await backup.put(record)
   const { store } = backup
-  const config = configOf(from, genesis, dataFolder)
+  const config = { ...configOf(from, genesis, dataFolder), ...settings }
   const notices = new NodeNotices({ genesis, dataFolder, onTaken() {} })
   const applications = await NodeApplications.open(config)
   return { ...(await rollForward(testNode({ config, store, notices, applications }), backup.chain)), store, dataFolder }
@@ -55,6 +57,14 @@ test('[AR5] a restored node executes an archive across changes of the members an
   expect(store.block(24 as Height)?.result).toBe(network.store.block(24 as Height)?.result)
   store.close()
   expect(await verifyFolder(dataFolder, { genesis, progress() {} })).toMatchObject({ blocks: 24, lacks: null })
+})
+
+test('[AR7] a node that has rolled forward from its archive notices when the mount is lost', SLOWLY, async () => {
+  const folder = freshFolder()
+  await archiveAll(portsOf((await changingChain(genesis)).network, folder))
+  const { dataFolder } = await restored(folder, 'early', { archive: { folder } })
+  for (const name of readdirSync(folder)) rmSync(join(folder, name))
+  expect(await isOtherArchive(folder, dataFolder)).toBe(true)
 })
 
 test('[AR5] a restored node stops before what is forged, foreign or missing, and says why', SLOWLY, async () => {

@@ -17,6 +17,7 @@ import type { Node } from '../../node.ts'
 import { accepted } from '../snapshots/accepted.ts'
 import { Credentials } from '../verification/credentials.ts'
 import { ArchiveFolder } from './archive-folder.ts'
+import { requireOwnArchive } from './identity.ts'
 import { inTurn } from './in-turn.ts'
 
 type Ports = Pick<Node, 'config' | 'store' | 'notices' | 'applications' | 'log'>
@@ -28,6 +29,10 @@ export async function rollForward(ports: Ports, restored: ChainState) {
   const { config, store, notices, log } = ports
   const paths = new Set([config.history.from ?? [], config.archive?.folder ?? []].flat())
   const sources = await Promise.all([...paths].map((path) => openSource(path, restored)))
+  // AR7: a backup from before the archive lacks its id, and the mount may be lost before the archiver looks. The archiver reports a failure.
+  const own = sources.find(({ folder, why }) => folder.path === config.archive?.folder && why === null)
+  if (own !== undefined)
+    await inTurn(() => requireOwnArchive(own.folder.path, config.dataFolder)).catch(() => undefined)
   // RC5: any file can show that the blocks of another were given up. Anybody may have written it, so its notices are judged as those of a peer.
   for (const source of sources) await notices.take(source.notices, Date.now() as UnixMs)
   // Otherwise it is limited only when the node has started.
