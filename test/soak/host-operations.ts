@@ -88,11 +88,17 @@ function whileStopped({ world, hosts, wait }: Scene, work: (host: Host) => Promi
     })
 }
 
+/** What another program has filled the old one with is gone too. */
+function newDisk(world: World, host: Host): void {
+  for (const fault of world.faults) if (fault.act === 'free-space' && fault.hosts.includes(host)) world.undo(fault)
+  host.emptyDisk()
+}
+
 function restore(scene: Scene): readonly Stage[] {
   const { world, hosts } = scene
   const host = hosts[0]!
   const putBack = async () => {
-    host.emptyDisk()
+    newDisk(world, host)
     try {
       host.fillDisk(host.backup!)
     } catch (cause) {
@@ -252,7 +258,7 @@ function newHost(scene: Scene): readonly Stage[] {
   const { world, cluster, hosts, wait } = scene
   const old = hosts[0]!
   if (cluster === world.layout.arbiter)
-    return [whileStopped(scene, async () => old.emptyDisk()), ...certify(scene, true)]
+    return [whileStopped(scene, async () => newDisk(world, old)), ...certify(scene, true)]
   const [node, port] = [`${cluster}-h${world.nextNumber()}`, world.nextPort()]
   const [folder, tokenFile] = [world.path('nodes', node), world.path(`${node}.token`)]
   const signed = ['--cluster', cluster, '--authority-url', CONTROL_PLANE, ...world.asOwner(cluster)]

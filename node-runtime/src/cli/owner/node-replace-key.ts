@@ -40,7 +40,13 @@ export async function nodeReplaceKey(name: string, options: Options['node']['rep
     issuedAt: Date.now() as UnixMs,
   }
   const problem = arbiterKeyProblem(trust, payload)
-  if (problem !== null) throw new BatonError('BAD_REQUEST', problem)
+  if (problem !== null) {
+    const remedy =
+      payload.from === key
+        ? 'this replacement is signed already: go on with baton node certify'
+        : `give a new key, from baton key rotate on the host of ${node}`
+    throw new BatonError('BAD_REQUEST', problem, { remedy })
+  }
   const notice = { kind: 'memberKey', payload } as const
   const may = await mayEnd(options, async () => {
     const listed = authorityUrl === undefined ? null : await nodesAt(authorityUrl, genesis, cluster)
