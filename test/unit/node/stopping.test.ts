@@ -198,3 +198,30 @@ test('[EL13] the turn of a node ends when it is revoked', () => {
   world.run(100)
   expect(obstacle(world, 'c1-n1', { turn })).toBeNull()
 })
+
+test.each([
+  [['resync', 'differs-from-network'], null],
+  [['resync'], expect.stringContaining('no majority')],
+  [['differs-from-network', 'no-majority'], expect.stringContaining('no majority')],
+])(
+  '[EL13, MJ1] an unelectable arbiter node counts only if it votes and waits for its rebuild: %j',
+  (faults, expected) => {
+    const { state, clock } = master(alone({ nodes: 3, majorities: 1 }))
+    const [standby, third] = ['c1-n2', 'c1-n3'] as [NodeId, NodeId]
+    const peer = state.election.peers.get(third)!
+    const peers = new Map(state.election.peers).set(third, {
+      ...peer,
+      heartbeat: { ...peer.heartbeat!, electable: false },
+    })
+    const facts = {
+      now: clock.now(),
+      arbiters: ['c1-n1', standby, third],
+      share: null,
+      turn: null,
+      faultsOf: () => faults,
+    }
+    expect(stopObstacle({ ...state, election: { ...state.election, peers } }, standby, facts as never)).toEqual(
+      expected,
+    )
+  },
+)

@@ -52,15 +52,18 @@ export function stopObstacle(state: NodeState, node: NodeId, facts: StopFacts): 
 
   const others = [...election.peers.keys()].filter((peer) => isPresent(state, peer, now))
   const left = [master, ...others].filter((one) => one !== node)
-  if (arbiters !== null && arbiters.filter((one) => left.includes(one)).length < majorityOf(arbiters)) {
-    return `no majority of the arbiter nodes would be left${away(arbiters, left, node)}`
+  const voting = (arbiters ?? []).filter(
+    (one) => left.includes(one) || (one !== node && votesUntilRebuilt(state, one, facts)),
+  )
+  if (arbiters !== null && voting.length < majorityOf(arbiters)) {
+    return `no majority of the arbiter nodes would be left${away(arbiters, voting, node)}`
   }
   const nodes = view.members.map((member) => member.node)
   if (share !== null && share.holders.filter((one) => left.includes(one)).length < share.threshold) {
     return `too few holders of the key's shares would be left${away(share.holders, left, node)}`
   }
   const isNeeded = [...syncSet, ...pending, ...view.syncSet].includes(node)
-  const lost = syncSet.find((one) => one !== node && !left.includes(one))
+  const lost = syncSet.find((one) => one !== node && !left.includes(one) && !holdsOnly(state, one, now))
   if (lost !== undefined && isNeeded) return `the standby ${lost} is not ready`
   const disks = nodes.filter(
     (one) => one !== node && (isSecondDisk(state, one, now) || (left.includes(one) && couldHoldLog(state, one))),
@@ -84,16 +87,22 @@ export function stopObstacle(state: NodeState, node: NodeId, facts: StopFacts): 
   return election.log.engineBehind === true ? `the engine of the master ${master} cannot take part` : null
 }
 
-/** It is heard at the master's token, and has its log and engine in order, as far as a heartbeat tells. Wrong results do not keep it from being an arbiter node. */
-function isPresent(state: NodeState, node: NodeId, now: Instant): boolean {
-  const { election } = state
+/** It is heard at the master's token, and has its log and engine in order, as far as a heartbeat tells. */
+function isPresent({ election }: NodeState, node: NodeId, now: Instant): boolean {
   const { peers, own, revoked, view } = election
   const { linkUp, heartbeat } = peers.get(node)!
   if (!linkUp || heartbeat === null || own === null || revoked.has(node) || isUnheard(election, node, now)) return false
   const isNeverElectable = view!.bars.includes(node) || view!.members.some((one) => one.node === node && one.noFailover)
-  return (
-    sameToken(heartbeat.token, own.token) && (heartbeat.electable || isNeverElectable || holdsOnly(state, node, now))
-  )
+  return sameToken(heartbeat.token, own.token) && (heartbeat.electable || isNeverElectable)
+}
+
+/** MJ1: an arbiter node needs no right results. Otherwise two nodes with wrong ones would wait for each other's rebuild. */
+function votesUntilRebuilt(state: NodeState, node: NodeId, { now, faultsOf }: StopFacts): boolean {
+  const { election } = state
+  if (election.peers.get(node)?.linkUp !== true || election.revoked.has(node) || isUnheard(election, node, now))
+    return false
+  const faults = faultsOf?.(node) ?? []
+  return (holdsOnly(state, node, now) || faults.includes('differs-from-network')) && !faults.includes('no-majority')
 }
 
 function couldHoldLog({ election }: NodeState, node: NodeId): boolean {
