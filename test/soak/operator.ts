@@ -54,6 +54,11 @@ export function asksForNode({ code, remedy }: ProblemSummary): boolean {
   return code === 'no-failover' && remedy.steps.some((step) => step.kind === 'act' && step.act === 'decide')
 }
 
+/** A node reads its settings, and rolls forward from its archive, only when it starts. */
+function needsRestart(step: Step, { code }: ProblemSummary): boolean {
+  return step.kind === 'act' && (step.act === 'fix-setting' || (step.act === 'fix-files' && code === 'logs-lost'))
+}
+
 export class Operator {
   /** The acts and commands that have had an effect. */
   readonly followed = new Set<string>()
@@ -244,7 +249,8 @@ export class Operator {
       const result = await this.#do(step, problem)
       results.push(result)
       // The steps after these rely on them.
-      const isCondition = step.kind === 'run' || (step.kind === 'act' && ['fix-setting', 'fence'].includes(step.act))
+      const isCondition =
+        step.kind === 'run' || needsRestart(step, problem) || (step.kind === 'act' && step.act === 'fence')
       if (result !== 'done' && isCondition) break
     }
     return results.includes('failed') ? 'failed' : results.includes('done') ? 'done' : 'needless'
@@ -279,7 +285,7 @@ export class Operator {
     const { controlPlane, faults, losses } = this.#world
     const hosts = this.#named(on)
     const { steps, otherwise } = problem.remedy
-    const hasNewSetting = [...steps, ...otherwise].some((step) => step.kind === 'act' && step.act === 'fix-setting')
+    const hasNewSetting = [...steps, ...otherwise].some((step) => needsRestart(step, problem))
     const gone = on.find((name) => this.#world.revoked.includes(name))
     if (act === 'start' && gone !== undefined) throw this.#violation('cause', `${gone} is revoked, and must not start`)
     switch (act) {

@@ -1,6 +1,6 @@
 /** DG4, RC5: the steps with which the members continue the chain without lost logs, and give up as few blocks as possible. */
 
-import { UNEXECUTED_ARCHIVE } from '../formats/health.ts'
+import { EMPTY_ARCHIVE, UNEXECUTED_ARCHIVE } from '../formats/health.ts'
 import type { Remedy, Step } from '../formats/remedy.ts'
 import { nodesOf } from './cluster-problems.ts'
 import { type ClusterFacts, hasAlert, type NodeFacts, type Overview } from './overview.ts'
@@ -22,16 +22,17 @@ import {
 export function remedyOfLostLogs(found: Finding, overview: Overview, nodes: readonly NodeFacts[]): Remedy {
   const { clusters } = overview
   const down = nodesOf(clusters).filter(({ up }) => !up)
-  const gapped = names(
-    nodes.filter(({ health }) => health.some(({ why }) => String(why).startsWith(UNEXECUTED_ARCHIVE))),
-  )
+  const gapped = names(nodes.filter((node) => archiveGapOf(node) !== undefined))
+  const unmounted = names(nodes.filter((node) => archiveGapOf(node)?.includes(EMPTY_ARCHIVE)))
   const clusterOf = (command: string) => command.split(' ').at(-1)!
   const reach = (command: string) => lastBlockIn(clusters.filter(({ cluster }) => cluster === clusterOf(command)))
   // RC5: the others can fetch the blocks of a cluster only when it has a master, so the one with the most goes first.
   const commands = (found.commands ?? []).toSorted((a, b) => reach(b) - reach(a))
   const giveUp = [act('fence', names(down)), ...commands.map((command) => operate(clusterOf(command), command))]
   // AR5: an archive has blocks that would be given up.
-  if (gapped.length > 0) return remedy([decide('backup.md#after-the-loss-of-every-disk', gapped)], giveUp)
+  const page = decide('backup.md#after-the-loss-of-every-disk', gapped)
+  if (unmounted.length > 0) return remedy([act('fix-files', unmounted), act('restart', unmounted)], [page, ...giveUp])
+  if (gapped.length > 0) return remedy([page], giveUp)
   const lastResort = rebuildRestored(clusters, nodes, giveUp) ?? remedy(giveUp)
   const otherwise = [...lastResort.steps, ...lastResort.otherwise]
   // A node that is down may have the logs and blocks that would be given up.
@@ -70,6 +71,11 @@ function rebuildRestored(
   if (stuck.some((node) => node.isRebuilt && hasAlert(node, 'snapshot-stuck'))) return remedy([RESULTS_PAGE])
   const due = names(stuck.filter(({ isRebuilt }) => !isRebuilt))
   return remedy(due.length === 0 ? [settle(clusters)] : rebuildNow(due), [RESULTS_PAGE])
+}
+
+/** AR5: why a restored node has not executed its whole archive. */
+export function archiveGapOf({ health }: NodeFacts): string | undefined {
+  return health.map(({ why }) => String(why)).find((why) => why.startsWith(UNEXECUTED_ARCHIVE))
 }
 
 export function differs(node: NodeFacts): boolean {

@@ -5,6 +5,7 @@ import { quorum } from '../base/quorum.ts'
 import type { ClusterOutcome } from './cluster-outcome.ts'
 import { hasProcess, hasRunningMaster, nodesOf, unheardOf } from './cluster-problems.ts'
 import { controlPlaneSiteOf } from './control-plane-site.ts'
+import { archiveGapOf } from './lost-log-remedies.ts'
 import {
   type ClusterFacts,
   hasAlert,
@@ -111,7 +112,11 @@ function ofLostLogs(overview: Overview): readonly Finding[] {
   }
   const commands = lost.map(({ cluster }) => `baton recovery continue ${cluster}`)
   const nodes = names(lost.flatMap((facts) => facts.nodes))
-  return [problem('logs-lost', null, lost.map(({ cluster }) => cluster).join(', '), { commands, nodes })]
+  const gaps = nodesOf(lost)
+    .filter(archiveGapOf)
+    .map((node) => `${node.node}: ${archiveGapOf(node)}`)
+  const detail = gaps.join('; ') || null
+  return [problem('logs-lost', null, lost.map(({ cluster }) => cluster).join(', '), { commands, nodes, detail })]
 }
 
 /** Its recovery has not begun. Nodes that wait for something else, or have wrong results, have problems of their own. */

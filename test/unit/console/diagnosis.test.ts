@@ -1,5 +1,6 @@
 /** c1 and c2 are led from x, c3 and c4 from y. The standby of each is at the other site. */
 
+import { EMPTY_ARCHIVE, UNEXECUTED_ARCHIVE } from '@baton/shared/formats/health'
 import { ALERT_CODES, ALERTS } from '@baton/shared/insight/alerts'
 import { diagnosisLines, summaryOf } from '@baton/shared/insight/describe-diagnosis'
 import { diagnose } from '@baton/shared/insight/diagnosis'
@@ -465,4 +466,15 @@ test.each([
   const text = diagnosisLines(diagnose(overviewOf({ ...emptied, c1 }))).join('\n')
   expect(text).toMatch(/^c1 is recovering and does not vote. .no node of its sync set has a complete log/)
   expect(text).toMatch(advice)
+})
+
+test('[DG4, AR5] after a restore, an archive that is not mounted is named before any block is given up', () => {
+  const gap = { code: 'archive-gap', why: `${UNEXECUTED_ARCHIVE} in /srv/a: ${EMPTY_ARCHIVE}` }
+  const restored = {
+    ...nodesWith(() => true, alerts('resync')),
+    'c1-n2': { health: [{ code: 'resync', why: '' }, gap] },
+  }
+  expect(diagnosisLines(diagnose(overviewOf(restored, STANDS))).join('\n')).toMatch(
+    /srv.a: .*To do: On c1-n2, fix the mount.* Restart c1-n2.*If that does not help: See docs.backup/s,
+  )
 })

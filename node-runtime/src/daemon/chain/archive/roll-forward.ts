@@ -10,6 +10,7 @@ import { executeBlock } from '@baton/shared/core/chain/execution/execute-block'
 import { lackedModule, nextApplication } from '@baton/shared/core/chain/execution/module-votes'
 import { isBeyondRules } from '@baton/shared/core/chain/execution/rules-votes'
 import type { ArchivedBlock } from '@baton/shared/core/chain/retention/archive-page'
+import { EMPTY_ARCHIVE } from '@baton/shared/formats/health'
 import type { ArchiveReach } from '../../../api/node-service.ts'
 import { reasonOf } from '../../../platform/files/file-error.ts'
 import { limitHeapGrowth } from '../../../platform/program/heap-growth.ts'
@@ -87,8 +88,7 @@ async function openSource(path: string, { genesis, tip }: ChainState) {
       genesis,
       folder.files.filter(({ to }) => to > tip.height),
     )
-    const empty =
-      folder.foreign.length > 0 ? 'it is of another network' : 'it has no file, so its disk may not be mounted'
+    const empty = folder.foreign.length > 0 ? 'it is of another network' : EMPTY_ARCHIVE
     return { folder, notices: await inTurn(() => later.notices()), why: folder.files.length === 0 ? empty : null }
   } catch (error) {
     return { folder: new ArchiveFolder(path, genesis, []), notices: [], why: whyOf(error) }
