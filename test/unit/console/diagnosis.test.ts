@@ -478,3 +478,8 @@ test('[DG4, AR5] after a restore, an archive that is not mounted is named before
     /srv.a: .*To do: On c1-n2, fix the mount.* Restart c1-n2.*If that does not help: See docs.backup/s,
   )
 })
+
+test('[DG4] a silent master that is known by its grant alone must be started, not awaited', () => {
+  const [first] = diagnose(overviewOf({ c4: { source: 'outside', nodes: [] } })).problems
+  expect(first).toMatchObject({ code: 'master-down', plan: { steps: [{ act: 'start', on: ['c4-n1'] }] } })
+})
