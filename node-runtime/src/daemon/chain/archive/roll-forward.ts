@@ -117,7 +117,8 @@ function otherResult({ block }: ArchivedBlock): BatonError {
     'APPLICATION_INVALID',
     `block ${block.header.height} of the archive gets another result than the network has certified`,
     {
-      remedy: 'give this node the application that the network ran, or restore a backup from after that block',
+      remedy:
+        'give this node the application that the network ran, or restore a backup from after that block. If no member has one, move the file with that block and all later ones out of the folder: a recovery then gives their blocks up',
     },
   )
 }
