@@ -107,7 +107,10 @@ describe('a planned switchover', () => {
       'a node outside the sync set',
       () => undefined,
       C,
-      { code: 'NOT_ELECTABLE', why: expect.stringMatching(/^c1-c is not in the sync set: .* can-stop there first$/) },
+      {
+        code: 'NOT_ELECTABLE',
+        why: 'c1-c is not in the sync set: the master picks a new standby while the present one is stopped. Ask baton can-stop there first',
+      },
     ],
     ['a barred node', (cluster) => cluster.order('o-1', B), B, { code: 'NOT_ELECTABLE', why: 'c1-b is barred' }],
     [

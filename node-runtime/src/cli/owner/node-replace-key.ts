@@ -43,7 +43,7 @@ export async function nodeReplaceKey(name: string, options: Options['node']['rep
   if (problem !== null) {
     const remedy =
       payload.from === key
-        ? 'this replacement is signed already: go on with baton node certify'
+        ? 'this is its present key. If you have just replaced it, go on with baton node certify. Otherwise make a new one: baton key rotate'
         : `give a new key, from baton key rotate on the host of ${node}`
     throw new BatonError('BAD_REQUEST', problem, { remedy })
   }

@@ -246,7 +246,7 @@ function nextSteps({
       'On each host, write the PIN into the file that pin-source names, with mode 0600, and test the HSM as the user baton:\n  baton config check /var/lib/baton/NODE/baton.toml',
     `Wait until this reports no engine-behind. It reports signs-nothing until the cluster has adopted the validator.\n  baton status --url ${first.apiAddress}`,
     ...adoption,
-    `Give ${folder}/owners/${TOKEN} to those on call. Keep ${folder}/owners/ and ${folder}/authority/ offline, and delete ${folder}/nodes/${isApart ? ` and ${folder}/${DAEMONS}/` : ''}.`,
+    `Give ${folder}/owners/${TOKEN} to those on call. Keep ${folder}/owners/${authorityUrl === null ? ` and ${folder}/authority/` : ''} offline, and delete ${folder}/nodes/${isApart ? ` and ${folder}/${DAEMONS}/` : ''}.`,
   ].filter((step) => step !== false)
   const rows = nodes.map(({ node, peerAddress }, at) => [node, peerAddress, homes[at]!.id])
   return [

@@ -181,7 +181,6 @@ export class SignedAddresses {
   }
 }
 
-/** Verifies nothing. */
 /** Whom a node can ask before it has links: the configured peers, and those that have joined or moved since. One node may come with two addresses. */
 export function knownPeers({ peers, dataFolder }: Node['config']): readonly (readonly [NodeId, PeerAddress])[] {
   const signed = readAddresses(dataFolder)
@@ -195,6 +194,7 @@ export function knownPeers({ peers, dataFolder }: Node['config']): readonly (rea
   return [...peers, ...added].map(({ node, ...peer }) => [node, peer])
 }
 
+/** Verifies nothing. */
 function peek(statement: string): Result<Signed> {
   const read = peekStatement('address', statement)
   if (!read.ok) return read

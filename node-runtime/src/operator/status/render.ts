@@ -3,7 +3,6 @@
 import { formatToken } from '@baton/shared/base/ids'
 import type { Diagnosis } from '@baton/shared/insight/diagnosis'
 import type { Health } from '../../api/node-service.ts'
-import { oneLine } from '../../platform/text/inert.ts'
 import { formatTable } from '../../platform/text/table.ts'
 import type { Answer, Told } from './ask-node.ts'
 import type { Linked, Surveyed } from './survey.ts'
@@ -67,7 +66,10 @@ export function problemLines(
     const silence =
       linked === null
         ? { code: 'silent', why }
-        : { code: 'runs', why: remedy === undefined ? CLOSED : `${CLOSED}. If it should: ${oneLine(remedy)}` }
+        : {
+            code: 'runs',
+            why: remedy === undefined ? CLOSED : `${CLOSED}. If it should, check BATON_API_CA and BATON_API_TOKEN_FILE`,
+          }
     const said = answer === null ? [silence] : problemsOf(answer.health)
     for (const { code, why } of said.filter(({ code }) => !saidAbove.includes(code))) {
       const line = `${code}: ${why}`

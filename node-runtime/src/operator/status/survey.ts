@@ -23,7 +23,7 @@ export interface Surveyed extends Pick<NodeFacts, 'silence' | 'blockers'> {
   readonly answer: Answer | null
   /** Why there is no answer. */
   readonly why: string
-  /** Set if it answers, but not to this client. */
+  /** Set if it answers, but not to this client. Any member may have written it, so do not print it as advice. */
   readonly remedy?: string | undefined
   /** Set if there is no answer, but nodes that answer are linked with it: it runs, and its API is closed to this host. */
   readonly linked: Linked | null

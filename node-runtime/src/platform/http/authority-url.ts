@@ -13,7 +13,7 @@ export function authorityUrlOf(text: string): string {
   })
 }
 
-/** MJ1: an arbiter node stands in for the control plane, and lacks the routes of the whole network. Every version says so in these words. A control plane could too, so that address gets no API token. */
+/** MJ1: an arbiter node stands in for the control plane, and lacks the routes of the whole network. These are the words of its refusals. A control plane could send them too, so that address gets no API token. */
 export function isFromNode(error: unknown): boolean {
   return (
     error instanceof BatonError &&
