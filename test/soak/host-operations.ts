@@ -146,7 +146,8 @@ function reachOf(world: World, { backup, settings }: Host): number {
     .filter((name) => name.endsWith('.blocks'))
     .map((name) => name.split('-').slice(-2).map(Number.parseFloat) as [number, number])
   const { height } = JSON.parse(readFileSync(join(backup, 'backup.json'), 'utf8')) as { height: number }
-  return ranges.reduce((reach, [first, last]) => (first <= reach + 1 ? Math.max(reach, last) : reach), height)
+  const archived = ranges.reduce((reach, [first, last]) => (first <= reach + 1 ? Math.max(reach, last) : reach), height)
+  return Math.min(archived, ...world.unrepeatable.filter((at) => at >= height))
 }
 
 /** @param before changes a host before its restart */

@@ -52,6 +52,7 @@ function cachedCall({ world, clients }: Scene): readonly Stage[] {
   return [
     async () => {
       world.losses.add('results')
+      world.unrepeatable.push(await world.height())
       await clients!.call('charge')
     },
   ]

@@ -1,6 +1,6 @@
 /** DG4, RC5: the steps with which the members continue the chain without lost logs, and give up as few blocks as possible. */
 
-import { EMPTY_ARCHIVE, UNEXECUTED_ARCHIVE } from '../formats/health.ts'
+import type { HealthReason } from '../formats/health.ts'
 import type { Remedy, Step } from '../formats/remedy.ts'
 import { nodesOf } from './cluster-problems.ts'
 import { type ClusterFacts, hasAlert, type NodeFacts, type Overview } from './overview.ts'
@@ -23,21 +23,23 @@ export function remedyOfLostLogs(found: Finding, overview: Overview, nodes: read
   const { clusters } = overview
   const down = nodesOf(clusters).filter(({ up }) => !up)
   const gapped = names(nodes.filter((node) => archiveGapOf(node) !== undefined))
-  const unmounted = names(nodes.filter((node) => archiveGapOf(node)?.includes(EMPTY_ARCHIVE)))
+  const unmounted = names(nodes.filter((node) => archiveGapOf(node)?.archive === 'empty'))
   const clusterOf = (command: string) => command.split(' ').at(-1)!
   const reach = (command: string) => lastBlockIn(clusters.filter(({ cluster }) => cluster === clusterOf(command)))
   // RC5: the others can fetch the blocks of a cluster only when it has a master, so the one with the most goes first.
   const commands = (found.commands ?? []).toSorted((a, b) => reach(b) - reach(a))
   const giveUp = [act('fence', names(down)), ...commands.map((command) => operate(clusterOf(command), command))]
+  const lastResort = rebuildRestored(clusters, nodes, giveUp) ?? remedy(giveUp)
+  const afterwards = [...lastResort.steps, ...lastResort.otherwise]
+  // A node that is down may have the logs and blocks that would be given up.
+  const usual =
+    down.length > 0 ? reviveFirst(down, afterwards) : (learnEpochsFirst(overview, nodes, afterwards) ?? lastResort)
+  if (gapped.length === 0) return usual
   // AR5: an archive has blocks that would be given up.
   const page = decide('backup.md#after-the-loss-of-every-disk', gapped)
-  if (unmounted.length > 0) return remedy([act('fix-files', unmounted), act('restart', unmounted)], [page, ...giveUp])
-  if (gapped.length > 0) return remedy([page], giveUp)
-  const lastResort = rebuildRestored(clusters, nodes, giveUp) ?? remedy(giveUp)
-  const otherwise = [...lastResort.steps, ...lastResort.otherwise]
-  // A node that is down may have the logs and blocks that would be given up.
-  if (down.length > 0) return reviveFirst(down, otherwise)
-  return learnEpochsFirst(overview, nodes, otherwise) ?? lastResort
+  const without = [...usual.steps, ...usual.otherwise]
+  if (unmounted.length === 0) return remedy([page], without)
+  return remedy([act('fix-files', unmounted), act('restart', unmounted)], [page, ...without])
 }
 
 /** MJ1: restored arbiter nodes have forgotten their later epochs. If the control plane shows them one after the recovery, they need a second recovery. */
@@ -74,8 +76,8 @@ function rebuildRestored(
 }
 
 /** AR5: why a restored node has not executed its whole archive. */
-export function archiveGapOf({ health }: NodeFacts): string | undefined {
-  return health.map(({ why }) => String(why)).find((why) => why.startsWith(UNEXECUTED_ARCHIVE))
+export function archiveGapOf({ health }: NodeFacts): HealthReason | undefined {
+  return health.find(({ archive }) => archive !== undefined)
 }
 
 export function differs(node: NodeFacts): boolean {

@@ -114,7 +114,7 @@ function ofLostLogs(overview: Overview): readonly Finding[] {
   const nodes = names(lost.flatMap((facts) => facts.nodes))
   const gaps = nodesOf(lost)
     .filter(archiveGapOf)
-    .map((node) => `${node.node}: ${archiveGapOf(node)}`)
+    .map((node) => `${node.node}: ${archiveGapOf(node)!.why}`)
   const detail = gaps.join('; ') || null
   return [problem('logs-lost', null, lost.map(({ cluster }) => cluster).join(', '), { commands, nodes, detail })]
 }

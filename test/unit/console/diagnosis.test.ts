@@ -1,6 +1,5 @@
 /** c1 and c2 are led from x, c3 and c4 from y. The standby of each is at the other site. */
 
-import { EMPTY_ARCHIVE, UNEXECUTED_ARCHIVE } from '@baton/shared/formats/health'
 import { ALERT_CODES, ALERTS } from '@baton/shared/insight/alerts'
 import { diagnosisLines, summaryOf } from '@baton/shared/insight/describe-diagnosis'
 import { diagnose } from '@baton/shared/insight/diagnosis'
@@ -469,7 +468,7 @@ test.each([
 })
 
 test('[DG4, AR5] after a restore, an archive that is not mounted is named before any block is given up', () => {
-  const gap = { code: 'archive-gap', why: `${UNEXECUTED_ARCHIVE} in /srv/a: ${EMPTY_ARCHIVE}` }
+  const gap = { code: 'archive-gap', why: 'the archive in /srv/a: it has no file', archive: 'empty' } as const
   const restored = {
     ...nodesWith(() => true, alerts('resync')),
     'c1-n2': { health: [{ code: 'resync', why: '' }, gap] },
@@ -479,7 +478,14 @@ test('[DG4, AR5] after a restore, an archive that is not mounted is named before
   )
 })
 
-test('[DG4] a silent master that is known by its grant alone must be started, not awaited', () => {
-  const [first] = diagnose(overviewOf({ c4: { source: 'outside', nodes: [] } })).problems
-  expect(first).toMatchObject({ code: 'master-down', plan: { steps: [{ act: 'start', on: ['c4-n1'] }] } })
+test('[DG4, AR5] beside an archive that cannot be executed, a node that is down is started before any block is given up', () => {
+  const gap = { code: 'archive-gap', why: 'block 9 gets another result', archive: 'unexecuted' } as const
+  const restored = {
+    ...nodesWith(() => true, alerts('resync')),
+    'c1-n2': { health: [{ code: 'resync', why: '' }, gap] },
+    'c2-n3': { up: false },
+  }
+  expect(diagnosisLines(diagnose(overviewOf(restored, STANDS))).join('\n')).toMatch(
+    /another result.*To do: See docs.backup.*If that does not help: Start c2-n3.*baton recovery continue/s,
+  )
 })

@@ -3,6 +3,7 @@
 import { cpSync, mkdirSync, readdirSync, renameSync, rmSync } from 'node:fs'
 import { basename, join } from 'node:path'
 import type { Height, UnixMs } from '@baton/shared/base/ids'
+import type { Application } from '@baton/shared/core/chain/application'
 import type { Genesis } from '@baton/shared/formats/genesis/genesis'
 import { signStatement } from '@baton/shared/trust/statements'
 import { beforeEach, describe, expect, onTestFinished, test, vi } from 'vitest'
@@ -19,6 +20,7 @@ import { type VerifiedFolder, verifyFolder } from '../../../node-runtime/src/ope
 import { storedNotices } from '../../../node-runtime/src/setup/config/stored-notices.ts'
 import type { NodeConfig } from '../../../node-runtime/src/setup/config/types.ts'
 import { NodeNotices } from '../../../node-runtime/src/setup/identity/node-notices.ts'
+import { miscounting } from '../../sim/faults/miscounting.ts'
 import { useLimits } from '../../support/limits.ts'
 import { unpackPart, unpackReleased, WITH_VERSION_4 } from '../../support/released/folders.ts'
 import { ownerOf, signedGenesis } from '../../support/samples/signed-chain.ts'
@@ -35,7 +37,7 @@ const configOf = (from: string, genesis: Genesis, dataFolder: string) =>
   ({ genesis, dataFolder, applicationFile: null, history: { from }, archive: null }) as NodeConfig
 
 /** A node whose backup has one block with this record. */
-async function restored(from: string, record = 'early', settings = {}) {
+async function restored(from: string, record = 'early', settings = {}, change = (right: Application) => right) {
   const dataFolder = freshFolder()
   const backup = new SignedConsortium(genesis, dataFolder)
   onTestFinished(() => backup.store.close())
@@ -43,7 +45,7 @@ async function restored(from: string, record = 'early', settings = {}) {
   const { store } = backup
   const config = { ...configOf(from, genesis, dataFolder), ...settings }
   const notices = new NodeNotices({ genesis, dataFolder, onTaken() {} })
-  const applications = await NodeApplications.open(config)
+  const applications = { application: change((await NodeApplications.open(config)).application) }
   return { ...(await rollForward(testNode({ config, store, notices, applications }), backup.chain)), store, dataFolder }
 }
 
@@ -94,6 +96,14 @@ test('[AR5] a restored node stops before what is forged, foreign or missing, and
   expect(await after(foreign(false))).toBe('1: it is of another network')
   expect(await after(foreign(true))).toMatch(/^1: .*another network than its name says/)
   expect(await after(empty)).toMatch(/^1: it has no file, so its disk may not be mounted/)
+})
+
+test('[AR5] a restored node keeps no block whose result it cannot repeat, and still starts', SLOWLY, async () => {
+  const archive = freshFolder()
+  await archiveAll(portsOf((await changingChain(genesis)).network, archive))
+  const { chain, reach, store } = await restored(archive, 'early', {}, miscounting)
+  const why = expect.stringContaining(`block ${chain.tip.height + 1} gets another result`)
+  expect([reach, store.tip()]).toEqual([[{ folder: archive, to: 24, why }], chain.tip.height])
 })
 
 test('[AR8] behind a read that hangs, no other begins, and nobody waits without a limit', async () => {

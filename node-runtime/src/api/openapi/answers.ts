@@ -327,7 +327,14 @@ const masters = z.object({
   unseen: z.array(z.object({ cluster: text, node: text })).optional(),
   notices: z.array(text).optional(),
 })
-const reasons = z.array(z.object({ code: text, why: text, nodes: z.array(text).optional() }))
+const reasons = z.array(
+  z.object({
+    code: text,
+    why: text,
+    nodes: z.array(text).optional(),
+    archive: z.enum(['unexecuted', 'empty']).optional(),
+  }),
+)
 const health = named(
   'Health',
   z.object({ healthy: flag, reasons, warnings: reasons.optional(), voting: votingSchema.optional() }),

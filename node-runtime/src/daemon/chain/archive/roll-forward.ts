@@ -10,7 +10,6 @@ import { executeBlock } from '@baton/shared/core/chain/execution/execute-block'
 import { lackedModule, nextApplication } from '@baton/shared/core/chain/execution/module-votes'
 import { isBeyondRules } from '@baton/shared/core/chain/execution/rules-votes'
 import type { ArchivedBlock } from '@baton/shared/core/chain/retention/archive-page'
-import { EMPTY_ARCHIVE } from '@baton/shared/formats/health'
 import type { ArchiveReach } from '../../../api/node-service.ts'
 import { reasonOf } from '../../../platform/files/file-error.ts'
 import { limitHeapGrowth } from '../../../platform/program/heap-growth.ts'
@@ -24,8 +23,9 @@ import { inTurn } from './in-turn.ts'
 type Ports = Pick<Node, 'config' | 'store' | 'notices' | 'applications' | 'log'>
 
 const PROGRESS_MS = 10_000
+const EMPTY = 'it has no file, so its disk may not be mounted'
 
-/** @throws BatonError APPLICATION_INVALID when a block gets another result than the network has certified; what the store throws */
+/** @throws what the store throws */
 export async function rollForward(ports: Ports, restored: ChainState) {
   const { config, store, notices, log } = ports
   const paths = new Set([config.history.from ?? [], config.archive?.folder ?? []].flat())
@@ -56,7 +56,10 @@ export async function rollForward(ports: Ports, restored: ChainState) {
         reader: store,
         application: ready.application,
       })
-      if (executed.result !== past.result) throw otherResult(past)
+      if (executed.result !== past.result) {
+        source.why = `block ${past.block.header.height} gets another result than the network has certified, so this node runs another application, or the module is not deterministic`
+        break
+      }
       store.apply(executed.writes)
       chain = executed.chain
     }
@@ -88,7 +91,7 @@ async function openSource(path: string, { genesis, tip }: ChainState) {
       genesis,
       folder.files.filter(({ to }) => to > tip.height),
     )
-    const empty = folder.foreign.length > 0 ? 'it is of another network' : EMPTY_ARCHIVE
+    const empty = folder.foreign.length > 0 ? 'it is of another network' : EMPTY
     return { folder, notices: await inTurn(() => later.notices()), why: folder.files.length === 0 ? empty : null }
   } catch (error) {
     return { folder: new ArchiveFolder(path, genesis, []), notices: [], why: whyOf(error) }
@@ -110,17 +113,6 @@ async function checked(
   if (!continued.ok) throw new Error(`block ${block.header.height} is not of this node's chain: ${continued.why}`)
   const transactions = accepted(openTransactions(sha256, block.transactions))
   return { application, decided: { block, transactions, masterships, certificate } }
-}
-
-function otherResult({ block }: ArchivedBlock): BatonError {
-  return new BatonError(
-    'APPLICATION_INVALID',
-    `block ${block.header.height} of the archive gets another result than the network has certified`,
-    {
-      remedy:
-        'give this node the application that the network ran, or restore a backup from after that block. If no member has one, move the file with that block and all later ones out of the folder: a recovery then gives their blocks up',
-    },
-  )
 }
 
 function whyOf(error: unknown): string {

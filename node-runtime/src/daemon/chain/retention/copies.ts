@@ -13,11 +13,11 @@ import {
 } from '@baton/shared/core/chain/retention/copies'
 import { KnownCopies, type PeerReport } from '@baton/shared/core/chain/retention/needed-blocks'
 import { firstBlock } from '@baton/shared/core/chain/state/first-block'
-import { UNEXECUTED_ARCHIVE } from '@baton/shared/formats/health'
 import { newestSet } from '@baton/shared/formats/members/member-list'
 import type { Keeping } from '@baton/shared/formats/peer-messages'
 import type { HistoryStatus } from '../../../api/node-service.ts'
 import type { Node } from '../../node.ts'
+import type { Reason } from '../../status/health.ts'
 
 const BROADCAST_MS = 2_000
 /** The time in which the peers report a block, also after a start. A node that starts drops nothing before. */
@@ -60,7 +60,7 @@ export class Copies {
     node.on('linkClosed', (peer) => this.#known.linkClosed(peer, clock.now()))
     node.on('linkClosed', (peer) => void this.#firsts.delete(peer))
     this.#firsts.set(config.node, { first: firstBlock(store), fellAt: -Infinity })
-    node.alert('archive-gap', () => this.#unexecuted())
+    node.alerts.watchAll(() => this.#unexecuted())
     node.job({ everyMs: BROADCAST_MS }, () => this.#broadcastRange())
     node.alert('last-copy', () => this.lastCopy)
     node.status('history', () => this.#status())
@@ -144,11 +144,12 @@ export class Copies {
   }
 
   /** AR5: until the restored node has a log again. */
-  #unexecuted(): string | null {
+  #unexecuted(): readonly Reason[] {
     const { carried, state } = this.#node
     const source = carried.restoredFrom?.find(({ why }) => why !== null)
-    if (source === undefined || state().log.resync === null) return null
-    return `${UNEXECUTED_ARCHIVE} has not executed all blocks of the archive in ${source.folder}: ${source.why}. Fix that and restart the node, before any block is given up`
+    if (source === undefined || state().log.resync === null) return []
+    const why = `this restored node has not executed all blocks of the archive in ${source.folder}: ${source.why}. Fix that and restart the node, before any block is given up`
+    return [{ code: 'archive-gap', why, archive: source.to === 0 ? 'empty' : 'unexecuted' }]
   }
 
   /** The age of the first block that the archive lacks. */
