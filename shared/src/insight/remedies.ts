@@ -195,11 +195,6 @@ function ofObstacle(overview: Overview, facts: ClusterFacts, { reasons }: Cluste
   if (reasons.includes('frozen')) return remedy([decide('restore.md')])
   const isCutOff = !overview.controlPlaneUp || nodes.some((node) => hasAlert(node, 'authority-down'))
   if (reasons.includes('no-control-plane') && isCutOff) return reachControlPlane(overview, nodes)
-  // A restored node can know the master of another member by its grant alone.
-  if (facts.nodes.length === 0 && facts.master !== null) {
-    const { node } = facts.master
-    return remedy([act('start', [node])], [act('fix-network', [node]), runOn(node, 'baton status')])
-  }
   const down = nodes.filter(({ up }) => !up)
   const override = overrideOf(overview, facts, reasons.includes('needs-fencing'))
   const lastResort = override === null ? [] : [act('fence', names(down)), override]

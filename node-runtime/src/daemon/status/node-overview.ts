@@ -123,9 +123,14 @@ function linkedNodes(
 ): ReadonlyMap<ClusterId, readonly NodeFacts[]> {
   const { config } = host
   const state = host.state()
-  const all = [config, ...[...membership.book.peers()].map(([node, { cluster }]) => ({ node, cluster }))]
+  const all = new Map([
+    // A restored node can know the master of another member by its grant alone.
+    ...[...state.peers.masterships].map(([cluster, { node }]) => [node, cluster] as const),
+    ...[...membership.book.peers()].map(([node, { cluster }]) => [node, cluster] as const),
+    [config.node, config.cluster],
+  ])
   const byCluster = new Map<ClusterId, NodeFacts[]>()
-  for (const { node, cluster } of all.sort((a, b) => (a.node < b.node ? -1 : 1))) {
+  for (const [node, cluster] of [...all].sort(([a], [b]) => (a < b ? -1 : 1))) {
     const isMaster = state.peers.masterships.get(cluster)?.node === node
     const up = node === config.node || host.links().isHeard(node)
     // Only its own cluster knows whether a silent node has got another key. Until then, nobody is advised to start it.
