@@ -1,4 +1,5 @@
 import type { ClusterId, Instant } from '@baton/shared/base/ids'
+import { holdsOnly } from '@baton/shared/core/node/delivery/told'
 import { stopObstacle } from '@baton/shared/core/node/moves/can-stop'
 import { workingHeight } from '@baton/shared/core/node/recovery/epoch-ack'
 import { tipHeight } from '@baton/shared/core/node/state'
@@ -69,3 +70,13 @@ test.each([0, 1])(
     submitsUntilAcknowledged(world, 1)
   },
 )
+
+test('[EL13, RG5] a standby that only holds the log counts for nothing once its link has closed', () => {
+  const world = withWrongHolder()
+  world.kill('c1-n1')
+  world.run(20)
+  const { state, clock } = world.host('c1-n2')
+  const facts = { now: clock.now(), wallClock: clock.wall() as never, arbiters: null, share: null, turn: null }
+  expect(holdsOnly(state, 'c1-n1' as never, facts.now)).toBe(true)
+  expect(stopObstacle(state, 'c1-n2' as never, facts)).toBe('the standby c1-n1 is not ready')
+})

@@ -110,7 +110,7 @@ export function dropEarly(step: CurrentStep, upTo: number): void {
 /** Stops consensus and its timers. */
 export function restOfConsensus(step: CurrentStep): void {
   step.state = { ...step.state, consensus: { kind: 'idle' } }
-  setHeights(step, { consensusTimers: new Map(), roundSince: null, roundTime: NO_ROUND_TIME })
+  setHeights(step, { consensusTimers: new Map(), roundSince: null, roundTime: NO_ROUND_TIME, hasBacklog: false })
   for (const kind of ['propose', 'prevote', 'precommit']) setTimer(step, `consensus:${kind}`, null)
 }
 

@@ -63,11 +63,11 @@ export function stopObstacle(state: NodeState, node: NodeId, facts: StopFacts): 
     return `too few holders of the key's shares would be left${away(share.holders, left, node)}`
   }
   const isNeeded = [...syncSet, ...pending, ...view.syncSet].includes(node)
-  const lost = syncSet.find((one) => one !== node && !left.includes(one) && !holdsOnly(state, one, now))
+  const holdsLog = (one: NodeId) => left.includes(one) || (isHeard(state, one, now) && holdsOnly(state, one, now))
+  const lost = syncSet.find((one) => one !== node && !holdsLog(one))
   if (lost !== undefined && isNeeded) return `the standby ${lost} is not ready`
-  const disks = nodes.filter(
-    (one) => one !== node && (isSecondDisk(state, one, now) || (left.includes(one) && couldHoldLog(state, one))),
-  )
+  const isDisk = (one: NodeId) => isSecondDisk(state, one, now) || (left.includes(one) && couldHoldLog(state, one))
+  const disks = nodes.filter((one) => one !== node && holdsLog(one) && isDisk(one))
   if (guard.policy.durability === 'required' && disks.length < 2) {
     return `durability is "required", and no second node would be left for the log${away(nodes, left, node)}`
   }
@@ -87,20 +87,22 @@ export function stopObstacle(state: NodeState, node: NodeId, facts: StopFacts): 
   return election.log.engineBehind === true ? `the engine of the master ${master} cannot take part` : null
 }
 
+function isHeard({ election }: NodeState, node: NodeId, now: Instant): boolean {
+  return election.peers.get(node)?.linkUp === true && !election.revoked.has(node) && !isUnheard(election, node, now)
+}
+
 /** It is heard at the master's token, and has its log and engine in order, as far as a heartbeat tells. */
-function isPresent({ election }: NodeState, node: NodeId, now: Instant): boolean {
-  const { peers, own, revoked, view } = election
-  const { linkUp, heartbeat } = peers.get(node)!
-  if (!linkUp || heartbeat === null || own === null || revoked.has(node) || isUnheard(election, node, now)) return false
+function isPresent(state: NodeState, node: NodeId, now: Instant): boolean {
+  const { peers, own, view } = state.election
+  const { heartbeat } = peers.get(node)!
+  if (heartbeat === null || own === null || !isHeard(state, node, now)) return false
   const isNeverElectable = view!.bars.includes(node) || view!.members.some((one) => one.node === node && one.noFailover)
   return sameToken(heartbeat.token, own.token) && (heartbeat.electable || isNeverElectable)
 }
 
 /** MJ1: an arbiter node needs no right results. Otherwise two nodes with wrong ones would wait for each other's rebuild. */
 function votesUntilRebuilt(state: NodeState, node: NodeId, { now, faultsOf }: StopFacts): boolean {
-  const { election } = state
-  if (election.peers.get(node)?.linkUp !== true || election.revoked.has(node) || isUnheard(election, node, now))
-    return false
+  if (!isHeard(state, node, now)) return false
   const faults = faultsOf?.(node) ?? []
   return (holdsOnly(state, node, now) || faults.includes('differs-from-network')) && !faults.includes('no-majority')
 }
