@@ -187,6 +187,22 @@ test('[DR6] a drill whose last block proves the standby as master has failed, al
   })
 })
 
+test.each([
+  ['x', 'failed'],
+  ['y', 'failed'],
+  ['z', 'passed'],
+])(
+  '[DR5, DR6] a master may stay away from site x only if a node is at a third site: with one at %s, the drill has %s',
+  (site, verdict) => {
+    const staying = changed(({ plan, steps }) => {
+      plan.nodes.push({ node: 'c1-n3', site, cluster: 'c1', role: 'ordinary' })
+      steps.find(({ kind }: { kind: string }) => kind === 'whole').nodes = ['c1-n2']
+    })
+    const clusters = proven.clusters.map((one) => ({ ...one, after: one.away }))
+    expect(findingsOf(staying, { ...proven, clusters }).verdict).toBe(verdict)
+  },
+)
+
 test('[DR6] a grant with evidence of an unknown form has no cause', () => {
   const odd = changed(({ records }) =>
     records[0].events.map(({ event }: { event: object }) => Object.assign(event, { evidence: { kind: 'claim' } })),

@@ -10,7 +10,7 @@ import type { Access } from './access.ts'
 import { type Part, stepOfKind } from './format.ts'
 import { runHostCommand } from './host-commands.ts'
 import type { Journal } from './journal.ts'
-import { isOfDrill, masterOf } from './plan.ts'
+import { isOfDrill, masterOf, mayStayAway } from './plan.ts'
 import { isSpread, lacksOf } from './redundancy.ts'
 import { Arrival, factsOf, lookUntil, missingNow } from './watch.ts'
 
@@ -101,7 +101,7 @@ export class WayBack {
     return part.isSpread && !isSpread(facts) ? `${cluster} has no standby at another site yet.` : null
   }
 
-  /** The master of before. If another node has taken its place in the sync set: one of its site, or else the present master. */
+  /** The master of before. If another node has taken its place in the sync set: one of its site, or else the present master, if that may stay. */
   #targetOf(part: Part, { nodes }: ClusterFacts): NodeId | undefined {
     const { home } = part
     const syncSet = nodes.filter(({ role }) => role === 'master' || role === 'standby')
@@ -111,8 +111,8 @@ export class WayBack {
     const waitedMs = performance.now() - (this.#passedOver.get(part) ?? Number.POSITIVE_INFINITY)
     if (waitedMs < PASSED_OVER_MS) return undefined
     const there = syncSet.filter(({ site }) => site === home.site)
-    const able = there.length > 0 ? there : syncSet
-    return (able.find(({ role }) => role === 'master') ?? able[0])?.node
+    const staying = syncSet.filter(({ node, role }) => role === 'master' && mayStayAway(this.#journal.plan, part, node))
+    return (there.find(({ role }) => role === 'master') ?? there[0] ?? staying[0])?.node
   }
 
   async #switchBack(part: Part, from: NodeId, to: NodeId): Promise<string | null> {

@@ -1,7 +1,7 @@
 /** DR1: which masters a drill moves, and what speaks against it. */
 
 import { BatonError } from '@baton/shared/base/errors'
-import type { ClusterId, SiteId } from '@baton/shared/base/ids'
+import type { ClusterId, NodeId, SiteId } from '@baton/shared/base/ids'
 import { DRILL_MARK } from '@baton/shared/core/mastership/registry/grants/switchover'
 import type { OperatorToken } from '@baton/shared/formats/statements/types'
 import { type ClusterOutcome, NO_LOSS } from '@baton/shared/insight/cluster-outcome'
@@ -184,4 +184,11 @@ function crashOutlook(overview: Overview, { crash, parts, bounds }: Plan): Omit<
       `This crash may stall the chain for ${span(stallMs!)}, which is more than --max-outage.`,
   ]
   return { stallMs, refusals: refusals.filter((refusal) => refusal !== false) }
+}
+
+/** DR5: a master keeps a standby at a third site, so the node at the home site may never return to the sync set. With two sites it must. */
+export function mayStayAway({ nodes }: Plan, { cluster, home }: Part, master: NodeId): boolean {
+  const own = nodes.filter((one) => one.cluster === cluster)
+  const at = own.find(({ node }) => node === master)?.site
+  return at !== undefined && own.some(({ site }) => site !== at && site !== home.site)
 }

@@ -1,9 +1,11 @@
 /** DR6: the verdict of a drill. It follows from the evidence alone, so `baton verify` derives it again. */
 
 import { sha256 } from '@baton/shared/base/crypto/hash-node'
+import type { NodeId } from '@baton/shared/base/ids'
 import { brokenLink } from '@baton/shared/core/mastership/registry/event-chain'
 import { z } from 'zod'
 import { type Cause, type ClusterRecord, EVENTS_MAX, type Evidence, isCause, type Step, stepOfKind } from '../format.ts'
+import { mayStayAway } from '../plan.ts'
 import type { Proven, ProvenCluster } from './proven.ts'
 
 /** A grant to another node. The evidence that an arbiter node reports may have any form (MJ1). */
@@ -92,7 +94,8 @@ function deviationsOf({ plan, steps, records, results }: Evidence, clusters: rea
     ({ result }) => result,
   )
   const [, ...minorities] = [...answers.values()].sort((a, b) => b.length - a.length)
-  const staying = stepOfKind(steps, 'whole')?.nodes ?? []
+  const stays = (master: NodeId, at: number) =>
+    stepOfKind(steps, 'whole')?.nodes?.includes(master) === true && mayStayAway(plan, plan.parts[at]!, master)
   return found({
     lost: where(({ lost }) => lost !== null && lost.length > 0),
     'not-whole': stepOfKind(steps, 'whole') === undefined ? [plan.network] : [],
@@ -106,7 +109,7 @@ function deviationsOf({ plan, steps, records, results }: Evidence, clusters: rea
     ),
     'not-back': where(({ after }, at) =>
       plan.nodes.some(
-        ({ node, site }) => node === after?.master && site !== plan.parts[at]!.home.site && !staying.includes(node),
+        ({ node, site }) => node === after?.master && site !== plan.parts[at]!.home.site && !stays(node, at),
       ),
     ),
     'no-crash': where(
