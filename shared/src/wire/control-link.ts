@@ -86,6 +86,8 @@ export interface ControlLink {
   readonly connected: boolean
   /** From a report to its answer, without the time in queues. Null without a session, and until its first reports are answered. */
   readonly roundTripMs: number | null
+  /** Why the last session, or the last attempt to open one, has ended. Missing while connected. */
+  readonly whyDown?: string | undefined
   /** Where the control plane runs, as it said in the last session. */
   readonly site?: SiteId | undefined
   /** False when there is no session: the notice is dropped. */

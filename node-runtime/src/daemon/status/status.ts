@@ -72,7 +72,7 @@ export function openStatus(node: Node, features: Features): Status {
       state: state(),
       links: transport,
       authorityConnected: config.authorityUrl === null ? null : control.connected,
-      whyAuthorityDown: bridge.whyDown,
+      whyAuthorityDown: control.whyDown,
       authorityRefuses: refusal?.why ?? null,
       revoked: isLeading(state()) ? null : (membership.revocation() ?? revokedThere),
       departure: membership.departure(),

@@ -198,6 +198,16 @@ describe('the link to the authority', () => {
     expect(link.send(report(1))).toBe(false)
   })
 
+  test('an outage is announced once, and its cause is that of the last attempt', async () => {
+    const authority = await startAuthority()
+    const { link, events } = startLink(authority)
+    await untilTrue('up', () => link.connected)
+    expect(link.whyDown).toBeUndefined()
+    await authority.stop()
+    await untilTrue('refused', () => link.whyDown?.includes('ECONNREFUSED') === true)
+    expect(events.slice(1)).toEqual([['down', expect.not.stringContaining('ECONNREFUSED')]])
+  })
+
   test('a silent session is closed: without a pong, or with pongs while a report stays unanswered', async () => {
     const authority = await startAuthority()
     authority.mute = true

@@ -75,8 +75,6 @@ export class AuthorityBridge implements ControlLinkHandler, Arbiter {
   #order: Promise<void> = Promise.resolve()
   readonly #views: RegistryViews
   #refusal: { readonly code: string; readonly why: string } | null = null
-  /** How the last outage began. */
-  whyDown: string | undefined
 
   constructor(ports: AuthorityBridgePorts) {
     this.#ports = ports
@@ -150,7 +148,6 @@ export class AuthorityBridge implements ControlLinkHandler, Arbiter {
   }
 
   onDown = (why: string): void => {
-    this.whyDown = why
     this.#ports.twins?.unreachable()
     const { arbiterNode, log } = this.#ports
     const meanwhile =

@@ -44,7 +44,7 @@ class WebSocketControlLink implements ControlLink {
   #session: Session | null = null
   #site: SiteId | undefined
   #up = false
-  #toldDown = false
+  #whyDown: string | undefined
   #stopped = true
   #request = 0
   #failures = 0
@@ -62,6 +62,10 @@ class WebSocketControlLink implements ControlLink {
 
   get connected(): boolean {
     return this.#up
+  }
+
+  get whyDown(): string | undefined {
+    return this.#whyDown
   }
 
   get roundTripMs(): number | null {
@@ -162,7 +166,7 @@ class WebSocketControlLink implements ControlLink {
   #welcomed({ state, masters, graceMs, site }: Welcome, protocol: number): void {
     this.#site = site
     this.#up = true
-    this.#toldDown = false
+    this.#whyDown = undefined
     this.#failures = 0
     this.#silence.ends()
     this.#roundTrip = new RoundTrip()
@@ -175,10 +179,9 @@ class WebSocketControlLink implements ControlLink {
     this.#session = null
     this.#up = false
     this.#awaited.abandon(why)
-    if (!this.#toldDown) {
-      this.#toldDown = true
-      this.#options.handler.onDown(why)
-    }
+    const isNew = this.#whyDown === undefined
+    this.#whyDown = why
+    if (isNew) this.#options.handler.onDown(why)
     if (this.#stopped) return
     this.#failures = refused ? Number.POSITIVE_INFINITY : this.#failures + 1
     this.#reconnect = setTimeout(() => this.#connect(), jitter(pauseAfter(this.#failures, RECONNECT), Math.random()))
