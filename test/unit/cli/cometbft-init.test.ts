@@ -23,6 +23,7 @@ import { systemdUnit } from '../../../node-runtime/src/platform/program/systemd-
 import { outOfReach } from '../../../node-runtime/src/platform/program/unit-reach.ts'
 import { freePorts } from '../../../node-runtime/src/trial/local-network/free-ports.ts'
 import { horcruxShards } from '../../support/engines/horcrux.ts'
+import { runBaton } from './run-baton.ts'
 
 const KEY = standInKey()
 let path: string
@@ -155,6 +156,18 @@ test.each([
   await check()
   remove(file)
   await expect(check()).rejects.toThrow(why)
+})
+
+test('[SH4] `config check` warns of a node that signs with a share, and has none', async () => {
+  await init({ shares: true })
+  const { stdout } = await runBaton(['config', 'check', join(path, 'out/nodes/n1/baton.toml')])
+  expect(stdout).toMatch(/warning: this node cannot sign, because its share is missing .*add-share/)
+})
+
+test('[RL8] the firewall rules of a validator have the port between its daemons', async () => {
+  await init()
+  const { stdout } = await runBaton(['network', 'firewall', join(path, 'out/nodes/n1/baton.toml')])
+  expect(stdout).toMatch(/inside +validator +a\.example\.org:7102 +the engine of n1/)
 })
 
 test.each([

@@ -2,6 +2,7 @@ import type { NodeId } from '@baton/shared/base/ids'
 import { peekCertificate } from '@baton/shared/trust/certificate-chain'
 import { peekStatement } from '@baton/shared/trust/statements'
 import type { PeerAddress } from '@baton/shared/wire/peer-links'
+import { engineKind } from '../../daemon/engines/kinds.ts'
 import { type Firewall, firewallOf } from '../../daemon/links/relay/firewall.ts'
 import { loadConfig } from '../../daemon/load-config.ts'
 import { AddressBook } from '../../daemon/membership/address-book.ts'
@@ -11,11 +12,18 @@ import { formatTable } from '../../platform/text/table.ts'
 import type { NodeConfig } from '../../setup/config/types.ts'
 
 /** Reads no key, and changes nothing. @throws BatonError CONFIG_UNREADABLE, CONFIG_INVALID */
-export function networkFirewall(file: string, { json }: OutputOptions): void {
+export async function networkFirewall(file: string, { json }: OutputOptions): Promise<void> {
   const loaded = loadConfig(file, 'to-come')
   if (!loaded.ok) throw loaded.error
   const { warning, ...stored } = readAddresses(loaded.value.dataFolder)
-  const found = firewallOf(loaded.value, peersOf(loaded.value, stored))
+  const { engine } = loaded.value
+  // This command must also work for a user who may not read the folder of the engine.
+  const enginePort =
+    engine &&
+    (await engineKind(engine)
+      .peerPort?.(engine)
+      .catch(() => null))
+  const found = firewallOf(loaded.value, peersOf(loaded.value, stored), enginePort)
   const firewall = warning === null ? found : { ...found, warnings: [...found.warnings, warning] }
   if (json) printJson(firewall)
   else print(describe(firewall).join('\n'))

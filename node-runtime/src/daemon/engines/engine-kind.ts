@@ -16,6 +16,8 @@ export interface EngineKind<Table = object, Config extends EngineConfig = Engine
   stopMs?(config: Config): number
   /** For `baton config check`: whether the engine can run on this host. Returns warnings. @throws BatonError CONFIG_INVALID */
   checkHost?(config: Config, node: NodeConfig): Promise<readonly string[]>
+  /** RL8: the port at which it listens on this host for the engines of the other nodes; null if that is not known. @throws BatonError CONFIG_INVALID */
+  peerPort?(config: Config): Promise<number | null>
   /** SG7: the table for a node that joins, without what belongs to this node alone. */
   tableForJoiner(config: Config, portable: PortablePaths): Table
   /** What the operator of a node that joins must still put on its host. Paths start at the folder of the node. */

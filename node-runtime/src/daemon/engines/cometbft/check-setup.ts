@@ -7,6 +7,7 @@ import { reasonOf } from '../../../platform/files/file-error.ts'
 import { outOfReach } from '../../../platform/program/unit-reach.ts'
 import { HsmKey, SLOW } from '../hsm/hsm-key.ts'
 import { lastLineOf } from '../last-line.ts'
+import { missingShare, shardPath, sharePaths } from '../shares/share-paths.ts'
 import { riskySettings } from './chain-support.ts'
 import { needsConfinement, testConfinement, type ValidatorNode } from './confinement.ts'
 import { programOf, startArguments } from './engine.ts'
@@ -52,9 +53,16 @@ export async function checkHost(config: ValidatorNode): Promise<readonly string[
     checkSetup(engine),
     riskySettings(homeAt(engine.home)),
     engine.remote === null ? outOfReach(dirname(file), used) : [],
+    lacksShare(config) ? `this node cannot sign, because ${missingShare(config.dataFolder)}` : [],
     await checkHsm(config),
     (needsConfinement(config) ? await testConfinement(config) : null) ?? [],
   ].flat()
+}
+
+/** The node starts without it, and could then not sign as master. */
+function lacksShare({ engine, dataFolder }: ValidatorNode): boolean {
+  if (engine.publicKey === undefined || engine.hsm !== undefined || new KeyFile(engine).exists()) return false
+  return sharePaths(dataFolder).length === 0 && !existsSync(shardPath(dataFolder))
 }
 
 /**

@@ -1,4 +1,5 @@
 /** Reads the home folder of a CometBFT node: its configuration, sign state, genesis and node key. */
+
 import { existsSync, statSync } from 'node:fs'
 import { join, resolve } from 'node:path'
 import { BatonError } from '@baton/shared/base/errors'
@@ -7,6 +8,7 @@ import { SIGN_STEPS, type SignPlace } from '@baton/shared/formats/log/sign-state
 import { parse } from 'smol-toml'
 import { z } from 'zod'
 import { reasonOf } from '../../../platform/files/file-error.ts'
+import { parseAddress } from '../../../platform/sockets/address.ts'
 import { readText } from '../../../platform/text/read-text.ts'
 import { validatorKeyOf } from './key.ts'
 import type { CometbftConfig } from './kind.ts'
@@ -218,6 +220,10 @@ export function stateIn(stateFile: string): z.infer<typeof stateSchema> {
     why: 'a validator that does not know its last vote could sign twice',
     remedy: 'put back the file as the validator last wrote it: see docs/cometbft.md',
   })
+}
+
+export function peerPortOf({ p2p }: Home): number | null {
+  return parseAddress(p2p.laddr.replace(/^tcp:\/\//, ''))?.port ?? null
 }
 
 /** The URL of the first TCP address in `laddr`, which is a comma-separated list. */

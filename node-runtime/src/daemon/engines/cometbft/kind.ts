@@ -83,6 +83,11 @@ export const cometbft: EngineKind<Table, CometbftConfig> = {
   signs: true,
   load: () => import('./open.ts'),
   checkHost: async (engine, node) => (await import('./check-setup.ts')).checkHost({ ...node, engine }),
+  async peerPort({ home, remote }) {
+    const { homeAt, peerPortOf } = await import('./home.ts')
+    const found = remote === null ? homeAt(home) : null
+    return found !== null && existsSync(found.configFile) ? peerPortOf(found) : null
+  },
   tableForJoiner,
   stepsForJoiner,
 }

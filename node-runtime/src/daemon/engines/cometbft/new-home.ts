@@ -5,8 +5,8 @@ import { BatonError } from '@baton/shared/base/errors'
 import { parse } from 'smol-toml'
 import type { NewFile } from '../../../platform/files/write-files.ts'
 import type { Address } from '../../../platform/sockets/address.ts'
-import { formatAddress, parseAddress } from '../../../platform/sockets/address.ts'
-import { DEFAULT_FILES, type Home, nodeIdOf, readAs } from './home.ts'
+import { formatAddress } from '../../../platform/sockets/address.ts'
+import { DEFAULT_FILES, type Home, nodeIdOf, peerPortOf, readAs } from './home.ts'
 import { standInKey, validatorKeyOf } from './key.ts'
 
 export interface NewNode {
@@ -117,9 +117,9 @@ export function homeInPlaceOf(lost: Address | null, sibling: Home, host: string,
 
 /** In a chain with one validator, the old node may be the only one with the blocks. Empty when it is not known. */
 function addressOf(home: Home, host: string): string {
-  const port = parseAddress(home.p2p.laddr.replace(/^tcp:\/\//, ''))?.port
+  const port = peerPortOf(home)
   const id = nodeIdOf(home)
-  return port === undefined || id === null ? '' : `${id}@${formatAddress({ host, port })}`
+  return port === null || id === null ? '' : `${id}@${formatAddress({ host, port })}`
 }
 
 function listOf(...parts: readonly string[]): string {

@@ -19,7 +19,7 @@ import { KeyFile } from '../cometbft/key-file.ts'
 import { RecordFiles } from './record-files.ts'
 import { ShardExchange } from './shard-exchange.ts'
 import { deleteShare, newestFirst, openShare, type StoredShare } from './share-folder.ts'
-import { sharePaths, sharesFolder } from './share-paths.ts'
+import { missingShare, sharePaths, sharesFolder } from './share-paths.ts'
 
 export interface KeySharesPorts extends Pick<SharePorts, 'read' | 'decided'> {
   readonly wholeKey: Pick<KeyFile, 'exists' | 'path'>
@@ -143,10 +143,7 @@ export class KeyShares {
   #findWhyCannotSign(): string | null {
     const { wholeKey, configuredKey } = this.#ports
     if ((this.#holder === null && configuredKey === null) || wholeKey.exists()) return null
-    if (this.#stored.length === 0) {
-      const remedy = 'add it (baton cometbft add-share), or renew the shares (baton cometbft split)'
-      return this.#shards.problem ?? `its share is missing in ${sharesFolder(this.#node.config.dataFolder)}: ${remedy}`
-    }
+    if (this.#stored.length === 0) return this.#shards.problem ?? missingShare(this.#node.config.dataFolder)
     return this.#holder!.collector.lacksUsableSplit()
       ? 'it has no share of the split that the other holders have'
       : null

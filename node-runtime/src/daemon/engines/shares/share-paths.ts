@@ -35,3 +35,8 @@ export function sharePaths(dataFolder: string): readonly string[] {
   const names = existsSync(folder) ? readdirSync(folder) : []
   return names.filter((name) => name.endsWith(ENDING)).map((name) => join(folder, name))
 }
+
+/** What is wrong with a node that has no share, and what to do. */
+export function missingShare(dataFolder: string): string {
+  return `its share is missing in ${sharesFolder(dataFolder)}: add it (baton cometbft add-share), or renew the shares (baton cometbft split)`
+}

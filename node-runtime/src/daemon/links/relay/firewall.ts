@@ -32,7 +32,12 @@ export type FirewallSource = Pick<
 
 type Node = PeerAddress & { readonly node: string }
 
-export function firewallOf(config: FirewallSource, peers: ReadonlyMap<NodeId, PeerAddress>): Firewall {
+/** @param enginePort where the engine of this node listens for those of the other nodes */
+export function firewallOf(
+  config: FirewallSource,
+  peers: ReadonlyMap<NodeId, PeerAddress>,
+  enginePort: number | null = null,
+): Firewall {
   const { cluster, links, advertise } = config
   const self = { node: config.node, cluster, address: advertise.peer }
   const nodes: Node[] = [self, ...[...peers].map(([node, peer]) => ({ ...peer, node }))].sort((a, b) =>
@@ -53,8 +58,10 @@ export function firewallOf(config: FirewallSource, peers: ReadonlyMap<NodeId, Pe
     [config.authorityUrl, 'the control plane'],
     [config.alerts?.url ?? null, 'the webhook for alerts'],
   ] as const
+  const engines = enginePort === null ? [] : hostsOf([self]).map((host) => formatAddress({ host, port: enginePort }))
   const rules = [
     ...own.map(({ address, node }) => fromOwn('inside', address, node)),
+    ...engines.map((address) => fromOwn('inside', address, `the engine of ${config.node}; likewise on each node`)),
     ...(links.dialOnly ? [] : inbound(own, others)),
     ...others.filter(({ dialOnly }) => !dialOnly).map(({ address, node }) => fromOwn(outward, address, node)),
     ...[...relays].map((relay) => fromOwn(outward, relay, 'a relay')),
@@ -87,7 +94,9 @@ function warningsOf({ links, engine, advertise }: FirewallSource, others: readon
   return [
     sharing(0) && `this member and ${sharing(0)} only dial, so they have no links without a relay: set links.relays`,
     sharing(1) && `the links with ${sharing(1)} depend on one relay: name a second one in links.relays`,
-    engine === null ? '' : 'the engine has connections of its own, which are not listed, and which no relay carries',
+    engine === null
+      ? ''
+      : 'the engine has connections of its own to its chain, which are not listed, and which no relay carries',
     isLocal ? 'this node advertises a loopback address, which no other host reaches' : '',
   ].filter((warning) => warning !== '')
 }
