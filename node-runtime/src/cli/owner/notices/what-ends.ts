@@ -88,7 +88,7 @@ function joinedWith(token: string, listed: ListedNodes | null): readonly string[
 }
 
 /** What the end of this node means for its cluster. */
-function roleThatEnds({ node, cluster, role, revoked }: ListedNode, nodes: readonly ListedNode[]): string {
+function roleThatEnds({ node, cluster, role, revoked, barred }: ListedNode, nodes: readonly ListedNode[]): string {
   if (revoked) return `${node} is revoked already`
   const ready = nodes.filter((each) => each.node !== node && isReadyStandby(each)).map((each) => each.node)
   switch (role) {
@@ -97,6 +97,8 @@ function roleThatEnds({ node, cluster, role, revoked }: ListedNode, nodes: reado
         ? `${node} is master of ${cluster}: its standby ${ready.join(' or ')} takes over`
         : `${node} is master of ${cluster}, and no standby is ready: it stays master until another node can take over`
     case 'standby':
+      if (barred && ready.length === 0)
+        return `${node} is barred, but holds the log of ${cluster}: with durability "required", the cluster does not vote until another node holds it`
       return ready.length > 0
         ? `${node} is standby of ${cluster}, beside ${ready.join(', ')}`
         : `${node} is the only standby of ${cluster}: until another node replaces it, none can take over if the master dies`

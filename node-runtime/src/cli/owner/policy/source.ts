@@ -61,7 +61,9 @@ export async function withSource<Result>(
   }
   const controlPlane = url === undefined ? (authorityUrl ?? process.env.BATON_AUTHORITY_URL ?? '') : ''
   if (controlPlane === '') return withNodes(genesis, nodeUrls(url), work)
-  const central = throughControlPlane(new IdentityClient(controlPlane, genesis.network, apiCredentials().tls?.ca))
+  // The other credentials are for nodes, so a wrong one must not fail a request to the control plane.
+  const { tls } = apiCredentials({ BATON_API_CA: process.env.BATON_API_CA })
+  const central = throughControlPlane(new IdentityClient(controlPlane, genesis.network, tls?.ca))
   const ask = <Answer>(call: (source: PolicySource) => Promise<Answer>) =>
     call(central).catch((error) => {
       if (!isFromNode(error)) throw error

@@ -189,7 +189,9 @@ function candidatesOf(
     else if (inSyncSet && absent === null && hasRestarted(hearing, node)) missing.push(RESTARTED)
     if (absent !== null) {
       missing.push(
-        mayBeCarried(registry, hearing, node, now) ? ONLY_CARRIED : `${absent}: start it or check its network`,
+        mayBeCarried(registry, hearing, node, now)
+          ? ONLY_CARRIED
+          : `${absent}: start it or check its network, and restart it if it hangs`,
       )
     }
     const engine = absent === null ? ofEngine(node) : null
