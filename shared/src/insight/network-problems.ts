@@ -112,10 +112,8 @@ function ofLostLogs(overview: Overview): readonly Finding[] {
   }
   const commands = lost.map(({ cluster }) => `baton recovery continue ${cluster}`)
   const nodes = names(lost.flatMap((facts) => facts.nodes))
-  const gaps = nodesOf(lost)
-    .filter(archiveGapOf)
-    .map((node) => `${node.node}: ${archiveGapOf(node)!.why}`)
-  const detail = gaps.join('; ') || null
+  const gaps = Map.groupBy(nodesOf(lost).filter(archiveGapOf), (node) => archiveGapOf(node)!.why)
+  const detail = [...gaps].map(([why, gapped]) => `${names(gapped).join(', ')}: ${why}`).join('; ') || null
   return [problem('logs-lost', null, lost.map(({ cluster }) => cluster).join(', '), { commands, nodes, detail })]
 }
 

@@ -101,9 +101,10 @@ test('[AR5] a restored node stops before what is forged, foreign or missing, and
 test('[AR5] a restored node keeps no block whose result it cannot repeat, and still starts', SLOWLY, async () => {
   const archive = freshFolder()
   await archiveAll(portsOf((await changingChain(genesis)).network, archive))
-  const { chain, reach, store } = await restored(archive, 'early', {}, miscounting)
+  const { chain, reach, store } = await restored(archive, 'early', { node: 'c1-n1', cluster: C1 }, miscounting)
   const why = expect.stringContaining(`block ${chain.tip.height + 1} gets another result`)
   expect([reach, store.tip()]).toEqual([[{ folder: archive, to: 24, why }], chain.tip.height])
+  expect(chain.tree.version, 'the next block can be executed').toBe(chain.treeVersion)
 })
 
 test('[AR8] behind a read that hangs, no other begins, and nobody waits without a limit', async () => {

@@ -13,6 +13,7 @@ import type { ArchivedBlock } from '@baton/shared/core/chain/retention/archive-p
 import type { ArchiveReach } from '../../../api/node-service.ts'
 import { reasonOf } from '../../../platform/files/file-error.ts'
 import { limitHeapGrowth } from '../../../platform/program/heap-growth.ts'
+import { openChain } from '../../host/open-chain.ts'
 import type { Node } from '../../node.ts'
 import { accepted } from '../snapshots/accepted.ts'
 import { Credentials } from '../verification/credentials.ts'
@@ -27,7 +28,7 @@ const EMPTY = 'it has no file, so its disk may not be mounted'
 
 /** @throws what the store throws */
 export async function rollForward(ports: Ports, restored: ChainState) {
-  const { config, store, notices, log } = ports
+  const { config, store, notices, applications, log } = ports
   const paths = new Set([config.history.from ?? [], config.archive?.folder ?? []].flat())
   const sources = await Promise.all([...paths].map((path) => openSource(path, restored)))
   // AR7: a backup from before the archive lacks its id, and the mount may be lost before the archiver looks. The archiver reports a failure.
@@ -58,6 +59,9 @@ export async function rollForward(ports: Ports, restored: ChainState) {
       })
       if (executed.result !== past.result) {
         source.why = `block ${past.block.header.height} gets another result than the network has certified, so this node runs another application, or the module is not deterministic`
+        // The execution has changed the state tree in memory, and the store has none of its writes.
+        await store.commitInBackground()
+        chain = openChain(config, applications.application, store).chain
         break
       }
       store.apply(executed.writes)
