@@ -56,8 +56,16 @@ function rootsFirst(problems: readonly Problem[], moves: boolean): readonly Prob
     if (isWarning(root) && !hasTrait(root.alert ?? '', 'holds-up')) return false
     return !moves || root.cluster === null || root.cluster === effect.cluster
   }
-  const ordered = new Set(problems.flatMap((effect) => [...problems.filter((root) => explains(root, effect)), effect]))
-  return [...ordered].sort((a, b) => Number(a.plan.steps.length === 0) - Number(b.plan.steps.length === 0))
+  const [met, ordered] = [new Set<Problem>(), [] as Problem[]]
+  // A root can have a root of its own.
+  const place = (effect: Problem) => {
+    if (met.has(effect)) return
+    met.add(effect)
+    for (const root of problems) if (explains(root, effect) && !explains(effect, root)) place(root)
+    ordered.push(effect)
+  }
+  for (const one of problems) place(one)
+  return ordered.sort((a, b) => Number(a.plan.steps.length === 0) - Number(b.plan.steps.length === 0))
 }
 
 /** A remedy may also need a node of another cluster. */

@@ -155,6 +155,17 @@ c2-n1, c2-n2  runs: nodes that answer are linked with it, but its API does not a
     expect((await runBaton(['status', '--url', url(0)])).stdout).toBe(NETWORK)
   })
 
+  it('[LM7] does not blame the network for the links of a node that has stopped for its disk', async () => {
+    const lacks = (node: string, other: string) => () =>
+      statusOf(node, { peers: { unreached: [{ node: other, site: 'x' }] } } as never)
+    services[0]!.status = lacks('c1-n1', 'c1-n2')
+    services[1]!.status = lacks('c1-n2', 'c1-n1')
+    services[1]!.health = () => ({ healthy: false, reasons: [{ code: 'disk-stopped', why: 'the disk is full' }] })
+    const { stdout } = await runBaton(['status', '--url', url(0)])
+    expect(stdout).toContain('c1-n2  disk-stopped: the disk is full')
+    expect(stdout).not.toContain('check the network')
+  })
+
   it('names the sites and nodes without a link, and the round trips', async () => {
     const lost = ['c2-n1', 'c2-n2'].map((node) => ({ node, site: 'z' }))
     const tells = (node: string, site: string, unreached: object[], sites: object[]) => () =>

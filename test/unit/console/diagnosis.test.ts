@@ -279,6 +279,15 @@ test.each<[string, Record<string, object>, object, RegExp]>([
     /^c1-n2 reports a problem.*To do: Free space on c1-n2/s,
   ],
   [
+    'nor are they while that node waits for its master',
+    {
+      ...LINKED,
+      'c1-n3': { ...alerts('disk-stopped'), links: [], waits: { kind: 'master', on: ['c1-n1'], away: [], arbiter: true } },
+    },
+    {},
+    /^c1-n3 reports a problem.*To do: Free space on c1-n3/s,
+  ],
+  [
     'the host of a master is not blamed when its successors are evicted',
     {
       ...nodesWith(({ node }) => /c1-n[23]/.test(node), { obstacles: ['barred'], bar: { evicted: true } }),

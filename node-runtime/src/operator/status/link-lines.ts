@@ -13,9 +13,13 @@ export function runningUnlinked(nodes: readonly Surveyed[]): readonly string[] {
 
 /** First the nodes that nobody reaches, then one line for each group of nodes that lack the same links. @param running by the word of the control plane */
 export function unreachedLines(nodes: readonly Surveyed[], running: readonly string[]): readonly string[] {
+  // LM7: such a node opens no link, so the network is not at fault.
+  const stopped = nodes.flatMap(({ node, answer }) =>
+    answer?.health.reasons.some(({ code }) => code === 'disk-stopped') ? node : [],
+  )
   const telling = nodes.flatMap(({ node, answer }) => {
-    const unreached = answer?.status.peers?.unreached
-    return unreached === undefined
+    const unreached = answer?.status.peers?.unreached?.filter((one) => !stopped.includes(one.node))
+    return unreached === undefined || stopped.includes(node)
       ? []
       : [{ node, unreached: new Map(unreached.map((one) => [one.node as string, one.why])) }]
   })
