@@ -269,6 +269,8 @@ export class Operator {
 
   async #do(step: Step, problem: ProblemSummary): Promise<Result> {
     if (step.kind === 'wait') return 'needless'
+    // A step may have waited for the copy, and this one may end the stall.
+    if (problem.code === 'results-differ') this.#checkRebuilds(problem)
     const result = await (step.kind === 'act' ? this.#act(step, problem) : this.#run(step))
     if (result === 'needless') return result
     const name = step.kind === 'act' ? step.act : commandName(step.command)
