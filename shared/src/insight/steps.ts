@@ -88,7 +88,8 @@ export function revive(nodes: readonly NodeFacts[]): Remedy {
       ...starting.map((node) => decide('host.md#logs', [node])),
     ],
     [
-      ...ofSome('restart', starting),
+      // A process that hangs before it has locked its folder cannot be seen, and a start does nothing then.
+      ...ofSome('restart', [...starting, ...examined]),
       ...ofSome('fix-network', unseen),
       ...unexamined.map((node) => runOn(node, 'baton status')),
       ...examined.map((node) => decide('host.md#logs', [node])),

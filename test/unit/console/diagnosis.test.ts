@@ -288,6 +288,12 @@ test.each<[string, Record<string, object>, object, RegExp]>([
     /^c1-n3 reports a problem.*To do: Free space on c1-n3/s,
   ],
   [
+    'a node whose host shows no cause may hang early in its start',
+    { 'c1-n3': { up: false, silence: 'refused', blockers: [] } },
+    {},
+    /To do: Start c1-n3.\n {2}If that does not help: Restart c1-n3.* See docs.host.md#logs/,
+  ],
+  [
     'the host of a master is not blamed when its successors are evicted',
     {
       ...nodesWith(({ node }) => /c1-n[23]/.test(node), { obstacles: ['barred'], bar: { evicted: true } }),
