@@ -93,6 +93,11 @@ export class Clients {
     this.#canPay = true
   }
 
+  /** Of the last acknowledged order. */
+  get height(): number {
+    return this.#orders.at(-1)?.height ?? 0
+  }
+
   async newAccount(): Promise<PublicKey> {
     return (await this.#library.generateKeyPair()).publicKey
   }

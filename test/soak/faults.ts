@@ -49,7 +49,7 @@ export const FAULTS: Readonly<Record<string, FaultKind>> = {
     variants: Object.keys(TYPOS),
     inject({ world, hosts, variant }) {
       if (hosts.some(({ typos }) => typos.size > 0)) return false
-      world.faults.add(mistyped(hosts, variant))
+      world.faults.add(mistyped(world, hosts, variant))
       if (hosts.length === 1) hosts[0]!.crash()
       return true
     },
@@ -170,7 +170,7 @@ function wrongOwner(host: Host, name: string): Pending {
   }
 }
 
-function mistyped(hosts: readonly Host[], variant: string): LastingFault {
+function mistyped(world: World, hosts: readonly Host[], variant: string): LastingFault {
   const { named, typo } = TYPOS[variant]!
   const at = performance.now()
   const rewrite = (change: 'add' | 'delete') => {
@@ -185,7 +185,7 @@ function mistyped(hosts: readonly Host[], variant: string): LastingFault {
     hosts,
     act: 'fix-setting',
     isNamedIn: (text) => named.test(text),
-    since: () => hosts.find(({ startedAt }) => startedAt > at)?.startedAt ?? null,
+    since: () => hosts.find((host) => host.startedAt > at && world.hosts.includes(host))?.startedAt ?? null,
     noticeMs: NOTICE_MS,
     undo: () => rewrite('delete'),
   }

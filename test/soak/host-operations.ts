@@ -97,10 +97,16 @@ function newDisk(world: World, host: Host): void {
 function restore(scene: Scene): readonly Stage[] {
   const { world, hosts } = scene
   const host = hosts[0]!
+  // A change of the members beside this step forgets the backups.
+  let folder = ''
+  const choose = async () => {
+    if (host.backup === null) await backup(world, host)()
+    folder = host.backup!
+  }
   const putBack = async () => {
     newDisk(world, host)
     try {
-      host.fillDisk(host.backup!)
+      host.fillDisk(folder)
     } catch (cause) {
       host.emptyDisk()
       throw new CommandFailed(`the backup cannot be copied: ${cause}`)
@@ -108,16 +114,13 @@ function restore(scene: Scene): readonly Stage[] {
   }
   const replaceDatabase = async () => {
     await rebuild(world, host)
-    const copy = ['cp', join(host.backup!, 'node.db'), host.data]
+    const copy = ['cp', join(folder, 'node.db'), host.data]
     if ((await run(copy, host.user)).status === 0) return
     rmSync(join(host.data, 'node.db'), { force: true })
     throw new CommandFailed('the backup cannot be copied')
   }
   // The data folder of a validator may have its key.
-  return [
-    ...(host.backup ? [] : [backup(world, host)]),
-    whileStopped(scene, world.layout.isValidator ? replaceDatabase : putBack),
-  ]
+  return [choose, whileStopped(scene, world.layout.isValidator ? replaceDatabase : putBack)]
 }
 
 /** Every disk is lost. A host without a backup starts empty. */
@@ -129,7 +132,7 @@ function restoreAll({ world, hosts, clients }: Scene): readonly Stage[] {
     for (const fault of world.faults) if (fault.act !== 'fix-network') world.undo(fault)
     clients!.giveUpAbove(Math.max(...hosts.map((host) => reachOf(world, host))))
     for (const host of hosts) {
-      host.emptyDisk()
+      newDisk(world, host)
       if (host.backup) host.fillDisk(host.backup)
       for (const file of world.modules) await world.mustOn(host, 'application', 'install', file, ...CONFIG)
     }
@@ -147,7 +150,8 @@ function reachOf(world: World, { backup, settings }: Host): number {
     .map((name) => name.split('-').slice(-2).map(Number.parseFloat) as [number, number])
   const { height } = JSON.parse(readFileSync(join(backup, 'backup.json'), 'utf8')) as { height: number }
   const archived = ranges.reduce((reach, [first, last]) => (first <= reach + 1 ? Math.max(reach, last) : reach), height)
-  return Math.min(archived, ...world.unrepeatable.filter((at) => at >= height))
+  const calls = world.unrepeatable.filter(({ latest }) => latest > height)
+  return Math.min(archived, ...calls.map(({ after }) => Math.max(after, height)))
 }
 
 /** @param before changes a host before its restart */
@@ -156,7 +160,7 @@ function roll({ world, cluster, wait }: Scene, more: readonly string[] = [], bef
   return async () => {
     const asks = world.path(`roll-${world.nextNumber()}`)
     mkdirSync(asks)
-    const ssh = `cd ${asks}; touch "$BATON_NODE"; while [ -e "$BATON_NODE" ]; do sleep 0.2; done`
+    const ssh = `cd ${asks}; touch "$BATON_NODE"; while [ -e "$BATON_NODE" ]; do sleep 0.2; done; [ ! -e "$BATON_NODE.gone" ]`
     const options = ['--command', ssh, '--hold', '2s', '--wait', wait(), '--since', since, ...more]
     let isOver = false
     const rolling = world.must('roll', cluster, ...options, ...(await world.asOperator(cluster)))
@@ -164,16 +168,22 @@ function roll({ world, cluster, wait }: Scene, more: readonly string[] = [], bef
     rolling.then(over, over)
     const restarted: Host[] = []
     for (; !isOver; await sleep(100)) {
-      const host = world.hostsOf(cluster).find(({ name }) => existsSync(join(asks, name)))
-      if (host === undefined) continue
+      const name = readdirSync(asks).find((one) => !one.endsWith('.gone'))
+      if (name === undefined) continue
+      const host = world.hostsOf(cluster).find((one) => one.name === name)
       // A node that was restarted with a typo is worse than before.
       const worse = restarted.find((other) => other.hasReadTypo)
       if (worse)
-        throw new Violation('command', `the roll goes on to ${host.name}, although ${worse.name} has come back worse`)
-      restarted.push(host)
-      before?.(host)
-      await host.maintain(() => host.restart())
-      rmSync(join(asks, host.name))
+        throw new Violation('command', `the roll goes on to ${name}, although ${worse.name} has come back worse`)
+      await host?.maintain(async () => {
+        if (!world.hosts.includes(host)) return
+        restarted.push(host)
+        before?.(host)
+        await host.restart()
+      })
+      // As ssh does, the command fails for a host that is switched off for good.
+      if (!restarted.includes(host!)) writeFileSync(join(asks, `${name}.gone`), '')
+      rmSync(join(asks, name))
     }
     await rolling
     const missed = world.hostsOf(cluster).find(({ startedAt }) => startedAt < began - LAUNCH_MS_MAX)
@@ -251,7 +261,8 @@ function certify(scene: Scene, hasNewKey: boolean): readonly Stage[] {
       ...signed(),
     )
   const install = () => world.mustOn(host, 'key', 'install', ...CONFIG, '--certificate', next, ...known('--notices'))
-  return [...(hasNewKey ? [rotate] : []), sign, whileStopped(scene, install)]
+  // Another step may change the key of this host until the turn of this one has come.
+  return [...(hasNewKey ? [rotate] : []), whileStopped(scene, () => sign().then(install))]
 }
 
 /** A new host joins, and the target is switched off for good. In place of an arbiter node, a host with an empty disk and a new key takes its name. */

@@ -52,7 +52,7 @@ function cachedCall({ world, clients }: Scene): readonly Stage[] {
   return [
     async () => {
       world.losses.add('results')
-      world.unrepeatable.push(await world.height())
+      world.unrepeatable.push({ after: clients!.height, latest: Number.POSITIVE_INFINITY })
       await clients!.call('charge')
     },
   ]

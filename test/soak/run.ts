@@ -98,6 +98,7 @@ async function play(line: readonly Step[]): Promise<void> {
   isDisturbed = false
   for (const one of unfinished.length === 0 ? [null] : unfinished) await finish(one, line.length > 1)
   await (clients ?? validator)!.audit()
+  for (const call of world.unrepeatable) call.latest = Math.min(call.latest, clients!.height)
 }
 
 async function playAll(): Promise<void> {

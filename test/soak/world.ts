@@ -71,8 +71,8 @@ export class World {
   readonly modules: string[] = []
   /** Losses that justify a remedy which gives something up. Lost disks count until the network is well. */
   readonly losses = new Set<'every-disk' | 'results'>()
-  /** The heights at which a call began whose result depends on the memory of a node. No archive can be executed beyond them for sure. */
-  readonly unrepeatable: number[] = []
+  /** The calls whose result depends on the memory of a node, each with the heights that its block lies between. A restored node may stop before it. */
+  readonly unrepeatable: { after: number; latest: number }[] = []
   /** The operator has followed advice that lets the last copy of a block go. */
   mayLackBlocks = false
   hasHadRetention = false
