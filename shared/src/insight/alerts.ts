@@ -418,8 +418,9 @@ const TABLE = {
     traits: ['starts-at-zero', 'of-ledger', 'quoted'],
     fix: ['decide'],
     meaning:
-      'The [archive](archives.md#a-gap) folder lacks blocks that this node does not have. The message names them.',
-    remedy: 'Bring their files into the folder. If they are kept elsewhere, or are lost, set `archive.from`.',
+      'The [archive](archives.md#a-gap) folder lacks blocks that this node does not have, or a restored node has not executed all of it. The message says which.',
+    remedy:
+      'Bring the missing files into the folder. If they are kept elsewhere, or are lost, set `archive.from`. After a restore, [follow its steps](backup.md#after-the-loss-of-every-disk).',
   },
 
   // Background work (HI1).

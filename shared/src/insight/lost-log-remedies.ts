@@ -4,6 +4,7 @@ import type { HealthReason } from '../formats/health.ts'
 import type { Remedy, Step } from '../formats/remedy.ts'
 import { nodesOf } from './cluster-problems.ts'
 import { type ClusterFacts, hasAlert, type NodeFacts, type Overview } from './overview.ts'
+import { withPrerequisites } from './prerequisites.ts'
 import type { Finding } from './problem.ts'
 import {
   act,
@@ -37,7 +38,8 @@ export function remedyOfLostLogs(found: Finding, overview: Overview, nodes: read
   if (gapped.length === 0) return usual
   // AR5: an archive has blocks that would be given up.
   const page = decide('backup.md#after-the-loss-of-every-disk', gapped)
-  const without = [...usual.steps, ...usual.otherwise]
+  const ready = withPrerequisites(usual, overview)
+  const without = [...ready.steps, ...ready.otherwise]
   if (unmounted.length === 0) return remedy([page], without)
   return remedy([act('fix-files', unmounted), act('restart', unmounted)], [page, ...without])
 }

@@ -2,7 +2,7 @@
 
 import type { Remedy, Step } from '../formats/remedy.ts'
 import { nodesOf } from './cluster-problems.ts'
-import type { ClusterFacts, NodeFacts, Overview } from './overview.ts'
+import { type ClusterFacts, hasAlert, type NodeFacts, type Overview } from './overview.ts'
 import { act, CAN_STOP, endEviction, reachControlPlane, remedy, resume } from './steps.ts'
 
 export function withPrerequisites(plan: Remedy, overview: Overview): Remedy {
@@ -18,8 +18,11 @@ function prerequisiteOf(step: Step, overview: Overview): Remedy | null {
   )
   if (facts === undefined) return null
   const nodes = nodesOf([facts])
-  if (facts.arbiters === null && !overview.controlPlaneUp) return reachControlPlane(overview, nodes)
   const recovers = step.command.startsWith('baton recovery continue')
+  // RG12: no node carries the reports of another one, and a recovery goes by them.
+  const running = nodes.filter(({ up }) => up)
+  const isUnheard = recovers && running.length > 0 && running.every((node) => hasAlert(node, 'authority-down'))
+  if (facts.arbiters === null && (isUnheard || !overview.controlPlaneUp)) return reachControlPlane(overview, nodes)
   const movesMaster = step.command.startsWith('baton switchover') || step.on === facts.master?.node
   if (!recovers && !movesMaster) return null
   if (facts.pause !== null) return resume(facts)

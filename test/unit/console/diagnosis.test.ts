@@ -504,3 +504,24 @@ test('[DG4, AR5] beside an archive that cannot be executed, a node that is down 
     /another result.*To do: See docs.backup.*If that does not help: Start c2-n3.*baton recovery continue/s,
   )
 })
+
+test('[DG4, RG12] a restored cluster that the control plane does not hear must reach it before its recovery', () => {
+  const restored = {
+    ...nodesWith(() => true, alerts('resync')),
+    ...nodesWith(({ node }) => node.startsWith('c1'), alerts('resync', 'authority-down')),
+  }
+  expect(diagnosisLines(diagnose(overviewOf(restored, STANDS))).join('\n')).toMatch(
+    /To do: Fix the network of c1-n1, c1-n2, c1-n3.*authority.url/s,
+  )
+})
+
+test('[DG4, AR5] beside an archive that cannot be executed, a pause still ends before the recovery', () => {
+  const gap = { code: 'archive-gap', why: '', archive: 'unexecuted' } as const
+  const restored = {
+    ...nodesWith(() => true, alerts('resync')),
+    'c1-n2': { health: [{ code: 'resync', why: '' }, gap] },
+    c1: { pause: { by: 'ann', why: 'firewall', until: 9 } },
+  }
+  const { otherwise } = diagnose(overviewOf(restored, STANDS)).problems[0]!.plan
+  expect(otherwise).toMatchObject([{ command: 'baton resume c1' }])
+})
