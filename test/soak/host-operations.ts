@@ -65,6 +65,7 @@ function backup(world: World, host: Host): Stage {
     // The manual names the cases in which the state of a backup is only partly proven.
     if (status !== 0 && !/^partly proven/m.test(text))
       throw new Violation('command', `a new backup is not valid: ${text}`)
+    host.backupFrom = (await host.status())?.blocks?.first ?? 1
     host.backup = folder
   }
 }
@@ -130,6 +131,7 @@ function restoreAll({ world, hosts, clients }: Scene): readonly Stage[] {
     world.losses.add('every-disk')
     // The manual says to mount the archives first, and a new disk is not full.
     for (const fault of world.faults) if (fault.act !== 'fix-network') world.undo(fault)
+    world.lostBelow = Math.max(world.lostBelow, Math.min(...hosts.flatMap((host) => (host.backup ? host.backupFrom : []))))
     clients!.giveUpAbove(Math.max(...hosts.map((host) => reachOf(world, host))))
     for (const host of hosts) {
       newDisk(world, host)
@@ -186,7 +188,7 @@ function roll({ world, cluster, wait }: Scene, more: readonly string[] = [], bef
       rmSync(join(asks, name))
     }
     await rolling
-    const missed = world.hostsOf(cluster).find(({ startedAt }) => startedAt < began - LAUNCH_MS_MAX)
+    const missed = world.hostsOf(cluster).find((host) => host.startedAt < began - LAUNCH_MS_MAX && !world.isRetired(host))
     if (missed) throw new Violation('command', `the roll is done, and has not restarted ${missed.name}`)
   }
 }
@@ -240,29 +242,26 @@ function certify(scene: Scene, hasNewKey: boolean): readonly Stage[] {
   const changes = world.path('backups', 'node-keys.jws')
   const known = (option: string) => (cluster === world.layout.arbiter && existsSync(changes) ? [option, changes] : [])
   const signed = () => [...world.asOwner(cluster), ...known('--owner-changes')]
-  let key: readonly string[] = []
   const rotate = async () => {
-    const { output } = await world.mustOn(host, 'key', 'rotate', ...CONFIG, '--json')
-    key = [`--key=${JSON.parse(output).publicKey}`]
-    if (cluster !== world.layout.arbiter) return
-    const change = ['--cluster', cluster, '--reason', 'soak', '--yes', '--out', `${next}.change`]
-    await world.must('node', 'replace-key', host.name, ...key, ...change, ...signed())
-    appendFileSync(changes, `${readFileSync(`${next}.change`)}\n`)
+    if (host.nextKey !== null || !world.hosts.includes(host)) return
+    const { publicKey } = JSON.parse((await world.mustOn(host, 'key', 'rotate', ...CONFIG, '--json')).output)
+    if (cluster === world.layout.arbiter) {
+      const change = ['--cluster', cluster, '--reason', 'soak', '--yes', '--out', `${next}.change`]
+      await world.must('node', 'replace-key', host.name, `--key=${publicKey}`, ...change, ...signed())
+      appendFileSync(changes, `${readFileSync(`${next}.change`)}\n`)
+    }
+    host.nextKey = publicKey
   }
-  const sign = () =>
-    world.must(
-      'node',
-      'certify',
-      '--certificate',
-      host.path('node.certificate.jws'),
-      ...key,
-      '--out',
-      next,
-      ...signed(),
-    )
-  const install = () => world.mustOn(host, 'key', 'install', ...CONFIG, '--certificate', next, ...known('--notices'))
-  // Another step may change the key of this host until the turn of this one has come.
-  return [...(hasNewKey ? [rotate] : []), whileStopped(scene, () => sign().then(install))]
+  // Another step may change the key of this host until the turn of this one has come, so the certificate is signed then.
+  const install = async () => {
+    const key = host.nextKey === null ? [] : [`--key=${host.nextKey}`]
+    const present = ['--certificate', host.path('node.certificate.jws')]
+    rmSync(next, { force: true })
+    await world.must('node', 'certify', ...present, ...key, '--out', next, ...signed())
+    await world.mustOn(host, 'key', 'install', ...CONFIG, '--certificate', next, ...known('--notices'))
+    host.nextKey = null
+  }
+  return [...(hasNewKey ? [() => host.maintain(rotate)] : []), whileStopped(scene, install)]
 }
 
 /** A new host joins, and the target is switched off for good. In place of an arbiter node, a host with an empty disk and a new key takes its name. */
@@ -354,7 +353,7 @@ export async function voteAt(
     world.must(...words(at), '--yes', ...url, ...world.asOwner(cluster)).catch((error: Error) => {
       if (ahead === VOTE_AHEAD && /vote for one later height|or a later one/.test(error.message)) isLate = true
       // The last of four members may come after the agreement, and so may the repeat of a vote whose answer was lost. Whether that is true shows below.
-      else if (!error.message.includes('the members have agreed on')) throw error
+      else if (!/the members have agreed (on|that this module begins)/.test(error.message)) throw error
     })
   await Promise.all(world.founders.map(vote))
   if (isLate) return voteAt(world, words, isInForce, 3 * VOTE_AHEAD)

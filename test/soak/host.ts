@@ -31,6 +31,10 @@ export class Host extends Service {
   release: Release | null = null
   /** The folder of its newest backup. */
   backup: string | null = null
+  /** The first block in that backup. */
+  backupFrom = 1
+  /** Made by `baton key rotate`, and not installed yet. */
+  nextKey: string | null = null
   /** Keys of `[history]` and `[archive]`, such as `history.keep`. */
   readonly settings: Settings = {}
   /** Each changes the text of baton.toml. */

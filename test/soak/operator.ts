@@ -82,6 +82,7 @@ export class Operator {
     for (;;) {
       const buggy = this.#world.services.find(({ hasHadBug }) => hasHadBug)
       if (buggy) throw new Violation('crash', `${buggy.name} has ended with the status of a bug`)
+      await this.#switchOffEjected()
       const askedAt = performance.now()
       const { well: isSaidWell, problems = [] } = await this.#ask()
       const [problem] = problems.filter((one) => !this.#isNoConcern(one))
@@ -103,6 +104,14 @@ export class Operator {
     this.#world.evicted.clear()
   }
 
+  /** An ejection can take effect after its command has failed. */
+  async #switchOffEjected(): Promise<void> {
+    const guests = this.#world.hosts.filter(({ cluster }) => !this.#world.founders.includes(cluster))
+    if (guests.length === 0) return
+    const former: readonly string[] = (await this.#world.statuses()).flatMap(({ members }) => members?.former ?? [])
+    for (const guest of guests) if (former.includes(guest.cluster)) await this.#world.remove(guest)
+  }
+
   /** No other node knows a new host that has never reached one. The person who sets it up misses its row, and asks on the host. */
   async #lookAtNewHosts(): Promise<void> {
     for (const host of this.#world.hosts.filter(({ name }) => !this.#listed.has(name)))
@@ -112,10 +121,7 @@ export class Operator {
   /** For Baton, a silent node that is evicted is out of service, and no problem. So the person who has evicted it brings it back. */
   async #bringBackEvicted(): Promise<boolean> {
     const { evicted, faults, hosts } = this.#world
-    const silent = hosts.filter((host) => evicted.has(host) && (!host.runs || host.isFrozen || isCut(host)))
-    function isCut(host: Host): boolean {
-      return [...faults].some((fault) => fault.act === 'fix-network' && fault.hosts.includes(host))
-    }
+    const silent = hosts.filter((host) => this.#world.isRetired(host))
     for (const host of silent) {
       say(`  ${host.name} is brought back by the person who has evicted it`)
       for (const fault of faults) if (fault.hosts.includes(host)) this.#world.undo(fault)
@@ -261,7 +267,10 @@ export class Operator {
     const isAct = (step: Step | undefined, ...acts: string[]) => step?.kind === 'act' && acts.includes(step.act)
     for (const [at, step] of steps.entries()) {
       const begins = isAct(step, 'fix-setting', 'fence', 'stop')
-      if ((await this.#doAll(begins ? steps.slice(at) : [step], problem)) === 'done') return true
+      const before = this.stepsDone
+      const result = await this.#doAll(begins ? steps.slice(at) : [step], problem)
+      // After a step that has half worked, the operator asks again, and does not go on to a last resort.
+      if (result === 'done' || (!begins && this.stepsDone > before)) return true
       if (begins) break
     }
     return false
@@ -316,7 +325,9 @@ export class Operator {
         const isOnHosts = (own: readonly Host[]) => on.length === 0 || own.some((host) => hosts.includes(host))
         const named = [...faults].filter((one) => one.act === act && isOnHosts(one.hosts) && one.isNamedIn(text))
         for (const fault of named) this.#world.undo(fault)
-        return named.length > 0 || this.#acceptsArchive(text) ? 'done' : 'needless'
+        // The same correction was made on all hosts of the cluster, and this node has not read it yet.
+        const isUnread = act === 'fix-setting' && hosts.some((one) => one.runs && one.hasReadTypo && one.typos.size === 0)
+        return named.length > 0 || isUnread || this.#acceptsArchive(text) ? 'done' : 'needless'
       }
     }
   }

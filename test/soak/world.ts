@@ -75,6 +75,8 @@ export class World {
   readonly unrepeatable: { after: number; latest: number }[] = []
   /** The operator has followed advice that lets the last copy of a block go. */
   mayLackBlocks = false
+  /** Every disk was lost, and no backup had the blocks before this one. */
+  lostBelow = 1
   hasHadRetention = false
   #changedAt = 0
   #names = 0
@@ -166,6 +168,12 @@ export class World {
     await host.powerOff()
     if (this.hosts.includes(host)) this.hosts.splice(this.hosts.indexOf(host), 1)
     for (const fault of this.faults) if (!fault.hosts.some((one) => this.hosts.includes(one))) this.undo(fault)
+  }
+
+  /** It is evicted and silent, so Baton takes it for gone. */
+  isRetired(host: Host): boolean {
+    const isCut = [...this.faults].some((fault) => fault.act === 'fix-network' && fault.hosts.includes(host))
+    return this.evicted.has(host) && (!host.runs || host.isFrozen || isCut)
   }
 
   hostsOf(cluster: string): readonly Host[] {
