@@ -47,14 +47,19 @@ export function clusterProblems(
   ]
 }
 
-/** The registry keeps nodes that were taken out of service. */
-export function isRetired({ up, bar, obstacles }: NodeFacts): boolean {
-  return !up && (bar?.evicted === true || obstacles.includes('revoked'))
+/** The registry keeps nodes that were taken out of service. Whoever asks on the host of an evicted one wants to know why it does not start. */
+export function isRetired({ up, bar, obstacles, blockers = [] }: NodeFacts): boolean {
+  return !up && ((bar?.evicted === true && blockers.length === 0) || obstacles.includes('revoked'))
 }
 
 /** Without the retired nodes. */
 export function nodesOf(clusters: readonly ClusterFacts[]): readonly NodeFacts[] {
   return clusters.flatMap(({ nodes }) => nodes).filter((node) => !isRetired(node))
+}
+
+/** RC5: the silent nodes that may still have logs and blocks. An evicted one has kept them, and may run. */
+export function silentHolders(clusters: readonly ClusterFacts[]): readonly NodeFacts[] {
+  return clusters.flatMap(({ nodes }) => nodes).filter(({ up, obstacles }) => !up && !obstacles.includes('revoked'))
 }
 
 /** A node that hangs shows that its host and its site are up. */

@@ -2,7 +2,7 @@
 
 import type { HealthReason } from '../formats/health.ts'
 import type { Remedy, Step } from '../formats/remedy.ts'
-import { nodesOf } from './cluster-problems.ts'
+import { nodesOf, silentHolders } from './cluster-problems.ts'
 import { type ClusterFacts, hasAlert, type NodeFacts, type Overview } from './overview.ts'
 import { withPrerequisites } from './prerequisites.ts'
 import type { Finding } from './problem.ts'
@@ -22,7 +22,7 @@ import {
 /** @param nodes those that the problem names */
 export function remedyOfLostLogs(found: Finding, overview: Overview, nodes: readonly NodeFacts[]): Remedy {
   const { clusters } = overview
-  const down = nodesOf(clusters).filter(({ up }) => !up)
+  const down = silentHolders(clusters)
   const gapped = names(nodes.filter((node) => archiveGapOf(node) !== undefined))
   const unmounted = names(nodes.filter((node) => archiveGapOf(node)?.archive === 'empty'))
   const clusterOf = (command: string) => command.split(' ').at(-1)!

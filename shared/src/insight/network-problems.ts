@@ -50,7 +50,9 @@ function ofUnheard(overview: Overview, broken: boolean): readonly Finding[] {
   if (up.length === 0) return [problem('nobody-heard', null, network, { unheard: names(down) })]
   const sites = sitesOf(down).filter((site) => !sitesOf(up).includes(site))
   const isOneSite = sites.length === 1 && sitesOf(down).length === 1
-  const isOneMember = clusters.length > 1 && clusters.filter(({ nodes }) => nodes.some(hasProcess)).length === 1
+  const heard = clusters.filter(({ nodes }) => nodes.some(hasProcess))
+  // A voter that misses only observers is not the one that is cut off.
+  const isOneMember = heard.length === 1 && votersOf(overview).some((facts) => facts !== heard[0])
   if (isOneMember && !isOneSite && !hasWholeView(overview) && !unheardOf(down).isDown) {
     return [problem('alone', null, names(up).join(', '), { unheard: names(down) })]
   }

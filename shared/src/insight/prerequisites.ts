@@ -3,7 +3,7 @@
 import type { Remedy, Step } from '../formats/remedy.ts'
 import { nodesOf } from './cluster-problems.ts'
 import { type ClusterFacts, hasAlert, type NodeFacts, type Overview } from './overview.ts'
-import { act, CAN_STOP, endEviction, reachControlPlane, remedy, resume } from './steps.ts'
+import { act, CAN_STOP, endEviction, reachControlPlane, remedy, resume, revive } from './steps.ts'
 
 export function withPrerequisites(plan: Remedy, overview: Overview): Remedy {
   const [first = plan] = plan.steps.flatMap((step) => prerequisiteOf(step, overview) ?? [])
@@ -23,6 +23,10 @@ function prerequisiteOf(step: Step, overview: Overview): Remedy | null {
   const running = nodes.filter(({ up }) => up)
   const isUnheard = recovers && running.length > 0 && running.every((node) => hasAlert(node, 'authority-down'))
   if (facts.arbiters === null && (isUnheard || !overview.controlPlaneUp)) return reachControlPlane(overview, nodes)
+  // MJ1: an act of an operator needs a majority of the arbiter nodes.
+  const arbiters = facts.arbiters ?? []
+  const silent = facts.nodes.filter(({ node, up }) => !up && arbiters.includes(node))
+  if (silent.length > 0 && 2 * silent.length >= arbiters.length) return revive(silent)
   const movesMaster = step.command.startsWith('baton switchover') || step.on === facts.master?.node
   if (!recovers && !movesMaster) return null
   if (facts.pause !== null) return resume(facts)

@@ -4,7 +4,7 @@ import { CONFIRM_SIGNER } from '../core/mastership/registry/operators/explain-wa
 import type { Remedy, Step } from '../formats/remedy.ts'
 import { remedyOfAlert } from './alert-remedies.ts'
 import { type ClusterOutcome, withoutMaster } from './cluster-outcome.ts'
-import { isRetired, nodesOf } from './cluster-problems.ts'
+import { isRetired, nodesOf, silentHolders } from './cluster-problems.ts'
 import { differs, lastBlockIn, remedyOfLostLogs } from './lost-log-remedies.ts'
 import { awaitsRecovery } from './network-problems.ts'
 import { type ClusterFacts, hasAlert, type NodeFacts, type Overview } from './overview.ts'
@@ -195,8 +195,10 @@ function ofObstacle(overview: Overview, facts: ClusterFacts, { reasons }: Cluste
   if (reasons.includes('frozen')) return remedy([decide('restore.md')])
   const isCutOff = !overview.controlPlaneUp || nodes.some((node) => hasAlert(node, 'authority-down'))
   if (reasons.includes('no-control-plane') && isCutOff) return reachControlPlane(overview, nodes)
-  const down = nodes.filter(({ up }) => !up)
   const override = overrideOf(overview, facts, reasons.includes('needs-fencing'))
+  const isStuck = nodes.some((node) => hasAlert(node, 'recovery-stuck'))
+  // The end of a recovery can give up what only a silent node has.
+  const down = isStuck ? silentHolders([facts]) : nodes.filter(({ up }) => !up)
   const lastResort = override === null ? [] : [act('fence', names(down)), override]
   if (down.length > 0) return reviveFirst(down, lastResort)
   // Nodes that are out of service do not come back, so waiting for them does not help.
@@ -204,9 +206,8 @@ function ofObstacle(overview: Overview, facts: ClusterFacts, { reasons }: Cluste
   if (lacksMaster && reasons.includes('needs-fencing')) return remedy(lastResort)
   if (nodes.length === 1 && reasons.includes('standby-required')) return joinOrBringBack(facts)
   if (reasons.includes('no-majority')) return remedy([act('fix-network', names(nodes))])
-  const isStuck = nodes.some((node) => hasAlert(node, 'recovery-stuck'))
   // With all members back, the chain may end the recovery without a risk.
-  const elsewhere = nodesOf(overview.clusters).filter(({ up }) => !up)
+  const elsewhere = silentHolders(overview.clusters)
   if (!isStuck) return null
   return elsewhere.length === 0 ? remedy(lastResort) : reviveFirst(elsewhere, lastResort)
 }

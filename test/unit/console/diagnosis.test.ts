@@ -525,3 +525,37 @@ test('[DG4, AR5] beside an archive that cannot be executed, a pause still ends b
   const { otherwise } = diagnose(overviewOf(restored, STANDS)).problems[0]!.plan
   expect(otherwise).toMatchObject([{ command: 'baton resume c1' }])
 })
+
+test('[DG4] a voter that misses only observers is not told to fix its own network', () => {
+  const observers = Object.fromEntries(['c2', 'c3', 'c4'].map((name) => [name, { source: 'outside', observer: true }]))
+  const [first] = diagnose(overviewOf({ c1: { source: 'member' }, ...observers, ...down(/c[234]/) })).problems
+  expect(first!.nodes).not.toEqual([])
+  expect(first!.plan.steps[0]).toMatchObject({ act: 'start' })
+})
+
+test('[DG4, MJ1] arbiter nodes are started before a command that needs their majority', () => {
+  const c1 = { ...ARBITERS, pause: { by: 'ann', why: 'firewall', until: 9 } }
+  const [first] = diagnose(overviewOf({ ...BY_NODES, c1, ...down(/c1-n[13]/) })).problems
+  expect(first!.plan.steps).toEqual([{ kind: 'act', act: 'start', on: ['c1-n1', 'c1-n3'] }])
+})
+
+test('[DG4] on its own host, an evicted node still says why it cannot start', () => {
+  const evicted = { up: false, obstacles: ['barred'], bar: { evicted: true } }
+  const codes = (more: object) => diagnose(overviewOf({ 'c1-n3': { ...evicted, ...more } })).problems.map(({ code }) => code)
+  expect(codes({})).toEqual([])
+  expect(codes({ blockers: [{ why: 'a typo' }] })[0]).toBe('node-cannot-start')
+})
+
+test('[DG4, RC5] a silent node that is evicted is started before its blocks are given up', () => {
+  const evicted = { up: false, health: [], obstacles: ['barred'], bar: { evicted: true } }
+  const { plan } = diagnose(overviewOf({ ...RESTORED, 'c1-n3': evicted }, STANDS)).problems[0]!
+  expect(plan.steps).toEqual([{ kind: 'act', act: 'start', on: ['c1-n3'] }])
+  expect(plan.otherwise).toContainEqual({ kind: 'act', act: 'fence', on: ['c1-n3'] })
+})
+
+test('[DG4, AR5] an archive that cannot be executed does not hide why a node of another member cannot start', () => {
+  const gap = { health: [...alerts('resync').health, { code: 'archive-gap', why: '', archive: 'unexecuted' }] }
+  const blocked = { up: false, health: [], blockers: [{ why: 'a typo' }] }
+  const [first] = diagnose(overviewOf({ ...RESTORED, 'c1-n2': gap, 'c4-n2': blocked }, STANDS)).problems
+  expect(first).toMatchObject({ code: 'node-cannot-start', subject: 'c4-n2' })
+})
