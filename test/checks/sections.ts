@@ -130,7 +130,7 @@ function fullParts(): readonly Part[] {
       name: 'soak',
       needs: ['iproute2', 'nftables', 'cometbft-0.38'],
       commands: [
-        ...['remedies', 'two-disks', 'old-data', 'two-causes', 'one-backup', 'new-hosts', 'unrepeatable'].map(
+        ...['remedies', 'two-disks', 'old-data', 'two-causes', 'one-backup', 'new-hosts', 'unrepeatable', 'no-session'].map(
           (name) => `${SOAK} test/soak/scripts/${name}.txt`,
         ),
         `${SOAK} --seed ${SEED}`,

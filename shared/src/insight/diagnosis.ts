@@ -54,7 +54,8 @@ function rootsFirst(problems: readonly Problem[], moves: boolean): readonly Prob
     if (isSeenOnHost(root) && concerns(effect, root.nodes[0]!) && !effect.code.startsWith('control-plane')) return true
     if (!needsOperator(root) || needsOperator(effect) || root.repeats || root.code === 'no-failover') return false
     if (isWarning(root) && !hasTrait(root.alert ?? '', 'holds-up')) return false
-    return !moves || root.cluster === null || root.cluster === effect.cluster
+    // A wait that costs no vote need not keep an operator from the fault of another member.
+    return !moves || !effect.broken || root.cluster === null || root.cluster === effect.cluster
   }
   const [met, ordered] = [new Set<Problem>(), [] as Problem[]]
   // A root can have a root of its own.

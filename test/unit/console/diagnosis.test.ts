@@ -559,3 +559,8 @@ test('[DG4, AR5] an archive that cannot be executed does not hide why a node of 
   const [first] = diagnose(overviewOf({ ...RESTORED, 'c1-n2': gap, 'c4-n2': blocked }, STANDS)).problems
   expect(first).toMatchObject({ code: 'node-cannot-start', subject: 'c4-n2' })
 })
+
+test('[DG4] a node that catches up does not hide the fault of another member that needs an operator', () => {
+  const [first] = diagnose(overviewOf({ 'c1-n3': alerts('resync'), 'c2-n3': alerts('differs-from-network') })).problems
+  expect(first).toMatchObject({ subject: 'c2-n3' })
+})

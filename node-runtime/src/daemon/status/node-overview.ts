@@ -98,7 +98,9 @@ function see(host: Node, { engine }: ServiceSources, node: NodeId): SeenNode {
   const restarted = isSelf && isNew !== undefined && election.own?.node !== node
   // A restart is an obstacle of its own. A heartbeat does not tell the two apart.
   const unelectable = isSelf ? !electable({ ...election, log }) : up && peer?.heartbeat?.electable === false
-  const obstacles = namesOf({ revoked: election.revoked.has(node), restarted, unelectable })
+  // A node without a session has its view from the answer to a claim, and has verified none of the certificates in it.
+  const isListedRevoked = !up && election.view?.members.some((one) => one.node === node && one.revoked) === true
+  const obstacles = namesOf({ revoked: election.revoked.has(node) || isListedRevoked, restarted, unelectable })
   const report = engine.reports().find((one) => one.node === node)
   const told = takesChanges(links().protocolOf(node)) ? (peer?.heartbeat?.policy?.sequence ?? 0) : null
   const policyNumber = isSelf ? (election.config.change?.sequence ?? 0) : told
