@@ -2,7 +2,7 @@
 import { chmodSync, chownSync, existsSync, readFileSync, statfsSync } from 'node:fs'
 import { setTimeout as sleep } from 'node:timers/promises'
 import { signalEngine } from '../../node-runtime/src/trial/local-network/cometbft/chain.ts'
-import { DISK_SIZE, type Host, SERVICE_USER } from './host.ts'
+import { DISK_SIZE, type Host, SERVICE_USER, type Typo } from './host.ts'
 import type { Kind, Scene } from './kinds.ts'
 import { system } from './process.ts'
 import { CONTROL_PLANE, type LastingFault, type World } from './world.ts'
@@ -18,7 +18,7 @@ export interface FaultKind extends Kind {
   readonly inject: (scene: Scene) => boolean | Promise<boolean>
 }
 
-const TYPOS: Readonly<Record<string, { readonly named: RegExp; readonly typo: (text: string) => string }>> = {
+const TYPOS: Readonly<Record<string, Typo>> = {
   key: { named: /prority/, typo: (text) => text.replace(/^priority/m, 'prority') },
   value: { named: /log\.level/, typo: (text) => text.replace('level = "info"', 'level = "inof"') },
   quote: { named: /line \d+/, typo: (text) => text.replace(/^(genesis = .*)"$/m, '$1') },
@@ -171,7 +171,7 @@ function wrongOwner(host: Host, name: string): Pending {
 }
 
 function mistyped(world: World, hosts: readonly Host[], variant: string): LastingFault {
-  const { named, typo } = TYPOS[variant]!
+  const typo = TYPOS[variant]!
   const at = performance.now()
   const rewrite = (change: 'add' | 'delete') => {
     for (const host of hosts) {
@@ -184,7 +184,7 @@ function mistyped(world: World, hosts: readonly Host[], variant: string): Lastin
     name: `the typo "${variant}" on ${hosts.map(({ name }) => name).join(', ')}`,
     hosts,
     act: 'fix-setting',
-    isNamedIn: (text) => named.test(text),
+    isNamedIn: (text) => typo.named.test(text),
     since: () => hosts.find((host) => host.startedAt > at && world.hosts.includes(host))?.startedAt ?? null,
     noticeMs: NOTICE_MS,
     undo: () => rewrite('delete'),

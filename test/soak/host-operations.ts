@@ -61,11 +61,12 @@ function backup(world: World, host: Host): Stage {
   return async () => {
     const folder = world.path('backups', `${host.name}-${world.nextNumber()}`)
     await world.mustOn(host, 'backup', ...CONFIG, '--out', folder)
+    const first = (await host.status())?.blocks?.first ?? 1
     const { status, text } = await world.baton(['verify', folder, '--genesis', world.genesis])
     // The manual names the cases in which the state of a backup is only partly proven.
     if (status !== 0 && !/^partly proven/m.test(text))
       throw new Violation('command', `a new backup is not valid: ${text}`)
-    host.backupFrom = (await host.status())?.blocks?.first ?? 1
+    host.backupFrom = first
     host.backup = folder
   }
 }
@@ -131,8 +132,11 @@ function restoreAll({ world, hosts, clients }: Scene): readonly Stage[] {
     world.losses.add('every-disk')
     // The manual says to mount the archives first, and a new disk is not full.
     for (const fault of world.faults) if (fault.act !== 'fix-network') world.undo(fault)
-    world.lostBelow = Math.max(world.lostBelow, Math.min(...hosts.flatMap((host) => (host.backup ? host.backupFrom : []))))
-    clients!.giveUpAbove(Math.max(...hosts.map((host) => reachOf(world, host))))
+    const reach = Math.max(...hosts.map((host) => reachOf(world, host)))
+    const inBackups = hosts.flatMap(({ backup, backupFrom }): Range[] => (backup ? [[backupFrom, heightOf(backup)]] : []))
+    const kept = [...inBackups, ...[...world.shares.values()].flatMap(rangesIn)]
+    world.lostBlocks.push((height) => height <= reach && !kept.some(([from, to]) => from <= height && height <= to))
+    clients!.giveUpAbove(reach)
     for (const host of hosts) {
       newDisk(world, host)
       if (host.backup) host.fillDisk(host.backup)
@@ -147,13 +151,23 @@ function restoreAll({ world, hosts, clients }: Scene): readonly Stage[] {
 function reachOf(world: World, { backup, settings }: Host): number {
   if (backup === null) return 0
   const storage = world.shares.get(String(settings['archive.folder']))
-  const ranges = (storage === undefined ? [] : readdirSync(storage).sort())
-    .filter((name) => name.endsWith('.blocks'))
-    .map((name) => name.split('-').slice(-2).map(Number.parseFloat) as [number, number])
-  const { height } = JSON.parse(readFileSync(join(backup, 'backup.json'), 'utf8')) as { height: number }
+  const [ranges, height] = [storage === undefined ? [] : rangesIn(storage), heightOf(backup)]
   const archived = ranges.reduce((reach, [first, last]) => (first <= reach + 1 ? Math.max(reach, last) : reach), height)
   const calls = world.unrepeatable.filter(({ latest }) => latest > height)
   return Math.min(archived, ...calls.map(({ after }) => Math.max(after, height)))
+}
+
+type Range = readonly [from: number, to: number]
+
+function rangesIn(archive: string): Range[] {
+  return readdirSync(archive)
+    .sort()
+    .filter((name) => name.endsWith('.blocks'))
+    .map((name) => name.split('-').slice(-2).map(Number.parseFloat) as [number, number])
+}
+
+function heightOf(backup: string): number {
+  return JSON.parse(readFileSync(join(backup, 'backup.json'), 'utf8')).height
 }
 
 /** @param before changes a host before its restart */
@@ -174,7 +188,7 @@ function roll({ world, cluster, wait }: Scene, more: readonly string[] = [], bef
       if (name === undefined) continue
       const host = world.hostsOf(cluster).find((one) => one.name === name)
       // A node that was restarted with a typo is worse than before.
-      const worse = restarted.find((other) => other.hasReadTypo)
+      const worse = restarted.find((other) => other.readTypo !== null)
       if (worse)
         throw new Violation('command', `the roll goes on to ${name}, although ${worse.name} has come back worse`)
       await host?.maintain(async () => {
@@ -248,7 +262,7 @@ function certify(scene: Scene, hasNewKey: boolean): readonly Stage[] {
     if (cluster === world.layout.arbiter) {
       const change = ['--cluster', cluster, '--reason', 'soak', '--yes', '--out', `${next}.change`]
       await world.must('node', 'replace-key', host.name, `--key=${publicKey}`, ...change, ...signed())
-      appendFileSync(changes, `${readFileSync(`${next}.change`)}\n`)
+      host.keyNotice = `${readFileSync(`${next}.change`)}\n`
     }
     host.nextKey = publicKey
   }
@@ -256,6 +270,9 @@ function certify(scene: Scene, hasNewKey: boolean): readonly Stage[] {
   const install = async () => {
     const key = host.nextKey === null ? [] : [`--key=${host.nextKey}`]
     const present = ['--certificate', host.path('node.certificate.jws')]
+    // Another step would spread the notice, and so cut off this node before its turn.
+    if (host.keyNotice !== '') appendFileSync(changes, host.keyNotice)
+    host.keyNotice = ''
     rmSync(next, { force: true })
     await world.must('node', 'certify', ...present, ...key, '--out', next, ...signed())
     await world.mustOn(host, 'key', 'install', ...CONFIG, '--certificate', next, ...known('--notices'))

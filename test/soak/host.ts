@@ -20,6 +20,13 @@ export interface HostFiles {
   readonly port: number
 }
 
+export interface Typo {
+  /** What a remedy must say. */
+  readonly named: RegExp
+  /** Changes the text of baton.toml. */
+  readonly typo: (text: string) => string
+}
+
 type Settings = Record<string, string | number | boolean | undefined>
 
 export class Host extends Service {
@@ -31,16 +38,17 @@ export class Host extends Service {
   release: Release | null = null
   /** The folder of its newest backup. */
   backup: string | null = null
-  /** The first block in that backup. */
+  /** That backup has no block before this one. */
   backupFrom = 1
   /** Made by `baton key rotate`, and not installed yet. */
   nextKey: string | null = null
+  /** Announces that key of an arbiter node. Empty once it is in the owner's file. */
+  keyNotice = ''
   /** Keys of `[history]` and `[archive]`, such as `history.keep`. */
   readonly settings: Settings = {}
-  /** Each changes the text of baton.toml. */
-  readonly typos = new Set<(text: string) => string>()
-  /** Its node was last started with one of them. */
-  hasReadTypo = false
+  readonly typos = new Set<Typo>()
+  /** The one with which its node was last started. */
+  readTypo: Typo | null = null
   readonly #product: Product
   readonly #written: string
   #maintenance: Promise<unknown> = Promise.resolve()
@@ -75,7 +83,7 @@ export class Host extends Service {
   }
 
   protected begin(): readonly string[] {
-    this.hasReadTypo = this.typos.size > 0
+    this.readTypo = [...this.typos][0] ?? null
     const program = this.release === null ? this.#product.baton : this.#product.nodeOf(this.release)
     return [...program, 'run', '--config', this.path('baton.toml')]
   }
@@ -123,7 +131,7 @@ export class Host extends Service {
     const text = [this.#written, ...tables, ''].join('\n')
     writeFileSync(
       this.path('baton.toml'),
-      [...this.typos].reduce((before, typo) => typo(before), text),
+      [...this.typos].reduce((before, { typo }) => typo(before), text),
     )
   }
 

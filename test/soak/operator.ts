@@ -219,9 +219,10 @@ export class Operator {
     }
     if (askedAt - (progress.triedAt ?? 0) < PATIENCE_MS) return
     // A command that has succeeded is not typed again.
+    const before = this.stepsDone
     const result = progress.hasRunCommand ? 'needless' : await this.#doAll(steps, problem)
     progress.hasRunCommand ||= result === 'done' && steps.some(({ kind }) => kind === 'run')
-    const hasHelped = result === 'done' || (await this.#doOne(otherwise, problem))
+    const hasHelped = result === 'done' || this.stepsDone > before || (await this.#doOne(otherwise, problem))
     if (hasHelped || result === 'failed') progress.triedAt = performance.now()
   }
 
@@ -236,7 +237,7 @@ export class Operator {
     if (wrong) throw this.#violation('cause', `that is not true of ${wrong.name}`)
     const isBlamed = remedy.steps.some((step) => step.kind === 'act' && step.act === 'start-control-plane')
     const isWell = (service: Service) => service.runs && !service.isFrozen && isSettled(service)
-    const isFree = (host: Host) => !host.hasReadTypo && ![...faults].some((fault) => fault.hosts.includes(host))
+    const isFree = (host: Host) => host.readTypo === null && ![...faults].some((fault) => fault.hosts.includes(host))
     const isReached = isWell(controlPlane) && hosts.some((host) => isWell(host) && isFree(host))
     if (isBlamed && isReached && askedAt - changedAt > PATIENCE_MS)
       throw this.#violation('cause', 'the control plane is well, and a node reaches it')
@@ -326,7 +327,8 @@ export class Operator {
         const named = [...faults].filter((one) => one.act === act && isOnHosts(one.hosts) && one.isNamedIn(text))
         for (const fault of named) this.#world.undo(fault)
         // The same correction was made on all hosts of the cluster, and this node has not read it yet.
-        const isUnread = act === 'fix-setting' && hosts.some((one) => one.runs && one.hasReadTypo && one.typos.size === 0)
+        const hasStale = (one: Host) => one.runs && one.typos.size === 0 && one.readTypo?.named.test(text) === true
+        const isUnread = act === 'fix-setting' && hosts.some(hasStale)
         return named.length > 0 || isUnread || this.#acceptsArchive(text) ? 'done' : 'needless'
       }
     }

@@ -75,8 +75,8 @@ export class World {
   readonly unrepeatable: { after: number; latest: number }[] = []
   /** The operator has followed advice that lets the last copy of a block go. */
   mayLackBlocks = false
-  /** Every disk was lost, and no backup had the blocks before this one. */
-  lostBelow = 1
+  /** For each loss of every disk: whether no backup and no archive had this block. */
+  readonly lostBlocks: ((height: number) => boolean)[] = []
   hasHadRetention = false
   #changedAt = 0
   #names = 0
