@@ -180,6 +180,8 @@ export async function endProcess(pid: number, hasEnded: () => boolean): Promise<
     if (hasEnded()) return
     try {
       process.kill(pid, signal)
+      // A stopped process handles no signal until it continues.
+      process.kill(pid, 'SIGCONT')
     } catch {
       return
     }
