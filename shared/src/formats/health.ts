@@ -1,10 +1,20 @@
 /** An alert as `/health` lists it. */
 
+/** Causes that need another remedy than their alert usually does. */
+type AlertCause =
+  /** AR5, of `archive-gap`: this restored node has not executed its whole archive, so a recovery would give up blocks. */
+  | 'archive-unexecuted'
+  /** The same, and the folder shows no file of this network. It may not be mounted. */
+  | 'archive-empty'
+  /** MJ1, of `no-majority`: the owner has announced another key for this node. */
+  | 'key-replaced'
+  /** Of `authority-down`: the control plane has answered, so the network is not at fault. */
+  | 'refused'
+
 export interface HealthReason {
   readonly code: string
   readonly why: string
   /** The nodes whose hosts are to be checked, if that may not be the node with the alert. */
   readonly nodes?: readonly string[]
-  /** AR5, of `archive-gap`: this restored node has not executed its whole archive, so a recovery would give up blocks. An `empty` one shows no file of this network, and may not be mounted. */
-  readonly archive?: 'unexecuted' | 'empty' | undefined
+  readonly cause?: AlertCause | undefined
 }

@@ -30,7 +30,9 @@ export function remedyOfAlert(code: string, node: string, cluster: ClusterFacts)
         return [act(fix, [node])]
     }
   }
-  return remedy(stepsOf(first), stepsOf(second))
+  const { cause } = facts?.health.find((one) => one.code === code) ?? {}
+  if (cause === 'key-replaced') return remedy([decide('own-arbiter.md#replace-a-host-or-its-key', [node])])
+  return remedy(stepsOf(cause === 'refused' ? 'decide' : first), stepsOf(second))
 }
 
 /** LE55: a node that differs again copies the certified state by itself, unless it is barred. Only a person can say that its program is right then. */

@@ -47,9 +47,9 @@ export function clusterProblems(
   ]
 }
 
-/** The registry keeps nodes that were taken out of service. Whoever asks on the host of an evicted one wants to know why it does not start. */
-export function isRetired({ up, bar, obstacles, blockers = [] }: NodeFacts): boolean {
-  return !up && ((bar?.evicted === true && blockers.length === 0) || obstacles.includes('revoked'))
+/** The registry keeps nodes that were taken out of service. */
+export function isRetired({ up, bar, obstacles }: NodeFacts): boolean {
+  return !up && (bar?.evicted === true || obstacles.includes('revoked'))
 }
 
 /** Without the retired nodes. */
@@ -173,7 +173,8 @@ function ofNode(
 ): readonly Finding[] {
   const { cluster } = of
   const { node, role, up, bar, obstacles, waits, health, silence, blockers = [] } = facts
-  if (isRetired(facts)) return []
+  // Whoever asks on the host of an evicted node wants to know why it does not start.
+  if (isRetired(facts) && (blockers.length === 0 || obstacles.includes('revoked'))) return []
   const codes = namesOf({
     'node-waits': waits !== undefined && !holdsVote(waits) && !(role === 'standby' && !hasRunningMaster(of)),
     'node-cannot-start': !up && blockers.length > 0,

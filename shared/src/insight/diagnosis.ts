@@ -45,7 +45,7 @@ export function isWell({ chain, validator = 'votes', problems }: Diagnosis): boo
 }
 
 /**
- * DG4: a problem that would end by itself may be held up by a fault that will not, in its own cluster or, while the chain has stalled, in any.
+ * DG4: a problem that would end by itself may be held up by a fault that will not, in its own cluster or, while the chain has stalled or the problem costs no vote, in any.
  * That fault goes before it. So does what a silent node has shown, before the problems that only say that the node is not heard.
  */
 function rootsFirst(problems: readonly Problem[], moves: boolean): readonly Problem[] {

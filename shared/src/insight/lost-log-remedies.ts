@@ -4,7 +4,7 @@ import type { HealthReason } from '../formats/health.ts'
 import type { Remedy, Step } from '../formats/remedy.ts'
 import { nodesOf, silentHolders } from './cluster-problems.ts'
 import { type ClusterFacts, hasAlert, type NodeFacts, type Overview } from './overview.ts'
-import { withPrerequisites } from './prerequisites.ts'
+import { asFallback } from './prerequisites.ts'
 import type { Finding } from './problem.ts'
 import {
   act,
@@ -24,22 +24,20 @@ export function remedyOfLostLogs(found: Finding, overview: Overview, nodes: read
   const { clusters } = overview
   const down = silentHolders(clusters)
   const gapped = names(nodes.filter((node) => archiveGapOf(node) !== undefined))
-  const unmounted = names(nodes.filter((node) => archiveGapOf(node)?.archive === 'empty'))
+  const unmounted = names(nodes.filter((node) => archiveGapOf(node)?.cause === 'archive-empty'))
   const clusterOf = (command: string) => command.split(' ').at(-1)!
   const reach = (command: string) => lastBlockIn(clusters.filter(({ cluster }) => cluster === clusterOf(command)))
   // RC5: the others can fetch the blocks of a cluster only when it has a master, so the one with the most goes first.
   const commands = (found.commands ?? []).toSorted((a, b) => reach(b) - reach(a))
   const giveUp = [act('fence', names(down)), ...commands.map((command) => operate(clusterOf(command), command))]
   const lastResort = rebuildRestored(clusters, nodes, giveUp) ?? remedy(giveUp)
-  const afterwards = [...lastResort.steps, ...lastResort.otherwise]
+  const next = learnEpochsFirst(overview, nodes, [...lastResort.steps, ...lastResort.otherwise]) ?? lastResort
   // A node that is down may have the logs and blocks that would be given up.
-  const usual =
-    down.length > 0 ? reviveFirst(down, afterwards) : (learnEpochsFirst(overview, nodes, afterwards) ?? lastResort)
+  const usual = down.length > 0 ? reviveFirst(down, asFallback(next, overview)) : next
   if (gapped.length === 0) return usual
   // AR5: an archive has blocks that would be given up.
   const page = decide('backup.md#after-the-loss-of-every-disk', gapped)
-  const ready = withPrerequisites(usual, overview)
-  const without = [...ready.steps, ...ready.otherwise]
+  const without = asFallback(usual, overview)
   if (unmounted.length === 0) return remedy([page], without)
   return remedy([act('fix-files', unmounted), act('restart', unmounted)], [page, ...without])
 }
@@ -79,7 +77,7 @@ function rebuildRestored(
 
 /** AR5: why a restored node has not executed its whole archive. */
 export function archiveGapOf({ health }: NodeFacts): HealthReason | undefined {
-  return health.find(({ archive }) => archive !== undefined)
+  return health.find(({ cause }) => cause === 'archive-unexecuted' || cause === 'archive-empty')
 }
 
 export function differs(node: NodeFacts): boolean {

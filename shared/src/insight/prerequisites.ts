@@ -1,13 +1,19 @@
 /** DG4: a second fault can take away what the steps of a remedy need. The remedy then names that first. */
 
 import type { Remedy, Step } from '../formats/remedy.ts'
-import { nodesOf } from './cluster-problems.ts'
+import { nodesOf, silentHolders } from './cluster-problems.ts'
 import { type ClusterFacts, hasAlert, type NodeFacts, type Overview } from './overview.ts'
-import { act, CAN_STOP, endEviction, reachControlPlane, remedy, resume, revive } from './steps.ts'
+import { act, CAN_STOP, endEviction, reachControlPlane, decide, remedy, resume, reviveFirst } from './steps.ts'
 
 export function withPrerequisites(plan: Remedy, overview: Overview): Remedy {
   const [first = plan] = plan.steps.flatMap((step) => prerequisiteOf(step, overview) ?? [])
   return withKeySource(first, overview)
+}
+
+/** The steps of a remedy that becomes the `otherwise` of another one. */
+export function asFallback(plan: Remedy, overview: Overview): readonly Step[] {
+  const { steps, otherwise } = withPrerequisites(plan, overview)
+  return [...steps, ...otherwise]
 }
 
 /** What must be fixed before this step can work. Null: nothing. */
@@ -26,7 +32,11 @@ function prerequisiteOf(step: Step, overview: Overview): Remedy | null {
   // MJ1: an act of an operator needs a majority of the arbiter nodes.
   const arbiters = facts.arbiters ?? []
   const silent = facts.nodes.filter(({ node, up }) => !up && arbiters.includes(node))
-  if (silent.length > 0 && 2 * silent.length >= arbiters.length) return revive(silent)
+  if (silent.length > 0 && 2 * silent.length >= arbiters.length) {
+    const able = silentHolders([{ ...facts, nodes: silent }])
+    const replace = decide('own-arbiter.md#replace-a-host-or-its-key')
+    return able.length === 0 ? remedy([replace]) : reviveFirst(able, [replace])
+  }
   const movesMaster = step.command.startsWith('baton switchover') || step.on === facts.master?.node
   if (!recovers && !movesMaster) return null
   if (facts.pause !== null) return resume(facts)

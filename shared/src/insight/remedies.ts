@@ -8,7 +8,7 @@ import { isRetired, nodesOf, silentHolders } from './cluster-problems.ts'
 import { differs, lastBlockIn, remedyOfLostLogs } from './lost-log-remedies.ts'
 import { awaitsRecovery } from './network-problems.ts'
 import { type ClusterFacts, hasAlert, type NodeFacts, type Overview } from './overview.ts'
-import { freeSuccessor, sparesOf, withPrerequisites } from './prerequisites.ts'
+import { asFallback, freeSuccessor, sparesOf, withPrerequisites } from './prerequisites.ts'
 import type { Finding, Problem } from './problem.ts'
 import {
   act,
@@ -40,7 +40,8 @@ export function advise(found: Finding, overview: Overview, now: readonly Cluster
   const cluster = overview.clusters[at]
   const all = nodesOf(cluster === undefined ? overview.clusters : [cluster])
   const named = found.nodes ?? found.unheard
-  const nodes = named === undefined ? all : all.filter(({ node }) => named.includes(node))
+  const known = found.code === 'node-cannot-start' ? cluster!.nodes : all
+  const nodes = named === undefined ? all : known.filter(({ node }) => named.includes(node))
   const scene = { overview, found, nodes }
   const plan = cluster === undefined ? ofNetwork(scene) : ofCluster(scene, cluster, now[at]!)
   return { ...found, nodes: named ?? names(nodes), plan: withPrerequisites(plan, overview) }
@@ -124,12 +125,14 @@ function ofCluster(scene: Scene, cluster: ClusterFacts, now: ClusterOutcome): Re
     case 'order-waits': {
       const failed = (cluster.failures ?? []).filter(({ node }) => !master.includes(node))
       const clear = failed.map(({ node }) => operate(name, `baton clear ${node}`))
-      const heldUp = ofObstacle(overview, cluster, withoutMaster(overview, cluster))
+      const then = withoutMaster(overview, cluster)
+      const host = act('fix-host', master)
+      const awaitsSuccessor = clear.length === 0 && then.outcome !== 'fails-over' && !hasTooFewNodes(cluster)
       return (
-        heldUp ??
+        ofObstacle(overview, cluster, then) ??
         freeSuccessor(cluster) ??
         ofWrongResults(cluster, clear) ??
-        remedy([act('fix-host', master)], clear.length > 0 ? clear : explain)
+        (awaitsSuccessor ? remedy(waits.steps, [host, ...explain]) : remedy([host], clear.length > 0 ? clear : explain))
       )
     }
     case 'paused':
@@ -196,31 +199,35 @@ function ofObstacle(overview: Overview, facts: ClusterFacts, { reasons }: Cluste
   const isCutOff = !overview.controlPlaneUp || nodes.some((node) => hasAlert(node, 'authority-down'))
   if (reasons.includes('no-control-plane') && isCutOff) return reachControlPlane(overview, nodes)
   const override = overrideOf(overview, facts, reasons.includes('needs-fencing'))
-  const isStuck = nodes.some((node) => hasAlert(node, 'recovery-stuck'))
-  // The end of a recovery can give up what only a silent node has.
-  const down = isStuck ? silentHolders([facts]) : nodes.filter(({ up }) => !up)
-  const lastResort = override === null ? [] : [act('fence', names(down)), override]
+  const down = nodes.filter(({ up }) => !up)
+  const lastResort = override === null ? [] : [fence(facts), override]
   if (down.length > 0) return reviveFirst(down, lastResort)
   // Nodes that are out of service do not come back, so waiting for them does not help.
   const lacksMaster = facts.nodes.some((node) => node.role === 'master' && isRetired(node))
   if (lacksMaster && reasons.includes('needs-fencing')) return remedy(lastResort)
   if (nodes.length === 1 && reasons.includes('standby-required')) return joinOrBringBack(facts)
   if (reasons.includes('no-majority')) return remedy([act('fix-network', names(nodes))])
+  const isStuck = nodes.some((node) => hasAlert(node, 'recovery-stuck'))
   // With all members back, the chain may end the recovery without a risk.
   const elsewhere = silentHolders(overview.clusters)
   if (!isStuck) return null
-  return elsewhere.length === 0 ? remedy(lastResort) : reviveFirst(elsewhere, lastResort)
+  return elsewhere.length === 0 ? remedy(lastResort) : reviveFirst(elsewhere, asFallback(remedy(lastResort), overview))
 }
 
 /** RG6: what a cluster without a complete log needs for its recovering grant. Null: only time. */
 function beforeRecovery(overview: Overview, facts: ClusterFacts): Remedy | null {
   const { cluster, policy } = facts
   const down = nodesOf([facts]).filter(({ up }) => !up)
-  const confirm = [act('fence', names(down)), operate(cluster, `baton recovery confirm-fenced ${cluster}`)]
+  const confirm = [fence(facts), operate(cluster, `baton recovery confirm-fenced ${cluster}`)]
   const ofPolicy = policy.recovery === 'operator' ? confirm : []
   if (down.length > 0) return reviveFirst(down, ofPolicy)
   const obstacle = ofObstacle(overview, facts, withoutMaster(overview, facts))
   return obstacle ?? (ofPolicy.length > 0 ? remedy(ofPolicy, [settle([facts])]) : null)
+}
+
+/** An evicted or revoked node may run too. */
+function fence({ nodes }: ClusterFacts): Step {
+  return act('fence', names(nodes.filter(({ up }) => !up)))
 }
 
 /** The command with which an operator lets the cluster go on without its lost nodes. */

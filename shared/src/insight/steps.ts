@@ -80,6 +80,7 @@ export function revive(nodes: readonly NodeFacts[]): Remedy {
   const examined = named(
     ({ blockers, silence }) => blockers?.every(({ step }) => !step) === true && silence === 'refused',
   )
+  const unexplained = named(({ blockers, silence }) => blockers?.length === 0 && silence === 'refused')
   return remedy(
     [
       ...nodes.flatMap(({ blockers = [] }) => blockers.flatMap(({ step }) => step ?? [])),
@@ -89,7 +90,7 @@ export function revive(nodes: readonly NodeFacts[]): Remedy {
     ],
     [
       // A process that hangs before it has locked its folder cannot be seen, and a start does nothing then.
-      ...ofSome('restart', [...starting, ...examined]),
+      ...ofSome('restart', [...starting, ...unexplained]),
       ...ofSome('fix-network', unseen),
       ...unexamined.map((node) => runOn(node, 'baton status')),
       ...examined.map((node) => decide('host.md#logs', [node])),

@@ -252,7 +252,7 @@ test.each<[string, Record<string, object>, object, RegExp]>([
       c1: { policy: { ...overviewOf({}).clusters[0]!.policy, recovery: 'operator' } },
     },
     {},
-    /To do: Make sure that no earlier.*baton recovery confirm-fenced c1/s,
+    /To do: Go on only if .* switched off: c1-n1, c1-n2.*baton recovery confirm-fenced c1/s,
   ],
   [
     'one restored member recovers by itself',
@@ -483,7 +483,7 @@ test.each([
 })
 
 test('[DG4, AR5] after a restore, an archive that is not mounted is named before any block is given up', () => {
-  const gap = { code: 'archive-gap', why: 'the archive in /srv/a: it has no file', archive: 'empty' } as const
+  const gap = { code: 'archive-gap', why: 'the archive in /srv/a: it has no file', cause: 'archive-empty' } as const
   const restored = {
     ...nodesWith(() => true, alerts('resync')),
     'c1-n2': { health: [{ code: 'resync', why: '' }, gap] },
@@ -494,7 +494,7 @@ test('[DG4, AR5] after a restore, an archive that is not mounted is named before
 })
 
 test('[DG4, AR5] beside an archive that cannot be executed, a node that is down is started before any block is given up', () => {
-  const gap = { code: 'archive-gap', why: 'block 9 gets another result', archive: 'unexecuted' } as const
+  const gap = { code: 'archive-gap', why: 'block 9 gets another result', cause: 'archive-unexecuted' } as const
   const restored = {
     ...nodesWith(() => true, alerts('resync')),
     'c1-n2': { health: [{ code: 'resync', why: '' }, gap] },
@@ -516,7 +516,7 @@ test('[DG4, RG12] a restored cluster that the control plane does not hear must r
 })
 
 test('[DG4, AR5] beside an archive that cannot be executed, a pause still ends before the recovery', () => {
-  const gap = { code: 'archive-gap', why: '', archive: 'unexecuted' } as const
+  const gap = { code: 'archive-gap', why: '', cause: 'archive-unexecuted' } as const
   const restored = {
     ...nodesWith(() => true, alerts('resync')),
     'c1-n2': { health: [{ code: 'resync', why: '' }, gap] },
@@ -554,7 +554,7 @@ test('[DG4, RC5] a silent node that is evicted is started before its blocks are 
 })
 
 test('[DG4, AR5] an archive that cannot be executed does not hide why a node of another member cannot start', () => {
-  const gap = { health: [...alerts('resync').health, { code: 'archive-gap', why: '', archive: 'unexecuted' }] }
+  const gap = { health: [...alerts('resync').health, { code: 'archive-gap', why: '', cause: 'archive-unexecuted' }] }
   const blocked = { up: false, health: [], blockers: [{ why: 'a typo' }] }
   const [first] = diagnose(overviewOf({ ...RESTORED, 'c1-n2': gap, 'c4-n2': blocked }, STANDS)).problems
   expect(first).toMatchObject({ code: 'node-cannot-start', subject: 'c4-n2' })
@@ -563,4 +563,33 @@ test('[DG4, AR5] an archive that cannot be executed does not hide why a node of 
 test('[DG4] a node that catches up does not hide the fault of another member that needs an operator', () => {
   const [first] = diagnose(overviewOf({ 'c1-n3': alerts('resync'), 'c2-n3': alerts('differs-from-network') })).problems
   expect(first).toMatchObject({ subject: 'c2-n3' })
+})
+
+test('[DG4] an evicted node that stays silent does not hide what a recovery needs', () => {
+  const evicted = { up: false, health: [], obstacles: ['barred'], bar: { evicted: true } }
+  const c2 = { pause: { by: 'ann', why: 'firewall', until: 9 } }
+  const { plan } = diagnose(overviewOf({ ...RESTORED, 'c1-n3': evicted, c2 }, STANDS)).problems[0]!
+  expect(plan.otherwise.at(-1)).toMatchObject({ command: 'baton resume c2' })
+})
+
+test('[DG4, MJ1] a revoked arbiter node is replaced, and not started', () => {
+  const c1 = { ...ARBITERS, pause: { by: 'ann', why: 'firewall', until: 9 } }
+  const silent = { 'c1-n1': { up: false }, 'c1-n3': { up: false, obstacles: ['revoked'] } }
+  const { plan } = diagnose(overviewOf({ ...BY_NODES, c1, ...silent })).problems[0]!
+  expect(plan.steps).toEqual([{ kind: 'act', act: 'start', on: ['c1-n1'] }])
+  expect(plan.otherwise.at(-1)).toMatchObject({ what: expect.stringContaining('own-arbiter.md#replace') })
+})
+
+test.each([
+  ['no-majority', 'key-replaced', 'docs/own-arbiter.md#replace-a-host-or-its-key'],
+  ['authority-down', 'refused', 'docs/alerts.md'],
+])('[DG4] %s with the cause %s is neither awaited nor blamed on the network', (code, cause, what) => {
+  const [first] = diagnose(overviewOf({ 'c1-n3': { health: [{ code, why: '', cause }] } })).problems
+  expect(first!.plan.steps).toEqual([{ kind: 'act', act: 'decide', on: ['c1-n3'], what }])
+})
+
+test('[DG4] an order that waits for a successor to catch up does not blame the host of the master', () => {
+  const restarted = nodesWith(({ node }) => /c1-n[23]/.test(node), { obstacles: ['restarted'] })
+  const [first] = diagnose(overviewOf({ ...restarted, c1: { orders: [{ why: 'late' }] } })).problems
+  expect(first).toMatchObject({ code: 'order-waits', plan: { steps: [{ kind: 'wait' }] } })
 })

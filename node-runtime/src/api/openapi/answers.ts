@@ -332,7 +332,7 @@ const reasons = z.array(
     code: text,
     why: text,
     nodes: z.array(text).optional(),
-    archive: z.enum(['unexecuted', 'empty']).optional(),
+    cause: text.optional(),
   }),
 )
 const health = named(

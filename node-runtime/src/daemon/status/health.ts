@@ -41,7 +41,7 @@ export interface HealthPorts {
   /** What the control plane has told of a split. Undefined: nothing. */
   readonly split: Split | null | undefined
   /** MJ1: whether a majority of the arbiter nodes is in reach, and if not, why; null: the authority keeps the registry. */
-  readonly majority: { readonly up: boolean; readonly why: string } | null
+  readonly majority: { readonly up: boolean; readonly why: string; readonly isReplaced?: boolean } | null
   readonly now: Instant
   readonly wallNow: UnixMs
   readonly patienceMs: number
@@ -81,14 +81,14 @@ function ownReasons(ports: HealthPorts): readonly Reason[] {
   const { election, guard, config, log } = state
   const { view } = election
   const self = config.election.node
-  const say = (code: NodeAlertCode, why: string) => reasons.push({ code, why })
+  const say = (code: NodeAlertCode, why: string, cause?: Reason['cause']) => reasons.push({ code, why, ...(cause && { cause }) })
   const noQuorum = whyNoQuorum(state, ports.links)
   // A revoked node has no links, and sees no block.
   if (chainAlert !== null && ports.revoked === null) say('chain-stands', chainAlert)
   const untold = ports.split === undefined ? '. Only the control plane can tell which, and it has not' : ''
   if (noQuorum !== null && ports.revoked === null) say('no-quorum', `${noQuorum}${untold}`)
   const wait = waitOf(state, now)
-  if (majority?.up === false) say('no-majority', `${majority.why}: a failover has to wait`)
+  if (majority?.up === false) say('no-majority', `${majority.why}: a failover has to wait`, majority.isReplaced ? 'key-replaced' : undefined)
   if (election.own === null) say('no-master', 'no master of this cluster is known yet')
   if (ports.revoked !== null) say('revoked', explainRevoked(ports.revoked))
   else if (ports.authorityConnected === false) {
@@ -101,7 +101,7 @@ function ownReasons(ports: HealthPorts): readonly Reason[] {
     const waits = election.own === null ? 'without it no node can become master' : `a failover has to wait${unless}`
     const then = majority === null ? waits : 'the arbiter nodes of this cluster continue without it'
     const cause = authorityRefuses === null && ports.whyAuthorityDown ? ` (${ports.whyAuthorityDown})` : ''
-    say('authority-down', `${what}: ${then}${cause}`)
+    say('authority-down', `${what}: ${then}${cause}`, authorityRefuses === null ? undefined : 'refused')
   }
   if (log.resync !== null) say('resync', log.resync)
   const waits = wait === null ? null : reasonOfWait(wait, config.election.cluster)

@@ -149,7 +149,7 @@ export class Copies {
     const source = carried.restoredFrom?.find(({ why }) => why !== null)
     if (source === undefined || state().log.resync === null) return []
     const why = `this restored node has not executed all blocks of the archive in ${source.folder}: ${source.why}. Fix that and restart the node, before any block is given up`
-    return [{ code: 'archive-gap', why, archive: source.to === 0 ? 'empty' : 'unexecuted' }]
+    return [{ code: 'archive-gap', why, cause: source.to === 0 ? 'archive-empty' : 'archive-unexecuted' }]
   }
 
   /** The age of the first block that the archive lacks. */

@@ -155,6 +155,11 @@ export class ArbiterNode implements Arbiter, ArbiterNodeHandler {
     return this.#driver.state.up
   }
 
+  /** The owner has announced another key for this node. */
+  get isReplaced(): boolean {
+    return this.#links.isReplaced
+  }
+
   /** Why `up` is false, for operators. */
   get why(): string {
     if (this.up) return 'a majority of the arbiter nodes is in reach'
