@@ -130,7 +130,7 @@ const violation = await playAll().then(
       ? { rule: error.rule, message: error.message }
       : ({ rule: 'tester', message: error.stack! } as const),
 )
-if (violation !== null) {
+if (violation !== null && world.hosts.length > 0) {
   const { text } = await world.baton(['status', '--url', await world.urlOf()])
   writeFileSync(`${folder}.status`, `${text}\n\n${JSON.stringify(await world.statuses(), null, 1)}`)
 }
