@@ -143,6 +143,7 @@ test('[RT9] the only node with the kept blocks cannot stop while another node of
 test('[RT9] a node says that it lacks kept blocks, and raises an alert while no peer gives them', SLOWLY, async () => {
   const { store, chain } = await records()
   while (dropSome(store, chain, { excessBytes: 1e9 }) > 0);
+  store.flush()
   let now = 0
   const node = testNode({
     store,
@@ -162,6 +163,21 @@ test('[RT9] a node says that it lacks kept blocks, and raises an alert while no 
   await expect.poll(() => [copies.lacksKeptBlocks, node.alerts.reasons()], SLOWLY).toEqual([false, []])
 })
 
+test('[RT9] a node fetches no dropped block again before the flush has removed it', SLOWLY, async () => {
+  const { store, chain } = await records()
+  while (dropSome(store, chain, { excessBytes: 1e9 }) > 0);
+  const open = vi.fn(() => [{ node: 'c2-n1', protocol: 99, certificate: {} }])
+  const config = { retention: { keepMs: 1e9, keepBytes: null } }
+  const node = testNode({ store, config, state: () => ({ chain }), links: () => ({ open }) })
+  const ask = vi.fn(async () => new Uint8Array())
+  fetchKeptBlocks(node, { ask } as never, { firstOf: () => 1, lacksKeptBlocks: false }, () => false)
+  startJobs(node)
+  await vi.waitUntil(() => open.mock.calls.length > 2, SLOWLY)
+  expect([store.block(1 as Height) === null, ask.mock.calls.length]).toEqual([false, 0])
+  store.flush()
+  await vi.waitUntil(() => ask.mock.calls.length > 0, SLOWLY)
+})
+
 test('[RT9, RT4] a time in which the chain stood does not end the promise', SLOWLY, async () => {
   const keepMs = 86_400_000
   const { network } = await changingChain(
@@ -171,6 +187,7 @@ test('[RT9, RT4] a time in which the chain stood does not end the promise', SLOW
   const { store, chain } = network
   while (dropSome(store, chain, { excessBytes: 1e9, needed: 10 }) > 0);
   dropSome(store, chain, { keepMs, heartbeatBlockMs: newestSet(chain.members).policy.heartbeatBlockMs })
+  store.flush()
   const links = () => ({ open: () => [{ node: 'c2-n1', protocol: 99, certificate: {} }] })
   const node = testNode({ store, config: { retention: { keepMs, keepBytes: null } }, state: () => ({ chain }), links })
   const copies = { firstOf: () => 1, lacksKeptBlocks: false }

@@ -44,6 +44,11 @@ const JOURNAL_BYTES = 8_192
 /** Of the free space, the journal of a round takes at most this part. */
 const JOURNAL_PART = 1 / 8
 
+/** The store still shows a dropped block until the next flush, and takes no second copy of it. */
+export function hasUnflushedDrops(store: Node['store']): boolean {
+  return droppedBlocks(store.space().chain) !== droppedBlocks(store)
+}
+
 export class Dropper {
   readonly #node: Node
   readonly #retention: Retention
@@ -66,7 +71,7 @@ export class Dropper {
       return POLL_MS
     }
     try {
-      if (droppedBlocks(store.space().chain) !== droppedBlocks(store)) return FLUSH_POLL_MS
+      if (hasUnflushedDrops(store)) return FLUSH_POLL_MS
       const hasMore = await this.#round()
       work.note('retention', this.#obstacle())
       return hasMore ? BACKLOG_MS : POLL_MS

@@ -13,6 +13,7 @@ import type { LedgerWrite } from '@baton/shared/core/chain/store'
 import { setNow } from '@baton/shared/core/node/voters'
 import type { Node } from '../../node.ts'
 import type { Copies } from '../retention/copies.ts'
+import { hasUnflushedDrops } from '../retention/dropper.ts'
 import { tokensAfter } from './certified-tokens.ts'
 import { fetchPastBlocks, fetchPastPage, PAST_BLOCK_PAUSES } from './past-blocks.ts'
 import { Sources } from './sources.ts'
@@ -43,11 +44,11 @@ export function fetchKeptBlocks(
 
   const countedAge = () => ageOfFirst(store, setNow(node.state()).policy.heartbeatBlockMs)
 
-  /** Null while no earlier block is wanted, or a fetch from block 1 is under way. */
+  /** Null while no earlier block is wanted, or a fetch from block 1 or a drop is under way. */
   function wantedBefore(): Height | null {
     const { keepMs, keepBytes } = config.retention!
     const place = readHistoryPlace(store)
-    if (place === null || place.next > 1 || isDiskShort()) return null
+    if (place === null || place.next > 1 || isDiskShort() || hasUnflushedDrops(store)) return null
     const since = (height: number) => node.state().chain.tip.time - (dateOf(sha256, store, height as Height) ?? 0)
     // RT4: a time in which the chain stood does not count. Both are upper bounds, so nothing is fetched that is due.
     const { ms, stepMs, upTo } = countedAge()
