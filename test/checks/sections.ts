@@ -130,9 +130,16 @@ function fullParts(): readonly Part[] {
       name: 'soak',
       needs: ['iproute2', 'nftables', 'cometbft-0.38'],
       commands: [
-        ...['remedies', 'two-disks', 'old-data', 'two-causes', 'one-backup', 'new-hosts', 'unrepeatable', 'no-session'].map(
-          (name) => `${SOAK} test/soak/scripts/${name}.txt`,
-        ),
+        ...[
+          'remedies',
+          'two-disks',
+          'old-data',
+          'two-causes',
+          'one-backup',
+          'new-hosts',
+          'unrepeatable',
+          'no-session',
+        ].map((name) => `${SOAK} test/soak/scripts/${name}.txt`),
         `${SOAK} --seed ${SEED}`,
         `${SOAK} --seed ${SEED} --validator --lines 8`,
       ],

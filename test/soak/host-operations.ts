@@ -133,7 +133,9 @@ function restoreAll({ world, hosts, clients }: Scene): readonly Stage[] {
     // The manual says to mount the archives first, and a new disk is not full.
     for (const fault of world.faults) if (fault.act !== 'fix-network') world.undo(fault)
     const reach = Math.max(...hosts.map((host) => reachOf(world, host)))
-    const inBackups = hosts.flatMap(({ backup, backupFrom }): Range[] => (backup ? [[backupFrom, heightOf(backup)]] : []))
+    const inBackups = hosts.flatMap(({ backup, backupFrom }): Range[] =>
+      backup ? [[backupFrom, heightOf(backup)]] : [],
+    )
     const kept = [...inBackups, ...[...world.shares.values()].flatMap(rangesIn)]
     world.lostBlocks.push((height) => height <= reach && !kept.some(([from, to]) => from <= height && height <= to))
     clients!.giveUpAbove(reach)
@@ -202,7 +204,9 @@ function roll({ world, cluster, wait }: Scene, more: readonly string[] = [], bef
       rmSync(join(asks, name))
     }
     await rolling
-    const missed = world.hostsOf(cluster).find((host) => host.startedAt < began - LAUNCH_MS_MAX && !world.isRetired(host))
+    const missed = world
+      .hostsOf(cluster)
+      .find((host) => host.startedAt < began - LAUNCH_MS_MAX && !world.isRetired(host))
     if (missed) throw new Violation('command', `the roll is done, and has not restarted ${missed.name}`)
   }
 }

@@ -71,7 +71,10 @@ function rootsFirst(problems: readonly Problem[], moves: boolean): readonly Prob
 
 /** A remedy may also need a node of another cluster. */
 function concerns({ nodes, plan }: Problem, node: NodeId): boolean {
-  return nodes.includes(node) || [...plan.steps, ...plan.otherwise].some((step) => step.kind === 'act' && step.on.includes(node))
+  return (
+    nodes.includes(node) ||
+    [...plan.steps, ...plan.otherwise].some((step) => step.kind === 'act' && step.on.includes(node))
+  )
 }
 
 /** Why a node has no links, as the node or its host has shown. */

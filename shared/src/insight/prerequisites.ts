@@ -3,7 +3,7 @@
 import type { Remedy, Step } from '../formats/remedy.ts'
 import { nodesOf, silentHolders } from './cluster-problems.ts'
 import { type ClusterFacts, hasAlert, type NodeFacts, type Overview } from './overview.ts'
-import { act, CAN_STOP, endEviction, reachControlPlane, decide, remedy, resume, reviveFirst } from './steps.ts'
+import { act, CAN_STOP, decide, endEviction, reachControlPlane, remedy, resume, reviveFirst } from './steps.ts'
 
 export function withPrerequisites(plan: Remedy, overview: Overview): Remedy {
   const [first = plan] = plan.steps.flatMap((step) => prerequisiteOf(step, overview) ?? [])

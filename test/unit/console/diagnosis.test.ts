@@ -282,7 +282,11 @@ test.each<[string, Record<string, object>, object, RegExp]>([
     'nor are they while that node waits for its master',
     {
       ...LINKED,
-      'c1-n3': { ...alerts('disk-stopped'), links: [], waits: { kind: 'master', on: ['c1-n1'], away: [], arbiter: true } },
+      'c1-n3': {
+        ...alerts('disk-stopped'),
+        links: [],
+        waits: { kind: 'master', on: ['c1-n1'], away: [], arbiter: true },
+      },
     },
     {},
     /^c1-n3 reports a problem.*To do: Free space on c1-n3/s,
@@ -541,7 +545,8 @@ test('[DG4, MJ1] arbiter nodes are started before a command that needs their maj
 
 test('[DG4] on its own host, an evicted node still says why it cannot start', () => {
   const evicted = { up: false, obstacles: ['barred'], bar: { evicted: true } }
-  const codes = (more: object) => diagnose(overviewOf({ 'c1-n3': { ...evicted, ...more } })).problems.map(({ code }) => code)
+  const codes = (more: object) =>
+    diagnose(overviewOf({ 'c1-n3': { ...evicted, ...more } })).problems.map(({ code }) => code)
   expect(codes({})).toEqual([])
   expect(codes({ blockers: [{ why: 'a typo' }] })[0]).toBe('node-cannot-start')
 })

@@ -67,7 +67,9 @@ test('before the first grant, the loss of the control plane is not called harmle
 
 test('a node that the control plane refuses names the reason of the refusal', () => {
   const said = reasonsOf({ ...WELL, authorityConnected: false, authorityRefuses: 'its clock is wrong' })
-  expect(said).toMatchObject([{ code: 'authority-down', why: expect.stringContaining('its clock is wrong'), cause: 'refused' }])
+  expect(said).toMatchObject([
+    { code: 'authority-down', why: expect.stringContaining('its clock is wrong'), cause: 'refused' },
+  ])
 })
 
 test('while the chain has stalled, no reason says that it continues, and a load balancer keeps sending requests', () => {

@@ -81,14 +81,16 @@ function ownReasons(ports: HealthPorts): readonly Reason[] {
   const { election, guard, config, log } = state
   const { view } = election
   const self = config.election.node
-  const say = (code: NodeAlertCode, why: string, cause?: Reason['cause']) => reasons.push({ code, why, ...(cause && { cause }) })
+  const say = (code: NodeAlertCode, why: string, cause?: Reason['cause']) =>
+    reasons.push({ code, why, ...(cause && { cause }) })
   const noQuorum = whyNoQuorum(state, ports.links)
   // A revoked node has no links, and sees no block.
   if (chainAlert !== null && ports.revoked === null) say('chain-stands', chainAlert)
   const untold = ports.split === undefined ? '. Only the control plane can tell which, and it has not' : ''
   if (noQuorum !== null && ports.revoked === null) say('no-quorum', `${noQuorum}${untold}`)
   const wait = waitOf(state, now)
-  if (majority?.up === false) say('no-majority', `${majority.why}: a failover has to wait`, majority.isReplaced ? 'key-replaced' : undefined)
+  if (majority?.up === false)
+    say('no-majority', `${majority.why}: a failover has to wait`, majority.isReplaced ? 'key-replaced' : undefined)
   if (election.own === null) say('no-master', 'no master of this cluster is known yet')
   if (ports.revoked !== null) say('revoked', explainRevoked(ports.revoked))
   else if (ports.authorityConnected === false) {

@@ -84,7 +84,11 @@ function inbound(own: readonly Node[], others: readonly Node[]): FirewallRule[] 
   )
 }
 
-function warningsOf({ links, engine, advertise }: FirewallSource, others: readonly Node[], enginePort: number | null): string[] {
+function warningsOf(
+  { links, engine, advertise }: FirewallSource,
+  others: readonly Node[],
+  enginePort: number | null,
+): string[] {
   const closed = links.dialOnly ? others.filter(({ dialOnly }) => dialOnly) : []
   const sharing = (count: number) => {
     const nodes = closed.filter(({ relays = [] }) => new Set([...links.relays, ...relays]).size === count)
@@ -97,7 +101,9 @@ function warningsOf({ links, engine, advertise }: FirewallSource, others: readon
     engine === null
       ? ''
       : 'the engine has connections of its own to its chain, which are not listed, and which no relay carries',
-    engine === null || enginePort !== null ? '' : 'the port between the engines of this member is not known here, and not listed: open it too',
+    engine === null || enginePort !== null
+      ? ''
+      : 'the port between the engines of this member is not known here, and not listed: open it too',
     isLocal ? 'this node advertises a loopback address, which no other host reaches' : '',
   ].filter((warning) => warning !== '')
 }
