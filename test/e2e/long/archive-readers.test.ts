@@ -80,7 +80,9 @@ test('[AR9] the library and the commands read dropped blocks through the node', 
   )
   const refusal = {
     code: 'NOT_HERE',
-    remedy: expect.stringContaining('`baton export transactions --archive ARCHIVE --genesis'),
+    remedy: expect.stringContaining(
+      '`baton query transaction`, `baton block` and `baton export` take `--archive ARCHIVE --genesis genesis.json`',
+    ),
   }
   await expect(client.transactions({ key: 'deed' })).rejects.toMatchObject(refusal)
   await expect(client.subscribe({ from: height })[Symbol.asyncIterator]().next()).rejects.toMatchObject(refusal)
