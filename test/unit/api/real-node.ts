@@ -100,6 +100,7 @@ export async function realNode() {
 
   const chain = { progress: () => ({ lastBlockMsAgo: null, stands: null }), isInTouch: () => true }
   const trust = new NoticeBook(world.genesis).trust
+  const revocations = new Revocations()
   const node = testNode({
     ...shared,
     applications: { next: () => world.application } as never,
@@ -121,7 +122,7 @@ export async function realNode() {
     send: () => false,
     clock: { now: () => world.now },
     log: { warn: (fields: unknown) => reported.push(fields) },
-    notices: { aboutKeys: () => [], continuations: () => [], all: () => [], trust },
+    notices: { aboutKeys: () => [], continuations: () => [], all: () => [], trust, revocations },
   })
   node.status('chain', chain.progress)
   node.status('split', () => undefined)
@@ -216,5 +217,5 @@ export async function realNode() {
     ],
   }
 
-  return { api, host, mempool, reported, service, SAMPLES }
+  return { api, host, mempool, reported, revocations, service, SAMPLES }
 }

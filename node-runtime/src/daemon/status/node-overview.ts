@@ -99,7 +99,11 @@ function see(host: Node, { engine }: ServiceSources, node: NodeId): SeenNode {
   // A restart is an obstacle of its own. A heartbeat does not tell the two apart.
   const unelectable = isSelf ? !electable({ ...election, log }) : up && peer?.heartbeat?.electable === false
   // A node without a session has its view from the answer to a claim, and has verified none of the certificates in it.
-  const isListedRevoked = !up && election.view?.members.some((one) => one.node === node && one.revoked) === true
+  // Another member may have carried that answer, so the flag counts only beside a revocation that the owner has signed.
+  const isListedRevoked =
+    !up &&
+    election.view?.members.some((one) => one.node === node && one.revoked) === true &&
+    host.notices.revocations.names(config.cluster, node)
   const obstacles = namesOf({ revoked: election.revoked.has(node) || isListedRevoked, restarted, unelectable })
   const report = engine.reports().find((one) => one.node === node)
   const told = takesChanges(links().protocolOf(node)) ? (peer?.heartbeat?.policy?.sequence ?? 0) : null
