@@ -111,7 +111,9 @@ export class WayBack {
     const waitedMs = performance.now() - (this.#passedOver.get(part) ?? Number.POSITIVE_INFINITY)
     if (waitedMs < PASSED_OVER_MS) return undefined
     const there = syncSet.filter(({ site }) => site === home.site)
-    const staying = syncSet.filter(({ node, role }) => role === 'master' && mayStayAway(this.#journal.plan, part, node))
+    // A node at a third site that is no standby keeps nobody out of the sync set.
+    const placed = this.#journal.plan.nodes.filter(({ node }) => syncSet.some((one) => one.node === node))
+    const staying = syncSet.filter(({ node, role }) => role === 'master' && mayStayAway(placed, part, node))
     return (there.find(({ role }) => role === 'master') ?? there[0] ?? staying[0])?.node
   }
 

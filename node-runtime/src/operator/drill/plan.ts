@@ -187,7 +187,7 @@ function crashOutlook(overview: Overview, { crash, parts, bounds }: Plan): Omit<
 }
 
 /** DR5: a master keeps a standby at a third site, so the node at the home site may never return to the sync set. With two sites it must. */
-export function mayStayAway({ nodes }: Plan, { cluster, home }: Part, master: NodeId): boolean {
+export function mayStayAway(nodes: Plan['nodes'], { cluster, home }: Part, master: NodeId): boolean {
   const own = nodes.filter((one) => one.cluster === cluster)
   const at = own.find(({ node }) => node === master)?.site
   return at !== undefined && own.some(({ site }) => site !== at && site !== home.site)

@@ -95,7 +95,7 @@ function deviationsOf({ plan, steps, records, results }: Evidence, clusters: rea
   )
   const [, ...minorities] = [...answers.values()].sort((a, b) => b.length - a.length)
   const stays = (master: NodeId, at: number) =>
-    stepOfKind(steps, 'whole')?.nodes?.includes(master) === true && mayStayAway(plan, plan.parts[at]!, master)
+    stepOfKind(steps, 'whole')?.nodes?.includes(master) === true && mayStayAway(plan.nodes, plan.parts[at]!, master)
   return found({
     lost: where(({ lost }) => lost !== null && lost.length > 0),
     'not-whole': stepOfKind(steps, 'whole') === undefined ? [plan.network] : [],
