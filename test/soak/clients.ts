@@ -186,8 +186,8 @@ export class Clients {
       const words = ['query', 'transaction', '--archive', storage, '--genesis', this.#world.genesis, '--', id]
       if ((await this.#world.baton(words)).status === 0) return
     }
-    const { mayLackBlocks, lostBlocks } = this.#world
-    if (error.code !== 'NOT_HERE' || !(mayLackBlocks || lostBlocks.some((isLost) => isLost(height))))
+    const { mayLackBlocks, isLostBlock } = this.#world
+    if (error.code !== 'NOT_HERE' || !(mayLackBlocks || isLostBlock(height)))
       throw new Violation('data', `no node and no archive proves ${key} of block ${height}: ${error.message}`)
   }
 

@@ -137,7 +137,12 @@ function restoreAll({ world, hosts, clients }: Scene): readonly Stage[] {
       backup ? [[backupFrom, heightOf(backup)]] : [],
     )
     const kept = [...inBackups, ...[...world.shares.values()].flatMap(rangesIn)]
-    world.lostBlocks.push((height) => height <= reach && !kept.some(([from, to]) => from <= height && height <= to))
+    world.isLostBlock = (height) => height <= reach && !kept.some(([from, to]) => from <= height && height <= to)
+    // New blocks take the heights above the last one that is left.
+    const top = Math.max(...kept.map(([, to]) => to))
+    world.unrepeatable = world.unrepeatable
+      .filter(({ after }) => after < top)
+      .map(({ after, latest }) => ({ after, latest: Math.min(latest, top) }))
     clients!.giveUpAbove(reach)
     for (const host of hosts) {
       newDisk(world, host)

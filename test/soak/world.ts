@@ -72,11 +72,11 @@ export class World {
   /** Losses that justify a remedy which gives something up. Lost disks count until the network is well. */
   readonly losses = new Set<'every-disk' | 'results'>()
   /** The calls whose result depends on the memory of a node, each with the heights that its block lies between. A restored node may stop before it. */
-  readonly unrepeatable: { after: number; latest: number }[] = []
+  unrepeatable: { after: number; latest: number }[] = []
   /** The operator has followed advice that lets the last copy of a block go. */
   mayLackBlocks = false
-  /** For each loss of every disk: whether no backup and no archive had this block. */
-  readonly lostBlocks: ((height: number) => boolean)[] = []
+  /** Whether no backup and no archive had this block at the last loss of every disk. */
+  isLostBlock = (_height: number) => false
   hasHadRetention = false
   #changedAt = 0
   #names = 0
