@@ -45,6 +45,7 @@ function ofUnheard(overview: Overview, broken: boolean): readonly Finding[] {
   const { network, clusters, controlPlaneUp } = overview
   const all = nodesOf(clusters)
   const [up, down] = [all.filter(hasProcess), all.filter((node) => !hasProcess(node))]
+  if (clusters.length === 0) return [problem('nobody-heard', null, network)]
   // A cluster of which nothing is known may have a running node at any site.
   if (down.length === 0 || clusters.some(({ source }) => source === 'nobody')) return []
   if (up.length === 0) return [problem('nobody-heard', null, network, { unheard: names(down) })]

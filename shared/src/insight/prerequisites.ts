@@ -1,5 +1,6 @@
 /** DG4: a second fault can take away what the steps of a remedy need. The remedy then names that first. */
 
+import { majorityOf } from '../core/mastership/arbiter/ballot.ts'
 import type { Remedy, Step } from '../formats/remedy.ts'
 import { nodesOf, silentHolders } from './cluster-problems.ts'
 import { type ClusterFacts, hasAlert, type NodeFacts, type Overview } from './overview.ts'
@@ -32,7 +33,7 @@ function prerequisiteOf(step: Step, overview: Overview): Remedy | null {
   // MJ1: an act of an operator needs a majority of the arbiter nodes.
   const arbiters = facts.arbiters ?? []
   const silent = facts.nodes.filter(({ node, up }) => !up && arbiters.includes(node))
-  if (silent.length > 0 && 2 * silent.length >= arbiters.length) {
+  if (silent.length > 0 && arbiters.length - silent.length < majorityOf(arbiters)) {
     const able = silentHolders([{ ...facts, nodes: silent }])
     const replace = decide('own-arbiter.md#replace-a-host-or-its-key')
     return able.length === 0 ? remedy([replace]) : reviveFirst(able, [replace])
@@ -49,7 +50,15 @@ function withKeySource(plan: Remedy, { clusters, controlPlaneUp, noControlPlane 
   const started = plan.steps.flatMap((step) => (step.kind === 'act' && step.act === 'start' ? step.on : []))
   const mayNeedIt = clusters.some(({ arbiters }) => arbiters?.some((node) => started.includes(node)))
   if (controlPlaneUp || noControlPlane === true || !mayNeedIt) return plan
-  return remedy(plan.steps, [act('start-control-plane', []), ...plan.otherwise])
+  if (plan.steps.some(startsControlPlane)) return plan
+  return remedy(plan.steps, [
+    act('start-control-plane', []),
+    ...plan.otherwise.filter((one) => !startsControlPlane(one)),
+  ])
+}
+
+function startsControlPlane(step: Step): boolean {
+  return step.kind === 'act' && step.act === 'start-control-plane'
 }
 
 /** Null unless every node that could take the place of the master is evicted. */

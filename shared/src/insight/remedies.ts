@@ -38,10 +38,10 @@ interface Scene {
 export function advise(found: Finding, overview: Overview, now: readonly ClusterOutcome[]): Problem {
   const at = overview.clusters.findIndex(({ cluster }) => cluster === found.cluster)
   const cluster = overview.clusters[at]
-  const all = nodesOf(cluster === undefined ? overview.clusters : [cluster])
+  const clusters = cluster === undefined ? overview.clusters : [cluster]
   const named = found.nodes ?? found.unheard
-  const known = found.code === 'node-cannot-start' ? cluster!.nodes : all
-  const nodes = named === undefined ? all : known.filter(({ node }) => named.includes(node))
+  const known = clusters.flatMap((facts) => facts.nodes)
+  const nodes = named === undefined ? nodesOf(clusters) : known.filter(({ node }) => named.includes(node))
   const scene = { overview, found, nodes }
   const plan = cluster === undefined ? ofNetwork(scene) : ofCluster(scene, cluster, now[at]!)
   return { ...found, nodes: named ?? names(nodes), plan: withPrerequisites(plan, overview) }
@@ -53,7 +53,7 @@ function ofNetwork({ overview, found, nodes }: Scene): Remedy {
   switch (found.code) {
     case 'nobody-heard':
     case 'site-down':
-      return revive(nodes)
+      return nodes.length > 0 ? revive(nodes) : remedy([decide('operating.md#something-is-wrong-start-here')])
     case 'alone':
       return remedy([act('fix-network', names(nodesOf(clusters).filter(({ up }) => up)))], revive(nodes).steps)
     case 'control-site-down':
@@ -157,7 +157,7 @@ function ofCluster(scene: Scene, cluster: ClusterFacts, now: ClusterOutcome): Re
       return remedyOfAlert(found.alert ?? '', found.subject, cluster)
     case 'engine-absent':
     case 'engine-unknown':
-      return ofObstacle(overview, cluster, now) ?? remedy([act('fix-engine', master)], explain)
+      return ofObstacle(overview, cluster, now) ?? remedy([ofEngine(cluster)], explain)
     case 'engine-stalled':
       return remedy([act('fix-engine', on)])
     case 'engine-misses':
@@ -167,6 +167,13 @@ function ofCluster(scene: Scene, cluster: ClusterFacts, now: ClusterOutcome): Re
     default:
       return remedy([decide('validator-status.md')])
   }
+}
+
+/** A master that refuses to sign has an engine that runs, and a restart of that engine changes nothing. */
+function ofEngine({ nodes }: ClusterFacts): Step {
+  const master = nodes.filter(({ role }) => role === 'master')
+  const refuses = master.some((node) => hasAlert(node, 'signs-nothing') && !hasAlert(node, 'engine-behind'))
+  return refuses ? decide('sign-state.md#refused-requests', names(master)) : act('fix-engine', names(master))
 }
 
 /** A silent node that is evicted counts as out of service, but it may only be cut off or down. */

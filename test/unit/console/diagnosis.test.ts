@@ -598,3 +598,24 @@ test('[DG4] an order that waits for a successor to catch up does not blame the h
   const [first] = diagnose(overviewOf({ ...restarted, c1: { orders: [{ why: 'late' }] } })).problems
   expect(first).toMatchObject({ code: 'order-waits', plan: { steps: [{ kind: 'wait' }] } })
 })
+
+test('[DG4] without any answer, a program still gets a problem and a step', () => {
+  expect(summaryOf(diagnose({ ...overviewOf(), clusters: [], chain: null }))).toMatchObject({
+    well: false,
+    problems: [{ code: 'nobody-heard', remedy: { steps: [{ act: 'decide' }] } }],
+  })
+})
+
+test.each([
+  [['signs-nothing'], 'decide'],
+  [['signs-nothing', 'engine-behind'], 'fix-engine'],
+])('[DG4] the engine is blamed only if it is at fault: a master with %j gets the step %s', (codes, act) => {
+  const [first] = diagnose(overviewOf({ 'c1-n1': { ...engine('no vote'), ...alerts(...codes) } })).problems
+  expect(first).toMatchObject({ code: 'engine-absent', plan: { steps: [{ act, on: ['c1-n1'] }] } })
+})
+
+test('[DG4] a remedy names the control plane once', () => {
+  const overview = overviewOf({ ...RESTORED, c1: ARBITERS, 'c1-n3': { up: false } }, { ...STANDS, ...NO_PLANE })
+  const { steps, otherwise } = diagnose(overview).problems.find(({ code }) => code === 'logs-lost')!.plan
+  expect(JSON.stringify([steps, otherwise]).match(/start-control-plane/g)).toHaveLength(1)
+})
