@@ -200,3 +200,13 @@ test('[DG5] a roll goes on with a fault that all nodes had, and with a warning a
   await cluster.roll().run()
   expect(cluster.done).toEqual(WHOLE)
 })
+
+test.each(['certificate-expires', 'archive-stuck'])(
+  '[DG5] a continued roll does not carry %s from a restarted node to the others',
+  async (code) => {
+    const cluster = new Cluster()
+    cluster.alerts = { old: [], new: [code] }
+    for (const plan of [{}, { to: 'new' }]) await expect(cluster.roll(plan).run()).rejects.toThrow(`n3 reports ${code}`)
+    expect(cluster.done).toEqual(['n3 as ordinary'])
+  },
+)

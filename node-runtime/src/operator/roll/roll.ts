@@ -103,11 +103,12 @@ export class Roll {
   async #begin(): Promise<void> {
     const all = await this.#look()
     const { first, without } = this.#plan
-    const alerts = [...this.#seen.values()].flatMap((seen) => (seen.kind === 'running' ? [seen.alerts ?? []] : []))
-    // An alert of the setup that only some nodes have may come from an earlier run, and this run would carry it to the others.
-    this.#tolerated = alerts.flat().filter((code) => !comesWithSetup(code) || alerts.every((its) => its.includes(code)))
     for (const [node, seen] of this.#seen)
       if (seen.kind === 'running' && !this.#isDone(node)) this.#before.set(node, seen.alerts)
+    const alerts = [...this.#seen.values()].flatMap((seen) => (seen.kind === 'running' ? [seen.alerts ?? []] : []))
+    // An alert that only some nodes have may come from an earlier run, and this run would carry it to the others.
+    const isOlder = (code: string) => !comesWithSetup(code) && [...this.#before.values()].flat().includes(code)
+    this.#tolerated = alerts.flat().filter((code) => isOlder(code) || alerts.every((its) => its.includes(code)))
     if (this.#seen.size < 2) {
       throw new BatonError(
         commandCode('ROLL_STOPPED'),
