@@ -1,5 +1,7 @@
 /** The rules that page: one for each cause, over the alerts of the other rules. */
 
+import { codesWith } from '@baton/shared/insight/alerts'
+
 interface Cause {
   readonly name: string
   readonly summary: string
@@ -24,7 +26,7 @@ export const CAUSES: readonly Cause[] = [
     name: ALWAYS,
     summary: 'a key may be in use twice, or a member may contradict a vote',
     rules: 'Evidence|NodeRunsTwice|RecoveryFallback',
-    codes: 'identity-in-use|owner-key-claimed|revoked-master|signed-twice|token-conflict',
+    codes: codesWith('of-safety').toSorted().join('|'),
     seconds: 0,
   },
   {

@@ -32,6 +32,7 @@ export function remedyOfAlert(code: string, node: string, cluster: ClusterFacts)
   }
   const { cause } = facts?.health.find((one) => one.code === code) ?? {}
   if (cause === 'key-replaced') return remedy([decide('own-arbiter.md#replace-a-host-or-its-key', [node])])
+  if (cause === 'master-outdated') return remedy(stepsOf('decide'))
   return remedy(stepsOf(cause === 'refused' ? 'decide' : first), stepsOf(second))
 }
 

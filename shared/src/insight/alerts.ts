@@ -52,6 +52,8 @@ export type AlertTrait =
   | 'quoted'
   /** A warning that can keep the node from catching up or taking over, and so explains such a problem. */
   | 'holds-up'
+  /** A key may be in use twice. It always pages, and only a lost vote comes before it in the diagnosis. */
+  | 'of-safety'
 
 function stuck(effect: string, ...traits: readonly AlertTrait[]) {
   return {
@@ -313,6 +315,7 @@ const TABLE = {
     health: 'unhealthy',
     notify: 'page',
     blocksHome: true,
+    traits: ['of-safety'],
     fix: ['decide'],
     meaning:
       'Two grants name different masters for one token, or a node was granted against what its master had signed.',
@@ -378,6 +381,7 @@ const TABLE = {
     health: 'unhealthy',
     notify: 'page',
     blocksHome: true,
+    traits: ['of-safety'],
     fix: ['decide'],
     meaning: "The master's key is revoked. Its votes count until another node has taken over.",
     remedy: 'Make sure that another node can: `baton explain`.',
@@ -665,6 +669,7 @@ const TABLE = {
     health: 'warning',
     notify: 'page',
     blocksHome: false,
+    traits: ['of-safety'],
     fix: ['decide'],
     meaning:
       "The other members have agreed that this member's owner key is lost. After a waiting time, another key can take over.",
@@ -722,17 +727,17 @@ const TABLE = {
     blocksHome: true,
     fix: ['wait', 'decide'],
     meaning: 'The disk of the node, or of its master, is an old copy.',
-    remedy: 'The node gets its log back by itself. If the message names the master: `baton failover`.',
+    remedy: 'If the message names the master, run `baton failover c1`. Otherwise the node gets its log back by itself.',
   },
   'identity-in-use': {
     health: 'unhealthy',
     notify: 'page',
     blocksHome: true,
-    traits: ['starts-at-zero'],
+    traits: ['of-safety', 'starts-at-zero'],
     fix: ['decide'],
     meaning: 'Two processes run with the key of one node. The later process is refused.',
     remedy:
-      'Stop the copy; the message says where it runs. If nobody made a copy, the key is stolen: [revoke it](keys.md#revoke).',
+      'Stop the copy; the message says where it runs. If nobody made a copy, the key is stolen: [revoke it](keys.md#revoke). The alert ends ten minutes after the last attempt of the copy.',
   },
   'key-shares': {
     health: 'warning',
@@ -749,6 +754,7 @@ const TABLE = {
     health: 'warning',
     notify: 'page',
     blocksHome: true,
+    traits: ['of-safety'],
     fix: ['decide'],
     meaning: 'A block of the CometBFT chain proves that this validator has signed twice.',
     remedy: "Find and stop the other signer that has the validator's key.",

@@ -7,6 +7,7 @@ import { alertRow, codesWith } from './alerts.ts'
 import { type ClusterOutcome, withoutMaster } from './cluster-outcome.ts'
 import {
   type ClusterFacts,
+  controlPlaneAnswers,
   hasAlert,
   knowsRegistry,
   lacksPolicy,
@@ -143,7 +144,9 @@ function ofCluster(overview: Overview, facts: ClusterFacts, now: ClusterOutcome)
     recovering: wait,
     'no-failover': reasons.includes('standby-required')
       ? 'durability is "required", so the next master needs a standby too'
-      : null,
+      : facts.policy.syncReplicas === 0
+        ? 'its policy asks for no standby'
+        : null,
   }
   const [, remedy] = OF_REASON.find(([reason]) => now.reasons.includes(reason)) ?? []
   return namesOf({
@@ -165,12 +168,8 @@ function ofCluster(overview: Overview, facts: ClusterFacts, now: ClusterOutcome)
   })
 }
 
-function ofNode(
-  { controlPlaneUp, chain, split }: Overview,
-  of: ClusterFacts,
-  facts: NodeFacts,
-  moves: boolean,
-): readonly Finding[] {
+function ofNode(overview: Overview, of: ClusterFacts, facts: NodeFacts, moves: boolean): readonly Finding[] {
+  const { chain, split } = overview
   const { cluster } = of
   const { node, role, up, bar, obstacles, waits, health, silence, blockers = [] } = facts
   // Whoever asks on the host of an evicted node wants to know why it does not start.
@@ -187,7 +186,7 @@ function ofNode(
     'node-lags': lags(facts) && !missesMaster(of, facts),
   })
   const ofNetwork: readonly string[] = namesOf({
-    'authority-down': !controlPlaneUp,
+    'authority-down': !controlPlaneAnswers(overview),
     'no-quorum': !moves,
     'not-following': missesMaster(of, facts) || !hasRunningMaster(of),
     stalled: of.nodes.some((other) => other.role === 'standby' && !other.up),

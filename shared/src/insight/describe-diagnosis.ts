@@ -25,7 +25,9 @@ export function problemLine(problem: Problem): string {
 }
 
 export function remedyLines(problem: Problem): readonly string[] {
-  const lines = [...remedyTexts(problem, DIAGNOSIS_TEXTS), alertAdvice(problem) ?? []].flat()
+  const [steps, advice = []] = [remedyTexts(problem, DIAGNOSIS_TEXTS), alertAdvice(problem)]
+  // The advice can name a condition of a command, so it must be read before the command is typed.
+  const lines = (problem.plan.steps.some(({ kind }) => kind === 'run') ? [advice, steps] : [steps, advice]).flat()
   return lines.map((line, at) => `${at === 0 ? 'To do: ' : '  '}${plain(line)}`)
 }
 

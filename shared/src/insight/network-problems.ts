@@ -8,6 +8,7 @@ import { controlPlaneSiteOf } from './control-plane-site.ts'
 import { archiveGapOf } from './lost-log-remedies.ts'
 import {
   type ClusterFacts,
+  controlPlaneAnswers,
   hasAlert,
   knowsRegistry,
   type NodeFacts,
@@ -42,7 +43,7 @@ export function hasWholeView({ clusters, split, isSplitTold }: Overview): boolea
 }
 
 function ofUnheard(overview: Overview, broken: boolean): readonly Finding[] {
-  const { network, clusters, controlPlaneUp } = overview
+  const { network, clusters } = overview
   const all = nodesOf(clusters)
   const [up, down] = [all.filter(hasProcess), all.filter((node) => !hasProcess(node))]
   if (clusters.length === 0) return [problem('nobody-heard', null, network)]
@@ -58,7 +59,8 @@ function ofUnheard(overview: Overview, broken: boolean): readonly Finding[] {
     return [problem('alone', null, names(up).join(', '), { unheard: names(down) })]
   }
   return sites.flatMap((site) => {
-    const code = !controlPlaneUp && site === controlPlaneSiteOf(overview) ? 'control-site-down' : 'site-down'
+    const code =
+      !controlPlaneAnswers(overview) && site === controlPlaneSiteOf(overview) ? 'control-site-down' : 'site-down'
     const unheard = down.filter((node) => node.site === site)
     // One silent node shows nothing about its site, and its own problem says more.
     if (code === 'site-down' && unheard.length === 1) return []
@@ -93,8 +95,8 @@ function ofLinks(overview: Overview, lacksVotes: boolean): readonly Finding[] {
 }
 
 function ofControlPlane(overview: Overview, now: readonly ClusterOutcome[]): readonly Finding[] {
-  const { network, clusters, controlPlaneUp, noControlPlane } = overview
-  if (controlPlaneUp || noControlPlane === true) return []
+  const { network, clusters, noControlPlane } = overview
+  if (controlPlaneAnswers(overview) || noControlPlane === true) return []
   const waiting = clusters.filter((facts, at) =>
     knowsRegistry(facts)
       ? now[at]!.reasons.includes('no-control-plane')

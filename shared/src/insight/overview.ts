@@ -279,6 +279,15 @@ export function registryFacts(
   }
 }
 
+export function isRefused({ health }: NodeFacts): boolean {
+  return health.some(({ cause }) => cause === 'refused')
+}
+
+/** A control plane that refuses every node is not `controlPlaneUp`, and yet it runs and is reached. */
+export function controlPlaneAnswers({ controlPlaneUp, clusters }: Overview): boolean {
+  return controlPlaneUp || clusters.some(({ nodes }) => nodes.some(isRefused))
+}
+
 /** The names whose condition holds. */
 export function namesOf<Name extends string>(conditions: Readonly<Record<Name, boolean>>): Name[] {
   return (Object.keys(conditions) as Name[]).filter((name) => conditions[name])

@@ -2,7 +2,7 @@
 
 import type { ClusterId, NodeId } from '../base/ids.ts'
 import type { Remedy } from '../formats/remedy.ts'
-import { alertRow } from './alerts.ts'
+import { alertRow, hasTrait } from './alerts.ts'
 
 /** They explain problems of many clusters. They come first, also while the chain moves. */
 const OF_NETWORK = [
@@ -105,8 +105,12 @@ export function isOfNetwork({ code }: Finding): boolean {
   return (OF_NETWORK as readonly string[]).includes(code)
 }
 
+export function isOfSafety({ alert = '' }: Finding): boolean {
+  return hasTrait(alert, 'of-safety')
+}
+
 export function causeFirst(a: Finding, b: Finding): number {
-  const tier = (one: Finding) => (isOfNetwork(one) ? 0 : one.broken ? 1 : 2)
+  const tier = (one: Finding) => (isOfNetwork(one) ? 0 : one.broken ? 1 : isOfSafety(one) ? 2 : 3)
   const pages = ({ alert = '' }: Finding) => Number(alertRow(alert)?.notify === 'page')
   return tier(a) - tier(b) || ORDER.indexOf(a.code) - ORDER.indexOf(b.code) || pages(b) - pages(a)
 }

@@ -121,6 +121,7 @@ function ofCluster(scene: Scene, cluster: ClusterFacts, now: ClusterOutcome): Re
       return ofObstacle(overview, cluster, now) ?? remedy([act('start', [])], [act('fix-network', on)])
     case 'no-failover':
       if (hasTooFewNodes(cluster)) return joinOrBringBack(cluster)
+      if (cluster.policy.syncReplicas === 0) return remedy([decide('policies.md')])
       return ofObstacle(overview, cluster, withoutMaster(overview, cluster)) ?? waits
     case 'order-waits': {
       const failed = (cluster.failures ?? []).filter(({ node }) => !master.includes(node))

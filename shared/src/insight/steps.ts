@@ -2,7 +2,14 @@
 
 import type { Act, Remedy, Step } from '../formats/remedy.ts'
 import { nodesOf } from './cluster-problems.ts'
-import { type ClusterFacts, hasAlert, type NodeFacts, type Overview } from './overview.ts'
+import {
+  type ClusterFacts,
+  controlPlaneAnswers,
+  hasAlert,
+  isRefused,
+  type NodeFacts,
+  type Overview,
+} from './overview.ts'
 
 /** Covers guarantee 8 on a LAN, and the seconds until an alert ends. */
 const SETTLE_MS = 60_000
@@ -108,11 +115,15 @@ export function endEviction({ cluster }: ClusterFacts, node: string): Remedy {
 }
 
 /** A control plane that any node reaches is well, so the fault is with the other nodes. */
-export function reachControlPlane({ controlPlaneUp }: Overview, nodes: readonly NodeFacts[]): Remedy {
-  const cutOff = names(nodes.filter((node) => hasAlert(node, 'authority-down')))
+export function reachControlPlane(overview: Overview, nodes: readonly NodeFacts[]): Remedy {
+  const cutOff = names(nodes.filter((node) => hasAlert(node, 'authority-down') && !isRefused(node)))
+  const refused = names(nodes.filter(isRefused))
+  if (cutOff.length === 0 && refused.length > 0) return remedy([decide('alerts.md', refused)])
   const setting = cutOff.length === 0 ? [] : [act('fix-setting', cutOff, 'authority.url'), act('restart', cutOff)]
   const network = act('fix-network', cutOff)
-  return controlPlaneUp ? remedy([network], setting) : remedy([act('start-control-plane', [])], [network, ...setting])
+  return controlPlaneAnswers(overview)
+    ? remedy([network], setting)
+    : remedy([act('start-control-plane', [])], [network, ...setting])
 }
 
 /** Every way to bring these nodes back comes before the last resort. */

@@ -88,6 +88,8 @@ export interface ControlLink {
   readonly roundTripMs: number | null
   /** Why the last session, or the last attempt to open one, has ended. Missing while connected. */
   readonly whyDown?: string | undefined
+  /** That end was a refusal, so the control plane still answers. */
+  readonly isRefused?: boolean
   /** Where the control plane runs, as it said in the last session. */
   readonly site?: SiteId | undefined
   /** False when there is no session: the notice is dropped. */

@@ -316,7 +316,7 @@ test.each<[string, Record<string, object>, object, RegExp]>([
     'a rebuild names its host, and first asks whether another node has the log',
     { 'c1-n2': alerts('differs-from-network') },
     {},
-    /To do: On c1-n2, run:\n {2}baton can-stop --wait 5m\n {2}Stop c1-n2. On c1-n2, run:\n {2}baton rebuild --config baton.toml\n {2}Start c1-n2/,
+    /To do: Correct its program.*\n {2}On c1-n2, run:\n {2}baton can-stop --wait 5m\n {2}Stop c1-n2. On c1-n2, run:\n {2}baton rebuild --config baton.toml\n {2}Start c1-n2/,
   ],
   [
     'the only node of a cluster is not told to rebuild, which would destroy its log',
@@ -618,4 +618,38 @@ test('[DG4] a remedy names the control plane once', () => {
   const overview = overviewOf({ ...RESTORED, c1: ARBITERS, 'c1-n3': { up: false } }, { ...STANDS, ...NO_PLANE })
   const { steps, otherwise } = diagnose(overview).problems.find(({ code }) => code === 'logs-lost')!.plan
   expect(JSON.stringify([steps, otherwise]).match(/start-control-plane/g)).toHaveLength(1)
+})
+
+const textOf = (...scene: Parameters<typeof overviewOf>) => diagnosisLines(diagnose(overviewOf(...scene))).join('\n')
+
+test('[DG4] nobody is told to wait while a master lacks the log entries of its follower', () => {
+  const text = textOf({ 'c1-n2': { health: [{ code: 'old-disk', why: '', cause: 'master-outdated' }] } })
+  expect(text).toContain('run baton failover c1')
+  expect(text).not.toContain('Wait')
+})
+
+test.each([{}, { 'c1-n1': { up: false } }])(
+  '[DG4] a control plane that refuses all nodes is not called down',
+  (more) => {
+    const refused = nodesWith(() => true, {
+      health: [{ code: 'authority-down', why: 'no such network', cause: 'refused' }],
+    })
+    const found = summaryOf(diagnose(overviewOf({ ...BY_NODES, ...refused, ...more }, NO_PLANE)))
+    expect(found.problems![0]!.remedy.steps).toMatchObject([{ act: 'decide' }])
+    expect(JSON.stringify(found)).toContain('no such network')
+    expect(JSON.stringify(found)).not.toMatch(/start-control-plane|out of reach/)
+  },
+)
+
+test('[DG4] nobody is told to wait for a standby that the policy rules out', () => {
+  const text = textOf({ c1: { policy: { ...POLICY, syncReplicas: 0 } }, 'c1-n2': { role: 'ordinary' } })
+  expect(text).toMatch(/asks for no standby.*To do: See docs.policies.md/s)
+})
+
+test('[DG4] a key that is in use twice comes before a lost spare node', () => {
+  expect(textOf({ 'c1-n1': alerts('identity-in-use'), 'c2-n3': { up: false } })).toContain('Stop the copy')
+})
+
+test('[DG4] the correction of a program is named before the commands of its rebuild', () => {
+  expect(textOf({ 'c1-n3': alerts('differs-from-network') })).toMatch(/To do: Correct its program.*baton rebuild/s)
 })

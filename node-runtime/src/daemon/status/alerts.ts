@@ -78,7 +78,10 @@ export class Alerts {
       ? watched.filter(({ code }) => code === 'former-member' || hasTrait(code, 'of-engine'))
       : watched
     shown.sort((a, b) => ALERT_CODES.indexOf(a.code) - ALERT_CODES.indexOf(b.code))
-    return [...shown, ...[...this.#byEvents.values()].map(({ code, why }) => ({ code, why }))]
+    return [
+      ...shown,
+      ...[...this.#byEvents.values()].map(({ code, why, cause }) => ({ code, why, ...(cause && { cause }) })),
+    ]
   }
 
   /** Raises alerts for problems that have lasted long enough, and ends the alerts of those that are gone. */
@@ -175,6 +178,7 @@ function alertShownBy(event: NodeEvent, then: NodeState): RaisedAlert | null {
       return {
         code: 'old-disk',
         why: `the master ${event.peer} has an old disk and lacks log entries. This node has them and does not follow it: run baton failover to make this node master`,
+        cause: 'master-outdated',
         lasts: ({ guard: { role } }) => role.kind === 'following' && role.contradicted === true,
       }
     case 'guard-damage':

@@ -73,7 +73,7 @@ export function openStatus(node: Node, features: Features): Status {
       links: transport,
       authorityConnected: config.authorityUrl === null ? null : control.connected,
       whyAuthorityDown: control.whyDown,
-      authorityRefuses: refusal?.why ?? null,
+      authorityRefuses: control.isRefused ? (refusal?.why ?? null) : null,
       revoked: isLeading(state()) ? null : (membership.revocation() ?? revokedThere),
       departure: membership.departure(),
       chainAlert: chain.alert(),

@@ -54,7 +54,7 @@ export async function withChain(error: unknown, client: StatusClient, goOn: stri
       : new BatonError(code, message, { remedy: `when the network answers, ${goOn}`, details, cause: error })
   }
   return new BatonError(code, `the transactions were not confirmed, because the chain has stalled: ${why}`, {
-    remedy: `bring the missing members back (baton status shows them), then ${goOn}`,
+    remedy: `follow the advice of baton status, then ${goOn}`,
     details,
     cause: error,
   })

@@ -6,7 +6,7 @@ import { diagnosisLines, problemLine, remedyLines, summaryOf } from '@baton/shar
 import type { Diagnosis } from '@baton/shared/insight/diagnosis'
 import { diagnose } from '@baton/shared/insight/diagnosis'
 import type { Overview } from '@baton/shared/insight/overview'
-import type { Problem } from '@baton/shared/insight/problem'
+import { isOfSafety, type Problem } from '@baton/shared/insight/problem'
 import { plain } from '@baton/shared/insight/voting-lines'
 import type { NodeStatus } from '../../api/node-service.ts'
 import { apiCredentials } from '../../client/api-credentials.ts'
@@ -122,7 +122,7 @@ function countedLines({ clusters, at }: Overview): readonly string[] {
   return clusters.flatMap((facts) => errorLines(facts, at)).map(plain)
 }
 
-/** The line about the votes of an engine says the same as its problem, with figures and remedy. */
+/** The line about the votes of an engine says the same as its problem, with figures. */
 function isOfEngine({ code }: Problem): boolean {
   return code.startsWith('engine-')
 }
@@ -131,7 +131,7 @@ function headLines(diagnosis: Diagnosis, statuses: readonly NodeStatus[]): reado
   const ofChain = diagnosis.validator === undefined ? [chainLine(diagnosis, chainOf(statuses), Date.now())] : []
   const effect = [...votingLines(votingsIn(statuses)), ...ofChain]
   const [cause] = diagnosis.problems
-  if (cause !== undefined && isOfEngine(cause)) return effect
+  if (cause !== undefined && isOfEngine(cause)) return [...effect, ...(cause.broken ? remedyLines(cause) : [])]
   // SG10: whether the validator votes comes first, whatever else is wrong.
   return diagnosis.validator === undefined
     ? diagnosisLines(diagnosis, effect)
@@ -153,11 +153,13 @@ function verifierLines(statuses: readonly NodeStatus[]): readonly string[] {
   return said.length === 0 ? [] : [`Verifier of signatures: ${said.join('; ')}.`]
 }
 
-/** What else costs votes, or concerns the whole network. Each remedy is said once. The lines of the nodes have the rest. */
+/** What else costs votes, risks safety, or concerns the whole network. Each remedy is said once. The lines of the nodes have the rest. */
 function furtherLines({ problems }: Diagnosis): readonly string[] {
   const isSaid = (one: Problem) =>
     one.repeats || isOfEngine(one) || ['chain-stands', 'node-unhealthy'].includes(one.code)
-  const further = problems.slice(1).filter((one) => (one.broken || one.cluster === null) && !isSaid(one))
+  const further = problems
+    .slice(1)
+    .filter((one) => isOfSafety(one) || ((one.broken || one.cluster === null) && !isSaid(one)))
   return [...Map.groupBy(further, (one) => remedyLines(one).join('\n'))].flatMap(([remedy, same]) => [
     ...same.map(problemLine),
     remedy,

@@ -265,6 +265,15 @@ describe('the link to the authority', () => {
     ])
   })
 
+  test('[DG4] a control plane that has refused a node, and then goes down, no longer counts as refusing', async () => {
+    const authority = await startAuthority()
+    authority.refuseUpgrade = { status: 404, body: { error: 'UNKNOWN_CLUSTER', message: 'no such cluster' } }
+    const { link } = startLink(authority)
+    await expect.poll(() => link.isRefused).toBe(true)
+    await authority.stop()
+    await expect.poll(() => link.isRefused).toBe(false)
+  })
+
   test("[CP5] Cloudflare's page for an exceeded free plan is a refusal that names the plan", async () => {
     const authority = await startAuthority()
     authority.refuseUpgrade = { status: 429, body: 'error code: 1027' }

@@ -45,6 +45,7 @@ class WebSocketControlLink implements ControlLink {
   #site: SiteId | undefined
   #up = false
   #whyDown: string | undefined
+  #isRefused = false
   #stopped = true
   #request = 0
   #failures = 0
@@ -66,6 +67,10 @@ class WebSocketControlLink implements ControlLink {
 
   get whyDown(): string | undefined {
     return this.#whyDown
+  }
+
+  get isRefused(): boolean {
+    return this.#isRefused && !this.#up
   }
 
   get roundTripMs(): number | null {
@@ -181,6 +186,7 @@ class WebSocketControlLink implements ControlLink {
     this.#awaited.abandon(why)
     const isNew = this.#whyDown === undefined
     this.#whyDown = why
+    this.#isRefused = refused
     if (isNew) this.#options.handler.onDown(why)
     if (this.#stopped) return
     this.#failures = refused ? Number.POSITIVE_INFINITY : this.#failures + 1
