@@ -21,7 +21,7 @@ const USAGE = `npm run soak -- [options] [SCRIPT …]
   --seeds N      how many (default: 1)
   --lines N      lines of each script (default: 12)
   --validator    a CometBFT validator in place of a ledger
-  --at-once N    networks that run side by side (default: 1)
+  --at-once N    networks that run side by side; one of four members counts twice (default: 1)
   --print        print the scripts, and run nothing
   --no-shrink    after a failure, do not try a shorter script
   --dist FOLDER  test the folder dist of an installed package
@@ -97,6 +97,23 @@ function shortened({ layout, lines }: Script): Script {
   return { layout, lines: [...lasting.map((step) => [{ ...step, after: 0 }]), ...lines.slice(-1)], follows: [] }
 }
 
+/** Too many nodes on the same cores would miss the times that the judge allows. */
+async function sideBySide(runs: readonly Named[], places: number, work: (run: Named, at: number) => Promise<void>) {
+  const running = new Set<Promise<void>>()
+  let taken = 0
+  for (const [at, run] of runs.entries()) {
+    const needed = Math.ceil(Object.keys(run.script.layout.sizes).length / 2)
+    while (taken > 0 && taken + needed > places) await Promise.race(running)
+    taken += needed
+    const ended: Promise<void> = work(run, at).then(() => {
+      taken -= needed
+      running.delete(ended)
+    })
+    running.add(ended)
+  }
+  await Promise.all(running)
+}
+
 async function main(options: ReturnType<typeof readArguments>): Promise<number> {
   await lockMachine('npm run soak')
   const root = mkdtempSync(join(tmpdir(), 'baton-soak-'))
@@ -106,29 +123,29 @@ async function main(options: ReturnType<typeof readArguments>): Promise<number> 
   await writeProduct(product, options.dist)
   const results: RunResult[] = []
   const reports: string[] = []
-  const queue = options.runs.entries()
-  const work = async () => {
-    for (const [at, { name, script }] of queue) {
-      const [folder, label] = [join(root, `run-${at}`), options.atOnce > 1 ? `${at}|` : '']
-      console.log(`${label}${name}: ${scriptText(script).split('\n')[0]}`)
-      const result = await play(script, folder, product, label)
-      results.push(result)
-      if (result.violation === null) {
-        rmSync(folder, { recursive: true })
-        continue
-      }
-      const { rule, message } = result.violation
-      console.log(`${label}FAILED (${rule}): ${message}`)
-      const failed = { ...script, lines: script.lines.slice(0, result.lines.length) }
-      const short = shortened(failed)
-      const isShorter = !options['no-shrink'] && short.lines.flat().length < failed.lines.flat().length
-      const repeats = isShorter && (await play(short, `${folder}-short`, product, label)).violation?.rule === rule
-      reports.push(
-        `✗ ${name} (${rule}): ${message}\nIts logs are in ${folder}. To repeat it, give this file to npm run soak:\n\n${scriptText(repeats ? short : failed)}\n`,
-      )
+  let passedMs = 0
+  const work = async ({ name, script }: Named, at: number) => {
+    const [folder, label] = [join(root, `run-${at}`), options.atOnce > 1 ? `${at}|` : '']
+    console.log(`${label}${name}: ${scriptText(script).split('\n')[0]}`)
+    const began = performance.now()
+    const result = await play(script, folder, product, label)
+    results.push(result)
+    if (result.violation === null) {
+      rmSync(folder, { recursive: true })
+      passedMs += performance.now() - began
+      return console.log(`${label}${name} has passed; the passed runs add up to ${Math.floor(passedMs / 60_000)} min`)
     }
+    const { rule, message } = result.violation
+    console.log(`${label}FAILED (${rule}): ${message}`)
+    const failed = { ...script, lines: script.lines.slice(0, result.lines.length) }
+    const short = shortened(failed)
+    const isShorter = !options['no-shrink'] && short.lines.flat().length < failed.lines.flat().length
+    const repeats = isShorter && (await play(short, `${folder}-short`, product, label)).violation?.rule === rule
+    reports.push(
+      `✗ ${name} (${rule}): ${message}\nIts logs are in ${folder}. To repeat it, give this file to npm run soak:\n\n${scriptText(repeats ? short : failed)}\n`,
+    )
   }
-  await Promise.all(Array.from({ length: options.atOnce }, work))
+  await sideBySide(options.runs, options.atOnce, work)
   rmSync(reports.length === 0 ? root : product, { recursive: true })
   const followed = new Set(results.flatMap((result) => result.followed))
   console.log(
