@@ -79,7 +79,7 @@ function stepsText(steps: readonly Step[], texts: DiagnosisTexts): string {
 /** What the row of an alert adds to the steps, in English. */
 export function alertAdvice({ alert = '', cluster, plan }: Problem): string | undefined {
   const row = alertRow(alert)
-  if (row === undefined || plan.steps[0]?.kind === 'wait') return undefined
+  if (row === undefined || (row.fix[0] === 'wait' && plan.steps[0]?.kind === 'wait')) return undefined
   return row.remedy
     .replace(/\[(.*?)\]\((.*?)\)/g, (_, words, page) => `${words} (docs/${page.replace(/^#/, 'alerts.md#')})`)
     .replaceAll('`', '')

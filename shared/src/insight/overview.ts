@@ -283,9 +283,10 @@ export function isRefused({ health }: NodeFacts): boolean {
   return health.some(({ cause }) => cause === 'refused')
 }
 
-/** A control plane that refuses every node is not `controlPlaneUp`, and yet it runs and is reached. */
+/** A control plane that refuses every node is not `controlPlaneUp`, and yet it runs and is reached. A single refused node may have the address of another one. */
 export function controlPlaneAnswers({ controlPlaneUp, clusters }: Overview): boolean {
-  return controlPlaneUp || clusters.some(({ nodes }) => nodes.some(isRefused))
+  const without = clusters.flatMap(({ nodes }) => nodes).filter((node) => hasAlert(node, 'authority-down'))
+  return controlPlaneUp || (without.length > 0 && without.every(isRefused))
 }
 
 /** The names whose condition holds. */

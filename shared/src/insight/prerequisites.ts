@@ -3,7 +3,7 @@
 import { majorityOf } from '../core/mastership/arbiter/ballot.ts'
 import type { Remedy, Step } from '../formats/remedy.ts'
 import { nodesOf, silentHolders } from './cluster-problems.ts'
-import { type ClusterFacts, hasAlert, type NodeFacts, type Overview } from './overview.ts'
+import { type ClusterFacts, controlPlaneAnswers, hasAlert, type NodeFacts, type Overview } from './overview.ts'
 import { act, CAN_STOP, decide, endEviction, reachControlPlane, remedy, resume, reviveFirst } from './steps.ts'
 
 export function withPrerequisites(plan: Remedy, overview: Overview): Remedy {
@@ -46,10 +46,11 @@ function prerequisiteOf(step: Step, overview: Overview): Remedy | null {
 }
 
 /** MJ1: a restored arbiter node whose key is newer than its backup starts only with the owner's notice, which it fetches from the control plane. */
-function withKeySource(plan: Remedy, { clusters, controlPlaneUp, noControlPlane }: Overview): Remedy {
+function withKeySource(plan: Remedy, overview: Overview): Remedy {
+  const { clusters, noControlPlane } = overview
   const started = plan.steps.flatMap((step) => (step.kind === 'act' && step.act === 'start' ? step.on : []))
   const mayNeedIt = clusters.some(({ arbiters }) => arbiters?.some((node) => started.includes(node)))
-  if (controlPlaneUp || noControlPlane === true || !mayNeedIt) return plan
+  if (controlPlaneAnswers(overview) || noControlPlane === true || !mayNeedIt) return plan
   if (plan.steps.some(startsControlPlane)) return plan
   return remedy(plan.steps, [
     act('start-control-plane', []),

@@ -653,3 +653,9 @@ test('[DG4] a key that is in use twice comes before a lost spare node', () => {
 test('[DG4] the correction of a program is named before the commands of its rebuild', () => {
   expect(textOf({ 'c1-n3': alerts('differs-from-network') })).toMatch(/To do: Correct its program.*baton rebuild/s)
 })
+
+test('[DG4] one refused node does not show that the control plane of the others runs', () => {
+  const refused = { health: [{ code: 'authority-down', why: '', cause: 'refused' }] }
+  const scene = { ...BY_NODES, ...nodesWith(() => true, alerts('authority-down')), 'c1-n3': refused }
+  expect(textOf(scene, NO_PLANE)).toContain('To do: Bring the control plane back')
+})

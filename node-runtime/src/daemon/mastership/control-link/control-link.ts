@@ -36,6 +36,9 @@ export function controlLink(options: ControlLinkOptions): ControlLink {
   return new WebSocketControlLink(options)
 }
 
+/** What the control plane has said before a session ended. */
+type Answer = 'none' | 'lasting-outage' | 'refusal'
+
 class WebSocketControlLink implements ControlLink {
   readonly #options: ControlLinkOptions
   readonly #awaited: Awaited
@@ -153,7 +156,7 @@ class WebSocketControlLink implements ControlLink {
 
   #connect(): void {
     const { handler, identity } = this.#options
-    let refused = false
+    let answer: Answer = 'none'
     this.#session = new Session(this.#url('session').replace(/^http/, 'ws'), identity, {
       onChallenge: (challenge) => handler.onChallenge(challenge),
       onWelcome: (...welcomed) => this.#welcomed(...welcomed),
@@ -161,10 +164,10 @@ class WebSocketControlLink implements ControlLink {
       onTime: (theirs) => this.#options.onTime?.(theirs),
       onRefused: (code, why, isOutage) => {
         if (isOutage && this.#failures < OUTAGE_ATTEMPTS) return
-        refused = true
+        answer = isOutage ? 'lasting-outage' : 'refusal'
         handler.onRefused(code, why)
       },
-      onEnd: (why) => this.#ended(why, refused),
+      onEnd: (why) => this.#ended(why, answer),
     })
   }
 
@@ -180,16 +183,16 @@ class WebSocketControlLink implements ControlLink {
     this.#options.handler.onUp({ state, masters, graceMs, protocol })
   }
 
-  #ended(why: string, refused: boolean): void {
+  #ended(why: string, answer: Answer): void {
     this.#session = null
     this.#up = false
     this.#awaited.abandon(why)
     const isNew = this.#whyDown === undefined
     this.#whyDown = why
-    this.#isRefused = refused
+    this.#isRefused = answer === 'refusal'
     if (isNew) this.#options.handler.onDown(why)
     if (this.#stopped) return
-    this.#failures = refused ? Number.POSITIVE_INFINITY : this.#failures + 1
+    this.#failures = answer === 'none' ? this.#failures + 1 : Number.POSITIVE_INFINITY
     this.#reconnect = setTimeout(() => this.#connect(), jitter(pauseAfter(this.#failures, RECONNECT), Math.random()))
   }
 
