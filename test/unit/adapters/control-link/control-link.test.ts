@@ -302,6 +302,7 @@ describe('the link to the authority', () => {
     const later = startLink(authority)
     await untilTrue('refused', () => later.events.length === 2)
     expect(later.events[1]).toEqual(['refused', 'UNREACHABLE', 'it was reset'])
+    expect(later.link.isRefused).toBe(false)
   })
 
   test('an unreachable authority is reported once, however often the link retries', async () => {

@@ -5,7 +5,13 @@ import { withoutMaster } from '@baton/shared/insight/cluster-outcome'
 import { controlPlaneSiteOf } from '@baton/shared/insight/control-plane-site'
 import type { Diagnosis } from '@baton/shared/insight/diagnosis'
 import { effectText, problemText, remedyTexts } from '@baton/shared/insight/diagnosis-sentences'
-import { betweenSites, knowsRegistry, type Overview, votersOf } from '@baton/shared/insight/overview'
+import {
+  betweenSites,
+  controlPlaneAnswers,
+  knowsRegistry,
+  type Overview,
+  votersOf,
+} from '@baton/shared/insight/overview'
 import type { Problem } from '@baton/shared/insight/problem'
 import { ClusterLink, InEffect, NodeState, placeText, Votings } from '../parts/cluster-parts.tsx'
 import { Demo } from '../parts/demo.tsx'
@@ -155,7 +161,9 @@ function Figures({ seen, found }: Shown) {
           {seen.noControlPlane ? (
             now.noControlPlane
           ) : (
-            <Mark tone={controlPlaneUp ? 'good' : 'bad'}>{controlPlaneUp ? now.inReach : now.outOfReach}</Mark>
+            <Mark tone={controlPlaneUp ? 'good' : 'bad'}>
+              {controlPlaneAnswers(seen) ? now.inReach : now.outOfReach}
+            </Mark>
           )}
         </dd>
         {!seen.noControlPlane && <dd>{placeText(controlPlaneSiteOf(seen))}</dd>}
