@@ -139,6 +139,7 @@ function fullParts(): readonly Part[] {
           'new-hosts',
           'unrepeatable',
           'no-session',
+          'left-behind',
         ].map((name) => `${SOAK} test/soak/scripts/${name}.txt`),
         `${SOAK} --seed ${SEED}`,
         `${SOAK} --seed ${SEED} --validator --lines 8`,

@@ -3,14 +3,24 @@
 import type { Remedy, Step } from '../formats/remedy.ts'
 import { type AlertFix, alertRow } from './alerts.ts'
 import type { ClusterFacts, NodeFacts } from './overview.ts'
-import { act, decide, needsBothNodes, operate, RESULTS_PAGE, rebuild, remedy, settle } from './steps.ts'
+import {
+  act,
+  decide,
+  hasNothingToLose,
+  needsBothNodes,
+  operate,
+  RESULTS_PAGE,
+  rebuild,
+  remedy,
+  settle,
+} from './steps.ts'
 
 export function remedyOfAlert(code: string, node: string, cluster: ClusterFacts): Remedy {
   const facts = cluster.nodes.find((one) => one.node === node)
   if (code === 'differs-from-network' && facts?.isRebuilt) return afterRebuild(facts, cluster)
   const { fix: [first, second] = ['decide'], setting } = alertRow(code) ?? {}
   // The rebuild costs a vote that the chain may need, and a program that is still wrong does not get it back.
-  if (first === 'rebuild' && needsBothNodes(cluster))
+  if (first === 'rebuild' && needsBothNodes(cluster) && !hasNothingToLose(node, cluster))
     return remedy([decide('nodes.md#rebuild-a-node', [node])], rebuild(node, cluster))
   const stepsOf = (fix: AlertFix | undefined): readonly Step[] => {
     switch (fix) {

@@ -95,6 +95,13 @@ export function hasRunningMaster({ nodes }: ClusterFacts): boolean {
   return nodes.some(({ role, up }) => role === 'master' && up)
 }
 
+export function hasLostLog({ nodes }: ClusterFacts): boolean {
+  if (nodes.some(({ waits }) => waits?.hasNoLog === true)) return true
+  const syncSet = nodes.filter(({ role }) => role !== 'ordinary')
+  const isShort = (node: NodeFacts) => node.obstacles.includes('log-incomplete') || hasAlert(node, 'resync')
+  return syncSet.length > 0 && syncSet.every((node) => node.up && isShort(node))
+}
+
 function ofEngine(facts: ClusterFacts): readonly Finding[] {
   const voting = votingIn(facts)
   if (voting === null) return []

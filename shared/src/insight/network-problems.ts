@@ -3,7 +3,7 @@
 import type { NodeId } from '../base/ids.ts'
 import { quorum } from '../base/quorum.ts'
 import type { ClusterOutcome } from './cluster-outcome.ts'
-import { hasProcess, hasRunningMaster, nodesOf, unheardOf } from './cluster-problems.ts'
+import { hasLostLog, hasProcess, hasRunningMaster, nodesOf, unheardOf } from './cluster-problems.ts'
 import { controlPlaneSiteOf } from './control-plane-site.ts'
 import { archiveGapOf } from './lost-log-remedies.ts'
 import {
@@ -126,13 +126,6 @@ function ofLostLogs(overview: Overview): readonly Finding[] {
 export function awaitsRecovery(facts: ClusterFacts): boolean {
   const hasOwnProblem = (node: NodeFacts) => node.waits !== undefined || hasAlert(node, 'differs-from-network')
   return hasLostLog(facts) && !facts.recovering && !facts.nodes.some(hasOwnProblem)
-}
-
-export function hasLostLog({ nodes }: ClusterFacts): boolean {
-  if (nodes.some(({ waits }) => waits?.hasNoLog === true)) return true
-  const syncSet = nodes.filter(({ role }) => role !== 'ordinary')
-  const isShort = (node: NodeFacts) => node.obstacles.includes('log-incomplete') || hasAlert(node, 'resync')
-  return syncSet.length > 0 && syncSet.every((node) => node.up && isShort(node))
 }
 
 function names(nodes: readonly NodeFacts[]): readonly NodeId[] {

@@ -1,7 +1,7 @@
 /** The steps from which remedies are made (DG4). */
 
 import type { Act, Remedy, Step } from '../formats/remedy.ts'
-import { nodesOf } from './cluster-problems.ts'
+import { hasLostLog, nodesOf } from './cluster-problems.ts'
 import {
   type ClusterFacts,
   controlPlaneAnswers,
@@ -52,6 +52,7 @@ export function rebuild(node: string, facts: ClusterFacts): readonly Step[] {
   const nodes = nodesOf([facts])
   const work = rebuildNow([node])
   const byHand = [decide('nodes.md#rebuild-a-node', [node])]
+  if (hasNothingToLose(node, facts)) return work
   if (nodes.length === 1) return observer ? work : byHand
   if (!needsBothNodes(facts)) return [runOn(node, CAN_STOP), ...work]
   // Without `can-stop`, only a master that answers and waits for nothing is known to have the log.
@@ -59,6 +60,12 @@ export function rebuild(node: string, facts: ClusterFacts): readonly Step[] {
   if (master?.node === node) return [operate(cluster, `baton switchover ${cluster}`)]
   const hasLog = master?.links !== undefined && master.waits === undefined && !hasAlert(master, 'resync')
   return hasLog && !facts.recovering ? work : byHand
+}
+
+/** The node has no log, and other nodes have the chain. Its cluster gets no master before the rebuild, so `can-stop` would never say yes. */
+export function hasNothingToLose(name: string, facts: ClusterFacts): boolean {
+  const isEmpty = (node: NodeFacts) => hasAlert(node, 'resync') && hasAlert(node, 'differs-from-network')
+  return hasLostLog(facts) && !facts.recovering && facts.nodes.some((node) => node.node === name && isEmpty(node))
 }
 
 /** Without a check that their clusters can lose their logs. */

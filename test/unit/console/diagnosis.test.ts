@@ -659,3 +659,10 @@ test('[DG4] one refused node does not show that the control plane of the others 
   const scene = { ...BY_NODES, ...nodesWith(() => true, alerts('authority-down')), 'c1-n3': refused }
   expect(textOf(scene, NO_PLANE)).toContain('To do: Bring the control plane back')
 })
+
+test('[DG4, LE55] a restored member that cannot follow the moving chain is rebuilt without can-stop, which needs a master', () => {
+  const text = textOf(nodesWith(({ node }) => node.startsWith('c1'), CANNOT_REPEAT))
+  expect(text).toContain('baton rebuild')
+  expect(text).not.toContain('can-stop')
+  expect(textOf({ 'c1-n2': CANNOT_REPEAT })).toContain('can-stop')
+})
