@@ -12,12 +12,14 @@ import { connected } from '../operator-connection.ts'
 import { awaitBlocks } from './await-blocks.ts'
 import type { OperationOptions } from './commands.ts'
 import { founded } from './current-master.ts'
-import { sourceLines, type Tip, tipsOf } from './known-sources.ts'
+import { hasWrongChain, sourceLines, type Tip, tipsOf } from './known-sources.ts'
 import { lookUntil } from './look-until.ts'
 import { type Operation, perform } from './perform.ts'
 
 /** The node claims only when it has heard no node of the sync set for `recoverAfter`. */
 const GRANT_WITHIN_MS = 120_000
+/** A restored node may meet a block that it cannot repeat only during that wait. */
+const ASK_HEIR_MS = 5_000
 /** If the other clusters still decide blocks, the recovery ends by itself within this time, and without a risk. */
 const OWN_END_MS = 5_000
 /** Enough for an arbiter that starts once more during the wait. */
@@ -38,13 +40,13 @@ export async function continueWithout(cluster: string, given: OperationOptions):
       // The lost nodes may have come back while the operator read that.
       next = await nextStep(client, cluster)
     }
-    const { state, operation, alive } = next
+    const { state, operation, alive, heir } = next
     if (operation === null) {
       return say(options, state.master, `${alive} still runs, so ${cluster} needs no recovery: nothing was done`)
     }
-    const hasMaster = operation.name === 'end-recovery'
+    const hasMaster = heir === null
     if ((!hasMaster || options.dryRun === true) && (await perform(client, operation, options)) === null) return
-    const { master } = await endRecovery(client, hasMaster ? state : await takeOver(client, state), options)
+    const { master } = await endRecovery(client, hasMaster ? state : await takeOver(client, state, heir), options)
     const needed = 'The chain continues as soon as more than two thirds of the clusters do'
     say(options, master, `${cluster} votes again, with ${master} as master. ${needed}.`)
   })
@@ -64,10 +66,10 @@ async function nextStep(client: AuthorityClient, cluster: string) {
   const tips = await tipsOf(client, cluster)
   const { state, heard, alive } = await listen(client, cluster)
   let operation: Operation | null = null
-  if (alive === undefined)
-    operation = { name: 'allow-data-loss', cluster, fields: { node: heirIn(state, heard, tips) } }
+  const heir = alive === undefined ? heirIn(state, heard, tips) : null
+  if (heir !== null) operation = { name: 'allow-data-loss', cluster, fields: { node: heir } }
   else if (state.recovering) operation = { name: 'end-recovery', cluster }
-  return { state, operation, alive }
+  return { state, operation, alive, heir }
 }
 
 /** Waits until the arbiter hears a node of the sync set, or has listened in vain for `lostAfterMs`. One that has just started has heard nobody yet. */
@@ -92,9 +94,16 @@ async function listen(client: AuthorityClient, cluster: string) {
 }
 
 /** Waits for the recovering grant. */
-async function takeOver(client: AuthorityClient, before: RegistryView): Promise<RegistryView> {
+async function takeOver(client: AuthorityClient, before: RegistryView, heir: NodeId): Promise<RegistryView> {
   const { cluster } = before
-  const granted = await until(client, cluster, GRANT_WITHIN_MS, ({ epoch }) => epoch > before.epoch)
+  const granted = await lookUntil(GRANT_WITHIN_MS, async () => {
+    const state = await until(client, cluster, ASK_HEIR_MS, ({ epoch }) => epoch > before.epoch)
+    if (state !== null || !(await hasWrongChain(client, cluster, heir))) return state
+    throw new BatonError('NOT_ELECTABLE', `${heir} cannot take over, but the permission stays in force`, {
+      why: 'its results differ from those of the network',
+      remedy: 'follow the advice of baton status',
+    })
+  })
   if (granted === null) {
     throw new BatonError('NOT_ELECTABLE', `no node of ${cluster} has taken over, but the permission stays in force`, {
       remedy: `see what is missing with \`baton explain ${cluster}\`, then repeat the command`,

@@ -24,6 +24,15 @@ async function survey(client: AuthorityClient, cluster: string): Promise<readonl
   )
 }
 
+function differs({ answer }: Pick<Surveyed, 'answer'>): boolean {
+  return answer !== null && problemsOf(answer.health).some(({ code }) => code === 'differs-from-network')
+}
+
+/** Whether the node says that its chain is not the network's. It cannot become master then. */
+export async function hasWrongChain(client: AuthorityClient, cluster: string, node: string): Promise<boolean> {
+  return (await survey(client, cluster)).some((one) => one.cluster === cluster && one.node === node && differs(one))
+}
+
 /** As the nodes say, or else the control plane, or else their peers. A node whose chain differs from the network's is left out. */
 export async function tipsOf(
   client: AuthorityClient,
@@ -41,7 +50,7 @@ export async function tipsOf(
       tips.set(node, { cluster, node, height: linked.height, isMaster: linked.token !== null })
     if (answer === null) continue
     const { height, master } = answer.status
-    if (problemsOf(answer.health).some(({ code }) => code === 'differs-from-network')) tips.delete(node)
+    if (differs({ answer })) tips.delete(node)
     else tips.set(node, { cluster, node, height, isMaster: master?.node === node })
   }
   return [...tips.values()]
