@@ -450,10 +450,11 @@ const TABLE = {
     remedy: 'The message says why, and what to do.',
   },
   'snapshot-stuck': {
-    ...stuck('the state of a peer cannot be copied, so this node executes all blocks that it lacks'),
+    ...stuck('the state of a peer cannot be copied'),
     fix: ['fix-network', 'decide'],
-    meaning: 'The state of a peer cannot be copied. Meanwhile the node executes the blocks that it lacks.',
-    remedy: 'The message says why. Check the links and the disk.',
+    meaning:
+      'The state of a peer cannot be copied. Meanwhile the node executes the blocks that it lacks, if a peer has them.',
+    remedy: 'The message says why. Check the links, and the disks of both nodes.',
   },
   'catch-up-stuck': {
     ...stuck('this node gets none of the blocks that it lacks', 'holds-up'),

@@ -88,12 +88,13 @@ describe('between peers', () => {
 describe('with the control plane', () => {
   async function linked(own: readonly Jws[], there: Jws[]) {
     const notices = await noticesWith(own)
-    const stage = { now: 0, isOld: false, requests: 0, obstacle: null as string | null }
+    const stage = { now: 0, isOld: false, isDown: false, requests: 0, obstacle: null as string | null }
     const directory = new DirectoryChanges({
       notices,
       client: {
         async notice(line) {
           stage.requests += 1
+          if (stage.isDown) throw new BatonError('UNREACHABLE', 'no answer')
           if (stage.isOld) throw new BatonError('NOT_FOUND', 'no route POST /changes')
           return there.push(line) > 0
         },
@@ -124,6 +125,17 @@ describe('with the control plane', () => {
     directory.has(0)
     await directory.look()
     expect(there).toEqual(chain.lines)
+  })
+
+  test('[MB42, DG4] a control plane that is back gets the changes at once', async () => {
+    const there: Jws[] = []
+    const { directory, stage } = await linked(chain.lines, there)
+    stage.isDown = true
+    for (; stage.now < 70_000; stage.now += 1_000) await directory.look()
+    stage.isDown = false
+    directory.has(0)
+    await directory.look()
+    expect([there, stage.obstacle]).toEqual([chain.lines, null])
   })
 
   test('[MB42, HI1] a control plane that refuses is asked less and less often, and the node says why', async () => {

@@ -2,7 +2,7 @@
 
 import { Backoff } from '@baton/shared/base/backoff'
 import { sha256 } from '@baton/shared/base/crypto/hash-node'
-import { messageOf } from '@baton/shared/base/errors'
+import { BatonError, messageOf } from '@baton/shared/base/errors'
 import type { Hash, Jws } from '@baton/shared/base/ids'
 import { directoryTask, linesForDirectory } from '@baton/shared/core/membership/exchange'
 import { continuationsHash } from '@baton/shared/core/membership/history'
@@ -32,6 +32,8 @@ export class DirectoryChanges {
   #continued: Hash | undefined
   readonly #retry = new Backoff(RETRY_PAUSES)
   #notBefore = 0
+  /** The last attempt has not reached the control plane. A master table shows that it is back. */
+  #wasUnreachable = false
   #isBusy = false
 
   constructor(ports: DirectoryChangesPorts) {
@@ -41,7 +43,7 @@ export class DirectoryChanges {
   /** From a master table. */
   has(changes: number, continued?: Hash): void {
     const isOther = continued !== this.#continued
-    if (changes !== this.#there || isOther) this.#notBefore = 0
+    if (changes !== this.#there || isOther || this.#wasUnreachable) this.#notBefore = 0
     this.#continued = continued
     this.#there = changes
     // Only one node has to send, so that can wait for `look`.
@@ -53,7 +55,11 @@ export class DirectoryChanges {
     const { now, note } = this.#ports
     if (this.#there === null || this.#isBusy || now() < this.#notBefore) return
     this.#isBusy = true
-    const why = await this.#exchange(this.#there).catch(messageOf)
+    this.#wasUnreachable = false
+    const why = await this.#exchange(this.#there).catch((error: unknown) => {
+      this.#wasUnreachable = error instanceof BatonError && error.code === 'UNREACHABLE'
+      return messageOf(error)
+    })
     this.#isBusy = false
     if (why === null) this.#retry.reset()
     this.#notBefore = now() + (why === null ? 0 : this.#retry.next())

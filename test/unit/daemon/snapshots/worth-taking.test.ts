@@ -11,7 +11,7 @@ import type { ChainReader } from '@baton/shared/core/chain/store'
 import { afterAll, afterEach, beforeEach, expect, test, vi } from 'vitest'
 import { StateQuestions } from '../../../../node-runtime/src/daemon/chain/snapshots/state-questions.ts'
 import { StateTaker } from '../../../../node-runtime/src/daemon/chain/snapshots/state-taker.ts'
-import { testNode } from '../../../support/test-node.ts'
+import { startJobs, testNode } from '../../../support/test-node.ts'
 import { changeState } from '../../../support/unpaused.ts'
 import { KEEPS_ALL, stateOf } from './donor.ts'
 
@@ -72,4 +72,23 @@ test('[LE20] a node that cannot read its own state takes that of a peer', () => 
     },
   })
   expect(takes(MIN)).toBe(true)
+})
+
+test('[RT7, DG4] a node that can only go on with a state asks for it every ten seconds, and says who gives none', async () => {
+  const state = stateOf({ tree: createStateTree(sha256, 256), tip: { height: 0 } } as ChainState, 100)
+  const [ask, note] = [vi.fn(async () => new Uint8Array(0)), vi.fn()]
+  const node = testNode({
+    config: { dataFolder: folder },
+    state: () => ({ ...state, results: { verifying: null, differing: null } }),
+    links: () => ({ open: () => [{ node: 'c1-1', protocol: 7 }] }),
+    work: { note },
+    notices: {},
+  })
+  new StateTaker(node, { ask } as never, { restart() {}, copies: { ...KEEPS_ALL, hasDropped: () => true } })
+  startJobs(node)
+  await vi.advanceTimersByTimeAsync(180_000)
+  ask.mockClear()
+  await vi.advanceTimersByTimeAsync(11_000)
+  expect(ask).toHaveBeenCalled()
+  expect(note).toHaveBeenLastCalledWith('snapshot', 'c1-1: it gives no state: see its log')
 })

@@ -6,6 +6,7 @@
 import { Backoff } from '@baton/shared/base/backoff'
 import { messageOf } from '@baton/shared/base/errors'
 import type { Hash, Height } from '@baton/shared/base/ids'
+import { LIMITS } from '@baton/shared/base/limits'
 import {
   lackedModule,
   modulesAhead,
@@ -19,7 +20,7 @@ import { type Asker, fetchModule } from './module-transfer.ts'
 
 const LOOK_MS = 1_000
 /** Between the questions for a module that no node of the cluster has given. */
-const PAUSES = { firstMs: 2_000, mostMs: 60_000 }
+const PAUSES = { firstMs: 2_000, mostMs: LIMITS.stuckAfterMs }
 
 export function followAgreedModules(node: Node, peers: () => Asker['peers']): void {
   const { applications, config, state, log, identity, notices, jobs } = node

@@ -3,13 +3,14 @@
 import type { Pauses } from '@baton/shared/base/backoff'
 import { sha256 } from '@baton/shared/base/crypto/hash-node'
 import type { Height, NodeId } from '@baton/shared/base/ids'
+import { LIMITS } from '@baton/shared/base/limits'
 import { type CheckedPast, checkHistory, decodeHistoryPage } from '@baton/shared/core/chain/state/history-pages'
 import { openHeader } from '../../../api/open-header.ts'
 import type { Node } from '../../node.ts'
 import { accepted } from './accepted.ts'
 import type { StateQuestions } from './state-questions.ts'
 
-export const PAST_BLOCK_PAUSES: Pauses = { firstMs: 1_000, mostMs: 60_000 }
+export const PAST_BLOCK_PAUSES: Pauses = { firstMs: 1_000, mostMs: LIMITS.stuckAfterMs }
 
 /** At least the block `from`, verified from genesis. @throws Error with what is wrong with the peer's answer */
 export async function fetchPastBlocks(

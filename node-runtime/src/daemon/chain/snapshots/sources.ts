@@ -35,10 +35,10 @@ export class Sources {
   }
 
   /** Returns whether the reason is new, and so worth a line in the log. */
-  failed(peer: NodeId, why: string): boolean {
+  failed(peer: NodeId, why: string, pauses = this.#pauses): boolean {
     const last = this.#failures.get(peer)
     const count = (last?.count ?? 0) + 1
-    this.#failures.set(peer, { why, count, dueAt: this.#node.clock.now() + pauseAfter(count, this.#pauses) })
+    this.#failures.set(peer, { why, count, dueAt: this.#node.clock.now() + pauseAfter(count, pauses) })
     return why !== last?.why
   }
 

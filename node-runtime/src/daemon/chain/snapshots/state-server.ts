@@ -28,6 +28,7 @@ const NOTHING = new Uint8Array(0)
 const COPIES = 'served-states'
 /** Pages that the threads have not read yet. A node asks for one at a time. */
 const OPEN_PAGES = 32
+const PAUSE_PER_COPY_TIME = 10
 
 export class StateServer {
   readonly #node: Node
@@ -198,15 +199,16 @@ export class StateServer {
       if (view.height > 0 && this.#node.config.retention) {
         this.#taken.push({ height: view.height, until: 2 * performance.now() - began })
       }
-      if (failure !== null) this.#failed(peer, failure)
+      if (failure !== null) this.#failed(peer, failure, performance.now() - began)
     })
     return view
   }
 
-  /** Without the pause, a peer could keep the journal long by asking again. */
-  #failed(peer: NodeId, { message }: Error): void {
+  /** Without the pause, a peer could keep the journal long by asking again. A copy that has failed at once, as on a full disk, has cost little. */
+  #failed(peer: NodeId, { message }: Error, lastedMs: number): void {
     const { log, reached } = this.#node
-    this.#pausedUntil = Math.max(this.#pausedUntil, performance.now() + LIMITS.statePauseMs)
+    const pauseMs = Math.min(LIMITS.statePauseMs, PAUSE_PER_COPY_TIME * lastedMs)
+    this.#pausedUntil = Math.max(this.#pausedUntil, performance.now() + pauseMs)
     reached('state-copy')
     log.warn({ event: 'state-not-served', peer, error: message }, `${peer} gets no state: ${message}`)
   }

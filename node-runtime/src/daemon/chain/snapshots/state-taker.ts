@@ -56,6 +56,8 @@ export interface StateTakerOptions {
 const LOOK_MS = 250
 /** Each attempt may cost the peer a pass over its whole state, and this node fetches blocks in between. */
 const PAUSES = { firstMs: 5_000, mostMs: 600_000 }
+/** A node that can execute no block gains nothing by a long pause, and would stay out of service long after a repair. */
+const PAUSES_IF_ONLY_WAY = { ...PAUSES, mostMs: 10_000 }
 
 export class StateTaker {
   readonly #node: Node
@@ -93,8 +95,7 @@ export class StateTaker {
     if (!isDue) this.#node.work.note('snapshot', null)
     const peer = isDue ? this.#sources.next() : undefined
     if (peer === undefined) return LOOK_MS
-    const aheadMin = isOnlyWay ? 1 : this.#aheadMin / 2 + this.#cost()
-    return this.#takeFrom(peer, aheadMin, isStranded).then((isTaken) => (isTaken ? 'rest' : 0))
+    return this.#takeFrom(peer, isOnlyWay, isStranded).then((isTaken) => (isTaken ? 'rest' : 0))
   }
 
   /**
@@ -144,7 +145,8 @@ export class StateTaker {
     return Math.max(0, ...this.#heights().values(), state.log.catchUp?.target ?? 0) - state.chain.tip.height
   }
 
-  async #takeFrom(peer: NodeId, aheadMin: number, isStranded: boolean): Promise<boolean> {
+  async #takeFrom(peer: NodeId, isOnlyWay: boolean, isStranded: boolean): Promise<boolean> {
+    const [aheadMin, pauses] = isOnlyWay ? [1, PAUSES_IF_ONLY_WAY] : [this.#aheadMin / 2 + this.#cost(), PAUSES]
     const { log, config, work, state, jobs, carried } = this.#node
     const folder = config.dataFolder
     const began = performance.now()
@@ -154,7 +156,12 @@ export class StateTaker {
       if (this.#mustKeepBlocks(isStranded)) requireRoomAside(folder)
       const head = await this.#head(peer, aheadMin)
       if (head === null) {
-        this.#sources.failed(peer, 'it has no state that is worth taking')
+        this.#sources.failed(
+          peer,
+          isOnlyWay ? 'it gives no state: see its log' : 'it has no state that is worth taking',
+          pauses,
+        )
+        if (isStranded) work.note('snapshot', this.#sources.obstacle)
         return false
       }
       work.note('snapshot', null)
@@ -177,7 +184,7 @@ export class StateTaker {
     } catch (error) {
       if (jobs.isStopped) return false
       const why = messageOf(error)
-      this.#sources.failed(peer, why)
+      this.#sources.failed(peer, why, pauses)
       work.note('snapshot', this.#sources.obstacle)
       log.warn({ event: 'state-refused', peer, why }, `the state of ${peer} cannot be copied: ${why}`)
       deleteStateFile(folder)

@@ -19,6 +19,8 @@ import { VoteWatch } from './vote-watch.ts'
 
 const TICK_MS = 1_000
 const TICKS_PER_SAVE = 60
+/** Otherwise the alert would begin after a short fault has ended. */
+const TICKS_PER_RETRY = 5
 /** Longer than a voter takes to notice a stall. */
 const OVERDUE_MS = 10_000
 
@@ -32,6 +34,7 @@ export class AvailabilityRecorder {
   #mastership: { readonly token: Token; readonly watch: VoteWatch } | null = null
   #hasStarted = false
   #ticks = 0
+  #ticksPerSave = TICKS_PER_SAVE
   #saving: Promise<void> | null = null
 
   constructor(node: Node, chain: Chain) {
@@ -87,7 +90,7 @@ export class AvailabilityRecorder {
     if (watch !== null) this.#tell(watch)
     this.#noteMasters()
     this.#history.tick(this.#node.clock.wallNow())
-    if (++this.#ticks % TICKS_PER_SAVE !== 0) return
+    if (++this.#ticks % this.#ticksPerSave !== 0) return
     this.#saving ??= this.#save().finally(() => {
       this.#saving = null
     })
@@ -162,8 +165,10 @@ export class AvailabilityRecorder {
     const { state, work } = this.#node
     try {
       await writeHistory(this.#file, state().chain.genesis, this.#history.stored)
+      this.#ticksPerSave = TICKS_PER_SAVE
       work.note('availability', null)
     } catch (error) {
+      this.#ticksPerSave = TICKS_PER_RETRY
       work.note('availability', `${this.#file}: ${reasonOf(error)}`)
     }
   }
