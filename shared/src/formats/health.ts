@@ -8,6 +8,8 @@ type AlertCause =
   | 'archive-empty'
   /** MJ1, of `no-majority`: the owner has announced another key for this node. */
   | 'key-replaced'
+  /** Of `resync`: this node has no log, or only that of a backup. A node with wrong results has that alert too, and its log may be the only one. */
+  | 'log-lost'
   /** Of `old-disk`: this node has log entries that its master lacks, and would drop them if the master went on. */
   | 'master-outdated'
   /** Of `authority-down`: the control plane has answered, so the network is not at fault. */

@@ -2,7 +2,8 @@
 
 import type { Remedy, Step } from '../formats/remedy.ts'
 import { type AlertFix, alertRow } from './alerts.ts'
-import type { ClusterFacts, NodeFacts } from './overview.ts'
+import { type ClusterFacts, hasAlert, type NodeFacts } from './overview.ts'
+import { sparesOf } from './prerequisites.ts'
 import {
   act,
   decide,
@@ -19,6 +20,9 @@ export function remedyOfAlert(code: string, node: string, cluster: ClusterFacts)
   const facts = cluster.nodes.find((one) => one.node === node)
   if (code === 'differs-from-network' && facts?.isRebuilt) return afterRebuild(facts, cluster)
   const { fix: [first, second] = ['decide'], setting } = alertRow(code) ?? {}
+  // A master can stop only when another node could take over.
+  const [spare, ...more] = first === 'rebuild' && facts?.role === 'master' ? sparesOf(cluster) : []
+  if (spare && [spare, ...more].every((one) => hasAlert(one, code))) return remedyOfAlert(code, spare.node, cluster)
   // The rebuild costs a vote that the chain may need, and a program that is still wrong does not get it back.
   if (first === 'rebuild' && needsBothNodes(cluster) && !hasNothingToLose(node, cluster))
     return remedy([decide('nodes.md#rebuild-a-node', [node])], rebuild(node, cluster))

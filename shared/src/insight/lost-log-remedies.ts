@@ -3,7 +3,7 @@
 import type { HealthReason } from '../formats/health.ts'
 import type { Remedy, Step } from '../formats/remedy.ts'
 import { nodesOf, silentHolders } from './cluster-problems.ts'
-import { type ClusterFacts, hasAlert, type NodeFacts, type Overview } from './overview.ts'
+import { type ClusterFacts, hasAlert, hasNoOwnLog, type NodeFacts, type Overview } from './overview.ts'
 import { asFallback } from './prerequisites.ts'
 import type { Finding } from './problem.ts'
 import {
@@ -61,8 +61,13 @@ function rebuildRestored(
   giveUp: readonly Step[],
 ): Remedy | null {
   const top = lastBlockIn(clusters)
+  // A recovering master begins a new log, which has no vote yet.
+  const recovering = nodesOf(
+    clusters.filter((facts) => facts.nodes.some(({ waits }) => waits?.hasNoLog) || facts.recovering),
+  )
+  const hasNoVotes = (node: NodeFacts) => hasNoOwnLog(node) || (hasAlert(node, 'resync') && recovering.includes(node))
   const stuck = nodes.filter(
-    (node) => differs(node) && hasAlert(node, 'resync') && (node.height ?? top) < top && node.bar === null,
+    (node) => differs(node) && hasNoVotes(node) && (node.height ?? top) < top && node.bar === null,
   )
   if (stuck.length === 0) return null
   // RT8: the others may need the word of its master to take its state.

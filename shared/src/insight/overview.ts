@@ -279,6 +279,10 @@ export function registryFacts(
   }
 }
 
+export function hasNoOwnLog({ health }: NodeFacts): boolean {
+  return health.some(({ cause }) => cause === 'log-lost')
+}
+
 export function isRefused({ health }: NodeFacts): boolean {
   return health.some(({ cause }) => cause === 'refused')
 }

@@ -4,7 +4,7 @@ import { majorityOf } from '../core/mastership/arbiter/ballot.ts'
 import type { Remedy, Step } from '../formats/remedy.ts'
 import { nodesOf, silentHolders } from './cluster-problems.ts'
 import { type ClusterFacts, controlPlaneAnswers, hasAlert, type NodeFacts, type Overview } from './overview.ts'
-import { act, CAN_STOP, decide, endEviction, reachControlPlane, remedy, resume, reviveFirst } from './steps.ts'
+import { act, CAN_STOP, decide, endEviction, names, reachControlPlane, remedy, resume, reviveFirst } from './steps.ts'
 
 export function withPrerequisites(plan: Remedy, overview: Overview): Remedy {
   const [first = plan] = plan.steps.flatMap((step) => prerequisiteOf(step, overview) ?? [])
@@ -33,11 +33,15 @@ function prerequisiteOf(step: Step, overview: Overview): Remedy | null {
   // MJ1: an act of an operator needs a majority of the arbiter nodes.
   const arbiters = facts.arbiters ?? []
   const silent = facts.nodes.filter(({ node, up }) => !up && arbiters.includes(node))
-  if (silent.length > 0 && arbiters.length - silent.length < majorityOf(arbiters)) {
+  const stopping = nodes.filter(({ node, up }) => node === step.on && up && arbiters.includes(node))
+  if (silent.length > 0 && arbiters.length - silent.length - stopping.length < majorityOf(arbiters)) {
     const able = silentHolders([{ ...facts, nodes: silent }])
     const replace = decide('own-arbiter.md#replace-a-host-or-its-key')
     return able.length === 0 ? remedy([replace]) : reviveFirst(able, [replace])
   }
+  // LM7: such a node answers, and is neither an arbiter node nor a successor.
+  const full = nodes.filter((node) => hasAlert(node, 'disk-stopped'))
+  if (step.command === CAN_STOP && full.length > 0) return remedy([act('free-space', names(full))])
   const movesMaster = step.command.startsWith('baton switchover') || step.on === facts.master?.node
   if (!recovers && !movesMaster) return null
   if (facts.pause !== null) return resume(facts)
@@ -62,10 +66,11 @@ function startsControlPlane(step: Step): boolean {
   return step.kind === 'act' && step.act === 'start-control-plane'
 }
 
-/** Null unless every node that could take the place of the master is evicted. */
+/** Null unless every node that could take the place of the master is barred, and one by an eviction. */
 export function freeSuccessor(facts: ClusterFacts): Remedy | null {
   const others = sparesOf(facts)
-  return others.length > 0 && others.every(({ bar }) => bar?.evicted) ? endEviction(facts, others[0]!.node) : null
+  const evicted = others.find(({ bar }) => bar?.evicted)
+  return evicted && others.every(({ bar }) => bar !== null) ? endEviction(facts, evicted.node) : null
 }
 
 export function sparesOf(cluster: ClusterFacts): readonly NodeFacts[] {

@@ -6,6 +6,7 @@ import {
   type ClusterFacts,
   controlPlaneAnswers,
   hasAlert,
+  hasNoOwnLog,
   isRefused,
   type NodeFacts,
   type Overview,
@@ -64,7 +65,7 @@ export function rebuild(node: string, facts: ClusterFacts): readonly Step[] {
 
 /** The node has no log, and other nodes have the chain. Its cluster gets no master before the rebuild, so `can-stop` would never say yes. */
 export function hasNothingToLose(name: string, facts: ClusterFacts): boolean {
-  const isEmpty = (node: NodeFacts) => hasAlert(node, 'resync') && hasAlert(node, 'differs-from-network')
+  const isEmpty = (node: NodeFacts) => hasNoOwnLog(node) && hasAlert(node, 'differs-from-network')
   return hasLostLog(facts) && !facts.recovering && facts.nodes.some((node) => node.node === name && isEmpty(node))
 }
 

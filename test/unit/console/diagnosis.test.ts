@@ -154,7 +154,10 @@ test('[DG2] a drill names the lost site first, but not the site that it has cras
 const alerts = (...codes: string[]) => ({ health: codes.map((code) => ({ code, why: code })) })
 const silent = (silence: string) => nodesWith(({ site }) => site === 'x', { up: false, silence })
 const RESTORED = nodesWith(() => true, alerts('resync'))
-const CANNOT_REPEAT = { ...alerts('resync', 'differs-from-network'), height: 5 }
+const CANNOT_REPEAT = {
+  health: [{ code: 'resync', why: '', cause: 'log-lost' }, ...alerts('differs-from-network').health],
+  height: 5,
+}
 const SETTING = { why: 'a typo', step: { kind: 'act', act: 'fix-setting', on: ['c1-n1'], what: 'log.level' } }
 
 test.each<[string, Record<string, object>, object, RegExp]>([
@@ -665,4 +668,23 @@ test('[DG4, LE55] a restored member that cannot follow the moving chain is rebui
   expect(text).toContain('baton rebuild')
   expect(text).not.toContain('can-stop')
   expect(textOf({ 'c1-n2': CANNOT_REPEAT })).toContain('can-stop')
+})
+
+test.each([/c1/, /c[12]/])(
+  '[DG4] nodes %s with wrong results still have their logs, so none is rebuilt without can-stop',
+  (names) => {
+    const wrong = nodesWith(({ node }) => names.test(node), { ...alerts('resync', 'differs-from-network'), height: 5 })
+    const plans = diagnose(overviewOf(wrong)).problems.map(({ plan }) => JSON.stringify(plan))
+    const rebuilds = plans.filter((plan) => plan.includes('baton rebuild'))
+    expect(rebuilds.length).toBeGreaterThan(0)
+    for (const plan of rebuilds) expect(plan).toMatch(/can-stop --wait 5m","on":"c.-n[23]"/)
+  },
+)
+
+test.each([
+  ['an evicted arbiter node is silent', { up: false, bar: { evicted: true } }, 'start'],
+  ['another node has stopped for its disk', alerts('disk-stopped'), 'free-space'],
+])('[DG4, MJ1] can-stop is not advised while %s', (_, other, act) => {
+  const { problems } = diagnose(overviewOf({ c1: ARBITERS, 'c1-n2': alerts('differs-from-network'), 'c1-n3': other }))
+  expect(problems.find(({ subject }) => subject === 'c1-n2')!.plan.steps).toMatchObject([{ act, on: ['c1-n3'] }])
 })

@@ -91,3 +91,13 @@ test('[RG10] a pause that a colleague has forgotten is shown until it ends, as a
   expect(at(pause.until - 1)).toMatchObject({ healthy: true, warnings: [{ code: 'paused', why }] })
   expect(at(pause.until).warnings).toEqual([])
 })
+
+test.each([
+  ['it has no log of its cluster yet', 0, 'log-lost'],
+  ['its data is a backup of 2026-01-01', 9, 'log-lost'],
+  ["block 5 differs from this node's chain", 9, undefined],
+])('[DG4] only an empty or restored log counts as lost: %s', (resync, index, cause) => {
+  const { log, guard } = WELL.state
+  const state = { ...WELL.state, log: { ...log, resync }, guard: { ...guard, last: { ...guard.last, index } } } as never
+  expect(reasonsOf({ ...WELL, state }).find(({ code }) => code === 'resync')!.cause).toBe(cause)
+})

@@ -17,6 +17,7 @@ import { votes } from '@baton/shared/insight/voting'
 import { isFault } from '@baton/shared/insight/well'
 import type { Split } from '@baton/shared/wire/split'
 import type { Health } from '../../api/node-service.ts'
+import { IS_BACKUP } from '../store/schema.ts'
 import { type HeardLinks, isMasterUnheard, whyNoQuorum } from './cut-off.ts'
 import { lateNodes, needsEveryNode, waitOf } from './wait.ts'
 
@@ -105,7 +106,8 @@ function ownReasons(ports: HealthPorts): readonly Reason[] {
     const cause = authorityRefuses === null && ports.whyAuthorityDown ? ` (${ports.whyAuthorityDown})` : ''
     say('authority-down', `${what}: ${then}${cause}`, authorityRefuses === null ? undefined : 'refused')
   }
-  if (log.resync !== null) say('resync', log.resync)
+  const hasNoOwnLog = guard.last.index === 0 || log.resync?.startsWith(IS_BACKUP)
+  if (log.resync !== null) say('resync', log.resync, hasNoOwnLog ? 'log-lost' : undefined)
   const waits = wait === null ? null : reasonOfWait(wait, config.election.cluster)
   if (waits !== null) reasons.push(waits)
   if (unheldFor(guard, now) >= patienceMs && waits?.code !== 'stalled') reasons.push(reasonOfStall(state, now))
