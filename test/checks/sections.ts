@@ -140,6 +140,7 @@ function fullParts(): readonly Part[] {
           'unrepeatable',
           'no-session',
           'left-behind',
+          'full-donor',
         ].map((name) => `${SOAK} test/soak/scripts/${name}.txt`),
         `${SOAK} --seed ${SEED}`,
         `${SOAK} --seed ${SEED} --validator --lines 8`,

@@ -159,7 +159,7 @@ export const LIMITS = {
   stateIdleMs: 30_000 as Ms,
   stateViewMs: 1_800_000 as Ms,
   stateMegabyteMs: 10_000 as Ms,
-  /** LM4, BK2: a copy of the state or of the database is given up when the journal has grown by more. The next copy of a state begins after at most this pause. */
+  /** LM4, BK2: a copy of the state or of the database is given up when the journal has grown by more. The next copy of a state begins after a pause. */
   journalGrowthBytes: 256 * 1024 * 1024,
   statePauseMs: 60_000 as Ms,
   /** A peer that has not answered for this long is passed over. */

@@ -84,7 +84,7 @@ export async function fetchHistory(
 }
 
 /** A node whose one peer is the donor. */
-function linkedTo(donor: Donor, alter: Alter | undefined, given: Parameters<typeof testNode>[0]) {
+export function linkedTo(donor: Donor, alter: Alter | undefined, given: Parameters<typeof testNode>[0]) {
   const { folder, store, chain, trust, changes, protocol = PEER_PROTOCOL.max } = donor
   let last: WantState
   const giving = testNode({

@@ -17,6 +17,7 @@ import { checkStoredBody } from '@baton/shared/core/chain/state/stored-block'
 import { BRANCHES_SINCE, type WantState } from '@baton/shared/formats/peer-messages'
 import { makeFolder } from '../../../platform/files/make-folder.ts'
 import type { Node } from '../../node.ts'
+import { checkpointObstacle } from '../../status/obstacles.ts'
 import { keptHeaderIn } from '../../store/next-header.ts'
 import { DATABASE_FILE } from '../../store/schema.ts'
 import { LargePages } from './large-pages.ts'
@@ -28,7 +29,8 @@ const NOTHING = new Uint8Array(0)
 const COPIES = 'served-states'
 /** Pages that the threads have not read yet. A node asks for one at a time. */
 const OPEN_PAGES = 32
-const PAUSE_PER_COPY_TIME = 10
+/** After a failure that has left no long journal, such as a full disk, which may be repaired at any moment. */
+const SHORT_PAUSE_MS = 5_000
 
 export class StateServer {
   readonly #node: Node
@@ -124,7 +126,10 @@ export class StateServer {
       view.use()
       if (page !== 'head') return (await view.page(page, after, height || view.height)) ?? NOTHING
       if (view.height > 2) view.undo ??= this.#lastBlock?.undo(view.height) ?? null
-      return this.#head(view.firstHeight)
+      const head = this.#head(view.firstHeight)
+      // A disk that fills drops the blocks of a view too. Each question would keep that view open, in the place of a usable one.
+      if (head === NOTHING) view.close(new Error(`the blocks at height ${view.firstHeight} are dropped`))
+      return head
     } finally {
       this.#openPages.giveBack(from, 1)
     }
@@ -199,15 +204,15 @@ export class StateServer {
       if (view.height > 0 && this.#node.config.retention) {
         this.#taken.push({ height: view.height, until: 2 * performance.now() - began })
       }
-      if (failure !== null) this.#failed(peer, failure, performance.now() - began)
+      if (failure !== null) this.#failed(peer, failure)
     })
     return view
   }
 
-  /** Without the pause, a peer could keep the journal long by asking again. A copy that has failed at once, as on a full disk, has cost little. */
-  #failed(peer: NodeId, { message }: Error, lastedMs: number): void {
-    const { log, reached } = this.#node
-    const pauseMs = Math.min(LIMITS.statePauseMs, PAUSE_PER_COPY_TIME * lastedMs)
+  /** Without the pause, a peer could keep the journal long by asking again. */
+  #failed(peer: NodeId, { message }: Error): void {
+    const { log, reached, config } = this.#node
+    const pauseMs = checkpointObstacle(config.dataFolder) === null ? SHORT_PAUSE_MS : LIMITS.statePauseMs
     this.#pausedUntil = Math.max(this.#pausedUntil, performance.now() + pauseMs)
     reached('state-copy')
     log.warn({ event: 'state-not-served', peer, error: message }, `${peer} gets no state: ${message}`)
