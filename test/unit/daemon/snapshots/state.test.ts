@@ -1,11 +1,11 @@
 /** One node takes the state of another one (LE20): real databases, keys and certificates; the link between them is a function that can alter pages. */
 
-import { mkdtempSync, rmSync } from 'node:fs'
+import { mkdtempSync, readdirSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { decodeCanonical, encodeCanonical } from '@baton/shared/base/codec/cbor'
 import { sha256 } from '@baton/shared/base/crypto/hash-node'
-import type { Height, PublicKey } from '@baton/shared/base/ids'
+import type { Height, NodeId, PublicKey } from '@baton/shared/base/ids'
 import { type ChainState, genesisChain } from '@baton/shared/core/chain/chain'
 import { encodeCertificate } from '@baton/shared/core/chain/codec/certificate'
 import { decodeSigned } from '@baton/shared/core/chain/codec/transaction'
@@ -19,7 +19,7 @@ import type { Genesis } from '@baton/shared/formats/genesis/genesis'
 import { membersOfGenesis } from '@baton/shared/formats/genesis/schema'
 import { NoticeBook } from '@baton/shared/trust/notice-book'
 import fc from 'fast-check'
-import { afterAll, beforeAll, expect, test } from 'vitest'
+import { afterAll, beforeAll, expect, onTestFinished, test } from 'vitest'
 import { openSqliteStore, type SqliteStore } from '../../../../node-runtime/src/daemon/store/sqlite-store.ts'
 import { adoptStateFile } from '../../../../node-runtime/src/daemon/store/state-file.ts'
 import { seedOr } from '../../../checks/seed.ts'
@@ -27,7 +27,7 @@ import { OUTSIDER } from '../../../support/samples/fixed-network.ts'
 import { CLUSTERS, certificateOf, masterOf, signedGenesis } from '../../../support/samples/signed-chain.ts'
 import { buildProposal } from '../../../support/unpaused.ts'
 import { encodeSigned } from '../../../support/whole-forms.ts'
-import { type Alter, type Donor, fetchHistory, takeState } from './donor.ts'
+import { type Alter, type Donor, fetchHistory, linkedTo, takeState } from './donor.ts'
 
 const BLOCKS = 12
 /** The first height with version 3 of the ledger rules. */
@@ -163,4 +163,12 @@ test('[LE20] a peer that leaves out entries, sends one twice instead, or has non
     of.t === 'wantState' && of.page === 'entries' ? { ...page, page: Uint8Array.of(0x81, 0x80) } : page,
   )
   expect(short.outcome).toMatch(/has sent 0 of \d+ entries/)
+})
+
+test('[RT7] a view whose blocks are dropped ends, so that the peer can get a newer one', async () => {
+  const store = Object.create(donor, { block: { value: () => null } })
+  const { questions, stop } = linkedTo({ ...fromDonor(), store }, undefined, {})
+  onTestFinished(stop)
+  expect(await questions.ask('c1-1' as NodeId, 'head', 0 as Height)).toHaveLength(0)
+  await expect.poll(() => readdirSync(join(folder, 'donor/served-states'))).toEqual([])
 })
