@@ -27,7 +27,7 @@ export interface Snapshots {
 export function openSnapshots(node: Node, copies: Copies, restart: () => void, isDiskShort: () => boolean): Snapshots {
   const questions = new StateQuestions(node)
   const repair = new BlockRepair(node, questions)
-  const server = new StateServer(node, repair.failed, new LastBlock(node))
+  const server = new StateServer(node, repair.failed, new LastBlock(node), isDiskShort)
   const taker = new StateTaker(node, questions, { restart, copies })
   if (node.config.fetchHistory) new HistoryFetcher(node, questions)
   if (node.config.fetchHistory && node.config.retention !== null) fetchKeptBlocks(node, questions, copies, isDiskShort)

@@ -40,6 +40,9 @@ export class StateServer {
   readonly #openPages = new Allowance(OPEN_PAGES)
   /** `performance.now()` before which no view is opened. */
   #pausedUntil = 0
+  /** The same while the disk is short, where a view can only hold the journal, and no copy. */
+  #pausedIfShortUntil = 0
+  readonly #isDiskShort: () => boolean
   /** RT7: a peer that has taken a state gets as much time again for the blocks since. */
   #taken: { readonly height: number; readonly until: number }[] = []
   readonly #lastBlock: Pick<LastBlock, 'undo'> | undefined
@@ -48,7 +51,13 @@ export class StateServer {
   #kept: ReturnType<typeof keptHeaderIn> | undefined
 
   /** @param readFailed gets every error of a read of the chain */
-  constructor(node: Node, readFailed: (error: unknown) => void, lastBlock?: Pick<LastBlock, 'undo'>) {
+  constructor(
+    node: Node,
+    readFailed: (error: unknown) => void,
+    lastBlock?: Pick<LastBlock, 'undo'>,
+    isDiskShort = () => false,
+  ) {
+    this.#isDiskShort = isDiskShort
     this.#node = node
     this.#lastBlock = lastBlock
     this.#readFailed = readFailed
@@ -182,7 +191,7 @@ export class StateServer {
     const isRecent = newest !== undefined && (newest.height === 0 || newest.height > oldest)
     const mayOpen =
       open.length < this.#node.memory.stateViews &&
-      performance.now() >= this.#pausedUntil &&
+      performance.now() >= Math.max(this.#pausedUntil, this.#isDiskShort() ? this.#pausedIfShortUntil : 0) &&
       open.every(({ openedFor }) => openedFor !== from)
     return isRecent || !mayOpen ? newest : this.#openFor(from)
   }
@@ -214,6 +223,7 @@ export class StateServer {
     const { log, reached, config } = this.#node
     const pauseMs = checkpointObstacle(config.dataFolder) === null ? SHORT_PAUSE_MS : LIMITS.statePauseMs
     this.#pausedUntil = Math.max(this.#pausedUntil, performance.now() + pauseMs)
+    this.#pausedIfShortUntil = performance.now() + LIMITS.statePauseMs
     reached('state-copy')
     log.warn({ event: 'state-not-served', peer, error: message }, `${peer} gets no state: ${message}`)
   }

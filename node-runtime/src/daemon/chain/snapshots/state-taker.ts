@@ -56,8 +56,13 @@ export interface StateTakerOptions {
 const LOOK_MS = 250
 /** Each attempt may cost the peer a pass over its whole state, and this node fetches blocks in between. */
 const PAUSES = { firstMs: 5_000, mostMs: 600_000 }
-/** A node that can execute no block gains nothing by a long pause, and would stay out of service long after a repair. */
-const PAUSES_IF_ONLY_WAY = { ...PAUSES, mostMs: 10_000 }
+/**
+ * A node that can execute no block would stay out of service long after a repair, so its pauses are short. Only slow attempts lengthen them: peers
+ * that fail slowly must leave it time to ask others for blocks.
+ */
+function pausesIfOnlyWay(attemptMs: number): typeof PAUSES {
+  return { ...PAUSES, mostMs: Math.min(PAUSES.mostMs, Math.max(2 * PAUSES.firstMs, 10 * attemptMs)) }
+}
 
 export class StateTaker {
   readonly #node: Node
@@ -146,21 +151,19 @@ export class StateTaker {
   }
 
   async #takeFrom(peer: NodeId, isOnlyWay: boolean, isStranded: boolean): Promise<boolean> {
-    const [aheadMin, pauses] = isOnlyWay ? [1, PAUSES_IF_ONLY_WAY] : [this.#aheadMin / 2 + this.#cost(), PAUSES]
+    const aheadMin = isOnlyWay ? 1 : this.#aheadMin / 2 + this.#cost()
     const { log, config, work, state, jobs, carried } = this.#node
     const folder = config.dataFolder
     const began = performance.now()
+    const failed = (why: string) =>
+      this.#sources.failed(peer, why, isOnlyWay ? pausesIfOnlyWay(performance.now() - began) : PAUSES)
     this.isTaking = true
     let file: StateFile | null = null
     try {
       if (this.#mustKeepBlocks(isStranded)) requireRoomAside(folder)
       const head = await this.#head(peer, aheadMin)
       if (head === null) {
-        this.#sources.failed(
-          peer,
-          isOnlyWay ? 'it gives no state: see its log' : 'it has no state that is worth taking',
-          pauses,
-        )
+        failed(isOnlyWay ? 'it gives no state: see its log' : 'it has no state that is worth taking')
         if (isStranded) work.note('snapshot', this.#sources.obstacle)
         return false
       }
@@ -184,7 +187,7 @@ export class StateTaker {
     } catch (error) {
       if (jobs.isStopped) return false
       const why = messageOf(error)
-      this.#sources.failed(peer, why, pauses)
+      failed(why)
       work.note('snapshot', this.#sources.obstacle)
       log.warn({ event: 'state-refused', peer, why }, `the state of ${peer} cannot be copied: ${why}`)
       deleteStateFile(folder)
