@@ -61,13 +61,8 @@ function rebuildRestored(
   giveUp: readonly Step[],
 ): Remedy | null {
   const top = lastBlockIn(clusters)
-  // A recovering master begins a new log, which has no vote yet.
-  const recovering = nodesOf(
-    clusters.filter((facts) => facts.nodes.some(({ waits }) => waits?.hasNoLog) || facts.recovering),
-  )
-  const hasNoVotes = (node: NodeFacts) => hasNoOwnLog(node) || (hasAlert(node, 'resync') && recovering.includes(node))
   const stuck = nodes.filter(
-    (node) => differs(node) && hasNoVotes(node) && (node.height ?? top) < top && node.bar === null,
+    (node) => differs(node) && hasAlert(node, 'resync') && (node.height ?? top) < top && node.bar === null,
   )
   if (stuck.length === 0) return null
   // RT8: the others may need the word of its master to take its state.
@@ -76,8 +71,11 @@ function rebuildRestored(
   const first = giveUp.filter((step) => step.kind !== 'run' || able.includes(step.cluster))
   if (first.some(({ kind }) => kind === 'run')) return remedy(first)
   if (stuck.some((node) => node.isRebuilt && hasAlert(node, 'snapshot-stuck'))) return remedy([RESULTS_PAGE])
-  const due = names(stuck.filter(({ isRebuilt }) => !isRebuilt))
-  return remedy(due.length === 0 ? [settle(clusters)] : rebuildNow(due), [RESULTS_PAGE])
+  const due = stuck.filter(({ isRebuilt }) => !isRebuilt)
+  // A master that recovers without any log has begun a new one, which has no vote yet.
+  const begunAnew = nodesOf(clusters.filter((facts) => facts.nodes.some(({ waits }) => waits?.hasNoLog)))
+  if (due.some((node) => !hasNoOwnLog(node) && !begunAnew.includes(node))) return remedy([RESULTS_PAGE])
+  return remedy(due.length === 0 ? [settle(clusters)] : rebuildNow(names(due)), [RESULTS_PAGE])
 }
 
 /** AR5: why a restored node has not executed its whole archive. */
