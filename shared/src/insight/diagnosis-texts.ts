@@ -103,5 +103,5 @@ export const DIAGNOSIS_TEXTS: DiagnosisTexts = {
   },
   side: (sites) => `The chain continues at ${sites}.`,
   mayMoveElsewhere:
-    'Perhaps only the nodes that answer are cut off, and the chain moves without them: look from another site too.',
+    'Perhaps only the nodes that answer are cut off, and the chain moves without them: check from another site too.',
 }

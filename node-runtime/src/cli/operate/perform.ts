@@ -57,7 +57,7 @@ export async function perform(
         'STALE_VERSION',
         `the registry of ${cluster} changed after you looked at it: nothing was done`,
         {
-          remedy: `look again with \`baton explain ${cluster}\`, then repeat the command`,
+          remedy: `check again with \`baton explain ${cluster}\`, then repeat the command`,
         },
       )
     }

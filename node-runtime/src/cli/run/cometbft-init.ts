@@ -237,7 +237,7 @@ function nextSteps({
     `Install ${program} on ${isApart ? 'the host of every daemon' : 'every host'}.`,
     applications.length > 0 && `Run an application of its own beside each daemon: ${applications.join(', ')}.`,
     'If the validator has sentries, add the ids above to their private_peer_ids and unconditional_peer_ids, and set allow_duplicate_ip.',
-    `Copy each folder of ${folder}/nodes/ to its host, and start it as its baton.service says.${key.kind === 'whole' ? ` That of ${first.node} has the validator's key.` : ''}${isApart ? '' : `\nOn a long or upgraded chain, first unpack a snapshot into its ${ENGINE_FILES.home}/data.`}`,
+    `Copy each folder of ${folder}/nodes/ to its host, and start it as its baton.service says (with the deb or rpm: docs/install.md#run-a-node).${key.kind === 'whole' ? ` That of ${first.node} has the validator's key.` : ''}${isApart ? '' : `\nOn a long or upgraded chain, first unpack a snapshot into its ${ENGINE_FILES.home}/data.`}`,
     isApart &&
       `Copy each folder of ${folder}/${DAEMONS}/ to its host, and start it as its ${DAEMON_UNIT} says.\nOn a long or upgraded chain, first unpack a snapshot into its data.`,
     key.kind === 'shares' &&
