@@ -125,7 +125,10 @@ test('[DG2] masters whose results stall the chain are named by the command, by o
   const soon = { timeout: 2 * FOUND_MS_MAX }
   await expect
     .poll(() => baton('status', '--check', '--url', apiAddress), soon)
-    .toMatchObject({ status: 76, output: expect.stringMatching(`^${named}\nTHE CHAIN HAS STALLED.*the result of c`) })
+    .toMatchObject({
+      status: 76,
+      output: expect.stringMatching(`^${named} \\(block \\d+\\)\nTHE CHAIN HAS STALLED.*the result of c`),
+    })
   const ofNode = (await (await fetch(`http://${apiAddress}/v1/overview`)).json()) as Overview
   expect(diagnose(ofNode).problems[0]).toMatchObject({ code: 'results-differ', subject: 'c2-n1 ≠ c1-n1' })
   const headers = { authorization: `Bearer ${await tokenOf(network, 'c1', 'viewer')}` }
