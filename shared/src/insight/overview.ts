@@ -289,8 +289,9 @@ export function isRefused({ health }: NodeFacts): boolean {
 
 /** A control plane that refuses every node is not `controlPlaneUp`, and yet it runs and is reached. A single refused node may have the address of another one. */
 export function controlPlaneAnswers({ controlPlaneUp, clusters }: Overview): boolean {
+  if (controlPlaneUp) return true
   const without = clusters.flatMap(({ nodes }) => nodes).filter((node) => hasAlert(node, 'authority-down'))
-  return controlPlaneUp || (without.length > 0 && without.every(isRefused))
+  return without.length > 0 && without.every(isRefused)
 }
 
 /** The names whose condition holds. */
