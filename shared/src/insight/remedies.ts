@@ -26,6 +26,7 @@ import {
   runOn,
   settle,
 } from './steps.ts'
+import { awaitsAdoption, votingIn } from './voting.ts'
 
 interface Scene {
   readonly overview: Overview
@@ -171,8 +172,10 @@ function ofCluster(scene: Scene, cluster: ClusterFacts, now: ClusterOutcome): Re
 }
 
 /** A master that refuses to sign has an engine that runs, and a restart of that engine changes nothing. */
-function ofEngine({ nodes }: ClusterFacts): Step {
-  const master = nodes.filter(({ role }) => role === 'master')
+function ofEngine(cluster: ClusterFacts): Step {
+  const master = cluster.nodes.filter(({ role }) => role === 'master')
+  const voting = votingIn(cluster)
+  if (voting !== null && awaitsAdoption(voting)) return decide('cometbft.md#bring-a-validator-under-baton')
   const refuses = master.some((node) => hasAlert(node, 'signs-nothing') && !hasAlert(node, 'engine-behind'))
   return refuses ? decide('sign-state.md#refused-requests', names(master)) : act('fix-engine', names(master))
 }

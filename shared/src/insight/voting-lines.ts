@@ -1,13 +1,12 @@
 /** SG8: whether a cluster votes in the chain of its engine, in sentences. */
 import { span } from '../core/mastership/registry/operators/explain.ts'
 import type { NodeEngine } from '../formats/engine-report.ts'
-import { type Voting, votes } from './voting.ts'
+import { awaitsAdoption, type Voting, votes } from './voting.ts'
 
 /** The first line of `baton status` and `baton explain`. */
 export function votingLine(cluster: string, voting: Voting): string {
-  const { state, chain } = voting
-  const verdict = votes(voting) ? '' : state === 'unknown' ? 'UNKNOWN: ' : 'NOT VOTING: '
-  const head = `${verdict}${cluster} ${votingPhrase(voting)}.`
+  const { chain } = voting
+  const head = `${verdictOf(voting)}${cluster} ${votingPhrase(voting)}.`
   if (chain === null) return head
   const { id, height, lastBlockMsAgo, missed, blocks } = chain
   if (height === 0) return `${head} The chain ${plain(id)} has no block yet.`
@@ -15,8 +14,16 @@ export function votingLine(cluster: string, voting: Voting): string {
   return `${head} The chain ${plain(id)} is at height ${height}, ${last}, and ${missed} of its last ${blocks} blocks lack the vote.`
 }
 
+function verdictOf(voting: Voting): string {
+  if (votes(voting)) return ''
+  if (awaitsAdoption(voting)) return 'NOT ADOPTED: '
+  return voting.state === 'unknown' ? 'UNKNOWN: ' : 'NOT VOTING: '
+}
+
 /** Continues the name of the cluster. */
-export function votingPhrase({ state, why, chain }: Voting): string {
+export function votingPhrase(voting: Voting): string {
+  if (awaitsAdoption(voting)) return 'signs nothing before baton cometbft adopt, and the old signer still votes'
+  const { state, why, chain } = voting
   switch (state) {
     case 'votes':
       return 'votes in its chain'

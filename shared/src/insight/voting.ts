@@ -1,5 +1,6 @@
 /** SG8: whether a cluster votes in the chain of its engine, from what its nodes report now. */
 import type { NodeId } from '../base/ids.ts'
+import { ADOPT } from '../core/mastership/signer/sign-gate.ts'
 import type { ChainReport, NodeEngine, Standing } from '../formats/engine-report.ts'
 import type { ClusterFacts, Overview } from './overview.ts'
 
@@ -76,4 +77,9 @@ export function votes({ state }: Voting): boolean {
 
 export function missesMany({ chain }: Voting): boolean {
   return chain !== null && chain.missed >= MISSED_MANY
+}
+
+/** The cluster has never signed, and the last blocks have the votes of the validator's old signer. */
+export function awaitsAdoption({ state, why, chain }: Voting): boolean {
+  return state === 'held-back' && why?.includes(ADOPT) === true && stateOf(chain, undefined) === 'votes'
 }

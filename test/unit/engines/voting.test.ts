@@ -1,4 +1,5 @@
 import type { NodeId } from '@baton/shared/base/ids'
+import { describeObjection } from '@baton/shared/core/mastership/signer/sign-gate'
 import type { NodeEngine, Standing } from '@baton/shared/formats/engine-report'
 import { votingOf } from '@baton/shared/insight/voting'
 import { votingLine } from '@baton/shared/insight/voting-lines'
@@ -115,4 +116,17 @@ test('[SG8] the diagnosis names the votes of the engine once, after what can cau
   expect(codes(inStep(STANDBY, { membership: 'jailed' }))).toEqual(['engine-jailed c2', 'master-down c1'])
   expect(codes(behind(STANDBY))).toEqual(['master-down c1', 'engine-unknown c2'])
   expect(codes(inStep(STANDBY, {}, 5))).toEqual(['master-down c1', 'engine-misses c2'])
+})
+
+test('[SG8] before adopt, status names the next step, and says NOT VOTING only if the old signer does not vote either', () => {
+  const master = (isFirst: boolean, change: Partial<Standing> = {}) => ({
+    ...inStep(MASTER, change),
+    problem: describeObjection({ kind: 'signed-elsewhere', height: 812, isFirst }),
+  })
+  const verdict = (engine: NodeEngine) => votingLine('c1', votingOf([engine], MASTER)).split(':')[0]
+  expect(verdict(master(true))).toBe('NOT ADOPTED')
+  for (const engine of [master(false), master(true, { missedInRow: 3 }), master(true, { stalled: true })])
+    expect(verdict(engine)).toBe('NOT VOTING')
+  const { node: _, ...engine } = master(true)
+  expect(JSON.stringify(problemsOf(overviewOf({ 'c1-n1': { engine } }))[0])).toContain('cometbft.md#bring-a-validator')
 })

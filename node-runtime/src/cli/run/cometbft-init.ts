@@ -237,14 +237,15 @@ function nextSteps({
     `Install ${program} on ${isApart ? 'the host of every daemon' : 'every host'}.`,
     applications.length > 0 && `Run an application of its own beside each daemon: ${applications.join(', ')}.`,
     'If the validator has sentries, add the ids above to their private_peer_ids and unconditional_peer_ids, and set allow_duplicate_ip.',
-    `Copy each folder of ${folder}/nodes/ to its host, and start it as its baton.service says (with the deb or rpm: docs/install.md#run-a-node).${key.kind === 'whole' ? ` That of ${first.node} has the validator's key.` : ''}${isApart ? '' : `\nOn a long or upgraded chain, first unpack a snapshot into its ${ENGINE_FILES.home}/data.`}`,
+    `Copy each folder of ${folder}/nodes/ into /var/lib/baton/ on its host.${key.kind === 'whole' ? ` That of ${first.node} has the validator's key.` : ''}${isApart ? '' : `\nOn a long or upgraded chain, unpack a snapshot into its ${ENGINE_FILES.home}/data.`}`,
     isApart &&
       `Copy each folder of ${folder}/${DAEMONS}/ to its host, and start it as its ${DAEMON_UNIT} says.\nOn a long or upgraded chain, first unpack a snapshot into its data.`,
     key.kind === 'shares' &&
       `Split the key where its backup is:\n  baton cometbft split priv_validator_key.json --nodes ${nodes.map(({ node }) => node).join(',')}\nMove each share, or the shard of one cosigner of Horcrux, to its own host. There, as root:\n  baton cometbft add-share FILE --config /var/lib/baton/NODE/baton.toml`,
+    'Start each node as its baton.service says. With the deb or rpm:\n  systemctl enable --now baton',
     key.kind === 'hsm' &&
       'On each host, write the PIN into the file that pin-source names, with mode 0600, and test the HSM as the user baton:\n  baton config check /var/lib/baton/NODE/baton.toml',
-    `Wait until this reports no engine-behind. It reports signs-nothing until the cluster has adopted the validator.\n  baton status --url ${first.apiAddress}`,
+    `Wait until this reports no engine-behind. It says NOT ADOPTED while the old signer votes.\n  baton status --url ${first.apiAddress}`,
     ...adoption,
     `Give ${folder}/owners/${TOKEN} to those on call. Keep ${folder}/owners/${authorityUrl === null ? ` and ${folder}/authority/` : ''} offline, and delete ${folder}/nodes/${isApart ? ` and ${folder}/${DAEMONS}/` : ''}.`,
   ].filter((step) => step !== false)

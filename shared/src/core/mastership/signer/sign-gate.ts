@@ -147,6 +147,8 @@ export const BLOCKS_WITHOUT_VOTE = 2
 /** The objections that can end without an operator. */
 const TRANSIENT: readonly SignObjection['kind'][] = ['engine-behind', 'unreadable', 'not-recorded', 'may-still-run']
 const TAKEOVER_POLL_MS = 10
+/** Only a cluster that has never signed gives this advice. Nodes report an objection as text, so status recognizes such a cluster by it. */
+export const ADOPT = 'run baton cometbft adopt, or'
 const REMEDY = 'stop every other signer of this validator, then run baton cometbft confirm-fenced'
 
 export class SignGate {
@@ -251,7 +253,7 @@ export function describeObjection(objection: SignObjection): string {
     case 'log-lost':
       return `the cluster has lost the log of what it signed: ${REMEDY}`
     case 'not-adopted':
-      return `the cluster has not taken over from the old signer: run baton cometbft adopt, or ${REMEDY}`
+      return `the cluster has not taken over from the old signer: ${ADOPT} ${REMEDY}`
     case 'abstains': {
       const end = objection.until === null ? 'all nodes but one follow this master' : `block ${objection.until}`
       return `a lost master may have signed more than the log has, so the cluster abstains until ${end}. If the chain has stalled: ${REMEDY} --signed-up-to HEIGHT/ROUND`
@@ -273,7 +275,7 @@ export function describeObjection(objection: SignObjection): string {
     case 'may-still-run':
       return `block ${objection.height} has a vote of the previous signer, so the cluster waits for ${BLOCKS_WITHOUT_VOTE} blocks without one`
     case 'signed-elsewhere': {
-      const remedy = objection.isFirst ? `run baton cometbft adopt, or ${REMEDY}` : REMEDY
+      const remedy = objection.isFirst ? `${ADOPT} ${REMEDY}` : REMEDY
       return `the validator has signed height ${objection.height} without this cluster: ${remedy}`
     }
   }
