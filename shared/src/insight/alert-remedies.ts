@@ -44,10 +44,16 @@ export function remedyOfAlert(code: string, node: string, cluster: ClusterFacts)
         return [act(fix, [node])]
     }
   }
-  const { cause } = facts?.health.find((one) => one.code === code) ?? {}
-  if (cause === 'key-replaced') return remedy([decide('own-arbiter.md#replace-a-host-or-its-key', [node])])
-  if (cause === 'master-outdated') return remedy(stepsOf('decide'))
-  return remedy(stepsOf(cause === 'refused' ? 'decide' : first), stepsOf(second))
+  switch (facts?.health.find((one) => one.code === code)?.cause) {
+    case 'key-replaced':
+      return remedy([decide('own-arbiter.md#replace-a-host-or-its-key', [node])])
+    case 'master-outdated':
+      return remedy([operate(cluster.cluster, `baton failover ${cluster.cluster}`)])
+    case 'refused':
+      return remedy(stepsOf('decide'), stepsOf(second))
+    default:
+      return remedy(stepsOf(first), stepsOf(second))
+  }
 }
 
 /** LE55: a node that differs again copies the certified state by itself, unless it is barred. Only a person can say that its program is right then. */

@@ -7,7 +7,6 @@ import { alertRow, codesWith } from './alerts.ts'
 import { type ClusterOutcome, withoutMaster } from './cluster-outcome.ts'
 import {
   type ClusterFacts,
-  controlPlaneAnswers,
   hasAlert,
   knowsRegistry,
   lacksPolicy,
@@ -32,19 +31,24 @@ const OF_VOTING: Readonly<Record<Voting['state'], ProblemCode | null>> = {
   unknown: 'engine-unknown',
 }
 
-/** @param now without a further loss @param moves whether the chain does */
+interface NetworkState {
+  readonly chainMoves: boolean
+  readonly controlPlaneAnswers: boolean
+}
+
+/** @param now without a further loss */
 export function clusterProblems(
   overview: Overview,
   facts: ClusterFacts,
   now: ClusterOutcome,
-  moves: boolean,
+  network: NetworkState,
 ): readonly Finding[] {
   return [
     ...ofEngine(facts),
     ...[...ofMember(facts), ...ofCluster(overview, facts, now)].map((one) =>
       facts.observer ? { ...one, broken: false } : one,
     ),
-    ...facts.nodes.flatMap((node) => ofNode(overview, facts, node, moves)),
+    ...facts.nodes.flatMap((node) => ofNode(overview, facts, node, network)),
   ]
 }
 
@@ -175,7 +179,7 @@ function ofCluster(overview: Overview, facts: ClusterFacts, now: ClusterOutcome)
   })
 }
 
-function ofNode(overview: Overview, of: ClusterFacts, facts: NodeFacts, moves: boolean): readonly Finding[] {
+function ofNode(overview: Overview, of: ClusterFacts, facts: NodeFacts, network: NetworkState): readonly Finding[] {
   const { chain, split } = overview
   const { cluster } = of
   const { node, role, up, bar, obstacles, waits, health, silence, blockers = [] } = facts
@@ -193,8 +197,8 @@ function ofNode(overview: Overview, of: ClusterFacts, facts: NodeFacts, moves: b
     'node-lags': lags(facts) && !missesMaster(of, facts),
   })
   const ofNetwork: readonly string[] = namesOf({
-    'authority-down': !controlPlaneAnswers(overview),
-    'no-quorum': !moves,
+    'authority-down': !network.controlPlaneAnswers,
+    'no-quorum': !network.chainMoves,
     'not-following': missesMaster(of, facts) || !hasRunningMaster(of),
     stalled: of.nodes.some((other) => other.role === 'standby' && !other.up),
   })
@@ -205,7 +209,7 @@ function ofNode(overview: Overview, of: ClusterFacts, facts: NodeFacts, moves: b
     ...(waits === undefined ? [] : codesWith('of-wait')),
   ]
   const own = health.filter(({ code }) => !said.includes(code))
-  const broken = role === 'master' || !moves
+  const broken = role === 'master' || !network.chainMoves
   const more: { [Code in ProblemCode]?: Partial<Finding> } = {
     'node-barred': { detail: bar?.why ?? null },
     'node-waits': { detail: waits === undefined ? null : waitLine(waits, node, cluster) },

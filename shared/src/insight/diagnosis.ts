@@ -7,7 +7,7 @@ import { type ClusterOutcome, NO_LOSS } from './cluster-outcome.ts'
 import { clusterProblems, hasLostLog, hasRunningMaster, nodesOf } from './cluster-problems.ts'
 import { explainLoss } from './loss.ts'
 import { hasWholeView, networkProblems } from './network-problems.ts'
-import { type ClusterFacts, hasAlert, type Overview, votersOf } from './overview.ts'
+import { type ClusterFacts, controlPlaneAnswers, hasAlert, type Overview, votersOf } from './overview.ts'
 import { causeFirst, type Finding, type Problem, problem } from './problem.ts'
 import { advise } from './remedies.ts'
 import { mastersApart } from './split.ts'
@@ -116,9 +116,10 @@ function diagnoseNetwork(overview: Overview): Diagnosis {
   )
   const able = voters.filter((facts) => facts.source !== 'nobody' && !silent.includes(facts))
   const chain = chainOf(overview, able.length >= quorum(voters.length))
+  const network = { chainMoves: chain === 'moves', controlPlaneAnswers: controlPlaneAnswers(overview) }
   const all = [
     ...networkProblems(overview, now, silent.length > 0 || chain === 'stands'),
-    ...clusters.flatMap((facts, at) => clusterProblems(overview, facts, now[at]!, chain === 'moves')),
+    ...clusters.flatMap((facts, at) => clusterProblems(overview, facts, now[at]!, network)),
     ...(chain === 'stands' && (split?.state ?? 'continues') === 'continues'
       ? [problem('chain-stands', null, overview.network)]
       : []),

@@ -88,7 +88,7 @@ export interface ControlLink {
   readonly roundTripMs: number | null
   /** Why the last session, or the last attempt to open one, has ended. Missing while connected. */
   readonly whyDown?: string | undefined
-  /** That end was a refusal, so the control plane still answers. */
+  /** The control plane has refused the last session or attempt, so it runs and is reached. */
   readonly isRefused?: boolean
   /** Where the control plane runs, as it said in the last session. */
   readonly site?: SiteId | undefined

@@ -1,5 +1,6 @@
 import { expect, test } from 'vitest'
 import { awaitBlocks } from '../../../node-runtime/src/cli/operate/await-blocks.ts'
+import { heirIn } from '../../../node-runtime/src/cli/operate/continue-without.ts'
 
 const RECOVERING = { cluster: 'c1', master: 'c1-n1' }
 const tip = (node: string, height: number) => ({
@@ -33,4 +34,10 @@ test('[RC5] an unknown height of the master is not enough, and the wait ends wit
     'does not tell this machine its height',
   )
   await expect(awaitBlocks(RECOVERING, async () => answers.shift()!)).resolves.toBeUndefined()
+})
+
+test('[RC5] a node whose chain may be wrong is chosen only if no other is known to be right, also on a short chain', () => {
+  const members = ['c1-n1', 'c1-n2'].map((node) => ({ node, priority: 1, reportAgeMs: 0 }))
+  const heir = (...tips: ReturnType<typeof tip>[]) => heirIn({ members, bars: [] } as never, members as never, tips)
+  expect([heir(), heir(tip('c1-n1', 1), tip('c1-n2', 2)), heir(tip('c1-n2', 2))]).toEqual(['c1-n1', 'c1-n1', 'c1-n2'])
 })

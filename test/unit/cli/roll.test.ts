@@ -210,3 +210,14 @@ test.each(['certificate-expires', 'archive-stuck'])(
     expect(cluster.done).toEqual(['n3 as ordinary'])
   },
 )
+
+test('[DG5] a roll that has stopped at its last node does not succeed by being repeated', async () => {
+  const cluster = new Cluster()
+  cluster.alerts = { old: [], new: [], faulty: ['archive-stuck'] }
+  cluster.afterRestart = (node) => {
+    if (node === 'n1') cluster.nodes.get(node)!.version = 'faulty'
+  }
+  for (const plan of [{}, { since: cluster.now }])
+    await expect(cluster.roll(plan).run()).rejects.toThrow('n1 reports archive-stuck')
+  expect(cluster.done).toEqual(WHOLE)
+})

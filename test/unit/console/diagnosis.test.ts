@@ -626,9 +626,11 @@ test('[DG4] a remedy names the control plane once', () => {
 const textOf = (...scene: Parameters<typeof overviewOf>) => diagnosisLines(diagnose(overviewOf(...scene))).join('\n')
 
 test('[DG4] nobody is told to wait while a master lacks the log entries of its follower', () => {
-  const text = textOf({ 'c1-n2': { health: [{ code: 'old-disk', why: '', cause: 'master-outdated' }] } })
-  expect(text).toContain('run baton failover c1')
-  expect(text).not.toContain('Wait')
+  const overview = overviewOf({ 'c2-n2': { health: [{ code: 'old-disk', why: '', cause: 'master-outdated' }] } })
+  expect(diagnose(overview).problems[0]!.plan).toEqual({
+    steps: [{ kind: 'run', command: 'baton failover c2', on: null, cluster: 'c2' }],
+    otherwise: [],
+  })
 })
 
 test.each([{}, { 'c1-n1': { up: false } }])(

@@ -28,11 +28,12 @@ const OTHER_TESTS: Readonly<Record<string, readonly [file: string, step: string]
 /** Steps that nothing follows on real processes, and why. */
 const NOT_FOLLOWED: Readonly<Record<string, string>> = {
   decide: 'it names a page for a person to read',
+  'baton failover': 'its cause needs a master that does not check its disk at a start, as this version does (RG2)',
   'baton explain': 'it changes nothing',
 }
 
 test('[DG4] every act and every command of a remedy is followed in a script of the tester, or in a named test', () => {
-  const named = ['remedies', 'lost-log-remedies', 'steps', 'network-problems']
+  const named = ['remedies', 'alert-remedies', 'lost-log-remedies', 'steps', 'network-problems']
     .map((name) => read(`shared/src/insight/${name}.ts`))
     .join('')
   const commands = [...named.matchAll(/(?<=['`])baton [^'`$]+/g)].map(([text]) => commandName(text.trim()))

@@ -18,7 +18,7 @@ import { type Operation, perform } from './perform.ts'
 
 /** The node claims only when it has heard no node of the sync set for `recoverAfter`. */
 const GRANT_WITHIN_MS = 120_000
-/** A restored node may meet a block that it cannot repeat only during that wait. */
+/** How often the chosen node is asked for its health until its grant. It still executes blocks then, and may get other results than the network. */
 const ASK_HEIR_MS = 5_000
 /** If the other clusters still decide blocks, the recovery ends by itself within this time, and without a risk. */
 const OWN_END_MS = 5_000
@@ -98,7 +98,7 @@ async function takeOver(client: AuthorityClient, before: RegistryView, heir: Nod
   const { cluster } = before
   const granted = await lookUntil(GRANT_WITHIN_MS, async () => {
     const state = await until(client, cluster, ASK_HEIR_MS, ({ epoch }) => epoch > before.epoch)
-    if (state !== null || !(await hasWrongChain(client, cluster, heir))) return state
+    if (state !== null || !(await hasWrongChain(before, heir))) return state
     throw new BatonError('NOT_ELECTABLE', `${heir} cannot take over, but the permission stays in force`, {
       why: 'its results differ from those of the network',
       remedy: 'follow the advice of baton status',
@@ -143,14 +143,18 @@ function isHeard(heard: ToldStatus['heard'], node: NodeId, withinMs: number): bo
   return heard.some((one) => one.node === node && one.reportAgeMs !== null && one.reportAgeMs < withinMs)
 }
 
-/** The new master must fetch the blocks that other nodes have, so a node that lags comes last. */
-function heirIn({ cluster, members, bars }: RegistryView, heard: ToldStatus['heard'], tips: readonly Tip[]): NodeId {
+/** The new master must fetch the blocks that other nodes have, so a node that lags comes late. One without a tip may have a wrong chain, and comes last. */
+export function heirIn(
+  { cluster, members, bars }: RegistryView,
+  heard: ToldStatus['heard'],
+  tips: readonly Tip[],
+): NodeId {
   const able = members.filter(
     ({ node, noFailover }) => !noFailover && !bars.includes(node) && isHeard(heard, node, LIMITS.standbySilentMs),
   )
-  const heightOf = ({ node }: { node: NodeId }) => tips.find((tip) => tip.node === node)?.height ?? 0
+  const heightOf = ({ node }: { node: NodeId }) => tips.find((tip) => tip.node === node)?.height ?? -Infinity
   const top = Math.max(...able.map(heightOf))
-  const [best] = able.filter((one) => top - heightOf(one) <= LIMITS.lagBlocks).sort(byPriority)
+  const [best] = able.filter((one) => heightOf(one) >= top - LIMITS.lagBlocks).sort(byPriority)
   if (best !== undefined) return best.node
   throw new BatonError('NOT_ELECTABLE', `the arbiter hears no node of ${cluster} that may become master`, {
     remedy: `start one, and see \`baton explain ${cluster}\``,

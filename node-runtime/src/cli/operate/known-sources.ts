@@ -1,7 +1,11 @@
 /** AR5: before blocks are given up, says how far each node and each of their archives reach. */
 
+import type { RegistryView } from '@baton/shared/formats/registry-view'
+import { apiCredentials } from '../../client/api-credentials.ts'
+import { ApiToken } from '../../client/api-token.ts'
 import type { AuthorityClient } from '../../client/authority-client.ts'
 import { overviewSchema } from '../../operator/console/local/sources.ts'
+import { askNode } from '../../operator/status/ask-node.ts'
 import { problemsOf } from '../../operator/status/render.ts'
 import { type Surveyed, Surveyor } from '../../operator/status/survey.ts'
 import { oneLine } from '../../platform/text/inert.ts'
@@ -29,8 +33,17 @@ function differs({ answer }: Pick<Surveyed, 'answer'>): boolean {
 }
 
 /** Whether the node says that its chain is not the network's. It cannot become master then. */
-export async function hasWrongChain(client: AuthorityClient, cluster: string, node: string): Promise<boolean> {
-  return (await survey(client, cluster)).some((one) => one.cluster === cluster && one.node === node && differs(one))
+export async function hasWrongChain({ members }: RegistryView, node: string): Promise<boolean> {
+  const { apiAddress } = members.find((one) => one.node === node)!
+  try {
+    const credentials = apiCredentials()
+    // The arbiter has named this address, so it gets no token.
+    const told = await askNode(apiAddress, new ApiToken(credentials, []), credentials.tls)
+    return told.answer?.status.node === node && differs(told)
+  } catch {
+    // A recovery needs only the arbiter, so wrong credentials for the API must not end it.
+    return false
+  }
 }
 
 /** As the nodes say, or else the control plane, or else their peers. A node whose chain differs from the network's is left out. */

@@ -107,7 +107,7 @@ export class Roll {
       if (seen.kind === 'running' && !this.#isDone(node)) this.#before.set(node, seen.alerts)
     const alerts = [...this.#seen.values()].flatMap((seen) => (seen.kind === 'running' ? [seen.alerts ?? []] : []))
     // An alert that only some nodes have may come from an earlier run, and this run would carry it to the others.
-    const older = (this.#before.size === 0 ? alerts : [...this.#before.values()]).flat()
+    const older = [...this.#before.values()].flat()
     const isOlder = (code: string) => !comesWithSetup(code) && older.includes(code)
     this.#tolerated = alerts.flat().filter((code) => isOlder(code) || alerts.every((its) => its.includes(code)))
     if (this.#seen.size < 2) {

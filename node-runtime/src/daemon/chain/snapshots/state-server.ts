@@ -40,7 +40,7 @@ export class StateServer {
   readonly #openPages = new Allowance(OPEN_PAGES)
   /** `performance.now()` before which no view is opened. */
   #pausedUntil = 0
-  /** The same while the disk is short, where a view can only hold the journal, and no copy. */
+  /** `performance.now()` before which no view is opened while the disk is short of space. A view cannot be copied then, so it keeps the journal long. */
   #pausedIfShortUntil = 0
   readonly #isDiskShort: () => boolean
   /** RT7: a peer that has taken a state gets as much time again for the blocks since. */

@@ -187,9 +187,8 @@ export class StateTaker {
     } catch (error) {
       if (jobs.isStopped) return false
       const why = messageOf(error)
-      failed(why)
+      if (failed(why)) log.warn({ event: 'state-refused', peer, why }, `the state of ${peer} cannot be copied: ${why}`)
       work.note('snapshot', this.#sources.obstacle)
-      log.warn({ event: 'state-refused', peer, why }, `the state of ${peer} cannot be copied: ${why}`)
       deleteStateFile(folder)
       return false
     } finally {

@@ -19,7 +19,7 @@ import { VoteWatch } from './vote-watch.ts'
 
 const TICK_MS = 1_000
 const TICKS_PER_SAVE = 60
-/** Otherwise the alert would begin after a short fault has ended. */
+/** A failed save is repeated sooner than a regular one, so that a disk which was full for a moment raises no alert. */
 const TICKS_PER_RETRY = 5
 /** Longer than a voter takes to notice a stall. */
 const OVERDUE_MS = 10_000
