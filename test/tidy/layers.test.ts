@@ -1,5 +1,6 @@
 import { posix } from 'node:path'
 import { describe, expect, test } from 'vitest'
+import { page } from './markdown.ts'
 import { filesImportedBy, importsOf, sourceFiles } from './source-files.ts'
 
 /** The workspaces from the bottom up: nothing imports upward, and the two on top never import each other. */
@@ -11,15 +12,12 @@ const MAY_IMPORT: Record<string, readonly string[]> = {
 
 /** The tables of the code map are the rule: a row names a folder, and in its last cell the folders that it may import. */
 const LAYERS = new Map(
-  [
-    ...sourceFiles('docs', /architecture\.md$/)[0]!.text.matchAll(
-      /^\| `((?:shared|node-runtime)\/src\/)` \|.*\n((?:\|.*\n)+)/gm,
-    ),
-  ].flatMap(([, root, rows]) =>
-    [...rows!.matchAll(/^\| `([\w/-]+)` \|.*\|([^|]*)\|$/gm)].map(([, name, imports]) => [
-      name!,
-      { path: `${root}${name}/`, imports: [...imports!.matchAll(/`([\w/-]+)`/g)].map(([, other]) => other!) },
-    ]),
+  [...page('ARCHITECTURE.md').text.matchAll(/^\| `((?:shared|node-runtime)\/src\/)` \|.*\n((?:\|.*\n)+)/gm)].flatMap(
+    ([, root, rows]) =>
+      [...rows!.matchAll(/^\| `([\w/-]+)` \|.*\|([^|]*)\|$/gm)].map(([, name, imports]) => [
+        name!,
+        { path: `${root}${name}/`, imports: [...imports!.matchAll(/`([\w/-]+)`/g)].map(([, other]) => other!) },
+      ]),
   ),
 )
 /** The one file of the daemon that knows the built-in ledger. */

@@ -113,8 +113,8 @@ test('docs/commands.md has every exit status, and says after which systemd start
   expect(documented).toEqual(statuses.map((status) => [status, FINAL_STATUSES.includes(status) ? 'no' : 'yes']))
 })
 
-test('the code map of docs/architecture.md names every folder of the machines, the authority and the daemon', () => {
-  const map = codeSpansOf(sectionOf(page('docs/architecture.md').text, 'Code map'))
+test('the code map of ARCHITECTURE.md names every folder of the machines, the authority and the daemon', () => {
+  const map = codeSpansOf(sectionOf(page('ARCHITECTURE.md').text, 'Code map'))
   const named = new Set(map.flatMap((code) => code.split('/').at(-1)!))
   const parents = [
     'shared/src/core',

@@ -1,4 +1,4 @@
-/** `npm run release`: builds every form of a release from this checkout (PKG5). docs/releases.md describes it. */
+/** `npm run release`: builds every form of a release from this checkout (PKG5). README.md describes it. */
 import { spawnSync } from 'node:child_process'
 import { existsSync, mkdirSync, mkdtempSync, readdirSync, renameSync, rmSync, statSync, writeFileSync } from 'node:fs'
 import { join, resolve } from 'node:path'

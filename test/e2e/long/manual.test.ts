@@ -24,7 +24,6 @@ const ELSEWHERE = [
   'docs/java.md',
   'docs/members.md',
   'docs/one-machine.md',
-  'docs/releases.md',
   'docs/remote-signers.md',
   'docs/restarts.md',
   'docs/rolling-restart.md',
