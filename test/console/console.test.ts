@@ -186,8 +186,8 @@ describe('the pages', () => {
     await press(page, 'Check the proof')
     await shows(card(page, 'Proof'), /Proven: [34] of 4 clusters.*The next block proves its result/)
     await shows(card(page, 'Proof'), genesisHash(sha256, scene.network.files.genesis))
-    expect(first).toSatisfy((bytes) => bytes > 10_000 && bytes <= 60_000)
-    expect((await loaded()) - withPage).toSatisfy((bytes) => bytes > 10_000 && bytes <= 45_000)
+    expect(first).toSatisfy((bytes) => bytes > 10_000 && bytes <= 50_000)
+    expect((await loaded()) - withPage).toSatisfy((bytes) => bytes > 10_000 && first + bytes <= 105_000)
   })
 
   test('the proof check corrects false details, and refuses a wrong signature and another genesis', async () => {

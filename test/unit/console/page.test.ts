@@ -11,7 +11,7 @@ import { checkChain } from '../../../node-runtime/src/operator/console/page/stat
 import { pollAfterMs } from '../../../node-runtime/src/operator/console/page/state/pace.ts'
 import { bytesOf, SIGNATURE_VECTORS } from '../../support/samples/ed25519-cases.ts'
 
-test('the first load has at most 60 kB with gzip in each language, the proof check 45 kB more, and each page on demand 5 kB', async () => {
+test('the first load has at most 50 kB with gzip in each language, 105 kB in English with the proof check, and each page on demand 5 kB', async () => {
   const files = await consoleFiles()
   const bytes = (names: Iterable<string>) => [...names].reduce((sum, name) => sum + gzipSync(files[name]!).length, 0)
   const named = (pattern: RegExp) => Object.keys(files).filter((name) => pattern.test(name))
@@ -27,11 +27,12 @@ test('the first load has at most 60 kB with gzip in each language, the proof che
     const first = loaded(new RegExp(`^(index|main|style|icon|${language})[-.]`))
     expect(first.size).toBeGreaterThan(5)
     expect(files['index.html']!.match(/chunk-\w+\.js/g)!.filter((ahead) => !first.has(ahead))).toEqual([])
-    expect(bytes(first)).toBeLessThanOrEqual(60_000)
+    expect(bytes(first)).toBeLessThanOrEqual(50_000)
   }
   for (const page of named(/^(availability|events|members|ledger|transaction|what-if)-/))
     expect(bytes([page])).toBeLessThanOrEqual(5_000)
   expect(bytes(named(/^check-/))).toBeLessThanOrEqual(45_000)
+  expect(bytes(loaded(/^(index|main|style|icon|en|check)[-.]/))).toBeLessThanOrEqual(105_000)
   for (const [name, text] of Object.entries(files)) expect(text.includes('crypto.subtle.'), name).toBe(false)
 }, 120_000)
 

@@ -31,12 +31,22 @@ const smallZod: Plugin = {
     onLoad({ filter: /zod.v4.classic.schemas\.js$/ }, ({ path }) => ({
       contents: readFileSync(path, 'utf8')
         .replace(/(?<=^export const ZodString = [^}]*\}, \{\n).*?(?=^\}\);)/ms, '')
-        .replace(/^ {4}(?:async )?(?:and|prefault|safe(?:En|De)code\w*|validate\w*)\([\w, ]+\) \{\n.*\n {4}\},\n/gm, '')
+        .replace(
+          /^ {4}(?:async )?(?:and|prefault|exactOptional|multipleOf|step|(?:low|upp)ercase|slugify|safeParseAsync|safe(?:En|De)code\w*|validate\w*)\([\w, ]*\) \{\n.*\n {4}\},\n/gm,
+          '',
+        )
+        .replace(/^ {4}(?:(?:en|de)code\w*|parseAsync): .*\{\n.*\n {4}\},\n/gm, '')
         .replace('import { util } from "../core/index.js"', 'import * as util from "../core/util.js"')
         .replaceAll('core.util.', 'util.')
         // The content security policy forbids compiled parsers, and JSON has no cycles.
         .replace('core.$ZodObjectJIT.init', 'core.$ZodObject.init')
         .replace('core.config({ memoizer: core.memoizer() })', ''),
+    }))
+    onLoad({ filter: /zod.v4.classic.iso\.js$/ }, ({ path }) => ({
+      contents: readFileSync(path, 'utf8')
+        .replace(/^export function (?:date|time|duration)\(.*?^\}/gms, '')
+        .replace(/^export \{.*/m, 'export let ZodISODate, ZodISOTime, ZodISODuration\nexport { ZodISODateTime }')
+        .replace(/^import \{.*\}/m, 'import { ZodISODateTime }'),
     }))
     // Only a lying or broken node sends what fails a schema. The path and the kind of the fault are enough then.
     onLoad({ filter: /zod.v4.locales.en\.js$/ }, () => ({
