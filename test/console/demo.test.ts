@@ -30,9 +30,10 @@ test('the demo prints the address of its console, and is steered from there', as
         page.waitForResponse(/v1\/demo$/, { timeout: 180_000 }),
         press(steering, fault),
       ])
-      return answer.json()
+      // Chromium may not keep a body that the page reads as a stream. An error here would repeat a fault that has worked.
+      return answer.status()
     }
-    await expect.poll(attempt, { timeout: 180_000 }).toEqual({ ok: true })
+    await expect.poll(attempt, { timeout: 180_000 }).toBe(200)
   }
   await steer('c3', 'Kill its master')
   await shows(grid, /c3-n\d ordinary down/)

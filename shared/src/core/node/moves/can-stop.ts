@@ -82,7 +82,7 @@ export function stopObstacle(state: NodeState, node: NodeId, facts: StopFacts): 
     const next = successor({ ...facts, state: election }, null, true)
     if (next.node === null) return next.why
     const faults = facts.faultsOf?.(next.node) ?? []
-    return faults.length === 0 ? null : `the standby ${next.node} is not well: ${faults.join(', ')}`
+    return faults.length === 0 ? null : `the standby ${next.node} reports ${faults.join(', ')}`
   }
   return election.log.engineBehind === true ? `the engine of the master ${master} cannot take part` : null
 }
