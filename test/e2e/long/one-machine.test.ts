@@ -5,12 +5,11 @@ import { chmodSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'nod
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { afterAll, afterEach, beforeAll, expect, test } from 'vitest'
-import { waitFor } from '../../../node-runtime/src/trial/local-network/wait.ts'
 import { blocksOf, page } from '../../tidy/markdown.ts'
+import { printedUntil } from '../demo-process.ts'
 
 const ROOT = join(import.meta.dirname, '../../..')
 const PAGE = readFileSync(join(ROOT, 'docs/one-machine.md'), 'utf8')
-const START_MS_MAX = 90_000
 
 let folder: string
 let environment: NodeJS.ProcessEnv
@@ -25,9 +24,9 @@ beforeAll(() => {
 afterEach(stopNetwork)
 afterAll(() => rmSync(folder, { recursive: true, force: true }))
 
-test('the quickstart begins with a well network, and its commands and the first program work as printed', async () => {
+test('the quickstart begins with a healthy network, and its commands and the first program work as printed', async () => {
   await follow('Start a network', 8)
-  await waitFor('a well network', START_MS_MAX, isWell, 1_000)
+  expect(bash('baton status').stdout).toSatisfy(isHealthy)
   await follow('Write and read', 8)
   const { text } = page('docs/first-program.md')
   const library = JSON.stringify(join(ROOT, 'node-runtime/src/client/index.ts'))
@@ -36,13 +35,12 @@ test('the quickstart begins with a well network, and its commands and the first 
   await follow('Change the master', 8)
 })
 
-test('a network without a control plane is well', async () => {
+test('a network without a control plane is healthy', async () => {
   await follow('Without a control plane', 3)
-  await waitFor('a well network', START_MS_MAX, isWell, 1_000)
+  expect(bash('baton status').stdout).toSatisfy(isHealthy)
 })
 
-function isWell(): boolean {
-  const { stdout } = bash('baton status')
+function isHealthy(stdout: string): boolean {
   return stdout.includes(' ok\n') && !stdout.includes('To do:')
 }
 
@@ -59,8 +57,9 @@ async function follow(heading: string, nodes: number): Promise<void> {
     expect(status, `${before}\n${stdout}${stderr}`).toBe(0)
     terminal += before.match(/^export .*$/gm)?.join('\n') ?? ''
     if (running === undefined) continue
-    network = spawn('bash', ['-c', `exec ${running}`], { cwd: folder, env: environment, stdio: 'ignore' })
-    await waitFor('the nodes to run', START_MS_MAX, () => standing() >= nodes, 1_000)
+    network = spawn('bash', ['-c', `exec ${running}`], { cwd: folder, env: environment })
+    expect((await printedUntil(network, /^The network is /)).at(-1)).toBe('The network is ready.')
+    expect(standing()).toBe(nodes)
   }
 }
 

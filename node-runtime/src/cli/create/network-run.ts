@@ -20,6 +20,7 @@ import { formatTable } from '../../platform/text/table.ts'
 import type { NodeConfig } from '../../setup/config/types.ts'
 import { SERVICE_STOP_SIGNALS, stopSignal } from '../stop-signal.ts'
 import type { Options } from './commands.ts'
+import { announceReady } from './network-ready.ts'
 
 interface Part {
   readonly name: string
@@ -46,6 +47,8 @@ export async function networkRun(folder: string, { controlPlane }: Options['netw
   print(
     `\nEach node logs to ${folder}/nodes/NODE/node.log, and node.pid there names its process. Ctrl-C stops the network.`,
   )
+  const urls = nodes.map(({ listen }) => formatAddress(listen.api))
+  void announceReady(urls, stopped)
   const statuses = await Promise.all(ended)
   if (stopped.aborted || statuses.every((status) => status === 0)) return
   throw new BatonError('CONFIG_INVALID', `no process of ${folder} runs any more`, {

@@ -187,13 +187,13 @@ export function policyLines(statuses: readonly NodeStatus[]): readonly string[] 
 
 /**
  * AV5: each member's share of the votes in the last day.
- * By the node that knows most of that day. None if no node knows any of it.
+ * By the node that knows most of that day. None before the first vote or outage.
  */
 export function voteShareLines(statuses: readonly NodeStatus[]): readonly string[] {
   const [best] = statuses
     .flatMap(({ node, lastDay }) => (lastDay !== undefined && lastDay.knownMs > 0 ? { node, ...lastDay } : []))
     .sort((a, b) => b.knownMs - a.knownMs)
-  if (best === undefined) return []
+  if (best === undefined || best.members.every((one) => shareOfVotes(one) === null && one.outageMs < 1_000)) return []
   const shares = best.members.map(shareOf).join(', ')
   return [`Votes in the last day, of which ${best.node} has seen ${span(best.knownMs)}: ${shares}.`]
 }

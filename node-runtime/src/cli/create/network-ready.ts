@@ -1,0 +1,28 @@
+/** Says when the nodes of `baton network run` can be used. Until then, `baton status` cannot tell their start from an outage. */
+
+import { setTimeout as sleep } from 'node:timers/promises'
+import { diagnose } from '@baton/shared/insight/diagnosis'
+import { Surveyor } from '../../operator/status/survey.ts'
+import { overviewOfSurvey } from '../../operator/status/survey-overview.ts'
+import { print } from '../../platform/program/command-io.ts'
+
+const POLL_MS = 1_000
+const READY_WITHIN_MS = 60_000
+
+/** Its pauses do not keep the process alive. */
+export async function announceReady(urls: readonly string[], stopped: AbortSignal): Promise<void> {
+  for (const end = performance.now() + READY_WITHIN_MS; performance.now() < end; ) {
+    await sleep(POLL_MS, undefined, { ref: false })
+    const isReady = !stopped.aborted && (await isHealthy(urls).catch(() => false))
+    if (stopped.aborted) return
+    if (isReady) return print('The network is ready.')
+  }
+  print(`The network is not known to be healthy after a minute. To see why: baton status --url ${urls[0]}`)
+}
+
+async function isHealthy(urls: readonly string[]): Promise<boolean> {
+  const { asked, nodes } = await new Surveyor().survey(urls)
+  // A node that is older than this process belongs to another network on the same ports.
+  const areOwn = asked.every(({ answer }) => (answer?.status.uptimeMs ?? Infinity) < performance.now())
+  return areOwn && diagnose(overviewOfSurvey(nodes)).problems.length === 0
+}
