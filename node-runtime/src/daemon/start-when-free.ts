@@ -2,6 +2,7 @@
 import { setTimeout as pause } from 'node:timers/promises'
 import type { Log } from '@baton/shared/base/log'
 import { toCoded } from '../platform/program/explain-error.ts'
+import { parseAddress } from '../platform/sockets/address.ts'
 import { portHolder } from './host/port-holder.ts'
 
 export interface Patience {
@@ -51,6 +52,7 @@ function mayPass(error: unknown): boolean {
 function heldBy(error: unknown): string {
   const { code, details } = toCoded(error)
   if (code !== 'PORT_TAKEN') return ''
-  const holder = portHolder(Number(String(details.address).split(':').at(-1)))
+  const address = parseAddress(String(details.address))
+  const holder = address && portHolder(address)
   return holder === null ? '' : ` (${holder})`
 }

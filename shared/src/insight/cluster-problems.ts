@@ -18,7 +18,7 @@ import {
 import type { Finding, ProblemCode } from './problem.ts'
 import { problem } from './problem.ts'
 import { mastersApart } from './split.ts'
-import { missesMany, type Voting, votingIn } from './voting.ts'
+import { missesMany, type Voting, votingByEngines } from './voting.ts'
 
 const OF_VOTING: Readonly<Record<Voting['state'], ProblemCode | null>> = {
   votes: null,
@@ -107,7 +107,7 @@ export function hasLostLog({ nodes }: ClusterFacts): boolean {
 }
 
 function ofEngine(facts: ClusterFacts): readonly Finding[] {
-  const voting = votingIn(facts)
+  const voting = votingByEngines(facts)
   if (voting === null) return []
   const code = OF_VOTING[voting.state] ?? (missesMany(voting) ? 'engine-misses' : null)
   return code === null ? [] : [problem(code, facts.cluster, facts.cluster, { detail: voting.why })]

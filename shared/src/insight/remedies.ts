@@ -159,7 +159,7 @@ function ofCluster(scene: Scene, cluster: ClusterFacts, now: ClusterOutcome): Re
       return remedyOfAlert(found.alert ?? '', found.subject, cluster)
     case 'engine-absent':
     case 'engine-unknown':
-      return ofObstacle(overview, cluster, now) ?? remedy([ofEngine(cluster)], explain)
+      return ofObstacle(overview, cluster, now) ?? ofEngine(cluster, explain)
     case 'engine-stalled':
       return remedy([act('fix-engine', on)])
     case 'engine-misses':
@@ -172,12 +172,13 @@ function ofCluster(scene: Scene, cluster: ClusterFacts, now: ClusterOutcome): Re
 }
 
 /** A master that refuses to sign has an engine that runs, and a restart of that engine changes nothing. */
-function ofEngine(cluster: ClusterFacts): Step {
+function ofEngine(cluster: ClusterFacts, explain: readonly Step[]): Remedy {
   const master = cluster.nodes.filter(({ role }) => role === 'master')
   const voting = votingIn(cluster)
-  if (voting !== null && awaitsAdoption(voting)) return decide('cometbft.md#bring-a-validator-under-baton')
+  if (voting !== null && awaitsAdoption(voting)) return remedy([decide('cometbft.md#bring-a-validator-under-baton')])
   const refuses = master.some((node) => hasAlert(node, 'signs-nothing') && !hasAlert(node, 'engine-behind'))
-  return refuses ? decide('sign-state.md#refused-requests', names(master)) : act('fix-engine', names(master))
+  const step = refuses ? decide('sign-state.md#refused-requests', names(master)) : act('fix-engine', names(master))
+  return remedy([step], explain)
 }
 
 /** A silent node that is evicted counts as out of service, but it may only be cut off or down. */

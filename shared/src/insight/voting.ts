@@ -2,7 +2,7 @@
 import type { NodeId } from '../base/ids.ts'
 import { ADOPT } from '../core/mastership/signer/sign-gate.ts'
 import type { ChainReport, NodeEngine, Standing } from '../formats/engine-report.ts'
-import type { ClusterFacts, Overview } from './overview.ts'
+import { type ClusterFacts, hasAlert, type Overview } from './overview.ts'
 
 /** A takeover costs up to two blocks. */
 const MISSED_IN_ROW = 3
@@ -49,7 +49,20 @@ export function votingOf(engines: readonly NodeEngine[], master: NodeId | null):
 }
 
 /** Null when no node of the cluster reports an engine. */
-export function votingIn({ nodes, master }: ClusterFacts): Voting | null {
+export function votingIn(facts: ClusterFacts): Voting | null {
+  const voting = votingByEngines(facts)
+  return voting && unlessStalled(voting, facts)
+}
+
+/** An engine that waits for a signature gets no new block, so its last blocks still have the vote. */
+export function unlessStalled(voting: Voting, { nodes }: ClusterFacts): Voting {
+  const master = nodes.find((node) => node.role === 'master' && node.up && hasAlert(node, 'stalled'))
+  if (voting.state !== 'votes' || master === undefined) return voting
+  return { ...voting, state: 'held-back', why: `its master ${master.node} waits for a standby` }
+}
+
+/** From the reports of the engines alone. Null when there are none. */
+export function votingByEngines({ nodes, master }: ClusterFacts): Voting | null {
   const engines = nodes.flatMap(({ node, engine }) => (engine === undefined ? [] : [{ node, ...engine }]))
   return engines.length === 0 ? null : votingOf(engines, master?.node ?? null)
 }

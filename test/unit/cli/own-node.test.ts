@@ -5,6 +5,7 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import type { UnixMs } from '@baton/shared/base/ids'
 import { expect, onTestFinished, test } from 'vitest'
+import { portHolder } from '../../../node-runtime/src/daemon/host/port-holder.ts'
 import { writeStopReason } from '../../../node-runtime/src/daemon/membership/twins/stop-reason.ts'
 import { blockersOf } from '../../../node-runtime/src/operator/status/blockers.ts'
 import { ownNodes } from '../../../node-runtime/src/operator/status/own-node.ts'
@@ -50,4 +51,19 @@ test('[DG4] a host names each file that the user of its node may not read, also 
   const [blocker] = blockersOf(ownNodes([join(folder, 'baton.toml')])[0]!, 0)
   expect(blocker?.why).toContain(`may not use ${join(folder, 'node.key')}`)
   expect(blocker?.step).toMatchObject({ act: 'fix-files', on: ['c1-a'] })
+})
+
+test.each([
+  ['127.0.0.1', '127.0.0.1', true],
+  ['127.0.0.1', '::ffff:127.0.0.1', true],
+  ['127.0.0.1', 'localhost', true],
+  ['0.0.0.0', '127.0.1.3', true],
+  ['127.0.0.1', '127.0.1.3', false],
+  ['127.0.0.1', '::1', false],
+])('[DG4] a process on %s is in the way of the same port on %s: %s', async (bound, host, isInTheWay) => {
+  const other = createServer().listen(0, bound)
+  onTestFinished(() => void other.close())
+  await once(other, 'listening')
+  const { port } = other.address() as AddressInfo
+  expect(portHolder({ host, port }) !== null).toBe(isInTheWay && process.platform === 'linux')
 })

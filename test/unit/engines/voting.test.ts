@@ -1,7 +1,7 @@
 import type { NodeId } from '@baton/shared/base/ids'
 import { describeObjection } from '@baton/shared/core/mastership/signer/sign-gate'
 import type { NodeEngine, Standing } from '@baton/shared/formats/engine-report'
-import { votingOf } from '@baton/shared/insight/voting'
+import { votingIn, votingOf } from '@baton/shared/insight/voting'
 import { votingLine } from '@baton/shared/insight/voting-lines'
 import { expect, test } from 'vitest'
 import type { NodeStatus } from '../../../node-runtime/src/api/node-service.ts'
@@ -86,13 +86,16 @@ test('[SG8] a validator that does not vote makes its master unhealthy, and leave
 test('[SG8] status believes the node that sees most, and fails only for the clusters that were asked', () => {
   const status = (cluster: string, role: string, engine: NodeEngine) =>
     ({ cluster, role, voting: votingOf([engine], MASTER) }) as NodeStatus
-  const votings = votingsIn([
-    status('c1', 'standby', inStep(STANDBY, { missedInRow: 4 })),
-    status('c1', 'master', inStep(MASTER, { height: 807 })),
-    status('c2', 'master', inStep(MASTER)),
-    status('c2', 'standby', behind(STANDBY)),
-    status('c3', 'standby', behind(STANDBY)),
-  ])
+  const votings = votingsIn(
+    [
+      status('c1', 'standby', inStep(STANDBY, { missedInRow: 4 })),
+      status('c1', 'master', inStep(MASTER, { height: 807 })),
+      status('c2', 'master', inStep(MASTER)),
+      status('c2', 'standby', behind(STANDBY)),
+      status('c3', 'standby', behind(STANDBY)),
+    ],
+    overviewOf({}),
+  )
   expect([votings.c1?.state, votings.c2?.state, votings.c3?.state]).toEqual(['misses', 'votes', 'unknown'])
   expect(absentOf(votings, [{ cluster: 'c2' }])).toEqual([])
   expect(absentOf(votings, [{ cluster: 'c1' }, { cluster: 'c3' }]).toSorted()).toEqual(['c1', 'c3'])
@@ -100,10 +103,13 @@ test('[SG8] status believes the node that sees most, and fails only for the clus
 
 test('[SG8] status believes a master whose engine cannot take part before an older report of it, unless it is replaced', () => {
   const stateAt = (standbyEpoch: number) =>
-    votingsIn([
-      { cluster: 'c1', role: 'master', epoch: 2, voting: votingOf([behind(MASTER)], MASTER) },
-      { cluster: 'c1', role: 'standby', epoch: standbyEpoch, voting: votingOf([inStep(MASTER)], MASTER) },
-    ] as NodeStatus[]).c1?.state
+    votingsIn(
+      [
+        { cluster: 'c1', role: 'master', epoch: 2, voting: votingOf([behind(MASTER)], MASTER) },
+        { cluster: 'c1', role: 'standby', epoch: standbyEpoch, voting: votingOf([inStep(MASTER)], MASTER) },
+      ] as NodeStatus[],
+      overviewOf({}),
+    ).c1?.state
   expect([stateAt(2), stateAt(3)]).toEqual(['held-back', 'votes'])
 })
 
@@ -129,4 +135,13 @@ test('[SG8] before adopt, status names the next step, and says NOT VOTING only i
     expect(verdict(engine)).toBe('NOT VOTING')
   const { node: _, ...engine } = master(true)
   expect(JSON.stringify(problemsOf(overviewOf({ 'c1-n1': { engine } }))[0])).toContain('cometbft.md#bring-a-validator')
+})
+
+test('[SG8] a master that waits for a standby does not vote, although the last blocks of its engine have the vote', () => {
+  const { node: _, ...engine } = inStep(MASTER)
+  const overview = overviewOf({ 'c1-n1': { engine, health: [{ code: 'stalled', why: '' }] } })
+  const status = { cluster: 'c1', role: 'master', voting: votingOf([inStep(MASTER)], MASTER) } as NodeStatus
+  expect(absentOf(votingsIn([status], overview), [status])).toEqual(['c1'])
+  expect(votingIn(overview.clusters[0]!)).toMatchObject({ state: 'held-back' })
+  expect(problemsOf(overview).map(({ code }) => code)).not.toContain('engine-absent')
 })

@@ -114,11 +114,12 @@ function wrongSetting(own: OwnNode): Blocker | null {
 }
 
 function takenPort(own: OwnNode): Blocker | null {
-  const taken = own.listens.flatMap((address) => {
-    const port = parseAddress(address)?.port
-    const holder = port === undefined ? null : portHolder(port)
-    return holder === null ? [] : `port ${port} is in use by ${holder}`
-  })
+  const taken = own.listens
+    .flatMap((text) => parseAddress(text) ?? [])
+    .flatMap((address) => {
+      const holder = portHolder(address)
+      return holder === null ? [] : `port ${address.port} is in use by ${holder}`
+    })
   if (taken.length === 0 || !seesAsNode(own)) return null
   return { why: `${taken.join(', ')}: stop it or change [listen]`, step: act('fix-setting', [own.node], '[listen]') }
 }

@@ -11,7 +11,7 @@ import { DIAGNOSIS_TEXTS } from '@baton/shared/insight/diagnosis-texts'
 import { explainLoss } from '@baton/shared/insight/loss'
 import type { Overview } from '@baton/shared/insight/overview'
 import { sitesOf } from '@baton/shared/insight/overview'
-import { type Voting, validatorOf, votes } from '@baton/shared/insight/voting'
+import { unlessStalled, type Voting, validatorOf, votes } from '@baton/shared/insight/voting'
 import { votingLine } from '@baton/shared/insight/voting-lines'
 import type { LostSide, Split } from '@baton/shared/wire/split'
 import { splitSchema } from '@baton/shared/wire/split-schema'
@@ -142,7 +142,7 @@ type Votings = Readonly<Record<string, Voting>>
  * Of each cluster, the word of the node that sees most blocks; among equals, that of the master. A master of the highest epoch whose engine cannot
  * take part comes first: it may see no blocks, while the others still have its last report from before.
  */
-export function votingsIn(statuses: readonly NodeStatus[]): Votings {
+export function votingsIn(statuses: readonly NodeStatus[], { clusters }: Pick<Overview, 'clusters'>): Votings {
   const told = statuses.flatMap(({ cluster, role, epoch, voting }) =>
     voting === undefined ? [] : [{ cluster, role, epoch, voting }],
   )
@@ -157,7 +157,12 @@ export function votingsIn(statuses: readonly NodeStatus[]): Votings {
   const bestLast = told.sort(
     (a, b) => isHeldBack(a) - isHeldBack(b) || isKnown(a) - isKnown(b) || height(a) - height(b) || leads(a) - leads(b),
   )
-  return Object.fromEntries(bestLast.map(({ cluster, voting }) => [cluster, voting]))
+  return Object.fromEntries(
+    bestLast.map(({ cluster, voting }) => {
+      const facts = clusters.find((one) => one.cluster === cluster)
+      return [cluster, facts === undefined ? voting : unlessStalled(voting, facts)]
+    }),
+  )
 }
 
 export function votingLines(votings: Votings): readonly string[] {

@@ -49,13 +49,12 @@ export async function viewNodes(urls: readonly string[], json: boolean): Promise
   const told = await Promise.all(urls.map((url) => askNode(url, token, credentials.tls)))
   const silent = told.filter(({ answer }) => answer === null)
   const statuses = told.flatMap(({ answer }) => answer?.status ?? [])
-  const votings = votingsIn(statuses)
   const nodes = told.flatMap(({ url, answer }): Surveyed[] =>
     answer === null ? [] : [{ ...answer.status, url, answer, why: '', linked: null }],
   )
   const overview = overviewOfSurvey(nodes)
   const diagnosis = diagnose(overview)
-  const found = { silent, absent: absentOf(votings, statuses), diagnosis }
+  const found = { silent, absent: absentOf(votingsIn(statuses, overview), statuses), diagnosis }
   if (json) return { lines: told.map((one) => JSON.stringify(toJson(one))), ...found }
   const explained = told.flatMap(({ answer }) => {
     const reasons = answer?.health.reasons.filter(({ code }) => hasTrait(code, 'quoted')) ?? []
@@ -85,7 +84,7 @@ export async function viewNetwork(surveyor: Surveyor, start: Start, json: boolea
   const own = [...start.own, ...asked.flatMap(({ answer }) => answer?.status ?? [])]
   const overview = overviewOfSurvey(nodes)
   const diagnosis = diagnose(overview)
-  const found = { silent, absent: absentOf(votingsIn(statuses), own), diagnosis }
+  const found = { silent, absent: absentOf(votingsIn(statuses, overview), own), diagnosis }
   if (json) return { lines: networkJson(survey, diagnosis), ...found }
   if (statuses.length === 0) {
     const head = nodes.length === 0 ? [] : [...diagnosisLines(diagnosis), '']
@@ -129,7 +128,7 @@ function isOfEngine({ code }: Problem): boolean {
 
 function headLines(diagnosis: Diagnosis, statuses: readonly NodeStatus[]): readonly string[] {
   const ofChain = diagnosis.validator === undefined ? [chainLine(diagnosis, chainOf(statuses), Date.now())] : []
-  const effect = [...votingLines(votingsIn(statuses)), ...ofChain]
+  const effect = [...votingLines(votingsIn(statuses, diagnosis.overview)), ...ofChain]
   const [cause] = diagnosis.problems
   if (cause !== undefined && isOfEngine(cause)) return [...effect, ...(cause.broken ? remedyLines(cause) : [])]
   // SG10: whether the validator votes comes first, whatever else is wrong.
@@ -217,7 +216,7 @@ async function withReasons(survey: Survey, own: readonly OwnNode[]): Promise<Sur
 /** One object for each node that was asked. The first one also has the whole network. */
 function networkJson({ asked, nodes }: Survey, diagnosis: Diagnosis): readonly string[] {
   const statuses = nodes.flatMap(({ answer }) => answer?.status ?? [])
-  const voting = votingsIn(statuses)
+  const voting = votingsIn(statuses, diagnosis.overview)
   const network = {
     ...(Object.keys(voting).length === 0 ? {} : { voting }),
     diagnosis: summaryOf(diagnosis),

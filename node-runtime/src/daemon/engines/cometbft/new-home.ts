@@ -46,7 +46,9 @@ export function newHomes(old: Home, host: string, nodes: readonly NewNode[]): re
   const { peers, privatePeers } = old.p2p
   return nodes.map(({ name, peer, listenHost, isApart = false }, at) => {
     const { port } = peer
-    const on = (after: number, name = '127.0.0.1') => `tcp://${formatAddress({ host: name, port: port + after })}`
+    // In a trial, the hosts may be loopback addresses of one machine.
+    const local = /^127\.[\d.]+$/.test(peer.host) ? peer.host : '127.0.0.1'
+    const on = (after: number, name = local) => `tcp://${formatAddress({ host: name, port: port + after })}`
     const application = isSdk || !old.application.includes(':') ? null : on(PORT_OF.application)
     const rpc = isApart ? on(PORT_OF.rpc, peer.host) : on(PORT_OF.rpc)
     const settings: Settings = {
