@@ -82,6 +82,8 @@ function refuse(refusals: readonly string[]): void {
   if (refusals.length === 0) return
   throw new ListingError('DRILL_REFUSED', ['the drill cannot begin:', ...refusals.map((one) => `  ${one}`)], {
     details: { refusals },
+    remedy:
+      'fix these causes, then repeat the command. To accept that other members lack redundancy, name them with --despite',
   })
 }
 

@@ -173,7 +173,7 @@ function sitesIn(answers: readonly Answer[]): ReadonlyMap<string, string | null>
 function lastWords(code: string): string {
   if (!isErrorCode(code)) return `it has ended with ${code}`
   const { why, remedy } = EXPLANATIONS[code]
-  return `it has ended with ${code}: ${why}. To do: ${remedy}`
+  return `it has ended with ${code}: ${why}. To do: read the last message in its log, and ${remedy.replace('repeat the command', 'start it')}`
 }
 
 /** The nodes that others are linked with. Of several masters of a cluster, the one with the highest token counts. */
