@@ -40,6 +40,16 @@ test('a network without a control plane is healthy', async () => {
   expect(bash('baton status').stdout).toSatisfy(isHealthy)
 })
 
+test('a network whose member wants no standby becomes ready too', async () => {
+  bash('baton network init --network one --out one --layout custom --clusters c1 --sites x --nodes-per-cluster 1')
+  await runUntilReady('baton network run one')
+})
+
+async function runUntilReady(command: string): Promise<void> {
+  network = spawn('bash', ['-c', `exec ${command}`], { cwd: folder, env: environment })
+  expect((await printedUntil(network, /^The network is /)).at(-1)).toBe('The network is ready.')
+}
+
 function isHealthy(stdout: string): boolean {
   return stdout.includes(' ok\n') && !stdout.includes('To do:')
 }
@@ -57,8 +67,7 @@ async function follow(heading: string, nodes: number): Promise<void> {
     expect(status, `${before}\n${stdout}${stderr}`).toBe(0)
     terminal += before.match(/^export .*$/gm)?.join('\n') ?? ''
     if (running === undefined) continue
-    network = spawn('bash', ['-c', `exec ${running}`], { cwd: folder, env: environment })
-    expect((await printedUntil(network, /^The network is /)).at(-1)).toBe('The network is ready.')
+    await runUntilReady(running)
     expect(standing()).toBe(nodes)
   }
 }

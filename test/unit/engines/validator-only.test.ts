@@ -64,6 +64,7 @@ test('[SG10] the master of a validator is healthy exactly while it votes', () =>
   const jailed = { code: 'out-of-set', why: '' } as const
   const votingOf = (change: Partial<Standing>) => votingIn(validator(change).clusters[0]!)!
   expect(validatorHealth([lone], votingOf({}))).toEqual({ healthy: true, reasons: [], warnings: [lone] })
+  expect(validatorHealth([{ code: 'stalled', why: '' }], votingOf({}))).toMatchObject({ healthy: false })
   expect(validatorHealth([jailed], votingOf({ membership: 'jailed' }))).toMatchObject({ healthy: false })
 })
 

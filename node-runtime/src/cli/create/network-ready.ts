@@ -24,5 +24,8 @@ async function isHealthy(urls: readonly string[]): Promise<boolean> {
   const { asked, nodes } = await new Surveyor().survey(urls)
   // A node that is older than this process belongs to another network on the same ports.
   const areOwn = asked.every(({ answer }) => (answer?.status.uptimeMs ?? Infinity) < performance.now())
-  return areOwn && diagnose(overviewOfSurvey(nodes)).problems.length === 0
+  const { problems, overview } = diagnose(overviewOfSurvey(nodes))
+  const wantsNoStandby = (name: string | null) =>
+    overview.clusters.some(({ cluster, policy }) => cluster === name && policy.syncReplicas === 0)
+  return areOwn && problems.every(({ code, cluster }) => code === 'no-failover' && wantsNoStandby(cluster))
 }

@@ -83,7 +83,7 @@ function refuse(refusals: readonly string[]): void {
   throw new ListingError('DRILL_REFUSED', ['the drill cannot begin:', ...refusals.map((one) => `  ${one}`)], {
     details: { refusals },
     remedy:
-      'fix these causes, then repeat the command. To accept that other members lack redundancy, name them with --despite',
+      'fix these causes; `baton drill --dry-run` checks them again. --despite accepts those of members that take no part in the drill',
   })
 }
 

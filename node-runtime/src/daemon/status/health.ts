@@ -56,7 +56,8 @@ export function healthOf(said: readonly Reason[], isFollower = false): Health {
 
 /** SG10: the master of a validator is healthy exactly while the validator votes. Its other problems are then warnings. */
 export function validatorHealth(said: readonly Reason[], voting: Voting): Health {
-  return votes(voting) ? { healthy: true, reasons: [], warnings: said } : healthOf(said)
+  const isVoting = votes(voting) && !said.some(({ code }) => code === 'stalled')
+  return isVoting ? { healthy: true, reasons: [], warnings: said } : healthOf(said)
 }
 
 /** The problems that the current state shows. */
