@@ -1,6 +1,7 @@
 /** Bundles the programs of this checkout in the form that `test/released` keeps. `run.js` and `client.js` are without the packages that they use. */
 import { join } from 'node:path'
-import { build, type Plugin } from 'esbuild'
+import { build, type Plugin, transform } from 'esbuild'
+import { withTakeoverCode } from '../../../node-runtime/scripts/takeover-code.ts'
 import { bundledWorker } from '../../../node-runtime/src/operator/control-plane/bundled-worker.ts'
 
 const ROOT = join(import.meta.dirname, '../../..')
@@ -45,12 +46,13 @@ async function bundled(contents: string, plugin: Plugin): Promise<Uint8Array> {
     platform: 'node',
     format: 'esm',
     target: 'node24',
-    minifyWhitespace: true,
     plugins: [plugin],
     packages: 'external',
     alias: { '@baton/shared': join(ROOT, 'shared/src') },
   })
-  return outputFiles[0]!.contents
+  // As in the package. Without that list, a standby compiles its takeover while clients wait.
+  const { code } = await transform(withTakeoverCode(outputFiles[0]!.text), { minifyWhitespace: true })
+  return Buffer.from(code)
 }
 
 export const BUNDLERS = {
