@@ -6,6 +6,7 @@ import { join } from 'node:path'
 import { decodeCanonical, encodeCanonical } from '@baton/shared/base/codec/cbor'
 import { sha256 } from '@baton/shared/base/crypto/hash-node'
 import type { Height, NodeId, PublicKey } from '@baton/shared/base/ids'
+import { LIMITS } from '@baton/shared/base/limits'
 import { type ChainState, genesisChain } from '@baton/shared/core/chain/chain'
 import { encodeCertificate } from '@baton/shared/core/chain/codec/certificate'
 import { decodeSigned } from '@baton/shared/core/chain/codec/transaction'
@@ -19,7 +20,7 @@ import type { Genesis } from '@baton/shared/formats/genesis/genesis'
 import { membersOfGenesis } from '@baton/shared/formats/genesis/schema'
 import { NoticeBook } from '@baton/shared/trust/notice-book'
 import fc from 'fast-check'
-import { afterAll, beforeAll, expect, onTestFinished, test } from 'vitest'
+import { afterAll, beforeAll, expect, onTestFinished, test, vi } from 'vitest'
 import { openSqliteStore, type SqliteStore } from '../../../../node-runtime/src/daemon/store/sqlite-store.ts'
 import { adoptStateFile } from '../../../../node-runtime/src/daemon/store/state-file.ts'
 import { seedOr } from '../../../checks/seed.ts'
@@ -171,4 +172,18 @@ test('[RT7] a view whose blocks are dropped ends, so that the peer can get a new
   onTestFinished(stop)
   expect(await questions.ask('c1-1' as NodeId, 'head', 0 as Height)).toHaveLength(0)
   await expect.poll(() => readdirSync(join(folder, 'donor/served-states'))).toEqual([])
+})
+
+test('[LE55] a peer that finds a view too old and asks again does not keep it open, and so gets a newer one', async () => {
+  vi.useFakeTimers({ toFake: ['setTimeout', 'clearTimeout'] })
+  onTestFinished(() => void vi.useRealTimers())
+  const { questions, stop } = linkedTo(fromDonor(), undefined, {})
+  onTestFinished(stop)
+  const views = new Set<string>()
+  for (let asked = 0; asked < 4; asked++) {
+    expect(await questions.ask('c1-1' as NodeId, 'head', 0 as Height)).not.toHaveLength(0)
+    for (const file of readdirSync(join(folder, 'donor/served-states'))) if (file.endsWith('.db')) views.add(file)
+    vi.advanceTimersByTime(LIMITS.stateIdleMs / 3)
+  }
+  expect(views.size).toBe(2)
 })

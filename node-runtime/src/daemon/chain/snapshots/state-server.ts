@@ -132,7 +132,8 @@ export class StateServer {
           : this.#open().find((each) => [each.height, each.firstHeight].includes(height as Height))
       await view?.opened
       if (view === undefined || !view.isOpen || view.height < 2) return NOTHING
-      view.use()
+      // A peer that needs a later state than this one repeats its first question, and gets a new view only when this one has ended.
+      if (height !== 0) view.use()
       if (page !== 'head') return (await view.page(page, after, height || view.height)) ?? NOTHING
       if (view.height > 2) view.undo ??= this.#lastBlock?.undo(view.height) ?? null
       const head = this.#head(view.firstHeight)
