@@ -53,7 +53,7 @@ export const ARCHITECTURES = {
     loader: 'lib64/ld-linux-x86-64.so.2',
     workerd: '@cloudflare/workerd-linux-64',
     // The lockfile has only the installer of Node.
-    nodeIntegrity: 'sha512-3nULszZ5X0fciYpG0t6TrdApJzAn8+FlINP6OiMX7V8HrvpATPN936U1LlReOJriLRa4e8yEqQBYCnLyPNAs7Q==',
+    nodeIntegrity: 'sha512-xYN4A7XAcYxmqIBttSk7fqc+bJzsZoID7vOkRt0Q15P21Sjc9NdoOQWk94YYs8LQNaCUhN7P0Kz0quC7Q6+/TA==',
     oldestGlibc: {
       'sysroot_linux-64=2.28=h4ee821c_9': 'c47299fe37aebb0fcf674b3be588e67e4afb86225be4b0d452c7eb75c086b851',
     },
@@ -70,7 +70,7 @@ export const ARCHITECTURES = {
     ofConda: 'linux-aarch64',
     loader: 'lib/ld-linux-aarch64.so.1',
     workerd: '@cloudflare/workerd-linux-arm64',
-    nodeIntegrity: 'sha512-FpJRPEz2OvvTLfjIOlNGFY9JLPMKgl5m+d4oGYBLg24kJ1mmvN1Zl/HPJgF4HDaJ51ISev1l1cRZ/DM+keXW5g==',
+    nodeIntegrity: 'sha512-pxQg6NSyNSbDkc/kp1M+AiVWL5piml+GwA7qVlho/cwdJ/7EHbxWGlyM4rnaDtsSN6opRIRQb3mt0tzoslDotQ==',
     oldestGlibc: {
       'sysroot_linux-aarch64=2.28=h585391f_9': '1bd2db6b2e451247bab103e4a0128cf6c7595dd72cb26d70f7fadd9edd1d1bc3',
     },
