@@ -2,6 +2,7 @@
 
 import { setTimeout as sleep } from 'node:timers/promises'
 import { diagnose } from '@baton/shared/insight/diagnosis'
+import { isWarning } from '@baton/shared/insight/well'
 import { Surveyor } from '../../operator/status/survey.ts'
 import { overviewOfSurvey } from '../../operator/status/survey-overview.ts'
 import { print } from '../../platform/program/command-io.ts'
@@ -24,8 +25,12 @@ async function isHealthy(urls: readonly string[]): Promise<boolean> {
   const { asked, nodes } = await new Surveyor().survey(urls)
   // A node that is older than this process belongs to another network on the same ports.
   const areOwn = asked.every(({ answer }) => (answer?.status.uptimeMs ?? Infinity) < performance.now())
-  const { problems, overview } = diagnose(overviewOfSurvey(nodes))
+  const { chain, problems, overview } = diagnose(overviewOfSurvey(nodes))
   const wantsNoStandby = (name: string | null) =>
     overview.clusters.some(({ cluster, policy }) => cluster === name && policy.syncReplicas === 0)
-  return areOwn && problems.every(({ code, cluster }) => code === 'no-failover' && wantsNoStandby(cluster))
+  return (
+    areOwn &&
+    chain === 'moves' &&
+    problems.every((one) => isWarning(one) || (one.code === 'no-failover' && wantsNoStandby(one.cluster)))
+  )
 }

@@ -242,9 +242,9 @@ function nextSteps({
       `Copy each folder of ${folder}/${DAEMONS}/ to its host, and start it as its ${DAEMON_UNIT} says.\nOn a long or upgraded chain, first unpack a snapshot into its data.`,
     key.kind === 'shares' &&
       `Split the key where its backup is:\n  baton cometbft split priv_validator_key.json --nodes ${nodes.map(({ node }) => node).join(',')}\nMove each share, or the shard of one cosigner of Horcrux, to its own host. There, as root:\n  baton cometbft add-share FILE --config /var/lib/baton/NODE/baton.toml`,
-    'Start each node as its baton.service says. With the deb or rpm:\n  systemctl enable --now baton',
     key.kind === 'hsm' &&
       'On each host, write the PIN into the file that pin-source names, with mode 0600 and the owner baton, and test the HSM as the user baton:\n  baton config check /var/lib/baton/NODE/baton.toml',
+    'Start each node as its baton.service says. With the deb or rpm:\n  systemctl enable --now baton',
     `Wait until this reports no engine-behind. It says NOT ADOPTED while the old signer votes.\n  baton status --url ${first.apiAddress}`,
     ...adoption,
     `Give ${folder}/owners/${TOKEN} to those on call. Keep ${folder}/owners/${authorityUrl === null ? ` and ${folder}/authority/` : ''} offline, and delete ${folder}/nodes/${isApart ? ` and ${folder}/${DAEMONS}/` : ''}.`,
