@@ -44,6 +44,9 @@ test.each(VERSIONS)(
     await chain.allVote('v2')
     expect((await network.master('c1')).name).toBe('c1-n1')
 
+    // Between two blocks. A daemon that has heard of a block and lacks it is behind, and its node resigns for that reason.
+    const next = (await chain.height('v2')) + 1
+    await Promise.all(['c1-n1', 'v2'].map((name) => chain.reaches(name, next)))
     wire.cut('there', 'back')
     await expect.poll(async () => (await network.master('c1')).name, SOON).toBe('c1-n2')
     await chain.allVote('v2')
