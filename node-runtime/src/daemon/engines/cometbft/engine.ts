@@ -298,7 +298,8 @@ export class CometbftEngine implements Omit<ChainEngine, 'heldBack'> {
       const found = await this.#checkStatus().catch((error) => this.#findingWithoutRpc(error))
       const { behind, symptom = 'none', isLeftAlone } = await this.#exceptUpgrade(found)
       if (this.#timer === null) return
-      this.#isCutOff = found.isCutOff === true
+      // A new process waits up to 3 s before it dials its peers, and asks meanwhile for the vote that it was restarted for.
+      this.#isCutOff = found.isCutOff === true && !this.#isRestarting()
       this.#standstill.shows(symptom)
       if (behind === null) this.#blockSync.inStep()
       if (behind === null || !this.#isRestarting()) this.#setBehind(behind)
