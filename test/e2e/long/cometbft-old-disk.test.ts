@@ -1,8 +1,8 @@
 /** The only validator of its chain: whatever an engine gets signed is a block, and no other validator corrects it. */
 import { readFileSync } from 'node:fs'
 import { join } from 'node:path'
-import { afterAll, beforeAll, expect, test } from 'vitest'
-import { CometbftChain } from '../../../node-runtime/src/trial/local-network/cometbft/chain.ts'
+import { afterAll, beforeAll, expect, onTestFinished, test } from 'vitest'
+import { type ChainHome, CometbftChain } from '../../../node-runtime/src/trial/local-network/cometbft/chain.ts'
 import { SignedPlaces } from '../../../node-runtime/src/trial/local-network/cometbft/signatures.ts'
 import { E2eNetwork } from '../../support/e2e/network.ts'
 import { SCENES } from '../../support/e2e/old-disk.ts'
@@ -37,15 +37,31 @@ beforeAll(async () => {
 })
 afterAll(() => network?.stop())
 
+const configOf = ({ folder }: ChainHome) => join(folder, 'config/config.toml')
+
+function peersOf(home: ChainHome): readonly string[] {
+  return /^persistent_peers = "(.*)"$/m.exec(readFileSync(configOf(home), 'utf8'))![1]!.split(',')
+}
+
+/**
+ * An engine redials a peer that had dialed it only if that peer's own address is in `persistent_peers`, where the address of a wire is now.
+ * The other side can give up while it is refused as a duplicate. So the two could stay apart for good.
+ */
+function redial(): void {
+  for (const home of chain.homes)
+    fetch(`${home.rpc}/dial_peers?peers=${JSON.stringify(peersOf(home))}`)
+      .then((answer) => answer.text())
+      .catch(() => undefined)
+}
+
 async function wireEngines(): Promise<void> {
   for (const home of chain.homes) {
     // Otherwise the engines tell each other their own addresses.
-    chain.configure(home, { pex: false })
+    chain.configure(home, { pex: false, unsafe: true })
     // Otherwise an engine that is behind gets old blocks no faster than new ones are decided.
     const quickly = { peer_gossip_sleep_duration: '10ms', peer_query_maj23_sleep_duration: '100ms' }
     chain.configure(home, { ...quickly, flush_throttle_timeout: '10ms' })
-    const file = join(home.folder, 'config/config.toml')
-    const peers = /^persistent_peers = "(.*)"$/m.exec(readFileSync(file, 'utf8'))![1]!.split(',')
+    const [file, peers] = [configOf(home), peersOf(home)]
     for (const [at, { name }] of chain.homes.filter((other) => other !== home).entries()) {
       await engineWiring.lay([home.name, name], file, peers[at]!.split('@')[1]!)
     }
@@ -63,6 +79,8 @@ async function blockAt(node: string, height: number): Promise<unknown> {
 }
 
 test.each(Object.entries(SCENES))('[RG2, SG1] %s: nothing is signed twice, and the chain goes on', async (_, scene) => {
+  const dialing = setInterval(redial, 3_000)
+  onTestFinished(() => clearInterval(dialing))
   await enginesReady(network)
   // An engine calls itself ready before it has met its peers.
   const start = await chain.reaches((await network.master('c1')).name, 1)
