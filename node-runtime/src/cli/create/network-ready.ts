@@ -1,7 +1,9 @@
 /** Says when the nodes of `baton network run` can be used. Until then, `baton status` cannot tell their start from an outage. */
 
 import { setTimeout as sleep } from 'node:timers/promises'
+import { alertRow } from '@baton/shared/insight/alerts'
 import { diagnose } from '@baton/shared/insight/diagnosis'
+import type { Finding } from '@baton/shared/insight/problem'
 import { isWarning } from '@baton/shared/insight/well'
 import { Surveyor } from '../../operator/status/survey.ts'
 import { overviewOfSurvey } from '../../operator/status/survey-overview.ts'
@@ -25,12 +27,16 @@ async function isHealthy(urls: readonly string[]): Promise<boolean> {
   const { asked, nodes } = await new Surveyor().survey(urls)
   // A node that is older than this process belongs to another network on the same ports.
   const areOwn = asked.every(({ answer }) => (answer?.status.uptimeMs ?? Infinity) < performance.now())
-  const { chain, problems, overview } = diagnose(overviewOfSurvey(nodes))
+  const { problems, overview } = diagnose(overviewOfSurvey(nodes))
   const wantsNoStandby = (name: string | null) =>
     overview.clusters.some(({ cluster, policy }) => cluster === name && policy.syncReplicas === 0)
   return (
     areOwn &&
-    chain === 'moves' &&
-    problems.every((one) => isWarning(one) || (one.code === 'no-failover' && wantsNoStandby(one.cluster)))
+    problems.every((one) => isLastingWarning(one) || (one.code === 'no-failover' && wantsNoStandby(one.cluster)))
   )
+}
+
+/** Such as a low disk: waiting does not end it, and the network can be used. */
+function isLastingWarning(problem: Finding): boolean {
+  return isWarning(problem) && alertRow(problem.alert ?? '')?.fix.includes('wait') === false
 }
