@@ -3,7 +3,7 @@
 import { once } from 'node:events'
 import type { IncomingMessage } from 'node:http'
 import type { Socket } from 'node:net'
-import { connect, type TLSSocket } from 'node:tls'
+import type { TLSSocket } from 'node:tls'
 import type { NodeId } from '@baton/shared/base/ids'
 import type { ProcessInstance } from '@baton/shared/formats/statements/session-proof'
 import type { NodeCertificate } from '@baton/shared/formats/statements/types'
@@ -15,6 +15,7 @@ import { wholeAnswer } from '../../../platform/http/whole-answer.ts'
 import { USER_AGENT } from '../../../platform/program/version.ts'
 import type { TlsIdentity } from '../../../platform/sockets/tls-options.ts'
 import { diallingContext } from '../../../platform/sockets/tls-options.ts'
+import { tlsOver } from '../../../platform/sockets/tls-over.ts'
 import { postStatements } from '../handed-statements.ts'
 import { type Admission, admitOutbound } from './admission.ts'
 import {
@@ -169,7 +170,7 @@ async function connectAndCheck<Result>(options: Target, use: Use<Result>): Promi
 
 function beginHandshake(connection: Socket, tls: TlsIdentity): TLSSocket {
   const checks = { rejectUnauthorized: false, checkServerIdentity: () => undefined }
-  return connect({ socket: connection, secureContext: diallingContext(tls), ...checks })
+  return tlsOver({ socket: connection, secureContext: diallingContext(tls), ...checks })
 }
 
 /** Null when the handshake has succeeded, else the error that ended it. */

@@ -5,10 +5,11 @@
 import type { Agent as HttpAgent, IncomingMessage } from 'node:http'
 import { Agent as HttpsAgent, request as httpsRequest } from 'node:https'
 import type { Socket } from 'node:net'
-import { type ConnectionOptions, connect as connectTls } from 'node:tls'
+import type { ConnectionOptions } from 'node:tls'
 import { lookup } from '../../program/name-lookups.ts'
 import { USER_AGENT } from '../../program/version.ts'
 import { formatAddress } from '../../sockets/address.ts'
+import { tlsOver } from '../../sockets/tls-over.ts'
 import { http } from '../node-http.ts'
 import { type ForwardProxy, proxyFor } from './proxy-for.ts'
 
@@ -27,7 +28,7 @@ export function tunnelAgent(address: string, environment: NodeJS.ProcessEnv = pr
   const agent = secure ? new HttpsAgent() : new http.Agent()
   agent.createConnection = (options, done) => {
     openTunnel(proxy, target).then(
-      (socket) => done!(null, secure ? connectTls({ ...(options as ConnectionOptions), socket }) : socket),
+      (socket) => done!(null, secure ? tlsOver({ ...(options as ConnectionOptions), socket }) : socket),
       (error: Error) => done!(error, undefined as never),
     )
     return undefined

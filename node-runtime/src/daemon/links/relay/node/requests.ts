@@ -2,13 +2,14 @@
 import { once } from 'node:events'
 import type { ClientRequest, IncomingMessage } from 'node:http'
 import { isIP, type Socket } from 'node:net'
-import { connect, type TLSSocket } from 'node:tls'
+import type { TLSSocket } from 'node:tls'
 import { WebSocket } from 'ws'
 import { http } from '../../../../platform/http/node-http.ts'
 import { USER_AGENT } from '../../../../platform/program/version.ts'
 import { parseAddress } from '../../../../platform/sockets/address.ts'
 import type { TlsIdentity } from '../../../../platform/sockets/tls-options.ts'
 import { diallingContext } from '../../../../platform/sockets/tls-options.ts'
+import { tlsOver } from '../../../../platform/sockets/tls-over.ts'
 import { postStatements } from '../../handed-statements.ts'
 import type { Way } from '../../transport/way.ts'
 import { NEWS_BYTES, RELAY_PATHS, RELAY_REFUSAL_HEADER, RELAY_REFUSALS, STREAM_UPGRADE } from '../protocol.ts'
@@ -80,7 +81,7 @@ function onFailure(request: ClientRequest, socket: Socket, reject: (error: Error
 
 async function secured({ way, tls, signal }: RelayTarget): Promise<TLSSocket> {
   const host = parseAddress(way.address)?.host ?? ''
-  const socket = connect({
+  const socket = tlsOver({
     socket: await way.open(signal),
     secureContext: diallingContext(tls),
     // Some firewalls allow connections by this name.
