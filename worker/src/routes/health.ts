@@ -70,6 +70,7 @@ export function healthRoute(app: OpenAPIHono<AppContext>): void {
     const { genesis, genesisHash, authority } = read.config
     const moved = await whyMoved(context.env, genesis.network)
     if (moved !== null) return context.json(moved.toJSON() as never, 500)
+    const location = locationOf(context.env)
     const body = {
       ok: true as const,
       network: genesis.network,
@@ -78,7 +79,7 @@ export function healthRoute(app: OpenAPIHono<AppContext>): void {
       version: VERSION,
       authorityKey: authority.publicKey,
       now: Date.now(),
-      location: locationOf(context.env),
+      ...(location !== undefined && { location }),
     }
     return context.json(body, 200)
   })
