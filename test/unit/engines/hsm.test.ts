@@ -151,3 +151,11 @@ test('[SG14] a URI keeps any label, and is refused without quoting a PIN', () =>
   for (const uri of wrong) expect(parseKeyUri(uri)).toEqual(expect.not.stringContaining(PIN))
   expect(wrong.map((uri) => typeof parseKeyUri(uri))).toEqual(wrong.map(() => 'string'))
 })
+
+test('[SG14] the library of a token stays loaded after a garbage collection', async () => {
+  const collector = join(folder, 'collector.cjs')
+  writeFileSync(collector, 'const send = process.send.bind(process); process.send = (answer) => (gc(), send(answer))')
+  vi.stubEnv('NODE_OPTIONS', `--expose-gc --require ${collector}`)
+  const [key, texts] = [await tested(), [TEXT, TEXT, TEXT]]
+  expect(await key.sign(texts)).toEqual(texts.map(VALIDATOR.sign))
+})

@@ -105,11 +105,16 @@ export function openSession(koffi: Koffi, object: Omit<HsmObject, 'pinFile'>): S
   }
 }
 
+/** Koffi unloads a library when its object is garbage collected, and a function that was made from a pointer does not prevent that. */
+const loaded = new Set<unknown>()
+
 /** A library need not export any function but `C_GetFunctionList`. */
 function functionsOf(koffi: Koffi, module: string) {
   const list = [null]
   try {
-    koffi.load(module).func('unsigned long C_GetFunctionList(_Out_ void **list)')(list)
+    const library = koffi.load(module)
+    loaded.add(library)
+    library.func('unsigned long C_GetFunctionList(_Out_ void **list)')(list)
   } catch (error) {
     throw new Error(`cannot be reached by ${module}: ${(error as Error).message}`)
   }
