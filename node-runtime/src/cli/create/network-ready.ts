@@ -37,6 +37,8 @@ async function isHealthy(urls: readonly string[]): Promise<boolean> {
 }
 
 /** Such as a low disk: waiting does not end it, and the network can be used. */
-function isLastingWarning(problem: Finding): boolean {
-  return isWarning(problem) && alertRow(problem.alert ?? '')?.fix.includes('wait') === false
+export function isLastingWarning(problem: Finding): boolean {
+  const row = alertRow(problem.alert ?? '')
+  const needsDecisionNow = row?.notify === 'page' && row.fix.includes('decide')
+  return isWarning(problem) && !needsDecisionNow && row?.fix.includes('wait') === false
 }

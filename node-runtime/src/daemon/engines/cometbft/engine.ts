@@ -298,7 +298,8 @@ export class CometbftEngine implements Omit<ChainEngine, 'heldBack'> {
       const found = await this.#checkStatus().catch((error) => this.#findingWithoutRpc(error))
       const { behind, symptom = 'none', isLeftAlone } = await this.#exceptUpgrade(found)
       if (this.#timer === null) return
-      // A restarted process asks for its missing vote up to 3 s before it dials its peers. The only validator of a chain looks cut off meanwhile.
+      // A restarted process asks for its missing vote up to 3 s before it dials its peers.
+      // So no process counts as cut off during a deliberate restart.
       this.#isCutOff = found.isCutOff === true && !this.#isRestarting()
       this.#standstill.shows(symptom)
       if (behind === null) this.#blockSync.inStep()

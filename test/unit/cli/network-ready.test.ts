@@ -1,0 +1,15 @@
+import { problem } from '@baton/shared/insight/problem'
+import { describe, expect, test } from 'vitest'
+import { isLastingWarning } from '../../../node-runtime/src/cli/create/network-ready.ts'
+
+const isIgnored = (alert: string) => isLastingWarning(problem('node-unhealthy', null, 'a1', { alert }))
+
+describe('baton network run', () => {
+  test('a warning that waiting does not end does not delay "ready"', () => {
+    expect(isIgnored('disk-fills')).toBe(true)
+  })
+
+  test.each(['history-differs', 'signed-twice', 'of-a-newer-program'])('a network with %s is not ready', (alert) => {
+    expect(isIgnored(alert)).toBe(false)
+  })
+})
