@@ -86,9 +86,9 @@ async function startCluster(small: number, diskBytes = DISK_BYTES) {
       await running.get(files)!.stop()
     },
     /** Another program takes the space that the stop frees. */
-    async restartWithRetention(files: NodeFiles): Promise<void> {
+    async restartWithRetention(files: NodeFiles, takeSpace: (files: NodeFiles) => void = fill): Promise<void> {
       await running.get(files)!.stop()
-      fill(files)
+      takeSpace(files)
       appendFileSync(files.configFile, RETENTION)
       await start(files)
     },
@@ -104,6 +104,13 @@ function fill({ dataFolder }: NodeFiles): () => void {
   const file = join(dataFolder, 'other')
   expect(() => appendFileSync(file, Buffer.alloc(DISK_BYTES))).toThrow('ENOSPC')
   return () => rmSync(file)
+}
+
+/** Leaves a little less free than a copy of the state needs. */
+function fillNearly({ dataFolder }: NodeFiles): void {
+  const { bavail, blocks, bsize } = statfsSync(dataFolder)
+  const excess = Math.ceil(bavail - 0.95 * LIMITS.indexFreePart * blocks)
+  appendFileSync(join(dataFolder, 'other'), Buffer.alloc(Math.max(0, excess) * bsize))
 }
 
 test('[LM7] when the chain fills all disks, the nodes refuse transactions and run on, and retention frees them', async () => {
@@ -122,7 +129,7 @@ test('[LM7] when the chain fills all disks, the nodes refuse transactions and ru
   await expect.poll(ready, SLOWLY).toEqual([200, 200, 200])
   expect(count('disk-stop')).toBe(0)
 
-  await Promise.all(nodes.map(restartWithRetention))
+  await Promise.all(nodes.map((files) => restartWithRetention(files)))
   await client.submit(late.bytes, { retryForMs: SLOWLY.timeout })
   await expect.poll(hasAll, SLOWLY).toBe(true)
   for (let round = 0; round < 60; round++) await write()
@@ -131,12 +138,14 @@ test('[LM7] when the chain fills all disks, the nodes refuse transactions and ru
 
 test('[LM4] nodes that retention has freed have no room for a copy of their state, and give it all the same', async () => {
   const { nodes, count, write, writeUntilRefused, hasAll, start, stopInTurn, restartWithRetention } =
-    await startCluster(2)
+    await startCluster(2, 200 * 2 ** 20)
   const [small, away] = [nodes.slice(0, 2), nodes[2]!]
+  // A smaller disk has a smaller reserve, and a node gives its state only while its journal has free space to grow into.
+  for (const { dataFolder } of small) appendFileSync(join(dataFolder, 'other'), Buffer.alloc(125 * 2 ** 20))
   await write()
   await stopInTurn(away)
   await expect(writeUntilRefused()).rejects.toMatchObject(REFUSAL)
-  await Promise.all(small.map(restartWithRetention))
+  await Promise.all(small.map((files) => restartWithRetention(files, fillNearly)))
   for (let round = 0; round < 20; round++) await write()
   for (const { dataFolder } of small)
     expect(statfsSync(dataFolder).bavail / statfsSync(dataFolder).blocks).toBeLessThan(LIMITS.indexFreePart)
