@@ -95,6 +95,11 @@ async function startCluster(small: number, diskBytes = DISK_BYTES) {
   }
 }
 
+function statusOf({ apiAddress }: NodeFiles) {
+  const client = new BatonClient({ urls: [apiAddress] })
+  return client.status().finally(() => client.close())
+}
+
 function reserveOf({ dataFolder }: NodeFiles): number {
   return statSync(join(dataFolder, RESERVE_FILE), { throwIfNoEntry: false })?.size ?? 0
 }
@@ -144,9 +149,12 @@ test('[LM4] nodes that retention has freed have no room for a copy of their stat
   for (const { dataFolder } of small) appendFileSync(join(dataFolder, 'other'), Buffer.alloc(125 * 2 ** 20))
   await write()
   await stopInTurn(away)
+  const { height } = await statusOf(small[0]!)
   await expect(writeUntilRefused()).rejects.toMatchObject(REFUSAL)
   await Promise.all(small.map((files) => restartWithRetention(files, fillNearly)))
   for (let round = 0; round < 20; round++) await write()
+  // A node drops the last copy of a block only while its disk is short. Until then, the other node would fetch blocks and no state.
+  for (const files of small) while ((await statusOf(files)).blocks!.first <= height + 1) await write()
   for (const { dataFolder } of small)
     expect(statfsSync(dataFolder).bavail / statfsSync(dataFolder).blocks).toBeLessThan(LIMITS.indexFreePart)
 
