@@ -21,7 +21,8 @@ function node(module?: Hash) {
   const genesis = { ...trialGenesis(), application: 'shipments', module }
   return {
     dataFolder,
-    open: (applicationFile: string | null) => NodeApplications.open({ genesis, dataFolder, applicationFile }),
+    open: (applicationFile: string | null, wrap?: Parameters<typeof NodeApplications.open>[1]) =>
+      NodeApplications.open({ genesis, dataFolder, applicationFile }, wrap),
   }
 }
 
@@ -55,6 +56,42 @@ test('[LE38] a module that the node has found while it was being copied is loade
   copyFileSync(SECOND.file, file)
   await applications.look()
   expect([[...applications.modules.keys()], applications.failed.size]).toEqual([[SECOND.hash], 0])
+})
+
+test('[LE38] jobs that find a new module at the same time load it once', async () => {
+  const { dataFolder, open } = node()
+  const loaded: (Hash | null)[] = []
+  const applications = await open(FIRST.file, (application, module) => {
+    loaded.push(module)
+    return application
+  })
+  install(dataFolder, SECOND)
+  const hasIt = () => applications.look().then(() => applications.modules.has(SECOND.hash))
+  expect(await Promise.all([hasIt(), hasIt()])).toEqual([true, true])
+  expect(loaded).toEqual([FIRST.hash, SECOND.hash])
+})
+
+test('[LE38] jobs that lack a module at the same time ask for it again only after a failure', async () => {
+  const { dataFolder, open } = node()
+  const applications = await open(FIRST.file)
+  let asked = 0
+  async function fetch(): Promise<void> {
+    if (++asked === 1) throw new Error('no answer')
+    install(dataFolder, SECOND)
+    await applications.look()
+  }
+  const ends = await Promise.allSettled([1, 2, 3].map(() => applications.fetchUnlessLoaded(SECOND.hash, fetch)))
+  expect(ends.map(({ status }) => status)).toEqual(['rejected', 'fulfilled', 'fulfilled'])
+  expect(asked).toBe(2)
+})
+
+test('[LE38] a fetch that gets no answer does not delay a module that an operator installs', async () => {
+  const { dataFolder, open } = node()
+  const applications = await open(FIRST.file)
+  void applications.fetchUnlessLoaded(SECOND.hash, () => new Promise(() => {}))
+  install(dataFolder, SECOND)
+  await applications.look()
+  expect([...applications.modules.keys()]).toEqual([SECOND.hash])
 })
 
 test('[LE38] a node gives a module only to its own cluster, and no other file', () => {

@@ -41,15 +41,17 @@ export function followAgreedModules(node: Node, peers: () => Asker['peers']): vo
     (state().chain.votes.modules?.agreed ?? [])
       .map(({ module }) => module)
       .filter((module) => !applications.modules.has(module) && !applications.failed.has(module))
-  async function fetch(module: Hash): Promise<void> {
-    await fetchModule(module, { config, tls: identity.tls, trust: notices.trust, peers: peers(), log }).catch((error) =>
-      log.warn({ event: 'module-refused', module }, messageOf(error)),
-    )
-    await look()
-  }
+  const fetch = (module: Hash) =>
+    applications.fetchUnlessLoaded(module, async () => {
+      if (jobs.isStopped) return
+      await fetchModule(module, { config, tls: identity.tls, trust: notices.trust, peers: peers(), log }).catch(
+        (error) => log.warn({ event: 'module-refused', module }, messageOf(error)),
+      )
+      await look()
+    })
   const backoff = new Backoff(PAUSES)
   node.job({ everyMs: LOOK_MS }, async () => {
-    for (const module of absent()) if (!jobs.isStopped) await fetch(module)
+    for (const module of absent()) await fetch(module)
     if (absent().length > 0) return backoff.next()
     backoff.reset()
     return LOOK_MS

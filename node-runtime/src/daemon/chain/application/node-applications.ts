@@ -30,6 +30,8 @@ export class NodeApplications implements Applications {
   readonly #tried = new Map<Hash, string>()
   readonly #config: Config
   readonly #wrap: Wrap
+  /** Apart, so that a silent peer does not delay a module that an operator installs. */
+  readonly #queues = { loads: oneAtATime(), fetches: oneAtATime() }
 
   /** Writes nothing. @throws BatonError APPLICATION_INVALID */
   static async open(config: Config, wrap: Wrap = (application) => application): Promise<NodeApplications> {
@@ -56,7 +58,18 @@ export class NodeApplications implements Applications {
   }
 
   /** Loads what was installed since. */
-  async look(): Promise<void> {
+  look(): Promise<void> {
+    return this.#queues.loads(() => this.#loadInstalled())
+  }
+
+  /** Calls `fetch` when earlier fetches have ended, unless the module is loaded by then. */
+  fetchUnlessLoaded(module: Hash, fetch: () => Promise<void>): Promise<void> {
+    return this.#queues.fetches(async () => {
+      if (!this.modules.has(module)) await fetch()
+    })
+  }
+
+  async #loadInstalled(): Promise<void> {
     const { dataFolder, genesis } = this.#config
     const installed = installedIn(dataFolder)
     for (const hash of this.failed.keys()) if (!installed.includes(hash)) this.failed.delete(hash)
@@ -91,6 +104,14 @@ export class NodeApplications implements Applications {
 export function lacksFirstModule({ genesis: { module }, dataFolder, applicationFile }: Config): boolean {
   if (module === undefined || installedIn(dataFolder).includes(module)) return false
   return applicationFile === null || readModuleFile(applicationFile).hash !== module
+}
+
+function oneAtATime(): (work: () => Promise<void>) => Promise<void> {
+  let last = Promise.resolve()
+  return (work) => {
+    last = last.then(work, work)
+    return last
+  }
 }
 
 function loaderOfFirst(config: Config, configured: ModuleFile | null): Load {
