@@ -1,7 +1,7 @@
 /** Says when the nodes of `baton network run` can be used. Until then, `baton status` cannot tell their start from an outage. */
 
 import { setTimeout as sleep } from 'node:timers/promises'
-import { alertRow } from '@baton/shared/insight/alerts'
+import { alertRow, hasTrait } from '@baton/shared/insight/alerts'
 import { diagnose } from '@baton/shared/insight/diagnosis'
 import type { Finding } from '@baton/shared/insight/problem'
 import { isWarning } from '@baton/shared/insight/well'
@@ -38,7 +38,8 @@ async function isHealthy(urls: readonly string[]): Promise<boolean> {
 
 /** Such as a low disk: waiting does not end it, and the network can be used. */
 export function isLastingWarning(problem: Finding): boolean {
-  const row = alertRow(problem.alert ?? '')
+  const alert = problem.alert ?? ''
+  const row = alertRow(alert)
   const needsDecisionNow = row?.notify === 'page' && row.fix.includes('decide')
-  return isWarning(problem) && !needsDecisionNow && row?.fix.includes('wait') === false
+  return isWarning(problem) && !needsDecisionNow && !hasTrait(alert, 'holds-up') && row?.fix.includes('wait') === false
 }
