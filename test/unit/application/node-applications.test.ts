@@ -1,14 +1,15 @@
 /** Which modules a node runs, from its configuration and its data folder. */
 
-import { appendFileSync, copyFileSync, mkdtempSync, rmSync, truncateSync } from 'node:fs'
+import { appendFileSync, copyFileSync, mkdtempSync, rmSync, truncateSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import type { ClusterId, Hash } from '@baton/shared/base/ids'
-import { expect, onTestFinished, test } from 'vitest'
+import { expect, onTestFinished, test, vi } from 'vitest'
 import { readModuleFile } from '../../../node-runtime/src/daemon/chain/application/module-file.ts'
 import { install, noteFirst, pathOfModule } from '../../../node-runtime/src/daemon/chain/application/module-folder.ts'
 import { moduleAnswer } from '../../../node-runtime/src/daemon/chain/application/module-transfer.ts'
 import { NodeApplications } from '../../../node-runtime/src/daemon/chain/application/node-applications.ts'
+import { LOAD } from '../../../node-runtime/src/daemon/chain/application/trial-import.ts'
 import { applicationIn, trialGenesis } from '../../../node-runtime/src/operator/application/trial-genesis.ts'
 
 const sample = (version: number) =>
@@ -85,12 +86,32 @@ test('[LE38] jobs that lack a module at the same time ask for it again only afte
   expect(asked).toBe(2)
 })
 
-test('[LE38] a fetch that gets no answer does not delay a module that an operator installs', async () => {
+test('[LE38] a fetch that gets no answer delays neither a load nor the fetch of another module', async () => {
   const { dataFolder, open } = node()
   const applications = await open(FIRST.file)
   void applications.fetchUnlessLoaded(SECOND.hash, () => new Promise(() => {}))
   install(dataFolder, SECOND)
+  await applications.fetchUnlessLoaded(FIRST.hash, () => applications.look())
+  expect([...applications.modules.keys()]).toEqual([SECOND.hash])
+})
+
+test('[LE53] a module whose import hangs only in the node is refused, and later ones load', async () => {
+  const { dataFolder, open } = node()
+  const applications = await open(FIRST.file)
+  const file = join(dataFolder, 'hangs.mjs')
+  writeFileSync(file, 'await globalThis.hang?.()')
+  const hanging = readModuleFile(file)
+  const reached = Promise.withResolvers<void>()
+  vi.stubGlobal('hang', () => new Promise(() => reached.resolve()))
+  vi.useFakeTimers({ toFake: ['setInterval', 'clearInterval'] })
+  onTestFinished(() => void vi.useRealTimers().unstubAllGlobals())
+  install(dataFolder, hanging)
+  void applications.look()
+  await reached.promise
+  vi.advanceTimersByTime(LOAD.ms)
+  install(dataFolder, SECOND)
   await applications.look()
+  expect(applications.failed.get(hanging.hash)).toContain('MODULE_LIMIT')
   expect([...applications.modules.keys()]).toEqual([SECOND.hash])
 })
 

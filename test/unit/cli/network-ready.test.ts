@@ -9,7 +9,7 @@ describe('baton network run', () => {
     expect(isIgnored('disk-fills')).toBe(true)
   })
 
-  test.each(['disk-full', 'history-differs', 'signed-twice', 'of-a-newer-program'])(
+  test.each(['disk-full', 'program-old', 'history-differs', 'signed-twice', 'of-a-newer-program'])(
     'a network with %s is not ready',
     (alert) => {
       expect(isIgnored(alert)).toBe(false)

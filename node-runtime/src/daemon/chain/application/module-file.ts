@@ -8,7 +8,7 @@ import type { Hash } from '@baton/shared/base/ids'
 import { LIMITS } from '@baton/shared/base/limits'
 import { reasonOf } from '../../../platform/files/file-error.ts'
 import { installSeal } from './sealed.ts'
-import { tryImport } from './trial-import.ts'
+import { tryImport, withinLoadTime } from './trial-import.ts'
 
 export interface ModuleFile {
   readonly file: string
@@ -63,7 +63,7 @@ export async function importModule({ hash, bytes }: ModuleFile): Promise<{ reado
   const url = `${URL_START}${source.toString('base64')}`
   if (!loadable.has(hash)) await tryImport(url, IMPORTS)
   loadable.add(hash)
-  return import(/* @vite-ignore */ `${url}#${imports++}`)
+  return withinLoadTime(import(/* @vite-ignore */ `${url}#${imports++}`))
 }
 
 function checkImports(): void {

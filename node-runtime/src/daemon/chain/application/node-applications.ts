@@ -30,8 +30,8 @@ export class NodeApplications implements Applications {
   readonly #tried = new Map<Hash, string>()
   readonly #config: Config
   readonly #wrap: Wrap
-  /** Apart, so that a silent peer does not delay a module that an operator installs. */
-  readonly #queues = { loads: oneAtATime(), fetches: oneAtATime() }
+  /** The last task of each queue. The fetches of each module have their own, so that a silent peer delays nothing else. */
+  readonly #queues = new Map<Hash | 'loads', Promise<void>>()
 
   /** Writes nothing. @throws BatonError APPLICATION_INVALID */
   static async open(config: Config, wrap: Wrap = (application) => application): Promise<NodeApplications> {
@@ -59,14 +59,20 @@ export class NodeApplications implements Applications {
 
   /** Loads what was installed since. */
   look(): Promise<void> {
-    return this.#queues.loads(() => this.#loadInstalled())
+    return this.#enqueue('loads', () => this.#loadInstalled())
   }
 
-  /** Calls `fetch` when earlier fetches have ended, unless the module is loaded by then. */
+  /** Calls `fetch` when earlier fetches of the module have ended, unless it is loaded by then. */
   fetchUnlessLoaded(module: Hash, fetch: () => Promise<void>): Promise<void> {
-    return this.#queues.fetches(async () => {
+    return this.#enqueue(module, async () => {
       if (!this.modules.has(module)) await fetch()
     })
+  }
+
+  #enqueue(queue: Hash | 'loads', task: () => Promise<void>): Promise<void> {
+    const last = this.#queues.get(queue)?.then(task, task) ?? task()
+    this.#queues.set(queue, last)
+    return last
   }
 
   async #loadInstalled(): Promise<void> {
@@ -104,14 +110,6 @@ export class NodeApplications implements Applications {
 export function lacksFirstModule({ genesis: { module }, dataFolder, applicationFile }: Config): boolean {
   if (module === undefined || installedIn(dataFolder).includes(module)) return false
   return applicationFile === null || readModuleFile(applicationFile).hash !== module
-}
-
-function oneAtATime(): (work: () => Promise<void>) => Promise<void> {
-  let last = Promise.resolve()
-  return (work) => {
-    last = last.then(work, work)
-    return last
-  }
 }
 
 function loaderOfFirst(config: Config, configured: ModuleFile | null): Load {
