@@ -7,6 +7,7 @@ import type { Application } from '@baton/shared/core/chain/application'
 import type { ChainState } from '@baton/shared/core/chain/chain'
 import type { AgreedModule, Applications } from '@baton/shared/core/chain/execution/module-votes'
 import { lackedModule, nextApplication } from '@baton/shared/core/chain/execution/module-votes'
+import { KeyedQueue } from '../../../platform/keyed-queue.ts'
 import type { NodeConfig } from '../../../setup/config/types.ts'
 import { loadApplication, loadModule } from './load.ts'
 import type { ModuleFile } from './module-file.ts'
@@ -30,8 +31,8 @@ export class NodeApplications implements Applications {
   readonly #tried = new Map<Hash, string>()
   readonly #config: Config
   readonly #wrap: Wrap
-  /** The last task of each queue. The fetches of each module have their own, so that a silent peer delays nothing else. */
-  readonly #queues = new Map<Hash | 'loads', Promise<void>>()
+  /** The fetches of each module have their own queue, so that a silent peer delays nothing else. */
+  readonly #queues = new KeyedQueue<Hash | 'loads'>()
 
   /** Writes nothing. @throws BatonError APPLICATION_INVALID */
   static async open(config: Config, wrap: Wrap = (application) => application): Promise<NodeApplications> {
@@ -59,20 +60,14 @@ export class NodeApplications implements Applications {
 
   /** Loads what was installed since. */
   look(): Promise<void> {
-    return this.#enqueue('loads', () => this.#loadInstalled())
+    return this.#queues.run('loads', () => this.#loadInstalled())
   }
 
   /** Calls `fetch` when earlier fetches of the module have ended, unless it is loaded by then. */
   fetchUnlessLoaded(module: Hash, fetch: () => Promise<void>): Promise<void> {
-    return this.#enqueue(module, async () => {
+    return this.#queues.run(module, async () => {
       if (!this.modules.has(module)) await fetch()
     })
-  }
-
-  #enqueue(queue: Hash | 'loads', task: () => Promise<void>): Promise<void> {
-    const last = this.#queues.get(queue)?.then(task, task) ?? task()
-    this.#queues.set(queue, last)
-    return last
   }
 
   async #loadInstalled(): Promise<void> {

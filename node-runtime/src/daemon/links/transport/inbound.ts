@@ -13,6 +13,7 @@ import { placeOf, twinRefusal } from '@baton/shared/wire/twins'
 import type { ProtocolRange } from '@baton/shared/wire/versions'
 import { WebSocketServer } from 'ws'
 import { http } from '../../../platform/http/node-http.ts'
+import { KeyedQueue } from '../../../platform/keyed-queue.ts'
 import { type Address, remoteAddress, remoteHost } from '../../../platform/sockets/address.ts'
 import { endsOf } from '../../../platform/sockets/connection-places.ts'
 import { SecurePort } from '../../../platform/sockets/secure-port.ts'
@@ -41,7 +42,6 @@ import {
 } from './instance.ts'
 import type { OpenedSocket } from './link.ts'
 import { listenForPeers } from './listen-for-peers.ts'
-import { NodeQueues } from './node-queues.ts'
 import { refusalIn, sendRefusalAnswer, whyTheyRefuse } from './refusals.ts'
 import { agreeOn, formatRange, PROTOCOL_HEADER } from './versions.ts'
 
@@ -89,7 +89,8 @@ export function inboundLinks(options: InboundOptions): Inbound {
   const pending = new Map<TLSSocket, NodeCertificate | null>()
   /** The relay of each connection that came through one, by its ends. */
   const relays = new Map<string, string>()
-  const queues = new NodeQueues()
+  /** Connections in the name of one node take turns: once a process is accepted, it counts as the earlier one for the next. */
+  const queues = new KeyedQueue<NodeId>()
   const hearUnknown = unknownMembers(options.onStatements)
   const upgrader = new WebSocketServer({
     noServer: true,
@@ -145,7 +146,7 @@ export function inboundLinks(options: InboundOptions): Inbound {
       open(request, socket, head, agreed.protocol)
       return
     }
-    queues.take(certificate.node, async () => {
+    void queues.run(certificate.node, async () => {
       if (!pending.has(socket)) return
       const asks = request.url === QUESTION_PATH
       const place = placeOf(newcomer, remoteHost(socket))

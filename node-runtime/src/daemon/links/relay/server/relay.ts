@@ -12,6 +12,7 @@ import type { Genesis } from '@baton/shared/formats/genesis/genesis'
 import type { NodeCertificate } from '@baton/shared/formats/statements/types'
 import { WebSocketServer } from 'ws'
 import { http } from '../../../../platform/http/node-http.ts'
+import { KeyedQueue } from '../../../../platform/keyed-queue.ts'
 import type { Address } from '../../../../platform/sockets/address.ts'
 import { remoteHost } from '../../../../platform/sockets/address.ts'
 import { SecurePort } from '../../../../platform/sockets/secure-port.ts'
@@ -20,7 +21,6 @@ import type { PeerCheck } from '../../../../setup/identity/check-peer.ts'
 import { selfSigned } from '../../../../setup/identity/x509-create.ts'
 import { HANDSHAKE_MS } from '../../transport/constants.ts'
 import { listenAt } from '../../transport/listen-for-peers.ts'
-import { NodeQueues } from '../../transport/node-queues.ts'
 import { sendForbidden } from '../../transport/refusals.ts'
 import { type Name, nameOf, RELAY_PATHS, RELAY_REFUSAL_HEADER, type RelayRefusal } from '../protocol.ts'
 import { Admitted } from './admitted.ts'
@@ -70,7 +70,7 @@ export class Relay {
   readonly #sessions: Sessions
   readonly #streams: Streams
   readonly #monitor: Monitor
-  readonly #queues = new NodeQueues<Name>()
+  readonly #queues = new KeyedQueue<Name>()
   readonly #requests = http.createServer((request, response) => this.#serve(request, response))
   /** A node sends nothing but pings and a closing frame on its session. */
   readonly #upgrader = new WebSocketServer({ noServer: true, clientTracking: false, maxPayload: 128 })
@@ -176,7 +176,7 @@ export class Relay {
   #route(end: End, request: IncomingMessage): void {
     const { session, call, answer } = RELAY_PATHS
     const path = request.url ?? ''
-    if (path === session) this.#queues.take(nameOf(end.certificate), () => this.#openSession(end, request))
+    if (path === session) void this.#queues.run(nameOf(end.certificate), () => this.#openSession(end, request))
     else if (path.startsWith(call)) this.#call(end, path.slice(call.length) as Name)
     else if (path.startsWith(answer)) this.#answer(end, path.slice(answer.length))
     else this.#refuse(end.socket, 'request', 'it has requested an unknown path')
