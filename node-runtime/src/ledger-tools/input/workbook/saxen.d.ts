@@ -11,7 +11,10 @@ declare module 'saxen' {
         context: () => { readonly data: string },
       ) => void,
     ): this
-    on(event: 'closeTag' | 'text' | 'cdata' | 'attention', listener: (text: string) => void): this
+    on(
+      event: 'closeTag' | 'text' | 'cdata' | 'attention' | 'comment' | 'question',
+      listener: (text: string) => void,
+    ): this
     on(event: 'error' | 'warn', listener: (error: Error) => void): this
     write(xml: string): this
     end(): unknown

@@ -2,6 +2,7 @@
 import { LIMITS } from '@baton/shared/base/limits'
 import { Parser } from 'saxen'
 import type { Archive } from './archive.ts'
+import { XmlFeed } from './xml-feed.ts'
 
 export type Attributes = Readonly<Record<string, string | undefined>>
 
@@ -31,7 +32,7 @@ const ENTITIES: Readonly<Record<string, string>> = { amp: '&', lt: '<', gt: '>',
 export async function* parsing(archive: Archive, part: string, listener: Listener): AsyncGenerator<void> {
   const open: string[] = []
   let text = ''
-  /** Since the last tag. The parser keeps a comment without end, and searches it again with each piece. */
+  /** Since the last tag. It limits the memory that a comment without end can take. */
   let unparsed = 0
   let hasWarned = false
   /** The open elements that the listener is told of. */
@@ -39,7 +40,10 @@ export async function* parsing(archive: Archive, part: string, listener: Listene
   let inOwnMarkup = 0
   const isTold = (name: string) => inOwnMarkup === 0 && !AROUND_FALLBACK.includes(name)
   const parser = new Parser()
+  const feed = new XmlFeed(parser, part)
+  parser
     .on('openTag', (name, parsed, _decode, _isEmpty, context) => {
+      feed.progressed()
       const local = name.slice(name.indexOf(':') + 1)
       hasWarned = false
       const attributes = () => {
@@ -56,6 +60,7 @@ export async function* parsing(archive: Archive, part: string, listener: Listene
       unparsed = 0
     })
     .on('closeTag', () => {
+      feed.progressed()
       const name = open.pop()!
       if (isTold(name)) {
         told.pop()
@@ -66,14 +71,19 @@ export async function* parsing(archive: Archive, part: string, listener: Listene
     })
     .on('warn', () => {
       hasWarned = true
+      feed.goTagByTag()
     })
+    .on('comment', () => feed.progressed())
+    .on('question', () => feed.progressed())
     .on('attention', (declaration) => {
+      feed.progressed()
       if (declaration.includes('[')) throw new Error(`its part ${part} has a DTD, which no workbook may have`)
     })
     .on('text', (more) => {
       text += decoded(more.replace(/\r\n?/g, '\n'))
     })
     .on('cdata', (more) => {
+      feed.progressed()
       text += more.replace(/\r\n?/g, '\n')
     })
     .on('error', ({ message }) => {
@@ -82,10 +92,10 @@ export async function* parsing(archive: Archive, part: string, listener: Listene
   for await (const piece of archive.text(part)) {
     if (unparsed > 2 * LIMITS.inputLineCharacters) throw new Error(`its part ${part} has a text that is too long`)
     unparsed += piece.length
-    parser.write(piece)
+    feed.write(piece)
     yield
   }
-  parser.end()
+  feed.end()
 }
 
 /** @throws Error like `parsing` */
