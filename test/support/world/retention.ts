@@ -14,6 +14,7 @@ import { dropStep } from '@baton/shared/core/chain/retention/dropping'
 import { KnownCopies, NeededBlocks } from '@baton/shared/core/chain/retention/needed-blocks'
 import { firstBlock } from '@baton/shared/core/chain/state/first-block'
 import { checkStoredBlock } from '@baton/shared/core/chain/state/stored-block'
+import { mayHaveToRecover } from '@baton/shared/core/mastership/election/detection'
 import { setNow } from '@baton/shared/core/node/voters'
 import type { Keeping } from '@baton/shared/formats/peer-messages'
 import type { Host } from './host.ts'
@@ -228,7 +229,7 @@ function takesState(world: World, keeper: Keeper): boolean {
   const donor = ahead.find((one) => one.disk.blocks.get((tip + 1) as Height) === undefined)
   keeper.waited = donor !== undefined && keeper.tip === tip ? keeper.waited + 1 : 0
   keeper.tip = tip
-  if (keeper.waited < PATIENCE || host.diskFault !== 'none') return false
+  if (keeper.waited < PATIENCE || host.diskFault !== 'none' || mayHaveToRecover(host.state.election)) return false
   world.kill(host.node)
   const { resync } = host.disk
   host.copyState(donor!)

@@ -121,7 +121,7 @@ export function stateOf(chain: ChainState, peerHeight: number): NodeState {
   return {
     chain,
     guard: { role: { kind: 'following' } },
-    election: { view: {}, peers: new Map() },
+    election: { view: {}, peers: new Map(), log: { complete: false } },
     peers: { heights: new Map([[DONOR, peerHeight]]) },
     log: { catchUp: null },
     results: { verifying: null },

@@ -8,11 +8,13 @@ import { LIMITS } from '@baton/shared/base/limits'
 import type { ChainState } from '@baton/shared/core/chain/chain'
 import { createStateTree } from '@baton/shared/core/chain/state/state-tree'
 import type { ChainReader } from '@baton/shared/core/chain/store'
+import type { ElectionState } from '@baton/shared/core/mastership/election/types'
 import { afterAll, afterEach, beforeEach, expect, test, vi } from 'vitest'
 import { StateQuestions } from '../../../../node-runtime/src/daemon/chain/snapshots/state-questions.ts'
 import { StateTaker } from '../../../../node-runtime/src/daemon/chain/snapshots/state-taker.ts'
 import { startJobs, testNode } from '../../../support/test-node.ts'
 import { changeState } from '../../../support/unpaused.ts'
+import { clusterRecovers, smallWorld } from '../../../support/world/lost-disks.ts'
 import { KEEPS_ALL, stateOf } from './donor.ts'
 
 const HEIGHT = 100_000
@@ -26,16 +28,16 @@ afterAll(() => rmSync(folder, { recursive: true }))
 function nodeWith(
   entries: number,
   store?: Pick<ChainReader, 'bucketLeaves'>,
-): (lacks: number, missed?: number) => boolean {
+): (lacks: number, missed?: number, election?: ElectionState) => boolean {
   const tree = createStateTree(sha256, 256)
   const changes = Array.from({ length: entries }, (_, at) => [`r/${at}`, new Uint8Array(1)] as const)
   const writes = changeState(sha256, tree, changes, { bucketLeaves: () => null })
   const buckets = new Map(writes.map(({ bucket, leaves }) => [bucket, leaves]))
   const chain = { tree, tip: { height: HEIGHT } } as ChainState
-  return (lacks, missed = 0) => {
+  return (lacks, missed = 0, election) => {
     const node = testNode({
       config: { dataFolder: folder },
-      state: () => stateOf(chain, HEIGHT + lacks),
+      state: () => ({ ...stateOf(chain, HEIGHT + lacks), ...(election && { election }) }),
       store: store ?? { bucketLeaves: (bucket: number) => buckets.get(bucket) ?? null },
       links: () => ({ open: () => [{ node: 'c1-1', protocol: 7 }] }),
       send: () => true,
@@ -91,4 +93,24 @@ test('[RT7, DG4] a node that can only go on with a state asks for it every ten s
   await vi.advanceTimersByTimeAsync(11_000)
   expect(ask).toHaveBeenCalled()
   expect(note).toHaveBeenLastCalledWith('snapshot', 'c1-1: it gives no state: see its log')
+})
+
+test('[RT7, RG6] an ordinary node with a log takes a state beside a master, also a stalled one, but not while it waits to recover', () => {
+  const world = smallWorld({ clusters: 4, nodes: 3 })
+  const electionOf = (node: string) => world.host(node).state.election
+  const takes = (election: ElectionState) => nodeWith(0)(MIN, 0, election)
+  const following = electionOf('c1-n3')
+  const stalled = new Map([...following.peers].map(([node, peer]) => [node, { ...peer, asMaster: null }]))
+  expect([following, { ...following, peers: stalled }].map(takes)).toEqual([true, true])
+
+  const emptied = ['c1-n1', 'c1-n2']
+  for (const node of emptied) world.kill(node)
+  world.run(1_000)
+  expect(takes(electionOf('c1-n3'))).toBe(false)
+  for (const node of emptied) world.wipe(node)
+  for (const node of emptied) world.start(node)
+  world.run(500)
+  expect([...emptied, 'c1-n3'].map(electionOf).map(takes)).toEqual([true, true, false])
+  expect(clusterRecovers(world, 'c1').node).toBe('c1-n3')
+  expect(takes(electionOf('c1-n3'))).toBe(true)
 })

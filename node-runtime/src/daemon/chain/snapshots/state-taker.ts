@@ -27,6 +27,7 @@ import {
 import { createStateTree, hashKey, type StateTree, stateRoot, topRow } from '@baton/shared/core/chain/state/state-tree'
 import { storedMembers } from '@baton/shared/core/chain/state/stored-members'
 import type { ChainReader, LedgerWrite } from '@baton/shared/core/chain/store'
+import { mayHaveToRecover } from '@baton/shared/core/mastership/election/detection'
 import { isGivenUp, isLeading } from '@baton/shared/core/node/state'
 import { peekChangeNotice } from '@baton/shared/trust/change-notice'
 import { openHeader } from '../../../api/open-header.ts'
@@ -98,7 +99,7 @@ export class StateTaker {
     const isOnlyWay = isStranded || this.#differsAgain()
     const isDue = isOnlyWay || (beyondMin >= 0 && beyondMin >= this.#cost() && this.#copies.mayGiveUpBlocks)
     if (!isDue) this.#node.work.note('snapshot', null)
-    const peer = isDue ? this.#sources.next() : undefined
+    const peer = isDue && !mayHaveToRecover(this.#node.state().election) ? this.#sources.next() : undefined
     if (peer === undefined) return LOOK_MS
     return this.#takeFrom(peer, isOnlyWay, isStranded).then((isTaken) => (isTaken ? 'rest' : 0))
   }

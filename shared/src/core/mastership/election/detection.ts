@@ -123,6 +123,17 @@ function lostSince(state: ElectionState): Instant | null {
   return latest(heardAsMasterAt(state), better, state.awakeSince, state.ownSince)
 }
 
+/**
+ * RG6: this node has a log, is outside the sync set, and hears no master, so its cluster may need it to recover. It takes no state meanwhile (LE20,
+ * RT7): without a master it would fall behind again, and each restart would begin `recoverAfter` anew.
+ */
+export function mayHaveToRecover(state: ElectionState): boolean {
+  if (!hasWholeLog(state) || lostSince(state) === null || state.own === null) return false
+  // A stalled master counts: it may be waiting for this node as its standby.
+  const { node } = state.own
+  return state.peers.get(node)?.heartbeat?.role !== 'master' || isUnheard(state, node, state.lastTickAt)
+}
+
 /** Earlier heartbeats may come from another process of the peer, or from a disk that it has lost (EL6). So they are discarded. */
 export function onLinkUp(step: CurrentStep, { peer }: Input<'linkUp'>): void {
   const known = step.state.peers.get(peer) ?? UNKNOWN_PEER
