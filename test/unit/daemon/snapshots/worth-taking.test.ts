@@ -106,7 +106,9 @@ test('[RT7, RG6] an ordinary node with a log takes a state beside a master, also
   const emptied = ['c1-n1', 'c1-n2']
   for (const node of emptied) world.kill(node)
   world.run(1_000)
-  expect(takes(electionOf('c1-n3'))).toBe(false)
+  const waiting = electionOf('c1-n3')
+  const unable = { ...waiting, config: { ...waiting.config, noFailover: true } }
+  expect([waiting, unable].map(takes)).toEqual([false, true])
   for (const node of emptied) world.wipe(node)
   for (const node of emptied) world.start(node)
   world.run(500)

@@ -97,9 +97,10 @@ export class StateTaker {
     const isStranded = this.#isStranded()
     const beyondMin = this.#lacks() - this.#aheadMin
     const isOnlyWay = isStranded || this.#differsAgain()
-    const isDue = isOnlyWay || (beyondMin >= 0 && beyondMin >= this.#cost() && this.#copies.mayGiveUpBlocks)
+    const isWorthTaking = isOnlyWay || (beyondMin >= 0 && beyondMin >= this.#cost() && this.#copies.mayGiveUpBlocks)
+    const isDue = isWorthTaking && !mayHaveToRecover(this.#node.state().election)
     if (!isDue) this.#node.work.note('snapshot', null)
-    const peer = isDue && !mayHaveToRecover(this.#node.state().election) ? this.#sources.next() : undefined
+    const peer = isDue ? this.#sources.next() : undefined
     if (peer === undefined) return LOOK_MS
     return this.#takeFrom(peer, isOnlyWay, isStranded).then((isTaken) => (isTaken ? 'rest' : 0))
   }

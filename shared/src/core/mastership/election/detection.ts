@@ -3,7 +3,7 @@
 import { type Instant, type NodeId, sameToken } from '../../../base/ids.ts'
 import { setState } from '../../../base/step.ts'
 import type { OwnToken } from '../store.ts'
-import { hasWholeLog } from './candidates.ts'
+import { barToCandidacy, hasWholeLog } from './candidates.ts'
 import { isMoveDue } from './comparison.ts'
 import type { CurrentStep } from './current-step.ts'
 import { setPeer } from './current-step.ts'
@@ -129,6 +129,7 @@ function lostSince(state: ElectionState): Instant | null {
  */
 export function mayHaveToRecover(state: ElectionState): boolean {
   if (!hasWholeLog(state) || lostSince(state) === null || state.own === null) return false
+  if (barToCandidacy(state, 'lost') !== null) return false
   // A stalled master counts: it may be waiting for this node as its standby.
   const { node } = state.own
   return state.peers.get(node)?.heartbeat?.role !== 'master' || isUnheard(state, node, state.lastTickAt)
