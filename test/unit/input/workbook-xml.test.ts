@@ -1,5 +1,5 @@
 import { Parser } from 'saxen'
-import { expect, test, vi } from 'vitest'
+import { expect, onTestFinished, test, vi } from 'vitest'
 import { Archive } from '../../../node-runtime/src/ledger-tools/input/workbook/archive.ts'
 import { parse } from '../../../node-runtime/src/ledger-tools/input/workbook/xml.ts'
 import { XmlFeed } from '../../../node-runtime/src/ledger-tools/input/workbook/xml-feed.ts'
@@ -43,11 +43,24 @@ test.each([
   await expect(textsOf(`<a/>${start}<`)).rejects.toThrow('is not XML: unclosed')
 })
 
-test('[CLI15] a usual piece is parsed whole; a long one, and one after a warning, tag by tag', () => {
+test('[CLI15] a usual piece is parsed whole; a long one, and any on request, tag by tag', () => {
   const usual = '<?xml version="1.0"?><a><b/></a>'
   expect(writesOf([usual])).toEqual([usual])
   expect(writesOf([usual], (feed) => feed.goTagByTag())).toHaveLength(4)
   expect(writesOf([`<a>${'\n'.repeat(200_000)}<b/></a>`])).toHaveLength(3)
+})
+
+test.each([
+  ['<a b="1"/>', false],
+  ['<a b = "1"/>', true],
+])('[CLI15] only an attribute that must be read again makes the parser go tag by tag: %s', async (text, goes) => {
+  const goTagByTag = vi.spyOn(XmlFeed.prototype, 'goTagByTag')
+  onTestFinished(() => goTagByTag.mockRestore())
+  const found: unknown[] = []
+  const archive = await Archive.open('book.xlsx', zipOf([{ name: 'part', text }]))
+  await parse(archive, 'part', { open: (_, attributes) => void found.push(attributes()) })
+  expect(found).toEqual([{ b: '1' }])
+  expect(goTagByTag.mock.calls.length > 0).toBe(goes)
 })
 
 test.each(['<b f="[>5]0;[<2]0"/>', '<b f="<?"/>', `<b f='"><i/><!--'/>`, '<!DOCTYPE a SYSTEM "a><b">'])(
