@@ -53,7 +53,7 @@ test('[CLI15] a usual piece is parsed whole; a long one, and any on request, tag
 test.each([
   ['<a b="1"/>', false],
   ['<a b = "1"/>', true],
-])('[CLI15] only an attribute that must be read again makes the parser go tag by tag: %s', async (text, goes) => {
+])('[CLI15] the parser goes tag by tag after a warning, but not after a usual attribute: %s', async (text, goes) => {
   const goTagByTag = vi.spyOn(XmlFeed.prototype, 'goTagByTag')
   onTestFinished(() => goTagByTag.mockRestore())
   const found: unknown[] = []

@@ -6,7 +6,7 @@ import { Random } from '../../support/world/random.ts'
 import { allIsWell, loseSyncSet, recovers, recoveryEnds, worldToRecover } from '../../support/world/recovering.ts'
 import { playRetention } from '../../support/world/retention.ts'
 
-/** Gives `playRetention` its harshest settings: every node is full, and drops even the last copy of a block. */
+/** With these draws, every node of `playRetention` is full, and drops even the last copy of a block. */
 class DropsAll extends Random {
   override chance(): boolean {
     return true
