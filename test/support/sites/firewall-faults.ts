@@ -7,6 +7,8 @@ import type { Way } from './places.ts'
 
 const BETWEEN_SITES: readonly Way[] = ['xy', 'yx']
 const CUT_MS_MAX = 5_000
+/** The first blocks of new processes are slow, which is no cost of the cut. */
+const WARM_UP_WRITES = 20
 /** Without a relay, the control plane has chosen a side by then. */
 const CUT_LASTS_MS = 12_000
 const FAILOVER_MS_MAX = 20_000
@@ -37,6 +39,7 @@ async function needClosedMember(network: SitesNetwork): Promise<void> {
 /** RL5, RL6. */
 async function goAroundCut(network: SitesNetwork): Promise<void> {
   const before = await network.epochs()
+  for (let write = 0; write < WARM_UP_WRITES; write++) await network.writes('x', 'y')
   await network.wires.change(BETWEEN_SITES, { cut: true })
   const cutAt = performance.now()
   await network.writes('x', 'y')
