@@ -48,7 +48,7 @@ async function goAroundCut(network: SitesNetwork): Promise<void> {
   ok(costMs < CUT_MS_MAX, `the cut has cost ${costMs} ms`)
   await sleep(CUT_LASTS_MS - costMs)
   await Promise.all([network.whole(), network.writes('x', 'y')])
-  deepStrictEqual(await network.epochs(), before, 'a master has moved because of the cut')
+  deepStrictEqual(await network.epochs(), before, 'a master has moved during the warm-up or the cut')
 
   // Its standby is beyond the cut.
   const successor = await failOver(network, 0)
