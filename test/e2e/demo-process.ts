@@ -4,11 +4,13 @@ import { once } from 'node:events'
 import { readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { dirname, join } from 'node:path'
 import { createInterface } from 'node:readline'
-import { expect } from 'vitest'
+import { expect, onTestFinished } from 'vitest'
 import type { RunReport } from '../../node-runtime/src/trial/demo/report.ts'
 import { SAMPLE_FILE } from '../../node-runtime/src/trial/local-network/load/input.ts'
 
 const MAIN = join(import.meta.dirname, '../../node-runtime/src/cli/main.ts')
+/** The demo prints each step. Its longest one reads the chain back from every node: about a minute on two slow cores. */
+const SILENCE_MS_MAX = 180_000
 
 /** The first lines of the sample issue receivables and do not depend on each other. */
 export function writeFewLines(file: string, count = 200): void {
@@ -36,16 +38,28 @@ export interface FinishedDemo {
   readonly report: RunReport
 }
 
-/** Runs the demo until it ends. With `--json`, the last line is the result. */
+/** Runs the demo until it ends, and throws if it stalls. With `--json`, the last line is the result. */
 export async function runDemoOnce(...options: string[]): Promise<FinishedDemo> {
   const demo = startDemo('--once', '--json', ...options)
   const lines: string[] = []
   let errors = ''
-  createInterface({ input: demo.stdout! }).on('line', (line) => lines.push(line))
+  const stalled = new AbortController()
+  const silence = setTimeout(() => stalled.abort(new Error(`no output for ${SILENCE_MS_MAX} ms`)), SILENCE_MS_MAX)
+  onTestFinished(() => {
+    clearTimeout(silence)
+    if (demo.exitCode !== null || demo.signalCode !== null) return
+    // Its data folder stays, for the logs of the nodes. The first line names it.
+    console.error(`the demo was still running:\n${lines.join('\n')}\n${errors}`)
+    killWithDescendants(demo.pid!)
+  })
+  createInterface({ input: demo.stdout! }).on('line', (line) => {
+    lines.push(line)
+    silence.refresh()
+  })
   demo.stderr!.on('data', (chunk: Buffer) => {
     errors += chunk.toString()
   })
-  const [status] = (await once(demo, 'close')) as [number | null]
+  const [status] = (await once(demo, 'close', { signal: stalled.signal })) as [number | null]
   const last = lines.at(-1) ?? ''
   if (!last.startsWith('{')) throw new Error(`no result in:\n${lines.join('\n')}\n${errors}`)
   const report = JSON.parse(last) as RunReport
@@ -73,6 +87,17 @@ export function expectUnderLoad(report: RunReport, cases: readonly string[]): vo
     expect(report.loadAtFault[name]!.inFlight).toBeGreaterThan(0)
     expect(report.acknowledgedDuring[name]!.before).toBeGreaterThan(0)
     expect(report.acknowledgedDuring[name]!.after).toBeGreaterThan(0)
+  }
+}
+
+/** A CometBFT engine would outlive its killed node. */
+function killWithDescendants(pid: number): void {
+  for (const one of [pid, ...descendants(pid)]) {
+    try {
+      process.kill(one, 'SIGKILL')
+    } catch {
+      // It has ended with its parent.
+    }
   }
 }
 

@@ -1,8 +1,8 @@
 import { expect, test } from 'vitest'
 import { expectNothingWrong, expectUnderLoad, runDemoOnce } from '../demo-process.ts'
 
-/** The run takes less than four minutes on two free cores. The limit leaves time for busy machines. */
-const RUN_MS_MAX = 360_000
+/** Ends a run that prints without end. `runDemoOnce` notices a stall sooner, and `npm run bench` measures the speed of nodes. */
+const RUN_MS_MAX = 720_000
 const CASES = [
   'master-killed',
   'site-lost',
