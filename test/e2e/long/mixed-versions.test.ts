@@ -2,6 +2,7 @@
 import { afterAll, afterEach, beforeAll, beforeEach, describe, expect, test } from 'vitest'
 import { acknowledgedHeight, NOTHING_WRONG, SteadyLoad } from '../../support/e2e/load.ts'
 import type { E2eNetwork } from '../../support/e2e/network.ts'
+import { snapshot } from '../../support/e2e/old-disk.ts'
 import { operate } from '../../support/e2e/operator.ts'
 import { allVote, rolesIn } from '../../support/e2e/roles.ts'
 import { CONTROL_PLANE, Wiring } from '../../support/e2e/wiring.ts'
@@ -60,6 +61,12 @@ async function underMaster(node: string) {
   return rolesIn(network, cluster)
 }
 
+/** A master sends an entry before it writes it. Killed between the two, it needs an arbiter if its standby is of 0.1.0: see the last test. */
+async function killAtRest(master: string): Promise<void> {
+  await expect.poll(async () => (await network.status(master))?.chain?.stands, SOON).toBeTruthy()
+  await network.node(master).kill()
+}
+
 const logged = (node: string, kind: string, since: number) =>
   network.events(node).filter(({ event, at }) => event === kind && at > since)
 
@@ -72,7 +79,8 @@ describe.each([
     const before = await Promise.all(CLUSTERS.map((cluster) => underMaster(`${cluster}-n1`)))
     // Without an arbiter, no standby takes over.
     await network.killAuthority()
-    await Promise.all(before.map(({ master }) => network.node(master).kill()))
+    await Promise.all(before.slice(1).map(({ master }) => network.node(master).kill()))
+    await killAtRest('c1-n1')
     for (const { master } of before) network.start(master)
     await Promise.all(before.map(({ master }) => acknowledgedHeight(network, [master])))
     await released.upgradeControlPlane(release)
@@ -123,5 +131,21 @@ describe('under the present control plane', () => {
     await acknowledgedHeight(network, [standby])
     wiring.mend()
     expect(next.name).toBe(standby)
+  })
+
+  test('[PV1, RG2] a restarted master with a shorter log than its standby of 0.1.0 waits, and the cluster votes again when the arbiter is back', async () => {
+    const { master, standby, epoch } = await underMaster('c1-n1')
+    expect(OLD[standby]).toBe(FIRST)
+    await network.killAuthority()
+    // It could show the longer log in place of the standby.
+    await network.node('c1-n3').kill()
+    const putBack = snapshot(network, master)
+    await acknowledgedHeight(network, [master])
+    await putBack()
+    const since = Date.now()
+    network.start(master)
+    await expect.poll(() => logged(master, 'return-waits', since).at(-1)?.logs, SOON).toContain(standby)
+    await network.startAuthority()
+    await acknowledgedHeight(network, [(await network.master('c1', epoch + 1)).name])
   })
 })
