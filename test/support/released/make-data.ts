@@ -87,7 +87,8 @@ try {
   await saveProofs()
   await joinAndRevoke()
   const publicKeys = { owner: await rotateOwnerKey(), engine: sealEngineKey() }
-  await baton('backup', '--config', network.node('c2-n2').files.configFile, '--out', at('node-backup'))
+  const backup = ['--max-age', '36500d', '--out', at('node-backup')]
+  await baton('backup', '--config', network.node('c2-n2').files.configFile, ...backup)
   await stopNodes()
   const printed = await askCommands()
   const answers: Answers & LaterAnswers & Version4Answers = {
@@ -201,12 +202,13 @@ async function decide(name: string, ...command: string[]): Promise<string> {
   return fingerprint
 }
 
-/** Of the network and of both founders. A further change stays open, with the signature of c1. */
+/** Of the network and of both founders; c2 also frees a place among the notices. A further change stays open, with the signature of c1. */
 async function changePolicies(): Promise<void> {
   await decide('policy', 'policy', 'propose', '--owner-key-wait', '3d')
   for (const cluster of [C1, C2]) {
     await baton('policy', 'change', ...asOwner(cluster), ...AUTHORITY, '--settle-time', '2s', '--reason', 'a test')
   }
+  await baton('policy', 'change', ...asOwner(C2), ...NODE, '--free-places', '--reason', 'a test')
   const { copies } = await proposeAndSign('open', ['policy', 'propose', '--preferred-site', 'y'], [ownerOf(C1)])
   await baton('member', 'submit', ...copies, ...GENESIS, ...NODE)
 }

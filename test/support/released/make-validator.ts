@@ -2,6 +2,7 @@
 import { copyFileSync, readFileSync, writeFileSync } from 'node:fs'
 import { delimiter, dirname, join, relative } from 'node:path'
 import { LAST_ROUND } from '@baton/shared/core/mastership/signer/sign-gate'
+import { NOTHING_SIGNED } from '@baton/shared/core/mastership/signer/sign-rules'
 import { lastSigned } from '../../../node-runtime/src/daemon/engines/cometbft/last-signed.ts'
 import { writeOrder } from '../../../node-runtime/src/daemon/engines/cometbft/order-file.ts'
 import { CHAIN_ID, CometbftChain, killEngine } from '../../../node-runtime/src/trial/local-network/cometbft/chain.ts'
@@ -30,7 +31,7 @@ export async function keepValidator(out: string, without: RegExp): Promise<Valid
     const ordered = { height: decided + ORDER_AHEAD, round: LAST_ROUND, step: 'precommit' } as const
     writeOrder(network.node(standby).files.dataFolder, ordered)
     for (const { node, folder } of network.files.nodes) packFolder(folder, join(out, node), without)
-    return { master, standby, publicKey, decided, signed: lastSigned(network.node(master).files, null), ordered }
+    return { master, standby, publicKey, decided, signed: signedBy(network, master, null), ordered }
   } finally {
     await network.stop()
   }
@@ -59,11 +60,17 @@ export async function keepShares(out: string, without: RegExp): Promise<SharesAn
     const chains = [
       { id: CHAIN_ID, decided: before.decided },
       { id: FORKED, decided },
-    ].map((one) => ({ ...one, signed: lastSigned(network.node(master).files, null, one.id) }))
+    ].map((one) => ({ ...one, signed: signedBy(network, master, one.id) }))
     return { master, publicKey, chains }
   } finally {
     await network.stop()
   }
+}
+
+/** The last signature in the log of this node alone. */
+function signedBy(network: E2eNetwork, node: string, chain: string | null) {
+  const others = new Map(network.files.nodes.map((other) => [other.node, NOTHING_SIGNED]))
+  return lastSigned(network.node(node).files, null, chain, others)
 }
 
 async function startValidator(options: E2eOptions) {
