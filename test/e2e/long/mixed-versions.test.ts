@@ -19,6 +19,8 @@ const OLD: Readonly<Record<string, Release>> = {
   'c4-n1': SECOND,
 }
 const CLUSTERS = ['c1', 'c2', 'c3', 'c4']
+/** Time for a linked standby to say where its log ends. */
+const ATTACH_MS = 2_000
 const SOON = { timeout: 60_000, interval: 100 }
 
 const wiring = new Wiring()
@@ -142,10 +144,15 @@ describe('under the present control plane', () => {
     const putBack = snapshot(network, master)
     await acknowledgedHeight(network, [master])
     await putBack()
-    const since = Date.now()
     network.start(master)
+    // A standby without a link would be awaited too.
+    await expect
+      .poll(async () => (await network.status(master))?.peers.unreached, SOON)
+      .toMatchObject([{ node: 'c1-n3' }])
+    const since = Date.now() + ATTACH_MS
     await expect.poll(() => logged(master, 'return-waits', since).at(-1)?.logs, SOON).toContain(standby)
     await network.startAuthority()
-    await acknowledgedHeight(network, [(await network.master('c1', epoch + 1)).name])
+    await network.master('c1', epoch + 1)
+    await allVote(network, ['c1'])
   })
 })
