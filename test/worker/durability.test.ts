@@ -3,7 +3,7 @@ import { env } from 'cloudflare:workers'
 import { sha256 } from '@baton/shared/base/crypto/hash-node'
 import type { ClusterId, Epoch, LogIndex } from '@baton/shared/base/ids'
 import { brokenLink, type ChainedEvent } from '@baton/shared/core/mastership/registry/event-chain'
-import { expect, test } from 'vitest'
+import { expect, onTestFinished, test, vi } from 'vitest'
 import { eventually } from './eventually.ts'
 import { CLUSTERS, NETWORK, POLICY } from './network.ts'
 import { view } from './operator-client.ts'
@@ -53,13 +53,17 @@ test('[RG3] a restarted authority accepts silence as evidence only after its gra
   const [a, b] = await threeNodes(fresh())
   await new Promise((resolve) => setTimeout(resolve, POLICY.startupGraceMs + POLICY.masterTtlMs))
   await b.report()
+  // The authority runs in this isolate. With its clock stopped, the grace time outlasts the requests on any machine.
+  const stopped = vi.spyOn(Date, 'now').mockReturnValue(Date.now())
+  onTestFinished(() => stopped.mockRestore())
   await abortAllDurableObjects()
   expect(a.known.master).toBe(a.node)
   const standby = await TestNode.make(b.cluster, 'b')
-  expect((await standby.connect()).graceMs).toBeGreaterThan(POLICY.startupGraceMs / 2)
+  expect((await standby.connect()).graceMs).toBe(POLICY.startupGraceMs)
   expect(await standby.claim({ kind: 'silence', forMs: 9_000 })).toMatchObject({ ok: false, code: 'STARTUP_GRACE' })
   // Also refused, because this instance of the authority has not seen the master's session close.
   expect(await standby.claim(REFUSED)).toMatchObject({ ok: false, code: 'STARTUP_GRACE' })
+  stopped.mockRestore()
   await standby.report()
   const granted = await eventually(async () => {
     const reply = await standby.claim({ kind: 'silence', forMs: 9_000 })
