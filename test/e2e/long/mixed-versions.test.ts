@@ -136,7 +136,7 @@ describe('under the present control plane', () => {
   })
 
   test('[PV1, RG2] a restarted master with a shorter log than its standby of 0.1.0 waits, and the cluster votes again when the arbiter is back', async () => {
-    // Without it, the other two are the sync set, whoever has won after the power cut. It could also show the longer log in place of the standby.
+    // With c1-n3 down, the other two are the sync set, whoever has won after the power cut, and only the standby has the longer log.
     await network.node('c1-n3').kill()
     const { master, standby, epoch } = await underMaster('c1-n1')
     expect(OLD[standby]).toBe(FIRST)

@@ -45,9 +45,45 @@ test('a network whose member wants no standby becomes ready too', async () => {
   await runUntilReady('baton network run one')
 })
 
-async function runUntilReady(command: string): Promise<void> {
+test('the quickstart runs on other ports with the options of the reference', async () => {
+  const init = /^baton network init .*/m.exec(PAGE)![0].replace('data/trade', 'moved')
+  const options = fromReference('--base-port')
+  expect(bash(`${init} ${options}`).status).toBe(0)
+  await runUntilReady('baton network run moved')
+  expect(bash(`${fromReference('export BATON_URL')}; baton status`).stdout).toSatisfy(isHealthy)
+  expect(bash(`baton control-plane check ${options.split(' ').at(-1)} --genesis moved/genesis.json`).status).toBe(0)
+  expect(standing(), 'nodes on the usual ports').toBe(0)
+})
+
+test('a control plane with the trial certificate is accepted only with NODE_EXTRA_CA_CERTS', async () => {
+  const url = fromReference('https://127.0.0.1')
+  expect(bash(fromReference('openssl req')).status).toBe(0)
+  expect(bash(`baton network init --network tls --out tls --authority-url ${url}`).status).toBe(0)
+  start(`baton control-plane run tls/control-plane --authority-key tls/authority/authority.key.json \
+    --listen ${new URL(url).host} --certificate tls.pem --certificate-key tls.key`)
+  const check = `baton control-plane check ${url} --genesis tls/genesis.json`
+  await expect
+    .poll(() => bash(`NODE_EXTRA_CA_CERTS=$PWD/tls.pem ${check}`), { timeout: 60_000 })
+    .toMatchObject({ status: 0 })
+  expect(bash(check).status).not.toBe(0)
+})
+
+/** The inline code of `docs/network-reference.md` that begins with these words. */
+function fromReference(words: string): string {
+  const code = page('docs/network-reference.md')
+    .text.split('`')
+    .find((part) => part.startsWith(words))
+  expect(code, words).toBeDefined()
+  return code!
+}
+
+function start(command: string): ChildProcess {
   network = spawn('bash', ['-c', `exec ${command}`], { cwd: folder, env: environment })
-  expect((await printedUntil(network, /^The network is /)).at(-1)).toBe('The network is ready.')
+  return network
+}
+
+async function runUntilReady(command: string): Promise<void> {
+  expect((await printedUntil(start(command), /^The network is /)).at(-1)).toBe('The network is ready.')
 }
 
 function isHealthy(stdout: string): boolean {
