@@ -3,9 +3,25 @@
 // before it starts a script and resolves `node` only then. So the script that follows this one runs under the Node 24
 // that was just installed.
 import { spawnSync } from 'node:child_process'
-import { existsSync, readFileSync, realpathSync } from 'node:fs'
-import { dirname, join } from 'node:path'
+import { existsSync, mkdirSync, readFileSync, realpathSync, rmSync, symlinkSync } from 'node:fs'
+import { dirname, join, relative } from 'node:path'
 import { fileURLToPath } from 'node:url'
+
+/** What identifies an installed package. Versions of npm differ in which other fields of the lockfile they copy. */
+const IDENTITY = ['version', 'integrity', 'link']
+/** The oldest Node that can take the place of the one in `test/toolchain`. */
+const OLDEST_NODE = { major: 24, minor: 11 }
+const CHECK_REGISTRY = 'check the network and `npm config get registry`, then give the same command again'
+
+/** Returns what is wrong and what to do, or null if workerd and the signals of the demo work on this system. */
+export function whyUnsupported({ platform, arch, hasGlibc }) {
+  const what = (system) => `a checkout runs on Linux with glibc and on macOS, on x64 or arm64; this is ${system}`
+  const debian = 'use a Debian image, such as node:24-slim'
+  if (platform === 'win32') return [what('Windows'), 'clone the repository inside WSL 2, and give the command there']
+  if (platform === 'linux' && !hasGlibc) return [what('Linux without glibc, such as Alpine'), debian]
+  const fits = ['linux', 'darwin'].includes(platform) && ['x64', 'arm64'].includes(arch)
+  return fits ? null : [what(`${platform} on ${arch}`), `${debian}, on one of these processors`]
+}
 
 /**
  * Returns why `root/node_modules` is not an installation of `root/package-lock.json`, or null when it is. npm writes a
@@ -22,14 +38,30 @@ export function whyInstall(root) {
     if (path === '') continue
     const present = installed[path]
     if (present === undefined && entry.optional === true) continue
-    if (JSON.stringify(present) !== JSON.stringify(entry)) return `${path} differs from package-lock.json`
+    if (present === undefined || IDENTITY.some((field) => present[field] !== entry[field]))
+      return `${path} differs from package-lock.json`
   }
   const surplus = Object.keys(installed).find((path) => wanted[path] === undefined)
-  if (surplus !== undefined) return `${surplus} is not in package-lock.json`
-  // After `--ignore-scripts` the lockfile matches, but the Node 24 that runs the sources is missing.
-  if (!existsSync(join(root, 'node_modules', 'node', 'bin', process.platform === 'win32' ? 'node.exe' : 'node')))
-    return 'the Node 24 of this project is not installed'
-  return null
+  return surplus === undefined ? null : `${surplus} is not in package-lock.json`
+}
+
+/**
+ * Points `node_modules/.bin/node` at the Node of this project or, if its download has failed, at the running one. npm's own link is not reliable:
+ * the packages of all systems name the same command. Returns false if neither Node can run the sources.
+ */
+export function linkNode(root, running = process) {
+  const link = join(root, 'node_modules/.bin/node')
+  const own = ['node', 'node-bin']
+    .map((prefix) => join(root, 'node_modules', `${prefix}-${process.platform}-${process.arch}`, 'bin/node'))
+    .find(existsSync)
+  const [major, minor] = running.versions.node.split('.').map(Number)
+  const isOld = major < OLDEST_NODE.major || (major === OLDEST_NODE.major && minor < OLDEST_NODE.minor)
+  if (own === undefined && isOld) return existsSync(link)
+  if (existsSync(link) && realpathSync(link) === realpathSync(own ?? running.execPath)) return true
+  mkdirSync(dirname(link), { recursive: true })
+  rmSync(link, { force: true })
+  symlinkSync(own === undefined ? running.execPath : relative(dirname(link), own), link)
+  return true
 }
 
 function readPackages(file) {
@@ -41,31 +73,36 @@ function readPackages(file) {
 }
 
 function install(root) {
-  const why = whyInstall(root)
+  const hasGlibc = process.report.getReport().header.glibcVersionRuntime !== undefined
+  const unsupported = whyUnsupported({ platform: process.platform, arch: process.arch, hasGlibc })
+  if (unsupported !== null) fail(...unsupported)
+  const why = whyInstall(root) ?? (linkNode(root) ? null : 'the Node 24 of this project is not installed')
   if (why === null) return
   console.log(`baton: ${why}; running \`npm ci\` once (half a minute)`)
   // npm names its own entry point to its scripts. Using it runs the same npm, whatever PATH holds.
   const npm = process.env.npm_execpath
   // Without `--loglevel=error`, npm complains that the packages want a newer Node than the one that installs them.
-  const args = ['ci', '--loglevel=error']
+  // `--include` overrides NODE_ENV=production and the setting `omit`.
+  const args = ['ci', '--loglevel=error', '--include=dev', '--include=optional']
   const run = npm?.endsWith('.js')
     ? spawnSync(process.execPath, [npm, ...args], { cwd: root, stdio: 'inherit' })
-    : spawnSync('npm', args, { cwd: root, stdio: 'inherit', shell: process.platform === 'win32' })
+    : spawnSync('npm', args, { cwd: root, stdio: 'inherit' })
   if (run.status === 0) {
     const still = whyInstall(root)
-    if (still === null) return
-    fail(`\`npm ci\` finished, but ${still}`, 'run `npm ci` without --ignore-scripts and without --omit')
+    if (still !== null)
+      fail(`\`npm ci\` finished, but ${still}`, 'delete node_modules, and give the same command again')
+    if (linkNode(root)) return
+    fail(
+      `the Node 24 of this project could not be downloaded, and Node ${process.versions.node} cannot run the sources`,
+      `install Node ${OLDEST_NODE.major}.${OLDEST_NODE.minor} or newer, or ${CHECK_REGISTRY}`,
+    )
   }
   const outcome = run.error
     ? `could not start: ${run.error.message}`
     : run.status === null
       ? `was stopped by ${run.signal}`
       : `failed with exit status ${run.status}`
-  fail(
-    `\`npm ci\` ${outcome}`,
-    'the first run needs the package registry: read the npm lines above, check the network and ' +
-      '`npm config get registry`, then give the same command again',
-  )
+  fail(`\`npm ci\` ${outcome}`, `the first run needs the package registry: read the npm lines above, ${CHECK_REGISTRY}`)
 }
 
 function fail(what, remedy) {

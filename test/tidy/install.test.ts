@@ -1,15 +1,15 @@
 import { spawnSync } from 'node:child_process'
-import { chmodSync, cpSync, mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs'
+import { chmodSync, cpSync, mkdirSync, mkdtempSync, realpathSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { afterEach, beforeEach, describe, expect, test } from 'vitest'
-import { whyInstall } from '../../node-runtime/scripts/install-if-needed.mjs'
+import { linkNode, whyInstall, whyUnsupported } from '../../node-runtime/scripts/install-if-needed.mjs'
 import { ROOT } from './source-files.ts'
 
 const LOCK = {
   packages: {
     '': { name: 'x' },
-    'node_modules/a': { version: '1.0.0' },
+    'node_modules/a': { version: '1.0.0', libc: ['glibc'] },
     'node_modules/for-another-platform': { version: '1.0.0', optional: true },
   },
 }
@@ -27,7 +27,7 @@ describe('install-if-needed', () => {
     expect(whyInstall(root)).toBe('nothing is installed yet')
   })
 
-  test('does nothing when node_modules is what the lockfile says', () => {
+  test('does nothing when node_modules is what the lockfile says, also if npm 10 has left out `libc`', () => {
     installAs(INSTALLED)
     expect(whyInstall(root)).toBeNull()
   })
@@ -42,25 +42,48 @@ describe('install-if-needed', () => {
     expect(whyInstall(root)).toBe('node_modules/b is not in package-lock.json')
   })
 
-  test('installs again when scripts were not run, so that Node 24 is missing', () => {
-    installAs(INSTALLED)
-    rmSync(join(root, 'node_modules/node'), { recursive: true })
-    expect(whyInstall(root)).toBe('the Node 24 of this project is not installed')
+  test('installs again when a package has other bytes under the same version', () => {
+    installAs({ packages: { 'node_modules/a': { version: '1.0.0', integrity: 'sha512-other' } } })
+    expect(whyInstall(root)).toBe('node_modules/a differs from package-lock.json')
   })
 
-  test('says what to do when npm fails', () => {
+  test('prefers the Node of the project, and after a failed download takes the running one if it is new enough', () => {
+    const links = (node: string) => linkNode(root, { execPath: process.execPath, versions: { node } })
+    const linked = () => realpathSync(join(root, 'node_modules/.bin/node'))
+    expect(['22.20.0', '24.10.0', '26.0.0'].map(links)).toEqual([false, false, true])
+    expect(linked()).toBe(process.execPath)
+    const own = `node_modules/node-${process.platform}-${process.arch}/bin/node`
+    write(own, '')
+    expect([links('26.0.0'), linked()]).toEqual([true, realpathSync(join(root, own))])
+  })
+
+  test.each([
+    ['linux', 'arm64', true, undefined],
+    ['darwin', 'x64', false, undefined],
+    ['win32', 'x64', false, expect.stringContaining('WSL 2')],
+    ['linux', 'x64', false, expect.stringContaining('Debian')],
+    ['linux', 's390x', true, expect.stringContaining('processors')],
+  ])(
+    'on %s and %s with glibc: %s, names a system that works unless this one does',
+    (platform, arch, hasGlibc, remedy) => {
+      expect(whyUnsupported({ platform, arch, hasGlibc })?.[1]).toEqual(remedy)
+    },
+  )
+
+  test('asks for development packages whatever NODE_ENV is, and says what to do when npm fails', () => {
     cpSync(
       join(ROOT, 'node-runtime/scripts/install-if-needed.mjs'),
       join(root, 'node-runtime/scripts/install-if-needed.mjs'),
     )
     const npm = join(root, 'npm')
-    writeFileSync(npm, '#!/bin/sh\necho "npm error code ENOTFOUND" >&2\nexit 7\n')
+    writeFileSync(npm, '#!/bin/sh\necho "npm $*: ENOTFOUND" >&2\nexit 7\n')
     chmodSync(npm, 0o755)
     const run = spawnSync(process.execPath, [join(root, 'node-runtime/scripts/install-if-needed.mjs')], {
       encoding: 'utf8',
       env: { PATH: `${root}:${process.env.PATH}` },
     })
     expect(run.status).toBe(1)
+    expect(run.stderr).toContain('--include=dev')
     expect(run.stderr).toContain('`npm ci` failed with exit status 7')
     expect(run.stderr).toContain('what to do:')
   })
@@ -74,5 +97,4 @@ function write(path: string, content: unknown): void {
 
 function installAs(content: unknown): void {
   write('node_modules/.package-lock.json', content)
-  write('node_modules/node/bin/node', '')
 }

@@ -139,7 +139,7 @@ test('[PKG5] the same commit gives the same bytes from another folder, user, uma
   const asOther = ['unshare', '--net', 'setpriv', '--reuid=nobody', '--regid=nogroup', '--clear-groups']
   const later = ['sh', '-c', 'umask 027; exec faketime --exclude-monotonic -f +400d "$@"', 'sh']
   // rustc hangs under libfaketime, and programs in Go ignore it. So only Node has the other day.
-  const node = ['node_modules/node/bin/node', '--import', 'data:text/javascript,delete process.env.LD_PRELOAD']
+  const node = ['node_modules/.bin/node', '--import', 'data:text/javascript,delete process.env.LD_PRELOAD']
   const command = [...asOther, ...later, ...node, RELEASE_SCRIPT, '--quick']
   const where = {
     cwd: clone,

@@ -7,6 +7,7 @@ import { openOwnerKey, sealOwnerKey } from '../../../node-runtime/src/setup/iden
 import { ownerSigner, signAsOwner } from '../../../node-runtime/src/setup/identity/owner-signer.ts'
 import { readNewPassphrase, readPassphrase } from '../../../node-runtime/src/setup/identity/passphrase.ts'
 import { GENESIS, OUTSIDER, OWNER_C1, OWNER_C2, PAYLOADS } from '../../support/samples/fixed-network.ts'
+import { signerCommandFor } from '../../support/signer-command.ts'
 
 const folder = mkdtempSync(join(tmpdir(), 'baton-owner-'))
 afterAll(() => rmSync(folder, { recursive: true, force: true }))
@@ -73,21 +74,12 @@ async function keyFile(name: string, pair = OWNER_C1): Promise<string> {
   return file
 }
 
-/** Writes a command that signs with openssl, which reads the message from a file. */
-async function opensslSigner(key: string): Promise<string> {
-  const script = join(folder, 'sign.sh')
-  const body = `cat > ${folder}/message; openssl pkeyutl -sign -rawin -inkey ${key} -in ${folder}/message | base64 -w0`
-  writeFileSync(script, `#!/bin/sh\n${body}\n`)
-  chmodSync(script, 0o700)
-  return script
-}
-
 test('[ID1] a command can sign instead of a key file, with a byte-identical statement', {
   timeout: TIMEOUT_MS,
 }, async () => {
   const key = await keyFile('owner.pem')
   const byFile = await signAsOwner(GENESIS, 'joinToken', PAYLOADS.joinToken, await ownerSigner({ ownerKey: key }))
-  const command = await opensslSigner(key)
+  const command = signerCommandFor(key)
   const byCommand = await signAsOwner(
     GENESIS,
     'joinToken',

@@ -3,6 +3,7 @@ import { exportPrivatePem } from '@baton/shared/base/crypto/keys'
 import { afterEach, beforeEach, expect, test, vi } from 'vitest'
 import { sealOwnerKey } from '../../../../node-runtime/src/setup/identity/owner-key-file.ts'
 import { OUTSIDER, OWNER_C2 } from '../../../support/samples/fixed-network.ts'
+import { signerCommandFor } from '../../../support/signer-command.ts'
 import { type Clerk, hireClerk, PAYER, pay } from './clerk.ts'
 
 let clerk: Clerk
@@ -13,9 +14,8 @@ beforeEach(async () => {
 afterEach(() => clerk.leave())
 
 test('[FO4, CLI7] a signer that fails or has another key ends the run, and the next run pays the rest once', async () => {
-  const [message, calls] = [clerk.at('message'), clerk.at('calls')]
-  const signer = (key: string) =>
-    `cat > ${message}; openssl pkeyutl -sign -rawin -inkey ${clerk.at(key)} -in ${message} | base64`
+  const calls = clerk.at('calls')
+  const signer = (key: string) => signerCommandFor(clerk.at(key))
   const submit = (signerCommand: string) =>
     clerk.submit('pay.jsonl', { key: undefined, publicKey: PAYER, signerCommand, perTransaction: 1 })
   writeFileSync(clerk.at('payer.pem'), await exportPrivatePem(OUTSIDER))
