@@ -1,7 +1,6 @@
 import { join } from 'node:path'
 import { describe, expect, test } from 'vitest'
 import { runCommand } from '../checks/command.ts'
-import { Tree } from '../checks/full/tree.ts'
 import { FULL, filesOf, LANDING, NPM_TEST, TEST_FILES } from '../checks/sections.ts'
 import { findSlowMeans, SLOW_MEANS } from '../checks/slow.ts'
 import { judgeReport } from '../checks/vitest-report.ts'
@@ -10,17 +9,6 @@ import { codeOnly, ROOT, sourceFiles } from './source-files.ts'
 
 const landing = [...NPM_TEST, ...LANDING]
 const sources = sourceFiles('test', /\.ts$/).filter(({ path }) => !path.startsWith('test/tidy/'))
-
-/** Programs that no test and no command of a check starts. */
-const OTHER_PROGRAMS = [
-  'vitest.config.ts',
-  'test/checks/main.ts',
-  'test/bench/availability.ts',
-  'test/console/measure.ts',
-  'test/support/released/make-data.ts',
-  'test/support/released/make-programs.ts',
-  'test/support/samples/sealed-vectors.ts',
-]
 
 describe('the two checks', () => {
   test('run every test file', () => {
@@ -37,13 +25,6 @@ describe('the two checks', () => {
 
   test('find every kind of slow test, also after a helper has moved', () => {
     expect(new Set(TEST_FILES.flatMap(findSlowMeans))).toEqual(new Set(Object.keys(SLOW_MEANS)))
-  })
-
-  test('find all code under test/ from a test or a command, so that a change of it voids a result', () => {
-    const tree = new Tree(ROOT)
-    const words = [...landing, ...FULL].flatMap(({ commands = [] }) => commands.flatMap((line) => line.split(' ')))
-    const used = new Set([...TEST_FILES, ...words, ...OTHER_PROGRAMS].flatMap((file) => tree.usedBy(file)))
-    expect(tree.testCode.filter((file) => !used.has(file) && !file.endsWith('.d.ts'))).toEqual([])
   })
 
   test('have their sections in test/README.md', () => {

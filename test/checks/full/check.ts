@@ -6,9 +6,10 @@ import { type LockAddress, lockMachine } from '../lock.ts'
 import { countOf } from '../outcome.ts'
 import { checkEnvironment } from '../run-tests.ts'
 import type { Part } from '../sections.ts'
-import { DamagedResults } from './results.ts'
+import { describeStatus } from './report.ts'
+import { type Attempt, DamagedResults, readResults, writeResults } from './results.ts'
 import { runUnits } from './run-units.ts'
-import { describeStatus, isGreen, statusOf, type Unit, unitsOf } from './status.ts'
+import { haveAllPassed, isGreen, statusOf, type Unit, unitsOf } from './status.ts'
 import { Tree } from './tree.ts'
 
 export interface Project {
@@ -43,12 +44,16 @@ async function passes(args: readonly string[], { root, parts, unitMsMax, lock }:
     throw new Refusal(`${root} is no clone: .ci/full asks git which files belong to the project`)
   const all = unitsOf(parts)
   const { status, minutes, names } = readOptions(args)
-  const selected = select(all, names)
-  const report = (): boolean => {
-    const tree = new Tree(root)
-    console.log(describeStatus(statusOf(all, tree, root), tree))
-    const passed = isGreen(statusOf(selected, tree, root))
-    if (names.length > 0) console.log(`${names.join(', ')}: ${passed ? 'all passed' : 'not all passed'}`)
+  const isSelected = select(all, names)
+  const read = () => {
+    const [tree, results] = [new Tree(root), readResults(root)]
+    return { tree, results, units: statusOf(all, tree, results) }
+  }
+  const report = ({ tree, results, units } = read()): boolean => {
+    console.log(describeStatus(units, tree, results))
+    if (names.length === 0) return isGreen(units)
+    const passed = haveAllPassed(units.filter(isSelected))
+    console.log(`${names.join(', ')}: ${passed ? 'all passed' : 'not all passed'}`)
     return passed
   }
   if (status) return report()
@@ -56,22 +61,33 @@ async function passes(args: readonly string[], { root, parts, unitMsMax, lock }:
   const { BATON_SEED, BATON_RELEASE } = process.env
   if (BATON_SEED !== undefined && !/^[1-9]\d{0,8}$/.test(BATON_SEED))
     throw new Refusal(`BATON_SEED=${BATON_SEED}: must be a whole number from 1, of at most nine digits`)
-  const remembers = BATON_SEED === undefined && BATON_RELEASE === undefined
+  const isRegular = BATON_SEED === undefined && BATON_RELEASE === undefined
   const deadline = performance.now() + minutes * 60_000
   if (!(await lockMachine('.ci/full', minutes * 60_000, lock))) {
     console.log('nothing has run: the other run did not end within --minutes')
-    return remembers && report()
+    return isRegular && report()
   }
-  const tree = new Tree(root)
-  const seed = Number(BATON_SEED ?? tree.seed)
-  const run = { root, env: checkEnvironment(root), all, selected, deadline, unitMsMax, seed, remembers }
+  const { tree, units } = read()
+  const due = units
+    .filter(isSelected)
+    .filter(({ state, isFailedSeed }) => (isRegular ? state !== 'passed' && state !== 'flaky' : !isFailedSeed))
+    .map((unit) => (BATON_SEED !== undefined && unit.isRandom ? { ...unit, seed: Number(BATON_SEED) } : unit))
+  const remembers = ({ outcome, seed }: Attempt) =>
+    isRegular || (BATON_RELEASE === undefined && outcome === 'failed' && seed !== undefined)
+  const run = { root, env: checkEnvironment(root), all, due, deadline, unitMsMax, remembers }
   const { outcome, finished } = await runUnits(run, tree)
   console.log(`\n${countOf(outcome)}`)
-  if (remembers) return report()
-  console.log(
-    `seed ${seed}: ${finished} of ${selected.length} units ran. With BATON_SEED or BATON_RELEASE, nothing is recorded.`,
-  )
-  return finished === selected.length && outcome.failures.length === 0
+  if (!isRegular) {
+    console.log(
+      `${finished} of ${due.length} units ran. BATON_SEED records only a failed seed, and BATON_RELEASE nothing.`,
+    )
+    return finished === due.length && outcome.failures.length === 0
+  }
+  const after = read()
+  const { version } = after.tree
+  if (haveAllPassed(after.units) && (finished > 0 || after.results.green?.green !== version))
+    writeResults(root, { ...after.results, green: { green: version, at: Date.now() } })
+  return report(after)
 }
 
 function readOptions(args: readonly string[]): { status: boolean; minutes: number; names: readonly string[] } {
@@ -86,11 +102,11 @@ function readOptions(args: readonly string[]): { status: boolean; minutes: numbe
   }
 }
 
-function select(all: readonly Unit[], names: readonly string[]): readonly Unit[] {
+function select(all: readonly Unit[], names: readonly string[]): (unit: Unit) => boolean {
   const unknown = names.find((name) => !all.some((unit) => unit.part === name || unit.name === name))
   if (unknown !== undefined) {
     const parts = [...new Set(all.map(({ part }) => part))].join(', ')
     throw new Refusal(`.ci/full has no part or test file ${unknown}. Its parts are: ${parts}`)
   }
-  return all.filter(({ part, name }) => names.length === 0 || names.includes(part) || names.includes(name))
+  return ({ part, name }) => names.length === 0 || names.includes(part) || names.includes(name)
 }

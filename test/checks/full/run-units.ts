@@ -1,25 +1,23 @@
-/** Runs the units that have no result for the present tree, and records each result as soon as it is known. */
+/** Runs units, and records each result as soon as it is known. */
 import { interruptedBy } from '../command.ts'
 import { countOf, type Outcome, sum } from '../outcome.ts'
 import { clockTime, printFailures, runFiles, runLine, type Setting } from '../run-tests.ts'
 import { SEED } from '../sections.ts'
 import { install, missingPrograms, type ToolName } from '../tools.ts'
 import { type Attempt, recordAttempt } from './results.ts'
-import { isLight, LIGHT_LANES, statusOf, type Unit, type UnitStatus } from './status.ts'
+import { isLight, LIGHT_LANES, titleOf, type Unit, type UnitStatus } from './status.ts'
 import { Tree } from './tree.ts'
 
 export interface FullRun {
   readonly root: string
   readonly env: NodeJS.ProcessEnv
   readonly all: readonly Unit[]
-  readonly selected: readonly Unit[]
+  readonly due: readonly UnitStatus[]
   /** On the clock of `performance.now()`. */
   readonly deadline: number
   /** The time limit of each unit, after which it has failed. */
   readonly unitMsMax: number
-  readonly seed: number
-  /** False: runs every selected unit, whatever its state, and records nothing. */
-  readonly remembers: boolean
+  readonly remembers: (attempt: Attempt) => boolean
 }
 
 /** A unit starts only if it would also fit when it took this much longer than last time. */
@@ -27,11 +25,14 @@ const MARGIN = 1.15
 
 const byTime = (one: UnitStatus, other: UnitStatus) => one.expectedSeconds - other.expectedSeconds
 
+/** Failures run first, and what a late fix may leave out runs last. */
+function turnOf({ state, isFailedSeed, mayBeCarried }: UnitStatus): number {
+  if (state === 'failed' || isFailedSeed) return 0
+  return mayBeCarried ? 2 : 1
+}
+
 /** @returns what this run has found, and how many units it has run to their end */
 export async function runUnits(run: FullRun, tree: Tree): Promise<{ outcome: Outcome; finished: number }> {
-  const missing = statusOf(run.selected, tree, run.root)
-    .filter(({ state }) => !run.remembers || state === 'to run' || state === 'failed')
-    .toSorted(byTime)
   const outcomes: Outcome[] = []
   const installations = new Map<ToolName, Promise<boolean>>()
   let hasProductChanged = false
@@ -69,18 +70,19 @@ export async function runUnits(run: FullRun, tree: Tree): Promise<{ outcome: Out
       const { outcome, attempt } = await runUnit(unit, run)
       outcomes.push(outcome)
       if (attempt.outcome !== 'unfinished') finished++
-      if (!run.remembers) continue
+      if (!run.remembers(attempt)) continue
       const now = new Tree(run.root)
       hasProductChanged = now.product !== tree.product
       const names = run.all.map(({ name }) => name)
       const changed = now.writtenSince(unit.name, startedAt) ?? (now.keyOf(unit.name) === unit.key ? null : 'a file')
-      if (changed === null) recordAttempt(run.root, attempt, names)
+      const origin = { commit: now.checkout.commit, version: now.version, product: unit.product, tests: unit.tests }
+      if (changed === null) recordAttempt(run.root, { ...attempt, ...origin, at: Date.now() }, names)
       else console.log(`no result for ${unit.name}: ${changed} has changed during this run`)
     }
   }
 
-  for (const failedBefore of [true, false]) {
-    const units = missing.filter(({ state }) => (state === 'failed') === failedBefore)
+  const byTurn = Map.groupBy(run.due.toSorted(byTime), turnOf)
+  for (const [, units] of [...byTurn].sort(([one], [other]) => one - other)) {
     const light = units.filter(isLight)
     await Promise.all(Array.from({ length: LIGHT_LANES }, () => runLane(light)))
     await runLane(units.filter((unit) => !isLight(unit)))
@@ -94,36 +96,37 @@ export async function runUnits(run: FullRun, tree: Tree): Promise<{ outcome: Out
       `\nnot started for lack of time: ${tooLong.length}. The shortest, ${shortest.name}, takes about ${time}.`,
     )
   }
-  if (hasProductChanged) console.log('\nThe product has changed, which voids all results. So this run has stopped.')
+  if (hasProductChanged) console.log('\nThe product has changed, so this run has stopped.')
   return { outcome: total, finished }
 }
 
 async function runUnit(unit: UnitStatus, run: FullRun): Promise<{ outcome: Outcome; attempt: Attempt }> {
-  const { name, key } = unit
+  const { name, key, seed } = unit
+  const title = titleOf(unit)
   const start = performance.now()
   const setting: Setting = {
     root: run.root,
-    env: { ...run.env, BATON_LONG: '1', BATON_SEED: String(run.seed) },
+    env: { ...run.env, BATON_LONG: '1', BATON_SEED: seed?.toString() },
     end: Math.min(run.deadline, start + run.unitMsMax),
     // The outputs of two lanes would mix.
     shown: !isLight(unit),
   }
-  if (setting.shown) console.log(`\n── ${name}`)
+  if (setting.shown) console.log(`\n── ${title}`)
   const ran = unit.isCommand
-    ? await runLine(name.replaceAll(SEED, String(run.seed)), setting)
+    ? await runLine(name.replaceAll(SEED, String(seed)), setting)
     : await runFiles([name], setting)
   const seconds = Math.round((performance.now() - start) / 100) / 10
   // Being cut off is a failure only at the unit's own time limit. What had failed before counts in any case.
   const beforeCut = setting.end === run.deadline || interruptedBy() !== null ? ran.beforeCut : null
   if (beforeCut?.failures.length === 0) {
     console.log(
-      `── ${name}: ${interruptedBy() === null ? 'not finished within --minutes' : 'interrupted'}, ${clockTime(seconds)}`,
+      `── ${title}: ${interruptedBy() === null ? 'not finished within --minutes' : 'interrupted'}, ${clockTime(seconds)}`,
     )
-    return { outcome: beforeCut, attempt: { unit: name, key, outcome: 'unfinished', seconds } }
+    return { outcome: beforeCut, attempt: { unit: name, key, outcome: 'unfinished', seconds, seed } }
   }
   const outcome = beforeCut ?? ran.outcome
-  console.log(`── ${name}: ${countOf(outcome)}, ${clockTime(seconds)}`)
+  console.log(`── ${title}: ${countOf(outcome)}, ${clockTime(seconds)}`)
   const [failure] = outcome.failures
   const test = failure?.what.startsWith(`${name} > `) ? failure.what.slice(`${name} > `.length) : undefined
-  return { outcome, attempt: { unit: name, key, outcome: failure ? 'failed' : 'passed', seconds, test } }
+  return { outcome, attempt: { unit: name, key, outcome: failure ? 'failed' : 'passed', seconds, test, seed } }
 }

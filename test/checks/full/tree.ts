@@ -1,134 +1,158 @@
-/** The files of a checkout as they are now, and which of them can change the result of a test. */
-import { execFileSync } from 'node:child_process'
-import { createHash } from 'node:crypto'
+/** The files of a checkout as they are now, and which of them can change the result of a unit. When in doubt, a file counts. */
+import { hash } from 'node:crypto'
 import { readFileSync, statSync } from 'node:fs'
-import { join, matchesGlob, posix } from 'node:path'
-import { RESULTS_FILE } from './results.ts'
+import { join, posix } from 'node:path'
+import { importedFile } from '../../tidy/source-files.ts'
+import { SEED } from '../sections.ts'
+import { type Code, hashOf, readCode } from './code.ts'
+import { type Checkout, readCheckout } from './git.ts'
 
-/** The settings of all tests. They belong to the product, and what they import belongs to the fixtures. */
-const SETTINGS = 'vitest.config.ts'
-/** The runner of the checks belongs to the fixtures too. The list of units does not, because each key has its unit's name. */
-const RUNNER = /^test\/checks\/(?!sections\.ts$)/
-const TEST_CODE = /^test\/(?!released\/).*\.(ts|mjs|js)$/
+const VITEST = 'vitest.config.ts'
+/** It names the sources of the Worker that the tests in workerd call. */
+const WRANGLER = 'wrangler.toml'
+const CODE = /^(?!docs\/|test\/released\/).*\.(tsx?|mjs|js)$/
+const TESTS = /^test\/|^vitest\.config\.ts$/
 const MANUAL = /^docs\/|\.md$/
+const PRODUCT = /^(shared|worker|node-runtime)\/[^/]+\//
+/** Without the list of units, because each key has its unit's name. */
+const RUNNER = /^test\/checks\/(?!sections\.ts$)/
+/** A unit that reaches one of these runs the whole product, also by ways that its code does not name. */
+const WHOLE =
+  /^node-runtime\/(src\/cli\/main|scripts\/(bundle|program-bundles))\.ts$|^test\/(e2e|console)\/.*\.test\.ts$/
 
-/** A quoted file name: an import, or a program that a test starts. */
-const NAMED_CODE = /['"`]([^'"`\s]*\.(?:ts|mjs|js))['"`]/g
-const NAMED_MANUAL = /['"`/]docs['"`/]|\.md['"`]/
-const COMMENT_LINES = /^\s*(\/\/|\/?\*).*$/gm
+export interface Inputs {
+  /** The hash of all files that can change the unit's result. */
+  readonly key: string
+  /** The hash of those outside the tests. */
+  readonly product: string
+  /** The hash of the unit's own code under `test/`, with its helpers. */
+  readonly tests: string
+  readonly files: readonly string[]
+  readonly isRandom: boolean
+  readonly runsWholeProduct: boolean
+  readonly usesManual: boolean
+}
 
 export class Tree {
-  /** The hash of all files that are neither tests, nor the manual, nor the results. */
+  readonly checkout: Checkout
+  readonly version: string
+  /** The hash of the whole product. */
   readonly product: string
-  /** The seed of all random tests. It lies above the seeds of the corpus, and has the nine digits that the model takes at most. */
-  readonly seed: number
+  /** Without the files that have only types. */
   readonly testCode: readonly string[]
-  /** The files of this tree that a clone would lack. */
-  readonly untracked: readonly string[]
-  readonly #hashes = new Map<string, string>()
-  readonly #texts = new Map<string, string>()
+  readonly #files = new Map<string, { readonly hash: string; readonly writtenAt: number }>()
+  readonly #code: ReadonlyMap<string, Code>
   readonly #named = new Map<string, readonly string[]>()
-  readonly #writtenAt = new Map<string, number>()
-  /** The product and the fixtures. */
-  readonly #common: readonly string[]
-  readonly #commonHash: string
+  readonly #product: readonly string[]
   readonly #manual: readonly string[]
+  /** In every key: manifests, the lockfile, fixtures and the runner. */
+  readonly #common: readonly string[]
 
   constructor(root: string) {
-    const { tracked, untracked } = listFiles(root)
-    this.untracked = untracked.filter((path) => !path.startsWith(RESULTS_FILE))
-    for (const path of [...tracked, ...this.untracked]) {
+    this.checkout = readCheckout(root)
+    this.version = JSON.parse(readFileSync(join(root, 'node-runtime/package.json'), 'utf8')).version
+    const files = this.checkout.files.flatMap((path) => {
       const stats = statSync(join(root, path), { throwIfNoEntry: false })
-      if (path === RESULTS_FILE || !stats?.isFile()) continue
-      this.#writtenAt.set(path, stats.mtimeMs)
-      const bytes = readFileSync(join(root, path))
-      this.#hashes.set(path, hashOf(stats.mode & 0o100 ? 'program' : 'file', bytes))
-      if (TEST_CODE.test(path) || path === SETTINGS) this.#texts.set(path, String(bytes).replace(COMMENT_LINES, ''))
+      return stats?.isFile() && !path.startsWith('.github/')
+        ? { path, stats, bytes: readFileSync(join(root, path)) }
+        : []
+    })
+    const sources = files.filter(({ path }) => CODE.test(path) || path === WRANGLER)
+    this.#code = readCode(root, new Map(sources.map(({ path, bytes }) => [path, String(bytes)])))
+    for (const { path, stats, bytes } of files) {
+      const content = this.#code.get(path)?.hash ?? hash('sha256', bytes)
+      this.#files.set(path, { hash: hashOf(path, String(stats.mode & 0o100), content), writtenAt: stats.mtimeMs })
     }
-    const paths = [...this.#hashes.keys()]
-    const others = paths.filter((path) => !TEST_CODE.test(path) && !MANUAL.test(path))
-    this.testCode = paths.filter((path) => TEST_CODE.test(path))
-    this.product = this.#hashOfFiles(others.filter((path) => !path.startsWith('test/')))
-    this.seed = 1_000_000 + (Number.parseInt(this.product.slice(0, 12), 16) % 999_000_000)
-    this.#common = [...others, ...paths.filter((path) => RUNNER.test(path)), ...this.usedBy(SETTINGS)]
-    this.#commonHash = this.#hashOfFiles(this.#common)
+    const paths = [...this.#files.keys()]
+    const others = paths.filter((path) => !MANUAL.test(path))
     this.#manual = paths.filter((path) => MANUAL.test(path))
+    this.#product = others.filter((path) => PRODUCT.test(path))
+    this.#common = others.filter((path) => RUNNER.test(path) || !(PRODUCT.test(path) || isTestCode(path)))
+    this.testCode = paths.filter((path) => isTestCode(path) && this.#code.get(path)!.hash !== hashOf(''))
+    this.product = this.#hashOfFiles(others.filter((path) => !TESTS.test(path)))
   }
 
   /** @param unit a test file, or a command that names its program */
+  inputsOf(unit: string): Inputs {
+    const words = unit.split(' ')
+    const used = this.usedBy(unit.startsWith('test/worker/') ? [unit, WRANGLER] : words)
+    const tests = used.filter((path) => TESTS.test(path))
+    // The product names pages only in its messages. A test may run any command of a page.
+    const usesManual = tests.some((path) => this.#code.get(path)?.usesManual)
+    const runsWholeProduct = usesManual || used.some((path) => WHOLE.test(path))
+    const all = new Set([
+      ...this.#common,
+      ...used,
+      ...(unit.endsWith('.test.ts') ? this.usedBy([VITEST]) : []),
+      ...(runsWholeProduct ? this.#product : []),
+      ...(usesManual ? this.#manual : []),
+    ])
+    const files = this.checkout.files.filter((path) => all.has(path))
+    return {
+      key: hashOf(unit, this.#hashOfFiles(files)),
+      product: this.#hashOfFiles(files.filter((path) => !TESTS.test(path))),
+      tests: this.#hashOfFiles(tests.sort()),
+      files,
+      isRandom: words.includes(SEED) || tests.includes('test/checks/seed.ts'),
+      runsWholeProduct,
+      usesManual,
+    }
+  }
+
   keyOf(unit: string): string {
-    return hashOf(unit, this.#commonHash, this.#hashOfFiles(this.#ownFiles(unit))).slice(0, 16)
+    return this.inputsOf(unit).key
   }
 
   /** A file of the unit that was written between that time and now. The key alone misses a change that was taken back. */
   writtenSince(unit: string, unixMs: number): string | undefined {
     const now = Date.now()
-    return [...this.#common, ...this.#ownFiles(unit)].find((path) => {
-      const at = this.#writtenAt.get(path)!
-      return at > unixMs && at <= now
+    return this.inputsOf(unit).files.find((path) => {
+      const { writtenAt } = this.#files.get(path)!
+      return writtenAt > unixMs && writtenAt <= now
     })
   }
 
-  /** The file, and all code under `test/` that it imports or starts, directly or not. */
-  usedBy(file: string): string[] {
-    const used = new Set(this.#texts.has(file) ? [file] : [])
+  /** The files, and all that they import, start or name, directly or not. */
+  usedBy(files: readonly string[]): string[] {
+    const used = new Set(files.filter((path) => this.#files.has(path)))
     for (const path of used) for (const named of this.#namedIn(path)) used.add(named)
     return [...used]
   }
 
-  #ownFiles(unit: string): readonly string[] {
-    const used = unit.split(' ').flatMap((word) => this.usedBy(word))
-    return used.some((path) => NAMED_MANUAL.test(this.#texts.get(path)!)) ? [...used, ...this.#manual] : used
-  }
-
   #namedIn(path: string): readonly string[] {
     if (!this.#named.has(path)) {
-      const names = [...this.#texts.get(path)!.matchAll(NAMED_CODE)].map((match) => match[1]!)
-      this.#named.set(
-        path,
-        names.flatMap((name) => this.#resolve(name, posix.dirname(path))),
-      )
+      const named = this.#code.get(path)?.names.flatMap((name) => this.#resolve(name, path)) ?? []
+      const counts = (one: string) => !MANUAL.test(one) && (PRODUCT.test(one) || (TESTS.test(one) && TESTS.test(path)))
+      this.#named.set(path, named.filter(counts))
     }
     return this.#named.get(path)!
   }
 
-  /** A name that is computed in part stands for every file that it may mean. */
-  #resolve(name: string, folder: string): readonly string[] {
-    if (name.includes('${')) {
-      const patterns = [folder, '.'].map((from) => posix.join(from, name.replace(/\$\{[^}]*\}/g, '*')))
-      return this.testCode.filter(
-        (path) => !path.endsWith('.test.ts') && patterns.some((one) => matchesGlob(path, one)),
-      )
+  /** A name that is incomplete, or computed in part, stands for every file that it may mean. */
+  #resolve(name: string, from: string): readonly string[] {
+    const beside = importedFile(from, name) ?? posix.join(posix.dirname(from), name)
+    const exact = [beside, name].find((path) => this.#files.has(path))
+    if (exact !== undefined) return [exact]
+    const ending = name.replace(/^([.%]*\/)+/, '')
+    if (!/[\w%]\.\w+$/.test(name)) {
+      if (!/^[^%]*\w/.test(ending)) return []
+      const folders = [beside, ending].map((one) => `${one.replace(/\/[^/]*%.*|\/$/, '')}/`)
+      return folders
+        .filter((folder) => PRODUCT.test(folder))
+        .flatMap((folder) => this.#product.filter((path) => path.startsWith(folder)))
     }
-    const exact = [posix.join(folder, name), name].find((path) => this.#hashes.has(path))
-    if (exact !== undefined) return TEST_CODE.test(exact) ? [exact] : []
-    return this.testCode.filter((path) => path.endsWith(`/${name}`))
+    const patterns = ending.startsWith('%.') ? `^${beside}$` : `^${beside}$|(^|/)${ending}$`
+    const pattern = new RegExp(patterns.replaceAll('.', '\\.').replaceAll('%', '.*'))
+    const tail = ending.split('%').at(-1)!
+    const matches = (path: string) => path.endsWith(tail) && !path.endsWith('.test.ts') && pattern.test(path)
+    return [...this.#product.filter(matches), ...this.testCode.filter(matches)]
   }
 
   #hashOfFiles(paths: readonly string[]): string {
-    return hashOf(...[...new Set(paths)].sort().flatMap((path) => [path, this.#hashes.get(path)!]))
+    return hashOf(...paths.map((path) => this.#files.get(path)!.hash))
   }
 }
 
-/** A new file counts before it is added to git, unless it lies outside the project's folders, as a log or a signing key may. */
-function listFiles(root: string): { tracked: string[]; untracked: string[] } {
-  const list = (...options: string[]) =>
-    execFileSync('git', ['ls-files', '-z', ...options], {
-      cwd: root,
-      encoding: 'utf8',
-      maxBuffer: 2 ** 28,
-      stdio: 'pipe',
-    })
-      .split('\0')
-      .slice(0, -1)
-  const tracked = list('--cached')
-  const top = (path: string) => path.split('/')[0]
-  const folders = new Set(tracked.map(top))
-  return { tracked, untracked: list('--others', '--exclude-standard').filter((path) => folders.has(top(path))) }
-}
-
-function hashOf(...parts: readonly (string | Buffer)[]): string {
-  const hash = createHash('sha256')
-  for (const part of parts) hash.update(part).update('\0')
-  return hash.digest('hex')
+function isTestCode(path: string): boolean {
+  return TESTS.test(path) && CODE.test(path)
 }

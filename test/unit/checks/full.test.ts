@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest'
 import { processOf } from '../../../node-runtime/src/platform/program/process-of.ts'
 import { RESULTS_FILE } from '../../checks/full/results.ts'
-import { SmallProject, unitProgram } from './small-project.ts'
+import { MANIFEST, PROGRAM, SmallProject, unitProgram } from './small-project.ts'
 
 const command = (name: string) => `node test/${name}.mjs`
 
@@ -40,7 +40,7 @@ test('after an interrupt and a change of one test, only that test and the unfini
   })
 
   project.remove('c.waits')
-  project.write('test/a.mjs', `${unitProgram('a')}// changed`)
+  project.write('test/a.mjs', `${unitProgram('a')}'changed'`)
   expect(await project.full()).toMatchObject({ status: 0, ran: 'ac' })
   expect(await project.full()).toMatchObject({ status: 0, ran: '' })
   expect(await project.full(['--status'])).toMatchObject({
@@ -48,7 +48,7 @@ test('after an interrupt and a change of one test, only that test and the unfini
     said: expect.stringMatching(/3 of 3 passed.*; green/),
   })
 
-  project.write('src/product.ts', '2')
+  project.write(PROGRAM, '2')
   expect((await project.full(['--status'])).status).toBe(1)
 })
 
@@ -61,7 +61,7 @@ test('a failure runs first, and a pass after it is flaky until the code changes'
   expect(await project.full()).toMatchObject({ ...flaky, ran: 'cab' })
   expect(await project.full()).toMatchObject({ ...flaky, ran: '' })
 
-  project.write('test/c.mjs', `${unitProgram('c')}// fixed`)
+  project.write('test/c.mjs', `${unitProgram('c')}'fixed'`)
   expect(await project.full()).toMatchObject({ status: 0, ran: 'c' })
   project.write('test/c.mjs', unitProgram('c'))
   expect(await project.full(['--status'])).toMatchObject(flaky)
@@ -83,13 +83,118 @@ test('a unit that exceeds its own time limit has failed', async () => {
   expect((await project.full(['second'])).said).toContain(`failed: ${command('c')}`)
 })
 
-test('a run with another seed runs passed units again, and records nothing', async () => {
-  const project = threeUnits()
-  await project.full(['second'])
+const CORE = 'shared/src/core.ts'
+const SIMULATOR = `${command('s')} SEED`
+
+/** Each unit is a part. `a` and `b` run the whole product, and `s` runs only the core, with a seed. */
+function withSimulator(): SmallProject {
+  const files = { 'test/a.mjs': unitProgram('a'), 'test/b.mjs': unitProgram('b'), 'test/s.mjs': unitProgram('s', CORE) }
+  const parts = ['a', 'b'].map((name) => ({ name, commands: [command(name)] }))
+  return new SmallProject({ ...files, [CORE]: '1' }, [...parts, { name: 's', commands: [SIMULATOR] }])
+}
+
+const says = (status: number, text: string) => ({ status, said: expect.stringContaining(text) })
+
+test('after a green run, a late fix needs only the parts that it touches, and the status lists the results by commit', async () => {
+  const project = withSimulator()
+  const green = project.commit()
+  await project.full()
+  project.write(PROGRAM, '2')
+  const fix = project.commit()
+  expect(await project.full(['--status'])).toMatchObject(says(1, 'must run at least one of: a, b'))
+  expect(await project.full(['a'])).toMatchObject({ status: 0, ran: 'a' })
+  expect(await project.full(['--status'])).toMatchObject({
+    status: 0,
+    said: `passed at commit ${fix}, on the same code: a
+carried from commit ${green}, NOT run on the present code: b
+passed at commit ${green}, on the same code: s
+version 1.0.0, commit ${fix}: 2 of 3 passed, 1 carried, 0 failed, 0 flaky, 0 to run; green with carried results\n`,
+  })
+  expect(await project.full()).toMatchObject({ ...says(0, '3 of 3 passed'), ran: 'b' })
+})
+
+test.each<[string, (project: SmallProject) => unknown, string]>([
+  ['for a unit that imports the fixed code', (project) => project.write(CORE, '2'), 'must run: s\n'],
+  ['for a changed test', (project) => project.write('test/b.mjs', unitProgram('B')), '0 flaky, 1 to run'],
+  ['into another version', (project) => project.write(MANIFEST, '{ "version": "1.1.0" }'), '0 flaky, 2 to run'],
+  ['for more than a week', (project) => project.commit(new Date(Date.now() + 8 * 86_400_000)), '0 flaky, 1 to run'],
+])('no result is carried %s', async (_, change, text) => {
+  const project = withSimulator()
+  await project.full()
+  project.write(PROGRAM, '2')
+  change(project)
+  const { said } = await project.full(['a'])
+  expect(said).toContain(text)
+  expect(said).toContain('NOT green')
+})
+
+test('no result is carried before all units have passed on one tree', async () => {
+  const project = withSimulator()
+  await project.full(['b'])
+  project.write(PROGRAM, '2')
+  expect((await project.full(['a', 's'])).said).toContain('NOT green')
+})
+
+test('a carried result hides no failure, also after a further fix and a merge that reorders the lines', async () => {
+  const project = withSimulator()
+  await project.full()
+  project.write(PROGRAM, '2')
+  project.write('b.fails')
+  expect(await project.full()).toMatchObject(says(1, `failed: ${command('b')}`))
+  project.write(PROGRAM, '3')
+  project.write(RESULTS_FILE, project.read(RESULTS_FILE).split('\n').reverse().join('\n'))
+  expect((await project.full(['a'])).said).toContain('NOT green')
+})
+
+test('a seed that has failed joins a list that always runs', async () => {
+  const project = withSimulator()
+  project.write('s.fails')
+  await project.full(['s'])
+  const failed = project.read('ran.log').trim()
+  project.remove('s.fails')
+  for (const version of ['2', '3', '4']) {
+    project.write(MANIFEST, JSON.stringify({ version }))
+    expect(await project.full(['s'])).toMatchObject(says(0, `always runs: ${SIMULATOR} (seed ${failed.slice(2)})`))
+    expect(project.read('ran.log').split('\n')).toEqual([failed, expect.not.stringContaining(failed), ''])
+  }
+})
+
+test('a run with another seed runs passed units again, and records only a failure', async () => {
+  const project = withSimulator()
+  await project.full()
   const results = project.read(RESULTS_FILE)
-  project.write('c.fails')
-  expect((await project.full(['second'], { BATON_SEED: '7' })).status).toBe(1)
-  expect([project.read('ran.log'), project.read(RESULTS_FILE)]).toEqual(['c 7\n', results])
+  expect((await project.full(['s'], { BATON_SEED: '7' })).status).toBe(0)
+  expect([project.read('ran.log'), project.read(RESULTS_FILE)]).toEqual(['s 7\n', results])
+  project.write('s.fails')
+  expect((await project.full(['s'], { BATON_SEED: '8' })).status).toBe(1)
+  expect(await project.full(['--status'])).toMatchObject(says(1, `failed: ${SIMULATOR} (seed 8)`))
+})
+
+test.each([
+  [['test/a.mjs'], 'its test alone'],
+  [['test/a.mjs', PROGRAM], 'its test and the product'],
+  [[PROGRAM], undefined],
+])('a failure that ended by an edit of its test is shown as such, also later: %j', async (paths, edited) => {
+  const project = withSimulator()
+  const bad = project.commit()
+  project.write('a.fails')
+  await project.full(['a'])
+  project.remove('a.fails')
+  for (const path of paths) project.write(path, `${project.read(path)};2`)
+  const line =
+    edited && `ended by an edit of ${edited}: ${command('a')}, failed at ${bad}, passed at ${project.commit()}`
+  for (const later of ['1', '2', '3']) {
+    project.write(CORE, later)
+    expect(/^ended by.*/m.exec((await project.full(['a'])).said)?.[0]).toBe(line)
+  }
+})
+
+test('a failure that ended by the removal of its test is shown as such', async () => {
+  const project = withSimulator()
+  project.write('a.fails')
+  await project.full(['a'])
+  project.write(RESULTS_FILE, project.read(RESULTS_FILE).replace(command('a'), 'gone'))
+  expect((await project.full(['b'])).said).toContain('ended by removing or renaming its test: gone')
 })
 
 test('a unit whose product changes while it runs has no result, and the run stops', async () => {
@@ -97,7 +202,7 @@ test('a unit whose product changes while it runs has no result, and the run stop
   project.write('a.waits')
   const { ended } = project.start()
   await expect.poll(() => project.ran()).toBe('a')
-  project.write('src/product.ts', '2')
+  project.write(PROGRAM, '2')
   project.remove('a.waits')
   expect(await ended).toMatchObject({ status: 1, ran: 'a' })
   expect(project.read(RESULTS_FILE)).toBe('')
@@ -108,9 +213,9 @@ test('a unit gets no result if a change of the product was taken back while it r
   project.write('c.waits')
   const { ended } = project.start(['second'])
   await expect.poll(() => project.ran()).toBe('c')
-  for (const text of ['2', '1']) project.write('src/product.ts', text)
+  for (const text of ['2', '1']) project.write(PROGRAM, text)
   project.remove('c.waits')
-  expect(await ended).toMatchObject({ status: 1, said: expect.stringContaining('src/product.ts has changed') })
+  expect(await ended).toMatchObject({ status: 1, said: expect.stringContaining(`${PROGRAM} has changed`) })
 })
 
 test('an interrupt ends both lanes, and keeps the failure of a file that had not finished', async () => {
