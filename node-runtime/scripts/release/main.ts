@@ -57,7 +57,7 @@ async function release(): Promise<void> {
   if (existsSync(out) && (!statSync(out).isDirectory() || readdirSync(out).length > 0))
     throw new ReleaseError(`${out} is not an empty folder: remove it, or name another one with --out`)
   const source = readCommit(options.dirty === true)
-  if (!options.unchecked) checkGreen()
+  const checks = options.unchecked ? UNCHECKED : checkGreen()
   const commit = options.unchecked ? `${source.commit}-unchecked` : source.commit
 
   // Inside the folder, which may be a volume. The files appear only when all are whole.
@@ -74,7 +74,7 @@ async function release(): Promise<void> {
     work,
   }
   mkdirSync(build.out)
-  if (options.unchecked) writeFileSync(join(build.out, 'UNCHECKED.txt'), UNCHECKED)
+  writeFileSync(join(build.out, options.unchecked ? 'UNCHECKED.txt' : 'CHECKS.txt'), checks)
 
   console.error(`bundling Baton ${VERSION}, commit ${build.commit}`)
   const program = await bundled(build)
@@ -91,6 +91,7 @@ async function release(): Promise<void> {
     console.log(join(out, file))
   }
   if (options.unchecked) console.error('the files are UNCHECKED: a release for others needs a green .ci/full')
+  else console.error(checks.trimEnd())
   if (key === null) console.error('SHA256SUMS is NOT signed: a release for others needs --key')
 }
 
@@ -155,12 +156,13 @@ function readCommit(mayBeDirty: boolean): Pick<Build, 'commit' | 'time'> {
   return { commit: changes === '' ? commit : `${commit}-dirty`, time: Number(time) }
 }
 
-function checkGreen(): void {
+/** @returns which results are from which commit */
+function checkGreen(): string {
   const { status, stdout, stderr } = spawnSync(process.execPath, ['test/checks/main.ts', 'full', '--status'], {
     cwd: ROOT,
     encoding: 'utf8',
   })
-  if (status === 0) return
+  if (status === 0) return stdout
   const remedy =
     'Run .ci/full, fix what has failed or is flaky, and commit .ci/results.jsonl. Or give --unchecked, which the files then say'
   throw new ReleaseError(`this tree has not passed its checks. ${remedy}:\n${`${stdout}${stderr}`.trimEnd()}`)
