@@ -1,0 +1,34 @@
+name: .ci/run
+
+on:
+  push:
+    branches: [main]
+  pull_request:
+
+permissions:
+  contents: read
+
+concurrency:
+  group: ${{ github.event.pull_request.number || github.sha }}
+  cancel-in-progress: true
+
+jobs:
+  run:
+    runs-on: ubuntu-24.04
+    timeout-minutes: 60
+    container:
+      # The check installs its other tools, cargo among them, as root with Debian's apt. The image has Go, git and a C compiler.
+      image: golang:1.26-bookworm
+      # The tester creates namespaces and mounts. Killed orphans need an init that reaps them.
+      options: --privileged --init
+    steps:
+      - uses: actions/checkout@v5
+        with:
+          persist-credentials: false
+      # The oldest Node that must be able to start the check, which then installs its own.
+      - uses: actions/setup-node@v5
+        with:
+          node-version: 18
+      # The workspace belongs to the runner's user, so git would refuse it to root.
+      - run: git config --system --add safe.directory "$GITHUB_WORKSPACE"
+      - run: .ci/run
