@@ -5,10 +5,12 @@ import { withTakeoverCode } from '../../../node-runtime/scripts/takeover-code.ts
 import { bundledWorker } from '../../../node-runtime/src/operator/control-plane/bundled-worker.ts'
 
 const ROOT = join(import.meta.dirname, '../../..')
-/** All threads of the node run this one file. The data with which a thread is started tells which one it is. */
+/** All threads and child processes of the node run this one file. A process is known by the name of its link, and a thread by the data with which it is started. */
 const RUN = `import { isMainThread, workerData } from 'node:worker_threads'
 import { run } from './node-runtime/src/cli/run/run.ts'
-if (isMainThread) await run({ config: process.argv.at(-1) })
+if (process.argv[1]?.endsWith('confine-process.mjs')) await import('./node-runtime/src/daemon/engines/cometbft/confine-process.ts')
+else if (process.argv[1]?.endsWith('hsm-process.mjs')) await import('./node-runtime/src/daemon/engines/hsm/hsm-process.ts')
+else if (isMainThread) await run({ config: process.argv.at(-1) })
 else if (workerData?.answers) await import('./node-runtime/src/daemon/store/flush-thread.ts')
 else if (workerData) await import('./node-runtime/src/daemon/chain/snapshots/copy-thread.ts')
 else await import('./node-runtime/src/daemon/chain/api-thread/main.ts')`

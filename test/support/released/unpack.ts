@@ -5,6 +5,15 @@ import { readPacked } from './packed.ts'
 import { RELEASES, type Release, releasedPath } from './releases.ts'
 
 const ROOT = join(import.meta.dirname, '../../..')
+/** A node looks for its threads and child processes beside its program. From 0.5.0 on, their names end as that of the program does. */
+const SCRIPTS = [
+  'copy-thread.js',
+  'flush-thread.js',
+  'copy-thread.mjs',
+  'flush-thread.mjs',
+  'confine-process.mjs',
+  'hsm-process.mjs',
+]
 
 /** The Worker of 0.1.0 reads its network from variables. The harness passes it to `deployWith`, as a folder of `baton control-plane write` does. */
 const DEPLOY_WITH_VARIABLES = `
@@ -26,8 +35,7 @@ export function unpack(folder: string, root = ROOT): void {
   for (const release of RELEASES) {
     const own = dirname(programIn(folder, release))
     mkdirSync(own)
-    // A node looks for these threads beside its program.
-    for (const thread of ['copy-thread.js', 'flush-thread.js']) symlinkSync('run.mjs', join(own, thread))
+    for (const script of SCRIPTS) symlinkSync('run.mjs', join(own, script))
     writeFileSync(clientIn(folder, release), readPacked(releasedPath(release, 'client.js')))
     writeFileSync(programIn(folder, release), readPacked(releasedPath(release, 'run.js')))
     const worker = readPacked(releasedPath(release, 'worker.js'))
