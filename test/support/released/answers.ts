@@ -3,6 +3,8 @@ import type { AgreedModule } from '@baton/shared/core/chain/execution/module-vot
 import type { ChainedEvent } from '@baton/shared/core/mastership/registry/event-chain'
 import type { OwnToken } from '@baton/shared/core/mastership/store'
 import type { SignPlace } from '@baton/shared/formats/log/sign-state'
+import type { Continuation } from '@baton/shared/formats/members/continuation'
+import type { ErrorLists } from '@baton/shared/formats/node-errors'
 import type { Place, Search } from '../../../node-runtime/src/api/node-service.ts'
 
 /** An entry of `held.json`. */
@@ -75,6 +77,24 @@ export interface SharesAnswers {
   readonly publicKey: string
   /** The chain before the fork and the one after it, each with a height that has the vote of the validator, and with its last signature. */
   readonly chains: readonly { readonly id: string; readonly decided: number; readonly signed: SignPlace }[]
+}
+
+/** What `answers.json` also has from 0.5.0 on. */
+export interface FaultAnswers {
+  readonly continued: ContinuedAnswers
+  /** The validator's key, in base64. */
+  readonly signers: { readonly publicKey: string }
+  /** The last signature of the cluster. */
+  readonly stoppedLast: SignPlace
+  readonly ends: { readonly deaths: readonly object[]; readonly hang: object; readonly failedStart: object }
+  /** From the status of the new master, by where its arbiter stores them. */
+  readonly errors: { readonly authority: ErrorLists; readonly seat: ErrorLists }
+}
+
+export interface ContinuedAnswers {
+  readonly continuation: Continuation
+  /** Of the transactions in the last block, from the status of the stalled node. */
+  readonly outcomes: readonly string[]
 }
 
 /** What a control plane shows to the holder of a viewer's token. */

@@ -25,11 +25,23 @@ import { freePorts } from '../../../node-runtime/src/trial/local-network/free-po
 import { untilStanding } from '../../../node-runtime/src/trial/local-network/members.ts'
 import { waitFor } from '../../../node-runtime/src/trial/local-network/wait.ts'
 import { E2eNetwork } from '../e2e/network.ts'
-import { type Answers, askMasters, askRegistry, type Held, type LaterAnswers, type Version4Answers } from './answers.ts'
+import {
+  type Answers,
+  askMasters,
+  askRegistry,
+  type FaultAnswers,
+  type Held,
+  type LaterAnswers,
+  type Version4Answers,
+} from './answers.ts'
 import { runControlPlaneCommand } from './control-plane-command.ts'
-import { baton, batonJson, WAIT_MS_MAX } from './make-commands.ts'
+import { baton, batonJson, FAR_AWAY, stopNode, WAIT_MS_MAX } from './make-commands.ts'
+import { keepContinuation } from './make-continuation.ts'
+import { keepEnds } from './make-ends.ts'
+import { keepErrors } from './make-errors.ts'
 import { keepLedger } from './make-ledger.ts'
-import { keepShares, keepValidator } from './make-validator.ts'
+import { keepSigners } from './make-signers.ts'
+import { keepShares, keepStoppedLast, keepValidator } from './make-validator.ts'
 import { packFolder } from './packed.ts'
 import { redoSegments } from './redo-segments.ts'
 
@@ -45,8 +57,6 @@ const KEPT_FOLDERS = ['control-plane', 'backup', 'keys', 'submit', 'members', 'p
  * report and one signed copy of a change are enough.
  */
 const NOT_KEPT = /\.lock|\.reserve$|-shm$|\.pid$|votes\.jsonl$|^baton\.(js|service)$|\.zh\.html$|\.c[23]\.json$/
-/** No test may fail because a token or a change has expired. */
-const FAR_AWAY = '2100-01-01T00:00:00Z'
 const LINES = 12
 /** Keeps the chain short. */
 const WRITE_PAUSE_MS = 500
@@ -57,6 +67,14 @@ const [ledger, shares, validator] = await Promise.all([
   keepShares(join(out, 'shares'), NOT_KEPT),
   keepValidator(join(out, 'validator'), NOT_KEPT),
 ])
+const [continued, signers, stoppedLast, ends] = await Promise.all([
+  keepContinuation(join(out, 'continued'), NOT_KEPT),
+  keepSigners(join(out, 'signers'), NOT_KEPT),
+  keepStoppedLast(join(out, 'stopped-last'), NOT_KEPT),
+  keepEnds(join(out, 'ends')),
+])
+// These nodes compare their speeds, so nothing runs beside them.
+const errors = await keepErrors(join(out, 'errors'), NOT_KEPT)
 const network = await E2eNetwork.start({ clusters: [2, 3], majorities: [C2], preset: 'metro' })
 const { genesis, genesisFile, authorityKeyFile, owners } = network.files
 const client = network.client()
@@ -91,7 +109,7 @@ try {
   await baton('backup', '--config', network.node('c2-n2').files.configFile, ...backup)
   await stopNodes()
   const printed = await askCommands()
-  const answers: Answers & LaterAnswers & Version4Answers = {
+  const answers: Answers & LaterAnswers & Version4Answers & FaultAnswers = {
     ...asked,
     ...(await askControlPlane()),
     publicKeys,
@@ -99,6 +117,11 @@ try {
     validator,
     ledger,
     shares,
+    continued,
+    signers,
+    stoppedLast,
+    ends,
+    errors,
   }
   await baton('control-plane', 'backup', at('control-plane/data'), '--out', at('backup'))
   await stopControlPlane()
@@ -382,8 +405,7 @@ async function stopNodes(): Promise<void> {
   await killDuringFlush()
   const running = network.nodes.filter((node) => node.running).map(({ files }) => files.node)
   for (const node of running.toSorted((a, b) => Number(KEPT.has(a)) - Number(KEPT.has(b)))) {
-    network.signal(node, 'SIGTERM')
-    await network.ended(node, WAIT_MS_MAX)
+    await stopNode(network, node)
   }
 }
 

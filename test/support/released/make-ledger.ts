@@ -7,7 +7,7 @@ import { waitFor } from '../../../node-runtime/src/trial/local-network/wait.ts'
 import { E2eNetwork } from '../e2e/network.ts'
 import { CROWD } from '../reference-tree.ts'
 import type { LedgerAnswers } from './answers.ts'
-import { baton, batonJson, WAIT_MS_MAX } from './make-commands.ts'
+import { baton, batonJson, stopNode, WAIT_MS_MAX } from './make-commands.ts'
 import { packFolder } from './packed.ts'
 
 const SAMPLE = join(import.meta.dirname, '../../../node-runtime/samples/shipments')
@@ -47,10 +47,6 @@ export async function keepLedger(out: string, without: RegExp): Promise<LedgerAn
       waitFor(what, WAIT_MS_MAX, async () => isDone(await execute({ kind: 'put', key: 'filler', value: '' })))
     const ship = (id: string) =>
       execute(ownAction('register', { id, kilograms: 1 }), ownAction('hand-over', { id, to: pair.publicKey }))
-    const stop = async () => {
-      network.signal(NODE, 'SIGTERM')
-      await network.ended(NODE, WAIT_MS_MAX)
-    }
     mkdirSync(at('files'))
 
     await execute(...CROWD.map((key) => ({ kind: 'put', key, value: key }) as const))
@@ -74,7 +70,7 @@ export async function keepLedger(out: string, without: RegExp): Promise<LedgerAn
     await baton('backup', ...config, '--out', at('backup'))
 
     // The node has the module of genesis in its data folder by now.
-    await stop()
+    await stopNode(network, NODE)
     writeFileSync(configFile, plainConfig)
     appendFileSync(configFile, RETENTION)
     network.start(NODE)
@@ -84,7 +80,7 @@ export async function keepLedger(out: string, without: RegExp): Promise<LedgerAn
       queries[path] = (await client.query(path)).value
     }
     const modules = (await client.status()).application!.agreed
-    await stop()
+    await stopNode(network, NODE)
 
     const printed: Record<string, object> = {}
     for (const path of ['archive', 'backup'])

@@ -1,4 +1,4 @@
-/** The parts of `make-data.ts` that need CometBFT: a validator signs under Baton, and then all of its hosts lose power. */
+/** The parts of `make-data.ts` that need CometBFT: a validator signs under Baton, and then all of its hosts lose power or stop. */
 import { copyFileSync, readFileSync, writeFileSync } from 'node:fs'
 import { delimiter, dirname, join, relative } from 'node:path'
 import { LAST_ROUND } from '@baton/shared/core/mastership/signer/sign-gate'
@@ -12,8 +12,8 @@ import { rolesIn } from '../e2e/roles.ts'
 import { beginAnew, FORKED } from '../engines/fork.ts'
 import { enginesReady } from '../engines/ready.ts'
 import { giveShares } from '../engines/three-hosts.ts'
-import type { SharesAnswers, ValidatorAnswers } from './answers.ts'
-import { baton } from './make-commands.ts'
+import type { FaultAnswers, SharesAnswers, ValidatorAnswers } from './answers.ts'
+import { baton, stopNode } from './make-commands.ts'
 import { packFolder } from './packed.ts'
 
 /** The other validator, with its own signer. */
@@ -21,7 +21,8 @@ const PLAIN = 'v2'
 /** Heights between the last signature and the operator's order. */
 const ORDER_AHEAD = 100
 /** Keeps the logs short. */
-const BLOCK_MS = 700
+export const BLOCK_MS = 700
+const THREE_HOSTS = { clusters: [3], majorities: ['c1'], policy: { durability: 'required' } } as const
 
 /** Two hosts with the whole key. @param without as for `packFolder` */
 export async function keepValidator(out: string, without: RegExp): Promise<ValidatorAnswers> {
@@ -39,8 +40,7 @@ export async function keepValidator(out: string, without: RegExp): Promise<Valid
 
 /** Three hosts with shares of the key, which sign in one chain and then in its fork. @param without as for `packFolder` */
 export async function keepShares(out: string, without: RegExp): Promise<SharesAnswers> {
-  const options = { clusters: [3], majorities: ['c1'], policy: { durability: 'required' } } as const
-  const { network, chain, publicKey } = await startValidator(options)
+  const { network, chain, publicKey } = await startValidator(THREE_HOSTS)
   try {
     const { nodes } = network.files
     const keyFile = join(network.folder, 'backup.key.json')
@@ -67,6 +67,28 @@ export async function keepShares(out: string, without: RegExp): Promise<SharesAn
   }
 }
 
+/** The master of three hosts, which has stopped after the other two. @param without as for `packFolder` */
+export async function keepStoppedLast(out: string, without: RegExp): Promise<FaultAnswers['stoppedLast']> {
+  const { network, chain } = await startValidator(THREE_HOSTS)
+  try {
+    await enginesReady(network)
+    await chain.allVote(PLAIN)
+    const { master } = await rolesIn(network, 'c1')
+    const others = network.files.nodes.filter(({ node }) => node !== master)
+    await Promise.all(others.map(({ node }) => stopNode(network, node)))
+    await stopNode(network, master)
+    const { files } = network.node(master)
+    packFolder(files.folder, out, without)
+    return lastSigned(files, null)
+  } finally {
+    await network.stop()
+  }
+}
+
+export function putCometbftInPath(): void {
+  process.env.PATH = [dirname(neededCometbft()), process.env.PATH].join(delimiter)
+}
+
 /** The last signature in the log of this node alone. */
 function signedBy(network: E2eNetwork, node: string, chain: string | null) {
   const others = new Map(network.files.nodes.map((other) => [other.node, NOTHING_SIGNED]))
@@ -74,7 +96,7 @@ function signedBy(network: E2eNetwork, node: string, chain: string | null) {
 }
 
 async function startValidator(options: E2eOptions) {
-  process.env.PATH = [dirname(neededCometbft()), process.env.PATH].join(delimiter)
+  putCometbftInPath()
   let chain!: CometbftChain
   const network = await E2eNetwork.start({
     ...options,

@@ -4,8 +4,8 @@ import { dirname, join, relative } from 'node:path'
 import { brotliCompressSync, brotliDecompressSync, constants } from 'node:zlib'
 
 const PACKED = '.br'
-/** Databases with their journals, archives, class files, and a `.gitignore`, which would hide the files beside it. */
-const TO_PACK = /(\.db|\.sqlite)(-wal|-redo2?)?$|\.(blocks|class|gitignore)$/
+/** Databases with their journals, archives, undo files, class files, and a `.gitignore`, which would hide the files beside it. */
+const TO_PACK = /(\.db|\.sqlite)(-wal|-redo2?)?$|\.(blocks|undo|class|gitignore)$/
 const PLAIN_BYTES_MAX = 8_192
 
 /** A journal repeats whole pages, which only a compression window as large as the journal can use. */
