@@ -15,9 +15,9 @@ import { miniflareOptions } from '../../../node-runtime/src/operator/control-pla
 import { startWorkerd } from '../../../node-runtime/src/operator/control-plane/workerd.ts'
 import { VERSION } from '../../../node-runtime/src/platform/program/version.ts'
 import { openSession } from '../../support/connections/authority-session.ts'
-import { ANSWERED, unpackPart } from '../../support/released/folders.ts'
+import { ANSWERED, unpackPart, WITH_VERSION_4 } from '../../support/released/folders.ts'
 import { readPacked } from '../../support/released/packed.ts'
-import { releasedPath } from '../../support/released/releases.ts'
+import { isAtLeast, releasedPath } from '../../support/released/releases.ts'
 import { AUTHORITY, C1, GENESIS } from '../../support/samples/fixed-network.ts'
 import { temporaryFolder } from '../../unit/adapters/sqlite/temporary-folder.ts'
 import { runBaton } from '../../unit/cli/run-baton.ts'
@@ -185,7 +185,6 @@ describe('baton control-plane check', { timeout: 120_000 }, async () => {
   })
 
   test('[CP12] objects with an earlier version or key serve beside a new Worker, and are named', async () => {
-    const OBJECTS = String(readPacked(releasedPath(ANSWERED.at(-1)!, 'worker.js')))
     const stale = (text: string) => ({
       directory: expect.stringContaining(text),
       registries: expect.stringContaining(text),
@@ -195,7 +194,11 @@ describe('baton control-plane check', { timeout: 120_000 }, async () => {
       socket.close()
       return wrongAt(url)
     }
-    expect(await fresh().during({ ...HINT, OBJECTS }, withSession)).toEqual(stale('runs an earlier version'))
+    for (const release of WITH_VERSION_4) {
+      const OBJECTS = String(readPacked(releasedPath(release, 'worker.js')))
+      const named = isAtLeast(release, '0.5.0') ? release.version : 'an earlier version'
+      expect(await fresh().during({ ...HINT, OBJECTS }, withSession)).toEqual(stale(`runs ${named}`))
+    }
     const OBJECTS_KEY = await exportPrivateJwk(next)
     expect(await fresh().during({ ...HINT, OBJECTS_KEY }, wrongAt)).toEqual(
       stale(`signs with the key ${next.publicKey}`),

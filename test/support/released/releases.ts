@@ -17,7 +17,12 @@ export const RELEASES: readonly [Release, ...Release[]] = [
   { version: '0.2.0', commit: '52c47c00', reports: '0.1.0', rules: 2 },
   { version: '0.3.0', commit: '13d984bc', reports: '0.3.0', rules: 3 },
   { version: '0.4.0', commit: '4976bfc3', reports: '0.4.0', rules: 4 },
+  { version: '0.5.0', commit: '937378d0', reports: '0.5.0', rules: 4 },
 ]
+
+export function isAtLeast({ version }: Release, first: string): boolean {
+  return version.localeCompare(first, 'en', { numeric: true }) >= 0
+}
 
 export function releasedPath({ commit }: Pick<Release, 'commit'>, ...path: string[]): string {
   return join(import.meta.dirname, '../../released', commit, ...path)

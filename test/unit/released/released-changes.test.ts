@@ -7,6 +7,7 @@ import { genesisHash } from '@baton/shared/formats/genesis/schema'
 import { newestSet } from '@baton/shared/formats/members/member-list'
 import { describe, expect, onTestFinished, test } from 'vitest'
 import { loadApplication } from '../../../node-runtime/src/daemon/chain/application/load.ts'
+import { readBackupNote } from '../../../node-runtime/src/daemon/chain/retention/backup-note.ts'
 import { coreConfig } from '../../../node-runtime/src/daemon/core-config.ts'
 import { openChain } from '../../../node-runtime/src/daemon/host/open-chain.ts'
 import { readAddresses } from '../../../node-runtime/src/daemon/membership/address-file.ts'
@@ -14,8 +15,16 @@ import { HISTORY_FILE, readHistory } from '../../../node-runtime/src/daemon/stat
 import { redoWrites } from '../../../node-runtime/src/daemon/store/redo.ts'
 import { openSqliteStore } from '../../../node-runtime/src/daemon/store/sqlite-store.ts'
 import { verifyFolder } from '../../../node-runtime/src/operator/backup/verify-folder.ts'
-import { LATER, RELEASED, trustAt, unpackReleased, WITH_VERSION_4 } from '../../support/released/folders.ts'
+import {
+  LATER,
+  RELEASED,
+  trustAt,
+  unpackReleased,
+  WITH_FAULTS,
+  WITH_VERSION_4,
+} from '../../support/released/folders.ts'
 import { redoSegments } from '../../support/released/redo-segments.ts'
+import { isAtLeast } from '../../support/released/releases.ts'
 import { temporaryFolder } from '../adapters/sqlite/temporary-folder.ts'
 
 const KILLED = 'c2-n3'
@@ -42,8 +51,10 @@ describe.each(LATER)('version $version', (release) => {
 
   test.each(nodes)('[PO1] $node has the changed policies of the clusters', ({ node }) => {
     const config = unpack(node)
-    const changed = { sequence: 1, policy: { settleTimeMs: 2_000 } }
-    expect(Object.fromEntries(coreConfig(config, trustAt(config)).policies)).toMatchObject({ c1: changed, c2: changed })
+    const c1 = { sequence: 1, policy: { settleTimeMs: 2_000 } }
+    // The second change of c2 frees places among the notices.
+    const c2 = { ...c1, sequence: isAtLeast(release, '0.5.0') ? 2 : 1 }
+    expect(Object.fromEntries(coreConfig(config, trustAt(config)).policies)).toMatchObject({ c1, c2 })
   })
 
   test.each(nodes)('[BK3] the folder of $node verifies from genesis', async ({ node, height }) => {
@@ -99,4 +110,10 @@ describe.each(WITH_VERSION_4)('the node of version $version that was killed duri
     rmSync(join(folder, 'node.db-redo2'))
     expect(() => openSqliteStore({ folder })).toThrow('is incomplete')
   })
+})
+
+test.each(WITH_FAULTS)('[BK10] a node of version $version knows its newest backup', async (release) => {
+  const { dataFolder } = unpackReleased({ ...release, node: STOPPED }, temporaryFolder())
+  const { height } = release.printed['verify node-backup'] as { height: number }
+  expect(await readBackupNote(dataFolder)).toMatchObject({ height, maxAgeMs: 36_500 * DAY_MS })
 })

@@ -11,7 +11,7 @@ import { askMasters, askRegistry } from '../../support/released/answers.ts'
 import { runControlPlaneCommand } from '../../support/released/control-plane-command.ts'
 import { ANSWERED, RELEASED, unpackPart } from '../../support/released/folders.ts'
 import { filesIn } from '../../support/released/packed.ts'
-import { RELEASES } from '../../support/released/releases.ts'
+import { isAtLeast, RELEASES } from '../../support/released/releases.ts'
 import { temporaryFolder } from '../adapters/sqlite/temporary-folder.ts'
 import { runBaton } from '../cli/run-baton.ts'
 
@@ -43,7 +43,7 @@ describe.each(ANSWERED)('the control plane of version $version', { timeout: 120_
     const before = own()
     const { stdout, stderr } = await runBaton(['control-plane', 'write', folder, '--json'])
     expect(stderr.includes('invocation_logs = false')).toBe(release.version === '0.2.0')
-    expect(stderr).toMatch(/mode = "immediate".*\n.*cpu_ms = 30_000/)
+    expect(/mode = "immediate".*\n.*cpu_ms = 30_000/.test(stderr), stderr).toBe(!isAtLeast(release, '0.5.0'))
     expect(JSON.parse(stdout), stderr).toEqual({
       folder,
       version: VERSION,

@@ -1,5 +1,5 @@
 /** What a node stores from 0.4.0 on: a split bucket, agreed modules, a sealed record, and an archive in place of its old blocks. */
-import { readFileSync } from 'node:fs'
+import { readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { sha256 } from '@baton/shared/base/crypto/hash-node'
 import type { Height } from '@baton/shared/base/ids'
@@ -11,6 +11,7 @@ import { loadReadingKey, openValue, verifyDisclosure, verifyProofFile } from '..
 import { exportOf } from '../../../node-runtime/src/daemon/chain/application/load.ts'
 import { readInstalled } from '../../../node-runtime/src/daemon/chain/application/module-folder.ts'
 import { NodeApplications } from '../../../node-runtime/src/daemon/chain/application/node-applications.ts'
+import { isOtherArchive } from '../../../node-runtime/src/daemon/chain/archive/identity.ts'
 import { openChain } from '../../../node-runtime/src/daemon/host/open-chain.ts'
 import { openSqliteStore } from '../../../node-runtime/src/daemon/store/sqlite-store.ts'
 import { openArchive } from '../../../node-runtime/src/operator/archive/open-archive.ts'
@@ -18,7 +19,7 @@ import { verifyArchive } from '../../../node-runtime/src/operator/archive/verify
 import { verifyFolder } from '../../../node-runtime/src/operator/backup/verify-folder.ts'
 import type { ApplicationModule } from '../../../node-runtime/src/setup/application-module.ts'
 import { CROWD } from '../../support/reference-tree.ts'
-import { unpackPart, unpackReleased, WITH_VERSION_4 } from '../../support/released/folders.ts'
+import { unpackPart, unpackReleased, WITH_FAULTS, WITH_VERSION_4 } from '../../support/released/folders.ts'
 import { answerQuery, verifyAnswer } from '../../support/whole-forms.ts'
 import { temporaryFolder } from '../adapters/sqlite/temporary-folder.ts'
 
@@ -110,3 +111,17 @@ describe.each(WITH_VERSION_4)('the ledger of version $version', { timeout: 60_00
     expect(lacks).toEqual({ from: 1, to: firstBlock((await open()).store) - 1 })
   })
 })
+
+test.each(WITH_FAULTS)(
+  '[AR7] a node of version $version tells its archive from an empty mount point',
+  async (release) => {
+    const { dataFolder } = unpackReleased({ ...release, node: 'ledger/c1-n1' }, temporaryFolder())
+    const archive = unpackPart(release, 'ledger/archive', temporaryFolder())
+    // The note has the path at which the archive was written.
+    const note = join(dataFolder, 'archive.id')
+    writeFileSync(note, readFileSync(note, 'utf8').replace(release.ledger.archiveFolder, archive))
+    expect(await isOtherArchive(archive, dataFolder)).toBe(false)
+    rmSync(archive, { recursive: true })
+    expect(await isOtherArchive(archive, dataFolder)).toBe(true)
+  },
+)

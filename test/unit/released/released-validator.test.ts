@@ -12,6 +12,7 @@ import { readOrder } from '../../../node-runtime/src/daemon/engines/cometbft/ord
 import { storedEngineNodes } from '../../../node-runtime/src/daemon/engines/engine-nodes.ts'
 import { openSqliteStore } from '../../../node-runtime/src/daemon/store/sqlite-store.ts'
 import { LATER, unpackReleased } from '../../support/released/folders.ts'
+import { isAtLeast } from '../../support/released/releases.ts'
 import { HASH_A } from '../../support/samples/fixed-network.ts'
 import { temporaryFolder } from '../adapters/sqlite/temporary-folder.ts'
 
@@ -40,6 +41,8 @@ describe.each(LATER)('the validator of version $version', (release) => {
       const decide = (other: object) =>
         signRules(state, { ...last, ...(state.chain && { chain: state.chain }), block: null, ...other }, own!.token)
       expect(decide({})).toEqual({ kind: 'repeat', date: last.date })
+      expect(state.earlier !== undefined).toBe(isAtLeast(release, '0.5.0'))
+      for (const step of state.earlier ?? []) expect(decide(step)).toEqual({ kind: 'repeat', date: step.date })
       expect(decide({ content: HASH_A })).toMatchObject({ kind: 'refuse' })
       expect(decide({ content: HASH_A, height: last.height + 1 })).toMatchObject({ kind: 'sign' })
     },

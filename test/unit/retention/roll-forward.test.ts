@@ -16,6 +16,7 @@ import { openChain } from '../../../node-runtime/src/daemon/host/open-chain.ts'
 import { IS_BACKUP } from '../../../node-runtime/src/daemon/store/schema.ts'
 import { ASIDES_MAX, setDatabaseAside } from '../../../node-runtime/src/daemon/store/set-aside.ts'
 import { openSqliteStore } from '../../../node-runtime/src/daemon/store/sqlite-store.ts'
+import { openArchive } from '../../../node-runtime/src/operator/archive/open-archive.ts'
 import { type VerifiedFolder, verifyFolder } from '../../../node-runtime/src/operator/backup/verify-folder.ts'
 import { storedNotices } from '../../../node-runtime/src/setup/config/stored-notices.ts'
 import type { NodeConfig } from '../../../node-runtime/src/setup/config/types.ts'
@@ -196,7 +197,8 @@ describe.each(WITH_VERSION_4)('the files of version $version', SLOWLY, (release)
     const verify = (more: object) => verifyFolder(dataFolder, { genesis, execute: true, progress() {}, ...more })
     await expect(verify({})).rejects.toMatchObject({ code: 'NOT_HERE', remedy: expect.stringContaining('--archive') })
     expect(await verify({ archive })).toMatchObject({ stateProof: { kind: 'execution' }, lacks: { from: 1 } })
-    rmSync(filesIn(archive).find((file) => file.endsWith('07.blocks'))!)
-    await expect(verify({ archive })).rejects.toThrow('no file with block 4')
+    const { path, from } = (await openArchive(archive, genesis)).folder.files.at(-2)!
+    rmSync(path)
+    await expect(verify({ archive })).rejects.toThrow(`no file with block ${from}`)
   })
 })
