@@ -5,7 +5,7 @@ import { chmodSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'nod
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { afterAll, afterEach, beforeAll, expect, test } from 'vitest'
-import { blocksOf, page } from '../../tidy/markdown.ts'
+import { blocksOf, codeSpansOf, page, sectionOf } from '../../tidy/markdown.ts'
 import { printedUntil } from '../demo-process.ts'
 
 const ROOT = join(import.meta.dirname, '../../..')
@@ -47,17 +47,25 @@ test('a network whose member wants no standby becomes ready too', async () => {
 
 test('the quickstart runs on other ports with the options of the reference', async () => {
   const init = /^baton network init .*/m.exec(PAGE)![0].replace('data/trade', 'moved')
-  const options = fromReference('--base-port')
+  const options = fromReference(/^--base-port .* --authority-url/)
   expect(bash(`${init} ${options}`).status).toBe(0)
   await runUntilReady('baton network run moved')
-  expect(bash(`${fromReference('export BATON_URL')}; baton status`).stdout).toSatisfy(isHealthy)
+  expect(bash(`${fromReference(/^export BATON_URL/)}; baton status`).stdout).toSatisfy(isHealthy)
   expect(bash(`baton control-plane check ${options.split(' ').at(-1)} --genesis moved/genesis.json`).status).toBe(0)
   expect(standing(), 'nodes on the usual ports').toBe(0)
 })
 
+test('the network without a control plane runs on other ports with the option of the reference', async () => {
+  const [init] = /^baton network init .*/m.exec(sectionOf(PAGE, 'Without a control plane'))!
+  expect(bash(`${init.replace('data/alone', 'moved-alone')} ${fromReference(/^--base-port \d+$/)}`).status).toBe(0)
+  await runUntilReady('baton network run moved-alone')
+  expect(bash(`${fromReference(/^export BATON_URL/)}; baton status`).stdout).toSatisfy(isHealthy)
+  expect(standing(), 'nodes on the usual ports').toBe(0)
+})
+
 test('a control plane with the trial certificate is accepted only with NODE_EXTRA_CA_CERTS', async () => {
-  const url = fromReference('https://127.0.0.1')
-  expect(bash(fromReference('openssl req')).status).toBe(0)
+  const url = fromReference(/^https:\/\/127\.0\.0\.1/)
+  expect(bash(fromReference(/^openssl req/)).status).toBe(0)
   expect(bash(`baton network init --network tls --out tls --authority-url ${url}`).status).toBe(0)
   start(`baton control-plane run tls/control-plane --authority-key tls/authority/authority.key.json \
     --listen ${new URL(url).host} --certificate tls.pem --certificate-key tls.key`)
@@ -65,15 +73,15 @@ test('a control plane with the trial certificate is accepted only with NODE_EXTR
   await expect
     .poll(() => bash(`NODE_EXTRA_CA_CERTS=$PWD/tls.pem ${check}`), { timeout: 60_000 })
     .toMatchObject({ status: 0 })
-  expect(bash(check).status).not.toBe(0)
+  const { status, stdout } = bash(check)
+  expect(status).not.toBe(0)
+  expect(stdout).toMatch(/self.signed certificate.*NODE_EXTRA_CA_CERTS/s)
 })
 
-/** The inline code of `docs/network-reference.md` that begins with these words. */
-function fromReference(words: string): string {
-  const code = page('docs/network-reference.md')
-    .text.split('`')
-    .find((part) => part.startsWith(words))
-  expect(code, words).toBeDefined()
+/** The first inline code of `docs/network-reference.md` that matches. */
+function fromReference(pattern: RegExp): string {
+  const code = codeSpansOf(page('docs/network-reference.md').text).find((span) => pattern.test(span))
+  expect(code, pattern.source).toBeDefined()
   return code!
 }
 
@@ -92,8 +100,7 @@ function isHealthy(stdout: string): boolean {
 
 /** @param nodes how many the network has */
 async function follow(heading: string, nodes: number): Promise<void> {
-  const section = PAGE.split(`\n## ${heading}\n`)[1]!.split('\n## ')[0]!
-  const blocks = blocksOf(section, 'sh')
+  const blocks = blocksOf(sectionOf(PAGE, heading), 'sh')
   expect(blocks.length).toBeGreaterThan(0)
   // A reader keeps the terminal, and so its variables.
   let terminal = ''
