@@ -1,7 +1,9 @@
 /** A new network starts up, wherever its first messages are lost. What the registry has granted once is never granted again (RG2). */
 import type { ArbiterMessage } from '@baton/shared/core/mastership/arbiter/messages'
+import fc from 'fast-check'
 import { describe, expect, test } from 'vitest'
 import { times } from '../../checks/long.ts'
+import { seedOr } from '../../checks/seed.ts'
 import { describeWorld, violations } from '../../support/world/checks.ts'
 import type { Mishap, SessionStep } from '../../support/world/handshakes.ts'
 import type { Host } from '../../support/world/host.ts'
@@ -14,6 +16,8 @@ const FAITHFUL = { loss: 0, duplication: 0, slowness: 1 } as const
 const AWAY_MS = 200
 /** Longer than a handshake, and than the time after which a node is suspected. */
 const STARTED_APART_MS = 6_000
+/** The longest pause between two dials, and a handshake on a busy host. */
+const DIAL_MS_MAX = 1_500
 
 type Accident = Mishap | 'founder restarts' | 'authorities restart'
 
@@ -138,6 +142,31 @@ describe('nodes and control plane', () => {
       comesUp(world)
     }
   })
+})
+
+test('[SP2] no order of starting moves a master, although each link opens only at its next dial', () => {
+  const nodes = 2 * CLUSTERS
+  const delays = (length: number, max: number) =>
+    fc.array(fc.noBias(fc.nat(max)), { minLength: length, maxLength: length })
+  const property = fc.property(
+    delays(nodes, 2 * STARTED_APART_MS),
+    delays(nodes * nodes, DIAL_MS_MAX),
+    (starts, dials) => {
+      const world = new World({ clusters: CLUSTERS, nodes: 2, codec: false })
+      const names = [...world.hosts.values()].map(({ node }) => node)
+      for (const [at, node] of names.entries()) {
+        world.kill(node)
+        world.after(starts[at]!, () => world.start(node))
+        for (const [other, peer] of names.slice(0, at).entries()) {
+          world.cut(node, peer)
+          world.after(Math.max(starts[at]!, starts[other]!) + dials[at * nodes + other]!, () => world.mend(node, peer))
+        }
+      }
+      world.run(Math.max(...starts) + 2 * DIAL_MS_MAX)
+      comesUp(world)
+    },
+  )
+  fc.assert(property, { seed: seedOr(74), numRuns: times(150, 40), endOnFailure: true })
 })
 
 function breakArbiterNodes(world: World, cluster: string, step: ArbiterMessage['m'], restarts: Host | null): void {

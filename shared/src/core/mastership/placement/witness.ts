@@ -49,6 +49,8 @@ interface Heard {
   readonly since: Instant
   /** When its nodes last began to get links back; null: they have not. */
   readonly relinkedAt: Instant | null
+  /** The other clusters whose master one of its nodes has reached in that time. */
+  readonly reached: ReadonlySet<ClusterId>
 }
 
 export interface KnownMaster extends Token {
@@ -130,22 +132,31 @@ function heardNow(
     now - said.at < LIMITS.splitHeardMs && masters.some((one) => one.cluster === of && sameToken(one, said.cut.token))
   const heard = new Map([...before].filter(counts))
   if (cut === null) heard.delete(cluster)
-  else heard.set(cluster, heardAgain(heard.get(cluster), cut, now))
+  else heard.set(cluster, heardAgain(heard.get(cluster), cut, reachedBy(cut, masters), now))
   return new Map([...heard].filter(counts))
 }
 
 /**
  * Links that are fixed come back one after the other, and those of the master may be the last. So the wait begins again with the first of them. It does
- * not do so twice in a row, or a link that keeps breaking would prevent every move.
+ * not do so twice in a row, or a link that keeps breaking would prevent every move. The first link with the master of another cluster always
+ * counts: members start one after the other, and each can add only one wait.
  */
-function heardAgain(known: Heard | undefined, cut: Cut, now: Instant): Heard {
-  if (known === undefined) return { cut, at: now, since: now, relinkedAt: null }
+function heardAgain(known: Heard | undefined, cut: Cut, clusters: readonly ClusterId[], now: Instant): Heard {
+  const reached = new Set([...(known?.reached ?? []), ...clusters])
+  if (known === undefined) return { cut, at: now, since: now, relinkedAt: null, reached }
   const hasGained = cut.voters.some(({ node, links }) => {
     const before = known.cut.voters.find((voter) => voter.node === node)?.links
     return before !== null && (before === undefined || links === null || links.length > before.length)
   })
   const mayWait = known.relinkedAt === null || now - known.relinkedAt >= 2 * LIMITS.splitWaitMs
-  return { ...known, cut, at: now, relinkedAt: hasGained && mayWait ? now : known.relinkedAt }
+  const waitsAgain = (hasGained && mayWait) || reached.size > known.reached.size
+  return { ...known, cut, at: now, reached, relinkedAt: waitsAgain ? now : known.relinkedAt }
+}
+
+function reachedBy({ voters }: Cut, masters: readonly KnownMaster[]): readonly ClusterId[] {
+  const isReached = ({ cluster, node }: KnownMaster) =>
+    voters.some((voter) => voter.cluster !== cluster && areLinked(voter, { node, links: null }))
+  return masters.filter(isReached).map(({ cluster }) => cluster)
 }
 
 /** A master that is not said to be stranded reaches a quorum, and stays where it is (SP3). A recovering master does not vote. */

@@ -63,9 +63,10 @@ function notePlacement(step: CurrentStep, fitness: Fitness): void {
   const master = said !== undefined && isUnfit(said.fitness) ? said : null
   // A standby whose fitness falls has been at least this fit all the time, so its wait does not begin again.
   const hasFallen = before !== null && !peers.told.asMaster && isBelow(fitness, before.own.fitness)
-  const own =
-    before?.own.fitness === fitness ? before.own : { fitness, since: hasFallen ? before.own.since : step.context.now }
   const knownMaster = election.own?.node ?? null
+  // The first master may have just started, and its links open one after the other. So the time before it does not count.
+  const kept = before?.knownMaster === null && knownMaster !== null ? undefined : before?.own
+  const own = kept?.fitness === fitness ? kept : { fitness, since: hasFallen && kept ? kept.since : step.context.now }
   const switches = withSwitch(before, knownMaster, step.context.now)
   const turn = Math.max(0, membersNow(step.state).indexOf(config.election.cluster))
   if (before?.own !== own || before.master !== master || before.turn !== turn || before.knownMaster !== knownMaster)
