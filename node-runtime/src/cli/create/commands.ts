@@ -65,7 +65,7 @@ function addNetwork(program: Command) {
     .requiredOption('--out <folder>', 'folder to write into')
     .option(
       '--authority-url <url>',
-      'address of the control plane (default: none if every cluster is its own arbiter; else, for nodes on this machine, http://127.0.0.1:8787)',
+      'address of the control plane (default: none for a single cluster that is its own arbiter; else, for nodes on this machine, http://127.0.0.1:8787)',
     )
     .option('--layout <name>', 'two-company, four-company or custom', 'two-company')
     .option('--clusters <names>', 'names of the clusters, separated by commas (default: c1,c2,…)', list)

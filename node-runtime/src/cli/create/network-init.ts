@@ -71,16 +71,15 @@ export async function networkInit(options: Options['network']['init']): Promise<
     )
 }
 
-/** Null: the network has none. */
+/** Null: the network has none. Several members need its directory, whoever their arbiters are. */
 function controlPlaneOf(
   { authorityUrl, host }: Options['network']['init'],
   clusters: readonly ClusterPlan[],
 ): string | null {
   if (authorityUrl !== undefined) return authorityUrlOf(authorityUrl)
-  if (clusters.every(({ arbiter }) => arbiter === 'majority')) return null
+  if (clusters.length === 1 && clusters[0]!.arbiter === 'majority') return null
   if (isLoopback(host)) return 'http://127.0.0.1:8787'
   throw new BatonError('BAD_REQUEST', 'nodes on other hosts need the address of their control plane', {
-    remedy:
-      'give --authority-url. With hosts at three sites, each cluster can be its own arbiter instead: see docs/own-arbiter.md',
+    remedy: 'give --authority-url. Only a single cluster that is its own arbiter needs none: see docs/own-arbiter.md',
   })
 }

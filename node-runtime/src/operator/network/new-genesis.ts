@@ -92,14 +92,21 @@ export function genesisCluster({ cluster, ownerKey, policy, arbiter, nodes }: Ke
   }
 }
 
+/** @throws BatonError BAD_REQUEST for a policy with which no node would start */
 export function policyOf(nodes: number, { preset = 'lan', policy }: ClusterTerms): ClusterPolicy {
   const timing = TIMING_PRESETS[preset]
+  const syncReplicas = policy?.syncReplicas ?? Math.min(1, nodes - 1)
+  if (policy?.durability === 'required' && syncReplicas === 0) {
+    throw new BatonError('BAD_REQUEST', 'durability "required" needs a standby, and this cluster would have none', {
+      remedy: 'give it at least two nodes and a syncReplicas above 0, or use --durability preferred',
+    })
+  }
   return {
     ...timing,
     ...POLICY_DEFAULTS,
     startupGraceMs: 2 * (policy?.masterTtlMs ?? timing.masterTtlMs),
     durability: 'preferred',
-    syncReplicas: Math.min(1, nodes - 1),
+    syncReplicas,
     ...policy,
   }
 }
