@@ -18,7 +18,11 @@ import {
   signersOf,
   signProposal,
 } from '../../../node-runtime/src/operator/network/changes/change-file.ts'
-import { describeDryRun, describeProposal } from '../../../node-runtime/src/operator/network/changes/describe.ts'
+import {
+  describeDryRun,
+  describeProposal,
+  sequelLines,
+} from '../../../node-runtime/src/operator/network/changes/describe.ts'
 import { dryRun } from '../../../node-runtime/src/operator/network/changes/dry-run.ts'
 import { warningsOf } from '../../../node-runtime/src/operator/network/founding/risks.ts'
 import { undisputed } from '../../../node-runtime/src/operator/network/listed-peers.ts'
@@ -122,6 +126,14 @@ test('[MB62] the dry run says what a change does to the quorum and to the loss o
   const tried = dryRun(overviewOf({ 'c1-n2': { site: 'x' }, c2: outside, c3: outside, c4: outside }), admit(C5))
   expect([tried.after.quorum, tried.sites[0]]).toEqual([4, { site: 'x', before: 'stalls', after: 'stops' }])
   expect(describeDryRun(tried, admission(C5))).toContain('WARNING: the loss of site x would stop the chain')
+  expect(describeDryRun(tried, admission(C5))).toMatch(/"pauses": it goes on by itself .* "STOPS": it waits/)
+})
+
+test('after an admission, the newcomer is sent the file that its command names', () => {
+  const words = { file: 'signed/admit.c2.json', fileName: 'admit.c2.json', network: '' }
+  expect(sequelLines(admission(C5), newestSet(admit(C5).members), words).join('\n')).toMatch(
+    /send signed\/admit.c2.json to c5.*member configure admit.c2.json /s,
+  )
 })
 
 test.each([

@@ -1,5 +1,6 @@
 /** `baton member submit`: brings signatures to the chain, which collects them. */
 
+import { basename } from 'node:path'
 import { generateKeyPair } from '@baton/shared/base/crypto/keys'
 import { BatonError } from '@baton/shared/base/errors'
 import type { ClusterId } from '@baton/shared/base/ids'
@@ -106,7 +107,11 @@ async function send(client: BatonClient, genesis: Genesis, file: ChangeFile): Pr
 }
 
 function tell(asked: Asked, file: ChangeFile, name: string, options: Options['submit']): void {
-  const said = { file: shellWord(name), network: `${genesisOption(options)} ${urlOption(options)}` }
+  const said = {
+    file: shellWord(name),
+    fileName: shellWord(basename(name)),
+    network: `${genesisOption(options)} ${urlOption(options)}`,
+  }
   const { facts, lines } = isMade(asked, file) ? ofMade(asked, file, said) : ofOpen(asked, file)
   if (options.json) printJson({ number: file.change.number, hash: hashOf(file), ...facts })
   else print(lines.join('\n'))

@@ -97,11 +97,12 @@ export function describeDryRun({ before, after, sites }: DryRun, what: Motion): 
   const worse = sites.filter((one) => one.after === 'stops' && one.before !== 'stops')
   const isUnknown = sites.some((one) => one.before === 'unknown' || one.after === 'unknown')
   return [
-    'The chain when a site is lost, if all nodes run until then. It pauses until standbys have taken over, and stops until the site is back:',
+    'The chain when a site is lost, if all nodes run until then:',
     indented([
       ['SITE', 'NOW', what.kind === 'admit' ? 'AFTER A PROMOTION' : 'AFTERWARDS'],
       ...sites.map((one) => [one.site, AT_LOSS[one.before], AT_LOSS[one.after]]),
     ]),
+    `"${AT_LOSS.stalls}": it goes on by itself when standbys have taken over. "${AT_LOSS.stops}": it waits until the site is back.`,
     ...worse.map(
       ({ site, before }) =>
         `WARNING: the loss of site ${site} would stop the chain${before === 'unknown' ? '' : ', which it does not now'}.`,
@@ -114,15 +115,16 @@ export function describeDryRun({ before, after, sites }: DryRun, what: Motion): 
   ].join('\n')
 }
 
-/** Words of a command line: the file of the change, and the options that name the network. */
-export type SequelWords = { readonly file: string; readonly network: string }
+/** Words of a command line: the file of the change, with and without its folder, and the options that name the network. */
+export type SequelWords = { readonly file: string; readonly fileName: string; readonly network: string }
 
 /** What happens after a change was made. @param set the one that it has made */
-export function sequelLines(what: Motion, set: MemberSet, { file, network }: SequelWords): readonly string[] {
+export function sequelLines(what: Motion, set: MemberSet, { file, fileName, network }: SequelWords): readonly string[] {
   switch (what.kind) {
     case 'admit':
       return [
-        `Next, on each host of ${what.member.cluster}: baton member configure ${file} --fingerprint FINGERPRINT --authority-url URL --data FOLDER`,
+        `Next, send ${file} to ${what.member.cluster}. Any other copy of this change, signed or not, serves as well.`,
+        `On each of its hosts: baton member configure ${fileName} --fingerprint FINGERPRINT --authority-url URL --data FOLDER`,
       ]
     case 'promote':
       return [`\`baton member list ${network}\` shows when ${what.cluster} votes.`]
