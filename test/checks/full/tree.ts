@@ -10,6 +10,8 @@ import { type Checkout, readCheckout } from './git.ts'
 const VITEST = 'vitest.config.ts'
 /** It names the sources of the Worker that the tests in workerd call. */
 const WRANGLER = 'wrangler.toml'
+/** A fix often adds to it, and no unit of the whole product reads it. */
+const CORPUS = 'test/sim/corpus/'
 const CODE = /^(?!docs\/|test\/released\/).*\.(tsx?|mjs|js)$/
 const TESTS = /^test\/|^vitest\.config\.ts$/
 const MANUAL = /^docs\/|\.md$/
@@ -25,7 +27,7 @@ export interface Inputs {
   readonly key: string
   /** The hash of those outside the tests. */
   readonly product: string
-  /** The hash of the unit's own code under `test/`, with its helpers. */
+  /** The hash of the unit's own code under `test/`, with its helpers, the fixtures and the tools. */
   readonly tests: string
   readonly files: readonly string[]
   readonly isRandom: boolean
@@ -91,7 +93,7 @@ export class Tree {
     return {
       key: hashOf(unit, this.#hashOfFiles(files)),
       product: this.#hashOfFiles(files.filter((path) => !TESTS.test(path))),
-      tests: this.#hashOfFiles(tests.sort()),
+      tests: this.#hashOfFiles([...tests.sort(), ...this.#common.filter((path) => !path.startsWith(CORPUS))]),
       files,
       isRandom: words.includes(SEED) || tests.includes('test/checks/seed.ts'),
       runsWholeProduct,
