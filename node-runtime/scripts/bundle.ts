@@ -4,17 +4,26 @@
  * (prepack).
  */
 
-import { copyFileSync, cpSync, globSync, mkdirSync, readFileSync, rmSync, symlinkSync, writeFileSync } from 'node:fs'
-import { basename, dirname, join } from 'node:path'
-import { build } from 'esbuild'
-import { builtConsole } from '../src/api/console-files.ts'
+import {
+  copyFileSync,
+  cpSync,
+  globSync,
+  mkdirSync,
+  readFileSync,
+  realpathSync,
+  rmSync,
+  symlinkSync,
+  writeFileSync,
+} from 'node:fs'
+import { basename, dirname, join, relative } from 'node:path'
+import { build, type Metafile, type Plugin } from 'esbuild'
+import { type BuiltConsole, builtConsole } from '../src/api/console-files.ts'
 import { DALEK_FILE } from '../src/daemon/chain/verifier/libraries.ts'
-import { withConsole } from '../src/operator/control-plane/bundled-worker.ts'
 import { buildVerifier } from './build-verifier.ts'
 import { bundleTypes } from './bundle-types.ts'
 import { bundledComponents, type Component, licenceTexts, manifestsOf } from './components.ts'
 import { packagedPage } from './package-readme.ts'
-import { ALL_BUNDLES, COMMON, REQUIRE, writeBundles } from './program-bundles.ts'
+import { COMMON, REQUIRE, writeSplitBundles, writeWholeBundles } from './program-bundles.ts'
 
 export const ROOT = join(import.meta.dirname, '../..')
 const PACKAGE = join(ROOT, 'node-runtime')
@@ -47,18 +56,7 @@ export async function bundlePackage(dist: string): Promise<Component[]> {
     ),
   )
   bundleTypes(Object.keys(LIBRARIES), join(dist, 'types'))
-  const worker = await build({
-    ...COMMON,
-    platform: 'neutral',
-    conditions: ['workerd', 'worker', 'browser'],
-    mainFields: ['module', 'main'],
-    external: ['cloudflare:*', 'node:*'],
-    entryPoints: ['worker/src/packaged.ts'],
-    outfile: join(dist, 'authentication-node.js'),
-    plugins: [withConsole],
-  })
-  for (const file of DEMO_FILES) copyFileSync(join(PACKAGE, 'src', file), join(dist, basename(file)))
-  const components = bundledComponents([...program, ...[worker, ...libraries].map(({ metafile }) => metafile!.inputs)])
+  const components = bundledComponents([...program, ...libraries.map(({ metafile }) => metafile!.inputs)])
   for (const { path, text } of manifestsOf(components)) {
     mkdirSync(dirname(join(dist, path)), { recursive: true })
     writeFileSync(join(dist, path), text)
@@ -82,17 +80,48 @@ export function addVerifier(folder: string): readonly Component[] {
 }
 
 /** Writes `main.js` and the files that it loads beside it. Returns the sources of each. */
-export async function bundleProgram(folder: string): Promise<Readonly<Record<string, unknown>>[]> {
-  const [{ files, sources }, bundles] = await Promise.all([builtConsole(), writeBundles(folder, ALL_BUNDLES)])
+export async function bundleProgram(folder: string, sourcemap = false): Promise<Readonly<Record<string, unknown>>[]> {
+  const pages = builtConsole()
+  const [{ files, sources }, ...bundles] = await Promise.all([
+    pages,
+    bundleWorker(folder, pages),
+    writeSplitBundles(folder, sourcemap),
+    writeWholeBundles(folder, sourcemap),
+  ])
   writeFileSync(join(folder, 'console.json'), JSON.stringify(files))
+  for (const file of DEMO_FILES) copyFileSync(join(PACKAGE, 'src', file), join(folder, basename(file)))
   return [sources, ...bundles.map(({ inputs }) => inputs)]
 }
 
-/** The program for the nodes of the demo, in a folder outside the checkout. It finds libsodium through a link. */
-async function bundleForDemo(folder: string): Promise<void> {
-  await bundleProgram(folder)
+async function bundleWorker(folder: string, pages: Promise<BuiltConsole>): Promise<Metafile> {
+  // The alias in wrangler.toml does the same.
+  const withConsole: Plugin = {
+    name: 'with-console',
+    setup({ onLoad }) {
+      onLoad({ filter: /no-console-files\.ts$/ }, async () => ({
+        loader: 'json',
+        contents: JSON.stringify({ files: (await pages).files }),
+      }))
+    },
+  }
+  const { metafile } = await build({
+    ...COMMON,
+    platform: 'neutral',
+    conditions: ['workerd', 'worker', 'browser'],
+    mainFields: ['module', 'main'],
+    external: ['cloudflare:*', 'node:*'],
+    entryPoints: ['worker/src/packaged.ts'],
+    outfile: join(folder, 'authentication-node.js'),
+    plugins: [withConsole],
+  })
+  return metafile!
+}
+
+/** For `checkout-build.ts`: the program with source maps, in the layout of the package. */
+async function bundleCheckout(folder: string): Promise<void> {
+  await bundleProgram(join(folder, 'dist'), true)
   writeFileSync(join(folder, 'package.json'), '{ "type": "module" }')
-  symlinkSync(join(ROOT, 'node_modules'), join(folder, 'node_modules'), 'junction')
+  symlinkSync(relative(realpathSync(folder), join(PACKAGE, 'monitoring')), join(folder, 'monitoring'))
 }
 
 /** npm packs only files of the package's own folder, so these are copied there while it packs. */
@@ -107,7 +136,7 @@ function copyManual(): void {
 if (import.meta.main) {
   if (process.argv[2] === '--clean')
     for (const file of COPIED) rmSync(join(PACKAGE, file), { recursive: true, force: true })
-  else if (process.argv[2] === '--program') await bundleForDemo(process.argv[3]!)
+  else if (process.argv[2] === '--checkout') await bundleCheckout(process.argv[3]!)
   else {
     const dist = join(PACKAGE, 'dist')
     const components = [...(await bundlePackage(dist)), ...addVerifier(dist)]

@@ -1,9 +1,9 @@
 /**
- * The JavaScript files of the `baton` command. Each process and thread has one file with all of its code (PKG9). There are no shared chunks: a
- * process would import one late, when an upgrade may have replaced or removed it.
+ * The JavaScript files of the `baton` command. Each process and thread reads all of its code at its start (PKG9), because an upgrade may later
+ * replace or remove a file. `baton status` and each thread of a node have one file. The other commands share chunks, and each imports only those of its group.
  */
-import { mkdirSync, writeFileSync } from 'node:fs'
-import { join } from 'node:path'
+import { globSync, mkdirSync, readFileSync, writeFileSync } from 'node:fs'
+import { basename, dirname, join, resolve } from 'node:path'
 import { type BuildOptions, build, type Metafile, type Plugin } from 'esbuild'
 import { withTakeoverCode } from './takeover-code.ts'
 
@@ -25,7 +25,11 @@ export const NODE_BUNDLES: Bundles = {
   'confine-process.js': 'daemon/engines/cometbft/confine-process.ts',
 }
 
-export const ALL_BUNDLES: Bundles = { ...NODE_BUNDLES, 'other-commands.js': 'cli/other-commands.ts' }
+const WHOLE_BUNDLES: Bundles = { ...NODE_BUNDLES, 'status.js': 'cli/inspect/main.ts' }
+const SPLIT_BUNDLES: Bundles = {
+  'other-commands.js': 'cli/other-commands.ts',
+  'silent-host.js': 'operator/status/silent-host.ts',
+}
 
 /** They contain native code. Only the commands that run a control plane need the first two, which are large. */
 const EXTERNAL = ['miniflare', 'esbuild', 'sodium-native', 'koffi']
@@ -66,8 +70,10 @@ const httpOnDemand: Plugin = {
 const otherBundles: Plugin = {
   name: 'other-bundles',
   setup({ onResolve }) {
-    const files = new Map(Object.entries(ALL_BUNDLES).map(([file, entry]) => [join(SOURCES, entry), file]))
-    onResolve({ filter: /^\..*\.ts$/ }, ({ kind, path, resolveDir }) => {
+    const files = new Map(
+      Object.entries({ ...WHOLE_BUNDLES, ...SPLIT_BUNDLES }).map(([file, entry]) => [join(SOURCES, entry), file]),
+    )
+    onResolve({ filter: /\/(main|other-commands|silent-host)\.ts$/ }, ({ kind, path, resolveDir }) => {
       const file = kind === 'dynamic-import' ? files.get(join(resolveDir, path)) : undefined
       return file === undefined ? undefined : { path: `./${file}`, external: true }
     })
@@ -82,27 +88,81 @@ const withoutZodLocales: Plugin = {
   },
 }
 
-/** @returns the metafile of each bundle */
-export function writeBundles(folder: string, bundles: Bundles): Promise<Metafile[]> {
-  mkdirSync(folder, { recursive: true })
-  return Promise.all(Object.entries(bundles).map(([file, entry]) => writeBundle(entry, join(folder, file))))
+/**
+ * esbuild would give each `import()` a chunk that is read late. With `require`, the code is read at once, and still runs late. Only each group of
+ * commands is imported: a chunk for each command would cut the shared code into so many files that they load more slowly than all of it in one.
+ */
+const chunksByGroup: Plugin = {
+  name: 'chunks-by-group',
+  setup({ onLoad, onResolve }) {
+    const late = new RegExp(`\\bimport\\('((?!node:|${EXTERNAL.join('|')})[^']+)'\\)`, 'g')
+    const read = (path: string) => readFileSync(resolve(SOURCES, path), 'utf8')
+    const importers = globSync('**/*.ts', { cwd: SOURCES }).filter((path) => read(path).search(late) >= 0)
+    onLoad({ filter: new RegExp(`node-runtime/src/(${importers.join('|')})$`) }, ({ path }) => {
+      const declares = /\/cli\/(\w+\/commands|program)\.ts$/.test(path)
+      const rewritten = (_: string, named: string) => {
+        if (!declares) return `Promise.resolve().then(() => require('${named}'))`
+        const group = basename(dirname(join(path, '..', named)))
+        return `import('group:${group}').then((group) => group.default['./${basename(named)}']())`
+      }
+      return { loader: 'ts', contents: read(path).replace(late, rewritten) }
+    })
+    onResolve({ filter: /^group:/ }, ({ path }) => ({ path: path.slice('group:'.length), namespace: 'group' }))
+    onLoad({ filter: /./, namespace: 'group' }, ({ path }) => {
+      const files = new Set(Array.from(read(`cli/${path}/commands.ts`).matchAll(late), ([, file]) => file))
+      const loaders = [...files].map((file) => `'${file}': () => require('${file}')`)
+      return { contents: `export default { ${loaders.join(', ')} }`, resolveDir: join(SOURCES, 'cli', path) }
+    })
+  },
 }
 
-async function writeBundle(entry: string, outfile: string): Promise<Metafile> {
+/** The entry of undici also loads its fetch, WebSocket, caches and mocks, which takes longer than a short command. */
+const onlyUndiciPools: Plugin = {
+  name: 'only-undici-pools',
+  setup({ onLoad }) {
+    onLoad({ filter: /node_modules.undici.index\.js$/ }, () => ({
+      contents: `require('./lib/dispatcher/dispatcher').prototype.request = require('./lib/api/api-request')
+const [Client, Pool] = [require('./lib/dispatcher/client'), require('./lib/dispatcher/pool')]
+const buildConnector = require('./lib/core/connect')
+export { Client, Pool, buildConnector }`,
+    }))
+  },
+}
+
+/** Node writes its compile cache when a thread ends, and holds it in memory until then. A node may be killed, and must not write it in a switchover. */
+const FLUSH_CACHE = "process.getBuiltinModule('node:module').flushCompileCache();\n"
+
+export function writeWholeBundles(folder: string, sourcemap = false): Promise<Metafile> {
+  return writeBundles(folder, WHOLE_BUNDLES, { sourcemap, banner: { js: `${REQUIRE}${FLUSH_CACHE}` } })
+}
+
+export function writeSplitBundles(folder: string, sourcemap = false): Promise<Metafile> {
+  const chunks = { splitting: true, chunkNames: 'commands-[name]-[hash]', plugins: [chunksByGroup] }
+  return writeBundles(folder, SPLIT_BUNDLES, { sourcemap, banner: { js: REQUIRE }, ...chunks })
+}
+
+async function writeBundles(folder: string, bundles: Bundles, options: BuildOptions): Promise<Metafile> {
+  mkdirSync(folder, { recursive: true })
   const { outputFiles, metafile } = await build({
     ...COMMON,
+    ...options,
     platform: 'node',
-    entryPoints: [join(SOURCES, entry)],
-    outfile,
+    entryPoints: Object.entries(bundles).map(([file, entry]) => ({
+      in: join(SOURCES, entry),
+      out: basename(file, '.js'),
+    })),
+    outdir: folder,
     write: false,
+    sourcesContent: false,
     external: EXTERNAL,
     define: WITHOUT_WS_ADDONS,
-    banner: { js: REQUIRE },
-    plugins: [httpOnDemand, otherBundles, withoutZodLocales],
+    plugins: [httpOnDemand, otherBundles, withoutZodLocales, onlyUndiciPools, ...(options.plugins ?? [])],
   })
   // V8 keeps the source in memory, with two bytes for each character if a single one needs them. esbuild escapes none in comments and regular expressions.
   const escaped = (character: string) => `\\u${character.charCodeAt(0).toString(16).padStart(4, '0')}`
-  const text = withTakeoverCode(outputFiles[0]!.text).replace(/[\u0080-\uffff]/g, escaped)
-  writeFileSync(outfile, text, { mode: text.startsWith('#!') ? 0o777 : 0o666 })
+  for (const { path, text } of outputFiles) {
+    const code = basename(path) === 'run.js' ? withTakeoverCode(text) : text
+    writeFileSync(path, code.replace(/[\u0080-\uffff]/g, escaped), { mode: code.startsWith('#!') ? 0o777 : 0o666 })
+  }
   return metafile!
 }

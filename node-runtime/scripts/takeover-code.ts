@@ -24,5 +24,6 @@ export function withTakeoverCode(bundle: string): string {
   const names = wanted.flatMap((module) => module.split(/^var /m)[0]!.match(/(?<=^function )[\w$]+/gm) ?? [])
   if (names.length === 0)
     throw new Error('the bundle has no function of a takeover: has the output of esbuild changed?')
-  return `const TAKEOVER_CODE = [${names.join(', ')}];\n${bundle}`
+  // A line of its own would shift the source map.
+  return `const TAKEOVER_CODE = [${names.join(', ')}]; ${bundle}`
 }

@@ -4,6 +4,7 @@ import { writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { promisify } from 'node:util'
 import { generateKeyPair, loadKey } from '../../node-runtime/src/client/index.ts'
+import { batonScript } from '../../node-runtime/src/platform/program/entry.ts'
 import { type BenchNetwork, type BenchOptions, withNetwork } from './bench-network.ts'
 
 export interface BulkFigures {
@@ -18,11 +19,10 @@ const RECORDS = { single: 2_000, shared: 20_000 }
 const PAYMENTS = 20_000
 const PAYEES = 1_000
 const VALUE_CHARACTERS = 150
-const MAIN = join(import.meta.dirname, '../../node-runtime/src/cli/main.ts')
 
 /** Runs the command as a user would, however long it takes. */
 const baton = ({ folder }: BenchNetwork, ...options: string[]) =>
-  promisify(execFile)(process.execPath, [MAIN, ...options], {
+  promisify(execFile)(process.execPath, [batonScript(), ...options], {
     cwd: folder,
     env: { ...process.env, XDG_STATE_HOME: folder },
   })

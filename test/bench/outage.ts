@@ -9,7 +9,8 @@ import {
   type SwitchFigures,
   switchFigures,
 } from '../../node-runtime/src/trial/demo/figures.ts'
-import { readCommits } from '../../node-runtime/src/trial/demo/scenario.ts'
+import { commitsIn } from '../../node-runtime/src/trial/demo/scenario.ts'
+import { readDatabase } from '../../node-runtime/src/trial/local-network/checker/read-database.ts'
 import type { DemoNetwork } from '../../node-runtime/src/trial/local-network/network.ts'
 import { type BenchOptions, steadyLoad, withNetwork } from './bench-network.ts'
 import { type Summary, summarize } from './statistics.ts'
@@ -37,7 +38,10 @@ export function measureOutage(kind: OutageKind, runs: number, options: BenchOpti
     process.stderr.write('\n')
     await background.stop()
     await network.agreed()
-    const commits = readCommits(network)
+    const commits = commitsIn(
+      network,
+      network.files.nodes.map(({ node, dataFolder }) => readDatabase(node, dataFolder)),
+    )
     const switches = faults.map((fault) => switchFigures(fault, network.timeline, commits))
     const all = switches.flat()
     return {

@@ -9,12 +9,12 @@ import type { PublicKey } from '@baton/shared/base/ids'
 import { parse, stringify } from 'smol-toml'
 import { BatonClient } from '../../node-runtime/src/client/baton-client.ts'
 import { type ReadyTransaction, signPut } from '../../node-runtime/src/client/sign.ts'
+import { batonScript } from '../../node-runtime/src/platform/program/entry.ts'
 import { signOperatorToken } from '../../node-runtime/src/setup/identity/operator-token.ts'
 import { DemoNetwork } from '../../node-runtime/src/trial/local-network/network.ts'
 import { printedUntil } from '../e2e/demo-process.ts'
 import { PLAIN_HOST } from './browser.ts'
 
-const MAIN = join(import.meta.dirname, '../../node-runtime/src/cli/main.ts')
 const ROLES = { c1: 'operator', c2: 'operator', c3: 'viewer', c4: 'operator' } as const
 
 export const MARKUP = '<img src=x onerror="window.ran=1"><script>window.ran=1</script>'
@@ -53,7 +53,7 @@ export class Scene {
     await this.submit(await this.sign({ key: 'invoice/2', value: 'second' }))
     const tokens = Object.keys(ROLES).flatMap((cluster) => ['--token', join(this.folder, cluster)])
     const options = ['console', '--authority-url', this.network.authorityUrl, ...tokens]
-    this.#console = spawn(process.execPath, [MAIN, ...options], {
+    this.#console = spawn(process.execPath, [batonScript(), ...options], {
       stdio: ['ignore', 'pipe', 'inherit'],
       env: { ...process.env, BATON_URL: '' },
     })

@@ -2,14 +2,14 @@
 import { type ChildProcess, spawn } from 'node:child_process'
 import { once } from 'node:events'
 import { readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
-import { dirname, join } from 'node:path'
+import { dirname } from 'node:path'
 import { createInterface } from 'node:readline'
 import { expect, onTestFinished } from 'vitest'
+import { batonScript } from '../../node-runtime/src/platform/program/entry.ts'
 import type { RunReport } from '../../node-runtime/src/trial/demo/report.ts'
 import { SAMPLE_FILE } from '../../node-runtime/src/trial/local-network/load/input.ts'
 
-const MAIN = join(import.meta.dirname, '../../node-runtime/src/cli/main.ts')
-/** The demo prints each step. Its longest one reads the chain back from every node: about a minute on two slow cores. */
+/** The demo prints each step. Its longest one submits the rest of a user's input. */
 const SILENCE_MS_MAX = 180_000
 
 /** The first lines of the sample issue receivables and do not depend on each other. */
@@ -18,7 +18,7 @@ export function writeFewLines(file: string, count = 200): void {
 }
 
 export function startDemo(...options: string[]): ChildProcess {
-  return spawn(process.execPath, [MAIN, 'demo', ...options], { stdio: ['ignore', 'pipe', 'pipe'] })
+  return spawn(process.execPath, [batonScript(), 'demo', ...options], { stdio: ['ignore', 'pipe', 'pipe'] })
 }
 
 /** Everything that the demo printed until a line matches. Throws when the demo ends first. */

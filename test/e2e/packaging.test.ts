@@ -58,7 +58,11 @@ describe('the package', () => {
       'samples',
     ])
     expect(readdirSync(join(installed, 'monitoring')).sort()).toEqual(['alerts.yml', 'grafana.json'])
-    expect(readdirSync(join(installed, 'dist')).sort()).toEqual([
+    expect(
+      readdirSync(join(installed, 'dist'))
+        .filter((name) => !/^commands-.*\.js$/.test(name))
+        .sort(),
+    ).toEqual([
       'THIRD-PARTY-LICENSES.txt',
       'api-thread.js',
       'application.js',
@@ -77,6 +81,8 @@ describe('the package', () => {
       'other-commands.js',
       'receivables.jsonl',
       'run.js',
+      'silent-host.js',
+      'status.js',
       'types',
       'verifier.node',
     ])

@@ -8,9 +8,8 @@ import { createInterface } from 'node:readline'
 import { afterAll, beforeAll, expect, test } from 'vitest'
 import { addressesOfPorts } from '../../node-runtime/src/operator/network/addresses.ts'
 import { createNetwork } from '../../node-runtime/src/operator/network/init.ts'
+import { batonScript } from '../../node-runtime/src/platform/program/entry.ts'
 import { freePorts } from '../../node-runtime/src/trial/local-network/free-ports.ts'
-
-const MAIN = join(import.meta.dirname, '../../node-runtime/src/cli/main.ts')
 
 let folder: string
 beforeAll(() => {
@@ -29,7 +28,7 @@ test('[CLI10] `baton run` as a service waits for a taken port, and runs when it 
   })
   const other = createServer().listen(ports[0], '127.0.0.1')
   await once(other, 'listening')
-  const node = spawn(process.execPath, [MAIN, 'run', '--config', nodes[0]!.configFile], {
+  const node = spawn(process.execPath, [batonScript(), 'run', '--config', nodes[0]!.configFile], {
     env: { ...process.env, BATON_WAIT: '1' },
     stdio: ['ignore', 'pipe', 'inherit'],
   })

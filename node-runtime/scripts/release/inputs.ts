@@ -52,7 +52,6 @@ export const ARCHITECTURES = {
     ofConda: 'linux-64',
     loader: 'lib64/ld-linux-x86-64.so.2',
     workerd: '@cloudflare/workerd-linux-64',
-    // The lockfile has only the installer of Node.
     oldestGlibc: {
       'sysroot_linux-64=2.28=h4ee821c_9': 'c47299fe37aebb0fcf674b3be588e67e4afb86225be4b0d452c7eb75c086b851',
     },

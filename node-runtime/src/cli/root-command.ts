@@ -1,4 +1,4 @@
-/** What both programs of `main.ts` share: the options and the help of `baton` itself, and the setup of the process. */
+/** What the programs of `main.ts` share: the options and the help of `baton` itself, and the setup of the process. */
 import { Command, type CommanderError } from 'commander'
 import { watchOutput } from '../platform/program/command-io.ts'
 import { EXIT_USAGE } from '../platform/program/exit-status.ts'

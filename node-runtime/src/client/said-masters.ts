@@ -2,7 +2,7 @@
 
 import { BatonError } from '@baton/shared/base/errors'
 import * as id from '@baton/shared/base/id-schemas'
-import { type ClusterId, type Jws, type NodeId, sameToken, type Token } from '@baton/shared/base/ids'
+import { type Jws, sameToken } from '@baton/shared/base/ids'
 import { LIMITS } from '@baton/shared/base/limits'
 import { credential } from '@baton/shared/formats/statements/schemas'
 import type { Trust } from '@baton/shared/trust/authority-keys'
@@ -12,6 +12,7 @@ import { verifyStatement } from '@baton/shared/trust/statements'
 import { z } from 'zod'
 import { askChanges } from './ask-changes.ts'
 import type { KnownNetwork, SaidMaster } from './known-network.ts'
+import { listed, parsed } from './named-nodes.ts'
 
 export interface Said {
   readonly masters: readonly SaidMaster[]
@@ -23,13 +24,6 @@ export interface Said {
   readonly changes?: number
 }
 
-const listed = z.object({
-  cluster: id.clusterId,
-  generation: id.generation,
-  epoch: id.epoch,
-  node: id.nodeId,
-  apiAddress: id.address.nullable().default(null),
-})
 const ofNode = z.object({
   masters: z.array(listed.extend({ credential })).max(LIMITS.clusters),
   nodes: z.array(z.object({ apiAddress: id.address })).max(LIMITS.clusters * LIMITS.nodesPerCluster),
@@ -37,53 +31,8 @@ const ofNode = z.object({
   changes: id.count.default(0),
   continuations: continuationsSchema,
 })
-const namedNode = z.object({ cluster: id.clusterId, node: id.nodeId })
-const addressedNode = namedNode.extend({
-  apiAddress: id.address,
-  linked: z.boolean().default(false),
-  height: id.count.nullable().default(null),
-  // A newer node may know more codes.
-  ended: z.string().nullable().default(null),
-})
-const namedByNode = z.object({
-  masters: z.array(listed).max(LIMITS.clusters),
-  nodes: z.array(addressedNode).max(LIMITS.clusters * LIMITS.nodesPerCluster),
-  unseen: z
-    .array(namedNode)
-    .max(LIMITS.clusters * LIMITS.nodesPerCluster)
-    .default([]),
-})
 const noticesOfEdge = z.object({ notices: z.array(id.jws).max(LIMITS.notices) })
 const ofEdge = z.object({ table: id.masterTableJws, masters: z.array(listed).max(LIMITS.clusters) })
-
-/** A node of the network, as another one names it. */
-export interface NamedNode {
-  readonly cluster: ClusterId
-  readonly node: NodeId
-  /** `host:port`; null while it is unknown. */
-  readonly apiAddress: string | null
-  /** The other node is linked with it now. */
-  readonly linked: boolean
-  /** The highest height that it is known to have; null while unknown. */
-  readonly height: number | null
-  /** The code of the error with which it has ended; null while it runs, or if it could not say so. */
-  readonly ended: string | null
-  /** The token under which it is known as master, or null. */
-  readonly token: Token | null
-}
-
-/** All nodes that a node names in its answer. @throws BatonError PEER_MALFORMED */
-export function nodesNamedIn(answer: unknown): readonly NamedNode[] {
-  const { masters, nodes, unseen } = parsed(namedByNode, answer)
-  const named = [
-    ...nodes,
-    ...unseen.map((one) => ({ ...one, apiAddress: null, linked: false, height: null, ended: null })),
-  ]
-  return named.map((one) => {
-    const master = masters.find(({ cluster, node }) => cluster === one.cluster && node === one.node)
-    return { ...one, token: master === undefined ? null : { generation: master.generation, epoch: master.epoch } }
-  })
-}
 
 /** What a node says about the masters. Its notices include its continuations, and the proofs of the changes that `known` lacks. @throws BatonError */
 export async function askNode(
@@ -128,10 +77,4 @@ export async function saidByEdge(answer: unknown, genesis: Trust | null): Promis
 /** @throws BatonError PEER_MALFORMED */
 export function noticesOf(answer: unknown): readonly Jws[] {
   return parsed(noticesOfEdge, answer).notices
-}
-
-function parsed<T>(schema: z.ZodType<T>, answer: unknown): T {
-  const result = schema.safeParse(answer)
-  if (result.success) return result.data
-  throw new BatonError('PEER_MALFORMED', `the list of masters is malformed: ${result.error.issues[0]?.message}`)
 }

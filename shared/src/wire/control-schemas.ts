@@ -16,6 +16,7 @@ import { DELIVERY_ERRORS } from '../formats/node-errors.ts'
 import { credential } from '../formats/statements/schemas.ts'
 import { WAIT_KINDS } from '../formats/wait.ts'
 import type { FromAuthority } from './control.ts'
+import { errorLists, tally } from './node-errors-schemas.ts'
 
 const noticesSchema = z.object({ t: z.literal('notices'), notices: z.array(id.jws).max(LIMITS.noticesPerFrame) })
 
@@ -96,41 +97,6 @@ export const switchoverViewSchema = z.object({
   due: z.boolean(),
   forced: z.literal(true).optional(),
 })
-
-/** A newer version may count other kinds. */
-const KINDS_MAX = 32
-const tally = {
-  counts: z.record(z.string().regex(NAME_PATTERN), id.count).refine((all) => Object.keys(all).length <= KINDS_MAX),
-  score: id.count,
-  threshold: id.count,
-}
-
-export const severitySchema = z.literal([0, 1, 2])
-
-const nodeErrorsSchema = z.object({
-  node: id.nodeId,
-  epoch: id.epoch,
-  from: z.enum(['standby', 'members']),
-  ...tally,
-  why: id.why,
-  at: id.unixMs,
-  until: id.unixMs,
-})
-
-const failureSchema = z.object({
-  node: id.nodeId,
-  why: id.why,
-  severity: severitySchema,
-  times: id.count,
-  at: id.unixMs,
-  retryAt: id.unixMs,
-  until: id.unixMs,
-})
-
-export const errorLists = {
-  errors: z.array(nodeErrorsSchema).max(2 * LIMITS.nodesPerCluster),
-  failures: z.array(failureSchema).max(LIMITS.nodesPerCluster),
-}
 
 const holdSchema = z.object({ node: id.nodeId.nullable(), since: id.unixMs, until: id.unixMs, why: id.why })
 

@@ -5,11 +5,11 @@ import { appendFileSync, mkdirSync, readdirSync, renameSync, rmSync, writeFileSy
 import { join } from 'node:path'
 import { afterAll, beforeAll, expect, test } from 'vitest'
 import * as library from '../../../node-runtime/src/client/index.ts'
+import { batonScript } from '../../../node-runtime/src/platform/program/entry.ts'
 import { baton, batonWithin } from '../../support/e2e/command.ts'
 import { E2eNetwork } from '../../support/e2e/network.ts'
 
 const NODE = 'c1-n1'
-const MAIN = join(import.meta.dirname, '../../../node-runtime/src/cli/main.ts')
 const SOON = { timeout: 90_000, interval: 250 }
 const RECORDS = Number(process.env.BATON_RESEALED ?? 120)
 let network: E2eNetwork
@@ -144,7 +144,7 @@ test('[BK9, BK10] backups rotate and pass a pipe, and the node warns of an old o
   const piped = (reader: string) =>
     execFileSync(
       'bash',
-      ['-o', 'pipefail', '-c', `"$@" | ${reader}`, '-', process.execPath, MAIN, ...backup, '--out', '-'],
+      ['-o', 'pipefail', '-c', `"$@" | ${reader}`, '-', process.execPath, batonScript(), ...backup, '--out', '-'],
       { cwd: network.files.folder, stdio: 'pipe' },
     )
   mkdirSync(file('restored'))

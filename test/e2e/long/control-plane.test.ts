@@ -9,6 +9,7 @@ import { join } from 'node:path'
 import { promisify } from 'node:util'
 import { exportPrivateJwk } from '@baton/shared/base/crypto/keys'
 import { afterAll, beforeAll, expect, test } from 'vitest'
+import { batonScript } from '../../../node-runtime/src/platform/program/entry.ts'
 import { freePorts } from '../../../node-runtime/src/trial/local-network/free-ports.ts'
 import { waitFor } from '../../../node-runtime/src/trial/local-network/wait.ts'
 import { openSession } from '../../support/connections/authority-session.ts'
@@ -18,7 +19,7 @@ import { AUTHORITY, C1, GENESIS, NETWORK } from '../../support/samples/fixed-net
 
 const ROOT = join(import.meta.dirname, '../../..')
 const WRANGLER = join(ROOT, 'node_modules/wrangler/bin/wrangler.js')
-const BATON = join(ROOT, 'node-runtime/src/cli/main.ts')
+const BATON = batonScript()
 const SECRETS = ['--secrets-file', '../authority/secrets.key.json']
 const START_MS_MAX = 60_000
 const run = promisify(execFile)

@@ -4,10 +4,11 @@ import { once } from 'node:events'
 import { existsSync, mkdirSync, readdirSync, readFileSync, symlinkSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { expect, onTestFinished, test } from 'vitest'
+import { batonScript } from '../../../node-runtime/src/platform/program/entry.ts'
 import { freePorts } from '../../../node-runtime/src/trial/local-network/free-ports.ts'
 import { temporaryFolder } from '../../unit/adapters/sqlite/temporary-folder.ts'
 
-const BATON = join(import.meta.dirname, '../../../node-runtime/src/cli/main.ts')
+const BATON = batonScript()
 const LOCAL_WRANGLER = join(import.meta.dirname, '../../support/e2e/local-wrangler.ts')
 const TRIAL = ['--trial', '--location', 'weur', '--preset', 'metro']
 /** Wrangler then asks for no update, and downloads nothing. */

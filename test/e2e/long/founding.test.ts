@@ -6,11 +6,10 @@ import { cpSync, mkdirSync, readdirSync, readFileSync, statSync, writeFileSync }
 import { basename, delimiter, dirname, join } from 'node:path'
 import { generateKeyPair } from '@baton/shared/base/crypto/keys'
 import { afterAll, beforeAll, expect, test } from 'vitest'
-import { compileCacheEnvironment } from '../../../node-runtime/src/trial/local-network/compile-cache.ts'
+import { batonScript } from '../../../node-runtime/src/platform/program/entry.ts'
 import { listenAlone, writeTlsFiles } from '../../support/manual/by-hand.ts'
 import { ManualReader, type Step } from '../../support/manual/reader.ts'
 
-const MAIN = join(import.meta.dirname, '../../../node-runtime/src/cli/main.ts')
 const CONTROL_PLANE = 'https://baton.example.org'
 /** The sites of the nodes of each member. */
 const SITES = { c1: 'xy', c2: 'yz', c3: 'zxy', c4: 'xz' }
@@ -35,14 +34,13 @@ let signerOfC2 = '"$SIGNER"'
 
 beforeAll(async () => {
   for (const folder of [...BANKS, 'neutral', 'hosts', 'bin', 'c2/tokens']) mkdirSync(at(folder), { recursive: true })
-  writeFileSync(at('bin/baton'), `#!/bin/sh\nexec "${process.execPath}" "${MAIN}" "$@"\n`, { mode: 0o755 })
+  writeFileSync(at('bin/baton'), `#!/bin/sh\nexec "${process.execPath}" "${batonScript()}" "$@"\n`, { mode: 0o755 })
   writeFileSync(at('passphrase'), 'correct horse', { mode: 0o600 })
   writeFileSync(at('c2/softhsm.conf'), `directories.tokendir = ${at('c2/tokens')}\n`)
   await reader.start({
     ...(await writeTlsFiles(at('neutral'))),
     PATH: [at('bin'), process.env.PATH].join(delimiter),
     BATON_PASSPHRASE_FILE: at('passphrase'),
-    ...compileCacheEnvironment(at('compile-cache')),
     BATON_URL: 'c2-n1.y.example.org:7101',
     SOFTHSM2_CONF: at('c2/softhsm.conf'),
     HSM_MODULE: '/usr/lib/softhsm/libsofthsm2.so',

@@ -19,7 +19,7 @@ import { peekCertificate } from '@baton/shared/trust/certificate-chain'
 import { expect, onTestFinished, test } from 'vitest'
 import { addressesOfPorts } from '../../../node-runtime/src/operator/network/addresses.ts'
 import { createNetwork } from '../../../node-runtime/src/operator/network/init.ts'
-import { ENTRY } from '../../../node-runtime/src/platform/program/entry.ts'
+import { batonScript } from '../../../node-runtime/src/platform/program/entry.ts'
 import { EXIT_WITH_PARENT } from '../../../node-runtime/src/platform/program/exit-with-parent.ts'
 import { IGNORED_SIGNALS } from '../../../node-runtime/src/platform/program/signals.ts'
 import { freePorts } from '../../../node-runtime/src/trial/local-network/free-ports.ts'
@@ -71,7 +71,7 @@ function start(
   words: readonly string[],
   { output, wrap = [] }: { output?: number; wrap?: readonly string[] } = {},
 ): Started {
-  const [program, ...args] = [...wrap, process.execPath, '--inspect-port=127.0.0.1:0', ENTRY, ...words]
+  const [program, ...args] = [...wrap, process.execPath, '--inspect-port=127.0.0.1:0', batonScript(), ...words]
   const env = { ...process.env, [EXIT_WITH_PARENT]: '1' }
   const child = spawn(program!, args, { stdio: ['pipe', output ?? 'pipe', output ?? 'pipe'], detached: true, env })
   const lines: string[] = []

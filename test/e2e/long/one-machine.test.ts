@@ -5,6 +5,7 @@ import { chmodSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'nod
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { afterAll, afterEach, beforeAll, expect, test } from 'vitest'
+import { batonScript } from '../../../node-runtime/src/platform/program/entry.ts'
 import { blocksOf, codeSpansOf, page, sectionOf } from '../../tidy/markdown.ts'
 import { printedUntil } from '../demo-process.ts'
 
@@ -17,7 +18,7 @@ let network: ChildProcess | undefined
 beforeAll(() => {
   folder = mkdtempSync(join(tmpdir(), 'baton-one-machine-'))
   const baton = join(folder, 'baton')
-  writeFileSync(baton, `#!/bin/sh\nexec "${process.execPath}" "${join(ROOT, 'node-runtime/src/cli/main.ts')}" "$@"\n`)
+  writeFileSync(baton, `#!/bin/sh\nexec "${process.execPath}" "${batonScript()}" "$@"\n`)
   chmodSync(baton, 0o755)
   environment = { ...process.env, PATH: `${folder}:${process.env.PATH}` }
 })

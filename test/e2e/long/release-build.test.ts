@@ -177,4 +177,5 @@ test('[PKG5] the same commit gives the same bytes from another folder, user, uma
     said: expect.not.stringContaining('UNCHECKED'),
   })
   expect(existsSync(join(clone, 'green/UNCHECKED.txt'))).toBe(false)
+  expect(existsSync(join(clone, 'green/CHECKS.txt'))).toBe(true)
 })

@@ -3,7 +3,7 @@ import { readdirSync, rmSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { generateKeyPair } from '@baton/shared/base/crypto/keys'
 import { afterAll, beforeAll, expect, onTestFinished, test } from 'vitest'
-import { ENTRY } from '../../../node-runtime/src/platform/program/entry.ts'
+import { batonScript } from '../../../node-runtime/src/platform/program/entry.ts'
 import { baton, commandWithin } from '../../support/e2e/command.ts'
 import { E2eNetwork } from '../../support/e2e/network.ts'
 import { releasedClient } from '../../support/released/programs.ts'
@@ -24,7 +24,7 @@ async function createKey(file: string): Promise<string> {
 }
 
 const PROGRAMS = [
-  { name: 'this version', commandIn: async () => ENTRY },
+  { name: 'this version', commandIn: async () => batonScript() },
   ...RELEASES.map((release) => ({
     name: release.version,
     commandIn: async (folder: string) => (await releasedClient(release, folder)).command,

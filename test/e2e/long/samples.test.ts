@@ -5,6 +5,7 @@
 import { cpSync, readdirSync, readFileSync, writeFileSync } from 'node:fs'
 import { delimiter, join } from 'node:path'
 import { afterAll, beforeAll, beforeEach, expect, test } from 'vitest'
+import { batonScript } from '../../../node-runtime/src/platform/program/entry.ts'
 import { ManualReader, type Step } from '../../support/manual/reader.ts'
 import { DOCUMENTS } from '../../tidy/markdown.ts'
 
@@ -15,13 +16,11 @@ const reader = new ManualReader()
 const at = (...path: string[]) => join(reader.folder, ...path)
 
 beforeAll(async () => {
-  const program = `exec "${process.execPath}" "${join(ROOT, 'node-runtime/src/cli/main.ts')}" "$@"`
+  const program = `exec "${process.execPath}" "${batonScript()}" "$@"`
   writeFileSync(at('baton'), `#!/bin/sh\n${program}\n`, { mode: 0o755 })
   cpSync(join(ROOT, 'docs'), at('docs'), { recursive: true })
   await reader.start({
     PATH: [reader.folder, process.env.PATH].join(delimiter),
-    // Without it, loading takes most of the time of a command.
-    NODE_COMPILE_CACHE: at('compile-cache'),
   })
   await reader.follow('docs/samples/README.md', [{ command: 'baton status', until: FOUR_MASTERS }])
 })

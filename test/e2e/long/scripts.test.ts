@@ -6,6 +6,7 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { afterAll, beforeAll, describe, expect, test } from 'vitest'
 import type { NetworkFiles } from '../../../node-runtime/src/operator/network/init.ts'
+import { batonScript } from '../../../node-runtime/src/platform/program/entry.ts'
 import { waitFor } from '../../../node-runtime/src/trial/local-network/wait.ts'
 import { EtcdMember } from '../../support/engines/etcd.ts'
 import { ROOT } from '../../tidy/source-files.ts'
@@ -24,7 +25,7 @@ beforeAll(() => {
   }
   const names = 'awk dirname etcd etcdctl grep mktemp mv nohup rm rmdir sed sleep tail'.split(' ')
   for (const name of names) wrap(name, execFileSync('which', [name], { encoding: 'utf8' }).trim())
-  wrap('baton', `${process.execPath} ${join(ROOT, 'node-runtime/src/cli/main.ts')}`)
+  wrap('baton', `${process.execPath} ${batonScript()}`)
 })
 
 function succeeds(script: string, word: string, fails = 'nothing', role = 'master'): Promise<boolean> {

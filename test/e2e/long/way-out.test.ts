@@ -16,6 +16,8 @@ function fileWith(name: string, text: string): string {
   return join(folder, name)
 }
 
+/** The defect is planted in a source file, so these nodes do not run the bundle. */
+const SOURCES = join(import.meta.dirname, '../../../node-runtime/src/cli/main.ts')
 /** Gives the program a defect that the trial of a block does not find. */
 const DEFECT = `import { registerHooks } from 'node:module'
 const [found, planted] = ['  const buckets = yield* changingState(', "  assert(!changes.has('r/poison'), 'a defect')\\n"]
@@ -28,7 +30,12 @@ registerHooks({
 
 test('[LE6] after a decided block has ended every node, a mended program goes on with the same data, and nothing is lost', async () => {
   const defect = { NODE_OPTIONS: `--import=${fileWith('defect.mjs', DEFECT)}` }
-  const network = await E2eNetwork.start({ clusters: [2, 2], preset: 'metro', environmentOf: () => defect })
+  const network = await E2eNetwork.start({
+    clusters: [2, 2],
+    preset: 'metro',
+    environmentOf: () => defect,
+    programOf: () => SOURCES,
+  })
   onTestFinished(() => network.stop())
   const names = network.files.nodes.map(({ node }) => node)
   const load = await SteadyLoad.start(network, { perSecond: 10 })

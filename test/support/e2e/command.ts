@@ -1,9 +1,8 @@
 /** Runs `baton` commands that are expected to end by themselves. */
 import { spawn } from 'node:child_process'
 import { once } from 'node:events'
-import { join } from 'node:path'
+import { batonScript } from '../../../node-runtime/src/platform/program/entry.ts'
 
-const MAIN = join(import.meta.dirname, '../../../node-runtime/src/cli/main.ts')
 const END_MS_MAX = 30_000
 
 /** Matches standard error that has one line for the time of each of these options (BK6), and nothing else. */
@@ -25,7 +24,7 @@ export function baton(...options: string[]): Promise<EndedCommand> {
 
 /** For a command that waits for something. */
 export function batonWithin(boundMs: number, ...options: string[]): Promise<EndedCommand> {
-  return commandWithin(boundMs, MAIN, ...options)
+  return commandWithin(boundMs, batonScript(), ...options)
 }
 
 /** @param program the file of a `baton` command, such as that of a released version */

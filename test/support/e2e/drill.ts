@@ -5,11 +5,11 @@ import { cpSync, existsSync, mkdirSync, readFileSync, renameSync, writeFileSync 
 import { join } from 'node:path'
 import { endFamily, MARK } from '../../../node-runtime/src/daemon/engines/exec/processes.ts'
 import type { Report } from '../../../node-runtime/src/operator/drill/report/signed-file.ts'
+import { batonScript } from '../../../node-runtime/src/platform/program/entry.ts'
 import { waitFor } from '../../../node-runtime/src/trial/local-network/wait.ts'
 import type { E2eNetwork } from './network.ts'
 import { tokenOf } from './operator.ts'
 
-const MAIN = join(import.meta.dirname, '../../../node-runtime/src/cli/main.ts')
 const SAID_MS_MAX = 120_000
 const LOOK_MS = 100
 
@@ -55,7 +55,7 @@ export class DrillHost {
   /** @param line a command of `baton`, as it is typed */
   type(line: string): RunningCommand {
     for (const { files, pid } of this.#network.nodes) writeFileSync(this.at(`${files.node}.pid`), String(pid))
-    const script = line.replace(/^baton /, `exec "${process.execPath}" "${MAIN}" `)
+    const script = line.replace(/^baton /, `exec "${process.execPath}" "${batonScript()}" `)
     const env = { ...process.env, [MARK]: this.folder, BATON_URL: '', BATON_AUTHORITY_URL: this.#network.authorityUrl }
     const child = spawn('/bin/sh', ['-c', script], {
       cwd: this.folder,

@@ -24,10 +24,6 @@ import {
 } from '../../../node-runtime/src/operator/network/init.ts'
 import { planLayout } from '../../../node-runtime/src/operator/network/layouts.ts'
 import { type ClusterPlan, withMajorities } from '../../../node-runtime/src/operator/network/plan.ts'
-import {
-  compileCacheEnvironment,
-  fillCompileCache,
-} from '../../../node-runtime/src/trial/local-network/compile-cache.ts'
 import { freePorts } from '../../../node-runtime/src/trial/local-network/free-ports.ts'
 import {
   type NewcomerOptions,
@@ -155,7 +151,7 @@ export class E2eNetwork {
       try {
         await prepare?.(files)
         network.#watchdog.start()
-        await Promise.all([network.startAuthority(), fillCompileCache(join(folder, 'compile-cache'))])
+        await network.startAuthority()
         for (const name of network.#nodes.keys()) network.start(name, environmentOf?.(name))
         await network.whole(START_MS_MAX)
         return network
@@ -363,7 +359,7 @@ export class E2eNetwork {
 
   #processOf(node: NodeFiles): NodeProcess {
     const events: LoggedEvent[] = []
-    const environment = { ...compileCacheEnvironment(join(this.folder, 'compile-cache')) }
+    const environment = {}
     this.#events.set(node.node, events)
     this.#environments.set(node.node, environment)
     return new NodeProcess(node, {

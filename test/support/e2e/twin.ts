@@ -2,7 +2,6 @@
 import { cpSync, readFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import type { NodeFiles } from '../../../node-runtime/src/operator/network/init.ts'
-import { compileCacheEnvironment } from '../../../node-runtime/src/trial/local-network/compile-cache.ts'
 import { freePorts } from '../../../node-runtime/src/trial/local-network/free-ports.ts'
 import { type LoggedEvent, NodeProcess } from '../../../node-runtime/src/trial/local-network/node-process.ts'
 import { waitFor } from '../../../node-runtime/src/trial/local-network/wait.ts'
@@ -25,7 +24,6 @@ export class Twin {
     this.#logFile = join(network.folder, 'logs', `${files.node}-twin.log`)
     this.#watchdog.start()
     this.#process = new NodeProcess(files, {
-      environment: compileCacheEnvironment(join(network.folder, 'compile-cache')),
       logFile: this.#logFile,
       watchdog: this.#watchdog,
       onEvent: (event) => void this.events.push(event),

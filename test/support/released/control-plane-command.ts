@@ -1,7 +1,7 @@
 /** Runs `baton control-plane run` of this checkout. */
 import { spawn } from 'node:child_process'
 import { once } from 'node:events'
-import { ENTRY } from '../../../node-runtime/src/platform/program/entry.ts'
+import { batonScript } from '../../../node-runtime/src/platform/program/entry.ts'
 import { EXIT_WITH_PARENT } from '../../../node-runtime/src/platform/program/exit-with-parent.ts'
 import { waitFor } from '../../../node-runtime/src/trial/local-network/wait.ts'
 
@@ -9,9 +9,13 @@ const START_MS_MAX = 90_000
 
 /** Resolves when the control plane answers, with the function that stops it. */
 export async function runControlPlaneCommand(url: string, ...options: string[]): Promise<() => Promise<void>> {
-  const child = spawn(process.execPath, [ENTRY, 'control-plane', 'run', '--listen', new URL(url).host, ...options], {
-    env: { ...process.env, [EXIT_WITH_PARENT]: '1' },
-  })
+  const child = spawn(
+    process.execPath,
+    [batonScript(), 'control-plane', 'run', '--listen', new URL(url).host, ...options],
+    {
+      env: { ...process.env, [EXIT_WITH_PARENT]: '1' },
+    },
+  )
   const closed = once(child, 'close')
   let log = ''
   for (const stream of [child.stdout, child.stderr]) stream.on('data', (chunk: Buffer) => (log += chunk.toString()))

@@ -8,14 +8,10 @@ import { bundledWorker } from '../../../node-runtime/src/operator/control-plane/
 import { addressesFrom } from '../../../node-runtime/src/operator/network/addresses.ts'
 import { createNetwork, type NetworkFiles, type NodeFiles } from '../../../node-runtime/src/operator/network/init.ts'
 import { planLayout } from '../../../node-runtime/src/operator/network/layouts.ts'
-import { ENTRY } from '../../../node-runtime/src/platform/program/entry.ts'
+import { batonScript } from '../../../node-runtime/src/platform/program/entry.ts'
 import { HEAP_OPTIONS } from '../../../node-runtime/src/platform/program/heap-options.ts'
 import { check } from '../../../node-runtime/src/trial/local-network/checker/check.ts'
 import type { Judgement } from '../../../node-runtime/src/trial/local-network/checker/evidence.ts'
-import {
-  compileCacheEnvironment,
-  fillCompileCache,
-} from '../../../node-runtime/src/trial/local-network/compile-cache.ts'
 import type { Submit } from '../../../node-runtime/src/trial/local-network/load/load.ts'
 import { participants } from '../../../node-runtime/src/trial/local-network/load/participants.ts'
 import {
@@ -81,8 +77,6 @@ export class SitesNetwork {
       settings: { voteJournal: true },
       worker: await bundledWorker(),
     })
-    Object.assign(process.env, compileCacheEnvironment(join(folder, 'compile-cache')))
-    await fillCompileCache(join(folder, 'compile-cache'))
     const network = new SitesNetwork(wires, files)
     const options = ['--authority-key', files.authorityKeyFile, '--listen', CONTROL_PLANE]
     network.#start('control-plane', 'z', ['control-plane', 'run', join(folder, 'control-plane'), ...options])
@@ -182,7 +176,7 @@ export class SitesNetwork {
     for (const client of this.#clients) clearInterval(client)
     await Promise.all(this.#writes)
     const height = await waitFor('all nodes to agree', WITHIN_MS, async () => agreedHeight(await readStatuses(nodes)))
-    const judgement = await check({ genesis, nodes, acknowledgedFile: this.#acknowledgedFile, height })
+    const { judgement } = await check({ genesis, nodes, acknowledgedFile: this.#acknowledgedFile, height })
     return { ...judgement, acknowledged: this.#writes.length }
   }
 
@@ -191,7 +185,11 @@ export class SitesNetwork {
   }
 
   #start(name: string, place: string, command: readonly string[]): void {
-    const child = this.wires.start(place, [...HEAP_OPTIONS, ENTRY, ...command], join(this.#files.folder, `${name}.log`))
+    const child = this.wires.start(
+      place,
+      [...HEAP_OPTIONS, batonScript(), ...command],
+      join(this.#files.folder, `${name}.log`),
+    )
     this.#processes.set(name, child)
     child.once('exit', (code, signal) => {
       if (this.#processes.get(name) === child) this.problems.push(`${name} has ended: ${signal ?? code}`)

@@ -3,7 +3,7 @@
  * With `-D`, the node keeps the id of this process, and strace ends when the node does.
  */
 import { join } from 'node:path'
-import { ENTRY } from '../../../node-runtime/src/platform/program/entry.ts'
+import { batonScript } from '../../../node-runtime/src/platform/program/entry.ts'
 
 const CALLS = 'fsync,fdatasync,write,writev,pwrite64,pwritev,pwritev2'
 const strace = ['strace', '-D', '-f', '--seccomp-bpf', '-y', '-z', '-s0', '-e', `trace=${CALLS}`]
@@ -11,4 +11,8 @@ const node = [process.execPath, ...process.execArgv, '--import', join(import.met
 const log = `${process.env.BATON_TEST_COUNTS}.strace`
 
 // `execve` does not search the PATH, and `env` does.
-process.execve!('/usr/bin/env', ['env', ...strace, '-o', log, ...node, ENTRY, ...process.argv.slice(2)], process.env)
+process.execve!(
+  '/usr/bin/env',
+  ['env', ...strace, '-o', log, ...node, batonScript(), ...process.argv.slice(2)],
+  process.env,
+)

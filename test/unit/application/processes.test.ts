@@ -9,6 +9,7 @@ import { afterAll, expect, onTestFinished, test } from 'vitest'
 import { parseAllDocuments } from 'yaml'
 import { lastHang, takeDeaths } from '../../../node-runtime/src/daemon/host/last-ends.ts'
 import { testChain } from '../../../node-runtime/src/operator/application/test-chain.ts'
+import { batonScript } from '../../../node-runtime/src/platform/program/entry.ts'
 
 const SOURCES = join(import.meta.dirname, '../../../node-runtime/src')
 const SAMPLES = join(SOURCES, '../samples/shipments')
@@ -147,7 +148,7 @@ test('[LE55] testChain finds a module that keeps a value in memory', async () =>
 
 test('[HO7, LE38] modules reach the nodes of a trial network and their manifests, in files of the folder’s owner', () => {
   const baton = (words: string, input?: string) =>
-    expect(run([join(SOURCES, 'cli/main.ts'), ...words.split(' ')], input)).toMatchObject({ status: 0 })
+    expect(run([batonScript(), ...words.split(' ')], input)).toMatchObject({ status: 0 })
   const sources = ['shipments-1.mjs', 'shipments-2.mjs'].map((name) => readFileSync(join(SAMPLES, name), 'utf8'))
   // For the YAML of kubectl, these end a line.
   sources[1] += '/* \u0085 \u2028 */\n'

@@ -1,7 +1,5 @@
 import { spawn } from 'node:child_process'
-import { join } from 'node:path'
-
-const MAIN = join(import.meta.dirname, '../../../node-runtime/src/cli/main.ts')
+import { batonScript } from '../../../node-runtime/src/platform/program/entry.ts'
 
 export interface Outcome {
   readonly status: number | null
@@ -26,7 +24,10 @@ export function runBaton(
   { cwd, input, env, onOutput, onError, onStart }: RunOptions = {},
 ): Promise<Outcome> {
   return new Promise((resolve, reject) => {
-    const child = spawn(process.execPath, [MAIN, ...args], { cwd, env: { ...process.env, BATON_URL: '', ...env } })
+    const child = spawn(process.execPath, [batonScript(), ...args], {
+      cwd,
+      env: { ...process.env, BATON_URL: '', ...env },
+    })
     onStart?.((name) => child.kill(name))
     let stdout = ''
     let stderr = ''

@@ -8,10 +8,11 @@ import { openOutput } from '../../../node-runtime/src/ledger-tools/export/output
 import { backUpControlPlane } from '../../../node-runtime/src/operator/control-plane/backup.ts'
 import { PartialOutput } from '../../../node-runtime/src/platform/files/whole-output.ts'
 import { writeNewFiles } from '../../../node-runtime/src/platform/files/write-files.ts'
+import { batonScript } from '../../../node-runtime/src/platform/program/entry.ts'
 import { TIMEOUT_MS } from './made-network.ts'
 
 const SOURCE = join(import.meta.dirname, '../../../node-runtime/src')
-const BATON = `"${process.execPath}" "${SOURCE}/cli/main.ts"`
+const BATON = `"${process.execPath}" "${batonScript()}"`
 
 let folder: string
 beforeEach(() => {

@@ -1,7 +1,8 @@
 import { describe, expect, test } from 'vitest'
 import type { NodeFiles } from '../../../node-runtime/src/operator/network/init.ts'
+import { describe as lines } from '../../../node-runtime/src/trial/demo/describe.ts'
 import type { Fault } from '../../../node-runtime/src/trial/demo/figures.ts'
-import { exitStatus, describe as lines, type RunFacts, runReport } from '../../../node-runtime/src/trial/demo/report.ts'
+import { exitStatus, type RunFacts, runReport } from '../../../node-runtime/src/trial/demo/report.ts'
 import type { Judgement } from '../../../node-runtime/src/trial/local-network/checker/evidence.ts'
 import type { Load } from '../../../node-runtime/src/trial/local-network/load/load.ts'
 import { gapIn, type MachineFigures } from '../../../node-runtime/src/trial/local-network/machine-watch.ts'
@@ -51,6 +52,7 @@ function facts(changes: Partial<RunFacts> = {}): RunFacts {
     residentMBPerNode: 100,
     faults: [FAULT],
     load: { acknowledged, failures: [], submitted: 3, count: 3 } as unknown as Load,
+    isUsersInput: true,
     requests: null,
     cometbft: null,
     timeline,
@@ -116,7 +118,7 @@ describe('the report', () => {
     expect(runReport(facts({ faults: [jumped] })).findings).toContain('c1 went from epoch 0 to 2, instead of 1')
   })
 
-  test('is false when a transaction was refused or given up', () => {
+  test('is false when a transaction was given up', () => {
     const load = { acknowledged: [], failures: [{ why: 'UNREACHABLE' }], submitted: 1, count: 1 } as unknown as Load
     expect(runReport(facts({ load })).verdict).toBe('false')
   })
@@ -148,6 +150,26 @@ describe('the report', () => {
     expect([good.verdict, good.logs, lines(good).at(-2)]).toEqual(['true', null, expect.not.stringContaining('busy')])
   })
 
+  test('is false only if a guarantee was broken: timeouts on an overloaded machine and a refused input are unknown', () => {
+    const failing = (failure: object) => ({ ...facts().load, failures: [failure] }) as unknown as Load
+    const ofSample = { load: failing({ why: 'VERSION_CONFLICT', isRefused: true }), isUsersInput: false, machine: BUSY }
+    expect(runReport(facts(ofSample)).verdict).toBe('false')
+    const late = runReport(facts({ faults: [], load: failing({ why: 'UNREACHABLE' }), machine: BUSY }))
+    expect([late.verdict, exitStatus(late), late.findings.length]).toEqual(['unknown', 1, 2])
+    expect(lines(runReport(facts({ load: failing({ why: 'VERSION_CONFLICT', isRefused: true }) }))).at(-1)).toBe(
+      'verdict: unknown',
+    )
+  })
+
+  test('has a table of each fault, the response, the longest wait of a client and what was lost', () => {
+    const judgement = { ...CLEAN, verdict: 'false', lost: 2, lostIds: ['a', 'c'] } as const
+    expect(lines(runReport(facts({ judgement }))).slice(1, 3)).toEqual([
+      'FAULT          WHAT BATON DID                  LONGEST CLIENT WAIT  LOST',
+      'master-killed  promoted the standby in 0.03 s  0.08 s               1',
+    ])
+    expect(lines(runReport(facts({ judgement: { ...CLEAN, verdict: 'unknown' } })))[2]).toMatch(/unknown$/)
+  })
+
   test('never blames the machine for a loss', () => {
     const judgement = { ...CLEAN, verdict: 'false', lost: 1, findings: ['lost: t1'] } as const
     const lost = runReport(facts({ judgement, machine: BUSY }))
@@ -170,7 +192,6 @@ describe('the report', () => {
     ])
     expect(good.requestsDuring).toEqual({ planned: { ended: 2, failed: 0 } })
     expect(good.verdict).toBe('true')
-    expect(lines(good)).toContain('planned: 0 of 2 client requests failed, blocks without a vote of the cluster: 1')
 
     const bad = runReport(facts({ ...planned, requests: [...answers, { atMs: 1_050, failure: 'HTTP 503' }] }))
     expect([bad.verdict, bad.switches[0]?.failedRequests]).toEqual(['false', 1])
@@ -201,7 +222,7 @@ describe('the report', () => {
     // From the start of the join until the network was complete. Block 6 and its acknowledgement came later.
     expect(report.acknowledgedDuring).toEqual({ join: { before: 1, during: 1, after: 1 } })
     expect([report.switches, report.verdict]).toEqual([[], 'true'])
-    expect(lines(report)).toContain('join: c1-n4 of c1 runs after 1235 ms, electable after 2346 ms')
+    expect(lines(report)[2]).toContain('made the new node electable in 2.35 s')
     expect(runReport(facts({ faults: [join] })).findings).toEqual([
       'c1 switched to c1-n2 under epoch 2 without a fault',
     ])

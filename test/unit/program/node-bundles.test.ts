@@ -4,7 +4,7 @@ import { createRequire, isBuiltin } from 'node:module'
 import { tmpdir } from 'node:os'
 import { basename, join } from 'node:path'
 import { expect, test } from 'vitest'
-import { NODE_BUNDLES, writeBundles } from '../../../node-runtime/scripts/program-bundles.ts'
+import { NODE_BUNDLES, writeSplitBundles, writeWholeBundles } from '../../../node-runtime/scripts/program-bundles.ts'
 
 /** By purpose, each with its own dependencies. */
 const PACKAGES = {
@@ -28,8 +28,10 @@ const OF_SODIUM =
   'bare-addon-resolve bare-host-parser bare-module-resolve bare-semver require-addon sodium-native which-runtime'
 
 const folder = mkdtempSync(join(tmpdir(), 'baton-bundles-'))
-const metafiles = await writeBundles(folder, NODE_BUNDLES).finally(() => rmSync(folder, { recursive: true }))
-const outputs = metafiles.flatMap(({ outputs }) => Object.entries(outputs))
+const [whole, split] = await Promise.all([writeWholeBundles(folder), writeSplitBundles(folder)]).finally(() =>
+  rmSync(folder, { recursive: true }),
+)
+const outputs = Object.entries(whole.outputs).filter(([file]) => basename(file) in NODE_BUNDLES)
 const sources = outputs.flatMap(([, { inputs }]) => Object.keys(inputs))
 
 test('[PKG8] the bundles of a node have exactly the listed packages, in all its threads', () => {
@@ -53,7 +55,32 @@ test("[PKG9] only main.js imports another file of the package; the other bundles
   const imports = outputs.flatMap(([file, { imports }]) =>
     imports.filter(({ path }) => !isBuiltin(path)).map(({ path }) => `${basename(file)} imports ${path}`),
   )
-  expect(imports).toEqual(['main.js imports ./run.js', 'main.js imports ./other-commands.js'])
+  expect(imports).toEqual([
+    'main.js imports ./run.js',
+    'main.js imports ./status.js',
+    'main.js imports ./other-commands.js',
+  ])
+})
+
+test('[PKG9] of the other commands, only the declarations import a file late: that of the group', () => {
+  const late = Object.entries(split.outputs).filter(([, { imports }]) =>
+    imports.some(({ kind, path }) => kind === 'dynamic-import' && path.endsWith('.js')),
+  )
+  expect(late.map(([file]) => basename(file))).toEqual(['other-commands.js'])
+})
+
+test('[PKG10] a command loads no command of another group, and `baton status` has neither the ledger nor a node', () => {
+  const all = { ...whole.outputs, ...split.outputs }
+  const loadedBy = (name: string) => {
+    const files = new Set(Object.keys(all).filter((file) => basename(file).startsWith(name)))
+    for (const file of files)
+      for (const { kind, path } of all[file]!.imports) if (kind === 'import-statement' && path in all) files.add(path)
+    return [...files].flatMap((file) => Object.keys(all[file]!.inputs)).join('\n')
+  }
+  expect(loadedBy('commands-chain')).toContain('cli/chain/submit.ts')
+  expect(loadedBy('commands-chain')).not.toMatch(/cli\/(create|operate|owner)\/|src\/trial\//)
+  expect(loadedBy('status.js')).toContain('cli/inspect/status.ts')
+  expect(loadedBy('status.js')).not.toMatch(/core\/(ledger|node)\/|baton-client|commands\.ts/)
 })
 
 function packagesOf(paths: readonly string[]): string[] {

@@ -56,6 +56,6 @@ var THREAD = \`
 function inText() {}\`
 // node_modules/b/index.js
 function foreign() { return TAKEOVER_CODE }`
-  expect(withTakeoverCode(bundle)).toBe(`const TAKEOVER_CODE = [wanted];\n${bundle}`)
+  expect(withTakeoverCode(bundle)).toBe(`const TAKEOVER_CODE = [wanted]; ${bundle}`)
   expect(TAKEOVER_FOLDERS.filter((folder) => !existsSync(folder))).toEqual([])
 })

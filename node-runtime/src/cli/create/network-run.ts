@@ -8,7 +8,7 @@ import { isOnThisHost } from '../../operator/network/next-steps.ts'
 import { configsIn } from '../../operator/network/node-configs.ts'
 import { reasonOf } from '../../platform/files/file-error.ts'
 import { print } from '../../platform/program/command-io.ts'
-import { ENTRY } from '../../platform/program/entry.ts'
+import { batonScript } from '../../platform/program/entry.ts'
 import { FINAL_STATUSES } from '../../platform/program/exit-status.ts'
 import { EXIT_WITH_PARENT } from '../../platform/program/exit-with-parent.ts'
 import { HEAP_OPTIONS } from '../../platform/program/heap-options.ts'
@@ -110,7 +110,7 @@ function nodePart({ node, file }: NodeConfig): Part {
 function start({ args, logFile }: Part): ChildProcess {
   const log = openLog(logFile)
   try {
-    return spawn(process.execPath, [...HEAP_OPTIONS, ENTRY, ...args], {
+    return spawn(process.execPath, [...HEAP_OPTIONS, batonScript(), ...args], {
       // The open standard input ends the child when this process is killed. In a session of its own, Ctrl-C does not reach it.
       stdio: ['pipe', log, log],
       detached: true,

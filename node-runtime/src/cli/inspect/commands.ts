@@ -1,18 +1,8 @@
 /** Commands that show how a network is doing, and change nothing. */
-import { type Command, Option } from 'commander'
-import { DEFAULT_URL } from '../../client/node-urls.ts'
+import type { Command } from 'commander'
 import { list } from '../../platform/program/command-io.ts'
-import {
-  asOperator,
-  collect,
-  lazy,
-  type ParsedOptions,
-  wholeNumber,
-  wholeNumberFromZero,
-  withSources,
-} from '../options.ts'
-
-const STATUS_URL_HELP = `API address of any node, host:port; several show only these nodes (default: $BATON_URL, the node of this host, or ${DEFAULT_URL})`
+import { asOperator, lazy, type ParsedOptions, wholeNumber, wholeNumberFromZero, withSources } from '../options.ts'
+import { addStatus } from './status-options.ts'
 
 export const HEADING = 'See how the network is doing:'
 
@@ -25,25 +15,6 @@ export function addCommands(program: Command) {
     explain: addExplain(program),
     events: addEvents(program),
   }
-}
-
-function addStatus(program: Command) {
-  const command = program
-    .command('status')
-    .description(
-      'show what is wrong, whether the chain moves, and role, epoch, height and health of all nodes of the network; for a validator, fail unless it votes',
-    )
-    .option('--url <address>', STATUS_URL_HELP, collect)
-    .addOption(
-      new Option(
-        '--check',
-        'fail unless the chain moves: status 76 if it has stalled, 69 if that is unknown',
-      ).conflicts('watch'),
-    )
-    .option('--watch', 'show it again every two seconds, until interrupted')
-    .option('--json', 'print one JSON object for each node that was asked; the first one has all nodes under "network"')
-  command.action(lazy(async () => (await import('./status.ts')).status))
-  return command
 }
 
 function addConsole(program: Command) {

@@ -2,7 +2,7 @@ import { BatonError } from '@baton/shared/base/errors'
 import { noAnswerFrom } from '../../operator/status/ask-node.ts'
 import { startOf } from '../../operator/status/start.ts'
 import { Surveyor } from '../../operator/status/survey.ts'
-import { type View, viewNetwork, viewNodes } from '../../operator/status/view.ts'
+import { loadSilentHost, type View, viewNetwork, viewNodes } from '../../operator/status/view.ts'
 import { endWithOutput, print } from '../../platform/program/command-io.ts'
 import { EXIT_STATUS } from '../../platform/program/exit-status.ts'
 import type { Options } from './commands.ts'
@@ -47,6 +47,8 @@ export async function status({ url, json = false, watch = false, check = false }
 /** Runs until it is interrupted. A node that is silent now may answer the next time. */
 async function follow(look: () => Promise<View>, json: boolean): Promise<never> {
   endWithOutput()
+  // PKG9: an upgrade may replace that code before a node falls silent.
+  await loadSilentHost()
   const [before, after] = json ? ['', ''] : process.stdout.isTTY ? [CLEAR_SCREEN, ''] : ['', '\n']
   for (;;) {
     const { lines } = await look()

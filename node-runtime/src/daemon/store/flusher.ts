@@ -4,9 +4,10 @@ import { inspect } from 'node:util'
 import { MessageChannel, type MessagePort, receiveMessageOnPort, Worker } from 'node:worker_threads'
 import { AssertionFailure } from '@baton/shared/base/assert'
 import { BatonError } from '@baton/shared/base/errors'
+import { threadEnvironment } from '../../platform/program/compile-cache.ts'
 import { noteHangingThread } from '../../platform/program/end-process.ts'
-import { scriptBeside } from '../../platform/program/entry.ts'
 import { PULSE } from '../../platform/program/pulse.ts'
+import { scriptBeside } from '../../platform/program/script-beside.ts'
 import { threadHeap } from '../../platform/program/thread-heap.ts'
 import type { FlushSettings } from './flush.ts'
 import type { FlushAnswer, FlushRequest, FlushThreadData } from './flush-thread.ts'
@@ -46,6 +47,7 @@ export class FlushThread implements Flusher {
     this.#ended = ended
     this.#worker = new Worker(THREAD_FILE, {
       name: 'flush',
+      env: threadEnvironment(),
       workerData,
       transferList: [port],
       resourceLimits: threadHeap(),

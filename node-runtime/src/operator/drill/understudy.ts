@@ -2,7 +2,7 @@
 import { spawn } from 'node:child_process'
 import { once } from 'node:events'
 import type { Socket } from 'node:net'
-import { ENTRY } from '../../platform/program/entry.ts'
+import { batonScript } from '../../platform/program/entry.ts'
 
 /** Waits until its input closes, which the kernel does also after `kill -9`. A shell waits with far less memory than Node. */
 const WAIT = 'read -r _; exec "$@"'
@@ -13,7 +13,7 @@ const WAIT = 'read -r _; exec "$@"'
  * @returns the function that dismisses it
  */
 export async function callUnderstudy(folder: string, options: readonly string[]): Promise<() => void> {
-  const finish = [process.execPath, ENTRY, 'drill', '--finish', folder, ...options]
+  const finish = [process.execPath, batonScript(), 'drill', '--finish', folder, ...options]
   // In a session of its own, neither Ctrl-C nor the end of the terminal reaches it.
   const child = spawn('/bin/sh', ['-c', WAIT, 'baton-guard', ...finish], {
     stdio: ['pipe', 'inherit', 'inherit'],

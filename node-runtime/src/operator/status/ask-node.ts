@@ -6,15 +6,14 @@ import type { Overview, Silence } from '@baton/shared/insight/overview'
 import { z } from 'zod'
 import type { Health, NodeStatus } from '../../api/node-service.ts'
 import type { ApiToken } from '../../client/api-token.ts'
-import { BatonClient } from '../../client/baton-client.ts'
 import { type ClientTls, Endpoint } from '../../client/endpoint.ts'
+import { type NamedNode, nodesNamedIn } from '../../client/named-nodes.ts'
 import { normalizeUrl } from '../../client/node-url.ts'
-import type { NamedNode } from '../../client/said-masters.ts'
 import { tlsFailure } from '../../client/tls-failure.ts'
 import { probeAddress } from '../../daemon/links/transport/probe.ts'
 import { explainError } from '../../platform/program/explain-error.ts'
 import { inert, oneLine } from '../../platform/text/inert.ts'
-import { overviewSchema } from '../console/local/sources.ts'
+import { overviewSchema } from '../console/local/overview-schema.ts'
 
 export interface Answer {
   readonly status: NodeStatus
@@ -58,17 +57,17 @@ const rowSchema = z.object({
 
 /** @throws BatonError BAD_REQUEST when `url` is no address */
 export async function askNode(url: string, token: ApiToken, tls: ClientTls | undefined): Promise<Told> {
-  const secret = token.for(url)
-  const shown = { ...(tls && { tls }), ...(secret !== undefined && { token: secret }) }
-  const client = new BatonClient({ ...shown, urls: [url], attemptMs: ANSWER_MS, retryForMs: 0 })
-  const options = { tls, token, connections: 1, attemptMs: ANSWER_MS }
+  const options = { tls, token, connections: 4, attemptMs: ANSWER_MS }
   const endpoint = new Endpoint(normalizeUrl(url, tls === undefined ? 'http' : 'https'), options)
   const began = performance.now()
   try {
     const [status, health, nodes, seen] = await Promise.all([
-      client.status(),
-      client.health(),
-      client.nodes().catch(() => []),
+      endpoint.request({ method: 'GET', path: '/v1/status', field: 'node' }) as Promise<NodeStatus>,
+      endpoint.request({ method: 'GET', path: '/health', alsoGood: [503] }) as Promise<Health>,
+      endpoint
+        .request({ method: 'GET', path: '/v1/masters' })
+        .then(nodesNamedIn)
+        .catch(() => []),
       endpoint.request({ method: 'GET', path: '/v1/overview' }).catch(() => null),
     ])
     const row = rowSchema.safeParse({ status, health }).data
@@ -87,7 +86,7 @@ export async function askNode(url: string, token: ApiToken, tls: ClientTls | und
     const silence = remedy === undefined ? await silenceAt(endpoint.url, performance.now() - began) : undefined
     return { url, answer: null, why, remedy, silence, cause: error, nodes: [] }
   } finally {
-    await Promise.all([client.close(), endpoint.close()])
+    await endpoint.close()
   }
 }
 

@@ -11,6 +11,7 @@ import { plain } from '@baton/shared/insight/voting-lines'
 import type { NodeStatus } from '../../api/node-service.ts'
 import { apiCredentials } from '../../client/api-credentials.ts'
 import { ApiToken } from '../../client/api-token.ts'
+import { nameLookups } from '../../platform/program/name-lookups.ts'
 import { askNode, type Told } from './ask-node.ts'
 import { diskLines } from './disk-line.ts'
 import { historyLines } from './history-lines.ts'
@@ -29,7 +30,7 @@ import {
 } from './network-lines.ts'
 import type { OwnNode } from './own-node.ts'
 import { networkTable, nodeTable, problemLines } from './render.ts'
-import { mastersElsewhere, type Start } from './start.ts'
+import type { Start } from './start.ts'
 import type { Survey, Surveyed, Surveyor } from './survey.ts'
 import { overviewOfSurvey } from './survey-overview.ts'
 
@@ -168,7 +169,7 @@ function furtherLines({ problems }: Diagnosis): readonly string[] {
 async function surveyFrom(surveyor: Surveyor, { urls, own }: Start): Promise<Survey> {
   const survey = await surveyor.survey(urls)
   if (own.length === 0 || !isAlone(survey.nodes, own)) return survey
-  const masters = await mastersElsewhere(own)
+  const masters = own.length === 0 ? [] : await (await loadSilentHost()).mastersElsewhere(own)
   if (masters.length === 0) return survey
   const { nodes } = await surveyor.survey(masters, urls)
   return { asked: survey.asked, nodes }
@@ -184,14 +185,20 @@ function othersOf(nodes: readonly Surveyed[], own: readonly OwnNode[]): readonly
   return nodes.filter(({ node, cluster }) => !own.some((one) => one.node === node && one.cluster === cluster))
 }
 
+export async function loadSilentHost() {
+  const loaded = await import('./silent-host.ts')
+  // That bundle has its own copy of each module.
+  loaded.nameLookups.resolver = nameLookups.resolver
+  return loaded
+}
+
 /** Adds what this host shows about its own silent nodes. */
 async function withReasons(survey: Survey, own: readonly OwnNode[]): Promise<Survey> {
   let { asked, nodes } = survey
   for (const one of own) {
     const told = asked.find(({ url }) => url === one.url)
     if (told?.answer !== null) continue
-    // Loads the whole configuration, which a status of well nodes does not need.
-    const { blockersOf, hasProcess } = await import('./blockers.ts')
+    const { blockersOf, hasProcess } = await loadSilentHost()
     const runs = hasProcess(one)
     const blockers = runs ? [] : blockersOf(one, Date.now())
     // A node opens its API only after it has recovered, or has rolled forward from an archive.

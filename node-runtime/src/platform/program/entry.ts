@@ -1,9 +1,12 @@
-import { extname, join } from 'node:path'
+import { join } from 'node:path'
+import { checkoutBuild } from './checkout-build.ts'
 
-/** The script of the `baton` command, to start it again. A checkout runs the sources; in the package, all bundles are in one folder. */
-export const ENTRY = join(import.meta.dirname, import.meta.filename.endsWith('.ts') ? '../../cli/main.ts' : 'main.js')
+/** A file of the bundled program. In a checkout, the first call bundles the sources if they have changed. */
+export function programFile(name: string): string {
+  return join(import.meta.filename.endsWith('.ts') ? checkoutBuild() : import.meta.dirname, name)
+}
 
-/** The script of a thread or process beside a module: its source in a checkout, and a bundle of its own in the package. */
-export function scriptBeside(module: ImportMeta, name: string): string {
-  return join(module.dirname, `${name}${extname(module.filename)}`)
+/** The script of the `baton` command, to start it again. */
+export function batonScript(): string {
+  return programFile('main.js')
 }

@@ -11,12 +11,12 @@ import type { Load } from '../local-network/load/load.ts'
 import type { DemoNetwork } from '../local-network/network.ts'
 import { nowMs } from '../local-network/now.ts'
 import { waitFor } from '../local-network/wait.ts'
+import { moreAnswers } from './cases/under-load.ts'
 import type { Tell } from './faults.ts'
 import type { Fault } from './figures.ts'
 
 const IN_FORCE_MS_MAX = 30_000
-/** The load of so many seconds is acknowledged under each policy. */
-const HOLD_SECONDS = 2
+const ANSWERS_PER_POLICY = 200
 
 export async function changePolicyAndBack(network: DemoNetwork, load: Load, name: string, tell: Tell): Promise<Fault> {
   const cluster = name as ClusterId
@@ -38,12 +38,7 @@ export async function changePolicyAndBack(network: DemoNetwork, load: Load, name
     )
     const { node, epoch } = await network.master(cluster)
     tell(`every node of ${cluster} has policy ${sequence}; ${node.files.node} is master under epoch ${epoch}`)
-    const enough = load.acknowledged.length + HOLD_SECONDS * load.pace.perSecond
-    await waitFor(
-      'answers under the new policy',
-      IN_FORCE_MS_MAX,
-      () => load.acknowledged.length >= enough || load.held,
-    )
+    await moreAnswers(load, ANSWERS_PER_POLICY)
   }
   await network.whole()
   return { case: 'policy-changes', atMs, healedAtMs: nowMs(), lostMasters: [] }

@@ -170,7 +170,7 @@ export async function spoilMaster(network: DemoNetwork, cluster: string, tell: T
   tell(`${files.node}, master of ${cluster} under epoch ${epoch}, now computes wrong results`)
   const atMs = nowMs()
   makeWrong(files)
-  const errors = await waitFor(
+  const errors = await network.withBlocks(
     `the errors of ${files.node}`,
     BAR_MS_MAX,
     async () => (await readStatus(files))?.errors?.find((one) => one.epoch === epoch && one.score >= one.threshold),
@@ -191,7 +191,7 @@ export async function spoilMaster(network: DemoNetwork, cluster: string, tell: T
   putRight(files)
   node.start()
   await network.whole()
-  await waitFor(
+  await network.withBlocks(
     `the end of the bar on ${files.node}`,
     BAR_MS_MAX,
     async () => (await quarantineOf(files)) === null,
@@ -212,6 +212,7 @@ async function healed(
   lostMasters: readonly ClusterEpoch[],
   tell: Tell,
 ): Promise<Fault> {
+  await network.startRest()
   await network.whole()
   tell('every node has rejoined and caught up')
   return { case: name, atMs, healedAtMs: nowMs(), lostMasters }

@@ -119,6 +119,26 @@ export function loadAt(fault: Fault, count: number, acknowledged: readonly Ackno
   return { unsubmitted: count - sent.length, inFlight: sent.filter(({ atMs }) => atMs >= fault.atMs).length }
 }
 
+export interface ClientFigures {
+  /** From the first attempt to the answer. Null: no client got one. */
+  readonly longestWaitMs: number | null
+  readonly lost: number
+}
+
+/** Of the acknowledged transactions that were in flight at some time between the fault and the end of its case. */
+export function clientsDuring(
+  fault: Fault,
+  acknowledged: readonly Acknowledged[],
+  lostIds: ReadonlySet<string>,
+): ClientFigures {
+  const met = acknowledged.filter(({ atMs, latencyMs }) => atMs >= fault.atMs && atMs - latencyMs <= fault.healedAtMs)
+  const longestMs = met.reduce((most, { latencyMs }) => Math.max(most, latencyMs), 0)
+  return {
+    longestWaitMs: met.length === 0 ? null : round(longestMs),
+    lost: met.filter(({ id }) => lostIds.has(id)).length,
+  }
+}
+
 /** Switches without a fault. Each is a finding. @param untilMs later ones are not judged: the case that was interrupted may explain them */
 export function unexplainedSwitches(
   faults: readonly Fault[],

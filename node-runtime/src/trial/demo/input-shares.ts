@@ -5,7 +5,7 @@ import type { DemoCase } from './cases/case.ts'
 
 /** Lines that stay unsubmitted until the last case is over. */
 const RESERVE = 1_200
-/** Transactions started per second until the last fault is over: slow enough to leave input for it. */
+/** The most transactions per second until the last fault is over: slow enough to leave input for it. */
 const PACE_PER_SECOND = 150
 /** A share lasts at least this long: the time before the fault, and some load during it. A short share is submitted more slowly. */
 const SHARE_SECONDS = 4
@@ -16,7 +16,7 @@ const SAMPLE_SHARE = 850
 /** The last lines of a share, which trickle. An idle chain decides few blocks, and a case that waits for blocks would take long. */
 const TRICKLE = 30
 
-/** Number of lines that these cases take from the sample: at least all of it. */
+/** The most lines that these cases take from the sample. A slow machine takes fewer. */
 export function sampleLines(cases: readonly DemoCase[], sampleCount: number): number {
   return Math.max(sampleCount, RESERVE + SAMPLE_SHARE * sharesOf(cases))
 }
@@ -39,6 +39,7 @@ export function paceDuring(cases: readonly DemoCase[], at: number, count: number
     perSecond: Math.min(PACE_PER_SECOND, share / SHARE_SECONDS),
     reserve: kept + Math.floor(share * sharesOf(cases.slice(at + 1))),
     trickle: Math.min(TRICKLE, share - SHARE_MIN),
+    inWaves: true,
   }
 }
 

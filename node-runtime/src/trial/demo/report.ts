@@ -1,13 +1,15 @@
-/** The result of a run: the JSON object that `--json` prints last, and lines of text. */
+/** The result of a run: the JSON object that `--json` prints last. */
 import type { Judgement, LoggedVote, Verdict } from '../local-network/checker/evidence.ts'
 import type { Load } from '../local-network/load/load.ts'
-import { busyLine, isTooBusy, type MachineFigures } from '../local-network/machine-watch.ts'
+import { isTooBusy, type MachineFigures } from '../local-network/machine-watch.ts'
 import type { Timeline } from '../local-network/timeline.ts'
 import type { EndedRequest } from './client-requests.ts'
 import type { CometbftFindings } from './cometbft-beside.ts'
 import {
   acknowledgedDuring,
+  type ClientFigures,
   type Commits,
+  clientsDuring,
   type Fault,
   type JoinFigures,
   joinFigures,
@@ -33,6 +35,8 @@ export interface RunFacts {
   /** Null when faults were caused by hand: then no switch is a finding. */
   readonly faults: readonly Fault[] | null
   readonly load: Load
+  /** The ledger may rightly refuse a line of a user's input, but none of the sample. */
+  readonly isUsersInput: boolean
   /** All submissions, counted independently of the load. Null when they were not counted. */
   readonly requests: readonly EndedRequest[] | null
   readonly timeline: Timeline
@@ -55,7 +59,7 @@ export interface BrokenRun {
   readonly caseAtMs: number
 }
 
-type CometbftFigures = Omit<CometbftFindings, 'wrong' | 'unknown'>
+export type CometbftFigures = Omit<CometbftFindings, 'wrong' | 'unknown'>
 
 export interface RunReport {
   readonly network: string
@@ -79,6 +83,7 @@ export interface RunReport {
   readonly networkStallMs: Readonly<Record<string, number>>
   /** Client submissions that ended between each fault and the end of its case. Every attempt counts. */
   readonly requestsDuring: Readonly<Record<string, RequestCount>>
+  readonly clientsDuring: Readonly<Record<string, ClientFigures>>
   /** The load at the moment of each fault. */
   readonly loadAtFault: Readonly<Record<string, { unsubmitted: number; inFlight: number }>>
   readonly resultHashesEqual: boolean
@@ -101,15 +106,23 @@ export function runReport(facts: RunFacts): RunReport {
   const problems = figures.flatMap(({ fault, switches }) =>
     switches.map((figure) => plannedProblems(fault, figure, facts.requests ?? [])),
   )
-  const wrong = [
+  const lostIds = new Set(judgement.lostIds)
+  const failed = Object.groupBy(load.failures, ({ isRefused }) => (isRefused ? 'refused' : 'unanswered'))
+  // The guarantees of availability hold only for nodes that get processor time. Those of safety hold always.
+  const unavailable = [
     ...(facts.faults === null ? [] : unexplainedSwitches(faults, timeline, facts.startedAtMs, facts.broken?.caseAtMs)),
-    ...load.failures.slice(0, 3).map(({ why }) => `not acknowledged: ${why}`),
+    ...(failed.unanswered ?? []).slice(0, 3).map(({ why }) => `not acknowledged: ${why}`),
     ...figures.flatMap(({ switches }) => switches.flatMap(missingFigure)),
     ...problems.flatMap((problem) => problem.wrong),
     ...faults.flatMap((fault, at) => stopped(fault, timeline, figures[at]!.switches)),
-    ...(facts.cometbft?.wrong ?? []),
   ]
+  const refused = (failed.refused ?? []).slice(0, 3).map(({ why }) => `the ledger has refused a line: ${why}`)
+  const unsafe = [...(facts.cometbft?.wrong ?? []), ...(facts.isUsersInput ? [] : refused)]
+  const tooBusy = judgement.verdict !== 'false' && unsafe.length === 0 && isTooBusy(facts.machine)
+  const wrong = tooBusy ? [] : [...unavailable, ...unsafe]
   const unknown = [
+    ...(tooBusy ? unavailable : []),
+    ...(facts.isUsersInput ? refused : []),
     ...(facts.broken === null ? [] : [`the run ended early: ${facts.broken.why}`]),
     ...problems.flatMap((problem) => problem.unknown),
     ...uncounted(facts),
@@ -143,13 +156,16 @@ export function runReport(facts: RunFacts): RunReport {
     requestsDuring: Object.fromEntries(
       faults.map((fault) => [fault.case, requestsDuring(fault, facts.requests ?? [])]),
     ),
+    clientsDuring: Object.fromEntries(
+      faults.map((fault) => [fault.case, clientsDuring(fault, load.acknowledged, lostIds)]),
+    ),
     loadAtFault: Object.fromEntries(faults.map((fault) => [fault.case, loadAt(fault, load.count, load.acknowledged)])),
     resultHashesEqual: judgement.resultHashesEqual,
     conflictingVotes: judgement.conflictingVotes,
     residentMBPerNode: facts.residentMBPerNode,
     ...(facts.cometbft === null ? {} : { cometbft: figuresOnly(facts.cometbft) }),
     findings: [...wrong, ...judgement.findings, ...unknown],
-    machine: { ...facts.machine, tooBusy: judgement.verdict !== 'false' && isTooBusy(facts.machine) },
+    machine: { ...facts.machine, tooBusy },
     logs: reached === 'true' ? null : facts.logs,
   }
 }
@@ -199,50 +215,4 @@ function uncounted({ requests, load }: RunFacts): string[] {
 function verdict(judged: Verdict, wrong: boolean, unknown: boolean): Verdict {
   if (wrong || judged === 'false') return 'false'
   return unknown ? 'unknown' : judged
-}
-
-/** The report as lines for a terminal. */
-export function describe(report: RunReport): string[] {
-  const { transactions: t } = report
-  return [
-    ...report.switches.map(
-      (s) =>
-        `${s.case}: ${s.cluster} epoch ${s.fromEpoch} → ${s.toEpoch}, detected ${ms(s.detectMs)}, granted ${ms(s.grantMs)}, voting again ${ms(s.outageMs)}`,
-    ),
-    ...report.switches.flatMap((s) => plannedLine(s, report.requestsDuring[s.case])),
-    ...report.joins.map(
-      (j) => `${j.case}: ${j.node} of ${j.cluster} runs ${ms(j.joinMs)}, electable ${ms(j.eligibleMs)}`,
-    ),
-    ...Object.entries(report.networkStallMs).map(
-      ([name, stall]) => `${name}: longest wait for a block ${Math.round(stall)} ms`,
-    ),
-    `${t.acknowledged} of ${t.submitted} transactions acknowledged, ${t.lost} lost, ${t.duplicated} duplicated`,
-    `${report.height} blocks, ${report.resultHashesEqual ? 'the same result on every node' : 'RESULTS DIFFER'}, ${report.conflictingVotes} conflicting votes`,
-    ...(report.cometbft === undefined ? [] : cometbftLines(report.cometbft)),
-    ...report.findings.map((finding) => `! ${finding}`),
-    ...(report.verdict !== 'true' && report.machine.tooBusy ? [busyLine(report.machine)] : []),
-    ...(report.logs === null ? [] : [`logs of the nodes: ${report.logs}`]),
-    `verdict: ${report.verdict}`,
-  ]
-}
-
-function cometbftLines({ height, written, votes, signed, signedTwice }: CometbftFigures): string[] {
-  return [
-    ...votes.map(
-      ({ case: name, cluster, missedBlocks, silentMs }) =>
-        `CometBFT, ${name}: ${cluster} voting again ${ms(silentMs)}, blocks without its vote: ${missedBlocks}`,
-    ),
-    `CometBFT: ${height} blocks, ${written.confirmed} of ${written.submitted} writes confirmed, ${written.lost} lost`,
-    `CometBFT: ${signed} votes and proposals signed, ${signedTwice} of them twice with another content`,
-  ]
-}
-
-function plannedLine({ case: name, failedRequests, missedBlocks }: SwitchFigures, requests?: RequestCount): string[] {
-  if (failedRequests === undefined) return []
-  const missed = missedBlocks === null ? 'votes not seen' : `blocks without a vote of the cluster: ${missedBlocks}`
-  return [`${name}: ${failedRequests} of ${requests?.ended} client requests failed, ${missed}`]
-}
-
-function ms(value: number | null): string {
-  return value === null ? 'not seen' : `after ${Math.round(value)} ms`
 }

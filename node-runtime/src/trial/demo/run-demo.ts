@@ -3,9 +3,11 @@
 import { mkdtempSync, readdirSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
+import { TIMING_PRESETS } from '@baton/shared/formats/genesis/genesis'
 import { BatonClient } from '../../client/baton-client.ts'
 import { needWorkerd } from '../../operator/control-plane/workerd.ts'
 import { print, printJson } from '../../platform/program/command-io.ts'
+import { consensusDefaults } from '../../setup/config/timing.ts'
 import { neededCometbft } from '../local-network/cometbft/program.ts'
 import { type Input, openInput, repeatInput, SAMPLE_FILE } from '../local-network/load/input.ts'
 import { Load } from '../local-network/load/load.ts'
@@ -16,24 +18,29 @@ import { nowMs } from '../local-network/now.ts'
 import type { DemoCase } from './cases/case.ts'
 import { selectCases } from './cases/index.ts'
 import { CometbftBeside } from './cometbft-beside.ts'
+import { describe } from './describe.ts'
 import { checkEnough, sampleLines } from './input-shares.ts'
 import { Commands } from './live/commands.ts'
 import { startDemoConsole } from './live/console.ts'
 import { Observer } from './live/observer.ts'
 import { runLive } from './live/run-live.ts'
 import { runPlain } from './live/run-plain.ts'
-import { bundleNodeProgram } from './node-program.ts'
 import type { DemoOptions } from './options.ts'
-import { describe, exitStatus, type RunReport } from './report.ts'
+import { exitStatus, type RunReport } from './report.ts'
 import { ACKNOWLEDGED_FILE, checkRun, runScenario } from './scenario.ts'
 import { StopRequested, whenAskedToEnd } from './stop-signals.ts'
 
 /** Fourteen processes share the cores of this machine. With a faster preset, a master that waits half a second for CPU time would resign. */
 const PRESET = 'metro'
-/** Shorter than the defaults, so that recovery and planned switches do not make the user wait. */
-const POLICY = { recoverAfterMs: 8_000, settleTimeMs: 5_000, switchesPerHour: 60 } as const
-/** Every block costs processor time on all nodes, so a proposer gathers transactions for as long as the preset allows. */
-const SETTINGS = { consensus: { gatherMs: 120 } } as const
+/** Short waits, so that recovery and planned switches do not make the user wait. Fewer heartbeats, which are most of the work of an idle node. */
+const POLICY = { recoverAfterMs: 5_000, settleTimeMs: 5_000, switchesPerHour: 60, heartbeatMs: 250 } as const
+/**
+ * The timeouts stay those of the preset; by default they would grow with the heartbeat. Every block costs processor time on all nodes, so a proposer
+ * gathers transactions for as long as these timeouts allow.
+ */
+const SETTINGS = { consensus: { ...consensusDefaults(TIMING_PRESETS[PRESET].heartbeatMs, {}), gatherMs: 120 } }
+/** On two slow cores: the start with the final check, and one case. */
+const USUAL_SECONDS = { frame: 20, case: 8 }
 const IN_FLIGHT_MAX = 192
 /** Time limit of one attempt of a client. A frozen node delays a request by this much. */
 const ATTEMPT_MS = 3_000
@@ -42,6 +49,8 @@ const RETRY_FOR_MS = 60_000
 const NODES_WITH_ENGINE = 2
 /** Slow enough to follow on the screen. */
 const LIVE_PER_SECOND = 100
+/** After a longer rest, the view would show a rate of 0 in a network that is well. */
+const LIVE_REST_MS_MAX = 1_000
 
 export async function runDemo(options: DemoOptions): Promise<void> {
   const { engine = null } = options
@@ -52,6 +61,7 @@ export async function runDemo(options: DemoOptions): Promise<void> {
   const folder = mkdtempSync(join(tmpdir(), 'baton-demo-'))
   const ending = whenAskedToEnd()
   let network: DemoNetwork | undefined
+  let load: Load | undefined
   let beside: CometbftBeside | null = null
   /** Somebody may want to know why the run failed. */
   let keepsLogs = false
@@ -62,37 +72,42 @@ export async function runDemo(options: DemoOptions): Promise<void> {
   try {
     print(`data folder ${folder}${options.keep ? '' : ' (removed at the end, unless --keep is given)'}`)
     const input = await inputOf(options, cases, folder)
+    if (options.once) print(announcement(cases, options))
     network = await DemoNetwork.create({
       folder,
       nodesPerCluster: engine === null || options.majority !== undefined ? 3 : NODES_WITH_ENGINE,
       majorities: options.majority ?? (options.once ? cases.flatMap(({ majorities = [] }) => majorities) : []),
       siteLink: options.once === true && cases.some(({ cutsSiteLink }) => cutsSiteLink),
       relayed: options.once ? cases.find(({ relayed }) => relayed)?.relayed : undefined,
-      program: await bundleNodeProgram(folder),
       preset: PRESET,
       policy: POLICY,
       settings: SETTINGS,
+      wantBlocks: () => load?.waves.burst(1),
       onDeath: (node, why) => print(`${node} ended unexpectedly (${why}): see ${join(folder, 'logs', `${node}.log`)}`),
     })
     if (options.once) for (const { prepare } of cases) prepare?.(network.files)
     if (engine !== null) beside = await CometbftBeside.create(network.files, folder)
     const { clusters, sites, nodes } = size(network)
     print(`starting the control plane and ${nodes} nodes: ${clusters} clusters at ${sites} sites`)
-    await Promise.race([network.start(), ending.rejection])
+    const ordinaryLater = options.once === true && engine === null && cases[0]!.needsNoOrdinaryNodes === true
+    if (ordinaryLater) print('masters and standbys start first, and the ordinary nodes after the first failover')
+    await Promise.race([network.start({ ordinaryLater }), ending.rejection])
     if (beside !== null) {
       print('the network is up; waiting until every cluster votes on the CometBFT chain')
       await Promise.race([beside.start(), ending.rejection])
     }
     const startMs = nowMs() - began
     print(`up after ${(startMs / 1000).toFixed(1)} s; control plane ${network.authorityUrl}`)
+    const isUsersInput = options.input !== undefined
+    load = await loadOf(network, folder, input)
     if (options.once) {
-      const load = await loadOf(network, folder, input)
       const tell = (line: string) => print(`${((nowMs() - began) / 1000).toFixed(1).padStart(5)} s  ${line}`)
-      const scenario = runScenario({ network, beside, load, cases, folder, startMs, tell })
-      finish(await Promise.race([scenario, ending.rejection]))
+      const page = await startDemoConsole(network, null)
+      print(`console ${page.url}`)
+      const scenario = runScenario({ network, beside, load, cases, isUsersInput, folder, startMs, tell })
+      finish(await Promise.race([scenario, ending.rejection]).finally(() => page.stop()))
     } else {
-      const load = await loadOf(network, folder, input)
-      const report = await watch(network, load, { beside, folder, startMs, ending: ending.rejection })
+      const report = await watch(network, load, { beside, isUsersInput, folder, startMs, ending: ending.rejection })
       if (report !== null) finish(report)
     }
   } catch (error) {
@@ -110,6 +125,12 @@ export async function runDemo(options: DemoOptions): Promise<void> {
     else removeData(folder, keepsLogs)
     ending.done()
   }
+}
+
+function announcement({ length }: readonly DemoCase[], { input, engine }: DemoOptions): string {
+  const seconds = 10 * Math.ceil((USUAL_SECONDS.frame + USUAL_SECONDS.case * length) / 10)
+  const about = (input ?? engine) === undefined ? 'about' : 'at least'
+  return `${length === 1 ? 'one case' : `${length} cases`}, then an independent check: ${about} ${seconds} s on two cores`
 }
 
 /** The rest has keys, and takes much room. */
@@ -146,6 +167,7 @@ async function watch(
   load: Load,
   options: {
     readonly beside: CometbftBeside | null
+    readonly isUsersInput: boolean
     readonly folder: string
     readonly startMs: number
     readonly ending: Promise<never>
@@ -156,8 +178,9 @@ async function watch(
   const page = await startDemoConsole(network, commands)
   print(`console ${page.url}`)
   const startedAtMs = nowMs()
-  load.setPace({ perSecond: LIVE_PER_SECOND, reserve: 0 })
+  load.setPace({ perSecond: LIVE_PER_SECOND, reserve: 0, inWaves: true })
   const loaded = load.run()
+  setInterval(() => load.waves.endRest(), LIVE_REST_MS_MAX).unref()
   const terminal = process.stdin.isTTY && process.stdout.isTTY
   const view = terminal ? runLive(network, observer, commands, page.url) : runPlain(network, load, options.beside)
   const quit = await Promise.race([view, options.ending]).finally(() => page.stop())

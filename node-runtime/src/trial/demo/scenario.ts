@@ -3,15 +3,14 @@
 import { join } from 'node:path'
 import { messageOf } from '@baton/shared/base/errors'
 import { check } from '../local-network/checker/check.ts'
-import type { LoggedVote } from '../local-network/checker/evidence.ts'
-import { readDatabase } from '../local-network/checker/read-database.ts'
-import { readVotes } from '../local-network/checker/read-votes.ts'
+import type { DatabaseCopy } from '../local-network/checker/read-database.ts'
 import type { Load } from '../local-network/load/load.ts'
 import type { DemoNetwork } from '../local-network/network.ts'
 import { nowMs } from '../local-network/now.ts'
 import { residentMB } from '../local-network/resident-memory.ts'
 import type { ClusterEpoch } from '../local-network/timeline.ts'
 import type { DemoCase } from './cases/case.ts'
+import { moreAnswers } from './cases/under-load.ts'
 import { ClientRequests, type EndedRequest } from './client-requests.ts'
 import type { CometbftBeside } from './cometbft-beside.ts'
 import type { Tell } from './faults.ts'
@@ -20,12 +19,15 @@ import { paceDuring } from './input-shares.ts'
 import { type BrokenRun, type RunReport, runReport } from './report.ts'
 
 export const ACKNOWLEDGED_FILE = 'acknowledged.jsonl'
+const TO_THE_END = { perSecond: Number.POSITIVE_INFINITY, reserve: 0 }
 
 export interface ScenarioOptions {
   readonly network: DemoNetwork
   readonly beside: CometbftBeside | null
   readonly load: Load
   readonly cases: readonly DemoCase[]
+  /** False for the sample, which ends with the last case. A user's input is submitted to its end. */
+  readonly isUsersInput: boolean
   readonly folder: string
   /** Time that the network needed to start. */
   readonly startMs: number
@@ -38,6 +40,7 @@ export async function runScenario({
   beside,
   load,
   cases,
+  isUsersInput,
   folder,
   startMs,
   tell,
@@ -49,18 +52,23 @@ export async function runScenario({
   let caseAtMs = Number.POSITIVE_INFINITY
   const requests = new ClientRequests(nowMs)
   requests.start()
+  load.setPace({ ...TO_THE_END, inWaves: true })
   const loaded = load.run()
   try {
     const underLoad = cases.filter(({ when }) => when === 'load')
     for (const [at, demoCase] of underLoad.entries()) {
       load.setPace(paceDuring(underLoad, at, load.count))
-      tell(`case ${demoCase.name}`)
+      tell(`case ${demoCase.name} (${at + 1} of ${underLoad.length})`)
       caseAtMs = nowMs()
       const fault = await demoCase.run({ network, load, tell })
       if (fault !== null) faults.push(fault)
       caseAtMs = Number.POSITIVE_INFINITY
     }
-    load.setPace({ perSecond: Number.POSITIVE_INFINITY, reserve: 0 })
+    load.setPace({ ...TO_THE_END, inWaves: !isUsersInput })
+    if (!isUsersInput) {
+      await moreAnswers(load, 1)
+      load.stop()
+    }
     await loaded
     tell(`${load.acknowledged.length} transactions acknowledged; waiting until all nodes agree`)
     agreedHeight = await network.agreed()
@@ -77,6 +85,7 @@ export async function runScenario({
   const { ended } = requests
   return checkRun(network, load, {
     beside,
+    isUsersInput,
     folder,
     startMs,
     startedAtMs,
@@ -88,6 +97,7 @@ export async function runScenario({
 }
 
 export interface RunSoFar {
+  readonly isUsersInput: boolean
   readonly beside: CometbftBeside | null
   readonly folder: string
   readonly startMs: number
@@ -107,14 +117,12 @@ export async function checkRun(network: DemoNetwork, load: Load, soFar: RunSoFar
   const { genesis, nodes } = network.files
   const machine = await network.machine()
   const cometbft = soFar.beside === null ? null : await soFar.beside.check(soFar.faults ?? [])
-  const judgement = await check({
+  const { judgement, stored, votes } = await check({
     genesis,
     nodes,
     acknowledgedFile: join(soFar.folder, ACKNOWLEDGED_FILE),
     height: soFar.agreedHeight,
   })
-  const planned = soFar.faults?.some((fault) => fault.planned === true) ?? false
-  const votes = planned ? await readReceivedVotes(network) : []
   return runReport({
     ...soFar,
     tookMs: soFar.startMs + nowMs() - soFar.startedAtMs,
@@ -129,31 +137,19 @@ export async function checkRun(network: DemoNetwork, load: Load, soFar: RunSoFar
     residentMBPerNode: residentMB(network.nodes.map(({ pid }) => pid).filter((pid) => pid !== undefined)),
     load,
     timeline: network.timeline,
-    commits: readCommits(network),
+    commits: commitsIn(network, stored),
     votes,
   })
 }
 
 /** Merges the certificates of all nodes: each has only the votes that its master had received when it decided. */
-export function readCommits(network: DemoNetwork): Commits {
+export function commitsIn(network: DemoNetwork, stored: readonly DatabaseCopy[]): Commits {
   const commits = new Map<number, readonly ClusterEpoch[]>()
-  for (const { node, cluster, dataFolder } of network.files.nodes) {
-    try {
-      for (const [height, votes] of readDatabase(node, dataFolder).commits) {
-        commits.set(height, [...(commits.get(height) ?? []), ...votes.map((vote) => ({ ...vote, at: cluster }))])
-      }
-    } catch {
-      // The checker already reports a database that cannot be read.
+  for (const copy of stored) {
+    const { cluster } = network.files.nodes.find(({ node }) => node === copy.node)!
+    for (const [height, votes] of copy.commits) {
+      commits.set(height, [...(commits.get(height) ?? []), ...votes.map((vote) => ({ ...vote, at: cluster }))])
     }
   }
   return commits
-}
-
-/** Votes from the journals, which also have votes that arrived too late for the certificate of their height. */
-async function readReceivedVotes(network: DemoNetwork): Promise<LoggedVote[]> {
-  const journals = network.files.nodes.map(({ dataFolder }) =>
-    // The checker already reports a journal that cannot be read.
-    readVotes(dataFolder).catch(() => []),
-  )
-  return (await Promise.all(journals)).flat()
 }

@@ -7,14 +7,13 @@ import type { Load } from '../local-network/load/load.ts'
 import type { DemoNetwork } from '../local-network/network.ts'
 import { nowMs } from '../local-network/now.ts'
 import type { ClusterEpoch } from '../local-network/timeline.ts'
-import { waitFor } from '../local-network/wait.ts'
+import { moreAnswers } from './cases/under-load.ts'
 import type { Tell } from './faults.ts'
 import type { Fault } from './figures.ts'
 
 const TOKEN_MS = 600_000
 /** Answers to wait for after the network is whole. A request that the switch has affected has failed by then. */
-const ANSWERS_AFTER = 200
-const ANSWERS_MS_MAX = 30_000
+const ANSWERS_AFTER = 100
 
 export interface AskedSwitchover {
   /** The mastership that the switchover ends. */
@@ -55,7 +54,6 @@ export async function switchOver(network: DemoNetwork, load: Load, cluster: stri
   await network.switched([ending])
   tell(`${(await network.master(cluster)).node.files.node} is master of ${cluster}; the old master is a follower`)
   await network.whole()
-  const enough = load.acknowledged.length + ANSWERS_AFTER
-  await waitFor('answers after the switch', ANSWERS_MS_MAX, () => load.acknowledged.length >= enough || load.held)
+  await moreAnswers(load, ANSWERS_AFTER)
   return { case: 'planned', atMs, healedAtMs: nowMs(), lostMasters: [ending], planned: true }
 }

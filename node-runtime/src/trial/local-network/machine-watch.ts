@@ -5,7 +5,7 @@
 import { availableParallelism, loadavg } from 'node:os'
 import { monitorEventLoopDelay } from 'node:perf_hooks'
 import type { NodeFiles } from '../../operator/network/init.ts'
-import { USER_AGENT } from '../../platform/program/version.ts'
+import { getText } from './get-text.ts'
 
 export interface MachineFigures {
   readonly cores: number
@@ -64,7 +64,7 @@ export function busyLine({ cores, load, eventLoopDelayMs, heartbeatGapMs, suspec
     heartbeatGapMs === null
       ? ''
       : `living masters were silent for ${heartbeatGapMs} ms or more (after ${suspectAfterMs} ms they count as dead), `
-  return `this machine was too busy: load ${load} on ${cores} cores, ${silent}timers were up to ${eventLoopDelayMs} ms late. Repeat the run when other programs have ended`
+  return `this machine was too busy: load ${load} on ${cores} cores, ${silent}timers were up to ${eventLoopDelayMs} ms late. Times prove nothing then. Repeat the run with more free processor time`
 }
 
 /** The longest silence of a living master that the nodes have measured. */
@@ -76,11 +76,8 @@ export async function heartbeatGapMs(nodes: readonly NodeFiles[]): Promise<numbe
 
 async function metricsOf({ apiAddress }: NodeFiles): Promise<string> {
   try {
-    const response = await fetch(`http://${apiAddress}/metrics`, {
-      headers: USER_AGENT,
-      signal: AbortSignal.timeout(ANSWER_MS_MAX),
-    })
-    return response.ok ? await response.text() : ''
+    const { status, body } = await getText(apiAddress, '/metrics', ANSWER_MS_MAX)
+    return status === 200 ? body : ''
   } catch {
     return ''
   }

@@ -1,6 +1,7 @@
 /** A whole network on this machine: the control plane and each node run as separate processes, on free ports. */
 
 import { readFileSync } from 'node:fs'
+import { availableParallelism } from 'node:os'
 import { join } from 'node:path'
 import type { ClusterId } from '@baton/shared/base/ids'
 import type { ClusterPolicy, TimingPreset } from '@baton/shared/formats/genesis/genesis'
@@ -18,7 +19,6 @@ import { planLayout } from '../../operator/network/layouts.ts'
 import { withMajorities } from '../../operator/network/plan.ts'
 import { makeFolder } from '../../platform/files/make-folder.ts'
 import { ownerSigner } from '../../setup/identity/owner-signer.ts'
-import { compileCacheEnvironment, fillCompileCache } from './compile-cache.ts'
 import { freePorts } from './free-ports.ts'
 import { heartbeatGapMs, type MachineFigures, MachineWatch } from './machine-watch.ts'
 import { decideChange, prepareNewcomer, untilStanding, withOwnerOf } from './members.ts'
@@ -67,6 +67,8 @@ export interface DemoNetworkOptions {
   /** The script that the nodes run. Default: that of this process. */
   readonly program?: string | undefined
   readonly onEvent?: (node: string, event: LoggedEvent) => void
+  /** Called again and again during a wait that only new blocks can end. An idle chain decides few. */
+  readonly wantBlocks?: () => void
   /** Called when a process ends unexpectedly. */
   readonly onDeath: (node: string, why: string) => void
 }
@@ -99,12 +101,13 @@ export class DemoNetwork {
   readonly #watchdog = new Watchdog()
   readonly #machine = new MachineWatch()
   readonly #authorityPort: number
-  readonly #cacheFolder: string
   /** Processes of the engines that nodes have started. */
   readonly #engines = new Map<string, number>()
   #files: NetworkFiles
   #nodes: readonly NodeProcess[]
   #authority: Authority | undefined
+  /** The nodes that `start` has left for `startRest`. */
+  #unstarted: readonly NodeProcess[] = []
   #stopped = false
   #healing: Promise<Healed> | null = null
 
@@ -120,7 +123,6 @@ export class DemoNetwork {
     this.#authorityPort = authorityPort
     this.#options = options
     this.settings = settingsOf(options)
-    this.#cacheFolder = join(options.folder, 'compile-cache')
     makeFolder(this.logsFolder)
     this.#nodes = files.nodes.map((node) => this.#processOf(node))
     this.relays = new Map(relays.map((address, at) => [address, this.#relayAt(address, `relay-${at + 1}`)]))
@@ -237,16 +239,34 @@ export class DemoNetwork {
     }
   }
 
-  /** Resolves when every node is up and every cluster has a master and a standby. */
-  async start({ ownAuthority = true } = {}): Promise<void> {
+  /**
+   * Resolves when every node is up and every cluster has a master and a standby. `ordinaryLater` leaves out the third node of each cluster, unless it
+   * is an arbiter node.
+   */
+  async start({ ownAuthority = true, ordinaryLater = false } = {}): Promise<void> {
+    this.#unstarted = this.files.genesis.clusters
+      .filter(({ arbiter }) => ordinaryLater && arbiter === undefined)
+      .flatMap(({ cluster }) => this.nodes.filter(({ files }) => files.cluster === cluster).slice(2))
     this.#watchdog.start()
     this.#machine.start()
-    const fromSources = this.#options.program === undefined
-    await Promise.all([ownAuthority && this.startAuthority(), fromSources && fillCompileCache(this.#cacheFolder)])
-    for (const one of [...this.relays.values(), ...this.nodes]) one.start()
+    // The first node fills the compile cache for the others.
+    this.nodes[0]!.start()
+    if (ownAuthority) await this.startAuthority()
+    await this.answers(this.nodes[0]!)
+    if (this.#stopped) return
+    for (const one of [...this.relays.values(), ...this.#started()]) one.start()
     await this.#untilWhole('the network to start', START_MS_MAX)
     // Starting so many processes delays everything, and says nothing about the run.
     this.#machine.start()
+  }
+
+  async startRest(): Promise<void> {
+    await this.restart(this.#unstarted)
+    this.#unstarted = []
+  }
+
+  #started(): readonly NodeProcess[] {
+    return this.nodes.filter((node) => !this.#unstarted.includes(node))
   }
 
   async startAuthority(): Promise<void> {
@@ -287,12 +307,17 @@ export class DemoNetwork {
     return { woken: frozen.length, started: dead.length }
   }
 
-  /** Starts nodes one by one, each after the previous one answers: a start needs CPU time that other nodes need to vote. */
+  /** Starts as many nodes at a time as there are cores: a start needs processor time that other nodes need to vote. */
   async restart(dead: readonly NodeProcess[]): Promise<void> {
-    for (const node of dead) {
-      node.start()
-      await this.answers(node)
+    const waiting = dead.values()
+    const startEach = async () => {
+      for (const node of waiting) {
+        if (this.#stopped) return
+        node.start()
+        await this.answers(node)
+      }
     }
+    await Promise.all(Array.from({ length: availableParallelism() }, startEach))
   }
 
   /** Waits until a node that was started answers. */
@@ -331,7 +356,8 @@ export class DemoNetwork {
   /** Waits for a living master of the cluster. */
   master(cluster: string): Promise<{ readonly node: NodeProcess; readonly epoch: number }> {
     return waitFor(`a master of ${cluster}`, SWITCH_MS_MAX, async () => {
-      const view = (await this.clusters()).find((candidate) => candidate.cluster === cluster)
+      const own = this.files.nodes.filter((files) => files.cluster === cluster)
+      const [view] = clusterViews(own, await readStatuses(own))
       const node = this.nodes.find(({ files }) => files.node === view?.master)
       return node === undefined || view === undefined ? undefined : { node, epoch: view.epoch }
     })
@@ -344,7 +370,20 @@ export class DemoNetwork {
   async switched(lost: readonly ClusterEpoch[]): Promise<void> {
     await this.promoted(lost)
     const height = this.timeline.height
-    await waitFor('blocks after the switch', SWITCH_MS_MAX, () => this.timeline.height >= height + BLOCKS_AFTER_SWITCH)
+    await this.withBlocks(
+      'blocks after the switch',
+      SWITCH_MS_MAX,
+      () => this.timeline.height >= height + BLOCKS_AFTER_SWITCH,
+    )
+  }
+
+  /** `waitFor` for a condition that needs new blocks. */
+  readonly withBlocks: typeof waitFor = (what, boundMs, condition, everyMs) => {
+    const asking = () => {
+      this.#options.wantBlocks?.()
+      return condition()
+    }
+    return waitFor(what, boundMs, asking, everyMs)
   }
 
   /** Waits until each of these clusters has a master with a higher epoch. */
@@ -357,7 +396,7 @@ export class DemoNetwork {
   /** Waits until a recovering master votes again (RC3). */
   recovered({ cluster, epoch }: ClusterEpoch): Promise<number> {
     const ended = () => this.timeline.recoveredAtMs(cluster, epoch)
-    return waitFor(`${cluster} to vote again under epoch ${epoch}`, RECOVERY_MS_MAX, ended)
+    return this.withBlocks(`${cluster} to vote again under epoch ${epoch}`, RECOVERY_MS_MAX, ended)
   }
 
   /** Waits until every node answers and has all blocks decided so far, and every cluster has a standby. */
@@ -376,12 +415,12 @@ export class DemoNetwork {
       status !== null && status.height >= height && hasLog(status)
     let behind: NodeFiles | undefined
     const isWhole = async () => {
-      const silent = this.nodes.find(({ running, frozen }) => !running && !frozen)
+      const silent = this.#started().find(({ running, frozen }) => !running && !frozen)
       if (silent !== undefined) throw silent.startFailure()
       // Asking all nodes would take much processor time from the one that catches up.
       if (behind !== undefined && !hasCaughtUp(await readStatus(behind))) return false
       const statuses = await this.statuses()
-      behind = this.files.nodes.find(({ node }) => !hasCaughtUp(statuses.get(node)))
+      behind = this.#started().find(({ files }) => !hasCaughtUp(statuses.get(files.node)))?.files
       return behind === undefined && clusterViews(this.files.nodes, statuses).every((view) => this.#hasStandby(view))
     }
     await waitFor(what, boundMs, isWhole, STATUS_POLL_MS)
@@ -424,7 +463,6 @@ export class DemoNetwork {
   #optionsOf(name: string): Omit<NodeProcessOptions, 'onEvent'> {
     const { program, onDeath } = this.#options
     return {
-      environment: compileCacheEnvironment(this.#cacheFolder),
       logFile: join(this.logsFolder, `${name}.log`),
       watchdog: this.#watchdog,
       program: () => program,

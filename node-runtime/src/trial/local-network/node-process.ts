@@ -5,7 +5,7 @@ import { createWriteStream } from 'node:fs'
 import { createInterface } from 'node:readline'
 import type { BatonError } from '@baton/shared/base/errors'
 import type { NodeFiles } from '../../operator/network/init.ts'
-import { ENTRY } from '../../platform/program/entry.ts'
+import { batonScript } from '../../platform/program/entry.ts'
 import { EXIT_WITH_PARENT } from '../../platform/program/exit-with-parent.ts'
 import { HEAP_OPTIONS } from '../../platform/program/heap-options.ts'
 import { ListingError } from '../../platform/program/listing-error.ts'
@@ -22,7 +22,7 @@ export interface LoggedEvent {
 
 export interface NodeProcessOptions {
   readonly logFile: string
-  readonly environment: Readonly<Record<string, string>>
+  readonly environment?: Readonly<Record<string, string>>
   readonly watchdog: Watchdog
   /** The program for the next start. Default: this version. */
   readonly program?: () => string | undefined
@@ -69,12 +69,16 @@ export class BatonProcess {
   start(): void {
     if (this.#child !== undefined) return
     this.#expected = false
-    const child = spawn(process.execPath, [...HEAP_OPTIONS, this.#options.program?.() ?? ENTRY, ...this.#command], {
-      stdio: ['pipe', 'pipe', 'pipe'],
-      // A separate session, so that Ctrl-C reaches only the demo, which then stops its nodes.
-      detached: true,
-      env: { ...process.env, ...this.#options.environment, [EXIT_WITH_PARENT]: '1' },
-    })
+    const child = spawn(
+      process.execPath,
+      [...HEAP_OPTIONS, this.#options.program?.() ?? batonScript(), ...this.#command],
+      {
+        stdio: ['pipe', 'pipe', 'pipe'],
+        // A separate session, so that Ctrl-C reaches only the demo, which then stops its nodes.
+        detached: true,
+        env: { ...process.env, ...this.#options.environment, [EXIT_WITH_PARENT]: '1' },
+      },
+    )
     // A log on a full disk must not end the demo, and with it all nodes.
     const log = createWriteStream(this.#options.logFile, { flags: 'a' }).on('error', () => undefined)
     this.#child = child

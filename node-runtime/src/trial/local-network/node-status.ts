@@ -1,7 +1,7 @@
 /** Reads the status of the nodes from their HTTP API. */
 import type { NodeStatus } from '../../api/node-service.ts'
 import type { NodeFiles } from '../../operator/network/init.ts'
-import { USER_AGENT } from '../../platform/program/version.ts'
+import { getText } from './get-text.ts'
 
 const ANSWER_MS_MAX = 2_000
 /** Pause of a wait that asks nodes. Each request takes some milliseconds of processor time. */
@@ -10,9 +10,8 @@ export const STATUS_POLL_MS = 100
 /** Null when the node does not answer in time, because it is dead, frozen or still starting. */
 export async function readStatus(node: NodeFiles): Promise<NodeStatus | null> {
   try {
-    const url = `http://${node.apiAddress}/v1/status`
-    const response = await fetch(url, { headers: USER_AGENT, signal: AbortSignal.timeout(ANSWER_MS_MAX) })
-    return response.ok ? ((await response.json()) as NodeStatus) : null
+    const { status, body } = await getText(node.apiAddress, '/v1/status', ANSWER_MS_MAX)
+    return status === 200 ? (JSON.parse(body) as NodeStatus) : null
   } catch {
     return null
   }

@@ -8,14 +8,8 @@ import { LIMITS } from '../../base/limits.ts'
 import type { Created } from '../../core/mastership/registry/types.ts'
 import { clusterPolicySchema } from '../../formats/genesis/cluster.ts'
 import { grant } from '../../formats/statements/schemas.ts'
-import {
-  errorLists,
-  nodeViewSchema,
-  orderViewSchema,
-  quarantineViewSchema,
-  severitySchema,
-  switchoverViewSchema,
-} from '../control-schemas.ts'
+import { nodeViewSchema, orderViewSchema, quarantineViewSchema, switchoverViewSchema } from '../control-schemas.ts'
+import { errorLists, severitySchema } from '../node-errors-schemas.ts'
 
 const nodes = LIMITS.nodesPerCluster
 

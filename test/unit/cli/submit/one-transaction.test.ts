@@ -10,6 +10,7 @@ import { actionsOf, type Receipt } from '@baton/shared/core/chain/types'
 import { afterEach, beforeEach, describe, expect, test } from 'vitest'
 import type { NodeStatus, Submitted } from '../../../../node-runtime/src/api/node-service.ts'
 import type { ApiServer } from '../../../../node-runtime/src/api/server.ts'
+import { batonScript } from '../../../../node-runtime/src/platform/program/entry.ts'
 import { HASH_A, OUTSIDER } from '../../../support/samples/fixed-network.ts'
 import { createMemoryService, type MemoryService } from '../../api/memory-service.ts'
 import { startApi } from '../../api/start-api.ts'
@@ -148,7 +149,7 @@ describe('lines that write different records', { timeout: TIMEOUT_MS }, () => {
       }
     })
     const { spawn } = await import('node:child_process')
-    const main = join(import.meta.dirname, '../../../../node-runtime/src/cli/main.ts')
+    const main = batonScript()
     const url = `127.0.0.1:${api.address.port}`
     const child = spawn(process.execPath, [main, 'submit', '-', '--url', url, '--key', 'key.json'], { cwd: folder })
     child.stdin.write(`${put('a')}\n`)

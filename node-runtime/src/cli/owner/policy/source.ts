@@ -14,7 +14,7 @@ import { Endpoint, type EndpointRequest, type SaidOfItself } from '../../../clie
 import { normalizeUrl } from '../../../client/node-url.ts'
 import { nodeUrls } from '../../../client/node-urls.ts'
 import { staleWarning } from '../../../client/with-network.ts'
-import { overviewSchema } from '../../../operator/console/local/sources.ts'
+import { overviewSchema } from '../../../operator/console/local/overview-schema.ts'
 import { isFromNode } from '../../../platform/http/authority-url.ts'
 import { IdentityClient } from '../../../setup/identity/identity-client.ts'
 

@@ -9,6 +9,7 @@ import { reportTo } from '../../../api/answer.ts'
 import { mainThreadOf } from '../../../api/main-thread.ts'
 import type { NodeService, TransactionService } from '../../../api/node-service.ts'
 import type { Stale } from '../../../api/stale.ts'
+import { threadEnvironment } from '../../../platform/program/compile-cache.ts'
 import { noteHangingThread } from '../../../platform/program/end-process.ts'
 import { PULSE } from '../../../platform/program/pulse.ts'
 import { threadHeap } from '../../../platform/program/thread-heap.ts'
@@ -137,6 +138,7 @@ export async function startApiThread(
 ): Promise<ApiThread> {
   const worker = new Worker(API_THREAD_FILE, {
     name: 'api',
+    env: threadEnvironment(),
     resourceLimits: threadHeap(settings.memory.apiSemiSpaceMiB),
   })
   const apiThread = connectThreads<ApiThreadCalls>(worker, mainThread)

@@ -1,7 +1,7 @@
 /** SG14: the validator's key in an HSM. Signs through a child process, and knows whether the token works. */
 import { type ChildProcess, fork } from 'node:child_process'
 import { reasonOf } from '../../../platform/files/file-error.ts'
-import { scriptBeside } from '../../../platform/program/entry.ts'
+import { scriptBeside } from '../../../platform/program/script-beside.ts'
 import { readText } from '../../../platform/text/read-text.ts'
 import { isSignedBy, type Validator } from '../cometbft/key.ts'
 import type { HsmAnswer, HsmRequest } from './hsm-process.ts'

@@ -1,11 +1,8 @@
 /** Asks the control plane and the nodes for `baton console`, with the tokens that the browser never gets. */
 
 import { BatonError } from '@baton/shared/base/errors'
-import { listOf } from '@baton/shared/base/json-text'
 import { LIMITS } from '@baton/shared/base/limits'
 import type { Overview } from '@baton/shared/insight/overview'
-import { errorLists } from '@baton/shared/wire/control-schemas'
-import { splitSchema } from '@baton/shared/wire/split-schema'
 import { z } from 'zod'
 import { rankOf, type Stale } from '../../../api/stale.ts'
 import { ApiToken } from '../../../client/api-token.ts'
@@ -16,6 +13,7 @@ import { isFromNode } from '../../../platform/http/authority-url.ts'
 import { inert } from '../../../platform/text/inert.ts'
 import type { LocalOverview, Operator } from '../protocol.ts'
 import { mergeOverviews } from './merge.ts'
+import { overviewSchema } from './overview-schema.ts'
 
 export interface SourcesOptions {
   /** Null: only nodes are asked. */
@@ -39,36 +37,6 @@ const EQUAL_RECORDS_MS = 5_000
 
 const anyObject = z.looseObject({})
 const recordSchema = z.looseObject({ knownMs: z.number() })
-/** Enough that the answer of one wrong node cannot break the merge. */
-const nodeSchema = z.looseObject({
-  node: z.string(),
-  links: listOf(z.string()).nullish(),
-  otherResults: listOf(z.string()).optional(),
-  obstacles: listOf(z.string()),
-  health: listOf(anyObject),
-  // Only this host may name steps for its operator.
-  silence: z.undefined().optional().catch(undefined),
-  blockers: z.undefined().optional().catch(undefined),
-})
-const roundTripsSchema = z.object({
-  site: z.string(),
-  sites: listOf(z.object({ site: z.string(), ms: z.number() })),
-  controlPlaneMs: z.number().nullable(),
-})
-export const overviewSchema = z.looseObject({
-  network: z.string(),
-  clusters: z
-    .array(
-      z.looseObject({
-        nodes: listOf(nodeSchema, { max: LIMITS.clusters * LIMITS.nodesPerCluster }),
-        errors: errorLists.errors.optional().catch(undefined),
-        failures: errorLists.failures.optional().catch(undefined),
-      }),
-    )
-    .max(LIMITS.clusters),
-  roundTrips: z.array(roundTripsSchema).max(1).default([]),
-  split: splitSchema.nullable().default(null),
-}) as unknown as z.ZodType<Overview>
 
 export class Sources {
   readonly #options: SourcesOptions

@@ -17,12 +17,16 @@ export interface DemoCase {
   readonly name: string
   /** One line for `--help`. */
   readonly summary: string
+  /** What Baton does, for the table at the end. The case waits until that has happened. */
+  readonly response?: string
   /** `default`: runs unless cases are named. `control`: damages the run on purpose, to show that the checker notices. */
   readonly kind: 'default' | 'named' | 'control'
   /** `load`: while transactions are in flight. `end`: after all are acknowledged and all nodes agree, before the check. */
   readonly when: 'load' | 'end'
   /** Clusters that must be their own arbiter in this case (MJ1). */
   readonly majorities?: readonly string[]
+  /** As the first case, it begins before the ordinary nodes start, so that the user soon sees a failover. */
+  readonly needsNoOrdinaryNodes?: true
   /** The case cuts `network.siteLink`. */
   readonly cutsSiteLink?: true
   /** The members that only dial in this case, and their relays. */

@@ -10,6 +10,7 @@ import { underLoad } from './under-load.ts'
 export const planned: DemoCase = {
   name: 'planned',
   summary: 'an operator switches one cluster to another master under load: no client request fails',
+  response: 'switched over on request',
   kind: 'default',
   when: 'load',
   async run({ network, load, tell }) {
@@ -23,6 +24,7 @@ export const planned: DemoCase = {
 export const policyChanges: DemoCase = {
   name: 'policy-changes',
   summary: 'an owner changes timings, durability and standbys under load, and changes them back: no master changes',
+  response: 'applied both policies',
   kind: 'named',
   when: 'load',
   shares: 2,
@@ -39,6 +41,7 @@ const FRESH = { cluster: 'c3', site: 'x' }
 export const join: DemoCase = {
   name: 'join',
   summary: 'a new node joins one cluster with a token under load, catches up and can be elected',
+  response: 'made the new node electable',
   kind: 'default',
   when: 'load',
   shares: 2,
@@ -55,6 +58,7 @@ const NEWCOMER = 'c5'
 export const memberJoins: DemoCase = {
   name: 'member-joins',
   summary: 'the owners admit a fifth member under load: it follows as an observer, and votes when it has caught up',
+  response: 'let the new member catch up and vote',
   kind: 'named',
   when: 'load',
   shares: 3,
@@ -79,6 +83,7 @@ const LEAVER = 'c4' as ClusterId
 export const memberLeaves: DemoCase = {
   name: 'member-leaves',
   summary: 'a member leaves under load and stops its nodes; the others continue',
+  response: 'continued without the member',
   kind: 'named',
   when: 'load',
   notWithEngine: 'its validator would stay in the set of the other chain',

@@ -18,8 +18,10 @@ import { underLoad } from './under-load.ts'
 export const masterKilled: DemoCase = {
   name: 'master-killed',
   summary: 'kill -9 of one master under load; it restarts, rejoins and catches up',
+  response: 'promoted the standby',
   kind: 'default',
   when: 'load',
+  needsNoOrdinaryNodes: true,
   async run({ network, load, tell }) {
     // Its master is at site Y. After this case it is at X, so that `site-lost` then takes three of four masters.
     const cluster = 'c3'
@@ -32,6 +34,7 @@ export const masterKilled: DemoCase = {
 export const masterFrozen: DemoCase = {
   name: 'master-frozen',
   summary: 'SIGSTOP of one master under load; when it wakes up, it is fenced',
+  response: 'promoted the standby',
   kind: 'named',
   when: 'load',
   async run({ network, load, tell }) {
@@ -45,6 +48,7 @@ export const masterFrozen: DemoCase = {
 export const masterAndStandbyKilled: DemoCase = {
   name: 'master-and-standby-killed',
   summary: 'kill -9 of master and standby of one cluster at once under load; the third node recovers, and both rejoin',
+  response: 'recovered on the third node',
   kind: 'default',
   when: 'load',
   notWithEngine: 'the validator would then wait for an operator',
@@ -62,6 +66,7 @@ const FAULTY = 'c4'
 export const wrongResults: DemoCase = {
   name: 'wrong-results',
   summary: 'one master computes wrong results under load; the directory compares results and orders a switch',
+  response: 'counted errors and switched',
   kind: 'default',
   when: 'load',
   prepare({ nodes }) {
@@ -77,6 +82,7 @@ export const wrongResults: DemoCase = {
 export const siteLost: DemoCase = {
   name: 'site-lost',
   summary: 'kill -9 of all nodes at site X under load; the site restarts',
+  response: 'failed over to the other site',
   kind: 'default',
   when: 'load',
   async run({ network, load, tell }) {
@@ -90,6 +96,7 @@ export const siteLost: DemoCase = {
 export const siteSilent: DemoCase = {
   name: 'site-silent',
   summary: 'SIGSTOP of all nodes at site X under load: no connection closes; the site wakes up',
+  response: 'failed over to the other site',
   kind: 'default',
   when: 'load',
   shares: 2,
@@ -105,6 +112,7 @@ export const siteSilent: DemoCase = {
 export const sitesSplit: DemoCase = {
   name: 'sites-split',
   summary: 'the sites lose each other under load; the control plane moves the masters to one side; the link returns',
+  response: 'moved the masters to one side',
   kind: 'named',
   when: 'load',
   cutsSiteLink: true,
@@ -121,6 +129,7 @@ const BY_MAJORITY = 'c4'
 export const edgeLost: DemoCase = {
   name: 'edge-lost',
   summary: 'kill -9 of the control plane, then of a master under load; its cluster elects a new master by itself',
+  response: 'elected without control plane',
   kind: 'default',
   when: 'load',
   notWithEngine: 'clusters have two nodes then, and one of two is no majority',
@@ -135,6 +144,7 @@ export const edgeLost: DemoCase = {
 export const relayLost: DemoCase = {
   name: 'relay-lost',
   summary: 'two members accept no inbound connection; kill -9 of one of their two relays under load; no master moves',
+  response: 'moved the links to the other relay',
   kind: 'named',
   when: 'load',
   relayed: { dialOnly: ['c3', 'c4'], relays: 2 },

@@ -4,12 +4,21 @@ import type { Load } from '../../local-network/load/load.ts'
 import { waitFor } from '../../local-network/wait.ts'
 
 const IN_FLIGHT_MIN = 4
-/** The load of so many seconds is acknowledged before the fault, for comparison. */
-const WARM_UP_SECONDS = 2.5
+/** They last until after the fault, so that a client waits through the whole failover. */
+const WAVES_AT_FAULT = 3
 const BOUND_MS = 30_000
 
+/** Submits without a rest until `count` more transactions are acknowledged, or the share of the case is used up. */
+export async function moreAnswers(load: Load, count: number): Promise<void> {
+  const enough = load.acknowledged.length + count
+  await waitFor('answers to clients', BOUND_MS, () => {
+    if (load.acknowledged.length + load.inFlight < enough) load.waves.burst(1)
+    return load.acknowledged.length >= enough || load.held
+  })
+}
+
 export async function underLoad(load: Load): Promise<void> {
-  const enough = load.acknowledged.length + WARM_UP_SECONDS * load.pace.perSecond
-  await waitFor('acknowledgements before the fault', BOUND_MS, () => load.acknowledged.length >= enough || load.done)
+  if (load.acknowledged.length === 0) await moreAnswers(load, 1)
+  load.waves.burst(WAVES_AT_FAULT)
   await waitFor('transactions in flight', BOUND_MS, () => load.inFlight >= IN_FLIGHT_MIN || load.done)
 }

@@ -13,6 +13,7 @@ export async function runPlain(network: DemoNetwork, load: Load, beside: Cometbf
     print(`${files.node}  site ${files.site}  pid ${pid}  http://${files.apiAddress}`)
   }
   print('no terminal: one status line every 2 s. To see a failover, run kill -9 on a master. Ctrl-C stops everything')
+  print('for the tour of faults, which is checked and ends by itself, run `npm start -- --once` or `baton demo --once`')
   let since = nowMs()
   let acknowledged = 0
   for (;;) {

@@ -6,7 +6,7 @@ import { createReadStream } from 'node:fs'
 import { createInterface } from 'node:readline'
 import type { Genesis } from '@baton/shared/formats/genesis/genesis'
 import type { NodeFiles } from '../../../operator/network/init.ts'
-import type { ChainCopy, Judgement, LoggedVote, Promised } from './evidence.ts'
+import type { Promised } from './evidence.ts'
 import { voteVerifier, withChanges } from './holders.ts'
 import { judge } from './judge.ts'
 import { type DatabaseCopy, readDatabase } from './read-database.ts'
@@ -22,34 +22,39 @@ export interface Subject {
   readonly height: number
 }
 
-/** Never throws. If something cannot be read, the verdict is `unknown`, and the findings name it. */
-export async function check(subject: Subject): Promise<Judgement> {
+/** Also returns the databases and votes that it has read. Never throws. If something cannot be read, the verdict is `unknown`, and the findings name it. */
+export async function check(subject: Subject) {
   const missing: string[] = []
   const tell = (what: string) => (error: unknown) => {
     missing.push(`${what}: ${explain(error)}`)
     return undefined
   }
   const acknowledged = await readAcknowledged(subject.acknowledgedFile).catch(tell('acknowledgements'))
-  const served: ChainCopy[] = []
-  const stored: DatabaseCopy[] = []
-  const votes: LoggedVote[] = []
-  for (const { node, apiAddress, dataFolder } of subject.nodes) {
-    // The database first: a node that is asked for a damaged block repairs it (HI3), which would hide the loss.
-    const database = await Promise.resolve()
-      .then(() => readDatabase(node, dataFolder))
-      .catch(tell(`the database of ${node} cannot be read`))
-    let isRunning = true
-    const http = await readHttp(node, apiAddress).catch((error) => {
-      isRunning = error instanceof AnsweredError
-      return tell(`${node} does not serve its chain`)(error)
-    })
-    if (http !== undefined) served.push(http)
-    if (database !== undefined) stored.push({ ...database, settled: isRunning })
-    votes.push(...((await readVotes(dataFolder).catch(tell(`the vote journal of ${node} cannot be read`))) ?? []))
+  const databases: (DatabaseCopy | undefined)[] = []
+  // The databases first: a node that is asked for a damaged block repairs it (HI3), which would hide the loss.
+  for (const { node, dataFolder } of subject.nodes) {
+    const read = async () => readDatabase(node, dataFolder)
+    databases.push(await read().catch(tell(`the database of ${node} cannot be read`)))
   }
+  // A node verifies each block that it serves, so the nodes work side by side.
+  const copies = await Promise.all(
+    subject.nodes.map(async ({ node, apiAddress, dataFolder }, at) => {
+      let isRunning = true
+      const http = await readHttp(node, apiAddress).catch((error) => {
+        isRunning = error instanceof AnsweredError
+        return tell(`${node} does not serve its chain`)(error)
+      })
+      const journal = await readVotes(dataFolder).catch(tell(`the vote journal of ${node} cannot be read`))
+      const database = databases[at]
+      return { http, journal, database: database && { ...database, settled: isRunning } }
+    }),
+  )
+  const served = copies.flatMap(({ http }) => http ?? [])
+  const stored = copies.flatMap(({ database }) => database ?? [])
+  const votes = copies.flatMap(({ journal }) => journal ?? [])
   if (votes.length === 0) missing.push('no node has logged a vote')
   const credentials = stored.flatMap((copy) => copy.credentials)
-  return judge({
+  const judgement = judge({
     height: subject.height,
     acknowledged: acknowledged ?? [],
     copies: [...served, ...stored],
@@ -63,6 +68,7 @@ export async function check(subject: Subject): Promise<Judgement> {
     ),
     missing,
   })
+  return { judgement, stored, votes }
 }
 
 async function readAcknowledged(file: string): Promise<Promised[]> {

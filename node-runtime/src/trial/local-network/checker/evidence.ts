@@ -66,6 +66,7 @@ export interface Judgement {
   readonly verdict: Verdict
   /** Acknowledged transactions that at least one node that has reached their height lacks, or has at another position. */
   readonly lost: number
+  readonly lostIds?: readonly string[]
   /** Transactions that are in the chain more than once. */
   readonly duplicated: number
   readonly resultHashesEqual: boolean

@@ -14,6 +14,7 @@ export function judge(evidence: Evidence): Judgement {
   return {
     verdict: verdict(wrong.flat().length > 0, unknown.length > 0),
     lost: lost.count,
+    ...(lost.count > 0 && { lostIds: lost.ids }),
     duplicated: repeated.count,
     resultHashesEqual: chains.equal,
     conflictingVotes: votes.count,

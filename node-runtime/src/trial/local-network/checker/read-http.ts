@@ -6,11 +6,11 @@ import { merkleRoot } from '@baton/shared/base/merkle/merkle'
 import { encodeHeader } from '@baton/shared/core/chain/codec/block-header'
 import { transactionId } from '@baton/shared/core/chain/codec/transaction'
 import type { BlockHeader } from '@baton/shared/core/chain/types'
-import { USER_AGENT } from '../../../platform/program/version.ts'
+import { getText } from '../get-text.ts'
 import type { ChainCopy, CopiedBlock } from './evidence.ts'
 
 const ANSWER_MS_MAX = 5_000
-const AT_ONCE = 8
+const AT_ONCE = 2
 
 interface ServedBlock {
   readonly hash: string
@@ -60,10 +60,7 @@ function copied(height: number, served: ServedBlock): CopiedBlock {
 }
 
 async function getJson<Answer>(apiAddress: string, path: string): Promise<Answer> {
-  const response = await fetch(`http://${apiAddress}${path}`, {
-    headers: USER_AGENT,
-    signal: AbortSignal.timeout(ANSWER_MS_MAX),
-  })
-  if (!response.ok) throw new AnsweredError(`GET ${path} answered ${response.status}: ${await response.text()}`)
-  return (await response.json()) as Answer
+  const { status, body } = await getText(apiAddress, path, ANSWER_MS_MAX)
+  if (status !== 200) throw new AnsweredError(`GET ${path} answered ${status}: ${body}`)
+  return JSON.parse(body) as Answer
 }

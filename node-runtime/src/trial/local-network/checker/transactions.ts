@@ -6,6 +6,7 @@ export interface Count {
 }
 
 export interface Losses extends Count {
+  readonly ids: readonly string[]
   /** Copies that end too early to tell. */
   readonly behind: readonly string[]
 }
@@ -46,7 +47,7 @@ export function lostTransactions(
       }
     }
   }
-  return { count: findings.size, findings: [...findings.values()], behind }
+  return { count: findings.size, findings: [...findings.values()], ids: [...findings.keys()], behind }
 }
 
 /** Whether a copy has the transaction at the position that the client was told. */

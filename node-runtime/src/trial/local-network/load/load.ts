@@ -8,6 +8,7 @@ import type { Action, Receipt } from '@baton/shared/core/chain/types'
 import { OrderedDispatch } from '../../../ledger-tools/input/ordered-dispatch.ts'
 import { nowMs } from '../now.ts'
 import { type Input, orderingKey } from './input.ts'
+import { Waves } from './waves.ts'
 
 /** Signs an action once, and submits the same bytes until they are acknowledged or the time is over. */
 export type Submit = (action: Action) => Promise<Receipt>
@@ -25,6 +26,8 @@ export interface Acknowledged {
 export interface LoadFailure {
   readonly action: Action
   readonly why: string
+  /** The chain has executed the action, and has refused it. */
+  readonly isRefused?: true
 }
 
 export interface Pace {
@@ -34,6 +37,8 @@ export interface Pace {
   readonly reserve: number
   /** Number of transactions before the reserve that are started slowly, one for each block. Default: 0. */
   readonly trickle?: number
+  /** The pace follows the network, up to `perSecond`. Default: it is even. */
+  readonly inWaves?: boolean
 }
 
 /** Less than the second after which an empty block follows a write (LE33). */
@@ -42,6 +47,7 @@ const TRICKLE_MS = 800
 export class Load {
   readonly acknowledged: Acknowledged[] = []
   readonly failures: LoadFailure[] = []
+  readonly waves = new Waves()
   readonly #input: Input
   readonly #submit: Submit
   readonly #dispatch: OrderedDispatch
@@ -86,17 +92,15 @@ export class Load {
     return this.#input.count
   }
 
-  get pace(): Pace {
-    return this.#pace
-  }
-
   setPace(pace: Pace): void {
     this.#pace = pace
+    this.waves.endRest()
     this.#paceChanged()
   }
 
   stop(): void {
     this.#stopped = true
+    this.waves.endRest()
     this.#paceChanged()
   }
 
@@ -106,7 +110,8 @@ export class Load {
       await this.#untilDue()
       if (this.#stopped) break
       this.#submitted += 1
-      await this.#dispatch.add(orderingKey(action), () => this.#one(action))
+      this.waves.started()
+      await this.#dispatch.add(orderingKey(action), () => this.#one(action).then(() => this.waves.answered()))
     }
     await this.#dispatch.drained()
     await new Promise<void>((resolve) => this.#journal.end(resolve))
@@ -116,7 +121,8 @@ export class Load {
   async #untilDue(): Promise<void> {
     while (!this.#stopped && this.unsubmitted <= this.#pace.reserve) await this.#untilPaceChanges()
     if (this.held && !this.#stopped) await Promise.race([this.#untilPaceChanges(), sleep(TRICKLE_MS)])
-    if (Number.isFinite(this.#pace.perSecond)) await sleep(this.#dueInMs())
+    if (this.#pace.inWaves) await this.waves.next(this.#pace.perSecond)
+    else if (Number.isFinite(this.#pace.perSecond)) await sleep(this.#dueInMs())
   }
 
   #untilPaceChanges(): Promise<void> {
@@ -138,7 +144,7 @@ export class Load {
     try {
       const receipt = await this.#submit(action)
       if (!receipt.ok) {
-        this.failures.push({ action, why: `${receipt.code}: ${receipt.why}` })
+        this.failures.push({ action, why: `${receipt.code}: ${receipt.why}`, isRefused: true })
         return
       }
       const atMs = nowMs()

@@ -1,0 +1,61 @@
+const WAVE = { least: 4, most: 64 }
+/** A wave that is answered sooner is followed by one of twice its size, and any other by one of half its size. */
+const QUICK_MS = 350
+const REST_FACTOR = 5
+const REST_MS_MAX = 4_000
+
+export class Waves {
+  #size = 4 * WAVE.least
+  #left = this.#size
+  #unanswered = 0
+  #beganAt = 0
+  #burstLeft = 0
+  #answered: () => void = () => undefined
+  endRest: () => void = () => undefined
+
+  /** At least so many waves follow without a rest, and some transactions are in flight all that time. */
+  burst(waves: number): void {
+    this.#burstLeft = Math.max(this.#burstLeft, waves)
+    this.endRest()
+  }
+
+  /** Resolves when the next transaction may start. @param perSecond the limit on a fast machine */
+  async next(perSecond: number): Promise<void> {
+    if (this.#left === 0) await this.#nextWave(perSecond)
+    if (this.#left === this.#size) this.#beganAt = performance.now()
+    this.#left -= 1
+  }
+
+  started(): void {
+    this.#unanswered += 1
+  }
+
+  answered(): void {
+    this.#unanswered -= 1
+    this.#answered()
+  }
+
+  async #nextWave(perSecond: number): Promise<void> {
+    while (this.#unanswered > this.#size / 2) {
+      await new Promise<void>((resolve) => {
+        this.#answered = resolve
+      })
+    }
+    const tookMs = performance.now() - this.#beganAt
+    const restMs = Math.max(Math.min(REST_FACTOR * tookMs, REST_MS_MAX), (1000 * this.#size) / perSecond)
+    if (this.#burstLeft === 0) await this.#rest(restMs)
+    this.#burstLeft = Math.max(0, this.#burstLeft - 1)
+    this.#size = tookMs < QUICK_MS ? Math.min(2 * this.#size, WAVE.most) : Math.max(this.#size / 2, WAVE.least)
+    this.#left = this.#size
+  }
+
+  #rest(ms: number): Promise<void> {
+    return new Promise((resolve) => {
+      this.endRest = () => {
+        clearTimeout(timer)
+        resolve()
+      }
+      const timer = setTimeout(resolve, ms)
+    })
+  }
+}

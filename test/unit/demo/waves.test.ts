@@ -1,0 +1,38 @@
+import { expect, onTestFinished, test, vi } from 'vitest'
+import { Waves } from '../../../node-runtime/src/trial/local-network/load/waves.ts'
+
+/** Runs the waves for a minute against a network that answers after this time. */
+async function against(latencyMs: number, burst = 0) {
+  vi.useFakeTimers()
+  onTestFinished(() => void vi.useRealTimers())
+  const waves = new Waves()
+  waves.burst(burst)
+  const starts: number[] = []
+  const submit = async () => {
+    for (;;) {
+      await waves.next(150)
+      waves.started()
+      starts.push(performance.now())
+      setTimeout(() => waves.answered(), latencyMs)
+    }
+  }
+  void submit()
+  await vi.advanceTimersByTimeAsync(60_000)
+  return { perSecond: starts.length / 60, busyShare: (new Set(starts).size * latencyMs) / 60_000 }
+}
+
+test('a fast network gets nearly the whole pace, and no more', async () => {
+  const { perSecond } = await against(20)
+  expect(perSecond).toBeGreaterThan(130)
+  expect(perSecond).toBeLessThanOrEqual(150)
+})
+
+test('a slow network gets small waves, and is left alone most of the time', async () => {
+  const { perSecond, busyShare } = await against(700)
+  expect(perSecond).toBeLessThan(2)
+  expect(busyShare).toBeLessThan(0.2)
+})
+
+test('during a burst, transactions are in flight all the time', async () => {
+  expect((await against(700, 100)).busyShare).toBeGreaterThanOrEqual(1)
+})
