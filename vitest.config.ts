@@ -13,8 +13,11 @@ const LIBRARIES = ['zod', 'jose', 'cborg', 'hono', 'hono/factory', 'hono/http-ex
 /** A condition is waited for as long as a busy machine may need. */
 const POLL = { poll: { timeout: 15_000 } }
 
+/** Node loads the sources itself. Through Vite, each file would be transformed, and each use of an import would call a getter. */
+const NATIVE = { experimental: { viteModuleRunner: false, nodeLoader: false } }
+
 /** For projects with real processes: one file at a time, and no other heavy run on the machine. */
-const ALONE = { fileParallelism: false, globalSetup: './test/checks/lock.ts' }
+const ALONE = { ...NATIVE, fileParallelism: false, globalSetup: './test/checks/lock.ts' }
 
 // `baton submit` remembers paid files there, and those of tests do not belong into the home folder.
 const state = mkdtempSync(join(tmpdir(), 'baton-state-'))
@@ -25,23 +28,33 @@ process.once('exit', () => rmSync(state, { recursive: true, force: true }))
 const env = toolEnvironment()
 const provide = { seed: process.env.BATON_SEED === undefined ? null : Number(process.env.BATON_SEED) }
 
+// Wrangler looks for the required secrets in the environment, and would warn that they are missing.
+const bindings = await testBindings()
+Object.assign(process.env, { GENESIS: bindings.GENESIS, AUTHORITY_KEY: bindings.AUTHORITY_KEY })
+
 /** A project says how its files run. `test/checks/sections.ts` says which check runs them. */
 export default defineConfig({
   test: {
     // Vitest would leave one core free.
     maxWorkers: '100%',
+    coverage: {
+      include: ['{shared,node-runtime}/src/**/*.ts'],
+      reporter: ['text-summary', 'html'],
+      reportOnFailure: true,
+    },
     provide,
     // An alarm may start a Durable Object while a file of the project `worker` ends. Vitest then reports that it cannot load the object's modules any more.
     onUnhandledError: ({ name, message }) =>
       name !== 'EnvironmentTeardownError' || !message.includes('Closing rpc while "resolve" was pending'),
     projects: [
-      { test: { name: 'tidy', include: ['test/tidy/**/*.test.ts'], testTimeout: 60_000 } },
+      { test: { name: 'tidy', include: ['test/tidy/**/*.test.ts'], testTimeout: 60_000, isolate: false, ...NATIVE } },
       {
         test: {
           name: 'unit',
           expect: POLL,
           // Files share a process and what it has loaded: a third of the time is loading. So no test replaces a module, and a test restores the globals that it changes.
           isolate: false,
+          ...NATIVE,
           // Nothing here is about real time but what says so: a busy machine is no reason to fail, nor are ten times as many repetitions.
           testTimeout: LONG ? 240_000 : 60_000,
           include: [
@@ -87,7 +100,7 @@ export default defineConfig({
         plugins: [
           cloudflareTest({
             wrangler: { configPath: './wrangler.toml' },
-            miniflare: { bindings: await testBindings() },
+            miniflare: { bindings },
           }),
         ],
         test: {

@@ -12,6 +12,7 @@ import { measureCometbft } from './cometbft.ts'
 import { measureCometbftFaults } from './cometbft-faults.ts'
 import { measureShares } from './cometbft-shares.ts'
 import { measureCost } from './cost.ts'
+import { firstRunRows, measureFirstRun } from './first-run.ts'
 import { measureFootprint } from './footprint.ts'
 import { measureGrowth } from './growth.ts'
 import { type JoinOptions, measureJoin } from './join.ts'
@@ -129,6 +130,7 @@ export const ONCE: Readonly<Record<string, Part>> = {
 export const FOREIGN: Readonly<Record<string, Part>> = {
   'against-release': part(measureAgainstRelease, againstReleaseRows, isAsFastAsRelease),
   'rate-against-release': part(measureRateAgainstRelease, rateAgainstReleaseRows, carriesAsMuchAsRelease),
+  'first-run': part(({ runs }) => measureFirstRun(runs), firstRunRows),
   age: part(({ ageMinutes }) => measureAge(ageMinutes), ageRows),
   cometbft: part(({ runs }) => measureCometbft(runs), rows.cometbftRows),
   'cometbft-shares': part(({ runs }) => measureShares(runs), rows.sharesRows),

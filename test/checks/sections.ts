@@ -42,6 +42,22 @@ const RARE = files(
   'worker/owner-rotation',
 )
 const RARE_E2E = files('e2e/{bundles,reading}')
+/** They wait for real timers, derive keys from passphrases or handle large data, which their imports do not show. `npm test` leaves them to `.ci/run`. */
+const HEAVY = files(
+  'unit/adapters/sqlite/{locked,redo,seat-store}',
+  'unit/backup/split-state',
+  'unit/identity/signer-command',
+  'unit/{cli/submit,identity}/owner-key',
+  'unit/consensus/lock-travels',
+  'unit/control-plane/platforms',
+  'unit/daemon/{arbiter/arbiter-node,certificate-watch,start-on-full-disk,transaction-index}',
+  'unit/daemon/snapshots/{past-blocks,state,state-view}',
+  'unit/engines/{horcrux-shards,shares}',
+  'unit/input/{sights,workbook}',
+  'unit/ledger/version-4',
+  'unit/released/released-{chain,changes,check,keys,ledger}',
+  'unit/retention/{archive,node,roll-forward,standing-chain,stored}',
+)
 
 const UNIT = without(files('{unit,contract}/**/*'), RARE)
 const WORKER = without(files('worker/**/*'), RARE)
@@ -58,14 +74,13 @@ const BENCH = 'node test/bench/main.ts --without-dalek --only'
 const SOAK = 'node test/soak/main.ts --no-shrink'
 
 export const NPM_TEST: readonly Section[] = [
-  { name: 'check', minutesMax: 5, commands: ['npm run --silent check', 'wrangler deploy --dry-run'] },
   { name: 'tidy', minutesMax: 5, files: files('tidy/**/*') },
   {
     name: 'unit',
     minutesMax: 10,
     files: [
-      ...UNIT.filter((file) => findSlowMeans(file).length === 0),
-      ...files('scenario/**/*', 'unit/node/ten-years', 'unit/work/calls'),
+      ...without(UNIT, HEAVY).filter((file) => findSlowMeans(file).length === 0),
+      ...files('scenario/**/*', 'unit/work/calls'),
     ],
   },
   // Each of these files starts workerd or a network of processes, so only a few run here.
@@ -75,6 +90,7 @@ export const NPM_TEST: readonly Section[] = [
 
 export const LANDING: readonly Section[] = [
   { name: 'test', minutesMax: 20, commands: ['npm test'] },
+  { name: 'check', minutesMax: 5, commands: ['npm run --silent check', 'wrangler deploy --dry-run'] },
   {
     name: 'more-unit',
     minutesMax: 15,
@@ -180,6 +196,7 @@ function fullParts(): readonly Part[] {
       ],
     },
     { name: 'demo', files: without(long('demo-*', 'packaged-demo'), long('*cometbft*')) },
+    { name: 'stranger', needs: ['node-18'], files: long('stranger') },
     {
       name: 'manual',
       needs: ['curl', 'promtool', 'systemd-analyze', 'java', 'python-cryptography'],

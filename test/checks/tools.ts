@@ -69,6 +69,8 @@ const TOOLS = {
     mirror=$(apt-get indextargets --format '$(REPO_URI)' 'Label: Debian' | head -n 1)
     chmod 755 . && mmdebstrap --quiet --variant=apt --include=systemd,systemd-sysv,dbus bookworm root "$mirror"`,
   ),
+  // The oldest Node that the README promises, with the npm that it came with.
+  'node-18': kept('node-18', 'node_modules', `npm install --prefix . node-linux-${process.arch}@18.0.0 npm@8.6.0`),
   // It needs the history of the repository.
   'baton-0.3.0': kept(
     'baton-0.3.0',
@@ -101,7 +103,7 @@ export function toolEnvironment(): Record<'PATH' | 'PYTHONPATH' | `COMETBFT${'' 
 }
 
 /** Of a tool that is not in PATH. */
-export function toolPath(name: 'syft' | 'debian-root' | 'baton-0.3.0'): string {
+export function toolPath(name: 'syft' | 'node-18' | 'debian-root' | 'baton-0.3.0'): string {
   return TOOLS[name].programs[0]!
 }
 
