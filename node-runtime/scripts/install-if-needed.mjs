@@ -37,12 +37,17 @@ export function whyInstall(root) {
     // The copy has no entry for the root. Packages for other platforms are optional and are not installed.
     if (path === '') continue
     const present = installed[path]
-    if (present === undefined && entry.optional === true) continue
+    if (present === undefined && entry.optional === true && !isToolOfThisSystem(entry)) continue
     if (present === undefined || IDENTITY.some((field) => present[field] !== entry[field]))
       return `${path} differs from package-lock.json`
   }
   const surplus = Object.keys(installed).find((path) => wanted[path] === undefined)
   return surplus === undefined ? null : `${surplus} is not in package-lock.json`
+}
+
+/** The native part of a development tool is optional only for npm: the tool does not start without it. */
+function isToolOfThisSystem({ dev, os = [], cpu = [], libc = ['glibc'] }) {
+  return dev === true && os.includes(process.platform) && cpu.includes(process.arch) && libc.includes('glibc')
 }
 
 /**
@@ -79,30 +84,39 @@ function install(root) {
   const why = whyInstall(root) ?? (linkNode(root) ? null : 'the Node 24 of this project is not installed')
   if (why === null) return
   console.log(`baton: ${why}; running \`npm ci\` once (half a minute)`)
-  // npm names its own entry point to its scripts. Using it runs the same npm, whatever PATH holds.
-  const npm = process.env.npm_execpath
-  // Without `--loglevel=error`, npm complains that the packages want a newer Node than the one that installs them.
-  // `--include` overrides NODE_ENV=production and the setting `omit`.
-  const args = ['ci', '--loglevel=error', '--include=dev', '--include=optional']
-  const run = npm?.endsWith('.js')
-    ? spawnSync(process.execPath, [npm, ...args], { cwd: root, stdio: 'inherit' })
-    : spawnSync('npm', args, { cwd: root, stdio: 'inherit' })
-  if (run.status === 0) {
-    const still = whyInstall(root)
-    if (still !== null)
-      fail(`\`npm ci\` finished, but ${still}`, 'delete node_modules, and give the same command again')
-    if (linkNode(root)) return
+  runNpm(root, process.execPath, 'ci')
+  if (!linkNode(root)) {
     fail(
       `the Node 24 of this project could not be downloaded, and Node ${process.versions.node} cannot run the sources`,
       `install Node ${OLDEST_NODE.major}.${OLDEST_NODE.minor} or newer, or ${CHECK_REGISTRY}`,
     )
   }
+  // npm leaves out an optional package that asks for a newer Node than the one that runs npm.
+  if (whyInstall(root) !== null) runNpm(root, join(root, 'node_modules/.bin/node'), 'install', '--no-save')
+  linkNode(root)
+  const still = whyInstall(root)
+  if (still !== null) fail(`\`npm ci\` finished, but ${still}`, CHECK_REGISTRY)
+}
+
+function runNpm(root, node, ...words) {
+  // npm names its own entry point to its scripts. Using it runs the same npm, whatever PATH holds.
+  const npm = process.env.npm_execpath
+  // Without `--loglevel=error`, npm complains that the packages want a newer Node than the one that installs them.
+  // `--include` overrides NODE_ENV=production and the setting `omit`.
+  const args = [...words, '--loglevel=error', '--include=dev', '--include=optional']
+  const run = npm?.endsWith('.js')
+    ? spawnSync(node, [npm, ...args], { cwd: root, stdio: 'inherit' })
+    : spawnSync('npm', args, { cwd: root, stdio: 'inherit' })
+  if (run.status === 0) return
   const outcome = run.error
     ? `could not start: ${run.error.message}`
     : run.status === null
       ? `was stopped by ${run.signal}`
       : `failed with exit status ${run.status}`
-  fail(`\`npm ci\` ${outcome}`, `the first run needs the package registry: read the npm lines above, ${CHECK_REGISTRY}`)
+  fail(
+    `\`npm ${words[0]}\` ${outcome}`,
+    `the first run needs the package registry: read the npm lines above, ${CHECK_REGISTRY}`,
+  )
 }
 
 function fail(what, remedy) {

@@ -47,6 +47,15 @@ describe('install-if-needed', () => {
     expect(whyInstall(root)).toBe('node_modules/a differs from package-lock.json')
   })
 
+  test('installs again when npm has left out the native part of a tool, as it does under Node 18', () => {
+    const native = { version: '1.0.0', dev: true, optional: true, os: [process.platform], cpu: [process.arch] }
+    write('package-lock.json', {
+      packages: { ...LOCK.packages, 'node_modules/musl': { ...native, libc: ['musl'] }, 'node_modules/native': native },
+    })
+    installAs(INSTALLED)
+    expect(whyInstall(root)).toBe('node_modules/native differs from package-lock.json')
+  })
+
   test('prefers the Node of the project, and after a failed download takes the running one if it is new enough', () => {
     const links = (node: string) => linkNode(root, { execPath: process.execPath, versions: { node } })
     const linked = () => realpathSync(join(root, 'node_modules/.bin/node'))
