@@ -1,8 +1,8 @@
 import { mkdtempSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
-import { cloudflareTest } from '@cloudflare/vitest-plugin'
 import { defineConfig } from 'vitest/config'
+import { BaseSequencer, type TestSpecification } from 'vitest/node'
 import { LONG } from './test/checks/long.ts'
 import { toolEnvironment } from './test/checks/tools.ts'
 import { testBindings } from './test/worker/network.ts'
@@ -28,9 +28,29 @@ process.once('exit', () => rmSync(state, { recursive: true, force: true }))
 const env = toolEnvironment()
 const provide = { seed: process.env.BATON_SEED === undefined ? null : Number(process.env.BATON_SEED) }
 
-// Wrangler looks for the required secrets in the environment, and would warn that they are missing.
-const bindings = await testBindings()
-Object.assign(process.env, { GENESIS: bindings.GENESIS, AUTHORITY_KEY: bindings.AUTHORITY_KEY })
+/** Loading wrangler takes seconds, which a run of named files of other projects saves. */
+async function workerPlugins() {
+  const named = process.argv.filter((word) => word.endsWith('.test.ts'))
+  if (
+    named.length > 0 &&
+    named.every((file) => /^test\/(?!worker\/)/.test(file)) &&
+    named.includes(process.argv.at(-1)!)
+  )
+    return []
+  const { cloudflareTest } = await import('@cloudflare/vitest-plugin')
+  const bindings = await testBindings()
+  // Wrangler looks for the required secrets in the environment, and would warn that they are missing.
+  Object.assign(process.env, { GENESIS: bindings.GENESIS, AUTHORITY_KEY: bindings.AUTHORITY_KEY })
+  return [cloudflareTest({ wrangler: { configPath: './wrangler.toml' }, miniflare: { bindings } })]
+}
+
+/** In a fresh clone, vitest starts the largest files first. The scenarios are a small file, and would keep one core busy at the end. */
+class ScenariosFirst extends BaseSequencer {
+  override async sort(files: TestSpecification[]): Promise<TestSpecification[]> {
+    const isLong = ({ moduleId }: TestSpecification) => Number(moduleId.includes('/scenario/'))
+    return (await super.sort(files)).sort((a, b) => isLong(b) - isLong(a))
+  }
+}
 
 /** A project says how its files run. `test/checks/sections.ts` says which check runs them. */
 export default defineConfig({
@@ -43,6 +63,7 @@ export default defineConfig({
       reportOnFailure: true,
     },
     provide,
+    sequence: { sequencer: ScenariosFirst },
     // An alarm may start a Durable Object while a file of the project `worker` ends. Vitest then reports that it cannot load the object's modules any more.
     onUnhandledError: ({ name, message }) =>
       name !== 'EnvironmentTeardownError' || !message.includes('Closing rpc while "resolve" was pending'),
@@ -97,12 +118,7 @@ export default defineConfig({
         },
       },
       {
-        plugins: [
-          cloudflareTest({
-            wrangler: { configPath: './wrangler.toml' },
-            miniflare: { bindings },
-          }),
-        ],
+        plugins: await workerPlugins(),
         test: {
           name: 'worker',
           expect: POLL,

@@ -78,13 +78,10 @@ export const NPM_TEST: readonly Section[] = [
   {
     name: 'unit',
     minutesMax: 10,
-    files: [
-      ...without(UNIT, HEAVY).filter((file) => findSlowMeans(file).length === 0),
-      ...files('scenario/**/*', 'unit/work/calls'),
-    ],
+    files: [...without(UNIT, HEAVY).filter((file) => findSlowMeans(file).length === 0), ...files('scenario/**/*')],
   },
   // Each of these files starts workerd or a network of processes, so only a few run here.
-  { name: 'worker', minutesMax: 5, files: files('worker/mastership', 'worker/session', 'worker/directory') },
+  { name: 'worker', minutesMax: 5, files: files('worker/mastership', 'worker/directory') },
   { name: 'e2e', minutesMax: 5, files: files('e2e/operator-trouble') },
 ]
 

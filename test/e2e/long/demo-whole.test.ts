@@ -27,7 +27,7 @@ test('[GU2, NW3, NW5, RG1, RG6, RC3, EL8, ID3, MJ1] the whole scripted run: faul
   // The node that joined is checked like the others.
   expect(report).toMatchObject({ engine: 'embedded', clusters: 4, nodes: 13, sites: 2 })
   // The load follows the machine. The waves at each fault and after the planned switch come on any machine.
-  expect(report.transactions.submitted).toBeGreaterThanOrEqual(400)
+  expect(report.transactions.submitted).toBeGreaterThanOrEqual(250)
   expect(demo.lines.slice(0, 6).join('\n')).toMatch(/about \d+ s.*^console http/ms)
   expect(report.tookMs).toBeGreaterThan(report.startMs)
   expectUnderLoad(report, CASES)

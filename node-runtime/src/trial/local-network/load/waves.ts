@@ -5,7 +5,7 @@ const REST_FACTOR = 5
 const REST_MS_MAX = 4_000
 
 export class Waves {
-  #size = 4 * WAVE.least
+  #size = WAVE.least
   #left = this.#size
   #unanswered = 0
   #beganAt = 0
