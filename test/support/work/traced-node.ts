@@ -12,8 +12,4 @@ const node = [process.execPath, ...process.execArgv, '--import', join(import.met
 const log = `${process.env.BATON_TEST_COUNTS}.strace`
 
 // `execve` does not search the PATH, and `env` does.
-process.execve!(
-  '/usr/bin/env',
-  ['env', ...strace, '-o', log, ...node, SOURCES, ...process.argv.slice(2)],
-  process.env,
-)
+process.execve!('/usr/bin/env', ['env', ...strace, '-o', log, ...node, SOURCES, ...process.argv.slice(2)], process.env)
