@@ -149,6 +149,7 @@ export async function createNode(
     onStall(ms) {
       driver.enqueue({ kind: 'stalled', ms })
       hooks.emit('stalled', ms)
+      log.info({ event: 'stalled', ms }, `this process did not run for ${Math.round(ms)} ms`)
     },
   })
   const state = () => driver.state

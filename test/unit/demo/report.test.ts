@@ -65,6 +65,7 @@ function facts(changes: Partial<RunFacts> = {}): RunFacts {
     judgement: CLEAN,
     broken: null,
     machine: IDLE,
+    lateAtMs: [],
     logs: '/tmp/demo/logs',
     ...changes,
   }
@@ -154,11 +155,25 @@ describe('the report', () => {
     const failing = (failure: object) => ({ ...facts().load, failures: [failure] }) as unknown as Load
     const ofSample = { load: failing({ why: 'VERSION_CONFLICT', isRefused: true }), isUsersInput: false, machine: BUSY }
     expect(runReport(facts(ofSample)).verdict).toBe('false')
-    const late = runReport(facts({ faults: [], load: failing({ why: 'UNREACHABLE' }), machine: BUSY }))
+    const late = runReport(
+      facts({
+        faults: [],
+        load: failing({ why: 'UNREACHABLE', fromMs: 0, toMs: 2_000 }),
+        machine: BUSY,
+        lateAtMs: [900],
+      }),
+    )
     expect([late.verdict, exitStatus(late), late.findings.length]).toEqual(['unknown', 1, 2])
     expect(lines(runReport(facts({ load: failing({ why: 'VERSION_CONFLICT', isRefused: true }) }))).at(-1)).toBe(
       'verdict: unknown',
     )
+  })
+
+  test('a late process excuses only what happened at its time', () => {
+    const verdicts = [900, -60_000, 60_000].map(
+      (at) => runReport(facts({ faults: [], machine: BUSY, lateAtMs: [at] })).verdict,
+    )
+    expect(verdicts).toEqual(['unknown', 'false', 'false'])
   })
 
   test('has a table of each fault, the response, the longest wait of a client and what was lost', () => {

@@ -18,11 +18,12 @@ async function against(latencyMs: number, burst = 0) {
   }
   void submit()
   await vi.advanceTimersByTimeAsync(60_000)
-  return { perSecond: starts.length / 60, busyShare: (new Set(starts).size * latencyMs) / 60_000 }
+  const beforeLastWave = starts.filter((at) => at < starts.at(-1)!)
+  return { perSecond: beforeLastWave.length / 60, busyShare: (new Set(starts).size * latencyMs) / 60_000 }
 }
 
-test('a fast network gets nearly the whole pace, and no more', async () => {
-  const { perSecond } = await against(20)
+test.each([0, 1_000])('a fast network gets nearly the whole pace, and no more, with a burst of %i', async (burst) => {
+  const { perSecond } = await against(20, burst)
   expect(perSecond).toBeGreaterThan(130)
   expect(perSecond).toBeLessThanOrEqual(150)
 })

@@ -145,7 +145,7 @@ export function unexplainedSwitches(
   timeline: Timeline,
   sinceMs: number,
   untilMs = Number.POSITIVE_INFINITY,
-): string[] {
+): { readonly text: string; readonly atMs: number }[] {
   const explained = new Set([
     ...faults.flatMap(({ lostMasters }) => lostMasters.map(({ cluster, epoch }) => `${cluster} ${epoch + 1}`)),
     ...faults.flatMap(({ admitted }) => (admitted === undefined ? [] : `${admitted} 1`)),
@@ -154,7 +154,10 @@ export function unexplainedSwitches(
     .promotions(sinceMs)
     .filter(({ atMs }) => atMs < untilMs)
     .filter(({ cluster, epoch }) => !explained.has(`${cluster} ${epoch}`))
-    .map(({ cluster, epoch, node }) => `${cluster} switched to ${node} under epoch ${epoch} without a fault`)
+    .map(({ cluster, epoch, node, atMs }) => ({
+      text: `${cluster} switched to ${node} under epoch ${epoch} without a fault`,
+      atMs,
+    }))
 }
 
 function round(ms: number): number {

@@ -48,6 +48,8 @@ export interface RunFacts {
   readonly cometbft: CometbftFindings | null
   readonly broken: BrokenRun | null
   readonly machine: MachineFigures
+  /** When a process waited long for a core. */
+  readonly lateAtMs: readonly number[]
   /** Folder with the logs of the nodes. */
   readonly logs: string
 }
@@ -107,21 +109,16 @@ export function runReport(facts: RunFacts): RunReport {
     switches.map((figure) => plannedProblems(fault, figure, facts.requests ?? [])),
   )
   const lostIds = new Set(judgement.lostIds)
-  const failed = Object.groupBy(load.failures, ({ isRefused }) => (isRefused ? 'refused' : 'unanswered'))
-  // The guarantees of availability hold only for nodes that get processor time. Those of safety hold always.
-  const unavailable = [
-    ...(facts.faults === null ? [] : unexplainedSwitches(faults, timeline, facts.startedAtMs, facts.broken?.caseAtMs)),
-    ...(failed.unanswered ?? []).slice(0, 3).map(({ why }) => `not acknowledged: ${why}`),
-    ...figures.flatMap(({ switches }) => switches.flatMap(missingFigure)),
-    ...problems.flatMap((problem) => problem.wrong),
-    ...faults.flatMap((fault, at) => stopped(fault, timeline, figures[at]!.switches)),
-  ]
-  const refused = (failed.refused ?? []).slice(0, 3).map(({ why }) => `the ledger has refused a line: ${why}`)
+  const { starved = [], broken = [] } = unavailability(facts, figures)
+  const refused = load.failures
+    .filter(({ isRefused }) => isRefused)
+    .slice(0, 3)
+    .map(({ why }) => `the ledger has refused a line: ${why}`)
   const unsafe = [...(facts.cometbft?.wrong ?? []), ...(facts.isUsersInput ? [] : refused)]
-  const tooBusy = judgement.verdict !== 'false' && unsafe.length === 0 && isTooBusy(facts.machine)
-  const wrong = tooBusy ? [] : [...unavailable, ...unsafe]
+  const tooBusy = judgement.verdict !== 'false' && unsafe.length + broken.length === 0 && isTooBusy(facts.machine)
+  const wrong = [...broken.map(({ text }) => text), ...unsafe]
   const unknown = [
-    ...(tooBusy ? unavailable : []),
+    ...starved.map(({ text }) => text),
     ...(facts.isUsersInput ? refused : []),
     ...(facts.broken === null ? [] : [`the run ended early: ${facts.broken.why}`]),
     ...problems.flatMap((problem) => problem.unknown),
@@ -168,6 +165,32 @@ export function runReport(facts: RunFacts): RunReport {
     machine: { ...facts.machine, tooBusy },
     logs: reached === 'true' ? null : facts.logs,
   }
+}
+
+/** A late process can still cause a switch or a timeout so much later. */
+const AFTERMATH_MS = 5_000
+
+/** The guarantees of availability hold only while the nodes get processor time. So each finding is judged by its own time. */
+function unavailability(facts: RunFacts, figures: readonly { fault: Fault; switches: SwitchFigures[] }[]) {
+  const { faults, timeline, startedAtMs, load, requests, lateAtMs } = facts
+  const unordered = faults === null ? [] : unexplainedSwitches(faults, timeline, startedAtMs, facts.broken?.caseAtMs)
+  const findings = [
+    ...unordered.map(({ text, atMs }) => ({ text, fromMs: atMs, toMs: atMs })),
+    ...load.failures
+      .filter(({ isRefused }) => !isRefused)
+      .slice(0, 3)
+      .map(({ why, fromMs, toMs }) => ({ text: `not acknowledged: ${why}`, fromMs, toMs })),
+    ...figures.flatMap(({ fault, switches }) =>
+      [
+        ...switches.flatMap(missingFigure),
+        ...switches.flatMap((figure) => plannedProblems(fault, figure, requests ?? []).wrong),
+        ...stopped(fault, timeline, switches),
+      ].map((text) => ({ text, fromMs: fault.atMs, toMs: fault.healedAtMs })),
+    ),
+  ]
+  return Object.groupBy(findings, ({ fromMs, toMs }) =>
+    lateAtMs.some((atMs) => atMs >= fromMs - AFTERMATH_MS && atMs <= toMs) ? 'starved' : 'broken',
+  )
 }
 
 function figuresOnly({ height, written, votes, signed, signedTwice }: CometbftFindings): CometbftFigures {

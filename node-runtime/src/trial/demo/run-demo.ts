@@ -40,7 +40,7 @@ const POLICY = { recoverAfterMs: 5_000, settleTimeMs: 5_000, switchesPerHour: 60
  */
 const SETTINGS = { consensus: { ...consensusDefaults(TIMING_PRESETS[PRESET].heartbeatMs, {}), gatherMs: 120 } }
 /** On two slow cores: the start with the final check, and one case. */
-const USUAL_SECONDS = { frame: 20, case: 8 }
+const USUAL_SECONDS = { frame: 20, case: 10 }
 const IN_FLIGHT_MAX = 192
 /** Time limit of one attempt of a client. A frozen node delays a request by this much. */
 const ATTEMPT_MS = 3_000
@@ -90,7 +90,6 @@ export async function runDemo(options: DemoOptions): Promise<void> {
     const { clusters, sites, nodes } = size(network)
     print(`starting the control plane and ${nodes} nodes: ${clusters} clusters at ${sites} sites`)
     const ordinaryLater = options.once === true && engine === null && cases[0]!.needsNoOrdinaryNodes === true
-    if (ordinaryLater) print('masters and standbys start first, and the ordinary nodes after the first failover')
     await Promise.race([network.start({ ordinaryLater }), ending.rejection])
     if (beside !== null) {
       print('the network is up; waiting until every cluster votes on the CometBFT chain')
@@ -98,6 +97,8 @@ export async function runDemo(options: DemoOptions): Promise<void> {
     }
     const startMs = nowMs() - began
     print(`up after ${(startMs / 1000).toFixed(1)} s; control plane ${network.authorityUrl}`)
+    if (network.started.length < nodes)
+      print(`${nodes - network.started.length} ordinary nodes start after the first failover`)
     const isUsersInput = options.input !== undefined
     load = await loadOf(network, folder, input)
     if (options.once) {
@@ -178,9 +179,8 @@ async function watch(
   const page = await startDemoConsole(network, commands)
   print(`console ${page.url}`)
   const startedAtMs = nowMs()
-  load.setPace({ perSecond: LIVE_PER_SECOND, reserve: 0, inWaves: true })
+  load.setPace({ perSecond: LIVE_PER_SECOND, reserve: 0, inWaves: true, restMsMax: LIVE_REST_MS_MAX })
   const loaded = load.run()
-  setInterval(() => load.waves.endRest(), LIVE_REST_MS_MAX).unref()
   const terminal = process.stdin.isTTY && process.stdout.isTTY
   const view = terminal ? runLive(network, observer, commands, page.url) : runPlain(network, load, options.beside)
   const quit = await Promise.race([view, options.ending]).finally(() => page.stop())

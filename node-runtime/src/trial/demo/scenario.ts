@@ -114,7 +114,8 @@ export interface RunSoFar {
 
 /** Reads the chain back from all nodes and reports. Does not throw for what it finds. */
 export async function checkRun(network: DemoNetwork, load: Load, soFar: RunSoFar): Promise<RunReport> {
-  const { genesis, nodes } = network.files
+  const { genesis } = network.files
+  const nodes = network.started.map(({ files }) => files)
   const machine = await network.machine()
   const cometbft = soFar.beside === null ? null : await soFar.beside.check(soFar.faults ?? [])
   const { judgement, stored, votes } = await check({
@@ -129,6 +130,7 @@ export async function checkRun(network: DemoNetwork, load: Load, soFar: RunSoFar
     judgement,
     cometbft,
     machine,
+    lateAtMs: network.lateAtMs,
     logs: network.logsFolder,
     network: genesis.network,
     clusters: new Set(nodes.map(({ cluster }) => cluster)).size,

@@ -6,12 +6,13 @@ import { availableParallelism, loadavg } from 'node:os'
 import { monitorEventLoopDelay } from 'node:perf_hooks'
 import type { NodeFiles } from '../../operator/network/init.ts'
 import { getText } from './get-text.ts'
+import { nowMs } from './now.ts'
 
 export interface MachineFigures {
   readonly cores: number
   /** The highest average over a minute of the processes that ran or waited for a core. */
   readonly load: number
-  /** The longest time that this process waited for a core. */
+  /** The longest time that this process or a node waited for a core. */
   readonly eventLoopDelayMs: number
   /** A living master was silent for at least this long; null when unknown, or when masters were stopped on purpose. */
   readonly heartbeatGapMs: number | null
@@ -20,17 +21,22 @@ export interface MachineFigures {
 }
 
 const LOOK_MS = 1_000
+const DELAYS_KEPT = 3_600
 const ANSWER_MS_MAX = 2_000
 
 export class MachineWatch {
   readonly #delay = monitorEventLoopDelay({ resolution: 20 })
   #load = 0
+  #longestMs = 0
+  #delays: { readonly ms: number; readonly atMs: number }[] = []
   #timer: NodeJS.Timeout | undefined
 
   /** Forgets what it has measured before. */
   start(): void {
     clearInterval(this.#timer)
     this.#load = 0
+    this.#longestMs = 0
+    this.#delays = []
     this.#delay.reset()
     this.#delay.enable()
     this.#timer = setInterval(() => this.#look(), LOOK_MS).unref()
@@ -43,14 +49,26 @@ export class MachineWatch {
     clearInterval(this.#timer)
   }
 
+  /** A process has not run for so long, until that time. */
+  late(ms: number, atMs: number): void {
+    this.#longestMs = Math.max(this.#longestMs, ms)
+    if (this.#delays.push({ ms, atMs }) > DELAYS_KEPT) this.#delays.shift()
+  }
+
+  lateAtMs(suspectAfterMs: number): number[] {
+    return this.#delays.filter(({ ms }) => ms >= suspectAfterMs / 2).flatMap(({ ms, atMs }) => [atMs - ms, atMs])
+  }
+
   figures(heartbeatGapMs: number | null, suspectAfterMs: number): MachineFigures {
-    const eventLoopDelayMs = Math.round(this.#delay.max / 1e6)
+    const eventLoopDelayMs = Math.round(this.#longestMs)
     const load = Math.round(this.#load * 10) / 10
     return { cores: availableParallelism(), load, eventLoopDelayMs, heartbeatGapMs, suspectAfterMs }
   }
 
   #look(): void {
     this.#load = Math.max(this.#load, loadavg()[0] ?? 0)
+    this.late(this.#delay.max / 1e6, nowMs())
+    this.#delay.reset()
   }
 }
 

@@ -166,6 +166,11 @@ export class DemoNetwork {
     return this.#machine.figures(gapMs, this.files.genesis.clusters[0]!.policy.suspectAfterMs)
   }
 
+  /** When this process or a node was late by enough to matter. */
+  get lateAtMs(): readonly number[] {
+    return this.#machine.lateAtMs(this.files.genesis.clusters[0]!.policy.suspectAfterMs)
+  }
+
   get authorityUrl(): string {
     return `http://127.0.0.1:${this.#authorityPort}`
   }
@@ -254,7 +259,7 @@ export class DemoNetwork {
     if (ownAuthority) await this.startAuthority()
     await this.answers(this.nodes[0]!)
     if (this.#stopped) return
-    for (const one of [...this.relays.values(), ...this.#started()]) one.start()
+    for (const one of [...this.relays.values(), ...this.started]) one.start()
     await this.#untilWhole('the network to start', START_MS_MAX)
     // Starting so many processes delays everything, and says nothing about the run.
     this.#machine.start()
@@ -265,7 +270,7 @@ export class DemoNetwork {
     this.#unstarted = []
   }
 
-  #started(): readonly NodeProcess[] {
+  get started(): readonly NodeProcess[] {
     return this.nodes.filter((node) => !this.#unstarted.includes(node))
   }
 
@@ -415,12 +420,12 @@ export class DemoNetwork {
       status !== null && status.height >= height && hasLog(status)
     let behind: NodeFiles | undefined
     const isWhole = async () => {
-      const silent = this.#started().find(({ running, frozen }) => !running && !frozen)
+      const silent = this.started.find(({ running, frozen }) => !running && !frozen)
       if (silent !== undefined) throw silent.startFailure()
       // Asking all nodes would take much processor time from the one that catches up.
       if (behind !== undefined && !hasCaughtUp(await readStatus(behind))) return false
       const statuses = await this.statuses()
-      behind = this.#started().find(({ files }) => !hasCaughtUp(statuses.get(files.node)))?.files
+      behind = this.started.find(({ files }) => !hasCaughtUp(statuses.get(files.node)))?.files
       return behind === undefined && clusterViews(this.files.nodes, statuses).every((view) => this.#hasStandby(view))
     }
     await waitFor(what, boundMs, isWhole, STATUS_POLL_MS)
@@ -444,14 +449,17 @@ export class DemoNetwork {
   }
 
   #processOf(files: NodeFiles): NodeProcess {
-    return new NodeProcess(files, {
+    const node: NodeProcess = new NodeProcess(files, {
       ...this.#optionsOf(files.node),
       onEvent: (event) => {
         this.timeline.record(files, event)
         this.#watchEngine(files.node, event)
+        const stalledMs = event.event === 'stalled' ? Number(event.ms) : null
+        if (stalledMs !== null && event.at - stalledMs > node.thawedAtMs) this.#machine.late(stalledMs, event.at)
         this.#options.onEvent?.(files.node, event)
       },
     })
+    return node
   }
 
   #relayAt(address: string, name: string): BatonProcess {

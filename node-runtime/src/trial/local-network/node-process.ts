@@ -9,6 +9,7 @@ import { batonScript } from '../../platform/program/entry.ts'
 import { EXIT_WITH_PARENT } from '../../platform/program/exit-with-parent.ts'
 import { HEAP_OPTIONS } from '../../platform/program/heap-options.ts'
 import { ListingError } from '../../platform/program/listing-error.ts'
+import { nowMs } from './now.ts'
 import type { Watchdog } from './watchdog.ts'
 
 const LAST_LINES = 20
@@ -40,7 +41,7 @@ export class BatonProcess {
   #exited: Promise<void> = Promise.resolve()
   #expected = false
   #frozen = false
-  #wasFrozen = false
+  #thawedAtMs = 0
   #lastLines: string[] = []
 
   constructor(name: string, command: readonly string[], options: NodeProcessOptions) {
@@ -59,7 +60,12 @@ export class BatonProcess {
 
   /** Whether the process was frozen at any time. */
   get wasFrozen(): boolean {
-    return this.#wasFrozen
+    return this.#frozen || this.#thawedAtMs > 0
+  }
+
+  /** When its last freeze has ended; 0 if there was none. */
+  get thawedAtMs(): number {
+    return this.#thawedAtMs
   }
 
   get pid(): number | undefined {
@@ -113,12 +119,11 @@ export class BatonProcess {
   freeze(): void {
     this.#signal('SIGSTOP')
     this.#frozen = true
-    this.#wasFrozen = true
   }
 
   thaw(): void {
     this.#signal('SIGCONT')
-    this.#frozen = false
+    this.#endFreeze()
   }
 
   /** The error for a process that failed to start, with its last log lines. */
@@ -126,6 +131,11 @@ export class BatonProcess {
     return new ListingError('INTERNAL', [`${this.#name} did not start:`, ...this.#lastLines], {
       remedy: `read its log: ${this.#options.logFile}`,
     })
+  }
+
+  #endFreeze(): void {
+    if (this.#frozen) this.#thawedAtMs = nowMs()
+    this.#frozen = false
   }
 
   #signal(signal: NodeJS.Signals): void {
@@ -148,7 +158,7 @@ export class BatonProcess {
   #ended(child: ChildProcess, why: string, resolve: () => void): void {
     if (child.pid !== undefined) this.#options.watchdog.forget(child.pid)
     if (this.#child === child) this.#child = undefined
-    this.#frozen = false
+    this.#endFreeze()
     if (!this.#expected) this.#options.onDeath(why)
     resolve()
   }

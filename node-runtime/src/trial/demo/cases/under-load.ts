@@ -5,20 +5,25 @@ import { waitFor } from '../../local-network/wait.ts'
 
 const IN_FLIGHT_MIN = 4
 /** They last until after the fault, so that a client waits through the whole failover. */
-const WAVES_AT_FAULT = 3
+export const WAVES_AT_FAULT = 3
 const BOUND_MS = 30_000
 
 /** Submits without a rest until `count` more transactions are acknowledged, or the share of the case is used up. */
 export async function moreAnswers(load: Load, count: number): Promise<void> {
   const enough = load.acknowledged.length + count
-  await waitFor('answers to clients', BOUND_MS, () => {
-    if (load.acknowledged.length + load.inFlight < enough) load.waves.burst(1)
-    return load.acknowledged.length >= enough || load.held
-  })
+  // A slow machine needs long for all of them, so the time limit is for each answer.
+  for (let had = load.acknowledged.length; had < enough && !load.held; had = load.acknowledged.length) {
+    await waitFor('answers to clients', BOUND_MS, () => {
+      if (load.acknowledged.length + load.inFlight < enough) load.waves.burst(1)
+      return load.acknowledged.length > had || load.held
+    })
+  }
 }
 
 export async function underLoad(load: Load): Promise<void> {
   if (load.acknowledged.length === 0) await moreAnswers(load, 1)
-  load.waves.burst(WAVES_AT_FAULT)
-  await waitFor('transactions in flight', BOUND_MS, () => load.inFlight >= IN_FLIGHT_MIN || load.done)
+  await waitFor('transactions in flight', BOUND_MS, () => {
+    load.waves.burst(WAVES_AT_FAULT)
+    return load.waves.unanswered >= IN_FLIGHT_MIN || load.done
+  })
 }

@@ -6,6 +6,7 @@ import type { NodeProcess } from '../../local-network/node-process.ts'
 import { clusterViews, type Statuses } from '../../local-network/node-status.ts'
 import { nowMs } from '../../local-network/now.ts'
 import type { TimedEvent } from '../../local-network/timeline.ts'
+import { WAVES_AT_FAULT } from '../cases/under-load.ts'
 import type { CometbftBeside } from '../cometbft-beside.ts'
 import type { Lamp, LiveModel, SwitchLine } from './model.ts'
 
@@ -30,6 +31,7 @@ export class Observer {
 
   /** A fault is about to hit the masters of these clusters: their next switch is timed from now. */
   struck(clusters: readonly string[]): void {
+    this.#load.waves.burst(WAVES_AT_FAULT)
     this.#strikes.push(...clusters.map((cluster) => ({ cluster, atMs: nowMs() })))
   }
 

@@ -26,6 +26,9 @@ export interface Acknowledged {
 export interface LoadFailure {
   readonly action: Action
   readonly why: string
+  /** From the first attempt to the failure. */
+  readonly fromMs: number
+  readonly toMs: number
   /** The chain has executed the action, and has refused it. */
   readonly isRefused?: true
 }
@@ -39,6 +42,8 @@ export interface Pace {
   readonly trickle?: number
   /** The pace follows the network, up to `perSecond`. Default: it is even. */
   readonly inWaves?: boolean
+  /** The longest rest between two waves. */
+  readonly restMsMax?: number
 }
 
 /** Less than the second after which an empty block follows a write (LE33). */
@@ -121,7 +126,7 @@ export class Load {
   async #untilDue(): Promise<void> {
     while (!this.#stopped && this.unsubmitted <= this.#pace.reserve) await this.#untilPaceChanges()
     if (this.held && !this.#stopped) await Promise.race([this.#untilPaceChanges(), sleep(TRICKLE_MS)])
-    if (this.#pace.inWaves) await this.waves.next(this.#pace.perSecond)
+    if (this.#pace.inWaves) await this.waves.next(this.#pace.perSecond, this.#pace.restMsMax)
     else if (Number.isFinite(this.#pace.perSecond)) await sleep(this.#dueInMs())
   }
 
@@ -144,7 +149,13 @@ export class Load {
     try {
       const receipt = await this.#submit(action)
       if (!receipt.ok) {
-        this.failures.push({ action, why: `${receipt.code}: ${receipt.why}`, isRefused: true })
+        this.failures.push({
+          action,
+          fromMs: start,
+          toMs: nowMs(),
+          why: `${receipt.code}: ${receipt.why}`,
+          isRefused: true,
+        })
         return
       }
       const atMs = nowMs()
@@ -152,7 +163,7 @@ export class Load {
       this.acknowledged.push(entry)
       this.#journal.write(`${JSON.stringify(entry)}\n`)
     } catch (error) {
-      this.failures.push({ action, why: (error as Error).message })
+      this.failures.push({ action, fromMs: start, toMs: nowMs(), why: (error as Error).message })
     }
   }
 }

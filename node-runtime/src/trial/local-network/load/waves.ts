@@ -13,15 +13,20 @@ export class Waves {
   #answered: () => void = () => undefined
   endRest: () => void = () => undefined
 
-  /** At least so many waves follow without a rest, and some transactions are in flight all that time. */
+  /** At least so many waves follow as quickly as the network and the limit allow. */
   burst(waves: number): void {
     this.#burstLeft = Math.max(this.#burstLeft, waves)
     this.endRest()
   }
 
+  /** Also those that wait for an earlier transaction with the same key. */
+  get unanswered(): number {
+    return this.#unanswered
+  }
+
   /** Resolves when the next transaction may start. @param perSecond the limit on a fast machine */
-  async next(perSecond: number): Promise<void> {
-    if (this.#left === 0) await this.#nextWave(perSecond)
+  async next(perSecond: number, restMsMax = REST_MS_MAX): Promise<void> {
+    if (this.#left === 0) await this.#nextWave(perSecond, restMsMax)
     if (this.#left === this.#size) this.#beganAt = performance.now()
     this.#left -= 1
   }
@@ -35,15 +40,16 @@ export class Waves {
     this.#answered()
   }
 
-  async #nextWave(perSecond: number): Promise<void> {
+  async #nextWave(perSecond: number, restMsMax: number): Promise<void> {
     while (this.#unanswered > this.#size / 2) {
       await new Promise<void>((resolve) => {
         this.#answered = resolve
       })
     }
     const tookMs = performance.now() - this.#beganAt
-    const restMs = Math.max(Math.min(REST_FACTOR * tookMs, REST_MS_MAX), (1000 * this.#size) / perSecond)
-    if (this.#burstLeft === 0) await this.#rest(restMs)
+    const allowedAt = this.#beganAt + (1000 * this.#size) / perSecond
+    if (this.#burstLeft === 0) await this.#rest(Math.min(REST_FACTOR * tookMs, restMsMax))
+    while (performance.now() < allowedAt) await this.#rest(Math.ceil(allowedAt - performance.now()))
     this.#burstLeft = Math.max(0, this.#burstLeft - 1)
     this.#size = tookMs < QUICK_MS ? Math.min(2 * this.#size, WAVE.most) : Math.max(this.#size / 2, WAVE.least)
     this.#left = this.#size
