@@ -26,6 +26,7 @@ import type { DecidedHeader } from '@baton/shared/core/chain/proofs/decided-head
 import type { QueryAnswer } from '@baton/shared/core/chain/proofs/queries'
 import type { ProvenTransaction } from '@baton/shared/core/chain/proofs/transaction-proof'
 import type { Heights, Reach } from '@baton/shared/core/chain/retention/copies'
+import { type Copy } from '@baton/shared/core/chain/retention/inventory'
 import type { AnyTransaction, Block, Receipt } from '@baton/shared/core/chain/types'
 import type { EngineReport } from '@baton/shared/formats/engine-report'
 import type { ClusterPolicy, Genesis } from '@baton/shared/formats/genesis/genesis'
@@ -229,6 +230,8 @@ export interface NodeStatus {
   /** The node serves the blocks from `first` on, except the damaged ones. Missing in answers of older versions, like `stuck`. */
   readonly blocks?: { readonly first: Height; readonly damaged: readonly Height[] }
   readonly history?: HistoryStatus
+  /** RT11: its log and folders, where they have or may have blocks after its last one. */
+  readonly laterCopies?: readonly Copy[]
   /** Background work that cannot go on (HI1). */
   readonly stuck?: readonly { readonly work: string; readonly forMs: number; readonly why: string }[]
   readonly resultHash: Hash | null

@@ -12,6 +12,9 @@ import type { NodeConfig } from '../setup/config/types.ts'
 import { openApi } from './chain/api-thread/open-api.ts'
 import { followAgreedModules } from './chain/application/agreed-modules.ts'
 import { watchArchiveGaps } from './chain/archive/archive-gaps.ts'
+import { keepCopiesNote } from './chain/copies/for-commands.ts'
+import { watchForks } from './chain/copies/forks.ts'
+import { LaterBlocks } from './chain/copies/later-blocks.ts'
 import { watchBackups } from './chain/retention/backup-note.ts'
 import { Copies } from './chain/retention/copies.ts'
 import { Dropper } from './chain/retention/dropper.ts'
@@ -148,6 +151,12 @@ async function build(
   const engine = openEngine(node, engineCode)
   const mastership = openMastership(node, membership, twins, engine)
   const copies = new Copies(node)
+  const later = new LaterBlocks(node, links.verifier, copies)
+  keepCopiesNote(
+    node,
+    copies,
+    watchForks(node, () => later.forks),
+  )
   const snapshots = openSnapshots(
     node,
     copies,
@@ -195,6 +204,7 @@ async function build(
     links,
     engine,
     mastership,
+    later,
     snapshots,
     status,
     api,
@@ -224,13 +234,14 @@ async function startWhole({
   links,
   engine,
   mastership,
+  later,
   snapshots,
   status,
   api,
 }: Parts) {
   const { config, log, files } = node
   const height = tipHeight(node.state())
-  const { port } = await api.listen()
+  const [{ port }] = await Promise.all([api.listen(), later.start()])
   // Checked first: a taken port is the first thing to fix, whichever process has it.
   await checkPeerAddress(config.listen.peer)
   node.enqueue({ kind: 'start', nonceSeed: randomBytes(16).toString('base64url') })

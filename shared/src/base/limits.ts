@@ -137,8 +137,6 @@ export const LIMITS = {
   /** AR1: the usual bounds of an archive file. */
   archiveFileBytes: 256e6,
   archiveFileMs: 86_400_000 as Ms,
-  /** RT6: a node warns for this long before it drops the last copy of a block. */
-  lastCopyGraceMs: 3_600_000 as Ms,
   /** RT7: a node takes a state when it has not got its next block for this long, and a peer has dropped that block. */
   strandedMs: 3_000 as Ms,
   /** RT8: a node asks the masters for the result of a state when no next block has come for this long. An idle chain makes one every 10 s. */

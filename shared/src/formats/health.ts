@@ -2,10 +2,12 @@
 
 /** Causes that need another remedy than their alert usually does. */
 type AlertCause =
-  /** AR5, of `archive-gap`: this restored node has not executed its whole archive, so a recovery would give up blocks. */
+  /** RT11, of `archive-gap`: this node cannot execute the later blocks of a folder, so a recovery would give up blocks. */
   | 'archive-unexecuted'
   /** The same, and the folder shows no file of this network. It may not be mounted. */
   | 'archive-empty'
+  /** RC6, of `history-differs`: there are two chains, and no operator has ordered that. */
+  | 'fork'
   /** MJ1, of `no-majority`: the owner has announced another key for this node. */
   | 'key-replaced'
   /** Of `resync`: this node has no log, or only that of a backup. A node with wrong results has that alert too, and its log may be the only one. */

@@ -15,8 +15,9 @@ import type { Proposal, Vote } from './votes/messages.ts'
  * 7: Baton 0.3.0. Frames travel in the packets of `flow.ts`; adds `addresses`, `members`, `attendance`, `delayed`, `engineReport`, the page `piece`, two fields of `wantHeight`, and `nodes` and `policy` in `heartbeat`.
  * 8: Baton 0.4.0. Adds `fitness`, `speed`, `room`, `shares`, `keeping`, `canStop`, `canStopReply` and `noTurn`, the page `result`, continuations in `members`, chain ids in log entries, and lateness in receipts.
  * 9: Baton 0.5.0. Adds `stops`, `votesSeen`, `delivery`, `faults`, the earlier steps of a round in log entries, and `shard` in `shares`.
+ * 10: Baton 0.6.0. Adds `copy` and `blockAt`.
  */
-export const PEER_PROTOCOL = { min: 5, max: 9 } as const
+export const PEER_PROTOCOL = { min: 5, max: 10 } as const
 /** The first version that times the votes of other members (PL1). */
 export const VOTES_SEEN_SINCE = 9
 /** The first version that reads the earlier steps of a round in a `signature` entry (SG1). */
@@ -435,6 +436,20 @@ export interface Keeping {
   readonly archived: { readonly from: Height; readonly to: Height } | null
 }
 
+/** RT11: the last block of a copy of the chain, and the token of the sender's cluster at that block. */
+export interface CopyEnd {
+  readonly height: Height
+  readonly token: Token
+}
+
+/** RC6: a node that gets no further block names its last one. A peer answers only if it has another block there. */
+interface BlockAt {
+  readonly t: 'blockAt'
+  readonly height: Height
+  readonly hash: Hash
+  readonly isAnswer: boolean
+}
+
 /** LM7: to the nodes of the own cluster, after a change, and on a new link while the disk is full. */
 export interface Room {
   readonly t: 'room'
@@ -457,6 +472,8 @@ export type PeerMessage =
   | SpeedMessage
   | VotesSeen
   | DeliveryMessage
+  | ({ readonly t: 'copy' } & CopyEnd)
+  | BlockAt
   | EpochAck
   | WantBlock
   | LogTransfer

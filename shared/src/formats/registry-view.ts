@@ -108,6 +108,8 @@ export interface RegistryView extends ErrorLists {
   readonly members: readonly ListedNode[]
   /** Set while the cluster is recovering: the logs of this sync set end the recovery early (RC3). */
   readonly lastClean: LastClean | null
+  /** RC6: the last token whose recovery an operator has ended. An arbiter before 0.6.0 does not tell. */
+  readonly overruled?: Token | null | undefined
   /** Nodes that cannot be elected (RG9). */
   readonly bars: readonly NodeId[]
   /** The reasons of bars set by orders. Older authorities do not send it. */

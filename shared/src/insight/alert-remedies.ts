@@ -7,6 +7,7 @@ import { sparesOf } from './prerequisites.ts'
 import {
   act,
   decide,
+  FORK_PAGE,
   hasNothingToLose,
   needsBothNodes,
   operate,
@@ -45,6 +46,8 @@ export function remedyOfAlert(code: string, node: string, cluster: ClusterFacts)
     }
   }
   switch (facts?.health.find((one) => one.code === code)?.cause) {
+    case 'fork':
+      return remedy([FORK_PAGE])
     case 'key-replaced':
       return remedy([decide('own-arbiter.md#replace-a-host-or-its-key', [node])])
     case 'master-outdated':

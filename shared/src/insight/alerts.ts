@@ -398,22 +398,24 @@ const TABLE = {
   },
   'last-copy': {
     health: 'warning',
-    notify: 'warn',
+    notify: 'page',
     blocksHome: false,
     traits: ['starts-at-zero', 'of-ledger', 'quoted'],
     fix: ['decide'],
     meaning:
-      'This node [drops old blocks](retention.md#the-last-copy), or will, and neither its cluster nor enough other members keep or archive them. It waits for an hour, unless its disk is short.',
+      'This node is to [drop old blocks](retention.md#the-last-copy), and neither its cluster nor enough other members keep or archive them. So it keeps them, and its disk fills.',
     remedy: 'Let one node of the cluster archive them or keep all. If they may go, set `history.lastCopy = "drop"`.',
   },
   'backup-old': {
     health: 'warning',
-    notify: 'warn',
+    notify: 'page',
     blocksHome: false,
     traits: ['starts-at-zero', 'quoted'],
     fix: ['decide'],
-    meaning: 'The newest [backup](backup.md#back-up-every-day) is too old, or the blocks that follow it are gone.',
-    remedy: 'Read why the timer or the job fails, and run it. To end the watch, delete `data/last-backup.json`.',
+    meaning:
+      'The newest [backup](backup.md#back-up-every-day) is too old or missing, or the blocks that follow it are gone.',
+    remedy:
+      'Read why the timer or the job fails, and run it. To end the watch, remove `backup.maxAge`, and delete `data/last-backup.json`.',
   },
   'archive-gap': {
     health: 'warning',
@@ -422,7 +424,7 @@ const TABLE = {
     traits: ['starts-at-zero', 'of-ledger', 'quoted'],
     fix: ['decide'],
     meaning:
-      'The [archive](archives.md#a-gap) folder lacks blocks that this node does not have, or a restored node has not executed all of it. The message says which.',
+      'The [archive](archives.md#a-gap) folder lacks blocks that this node does not have, or the node [cannot execute the later blocks](copies.md#later-blocks-that-a-node-cannot-execute) of a folder. The message says which.',
     remedy:
       'Bring the missing files into the folder. If they are kept elsewhere, or are lost, set `archive.from`. After a restore, [follow its steps](backup.md#after-the-loss-of-every-disk).',
   },
@@ -533,8 +535,9 @@ const TABLE = {
     blocksHome: false,
     fix: ['decide'],
     meaning:
-      'The chain of this node contradicts a change of the members that the node or the control plane has a proof of. Blocks were lost, and no [continuation](restarts.md#give-up-blocks) has given them up. Newcomers cannot start, and proofs may not verify.',
-    remedy: 'See [when the histories differ](restarts.md#when-the-histories-differ).',
+      'The chain has [forked](copies.md#a-fork). Or the chain of this node contradicts a change of the members that the node or the control plane has a proof of. Blocks were lost, and no [continuation](restarts.md#give-up-blocks) has given them up. Newcomers cannot start, and proofs may not verify.',
+    remedy:
+      'Delete and rebuild nothing yet. If the message names no fork, see [when the histories differ](restarts.md#when-the-histories-differ).',
   },
   'activation-stuck': {
     ...stuck('this observer was promoted, but does not get its vote'),
@@ -693,7 +696,8 @@ const TABLE = {
     rule: 'BatonRecoveryFallback',
     traits: ['starts-at-zero', 'of-ledger'],
     fix: [],
-    meaning: 'A master went on without some logs. With an old disk, the member may contradict a vote.',
+    meaning:
+      'A master went on without some logs, or a node has found [later blocks](copies.md) than any database has. With an old disk, the member may contradict a vote.',
     remedy: '[Check the disks](restarts.md#a-fallback).',
   },
   'differs-from-network': {

@@ -5,6 +5,8 @@ export const DIAGNOSIS_TEXTS: DiagnosisTexts = {
   problems: {
     'nobody-heard': () => 'No node of the network is heard.',
     alone: (nodes) => `No other member is heard by ${nodes}.`,
+    forked: (nodes) => `The chain has forked, and no operator has ordered that. The other side is at ${nodes}.`,
+    'blocks-at-stake': (nodes) => `A folder of ${nodes} has later blocks than the chain, and they cannot be executed.`,
     'results-differ': (nodes) => `Masters have different results of the last block: ${nodes}.`,
     'control-site-down': (site, isDown) =>
       `Site ${site} is ${isDown ? 'down' : 'unreachable'}, and with it the control plane.`,

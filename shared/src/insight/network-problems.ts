@@ -2,6 +2,7 @@
 
 import type { NodeId } from '../base/ids.ts'
 import { quorum } from '../base/quorum.ts'
+import { type HealthReason } from '../formats/health.ts'
 import type { ClusterOutcome } from './cluster-outcome.ts'
 import { hasLostLog, hasProcess, hasRunningMaster, nodesOf, unheardOf } from './cluster-problems.ts'
 import { controlPlaneSiteOf } from './control-plane-site.ts'
@@ -28,13 +29,26 @@ export function networkProblems(
   now: readonly ClusterOutcome[],
   lacksVotes: boolean,
 ): readonly Finding[] {
+  const lost = ofLostLogs(overview)
   return [
+    ...ofCause(overview, 'fork', 'forked'),
+    ...(lost.some(({ code }) => code === 'logs-lost')
+      ? []
+      : ofCause(overview, 'archive-unexecuted', 'blocks-at-stake')),
     ...ofUnheard(overview, lacksVotes),
     ...ofResults(overview),
     ...ofLinks(overview, lacksVotes),
     ...ofControlPlane(overview, now),
-    ...ofLostLogs(overview),
+    ...lost,
   ]
+}
+
+function ofCause(overview: Overview, cause: HealthReason['cause'], code: Finding['code']): readonly Finding[] {
+  const reasonIn = ({ health }: NodeFacts) => health.find((one) => one.cause === cause)
+  const telling = nodesOf(overview.clusters).filter(reasonIn)
+  if (telling.length === 0) return []
+  const nodes = names(telling)
+  return [problem(code, null, nodes.join(', '), { nodes, detail: `${nodes[0]}: ${reasonIn(telling[0]!)!.why}` })]
 }
 
 /** Whether the control plane has said which nodes it hears. Nodes alone may see only their side of a cut. */

@@ -4,9 +4,27 @@ import { majorityOf } from '../core/mastership/arbiter/ballot.ts'
 import type { Remedy, Step } from '../formats/remedy.ts'
 import { nodesOf, silentHolders } from './cluster-problems.ts'
 import { type ClusterFacts, controlPlaneAnswers, hasAlert, type NodeFacts, type Overview } from './overview.ts'
-import { act, CAN_STOP, decide, endEviction, names, reachControlPlane, remedy, resume, reviveFirst } from './steps.ts'
+import {
+  act,
+  CAN_STOP,
+  decide,
+  endEviction,
+  FORK_PAGE,
+  names,
+  REBUILD,
+  reachControlPlane,
+  remedy,
+  resume,
+  reviveFirst,
+} from './steps.ts'
 
 export function withPrerequisites(plan: Remedy, overview: Overview): Remedy {
+  // RC6: nobody has chosen a side yet.
+  const isForked = overview.clusters.some(({ nodes }) =>
+    nodes.some(({ health }) => health.some(({ cause }) => cause === 'fork')),
+  )
+  const rebuilds = [...plan.steps, ...plan.otherwise].some((step) => step.kind === 'run' && step.command === REBUILD)
+  if (isForked && rebuilds) return remedy([FORK_PAGE])
   const [first = plan] = plan.steps.flatMap((step) => prerequisiteOf(step, overview) ?? [])
   return withKeySource(first, overview)
 }

@@ -6,6 +6,7 @@ import { alertRow, hasTrait } from './alerts.ts'
 
 /** They explain problems of many clusters. They come first, also while the chain moves. */
 const OF_NETWORK = [
+  'forked',
   'nobody-heard',
   'alone',
   'results-differ',
@@ -17,6 +18,7 @@ const OF_NETWORK = [
   'split',
   'control-plane-needed',
   'logs-lost',
+  'blocks-at-stake',
 ] as const
 /** A vote is missing now. */
 const BROKEN = [

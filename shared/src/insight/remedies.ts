@@ -14,6 +14,7 @@ import {
   act,
   decide,
   endEviction,
+  FORK_PAGE,
   names,
   operate,
   RESULTS_PAGE,
@@ -65,6 +66,10 @@ function ofNetwork({ overview, found, nodes }: Scene): Remedy {
     case 'side-lost':
     case 'logs-lost':
       return remedyOfLostLogs(found, overview, nodes)
+    case 'forked':
+      return remedy([FORK_PAGE])
+    case 'blocks-at-stake':
+      return remedy([decide('copies.md#later-blocks-that-a-node-cannot-execute', names(nodes))])
     case 'results-differ':
       return down.length > 0 ? reviveFirst(down, [RESULTS_PAGE]) : rebuildNext(clusters, nodes)
     case 'chain-stands':

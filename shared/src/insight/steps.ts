@@ -18,6 +18,8 @@ const SETTLE_MS = 60_000
 const BLOCK_MS = 100
 
 export const CAN_STOP = 'baton can-stop --wait 5m'
+export const REBUILD = 'baton rebuild --config baton.toml'
+export const FORK_PAGE = decide('copies.md#a-fork')
 export const RESULTS_PAGE = decide('applications.md#if-results-differ')
 
 export function remedy(steps: readonly Step[], otherwise: readonly Step[] = []): Remedy {
@@ -71,11 +73,7 @@ export function hasNothingToLose(name: string, facts: ClusterFacts): boolean {
 
 /** Without a check that their clusters can lose their logs. */
 export function rebuildNow(nodes: readonly string[]): readonly Step[] {
-  return [
-    act('stop', nodes),
-    ...nodes.map((node) => runOn(node, 'baton rebuild --config baton.toml')),
-    act('start', nodes),
-  ]
+  return [act('stop', nodes), ...nodes.map((node) => runOn(node, REBUILD)), act('start', nodes)]
 }
 
 /** RG5: such a cluster does not vote while a node is rebuilt, so `can-stop` never says yes. */

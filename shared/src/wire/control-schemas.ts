@@ -114,6 +114,7 @@ export const registryViewSchema = z.object({
     .array(nodeViewSchema.extend({ expiresAt: id.unixMs.optional(), revoked: z.literal(true).optional() }))
     .max(LIMITS.nodesPerCluster),
   lastClean: z.object({ token: id.token, syncSet: id.nodeIds, short: id.nodeIds.optional() }).nullable(),
+  overruled: id.token.nullable().optional(),
   bars: id.nodeIds,
   quarantine: z.array(quarantineViewSchema).max(LIMITS.nodesPerCluster).optional(),
   orders: z.array(orderViewSchema).max(LIMITS.nodesPerCluster),

@@ -465,6 +465,16 @@ export const PEER_MESSAGES: PeerFormats = {
       archived: f.nullable(() => f.array((range) => ({ from: range.height(), to: range.height() }))),
     }),
   },
+  copy: {
+    number: 62,
+    write: (m) => [m.height, ...part.writeToken(m.token)],
+    read: (f) => ({ t: 'copy', height: f.height(), token: f.token() }),
+  },
+  blockAt: {
+    number: 63,
+    write: (m) => [m.height, hashToBytes(m.hash), m.isAnswer],
+    read: (f) => ({ t: 'blockAt', height: f.height(), hash: f.hash(), isAnswer: f.boolean() }),
+  },
   room: { number: 52, write: (m) => [m.isFull], read: (f) => ({ t: 'room', isFull: f.boolean() }) },
   shares: {
     number: 49,

@@ -7,17 +7,17 @@ const DROPPING: Wanted = { focus: [], network: [4, 1], safetyMs: 5_000, plan: []
 const OF_LAST_COPY: readonly Mutant[] = [
   mutant(
     'last-copy-dropped',
-    'a node drops blocks that no peer keeps or archives, before any alert',
+    'a node drops blocks that no peer keeps or archives',
     FILE,
-    'this.waitsForCopy ? firstWithoutCopy : Number.POSITIVE_INFINITY',
-    'Number.POSITIVE_INFINITY',
+    'forItself, firstWithoutCopy,',
+    'forItself,',
   ),
   mutant(
-    'last-copy-without-grace',
-    'the last copy goes as soon as its alert begins',
+    'last-copy-on-short-disk',
+    'the last copy goes when the disk is short',
     FILE,
-    'now + this.#graceMs',
-    'now',
+    'forItself, firstWithoutCopy,',
+    'forItself, isDiskShort ? Infinity : firstWithoutCopy,',
   ),
   mutant(
     'dropping-peer-counts',

@@ -112,6 +112,8 @@ export const PEER_ARBITRARIES: { readonly [T in PeerMessage['t']]: Arbitrary<Of<
     height: count,
     result: hash,
   }),
+  copy: any<Of<'copy'>>({ t: fc.constant('copy'), height: count, token }),
+  blockAt: any<Of<'blockAt'>>({ t: fc.constant('blockAt'), height: count, hash, isAnswer: fc.boolean() }),
   delivery: any<Of<'delivery'>>({
     t: fc.constant('delivery'),
     unserved: list(name),

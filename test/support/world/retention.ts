@@ -11,7 +11,7 @@ import { decidedHeader } from '@baton/shared/core/chain/proofs/decided-header'
 import { dateOf } from '@baton/shared/core/chain/retention/block-age'
 import { firstUnarchived, type Heights } from '@baton/shared/core/chain/retention/copies'
 import { dropStep } from '@baton/shared/core/chain/retention/dropping'
-import { KnownCopies, NeededBlocks } from '@baton/shared/core/chain/retention/needed-blocks'
+import { firstNeeded, KnownCopies } from '@baton/shared/core/chain/retention/needed-blocks'
 import { firstBlock } from '@baton/shared/core/chain/state/first-block'
 import { checkStoredBlock } from '@baton/shared/core/chain/state/stored-block'
 import { mayHaveToRecover } from '@baton/shared/core/mastership/election/detection'
@@ -25,8 +25,8 @@ import type { World } from './world.ts'
 const EVERY_MS = 250
 /** Rounds without a new block, after which a node takes a state. */
 const PATIENCE = 4
-/** The daemon's five seconds, ten minutes and one hour, shortened so that each of them ends within a run. */
-const TIMES = { reportMs: 400, rememberMs: 900, graceMs: 1_600 }
+/** The daemon's five seconds and ten minutes, shortened so that each of them ends within a run. */
+const TIMES = { reportMs: 400, rememberMs: 900 }
 
 interface Settings {
   /** `archives`: the node drops blocks after it has archived them. */
@@ -44,7 +44,6 @@ interface Settings {
 interface Process {
   readonly life: number
   readonly known: KnownCopies
-  readonly needed: NeededBlocks
   readonly judge: LastCopy
 }
 
@@ -119,7 +118,6 @@ function processOf(keeper: Keeper): Process {
   keeper.process = {
     life: host.life,
     known: new KnownCopies({ ...TIMES, needsCopy, own: () => reportOf(keeper) }, host.clock.now()),
-    needed: new NeededBlocks(TIMES.graceMs),
     judge: new LastCopy({ ...TIMES, mayDropLastCopy }),
   }
   return keeper.process
@@ -158,13 +156,12 @@ function archive(keeper: Keeper): void {
 /** One round of the daemon's `Dropper`. */
 function dropIfAllowed(world: World, keeper: Keeper, random: Random, counts: RetentionCounts): void {
   const { host, role, archived } = keeper
-  const { known, needed, judge } = processOf(keeper)
+  const { known, judge } = processOf(keeper)
   const [now, before, isDiskShort] = [host.clock.now(), firstBlock(host.store), random.chance(keeper.shortDiskChance)]
   known.forgetLostPeers(now)
-  judge.observe(before, isDiskShort, now)
-  if (!known.hasHeard(now) || !needed.mayDrop(known.checkLastCopy(now), isDiskShort, now) || host.committing) return
+  if (!known.hasHeard(now) || host.committing) return
   const firstWithoutCopy = known.firstWithoutCopy()
-  const stays = needed.first({
+  const stays = firstNeeded({
     flushed: host.durableTip,
     unarchived: role === 'archives' ? firstUnarchived(before, archived) : Number.POSITIVE_INFINITY,
     // A node of a world takes a state in no time.

@@ -1,9 +1,9 @@
 import type { ClusterId, Height, Instant, NodeId } from '@baton/shared/base/ids'
-import { KnownCopies, NeededBlocks } from '@baton/shared/core/chain/retention/needed-blocks'
+import { firstNeeded, KnownCopies } from '@baton/shared/core/chain/retention/needed-blocks'
 import type { Keeping } from '@baton/shared/formats/peer-messages'
 import { expect, test } from 'vitest'
 
-const [REPORT_MS, REMEMBER_MS, GRACE_MS] = [5, 100, 1_000]
+const [REPORT_MS, REMEMBER_MS, HOUR_MS] = [5, 100, 1_000]
 const PEER = 'c2-n1' as NodeId
 const NEEDS = { flushed: 90, unarchived: 80, neededByPeers: 70, firstWithoutCopy: 60, isDiskShort: false }
 
@@ -47,25 +47,13 @@ test('[RT6] the word of other members counts only as far as more than f voters g
 
 test('[RT6] a node that may drop the last copy neither waits nor warns', () => {
   const known = knownCopies(false)
-  expect([known.firstWithoutCopy(), known.checkLastCopy(at(GRACE_MS))]).toEqual([Number.POSITIVE_INFINITY, false])
+  expect([known.firstWithoutCopy(), known.checkLastCopy(at(HOUR_MS))]).toEqual([Number.POSITIVE_INFINITY, false])
 })
 
-test('[RT6] the last copy may go only after the grace, and each new alert has a new grace', () => {
-  const needed = new NeededBlocks(GRACE_MS)
-  const mayDrop = (isLastCopy: boolean, ms: number) => needed.mayDrop(isLastCopy, false, at(ms))
-  expect([mayDrop(false, 0), needed.first(NEEDS)]).toEqual([true, NEEDS.firstWithoutCopy])
-  expect([mayDrop(true, 1), mayDrop(true, GRACE_MS), mayDrop(true, GRACE_MS + 1)]).toEqual([false, false, true])
-  expect(needed.first(NEEDS)).toBe(NEEDS.neededByPeers)
-  expect([mayDrop(false, 2 * GRACE_MS), mayDrop(true, 3 * GRACE_MS)]).toEqual([true, false])
-})
-
-test('[RT6] a short disk ends the grace, and the room that dropping frees does not restart it', () => {
-  const needed = new NeededBlocks(GRACE_MS)
-  expect([false, true, false].map((isShort, ms) => needed.mayDrop(true, isShort, at(ms)))).toEqual([false, true, true])
-})
-
-test('[AR1, RT7] on a short disk nothing stays for other nodes, but what is not flushed or not archived stays', () => {
-  const needed = new NeededBlocks(GRACE_MS)
-  expect(needed.first({ ...NEEDS, isDiskShort: true })).toBe(NEEDS.unarchived)
-  expect(needed.first({ ...NEEDS, isDiskShort: true, flushed: 75 })).toBe(75)
+test('[RT6, AR1, RT7] a short disk ends only the wait for a peer: the last copy stays, and what is not flushed or not archived', () => {
+  expect(firstNeeded({ ...NEEDS, isDiskShort: true })).toBe(NEEDS.firstWithoutCopy)
+  const copied = { ...NEEDS, firstWithoutCopy: Number.POSITIVE_INFINITY }
+  expect(firstNeeded(copied)).toBe(NEEDS.neededByPeers)
+  expect(firstNeeded({ ...copied, isDiskShort: true })).toBe(NEEDS.unarchived)
+  expect(firstNeeded({ ...copied, isDiskShort: true, flushed: 75 })).toBe(75)
 })

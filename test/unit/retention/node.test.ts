@@ -236,23 +236,25 @@ test('[RT1] on a nearly full disk, each flush drops little, and nothing is kept 
   expect(flushed).toEqual([0, 5, 10, 15])
 })
 
-test.each(['the grace is over', 'the disk is short'])('[RT6] the last copy stays until %s', SLOWLY, async (end) => {
-  const network = await records()
-  let [now, looks, isShort] = [0, 0, false]
-  const isDiskShort = () => ++looks > 0 && isShort
-  const copies = { hasHeard: true, firstWithoutCopy: 1, lastCopy: 'no other node has them' }
-  vi.useFakeTimers({ toFake: ['setTimeout', 'clearTimeout'] })
-  onTestFinished(() => void vi.useRealTimers())
-  dropIn(network, null, { copies, isDiskShort }, { now: () => now })
-  await vi.advanceTimersByTimeAsync(1_500)
-  now = LIMITS.lastCopyGraceMs - 1
-  await vi.advanceTimersByTimeAsync(3_000)
-  expect([looks > 2, firstBlock(network.store)]).toEqual([true, 1])
-  if (end === 'the disk is short') isShort = true
-  else now++
-  await vi.advanceTimersByTimeAsync(1_000)
-  await vi.waitUntil(() => firstBlock(network.store) > 1, SLOWLY)
-})
+test(
+  '[RT6] the last copy stays until another one exists, however long that takes and however short the disk is',
+  SLOWLY,
+  async () => {
+    const network = await records()
+    let now = 0
+    const copies = { hasHeard: true, firstWithoutCopy: 1, lastCopy: 'no other node has them' as string | null }
+    vi.useFakeTimers({ toFake: ['setTimeout', 'clearTimeout'] })
+    onTestFinished(() => void vi.useRealTimers())
+    dropIn(network, null, { copies, isDiskShort: () => true }, { now: () => now })
+    await vi.advanceTimersByTimeAsync(1_500)
+    now = 1e12
+    await vi.advanceTimersByTimeAsync(3_000)
+    expect(firstBlock(network.store)).toBe(1)
+    Object.assign(copies, { firstWithoutCopy: Number.POSITIVE_INFINITY, lastCopy: null })
+    await vi.advanceTimersByTimeAsync(1_000)
+    await vi.waitUntil(() => firstBlock(network.store) > 1, SLOWLY)
+  },
+)
 
 test(
   '[AR1] an alert names the blocks that neither the node nor its folder has, until a setting ends it',

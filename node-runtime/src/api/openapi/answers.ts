@@ -2,6 +2,7 @@
 
 import { ERROR_CODES, type ErrorCode } from '@baton/shared/base/errors'
 import { HASH_PATTERN } from '@baton/shared/base/ids'
+import { COPY_KINDS } from '@baton/shared/core/chain/retention/inventory'
 import { clusterPolicySchema } from '@baton/shared/formats/genesis/cluster'
 import { genesisSchema } from '@baton/shared/formats/genesis/schema'
 import { votingSchema } from '@baton/shared/insight/voting-schema'
@@ -183,6 +184,16 @@ const status = z.object({
   blockHash: hash.nullable(),
   resultHash: hash.nullable(),
   blocks: z.object({ first: count, damaged: z.array(count) }),
+  laterCopies: z
+    .array(
+      z.object({
+        kind: z.enum(COPY_KINDS),
+        path: text.optional(),
+        heights: z.object({ from: count, to: count }).nullable(),
+        why: text.optional(),
+      }),
+    )
+    .optional(),
   history: z
     .object({
       keepMs: count.nullable(),

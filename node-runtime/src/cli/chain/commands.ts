@@ -4,6 +4,7 @@ import { URL_HELP } from '../../client/node-urls.ts'
 import { DOUBT_KINDS } from '../../ledger-tools/input/doubt.ts'
 import { acceptOption, skipOption } from '../../ledger-tools/submit/reading-options.ts'
 import { ENCODING_OPTION, encodingOption } from '../encoding-option.ts'
+import { parseHeights } from '../give-up.ts'
 import { collect, externalKeyOptions, lazy, type ParsedOptions, wholeNumber, wholeNumberFromZero } from '../options.ts'
 
 export const HEADING = 'Use the chain:'
@@ -341,6 +342,11 @@ function addVerify(program: Command) {
     .option(
       '--execute',
       'for a folder: execute every block again; runs the modules in it that the members have agreed on',
+    )
+    .option(
+      '--list <heights>',
+      'for a folder or an archive: only print the transactions of these blocks as JSON lines, such as 120-480 or 120-',
+      parseHeights,
     )
     .option('--archive <folder>', 'for --execute: an archive with the blocks that the folder lacks')
     .option('--json', 'print JSON')

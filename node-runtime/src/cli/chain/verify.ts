@@ -7,6 +7,7 @@ import { ARCHIVE } from './verify/archive.ts'
 import { DISCLOSURE } from './verify/disclosure.ts'
 import { DRILL_REPORT } from './verify/drill-report.ts'
 import { FOLDER } from './verify/folder.ts'
+import { listTransactions } from './verify/list.ts'
 import { PROOF } from './verify/proof.ts'
 import type { Given, Verifiable, VerifyOptions } from './verify/verifiable.ts'
 
@@ -18,6 +19,7 @@ export async function verify(path: string, options: VerifyOptions): Promise<void
   const given = await look(path).catch((error: unknown) => {
     throw new BatonError('CONFIG_UNREADABLE', `${path} cannot be read: ${reasonOf(error)}`, { cause: error })
   })
+  if (options.list !== undefined) return listTransactions(path, options.list, options.genesis)
   if (options.archive !== undefined && options.execute !== true)
     throw new BatonError('BAD_REQUEST', '--archive goes with --execute. To verify an archive, give it as the argument')
   if (!given.isFolder) {

@@ -8,5 +8,8 @@ export async function backup(data: string, { out, json }: Options['controlPlane'
   exitOnSignal()
   const databases = await backUpControlPlane(data, out)
   if (json) printJson({ out, databases })
-  else print(`${databases} databases copied to ${out}`)
+  else
+    print(
+      `${databases} databases copied to ${out}. Not in it: the authority's key, which a restore needs. The copy grants nothing until it is restored: docs/restore.md`,
+    )
 }

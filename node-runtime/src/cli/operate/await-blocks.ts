@@ -1,35 +1,70 @@
-/** RC5: the chain continues from the last block of its masters. So a recovery must not end while its master still lacks blocks of a running node. */
+/** RT10, RC5: the chain continues from the last block of its masters. So a recovery must not end while a copy has blocks that its master lacks. */
 
 import { BatonError } from '@baton/shared/base/errors'
-import { oneLine } from '../../platform/text/inert.ts'
-import { highestSource, type Tip } from './known-sources.ts'
+import {
+  describeSpans,
+  givenUpAfter,
+  isConsented,
+  reachable,
+  type Span,
+} from '@baton/shared/core/chain/retention/inventory'
+import { heightsWord } from '../give-up.ts'
+import { copyLine, type Inventory } from './known-sources.ts'
 import { lookUntil } from './look-until.ts'
 
 /** A master that gets no further block for this long is stuck, or copies a large state. */
 const PROGRESS_WITHIN_MS = 120_000
 const UNKNOWN = -1
 
+/** For the blocks that the nodes cannot get by themselves. @throws BatonError NOT_ELECTABLE */
+export function requireConsent(
+  cluster: string,
+  { copies }: Pick<Inventory, 'copies'>,
+  consent: Span | undefined,
+): void {
+  const stake = givenUpAfter(reachable(0, copies), copies)
+  if (stake === null || isConsented([stake.heights], consent)) return
+  const gap = `no copy has block ${stake.heights.from}`
+  const places = stake.places.map((copy) => copyLine({ ...copy, why: copy.why ?? gap })).join('; ')
+  throw new BatonError(
+    'NOT_ELECTABLE',
+    `the blocks ${describeSpans([stake.heights])} are at stake, so ${cluster} does not vote yet`,
+    {
+      why: places,
+      remedy: `fix that, restart that node, and repeat the command: docs/copies.md. To give them up, add --give-up ${heightsWord([stake.heights])}`,
+    },
+  )
+}
+
 /**
- * Returns at once if no height is known. The blocks that the first answer shows are enough, because the chain may move.
- * @param askTips null: this master no longer recovers
+ * The blocks that the first answer shows are enough, because the chain may move.
+ * @param ask null: this master no longer recovers
  * @throws BatonError NOT_ELECTABLE
  */
 export async function awaitBlocks(
   { cluster, master }: { readonly cluster: string; readonly master: string },
-  askTips: () => Promise<readonly Tip[] | null>,
+  ask: () => Promise<Pick<Inventory, 'tips' | 'copies'> | null>,
+  consent?: Span,
   progressWithinMs = PROGRESS_WITHIN_MS,
 ): Promise<void> {
-  const heightIn = (tips: readonly Tip[] | null) =>
-    tips === null ? Infinity : (tips.find(({ node }) => node === master)?.height ?? UNKNOWN)
-  const first = await askTips()
-  const source = highestSource(first ?? [], cluster)
+  const heightIn = (inventory: Awaited<ReturnType<typeof ask>>) => {
+    if (inventory === null) return Infinity
+    requireConsent(cluster, { copies: inventory.copies.filter(({ heights }) => heights !== null) }, consent)
+    return inventory.tips.find(({ node }) => node === master)?.height ?? UNKNOWN
+  }
+  const first = await ask()
+  if (first === null) return
+  requireConsent(cluster, first, consent)
+  const to = reachable(0, first.copies)
+  const source = first.copies.find(({ heights }) => heights?.to === to)
   let height = heightIn(first)
-  if (source === null || height >= source.height) return
-  const has = oneLine(`${source.node} has the blocks up to ${source.height}`)
+  const lacked = () => [{ from: Math.max(1, height + 1), to }]
+  if (source === undefined || isConsented(lacked(), consent)) return
+  const has = copyLine(source)
   process.stderr.write(`${has}. Waiting until ${master} has them too.\n`)
-  while (height < source.height) {
+  while (!isConsented(lacked(), consent)) {
     const next = await lookUntil(progressWithinMs, async () => {
-      const now = heightIn(await askTips())
+      const now = heightIn(await ask())
       return now > height ? now : null
     })
     if (next === null) {
@@ -40,9 +75,10 @@ export async function awaitBlocks(
               `stays at block ${height}`,
               `fix what baton status or the log of ${master} shows, or wait if it copies a state. Then repeat the command`,
             ]
+      const all = givenUpAfter(Math.max(0, height), first.copies)!.heights
       throw new BatonError('NOT_ELECTABLE', `${has}, and ${master} ${stays}: ${cluster} does not vote yet`, {
-        why: 'the chain could continue without blocks that a running node has',
-        remedy: `${fix}. To give up the blocks that ${master} lacks: baton recovery end ${cluster}`,
+        why: 'the chain could continue without blocks of which a copy exists',
+        remedy: `${fix}. To give up the blocks that ${master} lacks, add --give-up ${heightsWord([all])}`,
       })
     }
     height = next

@@ -1,6 +1,9 @@
 /** Commands of operators, which change a running cluster through its arbiter (ID7). */
+
+import { type Span } from '@baton/shared/core/chain/retention/inventory'
 import { type Command, Option } from 'commander'
 import { list } from '../../platform/program/command-io.ts'
+import { GIVE_UP } from '../give-up.ts'
 import {
   asOperator,
   collect,
@@ -158,11 +161,13 @@ function addRecovery(program: Command): void {
     .description('end a recovery that cannot finish by itself; the cluster votes at once')
     .argument('<cluster>')
     .option(...YES)
+    .option(...GIVE_UP)
     .action(lazy(async () => (await import('./recovery.ts')).endRecovery))
   asOperation(recovery.command('continue'))
     .description('vote again after the side that ran the chain alone is lost for good; its last blocks are given up')
     .argument('<cluster>')
     .option(...YES)
+    .option(...GIVE_UP)
     .action(lazy(async () => (await import('./continue-without.ts')).continueWithout))
 }
 
@@ -194,7 +199,7 @@ function addRestore(program: Command) {
 }
 
 /** Only a dangerous operation has `--yes`. */
-export type OperationOptions = ParsedOptions<typeof asOperation> & { readonly yes?: boolean }
+export type OperationOptions = ParsedOptions<typeof asOperation> & { readonly yes?: boolean; readonly giveUp?: Span }
 
 function asOperation(command: Command) {
   return asOperator(command)

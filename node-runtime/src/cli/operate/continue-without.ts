@@ -9,10 +9,10 @@ import type { AuthorityClient, ToldStatus } from '../../client/authority-client.
 import { print, printJson } from '../../platform/program/command-io.ts'
 import { confirm } from '../../platform/program/confirm.ts'
 import { connected } from '../operator-connection.ts'
-import { awaitBlocks } from './await-blocks.ts'
+import { awaitBlocks, requireConsent } from './await-blocks.ts'
 import type { OperationOptions } from './commands.ts'
 import { founded } from './current-master.ts'
-import { hasWrongChain, sourceLines, type Tip, tipsOf } from './known-sources.ts'
+import { hasWrongChain, inventoryLines, inventoryOf, type Tip } from './known-sources.ts'
 import { lookUntil } from './look-until.ts'
 import { type Operation, perform } from './perform.ts'
 
@@ -29,13 +29,14 @@ export async function continueWithout(cluster: string, given: OperationOptions):
   const options = { ...given, reason: given.reason ?? 'baton recovery continue' }
   await connected(options, async ({ client }) => {
     let next = await nextStep(client, cluster)
+    if (next.operation !== null) requireConsent(cluster, next.inventory, options.giveUp)
     if (next.operation !== null && options.dryRun !== true) {
       await client.operate(cluster, next.operation.name, {
         ...next.operation.fields,
         why: options.reason,
         dryRun: true,
       })
-      process.stderr.write(`${await sourceLines(client, cluster)}\n${dangerFor(cluster)}\n`)
+      process.stderr.write(`${inventoryLines(next.inventory)}\n${dangerFor(cluster)}\n`)
       await confirm(cluster, options.yes)
       // The lost nodes may have come back while the operator read that.
       next = await nextStep(client, cluster)
@@ -63,13 +64,13 @@ function dangerFor(cluster: string): string {
 
 /** What the cluster needs now; no operation if it needs nothing. So the command can be repeated after it was interrupted. */
 async function nextStep(client: AuthorityClient, cluster: string) {
-  const tips = await tipsOf(client, cluster)
+  const inventory = await inventoryOf(client, cluster)
   const { state, heard, alive } = await listen(client, cluster)
   let operation: Operation | null = null
-  const heir = alive === undefined ? heirIn(state, heard, tips) : null
+  const heir = alive === undefined ? heirIn(state, heard, inventory.tips) : null
   if (heir !== null) operation = { name: 'allow-data-loss', cluster, fields: { node: heir } }
   else if (state.recovering) operation = { name: 'end-recovery', cluster }
-  return { state, operation, alive, heir }
+  return { state, operation, alive, heir, inventory }
 }
 
 /** Waits until the arbiter hears a node of the sync set, or has listened in vain for `lostAfterMs`. One that has just started has heard nobody yet. */
@@ -122,11 +123,15 @@ async function endRecovery(
   const { cluster } = state
   let now = state
   const goesOn = () => now.recovering && now.master === state.master
-  await awaitBlocks(state, async () => {
-    const tips = await tipsOf(client, cluster)
-    now = (await founded(client, cluster)).state
-    return goesOn() ? tips : null
-  })
+  await awaitBlocks(
+    state,
+    async () => {
+      const inventory = await inventoryOf(client, cluster)
+      now = (await founded(client, cluster)).state
+      return goesOn() ? inventory : null
+    },
+    options.giveUp,
+  )
   if (!goesOn()) return endRecovery(client, now, options)
   await perform(client, { name: 'end-recovery', cluster }, options)
   return now

@@ -1,9 +1,12 @@
-/** AR5: before blocks are given up, says how far each node and each of their archives reach. */
+/** RT10: the inventory of a running network: how far each node, log and folder reaches. */
 
+import { type Copy, describeCopy, reachable } from '@baton/shared/core/chain/retention/inventory'
 import type { RegistryView } from '@baton/shared/formats/registry-view'
+import { type NodeStatus } from '../../api/node-service.ts'
 import { apiCredentials } from '../../client/api-credentials.ts'
 import { ApiToken } from '../../client/api-token.ts'
 import type { AuthorityClient } from '../../client/authority-client.ts'
+import { nodeUrls } from '../../client/node-urls.ts'
 import { overviewSchema } from '../../operator/console/local/overview-schema.ts'
 import { askNode } from '../../operator/status/ask-node.ts'
 import { problemsOf } from '../../operator/status/render.ts'
@@ -15,14 +18,21 @@ export interface Tip {
   readonly cluster: string
   readonly node: string
   readonly height: number
-  /** By the registry, also if it cannot lead. */
-  readonly isMaster: boolean
+}
+
+export interface Inventory {
+  /** Without the nodes whose chain differs from the network's. */
+  readonly tips: readonly Tip[]
+  readonly copies: readonly (Copy & { readonly node: string })[]
+  /** The nodes that do not answer. A recovery is the operator's word that they are lost. */
+  readonly silent: readonly string[]
 }
 
 async function survey(client: AuthorityClient, cluster: string): Promise<readonly Surveyed[]> {
   const urls = (await client.status(cluster)).state?.members.map(({ apiAddress }) => apiAddress) ?? []
-  // The arbiter has named these addresses, so they get no token.
-  return new Surveyor().survey(urls, []).then(
+  // The arbiter has named these addresses, so only those that the operator has given get a token.
+  const given = process.env.BATON_URL ? nodeUrls(undefined) : []
+  return new Surveyor().survey([...new Set([...given, ...urls])], given).then(
     (survey) => survey.nodes,
     () => [],
   )
@@ -46,57 +56,57 @@ export async function hasWrongChain({ members }: RegistryView, node: string): Pr
   }
 }
 
-/** As the nodes say, or else the control plane, or else their peers. A node whose chain differs from the network's is left out. */
-export async function tipsOf(
-  client: AuthorityClient,
-  cluster: string,
-  surveyed = survey(client, cluster),
-): Promise<readonly Tip[]> {
-  const [nodes, overview] = await Promise.all([surveyed, client.overview(overviewSchema).catch(() => null)])
+/** As the nodes say, or else the control plane, or else their peers. */
+export async function inventoryOf(client: AuthorityClient, own: string): Promise<Inventory> {
+  const [nodes, overview] = await Promise.all([survey(client, own), client.overview(overviewSchema).catch(() => null)])
   const tips = new Map<string, Tip>()
   for (const { cluster, nodes } of overview?.clusters ?? []) {
-    for (const { node, up, height, role } of nodes)
-      if (up && height !== null) tips.set(node, { cluster, node, height, isMaster: role === 'master' })
+    for (const { node, up, height } of nodes) if (up && height !== null) tips.set(node, { cluster, node, height })
   }
   for (const { cluster, node, answer, linked } of nodes) {
-    if (linked?.height != null && !tips.has(node))
-      tips.set(node, { cluster, node, height: linked.height, isMaster: linked.token !== null })
+    if (linked?.height != null && !tips.has(node)) tips.set(node, { cluster, node, height: linked.height })
     if (answer === null) continue
-    const { height, master } = answer.status
     if (differs({ answer })) tips.delete(node)
-    else tips.set(node, { cluster, node, height, isMaster: master?.node === node })
+    else tips.set(node, { cluster, node, height: answer.status.height })
   }
-  return [...tips.values()]
-}
-
-/** GU5: a master fetches blocks from its own cluster, and from other clusters through their masters. Null: no such node is known. */
-export function highestSource(tips: readonly Tip[], own: string): Tip | null {
-  const serving = [own, ...tips.flatMap(({ cluster, isMaster }) => (isMaster ? cluster : []))]
-  return tips.filter(({ cluster }) => serving.includes(cluster)).sort((a, b) => b.height - a.height)[0] ?? null
-}
-
-export async function sourceLines(client: AuthorityClient, cluster: string): Promise<string> {
-  const surveyed = survey(client, cluster)
-  const [nodes, tips] = await Promise.all([surveyed, tipsOf(client, cluster, surveyed)])
-  const top = Math.max(0, ...nodes.map(({ answer }) => answer?.status.height ?? 0))
-  if (top === 0)
-    return 'No node answers this machine, so it is unknown which blocks they and their archives have: see baton status.'
-  const lines = nodes.flatMap(({ node, answer }) => {
-    if (answer === null) return `${node} does not answer, and may have later blocks.`
-    const archives = (answer.status.history?.restoredFrom ?? []).map(({ folder, to, why }) => {
-      const lost = to > top ? ` THE BLOCKS ${top + 1} TO ${to} WOULD BE LOST.` : ''
-      return `  Its archive ${folder} reaches block ${to}${why === null ? '' : `, but ${why}`}.${lost}`
-    })
-    return [`${node} has the blocks up to ${answer.status.height}.`, ...archives]
-  })
-  const fetched = highestSource(tips, cluster)?.height ?? top
-  const first = [...new Set(tips.flatMap((tip) => (tip.height > fetched ? tip.cluster : [])))].join(', ')
-  const order = `The blocks after ${fetched} stay only if ${first} has a master before the chain goes on: run this command for ${first} first.`
-  return [
-    ...lines,
-    ...(first === '' ? [] : [order]),
-    `If the chain has stalled, whatever was acknowledged after block ${top} is given up.`,
+  const answers = (name: string) => nodes.some(({ node, answer }) => node === name && answer !== null)
+  // The API of another member is closed as a rule, and its own operator is asked about its folders.
+  const unasked = [...tips.values()].filter(({ cluster, node }) => cluster === own && !answers(node))
+  const why =
+    'its node runs, and its API does not answer this machine. If it needs a token, name its address in BATON_URL'
+  const copies = [
+    ...[...tips.values()].map(
+      ({ node, height }) => ({ node, kind: 'database', heights: { from: 1, to: height } }) as const,
+    ),
+    ...nodes.flatMap(({ node, answer }) => laterCopiesIn(answer?.status).map((copy) => ({ ...copy, node }))),
+    ...unasked.map(({ node }) => ({ node, kind: 'archive', heights: null, why }) as const),
   ]
-    .map(oneLine)
-    .join('\n')
+  return {
+    tips: [...tips.values()],
+    copies,
+    silent: nodes.flatMap(({ node, answer }) => (answer === null ? node : [])),
+  }
+}
+
+/** A node before 0.6.0 names only the archives of its restore. */
+function laterCopiesIn(status: Pick<NodeStatus, 'laterCopies' | 'history'> | undefined): readonly Copy[] {
+  const earlier = (status?.history?.restoredFrom ?? []).flatMap(({ folder: path, to, why }): Copy[] =>
+    why === null ? [] : [{ kind: 'archive', path, heights: to === 0 ? null : { from: 1, to }, why }],
+  )
+  return status?.laterCopies ?? earlier
+}
+
+export function copyLine(copy: Inventory['copies'][number]): string {
+  const { node, kind, heights } = copy
+  return oneLine(kind === 'database' ? `${node} has the blocks up to ${heights?.to}` : `${node}: ${describeCopy(copy)}`)
+}
+
+export function inventoryLines({ copies, silent }: Inventory): string {
+  if (copies.length === 0)
+    return 'No node answers this machine, so it is unknown which blocks they and their archives have: see baton status.'
+  return [
+    ...copies.map((copy) => `${copyLine(copy)}.`),
+    ...silent.map((node) => oneLine(`${node} does not answer, and may have later blocks.`)),
+    `If the chain has stalled, whatever was acknowledged after block ${reachable(0, copies)} is given up.`,
+  ].join('\n')
 }

@@ -1,8 +1,10 @@
 /** `baton recovery`: for a cluster that has lost its master and its standby, or has restarted without one of them. */
 
 import { connected } from '../operator-connection.ts'
+import { awaitBlocks } from './await-blocks.ts'
 import type { OperationOptions } from './commands.ts'
-import { sourceLines } from './known-sources.ts'
+import { founded } from './current-master.ts'
+import { inventoryLines, inventoryOf } from './known-sources.ts'
 import { connectAndPerform, perform } from './perform.ts'
 
 /** RG6. */
@@ -24,10 +26,9 @@ export async function allowDataLoss(node: string, options: OperationOptions): Pr
 export async function endRecovery(cluster: string, options: OperationOptions): Promise<void> {
   const danger = `${cluster} will vote at once, although not all clusters know its new master. If the old one still runs, or the new one has an old disk, votes may conflict.`
   await connected(options, async ({ client }) => {
-    await perform(
-      client,
-      { name: 'end-recovery', cluster, danger: `${await sourceLines(client, cluster)}\n${danger}` },
-      options,
-    )
+    const { state } = await founded(client, cluster)
+    if (state.recovering) await awaitBlocks(state, () => inventoryOf(client, cluster), options.giveUp)
+    const lines = inventoryLines(await inventoryOf(client, cluster))
+    await perform(client, { name: 'end-recovery', cluster, danger: `${lines}\n${danger}` }, options)
   })
 }

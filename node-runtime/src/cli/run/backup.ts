@@ -3,14 +3,20 @@
 import { randomUUID } from 'node:crypto'
 import { rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
-import { join } from 'node:path'
+import { join, resolve } from 'node:path'
 import { BatonError, messageOf } from '@baton/shared/base/errors'
 import type { Genesis } from '@baton/shared/formats/genesis/genesis'
-import { BACKUP_NOTE_FILE, type BackupNote, readBackupNote } from '../../daemon/chain/retention/backup-note.ts'
+import { readCopiesNote } from '../../daemon/chain/copies/for-commands.ts'
+import {
+  BACKUP_NOTE_FILE,
+  type BackupNote,
+  readBackupNote,
+  SERIES_FILE,
+} from '../../daemon/chain/retention/backup-note.ts'
 import { configBeforeStart } from '../../daemon/load-config.ts'
 import { MANIFEST_FILE } from '../../operator/backup/data-folder.ts'
 import type { Manifest } from '../../operator/backup/manifest.ts'
-import { addToSeries } from '../../operator/backup/series.ts'
+import { addToSeries, type Series } from '../../operator/backup/series.ts'
 import { takeBackup } from '../../operator/backup/take-backup.ts'
 import { tarOf } from '../../operator/backup/tar-stream.ts'
 import { verifyFolder } from '../../operator/backup/verify-folder.ts'
@@ -43,13 +49,21 @@ export async function backup(data: string | undefined, options: BackupOptions): 
   process.on('SIGTSTP', () => undefined)
   await leaveNote(dataFolder, maxAgeMs, null)
   const take = (out: string) => copy(dataFolder, out, isVerified ? genesis : undefined, options)
-  const { taken, out, deleted } =
+  const { taken, out, deleted, kept } =
     keep === undefined
-      ? { taken: await (isPipe ? piped(take) : take(options.out)), out: options.out, deleted: undefined }
-      : await addToSeries(options.out, `${genesis!.network}-${config.node}`, keep, take)
+      ? {
+          taken: await (isPipe ? piped(take) : take(options.out)),
+          out: options.out,
+          deleted: undefined,
+          kept: undefined,
+        }
+      : await addToSeries(seriesOf(config as NodeConfig, options.out, keep), (out) => {
+          tellNode(dataFolder, SERIES_FILE, resolve(options.out))
+          return take(out)
+        })
   await leaveNote(dataFolder, maxAgeMs, taken)
   const { node, height, time, files } = taken
-  if (json) return printJson({ out, node, height, time, files, deleted })
+  if (json) return printJson({ out, node, height, time, files, deleted, kept })
   const say = isPipe ? (line: string) => void process.stderr.write(`${line}\n`) : print
   const place = isPipe ? 'The stream' : out
   say(`${place} has the data of ${node ?? dataFolder} at height ${height} (${time}): ${Object.keys(files).join(', ')}`)
@@ -57,6 +71,12 @@ export async function backup(data: string | undefined, options: BackupOptions): 
   say(`Not in it: private keys, the configuration${engine ? ", the engine's own data" : ''} and the search index.`)
   say(isVerified ? 'It is verified.' : `Next: baton verify ${shellWord(out)} --genesis ${shellWord(genesisFile)}`)
   for (const path of deleted ?? []) say(`Deleted: ${path}`)
+  for (const { path, why } of kept ?? []) say(`Kept: ${path}, because ${why}. Move it elsewhere to free its place.`)
+}
+
+function seriesOf({ genesis, node, dataFolder, history }: NodeConfig, folder: string, keep: number): Series {
+  const { keptFrom } = readCopiesNote(dataFolder)
+  return { folder, keep, owner: `${genesis.network}-${node}`, keptFrom, mayDrop: history.lastCopy === 'drop' }
 }
 
 function wrong(message: string): BatonError {
@@ -108,8 +128,12 @@ async function leaveNote(dataFolder: string, given: number | undefined, taken: M
     time: taken ? Date.parse(taken.time) : Date.now(),
     height: taken?.height ?? null,
   }
+  tellNode(dataFolder, BACKUP_NOTE_FILE, JSON.stringify(note))
+}
+
+function tellNode(dataFolder: string, file: string, line: string): void {
   try {
-    replaceFile(join(dataFolder, BACKUP_NOTE_FILE), `${JSON.stringify(note)}\n`)
+    replaceFile(join(dataFolder, file), `${line}\n`)
   } catch (error) {
     // A full disk of the node must not prevent its backup.
     process.stderr.write(`warning: the node does not learn of this backup: ${messageOf(error)}\n`)

@@ -1,5 +1,6 @@
 /** Commands that are typed on the host of a node. */
 import { type Command, Option } from 'commander'
+import { GIVE_UP } from '../give-up.ts'
 import {
   collect,
   duration,
@@ -158,6 +159,7 @@ function addRebuild(program: Command) {
     .description('execute every block again on a node whose results differ from the network; stop the node first')
     .requiredOption('--config <file>', 'the TOML file of the node')
     .option('--yes', 'do not ask for confirmation')
+    .option(...GIVE_UP)
     .option('--json', 'print one JSON object')
   command.action(lazy(async () => (await import('./rebuild.ts')).rebuild))
   return command

@@ -1,18 +1,33 @@
 /** `baton rebuild` (RG9): a node whose results differ from the network gets the chain again. */
 
+import { rmSync } from 'node:fs'
+import { join } from 'node:path'
+import { BatonError } from '@baton/shared/base/errors'
+import { describeSpans, isConsented } from '@baton/shared/core/chain/retention/inventory'
+import { COPIES_NOTE_FILE } from '../../daemon/chain/copies/for-commands.ts'
 import { configBeforeStart } from '../../daemon/load-config.ts'
-import { setDatabaseAside } from '../../daemon/store/set-aside.ts'
+import { lockForAside, setDatabaseAside } from '../../daemon/store/set-aside.ts'
+import { type RebuildStake, rebuildStake } from '../../operator/backup/rebuild-stake.ts'
 import { print, printJson } from '../../platform/program/command-io.ts'
 import { confirm } from '../../platform/program/confirm.ts'
 import { shellWord } from '../../platform/text/shell-word.ts'
+import { type NodeConfig } from '../../setup/config/types.ts'
+import { heightsWord } from '../give-up.ts'
 import type { Options } from './commands.ts'
 
 /**
  * For the cluster this equals a lost disk (EL6): the node cannot be elected until it has its log again.
  * @throws BatonError CONFIG_INVALID, BAD_REQUEST, DATA_FOLDER_IN_USE, STORAGE_FAILED
  */
-export async function rebuild({ config: file, yes, json }: Options['rebuild']): Promise<void> {
-  const { node, cluster, dataFolder } = configBeforeStart(file)
+export async function rebuild({ config: file, yes, json, giveUp }: Options['rebuild']): Promise<void> {
+  const config = configBeforeStart(file)
+  const { node, cluster, dataFolder, genesisFile } = config
+  const stake = await lockedStake(config)
+  const { blocks, votes, left } = stake
+  const listing = (folder: string) =>
+    `baton verify ${shellWord(folder)} --genesis ${shellWord(genesisFile)} --list ${heightsWord(blocks)}`
+  if (left !== 'ordered' && !isConsented([...blocks, ...votes], giveUp))
+    throw refusal(config, stake, listing(dataFolder))
   if (json !== true) {
     print(`${node} will get the chain from its peers again, as a new node does, and check it against the certificates.`)
     print('If it is barred for wrong results, it will execute all blocks from genesis on.')
@@ -21,10 +36,37 @@ export async function rebuild({ config: file, yes, json }: Options['rebuild']): 
     )
   }
   await confirm(node, yes, 'repeat the command with --yes')
-  const aside = setDatabaseAside(dataFolder, new Date())
+  const aside = setDatabaseAside(dataFolder, new Date(), blocks.length > 0 || left !== undefined)
+  rmSync(join(dataFolder, COPIES_NOTE_FILE), { force: true })
   if (json) return printJson({ node, aside })
+  if (blocks.length > 0) print(`To list the transactions of the blocks that are given up: ${listing(aside)}`)
   print(
     `The old database is in ${aside}. Delete it when the node agrees with the network again, and its blocks are kept elsewhere.`,
   )
   print(`Next, correct the program if it gave wrong results. Then: baton run --config ${shellWord(file)}`)
+}
+
+async function lockedStake(config: NodeConfig): Promise<RebuildStake> {
+  using _lock = { [Symbol.dispose]: lockForAside(config.dataFolder).release }
+  return await rebuildStake(config)
+}
+
+function refusal(
+  { node, cluster }: NodeConfig,
+  { blocks, votes, left, told }: RebuildStake,
+  listing: string,
+): BatonError {
+  const what = [
+    ...(blocks.length > 0 ? [`the last copy of the blocks ${describeSpans(blocks)}`] : []),
+    ...(votes.length > 0 ? [`the last log of ${cluster}`] : []),
+  ].join(', and ')
+  const keep =
+    left === 'fork'
+      ? 'the chain has forked, so read docs/copies.md#a-fork first'
+      : 'start this node and its peers, let them catch up, and repeat the command. For old blocks that the peers have dropped, run baton archive, and name that folder as history.from'
+  const list = blocks.length > 0 ? ` To list their transactions: ${listing}.` : ''
+  return new BatonError('BAD_REQUEST', `${node} may have ${what}: nothing was changed`, {
+    why: told.join('; ') || 'it has no peer',
+    remedy: `${keep}.${list} To give that up, add --give-up ${heightsWord([...blocks, ...votes])}`,
+  })
 }

@@ -6,6 +6,7 @@ import { patienceMs } from '@baton/shared/formats/genesis/waits'
 import { policiesOf } from '@baton/shared/trust/policy-changes'
 import { nameLookups } from '../../platform/program/name-lookups.ts'
 import { moduleAnswer } from '../chain/application/module-transfer.ts'
+import { copyAnswer } from '../chain/copies/for-commands.ts'
 import type { Transactions } from '../chain/transactions/transactions.ts'
 import { MessageVerifier } from '../chain/verification/message-verifier.ts'
 import { engineSettingsAnswer } from '../engines/engine-settings.ts'
@@ -81,7 +82,10 @@ export function openLinks(node: Node, membership: Membership, twins: TwinWatch, 
     handler: linkHandler(node, { membership, twins, greetings, inbox }),
     outside,
     answer: (path, from) =>
-      admissionAnswer(notices, path) ?? engineSettingsAnswer(config)(path, from) ?? moduleAnswer(config, path, from),
+      admissionAnswer(notices, path) ??
+      engineSettingsAnswer(config)(path, from) ??
+      moduleAnswer(config, path, from) ??
+      copyAnswer(node, path),
     objection: (certificate) => membership.objection(certificate),
     ...twins.ofLinks,
   })

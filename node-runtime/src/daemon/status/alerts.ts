@@ -5,6 +5,7 @@
 
 import { type Instant, sameToken } from '@baton/shared/base/ids'
 import type { NodeEvent } from '@baton/shared/core/node/io'
+import { isOrdered } from '@baton/shared/core/node/log/given-up-chain'
 import { isGivenUp, isLeading, type NodeState, tipHeight } from '@baton/shared/core/node/state'
 import type { NodeAlertCode } from '@baton/shared/insight/alerts'
 import { ALERT_CODES, ALERTS, hasTrait } from '@baton/shared/insight/alerts'
@@ -24,6 +25,8 @@ const LOOK_MS = 1_000
 interface RaisedAlert extends Reason {
   /** HI6: whether its cause is still there. Missing: it is an occurrence. */
   readonly lasts?: (state: NodeState) => boolean
+  /** For a message that depends on what the node learns later. */
+  readonly whyNow?: (state: NodeState) => string
 }
 
 export class Alerts {
@@ -80,7 +83,11 @@ export class Alerts {
     shown.sort((a, b) => ALERT_CODES.indexOf(a.code) - ALERT_CODES.indexOf(b.code))
     return [
       ...shown,
-      ...[...this.#byEvents.values()].map(({ code, why, cause }) => ({ code, why, ...(cause && { cause }) })),
+      ...[...this.#byEvents.values()].map(({ code, why, whyNow, cause }) => ({
+        code,
+        why: whyNow?.(state()) ?? why,
+        ...(cause && { cause }),
+      })),
     ]
   }
 
@@ -144,17 +151,14 @@ function alertShownBy(event: NodeEvent, then: NodeState): RaisedAlert | null {
     case 'recovery-fallback':
       return { code: 'recovery-fallback', why: explainFallback(event.missing) }
     case 'differs-from-certificate':
+      if (event.fault === 'previous') return ofOtherChain({ ...event, height: event.height - 1 }, then)
       return {
         code: 'differs-from-network',
         why: `this node differs from the network at height ${event.height}: ${event.why}. It cannot become master: stop it, install the right program, and run baton rebuild`,
         lasts: ({ results }) => results.differing !== null,
       }
     case 'chain-given-up':
-      return {
-        code: 'differs-from-network',
-        why: `the blocks of this node from height ${event.height} on are not those of the network: ${event.why}. It cannot become master: stop it, and run baton rebuild`,
-        lasts: isGivenUp,
-      }
+      return ofOtherChain(event, then)
     case 'differs-from-master': {
       const { token } = then.guard
       return {
@@ -186,6 +190,21 @@ function alertShownBy(event: NodeEvent, then: NodeState): RaisedAlert | null {
     default:
       return null
   }
+}
+
+/** RC6: a rebuild is advised only for blocks that operators have given up. */
+function ofOtherChain(
+  { height, why }: { readonly height: number; readonly why: string },
+  then: NodeState,
+): RaisedAlert {
+  const whyNow = (state: NodeState) =>
+    `the blocks of this node from height ${height} on are not those of the network: ${
+      isOrdered(state)
+        ? `${why}. It cannot become master: stop it, and run baton rebuild`
+        : 'the chain has forked. Keep its data'
+    }`
+  const lasts = (state: NodeState) => isGivenUp(state) || state.results.differing !== null
+  return { code: 'differs-from-network', why: whyNow(then), whyNow, lasts }
 }
 
 function lacksLog(state: NodeState): boolean {

@@ -14,7 +14,7 @@ import { DATABASE_FILE, REDO_FILES, redoMark } from './schema.ts'
 import { Segment } from './segment.ts'
 import { Snapshot, type StoredView, tablesView, viewOver } from './stored-view.ts'
 
-export interface ReadOnlyChain extends ChainReader, Pick<StoredView, 'promises'>, Disposable {
+export interface ReadOnlyChain extends ChainReader, Pick<StoredView, 'promises' | 'entries'>, Disposable {
   /** From this call on, reads have all that the node has committed, with a sync or without. The node does nothing for it. */
   catchUp(): void
   close(): void
@@ -41,6 +41,7 @@ export function openReadOnlyChain(folder: string): ReadOnlyChain {
     bucketLeaves: coded((bucket) => followed.view().bucketLeaves(bucket)),
     bucketHashes: coded(() => [...followed.view().bucketHashes()]),
     promises: coded(() => followed.view().promises()),
+    entries: coded((from, to) => [...followed.view().entries(from, to)]),
     catchUp: () => usingRecords(folder, () => followed.catchUp()),
     close: () => followed.close(),
     [Symbol.dispose]: () => followed.close(),

@@ -2,7 +2,7 @@
 import { existsSync, linkSync, mkdirSync, readdirSync, renameSync } from 'node:fs'
 import { join } from 'node:path'
 import { BatonError } from '@baton/shared/base/errors'
-import { lockFolder } from '../../platform/files/folder-lock.ts'
+import { type FolderLock, lockFolder } from '../../platform/files/folder-lock.ts'
 import { storageError } from '../../platform/files/storage-error.ts'
 import { syncFolder } from '../../platform/files/whole-output.ts'
 import { DATABASE_FILE } from './schema.ts'
@@ -11,6 +11,8 @@ import { DATABASE_FILE } from './schema.ts'
 export const ASIDES_MAX = 8
 /** Ends the name of a folder that the node has made itself, and that so shows no rebuild. */
 const KEPT = '-kept'
+/** Ends the name of a folder whose blocks an operator has given up. The node never reads it. */
+const GIVEN_UP = '-given-up'
 
 /** @throws BatonError BAD_REQUEST when no further database may be put aside; errors of the file system */
 export function requireRoomAside(folder: string): void {
@@ -22,18 +24,23 @@ export function requireRoomAside(folder: string): void {
   })
 }
 
-/**
- * Moves the database, with log and chain, into a folder beside it. Owner notices and the votes of an arbiter node (MJ1) stay.
- * @returns that folder @throws BatonError BAD_REQUEST when there is no database or no room for it, DATA_FOLDER_IN_USE while the node runs, STORAGE_FAILED
- */
-export function setDatabaseAside(folder: string, now: Date): string {
+/** @throws as `setDatabaseAside` */
+export function lockForAside(folder: string): FolderLock {
   if (!existsSync(join(folder, DATABASE_FILE))) {
     throw new BatonError('BAD_REQUEST', `${folder} has no ${DATABASE_FILE}: there is nothing to put aside`)
   }
   requireRoomAside(folder)
-  const lock = lockFolder(folder)
+  return lockFolder(folder)
+}
+
+/**
+ * Moves the database, with log and chain, into a folder beside it. Owner notices and the votes of an arbiter node (MJ1) stay.
+ * @returns that folder @throws BatonError BAD_REQUEST when there is no database or no room for it, DATA_FOLDER_IN_USE while the node runs, STORAGE_FAILED
+ */
+export function setDatabaseAside(folder: string, now: Date, isGivenUp = false): string {
+  const lock = lockForAside(folder)
   try {
-    const aside = newFolder(folder, now)
+    const aside = newFolder(folder, now, isGivenUp ? GIVEN_UP : '')
     // The database first: without its journal it would open without its latest log entries, while a journal without a database is ignored.
     for (const end of ['', '-wal', '-shm', '-redo', '-redo2']) {
       const file = `${DATABASE_FILE}${end}`
@@ -63,6 +70,15 @@ export function isRebuilt(folder: string, tip: { readonly time: number }): boole
     return asidesIn(folder).some((name) => !name.endsWith(KEPT) && name > nameAt(new Date(tip.time)))
   } catch {
     return false
+  }
+}
+
+/** RT11: the earlier databases from which the node may take blocks. */
+export function usableAsides(folder: string): readonly string[] {
+  try {
+    return asidesIn(folder).flatMap((name) => (name.endsWith(GIVEN_UP) ? [] : join(folder, name)))
+  } catch {
+    return []
   }
 }
 

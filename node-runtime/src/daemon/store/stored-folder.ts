@@ -12,7 +12,7 @@ import { type FolderOwner, readOwner } from './owner-table.ts'
 import { requireLatestCommits } from './redo.ts'
 import { DATABASE_FILE, schemaVersion } from './schema.ts'
 import { loadSeat, SEAT_FILE } from './seat-store.ts'
-import { tablesView } from './stored-view.ts'
+import { type StoredView, tablesView } from './stored-view.ts'
 
 const CACHE_KIB = 32_768
 
@@ -35,6 +35,11 @@ export class StoredFolder implements Disposable {
 
   owner(): FolderOwner | null {
     return this.#ownerOf(this.#database)
+  }
+
+  /** With the log. */
+  view(): StoredView {
+    return tablesView(this.#database, this.#folder)
   }
 
   nextHeader(): ReturnType<typeof keptNextHeader> {
@@ -69,7 +74,7 @@ export class StoredFolder implements Disposable {
   /** Checks all that is not chain: the log, the promises, the votes of an arbiter node, and SQLite's own structure with its indexes. */
   checkRest(): void {
     this.#checkStructure(this.#database, DATABASE_FILE)
-    loadNode(this.#folder, tablesView(this.#database, this.#folder))
+    loadNode(this.#folder, this.view())
     const file = join(this.#folder, SEAT_FILE)
     if (!existsSync(file)) return
     using seat = openImmutable(file)

@@ -59,17 +59,21 @@ function hasPayments({ payments, referenced }: Plan): boolean {
 }
 
 /**
- * `--restart` alone repeats a file that was executed completely and has not changed. After a refusal, an interruption or an edit, it is more likely meant
+ * In a script, `--restart` alone repeats a file that was executed completely and has not changed. After a refusal, an interruption or an edit, it is more likely meant
  * to get the rest paid.
  * @returns whether the user has confirmed that payments are repeated
  */
 export async function confirmRestart({ plan, terminal, canExecute }: Checking, progress: Progress): Promise<boolean> {
   const { executed, isComplete } = progress
-  if (isComplete && executed.total === plan.lines.total && executed.missingIn(plan.lines) === 0) return true
   const taken = progress.taken()
   let again = 0
   for (const digest of plan.payments.digests())
     if (taken.of(digest) > 0 && canExecute(digest)) again += plan.payments.of(digest)
+  if (isComplete && executed.total === plan.lines.total && executed.missingIn(plan.lines) === 0) {
+    const what = `--restart repeats ${inWords(again)} of a list that was paid in full`
+    if (again > 0) await terminal.doubt(what, 'leave out --restart, unless all of them are due again')
+    return true
+  }
   const isOtherFile = isComplete && 2 * again < Math.min(executed.total, plan.payments.total)
   if (again === 0 || isOtherFile) return false
   await terminal.confirm(
@@ -77,6 +81,22 @@ export async function confirmRestart({ plan, terminal, canExecute }: Checking, p
     'leave out --restart: the command then submits only the lines that were not executed. To pay all of them again, add --yes',
   )
   return true
+}
+
+/** A finished list whose lines have been replaced, and not only added to, is probably a new one. Its equal payments may then be due again. */
+export async function confirmSkipping(
+  { plan, terminal, canExecute }: Checking,
+  { executed, isComplete, file }: Progress,
+): Promise<void> {
+  if (!isComplete || executed.missingIn(plan.lines) === 0) return
+  let skipped = 0
+  for (const digest of plan.payments.digests())
+    if (canExecute(digest)) skipped += Math.min(executed.of(digest), plan.payments.of(digest))
+  if (skipped === 0) return
+  await terminal.doubt(
+    `this looks like a new list under an old name, and skips ${inWords(skipped)} that ${file} shows as paid`,
+    'if the skipped payments are due again, submit them in a file with a new name',
+  )
 }
 
 /** Another mapping makes other actions of the same rows, so the progress file does not know the rows that were paid. */

@@ -12,7 +12,15 @@ import type { Plan } from './plan.ts'
 import { readLine } from './prepare-line.ts'
 import { type Journal, NO_JOURNAL, type Progress } from './progress.ts'
 import { newRun, ownProgress, ProgressFile, type Submitter } from './progress-file.ts'
-import { claimPayments, confirmReading, confirmRestart, executableIn, outdated, signersOf } from './repeats.ts'
+import {
+  claimPayments,
+  confirmReading,
+  confirmRestart,
+  confirmSkipping,
+  executableIn,
+  outdated,
+  signersOf,
+} from './repeats.ts'
 import { type Archived, confirmPayingAgain, settle } from './settle.ts'
 import { formatCount } from './tally.ts'
 import type { Terminal } from './terminal.ts'
@@ -102,6 +110,7 @@ async function goOn(resuming: Resuming, locked: ProgressFile, submitter: Submitt
   if (plan === null) return { progress, paid: null }
   const canExecute = await executableIn(plan, client, submitter.signer)
   await confirmReading({ plan, terminal }, progress, resuming.reading ?? null)
+  await confirmSkipping({ plan, terminal, canExecute }, progress)
   const signers = await signersOf(plan, client, submitter.signer)
   const submission = { ...submitter, run: progress.run, file: resolve(file), progress: locked.path }
   return { progress, paid: await claimPayments({ plan, terminal, canExecute, submission, progress, signers }) }

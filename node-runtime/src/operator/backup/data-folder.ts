@@ -21,6 +21,7 @@ import { READ_LIMITS } from '@baton/shared/base/read-limits'
 import { type DecidedHeader, decidedHeader } from '@baton/shared/core/chain/proofs/decided-header'
 import { installedIn, pathOfModule } from '../../daemon/chain/application/module-folder.ts'
 import { ARCHIVE_ID_FILE } from '../../daemon/chain/archive/identity.ts'
+import { MANIFEST_FILE, SERIES_FILE } from '../../daemon/chain/retention/backup-note.ts'
 import { ENGINE_NODES_FILE } from '../../daemon/engines/engine-nodes.ts'
 import { type CopyProgress, copyClosedDatabase, copyOpenDatabase } from '../../daemon/store/copy-database.ts'
 import { keepNextHeader } from '../../daemon/store/next-header.ts'
@@ -38,10 +39,11 @@ import { isFolderLocked, LOCK_FILE } from '../../platform/files/folder-lock.ts'
 import { NOTICES_FILE } from '../../setup/config/stored-notices.ts'
 import { needsNextHeader } from './check-tip.ts'
 
-export const MANIFEST_FILE = 'backup.json'
+export { MANIFEST_FILE }
+
 const DATABASES = [DATABASE_FILE, SEAT_FILE]
 /** Copied after the databases, so they have all that the blocks need. */
-const SMALL_FILES = [NOTICES_FILE, 'node.certificate.jws', ENGINE_NODES_FILE, ARCHIVE_ID_FILE]
+const SMALL_FILES = [NOTICES_FILE, 'node.certificate.jws', ENGINE_NODES_FILE, ARCHIVE_ID_FILE, SERIES_FILE]
 /**
  * All else stays out: private keys; the search index, which a node builds again; and what belongs to one process or one moment, such as an operator's
  * order for an engine, which must not be carried out twice.

@@ -7,7 +7,7 @@ import { BatonError } from '@baton/shared/base/errors'
 import { reasonOf } from '../../platform/files/file-error.ts'
 import { makeFolder } from '../../platform/files/make-folder.ts'
 import { writeNewFolder } from '../../platform/files/write-files.ts'
-import { DATABASES } from './run-control-plane.ts'
+import { DATABASES, freezeCopy } from './copies.ts'
 
 /**
  * Each database is copied as of one moment, but not all as of the same. Every registry is complete by itself, so that does no harm (RG8).
@@ -30,6 +30,7 @@ async function copyDatabase(file: string, copy: string): Promise<void> {
   try {
     const database = new DatabaseSync(file, { readOnly: true, timeout: 5_000 })
     await backup(database, copy).finally(() => database.close())
+    freezeCopy(copy)
   } catch (cause) {
     throw new BatonError('STORAGE_FAILED', `${file} cannot be copied, so there is no backup: ${reasonOf(cause)}`, {
       remedy: 'check this file, and the space and permissions of the folder for --out; then repeat the command',

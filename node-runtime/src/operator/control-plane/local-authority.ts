@@ -7,6 +7,7 @@ import type { Genesis } from '@baton/shared/formats/genesis/genesis'
 import { makeFolder } from '../../platform/files/make-folder.ts'
 import { oneLine } from '../../platform/text/inert.ts'
 import { bundledWorker } from './bundled-worker.ts'
+import { freezeIfBackup } from './copies.ts'
 import { miniflareOptions } from './miniflare-options.ts'
 import { startWorkerd } from './workerd.ts'
 
@@ -40,7 +41,9 @@ export async function startLocalAuthority(options: LocalAuthorityOptions): Promi
   const { port, genesis, authorityKeyJwk, authorityChanges } = options
   const folder = resolve(options.persistFolder)
   makeFolder(folder)
+  freezeIfBackup(folder)
   const log = (level: string, message: string) => appendLine(join(folder, 'workerd.log'), level, message)
+  log('info', 'the control plane starts')
   const worker = {
     port,
     script: options.workerScript === undefined ? await bundledWorker() : readFileSync(options.workerScript, 'utf8'),

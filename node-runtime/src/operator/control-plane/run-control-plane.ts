@@ -12,6 +12,7 @@ import { USER_AGENT } from '../../platform/program/version.ts'
 import { formatAddress } from '../../platform/sockets/address.ts'
 import { entranceFiles } from '../../platform/sockets/open-files.ts'
 import { bundledWorker } from './bundled-worker.ts'
+import { DATABASES, freezeIfBackup } from './copies.ts'
 import { type EntranceOptions, openEntrance } from './entrance.ts'
 import { endLeftOver, noteWorkerd } from './left-over.ts'
 import { type AlertTarget, miniflareOptions } from './miniflare-options.ts'
@@ -37,8 +38,6 @@ export interface ControlPlane {
   stop(): Promise<void>
 }
 
-/** The databases of all Durable Objects. */
-export const DATABASES = 'databases'
 const START_MS_MAX = 60_000
 const STOP_MS_MAX = 5_000
 const CROWDING_LOG_MS = 60_000
@@ -46,6 +45,7 @@ const CROWDING_LOG_MS = 60_000
 /** @throws BatonError DATA_FOLDER_IN_USE, PORT_TAKEN, CONFIG_INVALID … */
 export async function runControlPlane(options: ControlPlaneOptions, log: Log): Promise<ControlPlane> {
   makeDataFolder(options.data)
+  freezeIfBackup(options.data)
   const lock = lockFolder(options.data)
   try {
     await endLeftOver(options.data)

@@ -49,7 +49,7 @@ export function nextSteps({ genesis, nodes }: NetworkFiles, place: Place): strin
       `Move each owner key (${folder}/owners/*.key.pem) to its member, offline: it can admit nodes to the cluster.`,
       authorityUrl === null
         ? `     Keep ${folder}/authority/ offline too.`
-        : `     Delete ${folder}/authority/, with both copies of the key, once the control plane has it.`,
+        : `     Keep ${folder}/authority/ offline too. A lost control plane needs that key, and its backups lack it.`,
     ],
     [
       `Copy each folder of ${folder}/nodes/ to its host, private key included, and start the node there:`,

@@ -133,6 +133,10 @@ export function configSchema(folder: string, engine: z.ZodType<EngineTable>) {
       /** RT6: `drop` raises no alert, and does not wait, when no other copy lasts. */
       lastCopy: oneOf(['warn', 'drop']).default('warn'),
     }),
+    backup: table({
+      /** BK10: backups are expected, also if their job never starts. */
+      maxAge: duration.optional(),
+    }),
     memory: table({
       /** LM6. Default: the limit of the container, if there is one. */
       budgetMiB: z

@@ -12,6 +12,7 @@ import type { Continuation } from '../../formats/members/continuation.ts'
 import type { Standing } from '../../formats/members/member-list.ts'
 import type { DeliveryError } from '../../formats/node-errors.ts'
 import type { Lane, PeerMessage } from '../../formats/peer-messages.ts'
+import { type CopyEnd } from '../../formats/peer-messages.ts'
 import type { RegistryView } from '../../formats/registry-view.ts'
 import type { KnownSyncSet, RecordedReshape } from '../../formats/statements/recorded-sync-set.ts'
 import type { Claim, Grant, Mastership, Resignation } from '../../formats/statements/types.ts'
@@ -75,6 +76,7 @@ export type PlainPeerMessage = Extract<
       | 'speed'
       | 'votesSeen'
       | 'delivery'
+      | 'copy'
       | 'wantBlock'
       | 'epochAck'
       | 'legacy'
@@ -117,6 +119,8 @@ export type NodeInput =
   | { readonly kind: 'start'; readonly nonceSeed: string }
   /** The driver has stored a newer policy of some cluster (PO1). */
   | ({ readonly kind: 'policies' } & KnownPolicies)
+  /** RT11: the furthest copy that the driver has found in its folders. The driver also feeds its blocks. */
+  | { readonly kind: 'inFolders'; readonly end: CopyEnd | null }
   /** RC5: all continuations that the driver has stored. */
   | { readonly kind: 'continued'; readonly continuations: readonly Continuation[] }
   /** `untold`: the program of this peer is too old to say which acts it has seen (`ACTS_SINCE`). */

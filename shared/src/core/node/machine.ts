@@ -9,7 +9,7 @@ import { reject, stepOf } from '../../base/step.ts'
 import type { RegistryView } from '../../formats/registry-view.ts'
 import type { TimeoutKind } from '../chain/consensus/timeouts.ts'
 import { afterStep } from './after-step.ts'
-import { beginStep, type CurrentStep, type NodeStep } from './current-step.ts'
+import { beginStep, type CurrentStep, type NodeStep, setPeers } from './current-step.ts'
 import { lookAtDelivery } from './delivery/watch.ts'
 import { executeNext, receiveCertified } from './heights/execute.ts'
 import {
@@ -20,6 +20,7 @@ import {
   receiveTransactions,
   receiveVote,
   replayAfterWork,
+  startHeight,
   suspectCluster,
 } from './heights/height.ts'
 import { fetchIfBehind, repairHeight } from './heights/repair.ts'
@@ -43,6 +44,7 @@ import { noteEngine, runElection, startElection } from './mastership/run-electio
 import { takePolicies } from './mastership/take-policies.ts'
 import { changeLink, receivePlain, receiveProbe } from './peer-inputs.ts'
 import { followChainElsewhere } from './peers/chain-elsewhere.ts'
+import { repeatCopy } from './peers/later-copies.ts'
 import { endLag, noteHeight } from './peers/peer-heights.ts'
 import { noteMeasured } from './peers/speed.ts'
 import { noteArriving, noteSending } from './progress.ts'
@@ -51,7 +53,7 @@ import { storeNodes } from './restart/known-nodes.ts'
 import { runRestart } from './restart/machine.ts'
 import { noteContinuations } from './results/results.ts'
 import { noteBar } from './results/verified.ts'
-import { isLeading, type NodeState } from './state.ts'
+import { isLeading, type NodeState, tipHeight } from './state.ts'
 
 export function nodeStep(state: NodeState, input: NodeInput, context: NodeContext): NodeStep {
   const step = beginStep(state, context)
@@ -70,6 +72,9 @@ function handle(step: CurrentStep, input: NodeInput): void {
       return
     case 'policies':
       takePolicies(step, input)
+      return
+    case 'inFolders':
+      setPeers(step, { inFolders: input.end })
       return
     case 'continued':
       noteContinuations(step, input.continuations)
@@ -219,7 +224,11 @@ function showRegistry(step: CurrentStep, view: RegistryView): void {
 function timer(step: CurrentStep, name: Extract<NodeInput, { kind: 'timer' }>['name']): void {
   if (name.startsWith('election:')) {
     runElection(step, { kind: 'timer', name: name.slice('election:'.length) as never })
-    if (name === 'election:tick') followChainElsewhere(step)
+    if (name !== 'election:tick') return
+    followChainElsewhere(step)
+    repeatCopy(step)
+    // RT11: the copy that has held up the first block may be gone.
+    if (tipHeight(step.state) === 0) startHeight(step)
     return
   }
   if (name.startsWith('consensus:')) {

@@ -7,6 +7,7 @@ import { decodeContent } from '../../formats/log/content-codec.ts'
 import type { ChainState } from '../chain/chain.ts'
 import { decodeBlock } from '../chain/codec/block.ts'
 import { decodeCertificate } from '../chain/codec/certificate.ts'
+import { AFTER_DAMAGE } from '../chain/state/stored-field.ts'
 import { NO_TOKEN } from '../mastership/election/known.ts'
 import { initialElection } from '../mastership/election/machine.ts'
 import { extend } from '../mastership/guard/log.ts'
@@ -136,7 +137,7 @@ export function openNode(
 
 function damagedEntry(index: LogIndex, why: string): BatonError {
   return new BatonError('STORAGE_DAMAGED', `log entry ${index} cannot be read: ${why}`, {
-    remedy: 'Move the data folder away and start again: the node re-syncs from its cluster (EL6).',
+    remedy: AFTER_DAMAGE,
     details: { index },
   })
 }

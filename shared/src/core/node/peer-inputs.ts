@@ -18,6 +18,7 @@ import { greetMaster } from './mastership/mastership.ts'
 import { runElection } from './mastership/run-election.ts'
 import { receiveDelayed } from './peers/delays.ts'
 import { hearFitness } from './peers/fitness.ts'
+import { hearCopy, tellCopy } from './peers/later-copies.ts'
 import { noteLink } from './peers/links.ts'
 import { noteHeight } from './peers/peer-heights.ts'
 import { tellActs } from './peers/seen-acts.ts'
@@ -31,6 +32,8 @@ export function changeLink(step: CurrentStep, input: Extract<NodeInput, { kind: 
   const { peer, cluster, up } = input
   const { config, peers } = step.state
   if (cluster === config.election.cluster) {
+    // Before the log, so that a returning master knows it when it has read that.
+    if (up) tellCopy(step, peer)
     const change = { kind: up ? 'linkUp' : 'linkDown', peer } as const
     runElection(step, change)
     runGuard(step, change)
@@ -88,6 +91,9 @@ export function receivePlain(step: CurrentStep, from: NodeId, message: PlainPeer
       noteHeight(step, from, message.height)
       runElection(step, { kind: 'heartbeat', from, message })
       runRestart(step, { kind: 'heartbeat', from })
+      return
+    case 'copy':
+      hearCopy(step, from, message)
       return
     case 'speed':
       hearSpeed(step, from, message)

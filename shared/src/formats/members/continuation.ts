@@ -25,7 +25,9 @@ export interface BlockMark {
   readonly tokens: readonly ClusterToken[]
 }
 
-export function givesUp({ height, signers }: Continuation, block: BlockMark): boolean {
+type Signed = { readonly height: number } & Pick<Continuation, 'signers'>
+
+export function givesUp({ height, signers }: Signed, block: BlockMark): boolean {
   const isLower = (named: ClusterToken) =>
     signers.some((signer) => signer.cluster === named.cluster && compareTokens(named, signer) < 0)
   return block.height > height && block.tokens.some(isLower)
@@ -34,6 +36,24 @@ export function givesUp({ height, signers }: Continuation, block: BlockMark): bo
 /** The first of these continuations that gives up the block, or null. */
 export function givenUpBy(continuations: readonly Continuation[], block: BlockMark): Continuation | null {
   return continuations.find((one) => givesUp(one, block)) ?? null
+}
+
+/**
+ * RC6: the chain has left this block of a node of `own`. Returns whether operators have ordered that; otherwise it is a fork. A fallback makes a
+ * continuation too, so only the arbiter can tell. A continuation of other members, or beside an arbiter before 0.6.0, counts as ordered.
+ */
+export function isLeftByOrder(
+  block: BlockMark,
+  own: ClusterId,
+  {
+    continuations,
+    overruled,
+  }: { readonly continuations: readonly Signed[]; readonly overruled?: Token | null | undefined },
+): boolean {
+  const named = block.tokens.find(({ cluster }) => cluster === own)
+  if (overruled && named && compareTokens(overruled, named) > 0) return true
+  const by = continuations.find((one) => givesUp(one, block))
+  return by !== undefined && (overruled === undefined || by.signers.every(({ cluster }) => cluster !== own))
 }
 
 /**

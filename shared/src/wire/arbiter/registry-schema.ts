@@ -69,6 +69,7 @@ const registrySchema = z.discriminatedUnion('status', [
       .optional(),
     fenced: z.object({ ...operatorWord, at: id.unixMs.optional() }).nullable(),
     dataLoss: z.object({ ...operatorWord, at: id.unixMs.optional(), node: id.nodeId }).nullable(),
+    overruled: id.token.optional(),
     lastGrant: grant.omit({ network: true, cluster: true }).extend({ certificate: id.jws }),
     reshape: id.jws.nullable(),
   }),

@@ -1,6 +1,6 @@
 /**
  * RT6: a node drops a block only if it knows of a lasting copy. This judge keeps its own record for one process, from the disks and archives of
- * the peers. It allows the exceptions of docs/retention.md and no others: the setting, a short disk, and the end of the grace.
+ * the peers. Only the setting is an exception.
  */
 import type { NodeId } from '@baton/shared/base/ids'
 import type { Heights } from '@baton/shared/core/chain/retention/copies'
@@ -9,15 +9,11 @@ export interface LastCopyTerms {
   /** `lastCopy = "drop"`. */
   readonly mayDropLastCopy: boolean
   readonly rememberMs: number
-  readonly graceMs: number
 }
 
 export class LastCopy {
   readonly #terms: LastCopyTerms
   readonly #peers = new Map<NodeId, { readonly lasting: readonly Heights[]; lostAt: number | null }>()
-  /** Since when the oldest block has had no copy, and whether the disk was short in that time. Null while it has one. */
-  #alone: { readonly since: number; wasShort: boolean } | null = null
-  #isDiskShort = false
 
   constructor(terms: LastCopyTerms) {
     this.#terms = terms
@@ -33,19 +29,9 @@ export class LastCopy {
     if (known !== undefined) known.lostAt ??= now
   }
 
-  /** Call this whenever the node decides whether it may drop. */
-  observe(oldest: number, isDiskShort: boolean, now: number): void {
-    this.#isDiskShort = isDiskShort
-    if (this.#hasCopy(oldest, now)) this.#alone = null
-    else this.#alone ??= { since: now, wasShort: false }
-    if (this.#alone !== null) this.#alone.wasShort ||= isDiskShort
-  }
-
   /** The first of these dropped blocks that had to stay, or null. */
   wronglyDropped({ from, to }: Heights, now: number): number | null {
-    const { mayDropLastCopy, graceMs } = this.#terms
-    const isGraceOver = this.#alone !== null && (this.#alone.wasShort || now - this.#alone.since >= graceMs)
-    if (mayDropLastCopy || this.#isDiskShort || isGraceOver) return null
+    if (this.#terms.mayDropLastCopy) return null
     for (let height: number = from; height <= to; height++) if (!this.#hasCopy(height, now)) return height
     return null
   }

@@ -22,6 +22,7 @@ const DONOR = 'c1-1' as NodeId
 export const KEEPS_ALL: StateTakerOptions['copies'] = {
   own: { t: 'keeping', first: 1 as Height, height: 0 as Height, drops: false, lasts: true, archived: null },
   mayGiveUpBlocks: true,
+  hasLastCopy: false,
   hasDropped: () => false,
 }
 

@@ -138,7 +138,8 @@ export class Archiver {
       if (await exists(path)) {
         // Another node was faster. The next call checks its file.
         if (!damaged.includes(path)) return null
-        await rename(path, `${path}.damaged`)
+        // RT10: it may be a whole file of another chain, so none takes the place of an earlier one.
+        await rename(path, `${path}.damaged${(await exists(`${path}.damaged`)) ? `-${Date.now()}` : ''}`)
       }
       await rename(partial, path)
       await sync(folder)

@@ -1,9 +1,11 @@
 /** AR7: a path is not the storage behind it. An archive has a random id, and a node writes only where it finds the id that it knows. */
 
 import { randomUUID } from 'node:crypto'
-import { readFile, writeFile } from 'node:fs/promises'
+import { readFile, stat, writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
 import { BatonError } from '@baton/shared/base/errors'
+import { unmountedAbove } from '../../../platform/files/unmounted.ts'
+import { shellWord } from '../../../platform/text/shell-word.ts'
 import { isMissing } from './format.ts'
 
 const IN_ARCHIVE = '.baton-archive'
@@ -13,6 +15,11 @@ export const ARCHIVE_ID_FILE = 'archive.id'
 /** Whether this path has another storage behind it than the one that the node has written to. @throws errors of the file system */
 export async function isOtherArchive(folder: string, dataFolder: string): Promise<boolean> {
   return (await compareIds(folder, dataFolder)) === 'other'
+}
+
+/** Whether the node has written to this storage before. @throws errors of the file system */
+export async function isOwnArchive(folder: string, dataFolder: string): Promise<boolean> {
+  return (await compareIds(folder, dataFolder)) === 'own'
 }
 
 async function compareIds(folder: string, dataFolder: string): Promise<'own' | 'other' | 'new'> {
@@ -30,6 +37,17 @@ export async function requireOwnArchive(folder: string, dataFolder: string): Pro
     throw new BatonError(
       'STORAGE_FAILED',
       `${folder} is not the archive that this node has written to. Mount its disk. If it is to take the place of that archive, delete ${note}`,
+    )
+  }
+  const bare = await stat(mark).then(
+    () => null,
+    () => unmountedAbove(folder),
+  )
+  if (bare !== null) {
+    const consent = `To begin an archive on this disk all the same, run: touch ${shellWord(mark)}`
+    throw new BatonError(
+      'STORAGE_FAILED',
+      `${folder} has no archive, and nothing is mounted at ${bare}. Mount its disk. ${consent}`,
     )
   }
   // Of two nodes that append at once, the first line counts.

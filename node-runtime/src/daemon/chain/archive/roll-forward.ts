@@ -1,7 +1,6 @@
 /** AR5: a node that is restored from a backup executes the later blocks of its archives, before it has a link. */
 
 import { sha256 } from '@baton/shared/base/crypto/hash-node'
-import { BatonError } from '@baton/shared/base/errors'
 import type { Height, UnixMs } from '@baton/shared/base/ids'
 import { openTransactions } from '@baton/shared/core/chain/blocks/open-transactions'
 import { continuesChain } from '@baton/shared/core/chain/blocks/validate-block'
@@ -11,10 +10,10 @@ import { lackedModule, nextApplication } from '@baton/shared/core/chain/executio
 import { isBeyondRules } from '@baton/shared/core/chain/execution/rules-votes'
 import type { ArchivedBlock } from '@baton/shared/core/chain/retention/archive-page'
 import type { ArchiveReach } from '../../../api/node-service.ts'
-import { reasonOf } from '../../../platform/files/file-error.ts'
 import { limitHeapGrowth } from '../../../platform/program/heap-growth.ts'
 import { openChain } from '../../host/open-chain.ts'
 import type { Node } from '../../node.ts'
+import { archivesOf, whyEmpty, whyOf } from '../copies/places.ts'
 import { accepted } from '../snapshots/accepted.ts'
 import { Credentials } from '../verification/credentials.ts'
 import { ArchiveFolder } from './archive-folder.ts'
@@ -24,13 +23,11 @@ import { inTurn } from './in-turn.ts'
 type Ports = Pick<Node, 'config' | 'store' | 'notices' | 'applications' | 'log'>
 
 const PROGRESS_MS = 10_000
-const EMPTY = 'it has no file, so its disk may not be mounted'
 
 /** @throws what the store throws */
 export async function rollForward(ports: Ports, restored: ChainState) {
   const { config, store, notices, applications, log } = ports
-  const paths = new Set([config.history.from ?? [], config.archive?.folder ?? []].flat())
-  const sources = await Promise.all([...paths].map((path) => openSource(path, restored)))
+  const sources = await Promise.all(archivesOf(config).map((path) => openSource(path, restored)))
   // AR7: a backup from before the archive lacks its id, and the mount may be lost before the archiver looks. The archiver reports a failure.
   const own = sources.find(({ folder, why }) => folder.path === config.archive?.folder && why === null)
   if (own !== undefined)
@@ -95,8 +92,11 @@ async function openSource(path: string, { genesis, tip }: ChainState) {
       genesis,
       folder.files.filter(({ to }) => to > tip.height),
     )
-    const empty = folder.foreign.length > 0 ? 'it is of another network' : EMPTY
-    return { folder, notices: await inTurn(() => later.notices()), why: folder.files.length === 0 ? empty : null }
+    return {
+      folder,
+      notices: await inTurn(() => later.notices()),
+      why: folder.files.length === 0 ? whyEmpty(folder) : null,
+    }
   } catch (error) {
     return { folder: new ArchiveFolder(path, genesis, []), notices: [], why: whyOf(error) }
   }
@@ -117,8 +117,4 @@ async function checked(
   if (!continued.ok) throw new Error(`block ${block.header.height} is not of this node's chain: ${continued.why}`)
   const transactions = accepted(openTransactions(sha256, block.transactions))
   return { application, decided: { block, transactions, masterships, certificate } }
-}
-
-function whyOf(error: unknown): string {
-  return error instanceof BatonError ? error.message : reasonOf(error)
 }

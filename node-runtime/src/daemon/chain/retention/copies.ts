@@ -7,17 +7,18 @@ import { dateOf } from '@baton/shared/core/chain/retention/block-age'
 import {
   canSend,
   firstUnarchived,
+  lastingIn,
   mayGiveUpBlocks,
   reachOf,
   readArchived,
 } from '@baton/shared/core/chain/retention/copies'
+import { atStake } from '@baton/shared/core/chain/retention/inventory'
 import { KnownCopies, type PeerReport } from '@baton/shared/core/chain/retention/needed-blocks'
 import { firstBlock } from '@baton/shared/core/chain/state/first-block'
 import { newestSet } from '@baton/shared/formats/members/member-list'
 import type { Keeping } from '@baton/shared/formats/peer-messages'
 import type { HistoryStatus } from '../../../api/node-service.ts'
 import type { Node } from '../../node.ts'
-import type { Reason } from '../../status/health.ts'
 
 const BROADCAST_MS = 2_000
 /** The time in which the peers report a block, also after a start. A node that starts drops nothing before. */
@@ -60,7 +61,6 @@ export class Copies {
     node.on('linkClosed', (peer) => this.#known.linkClosed(peer, clock.now()))
     node.on('linkClosed', (peer) => void this.#firsts.delete(peer))
     this.#firsts.set(config.node, { first: firstBlock(store), fellAt: -Infinity })
-    node.alerts.watchAll(() => this.#unexecuted())
     node.job({ everyMs: BROADCAST_MS }, () => this.#broadcastRange())
     node.alert('last-copy', () => this.lastCopy)
     node.status('history', () => this.#status())
@@ -95,13 +95,34 @@ export class Copies {
   /** What an operator must know if the next block that this node drops has no lasting copy; else null. */
   get lastCopy(): string | null {
     if (!this.#known.checkLastCopy(this.#node.clock.now())) return null
-    return 'this node drops its old blocks, and neither a node of its cluster nor enough other members keep or archive them. They may then never be read or proven again. It waits for an hour from the start of this alert, unless its disk is short: let one node of this cluster archive them, or set lastCopy = "drop" under [history]'
+    return 'this node is to drop its old blocks, and neither a node of its cluster nor enough other members keep or archive them. So it keeps them, and its disk fills: let one node of this cluster archive them, or set lastCopy = "drop" under [history]'
   }
 
   /** BK10: from this block on, the network has the chain. Null before the peers have told, and where old blocks may go without a copy. */
   get firstKept(): number | null {
     if (!this.hasHeard || this.#node.config.history.lastCopy === 'drop') return null
     return reachOf([this.own, ...this.#known.others]).withArchives
+  }
+
+  /** BK9. Undefined: the block before the first one of this node has no lasting copy. */
+  get keptFrom(): number | undefined {
+    const from = this.#known.keptFrom()
+    return from < this.own.first ? from : undefined
+  }
+
+  /** The linked nodes that say that they have later blocks. */
+  get peersAhead(): readonly NodeId[] {
+    const tip = this.#node.store.tip()
+    return [...this.#known.reports].flatMap(([peer, { keeping, lostAt }]) =>
+      lostAt === null && keeping.height > tip ? peer : [],
+    )
+  }
+
+  /** RT7, RT10: whether a state in the place of this database would delete the last lasting copy of a block. */
+  get hasLastCopy(): boolean {
+    const { first, height, archived, drops } = this.own
+    if (drops && this.#node.config.history.lastCopy === 'drop' && this.#node.config.archive === null) return false
+    return atStake({ from: first, to: height }, [archived, ...this.#known.others.flatMap(lastingIn)]).length > 0
   }
 
   /** RT7. */
@@ -141,15 +162,6 @@ export class Copies {
 
   #isFetching(node: NodeId): boolean {
     return this.#node.clock.now() - this.#firsts.get(node)!.fellAt < FETCHING_MS
-  }
-
-  /** AR5: until the restored node has a log again. */
-  #unexecuted(): readonly Reason[] {
-    const { carried, state } = this.#node
-    const source = carried.restoredFrom?.find(({ why }) => why !== null)
-    if (source === undefined || state().log.resync === null) return []
-    const why = `this restored node has not executed all blocks of the archive in ${source.folder}: ${source.why}. Fix that and restart the node, before any block is given up`
-    return [{ code: 'archive-gap', why, cause: source.to === 0 ? 'archive-empty' : 'archive-unexecuted' }]
   }
 
   /** The age of the first block that the archive lacks. */

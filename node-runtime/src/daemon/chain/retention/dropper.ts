@@ -11,7 +11,7 @@ import { isSelfContained } from '@baton/shared/core/chain/execution/earlier-reco
 import { beginOf } from '@baton/shared/core/chain/execution/rules-votes'
 import { firstUnarchived, readArchived } from '@baton/shared/core/chain/retention/copies'
 import { type Dropped, droppedBlocks, dropStep } from '@baton/shared/core/chain/retention/dropping'
-import { NeededBlocks } from '@baton/shared/core/chain/retention/needed-blocks'
+import { firstNeeded } from '@baton/shared/core/chain/retention/needed-blocks'
 import { firstBlock } from '@baton/shared/core/chain/state/first-block'
 import { setNow } from '@baton/shared/core/node/voters'
 import type { Pause } from '../../../platform/jobs.ts'
@@ -53,7 +53,6 @@ export class Dropper {
   readonly #node: Node
   readonly #retention: Retention
   readonly #ports: DropperPorts
-  readonly #needed = new NeededBlocks(LIMITS.lastCopyGraceMs)
   #hasDropped = false
 
   constructor(node: Node, retention: Retention, ports: DropperPorts) {
@@ -64,9 +63,9 @@ export class Dropper {
   }
 
   async #dropIfDue(): Promise<Pause> {
-    const { store, work, clock } = this.#node
-    const { copies, isDiskShort } = this.#ports
-    if (!copies.hasHeard || !this.#needed.mayDrop(copies.lastCopy !== null, isDiskShort(), clock.now())) {
+    const { store, work } = this.#node
+    const { copies } = this.#ports
+    if (!copies.hasHeard || copies.lastCopy !== null) {
       work.note('retention', null)
       return POLL_MS
     }
@@ -106,7 +105,7 @@ export class Dropper {
   *#step(excessBytes: number, transactions: number, flushed: number): LongWork<Dropped> {
     const { store, state, driver, metrics, jobs } = this.#node
     const { copies, isDiskShort, neededByPeers } = this.#ports
-    const needed = this.#needed.first({
+    const needed = firstNeeded({
       flushed,
       unarchived: this.#unarchived(),
       neededByPeers: neededByPeers(),
@@ -139,11 +138,9 @@ export class Dropper {
 
   #announce(): void {
     const { store, log } = this.#node
-    const { lastCopy } = this.#ports.copies
-    const fields = { event: 'blocks-dropping', first: firstBlock(store), isLastCopy: lastCopy !== null }
+    const fields = { event: 'blocks-dropping', first: firstBlock(store), isLastCopy: false }
     this.#hasDropped = true
-    if (lastCopy === null) log.info(fields, `this node begins to drop its old blocks, from block ${fields.first} on`)
-    else log.warn(fields, lastCopy)
+    log.info(fields, `this node begins to drop its old blocks, from block ${fields.first} on`)
   }
 
   #obstacle(): string | null {
@@ -155,12 +152,8 @@ export class Dropper {
         : 'execution needs all blocks until the state has taken in those of version 1 of the ledger rules. That goes on with each block'
     }
     const first = firstBlock(store)
-    if (
-      this.#needed.waitsForCopy &&
-      first === this.#ports.copies.firstWithoutCopy &&
-      store.tip() - first > LIMITS.blocksKept
-    ) {
-      return `no node that keeps or archives the blocks has reached block ${first} yet. This node waits for it, unless its disk is short`
+    if (first === this.#ports.copies.firstWithoutCopy && store.tip() - first > LIMITS.blocksKept) {
+      return `no node that keeps or archives the blocks has reached block ${first} yet. This node waits for it`
     }
     const { usedBytes } = store.space()
     const isLeast = store.tip() - first < 2 * LIMITS.blocksKept

@@ -9,6 +9,7 @@ import { decodeStoredBlock } from '@baton/shared/core/chain/codec/block'
 import { decodeCertificate } from '@baton/shared/core/chain/codec/certificate'
 import { firstBlock } from '@baton/shared/core/chain/state/first-block'
 import { checkStoredBody } from '@baton/shared/core/chain/state/stored-block'
+import { onlyLogged } from '@baton/shared/core/node/peers/later-copies'
 import type { Blocks } from '@baton/shared/formats/peer-messages'
 import type { Node } from '../../node.ts'
 import { storedSignatures } from '../verification/stored-signatures.ts'
@@ -54,7 +55,7 @@ export class ServedBlocks {
     const { store } = this.#node
     try {
       const height = this.#heightOf(sent)
-      if (height === undefined) return false
+      if (height === undefined) return this.#isFromLog(sent)
       const checked = checkStoredBody(sha256, store, height)
       // The store lacks the token table of the first block of a snapshot.
       if (height !== firstBlock(store) - 2) this.#checkSignatures(checked)
@@ -63,6 +64,16 @@ export class ServedBlocks {
       this.#readFailed(error)
       return false
     }
+  }
+
+  /** RT11: the log has checksums of its own. */
+  #isFromLog({ certificate }: Blocks['blocks'][number]): boolean {
+    const decided = decodeCertificate(certificate)
+    return (
+      decided.ok &&
+      decided.value.height > this.#node.store.tip() &&
+      decided.value.height <= onlyLogged(this.#node.state())
+    )
   }
 
   /** The row that has these bytes. Block and certificate both name it, and either can be the damaged part. */

@@ -49,7 +49,7 @@ const SAMPLE = 16
 export interface StateTakerOptions {
   /** The new state is complete: the node starts again with it. */
   readonly restart: () => void
-  readonly copies: Pick<Copies, 'own' | 'mayGiveUpBlocks' | 'hasDropped'>
+  readonly copies: Pick<Copies, 'own' | 'mayGiveUpBlocks' | 'hasLastCopy' | 'hasDropped'>
   /** Fewer missing blocks are fetched one by one. Default: LIMITS.stateAheadMin. */
   readonly aheadMin?: number
 }
@@ -199,10 +199,10 @@ export class StateTaker {
     }
   }
 
-  /** RT7: this node has lasting blocks that no peer could give back. */
+  /** RT7: this node has the last copy of blocks, or is to keep blocks that no peer could give back. */
   #mustKeepBlocks(isStranded: boolean): boolean {
     const hasLasting = this.#copies.own.lasts && this.#node.state().chain.tip.height > 0
-    return hasLasting && (isStranded || !this.#copies.mayGiveUpBlocks)
+    return this.#copies.hasLastCopy || (hasLasting && (isStranded || !this.#copies.mayGiveUpBlocks))
   }
 
   #keepOwnBlocks(): void {

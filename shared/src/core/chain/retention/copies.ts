@@ -6,6 +6,7 @@ import type { Keeping } from '../../../formats/peer-messages.ts'
 import { storedField } from '../state/stored-field.ts'
 import type { ChainReader, LedgerWrite } from '../store.ts'
 import { SYSTEM_PREFIX } from '../types.ts'
+import { firstLacked } from './inventory.ts'
 
 export const ARCHIVED_KEY = `${SYSTEM_PREFIX}archived`
 const FOLDER_CHARACTERS = 4_096
@@ -61,12 +62,16 @@ function extendBack(first: Height, ranges: readonly Heights[]): Height {
 
 /** RT6: the first block of this node that has no lasting copy; infinite if it keeps or archives its own. A node that has not told counts for nothing. */
 export function firstWithoutCopy(own: Keeping, others: readonly Keeping[]): number {
-  if (own.lasts) return Number.POSITIVE_INFINITY
-  const ranges = others.flatMap(({ first, height, lasts, archived }) => [
+  return own.lasts ? Number.POSITIVE_INFINITY : firstLacked(own.first, others.flatMap(lastingIn))
+}
+
+/** The blocks that do not get lost with the retention of this node. */
+export function lastingIn({ first, height, lasts, archived }: Keeping): readonly Heights[] {
+  return [
     ...(lasts ? [{ from: first, to: height }] : []),
+    // Its archive outlasts its retention.
     ...(archived === null ? [] : [archived]),
-  ])
-  return Math.max(own.first, ...ranges.filter(({ from }) => from <= own.first).map(({ to }) => to + 1))
+  ]
 }
 
 /** RT6: whether the next block that this node drops has no lasting copy. Before the first block of the chain, a peer that will keep it is enough. */

@@ -1,12 +1,13 @@
 /**
- * RT6, RT7, AR1: decides which blocks a node must keep, whatever its retention says. The daemon and the simulator both run these classes. No simulated
+ * RT6, RT7, AR1: decides which blocks a node must keep, whatever its retention says. The daemon and the simulator both run this code. No simulated
  * peer fetches earlier blocks, so only unit tests cover `neededByPeers`.
  */
 
 import type { ClusterId, Instant, NodeId } from '../../../base/ids.ts'
 import { faultsTolerated } from '../../../base/quorum.ts'
 import type { Keeping } from '../../../formats/peer-messages.ts'
-import { dropsLastCopy, firstWithoutCopy } from './copies.ts'
+import { dropsLastCopy, firstWithoutCopy, lastingIn } from './copies.ts'
+import { atStake } from './inventory.ts'
 
 export interface CopyTerms {
   /** The blocks that this node has now. */
@@ -74,6 +75,14 @@ export class KnownCopies {
     return this.#terms.needsCopy ? firstWithoutCopy(this.#terms.own(), this.#believed()) : Number.POSITIVE_INFINITY
   }
 
+  /** BK9: from this block up to the first one of this node, each has a lasting copy that counts as in RT6. */
+  keptFrom(): number {
+    const own = this.#terms.own()
+    const from = (reports: readonly Keeping[]) =>
+      (atStake({ from: 1, to: own.first - 1 }, [own, ...reports].flatMap(lastingIn)).at(-1)?.to ?? 0) + 1
+    return from(this.#believed((reports) => -from(reports)))
+  }
+
   /** Notes whether the first block has a lasting copy now. Returns true if it has had none for `reportMs`, which raises the alert. */
   checkLastCopy(now: Instant): boolean {
     if (!this.#terms.needsCopy || !dropsLastCopy(this.#terms.own(), this.#believed())) this.#copiedAt = now
@@ -81,18 +90,21 @@ export class KnownCopies {
   }
 
   /** No peer can prove that it will keep a block. So the reports of the own cluster count, and those of the voter that f other voters match or exceed. */
-  #believed(): readonly Keeping[] {
+  #believed(reach = (reports: readonly Keeping[]) => this.#reachAhead(reports)): readonly Keeping[] {
     const members = this.#terms.members?.()
     if (members === undefined) return this.others
-    const own = this.#terms.own()
     const byCluster = Map.groupBy(this.#reports.values(), ({ cluster }) => cluster)
     const reportsOf = (cluster: ClusterId) => byCluster.get(cluster)?.map(({ keeping }) => keeping) ?? []
-    const reach = (reports: readonly Keeping[]) => (dropsLastCopy(own, reports) ? 0 : firstWithoutCopy(own, reports))
     const ranked = members.voters
       .filter((cluster) => cluster !== members.own)
       .map(reportsOf)
       .sort((a, b) => reach(b) - reach(a))
     return [...reportsOf(members.own), ...(ranked[faultsTolerated(members.voters.length)] ?? [])]
+  }
+
+  #reachAhead(reports: readonly Keeping[]): number {
+    const own = this.#terms.own()
+    return dropsLastCopy(own, reports) ? 0 : firstWithoutCopy(own, reports)
   }
 }
 
@@ -109,36 +121,8 @@ export interface BlockNeeds {
   readonly isDiskShort: boolean
 }
 
-export class NeededBlocks {
-  readonly #graceMs: number
-  /** Null while the alert `last-copy` is off. */
-  #graceEndsAt: number | null = null
-
-  /** @param graceMs how long the alert must last before the last copy may go */
-  constructor(graceMs: number) {
-    this.#graceMs = graceMs
-  }
-
-  /** False from the start of the alert on: then the grace protects the last copy, until it ends. */
-  get waitsForCopy(): boolean {
-    return this.#graceEndsAt === null
-  }
-
-  /**
-   * Call this before each round of dropping. Returns false while the node must drop nothing.
-   * A short disk ends the grace until the alert ends: the room that dropping frees must not restart the grace.
-   */
-  mayDrop(isLastCopy: boolean, isDiskShort: boolean, now: Instant): boolean {
-    if (!isLastCopy) this.#graceEndsAt = null
-    else if (isDiskShort) this.#graceEndsAt = now
-    else this.#graceEndsAt ??= now + this.#graceMs
-    return now >= (this.#graceEndsAt ?? now)
-  }
-
-  /** The `needed` of `dropStep`, in a round that `mayDrop` has allowed. */
-  first({ flushed, unarchived, neededByPeers, firstWithoutCopy, isDiskShort }: BlockNeeds): number {
-    const forItself = Math.min(flushed, unarchived)
-    if (isDiskShort) return forItself
-    return Math.min(forItself, neededByPeers, this.waitsForCopy ? firstWithoutCopy : Number.POSITIVE_INFINITY)
-  }
+/** The `needed` of `dropStep`. A short disk ends only the wait for a peer, which can take a later state. */
+export function firstNeeded({ flushed, unarchived, neededByPeers, firstWithoutCopy, isDiskShort }: BlockNeeds): number {
+  const forItself = Math.min(flushed, unarchived)
+  return Math.min(forItself, firstWithoutCopy, isDiskShort ? Number.POSITIVE_INFINITY : neededByPeers)
 }

@@ -18,9 +18,12 @@ export function storedField<T>(bytes: Uint8Array | null, shape: (fields: FieldRe
   }
 }
 
+export const AFTER_DAMAGE =
+  'keep the data folder, which may have keys and the last log. Run baton status; if another node of the cluster is healthy, stop this one and run baton rebuild'
+
 export function damaged(why: string): BatonError {
   return new BatonError('STORAGE_DAMAGED', `stored chain data is damaged: ${why}`, {
-    remedy: 'stop the node, delete its data folder and let it catch up from its peers',
+    remedy: AFTER_DAMAGE,
   })
 }
 

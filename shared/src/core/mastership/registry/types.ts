@@ -163,6 +163,8 @@ export interface FoundedRegistry extends Registered {
   readonly fenced: OperatorWord | null
   /** An operator lets this node become a recovering master at once: without the waiting time of RG6, and even if its log is incomplete. */
   readonly dataLoss: (OperatorWord & { readonly node: NodeId }) | null
+  /** RC6: the last token whose recovery an operator has ended. */
+  readonly overruled?: Token | undefined
   /** Has the recorded token. After a restore it has the token of an earlier generation, until the next grant. */
   readonly lastGrant: StoredGrant
   /** The master's signed statement for the sync set; null while the sync set is that of the last grant (ID4). */

@@ -27,6 +27,7 @@ export function viewOf(registry: FoundedRegistry, credential: Credential): Regis
     recovering: recovery !== null,
     members: nodes,
     lastClean: recovery?.lastClean ?? null,
+    overruled: registry.overruled ?? null,
     bars,
     quarantine,
     orders,

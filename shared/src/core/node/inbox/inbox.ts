@@ -46,6 +46,7 @@ export const FEATURE_MESSAGES = [
   'stops',
   'attendance',
   'keeping',
+  'blockAt',
 ] as const
 
 export type FeatureMessage = Extract<PeerMessage, { t: (typeof FEATURE_MESSAGES)[number] }>

@@ -1,11 +1,12 @@
 /** GU5: sends decided blocks to peers that lag, and takes in those that this node has requested. */
 
-import type { Height, NodeId } from '../../../base/ids.ts'
+import type { Height, LogIndex, NodeId } from '../../../base/ids.ts'
 import { LIMITS } from '../../../base/limits.ts'
 import type { Blocks, GetBlocks, WantHeight } from '../../../formats/peer-messages.ts'
 import { type CurrentStep, later, sendTo, setLog } from '../current-step.ts'
 import type { NodeInput } from '../io.ts'
 import { noteClaimant } from '../peers/claimants.ts'
+import { onlyLogged } from '../peers/later-copies.ts'
 import { noteHeight } from '../peers/peer-heights.ts'
 import { resendHeight } from '../peers/show-height.ts'
 import { isLeading, tipHeight } from '../state.ts'
@@ -13,12 +14,32 @@ import { hasLeft } from '../voters.ts'
 import { askForBlocks, endCatchUp, nearestPeers, noteAnswer } from './fetch-blocks.ts'
 import { keepBody, keepDecided } from './interpret.ts'
 import { logDecided } from './log-entries.ts'
+import { loggedBlocks } from './logged-blocks.ts'
 import { runGuard } from './run-guard.ts'
 
 /** Sends blocks of this node's chain. */
 export function serveBlocks(step: CurrentStep, to: NodeId, { request, from, to: last }: GetBlocks): void {
-  const blocks = readBlocks(step, from, last, LIMITS.blockRangeBytes)
+  const isLogged = from > tipHeight(step.state) && from <= onlyLogged(step.state)
+  const blocks = isLogged ? readLogged(step, from, last) : readBlocks(step, from, last, LIMITS.blockRangeBytes)
   sendTo(step, to, { t: 'blocks', request, height: tipHeight(step.state), blocks })
+}
+
+/** RT11. */
+function readLogged({ state: { guard }, context }: CurrentStep, from: number, to: number): Blocks['blocks'] {
+  const entry = (index: LogIndex) => context.log.entries(index, index, Number.POSITIVE_INFINITY)[0]
+  const log = { base: guard.base.index, last: guard.last.index, entry }
+  return oneRange(loggedBlocks(log, context.hash, from), to - from + 1)
+}
+
+/** The first of these blocks, as many as one message takes. */
+export function oneRange(all: Iterable<Blocks['blocks'][number]>, count: number = LIMITS.blockRange): Blocks['blocks'] {
+  const blocks: Blocks['blocks'][number][] = []
+  let bytes = 0
+  for (const one of all) {
+    bytes += one.block.length
+    if (blocks.push(one) >= Math.min(count, LIMITS.blockRange) || bytes >= LIMITS.blockRangeBytes) break
+  }
+  return blocks
 }
 
 /** The blocks of this range, up to the one that reaches `bytesMost`. */

@@ -10,6 +10,7 @@ import {
   describeContinuation,
   givenUpBy,
   givesUp,
+  isLeftByOrder,
   whyNotGranted,
 } from '../../../formats/members/continuation.ts'
 import { decodeCertificate } from '../../chain/codec/certificate.ts'
@@ -26,11 +27,11 @@ type Blocks = Pick<ChainReader, 'block'>
 export function compareDecided(step: CurrentStep, { height, block }: CommitCertificate): void {
   const own = step.state.results.differing === null ? storedHash(step.context.chain, height) : null
   if (own === null || own === block) return
-  markGivenUp(step, height, 'it has another block there than its master, from a chain that the network has given up')
+  markGivenUp(step, height, 'it has another block there than its master')
 }
 
 function markGivenUp(step: CurrentStep, height: Height, why: string): void {
-  markResync(step, `block ${height} differs from this node's chain: ${why}`)
+  markResync(step, `block ${height} differs from this node's chain`)
   noteGivenUp(step, height)
   step.events.push({ kind: 'chain-given-up', height, why })
 }
@@ -38,7 +39,7 @@ function markGivenUp(step: CurrentStep, height: Height, why: string): void {
 /** After every step: the node may have learned of a continuation, executed a block that is given up, or got a grant that it had asked for before. */
 export function compareContinuations(step: CurrentStep): void {
   const { givenUpFrom, differing, continuations } = step.state.results
-  if (givenUpFrom !== null && differing === null) markGivenUp(step, givenUpFrom, 'the network has given up its chain')
+  if (givenUpFrom !== null && differing === null) markGivenUp(step, givenUpFrom, 'the network has left its chain')
   if (givenUpFrom !== null || continuations.length === 0) return
   const { tip, tokens } = step.state.chain
   const by = givenUpBy(continuations, { height: tip.height, tokens: tokens.entries })
@@ -51,6 +52,15 @@ export function compareContinuations(step: CurrentStep): void {
     return
   }
   if (by !== null) markGivenUp(step, (by.height + 1) as Height, describeContinuation(by))
+}
+
+/** RC6: whether operators have ordered that the chain leaves the last blocks of this node. */
+export function isOrdered({ election: { view }, results: { continuations }, chain, config }: NodeState): boolean {
+  const last = { height: chain.tip.height, tokens: chain.tokens.entries }
+  return isLeftByOrder(last, config.election.cluster, {
+    continuations,
+    overruled: view === null ? null : view.overruled,
+  })
 }
 
 /** Why this node must not take a continuation from another process now, or null. It may be of a copy of the network that has the same keys. */

@@ -11,6 +11,7 @@ import type { LogTransferAck } from '../../../formats/peer-messages.ts'
 import { positionAt } from '../../mastership/guard/log.ts'
 import type { OwnToken } from '../../mastership/store.ts'
 import { type CurrentStep, sendTo, setLog } from '../current-step.ts'
+import { onlyLogged } from '../peers/later-copies.ts'
 import { type NodeState, tipHeight } from '../state.ts'
 import { runGuard } from './run-guard.ts'
 
@@ -24,7 +25,14 @@ export function followMaster(step: CurrentStep, own: OwnToken): void {
     setLog(step, { outgoingTransfer: { token: own.token, master: own.node } })
     runGuard(step, { kind: 'follow', token: own.token, master: null, across: true })
     offerLog(step)
-  } else cross(step, own.token, own.node)
+  } else if (!hasBlocksFor(state, own)) cross(step, own.token, own.node)
+  else if (!sameToken(state.guard.token, own.token))
+    runGuard(step, { kind: 'follow', token: own.token, master: null, across: true })
+}
+
+/** RT11: this log may be the last copy of blocks, so it is not cut before the new master has them. */
+function hasBlocksFor(state: NodeState, { node }: OwnToken): boolean {
+  return onlyLogged(state) > (state.election.peers.get(node)?.heartbeat?.height ?? 0)
 }
 
 /** Whether a recovering grant lies between this log and that of the new master. A grant that this node has missed may have been one. */

@@ -1,10 +1,11 @@
-/** GU5, RG6: a node that has lost its log and has no master to re-sync from fetches the chain from the other clusters. */
+/** GU5, RG6: a node that has lost its log and has no master to re-sync from fetches the chain from the other clusters, and from later copies in its own (RT11). */
 
 import type { Height, NodeId } from '../../../base/ids.ts'
 import { LIMITS } from '../../../base/limits.ts'
 import { type CurrentStep, sendTo, setPeers } from '../current-step.ts'
 import { decidedElsewhere } from '../results/results.ts'
 import { isLeading, type NodeState, tipHeight } from '../state.ts'
+import { laterHolders } from './later-copies.ts'
 import { foreignMasters } from './masters.ts'
 
 /** After this long, the next master is asked, whether the last one was silent or had nothing new. */
@@ -14,15 +15,23 @@ const ASK_AGAIN_MS = 1_000
 export function followChainElsewhere(step: CurrentStep): void {
   const { state, context } = step
   const from = (tipHeight(state) + 1) as Height
-  if (!isAlone(state) || state.log.decided.get(from)?.certified === true) return
+  const mayLack =
+    isAlone(state) ||
+    state.guard.role.kind === 'returning' ||
+    state.recovery !== null ||
+    (from === 1 && isLeading(state))
+  if (!mayLack || state.log.decided.get(from)?.certified === true) return
   const asked = state.peers.askedElsewhere
   if (asked !== null && asked.from === from && context.now - asked.movedAt < ASK_AGAIN_MS) return
-  const masters = foreignMasters(step.state)
-  const count = (asked?.count ?? 0) + 1
-  const master = masters[count % masters.length]
-  if (master === undefined) return
-  setPeers(step, { askedElsewhere: { from, peer: master, at: context.now, movedAt: context.now, count } })
-  sendTo(step, master, { t: 'getBlocks', request: 0, from, to: from + LIMITS.blockRange - 1 })
+  const holders = laterHolders(state, context.now).filter((node) => state.peers.links.has(node))
+  const sources = [...(isAlone(state) ? foreignMasters(state) : []), ...holders]
+  // A holder that has given blocks keeps its turn.
+  const stays = asked !== null && asked.from < from && holders.includes(asked.peer)
+  const count = (asked?.count ?? 0) + (stays ? 0 : 1)
+  const peer = sources[count % sources.length]
+  if (peer === undefined) return
+  setPeers(step, { askedElsewhere: { from, peer, at: context.now, movedAt: context.now, count } })
+  sendTo(step, peer, { t: 'getBlocks', request: 0, from, to: from + LIMITS.blockRange - 1 })
 }
 
 /** FL3: the answer of the master that was asked is on its way. */

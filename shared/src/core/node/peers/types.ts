@@ -3,6 +3,7 @@
 import type { ClusterId, Height, Instant, NodeId } from '../../../base/ids.ts'
 import type { Ability } from '../../../formats/fitness.ts'
 import type { FitnessMessage, SpeedMessage } from '../../../formats/peer-messages.ts'
+import { type CopyEnd } from '../../../formats/peer-messages.ts'
 import type { Speed } from '../../../formats/speed.ts'
 import type { Mastership } from '../../../formats/statements/types.ts'
 import type { Proposal, Vote } from '../../../formats/votes/messages.ts'
@@ -68,6 +69,10 @@ export interface Speeds {
 }
 
 export interface PeersState {
+  /** RT11: how far the copies of the other nodes of the cluster reach, and those in this node's archives, backups and earlier databases. */
+  readonly copies: ReadonlyMap<NodeId, CopyEnd & { readonly at: Instant }>
+  readonly inFolders: CopyEnd | null
+  readonly copyToldAt: Instant
   /** The highest mastership known of each cluster (NW1). */
   readonly masterships: ReadonlyMap<ClusterId, Mastership>
   /** Replaced masterships, kept while votes under them may still count (`superseded.ts`). */
@@ -99,6 +104,9 @@ export interface PeersState {
 }
 
 export const BLANK_PEERS: PeersState = {
+  copies: new Map(),
+  inFolders: null,
+  copyToldAt: NEVER,
   masterships: new Map(),
   superseded: [],
   links: new Map(),

@@ -5,6 +5,7 @@ import type { LastClean } from '../../../formats/registry-view.ts'
 import type { RecoveredBy } from '../../mastership/registry/messages.ts'
 import type { TransferMark } from '../log/types.ts'
 import { hasAnswers } from '../peers/act-questions.ts'
+import { awaitsCopy } from '../peers/later-copies.ts'
 import { reachesQuorum } from '../peers/masters.ts'
 import { policyIn } from '../policies.ts'
 import { decidedElsewhere } from '../results/results.ts'
@@ -70,10 +71,11 @@ export function heldLog(state: NodeState): TransferMark | null {
   return believed !== undefined && isHeld ? believed : null
 }
 
-/** That log, if it has every act above the tip that the other clusters have seen. */
+/** That log, if it has every act above the tip that the other clusters have seen, and no copy has later blocks (RT11). */
 function witnessedLog(state: NodeState, now: Instant): TransferMark | null {
   const witnesses = state.recovery?.witnesses ?? null
   if (witnesses === null || !hasAnswers(state, now, witnesses)) return null
+  if (awaitsCopy(state, now)) return null
   const acts = bindingActs(state)
   const lacksNone = witnesses.seen.every((act) => act.height <= tipHeight(state) || isLogged(acts, act))
   return lacksNone ? heldLog(state) : null

@@ -116,9 +116,9 @@ function writeCluster(sql: Sql, registry: UnfoundedRegistry | FoundedRegistry): 
 
 function foundedPart(registry: FoundedRegistry): Founded {
   const { epoch, master, syncSet, syncSetVersion, coming, recovery, lastGrant, reshape } = registry
-  const { orders, ordersSeen, pause, switchover, switches, planner, fenced, dataLoss } = registry
+  const { orders, ordersSeen, pause, switchover, switches, planner, fenced, dataLoss, overruled } = registry
   const mastership = { epoch, master, syncSet, syncSetVersion, coming, recovery, lastGrant, reshape }
-  return { ...mastership, orders, ordersSeen, pause, switchover, switches, planner, fenced, dataLoss }
+  return { ...mastership, orders, ordersSeen, pause, switchover, switches, planner, fenced, dataLoss, overruled }
 }
 
 function loadNodes(sql: Sql): ReadonlyMap<NodeId, RegisteredNode> {

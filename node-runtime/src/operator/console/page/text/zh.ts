@@ -147,6 +147,8 @@ export const zh: Dictionary = {
     problems: {
       'nobody-heard': () => '网络中的所有节点都失去联系。',
       alone: (nodes) => `${nodes} 联系不到任何其他成员。`,
+      forked: (nodes) => `链已分叉，且并非由操作员下令。另一分支位于 ${nodes}。`,
+      'blocks-at-stake': (nodes) => `${nodes} 的某个目录中有比链更新的区块，但无法执行。`,
       'results-differ': (nodes) => `各主节点对最新区块的执行结果不一致：${nodes}。`,
       'control-site-down': (site) => `无法连接站点 ${site}，也无法连接位于该站点的控制平面。`,
       'site-down': (site) => `无法连接站点 ${site}：其所有节点都失去联系。`,

@@ -10,6 +10,7 @@ import { askSwitchover } from '../grants/switchover.ts'
 import type { OperatorAction, Refusal, RegistryContext, RegistryEventKind } from '../messages.ts'
 import { withoutErrors } from '../planner/memory.ts'
 import type { Created, FoundedRegistry, RegistryState } from '../types.ts'
+import { tokenOf } from '../types.ts'
 import { raise } from './restore.ts'
 import { acceptIncomplete } from './restore-adopt.ts'
 import type { Operator, Ruling } from './ruling.ts'
@@ -92,7 +93,7 @@ export const FOUNDED: { readonly [Name in OperatorAction['act']]: Cell<FoundedRe
   },
   'end-recovery': ({ registry }) => {
     if (registry.recovery === null) return { ruling: 'repeat', why: 'the cluster is not recovering' }
-    return change(registry, 'recovery-ended', { recovery: null })
+    return change(registry, 'recovery-ended', { recovery: null, overruled: tokenOf(registry) })
   },
 }
 

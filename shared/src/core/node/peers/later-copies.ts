@@ -1,0 +1,82 @@
+/**
+ * RT11: the nodes of a cluster tell each other how far their copies of the chain reach. A master that may have lost blocks decides none while one of
+ * these copies has later ones.
+ */
+
+import { compareTokens, type Height, type Instant, type NodeId, type Token } from '../../../base/ids.ts'
+import type { CopyEnd } from '../../../formats/peer-messages.ts'
+import { entryOf } from '../../chain/blocks/tokens.ts'
+import { NO_TOKEN } from '../../mastership/election/known.ts'
+import { type CurrentStep, sendTo, setPeers } from '../current-step.ts'
+import { isGivenUp, isLeading, type NodeState, tipHeight } from '../state.ts'
+
+const TELL_MS = 1_000
+/** Outlasts a restart of the node that has told. */
+const FRESH_MS = 10_000
+
+export function hearCopy(step: CurrentStep, from: NodeId, { height, token }: CopyEnd): void {
+  setPeers(step, { copies: new Map(step.state.peers.copies).set(from, { height, token, at: step.context.now }) })
+}
+
+/** On a new link. */
+export function tellCopy(step: CurrentStep, to: NodeId): void {
+  const end = ownEnd(step.state)
+  if (end !== null) sendTo(step, to, { t: 'copy', ...end })
+}
+
+/** With each tick: repeats it to the nodes that are behind. */
+export function repeatCopy(step: CurrentStep): void {
+  const { peers, election } = step.state
+  if (step.context.now - peers.copyToldAt < TELL_MS) return
+  setPeers(step, { copyToldAt: step.context.now })
+  const height = ownEnd(step.state)?.height ?? 0
+  for (const [node, { linkUp, heartbeat }] of election.peers)
+    if (linkUp && (heartbeat?.height ?? 0) < height) tellCopy(step, node)
+}
+
+/** Null for a master, whose followers get its blocks with its log. */
+function ownEnd(state: NodeState): CopyEnd | null {
+  if (isLeading(state) || isGivenUp(state)) return null
+  const { inFolders } = state.peers
+  const ends = [
+    { height: tipHeight(state), token: namedToken(state) },
+    { height: onlyLogged(state), token: state.guard.last.token },
+    ...(inFolders !== null && isLater(state, inFolders) ? [inFolders] : []),
+  ]
+  const end = ends.reduce((a, b) => (b.height > a.height ? b : a))
+  return end.height === 0 ? null : end
+}
+
+/** GU4: the last decided height in the log of a node that cannot execute it; 0 if there is none. */
+export function onlyLogged(state: NodeState): Height {
+  if (state.results.differing === null || isGivenUp(state)) return 0 as Height
+  return Math.max(0, ...[...state.log.decided].map(([height, { index }]) => (index === null ? 0 : height))) as Height
+}
+
+/** The other nodes of the cluster that have later blocks than this one. */
+export function laterHolders(state: NodeState, now: Instant): readonly NodeId[] {
+  return [...state.peers.copies].flatMap(([node, told]) =>
+    now - told.at < FRESH_MS && isLater(state, told) ? node : [],
+  )
+}
+
+export function awaitsCopy(state: NodeState, now: Instant): boolean {
+  const { inFolders } = state.peers
+  return (inFolders !== null && isLater(state, inFolders)) || laterHolders(state, now).length > 0
+}
+
+/** A founder with an empty disk and an empty registry looks like the first one. Only an operator lets it begin the chain again. */
+export function holdsFirstBlock(state: NodeState, now: Instant): boolean {
+  return tipHeight(state) === 0 && state.log.recovered === null && awaitsCopy(state, now)
+}
+
+/** RC5: tokens never fall along a chain, so a copy with a lower one is of another chain. */
+function isLater(state: NodeState, { height, token }: CopyEnd): boolean {
+  return height > tipHeight(state) && compareTokens(token, namedToken(state)) >= 0
+}
+
+/** The token of this cluster that the last block names. */
+function namedToken({ chain, config }: NodeState): Token {
+  const { generation, epoch } = entryOf(chain.tokens, config.election.cluster) ?? NO_TOKEN
+  return { generation, epoch }
+}
