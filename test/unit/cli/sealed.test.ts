@@ -51,7 +51,7 @@ afterAll(async () => {
 function submit(name: string, lines: readonly (string | object)[], more: Partial<SubmitOptions> = {}) {
   writeFileSync(at(name), lines.map((line) => `${typeof line === 'string' ? line : JSON.stringify(line)}\n`).join(''))
   const given = { url: [node.url], genesis: at('genesis.json'), key: at('key.json') }
-  const terminal = { tell() {}, confirm: () => Promise.reject(new Error('asked')) }
+  const terminal = { tell() {}, async doubt() {}, confirm: () => Promise.reject(new Error('asked')) }
   const onSending = () => new AbortController().signal
   const options = { ...given, concurrency: 4, perTransaction: 1_000, retryFor: 0, ...more }
   return submitFile(at(name), options, { client, terminal, onSending })

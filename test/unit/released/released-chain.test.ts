@@ -148,7 +148,7 @@ describe.each(ANSWERED)('version $version', (release) => {
     } as unknown as BatonClient
     const lines = () => readLines(input)
     const pair = await loadKey(join(folder, 'client.key.json'))
-    const terminal = { tell: expect.unreachable, confirm: expect.unreachable }
+    const terminal = { tell: expect.unreachable, confirm: expect.unreachable, doubt: expect.unreachable }
     const resumed = await resume({
       file: input,
       options: {},

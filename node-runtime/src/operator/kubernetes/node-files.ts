@@ -4,6 +4,7 @@
  */
 
 import { existsSync, readdirSync, readFileSync, statSync } from 'node:fs'
+import { BACKUP_MAX_AGE } from '../../platform/program/systemd-unit.ts'
 import { basename, dirname, extname, isAbsolute, join } from 'node:path'
 import { BatonError } from '@baton/shared/base/errors'
 import { parse, stringify, type TomlTable } from 'smol-toml'
@@ -108,6 +109,8 @@ export function nodeFiles(config: NodeConfig, names: readonly string[]): NodeFil
     advertise,
     ...(archive !== null && { archive: { ...table('archive'), folder: claimFolder('archive') } }),
     ...(source !== null && { history: { ...table('history'), from: claimFolder(source) } }),
+    // BK10: the CronJob does not even start without its volume claim.
+    backup: { maxAge: BACKUP_MAX_AGE, ...table('backup') },
     api: {
       ...table('api'),
       ...Object.fromEntries(apiFiles),

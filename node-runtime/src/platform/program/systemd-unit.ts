@@ -42,8 +42,9 @@ export function packagedUnit(): string {
   return unitText({ ...NODE, description: 'Baton node', start, folder: `${STATE}baton`, needs })
 }
 
+export const BACKUP_MAX_AGE = '2d'
 /** BK9: how the timer of the packages and the job of the manifests call `baton backup`. */
-export const DAILY_BACKUP = ['--keep', '3', '--max-age', '2d'] as const
+export const DAILY_BACKUP = ['--keep', '3', '--max-age', BACKUP_MAX_AGE] as const
 
 /** The units of the deb and the rpm that back the node up, by their names. */
 export function packagedBackupUnits(): Readonly<Record<string, string>> {
