@@ -6,9 +6,9 @@ import { dirname, join, relative } from 'node:path'
 
 const ROOT = join(import.meta.dirname, '../..')
 
-/** Users of the package do not have these packages installed. Node's own type is equivalent. */
+/** Users of the package do not have these packages installed. The type of their platform is equivalent. */
 const REPLACED: Readonly<Record<string, string>> = {
-  jose: "import type { webcrypto } from 'node:crypto';\ntype CryptoKey = webcrypto.CryptoKey;",
+  jose: 'type CryptoKey = Awaited<ReturnType<typeof crypto.subtle.importKey>>;',
 }
 /** The second form is what TypeScript writes for a type that it has inferred. */
 const IMPORT = /^(?:import|export)\b[^;]*?\bfrom '([^']+)';$|\bimport\("([^"]+)"\)/gm

@@ -22,17 +22,12 @@ import { DALEK_FILE } from '../src/daemon/chain/verifier/libraries.ts'
 import { buildVerifier } from './build-verifier.ts'
 import { bundleTypes } from './bundle-types.ts'
 import { bundledComponents, type Component, licenceTexts, manifestsOf } from './components.ts'
+import { LIBRARY_ENTRIES, writeLibraryBundles } from './library-bundles.ts'
 import { packagedPage } from './package-readme.ts'
-import { COMMON, REQUIRE, writeSplitBundles, writeWholeBundles } from './program-bundles.ts'
+import { COMMON, writeSplitBundles, writeWholeBundles } from './program-bundles.ts'
 
 export const ROOT = join(import.meta.dirname, '../..')
 const PACKAGE = join(ROOT, 'node-runtime')
-
-/** Library entries of the package (`exports` in its manifest): source → file in `dist`. */
-const LIBRARIES = {
-  'node-runtime/src/client/index.ts': 'client.js',
-  'node-runtime/src/operator/application/index.ts': 'application.js',
-} as const
 
 /** Only the demo reads these. */
 export const DEMO_FILES = ['trial/local-network/load/receivables.jsonl', 'trial/local-network/faulty-application.mjs']
@@ -50,13 +45,9 @@ export async function bundlePackage(dist: string): Promise<Component[]> {
     outfile: join(dist, 'baton.js'),
     external: ['./main.js'],
   })
-  const libraries = await Promise.all(
-    Object.entries(LIBRARIES).map(([entry, file]) =>
-      build({ ...COMMON, platform: 'node', entryPoints: [entry], outfile: join(dist, file), banner: { js: REQUIRE } }),
-    ),
-  )
-  bundleTypes(Object.keys(LIBRARIES), join(dist, 'types'))
-  const components = bundledComponents([...program, ...libraries.map(({ metafile }) => metafile!.inputs)])
+  const libraries = await writeLibraryBundles(dist)
+  bundleTypes(LIBRARY_ENTRIES, join(dist, 'types'))
+  const components = bundledComponents([...program, ...libraries])
   for (const { path, text } of manifestsOf(components)) {
     mkdirSync(dirname(join(dist, path)), { recursive: true })
     writeFileSync(join(dist, path), text)

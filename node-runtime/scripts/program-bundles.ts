@@ -32,7 +32,7 @@ const SPLIT_BUNDLES: Bundles = {
 }
 
 /** They contain native code. Only the commands that run a control plane need the first two, which are large. */
-const EXTERNAL = ['miniflare', 'esbuild', 'sodium-native', 'koffi']
+export const EXTERNAL = ['miniflare', 'esbuild', 'sodium-native', 'koffi']
 
 /** Otherwise ws loads the native packages bufferutil and utf-8-validate, if any folder above the installation has them. */
 const WITHOUT_WS_ADDONS = { 'process.env.WS_NO_BUFFER_UTIL': 'true', 'process.env.WS_NO_UTF_8_VALIDATE': 'true' }
@@ -81,7 +81,7 @@ const otherBundles: Plugin = {
 }
 
 /** The object `z` refers to all translations of zod's messages, so esbuild cannot drop them. Baton uses the English ones, which zod imports directly. */
-const withoutZodLocales: Plugin = {
+export const withoutZodLocales: Plugin = {
   name: 'without-zod-locales',
   setup({ onLoad }) {
     onLoad({ filter: /zod.v4.locales.index\.js$/ }, () => ({ contents: "export { default as en } from './en.js'" }))
@@ -117,7 +117,7 @@ const chunksByGroup: Plugin = {
 }
 
 /** The entry of undici also loads its fetch, WebSocket, caches and mocks, which takes longer than a short command. */
-const onlyUndiciPools: Plugin = {
+export const onlyUndiciPools: Plugin = {
   name: 'only-undici-pools',
   setup({ onLoad }) {
     onLoad({ filter: /node_modules.undici.index\.js$/ }, () => ({

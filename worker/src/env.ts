@@ -91,11 +91,14 @@ async function parseConfig({
   if (!genesis.ok) {
     return invalid(
       genesis.why,
-      'deploy the folder that `baton network init` wrote, or set GENESIS to the text of genesis.json',
+      'use the folder control-plane that `baton network init` writes. In a checkout, `npm run dev` makes a local network. Or set GENESIS to the text of genesis.json: locally in .dev.vars, and at Cloudflare with `wrangler secret put GENESIS < genesis.json`',
     )
   }
   if (keyText === '') {
-    return invalid('AUTHORITY_KEY is not set', 'run: wrangler secret put AUTHORITY_KEY < authority.jwk')
+    return invalid(
+      'AUTHORITY_KEY is not set',
+      "`baton network init` has written it to authority/authority.key.json. Locally, put AUTHORITY_KEY='text of that file' into .dev.vars. At Cloudflare, run `wrangler secret put AUTHORITY_KEY < ../authority/authority.key.json`",
+    )
   }
   const authority = await importPrivateJwk(keyText)
   if (!authority.ok) {

@@ -6,9 +6,10 @@ import { parseArgs } from 'node:util'
 import { messageOf } from '@baton/shared/base/errors'
 import { VERSION } from '../../src/platform/program/version.ts'
 import { ROOT } from '../bundle.ts'
+import { writeClientPackage } from '../client-package.ts'
 import { sha256Of } from '../components.ts'
 import { stemOf, writeArchive, writeNpmPackage } from './archives.ts'
-import type { Build } from './files.ts'
+import { type Build, filesIn } from './files.ts'
 import { writeImages } from './images.ts'
 import { ARCHITECTURES, type Architecture, NODE_VERSION } from './inputs.ts'
 import { writeJavaLibrary } from './java.ts'
@@ -78,7 +79,12 @@ async function release(): Promise<void> {
 
   console.error(`bundling Baton ${VERSION}, commit ${build.commit}`)
   const program = await bundled(build)
-  if (forms.includes('npm')) await writeNpmPackage(npmPart(program), build)
+  if (forms.includes('npm')) {
+    await writeNpmPackage('node', npmPart(program), build)
+    const client = join(work, 'client')
+    const components = await writeClientPackage(client)
+    await writeNpmPackage('client', { components, files: filesIn(client) }, build)
+  }
   if (forms.includes('java')) writeJavaLibrary(program, build)
   if (forms.some((form) => form !== 'npm' && form !== 'java'))
     for (const arch of architectures) await writeForms(forms, arch, program, build)

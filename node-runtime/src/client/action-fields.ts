@@ -1,6 +1,7 @@
 /** The fields of each action, in a JSON line and in a call of the library. Names and meanings are those of `Action` and `OwnedAction`. */
 
 import { formatAccount, parseAccount } from '@baton/shared/base/codec/account'
+import { utf8Length } from '@baton/shared/base/crypto/bytes'
 import { HASH_PATTERN, NAME_PATTERN } from '@baton/shared/base/ids'
 import { LIMITS } from '@baton/shared/base/limits'
 import {
@@ -37,7 +38,7 @@ export const positive = z.int().min(1)
 export const transactionId = z.string().regex(HASH_PATTERN, 'must be the id of a transaction: 64 lower-case hex digits')
 
 export const recordKey = text.min(1).max(LIMITS.recordKeyCharacters)
-const recordValue = text.refine((value) => Buffer.byteLength(value) <= LIMITS.recordValueBytes, TOO_LARGE)
+const recordValue = text.refine((value) => utf8Length(value) <= LIMITS.recordValueBytes, TOO_LARGE)
 export const assetName = z
   .string()
   .max(LIMITS.assetCharacters)

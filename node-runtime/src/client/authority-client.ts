@@ -12,7 +12,7 @@ export interface AuthorityClientOptions {
   /** `http://` or `https://`. */
   readonly url: string
   readonly network: NetworkId
-  readonly token: string
+  readonly token?: string
   /** PEM: an authority to trust besides those that Node knows, for nodes that answer operators. */
   readonly ca?: string
 }

@@ -19,8 +19,9 @@ import * as takes from './call-arguments.ts'
 import { type CallOptions, CallTime } from './call-time.ts'
 import { type ChainFacts, factsOf, type SignOptions, transactionFor } from './chain-facts.ts'
 import { Choice, type Route } from './choice.ts'
+import { type ClientTls } from './connections.ts'
 import { Discovery } from './discovery.ts'
-import { type ClientTls, Endpoint, type EndpointRequest, isCutShort } from './endpoint.ts'
+import { Endpoint, type EndpointRequest, isCutShort } from './endpoint.ts'
 import type { EmittedEvent } from './events.ts'
 import { eventsOf } from './events.ts'
 import { type Executed, execute } from './execute.ts'
@@ -100,6 +101,8 @@ const FACTS_MS = 10_000
 export class BatonClient {
   readonly #known: KnownNetwork
   readonly #choice: Choice
+  readonly #search: Discovery
+  /** The same, if calls go to the masters that it finds. */
   readonly #discovery: Discovery | null
   readonly #edge: Endpoint | null
   readonly #others: OtherNodes
@@ -125,7 +128,7 @@ export class BatonClient {
     this.#retryForMs = options.retryForMs ?? RETRY_FOR_MS
     const { tls } = options
     const token = new ApiToken(options, urls)
-    this.#known = new KnownNetwork(genesis, urls, tls !== undefined)
+    this.#known = new KnownNetwork(genesis, urls, tls !== undefined, route === 'masters')
     const suspectAfterMs = Math.min(...(genesis?.clusters ?? []).map(({ policy }) => policy.suspectAfterMs))
     this.#choice = new Choice(route, this.#known, { connections, attemptMs, tls, token, suspectAfterMs })
     this.#edge =
@@ -144,7 +147,15 @@ export class BatonClient {
     this.#others = new OtherNodes(this.#choice)
     const survey = new NoticeSurvey(this.#known, this.#others, refreshMs, route)
     this.#survey = survey
-    this.#discovery = route === 'masters' ? new Discovery({ known: this.#known, survey, nodes, edge, refreshMs }) : null
+    // With another route, no failed call shows that a master is gone.
+    this.#search = new Discovery({
+      known: this.#known,
+      survey,
+      nodes,
+      edge,
+      refreshMs: route === 'masters' ? refreshMs : 0,
+    })
+    this.#discovery = route === 'masters' ? this.#search : null
     this.#proven = new ProvenReads(
       genesis && anchorOf(genesis, options.application),
       this.#known,
@@ -157,10 +168,10 @@ export class BatonClient {
     )
   }
 
-  /** Route `masters`: the known masters, after a search if one is due. Empty when no node answers. */
+  /** The known masters, after a search if one is due. Empty when no node answers. */
   async masters(): Promise<readonly KnownMaster[]> {
-    await this.#discovery?.refresh()
-    if (this.#discovery !== null) await this.#survey.refresh()
+    await this.#search.refresh()
+    await this.#survey.refresh()
     return this.#known.masters
   }
 
@@ -502,7 +513,7 @@ export class BatonClient {
 
   async close(): Promise<void> {
     this.#closed.abort()
-    const searched = this.#discovery?.stop()
+    const searched = this.#search.stop()
     await Promise.all([this.#choice.close(), this.#edge?.close()])
     await searched
   }

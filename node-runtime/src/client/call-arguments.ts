@@ -2,7 +2,6 @@
  * API17: what the calls of the library take, beside actions (`action-fields.ts`). A call must use the checked value: it lacks the program's own
  * fields (`own-fields.ts`), and values of another type that released versions took are converted in it.
  */
-import { isArrayBuffer, isUint8Array } from 'node:util/types'
 import { HASH_PATTERN, NAME_PATTERN, PUBLIC_KEY_PATTERN } from '@baton/shared/base/ids'
 import { LIMITS } from '@baton/shared/base/limits'
 import { z } from 'zod'
@@ -12,6 +11,7 @@ import { count, positive, publicKey, recordKey, reference, text, transactionId }
 import type { CallOptions } from './call-time.ts'
 import { checkedFields } from './own-fields.ts'
 import type { Subject } from './proof-file.ts'
+import { transport } from './transport.ts'
 
 /** Node runs a longer timer at once. */
 const TIMER_MAX_MS = 2 ** 31 - 1
@@ -32,8 +32,17 @@ const signal = z.custom<AbortSignal>(
   (given) => typeof (given as Partial<AbortSignal> | null)?.throwIfAborted === 'function',
   'must be an AbortSignal',
 )
+/** `instanceof` fails across the realms of a test runner. */
+const isOfClass = (given: unknown, name: string) => Object.prototype.toString.call(given) === `[object ${name}]`
+const isUint8Array = (given: unknown) => isOfClass(given, 'Uint8Array')
+const isArrayBuffer = (given: unknown): given is ArrayBuffer => isOfClass(given, 'ArrayBuffer')
 const isPem = (given: unknown) => typeof given === 'string' || isUint8Array(given)
-const pem = z.custom((given) => [given].flat().every(isPem), 'must be PEM text')
+const pem = z
+  .custom((given) => [given].flat().every(isPem), 'must be PEM text')
+  .refine(
+    () => transport.takesCertificates,
+    'cannot be used in a Worker or a browser, where fetch chooses the certificates',
+  )
 const genesis = z.custom((given) => {
   const { network: name, clusters } = (given ?? {}) as { network?: unknown; clusters?: unknown }
   return typeof name === 'string' && Array.isArray(clusters) && clusters.every((cluster) => cluster?.policy)

@@ -3,6 +3,7 @@
 import { BatonError, type ErrorCode } from '@baton/shared/base/errors'
 import { lacksResult } from '@baton/shared/core/chain/state/first-block'
 import { isCutShort } from './endpoint.ts'
+import { sleep } from './waiting.ts'
 
 /** No attempt begins with less time than this. */
 const ATTEMPT_MIN_MS = 20
@@ -72,16 +73,4 @@ function saysMore(earlier: unknown, later: unknown): boolean {
 
 function hasCode(error: unknown, code: ErrorCode): boolean {
   return error instanceof BatonError && error.code === code
-}
-
-function sleep(ms: number, signal?: AbortSignal): Promise<void> {
-  return new Promise((resolve) => {
-    const done = () => {
-      clearTimeout(timer)
-      signal?.removeEventListener('abort', done)
-      resolve()
-    }
-    const timer = setTimeout(done, ms)
-    signal?.addEventListener('abort', done)
-  })
 }

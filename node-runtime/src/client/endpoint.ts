@@ -1,31 +1,18 @@
-import { addAbortListener, setMaxListeners } from 'node:events'
 import { BatonError } from '@baton/shared/base/errors'
 import { stopInAnswer } from '@baton/shared/base/platform-limit'
 import { READ_LIMITS } from '@baton/shared/base/read-limits'
-import { buildConnector, Client, type Dispatcher, Pool } from 'undici'
 import type { Stale } from '../api/stale.ts'
 import { GENESIS_HEADER, NODE_HEADER, STALE_HEADER } from '../api/stale.ts'
 import { codedErrorIn, describeAnswer } from '../platform/http/coded-answer.ts'
-import { type ForwardProxy, proxyFor } from '../platform/http/forward-proxy/proxy-for.ts'
-import { openTunnel } from '../platform/http/forward-proxy/tunnel-agent.ts'
 import { wholeAnswer } from '../platform/http/whole-answer.ts'
-import { lookup } from '../platform/program/name-lookups.ts'
-import { USER_AGENT } from '../platform/program/version.ts'
-import { formatAddress } from '../platform/sockets/address.ts'
 import { jsonIn } from '../platform/text/json-in.ts'
 import type { ApiToken } from './api-token.ts'
+import { type ClientTls, CONNECT_MS, type Connections } from './connections.ts'
 import { REPEATS_MAX, SharedAddress } from './shared-address.ts'
 import { SilenceWatch } from './silence-watch.ts'
 import { tlsFailure } from './tls-failure.ts'
-
-/** PEM texts. */
-export interface ClientTls {
-  /** Authority of the nodes' certificates. Default: the authorities that Node knows. */
-  readonly ca?: string
-  /** What the client shows to nodes that ask for a certificate. */
-  readonly certificate?: string
-  readonly key?: string
-}
+import { transport } from './transport.ts'
+import { after, onAbort, TIMER_MAX_MS, unlessAborted } from './waiting.ts'
 
 const NO_NODE = ', not as a node does: another program or a proxy has its port'
 
@@ -71,10 +58,7 @@ export interface SaidOfItself {
   readonly genesis: string | null
 }
 
-const CONNECT_MS = 2_000
 const NO_CONNECTION = new Set<unknown>(['ECONNREFUSED', 'ENOTFOUND', 'EAI_AGAIN', 'UND_ERR_CONNECT_TIMEOUT'])
-/** Node runs a longer timer at once. */
-const TIMER_MAX_MS = 2 ** 31
 /** A node of any version answers it from its main thread, and without a token. */
 const PROBE_PATH = '/master'
 const SILENT_STREAM =
@@ -86,12 +70,13 @@ const LEDGER_PATH = /^\/v1\/(blocks|transactions|query)/
 export class Endpoint {
   readonly url: string
   readonly silence: SilenceWatch
-  readonly #pool: Dispatcher
+  readonly #pool: Connections
   /** A connection beside the pool, whose connections may all be waiting. */
-  readonly #prober: Client | null
+  readonly #prober: Connections | null
   readonly #shared: SharedAddress | null
-  readonly #clientOptions: Client.Options
-  readonly #closed = new AbortController()
+  readonly #tls: ClientTls
+  /** Each serves one stream or probe. Null after `close`. */
+  #singles: Set<Connections> | null = new Set()
   /** Requests that wait for a connection, oldest first. */
   readonly #queue = new Set<() => void>()
   #freeConnections: number
@@ -113,24 +98,16 @@ export class Endpoint {
     this.#attemptMs = attemptMs
     this.silence = new SilenceWatch(() => this.#probe(), suspectAfterMs)
     const secret = token?.for(url)
-    this.#headers = secret === undefined ? USER_AGENT : { ...USER_AGENT, authorization: `Bearer ${secret}` }
-    const { ca, certificate: cert, key } = tls
-    // Closing a pool does not end the sockets that still connect, and they would keep the process alive.
-    const { signal } = this.#closed
-    setMaxListeners(0, signal)
-    const options = {
-      // These would count only silence. Each request has a deadline for its whole answer.
-      headersTimeout: 0,
-      bodyTimeout: 0,
-      connect: { timeout: CONNECT_MS, signal, lookup, ...(ca && { ca }), ...(cert && { cert }), ...(key && { key }) },
-      keepAliveTimeout: 30_000,
-    }
-    this.#clientOptions = options
-    const proxy = isControlPlane ? proxyFor(new URL(url), process.env) : null
-    const connect = proxy === null ? options.connect : throughProxy(proxy, options.connect, signal)
+    this.#headers =
+      secret === undefined ? transport.headers : { ...transport.headers, authorization: `Bearer ${secret}` }
+    this.#tls = tls
     this.#shared = mayBeShared === true ? new SharedAddress(() => void this.#probeAnew()) : null
-    this.#pool = new Pool(origin, { ...options, connect, connections: connections && connections + REPEATS_MAX })
-    this.#prober = isControlPlane ? null : new Client(origin, options)
+    this.#pool = transport.connect(origin, {
+      count: connections && connections + REPEATS_MAX,
+      tls,
+      mayUseProxy: isControlPlane,
+    })
+    this.#prober = isControlPlane ? null : transport.connect(origin, { count: 1, tls })
     // For the pool, 0 means no limit.
     this.#freeConnections = connections || Number.POSITIVE_INFINITY
   }
@@ -164,14 +141,19 @@ export class Endpoint {
    */
   async *stream(path: string, silentMs: () => number, signal: AbortSignal): AsyncGenerator<string, never> {
     const done = new AbortController()
-    const ended = AbortSignal.any([signal, this.#closed.signal, done.signal])
-    const connect = { ...this.#clientOptions.connect, signal: ended }
-    const connection = new Client(this.#origin, { connect, headersTimeout: 0, bodyTimeout: 0 })
+    const ended = AbortSignal.any([signal, done.signal])
+    const connection = this.#single()
     const deadline = () => after(silentMs(), () => done.abort(new TookTooLong()))
     let cancelDeadline = deadline()
     try {
-      const request = { method: 'GET', path: `${this.#basePath}${path}`, headers: this.#headers, signal: ended }
-      const { statusCode, body, headers } = await connection.request(request)
+      const request = {
+        origin: this.#origin,
+        method: 'GET',
+        path: `${this.#basePath}${path}`,
+        headers: this.#headers,
+        signal: ended,
+      } as const
+      const { statusCode, body, headers } = await unlessAborted(connection.request(request), ended)
       if (saidOfItself(headers).stale === 'other-chain')
         throw this.#unreachable('it has another chain than the network')
       if (statusCode !== 200)
@@ -188,10 +170,18 @@ export class Endpoint {
       throw this.#unreachable(reasonOf(error), error, error instanceof TookTooLong ? SILENT_STREAM : undefined)
     } finally {
       cancelDeadline()
-      await connection.destroy()
+      this.#singles?.delete(connection)
+      await connection.close()
       done.abort()
     }
     throw this.#unreachable('the connection closed')
+  }
+
+  #single(): Connections {
+    const connection = transport.connect(this.#origin, { count: 1, tls: this.#tls })
+    if (this.#singles === null) void connection.close()
+    else this.#singles.add(connection)
+    return connection
   }
 
   #awaitConnection(withinMs: number, signal: AbortSignal | undefined): Promise<void> {
@@ -201,11 +191,11 @@ export class Endpoint {
       reject(this.#unreachable(reasonOf(cause), cause))
     }
     const timer = withinMs < TIMER_MAX_MS ? setTimeout(() => leave(timeIsOver()), withinMs) : undefined
-    const listener = signal && addAbortListener(signal, () => leave(signal.reason))
+    const unlisten = signal && onAbort(signal, () => leave(signal.reason))
     this.#queue.add(resolve)
     return promise.finally(() => {
       clearTimeout(timer)
-      listener?.[Symbol.dispose]()
+      unlisten?.()
     })
   }
 
@@ -227,9 +217,10 @@ export class Endpoint {
   }
 
   async #probeAnew(): Promise<void> {
-    const connection = new Client(this.#origin, this.#clientOptions)
+    const connection = this.#single()
     await this.#exchange(connection, { method: 'GET', path: PROBE_PATH }, CONNECT_MS).catch(() => undefined)
-    await connection.destroy()
+    this.#singles?.delete(connection)
+    await connection.close()
   }
 
   async #send(request: EndpointRequest, withinMs: number): Promise<unknown> {
@@ -247,13 +238,13 @@ export class Endpoint {
   }
 
   /** LM10: ends after `attemptMs`, however the node spreads its answer over that time. @throws BatonError UNREACHABLE */
-  async #exchange(through: Dispatcher, request: EndpointRequest, withinMs = Number.POSITIVE_INFINITY) {
+  async #exchange(through: Connections, request: EndpointRequest, withinMs = Number.POSITIVE_INFINITY) {
     const { method, path, body, contentType, signal, onRepeat, onTrouble } = request
     const ended = new AbortController()
     const cancelDeadline = after(Math.min(withinMs, this.#attemptMs), () =>
       ended.abort(withinMs < this.#attemptMs ? timeIsOver() : new TookTooLong()),
     )
-    const listener = signal && addAbortListener(signal, () => ended.abort(signal.reason))
+    const unlisten = signal && onAbort(signal, () => ended.abort(signal.reason))
     try {
       signal?.throwIfAborted()
       const send = (signal: AbortSignal) =>
@@ -280,14 +271,14 @@ export class Endpoint {
       throw this.#unreachable(reasonOf(error), error)
     } finally {
       cancelDeadline()
-      listener?.[Symbol.dispose]()
+      unlisten?.()
     }
   }
 
   async close(): Promise<void> {
-    const destroyed = Promise.all([this.#pool.destroy(), this.#prober?.destroy()])
-    this.#closed.abort()
-    await destroyed
+    const all = [this.#pool, this.#prober, ...(this.#singles ?? [])]
+    this.#singles = null
+    await Promise.all(all.map((one) => one?.close()))
   }
 
   #codedError(status: number, headers: Readonly<Record<string, unknown>>, text: string): BatonError {
@@ -340,43 +331,6 @@ function timeIsOver(): DOMException {
 /** The node has had its whole time. */
 class TookTooLong extends Error {
   override readonly message = 'it took too long'
-}
-
-/** Node runs timers before it reads from sockets, so an answer that came while this process was busy is read first. @returns cancels it */
-function after(ms: number, then: () => void): () => void {
-  let read: NodeJS.Immediate | undefined
-  const delay = Math.min(Math.ceil(Math.max(0, ms)), TIMER_MAX_MS - 1)
-  const timer = setTimeout(() => {
-    read = setImmediate(then)
-  }, delay)
-  return () => {
-    clearTimeout(timer)
-    clearImmediate(read)
-  }
-}
-
-function unlessAborted<Value>(work: Promise<Value>, signal: AbortSignal): Promise<Value> {
-  const { promise, resolve, reject } = Promise.withResolvers<Value>()
-  const listener = addAbortListener(signal, () => reject(signal.reason))
-  work.then(resolve, reject)
-  return promise.finally(() => listener[Symbol.dispose]())
-}
-
-function throughProxy(
-  proxy: ForwardProxy,
-  tls: buildConnector.BuildOptions,
-  signal: AbortSignal,
-): buildConnector.connector {
-  const secure = buildConnector(tls)
-  return (wanted, done) => {
-    const isSecure = wanted.protocol === 'https:'
-    const host = wanted.hostname.replace(/^\[|\]$/g, '')
-    const target = formatAddress({ host, port: Number(wanted.port || (isSecure ? 443 : 80)) })
-    openTunnel(proxy, target, signal).then(
-      (httpSocket) => (isSecure ? secure({ ...wanted, httpSocket }, done) : done(null, httpSocket)),
-      (error: Error) => done(error, null),
-    )
-  }
 }
 
 function reasonOf(error: unknown): string {

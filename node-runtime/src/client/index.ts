@@ -30,7 +30,7 @@ export type {
   Search,
   Submitted,
 } from '../api/node-service.ts'
-export { loadKey } from '../setup/identity/load-key.ts'
+export { importKey } from '../setup/identity/import-key.ts'
 export type { ExternalKey } from '../setup/identity/signing-key.ts'
 export { readAccount } from './account.ts'
 export type { AnyAction, Order, Seal } from './action.ts'
@@ -40,11 +40,12 @@ export type { BlockPage, BlockRange, ShownBlock } from './block-range.ts'
 export type { CallOptions } from './call-time.ts'
 export type { SignOptions } from './chain-facts.ts'
 export type { Route } from './choice.ts'
+export type { ClientTls } from './connections.ts'
 // `@baton/node/did` is the same bundle, so that both have one `BatonClient` and one `BatonError`.
 export * from './did/index.ts'
-export type { ClientTls } from './endpoint.ts'
 export { byEvent, type EmittedEvent, eventsOf, ownAction } from './events.ts'
 export type { Executed } from './execute.ts'
+export { loadKey, loadReadingKey } from './key-files.ts'
 export type { KnownMaster } from './known-network.ts'
 export type { ProvenTransaction } from './proof.ts'
 export type { SavedProof, Statement, Subject } from './proof-file.ts'
@@ -54,7 +55,7 @@ export type { Freshness, ProvenMembers } from './proven-reads.ts'
 export type { ProvenAnswer } from './prover.ts'
 export { type Disclosed, discloseRecord, verifyDisclosure } from './sealed/disclosure.ts'
 export { type ProvenReader, proveReader, publishReadingKey } from './sealed/readers.ts'
-export { importReadingKey, loadReadingKey, newReadingKey, type ReadingKey } from './sealed/reading-key.ts'
+export { importReadingKey, newReadingKey, type ReadingKey } from './sealed/reading-key.ts'
 export {
   type OpenedRecord,
   type OpenedValue,

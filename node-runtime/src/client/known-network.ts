@@ -54,6 +54,7 @@ export class KnownNetwork {
   /** What each of them was verified with. */
   readonly #reports = new Map<ClusterId, SaidMaster>()
   readonly #urls = new Set<string>()
+  readonly #urlsMax: number
   /** The given addresses. A proxy may serve several nodes under one host and port. */
   readonly #given = new Set<string>()
   readonly #givenAt = new Map<string, string>()
@@ -63,8 +64,10 @@ export class KnownNetwork {
   /**
    * @param genesis used to verify masters; null: reports are trusted without verification
    * @param tls whether addresses without a scheme use TLS. Reported ones also do if one of the given addresses is https://
+   * @param usesReported false: `urls` stays as it was given
    */
-  constructor(genesis: Genesis | null, urls: readonly string[], tls = false) {
+  constructor(genesis: Genesis | null, urls: readonly string[], tls = false, usesReported = true) {
+    this.#urlsMax = usesReported ? NODES_MAX : 0
     this.#book = genesis === null ? null : new NoticeBook(genesis)
     for (const text of urls) {
       const url = normalizeUrl(text, tls ? 'https' : 'http')
@@ -179,7 +182,7 @@ export class KnownNetwork {
   }
 
   #learnUrl(url: string | null): void {
-    if (url !== null && this.#urls.size < NODES_MAX) this.#urls.add(url)
+    if (url !== null && this.#urls.size < this.#urlsMax) this.#urls.add(url)
   }
 
   async #isGenuine({ cluster, generation, epoch, node, credential }: SaidMaster): Promise<boolean> {

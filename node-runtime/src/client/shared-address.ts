@@ -2,7 +2,7 @@
  * API9: an address at which several nodes answer, such as a load balancer. Each connection leads to one of them, so no probe can tell whether the node
  * of a late request is silent. The request is then repeated on other connections, and the first answer counts.
  */
-import { addAbortListener } from 'node:events'
+import { onAbort } from './waiting.ts'
 
 /** A request is late after twice the usual time. */
 const LATE_MS = { least: 250, unknown: 500, most: 2_000 }
@@ -50,7 +50,7 @@ export class SharedAddress {
       // A repetition that reaches a dead node must not end a request that is only slow.
       const fail = open.size === 0 ? reject : () => undefined
       open.add(own)
-      addAbortListener(signal, () => own.abort(signal.reason))
+      onAbort(signal, () => own.abort(signal.reason))
       send(own.signal).then((answer) => {
         if (isSettled) return
         isSettled = true

@@ -1,5 +1,4 @@
-/** Creates signed transactions, ready to submit. */
-import { randomBytes } from 'node:crypto'
+import { toBase64Url } from '@baton/shared/base/crypto/bytes'
 import { sha256 } from '@baton/shared/base/crypto/hash-node'
 import type { KeyPair } from '@baton/shared/base/crypto/keys'
 import type { Hash, Height, NetworkId, PublicKey } from '@baton/shared/base/ids'
@@ -110,5 +109,5 @@ export function readyTransaction(
 }
 
 export function freshNonce(): string {
-  return randomBytes(12).toString('base64url')
+  return toBase64Url(crypto.getRandomValues(new Uint8Array(12)))
 }

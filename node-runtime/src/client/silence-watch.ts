@@ -5,6 +5,7 @@
  */
 import { pauseAfter } from '@baton/shared/base/backoff'
 import { TIMING_PRESETS } from '@baton/shared/formats/genesis/genesis'
+import { afterReads } from './waiting.ts'
 
 /** An answer is late after twice the usual time. `unknown`: the node has not answered yet. `least` is for the preset `lan` and slower ones. */
 const LATE_MS = { least: 100, unknown: 500, most: 2_000 }
@@ -170,6 +171,8 @@ export class SilenceWatch {
       then()
     }
     if (this.#timer !== null) clearTimeout(this.#timer)
-    this.#timer = setTimeout(() => setImmediate(read), ms).unref()
+    this.#timer = setTimeout(() => afterReads(read), ms)
+    // Only Node's timers can keep a program alive.
+    this.#timer.unref?.()
   }
 }

@@ -6,6 +6,8 @@ type AlertCause =
   | 'archive-unexecuted'
   /** The same, and the folder shows no file of this network. It may not be mounted. */
   | 'archive-empty'
+  /** RT11, of `recovery-fallback`: this node has executed blocks of a folder that no peer had. */
+  | 'rolled-forward'
   /** RC6, of `history-differs`: there are two chains, and no operator has ordered that. */
   | 'fork'
   /** MJ1, of `no-majority`: the owner has announced another key for this node. */

@@ -131,7 +131,8 @@ function ofLostLogs(overview: Overview): readonly Finding[] {
   }
   const commands = lost.map(({ cluster }) => `baton recovery continue ${cluster}`)
   const nodes = names(lost.flatMap((facts) => facts.nodes))
-  const gaps = Map.groupBy(nodesOf(lost).filter(archiveGapOf), (node) => archiveGapOf(node)!.why)
+  const ofFolder = (node: NodeFacts) => archiveGapOf(node) ?? node.health.find(({ cause }) => cause === 'rolled-forward')
+  const gaps = Map.groupBy(nodesOf(lost).filter(ofFolder), (node) => ofFolder(node)!.why)
   const detail = [...gaps].map(([why, gapped]) => `${names(gapped).join(', ')}: ${why}`).join('; ') || null
   return [problem('logs-lost', null, lost.map(({ cluster }) => cluster).join(', '), { commands, nodes, detail })]
 }

@@ -1,5 +1,5 @@
 /** DI5: a verifiable credential of the W3C data model 2.0 as a JWT of the type `vc+jwt`. Nothing here asks the ledger. */
-import { fromBase64Url, fromUtf8, toBase64Url, toUtf8 } from '@baton/shared/base/crypto/bytes'
+import { fromBase64Url, fromUtf8, toBase64Url, toUtf8, utf8Length } from '@baton/shared/base/crypto/bytes'
 import { BatonError } from '@baton/shared/base/errors'
 import { isDeeper } from '@baton/shared/base/json-text'
 import { z } from 'zod'
@@ -154,7 +154,7 @@ export function payloadOf(
     exp: validUntil && secondOf(Date.parse(validUntil)),
   }
   const mostBytes = JWT_CHARACTERS / 2
-  if (Buffer.byteLength(JSON.stringify(payload)) <= mostBytes) return payload
+  if (utf8Length(JSON.stringify(payload)) <= mostBytes) return payload
   throw wrongField('claims', `must have at most ${mostBytes / 1024} KiB: give the hash of a large document`)
 }
 

@@ -1,11 +1,11 @@
 /** DI2, DI3: resolves a DID as W3C DID Core describes it, at present or at an earlier version or time. */
 
-import { setTimeout as sleep } from 'node:timers/promises'
 import { messageOf } from '@baton/shared/base/errors'
 import { z } from 'zod'
 import type { BatonClient } from '../baton-client.ts'
 import * as takes from '../call-arguments.ts'
 import { checkedFields } from '../own-fields.ts'
+import { sleep } from '../waiting.ts'
 import { DidError } from './did-error.ts'
 import { type DidDocument, documentOf, type KeyFormat, withJwks } from './document.ts'
 import type { Identifier } from './identifier.ts'

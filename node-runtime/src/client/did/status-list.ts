@@ -1,5 +1,6 @@
 /** DI5: one bit for each verifiable credential of a DID, written as the `encodedList` of a W3C Bitstring Status List. */
 import { gunzipSync, gzipSync } from 'node:zlib'
+import { fromBase64, toBase64Url } from '@baton/shared/base/crypto/bytes'
 import { z } from 'zod'
 import { jsonIn } from '../../platform/text/json-in.ts'
 
@@ -18,14 +19,14 @@ export function writeList(bits: Uint8Array): string {
 }
 
 export function encodeList(bits: Uint8Array): string {
-  return `u${gzipSync(bits).toString('base64url')}`
+  return `u${toBase64Url(gzipSync(bits))}`
 }
 
 /** Null for a value that is no such list. */
 export function listIn(value: string): Uint8Array | null {
   try {
     const { encodedList } = valueSchema.parse(jsonIn(value))
-    const bits = gunzipSync(Buffer.from(encodedList.slice(1), 'base64url'), { maxOutputLength: BYTES })
+    const bits = gunzipSync(fromBase64(encodedList.slice(1)), { maxOutputLength: BYTES })
     return bits.length === BYTES ? new Uint8Array(bits) : null
   } catch {
     return null

@@ -1,7 +1,6 @@
 /** SE2, SE3: the value of a sealed record. It is a JWE in general JSON serialization, as `docs/sealed-format.md` specifies. */
 
-import { randomBytes } from 'node:crypto'
-import { fromBase64Url, fromUtf8, toBase64Url, toUtf8 } from '@baton/shared/base/crypto/bytes'
+import { fromBase64Url, fromUtf8, toBase64Url, toUtf8, utf8Length } from '@baton/shared/base/crypto/bytes'
 import { sha256 } from '@baton/shared/base/crypto/hash-node'
 import { HASH_PATTERN, type Hash } from '@baton/shared/base/ids'
 import { LIMITS } from '@baton/shared/base/limits'
@@ -78,7 +77,7 @@ export interface Envelope {
 }
 
 export function freshSalt(): string {
-  return toBase64Url(randomBytes(32))
+  return toBase64Url(crypto.getRandomValues(new Uint8Array(32)))
 }
 
 /** @throws SealError for a key with which nothing can be agreed */
@@ -104,7 +103,7 @@ export async function seal(place: Place, content: Content, recipients: readonly 
 export function sealedBytes(key: string, text: string, readers: readonly string[]): number {
   const encoded = (bytes: number) => Math.ceil((bytes * 4) / 3)
   const header = HEADER_BYTES + JSON.stringify(readers).length
-  const texts = [header, 65 + Buffer.byteLength(key), SALT_LINE_BYTES + Buffer.byteLength(text)]
+  const texts = [header, 65 + utf8Length(key), SALT_LINE_BYTES + utf8Length(text)]
   return texts.reduce((sum, bytes) => sum + encoded(bytes), FRAME_BYTES + RECIPIENT_BYTES * readers.length)
 }
 
@@ -112,7 +111,7 @@ export function sealedBytes(key: string, text: string, readers: readonly string[
 export function whyTooLarge(key: string, text: string, readers: readonly string[]): string | null {
   if (sealedBytes(key, text, readers) <= LIMITS.recordValueBytes) return null
   const room = Math.floor(((LIMITS.recordValueBytes - sealedBytes(key, '', readers) - 1) * 3) / 4)
-  return `has ${Buffer.byteLength(text)} bytes, and a sealed record with these readers has room for ${room}`
+  return `has ${utf8Length(text)} bytes, and a sealed record with these readers has room for ${room}`
 }
 
 /** What everybody sees of a sealed value. Null: it is none. */

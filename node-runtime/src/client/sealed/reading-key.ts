@@ -1,11 +1,10 @@
 /** The X25519 key with which a reader opens sealed records. It signs nothing. */
 
-import { createPrivateKey, createPublicKey, generateKeyPairSync, type KeyObject } from 'node:crypto'
+import { fromBase64, fromHex, toBase64Url } from '@baton/shared/base/crypto/bytes'
 import type { KeyPair } from '@baton/shared/base/crypto/keys'
 import { BatonError } from '@baton/shared/base/errors'
+import { x25519 } from '@noble/curves/ed25519.js'
 import { z } from 'zod'
-import { reasonOf } from '../../platform/files/file-error.ts'
-import { readText } from '../../platform/text/read-text.ts'
 
 export interface ReadingKey {
   /** In base64url. */
@@ -13,7 +12,9 @@ export interface ReadingKey {
   readonly privateKey: KeyPair['privateKey']
 }
 
-const REMEDY = 'a reading key is not the key that signs: create one with `baton reader create --out FILE`'
+/** @internal */
+export const READING_KEY_REMEDY =
+  'a reading key is not the key that signs: create one with `baton reader create --out FILE`'
 
 /** @internal */
 export const readingKey = z.custom<ReadingKey>((given) => {
@@ -25,39 +26,30 @@ export const readingKeys = z.preprocess((given) => [given].flat(), z.array(readi
 
 /** A new private key as the text of its file: a JWK. Secret. */
 export function newReadingKey(): string {
-  return JSON.stringify(generateKeyPairSync('x25519').privateKey.export({ format: 'jwk' }))
-}
-
-/** @throws BatonError IDENTITY_INVALID */
-export async function loadReadingKey(file: string): Promise<ReadingKey> {
-  let text: string
-  try {
-    text = readText(file)
-  } catch (cause) {
-    const message = `the reading key ${file} cannot be read: ${reasonOf(cause)}`
-    throw new BatonError('IDENTITY_INVALID', message, { remedy: REMEDY, cause })
-  }
-  return importReadingKey(text, file)
+  const { secretKey, publicKey } = x25519.keygen()
+  return JSON.stringify({ crv: 'X25519', d: toBase64Url(secretKey), x: toBase64Url(publicKey), kty: 'OKP' })
 }
 
 /** @param text a JWK, or PKCS#8 in PEM @throws BatonError IDENTITY_INVALID */
 export async function importReadingKey(text: string, name = 'the text'): Promise<ReadingKey> {
-  const key = privateKeyIn(text)
-  if (key?.asymmetricKeyType !== 'x25519') {
-    throw new BatonError('IDENTITY_INVALID', `${name} is not a private X25519 key`, { remedy: REMEDY })
-  }
-  const document = key.export({ format: 'der', type: 'pkcs8' })
-  return {
-    publicKey: createPublicKey(key).export({ format: 'jwk' }).x!,
-    privateKey: await crypto.subtle.importKey('pkcs8', document, 'X25519', false, ['deriveBits']),
+  try {
+    const document = new Uint8Array(pkcs8In(text))
+    const imported = (isExtractable: boolean) =>
+      crypto.subtle.importKey('pkcs8', document, 'X25519', isExtractable, ['deriveBits'])
+    const { x } = await crypto.subtle.exportKey('jwk', await imported(true))
+    return { publicKey: x!, privateKey: await imported(false) }
+  } catch {
+    // The error of a parser would quote the secret.
+    throw new BatonError('IDENTITY_INVALID', `${name} is not a private X25519 key`, { remedy: READING_KEY_REMEDY })
   }
 }
 
-/** The error of a parser would quote the secret. */
-function privateKeyIn(text: string): KeyObject | null {
-  try {
-    return createPrivateKey(text.includes('-----BEGIN') ? text : { key: JSON.parse(text), format: 'jwk' })
-  } catch {
-    return null
-  }
+/** RFC 8410: all of such a document before its 32 bytes. */
+const PKCS8_START = '302e020100300506032b656e04220420'
+
+function pkcs8In(text: string): Iterable<number> {
+  const pem = /-----BEGIN PRIVATE KEY-----([^-]*)-/.exec(text)
+  if (pem !== null) return fromBase64(pem[1]!)
+  const { d } = z.object({ crv: z.literal('X25519'), d: z.string().max(44) }).parse(JSON.parse(text))
+  return [...fromHex(PKCS8_START)!, ...fromBase64(d)]
 }

@@ -1,5 +1,6 @@
 /** The control plane on this machine: the Worker under miniflare, with its databases on disk. */
 
+import { type ChildProcess } from 'node:child_process'
 import { appendFileSync, readFileSync } from 'node:fs'
 import { join, resolve } from 'node:path'
 import { BatonError } from '@baton/shared/base/errors'
@@ -26,6 +27,8 @@ export interface LocalAuthorityOptions {
   readonly site?: string | undefined
   /** Path of another bundled Worker than that of this version. */
   readonly workerScript?: string
+  /** Gets workerd before it is ready. */
+  readonly onSpawn?: (child: ChildProcess) => void
 }
 
 export interface LocalAuthority {
@@ -53,7 +56,7 @@ export async function startLocalAuthority(options: LocalAuthorityOptions): Promi
     onLog: ({ level, message }: { readonly level: string; readonly message: string }) => log(level, message),
   }
   try {
-    const { pid, stop } = await startWorkerd(miniflareOptions(worker), START_MS_MAX)
+    const { pid, stop } = await startWorkerd(miniflareOptions(worker), START_MS_MAX, options.onSpawn)
     return { url: `http://127.0.0.1:${port}`, pid, stop }
   } catch (error) {
     log('error', String(error))

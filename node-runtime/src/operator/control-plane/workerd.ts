@@ -34,7 +34,11 @@ export interface Workerd {
  * @throws BatonError CONFIG_INVALID when the host lacks glibc, or miniflare is missing or has another version; otherwise errors of miniflare, or an `Error` after
  * `startMsMax`
  */
-export async function startWorkerd(options: MiniflareOptions, startMsMax: number): Promise<Workerd> {
+export async function startWorkerd(
+  options: MiniflareOptions,
+  startMsMax: number,
+  onSpawn?: (child: ChildProcess) => void,
+): Promise<Workerd> {
   const miniflare = await importMiniflare()
   const authorities = lentAuthorities()
   return watchingSpawns(async (spawned) => {
@@ -48,7 +52,7 @@ export async function startWorkerd(options: MiniflareOptions, startMsMax: number
       await within(STOP_MS_MAX, instance.dispose()).catch(() => undefined)
       throw error
     }
-  }).finally(() => authorities?.remove())
+  }, onSpawn).finally(() => authorities?.remove())
 }
 
 /** On a host without certificate authorities, such as a minimal Debian, workerd does not start. There it gets those of Node, and reads them at its start. */
@@ -78,7 +82,10 @@ function supervise(instance: Miniflare, workerd: ChildProcess, port: number): Wo
 }
 
 /** Runs `work` with a growing list of the processes that `work` itself spawns. Miniflare does not expose the process of workerd. */
-async function watchingSpawns<Result>(work: (spawned: readonly ChildProcess[]) => Promise<Result>): Promise<Result> {
+async function watchingSpawns<Result>(
+  work: (spawned: readonly ChildProcess[]) => Promise<Result>,
+  onSpawn?: (child: ChildProcess) => void,
+): Promise<Result> {
   const context = new AsyncLocalStorage<ChildProcess[]>()
   const see = (message: unknown) => {
     const { process } = message as { readonly process: ChildProcess }
@@ -86,6 +93,7 @@ async function watchingSpawns<Result>(work: (spawned: readonly ChildProcess[]) =
     if (spawned === undefined) return
     ignoreSignalsIn(process)
     spawned.push(process)
+    process.once('spawn', () => onSpawn?.(process))
   }
   subscribe('child_process', see)
   try {

@@ -1,5 +1,6 @@
 /** The wrangler.toml of a network's control plane. */
 import { parse } from 'smol-toml'
+import { isLoopback } from '../../platform/sockets/address.ts'
 import { COMPATIBILITY_DATE } from './miniflare-options.ts'
 import { GENESIS_FILE, MAIN_MODULE } from './worker-modules.ts'
 
@@ -26,9 +27,17 @@ export function secretsText(authorityKeyJwk: string): string {
   return `${JSON.stringify({ AUTHORITY_KEY: authorityKeyJwk })}\n`
 }
 
+/** Null unless `wrangler dev` could serve this address. */
+export function localAddressOf(authorityUrl: string): { readonly ip: string; readonly port: number } | null {
+  const { protocol, hostname, port } = new URL(authorityUrl)
+  if (protocol !== 'http:' || !isLoopback(hostname)) return null
+  return { ip: hostname.replace(/^\[|\]$/g, ''), port: Number(port || 80) }
+}
+
 export function wranglerConfig(options: WranglerOptions): string {
   const { network, location, jurisdiction } = options
   const { name, domain } = placeOf(options)
+  const local = localAddressOf(options.authorityUrl)
   return `# The control plane of network ${network}. The account needs the plan Workers Paid. Run in this folder:
 #   npx wrangler deploy --secrets-file FILE
 # Only the first deploy needs FILE, which has the authority's key. After baton network init, it is ../authority/${SECRETS_FILE}.
@@ -38,7 +47,7 @@ name = "${name}"
 main = "${MAIN_MODULE}"
 compatibility_date = "${COMPATIBILITY_DATE}"
 send_metrics = false
-${domain === null ? '' : `# The nodes use this address. Its domain must be in your Cloudflare account.\nroutes = [{ pattern = "${domain}", custom_domain = true }]\n`}
+${domain === null ? '' : `# The nodes use this address. Its domain must be in your Cloudflare account.\nroutes = [{ pattern = "${domain}", custom_domain = true }]\n`}${local === null ? '' : `\n# For npx wrangler dev, which reads the key from .dev.vars.\n[dev]\nip = "${local.ip}"\nport = ${local.port}\n`}
 [vars]
 # Alerts are posted to ALERT_WEBHOOK, signed with the secret ALERT_WEBHOOK_SECRET of 16 characters or more.
 # ALERT_WEBHOOK = "https://alerts.example.org/baton"

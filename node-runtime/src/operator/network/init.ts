@@ -10,7 +10,7 @@ import { isWildcard, parseAddress, whyNoAddress } from '../../platform/sockets/a
 import { createX509 } from '../../setup/identity/x509-create.ts'
 import { x509FileOf } from '../../setup/identity/x509-file.ts'
 import { controlPlaneFiles } from '../control-plane/folder.ts'
-import { SECRETS_FILE, secretsText, type Whereabouts } from '../control-plane/wrangler-config.ts'
+import { localAddressOf, SECRETS_FILE, secretsText, type Whereabouts } from '../control-plane/wrangler-config.ts'
 import type { AddressOf } from './addresses.ts'
 import type { NodeSettings } from './config-text.ts'
 import {
@@ -171,6 +171,8 @@ function controlPlane(options: NetworkOptions, genesisText: string, keyText: str
   const { network, authorityUrl, worker, location, jurisdiction, controlPlaneSite: site } = options
   if (worker === undefined || authorityUrl === null) return []
   const files = controlPlaneFiles({ network, authorityUrl, genesisText, worker, site, location, jurisdiction })
+  if (localAddressOf(authorityUrl) !== null)
+    files.push({ path: '.dev.vars', content: `AUTHORITY_KEY='${keyText.trim()}'\n`, secret: true })
   const secrets = { path: `authority/${SECRETS_FILE}`, content: secretsText(keyText), secret: true }
   return [secrets, ...files.map((file) => ({ ...file, path: `control-plane/${file.path}` }))]
 }

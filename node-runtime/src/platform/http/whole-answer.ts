@@ -11,5 +11,11 @@ export async function wholeAnswer(body: AsyncIterable<Uint8Array>, bytesMax: num
     if (bytes > bytesMax) throw new Error(`its answer has more than ${bytesMax} bytes`)
     chunks.push(chunk)
   }
-  return DECODER.decode(Buffer.concat(chunks))
+  if (chunks.length === 1) return DECODER.decode(chunks[0])
+  const whole = new Uint8Array(bytes)
+  for (const chunk of chunks.reverse()) {
+    bytes -= chunk.length
+    whole.set(chunk, bytes)
+  }
+  return DECODER.decode(whole)
 }

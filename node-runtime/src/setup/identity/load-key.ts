@@ -1,19 +1,20 @@
-import { importPrivateJwk, importPrivatePem, type KeyPair } from '@baton/shared/base/crypto/keys'
+import { type KeyPair } from '@baton/shared/base/crypto/keys'
 import { BatonError } from '@baton/shared/base/errors'
 import { reasonOf } from '../../platform/files/file-error.ts'
 import { readText } from '../../platform/text/read-text.ts'
+import { importKey } from './import-key.ts'
 import { openOwnerKey, SEALED_FORMAT } from './owner-key-file.ts'
 import { readPassphrase } from './passphrase.ts'
 
 /** Reads a private key: JWK (written by `baton key create`) or PKCS#8 PEM (owner keys). @throws BatonError IDENTITY_INVALID */
 export async function loadKey(file: string): Promise<KeyPair> {
-  return keyIn(file, textIn(file))
+  return importKey(textIn(file), file)
 }
 
 /** Also a key with a passphrase, for which it asks. @throws BatonError IDENTITY_INVALID, PASSPHRASE_WRONG */
 export async function loadAnyKey(file: string): Promise<KeyPair> {
   const text = textIn(file)
-  if (!text.includes(SEALED_FORMAT)) return keyIn(file, text)
+  if (!text.includes(SEALED_FORMAT)) return importKey(text, file)
   return openOwnerKey(file, text, () => readPassphrase(`Passphrase of ${file}: `))
 }
 
@@ -26,12 +27,4 @@ function textIn(file: string): string {
       cause: error,
     })
   }
-}
-
-async function keyIn(file: string, text: string): Promise<KeyPair> {
-  const pair = text.includes('-----BEGIN') ? await importPrivatePem(text) : await importPrivateJwk(text)
-  if (pair.ok) return pair.value
-  throw new BatonError(pair.code, `${file} is not an Ed25519 private key: ${pair.why}`, {
-    remedy: 'create a key with: baton key create --out FILE',
-  })
 }

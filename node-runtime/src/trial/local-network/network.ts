@@ -3,6 +3,7 @@
 import { readFileSync } from 'node:fs'
 import { availableParallelism } from 'node:os'
 import { join } from 'node:path'
+import { messageOf } from '@baton/shared/base/errors'
 import type { ClusterId } from '@baton/shared/base/ids'
 import type { ClusterPolicy, TimingPreset } from '@baton/shared/formats/genesis/genesis'
 import type { Motion } from '@baton/shared/formats/members/change'
@@ -11,6 +12,9 @@ import { OUTSIDE } from '@baton/shared/insight/control-plane-site'
 import type { SignBytes } from '@baton/shared/trust/statements'
 import type { NodeStatus } from '../../api/node-service.ts'
 import { BatonClient } from '../../client/baton-client.ts'
+import { readModuleFile } from '../../daemon/chain/application/module-file.ts'
+import { install } from '../../daemon/chain/application/module-folder.ts'
+import { applicationIn } from '../../operator/application/trial-genesis.ts'
 import { startLocalAuthority } from '../../operator/control-plane/local-authority.ts'
 import { addressesOfPorts } from '../../operator/network/addresses.ts'
 import type { NodeSettings } from '../../operator/network/config-text.ts'
@@ -18,6 +22,7 @@ import { createNetwork, type NetworkFiles, type NewcomerFiles, type NodeFiles } 
 import { planLayout } from '../../operator/network/layouts.ts'
 import { withMajorities } from '../../operator/network/plan.ts'
 import { makeFolder } from '../../platform/files/make-folder.ts'
+import { ListingError } from '../../platform/program/listing-error.ts'
 import { ownerSigner } from '../../setup/identity/owner-signer.ts'
 import { freePorts } from './free-ports.ts'
 import { heartbeatGapMs, type MachineFigures, MachineWatch } from './machine-watch.ts'
@@ -50,6 +55,12 @@ const SETTINGS = { logLevel: 'info', voteJournal: true } as const satisfies Node
 
 export interface DemoNetworkOptions {
   readonly folder: string
+  /** The folder is deleted when the network stops, or this process is killed. */
+  readonly isTemporary?: boolean
+  /** The file of the module with which the chain begins. */
+  readonly application?: string | undefined
+  /** Further variables for a process, by its name. */
+  readonly environment?: (name: string) => Readonly<Record<string, string>>
   /** 3: master, standby and ordinary node. 2: no ordinary node. 1: no standby. */
   readonly nodesPerCluster: number
   /** Default: 4. */
@@ -138,6 +149,7 @@ export class DemoNetwork {
       1 + 2 * clusters.length * options.nodesPerCluster + (options.relayed?.relays ?? 0),
     )
     const relays = ports.splice(0, options.relayed?.relays ?? 0).map((port) => `127.0.0.1:${port}`)
+    const module = options.application === undefined ? null : readModuleFile(options.application)
     const files = await createNetwork({
       network: 'demo',
       out: join(options.folder, 'network'),
@@ -148,7 +160,9 @@ export class DemoNetwork {
       links: { dialOnly: options.relayed?.dialOnly, relays },
       ...(options.policy === undefined ? {} : { policy: options.policy }),
       settings: settingsOf(options),
+      ...(module && { application: await applicationIn(module.file) }),
     })
+    if (module !== null) for (const { dataFolder } of files.nodes) install(dataFolder, module)
     const siteLink = options.siteLink === true ? await SiteLink.between(files.nodes) : null
     return new DemoNetwork(files, authorityPort!, siteLink, relays, options)
   }
@@ -252,10 +266,10 @@ export class DemoNetwork {
     this.#unstarted = this.files.genesis.clusters
       .filter(({ arbiter }) => ordinaryLater && arbiter === undefined)
       .flatMap(({ cluster }) => this.nodes.filter(({ files }) => files.cluster === cluster).slice(2))
-    this.#watchdog.start()
+    this.#watchdog.start(this.#options.isTemporary ? this.#options.folder : undefined)
     this.#machine.start()
-    // The first node fills the compile cache for the others.
-    this.nodes[0]!.start()
+    // The first node fills the compile cache for the others, which pays only if they are many.
+    for (const node of this.started.length > 2 ? [this.nodes[0]!] : this.started) node.start()
     if (ownAuthority) await this.startAuthority()
     await this.answers(this.nodes[0]!)
     if (this.#stopped) return
@@ -281,9 +295,12 @@ export class DemoNetwork {
       genesis: this.files.genesis,
       site: OUTSIDE,
       authorityKeyJwk: readFileSync(this.files.authorityKeyFile, 'utf8'),
+      onSpawn: (child) => {
+        this.#watchdog.watch(child.pid!)
+        child.once('exit', () => this.#watchdog.forget(child.pid!))
+      },
     })
     this.#authority = authority
-    if (authority.pid !== undefined) this.#watchdog.watch(authority.pid)
   }
 
   /** `heal` for a user, who may also have stopped the control plane, and may ask in the terminal and in the console at once. */
@@ -347,7 +364,6 @@ export class DemoNetwork {
     const authority = this.#authority
     this.#authority = undefined
     await authority?.stop()
-    if (authority?.pid !== undefined) this.#watchdog.forget(authority.pid)
   }
 
   statuses(): Promise<Statuses> {
@@ -361,7 +377,7 @@ export class DemoNetwork {
   /** Waits for a living master of the cluster. */
   master(cluster: string): Promise<{ readonly node: NodeProcess; readonly epoch: number }> {
     return waitFor(`a master of ${cluster}`, SWITCH_MS_MAX, async () => {
-      const own = this.files.nodes.filter((files) => files.cluster === cluster)
+      const own = this.nodes.flatMap(({ files, frozen }) => (files.cluster === cluster && !frozen ? files : []))
       const [view] = clusterViews(own, await readStatuses(own))
       const node = this.nodes.find(({ files }) => files.node === view?.master)
       return node === undefined || view === undefined ? undefined : { node, epoch: view.epoch }
@@ -428,7 +444,13 @@ export class DemoNetwork {
       behind = this.started.find(({ files }) => !hasCaughtUp(statuses.get(files.node)))?.files
       return behind === undefined && clusterViews(this.files.nodes, statuses).every((view) => this.#hasStandby(view))
     }
-    await waitFor(what, boundMs, isWhole, STATUS_POLL_MS)
+    await waitFor(what, boundMs, isWhole, STATUS_POLL_MS).catch((error: unknown) => {
+      if (error instanceof ListingError) throw error
+      const said = this.started.flatMap(({ files, lastLines }) =>
+        lastLines.slice(-3).map((line) => `${files.node}: ${line}`),
+      )
+      throw new ListingError('INTERNAL', [messageOf(error), ...said], { remedy: 'fix what these lines name, or give the machine more free processor time' })
+    })
   }
 
   /** Requires a standby at another site than the master, so that the loss of one site cannot take both. */
@@ -473,6 +495,7 @@ export class DemoNetwork {
     return {
       logFile: join(this.logsFolder, `${name}.log`),
       watchdog: this.#watchdog,
+      environment: this.#options.environment?.(name) ?? {},
       program: () => program,
       onDeath: (why) => onDeath(name, why),
     }

@@ -68,6 +68,11 @@ export class BatonProcess {
     return this.#thawedAtMs
   }
 
+  /** Its last warnings and errors. */
+  get lastLines(): readonly string[] {
+    return this.#lastLines
+  }
+
   get pid(): number | undefined {
     return this.#child?.pid
   }
@@ -146,8 +151,9 @@ export class BatonProcess {
 
   #hear(line: string): void {
     const event = parseEvent(line)
-    if (event === null) this.#remember(line)
-    else this.#options.onEvent(event)
+    if (event === null) return void this.#remember(line)
+    if (['warn', 'error', 'fatal'].includes(String(event.level))) this.#remember(String(event.msg))
+    this.#options.onEvent(event)
   }
 
   #remember(line: string): void {

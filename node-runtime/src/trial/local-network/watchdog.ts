@@ -16,20 +16,23 @@ while read -r line; do
   esac
 done
 for pid in $pids; do kill -9 "$pid" 2>/dev/null; done
+[ -z "$1" ] || { sleep 1; rm -rf -- "$1"; }
 `
 
 export class Watchdog {
   #shell: ChildProcess | undefined
 
-  start(): void {
+  /** @param folder is deleted at the end too */
+  start(folder = ''): void {
     if (process.platform === 'win32') return
     // A separate session, so that a closed terminal or Ctrl-C does not end it too early.
-    this.#shell = spawn('sh', ['-c', SCRIPT], { stdio: ['pipe', 'ignore', 'ignore'], detached: true })
+    this.#shell = spawn('sh', ['-c', SCRIPT, 'sh', folder], { stdio: ['pipe', 'ignore', 'ignore'], detached: true })
     this.#shell.on('error', () => undefined)
     this.#shell.stdin!.on('error', () => undefined)
     this.#shell.unref()
   }
 
+  /** @param pid negative for a process group */
   watch(pid: number): void {
     this.#tell(`+${pid}\n`)
   }

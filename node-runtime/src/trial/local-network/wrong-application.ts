@@ -1,6 +1,7 @@
 /** Makes a node compute wrong results, and corrects it again. */
 import { copyFileSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
+import { pathToFileURL } from 'node:url'
 import { setDatabaseAside } from '../../daemon/store/set-aside.ts'
 import type { NodeFiles } from '../../operator/network/init.ts'
 
@@ -11,6 +12,12 @@ const FLAG = 'wrong'
 export function installFaultyApplication({ folder, configFile }: NodeFiles): void {
   copyFileSync(join(import.meta.dirname, FILE), join(folder, FILE))
   writeFileSync(configFile, `application = "./${FILE}"\n${readFileSync(configFile, 'utf8')}`)
+}
+
+/** The same for a network with an agreed module. @returns the environment that the node needs */
+export function preloadFaultyApplication(folder: string): Readonly<Record<string, string>> {
+  copyFileSync(join(import.meta.dirname, FILE), join(folder, FILE))
+  return { NODE_OPTIONS: `--import=${pathToFileURL(join(folder, FILE))}?preload` }
 }
 
 export function makeWrong({ folder }: NodeFiles): void {

@@ -7,6 +7,7 @@
 type Encoding = 'hex' | 'base64url'
 
 interface PlatformBuffer {
+  byteLength(text: string): number
   compare(a: Uint8Array, b: Uint8Array): number
   from(bytes: ArrayBufferLike, offset: number, length: number): { toString(encoding: Encoding): string }
 }
@@ -116,4 +117,13 @@ export function sameBytes(a: Uint8Array, b: Uint8Array): boolean {
   if (a.length > 64 && platform !== undefined) return platform.compare(a, b) === 0
   for (let i = 0; i < a.length; i++) if (a[i] !== b[i]) return false
   return true
+}
+
+export function utf8Length(text: string): number {
+  return platform?.byteLength(text) ?? toUtf8(text).length
+}
+
+/** For what other programs have written: either alphabet, with or without padding and line breaks. @throws Error */
+export function fromBase64(text: string): Uint8Array {
+  return Uint8Array.from(atob(text.replaceAll('-', '+').replaceAll('_', '/')), (character) => character.charCodeAt(0))
 }

@@ -11,6 +11,7 @@ import { RECORDS_AND_TRANSFERS, RecordsAndTransfers } from '@baton/shared/core/l
 import { ownedDemands } from '@baton/shared/core/ledger/owned/demands'
 import type { Genesis } from '@baton/shared/formats/genesis/genesis'
 import { TIMED_OUT, withinMs } from '../../../platform/program/time-limit.ts'
+import { shellWord } from '../../../platform/text/shell-word.ts'
 import { APPLICATION_INTERFACE, type ApplicationModule } from '../../../setup/application-module.ts'
 import type { NodeConfig } from '../../../setup/config/types.ts'
 import type { ModuleFile } from './module-file.ts'
@@ -49,7 +50,16 @@ export async function loadModule(module: ModuleFile, genesis: Genesis): Promise<
 
 /** @throws BatonError APPLICATION_INVALID */
 export function exportOf(module: ModuleFile): Promise<unknown> {
-  return imported(module.file, () => importModule(module))
+  return imported(module.file, () => importModule(module), bundling(module))
+}
+
+/** Members agree on the hash of the JavaScript that runs, so no node compiles or bundles. */
+function bundling({ file, bytes }: ModuleFile): string | undefined {
+  const isTypeScript = /\.[cm]?tsx?$/.test(file)
+  if (!isTypeScript && !/\bfrom ?['"](?!node:)/.test(Buffer.from(bytes).toString())) return undefined
+  const out = file.replace(/\.\w+$|$/, isTypeScript ? '.mjs' : '.bundle.mjs')
+  const command = `npx esbuild ${shellWord(file)} --bundle --format=esm --platform=node --outfile=${shellWord(out)}`
+  return `a module is one JavaScript file${isTypeScript ? ', and this is TypeScript' : ''}. Make it with this command, and name its output: ${command}`
 }
 
 /** LE39. @param exported the default export of a module @throws BatonError APPLICATION_INVALID */
@@ -76,11 +86,15 @@ export function mempoolDemands(application: Application, genesis: Genesis, tip: 
   return application.snapshot === new RecordsAndTransfers(genesis).snapshot ? ownedDemands(genesis, tip) : PLAIN_DEMANDS
 }
 
-async function imported(file: string, load: () => Promise<{ readonly default?: unknown }>): Promise<unknown> {
+async function imported(
+  file: string,
+  load: () => Promise<{ readonly default?: unknown }>,
+  remedy = 'correct the module',
+): Promise<unknown> {
   try {
     return (await load()).default
   } catch (error) {
-    throw invalid(`the application ${file} cannot be loaded: ${messageOf(error)}`, 'correct the module', error)
+    throw invalid(`the application ${file} cannot be loaded: ${messageOf(error)}`, remedy, error)
   }
 }
 
@@ -116,7 +130,14 @@ async function created(
     throw invalid(`the application ${file} could not be created: ${messageOf(error)}`, 'correct the module', error)
   }
   const wrong = shapeProblem(application)
-  if (wrong !== null) throw invalid(`${file} does not create an application: ${wrong}`, 'correct the module')
+  if (wrong !== null) {
+    const isSpread =
+      Object(application).snapshot === context.builtIn().snapshot &&
+      METHODS.some((name) => !(name in Object(application)))
+    const extend =
+      'a spread of builtIn() loses its methods: use extend(builtIn(), { … }) of @baton/node/application, or pass each method on'
+    throw invalid(`${file} does not create an application: ${wrong}`, isSpread ? extend : 'correct the module')
+  }
   return withLedgerReaders(withOwnActions(application as Application), context.builtIn())
 }
 

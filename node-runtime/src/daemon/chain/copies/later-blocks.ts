@@ -129,13 +129,10 @@ export class LaterBlocks {
       if (input?.kind !== 'blocks' || input.blocks.length === 0)
         throw new Error(refusal?.why ?? `it lacks block ${from}`)
       if (this.#askedUpTo === 0) {
-        const why = `no peer has given block ${from}, so this node executes it and the later ones: ${describeCopy({ kind, path, heights })}`
+        const why = `no peer has given block ${from}, so this node takes it and the later ones from a folder: ${describeCopy({ kind, path, heights })}`
         log.warn({ event: 'rolling-forward', height: from - 1, folder: path }, why)
-        if (state().log.resync === null && this.#copies.peersAhead.length === 0)
-          alerts.raise({
-            code: 'recovery-fallback',
-            why: `${why}. If all disks were put back, what followed that copy is lost`,
-          })
+        const lost = `${why}. If no disk has survived, what followed that block is lost`
+        if (this.#copies.peersAhead.length === 0) alerts.raise({ code: 'recovery-fallback', cause: 'rolled-forward', why: lost })
       }
       this.#askedUpTo = from + input.blocks.length - 1
       enqueue(input)

@@ -52,7 +52,9 @@ export async function check(subject: Subject) {
   const served = copies.flatMap(({ http }) => http ?? [])
   const stored = copies.flatMap(({ database }) => database ?? [])
   const votes = copies.flatMap(({ journal }) => journal ?? [])
-  if (votes.length === 0) missing.push('no node has logged a vote')
+  // The only member of a network sends its votes to nobody.
+  if (votes.length === 0 && new Set(subject.nodes.map(({ cluster }) => cluster)).size > 1)
+    missing.push('no node has logged a vote')
   const credentials = stored.flatMap((copy) => copy.credentials)
   const judgement = judge({
     height: subject.height,

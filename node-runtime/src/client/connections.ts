@@ -1,0 +1,42 @@
+/** API33: all that the client needs of its platform to send a request. Limits of time and bytes, retries and probes lie above it, and are the same everywhere. */
+
+/** PEM texts. */
+export interface ClientTls {
+  /** Authority of the nodes' certificates. Default: the authorities that Node knows. */
+  readonly ca?: string
+  /** What the client shows to nodes that ask for a certificate. */
+  readonly certificate?: string
+  readonly key?: string
+}
+
+export const CONNECT_MS = 2_000
+
+export interface Transport {
+  /** For each request. */
+  readonly headers: Readonly<Record<string, string>>
+  readonly takesCertificates: boolean
+  /** @param options `count`: the most connections, or 0 for any number */
+  connect(
+    origin: string,
+    options: { readonly count: number; readonly tls: ClientTls; readonly mayUseProxy?: boolean },
+  ): Connections
+}
+
+export interface Connections {
+  /** An error has the code of a failed connection only if the request has certainly not left this host. */
+  request(request: {
+    readonly origin: string
+    readonly method: 'GET' | 'POST'
+    readonly path: string
+    readonly headers: Readonly<Record<string, string>>
+    readonly body?: Uint8Array
+    /** Also ends the body of the answer. */
+    readonly signal: AbortSignal
+  }): Promise<{
+    readonly statusCode: number
+    readonly headers: Readonly<Record<string, string | string[] | undefined>>
+    readonly body: AsyncIterable<Uint8Array>
+  }>
+  /** Ends all requests. */
+  close(): Promise<void>
+}

@@ -1,0 +1,20 @@
+/** The calls of the library that read files. `web/key-files.ts` takes the place of this file where there are none. */
+
+import { BatonError } from '@baton/shared/base/errors'
+import { reasonOf } from '../platform/files/file-error.ts'
+import { readText } from '../platform/text/read-text.ts'
+import { importReadingKey, READING_KEY_REMEDY, type ReadingKey } from './sealed/reading-key.ts'
+
+export { loadKey } from '../setup/identity/load-key.ts'
+
+/** @throws BatonError IDENTITY_INVALID */
+export async function loadReadingKey(file: string): Promise<ReadingKey> {
+  let text: string
+  try {
+    text = readText(file)
+  } catch (cause) {
+    const message = `the reading key ${file} cannot be read: ${reasonOf(cause)}`
+    throw new BatonError('IDENTITY_INVALID', message, { remedy: READING_KEY_REMEDY, cause })
+  }
+  return importReadingKey(text, file)
+}
