@@ -3,7 +3,7 @@ import { importedFile, type SourceFile, sourceFiles } from './source-files.ts'
 
 /** Their exports are used from outside: by programs that use the package, by Cloudflare, or by a bundler in place of another module. */
 const ENTRY =
-  /\/(client\/(did\/)?index|setup\/application-module|application\/index|worker\/src\/index|no-console-files|proof\/signatures)\.ts$/
+  /\/(client\/(did\/)?index|client\/web\/[\w-]+|setup\/application-module|application\/index|worker\/src\/index|no-console-files|proof\/signatures)\.ts$/
 const EXPORTED = /^export (?:async )?(?:function\*?|const|class|interface|type) (\w+)/gm
 const NAMED_IMPORT = /^(?:import|export) (?:type )?(?:\w+, )?\{([^}]*)\} from '([^']+)'/gm
 /** `import * as name from`, `export * from` and `import()` name no export in the statement itself. */

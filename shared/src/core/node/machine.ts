@@ -9,7 +9,7 @@ import { reject, stepOf } from '../../base/step.ts'
 import type { RegistryView } from '../../formats/registry-view.ts'
 import type { TimeoutKind } from '../chain/consensus/timeouts.ts'
 import { afterStep } from './after-step.ts'
-import { beginStep, type CurrentStep, type NodeStep, setPeers } from './current-step.ts'
+import { beginStep, type CurrentStep, type NodeStep } from './current-step.ts'
 import { lookAtDelivery } from './delivery/watch.ts'
 import { executeNext, receiveCertified } from './heights/execute.ts'
 import {
@@ -44,7 +44,7 @@ import { noteEngine, runElection, startElection } from './mastership/run-electio
 import { takePolicies } from './mastership/take-policies.ts'
 import { changeLink, receivePlain, receiveProbe } from './peer-inputs.ts'
 import { followChainElsewhere } from './peers/chain-elsewhere.ts'
-import { repeatCopy } from './peers/later-copies.ts'
+import { noteInFolders, repeatCopy } from './peers/later-copies.ts'
 import { endLag, noteHeight } from './peers/peer-heights.ts'
 import { noteMeasured } from './peers/speed.ts'
 import { noteArriving, noteSending } from './progress.ts'
@@ -74,7 +74,7 @@ function handle(step: CurrentStep, input: NodeInput): void {
       takePolicies(step, input)
       return
     case 'inFolders':
-      setPeers(step, { inFolders: input.end })
+      noteInFolders(step, input.end)
       return
     case 'continued':
       noteContinuations(step, input.continuations)

@@ -18,6 +18,10 @@ export function hearCopy(step: CurrentStep, from: NodeId, { height, token }: Cop
   setPeers(step, { copies: new Map(step.state.peers.copies).set(from, { height, token, at: step.context.now }) })
 }
 
+export function noteInFolders(step: CurrentStep, inFolders: CopyEnd | null): void {
+  setPeers(step, { inFolders })
+}
+
 /** On a new link. */
 export function tellCopy(step: CurrentStep, to: NodeId): void {
   const end = ownEnd(step.state)
