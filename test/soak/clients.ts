@@ -3,6 +3,7 @@ import { readFileSync } from 'node:fs'
 import { setTimeout as sleep } from 'node:timers/promises'
 import type { BatonClient, Hash, KeyPair, PublicKey } from '../../node-runtime/src/client/index.ts'
 import { Random } from '../support/world/random.ts'
+import { auditCopies, findCopies, hasBlock } from './copies.ts'
 import { say, within } from './process.ts'
 import type { Library } from './product.ts'
 import { Violation } from './violation.ts'
@@ -41,7 +42,7 @@ export class Clients {
   #audited = 0
   #expected: { readonly account: PublicKey; readonly amount: number; readonly why: string }[] = []
   #open = 0
-  /** The last height that had to stay, for each loss of all disks. */
+  /** The last height that had to stay, for each loss of disks. */
   readonly #losses: number[] = []
   #isPaused = false
   #canPay = false
@@ -122,7 +123,7 @@ export class Clients {
     await this.call(action, await this.#library.generateKeyPair())
   }
 
-  /** No backup and no archive has the blocks above this height. */
+  /** No surviving copy leads above this height. */
   giveUpAbove(height: number): void {
     const later = this.#orders.filter((order) => order.height > height)
     for (const order of later) order.isDoubtful = true
@@ -156,6 +157,7 @@ export class Clients {
       const balance = await this.balanceOf(account, minHeight)
       if (balance !== amount) throw new Violation('data', `${why}, and the payee has ${balance} in place of ${amount}`)
     }
+    auditCopies(this.#world, minHeight)
     this.#isPaused = false
     for (const order of [this.#random.pick(this.#orders), this.#orders.at(-1)!]) await this.#prove(order)
     const hasCaughtUp = await within(SETTLE_MS_MAX, () => this.#violation || this.#subscribed.height >= minHeight)
@@ -166,7 +168,7 @@ export class Clients {
   async #read(order: Order, minHeight: number): Promise<void> {
     const { key, height, isDoubtful } = order
     const { value } = await this.#client.provenQuery(`record/${key}`, { minHeight }).catch((cause) => {
-      throw new Violation('data', `the record ${key} cannot be proven: ${cause}`)
+      throw new Violation('data', `block ${minHeight} must survive, and ${key} cannot be proven there: ${cause}`)
     })
     const record = value as { readonly version: number } | null
     order.isDoubtful = false
@@ -186,8 +188,9 @@ export class Clients {
       const words = ['query', 'transaction', '--archive', storage, '--genesis', this.#world.genesis, '--', id]
       if ((await this.#world.baton(words)).status === 0) return
     }
-    const { mayLackBlocks, isLostBlock } = this.#world
-    if (error.code !== 'NOT_HERE' || !(mayLackBlocks || isLostBlock(height)))
+    const { mayLackBlocks, lostBlocks } = this.#world
+    const offline = findCopies(this.#world).filter(({ kind }) => kind === 'backup' || kind === 'aside')
+    if (error.code !== 'NOT_HERE' || !(mayLackBlocks || lostBlocks.has(height) || hasBlock(offline, height)))
       throw new Violation('data', `no node and no archive proves ${key} of block ${height}: ${error.message}`)
   }
 

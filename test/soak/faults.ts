@@ -192,7 +192,7 @@ function mistyped(world: World, hosts: readonly Host[], variant: string): Lastin
 }
 
 function lostMount({ world, hosts }: Scene): boolean {
-  const point = String(hosts[0]!.settings['archive.folder'])
+  const point = String(hosts.map(({ settings }) => settings['archive.folder']).find(Boolean))
   const storage = world.shares.get(point)
   // To nodes that have never seen the archive, a mount point that they may write is a new archive.
   const knows = (file: string) => existsSync(file) && readFileSync(file, 'utf8').includes(`${point}\n`)

@@ -3,6 +3,7 @@ import { appendFileSync, existsSync, mkdirSync, readdirSync, readFileSync, rmSyn
 import { join } from 'node:path'
 import { setTimeout as sleep } from 'node:timers/promises'
 import { VERSION } from '../../node-runtime/src/platform/program/version.ts'
+import { findCopies } from './copies.ts'
 import type { Host } from './host.ts'
 import type { OperationKind, Scene, Stage } from './kinds.ts'
 import { get, run, within } from './process.ts'
@@ -15,6 +16,7 @@ const LAUNCH_MS_MAX = 5_000
 const EFFECT_MS_MAX = 30_000
 /** The clients make about four blocks in a second. */
 const VOTE_AHEAD = 50
+const KEEP = 2
 
 export const HOST_OPERATIONS: Readonly<Record<string, OperationKind>> = {
   backup: {
@@ -23,19 +25,25 @@ export const HOST_OPERATIONS: Readonly<Record<string, OperationKind>> = {
     stages: ({ world, hosts }) => hosts.map((host) => backup(world, host)),
   },
   restore: { targets: ['node'], after: 'backup', stages: restore },
-  'restore-all': { targets: [], only: 'ledger', after: 'backup', isAlone: true, lasts: true, stages: restoreAll },
+  /** The daily job runs until it has replaced all of its backups. */
+  rotate: {
+    targets: ['node', 'cluster'],
+    only: 'ledger',
+    lasts: true,
+    stages: ({ world, hosts }) => hosts.flatMap((host) => Array.from({ length: KEEP }, () => dailyBackup(world, host))),
+  },
   rebuild: { targets: ['node'], stages: (scene) => [whileStopped(scene, (host) => rebuild(scene.world, host))] },
   roll: { targets: ['cluster'], stages: (scene) => [roll(scene)] },
   switchover: { targets: ['cluster'], stages: switchover },
   retention: {
-    targets: ['cluster'],
+    targets: ['node', 'cluster'],
     variants: ['10s', 'everywhere', '40s', 'off'],
     only: 'ledger',
     lasts: true,
     stages: retention,
   },
   archive: {
-    targets: ['cluster'],
+    targets: ['node', 'cluster'],
     only: 'ledger',
     lasts: true,
     stages: (scene) =>
@@ -57,18 +65,25 @@ export async function confirm(what: string, holds: () => unknown): Promise<void>
   if (!(await within(EFFECT_MS_MAX, holds))) throw new CommandFailed(`it is not so that ${what}`)
 }
 
-function backup(world: World, host: Host): Stage {
+export function backup(world: World, host: Host): Stage {
   return async () => {
     const folder = world.path('backups', `${host.name}-${world.nextNumber()}`)
     await world.mustOn(host, 'backup', ...CONFIG, '--out', folder)
-    const first = (await host.status())?.blocks?.first ?? 1
     const { status, text } = await world.baton(['verify', folder, '--genesis', world.genesis])
     // The manual names the cases in which the state of a backup is only partly proven.
     if (status !== 0 && !/^partly proven/m.test(text))
       throw new Violation('command', `a new backup is not valid: ${text}`)
-    host.backupFrom = first
     host.backup = folder
   }
+}
+
+export function dailyBackup(world: World, host: Host): Stage {
+  return () =>
+    host.maintain(async () => {
+      host.series = world.path('backups', `daily-${host.name}`)
+      await world.mustOn(host, 'backup', ...CONFIG, '--out', host.series, '--keep', String(KEEP), '--max-age', '2d')
+      host.backup = host.dailyBackups.at(-1)!
+    })
 }
 
 function rebuild(world: World, host: Host): Promise<unknown> {
@@ -91,9 +106,10 @@ function whileStopped({ world, hosts, wait }: Scene, work: (host: Host) => Promi
 }
 
 /** What another program has filled the old one with is gone too. */
-function newDisk(world: World, host: Host): void {
+export function newDisk(world: World, host: Host): void {
   for (const fault of world.faults) if (fault.act === 'free-space' && fault.hosts.includes(host)) world.undo(fault)
   host.emptyDisk()
+  world.copies = findCopies(world)
 }
 
 function restore(scene: Scene): readonly Stage[] {
@@ -108,7 +124,7 @@ function restore(scene: Scene): readonly Stage[] {
   const putBack = async () => {
     newDisk(world, host)
     try {
-      host.fillDisk(folder)
+      host.fillDisk(host.backup ?? folder)
     } catch (cause) {
       host.emptyDisk()
       throw new CommandFailed(`the backup cannot be copied: ${cause}`)
@@ -123,58 +139,6 @@ function restore(scene: Scene): readonly Stage[] {
   }
   // The data folder of a validator may have its key.
   return [choose, whileStopped(scene, world.layout.isValidator ? replaceDatabase : putBack)]
-}
-
-/** Every disk is lost. A host without a backup starts empty. */
-function restoreAll({ world, hosts, clients }: Scene): readonly Stage[] {
-  const lose = async () => {
-    await Promise.all(hosts.map((host) => host.powerOff()))
-    world.losses.add('every-disk')
-    // The manual says to mount the archives first, and a new disk is not full.
-    for (const fault of world.faults) if (fault.act !== 'fix-network') world.undo(fault)
-    const reach = Math.max(...hosts.map((host) => reachOf(world, host)))
-    const inBackups = hosts.flatMap(({ backup, backupFrom }): Range[] =>
-      backup ? [[backupFrom, heightOf(backup)]] : [],
-    )
-    const kept = [...inBackups, ...[...world.shares.values()].flatMap(rangesIn)]
-    world.isLostBlock = (height) => height <= reach && !kept.some(([from, to]) => from <= height && height <= to)
-    // New blocks take the heights above the last one that is left.
-    const top = Math.max(...kept.map(([, to]) => to))
-    world.unrepeatable = world.unrepeatable
-      .filter(({ after }) => after < top)
-      .map(({ after, latest }) => ({ after, latest: Math.min(latest, top) }))
-    clients!.giveUpAbove(reach)
-    for (const host of hosts) {
-      newDisk(world, host)
-      if (host.backup) host.fillDisk(host.backup)
-      for (const file of world.modules) await world.mustOn(host, 'application', 'install', file, ...CONFIG)
-    }
-    await Promise.all(hosts.map((host) => host.start()))
-  }
-  return [...(hosts.some((host) => host.backup) ? [] : [backup(world, hosts[0]!)]), lose]
-}
-
-/** The last block that the backup and the archive of a host have without a gap. */
-function reachOf(world: World, { backup, settings }: Host): number {
-  if (backup === null) return 0
-  const storage = world.shares.get(String(settings['archive.folder']))
-  const [ranges, height] = [storage === undefined ? [] : rangesIn(storage), heightOf(backup)]
-  const archived = ranges.reduce((reach, [first, last]) => (first <= reach + 1 ? Math.max(reach, last) : reach), height)
-  const calls = world.unrepeatable.filter(({ latest }) => latest > height)
-  return Math.min(archived, ...calls.map(({ after }) => Math.max(after, height)))
-}
-
-type Range = readonly [from: number, to: number]
-
-function rangesIn(archive: string): Range[] {
-  return readdirSync(archive)
-    .sort()
-    .filter((name) => name.endsWith('.blocks'))
-    .map((name) => name.split('-').slice(-2).map(Number.parseFloat) as [number, number])
-}
-
-function heightOf(backup: string): number {
-  return JSON.parse(readFileSync(join(backup, 'backup.json'), 'utf8')).height
 }
 
 /** @param before changes a host before its restart */
@@ -219,7 +183,11 @@ function roll({ world, cluster, wait }: Scene, more: readonly string[] = [], bef
 function reconfigure(scene: Scene, settings: Host['settings']): readonly Stage[] {
   scene.world.hasHadRetention ||= settings['history.keep'] !== undefined
   for (const host of scene.hosts) host.configure(settings)
-  return [roll(scene)]
+  const { world, cluster, hosts } = scene
+  // `baton roll` is for whole clusters, and refuses one that needs both of its nodes.
+  const isByHand = hosts.length === 1 || (world.layout.durability === 'required' && world.hostsOf(cluster).length === 2)
+  const restart = (host: Host) => () => host.maintain(async () => world.hosts.includes(host) && host.restart())
+  return isByHand ? hosts.map(restart) : [roll(scene)]
 }
 
 /** `everywhere`: all founders drop old blocks, so a node with an empty disk must take the state of a peer. */

@@ -38,8 +38,8 @@ export class Host extends Service {
   release: Release | null = null
   /** The folder of its newest backup. */
   backup: string | null = null
-  /** That backup has no block before this one. */
-  backupFrom = 1
+  /** The folder of `baton backup --keep`, on a share. */
+  series: string | null = null
   /** Made by `baton key rotate`, and not installed yet. */
   nextKey: string | null = null
   /** Announces that key of an arbiter node. Empty once it is in the owner's file. */
@@ -75,6 +75,13 @@ export class Host extends Service {
 
   get data(): string {
     return this.path('data')
+  }
+
+  /** The oldest first. */
+  get dailyBackups(): readonly string[] {
+    const { series } = this
+    const names = series !== null && existsSync(series) ? readdirSync(series) : []
+    return names.sort().flatMap((name) => (name.endsWith('Z') ? join(series!, name) : []))
   }
 
   /** A firewall tells the hosts apart by their group. */

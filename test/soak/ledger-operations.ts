@@ -48,12 +48,12 @@ function stranger({ clients, variant }: Scene): readonly Stage[] {
   return [() => Promise.all(Array.from({ length: STRANGER_CALLS }, () => clients!.callAsStranger(variant)))]
 }
 
-function cachedCall({ world, clients }: Scene): readonly Stage[] {
+export function cachedCall({ world, clients }: Scene): readonly Stage[] {
   return [
     async () => {
-      world.losses.add('results')
-      world.unrepeatable.push({ after: clients!.height, latest: Number.POSITIVE_INFINITY })
-      await clients!.call('charge')
+      const call = { after: clients!.height, latest: Number.POSITIVE_INFINITY }
+      world.unrepeatable.push(call)
+      if ((await clients!.call('charge')) !== null && (await clients!.isServed())) call.latest = clients!.height
     },
   ]
 }

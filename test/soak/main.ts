@@ -13,7 +13,7 @@ import { pairTable } from './pairs.ts'
 import { writeProduct } from './product.ts'
 import type { RunResult } from './run.ts'
 import { parseScript, type Script, scriptText } from './script.ts'
-import { checkScript, drawScript, OPERATIONS } from './steps.ts'
+import { checkScript, drawCopiesScript, drawScript, OPERATIONS } from './steps.ts'
 
 const USAGE = `npm run soak -- [options] [SCRIPT …]
 
@@ -21,6 +21,7 @@ const USAGE = `npm run soak -- [options] [SCRIPT …]
   --seeds N      how many (default: 1)
   --lines N      lines of each script (default: 12)
   --validator    a CometBFT validator in place of a ledger
+  --copies       short scripts of lost and old disks, in at most four nodes; ignores --lines
   --at-once N    networks that run side by side; one of four members counts twice (default: 1)
   --print        print the scripts, and run nothing
   --no-shrink    after a failure, do not try a shorter script
@@ -37,6 +38,7 @@ const OPTIONS = {
   'at-once': text,
   dist: text,
   validator: flag,
+  copies: flag,
   print: flag,
   'no-shrink': flag,
   help: flag,
@@ -53,10 +55,13 @@ function readArguments() {
     if (!/^[1-9]\d{0,9}$/.test(values[name] ?? '1')) throw new Error(`--${name} must be a whole number above 0`)
     return Number(values[name] ?? otherwise)
   }
+  if (values.copies && values.validator) throw new Error('--copies needs a ledger, so it excludes --validator')
   const first = number('seed', randomInt(1, 2 ** 31))
   const drawn = (_: unknown, at: number): Named => ({
     name: `seed ${first + at}`,
-    script: drawScript(first + at, number('lines', 12), values.validator === true),
+    script: values.copies
+      ? drawCopiesScript(first + at)
+      : drawScript(first + at, number('lines', 12), values.validator === true),
   })
   const runs =
     positionals.length > 0

@@ -7,7 +7,7 @@ import { setTimeout as sleep } from 'node:timers/promises'
 import type { DiagnosisSummary, ProblemSummary } from '@baton/shared/formats/diagnosis-summary'
 import type { Step } from '@baton/shared/formats/remedy'
 import type { Host } from './host.ts'
-import { get, say } from './process.ts'
+import { get, type Ran, say } from './process.ts'
 import type { Service } from './service.ts'
 import { Violation } from './violation.ts'
 import type { World } from './world.ts'
@@ -19,6 +19,8 @@ const STALE_MS = 20_000
 const HELP_MS = 45_000
 /** The operator gives a step this long before the next try. */
 const PATIENCE_MS = 4_000
+/** The operator tries everything else for this long before fencing a silent node, or giving up blocks. */
+const LAST_RESORT_MS = 20_000
 const PAUSE_MS = { least: 1_000, most: 4_000 }
 /** These alerts are true of a busy machine, which no operator of the run can change. */
 export const OF_THE_MACHINE = ['slow-node', 'timing-tight']
@@ -49,6 +51,16 @@ export function commandName(command: string): string {
   return /^baton( [a-z][a-z-]*(?= |$))+/.exec(command)![0]
 }
 
+/** The option with which a refused command says that it would go on. */
+export function consentIn(error: string): readonly string[] | null {
+  return (
+    error
+      .match(/--give-up \d+-\d*/g)
+      ?.at(-1)
+      ?.split(' ') ?? null
+  )
+}
+
 /** True of two nodes that both must have the log, however well they are. */
 export function asksForNode({ code, remedy }: ProblemSummary): boolean {
   return code === 'no-failover' && remedy.steps.some((step) => step.kind === 'act' && step.act === 'decide')
@@ -68,6 +80,8 @@ export class Operator {
   #diagnosis = ''
   /** The nodes that any status has listed. */
   readonly #listed = new Set<string>()
+  /** When each command first asked for a consent. */
+  readonly #refusedAt = new Map<string, number>()
 
   /** @param serves whether the clients are served now */
   constructor(world: World, serves: () => Promise<boolean>) {
@@ -100,7 +114,7 @@ export class Operator {
       if (passedMs > WELL_MS_MAX) throw this.#violation('remedy', `the network is not well after ${WELL_MS_MAX} ms`)
       await sleep(Math.min(PAUSE_MS.most, Math.max(PAUSE_MS.least, (askedAt - this.#world.changedAt) / 4)))
     }
-    this.#world.losses.delete('every-disk')
+    this.#refusedAt.clear()
     this.#world.evicted.clear()
   }
 
@@ -222,7 +236,7 @@ export class Operator {
     const before = this.stepsDone
     const result = progress.hasRunCommand ? 'needless' : await this.#doAll(steps, problem)
     progress.hasRunCommand ||= result === 'done' && steps.some(({ kind }) => kind === 'run')
-    const hasHelped = result === 'done' || this.stepsDone > before || (await this.#doOne(otherwise, problem))
+    const hasHelped = result === 'done' || this.stepsDone > before || (await this.#doOne(otherwise, problem, lastedMs))
     if (hasHelped || result === 'failed') progress.triedAt = performance.now()
   }
 
@@ -264,9 +278,10 @@ export class Operator {
   }
 
   /** The steps of `otherwise` are alternatives, but for the restart after a setting and the commands after a fence. */
-  async #doOne(steps: readonly Step[], problem: ProblemSummary): Promise<boolean> {
+  async #doOne(steps: readonly Step[], problem: ProblemSummary, lastedMs: number): Promise<boolean> {
     const isAct = (step: Step | undefined, ...acts: string[]) => step?.kind === 'act' && acts.includes(step.act)
     for (const [at, step] of steps.entries()) {
+      if (isAct(step, 'fence') && lastedMs < LAST_RESORT_MS) break
       const begins = isAct(step, 'fix-setting', 'fence', 'stop')
       const before = this.stepsDone
       const result = await this.#doAll(begins ? steps.slice(at) : [step], problem)
@@ -294,7 +309,7 @@ export class Operator {
   }
 
   async #act({ act, on, what = '' }: Act, problem: ProblemSummary): Promise<Result> {
-    const { controlPlane, faults, losses } = this.#world
+    const { controlPlane, faults } = this.#world
     const hosts = this.#named(on)
     const { steps, otherwise } = problem.remedy
     const hasNewSetting = [...steps, ...otherwise].some((step) => needsRestart(step, problem))
@@ -312,14 +327,16 @@ export class Operator {
           (host) => host.restart(),
         )
       case 'stop':
-        return losses.has('results') ? this.#each(hosts, (host) => host.stop().then(() => true)) : 'needless'
+        return this.#each(hosts, (host) => host.stop().then(() => true))
       case 'start-control-plane':
         return controlPlane.runs && !controlPlane.isFrozen
           ? 'needless'
           : this.#each([controlPlane], (one) => one.restart())
       case 'fence':
-        return losses.has('every-disk') && hosts.every(({ runs }) => !runs) ? 'done' : 'needless'
+        await Promise.all(hosts.map((host) => host.powerOff()))
+        return 'done'
       case 'decide':
+        if (what.startsWith('docs/restore.md')) return this.#restoreRegistry(problem)
         return this.#agree(problem, hosts) ? this.#each(hosts, (host) => host.restart()) : 'needless'
       default: {
         const text = [what, ...problem.evidence].join('\n')
@@ -332,6 +349,22 @@ export class Operator {
         return named.length > 0 || isUnread || this.#acceptsArchive(text) ? 'done' : 'needless'
       }
     }
+  }
+
+  /** The steps of docs/restore.md. */
+  async #restoreRegistry({ cluster }: ProblemSummary): Promise<Result> {
+    if (cluster === null) return 'needless'
+    const where = await this.#world.asOperator(cluster)
+    const { text } = await this.#world.baton(['explain', cluster, ...where])
+    const missing = this.#world.hostsOf(cluster).filter(({ runs }) => !runs)
+    if (text.includes('is being restored')) return this.#each(missing, (host) => host.start())
+    if (!/frozen|raise-generation/.test(text)) return 'needless'
+    const next = 1 + Math.max(0, ...(await this.#world.statuses()).map(({ generation }) => generation))
+    const raise = ['restore', 'raise-generation', cluster, '--yes', ...where]
+    let ran = await this.#world.baton(raise)
+    if (ran.status !== 0 && ran.text.includes('--to')) ran = await this.#world.baton([...raise, '--to', String(next)])
+    say(`  baton restore raise-generation: ${ran.text}`)
+    return ran.status === 0 ? 'done' : 'failed'
   }
 
   /** A node with an empty disk has taken the bare mount point for its archive. With the disk mounted, the alert leaves one step. */
@@ -369,13 +402,30 @@ export class Operator {
     }
     // This command prints more for a person to read, and changes nothing.
     if (words[0] === 'explain') return 'needless'
-    if (words[0] === 'can-stop' && !this.#world.losses.has('results')) return 'needless'
     const confirms = ['recovery', 'rebuild', 'clear'].includes(words[0]!) ? ['--yes'] : []
-    const ran = await (host
-      ? this.#world.baton([...words, ...confirms], host.user)
-      : this.#world.baton([...words, ...confirms, ...(await this.#world.asOperator(cluster!))]))
+    const where = host ? [] : await this.#world.asOperator(cluster!)
+    const type = (more: readonly string[]) => this.#world.baton([...words, ...confirms, ...where, ...more], host?.user)
+    const ran = await this.#insist(`${command} ${on}`, type)
     if (ran.status !== 0) say(`  ${command}: ${ran.text}`)
     return ran.status === 0 ? 'done' : 'failed'
+  }
+
+  /** After a refusal, the operator first tries to keep the blocks. If the refusal stays, the operator types the printed consent. */
+  async #insist(key: string, type: (more: readonly string[]) => Promise<Ran>): Promise<Ran> {
+    const ran = await type([])
+    const consent = ran.status === 0 ? null : consentIn(ran.text)
+    if (consent === null) return ran
+    const refusedAt = this.#refusedAt.get(key)
+    if (refusedAt === undefined) {
+      const { faults, hosts } = this.#world
+      for (const fault of faults) if (fault.act === 'fix-files' && fault.isNamedIn(ran.text)) this.#world.undo(fault)
+      const named = hosts.filter(({ name }) => ran.text.includes(name))
+      if (/\brestart\b/i.test(ran.text)) await this.#each(named, (host) => host.restart())
+      this.#refusedAt.set(key, performance.now())
+    }
+    if (refusedAt === undefined || performance.now() - refusedAt < LAST_RESORT_MS) return ran
+    say(`  the operator consents with ${consent.join(' ')}`)
+    return type(consent)
   }
 
   async #each<T extends Service>(services: readonly T[], work: (one: T) => Promise<boolean>): Promise<Result> {

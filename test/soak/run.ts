@@ -11,7 +11,7 @@ import { Product } from './product.ts'
 import { lineText, parseScript, type Step } from './script.ts'
 import { OPERATIONS } from './steps.ts'
 import { Validator } from './validator.ts'
-import { type Rule, Violation } from './violation.ts'
+import { ReportedFork, type Rule, Violation } from './violation.ts'
 import { World } from './world.ts'
 
 export interface RunResult {
@@ -58,7 +58,7 @@ async function runStages(stages: readonly Stage[]): Promise<Unfinished | null> {
     try {
       await stage()
     } catch (error) {
-      if (error instanceof Violation) throw error
+      if (error instanceof Violation || error instanceof ReportedFork) throw error
       const { message } = error as Error
       say(`  ${message.replaceAll('\n', ' | ')}`)
       return { stages: stages.slice(at), error: message }
@@ -125,10 +125,12 @@ async function playAll(): Promise<void> {
 
 const violation = await playAll().then(
   () => null,
-  (error: Error) =>
-    error instanceof Violation
-      ? { rule: error.rule, message: error.message }
-      : ({ rule: 'tester', message: error.stack! } as const),
+  (error: Error): RunResult['violation'] => {
+    if (error instanceof Violation) return { rule: error.rule, message: error.message }
+    if (!(error instanceof ReportedFork)) return { rule: 'tester', message: error.stack! }
+    say(`the run ends early: ${error.message}`)
+    return null
+  },
 )
 if (violation !== null && world.hosts.length > 0) {
   const { text } = await world.baton(['status', '--url', await world.urlOf()])

@@ -75,6 +75,16 @@ export abstract class Service {
     this.#signalAll('SIGSTOP')
   }
 
+  /** For a copy of its files as of one moment. */
+  whilePaused(work: () => void): void {
+    this.#signalAll('SIGSTOP')
+    try {
+      work()
+    } finally {
+      if (!this.isFrozen) this.#signalAll('SIGCONT')
+    }
+  }
+
   #spawn(): ChildProcess {
     const log = openSync(this.log, 'a')
     const [program, ...words] = this.begin()

@@ -1,13 +1,14 @@
 /** All steps by name, and how a seed draws a script from them. */
 import { RELEASES } from '../support/released/releases.ts'
 import { Random } from '../support/world/random.ts'
+import { DISASTERS } from './disasters.ts'
 import { FAULTS } from './faults.ts'
 import { HOST_OPERATIONS } from './host-operations.ts'
 import type { Kind } from './kinds.ts'
 import { LEDGER_OPERATIONS } from './ledger-operations.ts'
-import type { Layout, Script, Step } from './script.ts'
+import { type Layout, parseScript, type Script, type Step } from './script.ts'
 
-export const OPERATIONS = { ...HOST_OPERATIONS, ...LEDGER_OPERATIONS }
+export const OPERATIONS = { ...HOST_OPERATIONS, ...LEDGER_OPERATIONS, ...DISASTERS }
 export const KINDS: Readonly<Record<string, Kind>> = { ...OPERATIONS, ...FAULTS }
 
 const SIZES = [{ c1: 3 }, { c1: 2 }, { c1: 2, c2: 2 }, { c1: 3, c2: 2 }, { c1: 2, c2: 2, c3: 2, c4: 2 }] as const
@@ -71,12 +72,38 @@ export function drawScript(seed: number, count: number, isValidator: boolean): S
   return { layout, lines, follows: [] }
 }
 
+/** Two disasters in a small network, each after the operations that make its copies. Consecutive seeds begin with different disasters. */
+export function drawCopiesScript(seed: number): Script {
+  const random = new Random(seed)
+  const node = () => random.pick(['c1/master', 'c1/standby'])
+  const some = () => random.pick(['c1', node()])
+  const order = (name: string, target = '') => `${name} ${target} ${random.pick(KINDS[name]!.variants!)}`
+  const copy = () => `${random.pick(['archive', 'archive', 'rotate'])} ${some()}`
+  const stories = [
+    // The node that restarts with an archive comes back as a standby, so another node has the backup.
+    () => [`archive ${node()}`, `${random.pick(['backup', 'rotate'])} c1/master + night`, order('restore-all')],
+    () => [`retention c1/standby 10s + night`, `rotate ${some()} + night`, 'lost-disk c1/master', 'rotate c1'],
+    () => ['module', 'wrong-standby c1'],
+    () => [copy(), random.chance(0.7) ? order('snapshot-all') : order('snapshot', some())],
+    () => [order(random.pick(['old-plane', 'old-plane', 'empty-plane']), node())],
+  ]
+  const lines = [stories[(seed - 1) % stories.length]!, random.pick(stories)].flatMap((story) => story())
+  // A third node would keep the blocks that a retention drops.
+  const larger = lines[0]!.startsWith('retention') ? [] : ['c1=3', 'c1=2 c2=2']
+  const sizes = random.pick(['c1=2', 'c1=2', 'c1=2', 'c1=2', ...larger])
+  const durability = random.chance(lines[0] === 'module' ? 0.8 : 0.2) ? 'durability=required' : ''
+  return parseScript([`network ${sizes} ${durability}`, ...lines].join('\n'))
+}
+
 function drawLayout(random: Random): Layout {
   const sizes = random.pick(SIZES)
+  // With `required`, a cluster of two nodes refuses all maintenance.
+  const isRequired = Object.values(sizes).every((size) => size === 3) && random.chance(0.5)
   return {
     sizes,
     ...(sizes.c1 === 3 && random.chance(0.4) && { arbiter: 'c1' }),
-    ...(random.chance(0.3) && { from: random.pick(RELEASES).version }),
+    ...(isRequired && { durability: 'required' }),
+    ...(!isRequired && random.chance(0.3) && { from: random.pick(RELEASES).version }),
     isValidator: false,
   }
 }

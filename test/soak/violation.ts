@@ -21,3 +21,6 @@ export class Violation extends Error {
     this.rule = rule
   }
 }
+
+/** Ends a run as passed: Baton has handled a fork that it cannot prevent, and only people can choose a side. */
+export class ReportedFork extends Error {}

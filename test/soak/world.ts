@@ -5,6 +5,7 @@ import type { Act } from '@baton/shared/formats/remedy'
 import type { NodeStatus } from '../../node-runtime/src/api/node-service.ts'
 import { RELEASES, type Release } from '../support/released/releases.ts'
 import { isFirst, withoutApiNames } from '../support/released/unpack.ts'
+import type { Copy } from './copies.ts'
 import { Host, type HostFiles, SERVICE_USER } from './host.ts'
 import { get, type Ran, type RunOptions, run, system } from './process.ts'
 import type { Product } from './product.ts'
@@ -69,14 +70,14 @@ export class World {
   readonly evicted = new Set<Host>()
   /** The files of the modules that the members have voted for. */
   readonly modules: string[] = []
-  /** Losses that justify a remedy which gives something up. Lost disks count until the network is well. */
-  readonly losses = new Set<'every-disk' | 'results'>()
   /** The calls whose result depends on the memory of a node, each with the heights that its block lies between. A restored node may stop before it. */
   unrepeatable: { after: number; latest: number }[] = []
   /** The operator has followed advice that lets the last copy of a block go. */
   mayLackBlocks = false
-  /** Whether no backup and no archive had this block at the last loss of every disk. */
-  isLostBlock = (_height: number) => false
+  /** The heights whose last copy was on a lost disk. */
+  readonly lostBlocks = new Set<number>()
+  /** As of the last audit, or the last loss of a disk. */
+  copies: readonly Copy[] = []
   hasHadRetention = false
   #changedAt = 0
   #names = 0

@@ -3,10 +3,11 @@ import { join } from 'node:path'
 import { CONFIRM_SIGNER } from '@baton/shared/core/mastership/registry/operators/explain-wait'
 import { ACTS } from '@baton/shared/formats/remedy'
 import { expect, test } from 'vitest'
+import { DISASTERS } from '../../soak/disasters.ts'
 import { commandName } from '../../soak/operator.ts'
 import { markOf } from '../../soak/pairs.ts'
 import { parseScript, scriptText } from '../../soak/script.ts'
-import { checkScript, drawScript, KINDS } from '../../soak/steps.ts'
+import { checkScript, drawCopiesScript, drawScript, KINDS } from '../../soak/steps.ts'
 
 const ROOT = join(import.meta.dirname, '../../..')
 const read = (path: string) => readFileSync(join(ROOT, path), 'utf8')
@@ -14,6 +15,7 @@ const filesIn = (folder: string) => readdirSync(join(ROOT, folder)).map((name) =
 const SCRIPTS = filesIn('test/soak/scripts').map(parseScript)
 const seeds = (count: number, isValidator: boolean) =>
   Array.from({ length: count }, (_, at) => drawScript(at + 1, 12, isValidator))
+const COPIES = Array.from({ length: 20 }, (_, at) => drawCopiesScript(at + 1))
 
 /** The tester loses no host for good, and has no wrong clock, forgotten upgrade or lone daemon. These tests make such a fault, and end it with that step. */
 const OTHER_TESTS: Readonly<Record<string, readonly [file: string, step: string]>> = {
@@ -45,14 +47,14 @@ test('[DG4] every act and every command of a remedy is followed in a script of t
 
 test('a seed always gives the same script, which is valid and can be read back from its text', () => {
   expect(seeds(3, false)).toEqual(seeds(3, false))
-  for (const script of [...SCRIPTS, ...seeds(50, false), ...seeds(20, true)]) {
+  for (const script of [...SCRIPTS, ...COPIES, ...seeds(50, false), ...seeds(20, true)]) {
     checkScript(script)
     expect(parseScript(scriptText(script))).toEqual(script)
   }
 })
 
-test('twenty seeds draw every pair of steps in one network, unless no network can have both', () => {
-  const runs = [...seeds(16, false), ...seeds(4, true)].map(({ lines }) =>
+test('forty seeds draw every pair of steps in one network, unless no network can have both', () => {
+  const runs = [...seeds(36, false), ...seeds(4, true)].map(({ lines }) =>
     lines.map((line) => line.map(({ name }) => name)),
   )
   const names = Object.keys(KINDS)
@@ -60,6 +62,15 @@ test('twenty seeds draw every pair of steps in one network, unless no network ca
     names.slice(0, at).flatMap((b) => (markOf(a, b, runs) === '?' ? `${a}, ${b}` : [])),
   )
   expect(unmet).toEqual([])
+})
+
+test.each([
+  ['with --copies', COPIES],
+  ['without it', seeds(20, false)],
+])('twenty seeds %s draw every disaster, a rotation and the durability "required"', (_mode, scripts) => {
+  const names = scripts.flatMap(({ lines }) => lines.flat().map(({ name }) => name))
+  expect(names).toEqual(expect.arrayContaining([...Object.keys(DISASTERS), 'rotate']))
+  expect(scripts.map(({ layout }) => layout.durability)).toContain('required')
 })
 
 test.each([
