@@ -83,8 +83,9 @@ export const CAUSES: readonly Cause[] = [
   },
   {
     name: HARMLESS,
-    summary: 'a node will stop unless somebody acts: its disk, certificate, clock, program or module',
-    codes: 'application-missing|certificate-expires|clock-off|date-wrong|disk-fills|program-old',
+    summary:
+      'a node will stop unless somebody acts: its disk, certificate, clock, program or module, or its backup is old',
+    codes: 'application-missing|backup-old|certificate-expires|clock-off|date-wrong|disk-fills|last-copy|program-old',
     seconds: 114,
   },
 ]
@@ -111,12 +112,17 @@ function record({ name, rules, codes, seconds }: Cause): string {
 `
 }
 
-function page({ name, summary, seconds }: Cause): string {
+function page({ name, summary, seconds, codes }: Cause): string {
   const lead = `scalar(${due(name)}) - last_over_time(baton:page_due{cause!~"${[...new Set([name, REST, HARMLESS])].join('|')}"}[2m])`
+  // A deadline can page for weeks, so each has a page of its own.
+  const each =
+    name === HARMLESS
+      ? `max by (code) (ALERTS{alertstate="firing",alertname="BatonNodeAlert",code=~"${codes}"}) and on () `
+      : ''
   const unless = name === ALWAYS ? '' : ` unless on () (${lead} > 0 < ${INCIDENT_SECONDS + seconds})`
   return `\
       - alert: ${name}
-        expr: max(${due(name)}) <= time()${unless}
+        expr: ${each}max(${due(name)}) <= time()${unless}
         labels: { severity: page }
         annotations:
           summary: "${summary}"

@@ -232,6 +232,8 @@ export interface NodeStatus {
   readonly history?: HistoryStatus
   /** RT11: its log and folders, where they have or may have blocks after its last one. */
   readonly laterCopies?: readonly Copy[]
+  /** The alerts that background work will raise unless it succeeds soon. Missing before 0.6.0. */
+  readonly pendingAlerts?: readonly string[]
   /** Background work that cannot go on (HI1). */
   readonly stuck?: readonly { readonly work: string; readonly forMs: number; readonly why: string }[]
   readonly resultHash: Hash | null

@@ -4,6 +4,7 @@ import { BatonError } from '@baton/shared/base/errors'
 import type { Hash } from '@baton/shared/base/ids'
 import type { Receipt } from '@baton/shared/core/chain/types'
 import type { UsedReference } from '@baton/shared/core/ledger/owned/references'
+import { readRefusal } from '@baton/shared/formats/messages'
 import type { QueryAnswer, Submitted } from '../api/node-service.ts'
 import type { SigningKey } from '../setup/identity/signing-key.ts'
 import type { AnyAction } from './action.ts'
@@ -82,7 +83,10 @@ async function resultOf(client: Calls, used: UsedReference, call: CallOptions): 
 
 /** The receipt as the caller's actions alone would have it. */
 function withoutOnce(receipt: Receipt, actions: number): Receipt {
-  if (!receipt.ok) return actions === 1 ? { ...receipt, why: receipt.why.replace(/^action \d+: /, '') } : receipt
+  if (!receipt.ok)
+    return actions === 1 && readRefusal(receipt.why).action
+      ? { ...receipt, why: readRefusal(receipt.why).rest }
+      : receipt
   if (!Array.isArray(receipt.data)) return receipt
   return { ...receipt, data: actions === 1 ? receipt.data[0] : receipt.data.slice(0, actions) }
 }

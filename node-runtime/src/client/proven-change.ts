@@ -3,6 +3,7 @@
 import { BatonError } from '@baton/shared/base/errors'
 import type { Hash, Height } from '@baton/shared/base/ids'
 import type { OwnedAction } from '@baton/shared/core/chain/transactions/actions'
+import { readRefusal } from '@baton/shared/formats/messages'
 import { lacks, notProven } from '../api/open-header.ts'
 import type { SigningKey } from '../setup/identity/signing-key.ts'
 import type { BatonClient } from './baton-client.ts'
@@ -32,7 +33,7 @@ export async function executed(
 ): Promise<{ readonly transaction: Hash; readonly height: Height }> {
   // A node refuses at once what cannot succeed any more, and the ledger refuses the rest in a receipt.
   const refused = (why: string) => {
-    const refusal = /^[A-Z_]+/.exec(why)?.[0] ?? ''
+    const { refusal = '' } = readRefusal(why)
     const remedy = remedies[refusal] ?? 'see docs/ledger-reference.md, "Refusals"'
     return new BatonError('TRANSACTION_REJECTED', `${why}. Nothing has changed`, { remedy, details: { refusal } })
   }

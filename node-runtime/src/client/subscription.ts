@@ -11,6 +11,7 @@ import {
   describeContinuation,
   givenUpBy,
 } from '@baton/shared/formats/members/continuation'
+import { says } from '@baton/shared/formats/messages'
 import { createParser, type EventSourceMessage } from 'eventsource-parser'
 import type { Search } from '../api/node-service.ts'
 import { codedErrorIn } from '../platform/http/coded-answer.ts'
@@ -238,7 +239,7 @@ function jsonIn({ data }: EventSourceMessage, endpoint: Endpoint): unknown {
 
 /** Nodes before version 0.3.0 take `stream` for a height. */
 function refusalOf({ url }: Endpoint, error: BatonError): BatonError {
-  if (!error.message.startsWith('"stream" is not a height')) return error
+  if (!says(error.message, 'no-stream')) return error
   return new BatonError('PROTOCOL_VERSION', `${url} has no stream of blocks`, {
     remedy: 'upgrade the node to version 0.3.0, or read pages with `blocks`',
     cause: error,

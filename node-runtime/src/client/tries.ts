@@ -1,11 +1,10 @@
 /** API32: the tries of one call to submit. A refusal at admission is the word of one master about its own state, and need not be the outcome. */
+
 import { BatonError } from '@baton/shared/base/errors'
+import { readRefusal } from '@baton/shared/formats/messages'
 import type { Stale } from '../api/stale.ts'
 import { type EndpointRequest, wasNotSent } from './endpoint.ts'
 import { isNotHere, worthRetrying } from './retry.ts'
-
-/** HI4: a node says this of an expired transaction if it lacks the ids of earlier blocks. */
-const MAY_BE_EXECUTED = 'It may have been executed'
 
 export class Tries {
   /** Those that a node may have taken, or that are still on their way. */
@@ -51,7 +50,8 @@ export class Tries {
  * frozen key or a key that is not admitted yet may be different at a later height.
  */
 export function isFinal({ code, message }: BatonError): boolean {
-  if (code === 'TRANSACTION_REJECTED') return /^(?:EXPIRED|WRONG_SEQUENCE|VERSION_CONFLICT):/.test(message)
+  if (code === 'TRANSACTION_REJECTED')
+    return ['EXPIRED', 'WRONG_SEQUENCE', 'VERSION_CONFLICT'].includes(readRefusal(message).refusal ?? '')
   return code === 'TRANSACTION_MALFORMED' || code === 'TRANSACTION_SIGNATURE' || code === 'BODY_TOO_LARGE'
 }
 
@@ -64,7 +64,7 @@ export function refusalBehind(error: BatonError): BatonError {
 
 function ofNode(error: BatonError, stale: Stale | null): BatonError {
   if (error.code !== 'TRANSACTION_REJECTED') return error
-  if (error.message.includes(MAY_BE_EXECUTED)) return new BatonError('NOT_HERE', error.message, { cause: error })
+  if (readRefusal(error.message).mayBeExecuted) return new BatonError('NOT_HERE', error.message, { cause: error })
   // What is final in an earlier state stays so, but another chain proves nothing.
   const isSure = stale === null || (stale !== 'other-chain' && isFinal(error))
   return isSure ? error : unknown(error, `the node's state may be stale (${stale})`)

@@ -6,6 +6,7 @@ import type { Hash } from '@baton/shared/base/ids'
 import type { Log } from '@baton/shared/base/log'
 import { lackedModule, nextApplication } from '@baton/shared/core/chain/execution/module-votes'
 import { openNode } from '@baton/shared/core/node/open'
+import { says } from '@baton/shared/formats/messages'
 import { TimeSlices } from '../api/time-slices.ts'
 import { systemClock } from '../platform/clock.ts'
 import { freeOnePiece, withReserve } from '../platform/files/reserve.ts'
@@ -42,7 +43,6 @@ import { timingInForce } from './policy-in-force.ts'
 import { Alerts } from './status/alerts.ts'
 import { BackgroundWork } from './status/background-work.ts'
 import { startMetrics } from './status/node-metrics.ts'
-import { IS_BACKUP } from './store/schema.ts'
 import type { SqliteStore } from './store/sqlite-store.ts'
 import { openSqliteStore } from './store/sqlite-store.ts'
 
@@ -109,7 +109,7 @@ export async function createNode(
   freeOnePiece(dataFolder)
   const { genesisState, chain: kept } = openChain(config, application, store)
   const stored = underThisKey(store.load(), identity)
-  const isRestored = stored.resyncNeeded && stored.resyncWhy?.startsWith(IS_BACKUP) === true
+  const isRestored = stored.resyncNeeded && says(stored.resyncWhy, 'backup')
   if (isRestored) notices.follow(kept.members)
   const rolled = isRestored ? await rollForward({ config, store, notices, applications, log }, kept) : null
   const chain = rolled?.chain ?? kept

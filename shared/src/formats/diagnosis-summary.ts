@@ -1,6 +1,9 @@
 /** A diagnosis for programs: in an alert, in the overview, and in the JSON of commands (DG2). */
 
-import type { Remedy } from './remedy.ts'
+import type { Remedy, Step } from './remedy.ts'
+
+/** `unsafe`: a guarantee is at stake. `outage`: a vote is missing. `risk`: the next fault, or time, may cost one. */
+export type Severity = 'unsafe' | 'outage' | 'risk' | 'notice'
 
 export interface DiagnosisSummary {
   readonly chain: 'moves' | 'stands' | 'unknown'
@@ -13,10 +16,13 @@ export interface DiagnosisSummary {
   readonly well?: boolean
   /** The root cause first. */
   readonly problems?: readonly ProblemSummary[]
+  /** The steps of all root causes, each once. Versions before 0.6.0 lack this and `severity`. */
+  readonly toDo?: readonly Step[]
 }
 
 export interface ProblemSummary {
   readonly code: string
+  readonly severity?: Severity
   /** Of `node-unhealthy`. */
   readonly alert?: string
   readonly subject: string

@@ -49,6 +49,9 @@ export interface StrandedVotes {
 
 export const STRANDED_VOTES = { count: 4, characters: 3_000 } as const
 
+/** `engine-ends`: its process ends by itself, as with a damaged database. `not-adopted`: it only waits for its blocks, or for `baton cometbft adopt`. */
+export type EngineCause = 'hsm' | 'key-missing' | 'engine-ends' | 'engine-stopped' | 'not-adopted'
+
 export interface EngineReport {
   /**
    * The `engine.kind` of the node. `missing`: the node has no engine, and its cluster has one (SG7). Absent before 0.3.0. The list is open: a node can
@@ -57,6 +60,8 @@ export interface EngineReport {
   readonly kind?: 'cometbft' | 'exec' | 'missing' | undefined
   /** Why the engine does not take part, or could not; null when it can. */
   readonly problem: string | null
+  /** What kind of problem that is, if its remedy differs from the usual one. Absent before 0.6.0. The list is open. */
+  readonly cause?: EngineCause | undefined
   /** Null when the engine does not tell, or does not answer now. */
   readonly chain: ChainReport | null
 }

@@ -1,5 +1,7 @@
 /** An alert as `/health` lists it. */
 
+import type { EngineCause } from './engine-report.ts'
+
 /** Causes that need another remedy than their alert usually does. */
 type AlertCause =
   /** RT11, of `archive-gap`: this node cannot execute the later blocks of a folder, so a recovery would give up blocks. */
@@ -18,6 +20,10 @@ type AlertCause =
   | 'master-outdated'
   /** Of `authority-down`: the control plane has answered, so the network is not at fault. */
   | 'refused'
+  /** Of `slow-node`: short faults have repeated. */
+  | 'recurs'
+  /** Of `engine-behind`. */
+  | EngineCause
 
 export interface HealthReason {
   readonly code: string

@@ -16,7 +16,10 @@ export const ACTS = [
   'fix-files',
   /** Load, memory, disk or clock. */
   'fix-host',
+  /** With `what`, its process ends by itself. */
   'fix-engine',
+  /** The connection to the token, its PIN, or its key. */
+  'fix-hsm',
   'upgrade',
   /** Make sure that no earlier process or copy of these nodes runs. */
   'fence',

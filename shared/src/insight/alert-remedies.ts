@@ -14,6 +14,7 @@ import {
   RESULTS_PAGE,
   rebuild,
   remedy,
+  runOn,
   settle,
 } from './steps.ts'
 
@@ -51,7 +52,17 @@ export function remedyOfAlert(code: string, node: string, cluster: ClusterFacts)
     case 'key-replaced':
       return remedy([decide('own-arbiter.md#replace-a-host-or-its-key', [node])])
     case 'master-outdated':
-      return remedy([operate(cluster.cluster, `baton failover ${cluster.cluster}`)])
+      return remedy([operate(cluster.cluster, 'failover')])
+    case 'hsm':
+      return remedy([act('fix-hsm', [node])], [decide('hsm.md', [node])])
+    case 'key-missing':
+      return remedy([decide('shares.md', [node])])
+    case 'engine-ends':
+      return remedy([act('fix-engine', [node], 'its log, its configuration and its database')])
+    case 'engine-stopped':
+      return remedy([runOn(node, 'baton cometbft start --config baton.toml')])
+    case 'recurs':
+      return remedy([], [act('fix-host', [node]), act('fix-network', [node])])
     case 'refused':
       return remedy(stepsOf('decide'), stepsOf(second))
     default:
@@ -62,7 +73,7 @@ export function remedyOfAlert(code: string, node: string, cluster: ClusterFacts)
 /** LE55: a node that differs again copies the certified state by itself, unless it is barred. Only a person can say that its program is right then. */
 function afterRebuild({ node, obstacles }: NodeFacts, facts: ClusterFacts): Remedy {
   if (!obstacles.includes('barred')) return remedy([settle([facts])], [RESULTS_PAGE])
-  return remedy([RESULTS_PAGE], [operate(facts.cluster, `baton clear ${node}`)])
+  return remedy([RESULTS_PAGE], [operate(facts.cluster, 'clear', node)])
 }
 
 /** A master also raises alerts for other nodes of its cluster. */

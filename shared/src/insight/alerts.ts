@@ -22,6 +22,8 @@ export interface AlertRow {
   readonly effect?: string
   /** DG4: what ends it, and what to try next. Empty: it reports something that is over. */
   readonly fix: readonly AlertFix[]
+  /** The alerts of the same node that end with it. */
+  readonly explains?: readonly string[]
   /** The key of baton.toml that `fix-setting` means. */
   readonly setting?: string
   /** For the manual, in Markdown. */
@@ -442,6 +444,7 @@ const TABLE = {
     ...stuck('this node cannot archive its blocks, so it drops none of them'),
     fix: ['fix-files', 'fix-setting'],
     setting: 'archive.folder',
+    explains: ['disk-full', 'disk-fills', 'retention-stuck'],
     meaning: 'The [archive](archives.md) folder is missing, full, read-only or silent, or a stored block is damaged.',
     remedy: 'The message says which. Act before the disk of the node is full.',
   },
@@ -453,7 +456,7 @@ const TABLE = {
   },
   'snapshot-stuck': {
     ...stuck('the state of a peer cannot be copied'),
-    fix: ['fix-network', 'decide'],
+    fix: ['decide', 'fix-network'],
     meaning:
       'The state of a peer cannot be copied. Meanwhile the node executes the blocks that it lacks, if a peer has them.',
     remedy: 'The message says why. Check the links, and the disks of both nodes.',
@@ -584,6 +587,7 @@ const TABLE = {
     blocksHome: true,
     traits: ['quoted', 'holds-up'],
     fix: ['free-space'],
+    explains: ['disk-fills', 'snapshot-stuck', 'catch-up-stuck', 'index-stuck'],
     meaning: 'The disk is nearly full. The node votes, but refuses new transactions with `STORAGE_FULL`.',
     remedy: '[Make room](disk.md#make-room).',
   },
@@ -632,7 +636,7 @@ const TABLE = {
     traits: ['starts-at-zero', 'quoted'],
     fix: ['fix-host'],
     meaning:
-      'A node is [clearly slower](moves.md#slow-nodes) than another node of its cluster. The message has the figures. The node and its master raise it.',
+      'A node is [clearly slower](moves.md#slow-nodes) than another node of its cluster. The message has the figures. The node and its master raise it. Or a fault that is too short for an alert has come five times in ten minutes.',
     remedy:
       'Check the disk, the load or the line of that host. Until then, faster nodes are master and standby, if there are enough.',
   },

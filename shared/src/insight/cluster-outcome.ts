@@ -2,6 +2,7 @@
 
 import type { ClusterId, NodeId } from '../base/ids.ts'
 import { holdsVote } from '../core/mastership/registry/operators/explain-wait.ts'
+import { successors } from '../core/mastership/succession.ts'
 import { patienceMs } from '../formats/genesis/waits.ts'
 import { type ClusterFacts, knowsRegistry, type NodeFacts, namesOf, type Overview, reachEachOther } from './overview.ts'
 
@@ -43,7 +44,7 @@ export interface ClusterOutcome {
     | 'falls-back'
     | 'stops'
     | 'unknown'
-  /** The master afterwards. Of several equal candidates, any may win (EL4). */
+  /** The master afterwards. A standby with a longer log wins in its place (EL4). */
   readonly master: NodeId | null
   /** How long the cluster does not vote; for a recovery, the shortest time. Null: it stops, or nobody knows. */
   readonly silentMs: number | null
@@ -96,8 +97,9 @@ export function clusterOutcome(overview: Overview, facts: ClusterFacts, loss: Lo
       ? reachesControlPlane(overview, node, loss)
       : 2 * around(node).filter((other) => arbiters.includes(other.node)).length > arbiters.length
   // Arbiter nodes decide without the control plane (MJ1). RG3: a standby without a height has not reported since the authority started.
-  const electable = left.filter(({ obstacles, height }) =>
-    obstacles.every((one) => one === 'restarted' || (one === 'no-session' && (arbiters !== null || height !== null))),
+  const electable = successors(left, nodes.find(({ role }) => role === 'master')?.site).filter(
+    ({ obstacles, height }) =>
+      obstacles.every((one) => one === 'restarted' || (one === 'no-session' && (arbiters !== null || height !== null))),
   )
   const standbys = electable.filter((node) => node.role === 'standby' && !hasRestarted(node))
   const restarted = electable.find((node) => node.role === 'standby' && hasRestarted(node))

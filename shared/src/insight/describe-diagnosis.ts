@@ -4,8 +4,9 @@ import type { DiagnosisSummary, ProblemSummary } from '../formats/diagnosis-summ
 import { type Diagnosis, isWell } from './diagnosis.ts'
 import { alertAdvice, effectText, problemText, remedyTexts } from './diagnosis-sentences.ts'
 import { DIAGNOSIS_TEXTS } from './diagnosis-texts.ts'
+import type { Problem } from './find-problems.ts'
 import type { NodeFacts, Overview } from './overview.ts'
-import type { Problem } from './problem.ts'
+import { toDo } from './to-do.ts'
 import { plain } from './voting-lines.ts'
 
 /** Bounds the problems in an alert, and the evidence of each. */
@@ -24,11 +25,13 @@ export function problemLine(problem: Problem): string {
   return plain(`${problemText(problem, DIAGNOSIS_TEXTS)}${detail === null ? '' : ` (${detail})`}`)
 }
 
-export function remedyLines(problem: Problem): readonly string[] {
-  const [steps, advice = []] = [remedyTexts(problem, DIAGNOSIS_TEXTS), alertAdvice(problem)]
+export function remedyLines(problems: readonly Problem[], heading = 'To do:'): readonly string[] {
+  const [problem, ...further] = toDo(problems)
+  if (problem === undefined) return []
+  const [steps, advice = []] = [remedyTexts(problem, DIAGNOSIS_TEXTS, further), alertAdvice(problem)]
   // The advice can name a condition of a command, so it must be read before the command is typed.
   const lines = (problem.plan.steps.some(({ kind }) => kind === 'run') ? [advice, steps] : [steps, advice]).flat()
-  return lines.map((line, at) => `${at === 0 ? 'To do: ' : '  '}${plain(line)}`)
+  return lines.map((line, at) => `${at === 0 ? heading : ' '} ${plain(line)}`)
 }
 
 /** @param effect takes the place of the sentence about the chain, for a caller that knows more figures */
@@ -41,7 +44,7 @@ export function diagnosisLines(
     ...(cause === undefined || cause.code === 'chain-stands' ? [] : [problemLine(cause)]),
     ...effect,
     ...(diagnosis.mayMoveElsewhere ? [DIAGNOSIS_TEXTS.mayMoveElsewhere] : []),
-    ...(cause === undefined ? [] : remedyLines(cause)),
+    ...remedyLines(diagnosis.problems),
   ]
 }
 
@@ -59,13 +62,15 @@ export function summaryOf(diagnosis: Diagnosis): DiagnosisSummary {
     text: diagnosisLines(diagnosis).join('\n'),
     well: isWell(diagnosis),
     problems: listed,
+    toDo: toDo(problems).flatMap(({ plan }) => plan.steps),
   }
 }
 
 function summarize(problem: Problem, overview: Overview): ProblemSummary {
-  const { code, alert, subject, cluster, nodes, plan } = problem
+  const { code, severity, alert, subject, cluster, nodes, plan } = problem
   return {
     code,
+    severity,
     ...(alert && { alert }),
     subject,
     cluster,

@@ -2,25 +2,12 @@
 import type { Act, Step } from '../formats/remedy.ts'
 import { alertRow } from './alerts.ts'
 import type { Diagnosis } from './diagnosis.ts'
-import type { Finding, Problem, ProblemCode } from './problem.ts'
+import type { Problem } from './find-problems.ts'
+import type { Overview, Takeover } from './overview.ts'
+import type { NotedCode, ProblemCode } from './problems.ts'
 
-type NotedCode = Extract<
-  ProblemCode,
-  | 'results-differ'
-  | 'side-lost'
-  | 'logs-lost'
-  | 'control-site-down'
-  | 'control-plane-down'
-  | 'split'
-  | 'split-stops'
-  | 'split-stalls'
-  | 'master-cut-off'
-  | 'engine-jailed'
-  | 'engine-out-of-set'
-  | 'engine-stalled'
-  | 'node-waits'
-  | 'paused'
->
+/** How long a switch is news. */
+const RECENT_MS = 600_000
 
 export interface DiagnosisTexts {
   readonly problems: Readonly<Record<ProblemCode, (subject: string, isDown: boolean) => string>>
@@ -31,6 +18,12 @@ export interface DiagnosisTexts {
   readonly operate: (cluster: string) => string
   readonly nothing: string
   readonly otherwise: string
+  /** Before a further root cause, and in place of its steps if these must wait. */
+  readonly also: string
+  readonly later: string
+  /** `within` can be empty. One of `causes` ends the sentence. */
+  readonly takeover: (to: string, from: string, ago: string, within: string) => string
+  readonly causes: Readonly<Record<Takeover['cause'], string>>
   /** What an operator must know beside the steps. */
   readonly notes: Readonly<Record<NotedCode, string>>
   /** `own`: beside the chain of an engine. */
@@ -41,7 +34,7 @@ export interface DiagnosisTexts {
   readonly mayMoveElsewhere: string
 }
 
-export function problemText({ code, subject, isDown }: Finding, texts: DiagnosisTexts): string {
+export function problemText({ code, subject, isDown }: Problem, texts: DiagnosisTexts): string {
   return texts.problems[code](subject, isDown === true)
 }
 
@@ -50,13 +43,43 @@ export function effectText({ chain, side, hasEngine, validator }: Diagnosis, tex
   return side.length > 0 ? texts.side(side.join(', ')) : texts.chain[chain](hasEngine)
 }
 
-/** A command has a line of its own, so that it can be copied. */
-export function remedyTexts(problem: Problem, texts: DiagnosisTexts): readonly string[] {
-  const { steps, otherwise } = problem.plan
-  const note = texts.notes[problem.code as NotedCode] as string | undefined
-  const first = steps.length === 0 ? `${texts.nothing} ` : stepsText(steps, texts)
-  const next = otherwise.length === 0 ? '' : `${texts.otherwise} ${stepsText(otherwise, texts)}`
-  return `${first}${note ?? ''}\n${next}`.split('\n').flatMap((line) => line.trim() || [])
+/** Who has lately taken over from whom, the newest first. */
+export function takeoverTexts(
+  { clusters }: Pick<Overview, 'clusters'>,
+  texts: DiagnosisTexts,
+  span: (ms: number) => string,
+): readonly string[] {
+  return clusters
+    .flatMap(({ nodes }) =>
+      nodes.flatMap(({ node, role, up, takeover }) =>
+        role === 'master' && up && takeover ? { node, ...takeover } : [],
+      ),
+    )
+    .filter(({ msAgo, cause }) => msAgo < RECENT_MS && Object.hasOwn(texts.causes, cause))
+    .sort((a, b) => a.msAgo - b.msAgo)
+    .map(
+      ({ node, from, msAgo, withinMs, cause }) =>
+        texts.takeover(node, from, span(msAgo), withinMs ? span(withinMs) : '') + texts.causes[cause],
+    )
+}
+
+/** A command has a line of its own, so that it can be copied. @param further root causes, as `toDo` gives them */
+export function remedyTexts(
+  problem: Problem,
+  texts: DiagnosisTexts,
+  further: readonly Problem[] = [],
+): readonly string[] {
+  const said = ({ code, plan: { steps } }: Problem, none: string) =>
+    `${steps.length === 0 ? `${none} ` : stepsText(steps, texts)}${texts.notes[code as NotedCode] ?? ''}`
+  const { otherwise } = problem.plan
+  return [
+    said(problem, texts.nothing),
+    ...further.map(
+      (one) =>
+        `${texts.also} ${problemText(one, texts)}${one.alert ? ` (${one.alert})` : ''} ${said(one, texts.later)}`,
+    ),
+    otherwise.length === 0 ? '' : `${texts.otherwise} ${stepsText(otherwise, texts)}`,
+  ].flatMap((text) => text.split('\n').flatMap((line) => line.trim() || []))
 }
 
 function stepsText(steps: readonly Step[], texts: DiagnosisTexts): string {

@@ -1,55 +1,15 @@
 /** The English sentences of a diagnosis. The console has them in other languages too. */
 import type { DiagnosisTexts } from './diagnosis-sentences.ts'
+import { PROBLEM_CODES, PROBLEMS } from './problems.ts'
+
+function column(name: 'sentence' | 'note') {
+  return Object.fromEntries(
+    PROBLEM_CODES.flatMap((code) => (PROBLEMS[code][name] ? [[code, PROBLEMS[code][name]]] : [])),
+  )
+}
 
 export const DIAGNOSIS_TEXTS: DiagnosisTexts = {
-  problems: {
-    'nobody-heard': () => 'No node of the network is heard.',
-    alone: (nodes) => `No other member is heard by ${nodes}.`,
-    forked: (nodes) => `The chain has forked, and no operator has ordered that. The other side is at ${nodes}.`,
-    'blocks-at-stake': (nodes) => `A folder of ${nodes} has later blocks than the chain, and they cannot be executed.`,
-    'results-differ': (nodes) => `Masters have different results of the last block: ${nodes}.`,
-    'control-site-down': (site, isDown) =>
-      `Site ${site} is ${isDown ? 'down' : 'unreachable'}, and with it the control plane.`,
-    'site-down': (site, isDown) => `Site ${site} is ${isDown ? 'down' : 'unreachable'}: none of its nodes is heard.`,
-    'control-plane-needed': (names) => `The control plane is out of reach, and ${names} cannot vote without it.`,
-    'member-down': (name, isDown) => `${name} is ${isDown ? 'down' : 'unreachable'}: none of its nodes is heard.`,
-    'masters-unlinked': (pairs) => `Masters run, but have no link: ${pairs}.`,
-    'engine-jailed': (name) => `${name} is jailed by the chain of its engine.`,
-    'engine-out-of-set': (name) => `${name} is not in the validator set of its chain.`,
-    'engine-absent': (name) => `${name} does not vote in the chain of its engine.`,
-    'engine-stalled': (name) => `The engines of ${name} get no new block.`,
-    'engine-unknown': (name) => `It is unknown whether ${name} votes in the chain of its engine.`,
-    'engine-misses': (name) => `${name} has missed blocks in the chain of its engine.`,
-    'side-lost': (nodes) => `The side that ran the chain is not heard: ${nodes}.`,
-    'split-stops': (sites) => `The network is split (sites: ${sites}), and no side can continue.`,
-    'split-stalls': (sites) => `The network is split (sites: ${sites}), and no side is chosen yet.`,
-    'chain-stands': () => 'The chain has stalled.',
-    'no-master': (name) => `${name} has no master.`,
-    'master-unknown': (name) => `The nodes that answer do not know the master of ${name}.`,
-    'master-waits': (name) => `The master of ${name} has restarted, and does not vote yet.`,
-    'master-down': (name) => `The master of ${name} is not heard.`,
-    'master-cut-off': (name) => `The master of ${name} runs, but is cut off from the other masters.`,
-    'not-voting': (name) => `The master of ${name} waits for a standby and cannot vote.`,
-    recovering: (name) => `${name} is recovering and does not vote.`,
-    split: (sites) => `The network is split (sites: ${sites}).`,
-    'control-plane-down': () => 'The control plane is out of reach.',
-    'cluster-unknown': (name) => `Nothing is known about ${name}.`,
-    frozen: (name) => `The registry of ${name} is frozen, so it cannot fail over.`,
-    'order-waits': (name) => `The master of ${name} must be replaced.`,
-    paused: (name) => `Switches of ${name} are paused, so it cannot fail over.`,
-    'node-waits': (name) => `${name} has restarted, and is not ready for a fault yet.`,
-    'no-failover': (name) => `${name} could not fail over now.`,
-    'node-down': (name, isDown) => `${name} is ${isDown ? 'down' : 'unreachable'}.`,
-    'node-hangs': (name) => `${name} hangs: it accepts connections and does not answer.`,
-    'node-cannot-start': (name) => `${name} cannot start.`,
-    'logs-lost': (names) =>
-      `No node of ${names} has a complete log, as after a restore. Nothing runs until an operator acts.`,
-    'node-cut-off': (name) => `${name} runs, but has no link with its master.`,
-    'node-barred': (name) => `${name} is barred from election.`,
-    'node-old-policy': (name) => `${name} lacks the newest policy of its cluster.`,
-    'node-lags': (name) => `${name} lags behind its cluster.`,
-    'node-unhealthy': (name) => `${name} reports a problem.`,
-  },
+  problems: column('sentence') as DiagnosisTexts['problems'],
   acts: {
     start: (on) => `Start ${on || 'all its nodes. A new cluster has no master until its founder runs'}.`,
     stop: (on) => `Stop ${on}.`,
@@ -62,7 +22,11 @@ export const DIAGNOSIS_TEXTS: DiagnosisTexts = {
     'fix-files': (on, what) =>
       `On ${on}, fix the mount, owner or permissions of ${what || 'the path that is named above'}.`,
     'fix-host': (on) => `Check the host of ${on}: load, memory, disk, network and clock.`,
-    'fix-engine': (on) => `Make sure that the engine of ${on} runs and has peers.`,
+    'fix-engine': (on, what) =>
+      what
+        ? `The engine of ${on} ends by itself: check ${what}.`
+        : `Make sure that the engine of ${on} runs and has peers.`,
+    'fix-hsm': (on) => `Check the HSM of ${on}: its connection, its PIN and its key.`,
     upgrade: (on) => `Install the newest Baton on ${on}.`,
     fence: (on) =>
       on === ''
@@ -75,23 +39,18 @@ export const DIAGNOSIS_TEXTS: DiagnosisTexts = {
   operate: (cluster) => `With a token of ${cluster}, run:`,
   nothing: 'Nothing now: this reports a past event.',
   otherwise: 'If that does not help:',
-  notes: {
-    'results-differ': 'Then ask again. If its program or module differs, correct that before the start.',
-    'side-lost':
-      'Then nothing is lost. If they are only cut off, they still decide blocks, so fix their network. Going on without them gives up the blocks that only they have.',
-    'logs-lost': 'A recovery needs the role owner, and gives up all blocks that no running node has.',
-    'control-site-down':
-      'Failovers wait for the control plane. Restore it elsewhere only if its host is switched off and stays away.',
-    'control-plane-down': 'Until then, only clusters with their own arbiter can fail over or drop a standby.',
-    split: 'The nodes beyond the cut run, and catch up by themselves.',
-    'split-stops': 'Nothing is lost meanwhile.',
-    'split-stalls': 'The control plane chooses a side within seconds. Nothing is lost.',
-    'master-cut-off': 'A standby that reaches the others takes over by itself.',
-    'engine-jailed': 'Fix the cause, then send the unjail transaction.',
-    'engine-out-of-set': 'Check its stake, and that engine.key is its key.',
-    'engine-stalled': 'The chain itself may have stalled: compare the height with that of another validator.',
-    'node-waits': 'Stop no other node of its cluster meanwhile.',
-    paused: 'First ask whether the work is done.',
+  notes: column('note') as DiagnosisTexts['notes'],
+  also: 'Also:',
+  later: 'Ask again when the steps above are done.',
+  takeover: (to, from, ago, within) => `${to} took over from ${from} ${ago} ago${within && `, within ${within}`}`,
+  causes: {
+    refused: ': its process had ended.',
+    silence: ': it had fallen silent.',
+    unfit: ': it could not do its work.',
+    resigned: ': it had handed over.',
+    ordered: ': its replacement was ordered.',
+    planned: ', as planned.',
+    lost: ': it was lost with its standbys.',
   },
   chain: {
     moves: (own) => `${own ? 'Baton’s own' : 'The'} chain moves.`,

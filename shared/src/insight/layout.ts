@@ -1,7 +1,7 @@
 /** The overview that a network will have when all its nodes run, for `explainLoss` before it is deployed. */
 
 import type { NodeId, SiteId, UnixMs } from '../base/ids.ts'
-import { byPriority } from '../core/mastership/registry/eligibility/electable.ts'
+import { successors } from '../core/mastership/succession.ts'
 import type { Genesis, GenesisCluster } from '../formats/genesis/genesis.ts'
 import { type ClusterFacts, type NodeFacts, namesOf, type Overview, unknownCluster } from './overview.ts'
 
@@ -45,10 +45,18 @@ export function overviewOfLayout(layout: Layout): Overview {
 function wholeCluster(cluster: LayoutCluster): ClusterFacts {
   const { founder } = cluster
   const standbys = standbysOf(cluster)
-  const nodes = cluster.nodes.map(({ node, site, address = null, noFailover = false }): NodeFacts => {
+  const nodes = cluster.nodes.map(({ node, site, priority, address = null, noFailover = false }): NodeFacts => {
     const role = node === founder ? 'master' : standbys.includes(node) ? 'standby' : 'ordinary'
     const well = { up: true, links: null, height: 0, lag: 0, bar: null, health: [] }
-    return { node, site, role, apiAddress: address, obstacles: namesOf({ 'no-failover': noFailover }), ...well }
+    return {
+      node,
+      site,
+      role,
+      priority,
+      apiAddress: address,
+      obstacles: namesOf({ 'no-failover': noFailover }),
+      ...well,
+    }
   })
   return { ...unknownCluster(cluster), source: 'member', master: { node: founder, epoch: 1, since: null }, nodes }
 }
@@ -56,9 +64,9 @@ function wholeCluster(cluster: LayoutCluster): ClusterFacts {
 /** As a master at its home site chooses them: those at another site first (EL7). */
 function standbysOf({ founder, nodes, policy }: LayoutCluster): readonly NodeId[] {
   const home = nodes.find(({ node }) => node === founder)?.site
-  return nodes
+  return successors(nodes, home)
     .filter(({ node, noFailover }) => node !== founder && noFailover !== true)
-    .sort((a, b) => Number(a.site === home) - Number(b.site === home) || byPriority(a, b))
+    .sort((a, b) => Number(a.site === home) - Number(b.site === home))
     .slice(0, policy.syncReplicas)
     .map(({ node }) => node)
 }

@@ -1,11 +1,12 @@
 /** DG4, RC5: the steps with which the members continue the chain without lost logs, and give up as few blocks as possible. */
 
+import type { ClusterId } from '../base/ids.ts'
 import type { HealthReason } from '../formats/health.ts'
 import type { Remedy, Step } from '../formats/remedy.ts'
-import { nodesOf, silentHolders } from './cluster-problems.ts'
+import { nodesOf, silentHolders } from './node-state.ts'
 import { type ClusterFacts, hasAlert, hasNoOwnLog, type NodeFacts, type Overview } from './overview.ts'
 import { asFallback } from './prerequisites.ts'
-import type { Finding } from './problem.ts'
+import type { Found, InNetwork, Scene } from './problem.ts'
 import {
   act,
   decide,
@@ -19,17 +20,19 @@ import {
   settle,
 } from './steps.ts'
 
-/** @param nodes those that the problem names */
-export function remedyOfLostLogs(found: Finding, overview: Overview, nodes: readonly NodeFacts[]): Remedy {
+export function continuing(members: readonly ClusterId[]): Found {
+  return { continuing: members, commands: members.map((cluster) => operate(cluster, 'recovery continue').command) }
+}
+
+export function remedyOfLostLogs({ found, overview, nodes }: Scene<InNetwork>): Remedy {
   const { clusters } = overview
   const down = silentHolders(clusters)
   const gapped = names(nodes.filter((node) => archiveGapOf(node) !== undefined))
   const unmounted = names(nodes.filter((node) => archiveGapOf(node)?.cause === 'archive-empty'))
-  const clusterOf = (command: string) => command.split(' ').at(-1)!
-  const reach = (command: string) => lastBlockIn(clusters.filter(({ cluster }) => cluster === clusterOf(command)))
+  const reach = (member: ClusterId) => lastBlockIn(clusters.filter(({ cluster }) => cluster === member))
   // RC5: the others can fetch the blocks of a cluster only when it has a master, so the one with the most goes first.
-  const commands = (found.commands ?? []).toSorted((a, b) => reach(b) - reach(a))
-  const giveUp = [act('fence', names(down)), ...commands.map((command) => operate(clusterOf(command), command))]
+  const members = (found.continuing ?? []).toSorted((a, b) => reach(b) - reach(a))
+  const giveUp = [act('fence', names(down)), ...members.map((member) => operate(member, 'recovery continue'))]
   const lastResort = rebuildRestored(clusters, nodes, giveUp) ?? remedy(giveUp)
   const next = learnEpochsFirst(overview, nodes, [...lastResort.steps, ...lastResort.otherwise]) ?? lastResort
   // A node that is down may have the logs and blocks that would be given up.

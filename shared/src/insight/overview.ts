@@ -36,11 +36,23 @@ export interface Blocker {
   readonly step?: Step
 }
 
+/** How a node has become master in place of another. */
+export interface Takeover {
+  readonly from: NodeId
+  readonly cause: 'refused' | 'silence' | 'unfit' | 'resigned' | 'ordered' | 'planned' | 'lost'
+  readonly msAgo: number
+  /** From the last sign of the old master. Null: not known. */
+  readonly withinMs: number | null
+}
+
 export interface NodeFacts {
   readonly node: NodeId
   readonly site: SiteId | null
   /** `follower`: a standby or an ordinary node. Only its own cluster and its arbiter know which. */
   readonly role: 'master' | 'standby' | 'ordinary' | 'follower'
+  /** EL4. Only a registry has it, from 0.6.0 on. */
+  readonly priority?: number
+  readonly takeover?: Takeover | undefined
   /** Whether it is heard now. */
   readonly up: boolean
   /** Only `baton status` tries a connection, and only on the node's own host can it find `blockers`. */
@@ -246,7 +258,18 @@ export function sitesOf(nodes: readonly NodeFacts[]): readonly SiteId[] {
 
 export type SeenNode = Pick<
   NodeFacts,
-  'up' | 'unheardMs' | 'links' | 'height' | 'lag' | 'obstacles' | 'waits' | 'engine' | 'health' | 'policyNumber'
+  | 'up'
+  | 'unheardMs'
+  | 'links'
+  | 'height'
+  | 'lag'
+  | 'obstacles'
+  | 'waits'
+  | 'engine'
+  | 'health'
+  | 'policyNumber'
+  | 'takeover'
+  | 'isLinking'
 >
 
 /** The facts that a registry has. @param see what the caller hears of each node */
@@ -256,13 +279,13 @@ export function registryFacts(
   see: (node: NodeId) => SeenNode,
 ): Partial<ClusterFacts> {
   const { master, epoch, version, syncSet, recovering, frozen, pause, switchover = null, orders } = view
-  const nodes = view.members.map(({ node, site, apiAddress, noFailover }): NodeFacts => {
+  const nodes = view.members.map(({ node, site, apiAddress, priority, noFailover }): NodeFacts => {
     const seen = see(node)
     const recorded = namesOf({ barred: view.bars.includes(node), 'no-failover': noFailover })
     const obstacles = [...recorded, ...seen.obstacles.filter((one) => one !== 'unelectable' || recorded.length === 0)]
     const role = node === master ? 'master' : syncSet.includes(node) ? 'standby' : 'ordinary'
     const bar = view.quarantine?.find((barred) => barred.node === node) ?? null
-    return { node, site, role, apiAddress, ...seen, obstacles, bar }
+    return { node, site, role, priority, apiAddress, ...seen, obstacles, bar }
   })
   const paused = pause !== null && now < pause.until ? pause : null
   return {

@@ -2,7 +2,7 @@
 
 import { majorityOf } from '../core/mastership/arbiter/ballot.ts'
 import type { Remedy, Step } from '../formats/remedy.ts'
-import { nodesOf, silentHolders } from './cluster-problems.ts'
+import { nodesOf, silentHolders } from './node-state.ts'
 import { type ClusterFacts, controlPlaneAnswers, hasAlert, type NodeFacts, type Overview } from './overview.ts'
 import {
   act,
@@ -11,6 +11,7 @@ import {
   endEviction,
   FORK_PAGE,
   names,
+  operate,
   REBUILD,
   reachControlPlane,
   remedy,
@@ -43,7 +44,8 @@ function prerequisiteOf(step: Step, overview: Overview): Remedy | null {
   )
   if (facts === undefined) return null
   const nodes = nodesOf([facts])
-  const recovers = step.command.startsWith('baton recovery continue')
+  const is = (operation: string) => step.command === operate(facts.cluster, operation).command
+  const recovers = is('recovery continue')
   // RG12: no node carries the reports of another one, and a recovery goes by them.
   const running = nodes.filter(({ up }) => up)
   const isUnheard = recovers && running.length > 0 && running.every((node) => hasAlert(node, 'authority-down'))
@@ -60,7 +62,7 @@ function prerequisiteOf(step: Step, overview: Overview): Remedy | null {
   // LM7: such a node answers, and is neither an arbiter node nor a successor.
   const full = nodes.filter((node) => hasAlert(node, 'disk-stopped'))
   if (step.command === CAN_STOP && full.length > 0) return remedy([act('free-space', names(full))])
-  const movesMaster = step.command.startsWith('baton switchover') || step.on === facts.master?.node
+  const movesMaster = is('switchover') || step.on === facts.master?.node
   if (!recovers && !movesMaster) return null
   if (facts.pause !== null) return resume(facts)
   // A restored master can recover its cluster itself.

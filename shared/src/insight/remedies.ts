@@ -1,20 +1,18 @@
-/** DG4: for each problem, the nodes that it concerns, and the steps that end it. */
+/** DG4: the remedies that depend on the state of a cluster. */
 
 import { CONFIRM_SIGNER } from '../core/mastership/registry/operators/explain-wait.ts'
 import type { Remedy, Step } from '../formats/remedy.ts'
 import { remedyOfAlert } from './alert-remedies.ts'
-import { type ClusterOutcome, withoutMaster } from './cluster-outcome.ts'
-import { isRetired, nodesOf, silentHolders } from './cluster-problems.ts'
-import { differs, lastBlockIn, remedyOfLostLogs } from './lost-log-remedies.ts'
-import { awaitsRecovery } from './network-problems.ts'
-import { type ClusterFacts, hasAlert, type NodeFacts, type Overview } from './overview.ts'
-import { asFallback, freeSuccessor, sparesOf, withPrerequisites } from './prerequisites.ts'
-import type { Finding, Problem } from './problem.ts'
+import { type ClusterOutcome } from './cluster-outcome.ts'
+import { differs, lastBlockIn } from './lost-log-remedies.ts'
+import { isRetired, nodesOf, silentHolders } from './node-state.ts'
+import { type ClusterFacts, hasAlert, type Overview } from './overview.ts'
+import { asFallback, freeSuccessor, sparesOf } from './prerequisites.ts'
+import type { AtNode, InCluster, InNetwork, Scene } from './problem.ts'
 import {
   act,
   decide,
   endEviction,
-  FORK_PAGE,
   names,
   operate,
   RESULTS_PAGE,
@@ -29,59 +27,11 @@ import {
 } from './steps.ts'
 import { awaitsAdoption, votingIn } from './voting.ts'
 
-interface Scene {
-  readonly overview: Overview
-  readonly found: Finding
-  /** The nodes that the problem names, or else those of its cluster or network. */
-  readonly nodes: readonly NodeFacts[]
-}
-
-/** @param now of each cluster, without a further loss */
-export function advise(found: Finding, overview: Overview, now: readonly ClusterOutcome[]): Problem {
-  const at = overview.clusters.findIndex(({ cluster }) => cluster === found.cluster)
-  const cluster = overview.clusters[at]
-  const clusters = cluster === undefined ? overview.clusters : [cluster]
-  const named = found.nodes ?? found.unheard
-  const known = clusters.flatMap((facts) => facts.nodes)
-  const nodes = named === undefined ? nodesOf(clusters) : known.filter(({ node }) => named.includes(node))
-  const scene = { overview, found, nodes }
-  const plan = cluster === undefined ? ofNetwork(scene) : ofCluster(scene, cluster, now[at]!)
-  return { ...found, nodes: named ?? names(nodes), plan: withPrerequisites(plan, overview) }
-}
-
-function ofNetwork({ overview, found, nodes }: Scene): Remedy {
-  const { clusters } = overview
-  const down = nodesOf(clusters).filter(({ up }) => !up)
-  switch (found.code) {
-    case 'nobody-heard':
-    case 'site-down':
-      return nodes.length > 0 ? revive(nodes) : remedy([decide('operating.md#something-is-wrong-start-here')])
-    case 'alone':
-      return remedy([act('fix-network', names(nodesOf(clusters).filter(({ up }) => up)))], revive(nodes).steps)
-    case 'control-site-down':
-      return remedy([act('start-control-plane', []), ...revive(nodes).steps], [decide('control-plane.md')])
-    case 'control-plane-down':
-    case 'control-plane-needed':
-      return reachControlPlane(overview, nodes)
-    case 'side-lost':
-    case 'logs-lost':
-      return remedyOfLostLogs(found, overview, nodes)
-    case 'forked':
-      return remedy([FORK_PAGE])
-    case 'blocks-at-stake':
-      return remedy([decide('copies.md#later-blocks-that-a-node-cannot-execute', names(nodes))])
-    case 'results-differ':
-      return down.length > 0 ? reviveFirst(down, [RESULTS_PAGE]) : rebuildNext(clusters, nodes)
-    case 'chain-stands':
-      return remedy([settle(clusters)], [decide('operating.md')])
-    default:
-      return remedy([act('fix-network', found.nodes ?? [])])
-  }
-}
-
 /** LE55: rebuilt nodes execute the last block alike. So one after the other is rebuilt until the chain moves: the fewer members first, and masters last. */
-function rebuildNext(clusters: readonly ClusterFacts[], fewer: readonly NodeFacts[]): Remedy {
+export function rebuildNext({ overview: { clusters }, nodes: fewer }: Scene<InNetwork>): Remedy {
   const page = [RESULTS_PAGE]
+  const down = nodesOf(clusters).filter(({ up }) => !up)
+  if (down.length > 0) return reviveFirst(down, page)
   const place = ({ nodes }: ClusterFacts) => Number(!nodes.some((node) => fewer.includes(node)))
   // The only node of a cluster would lose its log.
   const [next] = clusters
@@ -99,91 +49,59 @@ function rebuildNext(clusters: readonly ClusterFacts[], fewer: readonly NodeFact
   return remedy(rebuild(next.node, clusters.find(({ nodes }) => nodes.includes(next))!), page)
 }
 
-function ofCluster(scene: Scene, cluster: ClusterFacts, now: ClusterOutcome): Remedy {
-  const { overview, found, nodes } = scene
-  const name = cluster.cluster
-  const on = names(nodes)
-  const master = names(cluster.nodes.filter(({ role }) => role === 'master'))
-  const explain = [operate(name, `baton explain ${name}`)]
-  const waits = remedy([settle([cluster])], explain)
-  switch (found.code) {
-    case 'node-cannot-start':
-    case 'node-hangs':
-    case 'node-down':
-    case 'member-down':
-      return revive(nodes)
-    case 'master-down':
-    case 'master-waits':
-    case 'node-waits':
-    case 'not-voting':
-      return ofObstacle(overview, cluster, now) ?? waits
-    case 'recovering':
-      return (awaitsRecovery(cluster) ? beforeRecovery(overview, cluster) : ofObstacle(overview, cluster, now)) ?? waits
-    case 'no-master':
-    case 'master-unknown':
-      // Its nodes run and have not answered, so only the way to them is missing.
-      if (found.code === 'master-unknown' && nodes.length > 0 && nodes.every(({ up, height }) => up && height === null))
-        return remedy([act('fix-network', on)], explain)
-      return ofObstacle(overview, cluster, now) ?? remedy([act('start', [])], [act('fix-network', on)])
-    case 'no-failover':
-      if (hasTooFewNodes(cluster)) return joinOrBringBack(cluster)
-      if (cluster.policy.syncReplicas === 0) return remedy([decide('policies.md')])
-      return ofObstacle(overview, cluster, withoutMaster(overview, cluster)) ?? waits
-    case 'order-waits': {
-      const failed = (cluster.failures ?? []).filter(({ node }) => !master.includes(node))
-      const clear = failed.map(({ node }) => operate(name, `baton clear ${node}`))
-      const then = withoutMaster(overview, cluster)
-      const host = act('fix-host', master)
-      const awaitsSuccessor = clear.length === 0 && then.outcome !== 'fails-over' && !hasTooFewNodes(cluster)
-      return (
-        ofObstacle(overview, cluster, then) ??
-        freeSuccessor(cluster) ??
-        ofWrongResults(cluster, clear) ??
-        (awaitsSuccessor ? remedy(waits.steps, [host, ...explain]) : remedy([host], clear.length > 0 ? clear : explain))
-      )
-    }
-    case 'paused':
-      return resume(cluster)
-    case 'frozen':
-      return remedy([decide('restore.md')])
-    case 'master-cut-off':
-      return remedy([act('fix-network', master)])
-    case 'node-cut-off':
-      return remedy([act('fix-network', [...on, ...master])])
-    case 'node-barred': {
-      const clear = [operate(name, `baton clear ${found.subject}`)]
-      if (nodes.some(({ bar }) => bar?.evicted === true)) return endEviction(cluster, found.subject)
-      const isVerified = nodes.some(({ bar }) => bar !== null && bar.verified !== null)
-      return isVerified ? remedy(clear) : remedy([settle([cluster])], clear)
-    }
-    case 'node-lags':
-      return remedy([settle([cluster])], [act('fix-host', on)])
-    case 'node-old-policy':
-      return nodes[0]?.policyNumber === null ? remedy([act('upgrade', on)]) : waits
-    case 'node-unhealthy':
-      return remedyOfAlert(found.alert ?? '', found.subject, cluster)
-    case 'engine-absent':
-    case 'engine-unknown':
-      return ofObstacle(overview, cluster, now) ?? ofEngine(cluster, explain)
-    case 'engine-stalled':
-      return remedy([act('fix-engine', on)])
-    case 'engine-misses':
-      return remedy([], [act('fix-host', master)])
-    case 'cluster-unknown':
-      return remedy([decide('control-plane.md')])
-    default:
-      return remedy([decide('validator-status.md')])
-  }
+export function masterOf({ nodes }: ClusterFacts): readonly string[] {
+  return names(nodes.filter(({ role }) => role === 'master'))
+}
+
+export function explain({ cluster: { cluster } }: InCluster): readonly Step[] {
+  return [operate(cluster, 'explain')]
+}
+
+export function waits(place: InCluster): Remedy {
+  return remedy([settle([place.cluster])], explain(place))
+}
+
+export function findMaster(scene: Scene<InCluster>): Remedy {
+  return ofObstacle(scene, scene.now) ?? remedy([act('start', [])], [act('fix-network', names(scene.nodes))])
+}
+
+export function restoreFailover(place: InCluster): Remedy {
+  if (hasTooFewNodes(place.cluster)) return joinOrBringBack(place.cluster)
+  if (place.cluster.policy.syncReplicas === 0) return remedy([decide('policies.md')])
+  return ofObstacle(place, place.next) ?? waits(place)
+}
+
+export function replaceMaster(place: InCluster): Remedy {
+  const { cluster, next } = place
+  const failed = (cluster.failures ?? []).filter(({ node }) => !masterOf(cluster).includes(node))
+  const clear = failed.map(({ node }) => operate(cluster.cluster, 'clear', node))
+  const host = act('fix-host', masterOf(cluster))
+  const first = ofObstacle(place, next) ?? freeSuccessor(cluster) ?? ofWrongResults(cluster, clear)
+  if (first !== null || clear.length > 0) return first ?? remedy([host], clear)
+  const awaitsSuccessor = next.outcome !== 'fails-over' && !hasTooFewNodes(cluster)
+  return awaitsSuccessor ? remedy(waits(place).steps, [host, ...explain(place)]) : remedy([host], explain(place))
+}
+
+export function endBar({ cluster, node: { node, bar } }: AtNode): Remedy {
+  if (bar?.evicted === true) return endEviction(cluster, node)
+  const clear = [operate(cluster.cluster, 'clear', node)]
+  return bar !== null && bar.verified !== null ? remedy(clear) : remedy([settle([cluster])], clear)
 }
 
 /** A master that refuses to sign has an engine that runs, and a restart of that engine changes nothing. */
-function ofEngine(cluster: ClusterFacts, explain: readonly Step[]): Remedy {
-  const master = cluster.nodes.filter(({ role }) => role === 'master')
+export function ofEngine(place: InCluster): Remedy {
+  const { cluster, now } = place
+  const obstacle = ofObstacle(place, now)
+  if (obstacle !== null) return obstacle
+  const master = cluster.nodes.find(({ role }) => role === 'master')
   const voting = votingIn(cluster)
   if (voting !== null && awaitsAdoption(voting)) return remedy([decide('cometbft.md#bring-a-validator-under-baton')])
-  const refuses = master.some((node) => hasAlert(node, 'signs-nothing') && !hasAlert(node, 'engine-behind'))
-  const step = refuses ? decide('sign-state.md#refused-requests', names(master)) : act('fix-engine', names(master))
-  return remedy([step], explain)
+  if (master && hasAlert(master, 'engine-behind'))
+    return remedy(remedyOfAlert('engine-behind', master.node, cluster).steps, explain(place))
+  const on = masterOf(cluster)
+  const step =
+    master && hasAlert(master, 'signs-nothing') ? decide('sign-state.md#refused-requests', on) : act('fix-engine', on)
+  return remedy([step], explain(place))
 }
 
 /** A silent node that is evicted counts as out of service, but it may only be cut off or down. */
@@ -209,7 +127,7 @@ function ofWrongResults(cluster: ClusterFacts, clear: readonly Step[]): Remedy |
 }
 
 /** What only an operator can remove, the quickest first. Null: the cluster goes on by itself. */
-function ofObstacle(overview: Overview, facts: ClusterFacts, { reasons }: ClusterOutcome): Remedy | null {
+export function ofObstacle({ overview, cluster: facts }: InCluster, { reasons }: ClusterOutcome): Remedy | null {
   const nodes = nodesOf([facts])
   if (reasons.includes('paused')) return resume(facts)
   if (reasons.includes('frozen')) return remedy([decide('restore.md')])
@@ -232,13 +150,14 @@ function ofObstacle(overview: Overview, facts: ClusterFacts, { reasons }: Cluste
 }
 
 /** RG6: what a cluster without a complete log needs for its recovering grant. Null: only time. */
-function beforeRecovery(overview: Overview, facts: ClusterFacts): Remedy | null {
+export function beforeRecovery(place: InCluster): Remedy | null {
+  const facts = place.cluster
   const { cluster, policy } = facts
   const down = nodesOf([facts]).filter(({ up }) => !up)
-  const confirm = [fence(facts), operate(cluster, `baton recovery confirm-fenced ${cluster}`)]
+  const confirm = [fence(facts), operate(cluster, 'recovery confirm-fenced')]
   const ofPolicy = policy.recovery === 'operator' ? confirm : []
   if (down.length > 0) return reviveFirst(down, ofPolicy)
-  const obstacle = ofObstacle(overview, facts, withoutMaster(overview, facts))
+  const obstacle = ofObstacle(place, place.next)
   return obstacle ?? (ofPolicy.length > 0 ? remedy(ofPolicy, [settle([facts])]) : null)
 }
 
@@ -252,9 +171,8 @@ function overrideOf(overview: Overview, { cluster, nodes }: ClusterFacts, needsF
   const stuck = nodes.find((node) => hasAlert(node, 'recovery-stuck'))
   // RC5: only `continue` waits until the master has the blocks of the other nodes.
   const isBehind = (stuck?.height ?? Infinity) < lastBlockIn(overview.clusters)
-  if (stuck !== undefined)
-    return operate(cluster, isBehind ? `baton recovery continue ${cluster}` : `baton recovery end ${cluster}`)
+  if (stuck !== undefined) return operate(cluster, isBehind ? 'recovery continue' : 'recovery end')
   const waiting = nodes.find(({ waits }) => waits !== undefined && waits.recovery !== 'automatic')
   if (waiting?.waits?.recovery === 'signer') return runOn(waiting.node, CONFIRM_SIGNER)
-  return needsFencing || waiting !== undefined ? operate(cluster, `baton recovery confirm-fenced ${cluster}`) : null
+  return needsFencing || waiting !== undefined ? operate(cluster, 'recovery confirm-fenced') : null
 }

@@ -1,7 +1,7 @@
 /** The steps from which remedies are made (DG4). */
 
 import type { Act, Remedy, Step } from '../formats/remedy.ts'
-import { hasLostLog, nodesOf } from './cluster-problems.ts'
+import { hasLostLog, nodesOf } from './node-state.ts'
 import {
   type ClusterFacts,
   controlPlaneAnswers,
@@ -38,8 +38,8 @@ export function runOn(node: string, command: string): Step {
   return { kind: 'run', command, on: node }
 }
 
-export function operate(cluster: string, command: string): Step {
-  return { kind: 'run', command, on: null, cluster }
+export function operate(cluster: string, operation: string, target = cluster): Extract<Step, { kind: 'run' }> {
+  return { kind: 'run', command: `baton ${operation} ${target}`, on: null, cluster }
 }
 
 /** Long enough for a switch and a recovery in each of these clusters, and for their nodes to catch up. */
@@ -60,7 +60,7 @@ export function rebuild(node: string, facts: ClusterFacts): readonly Step[] {
   if (!needsBothNodes(facts)) return [runOn(node, CAN_STOP), ...work]
   // Without `can-stop`, only a master that answers and waits for nothing is known to have the log.
   const master = nodes.find(({ role }) => role === 'master')
-  if (master?.node === node) return [operate(cluster, `baton switchover ${cluster}`)]
+  if (master?.node === node) return [operate(cluster, 'switchover')]
   const hasLog = master?.links !== undefined && master.waits === undefined && !hasAlert(master, 'resync')
   return hasLog && !facts.recovering ? work : byHand
 }
@@ -112,12 +112,12 @@ export function revive(nodes: readonly NodeFacts[]): Remedy {
 }
 
 export function resume({ cluster }: ClusterFacts): Remedy {
-  return remedy([operate(cluster, `baton resume ${cluster}`)])
+  return remedy([operate(cluster, 'resume')])
 }
 
 /** Somebody had a reason for an eviction, which Baton cannot check. */
 export function endEviction({ cluster }: ClusterFacts, node: string): Remedy {
-  return remedy([decide('operating.md#evict-a-node', [node])], [operate(cluster, `baton clear ${node}`)])
+  return remedy([decide('operating.md#evict-a-node', [node])], [operate(cluster, 'clear', node)])
 }
 
 /** A control plane that any node reaches is well, so the fault is with the other nodes. */

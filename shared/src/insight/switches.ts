@@ -1,9 +1,9 @@
 /** The changes of master of a cluster, read from its event log (RG11). */
 
 import type { UnixMs } from '../base/ids.ts'
-import { RECOVERS_AFTER_RESTART } from '../core/mastership/registry/eligibility/restarted.ts'
 import type { ChainedEvent } from '../core/mastership/registry/event-chain.ts'
 import type { RegistryEvent, RegistryEventKind } from '../core/mastership/registry/messages.ts'
+import { says } from '../formats/messages.ts'
 import type { ClaimEvidence } from '../formats/statements/types.ts'
 
 /** The control plane adds to a grant how long the cluster was without a master, if it has seen that. */
@@ -88,7 +88,7 @@ function givenIn(evidence: RegistryEvent['evidence']): ClaimEvidence | null {
 /** The arbiter also grants a recovery that the claim has not asked for (EL6), and only its reason shows that. */
 function causeOf(given: ClaimEvidence | null, why: string): Switch['cause'] {
   if (given === null) return 'founded'
-  return why.endsWith(RECOVERS_AFTER_RESTART) ? 'restart-recovery' : given.kind
+  return says(why, 'restart-recovery') ? 'restart-recovery' : given.kind
 }
 
 function claimedOutage(given: ClaimEvidence | null): number | null {

@@ -22,6 +22,8 @@ function verdictOf(voting: Voting): string {
 
 /** Continues the name of the cluster. */
 export function votingPhrase(voting: Voting): string {
+  if (awaitsAdoption(voting) && !voting.chain?.blocks)
+    return 'signs nothing before baton cometbft adopt. Its daemons are catching up, and cannot tell yet whether the old signer votes'
   if (awaitsAdoption(voting)) return 'signs nothing before baton cometbft adopt, and the old signer still votes'
   const { state, why, chain } = voting
   switch (state) {

@@ -7,6 +7,7 @@ export const votingSchema = z
   .object({
     state: z.enum(VOTING_STATES),
     why: z.string().nullable(),
+    isNew: z.literal(true).optional(),
     chain: standingSchema.extend({ blocks: z.int(), missed: z.int() }).nullable(),
   })
   .describe('Whether the cluster votes in the chain of its foreign engine. Absent without one.')

@@ -1,7 +1,8 @@
 /** SG8: whether a cluster votes in the chain of its engine, from what its nodes report now. */
+
 import type { NodeId } from '../base/ids.ts'
-import { ADOPT } from '../core/mastership/signer/sign-gate.ts'
 import type { ChainReport, NodeEngine, Standing } from '../formats/engine-report.ts'
+import { says } from '../formats/messages.ts'
 import { type ClusterFacts, hasAlert, type Overview } from './overview.ts'
 
 /** A takeover costs up to two blocks. */
@@ -28,6 +29,8 @@ export interface Voting {
   readonly state: (typeof VOTING_STATES)[number]
   /** Why the engine of the master cannot take part; null if it can, or if that is unknown. */
   readonly why: string | null
+  /** The cluster has never signed. */
+  readonly isNew?: true
   /** Null when no node can tell now. */
   readonly chain: (Standing & Pick<ChainReport, 'blocks' | 'missed'>) | null
 }
@@ -45,7 +48,8 @@ export function votingOf(engines: readonly NodeEngine[], master: NodeId | null):
   const chain = seen.find(({ id }) => id === (present ?? id)) ?? null
   const why =
     own === undefined || own.problem === null ? null : `the engine of ${master} cannot take part: ${own.problem}`
-  return { state: stateOf(chain, own), why, chain }
+  const isNew = own?.cause === 'not-adopted' || says(own?.problem, 'not-adopted')
+  return { state: stateOf(chain, own), why, chain, ...(isNew && { isNew }) }
 }
 
 /** Null when no node of the cluster reports an engine. */
@@ -92,7 +96,7 @@ export function missesMany({ chain }: Voting): boolean {
   return chain !== null && chain.missed >= MISSED_MANY
 }
 
-/** The cluster has never signed, and the last blocks have the votes of the validator's old signer. */
-export function awaitsAdoption({ state, why, chain }: Voting): boolean {
-  return state === 'held-back' && why?.includes(ADOPT) === true && stateOf(chain, undefined) === 'votes'
+/** The cluster has never signed, and no block shows that the validator's old signer has stopped. */
+export function awaitsAdoption({ state, isNew, chain }: Voting): boolean {
+  return state === 'held-back' && isNew === true && ['votes', 'unknown'].includes(stateOf(chain, undefined))
 }

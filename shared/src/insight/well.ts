@@ -1,7 +1,7 @@
 /** DG5: what "well" means, for `/health`, `can-stop`, a roll, a drill and the diagnosis. */
 
-import { alertRow } from './alerts.ts'
-import type { Finding } from './problem.ts'
+import type { Severity } from '../formats/diagnosis-summary.ts'
+import { alertRow, hasTrait } from './alerts.ts'
 
 /** Whether this alert makes a node unwell. Otherwise it is a warning. An alert of a newer program counts as a fault. */
 export function isFault(code: string, isFollower: boolean): boolean {
@@ -9,10 +9,13 @@ export function isFault(code: string, isFollower: boolean): boolean {
   return health !== 'warning' && !(isFollower && health === 'unhealthy-master')
 }
 
-/** The same for a problem of the diagnosis. */
-export function isWarning({ code, alert, broken }: Finding): boolean {
-  if (alert !== undefined) return !isFault(alert, false)
-  return code === 'engine-misses' || (code === 'masters-unlinked' && !broken)
+/** A warning that pages, or holds a node up, is a risk too, unless it reports something that is over. */
+export function severityOfAlert(code: string): Severity {
+  if (hasTrait(code, 'of-safety')) return 'unsafe'
+  const row = alertRow(code)
+  return isFault(code, false) || hasTrait(code, 'holds-up') || (row?.notify === 'page' && row.fix.length > 0)
+    ? 'risk'
+    : 'notice'
 }
 
 /** Whether a wrong setting, file or program can cause this alert. A roll would carry it to every node. */

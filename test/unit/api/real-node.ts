@@ -140,6 +140,7 @@ export async function realNode() {
   const ofMainThread = nodeService(node, {
     // `daemon/policies.test.ts` has the notices that are stored.
     membership: { book: { peers: () => new Map() }, takeNotice: async () => false, departure: () => null },
+    takeover: () => undefined,
     greetings: new Greetings(node),
     engine: { reports: () => [] },
     chain: { otherResults: () => [], movesUnreached: () => false },

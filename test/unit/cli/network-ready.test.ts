@@ -1,8 +1,7 @@
-import { problem } from '@baton/shared/insight/problem'
 import { describe, expect, test } from 'vitest'
 import { isLastingWarning } from '../../../node-runtime/src/cli/create/network-ready.ts'
 
-const isIgnored = (alert: string) => isLastingWarning(problem('node-unhealthy', null, 'a1', { alert }))
+const isIgnored = (alert: string) => isLastingWarning({ alert })
 
 describe('baton network run', () => {
   test('a warning that waiting does not end does not delay "ready"', () => {

@@ -1,5 +1,5 @@
-import type { LogIndex, NodeId, Version } from '@baton/shared/base/ids'
-import { type Candidate, compareCandidates } from '@baton/shared/core/mastership/election/candidates'
+import type { LogIndex, NodeId, SiteId, Version } from '@baton/shared/base/ids'
+import { type Candidate, successors } from '@baton/shared/core/mastership/succession'
 import fc from 'fast-check'
 import { describe, expect, it } from 'vitest'
 import { seedOr } from '../../checks/seed.ts'
@@ -7,8 +7,12 @@ import { A, B, C, grantOf, HEARTBEAT, LoneNode, SUSPECT_AFTER, viewOf } from './
 
 const index = (value: number) => value as LogIndex
 
+const [HERE, THERE] = ['x' as SiteId, 'y' as SiteId]
+const overtakes = (a: Candidate, b: Candidate) => Number(successors([b, a], HERE)[0] === a)
+const compareCandidates = (a: Candidate, b: Candidate) => overtakes(b, a) - overtakes(a, b)
+
 function candidate(more: Partial<Candidate>): Candidate {
-  return { node: B, inSyncSet: true, durableIndex: index(10), priority: 1, atMastersSite: true, ...more }
+  return { node: B, inSyncSet: true, durableIndex: index(10), priority: 1, site: HERE, ...more }
 }
 
 describe('the order of candidates', () => {
@@ -19,8 +23,8 @@ describe('the order of candidates', () => {
       { inSyncSet: false, durableIndex: index(9) },
     ],
     ['durable index before priority', { durableIndex: index(9), priority: 1 }, { durableIndex: index(1), priority: 9 }],
-    ['priority before site', { priority: 9, atMastersSite: false }, { priority: 1, atMastersSite: true }],
-    ['site before node id', { atMastersSite: true, node: C }, { atMastersSite: false, node: A }],
+    ['priority before site', { priority: 9, site: THERE }, { priority: 1, site: HERE }],
+    ['site before node id', { site: HERE, node: C }, { site: THERE, node: A }],
     ['node id last', { node: A }, { node: C }],
   ] as const)('[EL4] %s', (_, first, second) => {
     expect(compareCandidates(candidate(first), candidate(second))).toBeLessThan(0)
@@ -33,7 +37,7 @@ describe('the order of candidates', () => {
       inSyncSet: fc.boolean(),
       durableIndex: fc.nat(3).map(index),
       priority: fc.nat(2),
-      atMastersSite: fc.boolean(),
+      site: fc.constantFrom(HERE, THERE),
     })
     fc.assert(
       fc.property(one, one, one, (a, b, c) => {

@@ -33,7 +33,7 @@ const NOT_FOLLOWED: Readonly<Record<string, string>> = {
 }
 
 test('[DG4] every act and every command of a remedy is followed in a script of the tester, or in a named test', () => {
-  const named = ['remedies', 'alert-remedies', 'lost-log-remedies', 'steps', 'network-problems']
+  const named = ['remedies', 'alert-remedies', 'lost-log-remedies', 'steps', 'network-findings']
     .map((name) => read(`shared/src/insight/${name}.ts`))
     .join('')
   const commands = [...named.matchAll(/(?<=['`])baton [^'`$]+/g)].map(([text]) => commandName(text.trim()))

@@ -207,6 +207,7 @@ const status = z.object({
       restoredFrom: z.array(z.object({ folder: text, to: count, why: text.nullable() })).optional(),
     })
     .optional(),
+  pendingAlerts: z.array(text),
   stuck: z.array(z.object({ work: text, forMs: count, why: text })),
   chain: z.object({
     lastBlockMsAgo: z.number().nullable(),

@@ -59,11 +59,11 @@ export async function networkCheck(folder: string | undefined, options: Options[
     )
     print(`\n${describeLosses(losses, isAssumed)}`)
   }
-  if (fatal.length > 0)
-    throw fragile(
-      fatal.some(({ chain }) => chain === 'stops'),
-      `${countOf(fatal)} of ${countOf(losses)}`,
-    )
+  if (fatal.every(({ kind }) => kind === 'two-hosts')) return
+  throw fragile(
+    fatal.some(({ chain }) => chain === 'stops'),
+    `${countOf(fatal)} of ${countOf(losses)}`,
+  )
 }
 
 function relaysUnknown(folder: string | undefined): string {

@@ -3,8 +3,7 @@
 import { setTimeout as sleep } from 'node:timers/promises'
 import { alertRow, hasTrait } from '@baton/shared/insight/alerts'
 import { diagnose } from '@baton/shared/insight/diagnosis'
-import type { Finding } from '@baton/shared/insight/problem'
-import { isWarning } from '@baton/shared/insight/well'
+import { isFault } from '@baton/shared/insight/well'
 import { Surveyor } from '../../operator/status/survey.ts'
 import { overviewOfSurvey } from '../../operator/status/survey-overview.ts'
 import { print } from '../../platform/program/command-io.ts'
@@ -37,9 +36,10 @@ async function isHealthy(urls: readonly string[]): Promise<boolean> {
 }
 
 /** Such as a low disk: waiting does not end it, and the network can be used. */
-export function isLastingWarning(problem: Finding): boolean {
-  const alert = problem.alert ?? ''
+export function isLastingWarning({ alert = '' }: { readonly alert?: string }): boolean {
   const row = alertRow(alert)
   const needsDecisionNow = row?.notify === 'page' && row.fix.includes('decide')
-  return isWarning(problem) && !needsDecisionNow && !hasTrait(alert, 'holds-up') && row?.fix.includes('wait') === false
+  return (
+    !isFault(alert, false) && !needsDecisionNow && !hasTrait(alert, 'holds-up') && row?.fix.includes('wait') === false
+  )
 }

@@ -3,7 +3,7 @@
 import { diagnosisLines, summaryOf } from '@baton/shared/insight/describe-diagnosis'
 import type { Diagnosis } from '@baton/shared/insight/diagnosis'
 import { diagnose } from '@baton/shared/insight/diagnosis'
-import { isOfNetwork } from '@baton/shared/insight/problem'
+import { PROBLEMS } from '@baton/shared/insight/problems'
 import { apiCredentials } from '../../client/api-credentials.ts'
 import { Sources } from '../../operator/console/local/sources.ts'
 import { print, printJson } from '../../platform/program/command-io.ts'
@@ -35,7 +35,7 @@ export async function explain(cluster: string, options: OperatorOptions): Promis
       found === null ? 'It is unknown how the rest of the network is.' : diagnosisLines(found, effect).join('\n')
     const [cause] = found?.problems ?? []
     // A cause outside the cluster explains its state. Otherwise the answer to the question comes first.
-    const parts = cause !== undefined && isOfNetwork(cause) ? [ofNetwork, ofCluster] : [ofCluster, ofNetwork]
+    const parts = cause !== undefined && PROBLEMS[cause.code].isWide ? [ofNetwork, ofCluster] : [ofCluster, ofNetwork]
     print(parts.filter((part) => part !== '').join('\n\n'))
   })
 }

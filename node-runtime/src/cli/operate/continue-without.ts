@@ -3,7 +3,7 @@
 import { BatonError } from '@baton/shared/base/errors'
 import type { NodeId } from '@baton/shared/base/ids'
 import { LIMITS } from '@baton/shared/base/limits'
-import { byPriority } from '@baton/shared/core/mastership/registry/eligibility/electable'
+import { successors } from '@baton/shared/core/mastership/succession'
 import type { RegistryView } from '@baton/shared/formats/registry-view'
 import type { AuthorityClient, ToldStatus } from '../../client/authority-client.ts'
 import { print, printJson } from '../../platform/program/command-io.ts'
@@ -150,7 +150,7 @@ function isHeard(heard: ToldStatus['heard'], node: NodeId, withinMs: number): bo
 
 /** The new master must fetch the blocks that other nodes have, so a node that lags comes late. One without a tip may have a wrong chain, and comes last. */
 export function heirIn(
-  { cluster, members, bars }: RegistryView,
+  { cluster, master, members, bars }: RegistryView,
   heard: ToldStatus['heard'],
   tips: readonly Tip[],
 ): NodeId {
@@ -159,7 +159,9 @@ export function heirIn(
   )
   const heightOf = ({ node }: { node: NodeId }) => tips.find((tip) => tip.node === node)?.height ?? -Infinity
   const top = Math.max(...able.map(heightOf))
-  const [best] = able.filter((one) => heightOf(one) >= top - LIMITS.lagBlocks).sort(byPriority)
+  const best = successors(able, members.find(({ node }) => node === master)?.site).find(
+    (one) => heightOf(one) >= top - LIMITS.lagBlocks,
+  )
   if (best !== undefined) return best.node
   throw new BatonError('NOT_ELECTABLE', `the arbiter hears no node of ${cluster} that may become master`, {
     remedy: `start one, and see \`baton explain ${cluster}\``,

@@ -3,7 +3,9 @@
 import { BatonError } from '@baton/shared/base/errors'
 import type { Hash } from '@baton/shared/base/ids'
 import type { AgreedModule } from '@baton/shared/core/chain/execution/module-votes'
+import { readRefusal, says } from '@baton/shared/formats/messages'
 import type { BatonClient } from '../../client/baton-client.ts'
+import { refusalBehind } from '../../client/tries.ts'
 import { withNetwork } from '../../client/with-network.ts'
 
 /** About the most that a network on a LAN decides. */
@@ -71,12 +73,14 @@ export function refusePostponing(
 export function explainRefusedVote(error: unknown, at: number): unknown {
   if (!(error instanceof BatonError) || !['TRANSACTION_REJECTED', 'NOT_HELD'].includes(error.code)) return error
   const remedies = {
-    'have agreed on this module': `nothing is left to do: the module begins at height ${at}`,
-    'has voted for this module': 'nothing is left to do: that vote counts. `baton application show` lists the votes',
-    'at the earliest':
+    'module-agreed': `nothing is left to do: the module begins at height ${at}`,
+    'module-voted': 'nothing is left to do: that vote counts. `baton application show` lists the votes',
+    'module-too-early':
       'see with `baton application show` whether the members have agreed. If not, all vote for one later height',
   }
   const unknown = error.code === 'NOT_HELD' ? 'repeat this command: a vote counts only once' : undefined
-  const [, remedy = unknown] = Object.entries(remedies).find(([words]) => error.message.includes(words)) ?? []
+  const { rest } = readRefusal(refusalBehind(error).message)
+  const [, remedy = unknown] =
+    Object.entries(remedies).find(([name]) => says(rest, name as keyof typeof remedies)) ?? []
   return remedy === undefined ? error : new BatonError(error.code, error.message, { remedy, details: error.details })
 }

@@ -1,7 +1,7 @@
 import type { NodeId, Token } from '@baton/shared/base/ids'
 import type { Share } from '@baton/shared/core/mastership/signer/shares/ports'
 import type { NodeSend } from '@baton/shared/core/node/io'
-import type { ChainReport, NodeEngine, StrandedVotes } from '@baton/shared/formats/engine-report'
+import type { ChainReport, EngineCause, NodeEngine, StrandedVotes } from '@baton/shared/formats/engine-report'
 import type { SharesMessage } from '@baton/shared/formats/peer-messages'
 import type { Node } from '../node.ts'
 import type { SharedKey } from './shared-key.ts'
@@ -16,6 +16,8 @@ export interface ChainEngine {
   demote(): void
   /** Why the engine could not vote if the node became master now; null when it could (SG4). */
   behind(): string | null
+  /** Of `behind`. */
+  cause?(): EngineCause | undefined
   /** Why the engine of a master takes no part, although it is in step; null when nothing holds it back (SG3, SG5). */
   heldBack(): string | null
   /** Its last result, and what the chain shows of the member. Null when the engine does not tell. */

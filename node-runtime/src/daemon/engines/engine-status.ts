@@ -55,7 +55,12 @@ function ownReasons(engine: WatchedEngine): readonly Reason[] {
   if (engine.report()?.kind === 'missing')
     return [{ code: 'engine-missing', why: `this node cannot vote, so it is not elected: ${behind}` }]
   const reasons: Reason[] = []
-  if (behind !== null) reasons.push({ code: 'engine-behind', why: `the engine of this node cannot vote: ${behind}` })
+  if (behind !== null)
+    reasons.push({
+      code: 'engine-behind',
+      why: `the engine of this node cannot vote: ${behind}`,
+      cause: engine.report()?.cause,
+    })
   if (refusal !== null)
     reasons.push({ code: 'signs-nothing', why: `the member does not vote in its chain: ${refusal}` })
   return reasons

@@ -86,7 +86,13 @@ export function openEngine(node: Node, code: EngineModule<EngineConfig> | null):
   const report = (): EngineReport | undefined => {
     const problem = (engine.behind() ?? engine.heldBack())?.slice(0, LIMITS.whyCharacters) ?? null
     if (settings === null && problem === null) return undefined
-    return { kind: (settings?.kind ?? 'missing') as EngineReport['kind'], problem, chain: engine.chain() }
+    const cause = engine.behind() === null ? undefined : engine.cause?.()
+    return {
+      kind: (settings?.kind ?? 'missing') as EngineReport['kind'],
+      problem,
+      ...(cause && { cause }),
+      chain: engine.chain(),
+    }
   }
   const heard = (peer: NodeId, hasEngine: boolean) => {
     const wasBehind = engine.behind() !== null

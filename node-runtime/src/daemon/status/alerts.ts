@@ -12,6 +12,7 @@ import { ALERT_CODES, ALERTS, hasTrait } from '@baton/shared/insight/alerts'
 import type { NodeBase } from '../node-base.ts'
 import { explainFallback } from './event-log.ts'
 import type { Reason } from './health.ts'
+import { ShortFaults } from './short-faults.ts'
 
 type Host = Pick<NodeBase, 'config' | 'clock' | 'state' | 'metrics' | 'log' | 'job' | 'emit'>
 
@@ -37,10 +38,12 @@ export class Alerts {
   readonly #raised = new Map<NodeAlertCode, string>()
   #isHidden: (code: NodeAlertCode) => boolean = () => false
   #count = 0
+  readonly shortFaults = new ShortFaults()
 
   constructor(node: Host) {
     this.#node = node
     node.job({ everyMs: LOOK_MS }, () => this.look())
+    this.watchAll(() => this.shortFaults.reasons(node.clock.now()))
   }
 
   /** The problem exists while `why` returns a message. It is asked every second, and for each request of `/health`. */
@@ -97,7 +100,11 @@ export class Alerts {
     const alarming = this.reasons().filter(({ code }) => ALERTS[code].notify !== null)
     const active = new Map<NodeAlertCode, string>()
     for (const { code, why } of alarming) active.set(code, active.has(code) ? `${active.get(code)}. ${why}` : why)
-    for (const code of [...this.#since.keys()]) if (!active.has(code)) this.#since.delete(code)
+    for (const code of [...this.#since.keys()]) {
+      if (active.has(code)) continue
+      this.#since.delete(code)
+      if (!this.#raised.has(code)) this.shortFaults.ended(code, now)
+    }
     for (const [code, why] of active) {
       const since = this.#since.get(code) ?? now
       this.#since.set(code, since)
@@ -135,6 +142,7 @@ export class Alerts {
 /** Raises the alerts that events of the machine show. */
 export function alertByEvents({ on, state, alerts }: NodeBase & { readonly alerts: Alerts }): void {
   on('event', (event) => {
+    if (event.kind === 'tokenSeen') alerts.shortFaults.forget()
     const alert = alertShownBy(event, state())
     if (alert !== null) alerts.raise(alert)
   })

@@ -28,6 +28,7 @@ export class BackgroundWork {
     this.#now = clock.now
     alerts.watchAll(() => this.stuck().map(({ work, why }) => ({ code: `${work}-stuck`, why })))
     status('stuck', () => this.stuck())
+    status('pendingAlerts', () => [...this.#obstacles.keys()].map((work) => `${work}-stuck`))
   }
 
   note(work: Work, why: string | null): void {

@@ -7,6 +7,7 @@ import { holdsVote, waitLine } from '@baton/shared/core/mastership/registry/oper
 import { holdsOnly } from '@baton/shared/core/node/delivery/told'
 import { isLeading, type NodeState } from '@baton/shared/core/node/state'
 import type { HealthReason } from '@baton/shared/formats/health'
+import { says } from '@baton/shared/formats/messages'
 import type { PauseView, QuarantineView } from '@baton/shared/formats/registry-view'
 import type { Wait } from '@baton/shared/formats/wait'
 import type { NodeAlertCode } from '@baton/shared/insight/alerts'
@@ -17,7 +18,6 @@ import { votes } from '@baton/shared/insight/voting'
 import { isFault } from '@baton/shared/insight/well'
 import type { Split } from '@baton/shared/wire/split'
 import type { Health } from '../../api/node-service.ts'
-import { IS_BACKUP } from '../store/schema.ts'
 import { type HeardLinks, isMasterUnheard, whyNoQuorum } from './cut-off.ts'
 import { lateNodes, needsEveryNode, waitOf } from './wait.ts'
 
@@ -32,6 +32,8 @@ export interface HealthPorts {
   readonly authorityConnected: boolean | null
   /** Why the control plane refuses this node; null when it does not, or does not answer. */
   readonly authorityRefuses: string | null
+  /** RG8: why the control plane can grant nothing, although it answers. */
+  readonly frozen?: string | null
   readonly whyAuthorityDown?: string | undefined
   /** ID8: why this node is revoked, or null. A revoked master still votes: see `revokedMaster`. */
   readonly revoked: string | null
@@ -107,7 +109,7 @@ function ownReasons(ports: HealthPorts): readonly Reason[] {
     const cause = authorityRefuses === null && ports.whyAuthorityDown ? ` (${ports.whyAuthorityDown})` : ''
     say('authority-down', `${what}: ${then}${cause}`, authorityRefuses === null ? undefined : 'refused')
   }
-  const hasNoOwnLog = guard.last.index === 0 || log.resync?.startsWith(IS_BACKUP)
+  const hasNoOwnLog = guard.last.index === 0 || says(log.resync, 'backup')
   if (log.resync !== null) say('resync', log.resync, hasNoOwnLog ? 'log-lost' : undefined)
   const waits = wait === null ? null : reasonOfWait(wait, config.election.cluster)
   if (waits !== null) reasons.push(waits)
@@ -134,7 +136,8 @@ function ownReasons(ports: HealthPorts): readonly Reason[] {
     if (standbys.every((node) => holdsOnly(state, node, now)))
       say('no-standby', `${why}: no node can take over without data loss`)
   }
-  if (view !== null && view.frozen !== null) say('cluster-frozen', view.frozen)
+  const frozen = ports.frozen ?? view?.frozen ?? null
+  if (frozen !== null) say('cluster-frozen', frozen)
   const pause = view?.pause ?? null
   if (pause !== null && ports.wallNow < pause.until) say('paused', explainPause(pause, config.election.cluster))
   return reasons

@@ -28,7 +28,7 @@ export function nodeOverview(host: Node, sources: ServiceSources, isLinking: boo
   const { config, readStatus } = host
   const state = host.state()
   const { view } = state.election
-  const at = Date.now() as UnixMs
+  const at = host.clock.wallNow()
   const { lastBlockMsAgo, stands } = readStatus('chain')!
   const linked = linkedNodes(host, sources)
   const split = readStatus('split') ?? null
@@ -44,7 +44,15 @@ export function nodeOverview(host: Node, sources: ServiceSources, isLinking: boo
   const waits = waitOf(state, host.clock.now()) ?? undefined
   const withLinks = (facts: NodeFacts): NodeFacts =>
     facts.node === config.node
-      ? { ...facts, links, waits, otherResults, ...rebuilt, ...(isLinking && { isLinking }) }
+      ? {
+          ...facts,
+          links,
+          waits,
+          otherResults,
+          takeover: sources.takeover(),
+          ...rebuilt,
+          ...(isLinking && { isLinking }),
+        }
       : { ...facts, up: facts.up || beyond.includes(facts.node) }
   const clusters = presentIn(newestSet(host.notices.trust.members)).map((listed): ClusterFacts => {
     const known = { ...unknownCluster(listed), ...policyFacts(policyOf(host.notices.trust, listed)) }
@@ -67,13 +75,18 @@ export function nodeOverview(host: Node, sources: ServiceSources, isLinking: boo
     controlPlaneSite: readStatus('authority').site,
     ...(config.authorityUrl === null ? { noControlPlane: true } : {}),
     chain,
-    clusters: clusters.map((facts) => ({ ...facts, nodes: facts.nodes.map(withLinks) })),
+    clusters: clusters.map((facts) => ({ ...facts, nodes: facts.nodes.map(withLinks), frozen: frozenIn(facts) })),
     preferredSite: setNow(state).policy.preferredSite ?? null,
     split,
     isSplitTold: readStatus('split') !== undefined,
     roundTrips: [{ site: config.site, ...readStatus('roundTrips')! }],
     dialers: dialersOf(host, sources),
   }
+}
+
+/** Only the asked node has alerts here. */
+function frozenIn({ nodes }: ClusterFacts): string | null {
+  return nodes.flatMap(({ health }) => health).find(({ code }) => code === 'cluster-frozen')?.why ?? null
 }
 
 function dialersOf({ config, readStatus }: Node, { membership }: ServiceSources): readonly Dialer[] {

@@ -188,7 +188,9 @@ export function nodeService(host: Node, sources: ServiceSources): NodeService {
         linked,
         canStop: why === null,
         why,
-        alerts: host.alerts.reasons().map(({ code }) => code),
+        alerts: [
+          ...new Set([...host.alerts.reasons().map(({ code }) => code), ...(host.readStatus('pendingAlerts') ?? [])]),
+        ],
       }
     },
     metrics() {

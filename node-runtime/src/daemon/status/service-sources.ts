@@ -1,5 +1,6 @@
 /** The features that the API's view of a node reads. */
 
+import type { Takeover } from '@baton/shared/insight/overview'
 import type { OperatorService } from '../../api/operator-service.ts'
 import type { BlockRepair } from '../chain/snapshots/block-repair.ts'
 import type { Engine } from '../engines/engine.ts'
@@ -12,6 +13,7 @@ import type { ChainWatch } from './chain-watch.ts'
 import type { Disks } from './readiness.ts'
 
 export interface ServiceSources {
+  readonly takeover: () => Takeover | undefined
   readonly membership: Pick<Membership, 'takeNotice' | 'departure'> & { readonly book: Pick<AddressBook, 'peers'> }
   readonly greetings: Greetings
   readonly engine: Pick<Engine, 'reports'>

@@ -30,6 +30,7 @@ import { reasonsOf } from './health.ts'
 import { nodeService } from './node-service.ts'
 import type { Disks } from './readiness.ts'
 import { watchSplits } from './split-watch.ts'
+import { watchTakeover } from './takeover.ts'
 
 export interface Status {
   /** For the API. */
@@ -72,6 +73,7 @@ export function openStatus(node: Node, features: Features): Status {
       state: state(),
       links: transport,
       authorityConnected: config.authorityUrl === null ? null : control.connected,
+      frozen: bridge.frozen,
       whyAuthorityDown: control.whyDown,
       authorityRefuses: control.isRefused ? (refusal?.why ?? null) : null,
       revoked: isLeading(state()) ? null : (membership.revocation() ?? revokedThere),
@@ -91,7 +93,18 @@ export function openStatus(node: Node, features: Features): Status {
   const operators = arbiterNode?.operators ?? null
   const askToStop = answerCanStop(node, engine, disk, () => copies.stopObstacle)
   const disks = { isStopped: () => disk.isStopped, isFull }
-  const sources = { membership, greetings, engine, operators, availability, repair, chain, askToStop, disks }
+  const sources = {
+    membership,
+    greetings,
+    engine,
+    operators,
+    availability,
+    repair,
+    chain,
+    askToStop,
+    disks,
+    takeover: watchTakeover(node),
+  }
   const service = nodeService(node, sources)
   if (config.authorityUrl === null) node.on('metrics', () => measureFailover(node, service.overview()))
   node.on('alert', (message) => webhook?.post({ ...message, diagnosis: diagnosisOf(service, log) }))

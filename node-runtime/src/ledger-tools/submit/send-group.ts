@@ -6,6 +6,7 @@ import { BatonError, type ErrorCode } from '@baton/shared/base/errors'
 import { transactionId, transactionSignBytes } from '@baton/shared/core/chain/codec/transaction'
 import type { Receipt } from '@baton/shared/core/chain/types'
 import { ALREADY_EXECUTED, REFERENCE_USED } from '@baton/shared/core/ledger/owned/references'
+import { amountsIn, readRefusal } from '@baton/shared/formats/messages'
 import type { BatonClient } from '../../client/baton-client.ts'
 import { CallTime } from '../../client/call-time.ts'
 import { transactionFor } from '../../client/chain-facts.ts'
@@ -159,7 +160,7 @@ function refusalIn(outcome: Outcome): Refusal | null {
 
 /** Separates the line that was refused. Those before it were fine; of those after it nothing is known. */
 async function sendInParts(sending: Sending, lines: LineGroup, refusal: Refusal): Promise<void> {
-  const at = Number(/^action (\d+): /.exec(refusal.why)?.[1] ?? 0)
+  const at = readRefusal(refusal.why).action ?? 0
   const refused = lines[at - 1]
   const later = await sortedOut(sending, lines.slice(at), refused, refusal)
   const middle = Math.ceil(later.open.length / 2)
@@ -199,7 +200,7 @@ function failingAlike(lines: LineGroup, refused: ReadyLine, { code, why }: Refus
     if (payment.kind !== other.kind || payment.from !== other.from) break
     const fails =
       code === 'INSUFFICIENT_BALANCE'
-        ? payment.amount > Number(/holds (\d+)/.exec(why)?.[1])
+        ? payment.amount > (amountsIn(why)[0] ?? Infinity)
         : (code === 'ABOVE_LIMIT' && payment.amount >= other.amount) || code === 'NO_ASSET' || code === 'NOT_AUTHORIZED'
     if (fails) alike.push(line)
   }

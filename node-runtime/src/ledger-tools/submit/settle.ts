@@ -10,6 +10,7 @@ import { lacksResult } from '@baton/shared/core/chain/state/first-block'
 import type { OwnedAction } from '@baton/shared/core/chain/transactions/actions'
 import type { Receipt } from '@baton/shared/core/chain/types'
 import { hasReference } from '@baton/shared/core/ledger/owned/references'
+import { expiredAt, readRefusal } from '@baton/shared/formats/messages'
 import { stringify } from '../../api/answer.ts'
 import type { BatonClient } from '../../client/baton-client.ts'
 import { HEIGHTS_AHEAD } from '../../client/chain-facts.ts'
@@ -134,7 +135,7 @@ async function sendAgain(settling: Settling, sent: Sent): Promise<Settled> {
   if (outcome === null) return withoutBlocks(settling, sent)
   if ('receipt' in outcome) return outcome.receipt
   const { error } = outcome
-  if (error.message.startsWith('EXPIRED:')) return afterExpiry(settling, sent, error)
+  if (readRefusal(error.message).refusal === 'EXPIRED') return afterExpiry(settling, sent, error)
   if (sent.pays ? isFinal(error) : isAboutActions(error)) return null
   throw stillOpen(sent.sent, error)
 }
@@ -151,7 +152,7 @@ function contentOf(sent: Sent) {
 async function afterExpiry(settling: Settling, sent: Sent, { message }: BatonError): Promise<Settled> {
   const { client } = settling
   const { first, until } = contentOf(sent)
-  const next = Number(/the next block has (\d+)/.exec(message)?.[1])
+  const next = expiredAt(message)
   if (!Number.isFinite(until) || next <= first + LIMITS.transactionHeights) return null
   for (const height of [first, until]) {
     const block = await client.block(height).catch(nullFor('NOT_FOUND')).catch(nullFor('NOT_HERE'))

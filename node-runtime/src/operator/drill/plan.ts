@@ -3,6 +3,7 @@
 import { BatonError } from '@baton/shared/base/errors'
 import type { ClusterId, NodeId, SiteId } from '@baton/shared/base/ids'
 import { DRILL_MARK } from '@baton/shared/core/mastership/registry/grants/switchover'
+import { successors } from '@baton/shared/core/mastership/succession'
 import type { OperatorToken } from '@baton/shared/formats/statements/types'
 import { type ClusterOutcome, NO_LOSS } from '@baton/shared/insight/cluster-outcome'
 import { explainLoss } from '@baton/shared/insight/loss'
@@ -120,7 +121,7 @@ function moves(facts: ClusterFacts, wish: Wish): boolean {
 /** One at another site is preferred, and a drill of a site takes no other. */
 function heirOf(facts: ClusterFacts, wish: Wish): NodeFacts | undefined {
   if (!moves(facts, wish)) return undefined
-  const standbys = facts.nodes.filter(({ role, up }) => role === 'standby' && up)
+  const standbys = successors(facts.nodes, masterOf(facts)!.site).filter(({ role, up }) => role === 'standby' && up)
   return standbys.find(({ site }) => site !== masterOf(facts)!.site) ?? (wish.site === null ? standbys[0] : undefined)
 }
 

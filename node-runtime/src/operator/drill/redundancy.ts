@@ -4,15 +4,14 @@ import { problemLine } from '@baton/shared/insight/describe-diagnosis'
 import { diagnose } from '@baton/shared/insight/diagnosis'
 import { problemText } from '@baton/shared/insight/diagnosis-sentences'
 import { DIAGNOSIS_TEXTS } from '@baton/shared/insight/diagnosis-texts'
+import type { Problem } from '@baton/shared/insight/find-problems'
 import { type ClusterFacts, type Overview, sitesOf } from '@baton/shared/insight/overview'
-import type { Problem } from '@baton/shared/insight/problem'
-import { isWarning } from '@baton/shared/insight/well'
 import type { Plan } from './format.ts'
 
 /** What the network lacks, as sentences, the cause first. @param counts which problems of single nodes and clusters matter */
 export function problemLines(overview: Overview, counts: (problem: Problem) => boolean = () => true): string[] {
   const { problems } = diagnose(overview)
-  const lacks = problems.filter((one) => one.unheard === undefined && !isWarning(one) && counts(one))
+  const lacks = problems.filter((one) => one.unheard === undefined && one.severity !== 'notice' && counts(one))
   const lost: readonly string[] = lacks.flatMap(({ code, cluster, subject, repeats }) => {
     if (code === 'node-down') return [subject]
     const nodes = overview.clusters.find((facts) => facts.cluster === cluster)?.nodes ?? []

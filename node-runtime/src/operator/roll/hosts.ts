@@ -81,7 +81,13 @@ export class Hosts implements Fleet {
       const { role, version, uptimeMs } = answer.status
       const process = this.#processOf(node, askedAt, uptimeMs)
       const startedAt = Date.now() - uptimeMs
-      const alerts = problemsOf(answer.health).map(({ code }) => code)
+      const alerts = [
+        ...new Set(
+          problemsOf(answer.health)
+            .map(({ code }) => code)
+            .concat(answer.status.pendingAlerts ?? []),
+        ),
+      ]
       return [
         node,
         { kind: 'running', role, version, process, startedAt, alerts, problem: problemOf(answer.status, top) },

@@ -4,12 +4,13 @@ import { globSync } from 'node:fs'
 import { dirname, resolve } from 'node:path'
 import { parse, TomlError } from 'smol-toml'
 import { z } from 'zod'
-import { formatAddress, isWildcard, parseAddress } from '../../platform/sockets/address.ts'
+import { formatAddress, isLoopback, isWildcard, parseAddress } from '../../platform/sockets/address.ts'
 import { readText } from '../../platform/text/read-text.ts'
 
 /** Where `baton network init` and the systemd unit put it. */
 const PLACES = ['baton.toml', '/var/lib/baton/*/baton.toml']
 const BAD_LINES_MAX = 8
+const PEERS_MAX = 16
 
 export interface OwnNode {
   readonly file: string
@@ -18,6 +19,8 @@ export interface OwnNode {
   readonly url: string
   /** `host:port` of its API, and for the other nodes. */
   readonly listens: readonly string[]
+  /** Where its configured peers on other hosts have their API, if they use the same port. */
+  readonly peerUrls: readonly string[]
   readonly dataFolder: string
   readonly authorityUrl: string | null
   readonly genesisFile: string
@@ -33,6 +36,7 @@ const schema = z.object({
   key: z.string().catch(''),
   certificate: z.string().catch(''),
   listen: z.object({ api: z.string(), peer: z.string().optional() }),
+  peers: z.array(z.object({ address: z.string().catch('') })).catch([]),
   authority: z.object({ url: z.string() }).optional().catch(undefined),
 })
 
@@ -40,17 +44,21 @@ const schema = z.object({
 export function ownNodes(places: readonly string[] = PLACES): readonly OwnNode[] {
   return globSync([...places]).flatMap((file) => {
     try {
-      const { node, cluster, data, genesis, key, certificate, listen, authority } = schema.parse(
+      const { node, cluster, data, genesis, key, certificate, listen, peers, authority } = schema.parse(
         readable(readText(file)),
       )
       const address = parseAddress(listen.api)
       if (address === null) return []
       const url = formatAddress(isWildcard(address.host) ? { ...address, host: '127.0.0.1' } : address)
+      const hosts = new Set(
+        peers.flatMap((peer) => parseAddress(peer.address)?.host ?? []).filter((host) => !isLoopback(host)),
+      )
       const absolute = (path: string) => resolve(dirname(file), path)
       return [
         {
           ...{ file: resolve(file), node, cluster, url, authorityUrl: authority?.url ?? null },
           listens: [listen.api, listen.peer ?? []].flat(),
+          peerUrls: [...hosts].slice(0, PEERS_MAX).map((host) => formatAddress({ ...address, host })),
           dataFolder: absolute(data),
           genesisFile: absolute(genesis),
           keyFile: absolute(key),

@@ -1,12 +1,16 @@
 /** What `baton status` prints: a few named nodes, or a whole network. */
 
+import { span } from '@baton/shared/core/mastership/registry/operators/explain'
 import { errorLines } from '@baton/shared/core/mastership/registry/operators/explain-errors'
 import { codesWith, hasTrait } from '@baton/shared/insight/alerts'
 import { diagnosisLines, problemLine, remedyLines, summaryOf } from '@baton/shared/insight/describe-diagnosis'
 import type { Diagnosis } from '@baton/shared/insight/diagnosis'
 import { diagnose } from '@baton/shared/insight/diagnosis'
+import { takeoverTexts } from '@baton/shared/insight/diagnosis-sentences'
+import { DIAGNOSIS_TEXTS } from '@baton/shared/insight/diagnosis-texts'
+import type { Problem } from '@baton/shared/insight/find-problems'
 import type { Overview } from '@baton/shared/insight/overview'
-import { isOfSafety, type Problem } from '@baton/shared/insight/problem'
+import { lastResorts } from '@baton/shared/insight/to-do'
 import { plain } from '@baton/shared/insight/voting-lines'
 import type { NodeStatus } from '../../api/node-service.ts'
 import { apiCredentials } from '../../client/api-credentials.ts'
@@ -131,11 +135,15 @@ function headLines(diagnosis: Diagnosis, statuses: readonly NodeStatus[]): reado
   const ofChain = diagnosis.validator === undefined ? [chainLine(diagnosis, chainOf(statuses), Date.now())] : []
   const effect = [...votingLines(votingsIn(statuses, diagnosis.overview)), ...ofChain]
   const [cause] = diagnosis.problems
-  if (cause !== undefined && isOfEngine(cause)) return [...effect, ...(cause.broken ? remedyLines(cause) : [])]
+  if (cause !== undefined && isOfEngine(cause))
+    return [...effect, ...(cause.broken ? remedyLines(diagnosis.problems) : [])]
+  // An outage is more urgent than a switch that is over.
+  const isOver = diagnosis.problems.every(({ severity }) => severity === 'risk' || severity === 'notice')
+  const switches = isOver ? takeoverTexts(diagnosis.overview, DIAGNOSIS_TEXTS, span).map(plain) : []
   // SG10: whether the validator votes comes first, whatever else is wrong.
   return diagnosis.validator === undefined
-    ? diagnosisLines(diagnosis, effect)
-    : [...effect, ...diagnosisLines(diagnosis, [])]
+    ? [...switches, ...diagnosisLines(diagnosis, effect)]
+    : [...effect, ...switches, ...diagnosisLines(diagnosis, [])]
 }
 
 /** SG10: beside a validator, these votes and blocks would be taken for its own. */
@@ -153,25 +161,27 @@ function verifierLines(statuses: readonly NodeStatus[]): readonly string[] {
   return said.length === 0 ? [] : [`Verifier of signatures: ${said.join('; ')}.`]
 }
 
-/** What else costs votes, risks safety, or concerns the whole network. Each remedy is said once. The lines of the nodes have the rest. */
+/** What else costs votes or risks safety, and how to go on without nodes that stay away. The lines of the nodes have the rest. */
 function furtherLines({ problems }: Diagnosis): readonly string[] {
   const isSaid = (one: Problem) =>
     one.repeats || isOfEngine(one) || ['chain-stands', 'node-unhealthy'].includes(one.code)
-  const further = problems
+  const resorts = lastResorts(problems)
+  return problems
     .slice(1)
-    .filter((one) => isOfSafety(one) || ((one.broken || one.cluster === null) && !isSaid(one)))
-  return [...Map.groupBy(further, (one) => remedyLines(one).join('\n'))].flatMap(([remedy, same]) => [
-    ...same.map(problemLine),
-    remedy,
-  ])
+    .filter((one) => one.severity === 'unsafe' || resorts.includes(one) || (one.broken && !isSaid(one)))
+    .flatMap((one) => [
+      problemLine(one),
+      ...(resorts.includes(one) || one.alert ? remedyLines([one], '  If this stays:') : []),
+    ])
 }
 
 async function surveyFrom(surveyor: Surveyor, { urls, own }: Start): Promise<Survey> {
   const survey = await surveyor.survey(urls)
   if (own.length === 0 || !isAlone(survey.nodes, own)) return survey
-  const masters = own.length === 0 ? [] : await (await loadSilentHost()).mastersElsewhere(own)
-  if (masters.length === 0) return survey
-  const { nodes } = await surveyor.survey(masters, urls)
+  const masters = await (await loadSilentHost()).mastersElsewhere(own)
+  const others = masters.length > 0 ? masters : own.flatMap(({ peerUrls }) => peerUrls)
+  if (others.length === 0) return survey
+  const { nodes } = await surveyor.survey(others, urls)
   return { asked: survey.asked, nodes }
 }
 

@@ -1,4 +1,5 @@
 import { BatonError } from '@baton/shared/base/errors'
+import { says } from '@baton/shared/formats/messages'
 
 /**
  * The address of the control plane without a slash at its end. It may have a path, when a proxy serves the control plane there.
@@ -15,10 +16,7 @@ export function authorityUrlOf(text: string): string {
 
 /** MJ1: an arbiter node stands in for the control plane, and lacks the routes of the whole network. These are the words of its refusals. A control plane could send them too, so that address gets no API token. */
 export function isFromNode(error: unknown): boolean {
-  return (
-    error instanceof BatonError &&
-    /this node (has no route|answers only clients)|not one that this node accepts/.test(error.message)
-  )
+  return error instanceof BatonError && says(error.message, 'of-node')
 }
 
 function whyNot(text: string): string | null {

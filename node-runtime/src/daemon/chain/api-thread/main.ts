@@ -76,6 +76,7 @@ function runApiThread(port: NonNullable<typeof parentPort>): void {
         const { archive, genesis, cluster, node, dataFolder } = settings
         const writer = `${node}@${cluster}`
         const [notices, note] = [() => storedNotices(dataFolder), noteOf('archive')]
+        note(`${archive.folder} has not answered yet`)
         keepArchive(
           {
             ...archive,

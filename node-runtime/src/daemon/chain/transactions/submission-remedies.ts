@@ -1,7 +1,8 @@
 /** What a client should do about a refused transaction. This also applies when another node refused it. */
+
 import { BatonError, type ErrorCode } from '@baton/shared/base/errors'
 import type { Hash } from '@baton/shared/base/ids'
-import { NO_RESULT } from '@baton/shared/core/chain/state/first-block'
+import { readForwarded, readRefusal, says } from '@baton/shared/formats/messages'
 
 const REMEDIES: { readonly [Code in ErrorCode]?: string } = {
   BODY_TOO_LARGE: 'Split the record, or store a hash of it on the chain.',
@@ -15,17 +16,19 @@ const REMEDIES: { readonly [Code in ErrorCode]?: string } = {
 
 /** Every other code means that the network could not take the transaction: the same bytes may be sent again. */
 function submissionRemedy(code: ErrorCode, message: string): string {
-  if (message.startsWith('MODULE_LIMIT:')) return 'Check its arguments, and notify whoever maintains the module.'
-  if (code === 'NOT_HELD' && message.includes(NO_RESULT))
+  if (readRefusal(message).refusal === 'MODULE_LIMIT')
+    return 'Check its arguments, and notify whoever maintains the module.'
+  if (code === 'NOT_HELD' && says(message, 'no-result'))
     return 'Do not sign it anew. Ask a node that has that block for its result, or read an archive.'
   return REMEDIES[code] ?? 'Send the same bytes again, here or to another node: a transaction is executed once.'
 }
 
 /** @param height API32: of the state in which the master has refused the transaction */
 export function submissionError(code: ErrorCode, message: string, height?: number): BatonError {
+  const { rest: _, ...refusal } = readRefusal(message)
   return new BatonError(code, message, {
     remedy: submissionRemedy(code, message),
-    details: height === undefined ? {} : { height },
+    details: height === undefined ? refusal : { ...refusal, height },
   })
 }
 
@@ -35,8 +38,8 @@ export function forwardedWhy({ message, details: { height } }: BatonError): stri
 }
 
 export function forwardedError(code: ErrorCode, why: string): BatonError {
-  const at = / \(at height (\d+)\)$/.exec(why)
-  return at === null ? submissionError(code, why) : submissionError(code, why.slice(0, at.index), Number(at[1]))
+  const { message, height } = readForwarded(why)
+  return submissionError(code, message, height)
 }
 
 export function unknownOutcome(id: Hash, why: string): BatonError {

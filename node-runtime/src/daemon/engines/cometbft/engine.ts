@@ -8,7 +8,7 @@ import { join } from 'node:path'
 import { assert } from '@baton/shared/base/assert'
 import type { Log } from '@baton/shared/base/log'
 import type { SignedChain } from '@baton/shared/core/mastership/signer/sign-gate'
-import type { ChainReport, NodeEngine, StrandedVotes as Shown } from '@baton/shared/formats/engine-report'
+import type { ChainReport, EngineCause, NodeEngine, StrandedVotes as Shown } from '@baton/shared/formats/engine-report'
 import type { SignPlace } from '@baton/shared/formats/log/sign-state'
 import { formatAddress } from '../../../platform/sockets/address.ts'
 import type { ChainEngine } from '../chain-engine.ts'
@@ -252,6 +252,11 @@ export class CometbftEngine implements Omit<ChainEngine, 'heldBack'> {
 
   demote(): void {
     this.#isMaster = false
+  }
+
+  cause(): EngineCause | undefined {
+    if (this.#process?.isStopped) return 'engine-stopped'
+    return this.#behind === this.#ended?.why ? 'engine-ends' : undefined
   }
 
   behind(): string | null {

@@ -89,6 +89,13 @@ export function open(config: CometbftConfig, node: Node, context: EngineContext)
         .catch(node.fail)
     },
     behind: () => (keys.wholeKey.isAwaited ? NO_KEY : (engine.behind() ?? keys.whyCannotSign)),
+    cause() {
+      const isNew =
+        config.awaitsAdoption === true && signStateOf(node.state()).last === null && !signStateOf(node.state()).lost
+      if (keys.wholeKey.isAwaited) return isNew ? 'not-adopted' : 'key-missing'
+      if (config.hsm && keys.whyCannotSign !== null) return 'hsm'
+      return engine.behind() === null ? 'key-missing' : (engine.cause() ?? (isNew ? 'not-adopted' : undefined))
+    },
     chain: () => engine.chain(),
     isConfirmed: () => signer.isConfirmed(),
     isSignerSlow: () => keys.isSlow,

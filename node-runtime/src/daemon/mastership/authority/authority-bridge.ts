@@ -75,6 +75,7 @@ export class AuthorityBridge implements ControlLinkHandler, Arbiter {
   #order: Promise<void> = Promise.resolve()
   readonly #views: RegistryViews
   #refusal: { readonly code: string; readonly why: string } | null = null
+  #frozen: string | null = null
 
   constructor(ports: AuthorityBridgePorts) {
     this.#ports = ports
@@ -84,6 +85,11 @@ export class AuthorityBridge implements ControlLinkHandler, Arbiter {
   /** Why the control plane has refused this node, until it accepts it again. */
   get refusal(): { readonly code: string; readonly why: string } | null {
     return this.#refusal
+  }
+
+  /** RG8: why the control plane can grant nothing. The machine ignores the views of a registry that has forgotten something, so it cannot tell. */
+  get frozen(): string | null {
+    return this.#frozen
   }
 
   attach(link: ControlLink): void {
@@ -118,7 +124,10 @@ export class AuthorityBridge implements ControlLinkHandler, Arbiter {
       this.#next(() => this.#learnTable(welcome.masters))
       return
     }
-    this.#link?.send({ t: 'shown', ...this.#ports.shown() })
+    const shown = this.#ports.shown()
+    this.#link?.send({ t: 'shown', ...shown })
+    const isLost = welcome.state === null && shown.credential !== null
+    this.#frozen = isLost ? 'the control plane has lost the registry of this cluster' : (welcome.state?.frozen ?? null)
     this.#next(async () => {
       this.#ports.enqueue({ kind: 'authority', up: true })
       await this.#learnTable(welcome.masters)
@@ -148,6 +157,7 @@ export class AuthorityBridge implements ControlLinkHandler, Arbiter {
   }
 
   onDown = (why: string): void => {
+    this.#frozen = null
     this.#ports.twins?.unreachable()
     const { arbiterNode, log } = this.#ports
     const meanwhile =
@@ -160,7 +170,9 @@ export class AuthorityBridge implements ControlLinkHandler, Arbiter {
   }
 
   onState = (state: RegistryView): void => {
-    if (this.#ports.arbiterNode === null) this.#next(() => this.#views.learn(state))
+    if (this.#ports.arbiterNode !== null) return
+    this.#frozen = state.frozen
+    this.#next(() => this.#views.learn(state))
   }
 
   onMasters = (table: Jws): void => this.#next(() => this.#learnTable(table))

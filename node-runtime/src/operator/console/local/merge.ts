@@ -48,6 +48,7 @@ export function mergeOverviews(seen: readonly Overview[]): Overview {
         lag: own.lag ?? facts.lag,
         obstacles,
         waits: own.waits,
+        takeover: facts.takeover ?? own.takeover,
         engine: own.engine ?? facts.engine,
         otherResults: own.otherResults ?? facts.otherResults,
         ...(own.isRebuilt && { isRebuilt: true }),

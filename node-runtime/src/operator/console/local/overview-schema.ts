@@ -12,6 +12,11 @@ const nodeSchema = z.looseObject({
   otherResults: listOf(z.string()).optional(),
   obstacles: listOf(z.string()),
   health: listOf(z.looseObject({})),
+  priority: z.number().optional().catch(undefined),
+  takeover: z
+    .object({ from: z.string(), cause: z.string(), msAgo: z.number(), withinMs: z.number().nullable() })
+    .optional()
+    .catch(undefined),
   // Only this host may name steps for its operator.
   silence: z.undefined().optional().catch(undefined),
   blockers: z.undefined().optional().catch(undefined),

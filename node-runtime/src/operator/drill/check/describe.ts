@@ -32,7 +32,10 @@ export function describeLosses(losses: readonly CheckedLoss[], isAssumed = false
   const condition = isAssumed ? ', but only if the control plane runs outside the sites' : ''
   if (fatal.length === 0) return `${table}\n\nThe chain survives each of these ${countOf(losses)} losses${condition}.`
   const more = fatal.length > LISTED_MAX ? [`… and ${countOf(fatal.slice(LISTED_MAX))} more: use --json`] : []
-  return [table, '', ...fatal.slice(0, LISTED_MAX).map(fatalLine), ...more].join('\n')
+  const warning = fatal.every(isPair)
+    ? ['', `WARNING: the chain survives each single loss${condition}. It does not survive each loss of two hosts.`]
+    : []
+  return [table, '', ...fatal.slice(0, LISTED_MAX).map(fatalLine), ...more, ...warning].join('\n')
 }
 
 function isPair({ kind }: CheckedLoss): boolean {

@@ -3,7 +3,7 @@
 import { existsSync } from 'node:fs'
 import { join } from 'node:path'
 import { BatonError } from '@baton/shared/base/errors'
-import { byPriority } from '@baton/shared/core/mastership/registry/eligibility/electable'
+import { successors } from '@baton/shared/core/mastership/succession'
 import type { GenesisCluster } from '@baton/shared/formats/genesis/genesis'
 import type { Layout, LayoutCluster } from '@baton/shared/insight/layout'
 import type { NodeConfig } from '../../../setup/config/types.ts'
@@ -56,5 +56,5 @@ function configured(known: GenesisCluster, all: readonly NodeConfig[], folder: s
 function masterAtHome(founder: NodeConfig, configs: readonly NodeConfig[]): NodeConfig {
   const { home, site } = founder
   if (home === null || !('site' in home) || home.site === site) return founder
-  return configs.filter((other) => other.site === home.site && !other.noFailover).sort(byPriority)[0] ?? founder
+  return successors(configs, site).find((other) => other.site === home.site && !other.noFailover) ?? founder
 }

@@ -5,6 +5,7 @@ import { keepShape, UNUSED } from '../../../base/keep-shape.ts'
 import { LIMITS } from '../../../base/limits.ts'
 import { type Failure, failure } from '../../../base/result.ts'
 import type { HashFunction } from '../../../base/step.ts'
+import { readRefusal } from '../../../formats/messages.ts'
 import type { Application, CheckResult, StateView } from '../application.ts'
 import { applicationFailure } from '../application.ts'
 import type { ChainState } from '../chain.ts'
@@ -62,7 +63,7 @@ export function admitTransaction(
 /** HI4. The client libraries know such a refusal by these words. */
 function doubtAbout({ why }: Misfit, reader: Pick<ChainReader, 'stateValue'>, tip: Height): string {
   const first = firstBlock(reader)
-  if (!why.startsWith('EXPIRED:') || !lacksIds(first, tip)) return ''
+  if (readRefusal(why).refusal !== 'EXPIRED' || !lacksIds(first, tip)) return ''
   return `. It may have been executed before height ${first}: only a node with the earlier blocks can tell`
 }
 

@@ -5,6 +5,7 @@ import { BatonError } from '../../../base/errors.ts'
 import type { Hash, Height } from '../../../base/ids.ts'
 import { LIMITS } from '../../../base/limits.ts'
 import { type Failure, failure } from '../../../base/result.ts'
+import { says } from '../../../formats/messages.ts'
 import type { ChainReader, LedgerWrite } from '../store.ts'
 import { storedField } from './stored-field.ts'
 
@@ -73,15 +74,12 @@ export function transactionNotHere(
   return height < first ? notHere(first, what, { state: 'decided', height }) : null
 }
 
-/** Released nodes answer with these words, and have no code for this case. */
-export const NO_RESULT = 'does not have the result'
-
 /** For a repeated transaction whose receipt has gone with its block. */
 export function withoutResult(id: Hash, height: Height): Failure {
-  return failure('NOT_HELD', `${id} was executed at height ${height}, and this node ${NO_RESULT}`)
+  return failure('NOT_HELD', `${id} was executed at height ${height}, and this node does not have the result`)
 }
 
 /** Whether `withoutResult` has caused this error. Only a node that is still fetching blocks will know more later. */
 export function lacksResult(error: unknown): boolean {
-  return error instanceof BatonError && error.code === 'NOT_HELD' && error.message.includes(NO_RESULT)
+  return error instanceof BatonError && error.code === 'NOT_HELD' && says(error.message, 'no-result')
 }

@@ -4,27 +4,12 @@ import { type Instant, type LogIndex, type NodeId, type SiteId, sameToken } from
 import type { DatedMoment } from '../../../base/step.ts'
 import { patienceMs } from '../../../formats/genesis/waits.ts'
 import { handoverRefusal } from '../registry/eligibility/handover.ts'
+import { type Candidate, successors } from '../succession.ts'
 import { registry } from './known.ts'
 import type { ElectionState, Suspicion } from './types.ts'
 
-export interface Candidate {
-  readonly node: NodeId
-  readonly inSyncSet: boolean
-  readonly durableIndex: LogIndex
-  readonly priority: number
-  /** At the site of the current master, so that a switch stays at that site. If the site has failed, no node there is left to run for election. */
-  readonly atMastersSite: boolean
-}
-
-/** Negative when `a` ranks before `b`: sync set, durable index, priority, site, node id. */
-export function compareCandidates(a: Candidate, b: Candidate): number {
-  return (
-    Number(b.inSyncSet) - Number(a.inSyncSet) ||
-    b.durableIndex - a.durableIndex ||
-    b.priority - a.priority ||
-    Number(b.atMastersSite) - Number(a.atMastersSite) ||
-    (a.node < b.node ? -1 : a.node > b.node ? 1 : 0)
-  )
+export function comesBefore(state: ElectionState, a: Candidate, b: Candidate): boolean {
+  return successors([b, a], mastersSite(state))[0] === a
 }
 
 /** Whether this node could take over with a clean grant (EL4, EL6, RG2), as its heartbeats say. */
@@ -86,13 +71,13 @@ function passesLogOn(state: ElectionState, why: Suspicion['kind']): boolean {
   return others.length > standbys.length && !standbys.some(([, { heartbeat }]) => heartbeat?.electable === true)
 }
 
-export function ownCandidate(state: ElectionState): Candidate {
+export function ownCandidate(state: ElectionState): Required<Candidate> {
   return {
     node: state.config.node,
     inSyncSet: registry(state)?.syncSet.includes(state.config.node) ?? false,
     durableIndex: state.log.durableIndex,
     priority: state.config.priority,
-    atMastersSite: state.config.site === mastersSite(state),
+    site: state.config.site,
   }
 }
 
@@ -104,7 +89,7 @@ export function peerCandidate(state: ElectionState, node: NodeId, durableIndex?:
     inSyncSet: registry(state)?.syncSet.includes(node) ?? false,
     durableIndex: durableIndex ?? heartbeat?.durableIndex ?? (0 as LogIndex),
     priority: heartbeat?.priority ?? 0,
-    atMastersSite: siteOf(state, node) === mastersSite(state),
+    site: siteOf(state, node),
   }
 }
 
@@ -119,7 +104,7 @@ function electablePeers(state: ElectionState, now: Instant): readonly Candidate[
     if (state.own === null || !sameToken(peer.heartbeat.token, state.own.token)) continue
     found.push(peerCandidate(state, node))
   }
-  return found.sort(compareCandidates)
+  return successors(found, mastersSite(state))
 }
 
 /** EL4: how many reachable candidates come before this node. Those outside the sync set count only when it is lost (RG6). */
@@ -127,7 +112,7 @@ export function rank(state: ElectionState, now: Instant, why: Suspicion['kind'])
   const self = ownCandidate(state)
   const master = state.own?.node
   return electablePeers(state, now).filter(
-    (peer) => peer.node !== master && (peer.inSyncSet || why === 'lost') && compareCandidates(peer, self) < 0,
+    (peer) => peer.node !== master && (peer.inSyncSet || why === 'lost') && comesBefore(state, peer, self),
   ).length
 }
 

@@ -13,7 +13,7 @@ import {
 import { reject, setState, setTimer } from '../../../base/step.ts'
 import { patienceMs } from '../../../formats/genesis/waits.ts'
 import type { Inform, PreVote } from '../../../formats/peer-messages.ts'
-import { barToCandidacy, compareCandidates, hasWholeLog, ownCandidate, peerCandidate } from './candidates.ts'
+import { barToCandidacy, comesBefore, hasWholeLog, ownCandidate, peerCandidate } from './candidates.ts'
 import { sendClaim } from './claim.ts'
 import { isMasterUnfit } from './comparison.ts'
 import type { CurrentStep } from './current-step.ts'
@@ -161,7 +161,7 @@ function ranksBefore(
   if (!hasWholeLog(state) && state.peers.get(asker)?.heartbeat?.electable === true) return false
   if (suspectedSince === null || now - suspectedSince > patienceMs(config)) return false
   if (!state.authority.linkUp || barToCandidacy(state, why) !== null) return false
-  return compareCandidates(ownCandidate(state), peerCandidate(state, asker, durableIndex)) < 0
+  return comesBefore(state, ownCandidate(state), peerCandidate(state, asker, durableIndex))
 }
 
 /** NW1: the answer to a lower token is the higher grant. */

@@ -148,7 +148,7 @@ export const BLOCKS_WITHOUT_VOTE = 2
 const TRANSIENT: readonly SignObjection['kind'][] = ['engine-behind', 'unreadable', 'not-recorded', 'may-still-run']
 const TAKEOVER_POLL_MS = 10
 /** Only a cluster that has never signed gives this advice. Nodes report an objection as text, so status recognizes such a cluster by it. */
-export const ADOPT = 'run baton cometbft adopt, or'
+const ADOPT = 'run baton cometbft adopt, or'
 const REMEDY = 'stop every other signer of this validator, then run baton cometbft confirm-fenced'
 
 export class SignGate {

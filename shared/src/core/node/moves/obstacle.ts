@@ -2,7 +2,7 @@
 
 import type { NodeId, SiteId, UnixMs } from '../../../base/ids.ts'
 import type { DatedMoment } from '../../../base/step.ts'
-import { byPriority } from '../../mastership/registry/eligibility/electable.ts'
+import { successors } from '../../mastership/succession.ts'
 import { wouldDoNoWorse } from '../delivery/told.ts'
 import type { NodeState } from '../state.ts'
 import { setNow } from '../voters.ts'
@@ -55,6 +55,6 @@ export function findHeir(
     const isStandby = node !== config.node && view?.syncSet.includes(node) && peer?.linkUp && peer.heartbeat?.electable
     return (site === null || its === site) && isStandby && !isFull(node) && wouldDoNoWorse(state, node, moment)
   })
-  const [best] = able.sort(byPriority)
+  const [best] = successors(able, config.site)
   return best?.node ?? null
 }

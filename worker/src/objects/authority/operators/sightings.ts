@@ -15,7 +15,7 @@ import {
 import type { FoundedRegistry, Hearing, RegistryState } from '@baton/shared/core/mastership/registry/types'
 import type { EngineReport, NodeEngine } from '@baton/shared/formats/engine-report'
 import { patienceMs } from '@baton/shared/formats/genesis/waits'
-import { namesOf, type SeenNode } from '@baton/shared/insight/overview'
+import { namesOf, type SeenNode, type Takeover } from '@baton/shared/insight/overview'
 import type { MeasuredEvent } from '@baton/shared/insight/switches'
 import type { SeenCluster } from '../../authority-api.ts'
 
@@ -27,6 +27,7 @@ export class Sightings {
   readonly #engines = new Map<NodeId, { readonly report: EngineReport; readonly at: Instant }>()
   /** The states at the last report of this epoch and of the one before: arbiter nodes may tell of a grant after its registry (MJ1). */
   #states: readonly RegistryState[] = []
+  #takeover: (Omit<Takeover, 'msAgo'> & { readonly epoch: number | null; readonly at: Instant }) | null = null
 
   constructor(state: () => RegistryState, clock: Clock) {
     this.#state = state
@@ -90,7 +91,13 @@ export class Sightings {
     const report = freshReport(registry, hearing, node, now)
     const health = [
       ...(engineProblem !== null
-        ? [{ code: engine?.kind === 'missing' ? 'engine-missing' : 'engine-behind', why: engineProblem }]
+        ? [
+            {
+              code: engine?.kind === 'missing' ? 'engine-missing' : 'engine-behind',
+              why: engineProblem,
+              cause: engine?.cause,
+            },
+          ]
         : []),
       ...(isDeafStandby(registry, hearing, node, now)
         ? [{ code: 'not-following', why: 'this node does not hear its master' }]
@@ -105,6 +112,7 @@ export class Sightings {
       ...told,
       ...(report === null ? {} : { policyNumber: report.policy ?? null }),
       waits,
+      ...(node === registry.master && this.#takeoverIn(registry)),
       height,
       lag: up ? lag : null,
       obstacles,
@@ -113,32 +121,40 @@ export class Sightings {
     }
   }
 
+  #takeoverIn(registry: FoundedRegistry): Pick<SeenNode, 'takeover'> {
+    if (this.#takeover?.epoch !== registry.epoch) return {}
+    const { from, cause, withinMs, at } = this.#takeover
+    return { takeover: { from, cause, withinMs, msAgo: Math.round(this.#clock.now() - at) } }
+  }
+
   /** Adds to a grant the time since the last sign of life of the old master. Other events stay as they are. */
   measured(event: RegistryEvent): MeasuredEvent {
     if (event.event !== 'granted' || event.evidence?.kind !== 'claim') return event
-    const present = this.#state()
-    const before = [present, ...this.#states].find((state) => epochOf(state) + 1 === event.after.epoch)
+    const { epoch } = event.after
+    const before = [this.#state(), ...this.#states].find((state) => epochOf(state) + 1 === epoch)
     if (before?.registry.status !== 'founded') return event
+    const [from, cause] = [before.registry.master, event.evidence.given?.kind]
+    const outageMs = this.#outageMs(before.registry, before.hearing, event.who as NodeId, cause)
+    if (cause !== 'own' && from !== event.who)
+      this.#takeover = { from, cause, withinMs: outageMs, epoch, at: this.#clock.now() }
+    return outageMs === null ? event : { ...event, outageMs }
+  }
+
+  #outageMs(registry: FoundedRegistry, hearing: Hearing, to: NodeId, kind: string): number | null {
     const now = this.#clock.now()
-    const heard = masterLastHeard(before.registry, before.hearing)
+    const heard = masterLastHeard(registry, hearing)
     // If the claimant has not reported either, it was the control plane that heard nothing.
-    const claimant = before.hearing.reports.get(event.who as NodeId)
-    if (heard === null || claimant === undefined || now - claimant.at > silentAfterMs(before.registry)) return event
-    const { master, policy } = before.registry
-    const { kind } = event.evidence.given
+    const claimant = hearing.reports.get(to)
+    if (heard === null || claimant === undefined || now - claimant.at > silentAfterMs(registry)) return null
+    const { master, policy } = registry
     // SP2: a stranded master is heard until the grant, but has completed nothing since it lost its standby.
-    if (
-      kind === 'planned' &&
-      before.hearing.reports.get(master)?.stranded === true &&
-      claimant.heardMasterMs !== null
-    ) {
-      return { ...event, outageMs: Math.round(now - claimant.at + claimant.heardMasterMs) }
-    }
-    if ((kind === 'planned' || kind === 'ordered') && now - heard < policy.masterTtlMs) return { ...event, outageMs: 0 }
+    if (kind === 'planned' && hearing.reports.get(master)?.stranded === true && claimant.heardMasterMs !== null)
+      return Math.round(now - claimant.at + claimant.heardMasterMs)
+    if ((kind === 'planned' || kind === 'ordered') && now - heard < policy.masterTtlMs) return 0
     // The socket of a process closes when it dies, which is more exact than its last report.
-    const session = present.hearing.sessions.get(master)
+    const session = this.#state().hearing.sessions.get(master)
     const died = session?.state === 'closed' && session.at - heard < policy.masterTtlMs / 2 ? session.at : heard
-    return { ...event, outageMs: Math.max(1, Math.round(now - Math.max(heard, died))) }
+    return Math.max(1, Math.round(now - Math.max(heard, died)))
   }
 }
 

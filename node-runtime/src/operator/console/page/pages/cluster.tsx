@@ -1,13 +1,16 @@
 /** Could this cluster fail over now, why has it switched, and what can an operator do? */
+
 import { withoutMaster } from '@baton/shared/insight/cluster-outcome'
+import { remedyTexts } from '@baton/shared/insight/diagnosis-sentences'
+import { hasRunningMaster } from '@baton/shared/insight/node-state'
 import type { ClusterFacts, NodeFacts, Overview } from '@baton/shared/insight/overview'
 import type { Switch } from '@baton/shared/insight/switches'
 import { useState } from 'preact/hooks'
 import type { ConsoleOperation } from '../../protocol.ts'
-import { hasEngine, InEffect, NodeState, Votings, whyStops } from '../parts/cluster-parts.tsx'
+import { hasEngine, InEffect, NodeState, Takeovers, Votings, whyStops } from '../parts/cluster-parts.tsx'
 import { Awaited, Card, Mark, Pager, Said, Table, Verdict } from '../parts/elements.tsx'
 import { type Intent, OperationDialog } from '../parts/operation-dialog.tsx'
-import { failure, operators } from '../state/live.ts'
+import { failure, diagnosis as found, operators } from '../state/live.ts'
 import { useReading } from '../state/reading.ts'
 import { href, route } from '../state/route.ts'
 import { place } from '../state/session.ts'
@@ -49,8 +52,14 @@ function OneCluster({ seen, facts }: Shown) {
     const shown = hasEngine(facts) ? engine?.chain?.height : height
     return typeof shown === 'number' ? number(shown) : '–'
   }
+  const isAlone = !facts.nodes.some(({ role, up }) => role !== 'master' && up)
   const button = (name: ConsoleOperation, node?: string) => (
-    <button type="button" class={node && 'small'} onClick={() => setIntent({ operation: name, node })}>
+    <button
+      type="button"
+      class={node && 'small'}
+      disabled={isAlone && (name === 'switchover' || name === 'order')}
+      onClick={() => setIntent({ operation: name, node })}
+    >
       {operations[name]}
       {node && <span class="unseen"> {node}</span>}
     </button>
@@ -58,6 +67,7 @@ function OneCluster({ seen, facts }: Shown) {
   return (
     <>
       {failure.value === null && <Votings clusters={[facts]} />}
+      {failure.value === null && <Takeovers clusters={[facts]} />}
       {failure.value === null && <Readiness seen={seen} facts={facts} />}
       <InEffect clusters={[facts]} />
       <Card title={texts.nodes}>
@@ -131,9 +141,17 @@ function Readiness({ seen, facts }: Shown) {
         {texts.when(facts.master!.node, span(silentMs!))}
       </Verdict>
     )
+  const cause = found.value?.problems.find(
+    (one) => one.cluster === cluster && one.plan.steps.every(({ kind }) => kind === 'act'),
+  )
   return (
     <Verdict tone="warn" says={diagnosis.problems['no-failover'](cluster, false)}>
-      {outcome === 'recovers' ? texts.recovery : texts.missing(whyStops(reasons))}
+      {outcome === 'recovers'
+        ? texts.recovery
+        : texts.missing(
+            reasons.includes('no-node') && hasRunningMaster(facts) ? texts.noStandby : whyStops(reasons),
+          )}{' '}
+      {cause && remedyTexts(cause, diagnosis)[0]}
     </Verdict>
   )
 }

@@ -5,6 +5,7 @@ import { withoutMaster } from '@baton/shared/insight/cluster-outcome'
 import { controlPlaneSiteOf } from '@baton/shared/insight/control-plane-site'
 import type { Diagnosis } from '@baton/shared/insight/diagnosis'
 import { effectText, problemText, remedyTexts } from '@baton/shared/insight/diagnosis-sentences'
+import type { Problem } from '@baton/shared/insight/find-problems'
 import {
   betweenSites,
   controlPlaneAnswers,
@@ -12,8 +13,8 @@ import {
   type Overview,
   votersOf,
 } from '@baton/shared/insight/overview'
-import type { Problem } from '@baton/shared/insight/problem'
-import { ClusterLink, InEffect, NodeState, placeText, Votings } from '../parts/cluster-parts.tsx'
+import { toDo } from '@baton/shared/insight/to-do'
+import { ClusterLink, InEffect, NodeState, placeText, Takeovers, Votings } from '../parts/cluster-parts.tsx'
 import { Demo } from '../parts/demo.tsx'
 import { Card, Mark, Said, Table, Verdict } from '../parts/elements.tsx'
 import { diagnosis, failure, overview } from '../state/live.ts'
@@ -29,12 +30,12 @@ export function Now({ seen }: { seen: Overview }) {
   const others = found.problems.slice(1).filter(({ code, repeats }) => !repeats && code !== 'chain-stands')
   return (
     <>
+      {failure.value === null && <Takeovers clusters={seen.clusters} />}
       {failure.value === null && <Headline seen={seen} found={found} />}
       {failure.value === null && <Votings clusters={seen.clusters} />}
       {failure.value === null && found.validator === undefined && <Figures seen={seen} found={found} />}
       {overview.value?.demo && <Demo clusters={seen.clusters.map(({ cluster }) => cluster)} />}
       <Grid seen={seen} />
-      {failure.value === null && <RoundTrips seen={seen} />}
       <InEffect clusters={seen.clusters} />
       {others.length > 0 && (
         <Card title={now.more}>
@@ -47,6 +48,7 @@ export function Now({ seen }: { seen: Overview }) {
           )}
         </Card>
       )}
+      {failure.value === null && <RoundTrips seen={seen} />}
     </>
   )
 }
@@ -80,7 +82,8 @@ function Headline({ seen, found }: Shown) {
       says={problemText(cause, texts)}
     >
       {cause.code !== 'chain-stands' && effectText(found, texts)} {mayMoveElsewhere && texts.mayMoveElsewhere}{' '}
-      <Remedy of={cause} />
+      {problems.slice(1).map((one) => one.code === 'no-failover' && `${problemText(one, texts)} `)}
+      <Remedy of={cause} further={toDo(problems).slice(1)} />
     </Verdict>
   )
 }
@@ -99,14 +102,16 @@ function Problems({ list }: { list: readonly Problem[] }) {
   )
 }
 
-function Remedy({ of }: { of: Problem }) {
-  const { cluster, detail } = of
-  const [first, ...more] = remedyTexts(of, t().diagnosis)
+function Remedy({ of, further = [] }: { of: Problem; further?: readonly Problem[] }) {
+  const { detail } = of
+  const [first, ...more] = remedyTexts(of, t().diagnosis, further)
+  const steps = [of, ...further].flatMap(({ plan }) => [...plan.steps, ...plan.otherwise])
+  const isCommand = (line: string) => steps.some((step) => step.kind === 'run' && step.command === line)
   return (
     <>
-      {first} {cluster && <ClusterLink name={cluster} />}
+      {first}
       {more.map((line) => (
-        <small key={line}>{line.startsWith('baton ') ? <code>{line}</code> : line}</small>
+        <small key={line}>{isCommand(line) ? <code>{line}</code> : line}</small>
       ))}
       {detail && (
         <small>
@@ -222,7 +227,8 @@ function Grid({ seen: { clusters } }: { seen: Overview }) {
                 .map((facts) => (
                   <li key={facts.node} class={facts.up ? facts.role : 'down'}>
                     <div>
-                      <b>{facts.node}</b> <span class="role">{roles[facts.role]}</span>
+                      <b>{facts.node}</b>{' '}
+                      {(facts.up || facts.role !== 'ordinary') && <span class="role">{roles[facts.role]}</span>}
                     </div>
                     <NodeState cluster={of} facts={facts} />
                     {column === undefined && <small>{nameOf(facts.site)}</small>}

@@ -2,8 +2,9 @@
 
 import { describeErrors } from '@baton/shared/formats/node-errors'
 import type { StopReason } from '@baton/shared/insight/cluster-outcome'
-import { hasRunningMaster, isCutOff, lags } from '@baton/shared/insight/cluster-problems'
 import { OUTSIDE } from '@baton/shared/insight/control-plane-site'
+import { takeoverTexts } from '@baton/shared/insight/diagnosis-sentences'
+import { hasRunningMaster, isCutOff, lags } from '@baton/shared/insight/node-state'
 import type { ClusterFacts, NodeFacts } from '@baton/shared/insight/overview'
 import { missesMany, votes, votingIn } from '@baton/shared/insight/voting'
 import { diagnosis, operators } from '../state/live.ts'
@@ -133,4 +134,9 @@ export function InEffect({ clusters }: { clusters: readonly ClusterFacts[] }) {
       <ul class="lines">{lines}</ul>
     </Card>
   )
+}
+
+export function Takeovers({ clusters }: { clusters: readonly ClusterFacts[] }) {
+  const texts = takeoverTexts({ clusters }, t().diagnosis, span)
+  return texts.length === 0 ? null : <p class="card">{texts.slice(0, 4).join(' ')}</p>
 }

@@ -184,6 +184,7 @@ export const en = {
     all: 'Clusters',
     policy: (number: number) => (number === 0 ? 'Policy of genesis' : `Policy ${number}`),
     none: (name: string) => `The network has no cluster ${name}.`,
+    noStandby: 'it has no standby',
     yes: (name: string, to: string) => `${name} could fail over now, to ${to}.`,
     when: (master: string, after: string) =>
       `At once if the process of ${master} dies; after about ${after} if it falls silent.`,

@@ -200,7 +200,9 @@ export const zh: Dictionary = {
       'fix-setting': (on, what) => `请更正 ${on} 的 baton.toml${what && ` 中的 ${what}`}。`,
       'fix-files': (on, what) => `请在 ${on} 上修复${what === '' ? '所述路径' : ` ${what} `}的挂载、属主或权限。`,
       'fix-host': (on) => `请检查 ${on} 的主机：负载、内存、磁盘、线路和时钟。`,
-      'fix-engine': (on) => `请确认 ${on} 的引擎正在运行并已连接对等节点。`,
+      'fix-hsm': (on) => `检查 ${on} 的 HSM：连接、PIN 和密钥。`,
+      'fix-engine': (on, what) =>
+        what ? `${on} 的引擎自行退出：请检查其日志、配置和数据库。` : `请确认 ${on} 的引擎正在运行并已连接对等节点。`,
       upgrade: (on) => `请在 ${on} 上安装最新版 Baton。`,
       fence: (on) =>
         on === ''
@@ -213,6 +215,18 @@ export const zh: Dictionary = {
     operate: (cluster) => `请使用 ${cluster} 的令牌运行：`,
     nothing: '目前无需操作：这是已经发生过的事件。',
     otherwise: '如果仍未解决：',
+    also: '此外：',
+    later: '完成上述步骤后再次查看。',
+    takeover: (to, from, ago, within) => `${to} 于 ${ago}前接替了 ${from}${within && `，用时不超过 ${within}`}`,
+    causes: {
+      refused: '：后者的进程已结束。',
+      silence: '：后者失去联系。',
+      unfit: '：后者无法正常工作。',
+      resigned: '：后者主动移交。',
+      ordered: '：已下令替换后者。',
+      planned: '，属于计划内切换。',
+      lost: '：后者及其备节点均已丢失。',
+    },
     notes: {
       'results-differ': '然后再次查看。如果其程序或模块不一致，请在启动前更正。',
       'side-lost':
@@ -282,6 +296,7 @@ export const zh: Dictionary = {
     all: '集群列表',
     policy: (number) => (number === 0 ? '创世文件中的策略' : `策略 ${number}`),
     none: (name) => `网络中没有集群 ${name}。`,
+    noStandby: '没有备节点',
     yes: (name, to) => `${name} 现在可以故障切换到 ${to}。`,
     when: (master, after) => `如果 ${master} 的进程退出，立即切换；如果它失去响应，约 ${after}后切换。`,
     missing: (what) => `原因：${what}。`,

@@ -2,6 +2,7 @@
 
 import { type NodeId, sameToken, type UnixMs } from '../../../../base/ids.ts'
 import type { Claim } from '../../../../formats/statements/types.ts'
+import { successors } from '../../succession.ts'
 import type { Refusal } from '../messages.ts'
 import type { FoundedRegistry, Hearing, RegisteredNode } from '../types.ts'
 import { newestOf } from './acknowledged.ts'
@@ -42,16 +43,13 @@ export function hasRestarted(hearing: Hearing, node: NodeId): boolean {
   return hearing.reports.get(node)?.restarted === true
 }
 
-type Ranked = Pick<RegisteredNode, 'node' | 'priority'>
-
-/** EL4: of nodes that could equally take over, the one with the higher priority comes first, then the lower name. */
-export function byPriority(a: Ranked, b: Ranked): number {
-  return b.priority - a.priority || (a.node < b.node ? -1 : 1)
-}
-
-export function bestFirst({ members }: FoundedRegistry, nodes: readonly NodeId[]): readonly NodeId[] {
-  const ranked = nodes.map((node) => ({ node, priority: members.get(node)?.priority ?? 0 }))
-  return ranked.sort(byPriority).map(({ node }) => node)
+/** EL4, by what the registry knows of these nodes. */
+export function successorsIn(
+  { members, master, syncSet }: FoundedRegistry,
+  nodes: readonly NodeId[],
+): readonly NodeId[] {
+  const known = nodes.map((node) => ({ site: null, ...members.get(node), node, inSyncSet: syncSet.includes(node) }))
+  return successors(known, members.get(master)?.site).map(({ node }) => node)
 }
 
 /** EL6: the node reports an incomplete log, or one that is shorter than it had acknowledged. */

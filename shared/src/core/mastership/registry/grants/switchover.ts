@@ -7,12 +7,12 @@ import { LIMITS } from '../../../../base/limits.ts'
 import { stepOf } from '../../../../base/step.ts'
 import type { SwitchoverView } from '../../../../formats/registry-view.ts'
 import {
-  bestFirst,
   electableStandbys,
   electionRefusal,
   hasRestarted,
   logIsShort,
   refusal,
+  successorsIn,
 } from '../eligibility/electable.ts'
 import { frozenRefusal } from '../eligibility/freeze.ts'
 import { pauseAt } from '../eligibility/pause.ts'
@@ -79,7 +79,7 @@ export function heirOf(
   if (to !== null) return against(to) ?? { node: to }
   const standbys = registry.syncSet.filter((node) => node !== registry.master)
   const able = standbys.filter((node) => against(node) === null)
-  const [best] = bestFirst(registry, able)
+  const [best] = successorsIn(registry, able)
   if (best !== undefined) return { node: best }
   const first = standbys[0]
   const why = first === undefined ? null : against(first)

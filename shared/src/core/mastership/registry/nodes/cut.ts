@@ -3,7 +3,7 @@ import { type Instant, type NodeId, sameToken } from '../../../../base/ids.ts'
 import { LIMITS } from '../../../../base/limits.ts'
 import type { Voter } from '../../placement/sides.ts'
 import type { Cut } from '../../placement/witness.ts'
-import { bestFirst, currentStandbys } from '../eligibility/electable.ts'
+import { currentStandbys, successorsIn } from '../eligibility/electable.ts'
 import { whyFrozen } from '../eligibility/freeze.ts'
 import { pauseAt } from '../eligibility/pause.ts'
 import type { RegistryContext } from '../messages.ts'
@@ -40,7 +40,7 @@ function successorsOf(
 ): readonly NodeId[] {
   const others = linksOfMaster.filter((node) => !registry.syncSet.includes(node))
   const able = (syncSet: readonly NodeId[]) =>
-    bestFirst(registry, currentStandbys({ ...registry, syncSet }, hearing, wallClock))
+    successorsIn(registry, currentStandbys({ ...registry, syncSet }, hearing, wallClock))
   return [...able(registry.syncSet), ...able(others)]
 }
 

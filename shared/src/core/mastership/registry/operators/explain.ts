@@ -4,7 +4,7 @@ import { formatToken, type Instant, type NodeId } from '../../../../base/ids.ts'
 import { describeLag, describePolicy } from '../../../../formats/genesis/cluster-policy.ts'
 import { type ErrorLists, listsAt } from '../../../../formats/node-errors.ts'
 import { areLinked } from '../../placement/sides.ts'
-import { electionRefusal, hasRestarted, logIsShort } from '../eligibility/electable.ts'
+import { electionRefusal, hasRestarted, logIsShort, successorsIn } from '../eligibility/electable.ts'
 import { whyFrozen } from '../eligibility/freeze.ts'
 import { masterLastHeard } from '../eligibility/hearing.ts'
 import { pauseAt } from '../eligibility/pause.ts'
@@ -176,9 +176,9 @@ function candidatesOf(
   { now, wallClock }: RegistryContext,
   ofEngine: EngineObstacle,
 ): readonly CandidateView[] {
-  const others = [...registry.members.values()].filter(({ node }) => node !== registry.master)
-  const views = others.map((registered): CandidateView => {
-    const { node } = registered
+  const others = [...registry.members.keys()].filter((node) => node !== registry.master)
+  return successorsIn(registry, others).map((node): CandidateView => {
+    const registered = registry.members.get(node)!
     const missing: string[] = []
     const inSyncSet = registry.syncSet.includes(node)
     if (!inSyncSet) missing.push('it is not in the sync set, so its log may lack entries')
@@ -198,7 +198,6 @@ function candidatesOf(
     if (engine !== null) missing.push(engine)
     return { node, inSyncSet, missing }
   })
-  return views.sort((a, b) => Number(b.inSyncSet) - Number(a.inSyncSet) || (a.node < b.node ? -1 : 1))
 }
 
 /** RG12: the standby runs, because its master hears it. Whether another node will carry its claim is not known here. */

@@ -52,7 +52,8 @@ public final class BatonClient implements AutoCloseable {
   private static final Pattern FINAL =
       Pattern.compile("TRANSACTION_(MALFORMED|SIGNATURE): |BODY_TOO_LARGE: |TRANSACTION_REJECTED: \\S+: (EXPIRED|WRONG_SEQUENCE|VERSION_CONFLICT):");
   /** HI4: a node says this of an expired transaction if it lacks the ids of earlier blocks. */
-  private static final String MAY_BE_EXECUTED = "It may have been executed";
+  private static final Pattern MAY_BE_EXECUTED =
+      Pattern.compile("TRANSACTION_REJECTED: \\S+: EXPIRED: its last height was \\d+(, the next block has \\d+)?\\. It may have been executed");
 
   /** What is known of a transaction. */
   public enum State {
@@ -207,7 +208,7 @@ public final class BatonClient implements AutoCloseable {
         } catch (BatonException error) {
           if (attempt.wasRepeated) mayHaveArrived.set(true);
           if (!REFUSALS.contains(error.code())) throw error;
-          if (error.getMessage().contains(MAY_BE_EXECUTED)) {
+          if (MAY_BE_EXECUTED.matcher(error.getMessage()).lookingAt()) {
             lacksIds.set(true);
             throw error;
           }

@@ -1,0 +1,60 @@
+/**
+ * The only code that reads Baton's own sentences. Receipts, stored reasons and released peers have nothing else, so these sentences never change. Each
+ * pattern is anchored at a place that no text of a user can take.
+ */
+
+export interface Refusal {
+  /** The ledger's code, such as `VERSION_CONFLICT`. A receipt has it in a field of its own. */
+  readonly refusal?: string
+  /** Which action of the transaction was refused, from 1. */
+  readonly action?: number
+  /** HI4: the transaction has expired, and the node lacks the ids of earlier blocks. */
+  readonly mayBeExecuted?: true
+  /** The text after code and action. */
+  readonly rest: string
+}
+
+export function readRefusal(text: string): Refusal {
+  const [head, refusal, action] = /^(?:([A-Z][A-Z\d_]*): )?(?:action (\d+): )?/.exec(text)!
+  const mayBeExecuted =
+    /^EXPIRED: its last height was \d+(?:, the next block has \d+)?\. It may have been executed/.test(text)
+  const known = { ...(refusal && { refusal }), ...(action && { action: Number(action) }) }
+  return { ...known, ...(mayBeExecuted && { mayBeExecuted }), rest: text.slice(head.length) }
+}
+
+/** The height of the next block when a transaction was found expired; NaN for any other text. */
+export function expiredAt(text: string): number {
+  return Number(/^EXPIRED: its last height was \d+, the next block has (\d+)/.exec(text)?.[1])
+}
+
+/** The balance and the amount that was asked for, or the supply and its limit. */
+export function amountsIn(text: string): readonly number[] {
+  const found =
+    /^(?:the account holds (\d+), (\d+) are asked for|(\d+) of \S+ exist(?:, and the limit is (\d+))?)$/.exec(
+      readRefusal(text).rest,
+    )
+  return found?.slice(1).filter(Boolean).map(Number) ?? []
+}
+
+/** A master appends its height to a refusal that it sends to another node. */
+export function readForwarded(text: string): { readonly message: string; readonly height?: number } {
+  const at = / \(at height (\d+)\)$/.exec(text)
+  return at === null ? { message: text } : { message: text.slice(0, at.index), height: Number(at[1]) }
+}
+
+const SENTENCES = {
+  'no-result': /^\S+ was executed at height \d+, and this node does not have the result/,
+  'module-agreed': /^the members have agreed on this module/,
+  'module-voted': /^\S+ has voted for this module/,
+  'module-too-early': /^a module can begin at height \d+ at the earliest/,
+  backup: /^its data is a backup/,
+  'restart-recovery': /it has restarted, and may lack entries of the sync set$/,
+  'not-adopted':
+    /^the (?:cluster has not taken over from the old signer|validator has signed height \d+ without this cluster): run baton cometbft adopt/,
+  'no-stream': /^"stream" is not a height/,
+  'of-node': /^(?:this node (?:has no route|answers only clients)|the token is not one that this node accepts)/,
+} as const
+
+export function says(text: string | null | undefined, sentence: keyof typeof SENTENCES): boolean {
+  return SENTENCES[sentence].test(text ?? '')
+}

@@ -1,0 +1,59 @@
+/** What the facts of an overview say about a node or its cluster. */
+
+import { LIMITS } from '../base/limits.ts'
+import { type ClusterFacts, hasAlert, type NodeFacts, reachEachOther } from './overview.ts'
+import type { Found } from './problem.ts'
+
+/** The registry keeps nodes that were taken out of service. */
+export function isRetired({ up, bar, obstacles }: NodeFacts): boolean {
+  return !up && (bar?.evicted === true || obstacles.includes('revoked'))
+}
+
+/** Without the retired nodes. */
+export function nodesOf(clusters: readonly ClusterFacts[]): readonly NodeFacts[] {
+  return clusters.flatMap(({ nodes }) => nodes).filter((node) => !isRetired(node))
+}
+
+/** RC5: the silent nodes that may still have logs and blocks. An evicted one has kept them, and may run. */
+export function silentHolders(clusters: readonly ClusterFacts[]): readonly NodeFacts[] {
+  return clusters.flatMap(({ nodes }) => nodes).filter(({ up, obstacles }) => !up && !obstacles.includes('revoked'))
+}
+
+/** A node that hangs shows that its host and its site are up. */
+export function hasProcess({ up, silence }: NodeFacts): boolean {
+  return up || silence === 'hangs'
+}
+
+export function unheardOf(nodes: readonly NodeFacts[]): Pick<Found, 'unheard' | 'isDown'> {
+  const isDown = nodes.every(({ silence }) => silence === 'refused')
+  return { unheard: nodes.map(({ node }) => node), ...(isDown && { isDown }) }
+}
+
+export function lags({ up, lag }: NodeFacts): boolean {
+  return up && (lag ?? 0) > LIMITS.lagBlocks
+}
+
+/** Its lag then says nothing, because it does not know how far the others are. */
+export function isCutOff(cluster: ClusterFacts, node: NodeFacts): boolean {
+  return (
+    missesMaster(cluster, node) ||
+    node.health.some(({ code }) => ['not-following', 'no-quorum', 'cut-off'].includes(code))
+  )
+}
+
+/** Both run, and have no link. */
+export function missesMaster({ nodes }: ClusterFacts, node: NodeFacts): boolean {
+  const master = nodes.find(({ role, up, links }) => role === 'master' && up && links !== undefined)
+  return node.up && master !== undefined && !reachEachOther(master, node)
+}
+
+export function hasRunningMaster({ nodes }: ClusterFacts): boolean {
+  return nodes.some(({ role, up }) => role === 'master' && up)
+}
+
+export function hasLostLog({ nodes }: ClusterFacts): boolean {
+  if (nodes.some(({ waits }) => waits?.hasNoLog === true)) return true
+  const syncSet = nodes.filter(({ role }) => role !== 'ordinary')
+  const isShort = (node: NodeFacts) => node.obstacles.includes('log-incomplete') || hasAlert(node, 'resync')
+  return syncSet.length > 0 && syncSet.every((node) => node.up && isShort(node))
+}

@@ -1,0 +1,61 @@
+/** DG4: what to do about all root causes together. */
+
+import type { Step } from '../formats/remedy.ts'
+import { explains, needsOperator, type Problem } from './find-problems.ts'
+
+const ROOTS_MAX = 16
+
+/**
+ * The first problem, then each further root cause with the steps that no earlier one has. Steps that can lose data hold only for the state in which they
+ * were chosen, so a further root has none of them.
+ */
+export function toDo(problems: readonly Problem[]): readonly Problem[] {
+  const [first, ...others] = problems
+  if (first === undefined) return []
+  const roots = [first]
+  const said = new Set(first.plan.steps.flatMap(keysOf))
+  for (const one of others) {
+    if (roots.length === ROOTS_MAX) break
+    if (one.repeats || !needsOperator(one) || roots.some((root) => explains(root, one))) continue
+    const steps = unsaid(one.plan.steps, said)
+    if (steps.length > 0) roots.push({ ...one, plan: { steps: isRisky(one.plan.steps) ? [] : steps, otherwise: [] } })
+  }
+  return roots
+}
+
+/** The ways to go on without lost nodes that the first problem does not name, each once. */
+export function lastResorts([first, ...others]: readonly Problem[]): readonly Problem[] {
+  const said = new Set([...(first?.plan.steps ?? []), ...(first?.plan.otherwise ?? [])].flatMap(keysOf))
+  return others.flatMap((one) => {
+    const all = [...one.plan.steps, ...one.plan.otherwise]
+    // What comes before it may be a choice for a person, so the steps stay whole.
+    const isNew =
+      one.broken &&
+      !one.repeats &&
+      isRisky(all) &&
+      unsaid(
+        all.filter(({ kind }) => kind === 'run'),
+        said,
+      ).length > 0
+    return isNew ? one : []
+  })
+}
+
+function isRisky(steps: readonly Step[]): boolean {
+  return steps.some((step) => step.kind === 'act' && (step.act === 'fence' || step.act === 'stop'))
+}
+
+/** Adds them to `said`. */
+function unsaid(steps: readonly Step[], said: Set<string>): readonly Step[] {
+  return steps.flatMap((step) => {
+    const areNew = keysOf(step).map((key) => !said.has(key) && Boolean(said.add(key)))
+    if (!areNew.includes(true)) return []
+    return step.kind === 'act' ? { ...step, on: step.on.filter((_, at) => areNew[at]) } : step
+  })
+}
+
+/** One for each node of an act. */
+function keysOf(step: Step): readonly string[] {
+  const parts = step.kind === 'act' && step.on.length > 0 ? step.on.map((on) => ({ ...step, on })) : [step]
+  return parts.map((part) => JSON.stringify(part))
+}
