@@ -1,36 +1,54 @@
+import type { Copy } from '@baton/shared/core/chain/retention/inventory'
 import { expect, test } from 'vitest'
+import { parseHeights } from '../../../node-runtime/src/cli/give-up.ts'
 import { awaitBlocks } from '../../../node-runtime/src/cli/operate/await-blocks.ts'
 import { heirIn } from '../../../node-runtime/src/cli/operate/continue-without.ts'
+import type { Tip } from '../../../node-runtime/src/cli/operate/known-sources.ts'
 
 const RECOVERING = { cluster: 'c1', master: 'c1-n1' }
-const tip = (node: string, height: number) => ({
-  cluster: node.slice(0, 2),
-  node,
-  height,
-  isMaster: node.endsWith('n1'),
+const tip = (node: string, height: number) => ({ cluster: node.slice(0, 2), node, height })
+const inventory = (tips: readonly Tip[], ...folders: readonly Copy[]) => ({
+  tips,
+  copies: [
+    ...tips.map(({ node, height }) => ({ node, kind: 'database', heights: { from: 1, to: height } }) as const),
+    ...folders.map((copy) => ({ ...copy, node: 'c1-n2' })),
+  ],
 })
 
 test.each([
   ['of its cluster', [tip('c1-n2', 900)]],
-  ['of another cluster with a master', [tip('c2-n1', 5), tip('c2-n2', 900)]],
+  ['of another cluster', [tip('c2-n1', 5), tip('c2-n2', 900)]],
 ])('[RC5] a recovery does not end before its master has the blocks of a node %s', async (_, others) => {
   // A master does not answer while it restarts with a copied state.
   const own = [[tip('c1-n1', 400)], [], [tip('c1-n1', 899)], [tip('c1-n1', 900)]]
-  await awaitBlocks(RECOVERING, async () => [...own.shift()!, ...others])
+  await awaitBlocks(RECOVERING, async () => inventory([...own.shift()!, ...others]))
   expect(own).toEqual([])
-  await expect(awaitBlocks(RECOVERING, async () => [tip('c1-n1', 400), ...others], 1)).rejects.toMatchObject({
+  await expect(
+    awaitBlocks(RECOVERING, async () => inventory([tip('c1-n1', 400), ...others]), undefined, 1),
+  ).rejects.toMatchObject({
     message: expect.stringContaining('up to 900, and c1-n1 stays at block 400: c1 does not vote yet'),
-    remedy: expect.stringContaining('baton recovery end c1'),
+    remedy: expect.stringContaining('--give-up 401-900'),
   })
 })
 
-test('[RC5] it does not wait for a cluster without a master, which gives no blocks', async () => {
-  await expect(awaitBlocks(RECOVERING, async () => [tip('c1-n1', 8), tip('c2-n2', 9)], 1)).resolves.toBeUndefined()
+test.each([
+  ['does not answer', { heights: null, why: 'it has no file' }, '9-'],
+  ['has a gap', { heights: { from: 12, to: 20 } }, '9-20'],
+  ['is damaged', { heights: { from: 1, to: 20 }, why: 'a file is damaged' }, '9-20'],
+  ['gives the master nothing', { heights: { from: 1, to: 20 } }, '9-20'],
+])('[RT10] an archive that %s is given up only with all its heights', async (_, copy, heights) => {
+  const ask = async () => inventory([tip('c1-n1', 8)], { kind: 'archive', ...copy })
+  const refusal = { remedy: expect.stringMatching(`--give-up ${heights}$`) }
+  const tooFew = [undefined, ...['9-19', '10-'].map(parseHeights)]
+  await Promise.all(
+    tooFew.map((consent) => expect(awaitBlocks(RECOVERING, ask, consent, 1)).rejects.toMatchObject(refusal)),
+  )
+  await awaitBlocks(RECOVERING, ask, parseHeights(heights), 1)
 })
 
 test('[RC5] an unknown height of the master is not enough, and the wait ends with its recovery', async () => {
-  const answers = [[tip('c1-n2', 9)], null]
-  await expect(awaitBlocks(RECOVERING, async () => answers[0]!, 1)).rejects.toThrow(
+  const answers = [inventory([tip('c1-n2', 9)]), null]
+  await expect(awaitBlocks(RECOVERING, async () => answers[0]!, undefined, 1)).rejects.toThrow(
     'does not tell this machine its height',
   )
   await expect(awaitBlocks(RECOVERING, async () => answers.shift()!)).resolves.toBeUndefined()
