@@ -45,7 +45,8 @@ const RARE_E2E = files('e2e/{bundles,reading}')
 /** They wait for real timers, derive keys from passphrases or handle large data, which their imports do not show. `npm test` leaves them to `.ci/run`. */
 const HEAVY = files(
   'unit/adapters/sqlite/{locked,redo,seat-store}',
-  'unit/backup/split-state',
+  'unit/backup/{series,split-state}',
+  'unit/copies/{folders,state-copy}',
   'unit/identity/signer-command',
   'unit/{cli/submit,identity}/owner-key',
   'unit/consensus/lock-travels',

@@ -30,7 +30,7 @@ import { type Copy } from '@baton/shared/core/chain/retention/inventory'
 import type { AnyTransaction, Block, Receipt } from '@baton/shared/core/chain/types'
 import type { EngineReport } from '@baton/shared/formats/engine-report'
 import type { ClusterPolicy, Genesis } from '@baton/shared/formats/genesis/genesis'
-import type { HealthReason } from '@baton/shared/formats/health'
+import type { HealthReason, PublishedCause } from '@baton/shared/formats/health'
 import type { Change, ExecutedChange, Motion } from '@baton/shared/formats/members/change'
 import type { MemberSet } from '@baton/shared/formats/members/member-list'
 import type { Needed } from '@baton/shared/formats/members/signers'
@@ -315,7 +315,7 @@ export interface DiskStatus {
 /** `/health`: `reasons` is empty exactly when healthy. A warning needs an operator, but the node can still serve clients. */
 export interface Health {
   readonly healthy: boolean
-  readonly reasons: readonly HealthReason[]
+  readonly reasons: readonly HealthReason<PublishedCause>[]
   /** Missing in answers of older versions. */
   readonly warnings?: Health['reasons']
   /** As in `NodeStatus`. */

@@ -2,16 +2,12 @@
 
 import type { EngineCause } from './engine-report.ts'
 
-/** Causes that need another remedy than their alert usually does. */
-type AlertCause =
+/** Causes that need another remedy than their alert usually does. The list is open: the client's type names only these, so that released programs compile. */
+export type PublishedCause =
   /** RT11, of `archive-gap`: this node cannot execute the later blocks of a folder, so a recovery would give up blocks. */
   | 'archive-unexecuted'
   /** The same, and the folder shows no file of this network. It may not be mounted. */
   | 'archive-empty'
-  /** RT11, of `recovery-fallback`: this node has executed blocks of a folder that no peer had. */
-  | 'rolled-forward'
-  /** RC6, of `history-differs`: there are two chains, and no operator has ordered that. */
-  | 'fork'
   /** MJ1, of `no-majority`: the owner has announced another key for this node. */
   | 'key-replaced'
   /** Of `resync`: this node has no log, or only that of a backup. A node with wrong results has that alert too, and its log may be the only one. */
@@ -20,15 +16,22 @@ type AlertCause =
   | 'master-outdated'
   /** Of `authority-down`: the control plane has answered, so the network is not at fault. */
   | 'refused'
+
+type AlertCause =
+  | PublishedCause
+  /** RT11, of `recovery-fallback`: this node has executed blocks of a folder that no peer had. */
+  | 'rolled-forward'
+  /** RC6, of `history-differs`: there are two chains, and no operator has ordered that. */
+  | 'fork'
   /** Of `slow-node`: short faults have repeated. */
   | 'recurs'
   /** Of `engine-behind`. */
   | EngineCause
 
-export interface HealthReason {
+export interface HealthReason<Cause = AlertCause> {
   readonly code: string
   readonly why: string
   /** The nodes whose hosts are to be checked, if that may not be the node with the alert. */
   readonly nodes?: readonly string[]
-  readonly cause?: AlertCause | undefined
+  readonly cause?: Cause | undefined
 }

@@ -333,6 +333,8 @@ describe('writes', () => {
     const outcomeAt = async (...nodes: string[]) =>
       (await clientOf(nodes)).call('execute', pay('expired')).catch(({ type }) => type)
     expect(await outcomeAt(lacking)).toBe('OutcomeUnknownException')
+    const quoting = await rejecting('VERSION_CONFLICT: EXPIRED: its last height was 9. It may have been executed')
+    expect(await outcomeAt(quoting)).toBe('RefusedException')
     expect(await outcomeAt(lacking, knowing)).toBe('RefusedException')
     expect(await outcomeAt(lacking, node.url)).toMatchObject({ ok: true })
   })

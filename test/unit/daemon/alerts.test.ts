@@ -186,3 +186,17 @@ test('[MB43] a node of a former member names only that, and the problems of its 
   for (const code of ['disk-fills', 'former-member', 'engine-behind'] as const) node.alert(code, () => 'x')
   expect(node.alerts.reasons().map(({ code }) => code)).toEqual(['engine-behind', 'former-member'])
 })
+
+test('[DG2] a fault that is too short for an alert is reported when it repeats', () => {
+  const stage = new Stage()
+  for (let times = 0; times < 5; times++) {
+    expect(stage.alerts.reasons()).toEqual([])
+    stage.reasons = [{ code: 'stalled', why: 'it waits' }]
+    stage.look(1_000)
+    stage.reasons = []
+    stage.look(30_000)
+  }
+  expect(stage.posted).toMatchObject([{ code: 'slow-node', why: expect.stringContaining('stalled 5 times') }])
+  stage.look(600_000)
+  expect(stage.alerts.reasons()).toEqual([])
+})

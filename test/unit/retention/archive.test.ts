@@ -167,6 +167,8 @@ test('[AR7] a lost file is written again, and nothing counts as archived in an e
   )
   rmSync(first!)
   await vi.waitUntil(() => existsSync(first!), SLOWLY)
+  // A file that is whole before the disk goes would be told after it.
+  await new Promise<void>((told) => archived.mockImplementationOnce(async () => told()))
   renameSync(folder, `${folder}-away`)
   mkdirSync(folder)
   archived.mockClear()

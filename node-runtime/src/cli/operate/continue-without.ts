@@ -113,28 +113,25 @@ async function takeOver(client: AuthorityClient, before: RegistryView, heir: Nod
   return (await until(client, cluster, OWN_END_MS, ({ recovering }) => !recovering)) ?? granted
 }
 
-/** Unless it has ended by itself. The master may change during the wait, and the next one may lack blocks too. */
-async function endRecovery(
-  client: AuthorityClient,
-  state: RegistryView,
-  options: OperationOptions,
-): Promise<RegistryView> {
+/** Unless it has ended by itself. */
+async function endRecovery(client: AuthorityClient, state: RegistryView, options: OperationOptions): Promise<RegistryView> {
+  const now = await withAllBlocks(client, state, options)
+  if (now.recovering) await perform(client, { name: 'end-recovery', cluster: now.cluster }, options)
+  return now
+}
+
+/** Waits until a recovering master has all blocks at hand. The master may change meanwhile, and the next one may lack blocks too. */
+export async function withAllBlocks(client: AuthorityClient, state: RegistryView, options: OperationOptions): Promise<RegistryView> {
   if (!state.recovering) return state
-  const { cluster } = state
   let now = state
   const goesOn = () => now.recovering && now.master === state.master
-  await awaitBlocks(
-    state,
-    async () => {
-      const inventory = await inventoryOf(client, cluster)
-      now = (await founded(client, cluster)).state
-      return goesOn() ? inventory : null
-    },
-    options.giveUp,
-  )
-  if (!goesOn()) return endRecovery(client, now, options)
-  await perform(client, { name: 'end-recovery', cluster }, options)
-  return now
+  const ask = async () => {
+    const inventory = await inventoryOf(client, state.cluster)
+    now = (await founded(client, state.cluster)).state
+    return goesOn() ? inventory : null
+  }
+  await awaitBlocks(state, ask, options.giveUp)
+  return goesOn() ? now : withAllBlocks(client, now, options)
 }
 
 function until(client: AuthorityClient, cluster: string, withinMs: number, holds: (state: RegistryView) => boolean) {

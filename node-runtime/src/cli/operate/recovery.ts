@@ -1,5 +1,6 @@
 /** `baton recovery`: for a cluster that has lost its master and its standby, or has restarted without one of them. */
 
+import { withAllBlocks } from './continue-without.ts'
 import { connected } from '../operator-connection.ts'
 import { awaitBlocks } from './await-blocks.ts'
 import type { OperationOptions } from './commands.ts'
@@ -27,7 +28,7 @@ export async function endRecovery(cluster: string, options: OperationOptions): P
   const danger = `${cluster} will vote at once, although not all clusters know its new master. If the old one still runs, or the new one has an old disk, votes may conflict.`
   await connected(options, async ({ client }) => {
     const { state } = await founded(client, cluster)
-    if (state.recovering) await awaitBlocks(state, () => inventoryOf(client, cluster), options.giveUp)
+    if (!options.dryRun) await withAllBlocks(client, state, options)
     const lines = inventoryLines(await inventoryOf(client, cluster))
     await perform(client, { name: 'end-recovery', cluster, danger: `${lines}\n${danger}` }, options)
   })

@@ -23,11 +23,12 @@ export async function rebuild({ config: file, yes, json, giveUp }: Options['rebu
   const config = configBeforeStart(file)
   const { node, cluster, dataFolder, genesisFile } = config
   const stake = await lockedStake(config)
-  const { blocks, votes, left } = stake
+  const { blocks, left } = stake
   const listing = (folder: string) =>
     `baton verify ${shellWord(folder)} --genesis ${shellWord(genesisFile)} --list ${heightsWord(blocks)}`
-  if (left !== 'ordered' && !isConsented([...blocks, ...votes], giveUp))
-    throw refusal(config, stake, listing(dataFolder))
+  // An order gives up the last blocks, and no earlier ones.
+  const open = left === 'ordered' ? { ...stake, blocks: blocks.slice(0, -1), votes: [] } : stake
+  if (!isConsented([...open.blocks, ...open.votes], giveUp)) throw refusal(config, open, listing(dataFolder))
   if (json !== true) {
     print(`${node} will get the chain from its peers again, as a new node does, and check it against the certificates.`)
     print('If it is barred for wrong results, it will execute all blocks from genesis on.')

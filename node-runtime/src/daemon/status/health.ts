@@ -1,6 +1,6 @@
 /** What is wrong with the links and the mastership of a node. One of these problems often explains another, so they are judged together. */
 
-import type { ClusterId, Instant, NodeId, UnixMs } from '@baton/shared/base/ids'
+import { type ClusterId, compareTokens, formatToken, type Instant, type NodeId, type UnixMs } from '@baton/shared/base/ids'
 import { isoDate } from '@baton/shared/base/iso-date'
 import { unheldFor } from '@baton/shared/core/mastership/guard/held'
 import { holdsVote, waitLine } from '@baton/shared/core/mastership/registry/operators/explain-wait'
@@ -53,13 +53,13 @@ export interface HealthPorts {
 export function healthOf(said: readonly Reason[], isFollower = false): Health {
   const isWarning = ({ code }: Reason) => !isFault(code, isFollower)
   const reasons = said.filter((one) => !isWarning(one))
-  return { healthy: reasons.length === 0, reasons, warnings: said.filter(isWarning) }
+  return { healthy: reasons.length === 0, reasons, warnings: said.filter(isWarning) } as Health
 }
 
 /** SG10: the master of a validator is healthy exactly while the validator votes. Its other problems are then warnings. */
 export function validatorHealth(said: readonly Reason[], voting: Voting): Health {
   const isVoting = votes(voting) && !said.some(({ code }) => code === 'stalled')
-  return isVoting ? { healthy: true, reasons: [], warnings: said } : healthOf(said)
+  return isVoting ? ({ healthy: true, reasons: [], warnings: said } as Health) : healthOf(said)
 }
 
 /** The problems that the current state shows. */
@@ -136,11 +136,22 @@ function ownReasons(ports: HealthPorts): readonly Reason[] {
     if (standbys.every((node) => holdsOnly(state, node, now)))
       say('no-standby', `${why}: no node can take over without data loss`)
   }
-  const frozen = ports.frozen ?? view?.frozen ?? null
+  const frozen = ports.frozen ?? view?.frozen ?? whyOutdated(ports)
   if (frozen !== null) say('cluster-frozen', frozen)
   const pause = view?.pause ?? null
   if (pause !== null && ports.wallNow < pause.until) say('paused', explainPause(pause, config.election.cluster))
   return reasons
+}
+
+/** A view follows its grant long before this. */
+const VIEW_MS = 10_000
+
+/** RG8: a control plane that has begun empty cannot know that the chain names later masters. */
+function whyOutdated({ state: { election }, authorityConnected, majority, now }: HealthPorts): string | null {
+  const { view, own, ownSince } = election
+  if (view === null || own === null || !authorityConnected || majority !== null || now - ownSince < VIEW_MS) return null
+  if (compareTokens(view, own.token) >= 0) return null
+  return `the registry has forgotten epoch ${formatToken(own.token)}, so it needs baton restore raise-generation ${view.cluster}`
 }
 
 const CODE_OF_WAIT: Readonly<Record<Wait['kind'], NodeAlertCode>> = {

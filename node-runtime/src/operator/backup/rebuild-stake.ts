@@ -33,15 +33,25 @@ export interface RebuildStake {
 const ANSWER_BYTES = 65_536
 
 export async function rebuildStake(config: NodeConfig): Promise<RebuildStake> {
-  const { running, told, hasPeerInCluster } = await askPeers(config)
-  using own = openOrNull(config.dataFolder)
-  if (own === null)
-    return { blocks: running.some(({ heights }) => heights.to > 0) ? [] : [{ from: 1, to: Infinity }], votes: [], told }
+  const peers = await askPeers(config)
+  try {
+    using own = new StoredCopy(config.dataFolder)
+    return await stakeOf(own, config, peers)
+  } catch (error) {
+    // It may have any block. Only a whole log is known to reach as far.
+    const vouches = peers.running.some(({ cluster, hasLog }) => hasLog && (cluster === config.cluster || !peers.hasPeerInCluster))
+    const told = [`its database cannot be read (${messageOf(error)})`, ...peers.told]
+    return { blocks: vouches ? [] : [{ from: 1, to: Infinity }], votes: [], told }
+  }
+}
+
+async function stakeOf(own: StoredCopy, config: NodeConfig, { running, told, hasPeerInCluster }: Awaited<ReturnType<typeof askPeers>>): Promise<RebuildStake> {
   if ((own.genesis ?? genesisHash(sha256, config.genesis)) !== genesisHash(sha256, config.genesis))
     return { blocks: [], votes: [], told }
   const note = readCopiesNote(config.dataFolder)
   const staying: (Span | null)[] = []
-  let { left } = note
+  // Only a peer with a whole log shows from which height on an order has given up blocks.
+  let left = note.left === 'ordered' && !running.some(({ hasLog }) => hasLog) ? undefined : note.left
   // RT6 has seen to the oldest blocks of a node with a retention.
   const firsts =
     config.retention === null || note.isLastCopy || running.length === 0
@@ -66,15 +76,6 @@ export async function rebuildStake(config: NodeConfig): Promise<RebuildStake> {
   const isLogKept = running.some(({ cluster, hasLog }) => cluster === config.cluster && hasLog)
   const votes = own.hasWholeLog && hasPeerInCluster && !isLogKept ? [{ from: going.to + 1, to: going.to + 1 }] : []
   return { blocks: atStake(going, staying), votes, left, told }
-}
-
-/** Null: it is damaged, so it may have any block. */
-function openOrNull(folder: string): StoredCopy | null {
-  try {
-    return new StoredCopy(folder)
-  } catch {
-    return null
-  }
 }
 
 async function archived(path: string, { genesis }: NodeConfig, own: StoredCopy): Promise<readonly Span[]> {

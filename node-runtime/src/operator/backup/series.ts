@@ -39,7 +39,10 @@ export async function addToSeries<Taken>(series: Series, take: (out: string) => 
     const taken = await take(out)
     const earlier = found.filter(({ isWhole }) => isWhole).map(({ path }) => path)
     const [deleted, kept]: [string[], { path: string; why: string }[]] = [[], []]
-    for (const path of earlier.slice(0, Math.max(0, earlier.length + 1 - keep))) {
+    const due = Math.max(0, earlier.length + 1 - keep)
+    // Marks those of another chain while the node still has blocks to compare.
+    for (const path of earlier.slice(due)) await whyNeeded(path, out, [], series)
+    for (const path of earlier.slice(0, due)) {
       const others = earlier.filter((one) => one !== path && !deleted.includes(one))
       const why = await whyNeeded(path, out, others, series)
       if (why !== null) {

@@ -44,7 +44,7 @@ import { noteEngine, runElection, startElection } from './mastership/run-electio
 import { takePolicies } from './mastership/take-policies.ts'
 import { changeLink, receivePlain, receiveProbe } from './peer-inputs.ts'
 import { followChainElsewhere } from './peers/chain-elsewhere.ts'
-import { noteInFolders, repeatCopy } from './peers/later-copies.ts'
+import { beginsAnew, noteInFolders, repeatCopy } from './peers/later-copies.ts'
 import { endLag, noteHeight } from './peers/peer-heights.ts'
 import { noteMeasured } from './peers/speed.ts'
 import { noteArriving, noteSending } from './progress.ts'
@@ -53,7 +53,7 @@ import { storeNodes } from './restart/known-nodes.ts'
 import { runRestart } from './restart/machine.ts'
 import { noteContinuations } from './results/results.ts'
 import { noteBar } from './results/verified.ts'
-import { isLeading, type NodeState, tipHeight } from './state.ts'
+import { isLeading, type NodeState } from './state.ts'
 
 export function nodeStep(state: NodeState, input: NodeInput, context: NodeContext): NodeStep {
   const step = beginStep(state, context)
@@ -75,6 +75,7 @@ function handle(step: CurrentStep, input: NodeInput): void {
       return
     case 'inFolders':
       noteInFolders(step, input.end)
+      if (beginsAnew(step.state)) startHeight(step)
       return
     case 'continued':
       noteContinuations(step, input.continuations)
@@ -226,9 +227,10 @@ function timer(step: CurrentStep, name: Extract<NodeInput, { kind: 'timer' }>['n
     runElection(step, { kind: 'timer', name: name.slice('election:'.length) as never })
     if (name !== 'election:tick') return
     followChainElsewhere(step)
+    const hadCopies = step.state.peers.copies.size > 0
     repeatCopy(step)
     // RT11: the copy that has held up the first block may be gone.
-    if (tipHeight(step.state) === 0) startHeight(step)
+    if (hadCopies && beginsAnew(step.state)) startHeight(step)
     return
   }
   if (name.startsWith('consensus:')) {

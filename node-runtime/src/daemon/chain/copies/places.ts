@@ -128,7 +128,8 @@ async function inSeries(search: Search, folder: string): Promise<readonly Found[
     if (names.length === 0) throw new Error('it has no backup of this node, so its disk may not be mounted')
     const paths: string[] = []
     for (const path of names.map((name) => join(folder, name))) {
-      const manifest = jsonIn(await readFile(join(path, MANIFEST_FILE), 'utf8')) as { height?: number } | null
+      const text = await readFile(join(path, MANIFEST_FILE), 'utf8').catch(() => '')
+      const manifest = jsonIn(text) as { height?: number } | null
       if (!(Number(manifest?.height) <= search.store.tip())) paths.push(path)
     }
     return paths

@@ -5,6 +5,7 @@ import { join } from 'node:path'
 import { sha256 } from '@baton/shared/base/crypto/hash-node'
 import type { Hash, Height } from '@baton/shared/base/ids'
 import { credentialsAt } from '@baton/shared/core/chain/blocks/token-history'
+import { decodeStoredBlock } from '@baton/shared/core/chain/codec/block'
 import { decodeCertificate } from '@baton/shared/core/chain/codec/certificate'
 import type { Span } from '@baton/shared/core/chain/retention/inventory'
 import { firstBlock } from '@baton/shared/core/chain/state/first-block'
@@ -40,7 +41,10 @@ export class StoredCopy implements Disposable {
     this.#log = { base: base?.index ?? 0, last: 2 ** 48, entry: (index) => [...view.entries(index, index)][0] }
     this.hasWholeLog = resync?.needed !== true && view.tip() > 0
     const [next] = loggedBlocks(this.#log, sha256, view.tip() + 1)
-    const logged = next && lastDecisionBelow(this.#log, Number.POSITIVE_INFINITY)?.height
+    // RC6: after a fork, the log has the blocks of the other side.
+    const [block, last] = [next && decodeStoredBlock(sha256, next.block), view.block(view.tip())]
+    const continues = block?.ok === true && (last === null || block.value.header.previous === last.hash)
+    const logged = continues ? lastDecisionBelow(this.#log, Number.POSITIVE_INFINITY)?.height : 0
     this.heights = { from: firstBlock(view), to: Math.max(view.tip(), logged ?? 0) }
     this.#opened = opening.move()
   }
@@ -59,7 +63,7 @@ export class StoredCopy implements Disposable {
       if (stored === null) return
       yield { block: stored.bytes, certificate: stored.certificate }
     }
-    yield* loggedBlocks(this.#log, sha256, height)
+    if (height <= this.heights.to) yield* loggedBlocks(this.#log, sha256, height)
   }
 
   hashAt(height: number): Hash | null {

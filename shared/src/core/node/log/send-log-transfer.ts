@@ -31,8 +31,10 @@ export function followMaster(step: CurrentStep, own: OwnToken): void {
 }
 
 /** RT11: this log may be the last copy of blocks, so it is not cut before the new master has them. */
-function hasBlocksFor(state: NodeState, { node }: OwnToken): boolean {
-  return onlyLogged(state) > (state.election.peers.get(node)?.heartbeat?.height ?? 0)
+function hasBlocksFor(state: NodeState, { node, token }: OwnToken): boolean {
+  // An earlier heartbeat may be from before that node lost its disk.
+  const heard = state.election.peers.get(node)?.heartbeat
+  return onlyLogged(state) > (heard && sameToken(heard.token, token) ? heard.height : 0)
 }
 
 /** Whether a recovering grant lies between this log and that of the new master. A grant that this node has missed may have been one. */

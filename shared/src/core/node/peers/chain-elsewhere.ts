@@ -5,7 +5,7 @@ import { LIMITS } from '../../../base/limits.ts'
 import { type CurrentStep, sendTo, setPeers } from '../current-step.ts'
 import { decidedElsewhere } from '../results/results.ts'
 import { isLeading, type NodeState, tipHeight } from '../state.ts'
-import { laterHolders } from './later-copies.ts'
+import { beginsAnew, laterHolders } from './later-copies.ts'
 import { foreignMasters } from './masters.ts'
 
 /** After this long, the next master is asked, whether the last one was silent or had nothing new. */
@@ -16,10 +16,7 @@ export function followChainElsewhere(step: CurrentStep): void {
   const { state, context } = step
   const from = (tipHeight(state) + 1) as Height
   const mayLack =
-    isAlone(state) ||
-    state.guard.role.kind === 'returning' ||
-    state.recovery !== null ||
-    (from === 1 && isLeading(state))
+    isAlone(state) || state.guard.role.kind === 'returning' || state.recovery !== null || (state.peers.copies.size > 0 && beginsAnew(state))
   if (!mayLack || state.log.decided.get(from)?.certified === true) return
   const asked = state.peers.askedElsewhere
   if (asked !== null && asked.from === from && context.now - asked.movedAt < ASK_AGAIN_MS) return

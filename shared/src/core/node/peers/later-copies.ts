@@ -3,7 +3,7 @@
  * these copies has later ones.
  */
 
-import { compareTokens, type Height, type Instant, type NodeId, type Token } from '../../../base/ids.ts'
+import { compareTokens, type Height, type Instant, type NodeId, sameToken, type Token } from '../../../base/ids.ts'
 import type { CopyEnd } from '../../../formats/peer-messages.ts'
 import { entryOf } from '../../chain/blocks/tokens.ts'
 import { NO_TOKEN } from '../../mastership/election/known.ts'
@@ -28,11 +28,12 @@ export function tellCopy(step: CurrentStep, to: NodeId): void {
   if (end !== null) sendTo(step, to, { t: 'copy', ...end })
 }
 
-/** With each tick: repeats it to the nodes that are behind. */
+/** With each tick: repeats it to the nodes that are behind, and forgets what others no longer repeat. */
 export function repeatCopy(step: CurrentStep): void {
   const { peers, election } = step.state
   if (step.context.now - peers.copyToldAt < TELL_MS) return
-  setPeers(step, { copyToldAt: step.context.now })
+  const { now } = step.context
+  setPeers(step, { copyToldAt: now, copies: new Map([...peers.copies].filter(([, { at }]) => now - at < FRESH_MS)) })
   const height = ownEnd(step.state)?.height ?? 0
   for (const [node, { linkUp, heartbeat }] of election.peers)
     if (linkUp && (heartbeat?.height ?? 0) < height) tellCopy(step, node)
@@ -71,7 +72,14 @@ export function awaitsCopy(state: NodeState, now: Instant): boolean {
 
 /** A founder with an empty disk and an empty registry looks like the first one. Only an operator lets it begin the chain again. */
 export function holdsFirstBlock(state: NodeState, now: Instant): boolean {
-  return tipHeight(state) === 0 && state.log.recovered === null && awaitsCopy(state, now)
+  return (state.peers.inFolders !== null || state.peers.copies.size > 0) && beginsAnew(state) && awaitsCopy(state, now)
+}
+
+/** A master that has not recovered, and whose last block, if it has one, is from a copy or from before a restore of its registry. */
+export function beginsAnew(state: NodeState): boolean {
+  const { recovered } = state.log
+  if (!isLeading(state) || (recovered !== null && sameToken(recovered, state.guard.token))) return false
+  return tipHeight(state) <= state.log.fetchedUpTo || state.guard.token.generation > namedToken(state).generation
 }
 
 /** RC5: tokens never fall along a chain, so a copy with a lower one is of another chain. */

@@ -1,0 +1,71 @@
+import { ALERT_CODES, ALERTS } from '@baton/shared/insight/alerts'
+import { withoutMaster } from '@baton/shared/insight/cluster-outcome'
+import { diagnosisLines, summaryOf } from '@baton/shared/insight/describe-diagnosis'
+import { diagnose } from '@baton/shared/insight/diagnosis'
+import { takeoverTexts } from '@baton/shared/insight/diagnosis-sentences'
+import { DIAGNOSIS_TEXTS } from '@baton/shared/insight/diagnosis-texts'
+import { PROBLEM_CODES, PROBLEMS } from '@baton/shared/insight/problems'
+import { votingOf } from '@baton/shared/insight/voting'
+import { votingLine } from '@baton/shared/insight/voting-lines'
+import { expect, test } from 'vitest'
+import { problemLines } from '../../../node-runtime/src/operator/drill/redundancy.ts'
+import { overviewOf } from './overviews.ts'
+
+const alerts = (...codes: string[]) => ({ health: codes.map((code) => ({ code, why: 'why' })) })
+const stepsOf = (...changes: Parameters<typeof overviewOf>) =>
+  summaryOf(diagnose(overviewOf(...changes))).toDo!.map((step) => (step.kind === 'act' ? [step.act, ...step.on].join(' ') : step.kind))
+
+test('[DG4] To do names a lost site, the control plane and a dead master elsewhere, each once', () => {
+  const atX = ['c1-n1', 'c1-n3', 'c2-n1', 'c2-n3', 'c3-n2', 'c4-n2']
+  const dead = Object.fromEntries([...atX, 'c4-n1'].map((node) => [node, { up: false }]))
+  expect(stepsOf(dead, { controlPlaneUp: false })).toEqual([`start ${atX.join(' ')}`, 'start-control-plane', 'start c4-n1'])
+})
+
+test('[DG4] a further root cause has no step that can lose data', () => {
+  const changes = { 'c1-n3': { up: false }, 'c2-n2': alerts('differs-from-network') }
+  expect(stepsOf(changes)).toEqual(['start c1-n3'])
+  expect(diagnosisLines(diagnose(overviewOf(changes))).join()).toMatch(/Also: c2-n2 .*differs-from-network.* Ask again/)
+})
+
+test('[DG4] a stuck archive explains the full disk of its node, and of no other', () => {
+  const steps = stepsOf({ 'c1-n2': alerts('disk-full', 'archive-stuck'), 'c2-n2': alerts('disk-full') })
+  expect(steps).toEqual(['fix-files c1-n2', 'free-space c2-n2'])
+})
+
+test('[DG2] a row explains only codes that exist', () => {
+  const named = [...Object.values(PROBLEMS), ...Object.values(ALERTS)].flatMap(({ explains = [] }) => explains)
+  expect([...PROBLEM_CODES, ...ALERT_CODES]).toEqual(expect.arrayContaining(named))
+})
+
+test.each([
+  [undefined, 'runs and has peers'],
+  ['hsm', 'Check the HSM of c1-n2'],
+  ['engine-ends', 'its database'],
+  ['engine-stopped', 'baton cometbft start'],
+])('[DG4] the remedy of an engine follows the cause %s', (cause, words) => {
+  const overview = overviewOf({ 'c1-n2': { health: [{ code: 'engine-behind', why: 'why', cause }] } })
+  expect(diagnosisLines(diagnose(overview)).join()).toContain(words)
+})
+
+test('[SG10] a cluster whose daemons catch up before the adoption is not called NOT VOTING', () => {
+  const node = 'n1' as never
+  const voting = votingOf([{ node, problem: 'it fetches blocks', cause: 'not-adopted', chain: null }], node)
+  expect(votingLine('c1', voting)).toMatch(/^NOT ADOPTED: .* catching up/)
+})
+
+test.each([['signed-twice', 1], ['disk-full', 1], ['memory-short', 0]])('[DG5] a drill counts %s as %i problems', (code, count) => {
+  expect(problemLines(overviewOf({ 'c1-n2': alerts(code) }))).toHaveLength(count)
+})
+
+test.each([[0, 'c1-n3'], [1, 'c1-n2']])('[EL4] a forecast goes by priority (%i), and then by the site of the master', (priority, heir) => {
+  const overview = overviewOf({ 'c1-n2': { priority }, 'c1-n3': { role: 'standby' } })
+  expect(withoutMaster(overview, overview.clusters[0]!).master).toBe(heir)
+})
+
+test('[DG2] a takeover is told for ten minutes', () => {
+  const after = (msAgo: number) => ({ takeover: { from: 'c1-n2', cause: 'refused', msAgo, withinMs: 69 } })
+  const overview = overviewOf({ 'c1-n1': after(900), 'c2-n1': after(600_000) })
+  expect(takeoverTexts(overview, DIAGNOSIS_TEXTS, (ms) => `${ms} ms`)).toEqual([
+    'c1-n1 took over from c1-n2 900 ms ago, within 69 ms: its process had ended.',
+  ])
+})
