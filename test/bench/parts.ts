@@ -33,6 +33,7 @@ import * as rows from './rows.ts'
 import { measureStages } from './stages.ts'
 import { measureStandby } from './standby.ts'
 import { measureSteady } from './steady.ts'
+import { isQuickTest, measureTestNetwork, testNetworkRows } from './test-network.ts'
 import { type FullLoad, measureBundles, measureRate, measureThroughput } from './throughput.ts'
 import { measureVerifiers } from './verifier.ts'
 import { measureWithoutControlPlane } from './without-control-plane.ts'
@@ -131,6 +132,7 @@ export const FOREIGN: Readonly<Record<string, Part>> = {
   'against-release': part(measureAgainstRelease, againstReleaseRows, isAsFastAsRelease),
   'rate-against-release': part(measureRateAgainstRelease, rateAgainstReleaseRows, carriesAsMuchAsRelease),
   'first-run': part(({ runs }) => measureFirstRun(runs), firstRunRows),
+  'test-network': part(({ runs }) => measureTestNetwork(runs), testNetworkRows, isQuickTest),
   age: part(({ ageMinutes }) => measureAge(ageMinutes), ageRows),
   cometbft: part(({ runs }) => measureCometbft(runs), rows.cometbftRows),
   'cometbft-shares': part(({ runs }) => measureShares(runs), rows.sharesRows),

@@ -194,6 +194,7 @@ function fullParts(): readonly Part[] {
     },
     { name: 'demo', files: without(long('demo-*', 'packaged-demo'), long('*cometbft*')) },
     { name: 'stranger', needs: ['node-18'], files: long('stranger') },
+    { name: 'developers', needs: ['chromium'], files: long('developer-*') },
     {
       name: 'manual',
       needs: ['curl', 'promtool', 'systemd-analyze', 'java', 'python-cryptography'],
