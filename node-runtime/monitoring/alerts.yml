@@ -293,10 +293,10 @@ groups:
         expr: (max(baton:page_due{cause="BatonNotMonitored"}) or vector(time() + 57)) and on () (ALERTS{alertstate="firing",alertname=~"Baton(ClusterNotScraped|NoNodeScraped)"})
         labels: { cause: BatonNotMonitored }
       - record: baton:page_due
-        expr: (max(baton:page_due{cause="BatonRedundancyLost"}) or vector(time() + 112)) and on () (ALERTS{alertstate="firing",alertname=~"Baton(CannotFailOver|OrderWaits)"} or ALERTS{alertstate="firing",alertname="BatonNodeAlert",code!~"identity-in-use|owner-key-claimed|revoked-master|signed-twice|token-conflict|disk-full|disk-stopped|differs-from-master|differs-from-network|history-differs|side-lost|chain-stands|no-quorum|former-member|no-master|recovering|recovery-stuck|returning|signs-nothing|stalled|authority-down|cluster-frozen|no-majority|application-missing|certificate-expires|clock-off|date-wrong|disk-fills|program-old"})
+        expr: (max(baton:page_due{cause="BatonRedundancyLost"}) or vector(time() + 112)) and on () (ALERTS{alertstate="firing",alertname=~"Baton(CannotFailOver|OrderWaits)"} or ALERTS{alertstate="firing",alertname="BatonNodeAlert",code!~"identity-in-use|owner-key-claimed|revoked-master|signed-twice|token-conflict|disk-full|disk-stopped|differs-from-master|differs-from-network|history-differs|side-lost|chain-stands|no-quorum|former-member|no-master|recovering|recovery-stuck|returning|signs-nothing|stalled|authority-down|cluster-frozen|no-majority|application-missing|backup-old|certificate-expires|clock-off|date-wrong|disk-fills|last-copy|program-old"})
         labels: { cause: BatonRedundancyLost }
       - record: baton:page_due
-        expr: (max(baton:page_due{cause="BatonDeadlineNear"}) or vector(time() + 114)) and on () (ALERTS{alertstate="firing",alertname="BatonNodeAlert",code=~"application-missing|certificate-expires|clock-off|date-wrong|disk-fills|program-old"})
+        expr: (max(baton:page_due{cause="BatonDeadlineNear"}) or vector(time() + 114)) and on () (ALERTS{alertstate="firing",alertname="BatonNodeAlert",code=~"application-missing|backup-old|certificate-expires|clock-off|date-wrong|disk-fills|last-copy|program-old"})
         labels: { cause: BatonDeadlineNear }
       - alert: BatonSafetyAtRisk
         expr: max(baton:page_due{cause="BatonSafetyAtRisk"}) <= time()
@@ -353,8 +353,8 @@ groups:
           summary: "a node is unhealthy, so the next fault may cost a vote"
           remedy: "run baton status, and follow its line To do. The alerts with the severity warn name the nodes"
       - alert: BatonDeadlineNear
-        expr: max(baton:page_due{cause="BatonDeadlineNear"}) <= time() unless on () (scalar(baton:page_due{cause="BatonDeadlineNear"}) - last_over_time(baton:page_due{cause!~"BatonDeadlineNear|BatonRedundancyLost"}[2m]) > 0 < 294)
+        expr: max by (code) (ALERTS{alertstate="firing",alertname="BatonNodeAlert",code=~"application-missing|backup-old|certificate-expires|clock-off|date-wrong|disk-fills|last-copy|program-old"}) and on () max(baton:page_due{cause="BatonDeadlineNear"}) <= time() unless on () (scalar(baton:page_due{cause="BatonDeadlineNear"}) - last_over_time(baton:page_due{cause!~"BatonDeadlineNear|BatonRedundancyLost"}[2m]) > 0 < 294)
         labels: { severity: page }
         annotations:
-          summary: "a node will stop unless somebody acts: its disk, certificate, clock, program or module"
+          summary: "a node will stop unless somebody acts: its disk, certificate, clock, program or module, or its backup is old"
           remedy: "run baton status, and follow its line To do. The alerts with the severity warn name the nodes"

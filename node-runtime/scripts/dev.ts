@@ -12,6 +12,12 @@ const FOLDER = 'data/dev'
 const PORT = '8787'
 const ADDRESS = `http://127.0.0.1:${PORT}`
 
+const answers = () => fetch(`${ADDRESS}/healthz`, { signal: AbortSignal.timeout(2_000) }).then(Boolean, () => false)
+if (await answers()) {
+  console.error(`Another program answers at ${ADDRESS}. Stop it first.`)
+  process.exit(1)
+}
+
 process.chdir(ROOT)
 if (!existsSync(FOLDER)) {
   const layout = ['--network', 'dev', '--nodes-per-cluster', '2', '--preset', 'metro', '--authority-url', ADDRESS]
@@ -46,7 +52,6 @@ for (const signal of ['SIGINT', 'SIGTERM', 'SIGHUP']) process.once(signal, end)
 
 const options = ['--ip', '127.0.0.1', '--port', PORT, '--env-file', variables, '--persist-to', `${FOLDER}/wrangler`]
 start('node_modules/wrangler/bin/wrangler.js', 'dev', ...options, '--log-level', 'warn')
-const answers = () => fetch(`${ADDRESS}/healthz`, { signal: AbortSignal.timeout(2_000) }).then(Boolean, () => false)
 while (!isEnding && !(await answers())) await sleep(250)
 if (!isEnding) {
   const nodes = start(batonScript(), 'network', 'run', FOLDER, '--no-control-plane')

@@ -39,6 +39,17 @@ function beside(source: string, file: string): Plugin {
   }
 }
 
+/** Also the sources that do not import the client get its `BatonError`. */
+const errorOfClient: Plugin = {
+  name: 'error-of-client',
+  setup({ onLoad }) {
+    onLoad({ filter: /base\/errors\.ts$/ }, ({ path, suffix }) => {
+      const contents = `export * from ${JSON.stringify(`${path}?own`)}; export { BatonError } from './client/index.ts'`
+      return suffix === '' ? { contents, resolveDir: SOURCES } : undefined
+    })
+  },
+}
+
 async function write(
   entry: string,
   outfile: string,
@@ -74,7 +85,7 @@ export async function writeLibraryBundles(folder: string) {
     write(TESTING_ENTRY, join(folder, 'testing.js'), {
       banner,
       external: EXTERNAL,
-      plugins: [beside('client/index.ts', 'client.js')],
+      plugins: [beside('client/index.ts', 'client.js'), errorOfClient],
     }),
   ])
   return (await Promise.all([writeClientBundles(folder), others])).flat()

@@ -41,7 +41,7 @@ const RARE = files(
   'worker/adversary/**/*',
   'worker/owner-rotation',
 )
-const RARE_E2E = files('e2e/{bundles,reading}')
+const RARE_E2E = files('e2e/{bundles,reading,sample-project}')
 /** They wait for real timers, derive keys from passphrases or handle large data, which their imports do not show. `npm test` leaves them to `.ci/run`. */
 const HEAVY = files(
   'unit/adapters/sqlite/{locked,redo,seat-store}',

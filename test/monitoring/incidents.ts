@@ -44,7 +44,11 @@ const INCIDENTS: readonly (readonly [string, readonly string[], readonly string[
     ['1 chain-stands 4', '1 signed-twice 8'],
     ['BatonChainStalled', 'BatonSafetyAtRisk'],
   ],
-  ['a deadline hides no other', ['1 certificate-expires 4', '1 disk-fills 60'], ['BatonDeadlineNear', 'BatonDeadlineNear']],
+  [
+    'a deadline hides no other',
+    ['1 certificate-expires 4', '1 disk-fills 60'],
+    ['BatonDeadlineNear', 'BatonDeadlineNear'],
+  ],
   ['a restart of a standby pages nobody', ['1 no-standby 4 8', '2 restarted 7 9'], []],
 ]
 const STEPS = 120
@@ -59,7 +63,10 @@ export function incidentScenes(rulesFile: string): object {
     const paged = {
       expr: 'count by (alertname) (max_over_time(ALERTS{alertstate="firing",severity="page"}[1h]))',
       eval_time: '29m',
-      exp_samples: [...Map.groupBy(pages, String)].map(([page, { length }]) => ({ labels: `{alertname="${page}"}`, value: length })),
+      exp_samples: [...Map.groupBy(pages, String)].map(([page, { length }]) => ({
+        labels: `{alertname="${page}"}`,
+        value: length,
+      })),
     }
     return scene(name, { ...HEALTHY, ...Object.fromEntries(gauges) }, [paged])
   })

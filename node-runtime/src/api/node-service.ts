@@ -26,7 +26,7 @@ import type { DecidedHeader } from '@baton/shared/core/chain/proofs/decided-head
 import type { QueryAnswer } from '@baton/shared/core/chain/proofs/queries'
 import type { ProvenTransaction } from '@baton/shared/core/chain/proofs/transaction-proof'
 import type { Heights, Reach } from '@baton/shared/core/chain/retention/copies'
-import { type Copy } from '@baton/shared/core/chain/retention/inventory'
+import type { Copy } from '@baton/shared/core/chain/retention/inventory'
 import type { AnyTransaction, Block, Receipt } from '@baton/shared/core/chain/types'
 import type { EngineReport } from '@baton/shared/formats/engine-report'
 import type { ClusterPolicy, Genesis } from '@baton/shared/formats/genesis/genesis'

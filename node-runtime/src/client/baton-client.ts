@@ -19,7 +19,7 @@ import * as takes from './call-arguments.ts'
 import { type CallOptions, CallTime } from './call-time.ts'
 import { type ChainFacts, factsOf, type SignOptions, transactionFor } from './chain-facts.ts'
 import { Choice, type Route } from './choice.ts'
-import { type ClientTls } from './connections.ts'
+import type { ClientTls } from './connections.ts'
 import { Discovery } from './discovery.ts'
 import { Endpoint, type EndpointRequest, isCutShort } from './endpoint.ts'
 import type { EmittedEvent } from './events.ts'
@@ -168,7 +168,7 @@ export class BatonClient {
     )
   }
 
-  /** The known masters, after a search if one is due. Empty when no node answers. */
+  /** The known masters, after a search if one is due. If no node answers, they are those of the last search. */
   async masters(): Promise<readonly KnownMaster[]> {
     await this.#search.refresh()
     await this.#survey.refresh()

@@ -39,16 +39,16 @@ export class Choice {
 
   /** All known nodes: the given ones, then the masters, then the others. */
   get givenFirst(): readonly Endpoint[] {
-    const { masters, urls } = this.#known
+    const { urls } = this.#known
     const given = urls.filter((url) => this.#known.isGiven(url))
-    return [...new Set([...given, ...masters.flatMap(({ url }) => url ?? []), ...urls])].map((url) => this.#at(url))
+    return [...new Set([...given, ...this.#masterUrls, ...urls])].map((url) => this.#at(url))
   }
 
   /** The masters, then the given nodes: who may know of a transaction that waits. Silent nodes are left out, unless all are silent. */
   get wellInformed(): readonly Endpoint[] {
-    const { masters, urls } = this.#known
+    const { urls } = this.#known
     const given = urls.filter((url) => this.#known.isGiven(url))
-    const all = [...new Set([...masters.flatMap(({ url }) => url ?? []), ...given])].map((url) => this.#at(url))
+    const all = [...new Set([...this.#masterUrls, ...given])].map((url) => this.#at(url))
     for (const endpoint of all) endpoint.silence.askIfBack()
     const answering = all.filter(({ silence }) => silence.condition !== 'silent')
     return answering.length > 0 ? answering : all
@@ -75,8 +75,13 @@ export class Choice {
     await Promise.all([...this.#endpoints.values()].map((endpoint) => endpoint.close()))
   }
 
+  /** Other routes use only the given addresses, also after `masters()`. */
+  get #masterUrls(): readonly string[] {
+    return this.#route === 'masters' ? this.#known.masters.flatMap(({ url }) => url ?? []) : []
+  }
+
   #master(): Endpoint | null {
-    const urls = this.#known.masters.flatMap(({ url }) => url ?? [])
+    const urls = this.#masterUrls
     for (let step = 0; step < urls.length; step++) {
       const endpoint = this.#at(urls[(this.#nextMaster + step) % urls.length]!)
       if (endpoint.silence.isAvoided) continue

@@ -12,6 +12,8 @@ export interface ClientTls {
 export const CONNECT_MS = 2_000
 
 export interface Transport {
+  /** If its platform has less memory than the longest answer needs. */
+  readonly answerBytesMax?: number
   /** For each request. */
   readonly headers: Readonly<Record<string, string>>
   readonly takesCertificates: boolean

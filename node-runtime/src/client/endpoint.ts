@@ -265,7 +265,9 @@ export class Endpoint {
       const status = response.statusCode
       request.onSaid?.(saidOfItself(response.headers))
       const bytesMax =
-        status === 200 && LEDGER_PATH.test(path) ? READ_LIMITS.ledgerAnswerBytes : READ_LIMITS.nodeAnswerBytes
+        status === 200 && LEDGER_PATH.test(path)
+          ? (transport.answerBytesMax ?? READ_LIMITS.ledgerAnswerBytes)
+          : READ_LIMITS.nodeAnswerBytes
       return { status, headers: response.headers, text: await wholeAnswer(response.body, bytesMax) }
     } catch (error) {
       throw this.#unreachable(reasonOf(error), error)

@@ -3,7 +3,7 @@
 import { CONFIRM_SIGNER } from '../core/mastership/registry/operators/explain-wait.ts'
 import type { Remedy, Step } from '../formats/remedy.ts'
 import { remedyOfAlert } from './alert-remedies.ts'
-import { type ClusterOutcome } from './cluster-outcome.ts'
+import type { ClusterOutcome } from './cluster-outcome.ts'
 import { differs, lastBlockIn } from './lost-log-remedies.ts'
 import { isRetired, nodesOf, silentHolders } from './node-state.ts'
 import { type ClusterFacts, hasAlert, type Overview } from './overview.ts'

@@ -124,5 +124,7 @@ test('[HI4] each node that has dropped the result is asked once', async () => {
 
 test("[API32] Baton's own sentences in the key of a record change no outcome", async () => {
   const error = rejection('VERSION_CONFLICT: "EXPIRED: its last height was 9. It may have been executed" has version 1')
-  await expect(clientOf([await answering(error)], 0).submit(await signed())).rejects.toMatchObject({ code: 'TRANSACTION_REJECTED' })
+  await expect(clientOf([await answering(error)], 0).submit(await signed())).rejects.toMatchObject({
+    code: 'TRANSACTION_REJECTED',
+  })
 })

@@ -13,12 +13,18 @@ import { overviewOf } from './overviews.ts'
 
 const alerts = (...codes: string[]) => ({ health: codes.map((code) => ({ code, why: 'why' })) })
 const stepsOf = (...changes: Parameters<typeof overviewOf>) =>
-  summaryOf(diagnose(overviewOf(...changes))).toDo!.map((step) => (step.kind === 'act' ? [step.act, ...step.on].join(' ') : step.kind))
+  summaryOf(diagnose(overviewOf(...changes))).toDo!.map((step) =>
+    step.kind === 'act' ? [step.act, ...step.on].join(' ') : step.kind,
+  )
 
 test('[DG4] To do names a lost site, the control plane and a dead master elsewhere, each once', () => {
   const atX = ['c1-n1', 'c1-n3', 'c2-n1', 'c2-n3', 'c3-n2', 'c4-n2']
   const dead = Object.fromEntries([...atX, 'c4-n1'].map((node) => [node, { up: false }]))
-  expect(stepsOf(dead, { controlPlaneUp: false })).toEqual([`start ${atX.join(' ')}`, 'start-control-plane', 'start c4-n1'])
+  expect(stepsOf(dead, { controlPlaneUp: false })).toEqual([
+    `start ${atX.join(' ')}`,
+    'start-control-plane',
+    'start c4-n1',
+  ])
 })
 
 test('[DG4] a further root cause has no step that can lose data', () => {
@@ -53,11 +59,18 @@ test('[SG10] a cluster whose daemons catch up before the adoption is not called 
   expect(votingLine('c1', voting)).toMatch(/^NOT ADOPTED: .* catching up/)
 })
 
-test.each([['signed-twice', 1], ['disk-full', 1], ['memory-short', 0]])('[DG5] a drill counts %s as %i problems', (code, count) => {
+test.each([
+  ['signed-twice', 1],
+  ['disk-full', 1],
+  ['memory-short', 0],
+])('[DG5] a drill counts %s as %i problems', (code, count) => {
   expect(problemLines(overviewOf({ 'c1-n2': alerts(code) }))).toHaveLength(count)
 })
 
-test.each([[0, 'c1-n3'], [1, 'c1-n2']])('[EL4] a forecast goes by priority (%i), and then by the site of the master', (priority, heir) => {
+test.each([
+  [0, 'c1-n3'],
+  [1, 'c1-n2'],
+])('[EL4] a forecast goes by priority (%i), and then by the site of the master', (priority, heir) => {
   const overview = overviewOf({ 'c1-n2': { priority }, 'c1-n3': { role: 'standby' } })
   expect(withoutMaster(overview, overview.clusters[0]!).master).toBe(heir)
 })

@@ -74,8 +74,11 @@ test.each([
   expect([await run(), await run('2-3'), await run(heights)]).toEqual([heights, heights, 'done'])
 })
 
-test.each([null, { to: 1, hasLog: false }])('[RT10] a database that cannot be read may have any block, beside the peer %j', async (peer) => {
-  const { run, dataFolder } = await beside(peer)
-  writeFileSync(join(dataFolder, DATABASE_FILE), 'damaged')
-  expect([await run(), await run('1-')]).toEqual(['1-', 'done'])
-})
+test.each([null, { to: 1, hasLog: false }])(
+  '[RT10] a database that cannot be read may have any block, beside the peer %j',
+  async (peer) => {
+    const { run, dataFolder } = await beside(peer)
+    writeFileSync(join(dataFolder, DATABASE_FILE), 'damaged')
+    expect([await run(), await run('1-')]).toEqual(['1-', 'done'])
+  },
+)

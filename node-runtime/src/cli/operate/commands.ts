@@ -1,6 +1,6 @@
 /** Commands of operators, which change a running cluster through its arbiter (ID7). */
 
-import { type Span } from '@baton/shared/core/chain/retention/inventory'
+import type { Span } from '@baton/shared/core/chain/retention/inventory'
 import { type Command, Option } from 'commander'
 import { list } from '../../platform/program/command-io.ts'
 import { GIVE_UP } from '../give-up.ts'

@@ -114,14 +114,22 @@ async function takeOver(client: AuthorityClient, before: RegistryView, heir: Nod
 }
 
 /** Unless it has ended by itself. */
-async function endRecovery(client: AuthorityClient, state: RegistryView, options: OperationOptions): Promise<RegistryView> {
+async function endRecovery(
+  client: AuthorityClient,
+  state: RegistryView,
+  options: OperationOptions,
+): Promise<RegistryView> {
   const now = await withAllBlocks(client, state, options)
   if (now.recovering) await perform(client, { name: 'end-recovery', cluster: now.cluster }, options)
   return now
 }
 
 /** Waits until a recovering master has all blocks at hand. The master may change meanwhile, and the next one may lack blocks too. */
-export async function withAllBlocks(client: AuthorityClient, state: RegistryView, options: OperationOptions): Promise<RegistryView> {
+export async function withAllBlocks(
+  client: AuthorityClient,
+  state: RegistryView,
+  options: OperationOptions,
+): Promise<RegistryView> {
   if (!state.recovering) return state
   let now = state
   const goesOn = () => now.recovering && now.master === state.master

@@ -2,7 +2,7 @@
 
 import { type Copy, describeCopy, reachable } from '@baton/shared/core/chain/retention/inventory'
 import type { RegistryView } from '@baton/shared/formats/registry-view'
-import { type NodeStatus } from '../../api/node-service.ts'
+import type { NodeStatus } from '../../api/node-service.ts'
 import { apiCredentials } from '../../client/api-credentials.ts'
 import { ApiToken } from '../../client/api-token.ts'
 import type { AuthorityClient } from '../../client/authority-client.ts'

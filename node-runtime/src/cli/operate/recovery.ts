@@ -1,9 +1,8 @@
 /** `baton recovery`: for a cluster that has lost its master and its standby, or has restarted without one of them. */
 
-import { withAllBlocks } from './continue-without.ts'
 import { connected } from '../operator-connection.ts'
-import { awaitBlocks } from './await-blocks.ts'
 import type { OperationOptions } from './commands.ts'
+import { withAllBlocks } from './continue-without.ts'
 import { founded } from './current-master.ts'
 import { inventoryLines, inventoryOf } from './known-sources.ts'
 import { connectAndPerform, perform } from './perform.ts'

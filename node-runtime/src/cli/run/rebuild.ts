@@ -11,7 +11,7 @@ import { type RebuildStake, rebuildStake } from '../../operator/backup/rebuild-s
 import { print, printJson } from '../../platform/program/command-io.ts'
 import { confirm } from '../../platform/program/confirm.ts'
 import { shellWord } from '../../platform/text/shell-word.ts'
-import { type NodeConfig } from '../../setup/config/types.ts'
+import type { NodeConfig } from '../../setup/config/types.ts'
 import { heightsWord } from '../give-up.ts'
 import type { Options } from './commands.ts'
 

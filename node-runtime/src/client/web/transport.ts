@@ -4,6 +4,8 @@ import { messageOf } from '@baton/shared/base/errors'
 import type { Transport } from '../connections.ts'
 
 export const transport: Transport = {
+  // A Worker has 128 MB in all.
+  answerBytesMax: 16 * 1024 * 1024,
   headers: {},
   takesCertificates: false,
   connect() {

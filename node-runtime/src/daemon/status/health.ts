@@ -1,6 +1,13 @@
 /** What is wrong with the links and the mastership of a node. One of these problems often explains another, so they are judged together. */
 
-import { type ClusterId, compareTokens, formatToken, type Instant, type NodeId, type UnixMs } from '@baton/shared/base/ids'
+import {
+  type ClusterId,
+  compareTokens,
+  formatToken,
+  type Instant,
+  type NodeId,
+  type UnixMs,
+} from '@baton/shared/base/ids'
 import { isoDate } from '@baton/shared/base/iso-date'
 import { unheldFor } from '@baton/shared/core/mastership/guard/held'
 import { holdsVote, waitLine } from '@baton/shared/core/mastership/registry/operators/explain-wait'

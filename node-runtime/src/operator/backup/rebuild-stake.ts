@@ -39,13 +39,19 @@ export async function rebuildStake(config: NodeConfig): Promise<RebuildStake> {
     return await stakeOf(own, config, peers)
   } catch (error) {
     // It may have any block. Only a whole log is known to reach as far.
-    const vouches = peers.running.some(({ cluster, hasLog }) => hasLog && (cluster === config.cluster || !peers.hasPeerInCluster))
+    const vouches = peers.running.some(
+      ({ cluster, hasLog }) => hasLog && (cluster === config.cluster || !peers.hasPeerInCluster),
+    )
     const told = [`its database cannot be read (${messageOf(error)})`, ...peers.told]
     return { blocks: vouches ? [] : [{ from: 1, to: Infinity }], votes: [], told }
   }
 }
 
-async function stakeOf(own: StoredCopy, config: NodeConfig, { running, told, hasPeerInCluster }: Awaited<ReturnType<typeof askPeers>>): Promise<RebuildStake> {
+async function stakeOf(
+  own: StoredCopy,
+  config: NodeConfig,
+  { running, told, hasPeerInCluster }: Awaited<ReturnType<typeof askPeers>>,
+): Promise<RebuildStake> {
   if ((own.genesis ?? genesisHash(sha256, config.genesis)) !== genesisHash(sha256, config.genesis))
     return { blocks: [], votes: [], told }
   const note = readCopiesNote(config.dataFolder)

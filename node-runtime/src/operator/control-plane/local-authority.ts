@@ -1,6 +1,6 @@
 /** The control plane on this machine: the Worker under miniflare, with its databases on disk. */
 
-import { type ChildProcess } from 'node:child_process'
+import type { ChildProcess } from 'node:child_process'
 import { appendFileSync, readFileSync } from 'node:fs'
 import { join, resolve } from 'node:path'
 import { BatonError } from '@baton/shared/base/errors'

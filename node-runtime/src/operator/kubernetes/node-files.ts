@@ -4,7 +4,6 @@
  */
 
 import { existsSync, readdirSync, readFileSync, statSync } from 'node:fs'
-import { BACKUP_MAX_AGE } from '../../platform/program/systemd-unit.ts'
 import { basename, dirname, extname, isAbsolute, join } from 'node:path'
 import { BatonError } from '@baton/shared/base/errors'
 import { parse, stringify, type TomlTable } from 'smol-toml'
@@ -17,6 +16,7 @@ import { replaceFolder } from '../../daemon/engines/engine-kind.ts'
 import { formatKeyUri } from '../../daemon/engines/hsm/key-uri.ts'
 import { shardPath, sharePaths, sharesFolder } from '../../daemon/engines/shares/share-paths.ts'
 import { reasonOf } from '../../platform/files/file-error.ts'
+import { BACKUP_MAX_AGE } from '../../platform/program/systemd-unit.ts'
 import { type Address, formatAddress, isLoopback, parseAddress } from '../../platform/sockets/address.ts'
 import { readText } from '../../platform/text/read-text.ts'
 import type { NodeConfig } from '../../setup/config/types.ts'

@@ -1,4 +1,4 @@
-import { type KeyPair } from '@baton/shared/base/crypto/keys'
+import type { KeyPair } from '@baton/shared/base/crypto/keys'
 import { BatonError } from '@baton/shared/base/errors'
 import { reasonOf } from '../../platform/files/file-error.ts'
 import { readText } from '../../platform/text/read-text.ts'

@@ -449,7 +449,9 @@ export class DemoNetwork {
       const said = this.started.flatMap(({ files, lastLines }) =>
         lastLines.slice(-3).map((line) => `${files.node}: ${line}`),
       )
-      throw new ListingError('INTERNAL', [messageOf(error), ...said], { remedy: 'fix what these lines name, or give the machine more free processor time' })
+      throw new ListingError('INTERNAL', [messageOf(error), ...said], {
+        remedy: 'fix what these lines name, or give the machine more free processor time',
+      })
     })
   }
 

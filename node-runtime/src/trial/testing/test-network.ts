@@ -71,10 +71,17 @@ export async function testNetwork(options: TestNetworkOptions = {}): Promise<Tes
   starting.defer(() => network.stop())
   const { genesis, nodes, owners } = network.files
   if (allFaults && file === undefined) nodes.forEach(installFaultyApplication)
-  await network.start()
+  await network.start().catch((cause: BatonError) => {
+    // Its remedy may name a log, which is deleted with the folder.
+    if (!cause.remedy?.includes(folder) && !cause.remedy?.includes('workerd.log')) throw cause
+    const said = cause.cause instanceof Error ? `: ${cause.cause.message}` : ''
+    throw new BatonError(cause.code, cause.message + said, { remedy: 'fix what these lines name' })
+  })
 
   const urls = nodes.map(({ apiAddress }) => `http://${apiAddress}`)
   const application = file !== undefined && { application: (await exportOf(readModuleFile(file))) as ApplicationModule }
+  // The seal around a module has replaced `Date` in the process of the test.
+  Date.prototype.constructor = Date
   const client = starting.adopt(new RecordingClient({ urls, genesis, ...application }), (one) => one.close())
   const owner = async (cluster: string) => loadKey(oneOf('cluster', cluster, owners, (one) => one.cluster)[0]!.keyFile)
   const account = await generateKeyPair()

@@ -52,7 +52,11 @@ export async function hireClerk(rules: RulesVersion, funds: number) {
     const confirm = async (what: string, remedy: string) => {
       if (!options.yes) throw new BatonError('BAD_REQUEST', what, { remedy })
     }
-    const terminal = { tell: (text: string) => void said.push(text), confirm, doubt: async (what: string) => void said.push(`doubt: ${what}`) }
+    const terminal = {
+      tell: (text: string) => void said.push(text),
+      confirm,
+      doubt: async (what: string) => void said.push(`doubt: ${what}`),
+    }
     try {
       const status = await submitFile(at(name), options, { client, terminal, onSending: () => stop.signal })
       return { status, said: said.join('\n') }

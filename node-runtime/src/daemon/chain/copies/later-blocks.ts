@@ -98,7 +98,7 @@ export class LaterBlocks {
     const shown = this.#found.filter(({ path, source }) => source && silent.some((one) => path.startsWith(one.path)))
     this.#found = isGivenUp(state()) ? [] : [...found, ...shown]
     const [best] = this.#found.filter(({ source }) => source).sort((a, b) => b.heights!.to - a.heights!.to)
-    const { generation, epoch } = best?.source!.tokens.find(({ cluster }) => cluster === config.cluster) ?? NO_TOKEN
+    const { generation, epoch } = best?.source?.tokens.find(({ cluster }) => cluster === config.cluster) ?? NO_TOKEN
     const end = best === undefined ? null : { height: best.heights!.to as Height, token: { generation, epoch } }
     if (end !== state().peers.inFolders) enqueue({ kind: 'inFolders', end })
   }
@@ -120,7 +120,7 @@ export class LaterBlocks {
   }
 
   async #feed({ kind, path, heights, source }: Found, from: Height): Promise<boolean> {
-    const { config, state, enqueue, log, alerts } = this.#node
+    const { config, enqueue, log, alerts } = this.#node
     if (source === undefined || from < heights!.from || from > heights!.to || this.#failure(path)?.isFinal) return false
     try {
       const message = { t: 'blocks', request: 0, height: 0, blocks: await source.blocksFrom(from) } as const
@@ -132,7 +132,8 @@ export class LaterBlocks {
         const why = `no peer has given block ${from}, so this node takes it and the later ones from a folder: ${describeCopy({ kind, path, heights })}`
         log.warn({ event: 'rolling-forward', height: from - 1, folder: path }, why)
         const lost = `${why}. If no disk has survived, what followed that block is lost`
-        if (this.#copies.peersAhead.length === 0) alerts.raise({ code: 'recovery-fallback', cause: 'rolled-forward', why: lost })
+        if (this.#copies.peersAhead.length === 0)
+          alerts.raise({ code: 'recovery-fallback', cause: 'rolled-forward', why: lost })
       }
       this.#askedUpTo = from + input.blocks.length - 1
       enqueue(input)

@@ -71,7 +71,7 @@ function passesLogOn(state: ElectionState, why: Suspicion['kind']): boolean {
   return others.length > standbys.length && !standbys.some(([, { heartbeat }]) => heartbeat?.electable === true)
 }
 
-export function ownCandidate(state: ElectionState): Required<Candidate> {
+export function ownCandidate(state: ElectionState): Candidate {
   return {
     node: state.config.node,
     inSyncSet: registry(state)?.syncSet.includes(state.config.node) ?? false,
@@ -82,7 +82,7 @@ export function ownCandidate(state: ElectionState): Required<Candidate> {
 }
 
 /** A peer as a candidate, as its last heartbeat says. `durableIndex` may be newer than that. */
-export function peerCandidate(state: ElectionState, node: NodeId, durableIndex?: LogIndex): Candidate {
+export function peerCandidate(state: ElectionState, node: NodeId, durableIndex?: LogIndex): Required<Candidate> {
   const heartbeat = state.peers.get(node)?.heartbeat
   return {
     node,

@@ -16,7 +16,10 @@ export function followChainElsewhere(step: CurrentStep): void {
   const { state, context } = step
   const from = (tipHeight(state) + 1) as Height
   const mayLack =
-    isAlone(state) || state.guard.role.kind === 'returning' || state.recovery !== null || (state.peers.copies.size > 0 && beginsAnew(state))
+    isAlone(state) ||
+    state.guard.role.kind === 'returning' ||
+    state.recovery !== null ||
+    (state.peers.copies.size > 0 && beginsAnew(state))
   if (!mayLack || state.log.decided.get(from)?.certified === true) return
   const asked = state.peers.askedElsewhere
   if (asked !== null && asked.from === from && context.now - asked.movedAt < ASK_AGAIN_MS) return

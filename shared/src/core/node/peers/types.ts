@@ -2,8 +2,7 @@
 
 import type { ClusterId, Height, Instant, NodeId } from '../../../base/ids.ts'
 import type { Ability } from '../../../formats/fitness.ts'
-import type { FitnessMessage, SpeedMessage } from '../../../formats/peer-messages.ts'
-import { type CopyEnd } from '../../../formats/peer-messages.ts'
+import type { CopyEnd, FitnessMessage, SpeedMessage } from '../../../formats/peer-messages.ts'
 import type { Speed } from '../../../formats/speed.ts'
 import type { Mastership } from '../../../formats/statements/types.ts'
 import type { Proposal, Vote } from '../../../formats/votes/messages.ts'
