@@ -49,12 +49,17 @@ const SENTENCES = {
   'module-too-early': /^a module can begin at height \d+ at the earliest/,
   backup: /^its data is a backup/,
   'restart-recovery': /it has restarted, and may lack entries of the sync set$/,
-  'not-adopted':
-    /^the (?:cluster has not taken over from the old signer|validator has signed height \d+ without this cluster): run baton cometbft adopt/,
   'no-stream': /^"stream" is not a height/,
   'of-node': /^(?:this node (?:has no route|answers only clients)|the token is not one that this node accepts)/,
 } as const
 
 export function says(text: string | null | undefined, sentence: keyof typeof SENTENCES): boolean {
   return SENTENCES[sentence].test(text ?? '')
+}
+
+/** SG10. It stands apart, because the console needs no other sentence. */
+export function asksForAdoption(text: string): boolean {
+  return /^the (?:cluster has not taken over from the old signer|validator has signed height \d+ without this cluster): run baton cometbft adopt/.test(
+    text,
+  )
 }

@@ -270,7 +270,14 @@ const TABLE = {
     severity: 'outage',
     find: (place) => !place.isLed && { ...waitOf(place), ...heldUp(place) },
     sentence: (name) => `The master of ${name} is not heard.`,
-    remedy: removeObstacle,
+    remedy(scene) {
+      const { steps, otherwise } = removeObstacle(scene)
+      const isNamed = (node: string) => steps.some((step) => step.kind === 'act' && step.on.includes(node))
+      return remedy(
+        [...steps, ...revive(scene.nodes.filter(({ node, role }) => role === 'master' && !isNamed(node))).steps],
+        otherwise,
+      )
+    },
   },
   'not-voting': {
     of: 'mastership',

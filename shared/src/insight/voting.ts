@@ -2,7 +2,7 @@
 
 import type { NodeId } from '../base/ids.ts'
 import type { ChainReport, NodeEngine, Standing } from '../formats/engine-report.ts'
-import { says } from '../formats/messages.ts'
+import { asksForAdoption } from '../formats/messages.ts'
 import { type ClusterFacts, hasAlert, type Overview } from './overview.ts'
 
 /** A takeover costs up to two blocks. */
@@ -48,7 +48,7 @@ export function votingOf(engines: readonly NodeEngine[], master: NodeId | null):
   const chain = seen.find(({ id }) => id === (present ?? id)) ?? null
   const why =
     own === undefined || own.problem === null ? null : `the engine of ${master} cannot take part: ${own.problem}`
-  const isNew = own?.cause === 'not-adopted' || says(own?.problem, 'not-adopted')
+  const isNew = own?.cause === 'not-adopted' || asksForAdoption(own?.problem ?? '')
   return { state: stateOf(chain, own), why, chain, ...(isNew && { isNew }) }
 }
 

@@ -417,8 +417,8 @@ test('[DG4] a problem has its evidence and its steps as data', () => {
   ])
 })
 
-test('[DG5] a fault keeps a drill from beginning, a warning does not, and with neither is the network well', () => {
-  const seen = [[], ['disk-fills'], ['log-damaged']].map((codes) => overviewOf({ 'c1-n3': alerts(...codes) }))
+test('[DG5] a fault keeps a drill from beginning, a notice does not, and with neither is the network well', () => {
+  const seen = [[], ['memory-short'], ['log-damaged']].map((codes) => overviewOf({ 'c1-n3': alerts(...codes) }))
   expect(seen.map((one) => problemLines(one).length)).toEqual([0, 0, 1])
   expect(seen.map((one) => summaryOf(diagnose(one)).well)).toEqual([true, false, false])
   expect(summaryOf(diagnose(overviewOf({}, { chain: null }))).well).toBe(false)
@@ -640,7 +640,10 @@ test.each([{}, { 'c1-n1': { up: false } }])(
       health: [{ code: 'authority-down', why: 'no such network', cause: 'refused' }],
     })
     const found = summaryOf(diagnose(overviewOf({ ...BY_NODES, ...refused, ...more }, NO_PLANE)))
-    expect(found.problems![0]!.remedy.steps).toMatchObject([{ act: 'decide' }])
+    expect(found.problems![0]!.remedy.steps).toMatchObject([
+      { act: 'decide' },
+      ...Object.keys(more).map((node) => ({ act: 'start', on: [node] })),
+    ])
     expect(JSON.stringify(found)).toContain('no such network')
     expect(JSON.stringify(found)).not.toMatch(/start-control-plane|out of reach/)
   },

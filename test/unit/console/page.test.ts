@@ -29,7 +29,7 @@ test('the first load has at most 50 kB with gzip in each language, 105 kB in Eng
     expect(files['index.html']!.match(/chunk-\w+\.js/g)!.filter((ahead) => !first.has(ahead))).toEqual([])
     expect(bytes(first)).toBeLessThanOrEqual(50_000)
   }
-  for (const page of named(/^(availability|events|members|ledger|transaction|what-if)-/))
+  for (const page of named(/^(availability|cluster|events|members|ledger|transaction|what-if)-/))
     expect(bytes([page])).toBeLessThanOrEqual(5_000)
   expect(bytes(named(/^check-/))).toBeLessThanOrEqual(45_000)
   expect(bytes(loaded(/^(index|main|style|icon|en|check)[-.]/))).toBeLessThanOrEqual(105_000)

@@ -36,7 +36,7 @@ const switchover = (id: string) => ({ switchover: { id, due: false } })
 
 test.each<[string, Overview, Partial<DrillOptions>, object?]>([
   ['c1-n3 is unreachable', down(/c1-n3/), {}],
-  ['c4 could not fail over', down(/c4-n2/), {}],
+  ['c4 cannot fail over', down(/c4-n2/), {}],
   ['c1-n2 lags', withNodes(WHOLE, /c1-n2/, { lag: 1_000 }), {}],
   ['control plane is out of reach', { ...WHOLE, controlPlaneUp: false }, {}],
   ['Nothing is known about c3', withCluster(WHOLE, 'c3', { source: 'nobody' }), {}],

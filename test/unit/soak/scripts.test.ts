@@ -32,14 +32,19 @@ const NOT_FOLLOWED: Readonly<Record<string, string>> = {
   decide: 'it names a page for a person to read',
   'baton failover': 'its cause needs a master that does not check its disk at a start, as this version does (RG2)',
   'baton explain': 'it changes nothing',
+  'fix-hsm': 'the tester draws no HSM',
+  'baton cometbft start': 'the tester stops no engine by command',
 }
 
 test('[DG4] every act and every command of a remedy is followed in a script of the tester, or in a named test', () => {
-  const named = ['remedies', 'alert-remedies', 'lost-log-remedies', 'steps', 'network-findings']
+  const named = ['remedies', 'alert-remedies', 'lost-log-remedies', 'steps', 'problems']
     .map((name) => read(`shared/src/insight/${name}.ts`))
     .join('')
   const commands = [...named.matchAll(/(?<=['`])baton [^'`$]+/g)].map(([text]) => commandName(text.trim()))
-  const steps = new Set([...ACTS, ...commands, commandName(CONFIRM_SIGNER)])
+  const operations = [...named.matchAll(/(?<=operate\([\w.]+, (?:\w+ \? (?:'[^']+' : )?)?')[a-z -]+/g)].map(
+    ([text]) => `baton ${text}`,
+  )
+  const steps = new Set([...ACTS, ...commands, ...operations, commandName(CONFIRM_SIGNER)])
   const followed = [...SCRIPTS.flatMap(({ follows }) => follows), ...Object.keys({ ...OTHER_TESTS, ...NOT_FOLLOWED })]
   expect([...steps].sort()).toEqual([...new Set(followed)].sort())
   for (const [file, step] of Object.values(OTHER_TESTS)) expect(read(`test/e2e/long/${file}.test.ts`)).toContain(step)

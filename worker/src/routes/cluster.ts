@@ -1,5 +1,7 @@
 /** The registry and the event log of one cluster. */
+
 import { createRoute, type OpenAPIHono } from '@hono/zod-openapi'
+import { asJson } from './as-json.ts'
 import { type AppContext, answered, authorityOf } from './context.ts'
 import { callOf, type OperatorContext, operatorAccess } from './operator-access.ts'
 import { json, pageBefore, pageOf } from './responses.ts'
@@ -28,7 +30,7 @@ const events = createRoute({
 export function clusterRoutes(app: OpenAPIHono<AppContext>): void {
   app.openapi(status, async (context) => {
     const { cluster, authority } = authorityOf(context, context.req.valid('param'))
-    return context.json({ running: null, ...answered(await authority.status(cluster)) } as never, 200)
+    return context.json(asJson({ running: null, ...answered(await authority.status(cluster)) }), 200)
   })
   const operators = app as unknown as OpenAPIHono<OperatorContext>
   operators.openapi(events, async (context) => {

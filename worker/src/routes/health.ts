@@ -66,10 +66,10 @@ async function whyMoved(env: Env, network: NetworkId): Promise<BatonError | null
 export function healthRoute(app: OpenAPIHono<AppContext>): void {
   app.openapi(health, async (context) => {
     const read = await readConfig(context.env)
-    if (!read.ok) return context.json(read.error.toJSON() as never, 500)
+    if (!read.ok) return context.json(read.error.toJSON(), 500)
     const { genesis, genesisHash, authority } = read.config
     const moved = await whyMoved(context.env, genesis.network)
-    if (moved !== null) return context.json(moved.toJSON() as never, 500)
+    if (moved !== null) return context.json(moved.toJSON(), 500)
     const location = locationOf(context.env)
     const body = {
       ok: true as const,

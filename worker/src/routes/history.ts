@@ -3,6 +3,7 @@
 import { LIMITS } from '@baton/shared/base/limits'
 import { SWITCH_EVENTS, switchesIn } from '@baton/shared/insight/switches'
 import { createRoute, type OpenAPIHono } from '@hono/zod-openapi'
+import { asJson } from './as-json.ts'
 import { type AppContext, answered, authorityOf, directoryOf } from './context.ts'
 import { type OperatorContext, operatorAccess } from './operator-access.ts'
 import { json } from './responses.ts'
@@ -48,11 +49,11 @@ export function historyRoutes(app: OpenAPIHono<AppContext>): void {
   const operators = app as unknown as OpenAPIHono<OperatorContext>
   operators.openapi(ofCluster, async (context) => {
     const { cluster, authority } = authorityOf(context, context.req.valid('param'))
-    return context.json(answered(await authority.searchEvents(cluster, context.req.valid('query'))) as never, 200)
+    return context.json(asJson(answered(await authority.searchEvents(cluster, context.req.valid('query')))), 200)
   })
   operators.openapi(ofNetwork, async (context) => {
     const directory = directoryOf(context, context.req.valid('param').network)
-    return context.json(answered(await directory.searchEvents(context.req.valid('query'))) as never, 200)
+    return context.json(asJson(answered(await directory.searchEvents(context.req.valid('query')))), 200)
   })
   operators.openapi(switches, async (context) => {
     const { cluster, authority } = authorityOf(context, context.req.valid('param'))

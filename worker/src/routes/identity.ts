@@ -6,6 +6,7 @@ import { changeNoticeSchema, isChangeNotice } from '@baton/shared/trust/change-n
 import { continuationNoticeSchema, isChainNotice, isContinuationNotice } from '@baton/shared/trust/continuation-notice'
 import { createRoute, type OpenAPIHono, z } from '@hono/zod-openapi'
 import { sourceOf } from '../source.ts'
+import { asJson } from './as-json.ts'
 import { type AppContext, answered, authorityOf, directoryOf } from './context.ts'
 import { json } from './responses.ts'
 import { clusterPath, errorSchema, networkPath } from './schemas.ts'
@@ -156,16 +157,16 @@ export function identityRoutes(app: OpenAPIHono<AppContext>): void {
   app.openapi(join, async (context) => {
     const { cluster, authority } = authorityOf(context, context.req.valid('param'))
     const answer = await authority.join(cluster, context.req.valid('json').request, sourceOf(context.req.raw))
-    return context.json(answered(answer) as never, 200)
+    return context.json(asJson(answered(answer)), 200)
   })
   app.openapi(renewal, async (context) => {
     const { cluster, authority } = authorityOf(context, context.req.valid('param'))
     const answer = await authority.renew(cluster, context.req.valid('json').renewal, sourceOf(context.req.raw))
-    return context.json(answered(answer) as never, 200)
+    return context.json(asJson(answered(answer)), 200)
   })
   app.openapi(nodes, async (context) => {
     const { cluster, authority } = authorityOf(context, context.req.valid('param'))
-    return context.json(answered(await authority.nodes(cluster)) as never, 200)
+    return context.json(asJson(answered(await authority.nodes(cluster))), 200)
   })
   for (const route of [notice, change]) {
     app.openapi(route, async (context) => {

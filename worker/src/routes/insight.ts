@@ -1,8 +1,10 @@
 /** Explanations and Prometheus metrics for operators of any role (ID7). */
+
 import { createRoute, type OpenAPIHono } from '@hono/zod-openapi'
 import { clusterSamples } from '../metrics/cluster-metrics.ts'
 import { renderMetrics } from '../metrics/prometheus-text.ts'
 import { usageSamples } from '../metrics/usage.ts'
+import { asJson } from './as-json.ts'
 import { type AppContext, answered, authorityOf, directoryOf } from './context.ts'
 import { type OperatorContext, operatorAccess } from './operator-access.ts'
 import { json } from './responses.ts'
@@ -47,7 +49,7 @@ export function insightRoutes(app: OpenAPIHono<AppContext>): void {
   const operators = app as unknown as OpenAPIHono<OperatorContext>
   operators.openapi(explain, async (context) => {
     const { cluster, authority } = authorityOf(context, context.req.valid('param'))
-    return context.json(answered(await authority.explain(cluster)) as never, 200)
+    return context.json(asJson(answered(await authority.explain(cluster))), 200)
   })
   operators.openapi(metrics, async (context) => {
     const { cluster, authority } = authorityOf(context, context.req.valid('param'))

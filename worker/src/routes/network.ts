@@ -5,6 +5,7 @@ import { sha256 } from '@baton/shared/base/crypto/hash-node'
 import { genesisSchema } from '@baton/shared/formats/genesis/schema'
 import { splitAnswerSchema } from '@baton/shared/wire/split-schema'
 import { createRoute, type OpenAPIHono, z } from '@hono/zod-openapi'
+import { asJson } from './as-json.ts'
 import { type AppContext, answered, checkNetwork, directoryOf } from './context.ts'
 import { type OperatorContext, operatorAccess } from './operator-access.ts'
 import { json, pageOf } from './responses.ts'
@@ -64,7 +65,7 @@ const events = createRoute({
 export function networkRoutes(app: OpenAPIHono<AppContext>): void {
   app.openapi(network, (context) => {
     checkNetwork(context, context.req.valid('param').network)
-    return context.json(context.var.config.genesis as never, 200)
+    return context.json(asJson(context.var.config.genesis), 200)
   })
   app.openapi(masters, async (context) => {
     const {
@@ -86,7 +87,7 @@ export function networkRoutes(app: OpenAPIHono<AppContext>): void {
   app.openapi(split, async (context) => {
     const seen = answered(await directoryOf(context, context.req.valid('param').network).split())
     context.header('cache-control', 'no-store')
-    return context.json({ split: seen } as never, 200)
+    return context.json(asJson({ split: seen }), 200)
   })
   const operators = app as unknown as OpenAPIHono<OperatorContext>
   operators.openapi(events, async (context) => {

@@ -6,6 +6,7 @@ import { operationIdOf } from '@baton/shared/wire/generated-clients'
 import { OPERATIONS, operationStatus } from '@baton/shared/wire/operations'
 import { createRoute, type OpenAPIHono } from '@hono/zod-openapi'
 import { codedError } from '../error-answer.ts'
+import { asJson } from './as-json.ts'
 import { type AppContext, authorityOf } from './context.ts'
 import { type OperatorContext, operatorAccess } from './operator-access.ts'
 import { json } from './responses.ts'
@@ -43,7 +44,7 @@ export function operationRoutes(app: OpenAPIHono<AppContext>): void {
         dryRun: asked.dryRun,
         action: action(asked, now),
       })
-      if (answer.ok) return context.json({ ...answer, dryRun: asked.dryRun } as never, 200)
+      if (answer.ok) return context.json(asJson({ ...answer, dryRun: asked.dryRun }), 200)
       const { code, why, retryAfterMs, state } = answer
       const refusal = { ...codedError(code, why).toJSON(), retryAfterMs, state }
       return context.json(refusal as never, operationStatus(code) as never)

@@ -9,6 +9,7 @@ import type { Context } from 'hono'
 import { codedError } from '../error-answer.ts'
 import { gatherOverview } from '../objects/gather-overview.ts'
 import { networkDirectory } from '../place.ts'
+import { asJson } from './as-json.ts'
 import type { AppContext } from './context.ts'
 import { answered } from './context.ts'
 import { askMembers } from './members.ts'
@@ -41,7 +42,7 @@ export function overviewRoutes(app: OpenAPIHono<AppContext>): void {
   operators.openapi(overview, async (context) => {
     const seen = await overviewOf(context)
     const found = diagnose(seen)
-    return context.json({ ...seen, problems: found.problems, diagnosis: summaryOf(found) } as never, 200)
+    return context.json(asJson({ ...seen, problems: found.problems, diagnosis: summaryOf(found) }), 200)
   })
   operators.openapi(explain, async (context) => {
     const { sites = [], nodes = [], cut = [], controlPlane } = context.req.valid('query')
@@ -53,7 +54,7 @@ export function overviewRoutes(app: OpenAPIHono<AppContext>): void {
       ...nodes.filter((name) => !all.some(({ node }) => node === name)).map((name) => `node ${name}`),
     ]
     if (unknown.length > 0) throw codedError('BAD_REQUEST', `network ${seen.network} has no ${unknown[0]}`)
-    return context.json(explainLoss(seen, { sites, nodes, cut, controlPlane: controlPlane === 'lost' }) as never, 200)
+    return context.json(asJson(explainLoss(seen, { sites, nodes, cut, controlPlane: controlPlane === 'lost' })), 200)
   })
 }
 

@@ -9,6 +9,7 @@ import { createRoute, type OpenAPIHono, z } from '@hono/zod-openapi'
 import { codedError } from '../error-answer.ts'
 import type { StatementKindOverHttp } from '../objects/authority-api.ts'
 import { sourceOf } from '../source.ts'
+import { asJson } from './as-json.ts'
 import { type AppContext, authorityOf } from './context.ts'
 import { json } from './responses.ts'
 import { clusterPath, refusalSchema, registrySchema, requestBody, signedAnswer } from './schemas.ts'
@@ -45,7 +46,7 @@ export function requestRoutes(app: OpenAPIHono<AppContext>): void {
               { statement, nonce, reply: JSON.stringify({ t: 'reply', request: nonce, ...answer }) },
               context.var.config.authority.privateKey,
             )
-      if (answer.ok) return context.json({ ...answer, signed } as never, 200)
+      if (answer.ok) return context.json(asJson({ ...answer, ...(signed && { signed }) }), 200)
       const { code, why, retryAfterMs, state } = answer
       const body = { ...codedError(code, why).toJSON(), retryAfterMs, state, signed }
       return context.json(body as never, ERROR_CODES[code].status as never)

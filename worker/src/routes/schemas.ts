@@ -231,8 +231,8 @@ export const overviewSchema = z
         nodes: z.array(
           z.looseObject({
             node: z.string(),
-            site: z.string(),
-            role: z.enum(['master', 'standby', 'ordinary']),
+            site: z.string().nullable(),
+            role: z.enum(['master', 'standby', 'ordinary', 'follower']),
             up: z.boolean(),
             links: z.array(z.string()).nullish().openapi({
               description: 'The nodes with which it has a link. Null: it misses none that it needs. Absent: unknown.',
@@ -256,6 +256,7 @@ export const overviewSchema = z
       text: z.string(),
       well: z.boolean().optional(),
       problems: z.array(z.looseObject({ code: z.string(), subject: z.string() })).optional(),
+      toDo: z.array(z.looseObject({ kind: z.string() })).optional(),
     }),
   })
   .openapi('Overview')
@@ -272,7 +273,16 @@ export const lossSchema = z
     clusters: z.array(
       z.object({
         cluster: z.string(),
-        outcome: z.enum(['unaffected', 'drops-standby', 'fails-over', 'moves', 'recovers', 'stops', 'unknown']),
+        outcome: z.enum([
+          'unaffected',
+          'drops-standby',
+          'fails-over',
+          'moves',
+          'recovers',
+          'falls-back',
+          'stops',
+          'unknown',
+        ]),
         master: z.string().nullable(),
         silentMs: z.int().nullable(),
         reasons: z.array(z.string()).openapi({ description: 'Why it stops, as codes.' }),

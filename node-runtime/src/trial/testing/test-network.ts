@@ -42,6 +42,7 @@ const OPTIONS = z.strictObject({
 /** No test should wait for the pauses that protect a real network from flapping. */
 const POLICY = { recoverAfterMs: 10_000, settleTimeMs: 5_000, switchesPerHour: 60 } as const
 const FUNDS = { asset: 'c1/coin', amount: 1_000_000 }
+const FIRST_BLOCK_MS = 60_000
 const BAR_MS_MAX = 60_000
 
 /** Resolves when every cluster could fail over. @throws BatonError with the last lines of the logs, if the network does not start */
@@ -109,6 +110,8 @@ export async function testNetwork(options: TestNetworkOptions = {}): Promise<Tes
       const acknowledgedFile = join(folder, 'acknowledged.jsonl')
       writeFileSync(acknowledgedFile, acknowledged.join(''))
       await faults.heal()
+      // An empty chain proves nothing.
+      await waitFor('the first block', FIRST_BLOCK_MS, async () => (await network.agreed()) > 0)
       const { verdict, lost, findings } = (
         await check({ genesis, nodes, acknowledgedFile, height: await network.agreed() })
       ).judgement

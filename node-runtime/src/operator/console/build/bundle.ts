@@ -87,7 +87,7 @@ const noFastCbor: Plugin = {
   },
 }
 
-const SHOWN_TRAITS = ['of-voting', 'own-problem', 'of-wait', 'holds-up']
+const SHOWN_TRAITS = ['of-voting', 'own-problem', 'of-wait', 'holds-up', 'of-safety']
 
 /** The page shows the message of the node and the steps, and none of the texts of a row. Of `notify`, it asks only for the gravest value. */
 const shortAlerts: Plugin = {
@@ -95,7 +95,7 @@ const shortAlerts: Plugin = {
   setup({ onLoad }) {
     const rows = Object.entries(ALERTS)
       .filter(([, { health }]) => health !== null)
-      .map(([code, { health, notify, traits, fix, setting }]) => [
+      .map(([code, { health, notify, traits, fix, setting, explains }]) => [
         code,
         {
           health,
@@ -103,6 +103,7 @@ const shortAlerts: Plugin = {
           traits: traits?.filter((one) => SHOWN_TRAITS.includes(one)),
           fix,
           setting,
+          explains,
         },
       ])
     onLoad({ filter: /insight.alerts\.ts$/ }, ({ path }) => ({

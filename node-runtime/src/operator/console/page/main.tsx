@@ -3,7 +3,6 @@ import type { Overview } from '@baton/shared/insight/overview'
 import { effect } from '@preact/signals'
 import { type FunctionComponent, render } from 'preact'
 import { useErrorBoundary, useLayoutEffect, useRef } from 'preact/hooks'
-import { Cluster } from './pages/cluster.tsx'
 import { Now } from './pages/now.tsx'
 import { SignIn } from './pages/sign-in.tsx'
 import { Awaited, Mark, Refused, Said, Verdict } from './parts/elements.tsx'
@@ -19,7 +18,7 @@ type PageName = keyof Dictionary['pages']
 
 const PAGES: { readonly [Name in PageName]?: FunctionComponent<{ seen: Overview }> } = {
   now: Now,
-  cluster: Cluster,
+  cluster: onDemand(() => import('./pages/cluster.tsx')),
   'what-if': onDemand(() => import('./pages/what-if.tsx')),
   // The control plane has no blocks, and its page may not ask nodes.
   ...(place !== 'control-plane' && {

@@ -21,7 +21,7 @@ interface Shown {
   readonly facts: ClusterFacts
 }
 
-export function Cluster({ seen }: { seen: Overview }) {
+export function Page({ seen }: { seen: Overview }) {
   const own = operators.value[0] ?? seen.clusters.find(({ source }) => source === 'member') ?? seen.clusters[0]!
   const name = route.value.parameters.get('name') ?? own.cluster
   const facts = seen.clusters.find(({ cluster }) => cluster === name)
