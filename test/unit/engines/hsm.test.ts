@@ -116,6 +116,7 @@ test('[SG14] a PIN is not tried again after a login that the token has not answe
     static void *list[69];
     static long (*real)(long, long, void *, long);
     static long login(long a, long b, void *c, long d) {
+      if (access("${fails}.device", F_OK) == 0) return 0x30;
       int file = open("${fails}", O_WRONLY | O_APPEND);
       return file < 0 ? real(a, b, c, d) : 5 + write(file, "x", 1);
     }
@@ -131,6 +132,13 @@ test('[SG14] a PIN is not tried again after a login that the token has not answe
   )
   execFileSync('cc', ['-shared', '-fPIC', '-o', module, source])
   const proven = await tested({ module })
+  // CKR_DEVICE_ERROR says nothing against a PIN that has worked.
+  writeFileSync(`${fails}.device`, '')
+  process.kill(childPid(), 'SIGKILL')
+  for (let count = 0; count < 4; count++) await proven.test()
+  rmSync(`${fails}.device`)
+  await proven.test()
+  expect(proven.problem).toBeNull()
   writeFileSync(fails, '')
   process.kill(childPid(), 'SIGKILL')
   for (let count = 0; count < 2; count++) await proven.test()

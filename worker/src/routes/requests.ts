@@ -46,7 +46,7 @@ export function requestRoutes(app: OpenAPIHono<AppContext>): void {
               { statement, nonce, reply: JSON.stringify({ t: 'reply', request: nonce, ...answer }) },
               context.var.config.authority.privateKey,
             )
-      if (answer.ok) return context.json(asJson({ ...answer, ...(signed && { signed }) }), 200)
+      if (answer.ok) return context.json(asJson({ ...answer, state: answer.state!, ...(signed && { signed }) }), 200)
       const { code, why, retryAfterMs, state } = answer
       const body = { ...codedError(code, why).toJSON(), retryAfterMs, state, signed }
       return context.json(body as never, ERROR_CODES[code].status as never)

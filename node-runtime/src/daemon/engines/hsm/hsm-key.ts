@@ -29,7 +29,7 @@ export class HsmKey {
   #test: Promise<void> | null = null
   #failure: string | null = 'has not answered yet'
   #speed = { isSlow: false, contrary: 0 }
-  /** The PIN of the last login, if that succeeded. It gets one more try after an unclear answer. */
+  /** The PIN of the last login, if that succeeded. It gets one more try after an unclear answer, and any number while the device fails. */
   #acceptedPin: string | null = null
   #login: Promise<unknown> | null = null
   #isStopped = false
@@ -123,9 +123,9 @@ export class HsmKey {
     const login = this.#ask(pin, LIMIT_MS.login)
     this.#login = login
     const answer = await login
-    const isCounted = 'why' in answer && (answer.pin === 'wrong' || (answer.pin === 'unknown' && isNew))
+    const isCounted = 'why' in answer && (answer.pin === 'wrong' || (answer.pin !== 'not-counted' && isNew))
     if (isNew !== isCounted) this.#wrongPins.set(pin, isCounted)
-    if ('why' in answer && answer.pin !== 'not-counted') this.#acceptedPin = null
+    if ('why' in answer && (answer.pin === 'wrong' || answer.pin === 'unknown')) this.#acceptedPin = null
     if ('why' in answer) return this.#fail(isCounted ? refused : answer.why)
     this.#acceptedPin = pin
     this.#isLoggedIn = true

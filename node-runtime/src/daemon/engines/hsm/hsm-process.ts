@@ -8,7 +8,7 @@ export type HsmRequest = Omit<HsmObject, 'pinFile'> | string | Uint8Array
 /** `pin`: whether the token has counted a wrong PIN, if the request was one. */
 export type HsmAnswer =
   | { readonly signature: Uint8Array }
-  | { readonly why: string; readonly pin: 'wrong' | 'unknown' | 'not-counted' }
+  | { readonly why: string; readonly pin: LoginFailure['pin'] | 'not-counted' }
 
 const [PR_SET_PDEATHSIG, SIGKILL] = [1, 9]
 
@@ -28,7 +28,7 @@ function answerTo(request: HsmRequest): HsmAnswer {
     else session = openSession(koffi, request)
     return { signature: new Uint8Array(0) }
   } catch (error) {
-    const pin = error instanceof LoginFailure ? (error.isWrong ? 'wrong' : 'unknown') : 'not-counted'
+    const pin = error instanceof LoginFailure ? error.pin : 'not-counted'
     return { why: (error as Error).message, pin }
   }
 }

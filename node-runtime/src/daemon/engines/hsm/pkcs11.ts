@@ -10,7 +10,8 @@ export interface Session {
 
 /** The token has not accepted the PIN. Unless `isWrong`, it is unknown whether it has counted a wrong one. */
 export class LoginFailure extends Error {
-  isWrong = false
+  /** `away`: the device itself has failed. */
+  pin: 'wrong' | 'away' | 'unknown' = 'unknown'
 }
 
 /** The position of each function in `CK_FUNCTION_LIST`, and its parameters: `n` is a number, `p` a pointer. */
@@ -32,6 +33,7 @@ const [CKF_OS_LOCKING_OK, CKF_SERIAL_SESSION] = [2, 4]
 const TOKEN_INFO = { bytes: 256, labelBytes: 32, flagsAt: 96 } as const
 const PIN_FLAGS = { finalTry: 0x20000, locked: 0x40000 } as const
 const WRONG_PIN = [0xa0, 0xa1, 0xa2]
+const DEVICE_FAILS = [0x30, 0x31]
 /** These results of a login show that the PIN has not reached the token. */
 const TOKEN_GONE = [50, 179, 224]
 const RESULTS: Readonly<Record<number, string>> = {
@@ -131,7 +133,8 @@ function functionsOf(koffi: Koffi, module: string) {
     if (result === 0) return
     const why = `fails in ${name} with ${RESULTS[result] ?? `0x${result.toString(16)}`}`
     if (name !== 'C_Login' || TOKEN_GONE.includes(result)) throw new Error(why)
-    throw Object.assign(new LoginFailure(why), { isWrong: WRONG_PIN.includes(result) })
+    const pin = WRONG_PIN.includes(result) ? 'wrong' : DEVICE_FAILS.includes(result) ? 'away' : 'unknown'
+    throw Object.assign(new LoginFailure(why), { pin })
   }
 }
 
