@@ -30,7 +30,12 @@ export const TEST_FILES = SOURCES.map(({ path }) => path).sort()
 /** Slow, and rarely broken: only `.ci/full` runs them. */
 const RARE = files(
   'unit/adapters/peer-links/silence',
-  'unit/checks/full',
+  'unit/adapters/sqlite/power-cuts.property',
+  'unit/application/processes',
+  'unit/backup/folders',
+  'unit/checks/{full,keys}',
+  'unit/client/silent-node',
+  'unit/split/slow',
   'unit/cli/{majority-network,operators,other-parties,owner-rotate-offline,proving,rules,submit}',
   'unit/cli/submit/one-transaction',
   'unit/client/lying-node.property',
