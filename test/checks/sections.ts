@@ -133,6 +133,8 @@ function fullParts(): readonly Part[] {
         `node test/sim/main.ts --mutants --first ${SEED} --sample 8 --seeds 400`,
         `node test/sim/main.ts --validator --no-corpus --first ${SEED} --seeds 60`,
         'node test/sim/main.ts --links --every 5',
+        `node test/sim/diagnosis/main.ts --first ${SEED} --seeds 200`,
+        'node test/sim/diagnosis/main.ts --mutants',
       ],
     },
     { name: 'fuzz', commands: [`node test/fuzz/main.ts --seed ${SEED}`] },

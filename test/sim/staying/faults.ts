@@ -27,8 +27,12 @@ export class Wreck {
     return this.world.host(node).alive
   }
 
+  isBroken(a: string, b: string): boolean {
+    return this.#brokenLinks.has(pair(a, b))
+  }
+
   areLinked(a: string, b: string): boolean {
-    return a !== b && this.isAlive(a) && this.isAlive(b) && !this.#brokenLinks.has(pair(a, b))
+    return a !== b && this.isAlive(a) && this.isAlive(b) && !this.isBroken(a, b)
   }
 
   /** So slow that it must lose its place to a node that is not slowed at all; `between` if neither. */
@@ -66,9 +70,13 @@ export class Wreck {
     }
   }
 
-  mendLinks(): void {
-    for (const [a, b] of this.#brokenLinks.values()) this.world.mend(a, b)
-    this.#brokenLinks.clear()
+  /** @param nodes only the links of these; default: all */
+  mendLinks(nodes?: readonly string[]): void {
+    for (const [key, [a, b]] of this.#brokenLinks) {
+      if (nodes !== undefined && !nodes.includes(a) && !nodes.includes(b)) continue
+      this.world.mend(a, b)
+      this.#brokenLinks.delete(key)
+    }
   }
 
   cutFromControlPlane(hosts: readonly Host[], isSilent: boolean): void {

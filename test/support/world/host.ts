@@ -51,6 +51,7 @@ export class Host {
   readonly place: string
   readonly cluster: ClusterId
   readonly site: SiteId
+  priority = 0
   disk = new MemoryDisk()
   store = new MemoryStore(this.disk)
   state: NodeState = undefined as never

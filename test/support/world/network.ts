@@ -25,6 +25,8 @@ export interface WorldOptions extends Plan {
   readonly layout?: 'two-company' | 'four-company'
   /** Replaces the layout. */
   readonly siteOf?: (cluster: number, node: number) => string
+  /** EL4. Default: 0. */
+  readonly priorityOf?: (cluster: number, node: number) => number
   readonly preferredSite?: string
   readonly seed?: number
   readonly heartbeatBlockMs?: number
@@ -146,7 +148,7 @@ export function coreConfigOf(genesis: Genesis, host: Host): CoreNodeConfig {
       cluster: host.cluster,
       node: host.node,
       site: host.site,
-      priority: 0,
+      priority: host.priority,
       noFailover: false,
       heartbeatMs: policy.heartbeatMs as Ms,
       suspectAfterMs: policy.suspectAfterMs as Ms,

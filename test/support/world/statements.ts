@@ -162,14 +162,14 @@ export function openResignation(jws: Jws): Resignation | null {
 }
 
 /** The registration of a node: what its owner has certified and what the node says itself. */
-export function registrationOf(host: Pick<Host, 'node' | 'cluster' | 'site'>): RegisteredNode {
+export function registrationOf(host: Pick<Host, 'node' | 'cluster' | 'site' | 'priority'>): RegisteredNode {
   return {
     node: host.node,
     site: host.site,
     certificate: certificateOf(host.cluster, host.node),
     peerAddress: host.node,
     apiAddress: host.node,
-    priority: 0,
+    priority: host.priority,
     noFailover: false,
     key: keyOf(host.node),
     expiresAt: Number.MAX_SAFE_INTEGER as never,

@@ -222,6 +222,7 @@ export class World {
         const site = siteOf(options, c, n)
         const node = `${cluster}-n${n + 1}` as NodeId
         this.hosts.set(node, new Host(node, cluster, site, ports))
+        this.host(node).priority = options.priorityOf?.(c, n) ?? 0
       }
     }
     const { recoverAfterMs } = this.genesis.clusters[0]!.policy

@@ -1,0 +1,54 @@
+/** The layouts and faults under which the diagnosis is judged. */
+
+import type { Host } from '../../support/world/host.ts'
+import type { WorldOptions } from '../../support/world/network.ts'
+import type { Random } from '../../support/world/random.ts'
+import { STAYING_FAULTS, type Wreck } from '../staying/faults.ts'
+
+export const CUTS = ['lostHost', 'partedSites', 'partedMasters', 'brokenLinks']
+export const FAULTS = [
+  ...['deadNode', 'deadNode', 'deadNode', 'deadMember', 'lostSite', 'lostSite'],
+  ...['deadControlPlane', 'deadControlPlane', 'restartedNode', 'restartedSite'],
+  ...CUTS,
+]
+
+export function drawLayout(seed: number, random: Random): WorldOptions {
+  const nodes = random.pick([2, 3, 3])
+  return {
+    seed,
+    clusters: random.pick([1, 1, 2, 3, 4, 4]),
+    nodes,
+    syncReplicas: random.pick([1, nodes - 1]),
+    priorityOf: () => random.pick([0, 0, 1, 2]),
+    heartbeatBlockMs: 2_000,
+    // Heartbeats are most of the cost of a seed.
+    policy: { heartbeatMs: 125 },
+    codec: false,
+  }
+}
+
+/** Causes the fault, and says what it has hit. */
+export function strike(kind: string, wreck: Wreck, random: Random, controlPlaneSite: string): string {
+  const { world, hosts } = wreck
+  if (kind in STAYING_FAULTS) return STAYING_FAULTS[kind]!(wreck, random, random.pick(['closed', 'silent'] as const))
+  const one = random.pick(hosts)
+  if (kind === 'deadControlPlane' || (kind === 'lostSite' && one.site === controlPlaneSite)) world.cutEdge()
+  if (kind === 'deadControlPlane') return ''
+  const hit = hosts.filter((host) => host.alive && (kind === 'restartedNode' ? host === one : host.site === one.site))
+  for (const host of hit) {
+    world.kill(host.node)
+    if (kind !== 'lostSite') world.after(random.between(0, 1_000), () => start(wreck, host, random))
+  }
+  return hit.map(({ node }) => node).join(' ')
+}
+
+/** A new process may have its session before its peers dial it again. */
+export function start(wreck: Wreck, host: Host, random: Random): void {
+  const { world } = wreck
+  if (host.alive) return
+  world.start(host.node)
+  for (const { node } of wreck.hosts.filter((peer) => wreck.areLinked(host.node, peer.node))) {
+    world.cut(host.node, node)
+    world.after(random.between(0, 1_000), () => wreck.isBroken(host.node, node) || world.mend(host.node, node))
+  }
+}

@@ -1,0 +1,249 @@
+/** DG2, DG4, EL4: compares the diagnosis with the true faults of a seed, and follows its advice. */
+
+import type { UnixMs } from '@baton/shared/base/ids'
+import { explain } from '@baton/shared/core/mastership/registry/operators/explain'
+import type { Step } from '@baton/shared/formats/remedy'
+import { withoutMaster } from '@baton/shared/insight/cluster-outcome'
+import { summaryOf } from '@baton/shared/insight/describe-diagnosis'
+import { type Diagnosis, diagnose, isWell } from '@baton/shared/insight/diagnosis'
+import { nodesOf } from '@baton/shared/insight/node-state'
+import { settle } from '@baton/shared/insight/steps'
+import { describeWorld, unsettled } from '../../support/world/checks.ts'
+import { Random } from '../../support/world/random.ts'
+import type { World } from '../../support/world/world.ts'
+import { Wreck } from '../staying/faults.ts'
+import { CUTS, drawLayout, FAULTS, start, strike } from './faults.ts'
+import { type View, Views } from './views.ts'
+
+export type Check = 'true' | 'complete' | 'effective' | 'predictive'
+
+export interface Verdict {
+  readonly failure: { readonly check: Check; readonly why: string } | null
+  /** The codes of the problems that any view had. */
+  readonly reached: ReadonlySet<string>
+}
+
+const POLL_MS = 500
+/** Until then, the diagnosis excuses missing links, which would hide a false split. */
+const STARTED_MS = 5_000
+/** By then, silent links have closed, and a missing block counts as a stall. */
+const SETTLED_MS = 12_000
+/** A node that has been in reach for this long must be heard. */
+const HEARD_MS = 2_000
+const TAKEOVER_MS = 10_000
+/** One for each fault, and one for what a repair has uncovered. */
+const ROUNDS_MAX = 4
+const OF_SILENT_NODES = ['nobody-heard', 'site-down', 'control-site-down', 'side-lost', 'member-down', 'node-down']
+
+type Diagnosed = View & Diagnosis
+
+export async function judgeSeed(seed: number): Promise<Verdict> {
+  const judge = new Judge(seed)
+  await judge.run().catch((error) => {
+    if (judge.failure === null) throw new Error(`seed ${seed}`, { cause: error })
+  })
+  return judge
+}
+
+class Judge implements Verdict {
+  failure: Verdict['failure'] = null
+  readonly reached = new Set<string>()
+  readonly #random: Random
+  readonly #views: Views
+  readonly #world: World
+  readonly #wreck: Wreck
+  readonly #story: string[] = []
+  /** Since when the sources of a view reach a process. */
+  #inReach = new Map<string, number>()
+  #seen: readonly Diagnosed[] = []
+  #hadCut = false
+  #block = { height: 0, at: 0, afterMs: 0 }
+
+  constructor(seed: number) {
+    this.#random = new Random(seed * 16 + 12)
+    const layout = drawLayout(seed, this.#random)
+    this.#views = new Views(layout, this.#random.pick(['x', 'outside']))
+    this.#world = this.#views.world
+    this.#wreck = new Wreck(this.#world)
+    const { clusters, nodes, syncReplicas } = layout
+    this.#note(`${clusters}x${nodes}, ${syncReplicas} standbys, control plane at ${this.#views.controlPlaneSite}`)
+  }
+
+  async run(): Promise<void> {
+    const [world, random] = [this.#world, this.#random]
+    world.run(STARTED_MS)
+    world.run(30_000, () => world.watch.voters.tip > 0 && unsettled(world).length === 0)
+    if (!(await this.#poll(SETTLED_MS, () => this.#seen.every(isWell))))
+      this.#fail(
+        'true',
+        'a network without faults is not well',
+        this.#seen.find((view) => !isWell(view)),
+      )
+    const faults = 1 + random.integer(3)
+    for (let left = faults; left > 0; left--) {
+      const kind = random.pick(FAULTS)
+      this.#hadCut ||= CUTS.includes(kind)
+      this.#note(`${kind} ${strike(kind, this.#wreck, random, this.#views.controlPlaneSite)}`)
+      await this.#poll(left === 1 ? SETTLED_MS : random.pick([0, 0, 500, 3_000]))
+    }
+    if (faults < 3 && random.chance(0.3) && (await this.#checkPredictive())) await this.#poll(SETTLED_MS)
+    if (this.#seen.length === 0) {
+      // There is no diagnosis until something answers.
+      this.#follow({ kind: 'act', act: 'start', on: [random.pick(this.#wreck.hosts).node] })
+      await this.#poll(SETTLED_MS)
+    }
+    for (const view of this.#seen) this.#checkSettled(view)
+    await this.#checkEffective(random.pick(['all nodes', 'everything']))
+    await this.#checkPredictive()
+  }
+
+  /** Runs the world until `done` holds, and checks every view meanwhile. */
+  async #poll(ms: number, done = () => false): Promise<boolean> {
+    const world = this.#world
+    for (let left = ms; left > 0; left -= POLL_MS) {
+      world.run(POLL_MS)
+      if (world.watch.breaches.length > 0) throw new Error(world.watch.breaches[0])
+      const { tip: height } = world.watch.voters
+      if (height > this.#block.height) this.#block = { height, at: world.now, afterMs: world.now - this.#block.at }
+      this.#seen = (await this.#views.poll()).map((view) => Object.assign(view, diagnose(view.overview)))
+      for (const { problems } of this.#seen) for (const { code } of problems) this.reached.add(code)
+      this.#checkTrue()
+      if (done()) return true
+    }
+    return false
+  }
+
+  #checkTrue(): void {
+    const [world, before] = [this.#world, this.#inReach]
+    this.#inReach = new Map()
+    if (this.#views.hasChosenSide && !this.#hadCut) this.#fail('true', 'a side is chosen without a broken link')
+    for (const view of this.#seen) {
+      const split = view.problems.find(({ code }) => code.startsWith('split'))
+      if (split !== undefined && !this.#hadCut) this.#fail('true', `${split.code} without a broken link`, view)
+      for (const node of new Set(calledSilent(view))) {
+        const host = world.host(node)
+        const isLinked = view.asked.some((one) => one === host || world.flows(one, host))
+        if (!isLinked && !(view.asksControlPlane && host.session !== null)) continue
+        const key = `${view.name} ${node} ${host.life}`
+        const since = before.get(key) ?? world.now
+        this.#inReach.set(key, since)
+        if (world.now - since >= HEARD_MS) this.#fail('true', `${node} runs in reach, and is called silent`, view)
+      }
+    }
+  }
+
+  #checkSettled(view: Diagnosed): void {
+    const { now, edgeUp } = this.#world
+    const { overview, problems, chain, isMerged } = view
+    for (const { node } of this.#wreck.hosts.filter(({ alive }) => !alive)) {
+      if (nodesOf(overview.clusters).some((one) => one.node === node && one.up))
+        this.#fail('complete', `${node} is dead, and is said to run`, view)
+      if ((isMerged || view.asksControlPlane) && !calledSilent(view).includes(node))
+        this.#fail('complete', `${node} is dead, and is not named`, view)
+    }
+    if (!edgeUp && !problems.some(({ code }) => code.startsWith('control-')))
+      this.#fail('complete', 'the lost control plane is not named', view)
+    const { at, afterMs } = this.#block
+    if (chain === 'moves' && now - at >= SETTLED_MS) this.#fail('true', 'a stalled chain is said to move', view)
+    if (chain === 'stands' && isMerged && now - at + afterMs < 5_000)
+      this.#fail('true', 'a moving chain is said to have stalled', view)
+  }
+
+  /** @param name of the view that the operator reads, if it answers */
+  async #checkEffective(name: string): Promise<void> {
+    const read = () => this.#seen.find((view) => view.name === name) ?? this.#seen.at(-1)!
+    const toDo = () => summaryOf(read()).toDo ?? []
+    const { withinMs: settleMs } = settle(read().overview.clusters) as Extract<Step, { kind: 'wait' }>
+    for (let round = 0; !isWell(read()); round++) {
+      if (round === ROUNDS_MAX) this.#fail('effective', 'the advice does not make the network well', read())
+      const [steps, { height }] = [toDo(), this.#block]
+      this.#note(`${read().name}: ${summaryOf(read()).text}`)
+      const { hosts } = this.#wreck
+      const dead = hosts.filter(({ alive }) => !alive)
+      for (const step of steps) this.#follow(step)
+      // No view can show a broken link of a dead node, so that fault belongs to the next diagnosis.
+      if (dead.some((a) => a.alive && hosts.some((b) => this.#wreck.isBroken(a.node, b.node)))) {
+        await this.#poll(SETTLED_MS)
+        continue
+      }
+      const waits = steps.flatMap((step) => (step.kind === 'wait' ? step.withinMs : []))
+      const until = this.#world.now + Math.min(settleMs, ...waits)
+      if (!(await this.#poll(until - this.#world.now, () => this.#block.height > height)))
+        this.#fail('effective', 'the chain does not move after the advice', read())
+      const isOver = () => toDo().every(({ kind }) => kind !== 'wait')
+      if (waits.length > 0 && !isOver() && !(await this.#poll(until - this.#world.now, isOver)))
+        this.#fail('effective', 'a wait does not end in time', read())
+      await this.#poll(SETTLED_MS, () => isWell(read()))
+    }
+  }
+
+  /** Every fault here can be undone, so advice of any other kind is wrong. */
+  #follow(step: Step): void {
+    if (step.kind === 'wait') return
+    const { act, on } = step.kind === 'act' ? step : { act: null, on: [] }
+    if (act === 'start') for (const node of on) start(this.#wreck, this.#world.host(node), this.#random)
+    else if (act === 'start-control-plane') this.#world.mendEdge()
+    else if (act === 'fix-network') this.#wreck.mendLinks(on.length === 0 ? undefined : on)
+    else this.#fail('effective', `the advice fits no fault: ${JSON.stringify(step)}`)
+  }
+
+  /** Kills a master. False: no successor is announced, or the logs do not become equal. */
+  async #checkPredictive(): Promise<boolean> {
+    const world = this.#world
+    const authority = this.#random.pick([...world.authorities.values()])
+    const { cluster, clock, grants } = authority
+    // A candidate knows the logs of its rivals from their heartbeats.
+    const hasEqualLogs = () => {
+      const { syncSet, master } = authority.view()!
+      const standbys = syncSet.filter((node) => node !== master && world.host(node).alive)
+      const lengths = standbys.flatMap((node) => {
+        const { log, peers } = world.host(node).state.election
+        return [log.durableIndex, ...standbys.flatMap((rival) => peers.get(rival)?.heartbeat?.durableIndex ?? [])]
+      })
+      return new Set(lengths).size <= 1
+    }
+    if (!(await this.#poll(SETTLED_MS, hasEqualLogs))) return false
+    const announced = this.#seen.flatMap(({ name, overview }) => {
+      const next = withoutMaster(overview, overview.clusters.find((facts) => facts.cluster === cluster)!)
+      return next.outcome === 'fails-over' ? { name, to: next.master! } : []
+    })
+    const { to } = explain(authority.state, { now: clock.now(), wallClock: clock.wall() as UnixMs })
+    if (to !== null && world.edgeUp) announced.push({ name: 'explain', to })
+    if (announced.length === 0) {
+      if (this.#seen.length > 0 && this.#seen.every(isWell))
+        this.#fail('predictive', `${cluster} is well without a successor`)
+      return false
+    }
+    const [{ master, syncSet }, { length }] = [authority.view()!, grants]
+    this.#note(`deadMaster ${master}`)
+    world.kill(master)
+    await this.#poll(TAKEOVER_MS, () => grants.length > length)
+    const heir = grants[length]?.node ?? 'no node'
+    // EL4 orders only candidates that reach each other. Of two others, the first claim wins.
+    const isRace = (to: string) => syncSet.some((node) => node === heir) && this.#wreck.isBroken(to, heir)
+    const wrong = announced
+      .filter(({ to }) => to !== heir && !isRace(to))
+      .map((one) => `${one.name} announced ${one.to}`)
+    if (wrong.length > 0) this.#fail('predictive', `${heir} took over, but ${wrong.join(', ')}`)
+    return true
+  }
+
+  #note(what: string): void {
+    this.#story.push(`${Math.round(this.#world.now)} ms: ${what}`)
+  }
+
+  #fail(check: Check, why: string, view?: Diagnosed): never {
+    const problems = view?.problems.map(({ code, alert, subject }) => `${alert ?? code} ${subject}`).join(', ')
+    this.#note(view === undefined ? why : `${view.name}: ${summaryOf(view).text}\n(${problems})`)
+    const title = view === undefined ? why : `${why}, seen from ${view.name}`
+    this.failure = { check, why: [title, ...this.#story, describeWorld(this.#world)].join('\n') }
+    throw new Error(why)
+  }
+}
+
+function calledSilent({ problems, overview }: Diagnosis): readonly string[] {
+  return problems.flatMap(({ code, cluster, nodes, unheard = [] }) => {
+    if (code === 'master-down') return overview.clusters.find((facts) => facts.cluster === cluster)!.master!.node
+    return OF_SILENT_NODES.includes(code) ? nodes : unheard
+  })
+}
