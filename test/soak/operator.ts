@@ -99,7 +99,7 @@ export class Operator {
       await this.#switchOffEjected()
       const askedAt = performance.now()
       const { well: isSaidWell, problems = [] } = await this.#ask()
-      const [problem] = problems.filter((one) => !this.#isNoConcern(one))
+      const [problem] = problems.filter((one) => one.remedy.steps.length > 0 && !this.#isNoConcern(one))
       const well = isSaidWell === true || (problem === undefined && problems.length > 0)
       if (well) await this.#lookAtNewHosts()
       if (well && !(await this.#bringBackEvicted()) && (await this.#isTrulyWell(askedAt))) break

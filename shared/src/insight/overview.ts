@@ -45,6 +45,9 @@ export interface Takeover {
   readonly withinMs: number | null
 }
 
+/** A node that has started has opened its links by then. */
+export const LINKING_MS = 5_000
+
 export interface NodeFacts {
   readonly node: NodeId
   readonly site: SiteId | null
@@ -62,7 +65,7 @@ export interface NodeFacts {
   readonly unheardMs?: number
   /** The nodes with which it has a link. Null: it misses none with a master or with its sync set. Absent: it does not tell now. */
   readonly links?: readonly NodeId[] | null
-  /** It has just started, so a missing link is no sign of a cut. Only the node itself says this. */
+  /** It has just started, so a missing link is no sign of a cut. The control plane goes by the start of its session. */
   readonly isLinking?: boolean
   readonly apiAddress: string | null
   readonly height: number | null

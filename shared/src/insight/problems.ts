@@ -88,7 +88,7 @@ const TABLE = {
     find: isAlone,
     sentence: (nodes) => `No other member is heard by ${nodes}.`,
     remedy: ({ overview, nodes }) =>
-      remedy([act('fix-network', names(nodesOf(overview.clusters).filter(({ up }) => up)))], revive(nodes).steps),
+      remedy([act('fix-network', names(nodesOf(overview.clusters).filter(({ up }) => up))), ...revive(nodes).steps]),
   },
   'results-differ': {
     of: 'network',
@@ -403,7 +403,11 @@ const TABLE = {
     severity: 'risk',
     find: ownAlerts,
     sentence: (name) => `${name} reports a problem.`,
-    remedy: ({ found, node, cluster }) => remedyOfAlert(found.alert ?? '', node.node, cluster),
+    // While the chain moves, the masters that this node misses run, and no switch gives it a link with them.
+    remedy: ({ found: { alert = '' }, node: { node, role, isLinking }, cluster }) =>
+      alert === 'no-quorum' && role !== 'master' && !isLinking
+        ? remedy([act('fix-network', [node])])
+        : remedyOfAlert(alert, node, cluster),
   },
   'node-lags': {
     of: 'node',

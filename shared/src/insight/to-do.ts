@@ -17,8 +17,9 @@ export function toDo(problems: readonly Problem[]): readonly Problem[] {
   for (const one of others) {
     if (roots.length === ROOTS_MAX) break
     if (one.repeats || !needsOperator(one) || roots.some((root) => explains(root, one))) continue
-    const steps = unsaid(one.plan.steps, said)
-    if (steps.length > 0) roots.push({ ...one, plan: { steps: isRisky(one.plan.steps) ? [] : steps, otherwise: [] } })
+    const waits = isRisky(one.plan.steps)
+    const steps = unsaid(one.plan.steps, waits ? new Set(said) : said)
+    if (steps.length > 0) roots.push({ ...one, plan: { steps: waits ? [] : steps, otherwise: [] } })
   }
   return roots
 }
@@ -50,7 +51,8 @@ function unsaid(steps: readonly Step[], said: Set<string>): readonly Step[] {
   return steps.flatMap((step) => {
     const areNew = keysOf(step).map((key) => !said.has(key) && Boolean(said.add(key)))
     if (!areNew.includes(true)) return []
-    return step.kind === 'act' ? { ...step, on: step.on.filter((_, at) => areNew[at]) } : step
+    // A link has two ends.
+    return step.kind === 'act' && step.act !== 'fix-network' ? { ...step, on: step.on.filter((_, at) => areNew[at]) } : step
   })
 }
 

@@ -74,8 +74,7 @@ const url = (index: number) => `127.0.0.1:${apis[index]!.address.port}`
 const NETWORK = `No other member is heard by c1-n1, c1-n2.
 It is unknown whether the chain moves: height 9, last block 0.4 s ago.
 Perhaps only the nodes that answer are cut off, and the chain moves without them: check from another site too.
-To do: Fix the network of c1-n1, c1-n2: links, firewalls and proxies.
-  If that does not help: Start c2-n1, c2-n2.
+To do: Fix the network of c1-n1, c1-n2: links, firewalls and proxies. Start c2-n1, c2-n2.
 
 CLUSTER  NODE   SITE  ROLE     EPOCH  HEIGHT  LAG  SYNC SET  HEALTH
 c1       c1-n1  x     master   1      9       0    c1-n1     ok

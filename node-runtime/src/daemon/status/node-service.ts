@@ -14,6 +14,7 @@ import { isCurrent, isLeading, type NodeState, tipHeight } from '@baton/shared/c
 import { hasLeft } from '@baton/shared/core/node/voters'
 import { patienceMs } from '@baton/shared/formats/genesis/waits'
 import { listsAt } from '@baton/shared/formats/node-errors'
+import { LINKING_MS } from '@baton/shared/insight/overview'
 import type {
   KnownNode,
   MasterAddress,
@@ -33,9 +34,6 @@ import { membersStatus } from './members.ts'
 import { nodeOverview } from './node-overview.ts'
 import { whyNotReady } from './readiness.ts'
 import type { ServiceSources } from './service-sources.ts'
-
-/** A node that has started has opened its links by then. */
-const LINKING_MS = 5_000
 
 export function nodeService(host: Node, sources: ServiceSources): NodeService {
   const { state, store, applications, config, clock, notices, links } = host

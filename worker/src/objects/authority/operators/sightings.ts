@@ -15,7 +15,7 @@ import {
 import type { FoundedRegistry, Hearing, RegistryState } from '@baton/shared/core/mastership/registry/types'
 import type { EngineReport, NodeEngine } from '@baton/shared/formats/engine-report'
 import { patienceMs } from '@baton/shared/formats/genesis/waits'
-import { namesOf, type SeenNode, type Takeover } from '@baton/shared/insight/overview'
+import { LINKING_MS, namesOf, type SeenNode, type Takeover } from '@baton/shared/insight/overview'
 import type { MeasuredEvent } from '@baton/shared/insight/switches'
 import type { SeenCluster } from '../../authority-api.ts'
 
@@ -110,6 +110,7 @@ export class Sightings {
       up,
       unheardMs: Math.round(now - lastSign),
       ...told,
+      ...(session?.state === 'open' && now - session.at < LINKING_MS && { isLinking: true }),
       ...(report === null ? {} : { policyNumber: report.policy ?? null }),
       waits,
       ...(node === registry.master && this.#takeoverIn(registry)),

@@ -11,14 +11,15 @@ export function heardInSessionAt({ sessions, reports }: Hearing, node: NodeId): 
   return session?.state === 'open' ? Math.max(session.at, reports.get(node)?.at ?? session.at) : null
 }
 
-/** The master reports only when it last heard any of its standbys, but it removes a silent one (RG4). */
+/** The master reports only when it last heard any of its standbys, and may keep a silent one (SP1). So its links count too. */
 export function standbyLastHeard(
   { master, syncSet, policy }: FoundedRegistry,
   hearing: Hearing,
   node: NodeId,
 ): number | null {
   const report = hearing.reports.get(master)
-  const ageMs = syncSet.includes(node) ? (report?.heardSyncSetMs ?? Infinity) : Infinity
+  const isLinked = syncSet.includes(node) && (report?.links?.includes(node) ?? true)
+  const ageMs = isLinked ? (report?.heardSyncSetMs ?? Infinity) : Infinity
   return report !== undefined && ageMs < policy.suspectAfterMs ? report.at - ageMs : null
 }
 
