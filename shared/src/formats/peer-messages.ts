@@ -439,7 +439,7 @@ export interface Keeping {
 /** RT11: the last block of a copy of the chain, and the token of the sender's cluster at that block. */
 export interface CopyEnd {
   readonly height: Height
-  readonly token: Token
+  readonly named: Token
 }
 
 /** RC6: a node that gets no further block names its last one. A peer answers only if it has another block there. */

@@ -467,8 +467,8 @@ export const PEER_MESSAGES: PeerFormats = {
   },
   copy: {
     number: 62,
-    write: (m) => [m.height, ...part.writeToken(m.token)],
-    read: (f) => ({ t: 'copy', height: f.height(), token: f.token() }),
+    write: (m) => [m.height, ...part.writeToken(m.named)],
+    read: (f) => ({ t: 'copy', height: f.height(), named: f.token() }),
   },
   blockAt: {
     number: 63,

@@ -75,7 +75,7 @@ export const PEER_SAMPLES: { readonly [T in PeerMessage['t']]: Extract<PeerMessa
   roster: { t: 'roster', nodes: [{ node: C1B, address: '127.0.0.1:7001' }], notices: ['YQ.Yg.Yw' as Jws] },
   syncSet: { t: 'syncSet', statement: OPAQUE_JWS },
   votesSeen: { t: 'votesSeen', about: token, lateMs: 180, standsOut: true, height: 7 as Height, result: HASH_A },
-  copy: { t: 'copy', height: 7 as Height, token },
+  copy: { t: 'copy', height: 7 as Height, named: token },
   blockAt: { t: 'blockAt', height: 7 as Height, hash: HASH_A, isAnswer: true },
   delivery: { t: 'delivery', unserved: [C1B], failed: token, holdsOnly: true },
   executed: { t: 'executed', height: 7 as Height, result: HASH_A },

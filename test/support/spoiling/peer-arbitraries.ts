@@ -112,7 +112,7 @@ export const PEER_ARBITRARIES: { readonly [T in PeerMessage['t']]: Arbitrary<Of<
     height: count,
     result: hash,
   }),
-  copy: any<Of<'copy'>>({ t: fc.constant('copy'), height: count, token }),
+  copy: any<Of<'copy'>>({ t: fc.constant('copy'), height: count, named: token }),
   blockAt: any<Of<'blockAt'>>({ t: fc.constant('blockAt'), height: count, hash, isAnswer: fc.boolean() }),
   delivery: any<Of<'delivery'>>({
     t: fc.constant('delivery'),

@@ -18,7 +18,7 @@ import { submitsUntilAcknowledged } from '../../support/world/settled.ts'
 import { World } from '../../support/world/world.ts'
 
 function findsCopy(host: Host, epoch = 1): void {
-  host.feed({ kind: 'inFolders', end: { height: 50 as Height, token: { generation: 0, epoch } as never } })
+  host.feed({ kind: 'inFolders', end: { height: 50 as Height, named: { generation: 0, epoch } as never } })
 }
 
 const losesCopy = (host: Host) => host.feed({ kind: 'inFolders', end: null })

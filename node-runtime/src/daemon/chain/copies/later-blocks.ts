@@ -99,7 +99,7 @@ export class LaterBlocks {
     this.#found = isGivenUp(state()) ? [] : [...found, ...shown]
     const [best] = this.#found.filter(({ source }) => source).sort((a, b) => b.heights!.to - a.heights!.to)
     const { generation, epoch } = best?.source?.tokens.find(({ cluster }) => cluster === config.cluster) ?? NO_TOKEN
-    const end = best === undefined ? null : { height: best.heights!.to as Height, token: { generation, epoch } }
+    const end = best === undefined ? null : { height: best.heights!.to as Height, named: { generation, epoch } }
     if (end !== state().peers.inFolders) enqueue({ kind: 'inFolders', end })
   }
 

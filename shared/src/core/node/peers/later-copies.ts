@@ -14,8 +14,8 @@ const TELL_MS = 1_000
 /** Outlasts a restart of the node that has told. */
 const FRESH_MS = 10_000
 
-export function hearCopy(step: CurrentStep, from: NodeId, { height, token }: CopyEnd): void {
-  setPeers(step, { copies: new Map(step.state.peers.copies).set(from, { height, token, at: step.context.now }) })
+export function hearCopy(step: CurrentStep, from: NodeId, { height, named }: CopyEnd): void {
+  setPeers(step, { copies: new Map(step.state.peers.copies).set(from, { height, named, at: step.context.now }) })
 }
 
 export function noteInFolders(step: CurrentStep, inFolders: CopyEnd | null): void {
@@ -44,8 +44,8 @@ function ownEnd(state: NodeState): CopyEnd | null {
   if (isLeading(state) || isGivenUp(state)) return null
   const { inFolders } = state.peers
   const ends = [
-    { height: tipHeight(state), token: namedToken(state) },
-    { height: onlyLogged(state), token: state.guard.last.token },
+    { height: tipHeight(state), named: namedToken(state) },
+    { height: onlyLogged(state), named: state.guard.last.token },
     ...(inFolders !== null && isLater(state, inFolders) ? [inFolders] : []),
   ]
   const end = ends.reduce((a, b) => (b.height > a.height ? b : a))
@@ -83,8 +83,8 @@ export function beginsAnew(state: NodeState): boolean {
 }
 
 /** RC5: tokens never fall along a chain, so a copy with a lower one is of another chain. */
-function isLater(state: NodeState, { height, token }: CopyEnd): boolean {
-  return height > tipHeight(state) && compareTokens(token, namedToken(state)) >= 0
+function isLater(state: NodeState, { height, named }: CopyEnd): boolean {
+  return height > tipHeight(state) && compareTokens(named, namedToken(state)) >= 0
 }
 
 /** The token of this cluster that the last block names. */
