@@ -83,8 +83,8 @@ describe('the package', () => {
       'receivables.jsonl',
       'run.js',
       'silent-host.js',
-      'testing.js',
       'status.js',
+      'testing.js',
       'types',
       'verifier.node',
     ])
