@@ -84,6 +84,7 @@ describe('the package', () => {
       'run.js',
       'silent-host.js',
       'status.js',
+      'test-chain.js',
       'testing.js',
       'types',
       'verifier.node',

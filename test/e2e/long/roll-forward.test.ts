@@ -41,9 +41,11 @@ test('[AR5, AR6, DG4] backups and an archive restore to the last archived block,
   }
   const kept = await archived('order/kept')
   const early = readdirSync(archive)
+  await archived('order/gap')
+  const gap = readdirSync(archive).filter((name) => !early.includes(name)).sort()[0]
   const lost = await archived('order/lost')
   await Promise.all(network.nodes.map((node) => node.kill()))
-  // These files turn up only after the restore.
+  // These files turn up only after the restore, and the first of them never.
   const late = readdirSync(archive).filter((name) => !early.includes(name))
   for (const name of late) renameSync(join(archive, name), join(folder, name))
   for (const { node, dataFolder } of nodes) {
@@ -53,7 +55,8 @@ test('[AR5, AR6, DG4] backups and an archive restore to the last archived block,
   }
   const status = async () => (await baton('status', '--url', nodes[0]!.apiAddress)).output
   await expect.poll(status, SOON).toMatch(/To do: Make sure.*baton recovery continue c1.*baton recovery continue c2/s)
-  for (const name of late) renameSync(join(folder, name), join(archive, name))
+  for (const name of late.filter((one) => one !== gap)) renameSync(join(folder, name), join(archive, name))
+  await expect.poll(status, SOON).toContain('it has no file with block')
   for (const { cluster, keyFile } of owners.toReversed()) {
     const token = join(folder, `${cluster}.token`)
     await must(
@@ -78,12 +81,14 @@ test('[AR5, AR6, DG4] backups and an archive restore to the last archived block,
       'continue',
       cluster,
       '--yes',
+      '--give-up',
+      `${kept.height + 1}-`,
       '--authority-url',
       network.authorityUrl,
       '--token',
       token,
     )
-    expect(errors).toMatch(/c1-n1 has the blocks up to (\d+)\.\n {2}Its archive .* reaches block \1\./)
+    expect(errors).toMatch(/c1-n1 has the blocks up to \d+\..*the archive in /s)
   }
   await archived('order/after')
   await network.agreed()
