@@ -173,12 +173,13 @@ describe('the pages', () => {
       page.evaluate<number>(
         "performance.getEntries().filter(({ name }) => name.includes('/console/')).reduce((sum, one) => sum + (one.encodedBodySize ?? 0), 0)",
       )
+    await shows(page.locator('main'), 'c2-n3')
+    const first = await loaded()
     await go(page, 'cluster')
     await shows(verdict(page), 'c2 could fail over now')
     expect(await page.locator('main button').count()).toBe(0)
     await go(page, 'cluster?name=c1')
     await shows(verdict(page), 'cannot be seen from here')
-    const first = await loaded()
     await go(page, `transaction?id=${scene.record.id}`)
     await shows(card(page, 'Proof'), 'Check the proof')
     expect(await page.evaluate('crypto.subtle')).toBeUndefined()

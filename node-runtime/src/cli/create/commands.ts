@@ -101,7 +101,7 @@ function addNetwork(program: Command) {
     .action(lazy(async () => (await import('./network-firewall.ts')).networkFirewall))
   const check = withSources(network.command('check'))
     .description(
-      'go through every loss of one host, two hosts, a site, a link between sites, a relay and the control plane; fail if one stops the chain',
+      'go through every loss of one host, two hosts, a site, a link between sites, a relay and the control plane; fail if a single loss stops the chain',
     )
     .argument(
       '[folder]',
