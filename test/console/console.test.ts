@@ -313,7 +313,10 @@ describe('tokens', () => {
     // The page changes its address when it gets its key. An answer from that moment may not be readable.
     await card(page, 'Clusters and sites').waitFor()
     const answer = await page.waitForResponse((one) => one.ok() && one.url().endsWith('overview'))
-    expect(await answer.text()).not.toContain('eyJ')
+    // Chromium need not keep a body that the page has read as a stream.
+    const again = await page.request.fetch(answer.request())
+    expect(again.ok()).toBe(true)
+    expect(await again.text()).not.toContain('eyJ')
     expect(page.url()).not.toContain('key')
   })
 })
