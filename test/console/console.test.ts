@@ -394,7 +394,7 @@ test('language and theme can be chosen and stay; a printed report is light and h
   const page = await local('events?log=c1')
   const scheme = () => page.evaluate('getComputedStyle(document.documentElement).colorScheme')
   await press(page, 'Dark')
-  await press(page, '中文 (Chinese)')
+  await press(page, '中文 ZH')
   await shows(page.locator('html[lang=zh-Hans] h1'), '事件')
   await page.reload()
   await shows(page.locator('html[lang=zh-Hans] h1'), '事件')

@@ -1,5 +1,6 @@
 /** RT11: tells the machine how far the folders of this node reach, and gives it their blocks when no peer does. It verifies them like those of a peer. */
 
+import { mayHaveToRecover } from '@baton/shared/core/mastership/election/detection'
 import { setTimeout as sleep } from 'node:timers/promises'
 import type { Height } from '@baton/shared/base/ids'
 import { LIMITS } from '@baton/shared/base/limits'
@@ -73,6 +74,13 @@ export class LaterBlocks {
     return now - this.#moved.at >= STALLED_MS
   }
 
+  /** RT7: the state of a peer is the quicker way, so it gets its time first. */
+  get #mayTakeState(): boolean {
+    const { election, recovery } = this.#node.state()
+    const isEarly = this.#node.clock.now() - this.#moved.at < LIMITS.stuckAfterMs
+    return isEarly && recovery === null && !mayHaveToRecover(election) && this.#copies.peersAhead.length > 0
+  }
+
   /** Its cluster may have to continue from the blocks at hand. */
   get #mayGiveUp(): boolean {
     const state = this.#node.state()
@@ -106,7 +114,7 @@ export class LaterBlocks {
   async #fetch(): Promise<number> {
     const { state, send } = this.#node
     const from = (this.#tip + 1) as Height
-    if (!this.#isStalled || state().results.differing !== null) return IDLE_MS
+    if (!this.#isStalled || this.#mayTakeState || state().results.differing !== null) return IDLE_MS
     if (state().log.decided.get(from)?.certified === true) return from <= this.#askedUpTo ? FEEDING_MS : IDLE_MS
     for (const found of this.#found) if (await this.#feed(found, from)) return FEEDING_MS
     // The machine knows the heights of other members only from their masters, and they may have none.

@@ -142,7 +142,7 @@ function Settings() {
   const { shell } = t()
   const isDark = theme.value === '' ? matchMedia('(prefers-color-scheme: dark)').matches : theme.value === 'dark'
   const otherTheme = isDark ? 'light' : 'dark'
-  const [otherLanguage, itsName] = language.value === 'en' ? ['zh-Hans', '中文 (Chinese)'] : ['en', 'English']
+  const [otherLanguage, itsName] = language.value === 'en' ? ['zh-Hans', '中文 ZH'] : ['en', 'English']
   return (
     <div class="controls">
       {overview.value && (
