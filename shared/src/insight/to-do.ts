@@ -52,7 +52,9 @@ function unsaid(steps: readonly Step[], said: Set<string>): readonly Step[] {
     const areNew = keysOf(step).map((key) => !said.has(key) && Boolean(said.add(key)))
     if (!areNew.includes(true)) return []
     // A link has two ends.
-    return step.kind === 'act' && step.act !== 'fix-network' ? { ...step, on: step.on.filter((_, at) => areNew[at]) } : step
+    return step.kind === 'act' && step.act !== 'fix-network'
+      ? { ...step, on: step.on.filter((_, at) => areNew[at]) }
+      : step
   })
 }
 

@@ -42,7 +42,9 @@ test('[AR5, AR6, DG4] backups and an archive restore to the last archived block,
   const kept = await archived('order/kept')
   const early = readdirSync(archive)
   await archived('order/gap')
-  const gap = readdirSync(archive).filter((name) => !early.includes(name)).sort()[0]
+  const gap = readdirSync(archive)
+    .filter((name) => !early.includes(name))
+    .sort()[0]
   const lost = await archived('order/lost')
   await Promise.all(network.nodes.map((node) => node.kill()))
   // These files turn up only after the restore, and the first of them never.

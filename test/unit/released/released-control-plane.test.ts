@@ -82,7 +82,9 @@ describe.each(ANSWERED)('the control plane of version $version', { timeout: 120_
           const { frozen, version } = state as { frozen: string | null; version: number }
           const was = before.state as { version: number }
           if (part === 'backup' && cluster === 'c1') expect(frozen).toMatch(/backup|copy/)
-          expect(state).toMatchObject(part === 'backup' && frozen !== null ? { ...was, frozen, version, recorded: null } : was)
+          expect(state).toMatchObject(
+            part === 'backup' && frozen !== null ? { ...was, frozen, version, recorded: null } : was,
+          )
           expect(version - was.version).toBeOneOf([0, 1])
           const { own } = RELEASED.find(({ version, node }) => version === release.version && node === `${cluster}-n2`)!
           expect(state).toMatchObject({ epoch: own.token.epoch, master: `${cluster}-n2` })

@@ -42,7 +42,10 @@ export function overviewRoutes(app: OpenAPIHono<AppContext>): void {
   operators.openapi(overview, async (context) => {
     const seen = await overviewOf(context)
     const found = diagnose(seen)
-    return context.json(asJson({ ...seen, split: seen.split ?? null, problems: found.problems, diagnosis: summaryOf(found) }), 200)
+    return context.json(
+      asJson({ ...seen, split: seen.split ?? null, problems: found.problems, diagnosis: summaryOf(found) }),
+      200,
+    )
   })
   operators.openapi(explain, async (context) => {
     const { sites = [], nodes = [], cut = [], controlPlane } = context.req.valid('query')

@@ -1,10 +1,10 @@
 /** RT11: tells the machine how far the folders of this node reach, and gives it their blocks when no peer does. It verifies them like those of a peer. */
 
-import { mayHaveToRecover } from '@baton/shared/core/mastership/election/detection'
 import { setTimeout as sleep } from 'node:timers/promises'
 import type { Height } from '@baton/shared/base/ids'
 import { LIMITS } from '@baton/shared/base/limits'
 import { type Copy, describeCopy, givenUpAfter, reachable } from '@baton/shared/core/chain/retention/inventory'
+import { mayHaveToRecover } from '@baton/shared/core/mastership/election/detection'
 import { NO_TOKEN } from '@baton/shared/core/mastership/election/known'
 import { judgeBlocks } from '@baton/shared/core/node/inbox/verdicts'
 import { onlyLogged } from '@baton/shared/core/node/peers/later-copies'
