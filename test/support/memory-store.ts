@@ -40,6 +40,8 @@ export class MemoryDisk {
   reshape: RecordedReshape | null = null
   recovered: Token | null = null
   crossed: Token | null = null
+  promised: StoredNode['promised']
+  view: StoredNode['view']
   resync = { needed: false, why: '' }
   tip = 0 as Height
   readonly masterships = new Map<ClusterId, Mastership>()
@@ -92,6 +94,8 @@ export class MemoryStore implements NodeStore {
       own,
       challenges,
       nodes: this.#disk.nodes,
+      promised: this.#disk.promised,
+      view: this.#disk.view,
       required,
       base,
       entries: [...entries],
@@ -192,6 +196,12 @@ export class MemoryStore implements NodeStore {
       case 'recovered':
         this.#set('recovered', write.token)
         break
+      case 'promised':
+        this.#set('promised', write.promised)
+        break
+      case 'view':
+        this.#set('view', write.view)
+        break
       case 'crossed':
         this.#set('crossed', write.token)
         break
@@ -278,6 +288,8 @@ export class MemoryStore implements NodeStore {
       | 'reshape'
       | 'recovered'
       | 'crossed'
+      | 'promised'
+      | 'view'
       | 'resync'
       | 'tip',
   >(field: Field, value: MemoryDisk[Field]): void {

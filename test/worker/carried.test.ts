@@ -4,6 +4,7 @@ import { verifyStatement } from '@baton/shared/trust/statements'
 import { parseFromAuthority } from '@baton/shared/wire/control-schemas'
 import { expect, test } from 'vitest'
 import { CLUSTERS, testGenesis } from './network.ts'
+import { stopClock } from './stopped-clock.ts'
 import { threeNodes } from './test-node.ts'
 
 test('[RG12, ID5] the authority signs only decisions of the registry, also for a carrier that was refused too often', async () => {
@@ -16,6 +17,8 @@ test('[RG12, ID5] the authority signs only decisions of the registry, also for a
     const answer = await verifyStatement('answer', (await carry(b.certificate, nonce)).signed ?? '', authorityKeys)
     return answer.ok ? { ...answer.payload, reply: parseFromAuthority(answer.payload.reply) } : answer
   }
+  stopClock()
+  await a.report()
   expect(await carry(b.certificate)).not.toHaveProperty('signed')
   expect(await opened(7)).toMatchObject({ statement, nonce: 7, reply: { value: { code: 'MASTER_ALIVE' } } })
   for (let count = 0; count < LIMITS.attemptsPerSource; count += 1) {

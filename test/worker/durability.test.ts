@@ -3,10 +3,11 @@ import { env } from 'cloudflare:workers'
 import { sha256 } from '@baton/shared/base/crypto/hash-node'
 import type { ClusterId, Epoch, LogIndex } from '@baton/shared/base/ids'
 import { brokenLink, type ChainedEvent } from '@baton/shared/core/mastership/registry/event-chain'
-import { expect, onTestFinished, test, vi } from 'vitest'
+import { expect, test } from 'vitest'
 import { eventually } from './eventually.ts'
 import { CLUSTERS, NETWORK, POLICY } from './network.ts'
 import { view } from './operator-client.ts'
+import { stopClock } from './stopped-clock.ts'
 import { TestNode, threeNodes } from './test-node.ts'
 
 const clusters = CLUSTERS[Symbol.iterator]()
@@ -53,9 +54,7 @@ test('[RG3] a restarted authority accepts silence as evidence only after its gra
   const [a, b] = await threeNodes(fresh())
   await new Promise((resolve) => setTimeout(resolve, POLICY.startupGraceMs + POLICY.masterTtlMs))
   await b.report()
-  // The authority runs in this isolate. With its clock stopped, the grace time outlasts the requests on any machine.
-  const stopped = vi.spyOn(Date, 'now').mockReturnValue(Date.now())
-  onTestFinished(() => stopped.mockRestore())
+  const resume = stopClock()
   await abortAllDurableObjects()
   expect(a.known.master).toBe(a.node)
   const standby = await TestNode.make(b.cluster, 'b')
@@ -63,7 +62,7 @@ test('[RG3] a restarted authority accepts silence as evidence only after its gra
   expect(await standby.claim({ kind: 'silence', forMs: 9_000 })).toMatchObject({ ok: false, code: 'STARTUP_GRACE' })
   // Also refused, because this instance of the authority has not seen the master's session close.
   expect(await standby.claim(REFUSED)).toMatchObject({ ok: false, code: 'STARTUP_GRACE' })
-  stopped.mockRestore()
+  resume()
   await standby.report()
   const granted = await eventually(async () => {
     const reply = await standby.claim({ kind: 'silence', forMs: 9_000 })
@@ -139,6 +138,7 @@ test('[RG8] the database itself refuses to delete or change a row with an epoch'
 
 test('[RG11] decisions and refusals are in the event chain, which reveals any change', async () => {
   const [a, b] = await threeNodes(fresh())
+  stopClock()
   await a.report()
   await b.claim(REFUSED)
   const events = await eventsOf(a.cluster, 2)

@@ -6,6 +6,7 @@ import type { Env } from '../../worker/src/env.ts'
 import { VERSION } from '../../worker/src/version.ts'
 import { CLUSTERS, keyOf, NETWORK, testBindings, testGenesis } from './network.ts'
 import { view } from './operator-client.ts'
+import { stopClock } from './stopped-clock.ts'
 import { clusterUrl, get, ORIGIN, TestNode, threeNodes } from './test-node.ts'
 
 const [C1, C2, C3, C4] = CLUSTERS
@@ -26,6 +27,7 @@ describe('claims and reshapes over HTTP', () => {
 
   test('[RG1] are refused with code, reason, remedy and the current state', async () => {
     const [a, b] = await threeNodes(C2)
+    stopClock()
     await a.report()
     const refused = await b.post('claims', await b.signedClaim(REFUSED))
     expect(refused.status).toBe(409)

@@ -5,6 +5,7 @@ import { signStatement, verifyStatement } from '@baton/shared/trust/statements'
 import { expect, test } from 'vitest'
 import { eventually } from './eventually.ts'
 import { CLUSTERS, NETWORK, POLICY, testGenesis } from './network.ts'
+import { stopClock } from './stopped-clock.ts'
 import { type Reply, type TestNode, threeNodes } from './test-node.ts'
 
 const clusters = CLUSTERS[Symbol.iterator]()
@@ -30,7 +31,10 @@ async function claimUntilNot(code: string, ask: () => Promise<Reply>): Promise<R
 test('[RG3, RG2] a master that is heard is not replaced; after masterTtl of silence the standby gets the grant', async () => {
   const [a, b, c] = await threeNodes(fresh())
   await afterGrace([a, b])
+  const resume = stopClock()
+  await a.report()
   const refused = await b.claim(SILENCE)
+  resume()
   expect(refused).toMatchObject({ ok: false, code: 'MASTER_ALIVE', state: { epoch: 1, master: a.node } })
   if (refused.ok) throw new Error()
   expect(refused.retryAfterMs).toBeGreaterThan(0)
@@ -44,6 +48,7 @@ test('[RG3] a recent report of another node keeps the master alive, and a claim 
   const [a, b, c] = await threeNodes(fresh())
   await afterGrace([a, b])
   await new Promise((resolve) => setTimeout(resolve, POLICY.masterTtlMs))
+  stopClock()
   await a.report({ stalled: true, roundTripMs: 1 })
   await c.report({ heardMasterMs: 0, heardSyncSetMs: null })
   expect(await b.claim(SILENCE)).toMatchObject({ ok: false, code: 'MASTER_ALIVE' })
@@ -54,6 +59,7 @@ test('[RG3] a recent report of another node keeps the master alive, and a claim 
 
 test('[RG3] a refused reconnect together with a closed session leads to a grant at once', async () => {
   const [a, b] = await threeNodes(fresh())
+  stopClock()
   await a.report()
   expect(await b.claim(REFUSED)).toMatchObject({ ok: false, code: 'MASTER_ALIVE' })
   a.disconnect()

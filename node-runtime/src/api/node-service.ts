@@ -338,6 +338,8 @@ export interface CanStopAnswer {
   readonly canStop: boolean
   /** The codes in its `/health`. Missing before 0.5.0. */
   readonly alerts?: readonly string[]
+  /** As in the status. */
+  readonly pendingAlerts?: readonly string[]
   readonly why: string | null
 }
 

@@ -39,6 +39,8 @@ export interface ToldEvent {
 }
 
 export interface ToldStatus {
+  /** While the registry is frozen or being restored. Missing before 0.6.0. */
+  readonly nextGeneration?: number
   readonly state: RegistryView | null
   readonly heard: readonly { readonly node: string; readonly session: string; readonly reportAgeMs: number | null }[]
 }

@@ -4,6 +4,7 @@ import { randomBytes } from 'node:crypto'
 import { assert } from '@baton/shared/base/assert'
 import type { ErrorCode } from '@baton/shared/base/errors'
 import type { Log } from '@baton/shared/base/log'
+import { costOfStop } from '@baton/shared/core/node/moves/can-stop'
 import { isLeading, tipHeight } from '@baton/shared/core/node/state'
 import { hasTrait } from '@baton/shared/insight/alerts'
 import { stopStep } from '../platform/program/end-process.ts'
@@ -105,6 +106,8 @@ export async function startLife(config: NodeConfig, log: Log, carried: CarriedOv
     revoked: () => node.alerts.reasons().find(({ code }) => code === 'revoked')?.why ?? null,
     askToStop: async (takesTurn) => (await parts.status.service.canStop(takesTurn)).why,
     async stopCleanly() {
+      const cost = stopping === null && costOfStop(node.state(), parts.mastership.bridge.frozen !== null)
+      if (cost) log.warn({ event: 'stop-without-arbiter' }, cost)
       if (stopping === null) parts.engine.leave()
       if (stopping === null && isLeading(node.state())) await cleanStop(node)
       await node.driver.committed

@@ -59,6 +59,9 @@ export class Outbox {
       case 'report':
         arbiter.report({ ...send.message, waits: waitOf(state(), clock.now()) ?? undefined })
         return
+      case 'shown':
+        arbiter.show?.(send.message)
+        return
       case 'answerChallenge':
         arbiter.answerChallenge(send.challenge)
         return

@@ -147,6 +147,8 @@ export const LIMITS = {
   largePages: 2,
   /** HI1: background work is stuck when it has not gone on for this long. */
   stuckAfterMs: 30_000 as Ms,
+  /** RG14: what only a failover uses is tried this often. */
+  probeEveryMs: 60_000 as Ms,
   /** HI3: the scan of the stored blocks works in slices of this length, for this part of the time, and rests before each pass. */
   scanSliceMs: 2 as Ms,
   scanPart: 0.01,

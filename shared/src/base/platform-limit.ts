@@ -31,11 +31,17 @@ export function limitInPage(page: string): BatonError | null {
   return code === '1027' ? freePlan('error 1027') : spendingLimit('error 1103, which can have other causes')
 }
 
-/** Null for any other exception. */
+/** Also a disk that takes no write. Null for any other exception. */
 export function limitInException(exception: unknown): BatonError | null {
   const message = exception instanceof Error ? exception.message : ''
   const what = FREE_TIER.exec(message)?.[1]
   if (what !== undefined) return freePlan(`Durable Objects: ${what}`)
+  if (/SQLITE_(FULL|IOERR|READONLY|CANTOPEN)/.test(message)) {
+    const remedy = 'make room on the disk of the control plane, or start a spare: see docs/control-plane.md'
+    return new BatonError('UNREACHABLE', `the disk of the control plane cannot store a decision: ${message}`, {
+      remedy,
+    })
+  }
   return message.includes(SPENDING_CAP) ? spendingLimit('Durable Objects') : null
 }
 

@@ -50,7 +50,7 @@ export interface StrandedVotes {
 export const STRANDED_VOTES = { count: 4, characters: 3_000 } as const
 
 /** `engine-ends`: its process ends by itself, as with a damaged database. `not-adopted`: it only waits for its blocks, or for `baton cometbft adopt`. */
-export type EngineCause = 'hsm' | 'key-missing' | 'engine-ends' | 'engine-stopped' | 'not-adopted'
+export type EngineCause = 'hsm' | 'key-missing' | 'shares-missing' | 'engine-ends' | 'engine-stopped' | 'not-adopted'
 
 export interface EngineReport {
   /**

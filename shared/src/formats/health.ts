@@ -23,6 +23,8 @@ type AlertCause =
   | 'rolled-forward'
   /** RC6, of `history-differs`: there are two chains, and no operator has ordered that. */
   | 'fork'
+  /** GU8, of `differs-from-network`. */
+  | 'repairs-itself'
   /** Of `slow-node`: short faults have repeated. */
   | 'recurs'
   /** Of `engine-behind`. */

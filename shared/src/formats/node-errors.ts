@@ -69,6 +69,14 @@ export function waitOf({ failures }: ErrorLists, node: NodeId, wallClock: number
   return failures?.find((one) => one.node === node && one.at <= wallClock && wallClock < one.retryAt)
 }
 
+/** In the year 9999. */
+export const UNTIL_CLEARED = 253_402_214_400_000 as UnixMs
+
+/** PL4: the node has failed again, in a trial. It replaces no healthy master until an operator clears it. */
+export function hasFailedTrial({ until }: Failure): boolean {
+  return until === UNTIL_CLEARED
+}
+
 /** The errors with which the master of this epoch has reached the threshold of its standbys. */
 export function dueErrors({ errors }: ErrorLists, epoch: number, wallClock: number): NodeErrors | undefined {
   return inForce(errors, wallClock).find(

@@ -121,7 +121,7 @@ export interface RegistryView extends ErrorLists {
   readonly switchover?: SwitchoverView | null | undefined
   /** They may be over. Older authorities do not send them. */
   readonly holds?: readonly Hold[] | undefined
-  /** Why the registry refuses all grants and changes until an operator raises the generation (RG8); null when it is not frozen. */
+  /** Why the registry refuses all grants and changes until it is restored (RG8); null when it is not frozen. */
   readonly frozen: string | null
   /** The master's statement of the sync set; null while the sync set is the one of the grant. */
   readonly reshape?: Jws | null | undefined

@@ -21,6 +21,10 @@ import {
 export function remedyOfAlert(code: string, node: string, cluster: ClusterFacts): Remedy {
   const facts = cluster.nodes.find((one) => one.node === node)
   if (code === 'differs-from-network' && facts?.isRebuilt) return afterRebuild(facts, cluster)
+  // Short faults say less than any other reason for the same alert.
+  const reasons = facts?.health.filter((one) => one.code === code) ?? []
+  const cause = (reasons.find((one) => one.cause !== 'recurs') ?? reasons[0])?.cause
+  if (cause === 'repairs-itself') return remedy([settle([cluster])], [RESULTS_PAGE])
   const { fix: [first, second] = ['decide'], setting } = alertRow(code) ?? {}
   // A master can stop only when another node could take over.
   const [spare, ...more] = first === 'rebuild' && facts?.role === 'master' ? sparesOf(cluster) : []
@@ -46,7 +50,7 @@ export function remedyOfAlert(code: string, node: string, cluster: ClusterFacts)
         return [act(fix, [node])]
     }
   }
-  switch (facts?.health.find((one) => one.code === code)?.cause) {
+  switch (cause) {
     case 'fork':
       return remedy([FORK_PAGE])
     case 'key-replaced':
@@ -56,6 +60,8 @@ export function remedyOfAlert(code: string, node: string, cluster: ClusterFacts)
     case 'hsm':
       return remedy([act('fix-hsm', [node])], [decide('hsm.md', [node])])
     case 'key-missing':
+      return remedy([act('fix-files', [node], 'the file of engine.key')], [decide('shares.md', [node])])
+    case 'shares-missing':
       return remedy([decide('shares.md', [node])])
     case 'engine-ends':
       return remedy([act('fix-engine', [node], 'its log, its configuration and its database')])

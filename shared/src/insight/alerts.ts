@@ -353,6 +353,17 @@ const TABLE = {
     meaning: 'The master is alone in its sync set, or its standby has wrong results.',
     remedy: 'Start its standby; check the link between them. Rebuild a standby with wrong results.',
   },
+  'failover-at-risk': {
+    health: 'warning',
+    notify: 'page',
+    blocksHome: false,
+    traits: ['quoted'],
+    fix: ['decide'],
+    meaning:
+      'A [probe](rules.md#rg14-probes) of the control plane has found that no new connection can be made, its TLS certificate ends soon, or its disk is nearly full.',
+    remedy:
+      'Fix what the message names, and do not restart this node before. `baton control-plane check` repeats the probe.',
+  },
   'cluster-frozen': {
     health: 'unhealthy',
     notify: 'page',
@@ -712,7 +723,17 @@ const TABLE = {
     meaning:
       'The node computed another result than the network, or has blocks that the network has [given up](restarts.md#give-up-blocks).',
     remedy:
-      'Correct its program if that is the cause, then [rebuild it](nodes.md#rebuild-a-node). A cluster of two nodes with `durability = "required"` does not vote meanwhile.',
+      'It [repairs one wrong result](rules.md#gu8-a-node-repairs-one-wrong-result) by itself. Otherwise correct its program if that is the cause, then [rebuild it](nodes.md#rebuild-a-node). A cluster of two nodes with `durability = "required"` does not vote meanwhile.',
+  },
+  'state-repaired': {
+    health: 'warning',
+    notify: 'warn',
+    blocksHome: false,
+    traits: ['quoted'],
+    fix: [],
+    meaning:
+      'The node computed a wrong result, and has [repaired itself](rules.md#gu8-a-node-repairs-one-wrong-result). Its old database is kept as evidence.',
+    remedy: 'Check the memory and the program of that host. Then delete the folder that the message names.',
   },
   'differs-from-master': {
     health: 'unhealthy',

@@ -18,11 +18,12 @@ import {
   waitingForControlPlane,
 } from './network-findings.ts'
 import { hasProcess, lags, missesMaster, nodesOf, unheardOf } from './node-state.ts'
-import { hasAlert, knowsRegistry, lacksPolicy, namesOf } from './overview.ts'
+import { type ClusterFacts, hasAlert, knowsRegistry, lacksPolicy, namesOf } from './overview.ts'
 import type { AtNode, Found, InCluster, InNetwork, ProblemRow, Scene } from './problem.ts'
 import {
   beforeRecovery,
   endBar,
+  endFreeze,
   explain,
   findMaster,
   masterOf,
@@ -250,7 +251,7 @@ const TABLE = {
   'no-master': {
     of: 'cluster',
     severity: 'outage',
-    find: ({ cluster }) => cluster.master === null && knowsRegistry(cluster),
+    find: ({ cluster }) => cluster.master === null && knowsRegistry(cluster) && cluster.frozen === null,
     sentence: (name) => `${name} has no master.`,
     remedy: findMaster,
   },
@@ -321,7 +322,10 @@ const TABLE = {
   'control-plane-down': {
     of: 'network',
     severity: 'risk',
-    find: (place) => waitingForControlPlane(place)?.length === 0,
+    find: (place) =>
+      waitingForControlPlane(place)?.length === 0 && {
+        detail: keepRunning(place.overview.clusters.filter(({ arbiters }) => arbiters === null)),
+      },
     sentence: () => 'The control plane is out of reach.',
     remedy: ({ overview, nodes }) => reachControlPlane(overview, nodes),
     note: 'Until then, only clusters with their own arbiter can fail over or drop a standby.',
@@ -336,9 +340,10 @@ const TABLE = {
   frozen: {
     of: 'cluster',
     severity: 'risk',
-    find: ({ cluster: { frozen } }) => frozen !== null && { detail: frozen },
+    find: ({ cluster }) =>
+      cluster.frozen !== null && { detail: [cluster.frozen, keepRunning([cluster]) ?? []].flat().join('; ') },
     sentence: (name) => `The registry of ${name} is frozen, so it cannot fail over.`,
-    remedy: page('restore.md'),
+    remedy: ({ cluster }) => endFreeze(cluster),
   },
   'order-waits': {
     of: 'mastership',
@@ -466,6 +471,15 @@ export type NotedCode = {
 
 export const PROBLEMS: Readonly<Record<ProblemCode, ProblemRow>> = TABLE
 export const PROBLEM_CODES = Object.keys(TABLE) as readonly ProblemCode[]
+
+/** EL13: without its arbiter, a master needs its whole sync set, and after a restart every node. */
+function keepRunning(clusters: readonly ClusterFacts[]): string | null {
+  const needed = clusters.flatMap(({ nodes }) => {
+    const needsAll = nodes.some(({ waits }) => waits?.kind === 'every-node')
+    return nodes.filter(({ up, role }) => up && (needsAll || role === 'master' || role === 'standby'))
+  })
+  return needed.length === 0 ? null : `do not stop ${names(needed).join(', ')}: each would cost its member's vote`
+}
 
 /** Its master runs, and is past any restart or recovery. */
 function isActive({ cluster, now, isLed }: InCluster): boolean {

@@ -130,7 +130,7 @@ function ofWrongResults(cluster: ClusterFacts, clear: readonly Step[]): Remedy |
 export function ofObstacle({ overview, cluster: facts }: InCluster, { reasons }: ClusterOutcome): Remedy | null {
   const nodes = nodesOf([facts])
   if (reasons.includes('paused')) return resume(facts)
-  if (reasons.includes('frozen')) return remedy([decide('restore.md')])
+  if (reasons.includes('frozen')) return endFreeze(facts)
   const isCutOff = !overview.controlPlaneUp || nodes.some((node) => hasAlert(node, 'authority-down'))
   if (reasons.includes('no-control-plane') && isCutOff) return reachControlPlane(overview, nodes)
   const override = overrideOf(overview, facts, reasons.includes('needs-fencing'))
@@ -159,6 +159,13 @@ export function beforeRecovery(place: InCluster): Remedy | null {
   if (down.length > 0) return reviveFirst(down, ofPolicy)
   const obstacle = ofObstacle(place, place.next)
   return obstacle ?? (ofPolicy.length > 0 ? remedy(ofPolicy, [settle([facts])]) : null)
+}
+
+/** RG13: the registry restores itself when every node answers, also an evicted one. */
+export function endFreeze(facts: ClusterFacts): Remedy {
+  const away = facts.nodes.filter(({ up, obstacles }) => !up && !obstacles.includes('revoked'))
+  if (away.length === 0) return remedy([decide('restore.md')])
+  return reviveFirst(away, [fence(facts), operate(facts.cluster, 'restore accept-incomplete')])
 }
 
 /** An evicted or revoked node may run too. */

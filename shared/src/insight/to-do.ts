@@ -2,8 +2,7 @@
 
 import type { Step } from '../formats/remedy.ts'
 import { explains, needsOperator, type Problem } from './find-problems.ts'
-
-const ROOTS_MAX = 16
+import { act } from './steps.ts'
 
 /**
  * The first problem, then each further root cause with the steps that no earlier one has. Steps that can lose data hold only for the state in which they
@@ -14,8 +13,12 @@ export function toDo(problems: readonly Problem[]): readonly Problem[] {
   if (first === undefined) return []
   const roots = [first]
   const said = new Set(first.plan.steps.flatMap(keysOf))
+  // A node that is to be fenced is not to be started.
+  for (const step of first.plan.steps) {
+    if (step.kind !== 'act' || step.act !== 'fence') continue
+    for (const key of [act('start', step.on), act('restart', step.on)].flatMap(keysOf)) said.add(key)
+  }
   for (const one of others) {
-    if (roots.length === ROOTS_MAX) break
     if (one.repeats || !needsOperator(one) || roots.some((root) => explains(root, one))) continue
     const waits = isRisky(one.plan.steps)
     const steps = unsaid(one.plan.steps, waits ? new Set(said) : said)

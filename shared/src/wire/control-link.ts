@@ -66,7 +66,10 @@ export interface ControlLinkHandler {
     readonly version: Version
     readonly sentAt: Instant
     readonly claimAfterMs?: number | undefined
+    readonly frozen?: string | undefined
   }): void
+  /** RG13. The offer is not yet verified. */
+  onWantShown?(offer: Jws | null): void
   /** RG3: the authority asks for a report now. */
   onWantReport(): void
   /** MJ1: the control plane submits an order or request to the arbiter nodes. The answer is `asked`. */

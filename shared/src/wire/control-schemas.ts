@@ -203,7 +203,14 @@ export const fromAuthoritySchema = z.discriminatedUnion('t', [
   replySchema,
   z.object({ t: z.literal('sessionClosed'), node: id.nodeId }),
   z.object({ t: z.literal('masters'), table: id.masterTableJws }),
-  z.object({ t: z.literal('heard'), report: id.count, version: id.version, claimAfterMs: id.count.optional() }),
+  z.object({
+    t: z.literal('heard'),
+    report: id.count,
+    version: id.version,
+    claimAfterMs: id.count.optional(),
+    frozen: id.why.optional(),
+  }),
+  z.object({ t: z.literal('wantShown'), offer: id.jws.nullable() }),
   z.object({ t: z.literal('wantReport') }),
   z.object({ t: z.literal('refused'), code: errorCode, why: id.why }),
   z.object({ t: z.literal('ask'), request: id.count, ask: edgeAskSchema }),
@@ -257,6 +264,27 @@ const recoveredBySchema = z.discriminatedUnion('kind', [
   z.object({ kind: z.literal('log'), from: id.nodeId, missing: id.nodeIds.optional() }),
 ])
 
+const memorySchema = z.object({
+  promised: id.jws.nullable(),
+  nodes: id.nodeIds,
+  recovered: id.token.nullable(),
+  view: registryViewSchema
+    .pick({
+      generation: true,
+      epoch: true,
+      version: true,
+      members: true,
+      bars: true,
+      quarantine: true,
+      orders: true,
+      pause: true,
+      lastClean: true,
+      overruled: true,
+    })
+    .nullable(),
+  isStored: z.boolean(),
+})
+
 export const toAuthoritySchema = z.discriminatedUnion('t', [
   z.object({ t: z.literal('hello'), certificate: id.jws, proof: id.jws }),
   reportSchema.extend({ t: z.literal('report'), engine: engineReportSchema.optional() }),
@@ -287,7 +315,12 @@ export const toAuthoritySchema = z.discriminatedUnion('t', [
     forMs: id.count,
     couldDoBetter: z.boolean(),
   }),
-  z.object({ t: z.literal('shown'), credential: credential.nullable(), reshape: id.jws.nullable() }),
+  z.object({
+    t: z.literal('shown'),
+    credential: credential.nullable(),
+    reshape: id.jws.nullable(),
+    memory: memorySchema.optional(),
+  }),
   z.object({ t: z.literal('results'), report: id.jws }),
   z.object({ t: z.literal('findings'), findings: id.findingsJws }),
   z.object({ t: z.literal('getMasters') }),

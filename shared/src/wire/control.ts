@@ -14,12 +14,18 @@ import { isChainNotice } from '../trust/continuation-notice.ts'
  * 3: Baton 0.1.0.
  * 4: adds `switchover`.
  * 5: Baton 0.5.0. Adds `masterError`, and `tally` in `ask`.
+ * 6: Baton 0.6.0. Adds `wantShown`.
  */
-export const CONTROL_PROTOCOL = { min: 3, max: 5 } as const
+export const CONTROL_PROTOCOL = { min: 3, max: 6 } as const
 /** The first version with `switchover` (EL8). */
 export const SWITCHOVER_SINCE = 4
 /** The first version whose nodes take a `tally` (PL2). */
 export const TALLY_SINCE = 5
+/** The first version whose nodes can promise (RG13). */
+export const PROMISES_SINCE = 6
+
+/** RG14: an own control plane adds this header to its answers while its disk is nearly full. The value is the number of free bytes. */
+export const DISK_LOW_HEADER = 'baton-disk-low'
 
 /** From the authority to a node. */
 export type FromAuthority =
@@ -66,7 +72,11 @@ export type FromAuthority =
       readonly report: number
       readonly version: Version
       readonly claimAfterMs?: number | undefined
+      /** RG13: why the registry grants nothing, and what it waits for. An empty registry has no view that could say so. */
+      readonly frozen?: string | undefined
     }
+  /** RG13: asks for `shown` again, after a promise if there is an offer. */
+  | { readonly t: 'wantShown'; readonly offer: Jws | null }
   /** RG3: asks for a report now. Sent only to nodes whose reports name their round trip. */
   | { readonly t: 'wantReport' }
   | { readonly t: 'refused'; readonly code: string; readonly why: string }

@@ -470,6 +470,14 @@ export const PEER_MESSAGES: PeerFormats = {
     write: (m) => [m.height, ...part.writeToken(m.named)],
     read: (f) => ({ t: 'copy', height: f.height(), named: f.token() }),
   },
+  ackTimes: {
+    number: 64,
+    write: (m) => [m.times],
+    read: (f) => ({
+      t: 'ackTimes',
+      times: f.list(LIMITS.nodesPerCluster, (item) => item.array((pair) => [pair.node(), pair.count()] as const)),
+    }),
+  },
   blockAt: {
     number: 63,
     write: (m) => [m.height, hashToBytes(m.hash), m.isAnswer],

@@ -124,7 +124,8 @@ test.each([
   const old = await net.master('c1')
   old.computeWrongResults()
   const afterWrite = () => net.client.execute(net.account, action).then(() => net.registry('c1'))
-  await expect.poll(afterWrite, SLOW).toMatchObject({ bars: [old.name], master: expect.not.stringMatching(old.name) })
+  // Its standby and the directory both count errors. Only the directory bars a node, and either can be first.
+  await expect.poll(afterWrite, SLOW).toMatchObject({ master: expect.not.stringMatching(old.name) })
   expect((await net.registry('c1')).errors.find(({ node }) => node === old.name)?.score).toBeGreaterThan(0)
   expect(await net.check()).toMatchObject({ verdict: 'true', findings: [] })
   expect((await net.registry('c1')).bars).toEqual([])

@@ -1,6 +1,6 @@
 /** One message of every type on the peer link, with fixed content. */
 
-import type { Epoch, Generation, Hash, Height, Jws, LogIndex, Round } from '@baton/shared/base/ids'
+import type { Epoch, Generation, Hash, Height, Jws, LogIndex, NodeId, Round } from '@baton/shared/base/ids'
 import type { LogEntry, LogPosition } from '@baton/shared/formats/log/types'
 import type { PeerMessage } from '@baton/shared/formats/peer-messages'
 import { C1, C1B, HASH_A, HASH_B, OPAQUE_JWS } from './fixed-network.ts'
@@ -75,6 +75,7 @@ export const PEER_SAMPLES: { readonly [T in PeerMessage['t']]: Extract<PeerMessa
   roster: { t: 'roster', nodes: [{ node: C1B, address: '127.0.0.1:7001' }], notices: ['YQ.Yg.Yw' as Jws] },
   syncSet: { t: 'syncSet', statement: OPAQUE_JWS },
   votesSeen: { t: 'votesSeen', about: token, lateMs: 180, standsOut: true, height: 7 as Height, result: HASH_A },
+  ackTimes: { t: 'ackTimes', times: [['c1-n2' as NodeId, 300]] },
   copy: { t: 'copy', height: 7 as Height, named: token },
   blockAt: { t: 'blockAt', height: 7 as Height, hash: HASH_A, isAnswer: true },
   delivery: { t: 'delivery', unserved: [C1B], failed: token, holdsOnly: true },

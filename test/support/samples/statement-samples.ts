@@ -9,6 +9,7 @@ export const SIGNERS = {
   certificate: OWNER_C1,
   reshape: NODE,
   syncSet: AUTHORITY,
+  offer: AUTHORITY,
   claim: NODE,
   resignation: NODE,
   session: NODE,

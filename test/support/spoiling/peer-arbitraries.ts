@@ -112,6 +112,10 @@ export const PEER_ARBITRARIES: { readonly [T in PeerMessage['t']]: Arbitrary<Of<
     height: count,
     result: hash,
   }),
+  ackTimes: any<Of<'ackTimes'>>({
+    t: fc.constant('ackTimes'),
+    times: fc.array(fc.tuple(name, count), { maxLength: 3 }),
+  }),
   copy: any<Of<'copy'>>({ t: fc.constant('copy'), height: count, named: token }),
   blockAt: any<Of<'blockAt'>>({ t: fc.constant('blockAt'), height: count, hash, isAnswer: fc.boolean() }),
   delivery: any<Of<'delivery'>>({

@@ -1,19 +1,19 @@
 /** Sessions between hosts and the authorities of their clusters. Messages arrive in order, or are lost with the session. */
 
-import { type ClusterId, type NetworkId, type NodeId, sameToken } from '@baton/shared/base/ids'
+import { type ClusterId, type Jws, type NetworkId, type NodeId, sameToken } from '@baton/shared/base/ids'
 import { relaysReshapes } from '@baton/shared/core/mastership/election/reporting'
 import type { RegistrySend } from '@baton/shared/core/mastership/registry/messages'
 import { type UnsignedRequest, unsignedInput } from '@baton/shared/core/mastership/registry/node-requests'
-import { shownBy } from '@baton/shared/core/node/log/recorded-reshape'
+import { shownBy } from '@baton/shared/core/node/restart/registry-memory'
 import type { RegistryView } from '@baton/shared/formats/registry-view'
-import type { Claim, Grant, Reshape } from '@baton/shared/formats/statements/types'
+import type { Claim, Reshape } from '@baton/shared/formats/statements/types'
 import type { WorldAuthority } from './authority.ts'
 import { type EdgeWay, EdgeWays } from './edge-ways.ts'
 import { Handshakes, type Mishaps } from './handshakes.ts'
 import type { Host } from './host.ts'
 import { WorldMajority } from './majority.ts'
 import type { Schedule } from './schedule.ts'
-import { openCredential, openResignation, openSyncSet, signReshape } from './statements.ts'
+import { openCredential, openResignation, openSyncSet, payloadIn, registrationOf, signReshape } from './statements.ts'
 import type { TwinCopies } from './twins.ts'
 
 /** What the network between hosts and the control plane does to messages, apart from the usual delay. */
@@ -111,11 +111,23 @@ export class Edge {
   #welcomed(host: Host, session: string, view: RegistryView | null): void {
     host.session = session
     host.feed({ kind: 'authority', up: true })
-    const shown = opened(host)
-    this.#inOrder(`>${session}`, () => {
-      if (this.#hearsFrom(host)) this.#authority(host).input({ kind: 'shown', node: host.node, session, ...shown })
-    })
+    this.show(host, shownBy(host.state))
     this.#hear(host, { kind: 'state', session }, view)
+  }
+
+  /** RG8: what the node shows, as its authority reads it. */
+  show(host: Host, { credential, reshape, memory }: ReturnType<typeof shownBy>): void {
+    const { session, node } = host
+    if (session === null) return
+    const shown = {
+      grant: credential && (openCredential(credential)?.grant ?? null),
+      reshape: reshape && payloadIn<Reshape>(reshape),
+      memory: memory && { ...memory, promised: memory.promised && JSON.parse(memory.promised) },
+      vouched: memory?.view?.members.map((one) => registrationOf(this.#ports.hosts.get(one.node)!)),
+    }
+    this.#inOrder(`>${session}`, () => {
+      if (this.#hearsFrom(host)) this.#authority(host).input({ kind: 'shown', node, session, ...shown })
+    })
   }
 
   /** The open session, or the one that is being opened. */
@@ -345,6 +357,12 @@ export class Edge {
         else if (view !== null) host.feed({ kind: 'claimReply', request, outcome: { ok: true, state: view }, reshape })
         return
       }
+      case 'wantShown':
+        host.feed({
+          kind: 'wantShown',
+          offer: send.offer && { offer: send.offer, statement: JSON.stringify(send.offer) as Jws },
+        })
+        return
       case 'wantReport':
         host.feed({ kind: 'wantReport' })
         return
@@ -402,14 +420,5 @@ export class Edge {
 
   #authority(host: Host): WorldAuthority {
     return this.#ports.authorities.get(host.cluster)!
-  }
-}
-
-/** RG8: what the node shows, as its authority reads it. */
-function opened({ state }: Host): { readonly grant: Grant | null; readonly reshape: Reshape | null } {
-  const { credential, reshape } = shownBy(state)
-  return {
-    grant: credential === null ? null : (openCredential(credential)?.grant ?? null),
-    reshape: reshape === null ? null : (state.log.reshape?.reshape ?? null),
   }
 }

@@ -3,6 +3,7 @@
  * gone when it arrives. As in the driver, the host abandons an attempt after a timeout and starts another one.
  */
 import type { ClusterId } from '@baton/shared/base/ids'
+import { shownBy } from '@baton/shared/core/node/restart/registry-memory'
 import type { WorldAuthority } from './authority.ts'
 import type { Host } from './host.ts'
 import type { Schedule } from './schedule.ts'
@@ -63,13 +64,14 @@ export class Handshakes {
     if (session === null || challengeOf(session) !== challenge) return
     const { toAuthority, toHost, hearsFrom, reaches, authorities, welcomed } = this.#ports
     const authority = authorities.get(host.cluster)!
+    const hasGrant = shownBy(host.state).credential !== null
     let greeted = false
     this.#say(host, session, 'hello', toAuthority, () => {
       // An answer is accepted once (ID5).
       if (greeted || !hearsFrom(host) || authority.revoked.has(host.node)) return
       greeted = true
       authority.sessions.set(session, host.node)
-      authority.input({ kind: 'memberSeen', nonce: challenge, member: registrationOf(host) })
+      authority.input({ kind: 'memberSeen', nonce: challenge, member: registrationOf(host), hasGrant })
       authority.input({ kind: 'sessionOpened', node: host.node, session })
       const view = authority.view()
       this.#say(host, session, 'welcome', toHost, () => {

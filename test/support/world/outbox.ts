@@ -120,6 +120,9 @@ export class Outbox {
       case 'report':
         edge.report(host, { ...send.message, waits: waitOf(host.state, host.clock.now() as Instant) ?? undefined })
         return
+      case 'shown':
+        edge.show(host, send.message)
+        return
       case 'answerChallenge':
         edge.answerChallenge(host, send.challenge)
         return

@@ -149,7 +149,7 @@ export function openStatement({ type, statement, keys }: StatementCheck): Answer
   return signed === statement && keys.includes(keyOf(payload.node)) ? success(payload) : wrong
 }
 
-function payloadIn<Payload>(statement: Jws): Payload {
+export function payloadIn<Payload>(statement: Jws): Payload {
   return JSON.parse(Buffer.from(statement.split('.')[1] ?? '', 'base64url').toString()) as Payload
 }
 

@@ -5,7 +5,7 @@
 
 import { sha256 } from '@baton/shared/base/crypto/hash-node'
 import { isErrorCode } from '@baton/shared/base/errors'
-import type { Credential, Jws } from '@baton/shared/base/ids'
+import type { ClusterId, Credential, Jws } from '@baton/shared/base/ids'
 import { failure, success } from '@baton/shared/base/result'
 import type { NodeInput } from '@baton/shared/core/node/io'
 import { nodeStep } from '@baton/shared/core/node/machine'
@@ -46,6 +46,7 @@ const FRAMES: Frames = {
   sessionClosed: ({ master }) => ({ t: 'sessionClosed', node: master }),
   masters: () => ({ t: 'masters', table: OPAQUE_JWS }),
   heard: ({ version }) => ({ t: 'heard', report: 1, version }),
+  wantShown: (state) => ({ t: 'wantShown', offer: state.credential.grant }),
   wantReport: () => ({ t: 'wantReport' }),
   refused: () => ({ t: 'refused', code: 'CERTIFICATE_EXPIRED', why: 'it has expired' }),
   ask: ({ master }) => ({
@@ -80,6 +81,7 @@ async function told(frame: FromAuthority) {
     privateKey: NODE.privateKey,
     credentials: { verify, verifyAll: async () => success([]) } as unknown as Credentials,
     enqueue: (input) => inputs.push(input),
+    cluster: 'c1' as ClusterId,
     shown: () => ({ credential: null, reshape: null }),
     relay: async () => null,
     relaysReshapes: () => false,

@@ -1,5 +1,5 @@
 import type { ClusterId, NodeId, Version } from '@baton/shared/base/ids'
-import { shownBy } from '@baton/shared/core/node/log/recorded-reshape'
+import { shownBy } from '@baton/shared/core/node/restart/registry-memory'
 import { expect, test } from 'vitest'
 import { describeWorld } from '../../support/world/checks.ts'
 import { epochOf, settledWorld, syncSetOf } from '../../support/world/settled.ts'
@@ -56,7 +56,7 @@ test('[RG8] a node shows its highest grant, and the statement only if it was mad
   world.run(500)
   const { state } = world.host('c1-n2')
   const own = state.peers.masterships.get(state.config.election.cluster)!
-  expect(shownBy(state)).toEqual({ credential: own.credential, reshape: state.log.reshape!.statement })
+  expect(shownBy(state)).toMatchObject({ credential: own.credential, reshape: state.log.reshape!.statement })
   world.kill('c1-n1')
   expect(
     world.run(5_000, () => epochOf(world, 'c1') === 2),
@@ -68,7 +68,7 @@ test('[RG8] a node shows its highest grant, and the statement only if it was mad
   expect(shown.credential).toEqual(later.peers.masterships.get(later.config.election.cluster)!.credential)
   expect(shown.credential).not.toEqual(own.credential)
   expect(shown.reshape === null || later.log.reshape!.reshape.epoch === 2).toBe(true)
-  expect(shownBy({ ...later, peers: { ...later.peers, masterships: new Map() } })).toEqual({
+  expect(shownBy({ ...later, peers: { ...later.peers, masterships: new Map() } })).toMatchObject({
     credential: null,
     reshape: null,
   })
@@ -84,7 +84,7 @@ test('[RG8] a master that has lost its disk shows nothing, although others have 
   world.start('c1-n1')
   const told = () => world.host('c1-n1').state.peers.masterships.get('c1' as ClusterId) !== undefined
   expect(world.run(5_000, told), describeWorld(world)).toBe(true)
-  expect(shownBy(world.host('c1-n1').state)).toEqual({ credential: null, reshape: null })
+  expect(shownBy(world.host('c1-n1').state)).toMatchObject({ credential: null, reshape: null })
   expect(shownBy(world.host('c1-n2').state).credential).not.toBeNull()
 })
 

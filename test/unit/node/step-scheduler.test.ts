@@ -143,6 +143,8 @@ const NEEDS_COMMIT: Record<NodeWrite['kind'], boolean> = {
   reshape: true,
   recovered: true,
   crossed: true,
+  promised: true,
+  view: true,
   resync: true,
   entry: true,
   truncate: true,

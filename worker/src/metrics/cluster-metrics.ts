@@ -40,7 +40,7 @@ export const CLUSTER_METRICS: Readonly<Record<string, { readonly help: string; r
   baton_cluster_paused: { help: '1 while changes of master are paused', read: ({ state }) => flag(state?.pause) },
   baton_cluster_frozen: {
     help: '1 while the registry is frozen and grants nothing',
-    read: ({ state }) => flag(state?.frozen),
+    read: ({ state, nextGeneration }) => flag(nextGeneration ?? state?.frozen),
   },
   baton_cluster_recovering: {
     help: '1 while the cluster is recovering without the log of its previous master',

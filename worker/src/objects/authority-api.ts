@@ -41,6 +41,8 @@ export interface ClusterStatus {
   readonly cluster: ClusterId
   /** Null until the founder has registered. */
   readonly state: RegistryView | null
+  /** RG8: while the registry grants nothing, the lowest generation that a restore can use. */
+  readonly nextGeneration?: number
   readonly heard: readonly HeardNode[]
   readonly running?: Running
 }

@@ -55,6 +55,7 @@ export const statusSchema = z
   .object({
     cluster: z.string(),
     state: registrySchema.nullable().openapi({ description: 'Null until the founder has registered.' }),
+    nextGeneration: z.int().optional().openapi({ description: 'While the registry is frozen or being restored.' }),
     heard: z.array(
       z.object({
         node: z.string(),

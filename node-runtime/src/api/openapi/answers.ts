@@ -355,7 +355,15 @@ const health = named(
 const hasRole = named('Role', z.object({ node: text, role, cutOff: flag }))
 const canStop = named(
   'CanStop',
-  z.object({ node: text, role, linked: flag, canStop: flag, why: text.nullable(), alerts: z.array(text).optional() }),
+  z.object({
+    node: text,
+    role,
+    linked: flag,
+    canStop: flag,
+    why: text.nullable(),
+    alerts: z.array(text).optional(),
+    pendingAlerts: z.array(text).optional(),
+  }),
 )
 const registry = named('Registry', z.object(registryViewSchema.shape))
 

@@ -191,7 +191,7 @@ function addRestore(program: Command) {
     .option(...YES)
   raiseGeneration.action(lazy(async () => (await import('./restore.ts')).raiseGeneration))
   asOperation(restore.command('accept-incomplete'))
-    .description('do not wait for nodes that have not shown what they have stored')
+    .description('restore a frozen registry without the nodes that do not answer; fence them first')
     .argument('<cluster>')
     .option(...YES)
     .action(lazy(async () => (await import('./restore.ts')).acceptIncomplete))

@@ -27,7 +27,7 @@ export async function endRecovery(cluster: string, options: OperationOptions): P
   const danger = `${cluster} will vote at once, although not all clusters know its new master. If the old one still runs, or the new one has an old disk, votes may conflict.`
   await connected(options, async ({ client }) => {
     const { state } = await founded(client, cluster)
-    if (!options.dryRun) await withAllBlocks(client, state, options)
+    await withAllBlocks(client, state, options)
     const lines = inventoryLines(await inventoryOf(client, cluster))
     await perform(client, { name: 'end-recovery', cluster, danger: `${lines}\n${danger}` }, options)
   })

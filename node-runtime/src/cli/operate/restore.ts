@@ -15,8 +15,8 @@ export async function freeze(cluster: string, options: OperationOptions): Promis
 /** RG8. */
 export async function raiseGeneration(cluster: string, options: Options['restore']['raiseGeneration']): Promise<void> {
   await connected(options, async ({ client }) => {
-    const { state } = await client.status(cluster)
-    const generation = options.to ?? (state === null ? null : state.generation + 1)
+    const { state, nextGeneration } = await client.status(cluster)
+    const generation = options.to ?? nextGeneration ?? (state === null ? null : state.generation + 1)
     if (generation === null) {
       throw new BatonError('BAD_REQUEST', 'the registry is empty, so it cannot number the next generation', {
         remedy: 'give --to N, higher than every generation that `baton status` shows',
@@ -33,6 +33,6 @@ export async function raiseGeneration(cluster: string, options: Options['restore
 
 /** RG8. */
 export async function acceptIncomplete(cluster: string, options: OperationOptions): Promise<void> {
-  const danger = `The restore of ${cluster} will ignore nodes that have not shown what they have stored. The next master must recover before it votes.`
+  const danger = `The restore of ${cluster} will ignore nodes that have not shown what they have stored: fence them first. If the sync set has one of them, the next master must recover before it votes.`
   await connectAndPerform(options, { name: 'accept-incomplete-restore', cluster, danger })
 }

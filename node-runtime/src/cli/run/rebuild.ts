@@ -3,7 +3,7 @@
 import { rmSync } from 'node:fs'
 import { join } from 'node:path'
 import { BatonError } from '@baton/shared/base/errors'
-import { describeSpans, isConsented } from '@baton/shared/core/chain/retention/inventory'
+import { atStake, describeSpans, isConsented } from '@baton/shared/core/chain/retention/inventory'
 import { COPIES_NOTE_FILE } from '../../daemon/chain/copies/for-commands.ts'
 import { configBeforeStart } from '../../daemon/load-config.ts'
 import { lockForAside, setDatabaseAside } from '../../daemon/store/set-aside.ts'
@@ -22,12 +22,17 @@ import type { Options } from './commands.ts'
 export async function rebuild({ config: file, yes, json, giveUp }: Options['rebuild']): Promise<void> {
   const config = configBeforeStart(file)
   const { node, cluster, dataFolder, genesisFile } = config
-  const stake = await lockedStake(config)
+  // Held across the prompt: a node that started meanwhile could get the last copy of further blocks.
+  const lock = lockForAside(dataFolder)
+  using _held = { [Symbol.dispose]: lock.release }
+  const stake = await rebuildStake(config)
   const { blocks, left } = stake
   const listing = (folder: string) =>
     `baton verify ${shellWord(folder)} --genesis ${shellWord(genesisFile)} --list ${heightsWord(blocks)}`
-  // An order gives up the last blocks, and no earlier ones.
-  const open = left === 'ordered' ? { ...stake, blocks: blocks.slice(0, -1), votes: [] } : stake
+  // An order gives up the last blocks. Those that no peer could compare may be from before it.
+  const ordered = { from: Math.max(blocks.at(-1)?.from ?? 1, stake.comparedFrom ?? 1), to: Infinity }
+  const open =
+    left === 'ordered' ? { ...stake, blocks: blocks.flatMap((span) => atStake(span, [ordered])), votes: [] } : stake
   if (!isConsented([...open.blocks, ...open.votes], giveUp)) throw refusal(config, open, listing(dataFolder))
   if (json !== true) {
     print(`${node} will get the chain from its peers again, as a new node does, and check it against the certificates.`)
@@ -37,7 +42,7 @@ export async function rebuild({ config: file, yes, json, giveUp }: Options['rebu
     )
   }
   await confirm(node, yes, 'repeat the command with --yes')
-  const aside = setDatabaseAside(dataFolder, new Date(), blocks.length > 0 || left !== undefined)
+  const aside = setDatabaseAside(dataFolder, new Date(), blocks.length > 0 || left !== undefined, { release() {} })
   rmSync(join(dataFolder, COPIES_NOTE_FILE), { force: true })
   if (json) return printJson({ node, aside })
   if (blocks.length > 0) print(`To list the transactions of the blocks that are given up: ${listing(aside)}`)
@@ -45,11 +50,6 @@ export async function rebuild({ config: file, yes, json, giveUp }: Options['rebu
     `The old database is in ${aside}. Delete it when the node agrees with the network again, and its blocks are kept elsewhere.`,
   )
   print(`Next, correct the program if it gave wrong results. Then: baton run --config ${shellWord(file)}`)
-}
-
-async function lockedStake(config: NodeConfig): Promise<RebuildStake> {
-  using _lock = { [Symbol.dispose]: lockForAside(config.dataFolder).release }
-  return await rebuildStake(config)
 }
 
 function refusal(

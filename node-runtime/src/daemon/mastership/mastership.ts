@@ -2,8 +2,8 @@
 
 import type { NodeId } from '@baton/shared/base/ids'
 import { relaysReshapes } from '@baton/shared/core/mastership/election/reporting'
-import { shownBy } from '@baton/shared/core/node/log/recorded-reshape'
 import { shortestRecoverAfterMs } from '@baton/shared/core/node/policies'
+import { shownBy } from '@baton/shared/core/node/restart/registry-memory'
 import { reportEveryMs } from '@baton/shared/core/node/results/reporting'
 import { policiesOf } from '@baton/shared/trust/policy-changes'
 import type { ControlLink } from '@baton/shared/wire/control-link'
@@ -24,6 +24,7 @@ import { reportResults } from './authority/result-reporter.ts'
 import { sessionIdentity } from './authority/session-identity.ts'
 import { controlLink } from './control-link/control-link.ts'
 import { NO_CONTROL_LINK } from './control-link/no-control-link.ts'
+import { watchControlPlane } from './control-link/probe.ts'
 
 export interface MastershipFeature {
   readonly control: ControlLink
@@ -71,6 +72,7 @@ export function openMastership(
     privateKey,
     credentials,
     enqueue,
+    cluster,
     shown: () => shownBy(state()),
     relay: (kind, statement) => relay.ask(kind, statement),
     relaysReshapes: () => relaysReshapes(state().election, clock.now()),
@@ -88,7 +90,12 @@ export function openMastership(
       ? NO_CONTROL_LINK
       : controlLink({
           authorityUrl: config.authorityUrl,
-          identity: sessionIdentity(config, identity, () => membership.certificate, twins.instance),
+          identity: sessionIdentity(
+            config,
+            identity,
+            () => membership.certificate,
+            () => ({ instance: twins.instance(), hasGrant: shownBy(state()).credential !== null }),
+          ),
           clock,
           handler: bridge,
           onTime: clocks.heard,
@@ -98,6 +105,7 @@ export function openMastership(
   reportResults(node, control, everyMs)
   reportFindings(node, control, everyMs())
   pollMasters(node, control)
+  if (config.authorityUrl !== null && arbiterNode === null) watchControlPlane(node, config.authorityUrl, control)
 
   // A carrier waits for the control plane, which must not hold up the link.
   const inBackground = (from: NodeId, handled: Promise<void>) =>

@@ -6,10 +6,12 @@
 import { type Instant, sameToken } from '@baton/shared/base/ids'
 import type { NodeEvent } from '@baton/shared/core/node/io'
 import { isOrdered } from '@baton/shared/core/node/log/given-up-chain'
+import { selfRepair } from '@baton/shared/core/node/results/self-repair'
 import { isGivenUp, isLeading, type NodeState, tipHeight } from '@baton/shared/core/node/state'
 import type { NodeAlertCode } from '@baton/shared/insight/alerts'
 import { ALERT_CODES, ALERTS, hasTrait } from '@baton/shared/insight/alerts'
 import type { NodeBase } from '../node-base.ts'
+import { repairedAt } from '../store/set-aside.ts'
 import { explainFallback } from './event-log.ts'
 import type { Reason } from './health.ts'
 import { ShortFaults } from './short-faults.ts'
@@ -27,7 +29,7 @@ interface RaisedAlert extends Reason {
   /** HI6: whether its cause is still there. Missing: it is an occurrence. */
   readonly lasts?: (state: NodeState) => boolean
   /** For a message that depends on what the node learns later. */
-  readonly whyNow?: (state: NodeState) => string
+  readonly asNow?: (state: NodeState) => Partial<Reason>
 }
 
 export class Alerts {
@@ -86,10 +88,11 @@ export class Alerts {
     shown.sort((a, b) => ALERT_CODES.indexOf(a.code) - ALERT_CODES.indexOf(b.code))
     return [
       ...shown,
-      ...[...this.#byEvents.values()].map(({ code, why, whyNow, cause }) => ({
+      ...[...this.#byEvents.values()].map(({ code, why, asNow, cause }) => ({
         code,
-        why: whyNow?.(state()) ?? why,
+        why,
         ...(cause && { cause }),
+        ...asNow?.(state()),
       })),
     ]
   }
@@ -140,15 +143,17 @@ export class Alerts {
 }
 
 /** Raises the alerts that events of the machine show. */
-export function alertByEvents({ on, state, alerts }: NodeBase & { readonly alerts: Alerts }): void {
+export function alertByEvents({ on, state, alerts, clock, config }: NodeBase & { readonly alerts: Alerts }): void {
+  const repairsItself = () =>
+    selfRepair(state(), { now: clock.now(), wallClock: clock.wallNow() }, () => repairedAt(config.dataFolder)) !== 'no'
   on('event', (event) => {
     if (event.kind === 'tokenSeen') alerts.shortFaults.forget()
-    const alert = alertShownBy(event, state())
+    const alert = alertShownBy(event, state(), repairsItself)
     if (alert !== null) alerts.raise(alert)
   })
 }
 
-function alertShownBy(event: NodeEvent, then: NodeState): RaisedAlert | null {
+function alertShownBy(event: NodeEvent, then: NodeState, repairsItself: () => boolean): RaisedAlert | null {
   switch (event.kind) {
     case 'recovery-stuck':
       return {
@@ -162,7 +167,8 @@ function alertShownBy(event: NodeEvent, then: NodeState): RaisedAlert | null {
       if (event.fault === 'previous') return ofOtherChain({ ...event, height: event.height - 1 }, then)
       return {
         code: 'differs-from-network',
-        why: `this node differs from the network at height ${event.height}: ${event.why}. It cannot become master: stop it, install the right program, and run baton rebuild`,
+        why: `this node differs from the network at height ${event.height}: ${event.why}. It cannot become master. Unless it repairs itself within minutes: stop it, install the right program, and run baton rebuild`,
+        asNow: () => (repairsItself() ? { cause: 'repairs-itself' } : {}),
         lasts: ({ results }) => results.differing !== null,
       }
     case 'chain-given-up':
@@ -212,7 +218,7 @@ function ofOtherChain(
         : 'the chain has forked. Keep its data'
     }`
   const lasts = (state: NodeState) => isGivenUp(state) || state.results.differing !== null
-  return { code: 'differs-from-network', why: whyNow(then), whyNow, lasts }
+  return { code: 'differs-from-network', why: whyNow(then), asNow: (state) => ({ why: whyNow(state) }), lasts }
 }
 
 function lacksLog(state: NodeState): boolean {

@@ -21,6 +21,7 @@ export function answerCanStop(
   engine: Pick<Engine, 'share'>,
   disk: Pick<DiskRoomWatch, 'isStopped' | 'stayStopped'>,
   ownObstacle: () => string | null = () => null,
+  isFrozen: () => boolean = () => false,
 ): AskToStop {
   const { config, state, clock, send, links, log, notices, carried } = node
   const questions = new Pending<string | null, NodeId>()
@@ -34,7 +35,15 @@ export function answerCanStop(
     const { arbiter } = notices.trust.clusters.find(({ cluster }) => cluster === config.cluster) ?? {}
     const arbiters = arbiter?.members.map((member) => member.node) ?? null
     const now = clock.now()
-    const facts = { now, wallClock: clock.wallNow(), arbiters, share: engine.share(), turn, faultsOf }
+    const facts = {
+      now,
+      wallClock: clock.wallNow(),
+      arbiters,
+      share: engine.share(),
+      turn,
+      faultsOf,
+      isFrozen: isFrozen(),
+    }
     const obstacle = stopObstacle(state(), asking, facts)
     if (obstacle !== null || !takesTurn) return obstacle
     if (turn?.node !== asking || now >= turn.until)

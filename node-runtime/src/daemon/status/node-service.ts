@@ -186,9 +186,8 @@ export function nodeService(host: Node, sources: ServiceSources): NodeService {
         linked,
         canStop: why === null,
         why,
-        alerts: [
-          ...new Set([...host.alerts.reasons().map(({ code }) => code), ...(host.readStatus('pendingAlerts') ?? [])]),
-        ],
+        alerts: host.alerts.reasons().map(({ code }) => code),
+        pendingAlerts: host.readStatus('pendingAlerts') ?? [],
       }
     },
     metrics() {

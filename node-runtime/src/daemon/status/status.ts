@@ -91,7 +91,13 @@ export function openStatus(node: Node, features: Features): Status {
 
   const availability = new AvailabilityRecorder(node, chain)
   const operators = arbiterNode?.operators ?? null
-  const askToStop = answerCanStop(node, engine, disk, () => copies.stopObstacle)
+  const askToStop = answerCanStop(
+    node,
+    engine,
+    disk,
+    () => copies.stopObstacle,
+    () => bridge.frozen !== null,
+  )
   const disks = { isStopped: () => disk.isStopped, isFull }
   const sources = {
     membership,

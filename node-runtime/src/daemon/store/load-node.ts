@@ -18,6 +18,8 @@ export function loadNode(folder: string, stored: StoredView): StoredNode {
     own: promises.own ?? null,
     challenges: promises.challenges ?? [],
     nodes: promises.nodes ?? null,
+    promised: promises.promised,
+    view: promises.view,
     required: promises.required ?? null,
     base,
     entries: checkedEntries(folder, stored, base),

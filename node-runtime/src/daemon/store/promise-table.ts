@@ -10,6 +10,7 @@ import type { NodeId, Token } from '@baton/shared/base/ids'
 import type { LedgerWrite } from '@baton/shared/core/chain/store'
 import type { OwnToken, PromiseWrite } from '@baton/shared/core/mastership/store'
 import type { LogBase, RequiredSet } from '@baton/shared/formats/log/types'
+import type { KeptView, SignedOffer } from '@baton/shared/formats/registry-memory'
 import type { RecordedReshape } from '@baton/shared/formats/statements/recorded-sync-set'
 import type { Mastership } from '@baton/shared/formats/statements/types'
 import { storageDamaged } from '../../platform/files/storage-error.ts'
@@ -19,6 +20,8 @@ export interface Promises {
   readonly own: OwnToken
   readonly challenges: readonly string[]
   readonly nodes: readonly NodeId[]
+  readonly promised: SignedOffer
+  readonly view: KeptView
   readonly required: RequiredSet
   readonly base: LogBase
   readonly reshape: RecordedReshape | null
@@ -43,6 +46,10 @@ export function promiseOf(write: PromisedWrite): readonly [name: string, value: 
       return named('challenges', write.challenges)
     case 'nodes':
       return named('nodes', write.nodes)
+    case 'promised':
+      return named('promised', write.promised)
+    case 'view':
+      return named('view', write.view)
     case 'required':
       return named('required', write.required)
     case 'reshape':

@@ -29,6 +29,8 @@ export interface SeatStore {
   load(): Seat
   /** On stable storage when it returns. @throws BatonError STORAGE_FULL, STORAGE_FAILED; after that nothing more is written */
   keep(seat: Seat): void
+  /** RG14: a commit that changes no vote. @throws as `keep` */
+  probe?(): void
   close(): void
 }
 
@@ -92,6 +94,7 @@ function storeOver(
       const text = writeSeat(seat)
       durably(() => replace.run(text, hashOf(text)))
     },
+    probe: () => durably(() => database.exec('REPLACE INTO seat SELECT * FROM seat')),
     close() {
       if (!database.isOpen) return
       if (failed === null) database.close()

@@ -1,5 +1,5 @@
 /** RG9: puts the database of a node aside, so that its next start executes every block again from genesis. Nothing is deleted. */
-import { existsSync, linkSync, mkdirSync, readdirSync, renameSync } from 'node:fs'
+import { existsSync, linkSync, mkdirSync, readdirSync, renameSync, statSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { BatonError } from '@baton/shared/base/errors'
 import { type FolderLock, lockFolder } from '../../platform/files/folder-lock.ts'
@@ -11,6 +11,10 @@ import { DATABASE_FILE } from './schema.ts'
 export const ASIDES_MAX = 8
 /** Ends the name of a folder that the node has made itself, and that so shows no rebuild. */
 const KEPT = '-kept'
+/** GU8: the same, for a database with a wrong result. */
+const WRONG = `-wrong-result${KEPT}`
+/** Its date is that of the last repair. It stays when the evidence is deleted. */
+const REPAIRED_FILE = 'repaired'
 /** Ends the name of a folder whose blocks an operator has given up. The node never reads it. */
 const GIVEN_UP = '-given-up'
 
@@ -37,8 +41,7 @@ export function lockForAside(folder: string): FolderLock {
  * Moves the database, with log and chain, into a folder beside it. Owner notices and the votes of an arbiter node (MJ1) stay.
  * @returns that folder @throws BatonError BAD_REQUEST when there is no database or no room for it, DATA_FOLDER_IN_USE while the node runs, STORAGE_FAILED
  */
-export function setDatabaseAside(folder: string, now: Date, isGivenUp = false): string {
-  const lock = lockForAside(folder)
+export function setDatabaseAside(folder: string, now: Date, isGivenUp = false, lock = lockForAside(folder)): string {
   try {
     const aside = newFolder(folder, now, isGivenUp ? GIVEN_UP : '')
     // The database first: without its journal it would open without its latest log entries, while a journal without a database is ignored.
@@ -56,12 +59,22 @@ export function setDatabaseAside(folder: string, now: Date, isGivenUp = false): 
 }
 
 /** RT7: gives the database a second name, under which it stays when a state takes its place. @returns that folder @throws as `requireRoomAside` */
-export function keepDatabaseAside(folder: string, now: Date): string {
+export function keepDatabaseAside(folder: string, now: Date, isWrong = false): string {
   requireRoomAside(folder)
-  const aside = newFolder(folder, now, KEPT)
+  if (isWrong) writeFileSync(join(folder, REPAIRED_FILE), `${now.toISOString()}\n`, { mode: 0o600 })
+  const aside = newFolder(folder, now, isWrong ? WRONG : KEPT)
   linkSync(join(folder, DATABASE_FILE), join(aside, DATABASE_FILE))
   syncFolder(aside)
   return aside
+}
+
+/** 0: never. */
+export function repairedAt(folder: string): number {
+  return statSync(join(folder, REPAIRED_FILE), { throwIfNoEntry: false })?.mtimeMs ?? 0
+}
+
+export function wrongDatabases(folder: string): readonly string[] {
+  return usableAsides(folder).filter((path) => path.endsWith(WRONG))
 }
 
 /** Whether the node was rebuilt after the time of this block. */

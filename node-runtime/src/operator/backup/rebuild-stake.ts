@@ -26,6 +26,8 @@ export interface RebuildStake {
   readonly votes: readonly Span[]
   /** RC6: the chain has left these blocks. */
   readonly left?: 'ordered' | 'fork' | undefined
+  /** The first block that a peer has. */
+  readonly comparedFrom?: number
   /** What each peer has answered, in words. */
   readonly told: readonly string[]
 }
@@ -81,7 +83,13 @@ async function stakeOf(
       staying.push(...(await inTurn(() => archived(path, config, own)).catch(() => [])))
   const isLogKept = running.some(({ cluster, hasLog }) => cluster === config.cluster && hasLog)
   const votes = own.hasWholeLog && hasPeerInCluster && !isLogKept ? [{ from: going.to + 1, to: going.to + 1 }] : []
-  return { blocks: atStake(going, staying), votes, left, told }
+  return {
+    blocks: atStake(going, staying),
+    votes,
+    left,
+    comparedFrom: Math.min(...running.map(({ heights }) => heights.from)),
+    told,
+  }
 }
 
 async function archived(path: string, { genesis }: NodeConfig, own: StoredCopy): Promise<readonly Span[]> {

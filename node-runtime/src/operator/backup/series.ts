@@ -7,7 +7,7 @@ import { isInSeries } from '../../daemon/chain/retention/backup-note.ts'
 import { lockFile } from '../../platform/files/folder-lock.ts'
 import { makeFolder } from '../../platform/files/make-folder.ts'
 import { notWritten, PARTIAL } from '../../platform/files/whole-output.ts'
-import { type Elsewhere, whyNeeded } from './needed-backup.ts'
+import { type Elsewhere, noteChainOf, whyNeeded } from './needed-backup.ts'
 
 export interface Series extends Elsewhere {
   readonly folder: string
@@ -40,8 +40,7 @@ export async function addToSeries<Taken>(series: Series, take: (out: string) => 
     const earlier = found.filter(({ isWhole }) => isWhole).map(({ path }) => path)
     const [deleted, kept]: [string[], { path: string; why: string }[]] = [[], []]
     const due = Math.max(0, earlier.length + 1 - keep)
-    // Marks those of another chain while the node still has blocks to compare.
-    for (const path of earlier.slice(due)) await whyNeeded(path, out, [], series)
+    for (const path of earlier.slice(due)) await noteChainOf(path, out)
     for (const path of earlier.slice(0, due)) {
       const others = earlier.filter((one) => one !== path && !deleted.includes(one))
       const why = await whyNeeded(path, out, others, series)

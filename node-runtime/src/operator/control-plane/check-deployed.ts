@@ -6,6 +6,7 @@ import { LIMITS } from '@baton/shared/base/limits'
 import type { Genesis } from '@baton/shared/formats/genesis/genesis'
 import { genesisHash } from '@baton/shared/formats/genesis/schema'
 import { z } from 'zod'
+import { probeControlPlane } from '../../daemon/mastership/control-link/probe.ts'
 import { AuthorityHttp } from '../../platform/http/authority-http.ts'
 import { asked, type Finding, inWords } from './finding.ts'
 import { whyNoWorkerd } from './host-libc.ts'
@@ -37,6 +38,7 @@ export async function checkDeployed(url: string, genesis: Genesis, version: stri
     genesisFinding(health, genesis),
     keyFinding(health, genesis),
     clockFinding(health, (sent + received) / 2),
+    ...(await probeControlPlane(url)).map(({ what, why }) => ({ what, ok: false, detail: why })),
     ...locationFindings(health),
     ...(health.network === genesis.network && health.location !== null
       ? await objects(url, http, genesis, health)

@@ -11,6 +11,7 @@ import type { Duplex } from 'node:stream'
 import type { SecureContextOptions } from 'node:tls'
 import { BatonError, ERROR_CODES } from '@baton/shared/base/errors'
 import { LIMITS } from '@baton/shared/base/limits'
+import { DISK_LOW_HEADER } from '@baton/shared/wire/control'
 import { listen } from '../../api/listen.ts'
 import { OpenRequests } from '../../api/open-requests.ts'
 import { limitPipelining } from '../../api/pipelining.ts'
@@ -34,6 +35,7 @@ export interface EntranceOptions {
   readonly silentMs?: number
   /** LM2. Default: what the limit of open files allows. */
   readonly connections?: number
+  readonly disk?: { readonly low: number | null }
   /** Called for each connection that is closed because there are too many. */
   readonly onCrowded?: (address: string) => void
 }
@@ -70,6 +72,7 @@ export async function openEntrance(options: EntranceOptions): Promise<Server> {
   const answers = new WeakMap<Duplex, ServerResponse>()
   server.on('clientError', (error, socket) => refuseBroken(error, socket, answers.get(socket), () => undefined))
   server.on('request', (request, response) => {
+    if (options.disk?.low != null) response.setHeader(DISK_LOW_HEADER, options.disk.low)
     open.add(request, response)
     answers.set(request.socket, response)
     places.serves(request, response, clientAddress(request, clientAddressHeader))

@@ -13,6 +13,7 @@ import { formatAddress } from '../../platform/sockets/address.ts'
 import { entranceFiles } from '../../platform/sockets/open-files.ts'
 import { bundledWorker } from './bundled-worker.ts'
 import { DATABASES, freezeIfBackup } from './copies.ts'
+import { DiskWatch } from './disk-watch.ts'
 import { type EntranceOptions, openEntrance } from './entrance.ts'
 import { endLeftOver, noteWorkerd } from './left-over.ts'
 import { type AlertTarget, miniflareOptions } from './miniflare-options.ts'
@@ -47,13 +48,15 @@ export async function runControlPlane(options: ControlPlaneOptions, log: Log): P
   makeDataFolder(options.data)
   freezeIfBackup(options.data)
   const lock = lockFolder(options.data)
+  const disk = new DiskWatch(options.data, log)
   try {
     await endLeftOver(options.data)
-    const workerd = await startWorkerd(miniflareOptions(await workerOptions(options, log)), START_MS_MAX)
+    const workerd = await startWorkerd(miniflareOptions(await workerOptions(options, log, disk)), START_MS_MAX)
     const warning = noteWorkerd(options.data, workerd.pid)
     if (warning !== null) log.warn({ event: 'pid-file-failed' }, warning)
-    return await openTo(options, log, { lock, workerd })
+    return await openTo(options, log, { lock, workerd, disk })
   } catch (error) {
+    disk.stop()
     lock.release()
     throw error
   }
@@ -69,7 +72,11 @@ function makeDataFolder(folder: string): void {
   makeFolder(folder, 0o700)
 }
 
-async function workerOptions({ network, authorityKeyJwk, data, alerts }: ControlPlaneOptions, log: Log) {
+async function workerOptions(
+  { network, authorityKeyJwk, data, alerts }: ControlPlaneOptions,
+  log: Log,
+  disk: DiskWatch,
+) {
   return {
     port: 0,
     script: await bundledWorker(),
@@ -79,6 +86,7 @@ async function workerOptions({ network, authorityKeyJwk, data, alerts }: Control
     alerts,
     onLog: ({ level, message }: { readonly level: string; readonly message: string }) => {
       const write = level === 'error' ? log.error : level === 'warn' ? log.warn : log.info
+      disk.makeRoom()
       write({ event: 'worker' }, message)
     },
   }
@@ -87,16 +95,24 @@ async function workerOptions({ network, authorityKeyJwk, data, alerts }: Control
 interface Running {
   readonly lock: FolderLock
   readonly workerd: Workerd
+  readonly disk: DiskWatch
 }
 
-async function openTo(options: ControlPlaneOptions, log: Log, { lock, workerd }: Running): Promise<ControlPlane> {
+async function openTo(options: ControlPlaneOptions, log: Log, { lock, workerd, disk }: Running): Promise<ControlPlane> {
   try {
     const { network, genesis } = await health(workerd.port)
     const certificates = await SecretsWatch.open(options.tlsFiles ?? {}, log)
     const { tls } = certificates.secrets
     const { connections, warning } = entranceFiles()
     if (warning !== null) log.warn({ event: 'few-open-files', connections }, warning)
-    const server = await openEntrance({ ...options, tls, port: workerd.port, connections, onCrowded: crowdingLog(log) })
+    const server = await openEntrance({
+      ...options,
+      tls,
+      port: workerd.port,
+      connections,
+      disk,
+      onCrowded: crowdingLog(log),
+    })
     certificates.onChange = (renewed) => {
       if (server instanceof TlsServer && renewed.tls !== null) server.setSecureContext(renewed.tls)
     }
@@ -110,6 +126,7 @@ async function openTo(options: ControlPlaneOptions, log: Log, { lock, workerd }:
       server.close()
       server.closeAllConnections()
       await stopStep('workerd', STOP_MS_MAX, log, workerd.stop)
+      disk.stop()
       lock.release()
     }
     const failed = new Promise<void>((resolve) => void workerd.ended.then(() => stopping || resolve()))

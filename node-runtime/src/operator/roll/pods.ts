@@ -217,7 +217,7 @@ export class Pods implements Fleet {
       startedAt,
       version: wanted !== null && has.startsWith(`${wanted}@`) ? wanted : has,
       problem,
-      alerts: told.value.alerts,
+      alerts: told.value.alerts?.concat(told.value.pendingAlerts ?? []),
     }
   }
 

@@ -7,7 +7,7 @@
 import { once } from 'node:events'
 import type { IncomingHttpHeaders, IncomingMessage } from 'node:http'
 import { request as httpsRequest } from 'node:https'
-import { getCACertificates } from 'node:tls'
+import { type DetailedPeerCertificate, getCACertificates, TLSSocket } from 'node:tls'
 import { stopInAnswer } from '@baton/shared/base/platform-limit'
 import { lookup } from '../program/name-lookups.ts'
 import { USER_AGENT } from '../program/version.ts'
@@ -26,6 +26,8 @@ export interface HttpQuestion {
   readonly answerBytesMax: number
   /** Aborts the exchange at any point. */
   readonly signal: AbortSignal
+  /** Called with the certificate of a server that speaks TLS, and its chain. */
+  readonly onCertificate?: (certificate: DetailedPeerCertificate) => void
 }
 
 export interface HttpAnswer {
@@ -50,6 +52,7 @@ export async function exchange(url: string, question: HttpQuestion): Promise<Htt
   request.end(bytes)
   try {
     const [response] = (await once(request, 'response')) as [IncomingMessage]
+    if (response.socket instanceof TLSSocket) question.onCertificate?.(response.socket.getPeerCertificate(true))
     const json = answerBytesMax === 0 ? undefined : await jsonOf(response, answerBytesMax)
     signal.throwIfAborted()
     return { status: response.statusCode ?? 0, headers: response.headers, json }

@@ -2,6 +2,7 @@
 
 import type { LogIndex, NodeId, Token } from '../../base/ids.ts'
 import type { LogBase, LogEntry, RequiredSet } from '../../formats/log/types.ts'
+import type { KeptView, SignedOffer } from '../../formats/registry-memory.ts'
 import type { RecordedReshape } from '../../formats/statements/recorded-sync-set.ts'
 import type { Mastership } from '../../formats/statements/types.ts'
 
@@ -18,6 +19,9 @@ export type PromiseWrite =
   | { readonly kind: 'challenges'; readonly challenges: readonly string[] }
   /** RG2: the other nodes of the cluster that a later process must ask if it reaches no arbiter. Replaces the stored list. */
   | { readonly kind: 'nodes'; readonly nodes: readonly NodeId[] }
+  /** RG13: the last offer that this node has accepted, and what it keeps of its newest view. */
+  | { readonly kind: 'promised'; readonly promised: SignedOffer }
+  | { readonly kind: 'view'; readonly view: KeptView }
   | { readonly kind: 'required'; readonly required: RequiredSet }
   | { readonly kind: 'entry'; readonly entry: LogEntry }
   /** Delete entries above `after` (GU3). */

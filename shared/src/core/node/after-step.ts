@@ -15,6 +15,7 @@ import { pursueRestart, stopIfGivenUp, tellLogStatus } from './mastership/run-el
 import { tendFitness } from './peers/fitness.ts'
 import { sayRecovered } from './recovery/recovery.ts'
 import { keepNodes } from './restart/known-nodes.ts'
+import { keepView } from './restart/registry-memory.ts'
 import { compareWithMaster } from './results/other-than-master.ts'
 import { sayDiffering } from './results/results.ts'
 import { sayVerified } from './results/verified.ts'
@@ -23,6 +24,7 @@ import type { NodeState } from './state.ts'
 export function afterStep(step: CurrentStep, before: NodeState): void {
   // First what this node is. A restarted process asks the nodes that it knows, and only a current one ends its re-sync.
   if (hasNewMembers(before, step.state)) keepNodes(step)
+  if (step.state.election.view !== before.election.view) keepView(step)
   excuseRemoved(step)
   pursueRestart(step)
   compareContinuations(step)

@@ -12,6 +12,7 @@ import type { Continuation } from '../../formats/members/continuation.ts'
 import type { Standing } from '../../formats/members/member-list.ts'
 import type { DeliveryError } from '../../formats/node-errors.ts'
 import type { CopyEnd, Lane, PeerMessage } from '../../formats/peer-messages.ts'
+import type { SignedOffer } from '../../formats/registry-memory.ts'
 import type { RegistryView } from '../../formats/registry-view.ts'
 import type { KnownSyncSet, RecordedReshape } from '../../formats/statements/recorded-sync-set.ts'
 import type { Claim, Grant, Mastership, Resignation } from '../../formats/statements/types.ts'
@@ -76,6 +77,7 @@ export type PlainPeerMessage = Extract<
       | 'votesSeen'
       | 'delivery'
       | 'copy'
+      | 'ackTimes'
       | 'wantBlock'
       | 'epochAck'
       | 'legacy'
@@ -176,6 +178,8 @@ export type NodeInput =
       readonly reshape?: RecordedReshape | undefined
       readonly syncSet?: KnownSyncSet | undefined
     }
+  /** RG13. The driver has verified that the offer is the authority's, and for this cluster. */
+  | { readonly kind: 'wantShown'; readonly offer: SignedOffer | null }
   /** RG4: the arbiter's statement of this cluster's sync set, verified, as a peer passed it on. */
   | { readonly kind: 'syncSet'; readonly from: NodeId; readonly syncSet: KnownSyncSet }
   | {
@@ -243,6 +247,7 @@ export type NodeSend =
   | { readonly kind: 'probe'; readonly peer: NodeId }
   | { readonly kind: 'report'; readonly message: Extract<ToAuthority, { t: 'report' }> }
   | { readonly kind: 'answerChallenge'; readonly challenge: string }
+  | { readonly kind: 'shown'; readonly message: Extract<ToAuthority, { t: 'shown' }> }
   | { readonly kind: 'confirm'; readonly message: Extract<ToAuthority, { t: 'confirm' }> }
   | { readonly kind: 'claim'; readonly request: number; readonly claim: Claim }
   | { readonly kind: 'reshape'; readonly token: Token; readonly syncSet: readonly NodeId[]; readonly version: Version }

@@ -10,6 +10,7 @@ import type { RegistryView } from '../../formats/registry-view.ts'
 import type { TimeoutKind } from '../chain/consensus/timeouts.ts'
 import { afterStep } from './after-step.ts'
 import { beginStep, type CurrentStep, type NodeStep } from './current-step.ts'
+import { hasLateVotes } from './delivery/faults.ts'
 import { lookAtDelivery } from './delivery/watch.ts'
 import { executeNext, receiveCertified } from './heights/execute.ts'
 import {
@@ -43,6 +44,7 @@ import { learnGrants } from './mastership/mastership.ts'
 import { noteEngine, runElection, startElection } from './mastership/run-election.ts'
 import { takePolicies } from './mastership/take-policies.ts'
 import { changeLink, receivePlain, receiveProbe } from './peer-inputs.ts'
+import { tellAckTimes, timeAcks } from './peers/ack-times.ts'
 import { followChainElsewhere } from './peers/chain-elsewhere.ts'
 import { beginsAnew, noteInFolders, repeatCopy } from './peers/later-copies.ts'
 import { endLag, noteHeight } from './peers/peer-heights.ts'
@@ -51,6 +53,7 @@ import { noteArriving, noteSending } from './progress.ts'
 import { hearWitness, tendRecovery } from './recovery/recovery.ts'
 import { storeNodes } from './restart/known-nodes.ts'
 import { runRestart } from './restart/machine.ts'
+import { breaksPromise, promiseAndShow } from './restart/registry-memory.ts'
 import { noteContinuations } from './results/results.ts'
 import { noteBar } from './results/verified.ts'
 import { isLeading, type NodeState } from './state.ts'
@@ -124,16 +127,21 @@ function handle(step: CurrentStep, input: NodeInput): void {
         runGuard(step, { kind: 'authorityUp' })
       } else runElection(step, { kind: 'authorityDown' })
       return
+    case 'wantShown':
+      promiseAndShow(step, input.offer)
+      return
     case 'view':
+      if (breaksPromise(step.state, input.view)) return
       keepReshape(step, input.reshape)
       runElection(step, { kind: 'view', view: input.view })
       showRegistry(step, input.view)
       heardRegistry(step, input.view, input.syncSet)
       return
     case 'syncSet':
-      learnSyncSet(step, input.from, input.syncSet)
+      if (!breaksPromise(step.state, input.syncSet.recorded)) learnSyncSet(step, input.from, input.syncSet)
       return
     case 'claimReply':
+      if (breaksPromise(step.state, input.outcome.state)) return
       keepReshape(step, input.reshape)
       runElection(step, { kind: 'claimReply', request: input.request, outcome: input.outcome })
       if (input.outcome.state !== null) showRegistry(step, input.outcome.state)
@@ -155,7 +163,8 @@ function handle(step: CurrentStep, input: NodeInput): void {
       noteEngine(step, input)
       return
     case 'measured':
-      noteMeasured(step, input)
+      tellAckTimes(step)
+      noteMeasured(step, input, () => hasLateVotes(step.state, input.older, step.context.now))
       noteLateness(step, input.lateMs)
       lookAtDelivery(step, input)
       return
@@ -226,6 +235,7 @@ function timer(step: CurrentStep, name: Extract<NodeInput, { kind: 'timer' }>['n
   if (name.startsWith('election:')) {
     runElection(step, { kind: 'timer', name: name.slice('election:'.length) as never })
     if (name !== 'election:tick') return
+    timeAcks(step)
     followChainElsewhere(step)
     const hadCopies = step.state.peers.copies.size > 0
     repeatCopy(step)

@@ -129,7 +129,12 @@ export function openNode(
       recovered: stored.recovered,
       crossed: stored.crossed,
     },
-    restart: { phase: { kind: 'asking' }, nodes: storedNodes(stored, config) },
+    restart: {
+      phase: { kind: 'asking' },
+      nodes: storedNodes(stored, config),
+      promised: stored.promised,
+      view: stored.view,
+    },
     heights: blankHeights(now),
     mastership: { engineReady: config.engine !== true },
   }

@@ -16,6 +16,7 @@ import { runGuard } from './log/run-guard.ts'
 import { offerLog, receiveTransferAck } from './log/send-log-transfer.ts'
 import { greetMaster } from './mastership/mastership.ts'
 import { runElection } from './mastership/run-election.ts'
+import { hearAckTimes } from './peers/ack-times.ts'
 import { receiveDelayed } from './peers/delays.ts'
 import { hearFitness } from './peers/fitness.ts'
 import { hearCopy, tellCopy } from './peers/later-copies.ts'
@@ -91,6 +92,9 @@ export function receivePlain(step: CurrentStep, from: NodeId, message: PlainPeer
       noteHeight(step, from, message.height)
       runElection(step, { kind: 'heartbeat', from, message })
       runRestart(step, { kind: 'heartbeat', from })
+      return
+    case 'ackTimes':
+      hearAckTimes(step, from, message.times)
       return
     case 'copy':
       hearCopy(step, from, message)

@@ -5,6 +5,7 @@
 
 import type { ClusterId, NodeId, Token } from '../../base/ids.ts'
 import type { LogBase, LogEntry, RequiredSet } from '../../formats/log/types.ts'
+import type { KeptView, SignedOffer } from '../../formats/registry-memory.ts'
 import type { RecordedReshape } from '../../formats/statements/recorded-sync-set.ts'
 import type { Mastership } from '../../formats/statements/types.ts'
 import type { ChainReader, LedgerWrite } from '../chain/store.ts'
@@ -18,6 +19,8 @@ export interface StoredNode {
   readonly challenges: readonly string[]
   /** Null in a data folder from before 0.3.0. */
   readonly nodes: readonly NodeId[] | null
+  readonly promised?: SignedOffer | undefined
+  readonly view?: KeptView | undefined
   readonly required: RequiredSet | null
   readonly base: LogBase
   /** All entries above the base, with a verified hash chain. */

@@ -55,6 +55,8 @@ export const syncSet = z.object({
   reshape: id.jws.nullable(),
 })
 
+export const offer = z.object({ network: id.networkId, cluster: id.clusterId, generation: id.generation, id: id.nonce })
+
 const claimEvidence = z.discriminatedUnion('kind', [
   z.object({ kind: z.literal('refused') }),
   z.object({ kind: z.literal('silence'), forMs: id.count }),
@@ -102,6 +104,7 @@ export const session = z.object({
   priority: z.int(),
   noFailover: z.boolean(),
   instance: z.object({ id: id.nonce, place: id.place }).optional(),
+  hasGrant: z.boolean().optional(),
 })
 
 export const resultReport = z.object({
@@ -293,6 +296,7 @@ export const STATEMENT_SCHEMAS: { readonly [Kind in StatementKind]: z.ZodType<St
   grant,
   reshape,
   syncSet,
+  offer,
   certificate,
   claim,
   resignation,

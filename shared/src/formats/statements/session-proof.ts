@@ -22,4 +22,6 @@ export interface SessionProof {
   readonly noFailover: boolean
   /** ID9. Older versions do not send it. */
   readonly instance?: ProcessInstance | undefined
+  /** RG13: the node will show a grant of its cluster, so it founds none. Nodes before 0.6.0 do not say. */
+  readonly hasGrant?: boolean | undefined
 }

@@ -22,6 +22,7 @@ import type {
 import type { Comparison } from '../fitness.ts'
 import type { NumberedPolicy } from '../genesis/cluster-policy.ts'
 import type { ClusterPolicy } from '../genesis/genesis.ts'
+import type { Offer } from '../registry-memory.ts'
 import type { Reach } from './reach.ts'
 import type { SessionProof } from './session-proof.ts'
 
@@ -31,6 +32,7 @@ export const STATEMENT_TYPES = {
   grant: 'baton-grant+jws',
   reshape: 'baton-reshape+jws',
   syncSet: 'baton-sync-set+jws',
+  offer: 'baton-offer+jws',
   certificate: 'baton-certificate+jws',
   claim: 'baton-claim+jws',
   resignation: 'baton-resignation+jws',
@@ -420,6 +422,7 @@ export interface StatementPayloads {
   readonly grant: Grant
   readonly reshape: Reshape
   readonly syncSet: RecordedSyncSet
+  readonly offer: Offer
   readonly certificate: NodeCertificate
   readonly claim: Claim
   readonly resignation: Resignation

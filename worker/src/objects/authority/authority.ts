@@ -15,6 +15,7 @@ import { claimInput, reshapeInput } from '@baton/shared/trust/signed-requests'
 import { TALLY_SINCE } from '@baton/shared/wire/control'
 import { parseToAuthority } from '@baton/shared/wire/control-schemas'
 import { EventLog } from '../../adapters/event-log.ts'
+import { writeMeta } from '../../adapters/meta.ts'
 import type { Sql } from '../../adapters/sql.ts'
 import type {
   EventsQuery,
@@ -98,9 +99,11 @@ export class Authority {
   readonly #sightings: Sightings
   #requests = 0
   #lookedAt = 0
+  #probedAt: number
 
   constructor(parts: AuthorityParts) {
     this.#parts = parts
+    this.#probedAt = parts.clock.now()
     this.#alerts = new AlertPost({
       sql: parts.sql,
       network: parts.config.genesis.network,
@@ -175,6 +178,8 @@ export class Authority {
     this.#witnesses = new Witnesses({
       ...parts,
       refusals: this.#refusals,
+      enrolment: this.#enrolment,
+      onRecalled: () => this.#revoker.enforce(),
       trust: notices.trust,
       directory: this.#directory,
       registry: () => this.#decider.state.registry,
@@ -359,6 +364,7 @@ export class Authority {
 
   async #frame(socket: WebSocket, frame: string | ArrayBuffer): Promise<void> {
     if (!this.#parts.sockets.has(socket)) return
+    this.#probeStorage()
     const attachment = attachmentOf(socket)
     const parsed =
       typeof frame === 'string'
@@ -372,10 +378,20 @@ export class Authority {
     await this.#message(socket, attachment, parsed.value)
   }
 
-  /** CP5: a limit of the account stops the database, and leaves sessions open. Their nodes would count on a failover. */
+  /** RG14: a quiet cluster stores nothing. While this write fails, every frame repeats it, so no node keeps a session. */
+  #probeStorage(): void {
+    const { sql, clock } = this.#parts
+    if (this.#remote !== null || clock.now() - this.#probedAt < LIMITS.probeEveryMs) return
+    sql.transaction(() => writeMeta(sql, 'probed-at', String(clock.wallNow())))
+    this.#probedAt = clock.now()
+  }
+
+  /** CP5: a limit of the account or a full disk stops the database, and leaves sessions open. Their nodes would count on a failover. */
   #failed(socket: WebSocket, error: unknown): void {
     const limit = limitInException(error)
     if (limit === null) throw error
+    console.error(limit.message)
+    this.#probedAt = 0
     this.#parts.sockets.send(attachmentOf(socket).id, { t: 'refused', code: limit.code, why: limit.message })
     this.closed(socket, CLOSE.refused, limit.code)
   }

@@ -3,6 +3,7 @@
  * network has certified the root of the state, the root proves the hashes of the fixed level, these prove the rows of the tree, and the leaves prove each entry.
  */
 
+import { existsSync } from 'node:fs'
 import { setTimeout as sleep } from 'node:timers/promises'
 import { HASH_BYTES } from '@baton/shared/base/codec/hash-bytes'
 import { sha256 } from '@baton/shared/base/crypto/hash-node'
@@ -28,12 +29,13 @@ import { createStateTree, hashKey, type StateTree, stateRoot, topRow } from '@ba
 import { storedMembers } from '@baton/shared/core/chain/state/stored-members'
 import type { ChainReader, LedgerWrite } from '@baton/shared/core/chain/store'
 import { mayHaveToRecover } from '@baton/shared/core/mastership/election/detection'
+import { selfRepair } from '@baton/shared/core/node/results/self-repair'
 import { isGivenUp, isLeading } from '@baton/shared/core/node/state'
 import { peekChangeNotice } from '@baton/shared/trust/change-notice'
 import { openHeader } from '../../../api/open-header.ts'
 import type { Pause } from '../../../platform/jobs.ts'
 import type { Node } from '../../node.ts'
-import { isRebuilt, keepDatabaseAside, requireRoomAside } from '../../store/set-aside.ts'
+import { isRebuilt, keepDatabaseAside, repairedAt, requireRoomAside, wrongDatabases } from '../../store/set-aside.ts'
 import { deleteStateFile, StateFile } from '../../store/state-file.ts'
 import type { Copies } from '../retention/copies.ts'
 import { accepted } from './accepted.ts'
@@ -86,6 +88,11 @@ export class StateTaker {
     this.#aheadMin = aheadMin
     this.#sources = new Sources(node, PAUSES)
     node.job({ everyMs: LOOK_MS, firstMs: 0 }, () => this.#look())
+    const evidence = wrongDatabases(node.config.dataFolder)
+    node.alert('state-repaired', () => {
+      const left = evidence.filter((path) => existsSync(path)).join(', ')
+      return left === '' ? null : `this node has repaired a wrong result. Check its host, then delete ${left}`
+    })
   }
 
   /** Deletes the file that a crash has left. */
@@ -96,13 +103,17 @@ export class StateTaker {
   #look(): Pause | Promise<Pause> {
     const isStranded = this.#isStranded()
     const beyondMin = this.#lacks() - this.#aheadMin
-    const isOnlyWay = isStranded || this.#differsAgain()
+    const { state, clock, config } = this.#node
+    const differsAgain = this.#differsAgain()
+    const moment = { now: clock.now(), wallClock: clock.wallNow() }
+    const isRepair = !differsAgain && selfRepair(state(), moment, () => repairedAt(config.dataFolder)) === 'now'
+    const isOnlyWay = isStranded || differsAgain || isRepair
     const isWorthTaking = isOnlyWay || (beyondMin >= 0 && beyondMin >= this.#cost() && this.#copies.mayGiveUpBlocks)
     const isDue = isWorthTaking && !mayHaveToRecover(this.#node.state().election)
     if (!isDue) this.#node.work.note('snapshot', null)
     const peer = isDue ? this.#sources.next() : undefined
     if (peer === undefined) return LOOK_MS
-    return this.#takeFrom(peer, isOnlyWay, isStranded).then((isTaken) => (isTaken ? 'rest' : 0))
+    return this.#takeFrom(peer, { isOnlyWay, isStranded, isRepair }).then((isTaken) => (isTaken ? 'rest' : 0))
   }
 
   /**
@@ -149,10 +160,15 @@ export class StateTaker {
     const state = this.#node.state()
     // RG9: a node that is barred for wrong results executes every block again, to show that its program is right.
     if (isLeading(state) || state.election.view === null || state.results.verifying !== null) return 0
+    // GU8: a node with a wrong result does not get round that rule by falling behind.
+    if (state.results.differing?.ofResultSince !== undefined) return 0
     return Math.max(0, ...this.#heights().values(), state.log.catchUp?.target ?? 0) - state.chain.tip.height
   }
 
-  async #takeFrom(peer: NodeId, isOnlyWay: boolean, isStranded: boolean): Promise<boolean> {
+  async #takeFrom(
+    peer: NodeId,
+    { isOnlyWay, isStranded, isRepair }: Readonly<Record<'isOnlyWay' | 'isStranded' | 'isRepair', boolean>>,
+  ): Promise<boolean> {
     const aheadMin = isOnlyWay ? 1 : this.#aheadMin / 2 + this.#cost()
     const { log, config, work, state, jobs, carried } = this.#node
     const folder = config.dataFolder
@@ -162,7 +178,7 @@ export class StateTaker {
     this.isTaking = true
     let file: StateFile | null = null
     try {
-      if (this.#mustKeepBlocks(isStranded)) requireRoomAside(folder)
+      if (isRepair || this.#mustKeepBlocks(isStranded)) requireRoomAside(folder)
       const head = await this.#head(peer, aheadMin)
       if (head === null) {
         failed(isOnlyWay ? 'it gives no state: see its log' : 'it has no state that is worth taking')
@@ -183,6 +199,7 @@ export class StateTaker {
       if (jobs.isStopped) return false
       // What the peers keep may have changed meanwhile.
       if (this.#mustKeepBlocks(isStranded)) this.#keepOwnBlocks()
+      if (isRepair) keepDatabaseAside(folder, new Date(), true)
       carried.missedBlocks = Math.max(0, state().chain.tip.height + this.#lacks() - height)
       this.#restart()
       return true

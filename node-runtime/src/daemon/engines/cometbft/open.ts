@@ -94,7 +94,7 @@ export function open(config: CometbftConfig, node: Node, context: EngineContext)
         config.awaitsAdoption === true && signStateOf(node.state()).last === null && !signStateOf(node.state()).lost
       if (keys.wholeKey.isAwaited) return isNew ? 'not-adopted' : 'key-missing'
       if (config.hsm && keys.whyCannotSign !== null) return 'hsm'
-      return engine.behind() === null ? 'key-missing' : (engine.cause() ?? (isNew ? 'not-adopted' : undefined))
+      return engine.behind() === null ? 'shares-missing' : (engine.cause() ?? (isNew ? 'not-adopted' : undefined))
     },
     chain: () => engine.chain(),
     isConfirmed: () => signer.isConfirmed(),

@@ -3,6 +3,7 @@
 import { randomBytes } from 'node:crypto'
 import { BatonError } from '@baton/shared/base/errors'
 import type { ClusterId, NodeId, PublicKey } from '@baton/shared/base/ids'
+import { LIMITS } from '@baton/shared/base/limits'
 import type { Log } from '@baton/shared/base/log'
 import type { ArbiterEvent } from '@baton/shared/core/mastership/arbiter/messages'
 import type { RegisteredNode } from '@baton/shared/core/mastership/registry/types'
@@ -43,6 +44,7 @@ export function openArbiterNode(host: Node, { membership, toEdge, engines }: Nei
     onCommit: (ms) => metrics.observe('baton_commit_seconds', ms / 1_000),
   })
   bindSeat(store, config)
+  host.job({ everyMs: LIMITS.probeEveryMs }, () => store.probe?.())
   const self = (): RegisteredNode => {
     const { certificate, expiresAt } = membership
     const { node, site, priority, noFailover, advertise } = config

@@ -10,6 +10,8 @@ export interface Arbiter {
   answerChallenge(challenge: string): void
   /** RG3. */
   report(report: Extract<NodeSend, { readonly kind: 'report' }>['message']): void
+  /** RG13. Only the authority asks for it. */
+  show?(shown: Extract<NodeSend, { readonly kind: 'shown' }>['message']): void
   claim(request: number, claim: Claim): Promise<void>
   reshape(reshape: Reshape): Promise<void>
   /** RG7, RC3, RG9, EL8. */

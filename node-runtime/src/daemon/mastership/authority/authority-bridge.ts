@@ -2,23 +2,29 @@
 
 import { KeyObject, sign } from 'node:crypto'
 import { setTimeout as sleep } from 'node:timers/promises'
-import type { Credential, Jws } from '@baton/shared/base/ids'
+import type { ClusterId, Jws } from '@baton/shared/base/ids'
 import type { Log } from '@baton/shared/base/log'
-import type { SilenceElsewhere, UnsignedRequest } from '@baton/shared/core/mastership/registry/node-requests'
+import type {
+  SilenceElsewhere,
+  ToAuthority,
+  UnsignedRequest,
+} from '@baton/shared/core/mastership/registry/node-requests'
 import type { NodeInput } from '@baton/shared/core/node/io'
 import type { EngineReport } from '@baton/shared/formats/engine-report'
 import type { RegistryView } from '@baton/shared/formats/registry-view'
 import type { Claim, MasterTable, Reshape } from '@baton/shared/formats/statements/types'
 import type { Trust } from '@baton/shared/trust/authority-keys'
 import { boundTo } from '@baton/shared/trust/binding'
+import { verifyOffer } from '@baton/shared/trust/offer'
 import { peekStatement, signStatement, signStatementWith, verifyStatement } from '@baton/shared/trust/statements'
-import { type FromAuthority, noticeFrames, SWITCHOVER_SINCE } from '@baton/shared/wire/control'
+import { type FromAuthority, noticeFrames, PROMISES_SINCE, SWITCHOVER_SINCE } from '@baton/shared/wire/control'
 import type { ControlLink, ControlLinkHandler, ControlReply, SignedKind } from '@baton/shared/wire/control-link'
 import type { Credentials } from '../../chain/verification/credentials.ts'
 import type { TwinWatch } from '../../membership/twins/twin-watch.ts'
 import type { Arbiter } from './arbiter.ts'
 import { RegistryViews } from './registry-views.ts'
 
+type Shown = Extract<ToAuthority, { readonly t: 'shown' }>
 type PrivateKey = Parameters<typeof signStatement>[2]
 
 /** A session can be silent for seconds before it is given up. A statement without an answer goes through linked nodes too after this time. */
@@ -30,7 +36,8 @@ export interface AuthorityBridgePorts {
   readonly credentials: Credentials
   readonly enqueue: (input: NodeInput) => void
   /** RG8: the newest grant and sync set of its cluster that this node has stored. */
-  readonly shown: () => { readonly credential: Credential | null; readonly reshape: Jws | null }
+  readonly shown: () => Omit<Shown, 't'>
+  readonly cluster: ClusterId
   /** RG12: sends a statement through linked nodes; null when none brought an answer. */
   readonly relay: (kind: SignedKind, statement: Jws) => Promise<ControlReply | null>
   /** RG12: whether this master's reshapes may go through linked nodes now. */
@@ -184,10 +191,24 @@ export class AuthorityBridge implements ControlLinkHandler, Arbiter {
     this.#next(async () => this.#ports.enqueue({ kind: 'sessionClosed', node }))
   }
 
-  onHeard: ControlLinkHandler['onHeard'] = ({ report, version, claimAfterMs }) => {
-    if (this.#ports.arbiterNode === null)
-      this.#ports.enqueue({ kind: 'heardByAuthority', report, version, claimAfterMs })
+  onHeard: ControlLinkHandler['onHeard'] = ({ report, version, claimAfterMs, frozen = null }) => {
+    if (this.#ports.arbiterNode !== null) return
+    if (this.#protocol >= PROMISES_SINCE) this.#frozen = frozen
+    this.#ports.enqueue({ kind: 'heardByAuthority', report, version, claimAfterMs })
   }
+
+  onWantShown = (statement: Jws | null): void => {
+    const { arbiterNode, genesis, cluster, enqueue } = this.#ports
+    if (arbiterNode !== null) return
+    this.#next(async () => {
+      const offer = statement === null ? null : await verifyOffer(genesis, cluster, statement)
+      if (offer?.ok === false)
+        this.#warn('grant-refused', offer.code, `an offer of the control plane does not verify: ${offer.why}`)
+      else enqueue({ kind: 'wantShown', offer: offer?.value ?? null })
+    })
+  }
+
+  show = (shown: Shown): void => void this.#link?.send(shown)
 
   onWantReport = (): void => {
     if (this.#ports.arbiterNode === null) this.#ports.enqueue({ kind: 'wantReport' })

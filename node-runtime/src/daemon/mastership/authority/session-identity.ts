@@ -1,20 +1,20 @@
 /** What this node states about itself in its sessions with the authority (ID5). */
 
 import type { Jws } from '@baton/shared/base/ids'
-import type { ProcessInstance } from '@baton/shared/formats/statements/session-proof'
+import type { SessionProof } from '@baton/shared/formats/statements/session-proof'
 import type { NodeConfig } from '../../../setup/config/types.ts'
 import type { NodeIdentity } from '../../../setup/identity/load-identity.ts'
 import type { SessionIdentity } from '../control-link/session.ts'
 
 /**
  * @param certificate returns the newest one: it is renewed while the node runs
- * @param instance returns the current id of this process (ID9)
+ * @param current returns what changes from session to session
  */
 export function sessionIdentity(
   config: NodeConfig,
   identity: NodeIdentity,
   certificate: () => Jws,
-  instance: () => ProcessInstance,
+  current: () => Pick<SessionProof, 'instance' | 'hasGrant'>,
 ): SessionIdentity {
   const { genesis, cluster, node, advertise, priority, noFailover } = config
   const addresses = { peerAddress: advertise.peer, apiAddress: advertise.api }
@@ -24,7 +24,7 @@ export function sessionIdentity(
     },
     privateKey: identity.keys.privateKey,
     get proof() {
-      return { network: genesis.network, cluster, node, ...addresses, priority, noFailover, instance: instance() }
+      return { network: genesis.network, cluster, node, ...addresses, priority, noFailover, ...current() }
     },
   }
 }

@@ -4,7 +4,7 @@ import type { Clock } from '@baton/shared/base/clock'
 import type { Instant } from '@baton/shared/base/ids'
 import type { ControlReply } from '@baton/shared/wire/control-link'
 import { Pending } from '../../../platform/pending.ts'
-import { REPORTS_AWAITED, REQUEST_MS } from './constants.ts'
+import { REPORTS_AWAITED } from './constants.ts'
 import { unreachable } from './http-answer.ts'
 
 export class Awaited {
@@ -17,9 +17,9 @@ export class Awaited {
   }
 
   /** Resolves with the reply, or with UNREACHABLE when it does not come in time. */
-  reply(request: number): Promise<ControlReply> {
-    const late = () => unreachable(`no answer within ${REQUEST_MS} ms`)
-    return this.#requests.wait(request, null, { ms: REQUEST_MS, late })
+  reply(request: number, ms: number): Promise<ControlReply> {
+    const late = () => unreachable(`no answer within ${ms} ms`)
+    return this.#requests.wait(request, null, { ms, late })
   }
 
   answered(request: number, reply: ControlReply): void {

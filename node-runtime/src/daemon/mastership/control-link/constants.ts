@@ -3,6 +3,8 @@ import { LIMITS } from '@baton/shared/base/limits'
 
 /** From the TCP connection to `welcome`. */
 export const HANDSHAKE_MS = 5_000
+/** The limit doubles up to this while the control plane takes connections, and does not welcome them in time. */
+export const HANDSHAKE_MS_MAX = 20_000
 /** From sending a request to its answer, in a session or over HTTP. */
 export const REQUEST_MS = 2_000
 /** Default: a session that answers nothing for this long is dropped. */

@@ -15,7 +15,14 @@ import type {
 } from '@baton/shared/wire/control-link'
 import { RoundTrip } from '../../../platform/round-trip.ts'
 import { Awaited } from './awaited.ts'
-import { OUTAGE_ATTEMPTS, RECONNECT, REQUEST_MS, SESSION_UNANSWERED_MS } from './constants.ts'
+import {
+  HANDSHAKE_MS,
+  HANDSHAKE_MS_MAX,
+  OUTAGE_ATTEMPTS,
+  RECONNECT,
+  REQUEST_MS,
+  SESSION_UNANSWERED_MS,
+} from './constants.ts'
 import { refusal, unreachable } from './http-answer.ts'
 import { HttpMasters, postSigned, Silence } from './over-http.ts'
 import { Session, type SessionFrame, type SessionIdentity, type Welcome } from './session.ts'
@@ -39,6 +46,9 @@ export function controlLink(options: ControlLinkOptions): ControlLink {
 /** What the control plane has said before a session ended. */
 type Answer = 'none' | 'lasting-outage' | 'refusal'
 
+/** Time limits are at least twice the slowest answer of this time. */
+const SLOWEST_OF_MS = 90_000
+
 class WebSocketControlLink implements ControlLink {
   readonly #options: ControlLinkOptions
   readonly #awaited: Awaited
@@ -52,6 +62,10 @@ class WebSocketControlLink implements ControlLink {
   #stopped = true
   #request = 0
   #failures = 0
+  #handshakeMs = HANDSHAKE_MS
+  #welcomes = 0
+  /** The slowest recent answer. */
+  #slowest = { ms: 0, at: 0 }
   /** Of the reports in this session. */
   #roundTrip = new RoundTrip()
   #reconnect: NodeJS.Timeout | undefined
@@ -109,7 +123,8 @@ class WebSocketControlLink implements ControlLink {
 
   async request(request: ControlRequest): Promise<ControlReply> {
     const number = ++this.#request
-    if (this.#up && this.#session?.send({ ...request, request: number })) return this.#awaited.reply(number)
+    if (this.#up && this.#session?.send({ ...request, request: number }))
+      return this.#awaited.reply(number, this.#limit(REQUEST_MS))
     if (this.#stopped) return unreachable('this node is stopping')
     const { certificate } = this.#options.identity
     switch (request.t) {
@@ -148,38 +163,67 @@ class WebSocketControlLink implements ControlLink {
   async #post(kind: SignedKind, body: SignedRequest): Promise<CarriedReply> {
     if (!this.#silence.ask())
       return unreachable('the control plane has not answered lately: the next attempt follows within seconds')
-    const reply = await postSigned(this.#url(`${kind}s`), body, REQUEST_MS)
+    const reply = await postSigned(this.#url(`${kind}s`), body, this.#limit(REQUEST_MS))
     if (!reply.ok && reply.code === 'UNREACHABLE') this.#silence.lasts()
     else this.#silence.ends()
     return reply
   }
 
+  #limit(usualMs: number): number {
+    const { ms, at } = this.#slowest
+    const isRecent = this.#options.clock.now() - at < SLOWEST_OF_MS
+    return Math.max(usualMs, isRecent ? Math.min(Math.round(2 * ms), HANDSHAKE_MS_MAX) : 0)
+  }
+
+  #answered(sentAt: number): void {
+    const at = this.#options.clock.now()
+    if (2 * (at - sentAt) >= this.#limit(0)) this.#slowest = { ms: at - sentAt, at }
+  }
+
   #connect(): void {
     const { handler, identity } = this.#options
     let answer: Answer = 'none'
-    this.#session = new Session(this.#url('session').replace(/^http/, 'ws'), identity, {
-      onChallenge: (challenge) => handler.onChallenge(challenge),
-      onWelcome: (...welcomed) => this.#welcomed(...welcomed),
-      onFrame: (frame) => this.#take(frame),
-      onTime: (theirs) => this.#options.onTime?.(theirs),
-      onRefused: (code, why, isOutage) => {
-        if (isOutage && this.#failures < OUTAGE_ATTEMPTS) return
-        answer = isOutage ? 'lasting-outage' : 'refusal'
-        handler.onRefused(code, why)
+    const welcome = this.#welcomes + 1
+    const askedAt = this.#options.clock.now()
+    this.#session = new Session(
+      this.#url('session').replace(/^http/, 'ws'),
+      identity,
+      {
+        onChallenge: (challenge) => handler.onChallenge(challenge),
+        onWelcome: (...welcomed) => {
+          this.#answered(askedAt)
+          this.#welcomed(...welcomed)
+        },
+        // RG8: a later session has shown what this node has, so no state of an earlier one may follow.
+        onFrame: (frame) => welcome === this.#welcomes && !this.#stopped && this.#take(frame),
+        onTime: (theirs) => this.#options.onTime?.(theirs),
+        onRefused: (code, why, isOutage) => {
+          if (isOutage && this.#failures < OUTAGE_ATTEMPTS) return
+          answer = isOutage ? 'lasting-outage' : 'refusal'
+          handler.onRefused(code, why)
+        },
+        onEnd: (why, isLate) => {
+          this.#handshakeMs = isLate ? Math.min(2 * this.#handshakeMs, HANDSHAKE_MS_MAX) : this.#limit(HANDSHAKE_MS)
+          this.#ended(why, answer)
+        },
       },
-      onEnd: (why) => this.#ended(why, answer),
-    })
+      this.#handshakeMs,
+    )
   }
 
   #welcomed({ state, masters, graceMs, site }: Welcome, protocol: number): void {
     this.#site = site
+    this.#welcomes += 1
     this.#up = true
     this.#whyDown = undefined
     this.#failures = 0
     this.#silence.ends()
     this.#roundTrip = new RoundTrip()
     const { silentAfterMs = SESSION_UNANSWERED_MS } = this.#options
-    this.#session?.endWhenSilent(silentAfterMs, () => this.#awaited.oldestReport())
+    this.#session?.endWhenSilent(
+      () => this.#limit(silentAfterMs),
+      () => this.#awaited.oldestReport(),
+    )
     this.#options.handler.onUp({ state, masters, graceMs, protocol })
   }
 
@@ -212,13 +256,17 @@ class WebSocketControlLink implements ControlLink {
         handler.onSessionClosed(frame.node)
         break
       case 'heard': {
-        const { report, version, claimAfterMs } = frame
+        const { report, version, claimAfterMs, frozen } = frame
         const sentAt = this.#awaited.heard(report)
         if (sentAt === null) break
+        this.#answered(sentAt)
         this.#roundTrip.answered(this.#options.clock.now() - sentAt)
-        handler.onHeard({ report, version, sentAt, claimAfterMs })
+        handler.onHeard({ report, version, sentAt, claimAfterMs, frozen })
         break
       }
+      case 'wantShown':
+        handler.onWantShown?.(frame.offer)
+        break
       case 'wantReport':
         handler.onWantReport()
         break

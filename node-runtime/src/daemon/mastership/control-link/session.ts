@@ -17,7 +17,7 @@ import { jsonOf } from '../../../platform/http/http-exchange.ts'
 import { lookup } from '../../../platform/program/name-lookups.ts'
 import { USER_AGENT } from '../../../platform/program/version.ts'
 import { watchSilence } from '../../../platform/sockets/silent-socket.ts'
-import { FAREWELL_MS, HANDSHAKE_MS, QUEUE_BYTES } from './constants.ts'
+import { FAREWELL_MS, HANDSHAKE_MS, HANDSHAKE_MS_MAX, QUEUE_BYTES } from './constants.ts'
 import { refusalIn } from './http-answer.ts'
 
 export type Welcome = Extract<FromAuthority, { readonly t: 'welcome' }>
@@ -42,8 +42,8 @@ export interface SessionHandler {
   onTime(theirs: UnixMs): void
   /** @param isOutage the Worker could not reach the authority */
   onRefused(code: string, why: string, isOutage?: boolean): void
-  /** Called once, as the last call. */
-  onEnd(why: string): void
+  /** Called once. Only a `state` can follow. @param isLate the control plane has taken the connection, and not welcomed it in time */
+  onEnd(why: string, isLate: boolean): void
 }
 
 export function controlSocket(url: string, more: ClientOptions = {}): WebSocket {
@@ -62,18 +62,27 @@ export class Session {
   readonly #identity: SessionIdentity
   readonly #handler: SessionHandler
   readonly #webSocket: WebSocket
-  readonly #deadline: NodeJS.Timeout
+  #deadline: NodeJS.Timeout
   #socket: Socket | null = null
   #challenge: string | null = null
   #protocol = 0
   #welcomed = false
   #ended = false
+  /** The last claim, until it is answered. */
+  #claim: number | null = null
 
-  constructor(url: string, identity: SessionIdentity, handler: SessionHandler) {
+  constructor(url: string, identity: SessionIdentity, handler: SessionHandler, handshakeMs = HANDSHAKE_MS) {
     this.#identity = identity
     this.#handler = handler
-    this.#deadline = setTimeout(() => this.end(`no welcome within ${HANDSHAKE_MS} ms${unusedProxy(url)}`), HANDSHAKE_MS)
-    this.#webSocket = controlSocket(url)
+    const endIn = (ms: number, isLate: boolean) =>
+      setTimeout(() => this.end(`no welcome within ${ms} ms${unusedProxy(url)}`, isLate), ms)
+    // A lost path gets no more time than usual, so that its return is found as soon.
+    this.#deadline = endIn(HANDSHAKE_MS, false)
+    const onSent = () => {
+      clearTimeout(this.#deadline)
+      if (!this.#ended) this.#deadline = endIn(handshakeMs, true)
+    }
+    this.#webSocket = controlSocket(url, { finishRequest: (request) => request.end(onSent) })
     this.#webSocket.on('message', (data, isBinary) => this.#receive(isBinary ? null : String(data)))
     this.#webSocket.on('upgrade', ({ headers, socket }) => {
       this.#socket = socket
@@ -91,6 +100,7 @@ export class Session {
       this.end('too much is waiting to be sent')
       return false
     }
+    if (message.t === 'claim') this.#claim = message.request
     this.#webSocket.send(JSON.stringify(message))
     return true
   }
@@ -100,19 +110,23 @@ export class Session {
    * that the authority works. The session needs both.
    * @param awaited the oldest report without an answer
    */
-  endWhenSilent(silentMs: number, awaited: () => string | null): void {
+  endWhenSilent(silentMs: () => number, awaited: () => string | null): void {
     assert(this.#socket !== null, 'the session is not open')
     const ping = (isQuiet: boolean) => isQuiet && this.#webSocket.ping()
-    watchSilence(this.#socket, { silentMs, ping, awaited, onSilent: () => this.end(`silent for ${silentMs} ms`) })
+    watchSilence(this.#socket, { silentMs, ping, awaited, onSilent: () => this.end(`silent for ${silentMs()} ms`) })
   }
 
-  /** Drops the session without waiting for the other side. */
-  end(why: string): void {
+  /** Drops the session without waiting for the other side. A slow authority may still be storing a grant, so after a claim the socket is read for a while. */
+  end(why: string, isLate = false): void {
     if (this.#ended) return
     this.#ended = true
     clearTimeout(this.#deadline)
-    this.#webSocket.terminate()
-    this.#handler.onEnd(why)
+    if (this.#claim === null) this.#webSocket.terminate()
+    else {
+      this.#socket?.unref()
+      setTimeout(() => this.#webSocket.terminate(), HANDSHAKE_MS_MAX).unref()
+    }
+    this.#handler.onEnd(why, isLate)
   }
 
   async closeInOrder(): Promise<void> {
@@ -128,13 +142,13 @@ export class Session {
   }
 
   #receive(text: string | null): void {
-    if (this.#ended) return
     const frame = text === null ? null : parseFromAuthority(text)
     if (frame === null || !frame.ok) {
       this.end(`malformed frame: ${frame === null ? 'binary' : frame.why}`)
       return
     }
-    this.#take(frame.value)
+    if (frame.value.t === 'reply' && frame.value.request === this.#claim) this.#claim = null
+    if (!this.#ended || frame.value.t === 'state') this.#take(frame.value)
   }
 
   #take(frame: FromAuthority): void {

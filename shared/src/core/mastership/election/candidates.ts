@@ -5,7 +5,7 @@ import type { DatedMoment } from '../../../base/step.ts'
 import { patienceMs } from '../../../formats/genesis/waits.ts'
 import { handoverRefusal } from '../registry/eligibility/handover.ts'
 import { type Candidate, successors } from '../succession.ts'
-import { registry } from './known.ts'
+import { isPromisedAway, registry } from './known.ts'
 import type { ElectionState, Suspicion } from './types.ts'
 
 export function comesBefore(state: ElectionState, a: Candidate, b: Candidate): boolean {
@@ -46,6 +46,7 @@ export function barToCandidacy(state: ElectionState, why: Suspicion['kind']): st
   const { config, log } = state
   const known = registry(state)
   if (known === null) return 'this node has no view of the registry at the highest token'
+  if (isPromisedAway(state, known.token)) return 'the registry is being restored'
   // ID8: with any evidence, since the arbiter grants nothing to a revoked key once it knows of the revocation.
   if (state.revoked.has(config.node)) return 'its key is revoked'
   if (why !== 'lost' && !known.syncSet.includes(config.node)) return 'this node is not in the sync set'

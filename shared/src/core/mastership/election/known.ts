@@ -21,7 +21,7 @@ export function viewToken(view: RegistryView): Token {
 }
 
 /** True when `next` is a later state of the registry: a restored one has a higher generation (RG8). */
-export function isNewer(next: RegistryView, known: RegistryView | null): boolean {
+export function isNewer(next: RegistryView, known: Pick<RegistryView, 'generation' | 'version'> | null): boolean {
   return (
     known === null ||
     next.generation > known.generation ||
@@ -55,7 +55,7 @@ function isAt(view: RegistryView, token: Token): boolean {
   return compareTokens(viewToken(view), token) === 0
 }
 
-/** RG8: an operator has raised the generation above that of the token on disk. */
+/** RG8: a restore has raised the generation above that of the token on disk. */
 export function isRestored(view: RegistryView, token: Token): boolean {
   return view.generation > token.generation
 }
@@ -79,4 +79,9 @@ export const RECOVER_MARK = '-r'
 /** Whether a grant with this nonce answers the claim of this process, with `recover` or without. */
 export function isAsked({ asked }: ElectionState, nonce: string): boolean {
   return asked !== null && (nonce === asked.nonce || nonce === asked.nonce + RECOVER_MARK)
+}
+
+/** RG13: this node has promised a later generation, so it claims nothing in this one, and leads under no further grant of it. */
+export function isPromisedAway({ log }: ElectionState, { generation }: Token): boolean {
+  return generation < (log.promised ?? 0)
 }

@@ -33,6 +33,7 @@ export function differs(a: LogStatus, b: LogStatus): boolean {
     a.signer !== b.signer ||
     a.resumed !== b.resumed ||
     a.nodes !== b.nodes ||
+    a.promised !== b.promised ||
     a.placement !== b.placement ||
     a.keepsMaster !== b.keepsMaster ||
     a.lacks?.length !== b.lacks?.length

@@ -6,7 +6,7 @@ import type { OwnToken } from '../store.ts'
 import type { CurrentStep } from './current-step.ts'
 import { become } from './current-step.ts'
 import type { Input } from './inputs.ts'
-import { isAsked, NO_TOKEN, nextToken } from './known.ts'
+import { isAsked, isPromisedAway, NO_TOKEN, nextToken } from './known.ts'
 import type { StepDownReason } from './outputs.ts'
 import type { KnownGrant } from './types.ts'
 
@@ -69,6 +69,7 @@ function adopt(step: CurrentStep, own: OwnToken, grant: KnownGrant): void {
 function isOurs({ state }: CurrentStep, grant: KnownGrant): boolean {
   const { asked, challenges, earlierChallenges, config, role } = state
   if (role.kind === 'stopped' || grant.mastership.node !== config.node) return false
+  if (isPromisedAway(state, grant.mastership)) return false
   if (compareTokens(tokenOf(grant), nextToken(NO_TOKEN)) === 0) {
     return challenges.includes(grant.nonce) && !earlierChallenges.includes(grant.nonce)
   }

@@ -3,7 +3,7 @@ import { setState } from '../../../base/step.ts'
 import { askFor, makeClaim } from './claim.ts'
 import { become, type CurrentStep } from './current-step.ts'
 import type { Input } from './inputs.ts'
-import { isRestored, registry } from './known.ts'
+import { isPromisedAway, isRestored, registry } from './known.ts'
 import { endMastership } from './mastership.ts'
 import { isOverdue } from './reporting.ts'
 
@@ -19,7 +19,7 @@ export function renewToken(step: CurrentStep): void {
   if (!isOutdated && log.lacks === undefined) return
   const known = registry(state)
   if (!authority.linkUp || view.frozen !== null || known?.master !== config.node) return
-  if (!log.complete || state.revoked.has(config.node)) return
+  if (!log.complete || state.revoked.has(config.node) || isPromisedAway(state, view)) return
   const lacksLog = log.lacks?.some((node) => known.syncSet.includes(node)) === true
   if (lacksLog ? !isOverdue(state, now) : !isOutdated) return
   const claim = makeClaim(state, known, { kind: 'own' }, now, lacksLog)

@@ -2,6 +2,7 @@
 
 import type {
   ClusterId,
+  Generation,
   Instant,
   Jws,
   LogIndex,
@@ -91,6 +92,8 @@ export interface LogStatus {
   readonly lacks?: readonly NodeId[] | undefined
   /** RG2: the other nodes of the cluster that are stored beside the log. */
   readonly nodes?: readonly NodeId[] | undefined
+  /** RG13: the generation that this node has promised. */
+  readonly promised?: Generation | undefined
   readonly placement?: Placement | undefined
   /** SP1: what this node's claim says of its present master. Missing if it signs for an engine, which goes on without a quorum. */
   readonly keepsMaster?: NonNullable<Claim['keepsMaster']> | undefined

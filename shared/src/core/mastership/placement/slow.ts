@@ -3,15 +3,19 @@ import type { NodeId, SiteId } from '../../../base/ids.ts'
 import { LIMITS } from '../../../base/limits.ts'
 import { SPEED_PARTS, type Speed, type SpeedPart } from '../../../formats/speed.ts'
 
+/** The master measures `log`: the ms that a follower takes to acknowledge entries, beyond its round trip. */
+type Part = SpeedPart | 'log'
+const ALL_PARTS: readonly Part[] = [...SPEED_PARTS, 'log']
+
 export interface MeasuredNode {
   readonly node: NodeId
   /** Null: unknown. */
   readonly site: SiteId | null
-  readonly speed: Speed
+  readonly speed: Speed & { readonly log?: number | null }
 }
 
 export interface Slowness {
-  readonly part: SpeedPart
+  readonly part: Part
   readonly figure: number
   /** The fastest node in this part, and its figure. */
   readonly than: NodeId
@@ -26,6 +30,8 @@ export interface Yardstick {
   readonly mastersSite: SiteId | null
   /** The network has other members. Otherwise `members` is the round trip to the nearest node of this cluster. */
   readonly hasOthers: boolean
+  /** PL1: the other members say that the votes of this one stand out. */
+  readonly hasLateVotes?: () => boolean
 }
 
 /** How the figures of one part are judged. */
@@ -51,7 +57,7 @@ function timed(heartbeats: number, what: (ms: number) => string): PartRule {
 
 const TO_MEMBERS = timed(1, (ms) => `its round trip to other nodes takes ${ms} ms`)
 
-export const PARTS: Readonly<Record<SpeedPart, PartRule>> = {
+export const PARTS: Readonly<Record<Part, PartRule>> = {
   disk: timed(0.4, (ms) => `a commit to its disk takes ${ms} ms`),
   processor: timed(0.4, (ms) => `it waits ${ms} ms for a processor`),
   // No write waits for the way from a standby to the other members.
@@ -60,6 +66,12 @@ export const PARTS: Readonly<Record<SpeedPart, PartRule>> = {
     isSevere: (figure, node, by) => node === by.master && TO_MEMBERS.isSevere(figure, node, by),
   },
   master: timed(1, (ms) => `its round trip to the master takes ${ms} ms`),
+  log: {
+    ...timed(2, (ms) => `it takes ${ms} ms to acknowledge the log`),
+    least: ({ heartbeatMs }) => Math.max(LIMITS.lateVoteMs, 2 * heartbeatMs),
+    // A narrow link between two sites must not pull the standbys of all members to their masters.
+    isSevere: (_figure, _node, { hasLateVotes }) => hasLateVotes?.() === true,
+  },
   engine: {
     least: () => LIMITS.slowEngine,
     isSevere: () => true,
@@ -71,7 +83,7 @@ export const PARTS: Readonly<Record<SpeedPart, PartRule>> = {
 
 /** Null if the node is not slow. */
 export function slownessOf(one: MeasuredNode, nodes: readonly MeasuredNode[], by: Yardstick): Slowness | null {
-  const found = SPEED_PARTS.flatMap((part): readonly Slowness[] => {
+  const found = ALL_PARTS.flatMap((part): readonly Slowness[] => {
     const faster = nodes.filter((other) => isSlower(one, other, part, by) && !isOnlyFarther(one, other, part, by))
     const [than] = faster.sort((a, b) => a.speed[part]! - b.speed[part]!)
     if (than === undefined) return []
@@ -82,14 +94,14 @@ export function slownessOf(one: MeasuredNode, nodes: readonly MeasuredNode[], by
   return found.find(({ isSevere }) => isSevere) ?? found[0] ?? null
 }
 
-function isSlower(one: MeasuredNode, other: MeasuredNode, part: SpeedPart, by: Yardstick): boolean {
+function isSlower(one: MeasuredNode, other: MeasuredNode, part: Part, by: Yardstick): boolean {
   const [figure, otherFigure] = [one.speed[part], other.speed[part]]
-  if (figure === null || otherFigure === null) return false
+  if (figure == null || otherFigure == null) return false
   return figure >= PARTS[part].least(by) && figure >= LIMITS.slowFactor * otherFigure
 }
 
 /** A standby is at another site than its master on purpose. */
-function isOnlyFarther(one: MeasuredNode, other: MeasuredNode, part: SpeedPart, by: Yardstick): boolean {
+function isOnlyFarther(one: MeasuredNode, other: MeasuredNode, part: Part, by: Yardstick): boolean {
   if (part !== 'master' || other.site !== by.mastersSite || one.site === by.mastersSite) return false
   return !by.hasOthers || !isSlower(one, other, 'members', by)
 }

@@ -1,10 +1,10 @@
 /** Alerts: the events and states of a registry that need an operator. */
 
 import { dueErrors } from '../../../formats/node-errors.ts'
-import { whyFrozen } from './eligibility/freeze.ts'
 import { heirs } from './eligibility/heirs.ts'
 import type { RegistryContext, RegistryEvent } from './messages.ts'
 import type { Explanation } from './operators/explain.ts'
+import { whyStill } from './operators/self-restore.ts'
 import { memoryOf } from './planner/memory.ts'
 import type { RegistryState } from './types.ts'
 
@@ -71,7 +71,7 @@ export function activeAlerts(
 ): readonly ActiveAlert[] {
   if (registry.status === 'absent') return []
   const active: ActiveAlert[] = []
-  const still = whyFrozen(registry)
+  const still = whyStill({ registry, hearing }, context.now)
   if (still !== null) active.push({ code: 'cluster-frozen', why: still })
   if (registry.status !== 'founded') return active
   const hasFailed =

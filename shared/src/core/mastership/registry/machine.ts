@@ -17,7 +17,8 @@ import { flushReports, hearForeignSilence, hearReport } from './nodes/reports.ts
 import { revoke } from './nodes/revoke.ts'
 import { closeSession, openSession } from './nodes/sessions.ts'
 import { operator } from './operators/operator.ts'
-import { directoryKnows, shown } from './operators/restore.ts'
+import { directoryKnows } from './operators/restore.ts'
+import { hearShown, tendRestore } from './operators/self-restore.ts'
 import { countError, noteTally } from './planner/errors.ts'
 import { order } from './planner/order.ts'
 import { move } from './planner/side.ts'
@@ -85,7 +86,7 @@ export const TRANSITIONS: {
     tally: notFounded,
     order: notFounded,
     operator,
-    shown,
+    shown: hearShown,
     directoryKnows,
     foreignSilence: hearForeignSilence,
     move: notFounded,
@@ -109,7 +110,7 @@ export const TRANSITIONS: {
     tally: noteTally,
     order,
     operator,
-    shown,
+    shown: hearShown,
     directoryKnows,
     foreignSilence: hearForeignSilence,
     move,
@@ -124,7 +125,8 @@ export function registryStep(state: RegistryState, input: RegistryInput, context
     input: RegistryInput,
     context: RegistryContext,
   ) => RegistryStep
-  return cell(state, input, context)
+  const step = cell(state, input, context)
+  return input.kind === 'report' && state.registry.status !== 'absent' ? tendRestore(step, input, context.now) : step
 }
 
 /** RG8: refuses requests about the mastership while the registry is frozen or being restored. */
@@ -173,7 +175,7 @@ function registerBeforeFounding(
   const added = registerNode(state, input.member)
   if (input.member.node !== state.registry.founder || added.rejected !== undefined) return added
   // RG8: the cluster may have had masters that a restored registry does not know.
-  if (whyFrozen(state.registry) !== null) return added
+  if (whyFrozen(state.registry) !== null || (input.hasGrant && state.registry.generation === 0)) return added
   const founded = found(added.state, input.member, input.nonce, context)
   return {
     ...founded,

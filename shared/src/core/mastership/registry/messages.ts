@@ -20,6 +20,7 @@ import type { LastingFitness } from '../../../formats/fitness.ts'
 import type { NumberedPolicy } from '../../../formats/genesis/cluster-policy.ts'
 import type { ClusterPolicy } from '../../../formats/genesis/genesis.ts'
 import type { DeliveryError, Tally } from '../../../formats/node-errors.ts'
+import type { Offer } from '../../../formats/registry-memory.ts'
 import type { OrderView, SwitchoverView } from '../../../formats/registry-view.ts'
 import type {
   Claim,
@@ -31,7 +32,15 @@ import type {
 } from '../../../formats/statements/types.ts'
 import type { Wait } from '../../../formats/wait.ts'
 import type { Move } from '../placement/witness.ts'
-import type { Acknowledged, Created, ForeignSilence, RegisteredNode, RegistryState, StoredGrant } from './types.ts'
+import type {
+  Acknowledged,
+  Created,
+  ForeignSilence,
+  RegisteredNode,
+  RegistryState,
+  Shown,
+  StoredGrant,
+} from './types.ts'
 
 /** Where a reply goes: the session or HTTP request that asked, and the number it gave the request. */
 export interface RequestRef {
@@ -105,7 +114,7 @@ export type OperatorAction =
       readonly bars: readonly NodeId[]
       readonly orders: readonly OrderView[]
     }
-  /** Ends the restore without the nodes that have not shown their grants; the next grant is recovering (RG8). */
+  /** Restores the registry without the nodes that do not answer. If the sync set has one of them, the next grant is recovering (RG8). */
   | { readonly act: 'accept-incomplete-restore' }
 
 /** RC3: what ended a recovery. */
@@ -143,7 +152,12 @@ export type RegistryInput =
       readonly policy: ClusterPolicy
     }
   /** A node has opened a session. `nonce` is the challenge it answered, which the founder's grant repeats (EL5). */
-  | { readonly kind: 'memberSeen'; readonly member: RegisteredNode; readonly nonce: string }
+  | {
+      readonly kind: 'memberSeen'
+      readonly member: RegisteredNode
+      readonly nonce: string
+      readonly hasGrant?: boolean | undefined
+    }
   /** The owner has revoked this key of this node. If the node is master, an order with this `id` is recorded against it (ID8, RG9). */
   | {
       readonly kind: 'revoked'
@@ -213,14 +227,13 @@ export type RegistryInput =
       /** The version on which the operator based the operation: refused if the registry has another one (RG1). Left out: any version. */
       readonly against?: Version | undefined
     }
-  /** The highest grant and newest reshape on a node's disk, sent once at the start of each session (RG8). */
-  | {
+  /** What is on a node's disk (RG8). `vouched`: the nodes of its view that the registry lacks, as their certificates describe them (RG13). */
+  | ({
       readonly kind: 'shown'
       readonly node: NodeId
       readonly session: string
-      readonly grant: Grant | null
-      readonly reshape: Reshape | null
-    }
+      readonly vouched?: readonly RegisteredNode[] | undefined
+    } & Shown)
   /** The highest grant of this cluster that the directory has verified (RG8). */
   | { readonly kind: 'directoryKnows'; readonly grant: Grant }
   /** Sent by the directory at intervals: when other clusters last received a vote of this one (RG6). */
@@ -256,7 +269,15 @@ export type RegistrySend =
   | { readonly kind: 'broadcast' }
   /** Send the state to this session, whose node reported a lower token. */
   | { readonly kind: 'state'; readonly session: string }
-  | { readonly kind: 'heard'; readonly session: string; readonly report: number; readonly claimAfterMs?: number }
+  | {
+      readonly kind: 'heard'
+      readonly session: string
+      readonly report: number
+      readonly claimAfterMs?: number
+      readonly frozen?: string
+    }
+  /** RG13. Not for a node that cannot promise. */
+  | { readonly kind: 'wantShown'; readonly session: string; readonly offer: Offer | null }
   /** Ask this node for a report now (RG3). */
   | { readonly kind: 'wantReport'; readonly node: NodeId; readonly session: string }
   /** Tell every session that this node's session has closed: a hint that the node may be dead. */

@@ -1,6 +1,7 @@
 /** What a node asks of its arbiter, and the inputs that the registry gets for it. */
 
 import type { Credential, Jws, NodeId, Token, Version } from '../../../base/ids.ts'
+import type { RegistryMemory } from '../../../formats/registry-memory.ts'
 import type { OrderView } from '../../../formats/registry-view.ts'
 import type { OperatorToken } from '../../../formats/statements/types.ts'
 import type {
@@ -44,10 +45,15 @@ export type ToAuthority =
     }
   | ({ readonly t: 'masterError'; readonly request: number } & MasterError)
   /**
-   * RG8: sent once at the start of a session. The node's highest verified grant of the cluster, and the newest sync-set
+   * RG8: sent at the start of a session, and after `wantShown`. The node's highest verified grant of the cluster, and the newest sync-set
    * statement under it that the registry has recorded.
    */
-  | { readonly t: 'shown'; readonly credential: Credential | null; readonly reshape: Jws | null }
+  | {
+      readonly t: 'shown'
+      readonly credential: Credential | null
+      readonly reshape: Jws | null
+      readonly memory?: RegistryMemory | undefined
+    }
   /** Results of decided heights (a signed `ResultReport`). */
   | { readonly t: 'results'; readonly report: Jws }
   /** Errors that a master has found in others (signed `Findings`, NW4). */

@@ -50,3 +50,15 @@ export function accepted(to: RequestRef): RegistrySend {
 export function masterActed(state: RegistryState, now: Instant): RegistryState {
   return { ...state, hearing: { ...state.hearing, masterActedAt: now } }
 }
+
+/** Two steps as one. The second begins in the state that the first has left. */
+export function followedBy(first: RegistryStep, second: RegistryStep): RegistryStep {
+  return {
+    ...first,
+    state: second.state,
+    write: [...first.write, ...second.write],
+    send: [...first.send, ...second.send],
+    timers: [...first.timers, ...second.timers],
+    events: [...first.events, ...second.events],
+  }
+}

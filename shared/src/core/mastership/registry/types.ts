@@ -17,6 +17,7 @@ import type { LastingFitness } from '../../../formats/fitness.ts'
 import type { NumberedPolicy } from '../../../formats/genesis/cluster-policy.ts'
 import type { ClusterPolicy } from '../../../formats/genesis/genesis.ts'
 import type { Failure, NodeErrors, Severity } from '../../../formats/node-errors.ts'
+import type { Offer, RegistryMemory } from '../../../formats/registry-memory.ts'
 import type {
   LastClean,
   NodeView,
@@ -61,6 +62,8 @@ export interface Shown {
   readonly grant: Grant | null
   /** The newest reshape that the authority has confirmed to the node. */
   readonly reshape: Reshape | null
+  /** RG13. Nodes before 0.6.0 have none, and cannot promise. */
+  readonly memory?: RegistryMemory<Offer> | undefined
 }
 
 /** A restore in progress: what nodes and the directory know about earlier generations. Nothing is granted until it ends (RG8). */
@@ -68,6 +71,8 @@ export interface Restore {
   readonly shown: ReadonlyMap<NodeId, Shown>
   /** The highest grant of this cluster that the directory knows. */
   readonly elsewhere: Grant | null
+  /** RG13: an operator has fenced all nodes but these, so the restore ends when these have answered. */
+  readonly only?: readonly NodeId[] | undefined
 }
 
 /** An operator's confirmation or permission for the recorded token. The next grant ends it, whichever node receives that grant. */
@@ -122,8 +127,12 @@ interface Registered {
   /** The reasons for the bars. Bars that an operator entered again in a restore have none. */
   readonly quarantine: readonly QuarantineView[]
   readonly acknowledged: ReadonlyMap<NodeId, Acknowledged>
-  /** Why the registry is frozen: it grants nothing until an operator raises the generation (RG8). Null: not frozen. */
+  /** Why the registry is frozen: it grants nothing until it has a new generation (RG8). Null: not frozen. */
   readonly frozen: string | null
+  /** RG13: set with `frozen`, unless an operator has frozen the registry. */
+  readonly restoresItself?: true | undefined
+  /** RG13: the id under which this generation was offered. Missing if it was not. */
+  readonly offer?: string | undefined
   /** Null: no restore is in progress. Never set together with `frozen`. */
   readonly restore: Restore | null
 }
@@ -238,6 +247,12 @@ export interface Hearing {
   /** When a claim last made the authority ask the nodes for a report (RG3). */
   readonly askedAt: Instant | null
   readonly foreignSilence: ForeignSilence | null
+  /** RG13: what nodes have shown to the frozen registry since its last offer. */
+  readonly shown?: ReadonlyMap<NodeId, Shown & { readonly session: string; readonly at: Instant }>
+  /** RG13: when nodes last reported to a registry that grants nothing. `reports` lacks those that contradict it. */
+  readonly reportedAt?: ReadonlyMap<NodeId, Instant>
+  /** RG13: when the last offer was made, and how long the next one waits. */
+  readonly offered?: { readonly at: Instant; readonly pauseMs: number }
 }
 
 export interface RegistryState {

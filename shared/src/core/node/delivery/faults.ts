@@ -47,6 +47,13 @@ export function testimonyOf(state: NodeState, older: readonly NodeId[], now: Ins
   return { words, needed, isMissing: able.length < needed || !isVoter(state) }
 }
 
+/** Whether the votes of this member are later than those of the others. */
+export function hasLateVotes(state: NodeState, older: readonly NodeId[], now: Instant): boolean {
+  return (
+    vouched(testimonyOf(state, older, now), ({ lateMs, standsOut }) => (standsOut ? lateMs : 0)) >= LIMITS.lateVoteMs
+  )
+}
+
 /** How many blocks the other members are ahead of this node. */
 export function gapOf(state: NodeState, testimony: Testimony): number {
   return Math.max(0, vouched(testimony, ({ height }) => height) - tipHeight(state))

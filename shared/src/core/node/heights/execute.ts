@@ -58,7 +58,7 @@ export function executeNext(step: CurrentStep, begun?: Executing): void {
   if (!continued.ok) {
     const { fault, why } = continued
     markResync(step, `block ${height} differs from this node's chain: ${why}`)
-    if (noteDiffering(step, height)) step.events.push({ kind: 'differs-from-certificate', height, fault, why })
+    if (noteDiffering(step, height, fault)) step.events.push({ kind: 'differs-from-certificate', height, fault, why })
     return
   }
   const begin = (): Executing => {

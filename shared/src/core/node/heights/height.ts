@@ -25,7 +25,7 @@ import { type BlockFacts, coversCredentials, NO_FACTS, withKnown } from '../fact
 import type { NodeInput, SignedAct } from '../io.ts'
 import { keepBody } from '../log/interpret.ts'
 import { isClaiming, listeners } from '../peers/claimants.ts'
-import { holdsFirstBlock } from '../peers/later-copies.ts'
+import { withholdsFirstBlock } from '../peers/later-copies.ts'
 import { wantCurrentHeight } from '../peers/masters.ts'
 import { noteHeight } from '../peers/peer-heights.ts'
 import { learnedAt, screenProposal, screenVote } from '../peers/screen.ts'
@@ -62,7 +62,7 @@ export function startHeight(step: CurrentStep): void {
   if (isBeyondRules(state.chain) || nextApplication(state.chain, step.context) === null || hasLeft(state)) return
   if (!isLeading(state) || state.log.decided.size > 0 || state.log.unverified.size > 0 || isReplaced(state)) return
   if (state.consensus.kind !== 'idle' && state.consensus.height === height) return
-  if (holdsFirstBlock(state, step.context.now)) return
+  if (withholdsFirstBlock(state, step.context.now)) return
   const entries = bindingActs(state)
     .filter((act) => act.content.height === height)
     .map((act) => act.content)

@@ -1,10 +1,4 @@
-/**
- * RG8, ID4: the sync set rests on statements that masters have signed (`reshape`). This file keeps the newest one, shows it to the arbiter,
- * and checks grants and views against it.
- */
-
-import type { Credential } from '../../../base/ids.ts'
-import { compareTokens, formatToken, type Jws, type NodeId, sameToken } from '../../../base/ids.ts'
+import { compareTokens, formatToken, type NodeId, sameToken } from '../../../base/ids.ts'
 import { reject } from '../../../base/step.ts'
 import type { RegistryView } from '../../../formats/registry-view.ts'
 import type { RecordedReshape } from '../../../formats/statements/recorded-sync-set.ts'
@@ -23,20 +17,6 @@ export function keepReshape(step: CurrentStep, recorded: RecordedReshape | undef
   if (known !== null && order(known.reshape, recorded.reshape) >= 0) return
   setLog(step, { reshape: recorded })
   step.write.push({ kind: 'reshape', reshape: recorded })
-}
-
-/**
- * What this node shows the arbiter: the highest grant of its cluster, and the newest recorded reshape if it was made under that grant. A
- * node that must re-sync shows nothing: it may have lost its disk and know only what others have told it since (EL6).
- */
-export function shownBy({ config, peers: { masterships }, log: { reshape, resync } }: NodeState): {
-  readonly credential: Credential | null
-  readonly reshape: Jws | null
-} {
-  const own = masterships.get(config.election.cluster)
-  if (own === undefined || resync !== null) return { credential: null, reshape: null }
-  const current = reshape !== null && sameToken(reshape.reshape, own)
-  return { credential: own.credential, reshape: current ? reshape.statement : null }
 }
 
 /**

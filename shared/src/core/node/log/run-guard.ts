@@ -12,6 +12,7 @@ import type { GuardState } from '../../mastership/guard/state.ts'
 import { type CurrentStep, setLog } from '../current-step.ts'
 import { acknowledgeEpoch } from '../recovery/epoch-ack.ts'
 import { recoveryHolds, releaseSender } from '../recovery/recovery.ts'
+import { breaksPromise } from '../restart/registry-memory.ts'
 import type { NodeState } from '../state.ts'
 import { isLeading } from '../state.ts'
 import { noteRemovals } from './back-off.ts'
@@ -68,7 +69,7 @@ function route(step: CurrentStep, send: GuardSend): void {
       if (send.message.t !== 'attach' || step.state.restart.phase.kind !== 'asking') step.send.push(send)
       return
     case 'reshape':
-      step.send.push(send)
+      if (!breaksPromise(step.state, send.token)) step.send.push(send)
       return
     case 'released':
       releaseUpTo(step, send.upTo)

@@ -93,6 +93,7 @@ function logStatus({ state, context }: CurrentStep): LogStatus {
     resumed: ('required' in role && role.required.everyNode) || undefined,
     lacks: lacks.length === 0 ? undefined : lacks,
     nodes: state.restart.nodes,
+    promised: state.restart.promised?.offer.generation,
     placement: state.peers.placement ?? undefined,
     keepsMaster: signs ? undefined : state.log.keeping?.isFirm === true ? 'if-late' : 'yes',
   }

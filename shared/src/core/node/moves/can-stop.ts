@@ -28,6 +28,8 @@ export interface StopFacts extends DatedMoment {
   /** Null unless the key of a validator is split. */
   readonly share: Pick<Share, 'holders' | 'threshold'> | null
   readonly turn: Turn | null
+  /** RG13: the arbiter says that it grants nothing. A view of such a registry is older than this node's, or missing. */
+  readonly isFrozen?: boolean
   /** DG5: the faults that a node has and its master has not. */
   readonly faultsOf?: (node: NodeId) => readonly string[]
 }
@@ -77,7 +79,7 @@ export function stopObstacle(state: NodeState, node: NodeId, facts: StopFacts): 
   const isArbiterHeard = authority.linkUp && now - (authority.answeredAt ?? -Infinity) < config.masterTtlMs
   const needs = node === master ? 'no other node could become master' : `${master} could not go on without its standby`
   if (!isArbiterHeard) return `the arbiter is out of reach, so ${needs}`
-  if (view.frozen !== null) return `the registry is frozen or being restored, so ${needs}`
+  if (view.frozen !== null || facts.isFrozen) return `the registry is frozen or being restored, so ${needs}`
   if (node === master) {
     const next = successor({ ...facts, state: election }, null, true)
     if (next.node === null) return next.why
@@ -114,4 +116,14 @@ function couldHoldLog({ election }: NodeState, node: NodeId): boolean {
 function away(nodes: readonly NodeId[], left: readonly NodeId[], stopping: NodeId): string {
   const missing = nodes.filter((node) => node !== stopping && !left.includes(node))
   return missing.length === 0 ? '' : `: ${missing.join(', ')} ${missing.length === 1 ? 'is' : 'are'} down or not ready`
+}
+
+/** What the stop of this node causes while its arbiter can decide nothing; null: nothing. A follower cannot see whether its master needs every node. */
+export function costOfStop({ election: { view, config, authority } }: NodeState, isFrozen: boolean): string | null {
+  if (authority.linkUp && !isFrozen) return null
+  const cost = `${config.cluster} does not vote until this node or the arbiter is back`
+  const when = view?.syncSet.includes(config.node)
+    ? 'Unless another node reaches a working arbiter'
+    : 'If its master has restarted meanwhile'
+  return `this node stops while its arbiter is ${isFrozen ? 'frozen' : 'out of reach'}. ${when}, ${cost}`
 }

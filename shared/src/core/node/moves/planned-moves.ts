@@ -16,7 +16,7 @@ import {
 import { LIMITS } from '../../../base/limits.ts'
 import type { DatedMoment } from '../../../base/step.ts'
 import { newestSet, presentIn } from '../../../formats/members/member-list.ts'
-import { waitOf } from '../../../formats/node-errors.ts'
+import { hasFailedTrial, waitOf } from '../../../formats/node-errors.ts'
 import { type Home, homeSite } from '../../mastership/home.ts'
 import { isUnfit } from '../../mastership/placement/single-move.ts'
 import { fresh } from '../delivery/told.ts'
@@ -129,7 +129,9 @@ export class PlannedMoves {
     const atHome = new Set(nodes.flatMap(({ node, site }) => (site === home ? [node] : [])))
     const time = { now: sources.now(), wallClock: sources.wallClock() }
     const isWell = (node: NodeId) =>
-      !countsAsSlow(state, node) && waitOf(state.election.view ?? {}, node, time.wallClock) === undefined
+      !countsAsSlow(state, node) &&
+      waitOf(state.election.view ?? {}, node, time.wallClock) === undefined &&
+      !state.election.view?.failures?.some((one) => one.node === node && hasFailedTrial(one))
     const isAway = home !== null && home !== config.site && isLeading(state)
     return {
       ...time,

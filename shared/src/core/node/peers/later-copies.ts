@@ -55,7 +55,9 @@ function ownEnd(state: NodeState): CopyEnd | null {
 /** GU4: the last decided height in the log of a node that cannot execute it; 0 if there is none. */
 export function onlyLogged(state: NodeState): Height {
   if (state.results.differing === null || isGivenUp(state)) return 0 as Height
-  return Math.max(0, ...[...state.log.decided].map(([height, { index }]) => (index === null ? 0 : height))) as Height
+  let last = 0
+  for (const [height, { index }] of state.log.decided) if (index !== null && height > last) last = height
+  return last as Height
 }
 
 /** The other nodes of the cluster that have later blocks than this one. */
@@ -71,7 +73,7 @@ export function awaitsCopy(state: NodeState, now: Instant): boolean {
 }
 
 /** A founder with an empty disk and an empty registry looks like the first one. Only an operator lets it begin the chain again. */
-export function holdsFirstBlock(state: NodeState, now: Instant): boolean {
+export function withholdsFirstBlock(state: NodeState, now: Instant): boolean {
   return (state.peers.inFolders !== null || state.peers.copies.size > 0) && beginsAnew(state) && awaitsCopy(state, now)
 }
 

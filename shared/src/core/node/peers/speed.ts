@@ -1,5 +1,6 @@
 /** SP4: how fast this node and the others of its cluster are. Every node finds by itself which of them are slow. */
 
+import { pauseAfter } from '../../../base/backoff.ts'
 import type { ClusterId, Instant, NodeId } from '../../../base/ids.ts'
 import { LIMITS } from '../../../base/limits.ts'
 import { faultsTolerated } from '../../../base/quorum.ts'
@@ -14,6 +15,7 @@ import type { Measured } from '../io.ts'
 import type { NodeState } from '../state.ts'
 import { isLeading } from '../state.ts'
 import { votersNow } from '../voters.ts'
+import { ackTimeOf } from './ack-times.ts'
 import { linkedMasters } from './masters.ts'
 import type { SlowNode, Speeds } from './types.ts'
 
@@ -28,7 +30,7 @@ export function hearSpeed(step: CurrentStep, from: NodeId, { speed, masters }: S
   setPeers(step, { speeds: { ...speeds, told } })
 }
 
-export function noteMeasured(step: CurrentStep, input: Measured): void {
+export function noteMeasured(step: CurrentStep, input: Measured, hasLateVotes: () => boolean): void {
   const { state } = step
   const { now } = step.context
   const { node, cluster } = state.config.election
@@ -37,7 +39,13 @@ export function noteMeasured(step: CurrentStep, input: Measured): void {
   const own = { speed: medians(measured), masters: linkedMasters(state).length }
   for (const [peer, of] of links) if (of === cluster) sendTo(step, peer, { t: 'speed', ...own })
   const told = new Map([...speeds.told].filter(([peer]) => links.has(peer))).set(node, { ...own, at: now })
-  setPeers(step, { speeds: { measured, told, slow: findSlow(state, told, now) } })
+  const slow = findSlow(state, told, now, hasLateVotes)
+  const losses = new Map([...(speeds.losses ?? [])].filter(([, { at }]) => now - at < LIMITS.homeForgetMs))
+  for (const [peer, one] of slow) {
+    const isNew = one.part === 'log' && hasLasted(one) && lastingSlowness(state, peer) === null
+    if (isNew) losses.set(peer, { times: (losses.get(peer)?.times ?? 0) + 1, at: now })
+  }
+  setPeers(step, { speeds: { measured, told, slow, losses } })
 }
 
 /** Why this node has lost its claim to be master or standby; null if it has not. */
@@ -76,24 +84,31 @@ export function explainSlow(state: NodeState): { readonly why: string; readonly 
  * A node that has lost its place counts as slow for a while longer, also when it is not heard. It then starts just below the limit, not at zero: a fault may
  * show only in the work of a standby.
  */
-function findSlow(state: NodeState, told: Speeds['told'], now: Instant): Speeds['slow'] {
+function findSlow(state: NodeState, told: Speeds['told'], now: Instant, hasLateVotes: () => boolean): Speeds['slow'] {
   const { election, peers } = state
   const { config, own } = election
   const nodes = [config.node, ...election.peers.keys()].flatMap((node) => {
     const said = told.get(node)
     const isHeard = said === undefined ? peers.links.has(node) : now - said.at < MEASUREMENTS * LIMITS.measureEveryMs
-    return isHeard ? [{ node, site: siteOf(election, node), speed: said?.speed ?? UNTOLD_SPEED }] : []
+    const speed = { ...(said?.speed ?? UNTOLD_SPEED), log: ackTimeOf(state, node, now) }
+    return isHeard ? [{ node, site: siteOf(election, node), speed }] : []
   })
   const by = {
     heartbeatMs: config.heartbeatMs,
     master: own?.node ?? null,
     mastersSite: own === null ? null : siteOf(election, own.node),
     hasOthers: votersNow(state).some((voter) => voter !== config.cluster),
+    hasLateVotes,
   }
   const before = peers.speeds.slow
   const slow = new Map<NodeId, SlowNode>()
   for (const [node, one] of before) {
-    const isKept = hasLasted(one) && now - one.seenAt < LIMITS.slowForgetMs
+    // An idle line looks good, so the wait doubles with each loss.
+    const forgetMs =
+      one.part === 'log'
+        ? pauseAfter(peers.speeds.losses?.get(node)?.times ?? 1, LIMITS.failureWait)
+        : LIMITS.slowForgetMs
+    const isKept = hasLasted(one) && now - one.seenAt < forgetMs
     const forMs = isKept ? one.forMs : Math.min(one.forMs, PARTS[one.part].lastsMs) - FORGIVEN * LIMITS.measureEveryMs
     if (forMs >= 0) slow.set(node, { ...one, forMs })
   }
@@ -101,6 +116,8 @@ function findSlow(state: NodeState, told: Speeds['told'], now: Instant): Speeds[
     const slowness = slownessOf(one, nodes, by)
     if (slowness === null) continue
     const known = before.get(one.node)
+    // No write waits for an ordinary node, so under load it may lag.
+    if (slowness.part === 'log' && known === undefined && !election.view?.syncSet.includes(one.node)) continue
     const forMs = known === undefined ? 0 : known.forMs + LIMITS.measureEveryMs
     // A figure near the limit must not change the standby again and again.
     slow.set(one.node, { ...slowness, isSevere: known?.isSevere === true || slowness.isSevere, forMs, seenAt: now })

@@ -65,6 +65,19 @@ export interface Speeds {
   readonly measured: readonly Speed[]
   readonly told: ReadonlyMap<NodeId, Omit<SpeedMessage, 't'> & { readonly at: Instant }>
   readonly slow: ReadonlyMap<NodeId, SlowNode>
+  /** How often each node has lost its place for late acknowledgements, and when it last did. */
+  readonly losses?: ReadonlyMap<NodeId, { readonly times: number; readonly at: Instant }>
+}
+
+/** SP4: how long the followers take to acknowledge the log. */
+export interface AckTimes {
+  /** On a master: the ends of its log at its last ticks, while a follower lacks them. */
+  readonly ends: readonly { readonly index: number; readonly at: Instant }[]
+  /** On a master: the longest delay of each follower in each of the last seconds, the present one first. */
+  readonly longest: ReadonlyMap<NodeId, readonly number[]>
+  /** The figures, as the master has last told them. */
+  readonly told: ReadonlyMap<NodeId, number>
+  readonly toldAt: Instant
 }
 
 export interface PeersState {
@@ -100,6 +113,7 @@ export interface PeersState {
   /** Null before the first step. */
   readonly placement: Placement | null
   readonly speeds: Speeds
+  readonly ackTimes: AckTimes
 }
 
 export const BLANK_PEERS: PeersState = {
@@ -120,5 +134,6 @@ export const BLANK_PEERS: PeersState = {
   fitness: new Map(),
   told: { fitness: 'settled', ability: 'yes', asMaster: false },
   placement: null,
+  ackTimes: { ends: [], longest: new Map(), told: new Map(), toldAt: NEVER },
   speeds: { measured: [], told: new Map(), slow: new Map() },
 }

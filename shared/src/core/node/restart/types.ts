@@ -1,6 +1,7 @@
 /** The phases and inputs of a process that has only its disk (RG2). */
 import type { Height, Instant, NodeId, Token } from '../../../base/ids.ts'
 import type { RequiredSet } from '../../../formats/log/types.ts'
+import type { KeptView, SignedOffer } from '../../../formats/registry-memory.ts'
 import type { NodeInput } from '../io.ts'
 import type { Witnesses } from '../peers/types.ts'
 
@@ -43,4 +44,7 @@ export interface RestartState {
   readonly phase: Restart
   /** RG2, on disk: the other nodes of this cluster. */
   readonly nodes: readonly NodeId[]
+  /** RG13, on disk. The stored view may have an earlier token and version. */
+  readonly promised?: SignedOffer | undefined
+  readonly view?: KeptView | undefined
 }

@@ -4,6 +4,7 @@ import type { Hash, Height } from '../../../base/ids.ts'
 import { LIMITS } from '../../../base/limits.ts'
 import { faultsTolerated } from '../../../base/quorum.ts'
 import type { Continuation } from '../../../formats/members/continuation.ts'
+import type { BlockFault } from '../../chain/blocks/judgement.ts'
 import { silentClusters } from '../../chain/consensus/vote-keeper.ts'
 import type { MissedRun } from '../../mastership/audit/types.ts'
 import { type CurrentStep, setResults } from '../current-step.ts'
@@ -35,9 +36,10 @@ function missedAt({ consensus, peers: { masterships } }: NodeState, height: Heig
  * Notes that the certified block of `height` does not continue this node's chain, so it can compute no result from there on. False if that
  * was known already: peers may send the block again and again.
  */
-export function noteDiffering(step: CurrentStep, height: Height): boolean {
+export function noteDiffering(step: CurrentStep, height: Height, fault: BlockFault): boolean {
   if (step.state.results.differing?.at === height) return false
-  setResults(step, { differing: { at: height, told: (height - 1) as Height } })
+  const ofResultSince = fault === 'result' ? step.context.now : undefined
+  setResults(step, { differing: { at: height, told: (height - 1) as Height, ofResultSince } })
   if (isLeading(step.state)) sayNone(step, height)
   return true
 }

@@ -11,9 +11,13 @@ export interface Verifying {
 export interface ResultsState {
   /**
    * GU4: `at` is the first height whose certified block does not continue this node's chain. Up to `told`, this node has reported as master
-   * that it has no result. Null: no difference is known.
+   * that it has no result. `ofResultSince` is set if the blocks agree. Null: no difference is known.
    */
-  readonly differing: { readonly at: Height; readonly told: Height } | null
+  readonly differing: {
+    readonly at: Height
+    readonly told: Height
+    readonly ofResultSince?: Instant | undefined
+  } | null
   /** RC5: those that the driver has verified. */
   readonly continuations: readonly Continuation[]
   /** RC5: the first height at which this node has a block that the network has given up. Only a rebuild ends it. Null: none is known. */

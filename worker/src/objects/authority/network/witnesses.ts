@@ -7,13 +7,15 @@ import type { ToAuthority } from '@baton/shared/core/mastership/registry/node-re
 import type { Registry } from '@baton/shared/core/mastership/registry/types'
 import type { Grant } from '@baton/shared/formats/statements/types'
 import type { Trust } from '@baton/shared/trust/authority-keys'
-import { verifyShown } from '../registry/statements.ts'
+import { nodeKeys, verifyListed, verifyMemory, verifyShown } from '../registry/statements.ts'
 import type { EntranceParts } from '../sessions/entrance.ts'
 import type { Refusals } from '../sessions/refusals.ts'
 import type { Attachment } from '../sessions/sockets.ts'
 import type { DirectoryLink } from './directory-link.ts'
 
-export interface WitnessParts extends Pick<EntranceParts, 'cluster' | 'sockets'> {
+export interface WitnessParts extends Pick<EntranceParts, 'cluster' | 'sockets' | 'enrolment'> {
+  /** Nodes were registered, and some may be revoked. */
+  readonly onRecalled: () => void
   readonly refusals: Refusals
   readonly trust: Trust
   readonly directory: DirectoryLink
@@ -32,20 +34,33 @@ export class Witnesses {
     this.#parts = parts
   }
 
-  /** Accepted once per session. If the statements cannot be verified, the refusal is recorded and a restore keeps waiting for this node. */
+  /** If the statements cannot be verified, the refusal is recorded and a restore keeps waiting for this node. */
   async shown(socket: WebSocket, open: Open, message: Extract<ToAuthority, { t: 'shown' }>): Promise<void> {
     const { refusals, trust, cluster, sockets, registry, decide } = this.#parts
     const { id, node } = open
-    if (open.shown) {
-      const why = 'a node may send `shown` only once, at the start of its session'
+    if (open.shown && message.memory?.isStored !== true) {
+      const why = 'a node may send `shown` unasked only once, at the start of its session'
       return refusals.frame(open, failure('PEER_UNEXPECTED', why))
     }
     sockets.keep(socket, { ...open, shown: true })
     const verified = await verifyShown(trust, cluster.cluster, message)
+    const memory = message.memory && (await verifyMemory(trust, cluster.cluster, message.memory))
+    const unknown = memory?.view?.members.filter((one) => nodeKeys(registry())(one.node) === undefined) ?? []
+    const listed = await verifyListed(trust, cluster.cluster, unknown)
     // The last master may have recovered the cluster without the nodes that show their statements now. The directory knows its grant.
     await this.#heardInRestore(registry())
-    if (verified.ok) return decide({ kind: 'shown', node, session: id, ...verified.value })
-    refusals.shown(open, verified)
+    if (!verified.ok) return refusals.shown(open, verified)
+    decide({
+      kind: 'shown',
+      node,
+      session: id,
+      ...verified.value,
+      memory,
+      vouched: listed.map((one) => one.registered),
+    })
+    const recalled = listed.filter(({ registered }) => nodeKeys(registry())(registered.node) === registered.key)
+    for (const { chain } of recalled) this.#parts.enrolment.recall(chain)
+    if (recalled.length > 0) this.#parts.onRecalled()
   }
 
   /** Fetches the directory's newest table for the sessions and the registry. */

@@ -4,6 +4,7 @@ import { assert } from '@baton/shared/base/assert'
 import type { Clock } from '@baton/shared/base/clock'
 import type { ActiveAlert } from '@baton/shared/core/mastership/registry/alerts'
 import type { RegistryInput } from '@baton/shared/core/mastership/registry/messages'
+import { whyStill } from '@baton/shared/core/mastership/registry/operators/self-restore'
 import { recordedPolicy } from '@baton/shared/core/mastership/registry/policy'
 import type { GenesisCluster } from '@baton/shared/formats/genesis/genesis'
 import type { RegistryView } from '@baton/shared/formats/registry-view'
@@ -59,7 +60,8 @@ export class Insight {
     const { cluster, decider, credentials, sightings, clock, sql } = this.#parts
     const { registry, hearing } = decider.state
     const known: ClusterFacts = { ...unknownCluster(cluster), source: 'control-plane', lastEvent: lastEvent(sql) }
-    if (registry.status !== 'founded') return { facts: known, top: null }
+    const frozen = registry.status === 'absent' ? null : whyStill({ registry, hearing }, clock.now())
+    if (registry.status !== 'founded') return { facts: { ...known, frozen }, top: null }
     const times = { now: clock.wallNow(), since: registry.lastGrant.issuedAt }
     const recorded = registryFacts(await credentials.view(registry), times, (node) => sightings.see(registry, node))
     const graceMs = known.arbiters === null ? registry.policy.startupGraceMs - (clock.now() - hearing.startedAt) : 0
@@ -67,6 +69,7 @@ export class Insight {
       facts: {
         ...known,
         ...recorded,
+        frozen,
         ...policyFacts(recordedPolicy(registry)),
         graceMs: Math.max(0, Math.ceil(graceMs)),
       },

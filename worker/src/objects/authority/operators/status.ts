@@ -1,6 +1,8 @@
 /** The status of a cluster for operators: the registry, and the connections of its nodes. */
 
 import type { ClusterId, Instant } from '@baton/shared/base/ids'
+import { whyFrozen } from '@baton/shared/core/mastership/registry/eligibility/freeze'
+import { nextGeneration } from '@baton/shared/core/mastership/registry/operators/self-restore'
 import type { RegisteredNode, RegistryState } from '@baton/shared/core/mastership/registry/types'
 import type { RegistryView } from '@baton/shared/formats/registry-view'
 import type { ClusterStatus, HeardNode } from '../../authority-api.ts'
@@ -13,7 +15,9 @@ export function statusOf(
 ): ClusterStatus {
   const { registry } = known
   const nodes = registry.status === 'absent' ? [] : [...registry.members.values()]
-  return { cluster, state, heard: nodes.map((registered) => heardNode(known, registered, now)) }
+  const restore = registry.status !== 'absent' &&
+    whyFrozen(registry) !== null && { nextGeneration: nextGeneration({ ...known, registry }) }
+  return { cluster, state, ...restore, heard: nodes.map((registered) => heardNode(known, registered, now)) }
 }
 
 export function heardNode({ hearing }: RegistryState, { node, site }: RegisteredNode, now: Instant): HeardNode {

@@ -4,6 +4,7 @@ import type { KeyPair } from '@baton/shared/base/crypto/keys'
 import type { Credential, Hash, Jws } from '@baton/shared/base/ids'
 import type { FoundedRegistry } from '@baton/shared/core/mastership/registry/types'
 import { grantOf, recordedSyncSet, viewOf } from '@baton/shared/core/mastership/registry/view'
+import type { Offer } from '@baton/shared/formats/registry-memory'
 import type { RegistryView } from '@baton/shared/formats/registry-view'
 import { signStatement } from '@baton/shared/trust/statements'
 import type { Config } from '../../../env.ts'
@@ -37,6 +38,10 @@ export class Credentials {
 
   async view(registry: FoundedRegistry): Promise<RegistryView> {
     return { ...viewOf(registry, await this.of(registry)), recorded: await this.#syncSet(registry) }
+  }
+
+  offer(offer: Offer): Promise<Jws> {
+    return signStatement('offer', offer, this.#authority.privateKey, this.#genesis)
   }
 
   /** RG4: the signed sync set for peers to pass on. Cached by registry, which is immutable. */

@@ -6,7 +6,7 @@ import { unreachable } from '@baton/shared/base/assert'
 import type { Outcome, RegistrySend, RequestRef } from '@baton/shared/core/mastership/registry/messages'
 import type { Registry } from '@baton/shared/core/mastership/registry/types'
 import type { RegistryView } from '@baton/shared/formats/registry-view'
-import type { FromAuthority } from '@baton/shared/wire/control'
+import { type FromAuthority, PROMISES_SINCE } from '@baton/shared/wire/control'
 import type { RequestAnswer } from '../../authority-api.ts'
 import { CLOSE, type Sockets } from '../sessions/sockets.ts'
 import type { Credentials } from './credentials.ts'
@@ -19,6 +19,7 @@ const SHOWS_STATE: { readonly [Name in RegistrySend['kind']]: boolean } = {
   state: true,
   heard: false,
   wantReport: false,
+  wantShown: false,
   sessionClosed: false,
   closeSession: false,
   directory: false,
@@ -56,13 +57,21 @@ export class Outbox {
       .then(async () => {
         const view = shown && registry.status === 'founded' ? await this.#credentials.view(registry) : null
         welcome?.(view)
-        for (const send of taken.sends) this.#say(send, registry, view)
+        for (const send of taken.sends) {
+          if (send.kind === 'wantShown') await this.#wantShown(send)
+          else this.#say(send, registry, view)
+        }
       })
       .catch((error) => console.error('messages of a decision could not be sent', error))
     return this.#last
   }
 
-  #say(send: RegistrySend, registry: Registry, view: RegistryView | null): void {
+  async #wantShown({ session, offer }: Extract<RegistrySend, { kind: 'wantShown' }>): Promise<void> {
+    if (!this.#sockets.open().some(({ id, protocol }) => id === session && protocol >= PROMISES_SINCE)) return
+    this.#sockets.send(session, { t: 'wantShown', offer: offer && (await this.#credentials.offer(offer)) })
+  }
+
+  #say(send: Exclude<RegistrySend, { kind: 'wantShown' }>, registry: Registry, view: RegistryView | null): void {
     switch (send.kind) {
       case 'reply':
         this.#reply(send.to, send.outcome, view)
@@ -80,6 +89,7 @@ export class Outbox {
           report: send.report,
           version: registry.version,
           claimAfterMs: send.claimAfterMs ?? 0,
+          frozen: send.frozen,
         })
         break
       case 'wantReport':

@@ -7,17 +7,26 @@ import type {
   FoundedRegistry,
   RegisteredNode,
   Registry,
+  Restore,
   Shown,
   UnfoundedRegistry,
 } from '@baton/shared/core/mastership/registry/types'
-import type { Grant } from '@baton/shared/formats/statements/types'
 import type { Sql } from '../../../adapters/sql.ts'
 
 type Registered = Pick<
   UnfoundedRegistry,
-  'network' | 'cluster' | 'founder' | 'policy' | 'policyChange' | 'bars' | 'quarantine' | 'frozen'
+  | 'network'
+  | 'cluster'
+  | 'founder'
+  | 'policy'
+  | 'policyChange'
+  | 'bars'
+  | 'quarantine'
+  | 'frozen'
+  | 'restoresItself'
+  | 'offer'
 > & {
-  readonly restore: { readonly shown: readonly (readonly [NodeId, Shown])[]; readonly elsewhere: Grant | null } | null
+  readonly restore: (Omit<Restore, 'shown'> & { readonly shown: readonly (readonly [NodeId, Shown])[] }) | null
 }
 /** The fields that only a founded registry has. */
 type Founded = Omit<FoundedRegistry, keyof UnfoundedRegistry>
@@ -102,7 +111,8 @@ export function loadRegistry(sql: Sql): Registry {
 function writeCluster(sql: Sql, registry: UnfoundedRegistry | FoundedRegistry): void {
   const { network, cluster, founder, policy, policyChange, bars, quarantine, frozen, generation, version } = registry
   const restore = registry.restore === null ? null : { ...registry.restore, shown: [...registry.restore.shown] }
-  const registered: Registered = { network, cluster, founder, policy, policyChange, bars, quarantine, frozen, restore }
+  const still = { frozen, restoresItself: registry.restoresItself, offer: registry.offer, restore }
+  const registered: Registered = { network, cluster, founder, policy, policyChange, bars, quarantine, ...still }
   sql.run(
     `INSERT INTO cluster (only, generation, version, registered, founded) VALUES (1, ?, ?, ?, ?)
      ON CONFLICT (only) DO UPDATE SET generation = excluded.generation, version = excluded.version,

@@ -4,10 +4,14 @@ import { type ClusterId, sameToken } from '@baton/shared/base/ids'
 import { failure, type Result, success } from '@baton/shared/base/result'
 import type { ToAuthority } from '@baton/shared/core/mastership/registry/node-requests'
 import type { Registry } from '@baton/shared/core/mastership/registry/types'
+import type { Offer, RegistryMemory } from '@baton/shared/formats/registry-memory'
+import type { ListedNode } from '@baton/shared/formats/registry-view'
 import type { Grant, Reshape } from '@baton/shared/formats/statements/types'
 import type { Trust } from '@baton/shared/trust/authority-keys'
 import { verifyBound } from '@baton/shared/trust/binding'
+import { verifyChain } from '@baton/shared/trust/certificate-chain'
 import { peekGrant, verifyCredential } from '@baton/shared/trust/credential'
+import { verifyOffer } from '@baton/shared/trust/offer'
 import type { KeyOf } from '@baton/shared/trust/signed-requests'
 
 export function nodeKeys(registry: Registry): KeyOf {
@@ -45,4 +49,25 @@ export async function verifyShown(
     return failure('STATEMENT_INVALID', 'the reshape and the grant have different masters or tokens')
   }
   return success({ grant: grant.value, reshape: made.payload })
+}
+
+/** RG13: a promise to an authority whose key is retired cannot be verified. The node's grant then shows its generation. */
+export async function verifyMemory(
+  trust: Trust,
+  cluster: ClusterId,
+  memory: RegistryMemory,
+): Promise<RegistryMemory<Offer>> {
+  const promised = memory.promised === null ? null : await verifyOffer(trust, cluster, memory.promised)
+  return { ...memory, promised: promised?.ok ? promised.value.offer : null }
+}
+
+/** RG13: those of these nodes whose certificates lead to the owner of the cluster. */
+export async function verifyListed(trust: Trust, cluster: ClusterId, listed: readonly ListedNode[]) {
+  const chains = await Promise.all(listed.map(({ certificate }) => verifyChain(trust, certificate)))
+  return listed.flatMap(({ revoked: _, ...said }, at) => {
+    const chain = chains[at]!
+    if (!chain.ok || chain.value.certificate.cluster !== cluster) return []
+    const { node, key, site, expiresAt } = chain.value.certificate
+    return node === said.node ? { chain: chain.value, registered: { ...said, key, site, expiresAt } } : []
+  })
 }

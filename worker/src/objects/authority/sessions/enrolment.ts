@@ -87,6 +87,12 @@ export class Enrolment {
     })
   }
 
+  /** RG13: the node has used its join token at a registry that is lost. */
+  recall({ token, certificate: { node, key } }: CertificateChain): void {
+    const query = 'INSERT OR IGNORE INTO token_uses (token, node, key, at) VALUES (?, ?, ?, ?)'
+    if (token !== null) this.#sql.run(query, token.id, node, key, this.#clock.wallNow())
+  }
+
   /** The nodes that have joined with a join token, the last one first. */
   uses(): readonly TokenUse[] {
     return this.#sql.all('SELECT token, node, key, at FROM token_uses ORDER BY at DESC, node')

@@ -20,6 +20,7 @@ export interface Greeted {
   readonly protocol: number
   /** ID9. */
   readonly instance: ProcessInstance | undefined
+  readonly hasGrant: boolean | undefined
 }
 
 /** Returns the node that has answered `challenge`. */
@@ -55,5 +56,6 @@ export async function acceptHello(
     chain: certificate.value,
     protocol,
     instance: said.instance,
+    hasGrant: said.hasGrant,
   })
 }

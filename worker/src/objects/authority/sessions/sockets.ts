@@ -28,7 +28,7 @@ export type Attachment =
       readonly openedAt: UnixMs
       /** The agreed version of the control protocol. */
       readonly protocol: number
-      /** RG8: the node has sent `shown`, which it may do once. */
+      /** RG8: the node has sent `shown`, which a node that cannot promise may do once. */
       readonly shown: boolean
       /** ID9: the process of the node, and its source address. Older versions do not send `instance`. */
       readonly instance?: ProcessInstance | undefined

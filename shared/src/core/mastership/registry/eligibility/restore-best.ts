@@ -37,13 +37,42 @@ export function bestOf(registry: Created): Best | null {
     syncSet = reshape.syncSet
     version = (reshape.version + 1) as Version
   }
-  return { grant, syncSet, version, doubt: doubtAbout(grant, grants, reshapes) ?? missing(restore, syncSet) }
+  return {
+    grant,
+    syncSet,
+    version,
+    doubt: doubtAbout(grant, grants, reshapes) ?? foundedTwice(restore, grant) ?? missing(restore, syncSet),
+  }
 }
 
 /** What a restore still waits for; null when no restore is in progress. */
 export function restoreWaits(registry: Created): string | null {
   if (registry.restore === null) return null
+  const awaited = registry.offer === undefined ? [] : unanswered(registry, registry.restore)
+  if (awaited.length > 0) return `restore in progress: waiting for ${named(awaited)}`
   return bestOf(registry)?.doubt ?? 'restore in progress: no node has shown a grant'
+}
+
+/**
+ * RG13: the nodes that the registry or any node knows, and that have not answered. The sync set is not enough: the earlier registry may have granted any
+ * of them. A revoked node counts as fenced.
+ */
+export function unanswered({ members }: Created, { shown, only }: Restore): readonly NodeId[] {
+  const listed = [...shown.values()].flatMap(({ memory }) => memory?.nodes ?? [])
+  const known = only ?? [...new Set([...members.keys(), ...listed])]
+  return known.filter((node) => !shown.has(node) && members.get(node)?.revoked !== true).sort()
+}
+
+export function named(nodes: readonly NodeId[]): string {
+  return (nodes.length > NAMED ? [...nodes.slice(0, NAMED), `${nodes.length - NAMED} more`] : nodes).join(', ')
+}
+
+/** An empty registry has granted epoch 1 to a founder with an empty disk, which lacks the log of the first epoch 1. */
+function foundedTwice({ shown }: Restore, best: KnownGrant): string | null {
+  const nonces = [...shown.values()].flatMap(({ grant }) =>
+    grant !== null && sameToken(grant, best) ? grant.nonce : [],
+  )
+  return new Set(nonces).size > 1 ? `restore in progress: one token was granted to ${best.node} twice` : null
 }
 
 /** Compares by token, then by version. */
@@ -68,7 +97,5 @@ function doubtAbout(best: KnownGrant, grants: readonly KnownGrant[], reshapes: r
 /** Waits for each node of the sync set that has shown no grant: its disk may hold a higher one. */
 function missing(restore: Restore, syncSet: readonly NodeId[]): string | null {
   const silent = syncSet.filter((node) => (restore.shown.get(node)?.grant ?? null) === null)
-  if (silent.length === 0) return null
-  const names = silent.length > NAMED ? [...silent.slice(0, NAMED), `${silent.length - NAMED} more`] : silent
-  return `restore in progress: waiting for the grants of ${names.join(', ')}`
+  return silent.length === 0 ? null : `restore in progress: waiting for the grants of ${named(silent)}`
 }

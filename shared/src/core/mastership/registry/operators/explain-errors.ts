@@ -1,5 +1,11 @@
 /** PL2, PL4: the errors and failures of a cluster in sentences, for every view of an operator. */
-import { describeErrors, type ErrorLists, inForce, type NodeErrors } from '../../../../formats/node-errors.ts'
+import {
+  describeErrors,
+  type ErrorLists,
+  hasFailedTrial,
+  inForce,
+  type NodeErrors,
+} from '../../../../formats/node-errors.ts'
 
 export function errorLines({ errors, failures }: ErrorLists, wallClock: number): readonly string[] {
   const failed = inForce(failures, wallClock)
@@ -10,9 +16,11 @@ export function errorLines({ errors, failures }: ErrorLists, wallClock: number):
     ...counted.map(
       (one) => `Errors of ${one.node} in epoch ${one.epoch}, ${SOURCES[one.from]}: ${describeErrors(one)}.`,
     ),
-    ...failed.map(({ node, why, at, retryAt }) => {
-      const next =
-        wallClock < retryAt
+    ...failed.map((failure) => {
+      const { node, why, at, retryAt } = failure
+      const next = hasFailedTrial(failure)
+        ? 'That was its trial, so it replaces no healthy master'
+        : wallClock < retryAt
           ? `It may be master again in ${spanOf(retryAt - wallClock)}`
           : 'It may be master again, on trial'
       return `${node} failed as master ${spanOf(wallClock - at)} ago: ${why}. ${next}. Once it is fixed: baton clear ${node}`

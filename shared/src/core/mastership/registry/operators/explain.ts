@@ -18,6 +18,7 @@ import { errorLines } from './explain-errors.ts'
 import { type ExplainContext, lostLogLines, recoveryLine, waitLines } from './explain-recovery.ts'
 import { holdsVote } from './explain-wait.ts'
 import { heardInSessionAt, reportedWait, silentAfterMs, standbyLastHeard } from './presence.ts'
+import { whyStill } from './self-restore.ts'
 
 export interface CandidateView {
   readonly node: NodeId
@@ -60,7 +61,8 @@ export function explain(
   if (registry.status !== 'founded') {
     const unknown =
       'No master is recorded for this cluster, so no node can take over: its founder, which genesis names, has not registered. Start that node.'
-    const lines = registry.status === 'absent' ? [unknown] : [unknown, ...restoreLines(registry)]
+    const restoring = registry.status === 'absent' ? [] : restoreLines(registry, hearing, context)
+    const lines = restoring.length > 0 ? restoring : [unknown]
     const switchover = { to: null, why: 'the cluster has no master' }
     return { couldFailOver: false, to: null, lines, candidates: [], switchover, masterHeardMs: null, listenedMs }
   }
@@ -81,7 +83,7 @@ export function explain(
       ...waitLines(registry, hearing, context),
       ...cutLines(registry, hearing, context),
       ...lost,
-      ...restoreLines(registry),
+      ...restoreLines(registry, hearing, context),
       masterLine(registry, hearing, masterHeardMs),
       ...candidates.map(candidateLine),
       ...errorLines(memoryOf(registry), context.wallClock),
@@ -154,20 +156,10 @@ function switchoverNow(
 }
 
 /** RG8: how to end a freeze or a restore. */
-function restoreLines({ cluster, frozen, restore }: Created): readonly string[] {
-  if (frozen !== null) {
-    return [
-      'The registry is frozen, because it may be an old copy. The master continues while all nodes of its sync set run, but no other node can ' +
-        'take over. To end the freeze, first evict again every node that was evicted since the copy was made, then run: ' +
-        `baton restore raise-generation ${cluster}`,
-    ]
-  }
-  if (restore === null) return []
-  return [
-    'The registry is being restored: no other node can take over until all nodes of the last sync set have shown their grants. Start these nodes, ' +
-      'and make sure that they reach the authority. If one of them is lost for good, run: ' +
-      `baton restore accept-incomplete ${cluster}`,
-  ]
+function restoreLines(registry: Created, hearing: Hearing, { now }: RegistryContext): readonly string[] {
+  const why = whyStill({ registry, hearing }, now)
+  const what = `The registry is ${registry.frozen === null ? 'being restored' : 'frozen'}, so no other node can take over`
+  return why === null ? [] : [`${what}. The master continues while all nodes of its sync set run. Cause: ${why}`]
 }
 
 function candidatesOf(

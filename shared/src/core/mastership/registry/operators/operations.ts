@@ -4,16 +4,18 @@ import type { NodeId, Version } from '../../../../base/ids.ts'
 import { LIMITS } from '../../../../base/limits.ts'
 import { barRefusal, withoutBar } from '../eligibility/bars.ts'
 import { hasRestarted, refusal } from '../eligibility/electable.ts'
+import { whyFrozen } from '../eligibility/freeze.ts'
 import { judgeOrder, waitingEvents } from '../eligibility/orders.ts'
 import { pauseAt } from '../eligibility/pause.ts'
 import { askSwitchover } from '../grants/switchover.ts'
 import type { OperatorAction, Refusal, RegistryContext, RegistryEventKind } from '../messages.ts'
 import { withoutErrors } from '../planner/memory.ts'
-import type { Created, FoundedRegistry, RegistryState } from '../types.ts'
+import type { Created, FoundedRegistry, Hearing, RegistryState } from '../types.ts'
 import { tokenOf } from '../types.ts'
 import { raise } from './restore.ts'
 import { acceptIncomplete } from './restore-adopt.ts'
 import type { Operator, Ruling } from './ruling.ts'
+import { offering, openSessions, presentNodes } from './self-restore.ts'
 
 type Cell<Known extends Created, Name extends OperatorAction['act']> = (
   state: RegistryState & { readonly registry: Known },
@@ -27,8 +29,9 @@ export type RestoringOperation = 'freeze' | 'raise-generation' | 'accept-incompl
 /** Operations of a restore (RG8). Also allowed before a cluster has a master, because its whole registry may have been lost. */
 export const RESTORING: { readonly [Name in RestoringOperation]: Cell<Created, Name> } = {
   freeze: ({ registry }, _action, { by, why }) => {
-    if (registry.frozen !== null) return { ruling: 'repeat', why: 'the registry is already frozen' }
-    return change(registry, 'frozen', { frozen: `${by}: ${why}`, restore: null })
+    if (registry.frozen !== null && !registry.restoresItself)
+      return { ruling: 'repeat', why: 'the registry is already frozen' }
+    return change(registry, 'frozen', { frozen: `${by}: ${why}`, restoresItself: undefined, restore: null })
   },
   'raise-generation': ({ registry, hearing }, to) => {
     const { generation, orders } = to
@@ -40,14 +43,24 @@ export const RESTORING: { readonly [Name in RestoringOperation]: Cell<Created, N
     if (raised.bars.length > LIMITS.nodesPerCluster || activeOrders > LIMITS.activeOrders) {
       return refuse('BAD_REQUEST', 'there are more bars or orders than a cluster can have')
     }
-    const open = [...hearing.sessions.values()].filter(({ state }) => state === 'open')
-    const send = open.map(({ id }) => ({ kind: 'closeSession', session: id, why: 'restore' }) as const)
-    return { ruling: 'change', registry: raised, event: 'generation-raised', send }
+    return beginRestore(raised, hearing)
   },
-  'accept-incomplete-restore': ({ registry }) => {
-    if (registry.restore === null) return refuse('BAD_REQUEST', 'no restore is in progress: raise the generation first')
-    return { ruling: 'change', registry: acceptIncomplete(registry), event: 'restore-accepted' }
+  'accept-incomplete-restore': (state, _action, _operator, { now }) => {
+    const { registry, hearing } = state
+    if (whyFrozen(registry) === null) return refuse('BAD_REQUEST', 'the registry is neither frozen nor being restored')
+    // After `raise-generation`, the operator has waited for the nodes.
+    if (registry.restore !== null && registry.offer === undefined)
+      return { ruling: 'change', registry: acceptIncomplete(registry), event: 'restore-accepted' }
+    const present = presentNodes(hearing, now)
+    if (present.length === 0) return refuse('BAD_REQUEST', 'no node has a session: start those that are left')
+    return beginRestore(offering(state, present), hearing)
   },
+}
+
+/** Nodes before 0.6.0 show their statements only in a new session. */
+function beginRestore(registry: Created, hearing: Hearing): Ruling {
+  const send = openSessions(hearing).map(({ id }) => ({ kind: 'closeSession', session: id, why: 'restore' }) as const)
+  return { ruling: 'change', registry, event: 'generation-raised', send }
 }
 
 /** Operations on a cluster that has a master. The compiler reports a missing one. */

@@ -1,6 +1,9 @@
 /** RG8: changes the registry at the end of a restore. */
 import { assert } from '../../../../base/assert.ts'
-import { type Epoch, sameToken, type Token, type Version } from '../../../../base/ids.ts'
+import { type Epoch, type NodeId, sameToken, type Token, type Version } from '../../../../base/ids.ts'
+import { LIMITS } from '../../../../base/limits.ts'
+import type { KeptView } from '../../../../formats/registry-memory.ts'
+import type { OrderView } from '../../../../formats/registry-view.ts'
 import { ordersAfter } from '../eligibility/orders.ts'
 import { type Best, bestOf } from '../eligibility/restore-best.ts'
 import { switchesAfterRestore } from '../planner/limits.ts'
@@ -47,15 +50,50 @@ export function adopt(registry: Created, best: Best): FoundedRegistry {
     restore: null,
     orders: founded === null ? [] : ordersAfter(founded, grant.node),
   }
-  if (founded !== null) return { ...founded, ...recorded }
   const begun = { ordersSeen: [], pause: null, fenced: null, dataLoss: null, switchover: null }
-  return { ...registry, status: 'founded', ...begun, ...recorded }
+  const adopted: FoundedRegistry = { ...begun, ...registry, status: 'founded', ...recorded }
+  const view = viewOf(registry, grant.node)
+  return view === null ? adopted : withOperations(adopted, view)
 }
 
-/** The recorded recovery mark, if `grant` is the recorded one. Otherwise a mark as the grant says, without logs that could end the recovery early. */
+/** RG13: the master's view, so that no other node can bar one. If the master has none, the newest. */
+function viewOf({ restore }: Created, master: NodeId): KeptView | null {
+  const views = [...(restore?.shown.values() ?? [])].flatMap(({ memory }) => memory?.view ?? [])
+  const [newest = null] = views.sort((a, b) => b.generation - a.generation || b.version - a.version)
+  return restore?.shown.get(master)?.memory?.view ?? newest
+}
+
+/** RG13: adds bars, orders and the pause. Nothing is lifted, because the registry may know more than the view. */
+function withOperations(registry: FoundedRegistry, view: KeptView): FoundedRegistry {
+  const bars = [...new Set([...registry.bars, ...view.bars])].slice(0, LIMITS.nodesPerCluster)
+  const reasons = [...registry.quarantine, ...(view.quarantine ?? [])].sort(
+    (a, b) => Number(b.evicted) - Number(a.evicted),
+  )
+  const isDue = ({ id, node, cause }: OrderView) =>
+    node === registry.master && !registry.ordersSeen.includes(id) && (cause !== 'operator' || bars.includes(node))
+  const added = view.orders.filter(isDue).slice(0, LIMITS.activeOrders - registry.orders.length)
+  return {
+    ...registry,
+    bars,
+    quarantine: bars.flatMap((node) => reasons.find((one) => one.node === node) ?? []),
+    orders: [...registry.orders, ...added],
+    ordersSeen: [...registry.ordersSeen, ...added.map(({ id }) => id)].slice(-LIMITS.ordersRemembered),
+    pause: (view.pause?.until ?? 0) > (registry.pause?.until ?? 0) ? view.pause : registry.pause,
+    overruled: view.overruled ?? registry.overruled,
+  }
+}
+
+/** The recorded recovery mark, if `grant` is the recorded one. Otherwise that of the master's view, or one without logs that could end the recovery early. */
 function recoveryOf(registry: Created, { grant }: Best): Recovery | null {
-  if (registry.status === 'founded' && sameToken(registry.lastGrant, grant)) return registry.recovery
-  return grant.recovering ? { lastClean: { token: tokenIn(grant), syncSet: [] } } : null
+  const isRecorded = registry.status === 'founded' && sameToken(registry.lastGrant, grant)
+  // An incomplete restore has set this mark after the grant, so the master has not ended that recovery.
+  if (isRecorded && registry.recovery && sameToken(registry.recovery.lastClean.token, grant)) return registry.recovery
+  const { recovered, view } = registry.restore?.shown.get(grant.node)?.memory ?? {}
+  if (recovered && sameToken(recovered, grant)) return null
+  if (isRecorded) return registry.recovery
+  if (!grant.recovering) return null
+  if (view && sameToken(view, grant)) return view.lastClean && { lastClean: view.lastClean }
+  return { lastClean: { token: tokenIn(grant), syncSet: [] } }
 }
 
 function storedGrantOf(registry: Created, grant: KnownGrant): StoredGrant {

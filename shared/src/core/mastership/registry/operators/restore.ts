@@ -3,10 +3,11 @@
 import { compareTokens, type Generation, type NodeId, type Version } from '../../../../base/ids.ts'
 import { LIMITS } from '../../../../base/limits.ts'
 import { stepOf } from '../../../../base/step.ts'
+import type { Offer, RegistryMemory } from '../../../../formats/registry-memory.ts'
 import type { OrderView } from '../../../../formats/registry-view.ts'
 import type { Grant, Reshape } from '../../../../formats/statements/types.ts'
 import { contradicted } from '../eligibility/freeze.ts'
-import { bestOf } from '../eligibility/restore-best.ts'
+import { bestOf, unanswered } from '../eligibility/restore-best.ts'
 import type { RegistryEvent, RegistryEvidence, RegistryInput, RegistryStep } from '../messages.ts'
 import { changed, eventOf } from '../outcome.ts'
 import type { Created, RegistryState, Restore, Shown } from '../types.ts'
@@ -26,6 +27,8 @@ export function raise(
     version: (registry.version + 1) as Version,
     bars,
     frozen: null,
+    restoresItself: undefined,
+    offer: undefined,
     restore: { shown: new Map(), elsewhere: null },
   }
   if (registry.status === 'unfounded') return { ...registry, ...raised }
@@ -35,10 +38,10 @@ export function raise(
   return { ...registry, ...raised, orders, ordersSeen, coming: null, fenced: null, dataLoss: null, switchover: null }
 }
 
-/** Handles the statements that a node shows at the start of a session. A restore collects them; otherwise a newer one freezes the registry. */
+/** Handles the statements that a node shows. A restore collects them; otherwise a newer one freezes the registry. */
 export function shown(state: State, input: Input<'shown'>): RegistryStep {
   const { registry, hearing } = state
-  const { node, session, grant, reshape } = input
+  const { node, session, grant, reshape, memory } = input
   const open = hearing.sessions.get(node)
   if (open?.state !== 'open' || open.id !== session) {
     return stepOf(state, { rejected: { code: 'PEER_UNEXPECTED', why: 'the statements come from a closed session' } })
@@ -55,13 +58,16 @@ export function shown(state: State, input: Input<'shown'>): RegistryStep {
   if (isLateWitness(registry, grant)) {
     return accepted(state, { shown: new Map([[node, { grant, reshape }]]), elsewhere: null }, node, evidence)
   }
-  const more = knowsMore(registry, grant, reshape)
+  const more = knowsMore(registry, grant, reshape) ?? remembersMore(registry, memory)
   if (more !== null) return conflicting(state, node, more, evidence)
-  if (registry.restore === null) return stepOf(state)
+  if (registry.restore === null || !counts(registry, input)) return stepOf(state)
   const known = registry.restore.shown.get(node) ?? { grant: null, reshape: null }
   const restore = {
     ...registry.restore,
-    shown: new Map(registry.restore.shown).set(node, better(known, { grant, reshape })),
+    shown: new Map(registry.restore.shown).set(node, {
+      ...better(known, input),
+      ...(memory && { memory: withoutNodes(memory) }),
+    }),
   }
   return learned(state, { ...registry, restore }, node, evidence)
 }
@@ -88,17 +94,39 @@ export function directoryKnows(state: State, { grant }: Input<'directoryKnows'>)
   return learned(state, { ...registry, restore: { ...restore, elsewhere: grant } }, 'directory', evidence)
 }
 
-function learned(state: State, registry: Created, who: string, evidence: RegistryEvidence): RegistryStep {
+/** RG13: after an offer, only what a node has stored with its promise. An operator vouches for nodes that cannot promise. */
+function counts({ offer, restore }: Created, { memory }: Shown): boolean {
+  if (offer === undefined) return true
+  return memory === undefined ? restore?.only !== undefined : memory.isStored && memory.promised?.id === offer
+}
+
+/** They are registered by now, and their certificates would fill the registry's row. */
+function withoutNodes(memory: RegistryMemory<Offer>): RegistryMemory<Offer> {
+  return { ...memory, view: memory.view && { ...memory.view, members: [] } }
+}
+
+function learned(state: State, known: Created, who: string, evidence: RegistryEvidence): RegistryStep {
+  const end = endOf(known)
+  const registry: Created = end?.registry ?? { ...known, version: (known.version + 1) as Version }
+  const { write, send } = changed(registry)
+  const events: RegistryEvent[] = [eventOf('shown', registry, { who, why: 'it has shown its statements', evidence })]
+  if (end !== null) events.push(eventOf(end.event, registry, { who, ...end.about }))
+  return stepOf({ ...state, registry }, { write: [write], send: [send], events })
+}
+
+/** How the restore ends now; null if it does not. */
+export function endOf(registry: Created) {
+  const { restore, offer } = registry
+  if (restore === null || (offer !== undefined && unanswered(registry, restore).length > 0)) return null
   const best = bestOf(registry)
-  const done = best !== null && best.doubt === null
-  const next: Created = done ? adopt(registry, best) : { ...registry, version: (registry.version + 1) as Version }
-  const { write, send } = changed(next)
-  const events: RegistryEvent[] = [eventOf('shown', next, { who, why: 'it has shown its statements', evidence })]
-  if (done) {
-    const why = `all nodes of the sync set of ${best.grant.node} have shown their grants, and none is newer`
-    events.push(eventOf('restored', next, { who: best.grant.node, why }))
+  if (best?.doubt === null) {
+    const who = best.grant.node
+    const why = `all nodes of the sync set of ${who} have shown their grants, and none is newer. Repeat any eviction or pause that ${who} has not seen`
+    return { event: 'restored', registry: adopt(registry, best), about: { who, why } } as const
   }
-  return stepOf({ ...state, registry: next }, { write: [write], send: [send], events })
+  if (restore.only === undefined) return null
+  const why = 'all nodes that are not fenced have shown their statements'
+  return { event: 'restore-accepted', registry: acceptIncomplete(registry), about: { why } } as const
 }
 
 /**
@@ -136,8 +164,19 @@ function knowsMore(registry: Created, grant: Grant | null, reshape: Reshape | nu
   const order = grant === null ? -1 : compareTokens(grant, registry.lastGrant)
   if (order > 0) return 'it has a grant with a higher token than the recorded one'
   if (order === 0 && grant?.node !== registry.master) return `it has a grant of the recorded token to ${grant?.node}`
+  if (order === 0 && grant?.generation === registry.generation && grant.nonce !== registry.lastGrant.nonce)
+    return 'it has another grant of the recorded token'
   const later = reshape !== null && reshape.generation === registry.generation && reshape.version > registry.version
   return later ? 'it has a reshape of a later version than the recorded one' : null
+}
+
+/** RG13: the same for a promise or a view. */
+function remembersMore({ generation, version, offer }: Created, memory: Shown['memory']): string | null {
+  const { promised, view } = memory ?? {}
+  if (promised && promised.generation >= generation && promised.id !== offer)
+    return `it has promised generation ${promised.generation} to another registry`
+  const isLater = view && (view.generation - generation || view.version - version) > 0
+  return isLater ? 'it has seen a later state of the registry than the recorded one' : null
 }
 
 function conflicting(state: State, who: string, why: string, evidence: RegistryEvidence): RegistryStep {

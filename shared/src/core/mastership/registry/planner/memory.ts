@@ -2,7 +2,14 @@
 import { pauseAfter } from '../../../../base/backoff.ts'
 import type { Epoch, NodeId, UnixMs } from '../../../../base/ids.ts'
 import { LIMITS } from '../../../../base/limits.ts'
-import { type Failure, inForce, type NodeErrors, type Severity } from '../../../../formats/node-errors.ts'
+import {
+  type Failure,
+  hasFailedTrial,
+  inForce,
+  type NodeErrors,
+  type Severity,
+  UNTIL_CLEARED,
+} from '../../../../formats/node-errors.ts'
 import type { FoundedRegistry, PlannerMemory, Trial } from '../types.ts'
 
 const BLANK: PlannerMemory = { errors: [], failures: [], trial: null }
@@ -27,7 +34,7 @@ export function withErrors(registry: FoundedRegistry, entry: NodeErrors, wallClo
 
 /** Also those that are no longer shown: a fault that comes and goes must not begin with the shortest wait each time. */
 function remembered({ failures }: PlannerMemory, wallClock: UnixMs) {
-  return failures.filter(({ retryAt }) => wallClock < retryAt + LIMITS.homeForgetMs)
+  return failures.filter((one) => hasFailedTrial(one) || wallClock < one.retryAt + LIMITS.homeForgetMs)
 }
 
 /** The present master has failed. Each failure doubles its wait. */
@@ -37,7 +44,9 @@ export function withFailure(registry: FoundedRegistry, why: string, severity: Se
   const known = remembered(memory, at)
   const times = (known.find((one) => one.node === node)?.times ?? 0) + 1
   const retryAt = (at + pauseAfter(times, LIMITS.failureWait)) as UnixMs
-  const failure = { node, why, severity, times, at, retryAt, until: (retryAt + LIMITS.homeForgetMs) as UnixMs }
+  const until =
+    times > 1 && runningTrial(registry, at) !== null ? UNTIL_CLEARED : ((retryAt + LIMITS.homeForgetMs) as UnixMs)
+  const failure = { node, why, severity, times, at, retryAt, until }
   return { ...registry, planner: { ...memory, failures: [...known.filter((one) => one.node !== node), failure] } }
 }
 

@@ -1,0 +1,85 @@
+/** RG14: a session can outlive the name, the trust and the firewall rule with which it was opened. So a new connection is tried regularly. */
+
+import type { DetailedPeerCertificate } from 'node:tls'
+import { isoDate } from '@baton/shared/base/iso-date'
+import { LIMITS } from '@baton/shared/base/limits'
+import { DISK_LOW_HEADER } from '@baton/shared/wire/control'
+import { z } from 'zod'
+import { describeAnswer } from '../../../platform/http/coded-answer.ts'
+import { exchange, failureOf } from '../../../platform/http/http-exchange.ts'
+import type { Node } from '../../node.ts'
+import { HANDSHAKE_MS_MAX } from './constants.ts'
+
+export interface Risk {
+  readonly what: 'connection' | 'certificate' | 'disk'
+  readonly why: string
+}
+
+interface Expected {
+  readonly genesis: string
+  readonly authorityKeys: readonly string[]
+}
+
+const healthSchema = z.object({ genesis: z.string(), authorityKey: z.string().optional() })
+/** A certificate with a short life is usually renewed after two thirds of it. */
+const EXPIRY = { withinMs: 14 * 86_400_000, share: 1 / 6 }
+const AGAIN_MS = 5_000
+
+/** What would keep a failover from using this control plane, now or soon. Never rejects. */
+export async function probeControlPlane(url: string, expected?: Expected): Promise<readonly Risk[]> {
+  const risks: Risk[] = []
+  const fails = (why: string) =>
+    risks.push({ what: 'connection', why: `a new connection to the control plane fails: ${why}` })
+  const signal = AbortSignal.timeout(HANDSHAKE_MS_MAX)
+  try {
+    const onCertificate = (certificate: DetailedPeerCertificate) => void risks.push(...expiries(certificate))
+    const { status, headers, json } = await exchange(`${url}/healthz`, {
+      answerBytesMax: LIMITS.controlBodyBytes,
+      signal,
+      onCertificate,
+    })
+    const freeMib = Math.floor(Number(headers[DISK_LOW_HEADER]) / 2 ** 20)
+    if (freeMib >= 0)
+      risks.push({ what: 'disk', why: `the disk of the control plane has only ${freeMib} MiB free: make room there` })
+    const health = healthSchema.safeParse(json).data
+    if (health === undefined) fails(describeAnswer(status, json))
+    else if (expected && health.genesis !== expected.genesis) fails('its address leads to that of another network')
+    else if (expected && health.authorityKey && !expected.authorityKeys.includes(health.authorityKey))
+      fails(`it signs with the key ${health.authorityKey}, which this node does not accept`)
+  } catch (error) {
+    fails(signal.aborted ? `no answer within ${HANDSHAKE_MS_MAX} ms` : failureOf(error))
+  }
+  return risks
+}
+
+function expiries(leaf: DetailedPeerCertificate): readonly Risk[] {
+  // A root is its own issuer.
+  const chain = new Set([leaf])
+  for (const { issuerCertificate } of chain) if (issuerCertificate) chain.add(issuerCertificate)
+  return [...chain].flatMap((one) => {
+    const [from, to] = [Date.parse(one.valid_from), Date.parse(one.valid_to)]
+    if (!(to - Date.now() < Math.min(EXPIRY.withinMs, EXPIRY.share * (to - from)))) return []
+    const which = one === leaf ? 'the TLS certificate' : 'an issuer of the TLS certificate'
+    return { what: 'certificate', why: `${which} of the control plane ends at ${isoDate(to)}: renew it` } as const
+  })
+}
+
+/** Without a session, `authority-down` says why no connection can be made. */
+export function watchControlPlane(
+  { job, alert, notices }: Node,
+  url: string,
+  control: { readonly connected: boolean },
+): void {
+  let risks: readonly Risk[] = []
+  let failures = 0
+  job({ everyMs: () => LIMITS.probeEveryMs * (0.75 + Math.random() / 2), firstMs: 3 * AGAIN_MS }, async () => {
+    const { members, authorityKeys } = notices.trust
+    risks = await probeControlPlane(url, { genesis: members.genesis, authorityKeys })
+    failures = control.connected && risks.some(({ what }) => what === 'connection') ? failures + 1 : 0
+    return risks.length > 0 ? AGAIN_MS : undefined
+  })
+  alert('failover-at-risk', () => {
+    const lasting = risks.filter(({ what }) => what !== 'connection' || (failures > 1 && control.connected))
+    return lasting.map(({ why }) => why).join('; ') || null
+  })
+}
