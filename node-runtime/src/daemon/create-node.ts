@@ -5,6 +5,7 @@ import { sha256 } from '@baton/shared/base/crypto/hash-node'
 import type { Hash } from '@baton/shared/base/ids'
 import type { Log } from '@baton/shared/base/log'
 import { lackedModule, nextApplication } from '@baton/shared/core/chain/execution/module-votes'
+import { banningDeaths } from '@baton/shared/core/chain/execution/overruns'
 import { openNode } from '@baton/shared/core/node/open'
 import { says } from '@baton/shared/formats/messages'
 import { TimeSlices } from '../api/time-slices.ts'
@@ -155,6 +156,12 @@ export async function createNode(
   const state = () => driver.state
   const reached: ReportLimit = (limit) => metrics.add('baton_limit_reached_total', 1, { limit })
   const alerts = new Alerts({ ...hooks, config, clock, state, metrics, log })
+  alerts.watch('module-ended-node', () => {
+    const calls = banningDeaths(deaths.all, clock.wallNow()).map(({ entry, sender }) => `${entry} of ${sender}`)
+    return calls.length === 0
+      ? null
+      : `for an hour, this node refuses what has ended it: ${calls.slice(-3).join(', ')}. To end that, delete module-deaths.json, and restart it`
+  })
   const node: Node = {
     ...hooks,
     config,

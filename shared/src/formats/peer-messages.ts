@@ -15,7 +15,7 @@ import type { Proposal, Vote } from './votes/messages.ts'
  * 7: Baton 0.3.0. Frames travel in the packets of `flow.ts`; adds `addresses`, `members`, `attendance`, `delayed`, `engineReport`, the page `piece`, two fields of `wantHeight`, and `nodes` and `policy` in `heartbeat`.
  * 8: Baton 0.4.0. Adds `fitness`, `speed`, `room`, `shares`, `keeping`, `canStop`, `canStopReply` and `noTurn`, the page `result`, continuations in `members`, chain ids in log entries, and lateness in receipts.
  * 9: Baton 0.5.0. Adds `stops`, `votesSeen`, `delivery`, `faults`, the earlier steps of a round in log entries, and `shard` in `shares`.
- * 10: Baton 0.6.0. Adds `copy`, `blockAt` and `ackTimes`.
+ * 10: Baton 0.6.0. Adds `copy`, `blockAt`, `ackTimes` and `voteAsked`.
  */
 export const PEER_PROTOCOL = { min: 5, max: 10 } as const
 /** The first version that times the votes of other members (PL1). */
@@ -473,6 +473,8 @@ export type PeerMessage =
   | VotesSeen
   | DeliveryMessage
   | ({ readonly t: 'copy' } & CopyEnd)
+  /** SG15: from a master, before it logs a vote of its engine: the engine's request, and its answer to the one before, which may be empty. */
+  | { readonly t: 'voteAsked'; readonly request: Uint8Array; readonly answered: Uint8Array }
   /** SP4: from a master, every second while a follower is late: the ms that each takes to acknowledge the log. */
   | { readonly t: 'ackTimes'; readonly times: readonly (readonly [NodeId, number])[] }
   | BlockAt

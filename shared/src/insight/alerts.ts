@@ -725,6 +725,16 @@ const TABLE = {
     remedy:
       'It [repairs one wrong result](rules.md#gu8-a-node-repairs-one-wrong-result) by itself. Otherwise correct its program if that is the cause, then [rebuild it](nodes.md#rebuild-a-node). A cluster of two nodes with `durability = "required"` does not vote meanwhile.',
   },
+  'module-ended-node': {
+    health: 'warning',
+    notify: 'warn',
+    blocksHome: false,
+    traits: ['quoted'],
+    fix: [],
+    meaning:
+      'A call into the module has [ended the node](module-limits.md#a-call-that-ends-the-node), which now refuses its sender or its action.',
+    remedy: 'Correct the module. The refusal ends after an hour.',
+  },
   'state-repaired': {
     health: 'warning',
     notify: 'warn',

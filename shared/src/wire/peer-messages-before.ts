@@ -7,7 +7,7 @@ import type { PeerMessage } from '../formats/peer-messages.ts'
 import { BARE_HEARTBEAT, type PeerFormats } from './peer-messages-codec.ts'
 
 export const PEER_MESSAGES_BEFORE: { readonly [version: number]: FormatsBefore } = {
-  9: { copy: null, blockAt: null, ackTimes: null },
+  9: { copy: null, blockAt: null, ackTimes: null, voteAsked: null },
   8: { stops: null, votesSeen: null, delivery: null, faults: null },
   7: {
     fitness: null,

@@ -478,6 +478,15 @@ export const PEER_MESSAGES: PeerFormats = {
       times: f.list(LIMITS.nodesPerCluster, (item) => item.array((pair) => [pair.node(), pair.count()] as const)),
     }),
   },
+  voteAsked: {
+    number: 65,
+    write: (m) => [m.request, m.answered],
+    read: (f) => ({
+      t: 'voteAsked',
+      request: f.bytes(LIMITS.peerFrameBytes),
+      answered: f.bytes(LIMITS.peerFrameBytes),
+    }),
+  },
   blockAt: {
     number: 63,
     write: (m) => [m.height, hashToBytes(m.hash), m.isAnswer],

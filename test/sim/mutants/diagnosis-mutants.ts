@@ -27,8 +27,8 @@ export const DIAGNOSIS_MUTANTS = [
     'advice-for-one-cause',
     'To do has only the steps of the first problem.',
     '../insight/to-do.ts',
-    'roots.length === ROOTS_MAX',
-    'roots.length === 1',
+    'if (steps.length > 0) roots.push',
+    'if (false) roots.push',
   ),
   caughtBy(
     'predictive',

@@ -76,6 +76,7 @@ export const PEER_SAMPLES: { readonly [T in PeerMessage['t']]: Extract<PeerMessa
   syncSet: { t: 'syncSet', statement: OPAQUE_JWS },
   votesSeen: { t: 'votesSeen', about: token, lateMs: 180, standsOut: true, height: 7 as Height, result: HASH_A },
   ackTimes: { t: 'ackTimes', times: [['c1-n2' as NodeId, 300]] },
+  voteAsked: { t: 'voteAsked', request: Uint8Array.of(1, 2), answered: Uint8Array.of(3) },
   copy: { t: 'copy', height: 7 as Height, named: token },
   blockAt: { t: 'blockAt', height: 7 as Height, hash: HASH_A, isAnswer: true },
   delivery: { t: 'delivery', unserved: [C1B], failed: token, holdsOnly: true },

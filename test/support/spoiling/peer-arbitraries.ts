@@ -116,6 +116,7 @@ export const PEER_ARBITRARIES: { readonly [T in PeerMessage['t']]: Arbitrary<Of<
     t: fc.constant('ackTimes'),
     times: fc.array(fc.tuple(name, count), { maxLength: 3 }),
   }),
+  voteAsked: any<Of<'voteAsked'>>({ t: fc.constant('voteAsked'), request: fc.uint8Array(), answered: fc.uint8Array() }),
   copy: any<Of<'copy'>>({ t: fc.constant('copy'), height: count, named: token }),
   blockAt: any<Of<'blockAt'>>({ t: fc.constant('blockAt'), height: count, hash, isAnswer: fc.boolean() }),
   delivery: any<Of<'delivery'>>({

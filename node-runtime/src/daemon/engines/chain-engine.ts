@@ -41,6 +41,8 @@ export interface ChainEngine {
     readonly onKey: SharedKey['onPeer']
     /** SH: a message of another holder of a share of that key. */
     readonly onShares: (from: NodeId, message: SharesMessage) => void
+    /** SG15. */
+    readonly onVoteAsked: (from: NodeId, request: Uint8Array, answered: Uint8Array) => void
     /** SG13: another node has stopped. */
     readonly onStops: (from: NodeId, token: Token) => void
   }

@@ -117,6 +117,7 @@ export function openEngine(node: Node, code: EngineModule<EngineConfig> | null):
   node.onPeer('wantEngineKey', (from, message) => signing?.onKey(from, message))
   node.onPeer('engineKey', (from, message) => signing?.onKey(from, message))
   node.onPeer('shares', (from, message) => signing?.onShares(from, message))
+  node.onPeer('voteAsked', (from, { request, answered }) => signing?.onVoteAsked(from, request, answered))
   node.onPeer('stops', (from, { token }) => signing?.onStops(from, token))
   node.on('linkOpened', (peer) => peers.linkOpened(peer))
   node.on('output', (output) => {

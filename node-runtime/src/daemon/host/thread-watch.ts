@@ -9,6 +9,8 @@ import { lastHang, noteHang, noteLongCall } from './last-ends.ts'
 const BEAT_MS = 2_000
 /** While a module is loaded. A call that exhausts the memory takes longer than two of these. */
 const CALL_POLL_MS = 50
+/** The timer stops a call before this time, and no single allocation may be larger. */
+const ORDINARY_CALL = { ms: 1_200, bytes: 64 * 2 ** 20 }
 const HANG_MS = 30_000
 /** Work that is only long must come to its end, so the limit doubles with each hang within this time. */
 const AGAIN_MS = 6 * 3_600_000
@@ -42,12 +44,19 @@ export function watchMainThread(pulse: Pulse, folder: string, names: object, han
   const limitMs = limitIn(folder, hangMs)
   const silentMs = silenceOf(() => pulse.beats('main'))
   let [seen, noted] = [0, 0]
+  let call = { ms: 0, fromBytes: 0, wasOrdinary: true }
   let timer: NodeJS.Timeout | undefined
   function poll(waitedMs: number): void {
     pulse.beat('api')
     const { callNumber } = pulse
     const long = callNumber === seen ? callNumber : 0
-    if (long !== noted) noteLongCall(folder, long === 0 ? null : { ...pulse.call, at: Date.now() })
+    const bytes = callNumber === 0 ? 0 : process.memoryUsage.rss()
+    const before = long === 0 ? { ms: 0, fromBytes: bytes, wasOrdinary: true } : call
+    const wasOrdinary =
+      before.wasOrdinary && before.ms < ORDINARY_CALL.ms && bytes - before.fromBytes < ORDINARY_CALL.bytes
+    call = { ...before, ms: before.ms + CALL_POLL_MS, wasOrdinary }
+    if (long !== noted || wasOrdinary !== before.wasOrdinary)
+      noteLongCall(folder, long === 0 ? null : { ...pulse.call, at: Date.now(), wasOrdinary })
     ;[seen, noted] = [callNumber, long]
     const nextMs = pulse.hasModule ? CALL_POLL_MS : BEAT_MS
     if (silentMs(waitedMs) >= limitMs) void end(folder, limitMs, { ...names, ...(long !== 0 && pulse.call) })
@@ -115,7 +124,8 @@ async function stackOfWorker(threadId: number): Promise<unknown> {
   const message = JSON.stringify({ id: 1, method: 'Runtime.evaluate', params: { expression: STACK } })
   session.connect()
   session.on('NodeWorker.attachedToWorker', ({ params: { sessionId, workerInfo } }) => {
-    if (workerInfo.workerId === String(threadId))
+    // `workerId` is counted anew for each session.
+    if (workerInfo.title.startsWith(`[worker ${threadId}]`))
       session.post('NodeWorker.sendMessageToWorker', { sessionId, message }).catch(reject)
   })
   session.on('NodeWorker.receivedMessageFromWorker', ({ params }) => {

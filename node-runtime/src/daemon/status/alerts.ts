@@ -4,9 +4,9 @@
  */
 
 import { type Instant, sameToken } from '@baton/shared/base/ids'
+import { selfRepair } from '@baton/shared/core/node/delivery/self-repair'
 import type { NodeEvent } from '@baton/shared/core/node/io'
 import { isOrdered } from '@baton/shared/core/node/log/given-up-chain'
-import { selfRepair } from '@baton/shared/core/node/results/self-repair'
 import { isGivenUp, isLeading, type NodeState, tipHeight } from '@baton/shared/core/node/state'
 import type { NodeAlertCode } from '@baton/shared/insight/alerts'
 import { ALERT_CODES, ALERTS, hasTrait } from '@baton/shared/insight/alerts'

@@ -30,6 +30,7 @@ export function manifestFiles({ nodes, sizes, controlPlane, placement }: Deploym
     path: `node-${config.node}.yaml`,
     ...nodeManifests(config, sizes, placement),
   }))
+  const portsOf = ({ cluster }: NodeConfig) => ofNodes.flatMap((one) => (one.cluster === cluster ? [one.ports] : []))
   const ofClusters = [...Map.groupBy(nodes, ({ cluster }) => cluster)].map(([cluster, its]) => ({
     path: `cluster-${cluster}.yaml`,
     ...clusterManifests(its, placement),
@@ -60,7 +61,10 @@ export function manifestFiles({ nodes, sizes, controlPlane, placement }: Deploym
     ...(nodes.length === 0
       ? []
       : [
-          { path: 'network-policy.yaml', content: yamlOf(clusters.map((config) => networkPolicy(config, namespace))) },
+          {
+            path: 'network-policy.yaml',
+            content: yamlOf(clusters.map((config) => networkPolicy(config, namespace, portsOf(config)))),
+          },
           { path: 'monitoring/operator.yaml', content: yamlOf(scrapes) },
           { path: 'monitoring/rules.yaml', content: yamlOf([alertRules(namespace)]) },
           { path: 'monitoring/prometheus.yml', content: yamlOf([prometheusConfig(nodes, clusters, namespace)]) },

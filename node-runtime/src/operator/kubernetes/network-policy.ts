@@ -3,17 +3,19 @@
 import type { NodeConfig } from '../../setup/config/types.ts'
 import { API_PORT, LABEL, OF_NODES } from './labels.ts'
 import { clusterLabels } from './node-manifests.ts'
-import { type Manifest, objectName } from './workload.ts'
+import { type Manifest, objectName, type Workload } from './workload.ts'
 
-/** @param config of any node of the cluster */
-export function networkPolicy(config: NodeConfig, namespace: string): Manifest {
+/** @param config of any node of the cluster @param ports of each of its nodes. OVN-Kubernetes takes no names of ports */
+export function networkPolicy(config: NodeConfig, namespace: string, ports: readonly Workload['ports'][]): Manifest {
+  const numbers = (...names: readonly string[]) =>
+    [...new Set(ports.flatMap((its) => names.flatMap((name) => its[name] ?? [])))].map((port) => ({ port }))
   const labels = clusterLabels(config)
   const clients = { matchLabels: { [LABEL.client]: 'true' } }
   const ingress = [
     // Peers show their certificates, and a validator's daemon talks to strangers.
-    { ports: [{ port: 'peer' }, { port: 'daemon' }] },
+    { ports: numbers('peer', 'daemon') },
     {
-      ports: [{ port: API_PORT }],
+      ports: numbers(API_PORT),
       from: [{ podSelector: { matchLabels: OF_NODES } }, { podSelector: clients }, { namespaceSelector: clients }],
     },
   ]

@@ -120,7 +120,7 @@ export function nodeManifests(config: NodeConfig, sizes: NodeSizes, placement: P
       `${node} has run with ${dataFolder}, and its volume will be empty. Move one node of ${cluster} at a time, and never start the old one again`,
     )
   }
-  return { manifests, notes }
+  return { cluster, ports: workload.ports, manifests, notes }
 }
 
 /** @param nodes those of one cluster that are written together */

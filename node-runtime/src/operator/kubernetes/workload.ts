@@ -188,6 +188,8 @@ function podSpec(workload: Workload, { siteLabel, zones, authorityCa, isUserAssi
     securityContext: {
       runAsNonRoot: true,
       ...(isUserAssigned !== true && { runAsUser: USER, runAsGroup: USER, fsGroup: USER }),
+      // With a random label, the pod of a backup would take the volume from its node. OpenShift labels by namespace.
+      ...(isUserAssigned !== true && { seLinuxOptions: { level: 's0:c212,c814' } }),
       // Otherwise each start would open every file of the volume to the group, also keys.
       fsGroupChangePolicy: 'OnRootMismatch',
       seccompProfile: { type: 'RuntimeDefault' },

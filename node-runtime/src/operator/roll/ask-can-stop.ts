@@ -13,6 +13,7 @@ export const canStopSchema = z
     canStop: z.boolean(),
     why: z.string().nullable(),
     alerts: listOf(z.string()).optional(),
+    pendingAlerts: listOf(z.string()).optional(),
   })
   .refine(({ canStop, why }) => canStop === (why === null))
 

@@ -11,6 +11,7 @@ export interface UnitOptions {
   readonly folder: string
   /** Why a stop may take a moment. */
   readonly stop: string
+  readonly stopSeconds?: number
   /** Those on which it listens, as far as they are known. */
   readonly ports?: readonly number[]
   /** Lines that come before the steps to install it by hand. */
@@ -23,6 +24,8 @@ export interface UnitOptions {
 const STATE = '/var/lib/'
 
 const NODE = {
+  // Above the node's own limits, with an engine of the kind `exec`.
+  stopSeconds: 160,
   name: 'baton',
   user: 'baton',
   stop: 'On SIGTERM, a master switches to its standby before the process ends.',
@@ -102,6 +105,7 @@ export function unitText({
   start,
   folder,
   stop,
+  stopSeconds = 30,
   ports = [],
   first = [],
   needs,
@@ -135,7 +139,7 @@ ExecReload=/bin/sh -c 'kill -HUP $MAINPID'
 # Wait for a port or an address that is not free yet, however long it takes.
 Environment=BATON_WAIT=1
 # ${stop}
-TimeoutStopSec=30
+TimeoutStopSec=${stopSeconds}
 # Only the main process gets SIGTERM. It ends the processes that it has started, in their order.
 KillMode=mixed
 Restart=on-failure

@@ -53,10 +53,10 @@ import { noteArriving, noteSending } from './progress.ts'
 import { hearWitness, tendRecovery } from './recovery/recovery.ts'
 import { storeNodes } from './restart/known-nodes.ts'
 import { runRestart } from './restart/machine.ts'
-import { breaksPromise, promiseAndShow } from './restart/registry-memory.ts'
+import { promiseAndShow } from './restart/registry-memory.ts'
 import { noteContinuations } from './results/results.ts'
 import { noteBar } from './results/verified.ts'
-import { isLeading, type NodeState } from './state.ts'
+import { breaksPromise, isLeading, type NodeState } from './state.ts'
 
 export function nodeStep(state: NodeState, input: NodeInput, context: NodeContext): NodeStep {
   const step = beginStep(state, context)

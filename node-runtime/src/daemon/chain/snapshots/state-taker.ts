@@ -29,7 +29,7 @@ import { createStateTree, hashKey, type StateTree, stateRoot, topRow } from '@ba
 import { storedMembers } from '@baton/shared/core/chain/state/stored-members'
 import type { ChainReader, LedgerWrite } from '@baton/shared/core/chain/store'
 import { mayHaveToRecover } from '@baton/shared/core/mastership/election/detection'
-import { selfRepair } from '@baton/shared/core/node/results/self-repair'
+import { selfRepair } from '@baton/shared/core/node/delivery/self-repair'
 import { isGivenUp, isLeading } from '@baton/shared/core/node/state'
 import { peekChangeNotice } from '@baton/shared/trust/change-notice'
 import { openHeader } from '../../../api/open-header.ts'

@@ -75,9 +75,15 @@ async function checkHsm({ engine: { hsm, publicKey }, dataFolder }: ValidatorNod
   if (!existsSync(hsm.pinFile)) return [`the HSM token ${hsm.token} is not tested, because there is no ${hsm.pinFile}`]
   const key = new HsmKey(hsm, validatorOf(publicKey!), dataFolder)
   for (let count = 0; count < SLOW.inRow && (count === 0 || key.problem === null); count++) await key.test()
+  const { problem, slowness } = key
+  const longest = problem === null ? await key.longestText() : null
   await key.stop()
-  if (key.problem === null) return key.slowness === null ? [] : [key.slowness]
-  throw new BatonError('CONFIG_INVALID', key.problem, { remedy: 'see docs/hsm.md' })
+  // Any block can turn extensions on.
+  const tooShort =
+    longest &&
+    `the HSM token ${hsm.token} signs at most ${longest} bytes: with longer vote extensions, the validator cannot precommit`
+  if (problem === null) return [slowness, tooShort].filter((one) => typeof one === 'string')
+  throw new BatonError('CONFIG_INVALID', problem, { remedy: 'see docs/hsm.md' })
 }
 
 /**

@@ -9,7 +9,7 @@ import { assert } from '@baton/shared/base/assert'
 import type { Log } from '@baton/shared/base/log'
 import type { SignedChain } from '@baton/shared/core/mastership/signer/sign-gate'
 import type { ChainReport, EngineCause, NodeEngine, StrandedVotes as Shown } from '@baton/shared/formats/engine-report'
-import type { SignPlace } from '@baton/shared/formats/log/sign-state'
+import type { SignPlace, SignRequest } from '@baton/shared/formats/log/sign-state'
 import { formatAddress } from '../../../platform/sockets/address.ts'
 import type { ChainEngine } from '../chain-engine.ts'
 import { BlockSync } from './block-sync.ts'
@@ -23,7 +23,9 @@ import { SignerLink, type SignerLinkPorts } from './link/signer-link.ts'
 import { preparedSocketPath, socketPath } from './link/socket-path.ts'
 import { OpenVotes } from './open-votes.ts'
 import { keepSignState } from './own-signer.ts'
+import { voteIn } from './privval.ts'
 import { EngineProcess, type ProcessPorts } from './process.ts'
+import type { RecentVotes } from './recent-votes.ts'
 import { roundTimeIn, stalledAfterMs } from './round-time.ts'
 import { consensusOf, decidedHeight, isAlone, isTimeout, type Misconduct, signedBy, statusOf } from './rpc.ts'
 import { cometbftSigner, type SignerPorts } from './signer.ts'
@@ -58,6 +60,9 @@ export interface CometbftPorts
   /** The engines of the other nodes of the cluster, if this one can be compared with them now. */
   readonly others: () => readonly NodeEngine[]
   readonly strandedElsewhere: () => readonly Shown[]
+  readonly recentVotes: RecentVotes
+  /** Whether the cluster's log has this very request. */
+  readonly isLogged: (request: SignRequest) => boolean
   /** The last place that the cluster has signed. */
   readonly lastSigned: () => SignPlace | null
   readonly log: Log
@@ -190,7 +195,11 @@ export class CometbftEngine implements Omit<ChainEngine, 'heldBack'> {
       evidence,
     })
     this.#standing.start()
-    const stranded = new StrandedVotes({
+    const { recentVotes, isLogged } = this.#ports
+    const again = cometbftSigner({ key, signing, ask, onAnswered: () => undefined })
+    this.#stranded = new StrandedVotes({
+      recent: recentVotes,
+      signAgain: async ({ bytes, request }) => (isLogged(request) ? voteIn(await again(bytes), bytes) : null),
       url: this.#url,
       address: key.address,
       lastSigned: this.#ports.lastSigned,
@@ -199,7 +208,6 @@ export class CometbftEngine implements Omit<ChainEngine, 'heldBack'> {
       onHanded: () => this.#standstill.helped(),
       log,
     })
-    this.#stranded = stranded
     const heights = { knownHeight: () => this.#height, readHeight: () => decidedHeight(this.#url) }
     const extensions = new VoteExtensions(this.#url)
     this.#signer = new SignerLink({
@@ -209,7 +217,7 @@ export class CometbftEngine implements Omit<ChainEngine, 'heldBack'> {
         signing,
         reportedKey: () => this.#blockSync.shown(key),
         ask,
-        onVote: (height, vote) => stranded.signed(height, vote),
+        votes: recentVotes,
         hasNoExtensions: (height) => extensions.areOffAt(height),
         screen: (message) =>
           this.#isCutOff
@@ -257,6 +265,10 @@ export class CometbftEngine implements Omit<ChainEngine, 'heldBack'> {
   cause(): EngineCause | undefined {
     if (this.#process?.isStopped) return 'engine-stopped'
     return this.#behind === this.#ended?.why ? 'engine-ends' : undefined
+  }
+
+  get hangs(): boolean {
+    return this.#standstill.hangs
   }
 
   behind(): string | null {

@@ -8,6 +8,7 @@ import type { Address } from '../../../platform/sockets/address.ts'
 import { formatAddress } from '../../../platform/sockets/address.ts'
 import { DEFAULT_FILES, type Home, nodeIdOf, peerPortOf, readAs } from './home.ts'
 import { standInKey, validatorKeyOf } from './key.ts'
+import { outrunsGossip } from './round-time.ts'
 
 export interface NewNode {
   readonly name: string
@@ -78,7 +79,11 @@ export function newHomes(old: Home, host: string, nodes: readonly NewNode[]): re
       mempool: { wal_dir: '' },
       // Its trusted block is long past.
       statesync: { enable: false },
-      consensus: { wal_file: 'data/cs.wal/wal', double_sign_check_height: 0 },
+      consensus: {
+        wal_file: 'data/cs.wal/wal',
+        double_sign_check_height: 0,
+        ...(outrunsGossip(old.configFile) && { peer_gossip_sleep_duration: '5ms' }),
+      },
       ...(old.syncsAdaptively && { blocksync: { adaptive_sync: false } }),
       // Its database would get every block twice.
       ...(old.indexer === 'psql' ? { tx_index: { indexer: 'null' } } : {}),

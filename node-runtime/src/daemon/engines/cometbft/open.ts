@@ -2,6 +2,7 @@
  * Connects the parts that make this node the signer of its CometBFT process: engine, keys and sign gate (SG1 to SG3).
  */
 
+import { signRules } from '@baton/shared/core/mastership/signer/sign-rules'
 import { signStateOf } from '@baton/shared/core/node/log/signatures'
 import { isLeading } from '@baton/shared/core/node/state'
 import type { Node } from '../../node.ts'
@@ -12,6 +13,7 @@ import { SignRequests } from '../sign-requests.ts'
 import { confiningCommand, needsConfinement, testConfinement, type ValidatorNode } from './confinement.ts'
 import { CometbftEngine } from './engine.ts'
 import type { CometbftConfig } from './kind.ts'
+import { RecentVotes } from './recent-votes.ts'
 import { StopOrder } from './stop-order.ts'
 import { ValidatorKeys } from './validator-keys.ts'
 
@@ -47,6 +49,9 @@ export function open(config: CometbftConfig, node: Node, context: EngineContext)
   })
   node.job({ everyMs: ORDER_POLL_MS }, () => signer.deleteFinishedOrders())
   const refusal = new LastingRefusal(node.clock.now)
+  const recentVotes = new RecentVotes((request, answered) => {
+    for (const peer of state().election.peers.keys()) node.send(peer, { t: 'voteAsked', request, answered })
+  })
   const engine: CometbftEngine = new CometbftEngine({
     config,
     validator: () => keys.validator(),
@@ -68,6 +73,8 @@ export function open(config: CometbftConfig, node: Node, context: EngineContext)
     // A process that waits for its signature falls behind through no fault of its own, so do not compare heights then.
     others: () => (requests.isWaiting ? [] : others()),
     strandedElsewhere,
+    recentVotes,
+    isLogged: (request) => signRules(signStateOf(state()), request, state().guard.token).kind === 'repeat',
     wouldRefuse: () => signer.needsOperator() || signer.isHeightClosed(engine.height + 1) || requests.isWaiting,
     voted: (counted) => metrics.add('baton_engine_votes_total', 1, { outcome: counted ? 'counted' : 'missed' }),
     lastSigned: () => signStateOf(state()).last,
@@ -94,7 +101,9 @@ export function open(config: CometbftConfig, node: Node, context: EngineContext)
         config.awaitsAdoption === true && signStateOf(node.state()).last === null && !signStateOf(node.state()).lost
       if (keys.wholeKey.isAwaited) return isNew ? 'not-adopted' : 'key-missing'
       if (config.hsm && keys.whyCannotSign !== null) return 'hsm'
-      return engine.behind() === null ? 'shares-missing' : (engine.cause() ?? (isNew ? 'not-adopted' : undefined))
+      return engine.behind() === null
+        ? 'shares-missing'
+        : (engine.cause() ?? (isNew && !engine.hangs ? 'not-adopted' : undefined))
     },
     chain: () => engine.chain(),
     isConfirmed: () => signer.isConfirmed(),
@@ -123,6 +132,9 @@ export function open(config: CometbftConfig, node: Node, context: EngineContext)
       onAnswer: (send) => requests.onAnswer(send),
       onKey: (from, message) => keys.wholeKey.onPeer(from, message),
       onShares: (from, message) => keys.shares.onPeer(from, message),
+      onVoteAsked(from, request, answered) {
+        if (from === state().election.own?.node) recentVotes.heard(request, answered)
+      },
       onStops: (from, token) => stopOrder.onStops(from, token),
     },
   }

@@ -94,9 +94,15 @@ export function bytesRefused(): Uint8Array {
   return messageOf([bytesField(ANSWER.bytes, messageOf([errorField('Baton signs only votes and proposals')]))])
 }
 
-/** The encoded vote in an answer of `SignAsk.signed`. */
-export function voteIn(answer: Uint8Array): Uint8Array {
-  return new Message(new Message(answer).bytes(ANSWER.vote)).bytes(1)
+/** The signed vote in the answer to this request, with the extension that an answer may leave out. Null for a refusal, or the answer to another request. */
+export function voteIn(answer: Uint8Array, request: Uint8Array): Uint8Array | null {
+  const voteOf = (bytes: Uint8Array, number: number) =>
+    new Message(new Message(new Message(bytes).bytes(number)).bytes(1))
+  const [signed, asked] = [voteOf(answer, ANSWER.vote), voteOf(request, ASK.vote)]
+  const isSame = Buffer.compare(canonicalVote(signed, '', null), canonicalVote(asked, '', null)) === 0
+  if (!isSame || !signed.has(VOTE.signature)) return null
+  const leftOut = asked.fields.filter(({ number }) => number === VOTE.extension && !signed.has(number))
+  return messageOf([...signed.fields, ...leftOut].sort((a, b) => a.number - b.number))
 }
 
 /** The bytes that need a signature. */

@@ -41,6 +41,11 @@ export function roundTimeIn(home: string): RoundTime {
   }
 }
 
+/** A peer sends a lagging daemon one block in about three of its pauses of gossip. With the default of 100 ms, such a chain would outrun that daemon for good. */
+export function outrunsGossip(configFile: string): boolean {
+  return timeoutsIn(configFile).timeout_commit < 400
+}
+
 function timeoutsIn(file: string): z.infer<typeof timeoutsSchema> {
   try {
     return timeoutsSchema.parse(parse(readText(file)).consensus)

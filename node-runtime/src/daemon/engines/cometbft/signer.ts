@@ -5,7 +5,7 @@
 import type { SignAnswer } from '@baton/shared/core/mastership/signer/sign-gate'
 import type { SignRequest } from '@baton/shared/formats/log/sign-state'
 import type { Validator, ValidatorKey } from './key.ts'
-import { bytesRefused, pong, publicKeyAnswer, readAsk, type SignAsk, voteIn, wantedTexts } from './privval.ts'
+import { bytesRefused, pong, publicKeyAnswer, readAsk, type SignAsk, wantedTexts } from './privval.ts'
 
 /** One signature for each text that needs one, or why there are none. */
 type Signatures = readonly Uint8Array[] | string
@@ -35,8 +35,8 @@ export interface SignerPorts {
   /** The public key to report when CometBFT asks for it. Default: `key`. */
   readonly reportedKey?: () => Validator
   readonly ask: (request: SignRequest, beforeLogWrite?: Signing['begin']) => Promise<SignAnswer>
-  /** Gets each vote with its signatures. */
-  readonly onVote?: (height: number, vote: Uint8Array) => void
+  /** Gets the request for each vote just before it goes to the log, and then the answer with its signatures. */
+  readonly votes?: { asked(request: Uint8Array): void; answered(answer: Uint8Array): void }
   /** Whether the chain is known to have no vote extensions at this height. */
   readonly hasNoExtensions?: (height: number) => boolean
   /**
@@ -58,7 +58,7 @@ export function cometbftSigner({
   hasNoExtensions,
   screen,
   onAnswered,
-  onVote,
+  votes,
 }: SignerPorts): (request: Uint8Array) => Promise<Uint8Array> {
   return async (bytes) => {
     const message = readAsk(bytes)
@@ -77,13 +77,17 @@ export function cometbftSigner({
           step === 'precommit' && (message.skipsExtension === true || hasNoExtensions?.(height) === true)
         const { begin, finish } = signing({ ...message, skipsExtension }, bytes)
         const refusal = (text: string): SignAnswer => ({ signs: false, why: text, last: null })
-        const logged = why === null ? await ask(message.request, begin) : refusal(why)
+        const beforeLogWrite = (date: Uint8Array) => {
+          begin?.(date)
+          if (step !== 'proposal') votes?.asked(bytes)
+        }
+        const logged = why === null ? await ask(message.request, beforeLogWrite) : refusal(why)
         const signatures = logged.signs ? await finish(logged.date) : []
         const answer = typeof signatures === 'string' ? refusal(signatures) : logged
         onAnswered(message.request, answer, performance.now() - startedAt, logged.signs)
         if (!answer.signs) return message.refused(refusalText(answer))
         const signed = message.signed(signatures as Uint8Array[], answer.date)
-        if (step !== 'proposal') onVote?.(height, voteIn(signed))
+        if (step !== 'proposal') votes?.answered(signed)
         return signed
       }
     }

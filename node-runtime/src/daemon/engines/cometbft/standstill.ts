@@ -80,6 +80,10 @@ export class Standstill {
     this.#symptom = symptom
   }
 
+  get hangs(): boolean {
+    return this.#symptom !== 'none' && (this.#symptom !== 'outrun' || this.lastedMs >= this.roundMs)
+  }
+
   get lastedMs(): number {
     return this.#now() - this.#since
   }

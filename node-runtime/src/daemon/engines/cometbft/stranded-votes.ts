@@ -1,6 +1,6 @@
 /**
- * SG15: a vote that was signed for a daemon without working peers reaches nobody, and the cluster may sign no other vote in its place. A chain that
- * needs this validator then waits for good. So the node that has such a vote shows it to its cluster, and the next master gives it to its own daemon.
+ * SG15: a vote that was signed for a daemon that is lost or cut off reaches nobody, and the cluster may sign no other vote in its place. A chain that
+ * needs this validator then waits for good. So the next master gives that vote to its own daemon.
  */
 import type { Log } from '@baton/shared/base/log'
 import { comparePlaces } from '@baton/shared/core/mastership/signer/sign-rules'
@@ -8,6 +8,7 @@ import { type StrandedVotes as Shown, STRANDED_VOTES } from '@baton/shared/forma
 import type { SignPlace } from '@baton/shared/formats/log/sign-state'
 import { isWildcard, parseAddress } from '../../../platform/sockets/address.ts'
 import { handVotes } from './link/hand-votes.ts'
+import type { RecentVote, RecentVotes } from './recent-votes.ts'
 import { peerAddressOf, undecidedVotesOf } from './rpc.ts'
 
 /** A vote that has not arrived after so long is not merely on its way. */
@@ -20,6 +21,9 @@ export interface StrandedPorts {
   readonly address: string
   /** The last place that the cluster has signed. */
   readonly lastSigned: () => SignPlace | null
+  readonly recent: RecentVotes
+  /** Null unless the log has this vote. Never rejects. */
+  readonly signAgain: (vote: RecentVote) => Promise<Uint8Array | null>
   /** What the other nodes of the cluster show. */
   readonly shown: () => readonly Shown[]
   /** The address at which the daemon listens for peers; null if its configuration is not on this host. */
@@ -31,8 +35,6 @@ export interface StrandedPorts {
 
 export class StrandedVotes {
   readonly #ports: StrandedPorts
-  /** What this process has signed at its last height. */
-  #signed: Shown & { readonly at: number } = { height: 0, votes: [], at: 0 }
   /** The cluster's last signature, and since when this node knows it. */
   #last: { readonly place: SignPlace; readonly since: number } | null = null
   #lacksVote = false
@@ -48,39 +50,49 @@ export class StrandedVotes {
     return this.#lacksVote
   }
 
-  signed(height: number, vote: Uint8Array): void {
-    const earlier = height === this.#signed.height ? this.#signed.votes : []
-    const text = Buffer.from(vote).toString('base64')
-    const votes = text.length > STRANDED_VOTES.characters ? earlier : [...earlier, text].slice(-STRANDED_VOTES.count)
-    this.#signed = { height, votes, at: performance.now() }
+  /** For a master that has restarted, or is older than 0.6.0: the short votes for a height that this node's daemon has not decided in time. */
+  shown(decided: number): Shown | undefined {
+    const height = this.#overdue()?.height ?? 0
+    if (height <= decided) return undefined
+    const votes = this.#ports.recent
+      .at(height)
+      .flatMap(({ signed }) => (signed ? Buffer.from(signed).toString('base64') : []))
+    return {
+      height,
+      votes: votes.filter(({ length }) => length <= STRANDED_VOTES.characters).slice(-STRANDED_VOTES.count),
+    }
   }
 
-  /** The votes of this process for a height that its daemon has not decided in time. */
-  shown(decided: number): Shown | undefined {
-    const { height, votes, at } = this.#signed
-    return height > decided && performance.now() - at >= ON_THE_WAY_MS ? { height, votes } : undefined
+  /** The cluster's last vote, once it has signed nothing for a while. */
+  #overdue(): SignPlace | null {
+    const place = this.#ports.lastSigned()
+    const isKnown = place !== null && this.#last !== null && comparePlaces(place, this.#last.place) === 0
+    if (!isKnown) this.#last = place && { place, since: performance.now() }
+    if (place === null || performance.now() - this.#last!.since < ON_THE_WAY_MS) return null
+    if (place.step !== 'proposal') return place
+    return place.round === 0 ? null : { ...place, round: place.round - 1, step: 'precommit' }
   }
 
   /** Call it regularly. It asks the daemon nothing while the chain moves. Never rejects. */
   async look(decided: number, isMaster: boolean): Promise<void> {
-    const { url, address, lastSigned } = this.#ports
-    const place = lastSigned()
-    const isKnown = place !== null && this.#last !== null && comparePlaces(place, this.#last.place) === 0
-    if (!isKnown) this.#last = place && { place, since: performance.now() }
-    const isOverdue = this.#last !== null && performance.now() - this.#last.since >= ON_THE_WAY_MS
-    const isAwaited = place !== null && place.height === decided + 1 && place.step !== 'proposal'
-    const seen = isOverdue && isAwaited ? await undecidedVotesOf(url, address).catch(() => null) : null
-    this.#lacksVote =
-      seen?.height === place?.height &&
-      seen?.hasOthers === true &&
-      (seen.own === null || comparePlaces(seen.own, place!) < 0)
-    if (this.#lacksVote && isMaster) await this.#hand(decided + 1)
+    const { url, address } = this.#ports
+    const place = this.#overdue()
+    const seen = place?.height === decided + 1 ? await undecidedVotesOf(url, address).catch(() => null) : null
+    const lacks =
+      seen !== null && seen.height === place?.height && (seen.own === null || comparePlaces(seen.own, place) < 0)
+    this.#lacksVote = lacks && seen.hasOthers
+    if (lacks && isMaster) await this.#hand(decided + 1)
   }
 
   async #hand(height: number): Promise<void> {
-    const { url, shown, listenAddress, log } = this.#ports
-    const votes = shown().flatMap((one) => (one.height === height ? one.votes : []))
-    if (votes.length === 0 || performance.now() - this.#handedAt < HAND_AGAIN_MS) return
+    const { url, recent, signAgain, shown, listenAddress, log } = this.#ports
+    if (performance.now() - this.#handedAt < HAND_AGAIN_MS) return
+    const votes = new Set(shown().flatMap((one) => (one.height === height ? one.votes : [])))
+    for (const one of recent.at(height)) {
+      const signed = one.signed ?? (await signAgain(one))
+      if (signed !== null) votes.add(Buffer.from(signed).toString('base64'))
+    }
+    if (votes.size === 0) return
     this.#handedAt = performance.now()
     try {
       const listens = listenAddress()
@@ -91,7 +103,7 @@ export class StrandedVotes {
         listens === null || isWildcard(address.host) ? new URL(url).hostname.replace(/[[\]]/g, '') : address.host
       await handVotes(
         { host, port: address.port },
-        votes.map((vote) => Buffer.from(vote, 'base64')),
+        [...votes].map((vote) => Buffer.from(vote, 'base64')),
       )
       if (height !== this.#handedHeight) this.#ports.onHanded()
       this.#handedHeight = height

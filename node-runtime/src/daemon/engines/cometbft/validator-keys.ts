@@ -24,9 +24,6 @@ import { type SignerPorts, signWithKey } from './signer.ts'
 /** Returns the chain id and last height of the node's own engine; null while the engine is not caught up. */
 type EngineTip = () => { readonly id: string; readonly height: number } | null
 
-/** How often a node tests its HSM, so that a standby knows before it is needed. */
-const HSM_TEST_MS = 3_000
-
 export class ValidatorKeys {
   readonly wholeKey: SharedKey
   readonly shares: KeyShares
@@ -44,7 +41,7 @@ export class ValidatorKeys {
     this.#configured = config.publicKey ?? null
     if (config.hsm !== undefined) {
       const hsm = new HsmKey(config.hsm, validatorOf(this.#configured!), node.config.dataFolder, changed)
-      node.job({ everyMs: HSM_TEST_MS, firstMs: 0 }, () => void hsm.test().catch(node.fail))
+      node.job({ everyMs: () => hsm.pauseMs, firstMs: 0 }, () => void hsm.test().catch(node.fail))
       node.alert('slow-node', () => hsm.slowness)
       this.#hsm = hsm
     }

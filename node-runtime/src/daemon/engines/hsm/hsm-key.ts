@@ -1,5 +1,7 @@
 /** SG14: the validator's key in an HSM. Signs through a child process, and knows whether the token works. */
 import { type ChildProcess, fork } from 'node:child_process'
+import { once } from 'node:events'
+import { pauseAfter } from '@baton/shared/base/backoff'
 import { reasonOf } from '../../../platform/files/file-error.ts'
 import { scriptBeside } from '../../../platform/program/script-beside.ts'
 import { readText } from '../../../platform/text/read-text.ts'
@@ -10,11 +12,18 @@ import { WrongPins } from './wrong-pins.ts'
 
 const PROGRAM = scriptBeside(import.meta, 'hsm-process')
 /** CometBFT waits 5 s for its signer, and a request may need two signatures. */
-const LIMIT_MS = { login: 15_000, sign: 2_000 } as const
+const LIMIT_MS = { login: 15_000, sign: 2_000, close: 500 } as const
 /** A token counts as slow after so many slow signatures in a row, and until as many in a row are quick. */
 export const SLOW = { ms: 250, inRow: 3 } as const
 /** CometBFT prefixes whatever it signs with its length, so a text that begins with 0 and goes on is no vote. */
 const TEST_TEXT = Buffer.from('\0Baton tests this key')
+
+/** Between tests, so that a standby knows before it is needed. Each failed login may hold a session of the token for a while. */
+const PAUSES = { firstMs: 3_000, mostMs: 9_000 }
+/** The longest vote extension of CometBFT, with what is signed around it. */
+const TEXT_BYTES_MAX = 2 ** 20 + 128
+/** Every longer text is an extension. */
+const VOTE_BYTES_MAX = 256
 
 export class HsmKey {
   readonly #object: HsmObject
@@ -29,8 +38,7 @@ export class HsmKey {
   #test: Promise<void> | null = null
   #failure: string | null = 'has not answered yet'
   #speed = { isSlow: false, contrary: 0 }
-  /** The PIN of the last login, if that succeeded. It gets one more try after an unclear answer, and any number while the device fails. */
-  #acceptedPin: string | null = null
+  #failures = 0
   #login: Promise<unknown> | null = null
   #isStopped = false
 
@@ -47,6 +55,10 @@ export class HsmKey {
     return this.#failure && `the HSM token ${this.#object.token} ${this.#failure}`
   }
 
+  get pauseMs(): number {
+    return pauseAfter(Math.max(1, this.#failures - 1), PAUSES)
+  }
+
   /** Null unless the token is slow. */
   get slowness(): string | null {
     return this.#speed.isSlow
@@ -60,7 +72,19 @@ export class HsmKey {
     const signatures = this.#isLoggedIn
       ? await Promise.all(texts.map((text) => this.#inTurn(() => this.#sign(text))))
       : [null]
-    return signatures.every((one) => one !== null) ? signatures : (this.problem ?? 'the HSM has failed')
+    if (signatures.every((one) => one instanceof Uint8Array)) return signatures
+    return signatures.find((one) => typeof one === 'string') ?? this.problem ?? 'the HSM has failed'
+  }
+
+  /** The length of the longest text that the token signs; null if it signs any vote extension. Call it after `test`. */
+  async longestText(): Promise<number | null> {
+    let [signed, refused] = [TEST_TEXT.length, TEXT_BYTES_MAX + 1]
+    for (let bytes = TEXT_BYTES_MAX; refused - signed > 1; bytes = (signed + refused) >> 1) {
+      if (typeof (await this.sign([Buffer.alloc(bytes, TEST_TEXT)])) === 'string') refused = bytes
+      else signed = bytes
+      if (this.problem !== null) await this.test()
+    }
+    return signed === TEXT_BYTES_MAX ? null : signed
   }
 
   /** Logs in if necessary, and signs a text that is no vote. `problem` then has the result. */
@@ -77,7 +101,7 @@ export class HsmKey {
   async stop(): Promise<void> {
     this.#isStopped = true
     await this.#login
-    this.#child?.kill('SIGKILL')
+    await this.#endChild()
   }
 
   #inTurn<Result>(work: () => Promise<Result>): Promise<Result> {
@@ -95,9 +119,10 @@ export class HsmKey {
     const { pinFile, ...object } = this.#object
     const refused = `has not accepted the PIN in ${pinFile}. Baton tries a PIN once: correct the file, or delete ${this.#wrongPins.path} to try it again`
     let pin: string
+    let isNew: boolean
     try {
       pin = readText(pinFile).replace(/\r?\n$/, '')
-      if (pin === '') return this.#fail(`needs a PIN, and ${pinFile} is empty`)
+      isNew = !this.#wrongPins.wasAccepted(pin)
       if (this.#wrongPins.has(pin)) return this.#fail(refused)
     } catch (error) {
       return this.#fail(
@@ -117,25 +142,30 @@ export class HsmKey {
     this.#child.on('error', () => undefined)
     const opened = await this.#ask(object, LIMIT_MS.login)
     if ('why' in opened) return this.#fail(opened.why)
+    if (this.#isStopped) return
+    if (pin === '' && opened.needsPin) return this.#fail(`needs a PIN, and ${pinFile} is empty`)
     // Note a new PIN first: the token may count it as wrong without an answer, or this process may end meanwhile.
-    const isNew = pin !== this.#acceptedPin
     if (isNew) this.#wrongPins.set(pin, true)
     const login = this.#ask(pin, LIMIT_MS.login)
     this.#login = login
     const answer = await login
     const isCounted = 'why' in answer && (answer.pin === 'wrong' || (answer.pin !== 'not-counted' && isNew))
     if (isNew !== isCounted) this.#wrongPins.set(pin, isCounted)
-    if ('why' in answer && (answer.pin === 'wrong' || answer.pin === 'unknown')) this.#acceptedPin = null
-    if ('why' in answer) return this.#fail(isCounted ? refused : answer.why)
-    this.#acceptedPin = pin
+    if ('why' in answer) return this.#fail(isCounted ? `${refused} (it ${answer.why})` : answer.why)
+    this.#wrongPins.accept(pin, isNew)
     this.#isLoggedIn = true
   }
 
-  async #sign(text: Uint8Array): Promise<Uint8Array | null> {
+  /** Null: the token has failed. A string: it works, but refuses so long a text, which no failover cures. */
+  async #sign(text: Uint8Array): Promise<Uint8Array | string | null> {
     if (!this.#isLoggedIn) return null
     const { publicKey, address } = this.#validator
     const startedAt = performance.now()
     const answer = await this.#ask(text, LIMIT_MS.sign)
+    if ('why' in answer && answer.pin === 'not-counted' && text.length > VOTE_BYTES_MAX) {
+      const why = `the HSM token ${this.#object.token} signs no vote extension of ${text.length} bytes: it ${answer.why}`
+      return (await this.#sign(TEST_TEXT)) && why
+    }
     if ('why' in answer || !isSignedBy(answer.signature, text, publicKey)) {
       this.#fail('why' in answer ? answer.why : `has another key as ${this.#object.object} than that of ${address}`)
       return null
@@ -144,6 +174,7 @@ export class HsmKey {
     const count = performance.now() - startedAt > SLOW.ms === isSlow ? 0 : contrary + 1
     this.#speed = count < SLOW.inRow ? { isSlow, contrary: count } : { isSlow: !isSlow, contrary: 0 }
     this.#failure = null
+    this.#failures = 0
     return answer.signature
   }
 
@@ -172,9 +203,20 @@ export class HsmKey {
 
   /** A library may not recover from an error, so the next test starts a new process. */
   #fail(why: string): void {
-    this.#child?.kill('SIGKILL')
+    void this.#endChild()
+    this.#failure = why
+    this.#failures += 1
+  }
+
+  /** The process logs out when its channel closes, unless the library hangs. */
+  async #endChild(): Promise<void> {
+    const child = this.#child
     this.#child = null
     this.#isLoggedIn = false
-    this.#failure = why
+    if (child?.connected) {
+      child.disconnect()
+      await once(child, 'exit', { signal: AbortSignal.timeout(LIMIT_MS.close) }).catch(() => undefined)
+    }
+    child?.kill('SIGKILL')
   }
 }

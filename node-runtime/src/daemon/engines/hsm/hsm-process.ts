@@ -7,14 +7,17 @@ import { LoginFailure, openSession, type Session } from './pkcs11.ts'
 export type HsmRequest = Omit<HsmObject, 'pinFile'> | string | Uint8Array
 /** `pin`: whether the token has counted a wrong PIN, if the request was one. */
 export type HsmAnswer =
-  | { readonly signature: Uint8Array }
+  | { readonly signature: Uint8Array; readonly needsPin?: boolean }
   | { readonly why: string; readonly pin: LoginFailure['pin'] | 'not-counted' }
 
 const [PR_SET_PDEATHSIG, SIGKILL] = [1, 9]
 
 // The node ends this process, after its last signature.
 for (const signal of ['SIGINT', 'SIGTERM', 'SIGHUP', 'SIGUSR1']) process.on(signal, () => undefined)
-process.on('disconnect', () => process.kill(process.pid, 'SIGKILL'))
+process.on('disconnect', () => {
+  session?.close()
+  process.kill(process.pid, 'SIGKILL')
+})
 const koffi = loadKoffi()
 // A process that hangs in the library does not notice that its node has been killed.
 if (process.platform === 'linux') koffi?.load(null).func('int prctl(int, unsigned long)')(PR_SET_PDEATHSIG, SIGKILL)
@@ -26,7 +29,7 @@ function answerTo(request: HsmRequest): HsmAnswer {
     if (request instanceof Uint8Array) return { signature: session.sign(request) }
     if (typeof request === 'string') session.logIn(request)
     else session = openSession(koffi, request)
-    return { signature: new Uint8Array(0) }
+    return { signature: new Uint8Array(0), needsPin: session.needsPin }
   } catch (error) {
     const pin = error instanceof LoginFailure ? error.pin : 'not-counted'
     return { why: (error as Error).message, pin }

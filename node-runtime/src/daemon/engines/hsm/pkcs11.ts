@@ -3,24 +3,29 @@ import type { Koffi } from '../../../platform/program/koffi.ts'
 import type { HsmObject } from './key-uri.ts'
 
 export interface Session {
-  /** Logs in, and finds the key. */
+  readonly needsPin: boolean
+  /** Logs in if the token requires it, and finds the key. */
   logIn(pin: string): void
   sign(text: Uint8Array): Uint8Array
+  /** A token has few sessions, and frees an abandoned one late. */
+  close(): void
 }
 
-/** The token has not accepted the PIN. Unless `isWrong`, it is unknown whether it has counted a wrong one. */
+/** The token has not accepted the PIN. It may be unknown whether it has counted a wrong one. */
 export class LoginFailure extends Error {
-  /** `away`: the device itself has failed. */
-  pin: 'wrong' | 'away' | 'unknown' = 'unknown'
+  pin: 'wrong' | 'unknown' = 'unknown'
 }
 
 /** The position of each function in `CK_FUNCTION_LIST`, and its parameters: `n` is a number, `p` a pointer. */
 const FUNCTIONS = {
   C_Initialize: [0, 'p'],
+  C_Finalize: [1, 'p'],
   C_GetSlotList: [4, 'npp'],
   C_GetTokenInfo: [6, 'np'],
   C_OpenSession: [12, 'nnppp'],
+  C_CloseSession: [13, 'n'],
   C_Login: [18, 'nnpn'],
+  C_Logout: [19, 'n'],
   C_FindObjectsInit: [26, 'npn'],
   C_FindObjects: [27, 'npnp'],
   C_FindObjectsFinal: [28, 'n'],
@@ -28,18 +33,19 @@ const FUNCTIONS = {
   C_Sign: [43, 'npnpp'],
 } as const
 const [CKA_CLASS, CKA_LABEL, CKO_PRIVATE_KEY, CKU_USER, CKM_EDDSA] = [0, 3, 3, 1, 0x1057]
-const [CKF_OS_LOCKING_OK, CKF_SERIAL_SESSION] = [2, 4]
+const [CKF_OS_LOCKING_OK, CKF_SERIAL_SESSION, CKF_LOGIN_REQUIRED, CKA_ID] = [2, 4, 4, 0x102]
 /** The layout of `CK_TOKEN_INFO`, and its flags about the user's PIN. */
-const TOKEN_INFO = { bytes: 256, labelBytes: 32, flagsAt: 96 } as const
+const TOKEN_INFO = { bytes: 256, token: [0, 32], model: [64, 80], serial: [80, 96], flagsAt: 96 } as const
 const PIN_FLAGS = { finalTry: 0x20000, locked: 0x40000 } as const
 const WRONG_PIN = [0xa0, 0xa1, 0xa2]
-const DEVICE_FAILS = [0x30, 0x31]
-/** These results of a login show that the PIN has not reached the token. */
-const TOKEN_GONE = [50, 179, 224]
+/** These results of a login are about the memory, the device or the session, and not about the PIN. */
+const TOKEN_AWAY = [0x02, 0x30, 0x31, 0x32, 0xb0, 0xb1, 0xb3, 0xe0]
 const RESULTS: Readonly<Record<number, string>> = {
   5: 'CKR_GENERAL_ERROR',
   6: 'CKR_FUNCTION_FAILED',
+  33: 'CKR_DATA_LEN_RANGE',
   48: 'CKR_DEVICE_ERROR',
+  49: 'CKR_DEVICE_MEMORY',
   50: 'CKR_DEVICE_REMOVED',
   96: 'CKR_KEY_HANDLE_INVALID',
   99: 'CKR_KEY_TYPE_INCONSISTENT',
@@ -49,6 +55,7 @@ const RESULTS: Readonly<Record<number, string>> = {
   160: 'CKR_PIN_INCORRECT',
   163: 'CKR_PIN_EXPIRED',
   164: 'CKR_PIN_LOCKED',
+  177: 'CKR_SESSION_COUNT',
   179: 'CKR_SESSION_HANDLE_INVALID',
   224: 'CKR_TOKEN_NOT_PRESENT',
   257: 'CKR_USER_NOT_LOGGED_IN',
@@ -70,10 +77,13 @@ export function openSession(koffi: Koffi, object: Omit<HsmObject, 'pinFile'>): S
   const tokens = Array.from({ length: Number(wordAt(count)) }, (_, at) => wordAt(slots, at)).flatMap((slot) => {
     const info = Buffer.alloc(TOKEN_INFO.bytes)
     call('C_GetTokenInfo', slot, info)
-    const label = info.toString('utf8', 0, TOKEN_INFO.labelBytes).replace(/[ \0]+$/, '')
-    return label === object.token ? [{ slot, flags: info.readUInt32LE(TOKEN_INFO.flagsAt) }] : []
+    const has = (name: 'token' | 'model' | 'serial') =>
+      object[name] === undefined ||
+      info.toString('utf8', TOKEN_INFO[name][0], TOKEN_INFO[name][1]).replace(/[ \0]+$/, '') === object[name]
+    return has('token') && has('model') && has('serial') ? [{ slot, flags: info.readUInt32LE(TOKEN_INFO.flagsAt) }] : []
   })
-  if (tokens.length !== 1) throw new Error(tokens.length === 0 ? 'is missing' : 'has the label of another token')
+  if (tokens.length !== 1)
+    throw new Error(tokens.length === 0 ? 'is missing' : 'has the label of another token: add its serial to the URI')
   const { slot, flags } = tokens[0]!
   if (flags & PIN_FLAGS.locked) throw new Error('is locked: its security officer must set a new PIN')
   if (flags & PIN_FLAGS.finalTry)
@@ -89,9 +99,19 @@ export function openSession(koffi: Koffi, object: Omit<HsmObject, 'pinFile'>): S
   }
   const [keys, found] = [words(0, 0), words(0)]
   return {
+    needsPin: (flags & CKF_LOGIN_REQUIRED) !== 0,
+    close() {
+      for (const name of ['C_Logout', 'C_CloseSession', 'C_Finalize'] as const) {
+        try {
+          call(name, name === 'C_Finalize' ? null : session)
+        } catch {}
+      }
+    },
     logIn(pin) {
-      call('C_Login', session, CKU_USER, Buffer.from(pin), Buffer.byteLength(pin))
+      if (flags & CKF_LOGIN_REQUIRED) call('C_Login', session, CKU_USER, Buffer.from(pin), Buffer.byteLength(pin))
       const wanted = [attribute(CKA_CLASS, words(CKO_PRIVATE_KEY)), attribute(CKA_LABEL, Buffer.from(object.object))]
+      const id = object.id?.replace(/%(..)/g, (_, hex) => String.fromCharCode(Number.parseInt(hex, 16)))
+      if (id !== undefined) wanted.push(attribute(CKA_ID, Buffer.from(id, 'latin1')))
       call('C_FindObjectsInit', session, words(...wanted.flat()), wanted.length)
       call('C_FindObjects', session, keys, 2, found)
       call('C_FindObjectsFinal', session)
@@ -132,8 +152,8 @@ function functionsOf(koffi: Koffi, module: string) {
     const result = Number(functions.get(name)(...values))
     if (result === 0) return
     const why = `fails in ${name} with ${RESULTS[result] ?? `0x${result.toString(16)}`}`
-    if (name !== 'C_Login' || TOKEN_GONE.includes(result)) throw new Error(why)
-    const pin = WRONG_PIN.includes(result) ? 'wrong' : DEVICE_FAILS.includes(result) ? 'away' : 'unknown'
+    if (name !== 'C_Login' || TOKEN_AWAY.includes(result)) throw new Error(why)
+    const pin = WRONG_PIN.includes(result) ? 'wrong' : 'unknown'
     throw Object.assign(new LoginFailure(why), { pin })
   }
 }

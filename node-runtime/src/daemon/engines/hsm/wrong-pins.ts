@@ -1,4 +1,4 @@
-/** SG14: remembers the PINs that a token has been given and has not accepted, also through a restart, so that none is tried again. */
+/** SG14: remembers the PINs that a token has been given and has not accepted, also through a restart, so that none is tried again; and the last one that it has accepted. */
 import { existsSync } from 'node:fs'
 import { join } from 'node:path'
 import { sha256 } from '@baton/shared/base/crypto/hash-node'
@@ -9,6 +9,8 @@ import { giveToOwnerOfFolder } from '../cometbft/file-owner.ts'
 
 /** So few that the file does not reveal a mistyped PIN, which may be close to the right one. */
 const HASH_CHARACTERS = 4
+/** Fewer still of the right PIN. */
+const ACCEPTED_CHARACTERS = 2
 
 export class WrongPins {
   readonly path: string
@@ -16,6 +18,7 @@ export class WrongPins {
   readonly #token: string
   /** The PINs that the file could not take. */
   readonly #unwritten = new Set<string>()
+  #accepted: string | null = null
 
   constructor(dataFolder: string, token: string) {
     this.path = join(dataFolder, 'wrong-pins')
@@ -28,20 +31,41 @@ export class WrongPins {
     return this.#unwritten.has(pin) || this.#text().includes(this.#lineOf(pin))
   }
 
+  /** @throws Error if the file cannot be read */
+  wasAccepted(pin: string): boolean {
+    return this.#accepted === null
+      ? this.#text(this.#acceptedPath()) === this.#lineOf(pin).slice(0, ACCEPTED_CHARACTERS)
+      : this.#accepted === pin
+  }
+
+  accept(pin: string, isNew: boolean): void {
+    this.#accepted = pin
+    if (isNew) this.#write(this.#acceptedPath(), () => this.#lineOf(pin).slice(0, ACCEPTED_CHARACTERS))
+  }
+
   set(pin: string, isWrong: boolean): void {
     this.#unwritten.delete(pin)
+    const text = () => this.#text().replaceAll(this.#lineOf(pin), '') + (isWrong ? this.#lineOf(pin) : '')
+    if (!this.#write(this.path, text) && isWrong) this.#unwritten.add(pin)
+  }
+
+  #write(path: string, text: () => string): boolean {
     try {
-      const text = this.#text().replaceAll(this.#lineOf(pin), '') + (isWrong ? this.#lineOf(pin) : '')
       if (makeFolder(this.#dataFolder, 0o700)) giveToOwnerOfFolder(this.#dataFolder)
-      replaceFile(this.path, text, true)
-      giveToOwnerOfFolder(this.path)
+      replaceFile(path, text(), true)
+      giveToOwnerOfFolder(path)
+      return true
     } catch {
-      if (isWrong) this.#unwritten.add(pin)
+      return false
     }
   }
 
-  #text(): string {
-    return existsSync(this.path) ? readText(this.path) : ''
+  #acceptedPath(): string {
+    return join(this.#dataFolder, 'accepted-pin')
+  }
+
+  #text(path = this.path): string {
+    return existsSync(path) ? readText(path) : ''
   }
 
   #lineOf(pin: string): string {

@@ -18,6 +18,8 @@ export interface Death {
   readonly sender: string
   readonly entry: string
   readonly at: number
+  /** The call was within its limits of time and memory when it was last seen, so something else has probably ended the process. */
+  readonly wasOrdinary?: boolean
 }
 
 /** What the daemon has measured of a call. */
@@ -36,6 +38,8 @@ export const BLOCK_MS = { propose: CALL_MS.slow, vote: 5 * (CALL_MS.slow + CALL_
 const WASTE = { part: 0.2, mostMs: 1_000 }
 const SUSPECT_MS = 60_000
 const BAN_MS = 3_600_000
+/** So many ends in ordinary calls within the time of a ban are no accident. */
+const ORDINARY_DEATHS = 5
 const REMEMBERED = 10_000
 
 export function callOf({ id, transaction }: SignedTransaction): ModuleCall {
@@ -45,6 +49,12 @@ export function callOf({ id, transaction }: SignedTransaction): ModuleCall {
 
 export function fullMs(purpose: Purpose): number {
   return purpose === 'vote' ? CALL_MS.vote : CALL_MS.full
+}
+
+/** The ends that ban a sender or an action now. */
+export function banningDeaths(deaths: readonly Death[], now: number): readonly Death[] {
+  const recent = deaths.filter(({ at }) => now - at < BAN_MS)
+  return recent.length >= ORDINARY_DEATHS ? recent : recent.filter(({ wasOrdinary }) => !wasOrdinary)
 }
 
 export class Overruns {
@@ -169,7 +179,7 @@ export class Overruns {
 
   /** Every transaction passes `accept`, so that is never banned. */
   #banned({ id, sender, entries }: ModuleCall, now: number): Overrun | null {
-    const recent = this.#deaths.filter(({ at }) => now - at < BAN_MS)
+    const recent = banningDeaths(this.#deaths, now)
     const entry = entries.find((one) => one !== 'accept' && recent.filter((death) => death.entry === one).length > 1)
     const whose =
       entry ?? recent.find((death) => (death.entry === 'query' ? death.id === id : death.sender === sender))?.sender

@@ -47,6 +47,7 @@ export const FEATURE_MESSAGES = [
   'attendance',
   'keeping',
   'blockAt',
+  'voteAsked',
 ] as const
 
 export type FeatureMessage = Extract<PeerMessage, { t: (typeof FEATURE_MESSAGES)[number] }>

@@ -34,6 +34,9 @@ export function trafficOf(
     case 'logShown':
     case 'submit':
       return CHAIN
+    // The log entry that follows must not pass it.
+    case 'voteAsked':
+      return standbysOf(guard).includes(peer) ? CHAIN : { ...CHAIN, yields: true }
     // These three must not pass the log entries that were sent before them.
     case 'behind':
     case 'handover':

@@ -1,6 +1,6 @@
 /** RG8, RG13: what this node keeps for a registry that may forget, what it shows, and its promise. */
 
-import { type Generation, sameToken } from '../../../base/ids.ts'
+import { sameToken } from '../../../base/ids.ts'
 import { LIMITS } from '../../../base/limits.ts'
 import type { KeptView, SignedOffer } from '../../../formats/registry-memory.ts'
 import { isNewer } from '../../mastership/election/known.ts'
@@ -36,11 +36,6 @@ export function promiseAndShow(step: CurrentStep, promised: SignedOffer | null):
     step.write.push({ kind: 'promised', promised })
   }
   step.send.push({ kind: 'shown', message: shownBy(step.state, true) })
-}
-
-/** A decision of an earlier generation that arrives after the promise was not shown, so it must have no effect. */
-export function breaksPromise({ restart }: NodeState, decided: { readonly generation: Generation } | null): boolean {
-  return decided !== null && decided.generation < (restart.promised?.offer.generation ?? 0)
 }
 
 export function keepView(step: CurrentStep): void {

@@ -2,9 +2,9 @@
 
 import type { DatedMoment } from '../../../base/step.ts'
 import { hearsMaster } from '../../mastership/election/detection.ts'
-import { holdsOnly } from '../delivery/told.ts'
 import type { NodeState } from '../state.ts'
 import { votersNow } from '../voters.ts'
+import { holdsOnly } from './told.ts'
 
 /** Long enough for the other nodes to show whether they have the same fault. */
 const WAIT_MS = 20_000
