@@ -30,7 +30,7 @@ export const ROOT = join(import.meta.dirname, '../..')
 const PACKAGE = join(ROOT, 'node-runtime')
 
 /** Only the demo reads these. */
-export const DEMO_FILES = ['trial/local-network/load/receivables.jsonl', 'trial/local-network/faulty-application.mjs']
+export const DEMO_FILES = ['trial/local-network/faulty-application.mjs']
 export const LICENCES_FILE = 'THIRD-PARTY-LICENSES.txt'
 
 /** Writes all of `dist` that is the same on every host. @returns the packages that are bundled in it */

@@ -7,14 +7,14 @@ import { createInterface } from 'node:readline'
 import { expect, onTestFinished } from 'vitest'
 import { batonScript } from '../../node-runtime/src/platform/program/entry.ts'
 import type { RunReport } from '../../node-runtime/src/trial/demo/report.ts'
-import { SAMPLE_FILE } from '../../node-runtime/src/trial/local-network/load/input.ts'
+import { makeReceivables } from '../../node-runtime/src/trial/local-network/load/receivables.ts'
 
 /** The demo prints each step. Its longest one submits the rest of a user's input. */
 const SILENCE_MS_MAX = 180_000
 
 /** The first lines of the sample issue receivables and do not depend on each other. */
 export function writeFewLines(file: string, count = 200): void {
-  writeFileSync(file, `${readFileSync(SAMPLE_FILE, 'utf8').split('\n').slice(0, count).join('\n')}\n`)
+  writeFileSync(file, `${makeReceivables().slice(0, count).join('\n')}\n`)
 }
 
 export function startDemo(...options: string[]): ChildProcess {

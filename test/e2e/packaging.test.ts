@@ -80,7 +80,6 @@ describe('the package', () => {
       'hsm-process.js',
       'main.js',
       'other-commands.js',
-      'receivables.jsonl',
       'run.js',
       'silent-host.js',
       'status.js',

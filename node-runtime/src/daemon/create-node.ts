@@ -109,7 +109,7 @@ export async function createNode(
   }
   freeOnePiece(dataFolder)
   const { genesisState, chain: kept } = openChain(config, application, store)
-  const stored = underThisKey(store.load(), identity)
+  const stored = underThisKey(store.loadForStart(), identity)
   const isRestored = stored.resyncNeeded && says(stored.resyncWhy, 'backup')
   if (isRestored) notices.follow(kept.members)
   const rolled = isRestored ? await rollForward({ config, store, notices, applications, log }, kept) : null

@@ -25,7 +25,7 @@ export interface DriverPorts extends Applications {
   readonly hash: HashFunction
   readonly store: Omit<
     SqliteStore,
-    'owner' | 'bind' | 'replace' | 'flush' | 'space' | 'fitInto' | 'unflushedBytes' | 'writtenBytes'
+    'owner' | 'bind' | 'loadForStart' | 'replace' | 'flush' | 'space' | 'fitInto' | 'unflushedBytes' | 'writtenBytes'
   >
   /** Carries out one output; called in order, after the commit (or before it, for `stream`). */
   readonly perform: (send: NodeSend, driver: Driver) => void

@@ -110,6 +110,8 @@ export interface RegistryView extends ErrorLists {
   readonly lastClean: LastClean | null
   /** RC6: the last token whose recovery an operator has ended. An arbiter before 0.6.0 does not tell. */
   readonly overruled?: Token | null | undefined
+  /** RG6: when an operator has confirmed the fencing under this token. Missing if none has, and before 0.6.0. */
+  readonly fencedAt?: UnixMs | undefined
   /** Nodes that cannot be elected (RG9). */
   readonly bars: readonly NodeId[]
   /** The reasons of bars set by orders. Older authorities do not send it. */

@@ -107,6 +107,8 @@ export interface ClusterFacts extends ErrorLists {
   readonly nodes: readonly NodeFacts[]
   readonly recovering: boolean
   readonly frozen: string | null
+  /** How long ago an operator has confirmed the fencing, if no grant has followed. */
+  readonly fencedMsAgo?: number
   readonly pause: PauseView | null
   readonly switchover: SwitchoverView | null
   readonly orders: readonly OrderView[]
@@ -298,6 +300,7 @@ export function registryFacts(
     nodes,
     recovering,
     frozen,
+    ...(view.fencedAt !== undefined && { fencedMsAgo: now - view.fencedAt }),
     pause: paused,
     switchover,
     orders,

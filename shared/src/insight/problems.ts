@@ -383,7 +383,9 @@ const TABLE = {
       !hasProcess(node) &&
       !node.blockers?.length &&
       node.role !== 'master' &&
-      (node.silence !== 'refused' || { isDown: true }),
+      (node.silence === 'starts'
+        ? { detail: 'its process is starting' }
+        : node.silence !== 'refused' || { isDown: true }),
     sentence: (name, isDown) => `${name} is ${state(isDown)}.`,
     remedy: bringBack,
   },

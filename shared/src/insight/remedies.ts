@@ -133,6 +133,7 @@ export function ofObstacle({ overview, cluster: facts }: InCluster, { reasons }:
   if (reasons.includes('frozen')) return endFreeze(facts)
   const isCutOff = !overview.controlPlaneUp || nodes.some((node) => hasAlert(node, 'authority-down'))
   if (reasons.includes('no-control-plane') && isCutOff) return reachControlPlane(overview, nodes)
+  if (reasons.includes('needs-fencing') && isFenced(facts)) return null
   const override = overrideOf(overview, facts, reasons.includes('needs-fencing'))
   const down = nodes.filter(({ up }) => !up)
   const lastResort = override === null ? [] : [fence(facts), override]
@@ -152,6 +153,7 @@ export function ofObstacle({ overview, cluster: facts }: InCluster, { reasons }:
 /** RG6: what a cluster without a complete log needs for its recovering grant. Null: only time. */
 export function beforeRecovery(place: InCluster): Remedy | null {
   const facts = place.cluster
+  if (isFenced(facts)) return null
   const { cluster, policy } = facts
   const down = nodesOf([facts]).filter(({ up }) => !up)
   const confirm = [fence(facts), operate(cluster, 'recovery confirm-fenced')]
@@ -159,6 +161,11 @@ export function beforeRecovery(place: InCluster): Remedy | null {
   if (down.length > 0) return reviveFirst(down, ofPolicy)
   const obstacle = ofObstacle(place, place.next)
   return obstacle ?? (ofPolicy.length > 0 ? remedy(ofPolicy, [settle([facts])]) : null)
+}
+
+/** RG6: the confirmation is given, and the grant may still come. After that time, the confirmation may have lapsed. */
+function isFenced({ fencedMsAgo = Infinity, policy }: ClusterFacts): boolean {
+  return fencedMsAgo < 2 * policy.recoverAfterMs
 }
 
 /** RG13: the registry restores itself when every node answers, also an evicted one. */

@@ -116,6 +116,7 @@ export const registryViewSchema = z.object({
     .max(LIMITS.nodesPerCluster),
   lastClean: z.object({ token: id.token, syncSet: id.nodeIds, short: id.nodeIds.optional() }).nullable(),
   overruled: id.token.nullable().optional(),
+  fencedAt: id.unixMs.optional(),
   bars: id.nodeIds,
   quarantine: z.array(quarantineViewSchema).max(LIMITS.nodesPerCluster).optional(),
   orders: z.array(orderViewSchema).max(LIMITS.nodesPerCluster),

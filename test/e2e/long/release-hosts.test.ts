@@ -70,7 +70,7 @@ test('[PKG6, PKG7] the deb runs a node after three commands, and again after a r
   host.done(rest.join('\n'))
   await host.until('baton status --json', /"verifier": ?"curve25519-dalek"/)
   expect(host.done('stat -c %U /proc/$(systemctl show -P MainPID baton)')).toBe('baton\n')
-  expect(host.done('find /usr/lib/baton -name "*workerd*" -o -name receivables.jsonl -path "*/dist/*"')).toBe('')
+  expect(host.done('find /usr/lib/baton -name "*workerd*" -o -name faulty-application.mjs -path "*/dist/*"')).toBe('')
   expect(host.attempt('baton demo --once')).toMatchObject({
     status: 78,
     said: expect.stringContaining('install baton-control-plane'),

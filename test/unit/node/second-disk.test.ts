@@ -53,6 +53,21 @@ test('[GU4] a node with wrong results keeps later blocks on its disk, and only t
   expect(workingHeight(holder.state)).toBe(workingHeight(world.host('c1-n2').state))
 })
 
+test('[GU4] a node with wrong results loads a bounded part of its log at a start, and knows how far its cluster has voted', () => {
+  const world = withWrongHolder()
+  for (let block = 0; block < 70; block++) {
+    world.submit('c2-n1', `later-${block}`)
+    world.run(200)
+  }
+  const holder = world.host('c1-n1')
+  expect(holder.disk.entries.filter(({ kind }) => kind === 'decided').length).toBeGreaterThan(80)
+  const voted = workingHeight(holder.state)
+  world.kill('c1-n1')
+  world.start('c1-n1')
+  expect(holder.state.log.decided.size).toBeLessThanOrEqual(65)
+  expect(workingHeight(holder.state)).toBe(voted)
+})
+
 test.each([0, 1])(
   '[EL13, RG5] of two followers with wrong results, one can stop, and the member then still votes; own arbiters: %i',
   (majorities) => {

@@ -22,6 +22,7 @@ const OTHER_TESTS: Readonly<Record<string, readonly [file: string, step: string]
   'baton recovery end': ['backup', "'end'"],
   'baton cometbft confirm-fenced': ['cometbft-restart', "'confirm-fenced'"],
   'baton recovery confirm-fenced': ['remedies', 'baton recovery confirm-fenced'],
+  'baton restore accept-incomplete': ['manual', 'accept-incomplete'],
   'fix-host': ['remedies', "'fix-host'"],
   'fix-engine': ['remedies', "'fix-engine'"],
   upgrade: ['remedies', "'upgrade'"],

@@ -10,8 +10,11 @@ import { storageDamaged } from '../../platform/files/storage-error.ts'
 import { promisesIn } from './promise-table.ts'
 import type { StoredView } from './stored-view.ts'
 
-/** @throws BatonError STORAGE_DAMAGED with the table, the row and what is wrong with it */
-export function loadNode(folder: string, stored: StoredView): StoredNode {
+/**
+ * @param keepsLongLog false: the log of a node that must re-sync is checked, but not returned
+ * @throws BatonError STORAGE_DAMAGED with the table, the row and what is wrong with it
+ */
+export function loadNode(folder: string, stored: StoredView, keepsLongLog = true): StoredNode {
   const promises = promisesIn(stored.promises())
   const base = promises.base ?? EMPTY_BASE
   return {
@@ -22,7 +25,7 @@ export function loadNode(folder: string, stored: StoredView): StoredNode {
     view: promises.view,
     required: promises.required ?? null,
     base,
-    entries: checkedEntries(folder, stored, base),
+    entries: checkedEntries(folder, stored, base, keepsLongLog || !promises.resync?.needed),
     masterships: promises.masterships,
     reshape: promises.reshape ?? null,
     recovered: promises.recovered ?? null,
@@ -32,7 +35,7 @@ export function loadNode(folder: string, stored: StoredView): StoredNode {
   }
 }
 
-function checkedEntries(folder: string, stored: StoredView, base: LogBase): readonly LogEntry[] {
+function checkedEntries(folder: string, stored: StoredView, base: LogBase, keeps: boolean): readonly LogEntry[] {
   const entries: LogEntry[] = []
   let last = base
   // From 0, not from the base: an entry below the base is damage too.
@@ -42,7 +45,7 @@ function checkedEntries(folder: string, stored: StoredView, base: LogBase): read
       const details = { table: 'log', index: entry.index, after: last.index }
       throw storageDamaged(folder, `log entry ${entry.index}: ${problem}`, details)
     }
-    entries.push(entry)
+    if (keeps) entries.push(entry)
     last = entry
   }
   return entries

@@ -9,7 +9,7 @@ import { assert } from '@baton/shared/base/assert'
 import type { ClusterId, Hash, LogIndex } from '@baton/shared/base/ids'
 import { LIMITS } from '@baton/shared/base/limits'
 import type { LedgerWrite } from '@baton/shared/core/chain/store'
-import type { NodeStore, NodeWrite, StoredNode } from '@baton/shared/core/node/store'
+import type { NodeStore, NodeWrite, StartingNode, StoredNode } from '@baton/shared/core/node/store'
 import type { LogEntry } from '@baton/shared/formats/log/types'
 import type { Mastership } from '@baton/shared/formats/statements/types'
 import { storageDamaged, storageError } from '../../platform/files/storage-error.ts'
@@ -39,6 +39,8 @@ export type SqliteStore = NodeStore &
     /** HI3: applies the writes of a block in place of its damaged rows. */
     replace(writes: readonly LedgerWrite[]): void
     space(): TableSpace
+    /** Like `load`, but the log of a node that must re-sync comes page by page, because it has no bound (GU4). */
+    loadForStart(): StartingNode
   }
 
 /**
@@ -141,6 +143,10 @@ function storeOver(
     owner: () => read('read the owner', owner),
     bind,
     load: () => read('load the log', (stored) => loadNode(folder, stored)),
+    loadForStart() {
+      const node = read('load the log', (stored) => loadNode(folder, stored, false))
+      return node.resyncNeeded ? { ...node, entries: pagedEntries(store, node.base.index) } : node
+    },
     apply(writes) {
       if (writes.length === 0) return
       commits.write((segment) => {
@@ -175,6 +181,14 @@ function storeOver(
     },
   }
   return store
+}
+
+function* pagedEntries(store: NodeStore, base: LogIndex): Iterable<LogEntry> {
+  for (let last: LogIndex | undefined = base; last !== undefined; ) {
+    const page: readonly LogEntry[] = store.entries((last + 1) as LogIndex, LAST_INDEX, 2 ** 20)
+    yield* page
+    last = page.at(-1)?.index
+  }
 }
 
 function takeEntries(entries: Iterable<LogEntry>, maxBytes: number): readonly LogEntry[] {

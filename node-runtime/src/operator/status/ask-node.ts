@@ -92,7 +92,7 @@ export async function askNode(url: string, token: ApiToken, tls: ClientTls | und
 }
 
 /** An address that has failed quickly and is open is not that of a node that hangs: a proxy or another program has answered. */
-async function silenceAt(url: string, waitedMs: number): Promise<Silence | undefined> {
+export async function silenceAt(url: string, waitedMs: number): Promise<Silence | undefined> {
   const { hostname, port, protocol } = new URL(url)
   const seen = await probeAddress(`${hostname}:${port || (protocol === 'https:' ? 443 : 80)}`, PROBE_MS)
   if (seen === 'open') return waitedMs > ANSWER_MS / 2 ? 'hangs' : undefined

@@ -9,7 +9,7 @@ import { needWorkerd } from '../../operator/control-plane/workerd.ts'
 import { print, printJson } from '../../platform/program/command-io.ts'
 import { consensusDefaults } from '../../setup/config/timing.ts'
 import { neededCometbft } from '../local-network/cometbft/program.ts'
-import { type Input, openInput, repeatInput, SAMPLE_FILE } from '../local-network/load/input.ts'
+import { type Input, openInput, openSample, repeatInput } from '../local-network/load/input.ts'
 import { Load } from '../local-network/load/load.ts'
 import { participants } from '../local-network/load/participants.ts'
 import { busyLine, isTooBusy } from '../local-network/machine-watch.ts'
@@ -144,7 +144,7 @@ function removeData(folder: string, keepsLogs: boolean): void {
 
 /** The sample is repeated as often as the cases need, and endlessly in the live view, each round with new records. A file is submitted once. */
 async function inputOf(options: DemoOptions, cases: readonly DemoCase[], folder: string): Promise<Input> {
-  const input = await openInput(options.input ?? SAMPLE_FILE, folder, options.encoding)
+  const input = await (options.input == null ? openSample(folder) : openInput(options.input, folder, options.encoding))
   if (options.input === undefined) {
     return repeatInput(input, options.once ? sampleLines(cases, input.count) : Number.POSITIVE_INFINITY)
   }

@@ -28,19 +28,25 @@ import { BLANK_PEERS } from './peers/types.ts'
 import { storedNodes } from './restart/known-nodes.ts'
 import { blankResults } from './results/types.ts'
 import type { CoreNodeConfig, NodeState } from './state.ts'
-import type { StoredNode } from './store.ts'
+import type { StartingNode } from './store.ts'
+
+/**
+ * GU4: a node with wrong results cannot execute its log, so the log grows with the chain. It loads this much of the decided heights, and the newest
+ * decision; other members have the rest. In a network of one member the log may be the last copy, so all of it is loaded.
+ */
+const UNEXECUTED_MAX = { heights: 64, bytes: 32 * 2 ** 20 }
 
 /** Sends nothing: the driver feeds `start` next. Throws `STORAGE_DAMAGED` on a log entry that cannot be decoded. */
 export function openNode(
   config: CoreNodeConfig,
-  stored: StoredNode,
+  stored: StartingNode,
   chain: ChainState,
   hash: HashFunction,
   now: Instant,
 ): NodeState {
   let ends: Pick<GuardState, 'base' | 'last' | 'spans'> = { base: stored.base, last: stored.base, spans: [] }
   const bodies = new Map<Hash, KnownBody>()
-  const acts: LoggedAct[] = []
+  let acts: LoggedAct[] = []
   const decided = new Map<number, DecidedHeight>()
   const executedAt: { height: DecidedHeight['certificate']['height']; index: LogIndex }[] = []
   const unverified = new Map<Jws, Credential>()
@@ -49,6 +55,15 @@ export function openNode(
   const signatures: LoggedSignature[] = []
   const verified = new Set(stored.masterships.map(({ credential }) => credential.grant))
   const tip = chain.tip.height
+  const loaded = { upTo: tip + 1, bytes: 0 }
+  const leaveOnDisk = (newest: Height) => {
+    if (newest <= tip + UNEXECUTED_MAX.heights && loaded.bytes <= UNEXECUTED_MAX.bytes)
+      loaded.upTo = Math.max(loaded.upTo, newest)
+    const goes = (height: number) => height > loaded.upTo && height <= newest
+    acts = acts.filter(({ content }) => !goes(content.height))
+    for (const [key, { block }] of bodies) if (goes(block.header.height)) bodies.delete(key)
+    for (const height of decided.keys()) if (goes(height) && height < newest) decided.delete(height)
+  }
   for (const entry of stored.entries) {
     ends = extend(ends, entry)
     const content = decodeContent(entry.kind, entry.body)
@@ -63,6 +78,7 @@ export function openNode(
         const block = decodeBlock(hash, content.value.block)
         if (!block.ok) throw damagedEntry(entry.index, block.why)
         if (block.value.header.height > tip) {
+          loaded.bytes += entry.body.length
           bodies.set(block.value.hash, { block: block.value, facts: NO_FACTS, logged: entry.index })
         }
         break
@@ -74,6 +90,7 @@ export function openNode(
         if (height > tip)
           decided.set(height, { index: entry.index, certificate: certificate.value, certified: false, asked: false })
         else executedAt.push({ height, index: entry.index })
+        if (stored.resyncNeeded && config.policies.size > 1 && height > tip) leaveOnDisk(height)
         break
       }
       case 'token': {

@@ -44,3 +44,6 @@ export interface NodeStore extends ChainReader, LogReader {
   masterships(): ReadonlyMap<ClusterId, Mastership>
   close(): void
 }
+
+/** A start reads the entries once, so they need not be in memory together. */
+export type StartingNode = Omit<StoredNode, 'entries'> & { readonly entries: Iterable<LogEntry> }

@@ -126,6 +126,8 @@ function byKnowledge(a: ClusterFacts, b: ClusterFacts): number {
   const isArbiter = ({ source, arbiters }: ClusterFacts) =>
     Number(source === (arbiters === null ? 'control-plane' : 'member'))
   return (
+    // An empty registry knows nothing yet (RG13).
+    Number(b.nodes.length > 0 && b.source !== 'outside') - Number(a.nodes.length > 0 && a.source !== 'outside') ||
     isArbiter(b) - isArbiter(a) ||
     SOURCES.indexOf(a.source) - SOURCES.indexOf(b.source) ||
     (b.version ?? 0) - (a.version ?? 0) ||

@@ -2,7 +2,7 @@
 
 import { BatonError } from '@baton/shared/base/errors'
 import { LIMITS } from '@baton/shared/base/limits'
-import type { Overview } from '@baton/shared/insight/overview'
+import type { NodeFacts, Overview, Silence } from '@baton/shared/insight/overview'
 import { z } from 'zod'
 import { rankOf, type Stale } from '../../../api/stale.ts'
 import { ApiToken } from '../../../client/api-token.ts'
@@ -11,6 +11,7 @@ import { KnownNetwork } from '../../../client/known-network.ts'
 import { AuthorityHttp } from '../../../platform/http/authority-http.ts'
 import { isFromNode } from '../../../platform/http/authority-url.ts'
 import { inert } from '../../../platform/text/inert.ts'
+import { silenceAt } from '../../status/ask-node.ts'
 import type { LocalOverview, Operator } from '../protocol.ts'
 import { mergeOverviews } from './merge.ts'
 import { overviewSchema } from './overview-schema.ts'
@@ -43,7 +44,7 @@ export class Sources {
   #known: KnownNetwork
   readonly #apiToken: ApiToken
   readonly #endpoints = new Map<string, Endpoint>()
-  readonly #silent = new Set<Endpoint>()
+  readonly #silent = new Map<Endpoint, Silence | undefined>()
   /** API25: what each node has said of itself with its last overview. */
   readonly #stale = new Map<Endpoint | undefined, Stale | null>()
   /** Those that the control plane has not refused. Each refusal is an event in its log, so a refused token is not tried again and again. */
@@ -103,7 +104,15 @@ export class Sources {
       nodes.flatMap(({ apiAddress }) => apiAddress ?? []),
     )
     if (this.#nodes().length > known) return this.look()
-    return { ...merged, controlPlaneError: central.status === 'rejected' ? (central.reason as Error).message : null }
+    const clusters = merged.clusters.map((facts) => ({
+      ...facts,
+      nodes: facts.nodes.map((one) => this.#withSilence(one)),
+    }))
+    return {
+      ...merged,
+      clusters,
+      controlPlaneError: central.status === 'rejected' ? (central.reason as Error).message : null,
+    }
   }
 
   /** Asks one node after another, because a node may lack old blocks, the newest one, or the index. @throws BatonError of a node */
@@ -175,6 +184,12 @@ export class Sources {
     await Promise.all([...this.#endpoints.values()].map((node) => node.close()))
   }
 
+  /** Whether a node is down, hangs or is out of reach, as `baton status` finds it. */
+  #withSilence(facts: NodeFacts): NodeFacts {
+    const [, silence] = [...this.#silent].find(([{ url }]) => url.endsWith(`//${facts.apiAddress}`)) ?? []
+    return facts.up || silence === undefined ? facts : { ...facts, silence }
+  }
+
   #firstReaders(): readonly Endpoint[] {
     return (this.#readers.length > 0 ? this.#readers : this.#nodes()).slice(0, LIMITS.consoleReadAttempts)
   }
@@ -187,6 +202,7 @@ export class Sources {
   }
 
   async #overviewOf(node: Endpoint): Promise<Overview> {
+    const began = performance.now()
     try {
       const overview = this.#checked(
         await node.request({
@@ -200,7 +216,7 @@ export class Sources {
       this.#silent.delete(node)
       return overview
     } catch (error) {
-      this.#silent.add(node)
+      this.#silent.set(node, await silenceAt(node.url, performance.now() - began))
       throw error
     }
   }
@@ -209,7 +225,7 @@ export class Sources {
   #answering(): readonly Endpoint[] {
     const answering = this.#nodes().filter((node) => !this.#silent.has(node))
     if (answering.length === 0) return this.#nodes()
-    for (const node of this.#silent) this.#overviewOf(node).catch(() => undefined)
+    for (const node of this.#silent.keys()) this.#overviewOf(node).catch(() => undefined)
     return answering
   }
 

@@ -3,15 +3,14 @@
 import { once } from 'node:events'
 import { createWriteStream } from 'node:fs'
 import { join } from 'node:path'
-import type { Readable } from 'node:stream'
+import { Readable } from 'node:stream'
 import { BatonError } from '@baton/shared/base/errors'
 import { failure } from '@baton/shared/base/result'
 import type { Action } from '@baton/shared/core/chain/types'
 import { parseAction } from '../../../client/action.ts'
 import { nameOf } from '../../../ledger-tools/input/input-line.ts'
 import { readLines } from '../../../ledger-tools/input/lines.ts'
-
-export const SAMPLE_FILE = join(import.meta.dirname, 'receivables.jsonl')
+import { makeReceivables } from './receivables.ts'
 
 /** The lines are counted before the start, so that each fault can happen while enough of them are unsubmitted. */
 export interface Input {
@@ -35,6 +34,10 @@ export async function openInput(
   for await (const _ of readActions(file, encoding)) count += 1
   if (count === 0) throw new BatonError('BAD_REQUEST', `${from} has no transactions`, { remedy: FORMAT })
   return { count, actions: () => readActions(file, encoding) }
+}
+
+export function openSample(folder: string): Promise<Input> {
+  return openInput('-', folder, undefined, Readable.from([`${makeReceivables().join('\n')}\n`]))
 }
 
 const FORMAT = 'give one action per line: {"put":{"key":"…","value":"…","ifVersion":0}}'

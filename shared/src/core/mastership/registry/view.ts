@@ -28,6 +28,7 @@ export function viewOf(registry: FoundedRegistry, credential: Credential): Regis
     members: nodes,
     lastClean: recovery?.lastClean ?? null,
     overruled: registry.overruled ?? null,
+    ...(registry.fenced?.at !== undefined && { fencedAt: registry.fenced.at }),
     bars,
     quarantine,
     orders,

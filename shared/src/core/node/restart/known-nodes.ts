@@ -11,7 +11,7 @@ import type { StoredNode } from '../store.ts'
  * known from the start, so that even the first copy of a disk has them.
  */
 export function storedNodes(
-  { nodes, own, required }: StoredNode,
+  { nodes, own, required }: Omit<StoredNode, 'entries'>,
   { election, arbiterNodes = [] }: CoreNodeConfig,
 ): readonly NodeId[] {
   const named = [...(own === null ? [] : [own.node]), ...(required?.syncSet ?? []), ...(required?.pending ?? [])]

@@ -1,7 +1,5 @@
 /**
- * Writes `receivables.jsonl`, the transactions that `baton demo` submits: the history of 2,000 receivables in supply-chain financing, as
- * unsigned actions, one per line. The output is always the same:
- * `node test/support/samples/make-receivables.ts > node-runtime/src/trial/local-network/load/receivables.jsonl`.
+ * The transactions that `baton demo` submits: the history of 2,000 invented receivables in supply-chain financing, as unsigned actions.
  * Each line expects the version that the previous line of its receivable has written (`ifVersion`), so the lines of one receivable are
  * ordered, and different receivables are independent. Lines are sorted by date, so those of one receivable are far apart.
  */
@@ -23,10 +21,6 @@ const CURRENCIES = ['CNY', 'EUR', 'USD'] as const
 const DAY_MS = 86_400_000
 const FIRST_ISSUE_MS = Date.UTC(2026, 0, 5)
 
-export interface ReceivableAction {
-  readonly put: { readonly key: string; readonly value: string; readonly ifVersion: number }
-}
-
 interface Receivable {
   readonly number: string
   readonly supplier: string
@@ -40,11 +34,11 @@ interface Receivable {
   readonly onDate: string
 }
 
-/** All actions, sorted by date. Every call returns the same list. */
-export function makeReceivables(): ReceivableAction[] {
+/** All actions as lines of JSON, sorted by date. Every call returns the same list. */
+export function makeReceivables(): string[] {
   const random = xorshift(0x5eed)
   const dated = Array.from({ length: RECEIVABLES }, (_, index) => life(index, random)).flat()
-  return dated.sort((a, b) => a.atMs - b.atMs || a.order - b.order).map(({ action }) => action)
+  return dated.sort((a, b) => a.atMs - b.atMs || a.order - b.order).map(({ action }) => JSON.stringify(action))
 }
 
 /** One receivable: issue, one to three transfers (factoring and re-factoring) and, in most cases, settlement. */
@@ -103,5 +97,3 @@ function xorshift(seed: number): (below: number) => number {
     return (x >>> 0) % below
   }
 }
-
-if (import.meta.main) for (const action of makeReceivables()) process.stdout.write(`${JSON.stringify(action)}\n`)
