@@ -72,13 +72,13 @@ groups:
     rules:
       # Made from the table of alerts (docs/alerts.md in the manual).
       - alert: BatonNodeAlert
-        expr: max by (instance, code) (baton_alert{job="baton",code!~"activation-stuck|archive-gap|archive-stuck|availability-stuck|block-damaged|catch-up-stuck|checkpoint-stuck|cut-off|direct-link-stuck|disk-watch-stuck|engine-list-stuck|engine-stalled|history-stuck|index-stuck|key-shares|members-stuck|memory-short|missed-blocks|needs-every-node|not-voting|out-of-set|paused|recovery-fallback|relay-stuck|reload-stuck|renewal-stuck|repair-stuck|retention-stuck|scan-stuck|slow-node|snapshot-stuck|split|state-repaired|timing-tight|votes-unknown|webhook-stuck"}) == 1
+        expr: max by (instance, code) (baton_alert{job="baton",code!~"activation-stuck|archive-gap|archive-stuck|availability-stuck|block-damaged|catch-up-stuck|checkpoint-stuck|cut-off|direct-link-stuck|disk-watch-stuck|engine-list-stuck|engine-stalled|history-stuck|index-stuck|key-shares|members-stuck|memory-short|missed-blocks|module-ended-node|needs-every-node|not-voting|out-of-set|paused|recovery-fallback|relay-stuck|reload-stuck|renewal-stuck|repair-stuck|retention-stuck|scan-stuck|slow-node|snapshot-stuck|split|state-repaired|timing-tight|votes-unknown|webhook-stuck"}) == 1
         labels: { severity: warn }
         annotations:
           summary: "{{ $labels.instance }} reports the alert {{ $labels.code }}"
           remedy: "baton status --json --url {{ $labels.instance }} shows the reason, baton explain CLUSTER whether its cluster can still fail over"
       - alert: BatonNodeWarning
-        expr: max by (instance, code) (baton_alert{job="baton",code=~"archive-gap|key-shares|memory-short|slow-node|state-repaired"}) == 1
+        expr: max by (instance, code) (baton_alert{job="baton",code=~"archive-gap|key-shares|memory-short|module-ended-node|slow-node|state-repaired"}) == 1
         labels: { severity: warn }
         annotations:
           summary: "{{ $labels.instance }} reports the alert {{ $labels.code }}"
