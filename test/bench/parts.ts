@@ -27,6 +27,7 @@ import { measurePressure } from './pressure.ts'
 import { measureProvenReads } from './proven-reads.ts'
 import { carriesAsMuchAsRelease, measureRateAgainstRelease, rateAgainstReleaseRows } from './rate-against-release.ts'
 import { measureRegistry } from './registry/measure.ts'
+import { measureRestore } from './registry/restore.ts'
 import { measureRelay } from './relay.ts'
 import { measureRollForward } from './roll-forward.ts'
 import * as rows from './rows.ts'
@@ -125,6 +126,10 @@ export const ONCE: Readonly<Record<string, Part>> = {
   backup: part(({ chain }) => measureBackup(chain), rows.backupRows),
   'roll-forward': part(({ chain }) => measureRollForward(chain), rows.rollForwardRows),
   registry: part(({ registry }) => measureRegistry(registry), rows.registryRows),
+  'empty-control-plane': part(
+    async () => [await measureRestore(4), await measureRestore(64)],
+    (all) => all.map(({ members, ms }) => rows.amount(`start → all registries grant, ${members} × 2 nodes`, ms, 'ms')),
+  ),
 }
 
 /** They need programs that have to be installed first, or much time and disk, or can fail the run. They run once, when they are named. */

@@ -40,6 +40,7 @@ const TOOLS = {
   iproute2: installed('ip', 'iproute2'),
   nftables: installed('nft', 'nftables'),
   curl: installed('curl', 'curl'),
+  haproxy: installed('haproxy', 'haproxy'),
   shellcheck: installed('shellcheck', 'shellcheck'),
   java: installed('javac', 'default-jdk-headless'),
   maven: installed('mvn', 'maven'),

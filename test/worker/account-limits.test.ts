@@ -2,21 +2,23 @@
 import { runInDurableObject } from 'cloudflare:test'
 import { env } from 'cloudflare:workers'
 import type { ClusterId } from '@baton/shared/base/ids'
-import { expect, test } from 'vitest'
+import { LIMITS } from '@baton/shared/base/limits'
+import { expect, test, vi } from 'vitest'
 import { CLOSE } from '../../worker/src/objects/authority/sessions/sockets.ts'
 import { CLUSTERS, NETWORK } from './network.ts'
+import { stopClock } from './stopped-clock.ts'
 import { threeNodes } from './test-node.ts'
 
-const [C1, C2, C3] = CLUSTERS
+const [C1, C2, C3, C4] = CLUSTERS
 
 function run(cluster: ClusterId, sql: string): Promise<void> {
   const authority = env.CLUSTER_AUTHORITY.getByName(`${NETWORK}/${cluster}`)
   return runInDurableObject(authority, (_object, { storage }) => void storage.sql.exec(sql))
 }
 
-function refuseWrites(cluster: ClusterId, message: string): Promise<void> {
+function refuseWrites(cluster: ClusterId, message: string, on = 'events'): Promise<void> {
   const raise = `SELECT RAISE(ABORT, '${message.replaceAll("'", "''")}')`
-  return run(cluster, `CREATE TRIGGER over_limit BEFORE INSERT ON events BEGIN ${raise}; END`)
+  return run(cluster, `CREATE TRIGGER over_limit BEFORE INSERT ON ${on} BEGIN ${raise}; END`)
 }
 
 test.each<[string, ClusterId, RegExp]>([
@@ -45,4 +47,19 @@ test('[CP5] any other exception stays an internal error', async () => {
   const reshape = await master.signedReshape([master.node, standby.node, third.node])
   await refuseWrites(C3, 'Exceeded something else')
   expect(await (await master.post('reshapes', reshape)).json()).toMatchObject({ error: 'INTERNAL' })
+})
+
+test('[RG14] a quiet authority finds that its disk is full, and gives no session until it can write', async () => {
+  stopClock()
+  const [master, standby] = await threeNodes(C4)
+  await refuseWrites(C4, 'SQLITE_FULL', "meta WHEN NEW.key = 'probed-at'")
+  vi.mocked(Date.now).mockReturnValue(Date.now() + LIMITS.probeEveryMs)
+  standby.send({ t: 'getMasters' })
+  const refusal = { code: 'UNREACHABLE', why: expect.stringContaining('cannot store a decision') }
+  expect(await standby.take('refused')).toMatchObject(refusal)
+  await standby.open()
+  await standby.hello()
+  expect(await standby.take('refused')).toMatchObject(refusal)
+  await run(C4, 'DROP TRIGGER over_limit')
+  expect((await standby.connect()).state?.master).toBe(master.node)
 })

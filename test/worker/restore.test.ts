@@ -1,16 +1,19 @@
-/** RG8 from outside: a registry that was restored to an old state, its directory, and what its nodes show. */
+/** RG8, RG13 from outside: a registry that was restored to an old state, its directory, and what its nodes show. */
 
 import { abortAllDurableObjects, evictDurableObject, runInDurableObject } from 'cloudflare:test'
 import { env } from 'cloudflare:workers'
 import type { ClusterId, Credential, Epoch, Generation, Jws } from '@baton/shared/base/ids'
 import type { ChainedEvent } from '@baton/shared/core/mastership/registry/event-chain'
 import type { OperatorAction } from '@baton/shared/core/mastership/registry/messages'
+import type { RegistryView } from '@baton/shared/formats/registry-view'
 import { signStatement } from '@baton/shared/trust/statements'
-import { expect, test } from 'vitest'
+import { expect, test, vi } from 'vitest'
 import { OPAQUE_JWS } from '../support/samples/fixed-network.ts'
 import { eventually } from './eventually.ts'
+import { makeToken, nodeSubject, revocationOf, tokenNode } from './identity-fixture.ts'
 import { CLUSTERS, keyOf, NETWORK } from './network.ts'
-import { view } from './operator-client.ts'
+import { act, view } from './operator-client.ts'
+import { stopClock } from './stopped-clock.ts'
 import { clusterUrl, get, ORIGIN, TestNode, threeNodes } from './test-node.ts'
 
 const clusters = CLUSTERS[Symbol.iterator]()
@@ -21,7 +24,7 @@ const authorityOf = (cluster: ClusterId) => env.CLUSTER_AUTHORITY.getByName(`${N
 const directory = () => env.NETWORK_DIRECTORY.getByName(NETWORK)
 
 type Rows = Record<string, Record<string, SqlStorageValue>[]>
-const TABLES = ['cluster', 'members', 'grants', 'reshapes', 'acknowledged', 'confirmed', 'meta', 'events']
+const TABLES = ['cluster', 'members', 'grants', 'reshapes', 'acknowledged', 'confirmed', 'meta', 'events', 'token_uses']
 
 /** Everything that the object has on disk. */
 function copyOf(cluster: ClusterId): Promise<Rows> {
@@ -37,7 +40,7 @@ async function putBack(cluster: ClusterId, copy: Rows): Promise<void> {
     for (const { name } of triggers) sql.exec(`DROP TRIGGER ${name}`)
     for (const table of TABLES) {
       sql.exec(`DELETE FROM ${table}`)
-      for (const row of copy[table]!) {
+      for (const row of copy[table] ?? []) {
         const columns = Object.keys(row)
         const values = columns.map((column) => row[column]!)
         sql.exec(`INSERT INTO ${table} (${columns}) VALUES (${columns.map(() => '?')})`, ...values)
@@ -214,4 +217,75 @@ test('[NW2] a directory that has lost a master is told of it at the next poll', 
   await forgetInDirectory(cluster)
   a.send({ t: 'getMasters' })
   await toldDirectory(cluster, 1)
+})
+
+/** Empties the registry. Each node has stored this view. */
+async function emptied(view: RegistryView) {
+  stopClock()
+  await putBack(view.cluster, {})
+  await forgetInDirectory(view.cluster)
+  const nodes = view.members.map(({ node }) => node)
+  const show = (node: TestNode, promised: Jws | null) => {
+    node.state = view
+    node.show({ memory: { promised, nodes, recovered: null, view, isStored: true } })
+    return node.report()
+  }
+  const enter = async (node: TestNode, notices: readonly Jws[] = []) => {
+    expect(await node.connect({ hasGrant: true })).toMatchObject({ state: null })
+    if (notices.length > 0) node.send({ t: 'notices', notices })
+    return show(node, null)
+  }
+  const promise = async (node: TestNode) =>
+    show(node, (await node.take('wantShown', ({ offer }) => offer !== null)).offer)
+  return { show, enter, promise }
+}
+
+test('[RG13] an empty registry offers when every node has answered, takes no forged promise, and keeps an eviction', async () => {
+  const cluster = fresh()
+  const [a, b, c] = await threeNodes(cluster)
+  await act(cluster, 'evict', { id: 'o-1', node: c.node })
+  const { show, enter, promise } = await emptied(await a.seeState(({ bars }) => bars.length > 0))
+  await enter(a)
+  await enter(b)
+  const invented = { network: NETWORK, cluster, generation: 9 as Generation, id: 'invented' }
+  expect((await show(b, await signStatement('offer', invented, b.keys.privateKey))).frozen).toContain(
+    `It waits for ${c.node}.`,
+  )
+  expect(a.inbox).not.toContainEqual({ t: 'wantShown', offer: expect.any(String) })
+  await enter(c)
+  await promise(a)
+  await promise(b)
+  const { offer } = await c.take('wantShown', (asked) => asked.offer !== null)
+  const forged = offer!.replace(/[^.]+$/, c.certificate.split('.')[2]!) as Jws
+  expect((await show(c, forged)).frozen).toContain(`waiting for ${c.node}.`)
+  // The offer and the promises are on disk.
+  await evictDurableObject(authorityOf(cluster))
+  expect(await show(c, offer)).not.toHaveProperty('frozen')
+  await a.seeState(({ generation }) => generation === 1)
+  expect(await a.claim({ kind: 'own' })).toMatchObject({
+    ok: true,
+    state: { epoch: 2, syncSet: [a.node, b.node], recovering: false, quarantine: [{ node: c.node, evicted: true }] },
+  })
+})
+
+test('[RG13, ID3, ID8] an empty registry admits a named node whose join token has expired, and does not wait for a revoked one', async () => {
+  const cluster = fresh()
+  const [a, b, revoked] = await threeNodes(cluster)
+  const made = await makeToken(cluster, { uses: 2 })
+  const [joined, unnamed] = [await tokenNode(made, 'n'), await tokenNode(made, 'o')]
+  await joined.connect()
+  const { enter, promise } = await emptied(await a.seeState(({ members }) => members.length === 4))
+  vi.mocked(Date.now).mockReturnValue(made.token.expiresAt)
+  const refusalOf = async (node: TestNode) => {
+    await node.open()
+    await node.hello()
+    return (await node.take('refused')).code
+  }
+  expect(await refusalOf(joined)).toBe('TOKEN_EXPIRED')
+  await enter(a, [await revocationOf(cluster, nodeSubject(revoked))])
+  expect([await refusalOf(unnamed), await refusalOf(revoked)]).toEqual(['TOKEN_EXPIRED', 'CERTIFICATE_REVOKED'])
+  for (const node of [b, joined]) await enter(node)
+  for (const node of [a, b, joined]) await promise(node)
+  const { members } = await a.seeState(({ generation, frozen }) => generation === 1 && frozen === null)
+  expect(members.filter((one) => one.revoked)).toMatchObject([{ node: revoked.node }])
 })

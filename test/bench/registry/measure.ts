@@ -73,7 +73,7 @@ export async function measureRegistry({ nodes, seconds }: RegistryOptions): Prom
   }
 }
 
-function makeNodes({ genesis, members, authority }: MeasuredNetwork): (readonly RegistryNode[])[] {
+export function makeNodes({ genesis, members, authority }: MeasuredNetwork): (readonly RegistryNode[])[] {
   return members.map(({ cluster, nodes }) => {
     const others = genesis.clusters.map((other) => other.cluster).filter((other) => other !== cluster.cluster)
     return nodes.map((identity) => new RegistryNode(identity, cluster, others, authority.url))
@@ -81,7 +81,7 @@ function makeNodes({ genesis, members, authority }: MeasuredNetwork): (readonly 
 }
 
 /** Starts the founders, then the other nodes, then adds a standby to every sync set. */
-async function bringUp(
+export async function bringUp(
   networks: readonly MeasuredNetwork[],
   clusters: readonly (readonly RegistryNode[])[],
 ): Promise<void> {

@@ -41,6 +41,8 @@ export interface MeasuredNetwork {
   readonly members: readonly Member[]
   readonly authority: LocalAuthority
   readonly databases: string
+  /** Starts an empty control plane at the same address. */
+  readonly startEmpty: () => Promise<LocalAuthority>
 }
 
 const HOUR_MS = 3_600_000
@@ -83,14 +85,16 @@ async function startNetwork(network: NetworkId, size: number, place: Place): Pro
     clusters: members.map(({ cluster }) => cluster),
   }
   const persistFolder = join(place.folder, network)
-  const authority = await startLocalAuthority({
+  const options = {
     port: place.port,
     persistFolder,
     genesis,
     authorityKeyJwk: await exportPrivateJwk(key),
     workerScript: place.workerScript,
-  })
-  return { genesis, members, authority, databases: join(persistFolder, 'databases') }
+  }
+  const authority = await startLocalAuthority(options)
+  const startEmpty = () => startLocalAuthority({ ...options, persistFolder: `${persistFolder}-empty` })
+  return { genesis, members, authority, startEmpty, databases: join(persistFolder, 'databases') }
 }
 
 async function makeMember(network: NetworkId, cluster: ClusterId): Promise<Member> {

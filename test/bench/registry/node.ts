@@ -3,11 +3,13 @@
  * statements. It has no chain: heights and logs grow with the clock.
  */
 
-import type { ClusterId, Epoch, Hash, LogIndex } from '@baton/shared/base/ids'
+import type { ClusterId, Epoch, Hash, Jws, LogIndex } from '@baton/shared/base/ids'
+import { isNewer } from '@baton/shared/core/mastership/election/known'
 import { FOLLOWER_REPORT_MS } from '@baton/shared/core/mastership/election/reporting'
 import { gatherForMs, reportEveryMs } from '@baton/shared/core/node/results/reporting'
 import type { GenesisCluster } from '@baton/shared/formats/genesis/genesis'
 import type { RegistryView } from '@baton/shared/formats/registry-view'
+import type { ClaimEvidence } from '@baton/shared/formats/statements/types'
 import { signStatement } from '@baton/shared/trust/statements'
 import type { ControlLink, ControlReply } from '@baton/shared/wire/control-link'
 import { createHooks } from '../../../node-runtime/src/daemon/hooks.ts'
@@ -35,6 +37,7 @@ export class RegistryNode {
   readonly #link: ControlLink
   readonly #poll = createHooks(systemClock, console.error)
   readonly #timers = new Map<string, NodeJS.Timeout>()
+  #promised: Jws | null = null
   #report = 0
   #reportedHeight = 0
   #reportedAt = 0
@@ -47,12 +50,16 @@ export class RegistryNode {
     this.#others = others
     const { network, node, certificate, keys } = identity
     const proof = { network, cluster: cluster.cluster, node, priority: 0, noFailover: false }
+    const addresses = { peerAddress: `${node}.example.org:7100`, apiAddress: `${node}.example.org:7101` }
+    const hasGrant = () => this.state !== null
     this.#link = controlLink({
       authorityUrl,
       clock: systemClock,
       identity: {
         certificate,
-        proof: { ...proof, peerAddress: `${node}.example.org:7100`, apiAddress: `${node}.example.org:7101` },
+        get proof() {
+          return { ...proof, ...addresses, hasGrant: hasGrant() }
+        },
         privateKey: keys.privateKey,
       },
       handler: {
@@ -60,8 +67,11 @@ export class RegistryNode {
         onUp: ({ state }) => {
           this.sessions += 1
           if (state !== null) this.#learn(state)
-          const { credential = null, reshape = null } = this.state ?? {}
-          this.#link.send({ t: 'shown', credential, reshape })
+          this.#show()
+        },
+        onWantShown: (offer) => {
+          this.#promised = offer ?? this.#promised
+          this.#show()
         },
         onDown: () => undefined,
         onState: (state) => this.#learn(state),
@@ -140,10 +150,25 @@ export class RegistryNode {
     return standby.#claim({ kind: 'resigned', resignation })
   }
 
-  async #claim(evidence: {
-    readonly kind: 'resigned'
-    readonly resignation: Awaited<ReturnType<typeof signStatement>>
-  }) {
+  /** RG13: the master waits for the restore, and gets a grant of the new generation. */
+  async renew(): Promise<void> {
+    const { epoch } = this.known
+    await waitFor(`a new grant of ${this.identity.node}`, STATE_MS_MAX, async () => {
+      // After a timeout, the next claim may be refused because the first was granted.
+      if (this.known.generation > 0 && this.known.epoch === epoch)
+        await this.#claim({ kind: 'own' }).catch(console.error)
+      return this.known.epoch > epoch
+    })
+  }
+
+  #show(): void {
+    const { credential = null, reshape = null, members = [] } = this.state ?? {}
+    const nodes = members.map(({ node }) => node)
+    const memory = { promised: this.#promised, nodes, recovered: null, view: this.state, isStored: true }
+    this.#link.send({ t: 'shown', credential, reshape, memory })
+  }
+
+  async #claim(evidence: ClaimEvidence) {
     const { generation, epoch, version } = this.known
     const { network, cluster, node, keys } = this.identity
     const base = { network, cluster, generation, epoch: (epoch + 1) as Epoch, version, node, coming: null }
@@ -163,7 +188,7 @@ export class RegistryNode {
   }
 
   #learn(state: RegistryView): void {
-    if (this.state === null || state.version >= this.state.version) this.state = state
+    if (isNewer(state, this.state)) this.state = state
   }
 
   #every(): number {

@@ -2,19 +2,21 @@
 
 import { type ChildProcess, execFile, spawn } from 'node:child_process'
 import { once } from 'node:events'
-import { cpSync, existsSync, mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
+import { cpSync, existsSync, mkdirSync, mkdtempSync, readFileSync, rmSync, statSync, writeFileSync } from 'node:fs'
 import { connect, type Socket } from 'node:net'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { promisify } from 'node:util'
 import { exportPrivateJwk } from '@baton/shared/base/crypto/keys'
-import { afterAll, beforeAll, expect, test } from 'vitest'
+import { afterAll, beforeAll, expect, onTestFinished, test } from 'vitest'
+import { RESERVE_FILE } from '../../../node-runtime/src/platform/files/reserve.ts'
 import { batonScript } from '../../../node-runtime/src/platform/program/entry.ts'
 import { freePorts } from '../../../node-runtime/src/trial/local-network/free-ports.ts'
 import { waitFor } from '../../../node-runtime/src/trial/local-network/wait.ts'
 import { openSession } from '../../support/connections/authority-session.ts'
 import { baton } from '../../support/e2e/command.ts'
 import { expectConsole } from '../../support/e2e/served-console.ts'
+import { mountDisk } from '../../support/e2e/small-disk.ts'
 import { AUTHORITY, C1, GENESIS, NETWORK } from '../../support/samples/fixed-network.ts'
 
 const ROOT = join(import.meta.dirname, '../../..')
@@ -159,6 +161,41 @@ test('[LM2, LM3] with few open files, more unfinished and abandoned requests tha
   expect(await oversized.json()).toMatchObject({ error: 'BODY_TOO_LARGE' })
   expect(await answers(url)).toBe(true)
   socket.close()
+})
+
+test('[RG14] on a full disk, `control-plane check` warns, and the reserve lets the control plane store a grant', async () => {
+  const own = join(folder, 'full')
+  const bytes = 32 * 2 ** 20
+  onTestFinished(mountDisk(own, bytes))
+  writeFileSync(join(own, 'genesis.json'), JSON.stringify(GENESIS))
+  writeFileSync(join(own, 'authority.key.json'), await exportPrivateJwk(AUTHORITY), { mode: 0o600 })
+  const address = `127.0.0.1:${await freePort()}`
+  const url = `http://${address}`
+  start(
+    [BATON, 'control-plane', 'run', own, '--authority-key', join(own, 'authority.key.json'), '--listen', address],
+    folder,
+  )
+  const soon = { timeout: START_MS_MAX, interval: 500 }
+  const check = () => baton('control-plane', 'check', url, '--genesis', join(own, 'genesis.json'))
+  const reserve = () => statSync(join(own, 'data', RESERVE_FILE)).size
+  await expect.poll(check, soon).toMatchObject({ status: 0 })
+  await expect.poll(reserve, soon).toBe(bytes / 4)
+
+  expect(() => writeFileSync(join(own, 'other'), Buffer.alloc(bytes))).toThrow('ENOSPC')
+  await expect.poll(check, soon).toMatchObject({ output: expect.stringMatching(/WRONG +disk/) })
+  const registry = async () => {
+    // As a node does, it tries again.
+    void openSession(url, C1).then(
+      ({ socket }) => socket.close(),
+      () => {},
+    )
+    return (await fetch(`${url}/v1/networks/${NETWORK}/clusters/${C1}`)).json()
+  }
+  await expect.poll(registry, soon).toMatchObject({ state: { epoch: 1 } })
+  expect(reserve()).toBeLessThan(bytes / 4)
+  rmSync(join(own, 'other'))
+  await expect.poll(reserve, soon).toBe(bytes / 4)
+  await expect.poll(check, soon).toMatchObject({ status: 0 })
 })
 
 /** @returns the folder that `baton network init` wrote */

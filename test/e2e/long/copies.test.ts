@@ -139,10 +139,10 @@ test('[RC6, RT10] a snapshot of the control plane forks the chain: status says s
   expect(await status()).not.toContain('forked')
 })
 
-test('[RG8] a lost control plane comes back frozen from its backup and from what the output says to keep, and is restored', {
+test('[RG8] a lost control plane comes back frozen from its backup and from what the output says to keep, and restores itself', {
   timeout: TEST_MS,
 }, async () => {
-  const { network, write, at, operate } = await member(2)
+  const { network, write, at } = await member(2)
   const [state, backup, safe] = [at('authority', 'state'), at('backup'), at('safe')]
   await backUpControlPlane(state, backup)
   await network.killAuthority()
@@ -150,11 +150,12 @@ test('[RG8] a lost control plane comes back frozen from its backup and from what
   const said = nextSteps(network.files, { folder: at(), authorityUrl: network.authorityUrl })
   renameSync(/Keep (\S+) offline/.exec(said)![1]!, safe)
   cpSync(backup, state, { recursive: true })
+  await network.node('c1-n2').kill()
   await network.startAuthority({ keyFile: join(safe, 'authority.key.json') })
   const registry = async () => (await askArbiter(network, 'c1', (arbiter) => arbiter.status('c1'))).state!
   const { frozen, epoch } = await registry()
   expect(frozen).toContain('this registry is a copy')
-  await must(operate('restore', 'raise-generation', 'c1'))
+  network.start('c1-n2')
   const { name } = await network.master('c1', epoch + 1)
   await expect.poll(registry, SOON).toMatchObject({ frozen: null, syncSet: { length: 2 } })
   await network.whole()

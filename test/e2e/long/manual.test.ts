@@ -280,24 +280,29 @@ test('restore.md makes a frozen registry grant again', async () => {
   rmSync(at('ann.token'))
   await reader.done(`baton operator create --cluster c1 --role owner --name Ann --expires 1d ${token}`)
   let standby = ''
+  const endStandby = async () => {
+    const { master, syncSet } = JSON.parse(
+      await reader.done(`curl -s ${CONTROL_PLANE}/v1/networks/trade/clusters/c1`),
+    ).state
+    standby = syncSet.find((node: string) => node !== master)
+    await reader.end(standby)
+  }
+  await reader.shown('baton explain c1', CAN_FAIL_OVER)
+  await reader.done('baton restore freeze c1 --yes')
   await reader.follow('docs/restore.md', [
-    { command: 'baton explain', until: CAN_FAIL_OVER },
-    { command: 'baton restore freeze', answer: 'c1' },
-    { command: 'baton evict', answer: 'c1' },
+    { command: 'baton restore accept-incomplete', answer: 'c1', before: endStandby },
     {
-      command: 'baton restore raise-generation',
+      command: 'baton restore freeze',
       answer: 'c1',
       before: async () => {
-        const { master, syncSet } = JSON.parse(
-          await reader.done(`curl -s ${CONTROL_PLANE}/v1/networks/trade/clusters/c1`),
-        ).state
-        standby = syncSet.find((node: string) => node !== master)
-        await reader.end(standby)
+        await reader.shown(`curl -s ${CONTROL_PLANE}/v1/networks/trade/clusters/c1`, /"frozen":null/)
+        reader.startNode(standby)
+        await reader.shown('baton explain c1', CAN_FAIL_OVER)
       },
     },
+    { command: 'baton evict', answer: 'c1' },
+    { command: 'baton restore raise-generation', answer: 'c1', before: endStandby },
     { command: 'baton explain', until: /being restored/, after: (output) => expect(output).toContain(standby) },
-    { command: 'baton restore accept-incomplete', answer: 'c1' },
-    { command: 'curl', after: () => expect(JSON.parse(readFileSync(at('c1.json'), 'utf8'))).toHaveProperty('state') },
   ])
   reader.startNode(standby)
   await reader.shown('baton explain c1', CAN_FAIL_OVER)

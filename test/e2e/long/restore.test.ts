@@ -18,7 +18,7 @@ beforeAll(async () => {
 })
 afterAll(() => network?.stop())
 
-test('[RG8, GU2, ID7] a control plane restored from an old copy grants nothing; the steps in docs/restore.md restore it, and nothing is lost', {
+test('[RG8, RG13, GU2, ID7] an old copy of a control plane grants nothing while a node is away; it is restored by hand or by itself, and nothing is lost', {
   timeout: 240_000,
 }, async () => {
   const load = await SteadyLoad.start(network, { perSecond: PER_SECOND })
@@ -40,13 +40,16 @@ test('[RG8, GU2, ID7] a control plane restored from an old copy grants nothing; 
   const since = { c1: await network.master('c1'), c2: await network.master('c2') }
 
   await network.killAuthority()
+  const away = { c1: before.c1.name, c2: before.c2.name }
+  for (const node of Object.values(away)) await network.node(node).kill()
   rmSync(databases(), { recursive: true })
   cpSync(copy, databases(), { recursive: true })
   await network.startAuthority()
 
   for (const cluster of ['c1', 'c2'] as const) {
-    const told = await explained(cluster, 'The registry is frozen')
-    expect(told).toContain(`baton restore raise-generation ${cluster}`)
+    const told = await explained(cluster, `It waits for ${away[cluster]}.`)
+    expect(told).toContain('The registry is frozen')
+    expect(told).toContain(`baton restore accept-incomplete ${cluster}`)
     expect(told).toContain('A switchover is not possible now: the registry is frozen')
     const refused = await as(cluster, 'switchover', cluster)
     expect(refused).toMatchObject({ output: '' })
@@ -59,17 +62,12 @@ test('[RG8, GU2, ID7] a control plane restored from an old copy grants nothing; 
   await load.more(PER_SECOND)
   expect(await stateOf('c3')).toMatchObject({ generation: 0, epoch: 1, frozen: null })
 
-  // docs/restore.md. One of the nodes that must show what they hold is down for a while.
-  const away = since.c1.name === 'c1-n1' ? 'c1-n2' : 'c1-n1'
-  await network.node(away).kill()
   const raised = await as('c1', 'restore', 'raise-generation', 'c1', '--yes')
   expect(raised).toMatchObject({ status: 0 })
   expect(raised.output).toContain('the registry is frozen, so no other node can take over: ')
-  await explained('c1', `waiting for the grants of ${away}`)
-  expect(await stateOf('c1')).toMatchObject({ generation: 1, frozen: expect.stringContaining(away) })
-  network.start(away)
-  expect(await as('c2', 'evict', before.c2.name, '--yes', '--reason', 'bad disk')).toMatchObject({ status: 0 })
-  expect(await as('c2', 'restore', 'raise-generation', 'c2', '--yes')).toMatchObject({ status: 0 })
+  await explained('c1', `waiting for the grants of ${away.c1}`)
+  expect(await stateOf('c1')).toMatchObject({ generation: 1, frozen: expect.stringContaining(away.c1) })
+  for (const node of Object.values(away)) network.start(node)
 
   for (const cluster of ['c1', 'c2'] as const) {
     const state = await waitFor(`${cluster} under its new generation`, STEP_MS_MAX, async () => {
@@ -86,7 +84,7 @@ test('[RG8, GU2, ID7] a control plane restored from an old copy grants nothing; 
   // The registry works again: a master that dies gets a successor.
   await network.node(since.c1.name).kill()
   const next = await network.master('c1', since.c1.epoch + 2)
-  expect(next.name).toBe(away)
+  expect(next.name).toBe(away.c1)
   network.start(since.c1.name)
   await network.whole()
   await load.more(PER_SECOND)

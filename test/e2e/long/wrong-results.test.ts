@@ -1,6 +1,11 @@
+import { rmSync } from 'node:fs'
+import { join } from 'node:path'
+import { setTimeout as sleep } from 'node:timers/promises'
 import { diagnose } from '@baton/shared/insight/diagnosis'
 import type { Overview } from '@baton/shared/insight/overview'
 import { afterAll, beforeAll, describe, expect, onTestFinished, test } from 'vitest'
+import { wrongDatabases } from '../../../node-runtime/src/daemon/store/set-aside.ts'
+import { readDatabase } from '../../../node-runtime/src/trial/local-network/checker/read-database.ts'
 import { waitFor } from '../../../node-runtime/src/trial/local-network/wait.ts'
 import {
   installFaultyApplication,
@@ -104,6 +109,49 @@ describe('a master whose application computes wrong results', () => {
     expect(await told('order-given')).toHaveLength(1)
     expect(await network.epochs()).toMatchObject({ c1: before.epoch + 1 })
   })
+})
+
+test('[GU8] a standby repairs one wrong result and keeps the evidence; after a second one it stays out, and pages', async () => {
+  const sick = 'c1-n2'
+  const network = await E2eNetwork.start({
+    clusters: [2, 1],
+    preset: 'metro',
+    prepare: ({ nodes }) => installFaultyApplication(nodes[1]!),
+  })
+  onTestFinished(() => network.stop())
+  const { files } = network.node(sick)
+  const client = network.client([sick])
+  const soon = { timeout: 3 * FOUND_MS_MAX, interval: 250 }
+  const alert = async (code: string) => {
+    const { reasons, warnings = [] } = await client.health()
+    return [...reasons, ...warnings].find((one) => one.code === code)
+  }
+  async function flip(): Promise<number> {
+    makeWrong(files)
+    const height = await acknowledgedHeight(network, ['c2-n1'])
+    await acknowledgedHeight(network, ['c2-n1'])
+    await expect.poll(() => alert('differs-from-network'), soon).toBeDefined()
+    rmSync(join(files.folder, 'wrong'))
+    return height
+  }
+
+  const wrongAt = await flip()
+  await expect.poll(() => alert('differs-from-network'), soon).toMatchObject({ cause: 'repairs-itself' })
+  await expect.poll(() => alert('state-repaired'), soon).toBeDefined()
+  await network.whole()
+  await network.agreed()
+  const evidence = wrongDatabases(files.dataFolder)[0]!
+  expect((await alert('state-repaired'))?.why).toContain(evidence)
+  expect(readDatabase(files.node, evidence).blocks.has(wrongAt)).toBe(true)
+  rmSync(evidence, { recursive: true })
+  await expect.poll(() => alert('state-repaired'), soon).toBeUndefined()
+
+  await flip()
+  // Longer than a repair waits.
+  await sleep(25_000)
+  expect(await alert('differs-from-network')).toEqual({ code: 'differs-from-network', why: expect.any(String) })
+  expect((await baton('status', '--url', files.apiAddress)).output).toMatch(/To do.*baton rebuild/s)
+  expect(wrongDatabases(files.dataFolder)).toEqual([])
 })
 
 function healthy(network: E2eNetwork, wrong: string): readonly string[] {

@@ -2,7 +2,7 @@ import type { Clock } from '@baton/shared/base/clock'
 import type { Instant, Jws, Token, UnixMs } from '@baton/shared/base/ids'
 import { CONTROL_PROTOCOL } from '@baton/shared/wire/control'
 import type { ControlLink, ControlNotice } from '@baton/shared/wire/control-link'
-import { describe, expect, onTestFinished, test } from 'vitest'
+import { describe, expect, onTestFinished, test, vi } from 'vitest'
 import { controlLink } from '../../../../node-runtime/src/daemon/mastership/control-link/control-link.ts'
 import { systemClock } from '../../../../node-runtime/src/platform/clock.ts'
 import { C1, C1A, C2, NETWORK, NODE, OPAQUE_JWS } from '../../../support/samples/fixed-network.ts'
@@ -462,4 +462,42 @@ test('[NW2] polls the master table over the session, or over HTTP without one, a
     })
   }
   expect(events.filter(([what]) => what === 'masters')).toHaveLength(2)
+})
+
+test('[RG14] a request gets twice the time of the slowest recent answer, and at most 20 s', async () => {
+  let now = 0
+  const clock = { ...systemClock, now: () => now as Instant }
+  const { link, events } = startLink(await startAuthority(), 60_000, undefined, clock)
+  await untilTrue('up', () => link.connected)
+  for (const [at, [quietMs, answerMs, limitMs]] of (
+    [
+      [0, 3_000, 6_000],
+      [0, 1, 6_000],
+      [0, 15_000, 20_000],
+      [90_000, 1, 2_000],
+    ] as const
+  ).entries()) {
+    now += quietMs
+    link.send(report(at))
+    now += answerMs
+    await untilTrue('heard', () => events.length === at + 2)
+    vi.useFakeTimers({ toFake: ['setTimeout'] })
+    const reply = link.request({ t: 'confirm', token: TOKEN })
+    vi.advanceTimersByTime(20_000).useRealTimers()
+    expect(await reply).toMatchObject({ why: expect.stringContaining(`no answer within ${limitMs} ms`) })
+  }
+})
+
+test('[RG14] a session that was given up with an open claim still brings the grant', async () => {
+  const authority = await startAuthority()
+  const { link, events } = startLink(authority, 60_000)
+  await untilTrue('up', () => link.connected)
+  authority.refuseUpgrade = { status: 503, body: '' }
+  const reply = link.request({ t: 'claim', claim: CLAIM })
+  authority.sendText('this ends the session')
+  expect(await reply).toMatchObject({ code: 'UNREACHABLE' })
+  authority.send({ t: 'wantReport' })
+  authority.send({ t: 'state', state: STATE })
+  await untilTrue('the state', () => events.some(([kind]) => kind === 'state'))
+  expect(events).not.toContainEqual(['wantReport'])
 })

@@ -1,4 +1,4 @@
-import { writeFileSync } from 'node:fs'
+import { statSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { DatabaseSync } from 'node:sqlite'
 import type { NodeId } from '@baton/shared/base/ids'
@@ -89,4 +89,16 @@ test('[MJ1] after a failed write, nothing more is written', () => {
   other.close()
   expect(() => store.keep(PROMISED)).toThrow(expect.objectContaining({ code: 'STORAGE_FAILED' }))
   store.close()
+})
+
+test('[RG14] each probe writes to the disk, and changes no vote', () => {
+  const folder = kept()
+  const store = open(folder)
+  const sizes = [1, 2, 3].map(() => {
+    store.probe!()
+    return statSync(join(folder, `${SEAT_FILE}-wal`)).size
+  })
+  store.close()
+  expect(new Set(sizes).size).toBe(3)
+  expect(loadError(folder)).toEqual(PROMISED)
 })

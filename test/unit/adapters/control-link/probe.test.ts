@@ -1,0 +1,60 @@
+import { once } from 'node:events'
+import { createServer } from 'node:https'
+import type { AddressInfo } from 'node:net'
+import { getCACertificates, setDefaultCACertificates } from 'node:tls'
+import { DISK_LOW_HEADER } from '@baton/shared/wire/control'
+import { expect, onTestFinished, test } from 'vitest'
+import {
+  probeControlPlane,
+  watchControlPlane,
+} from '../../../../node-runtime/src/daemon/mastership/control-link/probe.ts'
+import { serve } from '../../../support/connections/serve.ts'
+import { makeAuthority } from '../../../support/connections/x509.ts'
+
+const HEALTH = { genesis: 'ours', authorityKey: 'known' }
+const EXPECTED = { genesis: 'ours', authorityKeys: ['known'] }
+const risk = (what: string, why: string) => [{ what, why: expect.stringContaining(why) }]
+
+test.each([
+  ['nothing', HEALTH, {}, []],
+  ['a full disk', HEALTH, { [DISK_LOW_HEADER]: 0 }, risk('disk', 'only 0 MiB')],
+  ['another network', { ...HEALTH, genesis: 'other' }, {}, risk('connection', 'another network')],
+  ['an unknown key', { ...HEALTH, authorityKey: 'new' }, {}, risk('connection', 'the key new')],
+  ['another server', 'welcome', {}, risk('connection', 'fails')],
+])('[RG14] the probe finds %s', async (_, body, headers, risks) => {
+  const address = await serve((_request, response) => response.writeHead(200, headers).end(JSON.stringify(body)))
+  expect(await probeControlPlane(`http://${address}`, EXPECTED)).toEqual(risks)
+})
+
+test.each([
+  [24, []],
+  [1, risk('certificate', 'the TLS certificate of the control plane ends at')],
+  [-1, risk('connection', 'expired')],
+])('[RG14] the probe judges a certificate of yesterday that ends in %i h', async (hours, risks) => {
+  const { ca, issue } = await makeAuthority('company')
+  const trusted = getCACertificates()
+  setDefaultCACertificates([ca])
+  onTestFinished(() => setDefaultCACertificates(trusted))
+  const { certificate: cert, key } = await issue('baton', new Date(Date.now() + hours * 3_600_000))
+  const server = createServer({ cert, key }, (_request, response) => response.end(JSON.stringify(HEALTH)))
+  onTestFinished(() => void server.close())
+  await once(server.listen(0, '127.0.0.1'), 'listening')
+  expect(await probeControlPlane(`https://127.0.0.1:${(server.address() as AddressInfo).port}`)).toEqual(risks)
+})
+
+test('[RG14] the alert needs two failed connections in a row, beside a session that works', async () => {
+  const now = { connected: true, fails: true }
+  const address = await serve((_, response) => (now.fails ? response.destroy() : response.end(JSON.stringify(HEALTH))))
+  const hooks: (() => unknown)[] = []
+  const add = (_: unknown, hook: () => unknown) => hooks.push(hook)
+  const node = { job: add, alert: add, notices: { trust: { ...EXPECTED, members: EXPECTED } } }
+  watchControlPlane(node as never, `http://${address}`, now)
+  const [probe, alert] = hooks
+  const raised: boolean[] = []
+  for (const change of [{}, {}, { fails: false }, { fails: true }, { connected: false }, { connected: true }]) {
+    Object.assign(now, change)
+    await probe!()
+    raised.push(alert!() !== null)
+  }
+  expect(raised).toEqual([false, true, false, false, false, false])
+})
