@@ -255,7 +255,11 @@ function fullParts(): readonly Part[] {
     { name: 'restarts', files: long('restarts*', 'roll', 'old-disk', 'mixed-versions') },
     {
       name: 'operations',
-      files: without(long('*-keys', '*operators', 'join', 'restore', 'backup*', 'home', 'policies*'), long('members*')),
+      needs: ['haproxy'],
+      files: without(
+        long('*-keys', '*operators', 'join', 'restore*', 'spare', 'backup*', 'home', 'policies*'),
+        long('members*'),
+      ),
     },
   ]
   const faults = { name: 'faults', files: without(long('*'), [...landing, ...filesOf(named)]) }

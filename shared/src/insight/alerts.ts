@@ -723,7 +723,7 @@ const TABLE = {
     meaning:
       'The node computed another result than the network, or has blocks that the network has [given up](restarts.md#give-up-blocks).',
     remedy:
-      'It [repairs one wrong result](rules.md#gu8-a-node-repairs-one-wrong-result) by itself. Otherwise correct its program if that is the cause, then [rebuild it](nodes.md#rebuild-a-node). A cluster of two nodes with `durability = "required"` does not vote meanwhile.',
+      'Correct its program if that is the cause, then [rebuild it](nodes.md#rebuild-a-node), unless it is [repairing itself](rules.md#gu8-a-node-repairs-one-wrong-result). A cluster of two nodes with `durability = "required"` does not vote meanwhile.',
   },
   'module-ended-node': {
     health: 'warning',

@@ -4,7 +4,7 @@ import type { Clock } from '@baton/shared/base/clock'
 import type { Instant, UnixMs } from '@baton/shared/base/ids'
 
 /** `now` never goes back while the object lives. Across a restart of the object, its readings compare only as well as those of a wall clock. */
-export function authorityClock(read: () => number = Date.now): Clock {
+export function authorityClock(read = () => Date.now()): Clock {
   let latest = 0
   return {
     now: () => {

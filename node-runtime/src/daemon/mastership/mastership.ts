@@ -80,6 +80,7 @@ export function openMastership(
     notices: () => membership.notices(),
     onNotices: (taken) => membership.takeNotices(taken, null),
     onChanges: (table) => membership.changes.directoryHas(table),
+    onUnknown: () => void membership.changes.directory?.introduce(notices.inOrder()),
     onClusterNodes: (nodes) => membership.onClusterNodes(nodes),
     arbiterNode,
     twins: twins.authority,

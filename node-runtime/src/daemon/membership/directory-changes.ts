@@ -35,6 +35,7 @@ export class DirectoryChanges {
   /** The last attempt has not reached the control plane. A master table shows that it is back. */
   #wasUnreachable = false
   #isBusy = false
+  readonly #introducing = { pauses: new Backoff(RETRY_PAUSES), notBefore: 0 }
 
   constructor(ports: DirectoryChangesPorts) {
     this.#ports = ports
@@ -78,6 +79,16 @@ export class DirectoryChanges {
       .notices()
       .then(take)
       .catch(() => null)
+  }
+
+  /** RG13: an empty control plane knows only the owners of genesis, so it may give no node a session. Never rejects. @param lines the oldest first */
+  async introduce(lines: readonly Jws[]): Promise<void> {
+    const { client, now } = this.#ports
+    if (lines.length === 0 || now() < this.#introducing.notBefore) return
+    this.#introducing.notBefore = Infinity
+    const there = new Set(await client.notices().catch(() => lines))
+    for (const line of lines) if (!there.has(line)) await client.notice(line).catch(() => null)
+    this.#introducing.notBefore = now() + this.#introducing.pauses.next()
   }
 
   #ownContinued(): Hash | undefined {

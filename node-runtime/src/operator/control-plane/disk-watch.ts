@@ -16,7 +16,7 @@ export class DiskWatch {
   low: number | null = null
   readonly #folder: string
   readonly #log: Log
-  readonly #timer = setTimeout(() => void this.#look(), LOOK_MS).unref()
+  #isStopped = false
 
   constructor(folder: string, log: Log) {
     this.#folder = folder
@@ -35,7 +35,7 @@ export class DiskWatch {
   }
 
   stop(): void {
-    clearTimeout(this.#timer)
+    this.#isStopped = true
   }
 
   async #look(): Promise<void> {
@@ -52,7 +52,7 @@ export class DiskWatch {
     } catch (error) {
       this.#failed(error)
     }
-    this.#timer.refresh()
+    setTimeout(() => this.#isStopped || this.#look(), LOOK_MS).unref()
   }
 
   #failed(error: unknown): void {

@@ -182,7 +182,7 @@ export class StateTaker {
       const head = await this.#head(peer, aheadMin)
       if (head === null) {
         failed(isOnlyWay ? 'it gives no state: see its log' : 'it has no state that is worth taking')
-        if (isStranded) work.note('snapshot', this.#sources.obstacle)
+        if (isStranded || isRepair) work.note('snapshot', this.#sources.obstacle)
         return false
       }
       work.note('snapshot', null)

@@ -24,6 +24,8 @@ import type { TwinWatch } from '../../membership/twins/twin-watch.ts'
 import type { Arbiter } from './arbiter.ts'
 import { RegistryViews } from './registry-views.ts'
 
+const MAY_BE_UNKNOWN = ['UNKNOWN_CLUSTER', 'CERTIFICATE_INVALID', 'TOKEN_INVALID', 'TOO_MANY_ATTEMPTS']
+
 type Shown = Extract<ToAuthority, { readonly t: 'shown' }>
 type PrivateKey = Parameters<typeof signStatement>[2]
 
@@ -48,6 +50,8 @@ export interface AuthorityBridgePorts {
   readonly onNotices: (notices: readonly Jws[]) => Promise<void>
   /** MB42: how many changes of the members the control plane says it has. */
   readonly onChanges?: (table: MasterTable | 'more') => void
+  /** RG13: the control plane may not know this node's member, or the key of its owner. */
+  readonly onUnknown?: () => void
   /** Called with the nodes of the cluster, at every change. */
   readonly onClusterNodes: (nodes: RegistryView['members']) => Promise<void>
   /**
@@ -225,6 +229,7 @@ export class AuthorityBridge implements ControlLinkHandler, Arbiter {
     this.#refusal = { code, why }
     if (code === 'IDENTITY_IN_USE') this.#ports.twins?.refused(why)
     if (code === 'FORMER_MEMBER') this.#ports.onChanges?.('more')
+    if (MAY_BE_UNKNOWN.includes(code)) this.#ports.onUnknown?.()
     if (isLogged) return
     this.#ports.log.error({ event: 'authority-refuses', code, why }, `the control plane refuses this node: ${why}`)
   }

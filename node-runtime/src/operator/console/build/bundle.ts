@@ -32,7 +32,7 @@ const smallZod: Plugin = {
       contents: readFileSync(path, 'utf8')
         .replace(/(?<=^export const ZodString = [^}]*\}, \{\n).*?(?=^\}\);)/ms, '')
         .replace(
-          /^ {4}(?:async )?(?:and|prefault|exactOptional|multipleOf|step|(?:low|upp)ercase|slugify|safeParseAsync|safe(?:En|De)code\w*|validate\w*)\([\w, ]*\) \{\n.*\n {4}\},\n/gm,
+          /^ {4}(?:async )?(?:and|merge|safeExtend|prefault|exactOptional|multipleOf|step|(?:low|upp)ercase|slugify|safeParseAsync|safe(?:En|De)code\w*|validate\w*)\([\w, ]*\) \{\n.*\n {4}\},\n/gm,
           '',
         )
         .replace(/^ {4}(?:(?:en|de)code\w*|parseAsync): .*\{\n.*\n {4}\},\n/gm, '')
@@ -77,10 +77,16 @@ const usedMembers: Plugin = {
   },
 }
 
-/** The page hashes little, and leaves all CBOR to `cborg`. */
-const noFastCbor: Plugin = {
-  name: 'no-fast-cbor',
+/** The page hashes little, and leaves all CBOR to `cborg`. Canonical CBOR has no floats, so their code is left out. */
+const smallCbor: Plugin = {
+  name: 'small-cbor',
   setup({ onLoad }) {
+    onLoad({ filter: /cborg.lib.7float\.js$/ }, ({ path }) => ({
+      contents: readFileSync(path, 'utf8').replace(
+        /(function (?:read|encode|decode)Float\d\d) .*?^\}/gms,
+        "$1() { throw new Error('not canonical CBOR') }",
+      ),
+    }))
     onLoad({ filter: /plain-cbor\.ts$/ }, () => ({
       contents: 'export const encodePlain = () => null, decodePlain = () => undefined',
     }))
@@ -130,7 +136,7 @@ const { outputFiles, metafile } = await build({
   write: false,
   metafile: true,
   logLevel: 'error',
-  plugins: [ownCryptography, noFastCbor, shortAlerts, usedMembers, smallZod],
+  plugins: [ownCryptography, smallCbor, shortAlerts, usedMembers, smallZod],
 })
 
 const files = Object.fromEntries(outputFiles.map(({ path, text }) => [basename(path), text]))

@@ -53,7 +53,22 @@ export function adopt(registry: Created, best: Best): FoundedRegistry {
   const begun = { ordersSeen: [], pause: null, fenced: null, dataLoss: null, switchover: null }
   const adopted: FoundedRegistry = { ...begun, ...registry, status: 'founded', ...recorded }
   const view = viewOf(registry, grant.node)
-  return view === null ? adopted : withOperations(adopted, view)
+  if (view === null) return adopted
+  const wasReplaced =
+    registry.offer !== undefined &&
+    founded !== null &&
+    Math.min(view.generation, grant.generation) > founded.lastGrant.generation
+  return withOperations(wasReplaced ? withoutEarlier(adopted, grant) : adopted, view)
+}
+
+/** RG13: another registry has decided meanwhile, and may have lifted what this one had. What still holds is in the view. */
+function withoutEarlier(registry: FoundedRegistry, { issuedAt }: KnownGrant): FoundedRegistry {
+  const quarantine = registry.quarantine.filter(({ at }) => at > issuedAt)
+  const bars = quarantine.map(({ node }) => node)
+  const orders = registry.orders.filter(({ node }) => bars.includes(node))
+  const dropped = registry.orders.filter((one) => !orders.includes(one)).map(({ id }) => id)
+  const ordersSeen = registry.ordersSeen.filter((id) => !dropped.includes(id))
+  return { ...registry, quarantine, bars, orders, ordersSeen, pause: null }
 }
 
 /** RG13: the master's view, so that no other node can bar one. If the master has none, the newest. */
